@@ -3,17 +3,12 @@ package lint
 import (
 	"errors"
 	"fmt"
-	"net"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/validate/scaffold"
@@ -109,7 +104,8 @@ func (o *initOptions) checkFlags(cmd *cobra.Command) error {
 		return nil
 	}
 
-	for _, name := range []string{"tls", "sasl", "host-pattern", "log-dir", "metadata-dir", "tls-dir", "racks"} {
+	overriddenByLocal := []string{"tls", "sasl", "host-pattern", "log-dir", "metadata-dir", "tls-dir", "racks"}
+	for _, name := range overriddenByLocal {
 		if cmd.Flags().Changed(name) {
 			return cli.UsageError(fmt.Errorf("--local cannot be used with --%s", name),
 				"remove one of the flags; --local sets the hosts, ports, security and directories automatically")
@@ -129,20 +125,9 @@ func runInit(app *cli.App, o *initOptions) error {
 	}
 
 	if o.dryRun {
-		var listing strings.Builder
-		for _, file := range files {
-			fmt.Fprintf(&listing, "-- %s --\n%s", fsx.Join(o.Dir, file.Name), file.Text)
-		}
-		return cli.Text(listing.String())(app.Out)
+		return printFiles(app, o.Dir, files)
 	}
-
-	work := stage.Work{Dir: o.Dir}
-	for _, file := range files {
-		work.Files = append(work.Files, stage.Bytes(file.Name, 0o644, []byte(file.Text)))
-	}
-	ctx, stop := cli.Interruptible()
-	defer stop()
-	if err := stage.Make(ctx, fsx.OS{}, work); err != nil {
+	if err := writeFiles(o.Dir, files); err != nil {
 		return err
 	}
 
@@ -154,10 +139,31 @@ func runInit(app *cli.App, o *initOptions) error {
 	return cli.Text(message.String())(app.Out)
 }
 
+// printFiles prints the content of each file below the path that it would have in dir.
+func printFiles(app *cli.App, dir string, files []scaffold.File) error {
+	var listing strings.Builder
+	for _, file := range files {
+		fmt.Fprintf(&listing, "-- %s --\n%s", fsx.Join(dir, file.Name), file.Text)
+	}
+	return cli.Text(listing.String())(app.Out)
+}
+
+// writeFiles creates files in dir. It fails if any of them exists.
+func writeFiles(dir string, files []scaffold.File) error {
+	work := stage.Work{Dir: dir}
+	for _, file := range files {
+		work.Files = append(work.Files, stage.Bytes(file.Name, 0o644, []byte(file.Text)))
+	}
+
+	ctx, stop := cli.Interruptible()
+	defer stop()
+	return stage.Make(ctx, fsx.OS{}, work)
+}
+
 // completeRequest fills in the fields of the request that do not come directly from flags:
 // the settings of --local, the Kafka release and the random IDs.
 func (o *initOptions) completeRequest(app *cli.App) error {
-	if o.SASL == "scram" {
+	if o.SASL == "scram" { // shorthand for the default SCRAM mechanism
 		o.SASL = scaffold.Scram512
 	}
 	if o.local {
@@ -189,99 +195,4 @@ func (o *initOptions) completeRequest(app *cli.App) error {
 		o.DirectoryIDs = append(o.DirectoryIDs, id)
 	}
 	return nil
-}
-
-// configureLocalCluster chooses the directories, ports and programs for --local.
-func (o *initOptions) configureLocalCluster(app *cli.App) error {
-	dir, err := filepath.Abs(o.Dir)
-	if err != nil {
-		return err
-	}
-	o.Combined = true
-	o.TLS = false
-	o.LogDir = filepath.ToSlash(dir) + "/{role}-{n}/data"
-	o.MetadataDir = o.LogDir
-
-	portCount := scaffold.PortsPerNode * (o.Controllers + o.Brokers)
-	o.Local, err = findFreePorts(portCount)
-	if err != nil {
-		return err
-	}
-	o.Start, err = findStartScript(app, o.kafkaHome)
-	if err != nil {
-		return err
-	}
-	o.Program, err = ownCommandName()
-	return err
-}
-
-// ownCommandName returns the command with which a shell can run kraftctl: its name if it is
-// on the PATH, and otherwise the path of the running binary.
-func ownCommandName() (string, error) {
-	if _, err := exec.LookPath("kraftctl"); err != nil {
-		return os.Executable()
-	}
-	return "kraftctl", nil
-}
-
-// findFreePorts returns count unused local ports, starting at Kafka's default port.
-func findFreePorts(count int) ([]int, error) {
-	const (
-		firstPort = 9092
-		lastPort  = 65535
-	)
-
-	// The result must not be nil, which would mean that the cluster is not local. count can
-	// be negative, because the numbers of nodes are validated later.
-	ports := make([]int, 0, max(0, count))
-	for port := firstPort; len(ports) < count; port++ {
-		if port > lastPort {
-			return nil, fmt.Errorf("cannot find %d free ports at or above %d", count, firstPort)
-		}
-		listener, err := net.Listen("tcp", fmt.Sprintf("localhost:%d", port))
-		if err != nil {
-			continue // the port is not available
-		}
-		if err := listener.Close(); err == nil {
-			ports = append(ports, port)
-		}
-	}
-	return ports, nil
-}
-
-// findStartScript returns the path of Kafka's start script. If homeFlag is set, the script
-// must exist there. Otherwise it searches $KAFKA_HOME and the PATH, and returns "" if Kafka
-// is not installed.
-func findStartScript(app *cli.App, homeFlag string) (string, error) {
-	if homeFlag != "" {
-		script := startScriptIn(homeFlag)
-		if script == "" {
-			err := fmt.Errorf("invalid --kafka-home %s: bin/%s not found", homeFlag, whichkafka.StartScripts[0])
-			return "", cli.UsageError(err, "pass the directory where you extracted the Kafka archive")
-		}
-		return script, nil
-	}
-
-	if home, _ := app.LookupEnv(whichkafka.Home); home != "" {
-		if script := startScriptIn(home); script != "" {
-			return script, nil
-		}
-	}
-	searchPath, _ := app.LookupEnv("PATH")
-	return whichkafka.StartScriptOnPath(searchPath), nil
-}
-
-// startScriptIn returns the absolute path of the start script in a Kafka installation, or
-// "" if there is none.
-func startScriptIn(home string) string {
-	for _, name := range whichkafka.StartScripts {
-		script, err := filepath.Abs(filepath.Join(home, "bin", name))
-		if err != nil {
-			continue
-		}
-		if _, err := os.Stat(script); err == nil {
-			return script
-		}
-	}
-	return ""
 }

@@ -17,23 +17,22 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// validateOptions holds the flags of "kraftctl validate". The embedded Options configure the
-// linter. Some of them are set directly by flags, and the others by the method complete.
+// validateOptions holds the flags of "kraftctl validate".
 type validateOptions struct {
+	// Options configure the linter. Flags set ClusterID, Ignored, OneCluster and Partial
+	// directly, and configureLinter derives the other fields.
 	validate.Options
 
 	// Input.
-	configs   []string
-	settings  string
-	overrides cli.Overrides
-	rendering renderOptions
-	resolve   bool
-	disk      bool
+	configs      []string // the values of --config, which are treated like PATH arguments
+	settingsFile string   // empty for ./.kraftctl.yaml
+	overrides    cli.Overrides
+	rendering    renderOptions
+	resolve      bool // follow references to the environment and to files outside PATH
+	disk         bool // also check the nodes' log directories
 
 	// Selection of rules.
 	kafkaVersion string
@@ -43,10 +42,10 @@ type validateOptions struct {
 	// Treatment of the findings.
 	failLevel       string
 	failOnUnchecked bool
-	baseline        string
+	baseline        string // the name of the file that lists the accepted findings
 	writeBaseline   bool
-	fix             bool
-	write           bool
+	fix             bool // print the automatic fixes instead of the report
+	write           bool // also apply those fixes
 
 	listRules bool
 }
@@ -148,7 +147,7 @@ func (o *validateOptions) register(app *cli.App, cmd *cobra.Command) {
 	app.RegisterFormats(cmd, output.Names...)
 	flags.StringVar(&o.ClusterID, "cluster-id", "",
 		"require this cluster `ID` in every meta.properties (implies --cluster)")
-	flags.StringVar(&o.settings, "settings", "",
+	flags.StringVar(&o.settingsFile, "settings", "",
 		"read kraftctl settings from this `file` (default: ./.kraftctl.yaml, if it exists)")
 	flags.StringArrayVarP(&o.configs, "config", "c", nil, "check this `file`, the same as a PATH argument (repeatable)")
 	flags.StringSliceVar(&o.Ignored, "ignore", nil, "suppress the findings of this `rule` (repeatable)")
@@ -195,18 +194,12 @@ func runValidate(app *cli.App, o *validateOptions, isFlagSet func(name string) b
 	if err != nil {
 		return err
 	}
-	detected, err := o.complete(app, isFlagSet, found, paths)
+	detected, err := o.configureLinter(app, isFlagSet, found, paths)
 	if err != nil {
 		return err
 	}
 
-	report := validate.Check(found.Sources, o.Options)
-	report.ReleaseFrom = releaseSource(detected)
-	found.Ignore(o.Settings)
-	report.Notes = append(report.Notes, found.Summary()...)
-	report.NotChecked = append(report.NotChecked, found.NotChecked...)
-	report.FailOnUnchecked = o.failOnUnchecked
-
+	report := o.checkSources(found, detected)
 	if o.writeBaseline {
 		return writeBaseline(app, o.baseline, report)
 	}
@@ -227,6 +220,19 @@ func runValidate(app *cli.App, o *validateOptions, isFlagSet func(name string) b
 	return exitError(report, failLevel)
 }
 
+// checkSources runs the linter. The report also lists the notes and the unchecked files from
+// the search for the sources, except for the files that the settings file ignores.
+func (o *validateOptions) checkSources(found *validate.Found, detected whichkafka.Result) *validate.Report {
+	report := validate.Check(found.Sources, o.Options)
+	report.ReleaseFrom = releaseSource(detected)
+	report.FailOnUnchecked = o.failOnUnchecked
+
+	found.Ignore(o.Settings)
+	report.Notes = append(report.Notes, found.Summary()...)
+	report.NotChecked = append(report.NotChecked, found.NotChecked...)
+	return report
+}
+
 // findSources reads the configurations under paths, and renders templates if requested.
 func (o *validateOptions) findSources(app *cli.App, paths []string) (*validate.Found, error) {
 	// Without --resolve, the linter has no access to the environment.
@@ -240,7 +246,7 @@ func (o *validateOptions) findSources(app *cli.App, paths []string) (*validate.F
 	}
 
 	found, err := validate.FindAndRender(fsx.OS{}, lookupEnv, app.In, paths, renderer)
-	if o.rendering.interrupted {
+	if o.rendering.interrupted { // takes precedence over any error that the interrupt caused
 		return nil, errors.New("rendering was interrupted")
 	}
 	if err != nil {
@@ -277,199 +283,6 @@ func exitError(report *validate.Report, failLevel finding.Severity) error {
 		return &cli.ExitError{Code: cli.ExitFindings}
 	}
 	return nil
-}
-
-// complete derives o.Options from the flags, the settings file and the files that were
-// found. It returns the result of detecting the Kafka release.
-func (o *validateOptions) complete(
-	app *cli.App, isFlagSet func(string) bool, found *validate.Found, paths []string,
-) (whichkafka.Result, error) {
-	if err := o.loadSettings(); err != nil {
-		return whichkafka.Result{}, err
-	}
-	overrides, err := o.configureReading(app, found)
-	if err != nil {
-		return whichkafka.Result{}, err
-	}
-	if err := o.applySettings(isFlagSet); err != nil {
-		return whichkafka.Result{}, err
-	}
-	o.Partial = o.Partial || found.Partial
-	o.Metas = found.Metas
-
-	detected, err := o.detectRelease(app, found, paths)
-	if err != nil {
-		return whichkafka.Result{}, err
-	}
-	if o.upgradeTo != "" {
-		o.UpgradeTo, err = parseUpgradeTarget(o.upgradeTo, o.Release)
-		if err != nil {
-			return whichkafka.Result{}, err
-		}
-	}
-
-	if o.disk {
-		o.Metas = append(o.Metas, validate.ReadMetasOnDisk(fsx.OS{}, found, o.Release, o.Reading)...)
-		checker := &diskChecker{app: app, detected: detected, overrides: overrides, metas: o.Metas}
-		o.Forecast = checker.check
-	}
-	return detected, nil
-}
-
-// loadSettings reads the settings file, and checks that --ignore names existing rules.
-func (o *validateOptions) loadSettings() error {
-	settings, err := cli.LoadSettings(o.settings)
-	if err != nil {
-		return err
-	}
-	o.Settings = settings
-
-	for _, rule := range o.Ignored {
-		if err := validate.CheckSlug(rule); err != nil {
-			return cli.UsageError(fmt.Errorf("--ignore: %w", err), "")
-		}
-	}
-	return nil
-}
-
-// configureReading applies --resolve and --set to the way in which the linter reads each
-// file. It returns the values of --set.
-func (o *validateOptions) configureReading(app *cli.App, found *validate.Found) ([]config.Property, error) {
-	if o.resolve {
-		o.enableReferences(app, found)
-	}
-
-	overrides, err := o.overrides.Properties()
-	if err != nil {
-		return nil, err
-	}
-	if len(overrides) > 0 {
-		if err := o.applyOverrides(overrides, found); err != nil {
-			return nil, err
-		}
-	}
-	return overrides, nil
-}
-
-// enableReferences makes the linter resolve ${...} references, with the permissions that
-// are safe for each file.
-func (o *validateOptions) enableReferences(app *cli.App, found *validate.Found) {
-	options := map[string]config.Options{}
-	for _, source := range found.Sources {
-		options[source.Path] = app.ReferenceOptions(source.Authority)
-		if source.Authority.Restricted() && config.HasReference(string(source.Text)) {
-			found.Notes = append(found.Notes, source.Path+
-				": ${...} references were resolved without root's permissions and environment, because other "+
-				"users can write to the file")
-		}
-	}
-	o.Reading = func(path string) config.Options { return options[path] }
-}
-
-// applySettings uses the settings file for flags that were not passed, and sets the profile.
-func (o *validateOptions) applySettings(isFlagSet func(string) bool) error {
-	if o.Settings != nil {
-		if !isFlagSet("fail-on-unchecked") {
-			o.failOnUnchecked = o.Settings.FailOnUnchecked
-		}
-		if !isFlagSet("profile") {
-			o.profile = o.Settings.Profile
-		}
-	}
-
-	o.Profile = validate.DefaultProfile
-	if o.profile != "" {
-		o.Profile = validate.Profile(o.profile)
-	}
-	if o.Profile != validate.DefaultProfile && o.Profile != validate.Production {
-		return cli.UsageError(fmt.Errorf("invalid profile %q: must be default or production", o.profile), "")
-	}
-	return nil
-}
-
-// parseUpgradeTarget parses the value of --upgrade-to, which must be newer than current.
-func parseUpgradeTarget(value string, current release.Release) (*release.Release, error) {
-	target, err := release.Parse(value)
-	if err != nil {
-		return nil, cli.UsageError(fmt.Errorf("--upgrade-to: %w", err), "")
-	}
-	if target <= current {
-		return nil, cli.UsageError(
-			fmt.Errorf("--upgrade-to %s must be newer than the current Kafka version, %s", target, current),
-			"pass a newer version to --upgrade-to, or correct the current version with --kafka-version")
-	}
-	return &target, nil
-}
-
-// applyOverrides makes the linter read every .properties file with the values of --set.
-func (o *validateOptions) applyOverrides(overrides []config.Property, found *validate.Found) error {
-	if o.fix {
-		return cli.UsageError(errors.New("--fix cannot be used with --set"),
-			"remove --set, so that the fixes are based only on the content of the files")
-	}
-	if slices.ContainsFunc(found.Sources, isFromManifest) {
-		found.Notes = append(found.Notes, "--set applies only to .properties files, not to Compose files or manifests")
-	}
-
-	withoutOverrides := o.Reading
-	o.Reading = func(path string) config.Options {
-		var options config.Options
-		if withoutOverrides != nil {
-			options = withoutOverrides(path)
-		}
-		options.Overrides = overrides
-		return options
-	}
-	return nil
-}
-
-// isFromManifest reports whether a source was derived from a Compose file or a manifest.
-func isFromManifest(source validate.Source) bool {
-	return source.Container.Lines != nil
-}
-
-// detectRelease sets the Kafka release to check against, and returns how it was determined.
-func (o *validateOptions) detectRelease(
-	app *cli.App, found *validate.Found, paths []string,
-) (whichkafka.Result, error) {
-	hints := whichkafka.Sources{
-		Flag:      o.kafkaVersion,
-		LookupEnv: app.LookupEnv,
-		Images:    found.CommonRelease(),
-		Paths:     paths,
-	}
-	if o.Settings != nil {
-		hints.Settings = o.Settings.KafkaVersion
-		hints.SettingsName = validate.SettingsName
-	}
-	detected, err := app.FindKafkaVersion(hints)
-	if err != nil {
-		return whichkafka.Result{}, cli.UsageError(err, "")
-	}
-	o.Release = detected.Release
-	o.Patch = detected.Patch
-
-	// The linter can work with a guess, so a failed detection is not an error here.
-	if detected.Guess != "" {
-		o.ReleaseAssumed = true
-		found.AssumeZooKeeperVersion()
-		usesGuess := func(source validate.Source) bool { return source.Err == nil && source.Release == nil }
-		if slices.ContainsFunc(found.Sources, usesGuess) {
-			found.Notes = append(found.Notes,
-				fmt.Sprintf("%s; assuming the latest version, Kafka %s (pass --kafka-version to change it)",
-					detected.Guess, o.Release))
-		}
-		return detected, nil
-	}
-
-	// A version that the user specified overrides the tags of individual images.
-	switch detected.From {
-	case whichkafka.Flag, whichkafka.Variable, hints.SettingsName:
-		for i := range found.Sources {
-			found.Sources[i].Release = nil
-		}
-	}
-	return detected, nil
 }
 
 // releaseSource returns where the release was detected, for the report. It returns "" if the

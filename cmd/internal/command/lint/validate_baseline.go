@@ -40,24 +40,16 @@ func applyBaseline(app *cli.App, name string, report *validate.Report) error {
 	return nil
 }
 
-// writeBaseline records the findings of report in the named file. It replaces an existing
-// file only if that file is a baseline, so that a mistyped name cannot destroy other data.
+// writeBaseline records the findings of report in the named file, and prints their number.
 func writeBaseline(app *cli.App, name string, report *validate.Report) error {
 	ctx, stop := cli.Interruptible()
 	defer stop()
 
-	path, existing, err := readResolved(name)
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		err = createFile(ctx, name, report.Baseline())
-	case err != nil:
-		return cli.FlagFileError("write", "--baseline", name, err)
-	case !isBaseline(existing):
+	err := saveBaseline(ctx, name, report.Baseline())
+	if errors.Is(err, errNotBaseline) {
 		return fault.New(fault.Conflict,
 			"set --baseline to a new file name, or to a file that --write-baseline created",
 			"file %s already exists and is not a baseline (a list of accepted findings); nothing was written", name)
-	default:
-		err = stage.Replace(fsx.OS{}, path, existing, report.Baseline())
 	}
 	if err != nil {
 		return cli.FlagFileError("write", "--baseline", name, err)
@@ -68,6 +60,26 @@ func writeBaseline(app *cli.App, name string, report *validate.Report) error {
 	return err
 }
 
+// errNotBaseline reports that saveBaseline would overwrite a file of another kind.
+var errNotBaseline = errors.New("not a baseline")
+
+// saveBaseline writes content to the named file. It replaces an existing file only if that
+// file is a baseline, so that a mistyped name cannot destroy other data.
+func saveBaseline(ctx context.Context, name string, content []byte) error {
+	path, existing, err := readResolved(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return createFile(ctx, name, content)
+	}
+	if err != nil {
+		return err
+	}
+
+	if _, err := validate.ParseBaseline(existing); err != nil {
+		return errNotBaseline
+	}
+	return stage.Replace(fsx.OS{}, path, existing, content)
+}
+
 // readResolved follows any symbolic links in name, and returns the file's path and content.
 func readResolved(name string) (path string, content []byte, err error) {
 	path, err = fsx.OS{}.Resolve(name)
@@ -76,12 +88,6 @@ func readResolved(name string) (path string, content []byte, err error) {
 	}
 	content, err = fsx.OS{}.ReadFile(path)
 	return path, content, err
-}
-
-// isBaseline reports whether content is a valid baseline.
-func isBaseline(content []byte) bool {
-	_, err := validate.ParseBaseline(content)
-	return err == nil
 }
 
 // createFile atomically creates a file that must not exist yet.

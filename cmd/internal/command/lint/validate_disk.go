@@ -44,8 +44,7 @@ func (c *diskChecker) check(
 		}
 
 		// Only the nodes whose log directories are on this machine can be checked.
-		survey := collect.Collect(collect.Request{Kinds: collect.KindDirectories, Nodes: []collect.NodeRequest{node}})
-		locality := forecast.LocalityOf(survey.Nodes[0], c.metas)
+		locality := c.localityOf(node)
 		if locality == forecast.Local {
 			request.Nodes = append(request.Nodes, node)
 		} else if reason := locality.SkipReason(); reason != "" {
@@ -54,9 +53,18 @@ func (c *diskChecker) check(
 	}
 
 	cluster := collect.Collect(request)
-	cluster.Partial = isPartial || len(cluster.Nodes) < len(sources) || !cluster.HasAllControllers()
+	hasSkippedNodes := len(cluster.Nodes) < len(sources)
+	cluster.Partial = isPartial || hasSkippedNodes || !cluster.HasAllControllers()
+
 	report := forecast.Run(cluster, forecast.Validate)
 	return report.Findings, append(skipped, report.NotChecked...)
+}
+
+// localityOf reads just enough of a node's log directories to tell whether they are on this
+// machine.
+func (c *diskChecker) localityOf(node collect.NodeRequest) forecast.Locality {
+	cluster := collect.Collect(collect.Request{Kinds: collect.KindDirectories, Nodes: []collect.NodeRequest{node}})
+	return forecast.LocalityOf(cluster.Nodes[0], c.metas)
 }
 
 // clusterVersion returns the Kafka version of one cluster, given the version that the linter

@@ -24,38 +24,50 @@ func fixFiles(
 	app *cli.App, o *validateOptions, sources []validate.Source, report *validate.Report,
 ) (*validate.Report, error) {
 	fixes := validate.Fixes(sources, report.Findings)
+
+	// The diff has to be computed before writeFixes replaces the text of the sources.
 	var diff strings.Builder
 	fixable := 0
-	for i := range fixes {
-		diff.WriteString(fixes[i].Diff())
-		fixable += len(fixes[i].Findings)
+	for _, fix := range fixes {
+		diff.WriteString(fix.Diff())
+		fixable += len(fix.Findings)
 	}
-	message := output.Diff(diff.String(), output.Colored(app.Out, app.LookupEnv))
 
 	remaining := report
+	summary := describeFixable(fixable, len(report.Findings), len(fixes))
 	if o.write {
 		if err := writeFixes(fixes); err != nil {
 			return nil, err
 		}
-
-		// writeFixes has updated the sources. Checking them again cannot tell which other
-		// files were skipped, so that part of the report is carried over.
-		remaining = validate.Check(sources, o.Options)
-		remaining.NotChecked = report.NotChecked
-		remaining.FailOnUnchecked = report.FailOnUnchecked
-		message += fmt.Sprintf("Fixed %s in %s (%d remaining).\n",
+		remaining = recheck(sources, o.Options, report)
+		summary = fmt.Sprintf("Fixed %s in %s (%d remaining).\n",
 			text.Count(fixable, "finding"), text.Count(len(fixes), "file"), len(remaining.Findings))
-	} else {
-		message += describeFixable(fixable, len(report.Findings), len(fixes))
 	}
 
-	if skipped := len(sliceutil.Filter(sources, isFromManifest)); skipped > 0 {
-		message += fmt.Sprintf("Skipped %s from Compose files or manifests, because --fix changes only "+
-			".properties files.\n", text.Count(skipped, "node"))
-	}
-	message += output.Incomplete(remaining)
+	coloredDiff := output.Diff(diff.String(), output.Colored(app.Out, app.LookupEnv))
+	message := coloredDiff + summary + describeUnfixable(sources) + output.Incomplete(remaining)
 	_, err := io.WriteString(app.Out, message)
 	return remaining, err
+}
+
+// recheck runs the linter on the fixed sources. The linter cannot tell which other files
+// were skipped, so that part of the report is carried over from the previous one.
+func recheck(sources []validate.Source, options validate.Options, previous *validate.Report) *validate.Report {
+	report := validate.Check(sources, options)
+	report.NotChecked = previous.NotChecked
+	report.FailOnUnchecked = previous.FailOnUnchecked
+	return report
+}
+
+// describeUnfixable returns a line about the sources that --fix cannot change, or "" if
+// there are none.
+func describeUnfixable(sources []validate.Source) string {
+	skipped := len(sliceutil.Filter(sources, isFromManifest))
+	if skipped == 0 {
+		return ""
+	}
+	return fmt.Sprintf("Skipped %s from Compose files or manifests, because --fix changes only "+
+		".properties files.\n", text.Count(skipped, "node"))
 }
 
 // describeFixable returns the summary of a run without --write, given the numbers of
@@ -84,7 +96,8 @@ func writeFixes(fixes []validate.Fix) error {
 			hint := text.Count(written, "file") + " already fixed; resolve the error and run the command again"
 			return fault.New(fault.Failure, hint, "cannot fix %s: %w", fix.Path, err)
 		}
-		fix.Text = fix.After // Text is a field of the source that fix points to
+		source := fix.Source
+		source.Text = fix.After
 	}
 	return nil
 }

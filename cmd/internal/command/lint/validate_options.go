@@ -1,0 +1,218 @@
+// This file derives the options of the linter from the flags of "kraftctl validate". A
+// source is the configuration of one node, from a .properties file or from a manifest.
+
+package lint
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+// configureLinter derives o.Options from the flags, the settings file and the files that
+// were found. It adds notes for the report to found, and returns the detected Kafka version.
+func (o *validateOptions) configureLinter(
+	app *cli.App, isFlagSet func(string) bool, found *validate.Found, paths []string,
+) (whichkafka.Result, error) {
+	settings, err := cli.LoadSettings(o.settingsFile)
+	if err != nil {
+		return whichkafka.Result{}, err
+	}
+	if err := checkIgnoredRules(o.Ignored); err != nil {
+		return whichkafka.Result{}, err
+	}
+	overrides, err := o.parseOverrides()
+	if err != nil {
+		return whichkafka.Result{}, err
+	}
+	o.applySettings(settings, isFlagSet)
+	o.Profile, err = parseProfile(o.profile)
+	if err != nil {
+		return whichkafka.Result{}, err
+	}
+
+	o.Reading = o.newReadingOptions(app, found, overrides)
+	o.Partial = o.Partial || found.Partial
+	o.Metas = found.Metas
+
+	detected, err := o.detectRelease(app, found, paths)
+	if err != nil {
+		return whichkafka.Result{}, err
+	}
+	o.Release = detected.Release
+	o.Patch = detected.Patch
+	o.ReleaseAssumed = detected.Guess != ""
+	adjustSourceReleases(found, detected)
+
+	if o.upgradeTo != "" {
+		o.UpgradeTo, err = parseUpgradeTarget(o.upgradeTo, detected.Release)
+		if err != nil {
+			return whichkafka.Result{}, err
+		}
+	}
+	if o.disk {
+		o.Metas = append(o.Metas, validate.ReadMetasOnDisk(fsx.OS{}, found, detected.Release, o.Reading)...)
+		checker := &diskChecker{app: app, detected: detected, overrides: overrides, metas: o.Metas}
+		o.Forecast = checker.check
+	}
+	return detected, nil
+}
+
+// checkIgnoredRules returns a usage error unless each value of --ignore names a rule.
+func checkIgnoredRules(rules []string) error {
+	for _, rule := range rules {
+		if err := validate.CheckSlug(rule); err != nil {
+			return cli.UsageError(fmt.Errorf("--ignore: %w", err), "")
+		}
+	}
+	return nil
+}
+
+// parseOverrides returns the values of --set.
+func (o *validateOptions) parseOverrides() ([]config.Property, error) {
+	overrides, err := o.overrides.Properties()
+	if err != nil {
+		return nil, err
+	}
+	if len(overrides) > 0 && o.fix {
+		return nil, cli.UsageError(errors.New("--fix cannot be used with --set"),
+			"remove --set, so that the fixes are based only on the content of the files")
+	}
+	return overrides, nil
+}
+
+// applySettings passes the content of the settings file to the linter, and uses it for the
+// flags that were not passed. settings is nil if there is no such file.
+func (o *validateOptions) applySettings(settings *validate.Settings, isFlagSet func(string) bool) {
+	if settings == nil {
+		return
+	}
+
+	o.Settings = settings
+	if !isFlagSet("fail-on-unchecked") {
+		o.failOnUnchecked = settings.FailOnUnchecked
+	}
+	if !isFlagSet("profile") {
+		o.profile = settings.Profile
+	}
+}
+
+// parseProfile returns the named profile. An empty name selects the default profile.
+func parseProfile(name string) (validate.Profile, error) {
+	switch profile := validate.Profile(name); profile {
+	case "":
+		return validate.DefaultProfile, nil
+	case validate.DefaultProfile, validate.Production:
+		return profile, nil
+	default:
+		return "", cli.UsageError(fmt.Errorf("invalid profile %q: must be default or production", name), "")
+	}
+}
+
+// newReadingOptions returns the value of [validate.Options.Reading] that applies --resolve
+// and --set to each file, or nil if neither flag was passed. Where a flag has only a limited
+// effect, it adds a note to found.
+func (o *validateOptions) newReadingOptions(
+	app *cli.App, found *validate.Found, overrides []config.Property,
+) func(path string) config.Options {
+	hasOverrides := len(overrides) > 0
+	if !o.resolve && !hasOverrides {
+		return nil
+	}
+
+	// Each file's ${...} references are resolved with the permissions that are safe for it.
+	byPath := map[string]config.Options{}
+	if o.resolve {
+		for _, source := range found.Sources {
+			byPath[source.Path] = app.ReferenceOptions(source.Authority)
+			if source.Authority.Restricted() && config.HasReference(string(source.Text)) {
+				found.Notes = append(found.Notes, source.Path+
+					": ${...} references were resolved without root's permissions and environment, because other "+
+					"users can write to the file")
+			}
+		}
+	}
+	if hasOverrides && slices.ContainsFunc(found.Sources, isFromManifest) {
+		found.Notes = append(found.Notes, "--set applies only to .properties files, not to Compose files or manifests")
+	}
+
+	return func(path string) config.Options {
+		options := byPath[path]
+		if hasOverrides {
+			options.Overrides = overrides
+		}
+		return options
+	}
+}
+
+// isFromManifest reports whether a source was derived from a Compose file or a manifest.
+func isFromManifest(source validate.Source) bool {
+	return source.Container.Lines != nil
+}
+
+// detectRelease returns the Kafka version to check against. If none is found, the result is
+// a guess, which is not an error.
+func (o *validateOptions) detectRelease(
+	app *cli.App, found *validate.Found, paths []string,
+) (whichkafka.Result, error) {
+	hints := whichkafka.Sources{
+		Flag:      o.kafkaVersion,
+		LookupEnv: app.LookupEnv,
+		Images:    found.CommonRelease(),
+		Paths:     paths,
+	}
+	if o.Settings != nil {
+		hints.Settings = o.Settings.KafkaVersion
+		hints.SettingsName = validate.SettingsName
+	}
+
+	detected, err := app.FindKafkaVersion(hints)
+	if err != nil {
+		return whichkafka.Result{}, cli.UsageError(err, "")
+	}
+	return detected, nil
+}
+
+// adjustSourceReleases decides which sources are checked against a Kafka version of their
+// own instead of the detected one. If any source depends on a guess, it adds a note to found.
+func adjustSourceReleases(found *validate.Found, detected whichkafka.Result) {
+	if detected.Guess != "" {
+		found.AssumeZooKeeperVersion()
+		usesGuess := func(source validate.Source) bool { return source.Err == nil && source.Release == nil }
+		if slices.ContainsFunc(found.Sources, usesGuess) {
+			found.Notes = append(found.Notes,
+				fmt.Sprintf("%s; assuming the latest version, Kafka %s (pass --kafka-version to change it)",
+					detected.Guess, detected.Release))
+		}
+		return
+	}
+
+	// A version that the user specified overrides the tags of individual images.
+	switch detected.From {
+	case whichkafka.Flag, whichkafka.Variable, validate.SettingsName:
+		for i := range found.Sources {
+			found.Sources[i].Release = nil
+		}
+	}
+}
+
+// parseUpgradeTarget parses the value of --upgrade-to, which must be newer than current.
+func parseUpgradeTarget(value string, current release.Release) (*release.Release, error) {
+	target, err := release.Parse(value)
+	if err != nil {
+		return nil, cli.UsageError(fmt.Errorf("--upgrade-to: %w", err), "")
+	}
+	if target <= current {
+		return nil, cli.UsageError(
+			fmt.Errorf("--upgrade-to %s must be newer than the current Kafka version, %s", target, current),
+			"pass a newer version to --upgrade-to, or correct the current version with --kafka-version")
+	}
+	return &target, nil
+}
