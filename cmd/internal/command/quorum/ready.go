@@ -86,15 +86,15 @@ func runReady(app *cli.App, t *target, wait time.Duration) error {
 			return err
 		}
 		if report.Ready || !app.Now().Before(deadline) {
-			err := app.Print(report, cli.Lines(describeChecks(report.Checks)))
-			return cli.Verdict(err, report.Ready)
+			printErr := app.Print(report, cli.Lines(describeChecks(report.Checks)))
+			return cli.Verdict(printErr, report.Ready)
 		}
 		time.Sleep(pollInterval)
 	}
 }
 
-// checkReady checks each listener of the target once. node and options are the results of
-// [target.read].
+// checkReady checks each listener of the target once. node is the configuration if the
+// target is a file. For an address, node is nil and options describes the connection.
 func (t *target) checkReady(app *cli.App, node *config.Node, options remote.Options) (readyJSON, error) {
 	// The listeners are determined anew for each check. Their credentials can come from the
 	// JAAS file of the node's process, which may start while the command waits.
@@ -130,13 +130,14 @@ func describeChecks(checks []quorum.Check) []string {
 func (t *target) listeners(
 	app *cli.App, node *config.Node, options remote.Options,
 ) ([]quorum.Listener, []quorum.Check, error) {
-	switch {
-	case node != nil:
+	if node != nil {
 		listeners, err := quorum.Listeners(node)
 		return listeners, nil, err
-	case !kube.IsAddress(t.File):
+	}
+	if !kube.IsAddress(t.File) {
 		const unknownID = -1 // a kafka:// address does not show the node ID
-		return []quorum.Listener{{Self: quorum.Member{ID: unknownID}, Options: options}}, nil, nil
+		listener := quorum.Listener{Self: quorum.Member{ID: unknownID}, Options: options}
+		return []quorum.Listener{listener}, nil, nil
 	}
 
 	workload, err := app.FindWorkload(t.File)
@@ -153,7 +154,7 @@ func (t *target) listeners(
 func listenersOfPods(
 	workload *kube.Workload, options remote.Options, hasRoleConfig bool,
 ) (listeners []quorum.Listener, unchecked []quorum.Check) {
-	var controllerProtocol string
+	var controllerProtocol string // of the first controller; empty if the workload has none
 	for _, controller := range workload.ControllerListeners() {
 		if controllerProtocol == "" {
 			controllerProtocol = controller.Protocol
@@ -161,7 +162,8 @@ func listenersOfPods(
 		listeners = append(listeners, newPodListener("controller", controller, options))
 	}
 
-	// --command-config has the settings for only one security protocol.
+	// --command-config has the settings for only one security protocol. Without separate
+	// settings for brokers, a broker that uses another protocol cannot be checked.
 	requiresSameProtocol := !hasRoleConfig && controllerProtocol != ""
 	for _, broker := range workload.BrokerListeners() {
 		if requiresSameProtocol && broker.Protocol != controllerProtocol {

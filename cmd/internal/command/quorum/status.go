@@ -97,33 +97,45 @@ func runStatus(app *cli.App, t *target) error {
 	ctx := context.Background()
 	status, err := quorum.Describe(ctx, cluster, cluster.Servers()...)
 	if err != nil {
-		// Monitoring needs a metric for a quorum without a leader. A failure to write the
-		// metric is less important than err.
+		// Monitoring needs a metric for a quorum without a leader, which Describe reports
+		// as an error with the exit code for findings.
 		hasNoLeader := cli.ExitCode(err) == int(cli.ExitFindings)
 		if hasNoLeader && app.Output == outputOpenMetrics {
-			_ = writeMetrics(app.Out, statusJSON{})
+			_ = writeMetrics(app.Out, statusJSON{}) // err matters more than a failed write
 		}
 		return err
 	}
 
-	report := statusJSON{Version: 1, Status: status, FaultTolerance: max(0, status.SpareVoters())}
-	origin := app.OriginOf(t.File, status)
-	place := finding.Place{File: remote.Scheme + cluster.Servers()[0]}
-	if kube.IsAddress(t.File) {
-		place.File = t.File
-	}
-	probes := quorum.Probe(ctx, cluster, status)
-
-	// With a node's configuration file, an unreachable controller is always a problem.
+	// With a node's configuration file, kraftctl connects as that node would, so an
+	// unreachable controller is always a problem.
 	asNode := node != nil
-	report.Findings, report.NotChecked = quorum.Assess(status, probes, origin, place, asNode)
+	origin := app.OriginOf(t.File, status)
+	place := findingPlace(t.File, cluster)
+	probes := quorum.Probe(ctx, cluster, status)
+	findings, notChecked := quorum.Assess(status, probes, origin, place, asNode)
 
+	report := statusJSON{
+		Version:        1,
+		Status:         status,
+		FaultTolerance: max(0, status.SpareVoters()),
+		Findings:       findings,
+		NotChecked:     notChecked,
+	}
 	if app.Output == outputOpenMetrics {
 		err = writeMetrics(app.Out, report)
 	} else {
 		err = app.Print(report, func(out io.Writer) error { return printStatus(out, text.Escaped(report)) })
 	}
 	return cli.Verdict(err, len(report.Findings) == 0)
+}
+
+// findingPlace returns the location that the findings name: the argument if it is a k8s://
+// address, and otherwise the address of the cluster's first server.
+func findingPlace(argument string, cluster *remote.Cluster) finding.Place {
+	if kube.IsAddress(argument) {
+		return finding.Place{File: argument}
+	}
+	return finding.Place{File: remote.Scheme + cluster.Servers()[0]}
 }
 
 // printStatus writes the text form of a report whose strings have been escaped.
@@ -158,11 +170,12 @@ func printReplicaTable(out io.Writer, status *quorum.Status) error {
 	table := tabwriter.NewWriter(out, 0, 0, padding, ' ', 0)
 	fmt.Fprintln(table, "NODE\tROLE\tLAG\tLAST CONTACT\tDIRECTORY ID\tENDPOINTS")
 	for i, replica := range slices.Concat(status.Voters, status.Observers) {
+		isVoter := i < len(status.Voters)
 		var role string
 		switch {
 		case replica.ID == status.LeaderID:
 			role = "leader"
-		case i < len(status.Voters):
+		case isVoter:
 			role = "voter"
 		default:
 			role = "observer"
@@ -181,8 +194,9 @@ func formatAge(millis int64) string {
 	if millis < 0 {
 		return "unknown"
 	}
+	const precision = 100 * time.Millisecond
 	age := time.Duration(millis) * time.Millisecond
-	return age.Round(100*time.Millisecond).String() + " ago"
+	return age.Round(precision).String() + " ago"
 }
 
 //go:embed metrics.tmpl

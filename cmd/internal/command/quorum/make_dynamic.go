@@ -1,0 +1,104 @@
+package quorum
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/mattn/go-isatty"
+	"github.com/spf13/cobra"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// makeDynamicFlags holds the flags of quorum make-dynamic.
+type makeDynamicFlags struct {
+	changeFlags
+	yes bool
+}
+
+// newMakeDynamic returns the quorum make-dynamic command.
+func newMakeDynamic(app *cli.App) *cobra.Command {
+	f := &makeDynamicFlags{}
+	cmd := &cobra.Command{
+		Use:     "make-dynamic -c FILE | kafka://HOST:PORT | k8s://NAMESPACE/NAME",
+		Aliases: []string{"upgrade"}, // the former name, which users mistook for a Kafka upgrade
+		Short:   "Convert a static quorum to a dynamic quorum",
+		Long: `Convert a static quorum to a dynamic quorum (kraft.version 1), so that you can add and remove voters
+with 'kraftctl quorum join' and 'kraftctl quorum leave'.
+
+The conversion cannot be undone, so the command asks for confirmation. Pass --yes in scripts.
+
+Requirements:
+  - All controllers run Kafka 4.1 or later. The command refuses to run on Kafka 3.9 and 4.0, because
+    those versions report success without converting the quorum.
+  - All controllers still have controller.quorum.voters set.
+  - You have the Alter permission on the cluster, and DescribeConfigs to check node configurations.
+
+After the conversion, the command lists the nodes that you must reconfigure and restart, in order.
+Run the command again at any time to see the remaining steps. To include the brokers in the list,
+connect through a broker's address.
+
+Exit codes:
+  0  the quorum was converted, or was already dynamic
+  1  the command timed out; run it again
+  2  invalid arguments or configuration, or a controller's Kafka version is too old`,
+		Example: `  kraftctl quorum make-dynamic -c /etc/kafka/server.properties --dry-run
+  kraftctl quorum make-dynamic kafka://broker1:9092`,
+		RunE: func(*cobra.Command, []string) error {
+			return f.run(app, func(ctx context.Context, c *remote.Cluster, _ *config.Node) (*quorum.Change, error) {
+				return f.makeDynamic(ctx, app, c)
+			})
+		},
+	}
+	f.register(app, cmd)
+	cmd.Flags().BoolVar(&f.yes, "yes", false, "skip the confirmation prompt")
+	return cmd
+}
+
+// makeDynamic converts the quorum after the user has confirmed. It starts with a dry run, so
+// that the user is not prompted if the quorum is already dynamic.
+func (f *makeDynamicFlags) makeDynamic(ctx context.Context, app *cli.App, c *remote.Cluster) (*quorum.Change, error) {
+	const planOnly = true
+	planned, planErr := quorum.MakeDynamic(ctx, c, planOnly)
+	if f.dryRun {
+		return planned, planErr
+	}
+	if planErr == nil && !planned.Changed {
+		return planned, nil // the quorum is already dynamic
+	}
+
+	// planErr is not returned here, because the conversion repeats the same checks.
+	if !f.yes {
+		if err := confirm(app, "Converting to a dynamic quorum cannot be undone."); err != nil {
+			return nil, err
+		}
+	}
+	return quorum.MakeDynamic(ctx, c, f.dryRun)
+}
+
+// confirm prints a warning and asks the user whether to continue. It returns a usage error
+// unless standard input is a terminal and the answer is "yes".
+func confirm(app *cli.App, warning string) error {
+	in, ok := app.In.(*os.File)
+	if !ok || !isatty.IsTerminal(in.Fd()) {
+		return cli.UsageError(fmt.Errorf("confirmation is required. %s", warning),
+			"pass --yes to confirm, or --dry-run to preview the change")
+	}
+
+	resumeProgress := app.Progress.Pause()
+	defer resumeProgress()
+
+	fmt.Fprintf(app.Err, "%s Continue? (yes/no) ", warning)
+	answer, _ := bufio.NewReader(in).ReadString('\n') // the end of the input means no
+	if strings.TrimSpace(answer) != "yes" {
+		return cli.UsageError(errors.New("nothing was changed"), "run the command again and enter 'yes' to confirm")
+	}
+	return nil
+}

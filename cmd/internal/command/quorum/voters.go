@@ -1,0 +1,126 @@
+// This file implements the commands that add and remove voters: quorum join and quorum leave.
+
+package quorum
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// newJoin returns the quorum join command.
+func newJoin(app *cli.App) *cobra.Command {
+	f := &changeFlags{}
+	cmd := &cobra.Command{
+		Use:   "join -c FILE",
+		Short: "Add a running controller as a voter, or re-add it after a disk replacement",
+		Long: `Add a running controller as a voter of a dynamic quorum. Run this command on that controller's
+machine, and pass its configuration file with -c.
+
+The command waits until the controller has caught up with the leader, and then adds it. If the
+controller is already a voter, nothing changes.
+
+After a disk replacement, the quorum still lists the controller with its old directory ID. The
+command removes that old entry first. This requires the other voters to form a majority.
+
+Requires Kafka 3.9 or later, a dynamic quorum (kraft.version 1) and the Alter permission on the
+cluster.
+
+Exit codes:
+  0  the controller was added, or was already a voter
+  1  the command timed out; run it again
+  2  invalid arguments or configuration
+  3  the controller belongs to a different cluster, or the other voters do not form a majority`,
+		Example: `  kraftctl quorum join -c /etc/kafka/server.properties
+  kraftctl quorum join -c server.properties --output json | jq .changed`,
+		RunE: func(*cobra.Command, []string) error { return f.run(app, f.join) },
+	}
+	f.register(app, cmd)
+	return cmd
+}
+
+// join is the [changeFunc] of quorum join.
+func (f *changeFlags) join(ctx context.Context, cluster *remote.Cluster, node *config.Node) (*quorum.Change, error) {
+	if node == nil {
+		return nil, cli.UsageError(
+			errors.New("'quorum join' requires the controller's configuration file, not an address"),
+			"run 'kraftctl quorum join -c FILE' on the controller's machine")
+	}
+	if !node.IsController() {
+		return nil, cli.UsageError(fmt.Errorf("%s: process.roles does not include controller", f.File),
+			"only controllers can be voters; pass a controller's configuration file")
+	}
+
+	member, err := Member(node)
+	if err != nil {
+		return nil, err
+	}
+	return quorum.Join(ctx, cluster, member, f.dryRun)
+}
+
+// leaveFlags holds the flags of quorum leave.
+type leaveFlags struct {
+	changeFlags
+	nodeID int32 // -1 if --node was not passed
+}
+
+// newLeave returns the quorum leave command.
+func newLeave(app *cli.App) *cobra.Command {
+	f := &leaveFlags{}
+	cmd := &cobra.Command{
+		Use:   "leave -c FILE | (kafka://HOST:PORT | k8s://NAMESPACE/NAME) --node ID",
+		Short: "Remove a controller from the voters of a dynamic quorum",
+		Long: `Remove a controller from the voters of a dynamic quorum. Use this command before you decommission a
+controller, or after one is permanently lost. A removed controller that is still running becomes an
+observer.
+
+Select the controller in one of two ways:
+  - Pass the controller's configuration file with -c.
+  - Pass the cluster's address as kafka://HOST:PORT or k8s://NAMESPACE/NAME, and the controller's
+    ID with --node.
+
+When to stop the controller depends on its controller.quorum.auto.join.enable setting:
+  - If it is false (the default), remove the controller first and stop it afterward. Stopping it
+    first could cost the quorum its majority, and then the voters cannot be changed.
+  - If it is true, stop the controller first and then remove it with --node. Otherwise, the
+    controller would add itself as a voter again.
+
+Requires Kafka 3.9 or later, a dynamic quorum (kraft.version 1) and the Alter permission on the
+cluster.
+
+Exit codes:
+  0  the controller was removed, or was not a voter
+  1  the command timed out; run it again
+  2  invalid arguments or configuration
+  3  the controller was not removed, because the remaining voters would not form a majority`,
+		Example: `  kraftctl quorum leave -c /etc/kafka/server.properties
+  kraftctl quorum leave kafka://controller1:9093 --node 3
+  kraftctl quorum leave k8s://prod/kafka --node 3`,
+		RunE: func(*cobra.Command, []string) error { return f.run(app, f.leave) },
+	}
+	f.register(app, cmd)
+	cli.RegisterNodeID(cmd.Flags(), &f.nodeID, "node",
+		"node `ID` of the controller to remove (default: node.id in the -c file)")
+	return cmd
+}
+
+// leave is the [changeFunc] of quorum leave. --node takes precedence over the node ID in
+// the configuration file.
+func (f *leaveFlags) leave(ctx context.Context, cluster *remote.Cluster, node *config.Node) (*quorum.Change, error) {
+	switch {
+	case f.nodeID >= 0:
+		return quorum.Leave(ctx, cluster, f.nodeID, f.dryRun)
+	case node != nil:
+		return quorum.Leave(ctx, cluster, node.NodeID, f.dryRun)
+	default:
+		return nil, cli.UsageError(errors.New("no controller to remove was specified"),
+			"pass --node ID; 'kraftctl quorum status' lists the voters")
+	}
+}
