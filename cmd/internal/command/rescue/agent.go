@@ -98,7 +98,8 @@ func collectForAgent(app *cli.App) error {
 	return err
 }
 
-// newAgentRequest decides which directories to collect.
+// newAgentRequest decides which directories to collect: those in the node's configuration if
+// it is plausible, and otherwise those that a search of the volumes finds.
 func newAgentRequest(received *kube.CollectRequest) (collection.Request, error) {
 	// An agent that is older than its caller may not know the caller's version.
 	version, err := release.Parse(received.KafkaVersion)
@@ -119,11 +120,7 @@ func newAgentRequest(received *kube.CollectRequest) (collection.Request, error) 
 	if received.Config != "" {
 		options := config.Options{File: received.ConfigName, Release: version, Disk: disk}
 		parsed := collect.ParseConfig([]byte(received.Config), options)
-		isConfigured := func(dir string) bool {
-			isSame := func(other string) bool { return fsx.Same(disk, dir, other) }
-			return slices.ContainsFunc(parsed.Node.Directories(), isSame)
-		}
-		if len(found) == 0 || slices.ContainsFunc(found, isConfigured) {
+		if len(found) == 0 || listsAnyDirectory(parsed.Node, found, disk) {
 			request.Config = parsed
 			return request, nil
 		}
@@ -141,6 +138,17 @@ func newAgentRequest(received *kube.CollectRequest) (collection.Request, error) 
 	}
 }
 
+// listsAnyDirectory reports whether any of dirs is one of the log directories of node.
+func listsAnyDirectory(node *config.Node, dirs []string, disk fsx.FS) bool {
+	for _, dir := range dirs {
+		isSame := func(configured string) bool { return fsx.Same(disk, dir, configured) }
+		if slices.ContainsFunc(node.Directories(), isSame) {
+			return true
+		}
+	}
+	return false
+}
+
 // receivePlan stores the recovery files from standard input next to logDir. If
 // requireStopped is true, it fails if Kafka is running on logDir, and holds Kafka's lock on
 // that directory while it writes.
@@ -151,7 +159,7 @@ func receivePlan(app *cli.App, logDir string, requireStopped bool) error {
 			return err
 		}
 		defer lock.Close()
-		if holder != "" {
+		if holder != "" { // another process has the lock
 			return fault.New(fault.Conflict, "", "Kafka is running on log directory %s; nothing was written", logDir)
 		}
 	}

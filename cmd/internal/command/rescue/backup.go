@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -27,7 +28,7 @@ const backupRetryPause = 20 * time.Millisecond
 // backupFlags holds the flags of the backup command.
 type backupFlags struct {
 	backup.Options
-	series  backupSeries
+	series  backupSeries // --out, --report and --keep
 	dryRun  bool
 	stopped bool // require that Kafka is not running on the directory
 }
@@ -133,28 +134,26 @@ func runBackup(app *cli.App, dir string, flags *backupFlags) (err error) {
 		}
 	}
 
-	targets, log, err := openBackupSource(app, dir)
+	src, log, err := openBackupSource(app, dir)
 	if err != nil {
 		return err
 	}
 
 	// Holding Kafka's lock also keeps the node from starting during the backup.
 	if flags.stopped {
-		lock, err := fsx.OS{}.LockNode(filepath.FromSlash(log.LogDir().Path))
-		if err != nil {
-			return &cli.ExitError{
-				Code: cli.ExitConflict,
-				Err:  err,
-				Hint: "wait until the node has stopped, then run the command again",
-			}
+		lock, lockErr := lockStoppedNode(log)
+		if lockErr != nil {
+			return lockErr
 		}
 		defer func() { err = errors.Join(err, lock.Close()) }()
 	}
 
+	options := flags.Options
+	options.Pause = func(attempt int) { time.Sleep(time.Duration(attempt) * backupRetryPause) }
+
+	// Take calls the function again if the files of a running node change while they are read.
 	report := &backupReport{Version: 1, Source: dir, Archive: paths.out, DryRun: flags.dryRun}
-	src := targets.List[0].Src
-	flags.Pause = func(attempt int) { time.Sleep(time.Duration(attempt) * backupRetryPause) }
-	err = backup.Take(src.FS, log.Dir, src.Path("."), flags.Options, func(plan *backup.Plan) error {
+	err = backup.Take(src.FS, log.Dir, src.Path("."), options, func(plan *backup.Plan) error {
 		report.Details = &plan.Details
 		report.Files = plan.Files.Entries()
 		if flags.dryRun {
@@ -174,6 +173,19 @@ func runBackup(app *cli.App, dir string, flags *backupFlags) (err error) {
 	return errors.Join(app.Print(report, cli.Text(report.text())), pruneErr)
 }
 
+// lockStoppedNode takes Kafka's lock on the directory of log. It fails if the node is running.
+func lockStoppedNode(log *metalog.Log) (io.Closer, error) {
+	lock, err := fsx.OS{}.LockNode(filepath.FromSlash(log.LogDir().Path))
+	if err != nil {
+		return nil, &cli.ExitError{
+			Code: cli.ExitConflict,
+			Err:  err,
+			Hint: "wait until the node has stopped, then run the command again",
+		}
+	}
+	return lock, nil
+}
+
 // writeBackup writes and verifies the archive, and completes report from its manifest.
 func writeBackup(app *cli.App, plan *backup.Plan, paths outputPaths, report *backupReport) error {
 	write := func(w io.Writer) (archive.Manifest, error) {
@@ -188,9 +200,9 @@ func writeBackup(app *cli.App, plan *backup.Plan, paths outputPaths, report *bac
 	return paths.writeArchive(stage.Secret, report, write, check)
 }
 
-// openBackupSource opens the metadata log at path. It returns a usage error if path
-// contains more than one.
-func openBackupSource(app *cli.App, path string) (*cli.Targets, *metalog.Log, error) {
+// openBackupSource opens path, and returns it with the metadata log that it contains. It
+// returns a usage error if there is more than one log.
+func openBackupSource(app *cli.App, path string) (*source.Source, *metalog.Log, error) {
 	targets, logs, err := cli.OpenLogs(app, []string{path}, cli.OneLogPerNode)
 	if err != nil {
 		return nil, nil, err
@@ -202,7 +214,7 @@ func openBackupSource(app *cli.App, path string) (*cli.Targets, *metalog.Log, er
 			path, len(logs), text.JoinFirstTen(dirs))
 		return nil, nil, cli.UsageError(err, "pass one of these log directories")
 	}
-	return targets, logs[0], nil
+	return targets.List[0].Src, logs[0], nil
 }
 
 // check returns a usage error if the flags are invalid for a backup of dir.

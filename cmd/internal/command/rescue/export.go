@@ -43,7 +43,7 @@ var exportObjectTypes = []string{"topics", "configs", "acls", "quotas", "users",
 type exportFlags struct {
 	export.Options
 	format       string
-	at           string
+	at           string // the point in the log to export; empty for its end
 	out          string
 	kafkaVersion string
 	topics       []string // names, IDs and globs; empty selects all topics
@@ -134,23 +134,21 @@ func (f *exportFlags) register(cmd *cobra.Command) {
 	flags.BoolVar(&f.ShowSecrets, "show-secrets", false, "include SCRAM keys and secret configuration values")
 }
 
-// check validates the flags for an export of objectType, and returns the Kafka version of
-// the target cluster.
-func (f *exportFlags) check(app *cli.App, objectType string) (release.Release, error) {
+// check returns a usage error if the flags are invalid for an export of objectType.
+func (f *exportFlags) check(objectType string) error {
 	if exportKinds[objectType] == nil {
-		return 0, cli.UsageError(fmt.Errorf("unknown object type %q", objectType),
+		return cli.UsageError(fmt.Errorf("unknown object type %q", objectType),
 			"specify one of "+strings.Join(exportObjectTypes, ", "))
 	}
-	if len(f.topics) > 0 && objectType != "topics" && objectType != "all" {
-		return 0, cli.UsageError(fmt.Errorf("cannot export %s for specific topics", objectType),
+	includesTopics := objectType == "topics" || objectType == "all"
+	if len(f.topics) > 0 && !includesTopics {
+		return cli.UsageError(fmt.Errorf("cannot export %s for specific topics", objectType),
 			"to export specific topics, run 'kraftctl export topics DIR TOPIC...'")
 	}
 	if f.format != formatCommands {
-		if err := f.rejectScriptFlags(); err != nil {
-			return 0, err
-		}
+		return f.rejectScriptFlags()
 	}
-	return app.ReleaseOr(f.kafkaVersion, release.Newest())
+	return nil
 }
 
 // rejectScriptFlags returns an error if a flag is set that affects only a generated script.
@@ -174,14 +172,16 @@ func (f *exportFlags) rejectScriptFlags() error {
 
 // runExport exports the objects of objectType from the metadata at path. An export from
 // corrupt metadata is still written, but results in exit code 1.
-func runExport(app *cli.App, objectType, path string, f *exportFlags) (err error) {
+func runExport(app *cli.App, objectType, path string, f *exportFlags) error {
 	// For a running cluster, --command-config is for kraftctl's own connection. Otherwise,
 	// the generated script passes it to Kafka's tools.
 	if !cli.IsCluster(path) {
 		f.CommandConfig = app.CommandConfig()
 	}
-
-	f.Release, err = f.check(app, objectType)
+	if err := f.check(objectType); err != nil {
+		return err
+	}
+	targetVersion, err := app.ReleaseOr(f.kafkaVersion, release.Newest())
 	if err != nil {
 		return err
 	}
@@ -209,26 +209,47 @@ func runExport(app *cli.App, objectType, path string, f *exportFlags) (err error
 			"which they were replaced with %s (for example, for %s)\n", path, release.Redacted, example)
 	}
 
-	f.Kinds, f.Topics, err = f.selectObjects(img, objectType)
+	options, err := f.newOptions(img, objectType, loader)
 	if err != nil {
 		return err
 	}
-	f.Origin = path
-	f.Tool = "kraftctl " + cli.VersionText()
+	options.Release = targetVersion
+	options.Origin = path
 
-	// Inconsistent and unknown records can make the state incomplete, as corruption can.
-	f.DamagedParts = loader.Damages + loader.Problems
-
-	if err := writeExport(app, img, f); err != nil {
+	if err := f.writeExport(app, img, options); err != nil {
 		return err
 	}
-	if f.DamagedParts == 0 {
-		return nil
+	if options.DamagedParts > 0 {
+		return incompleteExportError(loader.Path)
 	}
+	return nil
+}
+
+// newOptions returns the options for exporting objectType from img, which loader has read.
+func (f *exportFlags) newOptions(
+	img *image.Image, objectType string, loader *inspect.StateLoader,
+) (export.Options, error) {
+	kinds, topics, err := f.selectObjects(img, objectType)
+	if err != nil {
+		return export.Options{}, err
+	}
+
+	options := f.Options
+	options.Kinds = kinds
+	options.Topics = topics
+	options.Tool = "kraftctl " + cli.VersionText()
+
+	// Inconsistent and unknown records can make the state incomplete, as corruption can.
+	options.DamagedParts = loader.Damages + loader.Problems
+	return options, nil
+}
+
+// incompleteExportError returns the error for an export from the corrupt metadata at path.
+func incompleteExportError(path string) error {
 	return &cli.ExitError{
 		Code: cli.ExitFindings,
 		Err: fmt.Errorf("%s: the metadata is corrupt or incomplete, so exported objects may be missing or stale",
-			loader.Path),
+			path),
 		Hint: "run 'kraftctl inspect verify --replay' for details, or export from another node's log directory or a " +
 			"snapshot",
 	}
@@ -283,37 +304,27 @@ func (f *exportFlags) selectObjects(img *image.Image, objectType string) ([]expo
 	return exportKinds["topics"], slices.Compact(topics), nil
 }
 
-// writeExport writes the export to --out or standard output. For a script, it also prints
-// to standard error what the script cannot recreate.
-func writeExport(app *cli.App, img *image.Image, f *exportFlags) error {
-	var result export.Result
-	write := func(out io.Writer) (err error) {
-		switch f.format {
-		case cli.OutputYAML:
-			return export.WriteYAML(out, img, f.Options)
-		case cli.OutputJSON:
-			return export.WriteJSON(out, img, f.Options)
-		default:
-			result, err = export.WriteCommands(out, img, f.Options)
-			return err
-		}
-	}
-
-	var err error
-	switch {
-	case f.out != "":
-		err = cli.NewFile(f.out, f.ShowSecrets, write)
-	case f.format == formatCommands:
-		// app.Out escapes control characters, and a shell would not undo that.
-		err = write(app.RawOut())
+// writeExport writes the objects in the format that --output selects.
+func (f *exportFlags) writeExport(app *cli.App, img *image.Image, options export.Options) error {
+	switch f.format {
+	case cli.OutputYAML:
+		return f.writeOutput(app, func(w io.Writer) error { return export.WriteYAML(w, img, options) })
+	case cli.OutputJSON:
+		return f.writeOutput(app, func(w io.Writer) error { return export.WriteJSON(w, img, options) })
 	default:
-		err = write(app.Out)
+		return f.writeScript(app, img, options)
 	}
+}
+
+// writeScript writes the shell script, and prints to standard error what it cannot recreate.
+func (f *exportFlags) writeScript(app *cli.App, img *image.Image, options export.Options) error {
+	var result export.Result
+	err := f.writeOutput(app, func(w io.Writer) (err error) {
+		result, err = export.WriteCommands(w, img, options)
+		return err
+	})
 	if err != nil {
 		return err
-	}
-	if f.format != formatCommands {
-		return nil
 	}
 
 	fmt.Fprintf(app.Err, "kraftctl: the script contains %s\n", text.Count(result.Commands, "command"))
@@ -321,4 +332,17 @@ func writeExport(app *cli.App, img *image.Image, f *exportFlags) error {
 		fmt.Fprintf(app.Err, "kraftctl: note: the script cannot recreate %s\n", loss)
 	}
 	return nil
+}
+
+// writeOutput calls write with the --out file, or else with standard output.
+func (f *exportFlags) writeOutput(app *cli.App, write func(io.Writer) error) error {
+	switch {
+	case f.out != "":
+		return cli.NewFile(f.out, f.ShowSecrets, write)
+	case f.format == formatCommands:
+		// app.Out escapes control characters, and a shell would not undo that.
+		return write(app.RawOut())
+	default:
+		return write(app.Out)
+	}
 }

@@ -34,27 +34,10 @@ const defaultPlanName = recovery.DefaultOut + stage.JSONReportSuffix
 var errBrokenLink = errors.New("a broken symbolic link")
 
 // readPlanFile reads and verifies a plan. name is either the plan file or the seed
-// directory next to it. The result seed is the path of that directory, which need not exist.
-func readPlanFile(name string) (plan *recovery.Plan, seed string, err error) {
-	path := name
-	seed, isReport := strings.CutSuffix(name, stage.JSONReportSuffix)
-	if !isReport {
-		paths := outputPaths{out: seed}
-		path = paths.reportPrefix() + stage.JSONReportSuffix
-	}
-
-	file, err := fsx.OS{}.Open(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		if target, linkErr := os.Readlink(path); linkErr == nil {
-			return nil, "", fmt.Errorf("the recovery plan %s is %w to %q", path, errBrokenLink, target)
-		}
-		return nil, "", fmt.Errorf("cannot read the recovery plan: %w", err)
-	}
-	if err != nil {
-		return nil, "", err
-	}
-	defer file.Close()
-	data, err := io.ReadAll(io.LimitReader(file, maxPlanSize))
+// directory next to it. seedDir is the path of that directory, which need not exist.
+func readPlanFile(name string) (plan *recovery.Plan, seedDir string, err error) {
+	path, seedDir := locatePlan(name)
+	data, err := readPlanData(path)
 	if err != nil {
 		return nil, "", err
 	}
@@ -63,7 +46,33 @@ func readPlanFile(name string) (plan *recovery.Plan, seed string, err error) {
 	if err != nil {
 		return nil, "", fmt.Errorf("%s: %w", path, err)
 	}
-	return plan, seed, nil
+	return plan, seedDir, nil
+}
+
+// locatePlan returns the paths of a plan file and of its seed directory, given either one.
+func locatePlan(name string) (planFile, seedDir string) {
+	if dir, isPlanFile := strings.CutSuffix(name, stage.JSONReportSuffix); isPlanFile {
+		return name, dir
+	}
+	paths := outputPaths{out: name}
+	return paths.reportPrefix() + stage.JSONReportSuffix, name
+}
+
+// readPlanData returns the content of a plan file, up to maxPlanSize.
+func readPlanData(path string) ([]byte, error) {
+	file, err := fsx.OS{}.Open(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		if target, linkErr := os.Readlink(path); linkErr == nil {
+			return nil, fmt.Errorf("the recovery plan %s is %w to %q", path, errBrokenLink, target)
+		}
+		return nil, fmt.Errorf("cannot read the recovery plan: %w", err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+
+	return io.ReadAll(io.LimitReader(file, maxPlanSize))
 }
 
 // planHint returns the fix for an error from readPlanFile.
@@ -99,7 +108,8 @@ func findPlan(app *cli.App, node *config.Node, clusterID string) (latest *recove
 
 	for _, file := range files {
 		plan, seed, err := readPlanFile(file)
-		if errors.Is(err, recovery.ErrNotPlan) && filepath.Base(file) != defaultPlanName {
+		mustBePlan := filepath.Base(file) == defaultPlanName
+		if errors.Is(err, recovery.ErrNotPlan) && !mustBePlan {
 			continue // the report of another command, such as backup
 		}
 		if err != nil {
@@ -111,6 +121,8 @@ func findPlan(app *cli.App, node *config.Node, clusterID string) (latest *recove
 		if err := checkPlanOwner(file, node.MetadataLogDir); err != nil {
 			return nil, "", err
 		}
+
+		// Each recovery starts a higher Raft epoch than the ones before it.
 		if latest == nil || plan.Seed.Epoch > latest.Seed.Epoch {
 			latest = plan
 			latestSeed = seed
@@ -194,7 +206,6 @@ func listReports(app *cli.App, disk fsx.FS, dir string) ([]string, error) {
 // plan may be writable by everyone, as /tmp is.
 func checkPlanOwner(file, logDir string) error {
 	// On platforms without user IDs, OwnerOf returns 0, so every file is trusted.
-	const rootUID = 0
 	trusted := []int{rootUID, os.Geteuid()}
 	if info, err := os.Stat(logDir); err == nil {
 		uid, _ := fsx.OwnerOf(info)

@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -132,32 +133,35 @@ func runVersionCheck(app *cli.App, paths []string, opts *preflightOptions) error
 		return err
 	}
 
-	reports, err := checkLogs(app, logs, releases, opts)
+	reportsByDir, err := checkLogs(app, logs, releases, opts)
 	if err != nil {
 		return err
 	}
 
-	document := map[string]any{"version": 1, "reports": reports}
-	err = app.Print(document, cli.Text(preflightText(reports, len(releases))))
-	return cli.Verdict(err, allDirectoriesLoad(reports, len(releases)))
+	document := map[string]any{"version": 1, "reports": slices.Concat(reportsByDir...)}
+	err = app.Print(document, cli.Text(preflightText(reportsByDir, len(releases))))
+	return cli.Verdict(err, allDirectoriesLoad(reportsByDir))
 }
 
+// directoryReports are the reports about one log directory, one for each Kafka version.
+type directoryReports []*preflight.Report
+
 // allDirectoriesLoad reports whether every directory can be loaded by at least one of the
-// versions. reports has releaseCount consecutive elements for each directory.
-func allDirectoriesLoad(reports []*preflight.Report, releaseCount int) bool {
+// versions.
+func allDirectoriesLoad(reportsByDir []directoryReports) bool {
 	loads := func(r *preflight.Report) bool { return r.Verdict == preflight.Loads }
-	for dirReports := range slices.Chunk(reports, releaseCount) {
-		if !slices.ContainsFunc(dirReports, loads) {
+	for _, reports := range reportsByDir {
+		if !slices.ContainsFunc(reports, loads) {
 			return false
 		}
 	}
 	return true
 }
 
-// checkLogs checks every log against every version. The reports are grouped by log.
+// checkLogs checks every log against every version.
 func checkLogs(
 	app *cli.App, logs []*metalog.Log, releases []release.Release, opts *preflightOptions,
-) ([]*preflight.Report, error) {
+) ([]directoryReports, error) {
 	overrides, err := opts.overrides.Properties()
 	if err != nil {
 		return nil, err
@@ -172,26 +176,41 @@ func checkLogs(
 		}
 	}
 
-	var reports []*preflight.Report
+	var reportsByDir []directoryReports
 	for _, log := range logs {
-		verified := verify.Log(log)
-		for _, version := range releases {
-			options := preflight.Options{Release: version, Verified: verified}
-			var parsed *collect.Config
-			if file != nil {
-				parsed = file.Parse(version, overrides)
-				options.Config = parsed.Verdict
-			}
-
-			report, err := preflight.Check(log, options)
-			if err != nil {
-				return nil, err
-			}
-			if parsed != nil {
-				addVersionChangeFindings(app, report, parsed, version)
-			}
-			reports = append(reports, report)
+		reports, err := checkLog(app, log, releases, file, overrides)
+		if err != nil {
+			return nil, err
 		}
+		reportsByDir = append(reportsByDir, reports)
+	}
+	return reportsByDir, nil
+}
+
+// checkLog checks one log against every version. If file is not nil, it also checks that
+// configuration with the given overrides.
+func checkLog(
+	app *cli.App, log *metalog.Log, releases []release.Release, file *cli.Configuration, overrides []config.Property,
+) (directoryReports, error) {
+	verified := verify.Log(log) // the same for all versions
+
+	var reports directoryReports
+	for _, version := range releases {
+		options := preflight.Options{Release: version, Verified: verified}
+		var parsed *collect.Config
+		if file != nil {
+			parsed = file.Parse(version, overrides)
+			options.Config = parsed.Verdict
+		}
+
+		report, err := preflight.Check(log, options)
+		if err != nil {
+			return nil, err
+		}
+		if parsed != nil {
+			addVersionChangeFindings(app, report, parsed, version)
+		}
+		reports = append(reports, report)
 	}
 	return reports, nil
 }
@@ -209,19 +228,20 @@ func addVersionChangeFindings(app *cli.App, report *preflight.Report, parsed *co
 		Version: collect.Observe(version),
 		Nodes:   []collect.NodeRequest{{Config: collect.Observe(parsed), UsesJAASFile: app.UsesJAASFile()}},
 	})
-	cluster.Partial = true
+	cluster.Partial = true // the other nodes are unknown
 	report.Add(forecast.Run(cluster, forecast.VersionChange).Findings)
 }
 
 // preflightText returns the full reports if one version was checked, and otherwise one
 // line for each directory and version.
-func preflightText(reports []*preflight.Report, releaseCount int) string {
+func preflightText(reportsByDir []directoryReports, releaseCount int) string {
 	if releaseCount == 1 {
+		reports := slices.Concat(reportsByDir...)
 		return strings.Join(sliceutil.Map(reports, (*preflight.Report).Text), "\n")
 	}
 
 	var b strings.Builder
-	for dirReports := range slices.Chunk(reports, releaseCount) {
+	for _, dirReports := range reportsByDir {
 		b.WriteString(text.Escape(dirReports[0].Directory) + "\n")
 		for _, report := range dirReports {
 			b.WriteString(report.Line())

@@ -1,27 +1,18 @@
 package rescue
 
 import (
-	"fmt"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
-	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/stage"
-	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
 
-// recoverOptions holds the flags of the recover command. The package documentation explains
-// the terms plan and seed.
+// recoverOptions holds the flags of the recover command. The command first prints a plan.
+// With --apply, it creates the seed, which is a log directory with the recovered metadata
+// log. With --continue, it performs the plan's steps on one node.
 type recoverOptions struct {
 	outputPaths
 	recovery.Options
@@ -31,8 +22,8 @@ type recoverOptions struct {
 	endpoints []string
 	configs   []string
 
-	brokers []string // the values of --broker-dir
-	consent recovery.Consent
+	brokers []string         // the values of --broker-dir
+	consent recovery.Consent // the risks that the operator has accepted
 	rebuild rebuildFlags
 	apply   string // the hash of the plan to apply; empty to only print the plan
 
@@ -221,23 +212,21 @@ func runRecover(app *cli.App, args []string, o *recoverOptions) error {
 		}
 	}
 
-	hasPlan := false
-	err = o.withPlan(app, logArgs, func(plan *recovery.Plan) error {
-		hasPlan = true
-		switch {
-		case o.apply == "":
-			return printPlan(app, plan)
-		case writesToPods:
-			return o.applyToPods(app, pods, plan)
-		default:
-			return o.createSeed(app, plan)
-		}
-	})
-	if !hasPlan {
-		// Planning failed, perhaps because pods that lost their data are not in --dead.
+	plan, closePlan, err := o.openPlan(app, logArgs)
+	if err != nil {
+		// Planning may have failed because pods that lost their data are not in --dead.
 		return pods.explainUndeclaredLosses(err, o.Dead)
 	}
-	return err
+	defer closePlan()
+
+	switch {
+	case o.apply == "":
+		return printPlan(app, plan)
+	case writesToPods:
+		return o.applyToPods(app, pods, plan)
+	default:
+		return o.createSeed(app, plan)
+	}
 }
 
 // splitArguments separates the paths of metadata logs from the configuration files.
@@ -250,8 +239,8 @@ func (o *recoverOptions) splitArguments(args []string) (paths, configs []string,
 	return cli.SplitConfigs(args)
 }
 
-// planForPods makes the plan's steps refer to pods, if the pods can carry out a plan. If they
-// cannot, it returns an error for --apply, and otherwise prints a warning.
+// planForPods sets o.Pods, so that the plan's steps use kubectl commands. If a plan cannot be
+// applied to these pods, it returns an error for --apply, and otherwise prints a warning.
 func (o *recoverOptions) planForPods(app *cli.App, pods podNodes) error {
 	if err := pods.checkCanApply(); err != nil {
 		if o.apply != "" {
@@ -269,146 +258,4 @@ func printPlan(app *cli.App, plan *recovery.Plan) error {
 	const next = "Nothing was written. To recover the cluster, follow the steps above.\n"
 	err := app.Print(plan.Report(), cli.Text(recovery.Text(plan)+next))
 	return cli.Verdict(err, !plan.LosesData())
-}
-
-// readNodeConfig reads a node's configuration file, or standard input for "-", and checks
-// it against the detected Kafka version.
-func readNodeConfig(app *cli.App, name string) (*config.Verdict, error) {
-	file, err := app.ReadConfig(name)
-	if err != nil {
-		return nil, fmt.Errorf("--config: %w", err)
-	}
-
-	detected, err := app.DetectKafkaVersion(whichkafka.Sources{Paths: []string{name}})
-	if err != nil {
-		return nil, err
-	}
-	if detected.Guess == "" {
-		return file.Check(detected.Release), nil
-	}
-
-	// The version is unknown, and Kafka 3.x and 4.x each accept some configurations that the
-	// other rejects, so both are tried.
-	verdict := file.Check(release.Newest())
-	if verdict.Refusal != nil {
-		if older := file.Check(release.V3_9); older.Refusal == nil {
-			return older, nil
-		}
-	}
-	return verdict, nil
-}
-
-// planHash matches a valid value of --apply, which is a SHA-256 digest in hexadecimal.
-var planHash = text.LazyRegexp(`^[0-9a-f]{64}$`)
-
-// prepare parses the flags and reads the configuration files. It must precede withPlan.
-func (o *recoverOptions) prepare(app *cli.App) error {
-	app.SpillReplicas()
-
-	switch {
-	case o.Node < -1: // -1 means that --as-node was not passed
-		err := fmt.Errorf("invalid value %d for --as-node: must be a node ID (0 or greater)", o.Node)
-		return cli.UsageError(err, "")
-	case o.apply != "" && !planHash().MatchString(o.apply):
-		return cli.UsageError(fmt.Errorf("invalid value %q for --apply: must be a plan hash of 64 hexadecimal digits",
-			o.apply), "run the same command without --apply, and copy the hash from the line that starts with 'Plan'")
-	}
-
-	if err := o.parseDead(); err != nil {
-		return err
-	}
-	for _, value := range o.endpoints {
-		endpoint, err := recovery.ParseEndpoint(value)
-		if err != nil {
-			return cli.UsageError(err, "for example, --set-endpoint 1=CONTROLLER://controller1.example.com:9093")
-		}
-		o.Endpoints = append(o.Endpoints, endpoint)
-	}
-
-	// A file that Kafka would reject is accepted, as long as it identifies the node.
-	o.Configs = map[int32]config.Node{}
-	for _, name := range o.configs {
-		verdict, err := readNodeConfig(app, name)
-		if err != nil {
-			return cli.UsageError(err, "")
-		}
-		node := verdict.Node
-		if node.NodeID < 0 || len(node.Roles.Names()) == 0 {
-			return cli.UsageError(fmt.Errorf("configuration file %s must set node.id and process.roles", name), "")
-		}
-		o.Configs[node.NodeID] = *node
-	}
-
-	o.Out = o.out
-	return nil
-}
-
-// parseDead sorts the values of --dead into node IDs and directory IDs.
-func (o *recoverOptions) parseDead() error {
-	for _, value := range o.dead {
-		if nodeID, err := strconv.ParseInt(value, 10, 32); err == nil && nodeID >= 0 {
-			o.Dead = append(o.Dead, int32(nodeID))
-			continue
-		}
-
-		directoryID, err := clusterid.Parse(value)
-		if err != nil {
-			return cli.UsageError(fmt.Errorf("invalid value %q for --dead: must be a node ID or a directory ID", value),
-				"separate IDs with commas, for example --dead 2,3")
-		}
-		o.DeadDirectories = append(o.DeadDirectories, directoryID)
-	}
-	return nil
-}
-
-// createSeed writes the recovered metadata log to --out, provided that --apply matches the
-// plan's hash and the operator has accepted the plan's risks.
-func (o *recoverOptions) createSeed(app *cli.App, plan *recovery.Plan) error {
-	if err := plan.CheckApplicable(o.apply, o.consent); err != nil {
-		return err
-	}
-
-	ctx, stop := cli.Interruptible()
-	defer stop()
-	err := stage.Make(ctx, fsx.OS{}, plan.Work(o.out, o.reportPrefix()))
-	if err == nil {
-		return app.Print(plan.Report(), cli.Text(o.createdText(plan)))
-	}
-
-	// If an earlier run has applied the same plan, point to the next step.
-	existing, _, planErr := readPlanFile(o.out)
-	isAlreadyApplied := planErr == nil && existing.Hash == plan.Hash
-	if isAlreadyApplied && cli.ExitCode(err) == int(cli.ExitConflict) {
-		return &cli.ExitError{
-			Code: cli.ExitConflict,
-			Err:  err,
-			Hint: "pass a new or empty directory to --out, or continue with the existing directory, " +
-				"which already contains the result of this plan: " + o.continueCommand(),
-		}
-	}
-	return err
-}
-
-// createdText reports the directory that a plan has created, and the next command to run.
-func (o *recoverOptions) createdText(plan *recovery.Plan) string {
-	node := plan.Seed.NodeID
-	reports := stage.ReportPaths(o.reportPrefix())
-	textReport := reports[0]
-
-	content := "the recovered metadata log"
-	next := fmt.Sprintf("Do not start the controllers yet. First install the recovered log on node %d:", node)
-	if o.ClusterID != "" {
-		content = "the metadata log of the cloned cluster"
-		next = fmt.Sprintf(
-			"To start the clone, configure node %d as described in %s. Then install the log on that node:",
-			node, textReport)
-	}
-
-	return fmt.Sprintf("Created %s for node %d in directory %q (reports: %s).\n%s\n  %s\n",
-		content, node, o.out, strings.Join(reports, ", "), next, o.continueCommand())
-}
-
-// continueCommand returns the command to run on each node after the seed was created.
-func (o *recoverOptions) continueCommand() string {
-	return "kraftctl recover --continue " + text.ShellQuote(o.out) + " -c server.properties"
 }

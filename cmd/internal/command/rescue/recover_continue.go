@@ -1,6 +1,8 @@
 // This file implements the last phase of a recovery, which runs on each node: either as
-// 'recover --continue', or as part of 'ensure' in an init container. The seed is the
-// directory with the recovered metadata log, and a turn is a node's next step.
+// 'recover --continue', or as part of 'ensure' in an init container.
+//
+// The seed is the directory with the recovered metadata log. A [recovery.Turn] is the next
+// step for a node, which the plan derives from the state of its disks and of the cluster.
 
 package rescue
 
@@ -12,9 +14,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
@@ -22,40 +21,38 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/setup"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
-	"github.com/kraftctl/kraftctl/kraft/remote"
-	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
 
 // nodeRecovery performs the steps of a recovery on the machine of one node.
 type nodeRecovery struct {
-	*recoverOptions
-	app  *cli.App
-	plan *recovery.Plan
-	seed string // the directory of the recovered log, which exists only on the first node
-	file string // the node's configuration file
-	node *config.Node
-	disk fsx.FS
+	app        *cli.App
+	plan       *recovery.Plan
+	seedDir    string // the directory of the recovered log, which exists only on the first node
+	configFile string
+	node       *config.Node // the content of configFile
 
-	// owner is the user ID for the files that root creates. It is empty if the user is unknown,
-	// or if the command does not run as root.
+	wait   time.Duration // how long to wait for elections and replication
+	dryRun bool
+
+	// disk is the file system on which the steps are performed. If the command runs as root,
+	// the new files belong to the user ID in owner. Otherwise, or if that user is unknown,
+	// owner is empty.
+	disk  fsx.FS
 	owner string
 
 	// done describes the steps that this run has performed.
 	done []string
 
-	// The answer of the controllers is reused after a step that changes only the local disk,
-	// because querying lost controllers takes a long time.
-	hasQueried    bool
-	cluster       *recovery.Cluster // nil if the quorum has no leader
-	seedIsRunning bool              // a controller has reached the seed's epoch
+	// The last answer of the controllers. It is reused while answerIsCurrent is true, because
+	// querying lost controllers takes a long time.
+	answerIsCurrent bool
+	cluster         *recovery.Cluster // nil if the quorum has no leader
+	seedIsRunning   bool              // a controller has reached the Raft epoch of the seed
 }
 
 // runContinue performs a node's next steps, and prints what the operator has to do then.
@@ -70,11 +67,12 @@ func (o *recoverOptions) runContinue(app *cli.App) error {
 	}
 
 	if turn.Task == recovery.Start && !r.dryRun {
+		// The operator is about to start Kafka, so any empty directory must be formatted now.
 		hasLeader := turn.Leader >= 0
-		if err := r.ensure(hasLeader); err != nil {
+		if err := r.runEnsure(hasLeader); err != nil {
 			return err
 		}
-		writesAsRoot := r.owner == "" && os.Geteuid() == 0
+		writesAsRoot := r.owner == "" && os.Geteuid() == rootUID
 		if writesAsRoot && len(r.done) > 0 {
 			turn.Next = append(turn.Next, "The new files are owned by root. If Kafka runs as another user, change "+
 				"their owner with chown -R before you start Kafka.")
@@ -82,7 +80,7 @@ func (o *recoverOptions) runContinue(app *cli.App) error {
 	}
 
 	turn.Done = append(turn.Done, r.done...)
-	turn.Commands = append(turn.Commands, operatorCommands(turn.Task, r.file)...)
+	turn.Commands = append(turn.Commands, operatorCommands(turn.Task, r.configFile)...)
 	err = app.Print(turn, cli.Text(turn.Text()))
 	return cli.Verdict(err, turn.Continue)
 }
@@ -95,7 +93,7 @@ func (o *recoverOptions) newNodeRecovery(app *cli.App) (*nodeRecovery, error) {
 	}
 	file := o.configs[0]
 
-	plan, seed, err := readPlanFile(o.continueFrom)
+	plan, seedDir, err := readPlanFile(o.continueFrom)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, cli.UsageError(err, "pass the --out directory of 'kraftctl recover --apply', or the "+
 			stage.JSONReportSuffix+" file next to that directory, to --continue")
@@ -114,8 +112,21 @@ func (o *recoverOptions) newNodeRecovery(app *cli.App) (*nodeRecovery, error) {
 		return nil, cli.UsageError(err, "")
 	}
 
-	r := &nodeRecovery{recoverOptions: o, app: app, plan: plan, seed: seed, file: file, node: verdict.Node}
-	return r, r.findOwner()
+	disk, owner, err := diskForNewFiles(verdict.Node)
+	if err != nil {
+		return nil, err
+	}
+	return &nodeRecovery{
+		app:        app,
+		plan:       plan,
+		seedDir:    seedDir,
+		configFile: file,
+		node:       verdict.Node,
+		wait:       o.wait,
+		dryRun:     o.dryRun,
+		disk:       disk,
+		owner:      owner,
+	}, nil
 }
 
 // operatorCommands returns the shell commands for a task that kraftctl does not perform.
@@ -135,7 +146,8 @@ func operatorCommands(task recovery.Task, configFile string) []string {
 	}
 }
 
-// runSteps performs steps until the operator has to act, or until --wait has elapsed.
+// runSteps performs steps until the operator has to act, or until --wait has elapsed. It
+// returns the first step that it did not perform.
 func (r *nodeRecovery) runSteps() (*recovery.Turn, error) {
 	const minPause = 200 * time.Millisecond
 	deadline := r.app.Now().Add(r.wait)
@@ -143,11 +155,13 @@ func (r *nodeRecovery) runSteps() (*recovery.Turn, error) {
 
 	for {
 		started := r.app.Now()
-		machine, turn, err := r.nextTurn()
+		machine, proposed, err := r.nextTurn()
 		if err != nil {
 			return nil, err
 		}
-		turn, err = taken.PreventRepeat(turn, machine)
+
+		// A step that leaves the node unchanged would otherwise be repeated forever.
+		turn, err := taken.PreventRepeat(proposed, machine)
 		if err != nil {
 			return nil, err
 		}
@@ -155,23 +169,29 @@ func (r *nodeRecovery) runSteps() (*recovery.Turn, error) {
 		mayResolveItself := turn.Task == recovery.Wait || turn.Task == recovery.Unverified
 		switch {
 		case turn.Task == recovery.CheckOffsets:
+			// The next iteration compares the offsets with the plan.
 			r.cluster.EndOffsets, err = r.queryEndOffsets()
 			if err != nil {
 				return nil, err
 			}
+
 		case turn.ChangesNode() && !r.dryRun:
 			if err := r.perform(turn.Task, machine); err != nil {
 				return nil, err
 			}
 			taken.Add(turn.Task, machine)
 
-			// Of these steps, only joining the voters changes the state of the cluster.
-			r.hasQueried = turn.Task != recovery.Join
+			// Joining the voters changes the cluster. The other steps change only the disk.
+			if turn.Task == recovery.Join {
+				r.answerIsCurrent = false
+			}
+
 		case mayResolveItself && r.app.Now().Before(deadline):
 			// Each attempt reads the leader's entire log, so the pause is at least as long
 			// as the attempt took.
-			r.hasQueried = false
+			r.answerIsCurrent = false
 			time.Sleep(max(r.app.Now().Sub(started), minPause))
+
 		default:
 			return turn, nil
 		}
@@ -184,134 +204,42 @@ func (r *nodeRecovery) nextTurn() (*recovery.Machine, *recovery.Turn, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	if !r.hasQueried {
+	if !r.answerIsCurrent {
 		r.cluster, r.seedIsRunning, err = r.queryControllers()
 		if err != nil {
 			return nil, nil, err
 		}
-		r.hasQueried = true
+		r.answerIsCurrent = true
 	}
 
 	// Kafka locks its directories only some seconds after its process has started.
-	machine.Running = machine.Running || collect.HasProcess(r.file, r.node.MetadataLogDir)
+	if !machine.Running {
+		machine.Running = collect.HasProcess(r.configFile, r.node.MetadataLogDir)
+	}
 
 	// If this run has installed the log, no other plan can have replaced it.
-	machine.IsSuperseded = machine.IsSuperseded && len(r.done) == 0
+	if len(r.done) > 0 {
+		machine.IsSuperseded = false
+	}
 
 	turn, err := r.plan.Turn(machine, r.cluster, r.seedIsRunning)
 	return machine, turn, err
 }
 
-// queryControllers asks the controllers in the node's configuration. If there is no leader,
-// cluster is nil, and seedIsRunning reports whether a controller has reached the seed's epoch.
-func (r *nodeRecovery) queryControllers() (cluster *recovery.Cluster, seedIsRunning bool, err error) {
-	controllers := quorum.ControllerOptions(r.node)
-	client, err := r.app.Connect(controllers)
-	if err != nil {
-		return nil, false, err
-	}
-	defer client.Close()
-	ctx, stop := cli.Interruptible()
-	defer stop()
-
-	status, err := quorum.Describe(ctx, client, client.Servers()...)
-	if remote.IsClientError(err) || errors.Is(err, context.Canceled) {
-		return nil, false, err
-	}
-	if err != nil { // no leader was found
-		seedIsRunning, err = anyHasReachedEpoch(ctx, client, r.plan.Seed.Epoch)
-		return nil, seedIsRunning, err
-	}
-
-	app, end := r.app.Scope()
-	defer end()
-	log, err := cli.OpenCluster(app, controllers)
-	if err != nil {
-		return nil, false, err
-	}
-	cluster, err = r.plan.ReadCluster(status, log)
-	return cluster, false, err
-}
-
-// anyHasReachedEpoch reports whether a connected controller is in the given Raft epoch or
-// a later one.
-func anyHasReachedEpoch(ctx context.Context, controllers *remote.Cluster, epoch int32) (bool, error) {
-	for _, server := range controllers.Connected() {
-		current, err := controllers.CurrentEpoch(ctx, server)
-		if remote.IsClientError(err) {
-			return false, err
-		}
-		if err == nil && current >= epoch {
-			return true, nil
-		}
-	}
-	return false, nil
-}
-
-// queryEndOffsets asks the partition leaders for the end offsets that the plan has to check.
-// A failed query is part of the result. The error is set only if the command is interrupted.
-func (r *nodeRecovery) queryEndOffsets() (*recovery.EndOffsets, error) {
-	byLeader := map[int32][]remote.TopicPartition{}
-	for _, query := range r.plan.OffsetQueries(r.cluster) {
-		partition := remote.TopicPartition{Topic: query.Topic, Partition: query.Partition}
-		byLeader[query.Leader] = append(byLeader[query.Leader], partition)
-	}
-
-	ctx, stop := cli.Interruptible()
-	defer stop()
-
-	result := &recovery.EndOffsets{ByPartition: map[string]int64{}}
-	for _, leader := range sliceutil.SortedKeys(byLeader) {
-		offsets, err := r.queryLeader(ctx, r.cluster.State.Brokers[leader], byLeader[leader])
-		if ctx.Err() != nil {
-			return nil, ctx.Err()
-		}
-		if err != nil && result.Failure == "" {
-			result.Failure = err.Error()
-		}
-		for partition, offset := range offsets {
-			result.ByPartition[fmt.Sprintf("%s-%d", partition.Topic, partition.Partition)] = offset
-		}
-	}
-	return result, nil
-}
-
-// queryLeader connects to a broker as this node would, on the inter-broker listener.
-func (r *nodeRecovery) queryLeader(
-	ctx context.Context, broker *image.Broker, partitions []remote.TopicPartition,
-) (map[remote.TopicPartition]int64, error) {
-	listener := r.node.InterBrokerListenerName
-	isInterBroker := func(endpoint image.Endpoint) bool { return strings.EqualFold(endpoint.Name, listener) }
-	index := slices.IndexFunc(broker.Endpoints, isInterBroker)
-	if index < 0 {
-		return nil, fmt.Errorf("broker %d has no listener named %s", broker.ID, listener)
-	}
-	server := remote.Server(broker.Endpoints[index].Host, broker.Endpoints[index].Port)
-
-	options := remote.Options{Servers: []string{server}}
-	options.UseListener(r.node, listener)
-	client, err := r.app.Connect(options)
-	if err != nil {
-		return nil, err
-	}
-	defer client.Close()
-
-	return client.LogEndOffsets(ctx, server, r.node.NodeID, partitions)
-}
-
-// perform carries out a task that changes the node.
+// perform carries out a task that changes the node, and records it in r.done.
 func (r *nodeRecovery) perform(task recovery.Task, machine *recovery.Machine) error {
 	ctx, stop := cli.Interruptible()
 	defer stop()
 
 	switch task {
 	case recovery.PlaceSeed:
-		if info, err := os.Stat(r.seed); err != nil || !info.IsDir() {
-			return cli.UsageError(fmt.Errorf("cannot find the directory %q with the recovered metadata log", r.seed),
+		if info, err := os.Stat(r.seedDir); err != nil || !info.IsDir() {
+			return cli.UsageError(
+				fmt.Errorf("cannot find the directory %q with the recovered metadata log", r.seedDir),
 				"copy the directory created by 'kraftctl recover --apply' and its "+
 					stage.JSONReportSuffix+" file to this machine")
 		}
-		if err := r.plan.InstallSeed(ctx, machine, r.seed); err != nil {
+		if err := r.plan.InstallSeed(ctx, machine, r.seedDir); err != nil {
 			return err
 		}
 		r.done = append(r.done, "installed the recovered metadata log in log directory "+r.node.MetadataLogDir)
@@ -352,9 +280,9 @@ func (r *nodeRecovery) join(ctx context.Context) error {
 	return err
 }
 
-// ensure runs the ensure command, which formats the node's empty directories and checks that
-// the node can start.
-func (r *nodeRecovery) ensure(hasLeader bool) error {
+// runEnsure runs the ensure command, which formats the node's empty directories and checks
+// that the node can start. hasLeader is true if the recovered quorum has a leader.
+func (r *nodeRecovery) runEnsure(hasLeader bool) error {
 	args, err := r.ensureArguments(hasLeader)
 	if err != nil {
 		return err
@@ -366,9 +294,11 @@ func (r *nodeRecovery) ensure(hasLeader bool) error {
 	quiet.Out = &out
 	quiet.Err = &notes
 
-	cmd := setup.NewEnsure(&quiet, func(*setup.Start) (setup.Recovery, error) {
+	// The steps of the recovery are done, so ensure is only told their outcome.
+	reportOutcome := func(*setup.Start) (setup.Recovery, error) {
 		return setup.Recovery{HasPlan: true, StartsFirst: !hasLeader}, nil
-	})
+	}
+	cmd := setup.NewEnsure(&quiet, reportOutcome)
 	cmd.SilenceErrors = true
 	cmd.SilenceUsage = true
 	cmd.SetArgs(args)
@@ -389,13 +319,13 @@ func (r *nodeRecovery) ensure(hasLeader bool) error {
 
 // ensureArguments returns the command line with which ensure prepares the node.
 func (r *nodeRecovery) ensureArguments(hasLeader bool) ([]string, error) {
-	version, err := r.app.ReleaseOr("", r.plan.FormatRelease(), r.file)
+	version, err := r.app.ReleaseOr("", r.plan.FormatRelease(), r.configFile)
 	if err != nil {
 		return nil, err
 	}
 
 	args := []string{
-		"--config", r.file,
+		"--config", r.configFile,
 		"--cluster-id", r.plan.ClusterID,
 		"--kafka-version", version.String(),
 		"--output", "json",
@@ -413,42 +343,4 @@ func (r *nodeRecovery) ensureArguments(hasLeader bool) ([]string, error) {
 		args = append(args, "--owner", r.owner)
 	}
 	return args, nil
-}
-
-// findOwner sets r.disk and r.owner, so that the files that root creates belong to the owner
-// of the node's log directory. If root owns that directory, as on a Kubernetes volume, the
-// owner of its contents is used.
-func (r *nodeRecovery) findOwner() error {
-	r.disk = r.node.Disk
-	accessesAsRoot := os.Geteuid() == 0 && r.disk == (fsx.OS{})
-	if !accessesAsRoot {
-		return nil
-	}
-
-	// The directory of a new disk may not exist yet, so its nearest existing ancestor counts.
-	dir := r.node.MetadataLogDir
-	info, err := os.Stat(dir)
-	for err != nil && dir != fsx.Parent(dir) {
-		dir = fsx.Parent(dir)
-		info, err = os.Stat(dir)
-	}
-	if err != nil {
-		return err
-	}
-	if uid, _ := fsx.OwnerOf(info); uid != 0 {
-		r.owner = strconv.Itoa(uid)
-		r.disk, err = fsx.As(fsx.UserWithID(uid).WithReason("owns directory " + dir))
-		return err
-	}
-
-	contents := []string{metalog.PartitionDir, metaprops.Name, metaprops.Name + metaprops.RecoveringSuffix}
-	for _, name := range contents {
-		if info, err := os.Lstat(fsx.Join(r.node.MetadataLogDir, name)); err == nil {
-			uid, _ := fsx.OwnerOf(info)
-			r.owner = strconv.Itoa(uid)
-			r.disk = fsx.Owned{UID: uid, GID: -1} // -1 leaves the group unchanged
-			return nil
-		}
-	}
-	return nil
 }

@@ -32,14 +32,13 @@ func TestStepWithoutEffectIsNotRepeated(t *testing.T) {
 
 	logDir := filepath.Join(dir, "controller3")
 	r := &nodeRecovery{
-		recoverOptions: &recoverOptions{},
-		app:            cli.System(),
-		plan:           plan,
-		seed:           filepath.Join(dir, "seed"),
-		file:           filepath.Join(dir, "server.properties"),
-		node:           &config.Node{NodeID: 3, LogDirs: []string{logDir}, MetadataLogDir: logDir},
-		disk:           fsx.OS{},
-		hasQueried:     true, // do not connect to any controllers
+		app:             cli.System(),
+		plan:            plan,
+		seedDir:         filepath.Join(dir, "seed"),
+		configFile:      filepath.Join(dir, "server.properties"),
+		node:            &config.Node{NodeID: 3, LogDirs: []string{logDir}, MetadataLogDir: logDir},
+		disk:            fsx.OS{},
+		answerIsCurrent: true, // do not connect to any controllers
 	}
 	_, err = r.runSteps()
 

@@ -25,39 +25,51 @@ func NewEnsure(app *cli.App) *cobra.Command {
 	})
 }
 
-// resumeRecovery implements [setup.ResumeRecovery].
+// resumeRecovery implements [setup.ResumeRecovery]. It returns the zero value if no recovery
+// is in progress.
 func resumeRecovery(app *cli.App, start *setup.Start) (setup.Recovery, error) {
-	plan, seed, err := findPlan(app, start.Node, start.ClusterID)
-	if err != nil || plan == nil {
+	plan, seedDir, err := findPlan(app, start.Node, start.ClusterID)
+	if err != nil {
+		return setup.Recovery{}, err
+	}
+	if plan == nil {
+		return setup.Recovery{}, nil
+	}
+	disk, owner, err := diskForNewFiles(start.Node)
+	if err != nil {
 		return setup.Recovery{}, err
 	}
 
 	r := &nodeRecovery{
-		recoverOptions: &recoverOptions{wait: start.Wait, dryRun: start.DryRun},
-		app:            app,
-		plan:           plan,
-		seed:           seed,
-		file:           start.Node.File,
-		node:           start.Node,
+		app:        app,
+		plan:       plan,
+		seedDir:    seedDir,
+		configFile: start.Node.File,
+		node:       start.Node,
+		wait:       start.Wait,
+		dryRun:     start.DryRun,
+		disk:       disk,
+		owner:      owner,
 	}
 	startsFirst, err := r.prepareStart()
 
 	// A plan that is left over from a finished recovery must not keep the node from
 	// starting. The usual checks of ensure apply instead.
 	isRefused := fault.KindOf(err) == fault.Conflict
-	if isRefused && r.cluster != nil && plan.IsCompleteFor(r.node.NodeID, r.cluster) {
+	hasLeader := r.cluster != nil
+	if isRefused && hasLeader && plan.IsCompleteFor(r.node.NodeID, r.cluster) {
 		return setup.Recovery{}, nil
 	}
-	return setup.Recovery{HasPlan: plan.HasNode(r.node.NodeID), StartsFirst: startsFirst}, err
+	if err != nil {
+		return setup.Recovery{}, err
+	}
+	return setup.Recovery{HasPlan: plan.HasNode(r.node.NodeID), StartsFirst: startsFirst}, nil
 }
 
 // prepareStart performs the steps that precede the start of the node, and returns an error
 // unless the node may start now. startsFirst is true if it starts before a leader is elected.
 func (r *nodeRecovery) prepareStart() (startsFirst bool, err error) {
-	if err := r.findOwner(); err != nil {
-		return false, err
-	}
-
+	planFile := r.seedDir + stage.JSONReportSuffix
 	machine, err := r.plan.ReadMachine(r.node, r.disk)
 	switch {
 	case fault.KindOf(err) == fault.Conflict:
@@ -66,14 +78,16 @@ func (r *nodeRecovery) prepareStart() (startsFirst bool, err error) {
 		return false, nil
 	case err != nil:
 		return false, fmt.Errorf("cannot check node %d against the recovery plan %s: %w",
-			r.node.NodeID, r.seed+stage.JSONReportSuffix, err)
+			r.node.NodeID, planFile, err)
 	case machine.Running:
+		// The directories of a running node must not be changed.
 		return false, nil
 	case machine.Disk == recovery.Recovered || !r.plan.HasNode(r.node.NodeID):
 		// The node has no steps to take, but its disks can still contradict the plan.
 		return false, r.plan.CheckDisks(machine)
 	}
 
+	// The completed steps are reported even if a later one has failed.
 	turn, err := r.runSteps()
 	for _, done := range r.done {
 		fmt.Fprintf(r.app.Err, "kraftctl: note: %s\n", text.Escape(done))
@@ -91,6 +105,6 @@ func (r *nodeRecovery) prepareStart() (startsFirst bool, err error) {
 		Err: fmt.Errorf("node %d cannot start yet because a recovery is in progress. %s",
 			turn.NodeID, strings.Join(turn.Next, " ")),
 		Hint: "retry after that step is complete; if the recovery has already finished, remove " +
-			text.ShellQuote(r.seed+stage.JSONReportSuffix),
+			text.ShellQuote(planFile),
 	}
 }

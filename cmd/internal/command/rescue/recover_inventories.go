@@ -28,8 +28,7 @@ func readInventories(logs []*metalog.Log, brokerDirs, lockHolders []string) ([]r
 
 		// An archive, or a directory into which only the metadata log was copied, is no
 		// evidence that the broker has no replicas.
-		hasReplicas := dir.Contents.Known() && len(dir.Contents.Value.Replicas) > 0 && dir.Meta.Value.NodeID != nil
-		if !hasReplicas && !containsDir(brokerDirs, path) {
+		if !hasBrokerData(dir) && !containsDir(brokerDirs, path) {
 			continue
 		}
 
@@ -40,6 +39,7 @@ func readInventories(logs []*metalog.Log, brokerDirs, lockHolders []string) ([]r
 		inventoriedDirs = append(inventoriedDirs, path)
 	}
 
+	// The remaining broker directories are not among logs, so lockHolders does not cover them.
 	for _, path := range brokerDirs {
 		if containsDir(inventoriedDirs, path) {
 			continue
@@ -58,6 +58,12 @@ func readInventories(logs []*metalog.Log, brokerDirs, lockHolders []string) ([]r
 
 	slices.SortFunc(inventories, compareBrokerIDs)
 	return inventories, nil
+}
+
+// hasBrokerData reports whether dir contains replicas and identifies their broker.
+func hasBrokerData(dir *collect.Directory) bool {
+	hasReplicas := dir.Contents.Known() && len(dir.Contents.Value.Replicas) > 0
+	return hasReplicas && dir.Meta.Value.NodeID != nil
 }
 
 // isNodeRunning reports whether a Kafka process has locked the log directory.
@@ -99,7 +105,8 @@ func checkNoDifferingCopy(inventories []reconcile.Inventory, dir *collect.Direct
 	for _, inventory := range inventories {
 		for _, other := range inventory.Directories {
 			otherID := other.Meta.Value.DirectoryID
-			isCopy := otherID != nil && *otherID == *id && !fsx.Same(fsx.OS{}, other.Path, dir.Path)
+			hasSameID := otherID != nil && *otherID == *id
+			isCopy := hasSameID && !fsx.Same(fsx.OS{}, other.Path, dir.Path)
 			if !isCopy || !other.Contents.Known() {
 				continue
 			}

@@ -21,37 +21,53 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
 
-// withPlan creates the plan and calls use while the metadata logs are still open. With
-// --apply, their directories stay locked until use returns, so that no node can start.
-func (o *recoverOptions) withPlan(app *cli.App, args []string, use func(*recovery.Plan) error) error {
+// openPlan creates a plan from the metadata logs in args and the values of --broker-dir.
+//
+// With --apply, the directories of the logs stay locked, so that no node can start while the
+// plan is applied. Unless there is an error, the caller must call closePlan to unlock them.
+func (o *recoverOptions) openPlan(app *cli.App, args []string) (plan *recovery.Plan, closePlan func(), err error) {
+	var locks nodeLocks
 	stopLimit := app.LimitMemory()
-	defer stopLimit()
+	closePlan = func() {
+		locks.release()
+		stopLimit()
+	}
 
+	plan, err = o.createPlan(app, args, &locks)
+	if err != nil {
+		closePlan()
+		return nil, nil, err
+	}
+	return plan, closePlan, nil
+}
+
+// createPlan does the work of openPlan. It adds the locks that it keeps to locks.
+func (o *recoverOptions) createPlan(app *cli.App, args []string, locks *nodeLocks) (*recovery.Plan, error) {
 	sources, err := openSources(app, args, o.brokers, o.rebuild.withoutMetadata)
 	if err != nil {
-		return o.hintAtExistingSeed(err)
+		return nil, o.hintAtExistingSeed(err)
 	}
 	sources.addConfigs(o.Configs)
 
+	// A broker's directory can contribute a metadata log as well as replicas.
 	brokerLogs := brokerLogDirs(args, sources.brokerDirs, o.rebuild.withoutMetadata)
 	paths, nodeIDs := inspect.SplitNodeIDs(slices.Concat(sources.logs, brokerLogs))
 	if len(paths) == 0 && sources.hasFailedHost {
-		return errNoLogs
+		return nil, errNoLogs
 	}
 	targets, logs, err := o.openLogs(app, paths)
 	if err != nil {
-		return err
+		return nil, err
 	}
-
-	lockHolders, locks, err := o.lockLogDirs(logs)
-	defer releaseLocks(locks)
+	lockHolders, err := o.lockLogDirs(logs, locks)
 	if err != nil {
-		return err
+		return nil, err
 	}
 
+	// logs, lockHolders and copies have the same order.
 	copies, err := inspect.ReadCopies(targets, logs, nodeIDs)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for i, logCopy := range copies {
 		if logCopy.InUse == "" {
@@ -61,15 +77,10 @@ func (o *recoverOptions) withPlan(app *cli.App, args []string, use func(*recover
 
 	localInventories, err := readInventories(logs, sources.brokerDirs, lockHolders)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	o.Inventories = sources.addInventories(app, localInventories)
-
-	plan, err := o.rebuild.newPlan(copies, o.Options)
-	if err != nil {
-		return err
-	}
-	return use(plan)
+	return o.rebuild.newPlan(copies, o.Options)
 }
 
 // openLogs opens the metadata logs in paths, without the records that --abandon-epoch discards.
@@ -78,7 +89,9 @@ func (o *recoverOptions) openLogs(app *cli.App, paths []string) (*cli.Targets, [
 	if err != nil {
 		return nil, nil, o.hintAtExistingSeed(err)
 	}
-	if i := slices.IndexFunc(targets.List, func(t cli.Target) bool { return t.Earlier }); i >= 0 {
+
+	isRewound := func(t cli.Target) bool { return t.Earlier } // passed as DIR@POINT
+	if i := slices.IndexFunc(targets.List, isRewound); i >= 0 {
 		err := fmt.Errorf("cannot recover from %s: recovery needs the complete metadata log, not an "+
 			"earlier point in it", paths[i])
 		return nil, nil, cli.UsageError(err,
@@ -94,32 +107,36 @@ func (o *recoverOptions) openLogs(app *cli.App, paths []string) (*cli.Targets, [
 }
 
 // lockLogDirs checks that the output is outside the directory of each log, and tries to lock
-// that directory. holders[i] is the holder that lockNode reports for logs[i].
+// that directory. holders[i] describes the running node that has locked the directory of
+// logs[i], and is empty if there is none.
 //
-// The locks are kept only for --apply. The caller must release them, even after an error.
-func (o *recoverOptions) lockLogDirs(logs []*metalog.Log) (holders []string, locks []io.Closer, err error) {
+// With --apply, the acquired locks are added to kept. Otherwise, they are released at once.
+func (o *recoverOptions) lockLogDirs(logs []*metalog.Log, kept *nodeLocks) (holders []string, err error) {
 	for _, log := range logs {
 		dir := filepath.FromSlash(log.LogDir().Path)
 		if err := o.checkOutside(dir); err != nil {
-			return nil, locks, err
+			return nil, err
 		}
 
 		lock, holder, err := lockNode(dir)
 		if err != nil {
-			return nil, locks, err
+			return nil, err
 		}
 		holders = append(holders, holder)
 		if o.apply != "" {
-			locks = append(locks, lock)
+			*kept = append(*kept, lock)
 		} else if err := lock.Close(); err != nil {
-			return nil, locks, err
+			return nil, err
 		}
 	}
-	return holders, locks, nil
+	return holders, nil
 }
 
-// releaseLocks closes locks in reverse order.
-func releaseLocks(locks []io.Closer) {
+// nodeLocks are the locks that kraftctl holds on log directories.
+type nodeLocks []io.Closer
+
+// release closes the locks in reverse order.
+func (locks nodeLocks) release() {
 	for _, lock := range slices.Backward(locks) {
 		_ = lock.Close() // if this fails, the lock is released when the process exits
 	}

@@ -56,13 +56,12 @@ func (o *recoverOptions) applyToPods(app *cli.App, nodes podNodes, plan *recover
 }
 
 // planDeliveries returns the deliveries for the seed node and for the others, and a warning for
-// each broker that will not receive the plan. The plan must have no obstacle.
+// each broker that will not receive the plan. FindObstacle must have returned nil for plan.
 func (nodes podNodes) planDeliveries(plan *recovery.Plan) (seed delivery, others []delivery, skipped []error) {
 	files := plan.Delivery()
 	for _, node := range nodes {
 		isSeed := node.id == plan.Seed.NodeID
-		couldBootstrap := node.isControllerIn(plan) && node.mayBootstrap && !node.HasNoVolume()
-		isRequired := isSeed || slices.Contains(plan.Quorum.Surviving, node.id) || couldBootstrap
+		isRequired := isSeed || node.isUnsafeWithout(plan)
 		if node.HasNoVolume() && !isRequired {
 			continue
 		}
@@ -73,11 +72,13 @@ func (nodes podNodes) planDeliveries(plan *recovery.Plan) (seed delivery, others
 			continue
 		}
 
-		task := kube.DeliverTask(node.Member, location, node.isControllerIn(plan), func() io.Reader {
+		streamFiles := func() io.Reader {
 			reader, writer := io.Pipe()
 			go func() { writer.CloseWithError(files.Write(writer, node.id)) }()
 			return reader
-		})
+		}
+		mustBeStopped := node.isControllerIn(plan)
+		task := kube.DeliverTask(node.Member, location, mustBeStopped, streamFiles)
 		if isSeed {
 			seed = delivery{Task: task, isRequired: true}
 		} else {
@@ -85,6 +86,16 @@ func (nodes podNodes) planDeliveries(plan *recovery.Plan) (seed delivery, others
 		}
 	}
 	return seed, others, skipped
+}
+
+// isUnsafeWithout reports whether the node could form a second quorum unless it receives plan.
+// A surviving voter could start with its old metadata log, and another controller could
+// bootstrap a new cluster. The second risk for a pod without a volume is left to FindObstacle.
+func (n *podNode) isUnsafeWithout(plan *recovery.Plan) bool {
+	if slices.Contains(plan.Quorum.Surviving, n.id) {
+		return true
+	}
+	return n.isControllerIn(plan) && n.mayBootstrap && !n.HasNoVolume()
 }
 
 // deliver runs the deliveries, and returns the names of the pods that received the plan. A

@@ -37,6 +37,7 @@ func openSources(app *cli.App, args, brokerDirs []string, withoutMetadata bool) 
 
 	sources := &recoverySources{}
 	for i, path := range paths {
+		// A host or an archive can be both an argument and a --broker-dir, but counts once.
 		isRepeated := slices.Contains(paths[:i], path)
 		if isRepeated && cli.IsHost(path) {
 			continue
@@ -72,7 +73,8 @@ func openSources(app *cli.App, args, brokerDirs []string, withoutMetadata bool) 
 func (s *recoverySources) addCollection(app *cli.App, argument string, target *cli.Target, withoutMetadata bool) {
 	s.collections = append(s.collections, target)
 
-	// A recovery without metadata takes the feature levels from bootstrap.checkpoint.
+	// A recovery without metadata takes the feature levels from bootstrap.checkpoint. An
+	// argument of the form PATH@POINT (target.Earlier) is listed so that it is rejected later.
 	collected := target.Collection
 	mayHaveBootstrap := withoutMetadata && len(target.Logs) > 0
 	if collected.HasMetadataLog() || target.Earlier || mayHaveBootstrap {
@@ -89,42 +91,49 @@ var errNoLogs = cli.UsageError(errors.New("none of the nodes that could be read 
 	"pass the log directory, the archive or the ssh:// address of a surviving controller")
 
 // addInventories returns the inventories of the directories on this machine together with
-// those of the collections.
+// those of the collections. An inventory lists the replicas on one broker.
 //
 // A directory can occur twice: when --continue asks for a new plan, the command that it
 // prints adds a node's directories to the original arguments. Only the most recent state of
 // such a directory is used.
 func (s *recoverySources) addInventories(app *cli.App, inventories []reconcile.Inventory) []reconcile.Inventory {
 	for _, target := range slices.SortedStableFunc(slices.Values(s.collections), mostRecentFirst) {
-		node := target.Collection.Node
-		collected := target.Collection.Inventory()
-		for _, unusable := range collected.Unusable {
-			// The error is not wrapped, because its hint assumes that the user passed the
-			// directory as an argument.
-			app.Warn(fmt.Errorf("%s: %s", target.Src.DisplayPath, unusable.Error()),
-				"Continuing without this directory. "+
-					"If its disk is only unmounted, mount it and collect the node again.")
-		}
+		inventories = addCollectedInventory(app, inventories, target)
+	}
+	slices.SortFunc(inventories, compareBrokerIDs)
+	return inventories
+}
 
-		for _, dir := range collected.Directories {
-			if isInventoried(inventories, dir) {
-				duplicate := fmt.Errorf("log directory %q of broker %d is contained in two arguments",
-					dir.Path, *dir.Meta.Value.NodeID)
-				app.Warn(duplicate, "Ignoring its replicas in "+target.Src.DisplayPath+
-					", because the other argument has a newer state of it.")
-				continue
-			}
-			inventories = reconcile.AddDirectory(inventories, dir, node.Running)
-		}
-
-		isOwn := func(inventory reconcile.Inventory) bool { return inventory.BrokerID == node.StoredNodeID() }
-		index := slices.IndexFunc(inventories, isOwn)
-		if index >= 0 && collected.IsComplete && node.Settings().IsBroker() {
-			inventories[index].HasAllDirectories = true
-		}
+// addCollectedInventory adds the log directories of one collection to inventories. It skips,
+// with a warning, the directories that are unusable or that inventories already has.
+func addCollectedInventory(app *cli.App, inventories []reconcile.Inventory, target *cli.Target) []reconcile.Inventory {
+	node := target.Collection.Node
+	collected := target.Collection.Inventory()
+	for _, unusable := range collected.Unusable {
+		// The error is not wrapped, because its hint assumes that the user passed the
+		// directory as an argument.
+		app.Warn(fmt.Errorf("%s: %s", target.Src.DisplayPath, unusable.Error()),
+			"Continuing without this directory. If its disk is only unmounted, mount it and collect the node again.")
 	}
 
-	slices.SortFunc(inventories, compareBrokerIDs)
+	for _, dir := range collected.Directories {
+		if isInventoried(inventories, dir) {
+			duplicate := fmt.Errorf("log directory %q of broker %d is contained in two arguments",
+				dir.Path, *dir.Meta.Value.NodeID)
+			app.Warn(duplicate, "Ignoring its replicas in "+target.Src.DisplayPath+
+				", because the other argument has a newer state of it.")
+			continue
+		}
+		inventories = reconcile.AddDirectory(inventories, dir, node.Running)
+	}
+
+	// A complete collection shows that the broker has no further log directories.
+	if collected.IsComplete && node.Settings().IsBroker() {
+		isOwn := func(inventory reconcile.Inventory) bool { return inventory.BrokerID == node.StoredNodeID() }
+		if i := slices.IndexFunc(inventories, isOwn); i >= 0 {
+			inventories[i].HasAllDirectories = true
+		}
+	}
 	return inventories
 }
 

@@ -4,21 +4,18 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/rescue/archive"
 	"github.com/kraftctl/kraftctl/rescue/backup"
-	"github.com/kraftctl/kraftctl/rescue/recovery"
 	"github.com/kraftctl/kraftctl/rescue/restore"
 )
 
@@ -113,7 +110,7 @@ func NewRestore(app *cli.App) *cobra.Command {
 
 // runRestore restores the backup in file to the log directory dir.
 func runRestore(app *cli.App, file, dir string, flags *restoreFlags) (err error) {
-	flags.Release, err = app.ReleaseOr(flags.kafkaVersion, release.Newest())
+	version, err := app.ReleaseOr(flags.kafkaVersion, release.Newest())
 	if err != nil {
 		return err
 	}
@@ -134,11 +131,7 @@ func runRestore(app *cli.App, file, dir string, flags *restoreFlags) (err error)
 		return stage.NothingWritten(err)
 	}
 
-	// If the backup has no cluster ID, --cluster-id supplies it and does not create a clone.
-	// Invalid details are reported when the plan is created.
-	details, detailsErr := backup.ParseDetails(&opened.Manifest)
-	backupHasClusterID := detailsErr == nil && details.ClusterID != ""
-	if backupHasClusterID && flags.ClusterID != "" {
+	if requestsClone(opened, flags.ClusterID) {
 		return restoreClone(app, file, dir, flags)
 	}
 	if len(flags.endpoints) > 0 {
@@ -146,14 +139,16 @@ func runRestore(app *cli.App, file, dir string, flags *restoreFlags) (err error)
 			"to change the voter addresses of an existing cluster, use 'kraftctl recover --set-endpoint'")
 	}
 
-	flags.File = file
-	flags.Dir = dir
-	flags.Report = strings.TrimRight(flags.Report, "/")
-	flags.Tool = "kraftctl " + cli.VersionText()
-	flags.Now = app.Now()
-	flags.Rand = app.Rand
+	options := flags.Options
+	options.Release = version
+	options.File = file
+	options.Dir = dir
+	options.Report = strings.TrimRight(flags.Report, "/")
+	options.Tool = "kraftctl " + cli.VersionText()
+	options.Now = app.Now()
+	options.Rand = app.Rand
 
-	plan, err := planRestore(opened, flags)
+	plan, err := planRestore(opened, options, flags.brokers)
 	if err != nil {
 		return stage.NothingWritten(err)
 	}
@@ -162,15 +157,15 @@ func runRestore(app *cli.App, file, dir string, flags *restoreFlags) (err error)
 
 // planRestore returns the plan for restoring a backup, or an error if the backup is
 // corrupt or restoring it would endanger topic data.
-func planRestore(opened *archive.Archive, flags *restoreFlags) (*restore.Plan, error) {
-	plan, err := restore.NewPlan(opened, flags.Options)
+func planRestore(opened *archive.Archive, options restore.Options, brokerDirs []string) (*restore.Plan, error) {
+	plan, err := restore.NewPlan(opened, options)
 	if err != nil {
 		return nil, err
 	}
 	if err := checkArchivedLog(opened); err != nil {
 		return nil, err
 	}
-	if err := checkNoTopicData(plan, flags.Dir, flags.brokers); err != nil {
+	if err := checkNoTopicData(plan, options.Dir, brokerDirs); err != nil {
 		return nil, err
 	}
 	return plan, nil
@@ -200,52 +195,6 @@ func checkNoTopicData(plan *restore.Plan, target string, brokerDirs []string) er
 		return err
 	}
 	return plan.TopicDataError(dirsWithData)
-}
-
-// restoreClone restores a backup under a new cluster ID. That requires rewriting the
-// metadata log, so it creates and applies a recovery plan.
-func restoreClone(app *cli.App, file, dir string, flags *restoreFlags) error {
-	switch {
-	case flags.DirectoryID != "" && flags.DirectoryID != restore.NewDirectoryID:
-		return cli.UsageError(errors.New("cannot use --directory-id with --cluster-id because a clone always gets a "+
-			"new directory ID"), "remove --directory-id")
-	case len(flags.brokers) > 0:
-		return cli.UsageError(errors.New("cannot use --broker-dir with --cluster-id because the original brokers "+
-			"cannot join a clone"), "remove --broker-dir")
-	case file == source.Stdin:
-		return cli.UsageError(errors.New("cannot use --cluster-id with standard input because the backup must be "+
-			"read twice"), "save the backup to a file and pass the file name")
-	}
-
-	o := &recoverOptions{
-		outputPaths: outputPaths{out: dir, report: flags.Report},
-		Options:     recovery.Options{ClusterID: flags.ClusterID, Node: flags.Node},
-		endpoints:   flags.endpoints,
-	}
-	if err := o.prepare(app); err != nil {
-		return err
-	}
-
-	return o.withPlan(app, []string{file}, func(plan *recovery.Plan) error {
-		// This command creates the directory itself, so there is no 'recover --apply' to run.
-		plan.Steps = withoutApplyStep(plan)
-
-		if flags.dryRun {
-			const next = "Nothing was written. To create the clone, run the command without --dry-run, and then " +
-				"follow the steps above.\n"
-			return app.Print(plan, cli.Text(recovery.Text(plan)+next))
-		}
-		o.apply = plan.Hash
-		return o.createSeed(app, plan)
-	})
-}
-
-// withoutApplyStep returns the steps of plan except for the one that runs recover --apply.
-func withoutApplyStep(plan *recovery.Plan) []recovery.Step {
-	isApply := func(c recovery.Command) bool { return strings.Contains(c.Line, "--apply "+plan.Hash) }
-	return slices.DeleteFunc(plan.Steps, func(step recovery.Step) bool {
-		return slices.ContainsFunc(step.Commands, isApply)
-	})
 }
 
 // applyRestore checks the target directory and the original quorum, and then creates the

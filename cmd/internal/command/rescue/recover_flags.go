@@ -1,0 +1,131 @@
+// This file parses the flags of recover, and reads the configuration files that they name.
+
+package rescue
+
+import (
+	"fmt"
+	"strconv"
+
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/rescue/recovery"
+)
+
+// noNodeID stands for a node ID that was not passed or is not known.
+const noNodeID = -1
+
+// planHash matches a valid value of --apply, which is a SHA-256 digest in hexadecimal.
+var planHash = text.LazyRegexp(`^[0-9a-f]{64}$`)
+
+// prepare fills in o.Options from the flags and the configuration files. It must be called
+// before any metadata log is opened.
+func (o *recoverOptions) prepare(app *cli.App) error {
+	app.SpillReplicas() // keeps the replica lists of large clusters out of memory
+
+	if o.Node < 0 && o.Node != noNodeID {
+		err := fmt.Errorf("invalid value %d for --as-node: must be a node ID (0 or greater)", o.Node)
+		return cli.UsageError(err, "")
+	}
+	if o.apply != "" && !planHash().MatchString(o.apply) {
+		err := fmt.Errorf("invalid value %q for --apply: must be a plan hash of 64 hexadecimal digits", o.apply)
+		return cli.UsageError(err,
+			"run the same command without --apply, and copy the hash from the line that starts with 'Plan'")
+	}
+
+	var err error
+	o.Dead, o.DeadDirectories, err = parseDead(o.dead)
+	if err != nil {
+		return err
+	}
+	o.Endpoints, err = parseEndpoints(o.endpoints)
+	if err != nil {
+		return err
+	}
+	o.Configs, err = readConfigsByNode(app, o.configs)
+	if err != nil {
+		return err
+	}
+	o.Out = o.out
+	return nil
+}
+
+// parseDead sorts the values of --dead into node IDs and directory IDs.
+func parseDead(values []string) (nodeIDs []int32, directoryIDs []clusterid.ID, err error) {
+	for _, value := range values {
+		if nodeID, err := strconv.ParseInt(value, 10, 32); err == nil && nodeID >= 0 {
+			nodeIDs = append(nodeIDs, int32(nodeID))
+			continue
+		}
+
+		directoryID, err := clusterid.Parse(value)
+		if err != nil {
+			return nil, nil, cli.UsageError(
+				fmt.Errorf("invalid value %q for --dead: must be a node ID or a directory ID", value),
+				"separate IDs with commas, for example --dead 2,3")
+		}
+		directoryIDs = append(directoryIDs, directoryID)
+	}
+	return nodeIDs, directoryIDs, nil
+}
+
+// parseEndpoints parses the values of --set-endpoint.
+func parseEndpoints(values []string) ([]recovery.Endpoint, error) {
+	var endpoints []recovery.Endpoint
+	for _, value := range values {
+		endpoint, err := recovery.ParseEndpoint(value)
+		if err != nil {
+			return nil, cli.UsageError(err, "for example, --set-endpoint 1=CONTROLLER://controller1.example.com:9093")
+		}
+		endpoints = append(endpoints, endpoint)
+	}
+	return endpoints, nil
+}
+
+// readConfigsByNode reads the named configuration files, and returns them by node ID. A file
+// that Kafka would reject is accepted, as long as it has the node's ID and roles.
+func readConfigsByNode(app *cli.App, names []string) (map[int32]config.Node, error) {
+	configs := map[int32]config.Node{}
+	for _, name := range names {
+		verdict, err := readNodeConfig(app, name)
+		if err != nil {
+			return nil, cli.UsageError(err, "")
+		}
+		node := verdict.Node
+		if node.NodeID < 0 || len(node.Roles.Names()) == 0 {
+			return nil, cli.UsageError(fmt.Errorf("configuration file %s must set node.id and process.roles", name), "")
+		}
+		configs[node.NodeID] = *node
+	}
+	return configs, nil
+}
+
+// readNodeConfig reads a node's configuration file, or standard input for "-", and checks
+// it against the detected Kafka version.
+func readNodeConfig(app *cli.App, name string) (*config.Verdict, error) {
+	file, err := app.ReadConfig(name)
+	if err != nil {
+		return nil, fmt.Errorf("--config: %w", err)
+	}
+
+	detected, err := app.DetectKafkaVersion(whichkafka.Sources{Paths: []string{name}})
+	if err != nil {
+		return nil, err
+	}
+	if detected.Guess == "" {
+		return file.Check(detected.Release), nil
+	}
+
+	// The version is unknown, and Kafka 3.x and 4.x each accept some configurations that the
+	// other rejects, so both are tried.
+	verdict := file.Check(release.Newest())
+	if verdict.Refusal != nil {
+		if older := file.Check(release.V3_9); older.Refusal == nil {
+			return older, nil
+		}
+	}
+	return verdict, nil
+}

@@ -1,0 +1,118 @@
+// This file queries the running controllers and brokers during a recovery, so that a node
+// can determine its next step.
+
+package rescue
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/rescue/recovery"
+)
+
+// queryControllers returns the state of the cluster, as reported by the controllers in the
+// node's configuration. If there is no leader, cluster is nil, and seedIsRunning reports
+// whether a controller has reached the Raft epoch of the recovered metadata log (the seed).
+func (r *nodeRecovery) queryControllers() (cluster *recovery.Cluster, seedIsRunning bool, err error) {
+	controllers := quorum.ControllerOptions(r.node)
+	client, err := r.app.Connect(controllers)
+	if err != nil {
+		return nil, false, err
+	}
+	defer client.Close()
+	ctx, stop := cli.Interruptible()
+	defer stop()
+
+	status, err := quorum.Describe(ctx, client, client.Servers()...)
+	if remote.IsClientError(err) || errors.Is(err, context.Canceled) {
+		return nil, false, err
+	}
+	if err != nil { // no leader was found
+		seedIsRunning, err = anyHasReachedEpoch(ctx, client, r.plan.Seed.Epoch)
+		return nil, seedIsRunning, err
+	}
+
+	// The scope closes the leader's log, so that repeated queries do not accumulate connections.
+	scoped, end := r.app.Scope()
+	defer end()
+	log, err := cli.OpenCluster(scoped, controllers)
+	if err != nil {
+		return nil, false, err
+	}
+	cluster, err = r.plan.ReadCluster(status, log)
+	return cluster, false, err
+}
+
+// anyHasReachedEpoch reports whether a connected controller is in the given Raft epoch or
+// a later one.
+func anyHasReachedEpoch(ctx context.Context, controllers *remote.Cluster, epoch int32) (bool, error) {
+	for _, server := range controllers.Connected() {
+		current, err := controllers.CurrentEpoch(ctx, server)
+		if remote.IsClientError(err) {
+			return false, err
+		}
+		if err == nil && current >= epoch {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// queryEndOffsets asks the partition leaders for the end offsets that the plan has to check.
+// A failed query is part of the result. The error is set only if the command is interrupted.
+func (r *nodeRecovery) queryEndOffsets() (*recovery.EndOffsets, error) {
+	byLeader := map[int32][]remote.TopicPartition{}
+	for _, query := range r.plan.OffsetQueries(r.cluster) {
+		partition := remote.TopicPartition{Topic: query.Topic, Partition: query.Partition}
+		byLeader[query.Leader] = append(byLeader[query.Leader], partition)
+	}
+
+	ctx, stop := cli.Interruptible()
+	defer stop()
+
+	result := &recovery.EndOffsets{ByPartition: map[string]int64{}}
+	for _, leader := range sliceutil.SortedKeys(byLeader) {
+		offsets, err := r.queryLeader(ctx, r.cluster.State.Brokers[leader], byLeader[leader])
+		if ctx.Err() != nil {
+			return nil, ctx.Err()
+		}
+		if err != nil && result.Failure == "" { // only the first failure is reported
+			result.Failure = err.Error()
+		}
+		for partition, offset := range offsets {
+			result.ByPartition[fmt.Sprintf("%s-%d", partition.Topic, partition.Partition)] = offset
+		}
+	}
+	return result, nil
+}
+
+// queryLeader returns the end offsets of partitions, which broker leads. It connects as this
+// node would, on the inter-broker listener.
+func (r *nodeRecovery) queryLeader(
+	ctx context.Context, broker *image.Broker, partitions []remote.TopicPartition,
+) (map[remote.TopicPartition]int64, error) {
+	listener := r.node.InterBrokerListenerName
+	isInterBroker := func(endpoint image.Endpoint) bool { return strings.EqualFold(endpoint.Name, listener) }
+	endpoint, found := sliceutil.Find(broker.Endpoints, isInterBroker)
+	if !found {
+		return nil, fmt.Errorf("broker %d has no listener named %s", broker.ID, listener)
+	}
+	server := remote.Server(endpoint.Host, endpoint.Port)
+
+	options := remote.Options{Servers: []string{server}}
+	options.UseListener(r.node, listener)
+	client, err := r.app.Connect(options)
+	if err != nil {
+		return nil, err
+	}
+	defer client.Close()
+
+	return client.LogEndOffsets(ctx, server, r.node.NodeID, partitions)
+}

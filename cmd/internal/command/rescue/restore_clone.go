@@ -1,0 +1,90 @@
+// This file implements restore --cluster-id, which creates a clone of the cluster in a backup.
+
+package rescue
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/rescue/archive"
+	"github.com/kraftctl/kraftctl/rescue/backup"
+	"github.com/kraftctl/kraftctl/rescue/recovery"
+	"github.com/kraftctl/kraftctl/rescue/restore"
+)
+
+// requestsClone reports whether clusterID, the value of --cluster-id, asks for a clone. If
+// the backup has no cluster ID, the flag only supplies the missing one.
+func requestsClone(opened *archive.Archive, clusterID string) bool {
+	details, err := backup.ParseDetails(&opened.Manifest)
+	if err != nil {
+		return false // the ordinary restore reports the invalid backup
+	}
+	return details.ClusterID != "" && clusterID != ""
+}
+
+// restoreClone restores a backup under a new cluster ID. That requires rewriting the
+// metadata log, so it creates and applies a recovery plan.
+func restoreClone(app *cli.App, file, dir string, flags *restoreFlags) error {
+	if err := checkCloneFlags(file, flags); err != nil {
+		return err
+	}
+
+	o := &recoverOptions{
+		outputPaths: outputPaths{out: dir, report: flags.Report},
+		Options:     recovery.Options{ClusterID: flags.ClusterID, Node: flags.Node},
+		endpoints:   flags.endpoints,
+	}
+	if err := o.prepare(app); err != nil {
+		return err
+	}
+
+	plan, closePlan, err := o.openPlan(app, []string{file})
+	if err != nil {
+		return err
+	}
+	defer closePlan()
+
+	// This command creates the directory itself, so there is no 'recover --apply' to run.
+	plan.Steps = withoutApplyStep(plan)
+
+	if flags.dryRun {
+		const next = "Nothing was written. To create the clone, run the command without --dry-run, and then " +
+			"follow the steps above.\n"
+		return app.Print(plan, cli.Text(recovery.Text(plan)+next))
+	}
+
+	// Unlike recover, restore has no separate step in which the user confirms the hash.
+	o.apply = plan.Hash
+	return o.createSeed(app, plan)
+}
+
+// checkCloneFlags rejects the inputs that cannot be combined with --cluster-id.
+func checkCloneFlags(file string, flags *restoreFlags) error {
+	switch {
+	case flags.DirectoryID != "" && flags.DirectoryID != restore.NewDirectoryID:
+		return cli.UsageError(
+			errors.New("cannot use --directory-id with --cluster-id because a clone always gets a new directory ID"),
+			"remove --directory-id")
+	case len(flags.brokers) > 0:
+		return cli.UsageError(
+			errors.New("cannot use --broker-dir with --cluster-id because the original brokers cannot join a clone"),
+			"remove --broker-dir")
+	case file == source.Stdin:
+		return cli.UsageError(
+			errors.New("cannot use --cluster-id with standard input because the backup must be read twice"),
+			"save the backup to a file and pass the file name")
+	default:
+		return nil
+	}
+}
+
+// withoutApplyStep returns the steps of plan except for the one that runs recover --apply.
+func withoutApplyStep(plan *recovery.Plan) []recovery.Step {
+	isApply := func(c recovery.Command) bool { return strings.Contains(c.Line, "--apply "+plan.Hash) }
+	return slices.DeleteFunc(plan.Steps, func(step recovery.Step) bool {
+		return slices.ContainsFunc(step.Commands, isApply)
+	})
+}
