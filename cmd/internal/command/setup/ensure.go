@@ -12,13 +12,11 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast"
-	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // Start describes a node that is about to start.
@@ -89,7 +87,11 @@ func NewEnsure(app *cli.App, resumeRecovery ResumeRecovery) *cobra.Command {
   kraftctl ensure -c server.properties -t auto --quorum auto --first-voter 1 ` +
 			`--first-deployment-until 2026-01-31T12:00:00Z`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return refuseUnusableConfig(app, o.req.ClusterID, o.run(app, cmd))
+			err := o.run(app, cmd)
+			if _, isUnusable := errors.AsType[*cli.ConfigError](err); isUnusable {
+				return refuseUnusableConfig(app, o.req.ClusterID, err)
+			}
+			return err
 		},
 	}
 	o.register(app, cmd)
@@ -137,7 +139,9 @@ func (o *ensureOptions) register(app *cli.App, cmd *cobra.Command) {
 	flags.BoolVar(&o.strict, "strict", false, "exit with code 3 if there is any warning")
 	flags.StringSliceVar(&o.allow, "allow", nil,
 		"start the node despite the finding that this `token` identifies (repeatable; also "+allowVariable+")")
-	for _, flag := range []string{"standalone", "initial-controllers", "no-initial-controllers"} {
+
+	manualQuorumFlags := []string{"standalone", "initial-controllers", "no-initial-controllers"}
+	for _, flag := range manualQuorumFlags {
 		cmd.MarkFlagsMutuallyExclusive("quorum", flag)
 	}
 }
@@ -174,10 +178,7 @@ func (o *ensureOptions) run(app *cli.App, cmd *cobra.Command) error {
 	restoreGC := app.CollectLessOften()
 	defer restoreGC()
 
-	start := &Start{Node: node.config.Node, Wait: o.wait, DryRun: o.dryRun}
-	if o.req.ClusterID != auto {
-		start.ClusterID = o.req.ClusterID
-	}
+	start := &Start{Node: node.config.Node, ClusterID: o.explicitClusterID(), Wait: o.wait, DryRun: o.dryRun}
 	recovery, err := o.resumeRecovery(start)
 	if err != nil {
 		return err
@@ -198,54 +199,30 @@ func (o *ensureOptions) run(app *cli.App, cmd *cobra.Command) error {
 
 // ensure reads the node's disks, plans any formatting, decides whether the node may start,
 // and only then writes anything.
+//
+// The checks work on a [collect.Cluster]. Here, that cluster has only the local node.
 func (o *ensureOptions) ensure(app *cli.App, cmd *cobra.Command, node *ensuredNode, recovery Recovery) error {
 	// The broker is down while ensure runs, so a routine restart reads as little as possible.
 	isRoutine := !o.strict && !recovery.HasPlan
 	cluster := node.collect(app, isRoutine)
-	cluster.Intent = collect.Intent{FirstDeploymentUntil: o.until, StartsRecovery: recovery.StartsFirst}
-	if o.req.ClusterID != auto {
-		cluster.Intent.ClusterID = o.req.ClusterID
+	cluster.Intent = collect.Intent{
+		ClusterID:            o.explicitClusterID(),
+		FirstDeploymentUntil: o.until,
+		StartsRecovery:       recovery.StartsFirst,
 	}
 
 	formatting, err := o.planIfNeeded(app, cmd, node, cluster)
 	if err != nil {
 		return err
 	}
-	if formatting.Assessment != nil && len(formatting.Conflicts()) > 0 {
-		return refuseConflicts(app, cluster, formatting.Assessment)
+	if formatting.hasConflicts() {
+		return refuseConflicts(app, cluster, formatting.assessment)
 	}
 
 	policy := forecast.Policy{Strict: o.strict, Allow: o.allowedTokens(app), HasRecoveryPlan: recovery.HasPlan}
 	report, decision := o.awaitDecision(app, cluster, policy)
 	printDiagnosis(app, decision, report.NotChecked)
 	return o.applyDecision(app, cluster, formatting, decision, report.NotChecked)
-}
-
-// planIfNeeded calls planFormatting if a directory has to be formatted, and otherwise returns
-// the zero value. In both cases, it resolves --cluster-id auto in cluster.Intent if possible.
-func (o *ensureOptions) planIfNeeded(
-	app *cli.App, cmd *cobra.Command, node *ensuredNode, cluster *collect.Cluster,
-) (plannedFormatting, error) {
-	stored := cluster.Nodes[0]
-	needsFormatting := slices.ContainsFunc(stored.Directories, (*collect.Directory).NeedsFormatting)
-
-	// A directory of another cluster or node is reported by the checks, not by the planner.
-	if needsFormatting && !forecast.HasForeignDirectory(cluster) {
-		return o.planFormatting(app, cmd, node, cluster)
-	}
-	if !o.usesAuto() {
-		return plannedFormatting{}, nil
-	}
-
-	if cluster.Intent.ClusterID == "" && !forecast.HasForeignDirectory(cluster) {
-		cluster.Intent.ClusterID = stored.ClusterID()
-	}
-
-	// Nothing will be formatted, so a misuse of "auto" must not keep the node from starting.
-	if err := o.checkAutoFlags(stored.Settings(), o.req.NoInitialControllers); err != nil {
-		warn(app, []string{err.Error() + ". This will become an error when a log directory has to be formatted"})
-	}
-	return plannedFormatting{}, nil
 }
 
 // applyDecision formats the node if the decision requires that, and prints the report. It
@@ -261,7 +238,7 @@ func (o *ensureOptions) applyDecision(
 		if formatting.explanation != "" {
 			fmt.Fprintf(app.Err, "kraftctl: note: %s\n", text.Escape(formatting.explanation))
 		}
-		return o.applyPlan(app, formatting.Plan, func(plan planJSON) any {
+		return o.applyPlan(app, formatting.assessment.Plan, func(plan planJSON) any {
 			return formattedJSON{planJSON: plan, decisionJSON: summary}
 		})
 
@@ -293,9 +270,10 @@ func (o *ensureOptions) awaitDecision(
 	// metadata needs all of them.
 	cluster.Nodes[0].ReadSkippedReplicas()
 
+	settings := cluster.Nodes[0].Settings()
 	started := app.Now()
 	for isFirstQuery := true; ; isFirstQuery = false {
-		cluster.LiveMetadata = collect.QueryControllers(app, cluster.Nodes[0].Settings())
+		cluster.LiveMetadata = collect.QueryControllers(app, settings)
 		report = forecast.Run(cluster, forecast.Ensure)
 		decision := forecast.DecideStart(cluster, report, policy)
 		if !waitingMayHelp(decision) {
@@ -334,64 +312,4 @@ func (o *ensureOptions) allowedTokens(app *cli.App) []string {
 	variable, _ := app.LookupEnv(allowVariable)
 	isSeparator := func(r rune) bool { return r == ',' || r == ' ' }
 	return slices.Concat(o.allow, strings.FieldsFunc(variable, isSeparator))
-}
-
-// plannedFormatting is the result of planFormatting.
-type plannedFormatting struct {
-	*format.Assessment
-	explanation string // why the node bootstraps or joins the cluster; empty without "auto"
-}
-
-// planFormatting plans how to format the directories that need it. If there is no conflict,
-// it changes cluster to the state that formatting will produce.
-func (o *ensureOptions) planFormatting(
-	app *cli.App, cmd *cobra.Command, node *ensuredNode, cluster *collect.Cluster,
-) (plannedFormatting, error) {
-	stored := cluster.Nodes[0]
-	req := o.req
-	req.Rand = app.Rand
-
-	var err error
-	req.Release, err = o.formattingVersion(app, cmd, node, stored)
-	if err != nil {
-		return plannedFormatting{}, err
-	}
-	req.Node, err = o.config.Node(app, req.Release)
-	if err != nil {
-		return plannedFormatting{}, err
-	}
-
-	// A controller that has its metadata log is only getting another disk, so it does not need
-	// to be told how its quorum was bootstrapped.
-	hasLog := stored.MetadataLog.Known() && stored.MetadataLog.Value.EndOffset > 0
-	if hasLog && isDynamicController(req.Node) && req.Release >= release.V3_9 {
-		req.Standalone = false
-		req.InitialControllers = nil
-		req.NoInitialControllers = true
-	}
-
-	var result plannedFormatting
-	if o.usesAuto() {
-		result.explanation, err = o.resolveAuto(app, &req)
-		if err != nil {
-			return plannedFormatting{}, err
-		}
-	}
-
-	req.Now = app.Now()
-	result.Assessment, err = format.Ensure(req)
-	if err != nil {
-		return plannedFormatting{}, err
-	}
-	cluster.Time = req.Now
-	cluster.Intent.ClusterID = req.ClusterID
-
-	switch {
-	case result.Plan != nil:
-		cluster.AssumeFormatted(stored, result.Plan)
-	case len(result.Conflicts()) == 0:
-		// Another process has formatted the node since its disks were read.
-		return plannedFormatting{}, stage.ErrExists
-	}
-	return result, nil
 }

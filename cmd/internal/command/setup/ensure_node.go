@@ -6,8 +6,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/spf13/cobra"
-
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/collect"
@@ -59,9 +57,8 @@ func (o *ensureOptions) loadNode(app *cli.App) (*ensuredNode, error) {
 
 	if inferred := inferFromDisk(parsed.Node); len(inferred) > 0 {
 		for _, property := range inferred {
-			warn(app, []string{fmt.Sprintf(
-				"%s does not set %s; assuming %[2]s=%s, based on the log directories",
-				o.config.File, property.Key, property.Value)})
+			warn(app, fmt.Sprintf("%s does not set %s; assuming %s=%s, based on the log directories",
+				o.config.File, property.Key, property.Key, property.Value))
 		}
 		options.Overrides = slices.Concat(overrides, inferred)
 		parsed = collect.ParseConfig(file.Text, options)
@@ -88,22 +85,23 @@ func inferFromDisk(settings *config.Node) []config.Property {
 			lacksID = false
 		}
 		if lacksRoles && dir.UsedByBroker {
-			roles := "broker"
-			if listensAsController(settings) {
-				roles = "broker,controller"
-			}
-			inferred = append(inferred, config.Property{Key: "process.roles", Value: roles})
+			inferred = append(inferred, config.Property{Key: "process.roles", Value: rolesOfBroker(settings)})
 			lacksRoles = false
 		}
 	}
 	return inferred
 }
 
-// listensAsController reports whether the node binds the controller listener.
-func listensAsController(settings *config.Node) bool {
-	return slices.ContainsFunc(settings.Listeners, func(listener config.Endpoint) bool {
+// rolesOfBroker returns the value of process.roles for a node that is known to be a broker.
+// The node is also a controller if it binds the controller listener.
+func rolesOfBroker(settings *config.Node) string {
+	isControllerListener := func(listener config.Endpoint) bool {
 		return strings.EqualFold(listener.Name, settings.ControllerListenerName())
-	})
+	}
+	if slices.ContainsFunc(settings.Listeners, isControllerListener) {
+		return "broker,controller"
+	}
+	return "broker"
 }
 
 // collect reads the node's disks, and returns a partial cluster that has only this node.
@@ -121,40 +119,4 @@ func (n *ensuredNode) collect(app *cli.App, skipUnchangedReplicas bool) *collect
 	})
 	cluster.Partial = true
 	return cluster
-}
-
-// formattingVersion returns the Kafka version whose file layout to write, or an error if
-// that version can only be guessed.
-func (o *ensureOptions) formattingVersion(
-	app *cli.App, cmd *cobra.Command, node *ensuredNode, stored *collect.Node,
-) (release.Release, error) {
-	detected := o.correctVersionFromLog(app, node.detected, stored)
-	if err := requireVersion(app, cmd, o.req, detected); err != nil {
-		return 0, err
-	}
-	return detected.Release, nil
-}
-
-// correctVersionFromLog returns the version that the node's metadata log implies, if detected
-// is a guess or does not support the log's metadata.version. Otherwise, it returns detected.
-func (o *ensureOptions) correctVersionFromLog(
-	app *cli.App, detected whichkafka.Result, stored *collect.Node,
-) whichkafka.Result {
-	if !stored.MetadataLog.Known() {
-		return detected
-	}
-	level := stored.MetadataLog.Value.State.Features[release.MetadataVersionFeature]
-	if level <= 0 {
-		return detected // the log has no metadata.version
-	}
-	_, isSupported := detected.Release.MetadataVersionAt(level)
-	if isSupported && detected.Guess == "" {
-		return detected
-	}
-
-	fromDisk := versionForLevel(app, &o.config, level, stored.Settings().MetadataLogDir)
-	if fromDisk.From == "" {
-		return detected // no known version supports the level
-	}
-	return fromDisk
 }

@@ -17,7 +17,8 @@ import (
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
-// decisionJSON holds the keys that every JSON report of ensure has.
+// decisionJSON holds the keys that every JSON report of ensure has. A blocker is a finding
+// that keeps the node from starting.
 type decisionJSON struct {
 	Decision   forecast.Action   `json:"decision"`
 	Findings   []finding.Finding `json:"findings"` // the blockers first, then the warnings
@@ -60,8 +61,8 @@ func newDecisionJSON(decision forecast.Decision, notChecked []finding.Skipped) d
 	}
 }
 
-// overrideTokens returns the --allow tokens of the blockers that can be overridden. A blocker
-// is a finding that keeps the node from starting. The result is never nil.
+// overrideTokens returns the --allow tokens of the blockers that can be overridden. The
+// result is never nil.
 func overrideTokens(decision forecast.Decision) []string {
 	tokens := []string{}
 	for _, blocker := range decision.Blockers {
@@ -140,21 +141,12 @@ func printDiagnosis(app *cli.App, decision forecast.Decision, notChecked []findi
 	fmt.Fprint(app.Err, output.Findings(findings, colored))
 }
 
-// blockedError returns the error for the decisions Wait and Refuse. node names the node in
-// the message.
-func blockedError(node string, decision forecast.Decision, isStrict bool) error {
-	blocked := &cli.ExitError{Code: cli.ExitConflict}
+// blockedError returns the error for the decisions Wait and Refuse, which have at least one
+// blocker. nodeName is how the message refers to the node.
+func blockedError(nodeName string, decision forecast.Decision, isStrict bool) error {
+	blocked := &cli.ExitError{Code: cli.ExitConflict, Err: blockedHeadline(nodeName, decision)}
 	if decision.Action == forecast.Wait {
 		blocked.Code = waitExitCode(decision.Blockers[0].Cause)
-	}
-
-	switch {
-	case waitingMayHelp(decision):
-		blocked.Err = fmt.Errorf("%s must wait until other nodes have started (nothing was changed)", node)
-	case len(decision.Blockers) > 1:
-		blocked.Err = fmt.Errorf("do not start %s until the problems above are fixed (nothing was changed)", node)
-	default:
-		blocked.Err = fmt.Errorf("do not start %s until the problem above is fixed (nothing was changed)", node)
 	}
 
 	isWarning := func(blocker forecast.Blocker) bool { return blocker.Severity == finding.Warning }
@@ -166,6 +158,18 @@ func blockedError(node string, decision forecast.Decision, isStrict bool) error 
 			strings.Join(tokens, ","), allowVariable)
 	}
 	return blocked
+}
+
+// blockedHeadline returns the first line of a [blockedError].
+func blockedHeadline(nodeName string, decision forecast.Decision) error {
+	switch {
+	case waitingMayHelp(decision):
+		return fmt.Errorf("%s must wait until other nodes have started (nothing was changed)", nodeName)
+	case len(decision.Blockers) > 1:
+		return fmt.Errorf("do not start %s until the problems above are fixed (nothing was changed)", nodeName)
+	default:
+		return fmt.Errorf("do not start %s until the problem above is fixed (nothing was changed)", nodeName)
+	}
 }
 
 // waitExitCode returns the exit code for a Wait decision. It is ExitFindings if the cluster
@@ -181,13 +185,9 @@ func waitExitCode(cause collect.Cause) fault.Kind {
 	}
 }
 
-// refuseUnusableConfig reports a configuration from which ensure cannot tell what to format.
-// It returns other errors unchanged.
+// refuseUnusableConfig prints the report for a configuration from which ensure cannot tell
+// what to format, and returns the error that blocks the start. err describes the fault.
 func refuseUnusableConfig(app *cli.App, clusterID string, err error) error {
-	if _, isUnusable := errors.AsType[*cli.ConfigError](err); !isUnusable {
-		return err
-	}
-
 	report := unchangedJSON{
 		Version:      1,
 		Conflict:     true,

@@ -21,15 +21,25 @@ func (o *ensureOptions) usesAuto() bool {
 	return o.quorum == auto || o.req.ClusterID == auto
 }
 
+// explicitClusterID returns the value of --cluster-id, or "" if that value is "auto".
+func (o *ensureOptions) explicitClusterID() string {
+	if o.req.ClusterID == auto {
+		return ""
+	}
+	return o.req.ClusterID
+}
+
 // isDynamicController reports whether node is a controller without controller.quorum.voters.
 func isDynamicController(node *config.Node) bool {
 	return node.IsController() && len(node.Voters) == 0
 }
 
-// checkAutoFlags rejects uses of "auto" that do not fit the node's configuration. The
-// caller has checked usesAuto. joinsQuorum is true for --no-initial-controllers.
+// checkAutoFlags rejects uses of "auto" that do not fit the node's configuration. It must be
+// called only if usesAuto is true, so that either --quorum or --cluster-id is "auto".
+// joinsQuorum is true for --no-initial-controllers.
 func (o *ensureOptions) checkAutoFlags(node *config.Node, joinsQuorum bool) error {
 	hasFirstVoter := o.firstVoter >= 0
+	needsQuorumMode := isDynamicController(node) && !joinsQuorum
 
 	switch {
 	case o.quorum == auto && !hasFirstVoter:
@@ -41,7 +51,7 @@ func (o *ensureOptions) checkAutoFlags(node *config.Node, joinsQuorum bool) erro
 			errors.New("--quorum auto requires a dynamic quorum, "+
 				"but controller.quorum.voters configures a static quorum"),
 			"remove --quorum auto")
-	case o.quorum != auto && isDynamicController(node) && !joinsQuorum:
+	case o.quorum != auto && needsQuorumMode:
 		return cli.UsageError(
 			errors.New("--cluster-id auto requires --quorum auto on the controllers of a dynamic quorum"),
 			"add --quorum auto, or add --no-initial-controllers to join an existing cluster")
@@ -102,9 +112,10 @@ func (o *ensureOptions) decideBootstrap(
 	app *cli.App, node *config.Node, newcomer quorum.Newcomer,
 ) (quorum.Decision, error) {
 	// Joining is always safe, so the peers are queried only if the node might bootstrap
-	// (decision.Found), or cannot decide alone.
-	if decision, err := newcomer.Decide(nil); err == nil && !decision.Found {
-		return decision, nil
+	// (that is, Found is true), or cannot decide without them.
+	withoutPeers, err := newcomer.Decide(nil)
+	if err == nil && !withoutPeers.Found {
+		return withoutPeers, nil
 	}
 
 	cluster, err := app.Connect(quorum.ControllerOptions(node))
@@ -118,6 +129,8 @@ func (o *ensureOptions) decideBootstrap(
 		peers := quorum.Peers(context.Background(), cluster)
 		newcomer.Now = app.Now()
 		decision, err := newcomer.Decide(peers)
+
+		// Decide uses the exit code for findings to report that other nodes must start first.
 		mustWait := cli.ExitCode(err) == int(cli.ExitFindings)
 		if !mustWait || !newcomer.Now.Before(deadline) {
 			return decision, err

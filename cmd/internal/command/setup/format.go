@@ -193,7 +193,7 @@ func (o *formatOptions) applyPlan(app *cli.App, plan *format.Plan, toReport func
 	if err != nil {
 		return err
 	}
-	warn(app, plan.Warnings)
+	warn(app, plan.Warnings...)
 	o.warnAboutRootOwner(app, plan)
 
 	if o.dryRun {
@@ -213,7 +213,7 @@ func (o *formatOptions) applyPlan(app *cli.App, plan *format.Plan, toReport func
 }
 
 // warn prints each warning on standard error.
-func warn(app *cli.App, warnings []string) {
+func warn(app *cli.App, warnings ...string) {
 	for _, warning := range warnings {
 		fmt.Fprintf(app.Err, "kraftctl: warning: %s\n", text.Escape(warning))
 	}

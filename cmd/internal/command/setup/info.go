@@ -115,8 +115,9 @@ func runInfo(app *cli.App, node *config.Node) error {
 		report.Directories = append(report.Directories, newInfoDirectoryJSON(dir))
 	}
 
+	// The JSON report includes the warnings, so they are printed only with the text output.
 	err = app.Print(report, func(out io.Writer) error {
-		warn(app, warnings)
+		warn(app, warnings...)
 		_, err := fmt.Fprint(out, text.Escaped(info).Text())
 		return err
 	})

@@ -14,9 +14,12 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
+// unchangedGID is the group ID with which fsx.Owned leaves a file's group unchanged.
+const unchangedGID = -1
+
 // parseOwner parses the value of --owner, USER[:GROUP]. Each part is a name or a numeric ID.
-// The default group is the user's primary group, or -1 (unchanged) for a numeric user ID
-// that has no account.
+// The default group is the user's primary group, or unchangedGID for a numeric user ID that
+// has no account.
 func parseOwner(value string) (fsx.Owned, error) {
 	name, group, hasGroup := strings.Cut(value, ":")
 	account := lookupUser(name)
@@ -30,7 +33,7 @@ func parseOwner(value string) (fsx.Owned, error) {
 		groupID = lookupGroupID(group)
 	}
 	gid, err := strconv.Atoi(groupID)
-	isExplicitlyNegative := hasGroup && gid < 0 // only the default group may be -1
+	isExplicitlyNegative := hasGroup && gid < 0 // only the default may be unchangedGID
 	if err != nil || isExplicitlyNegative {
 		return fsx.Owned{}, fmt.Errorf("invalid --owner: unknown group %q", groupID)
 	}
@@ -46,7 +49,7 @@ func lookupUser(name string) *user.User {
 	if account, err := user.LookupId(name); err == nil {
 		return account
 	}
-	return &user.User{Uid: name, Gid: "-1"}
+	return &user.User{Uid: name, Gid: strconv.Itoa(unchangedGID)}
 }
 
 // lookupGroupID returns the ID of the named group. If there is no such group, it treats name
@@ -100,7 +103,7 @@ func (o *formatOptions) warnAboutRootOwner(app *cli.App, plan *format.Plan) {
 		}
 		warning := fmt.Sprintf("the new files in %[1]s will be owned by root, but %[2]s is owned by %[3]s. "+
 			"If Kafka runs as %[3]s, it cannot write to them; add --owner %[3]s", work.Dir, existing, name)
-		warn(app, []string{warning})
+		warn(app, warning)
 		return // one warning is enough, because --owner applies to all directories
 	}
 }

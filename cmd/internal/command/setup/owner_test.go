@@ -9,9 +9,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 )
 
-// unchangedGID is the group ID with which fsx.Owned leaves a file's group unchanged.
-const unchangedGID = -1
-
 func TestParseOwner(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("Windows has no numeric user IDs")
