@@ -43,6 +43,8 @@ const (
 	startTimeMs    = 1795000000000 // the timestamp of offset 0
 	msPerOffset    = 1000
 
+	unregisteredBroker = 9 // a broker ID that atStage does not register
+
 	// partitionDir is the metadata partition in the log directory "node".
 	partitionDir = "node/__cluster_metadata-0/"
 )
@@ -82,7 +84,7 @@ func atStage(t testing.TB, stage migration.Stage) *logBuilder {
 	return l
 }
 
-// clone returns an independent builder with the same records.
+// clone returns an independent builder with the same records, but without extraFiles.
 func (l *logBuilder) clone() *logBuilder {
 	return &logBuilder{t: l.t, segment: slices.Clone(l.segment), nextOffset: l.nextOffset}
 }
@@ -105,7 +107,10 @@ func (l *logBuilder) state(state int8) *logBuilder {
 	return l.add(&metadata.ZkMigrationStateRecord{ZkMigrationState: state})
 }
 
-// topic creates a topic with one partition on the given broker. It appends two records.
+// recordsPerTopic is the number of records that [logBuilder.topic] appends.
+const recordsPerTopic = 2
+
+// topic creates a topic with one partition on the given broker.
 func (l *logBuilder) topic(name string, broker int32) *logBuilder {
 	return l.add(&metadata.TopicRecord{Name: name, TopicId: topicID(name)}, partitionRecord(topicID(name), broker))
 }
@@ -171,10 +176,16 @@ func (l *logBuilder) unreadyController(id int32) *logBuilder {
 	return l.add(&metadata.RegisterControllerRecord{ControllerId: id})
 }
 
-// lastBatchByte returns the position of a byte that the CRC of the last batch covers.
+// lastBatchByte returns the position of a byte that the CRC of the last batch covers. Pass
+// it to corruptAt to corrupt that batch.
 func (l *logBuilder) lastBatchByte() int {
 	const distanceFromEnd = 8 // within the last record, well past the batch header
 	return len(l.segment) - distanceFromEnd
+}
+
+// corruptAt flips one bit of the segment's byte at the given position.
+func (l *logBuilder) corruptAt(position int) {
+	l.segment[position] ^= 1
 }
 
 // logs opens the log in the directory "node" of controller 3000.
@@ -245,9 +256,13 @@ func encodeRecords(records ...metadata.Record) []record.Record {
 }
 
 // topicID derives the ID of a topic from the length and the first and last letters of its
-// name, which is enough to tell the topics in these tests apart.
+// name, which is enough to tell the topics in these tests apart. The first byte stays zero,
+// so the result differs from the IDs that tests spell out, such as metadata.UUID{7}.
 func topicID(name string) metadata.UUID {
-	return metadata.UUID{1: byte(len(name)), 2: name[0], 3: name[len(name)-1], 15: 1}
+	length := byte(len(name))
+	firstLetter := name[0]
+	lastLetter := name[len(name)-1]
+	return metadata.UUID{1: length, 2: firstLetter, 3: lastLetter, 15: 1}
 }
 
 func metadataVersionRecord(level int16) metadata.Record {

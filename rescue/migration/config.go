@@ -116,6 +116,11 @@ func (c *Config) isZooKeeperBroker() bool {
 	return c.Mode == ZooKeeper || c.Mode == ZooKeeperMigrating
 }
 
+// hasID reports whether the file sets a valid node.id or broker.id.
+func (c *Config) hasID() bool {
+	return c.ID >= 0
+}
+
 func (c *Config) isSet(key string) bool {
 	return c.node().IsSet(key)
 }

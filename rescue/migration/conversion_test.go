@@ -11,7 +11,7 @@ import (
 func TestConversionAdvice(t *testing.T) {
 	// The line numbers refer to the file migratingBroker. An appended line is line 24.
 	tests := map[string]struct {
-		edits    []string // applied to the broker's configuration, as in a configSpec
+		edits    []string // to the broker's file: "-key" removes a key, and "key=value" appends a line
 		hasACLs  bool     // the metadata log contains an ACL
 		want     []string // substrings that the fix must contain
 		unwanted []string // substrings that the fix must not contain
@@ -83,31 +83,36 @@ func conversionFix(t *testing.T, report *migration.Report) string {
 // Without a configuration, ACLs in the log show that the broker needs an authorizer.
 func TestConversionAdviceWithoutConfig(t *testing.T) {
 	const setAuthorizer = "set " + kraftAuthorizer
-	l := atStage(t, migration.DualWrite)
 
-	withoutACLs := conversionFix(t, examineLog(t, l))
+	withoutACLs := conversionFix(t, examineLog(t, atStage(t, migration.DualWrite)))
 	assertOmits(t, withoutACLs, setAuthorizer)
 
-	withACLs := conversionFix(t, examineLog(t, l.add(aclRecord())))
+	logWithACL := atStage(t, migration.DualWrite).add(aclRecord())
+	withACLs := conversionFix(t, examineLog(t, logWithACL))
 	assertEqual(t, "fix with ACLs", withACLs, withoutACLs+"; "+setAuthorizer)
 }
 
 func TestConversionAdviceForConvertedConfig(t *testing.T) {
-	l := atStage(t, migration.DualWrite)
+	const restartOnly = "restart the broker; broker1.stage3-kraft.properties is already configured for KRaft"
 
-	report := examineLog(t, l, configSpec{kraftBroker})
-	const want = "restart the broker; broker1.stage3-kraft.properties is already configured for KRaft"
-	assertEqual(t, "fix", conversionFix(t, report), want)
-	assertEqual(t, "len(Blockers)", len(report.Blockers), 1)
+	t.Run("valid configuration", func(t *testing.T) {
+		report := examineLog(t, atStage(t, migration.DualWrite), configSpec{kraftBroker})
+		assertEqual(t, "fix", conversionFix(t, report), restartOnly)
+		assertEqual(t, "len(Blockers)", len(report.Blockers), 1)
+	})
 
 	// A broker that would fail to start must not be restarted.
-	withInvalidConfig := examineLog(t, l, configSpec{kraftBroker, "num.io.threads=0"})
-	assertOmits(t, conversionFix(t, withInvalidConfig), want)
+	t.Run("invalid configuration", func(t *testing.T) {
+		report := examineLog(t, atStage(t, migration.DualWrite), configSpec{kraftBroker, "num.io.threads=0"})
+		assertOmits(t, conversionFix(t, report), restartOnly)
+	})
 }
+
+// listenerMapping is how a fix names a missing entry in listener.security.protocol.map.
+const listenerMapping = "the controllers' listener in listener.security.protocol.map"
 
 // The fix for an unprepared broker lists exactly the settings that it lacks.
 func TestMissingMigrationSettings(t *testing.T) {
-	const mapping = "the controllers' listener in listener.security.protocol.map"
 	tests := []struct {
 		name            string
 		brokerEdits     []string
@@ -116,22 +121,22 @@ func TestMissingMigrationSettings(t *testing.T) {
 	}{
 		{
 			name: "nothing is set",
-			want: enableMigration + ", controller.quorum.voters, controller.listener.names, " + mapping,
+			want: enableMigration + ", controller.quorum.voters, controller.listener.names, " + listenerMapping,
 		},
 		{
 			name:        "voters are set",
 			brokerEdits: []string{"controller.quorum.voters=3000@h:1"},
-			want:        enableMigration + ", controller.listener.names, " + mapping,
+			want:        enableMigration + ", controller.listener.names, " + listenerMapping,
 		},
 		{
 			name:        "bootstrap servers are set",
 			brokerEdits: []string{"controller.quorum.bootstrap.servers=h:1"},
-			want:        enableMigration + ", controller.listener.names, " + mapping,
+			want:        enableMigration + ", controller.listener.names, " + listenerMapping,
 		},
 		{
 			name:        "listener names are set",
 			brokerEdits: []string{"controller.listener.names=CONTROLLER"},
-			want:        enableMigration + ", controller.quorum.voters, " + mapping,
+			want:        enableMigration + ", controller.quorum.voters, " + listenerMapping,
 		},
 		{
 			name:        "the listener is mapped",
@@ -141,7 +146,7 @@ func TestMissingMigrationSettings(t *testing.T) {
 		{
 			name:        "another listener is mapped",
 			brokerEdits: []string{"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,QUORUM:SSL"},
-			want:        enableMigration + ", controller.quorum.voters, controller.listener.names, " + mapping,
+			want:        enableMigration + ", controller.quorum.voters, controller.listener.names, " + listenerMapping,
 		},
 		{
 			name:            "a listener named after a protocol",
@@ -155,19 +160,30 @@ func TestMissingMigrationSettings(t *testing.T) {
 			report := examineLog(t, atStage(t, migration.PreMigration),
 				append(configSpec{zkBroker}, test.brokerEdits...),
 				append(configSpec{migratingController}, test.controllerEdits...))
-			fix := requireFinding(t, report.Blockers, "broker-not-prepared").Fix
-			assertSuffix(t, fix, "restart the broker: "+test.want)
+			assertSuffix(t, preparationFix(t, report), "restart the broker: "+test.want)
 		})
 	}
+}
 
-	// The name of the listener is unknown, so any protocol map is assumed to contain it.
-	t.Run("no controller configuration", func(t *testing.T) {
-		l := atStage(t, migration.PreMigration)
-		assertSuffix(t, examineLog(t, l, configSpec{zkBroker}).Blockers[0].Fix, mapping)
-
-		withMap := configSpec{zkBroker, "listener.security.protocol.map=PLAINTEXT:PLAINTEXT"}
-		assertOmits(t, examineLog(t, l, withMap).Blockers[0].Fix, mapping)
+// Without a controller's configuration, the name of its listener is unknown, so any
+// protocol map is assumed to contain it.
+func TestMissingMigrationSettingsWithoutControllerConfig(t *testing.T) {
+	t.Run("no protocol map", func(t *testing.T) {
+		report := examineLog(t, atStage(t, migration.PreMigration), configSpec{zkBroker})
+		assertSuffix(t, preparationFix(t, report), listenerMapping)
 	})
+
+	t.Run("any protocol map", func(t *testing.T) {
+		withMap := configSpec{zkBroker, "listener.security.protocol.map=PLAINTEXT:PLAINTEXT"}
+		report := examineLog(t, atStage(t, migration.PreMigration), withMap)
+		assertOmits(t, preparationFix(t, report), listenerMapping)
+	})
+}
+
+// preparationFix returns the fix for the first broker that lacks the migration settings.
+func preparationFix(t *testing.T, report *migration.Report) string {
+	t.Helper()
+	return requireFinding(t, report.Blockers, "broker-not-prepared").Fix
 }
 
 // A restart is advised only if the broker can register with its current configuration.

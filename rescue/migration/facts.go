@@ -1,32 +1,31 @@
 package migration
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
-	"github.com/kraftctl/kraftctl/inspect/compare"
-	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
-// facts holds everything that is known about the cluster. The rules and the recommended
-// steps are derived from it and do not modify it.
+// facts holds everything that the logs, directories and configuration files in an [Input]
+// show about the cluster. The rules and the recommended steps are derived from it and do
+// not modify it.
 type facts struct {
-	*logHistory // the replay of the most recent metadata log; empty if there is no log
-	input       Input
+	// logHistory is the replay of the most recent metadata log. It provides that log (log),
+	// the state at its end (img) and its metadataVersion. It is empty if there is no log.
+	*logHistory
+	input Input
 
 	stage       Stage
 	origin      Origin
 	explanation string // the sentence for Report.Why
 
 	clusterID string  // empty if no meta.properties has one
-	voters    []int32 // sorted node IDs
+	voters    []int32 // sorted node IDs of the voters in the metadata quorum
 
 	// directories are the log directories that have a meta.properties file. Those with a
 	// metadata log come first.
@@ -47,6 +46,7 @@ func gatherFacts(input Input) (*facts, error) {
 		copies:      []CopyRead{},
 	}
 
+	// Without a log, the cluster ID and the voters come from the other files.
 	var votersInLogs []int32
 	if len(input.Logs) > 0 {
 		log, comparison, err := selectLatestLog(input.Logs)
@@ -67,59 +67,22 @@ func gatherFacts(input Input) (*facts, error) {
 	}
 	f.voters = listVoters(votersInLogs, f.img, input.Configs)
 
+	// The explanation comes last, because it depends on the stage and the directories.
 	f.stage = f.currentStage()
 	f.origin, f.explanation = f.explainStage()
 	return f, nil
-}
-
-// selectLatestLog compares logs, and returns the most recent one and the comparison.
-func selectLatestLog(logs []*metalog.Log) (*metalog.Log, *compare.Report, error) {
-	all, err := copies.Read(logs)
-	if err != nil {
-		return nil, nil, err
-	}
-	report, err := compare.Copies(all, compare.Options{NoStates: true})
-	if err != nil {
-		return nil, nil, err
-	}
-
-	// The reference is the most recent log, and report.Copies has the same order as all.
-	latest := slices.IndexFunc(report.Copies, func(c compare.CopyReport) bool { return c.Name == report.Reference })
-	return all[latest].Log, report, nil
-}
-
-// compatibleRelations do not indicate a conflict with the most recent log. Damaged is
-// listed because checkLogDamage reports corruption of the most recent log, and
-// classifyCopies detects corruption of the other logs separately.
-var compatibleRelations = []compare.Relation{
-	compare.Reference, compare.Same, compare.Behind, compare.Empty, compare.NoOverlap, compare.Damaged,
-}
-
-// classifyCopies returns all compared logs, and those that conflict with the most recent.
-func classifyCopies(comparison *compare.Report) (all, conflicting []CopyRead) {
-	all = []CopyRead{}
-	for _, c := range comparison.Copies {
-		entry := CopyRead{Name: c.Name, EndOffset: c.EndOffset, LastEpoch: c.LastEpoch, Relation: c.Relation}
-		isCorrupt := c.Name != comparison.Reference && c.Damages > 0
-		if isCorrupt {
-			entry.Relation = compare.Damaged
-		}
-
-		all = append(all, entry)
-		if isCorrupt || !slices.Contains(compatibleRelations, c.Relation) {
-			conflicting = append(conflicting, entry)
-		}
-	}
-	return all, conflicting
 }
 
 // listDirectories returns the log directories that have a readable meta.properties file.
 func listDirectories(input Input) []metaprops.Directory {
 	var dirs []metaprops.Directory
 	for _, log := range input.Logs {
-		if properties, err := log.LogDir().Properties(); err == nil {
-			dirs = append(dirs, metaprops.Directory{Path: log.LogDir().Path, Properties: properties})
+		logDir := log.LogDir()
+		properties, err := logDir.Properties()
+		if err != nil {
+			continue // The log is still examined, but its node and cluster are unknown.
 		}
+		dirs = append(dirs, metaprops.Directory{Path: logDir.Path, Properties: properties})
 	}
 	return append(dirs, input.Directories...)
 }
@@ -149,52 +112,6 @@ func listVoters(votersInLogs []int32, img *image.Image, configs []*Config) []int
 	return slices.Compact(voters)
 }
 
-// explainStage returns the origin of the cluster and a sentence that explains f.stage.
-func (f *facts) explainStage() (Origin, string) {
-	switch {
-	case f.stage == PreMigration && f.transfer.isOpenTransaction():
-		return FromZooKeeper, "copying the metadata from ZooKeeper has started but has not finished"
-	case f.stage == PreMigration:
-		return FromZooKeeper,
-			"the controllers are waiting for the brokers to register; nothing has been copied from ZooKeeper yet"
-	case f.stage == DualWrite:
-		return FromZooKeeper,
-			"the metadata was copied from ZooKeeper, and every change is written to both KRaft and ZooKeeper"
-	case f.stage == Finalised:
-		return FromZooKeeper, "the metadata was copied from ZooKeeper, and changes are no longer written to ZooKeeper"
-	default:
-		return f.explainUnmigrated()
-	}
-}
-
-// explainUnmigrated returns the origin and the explanation for a cluster whose log shows no
-// migration. Evidence from the log takes precedence over the configuration files.
-func (f *facts) explainUnmigrated() (Origin, string) {
-	hasStateRecord := f.img.Migration != nil
-	isLogDamaged := len(f.problems) > 0
-	usesZooKeeper := len(f.configsUsingZooKeeper()) > 0 || slices.ContainsFunc(f.directories, isZooKeeperDirectory)
-
-	switch {
-	case isLogDamaged && !hasStateRecord && !f.runsKafka4():
-		return FromUnknown, "part of the metadata log is unreadable, and the rest shows no migration"
-	case hasStateRecord:
-		return FromKRaft, "the cluster was created in KRaft mode, not migrated from ZooKeeper"
-	case f.isLogTrimmed() && f.runsKafka4():
-		// Kafka 4 omits the migration state from snapshots.
-		return FromUnknown, "the cluster runs in KRaft mode; the metadata log no longer shows whether it was migrated"
-	case f.hasRecords():
-		return FromKRaft, "the metadata log shows no migration, so the cluster was created in KRaft mode"
-	case usesZooKeeper && f.log != nil:
-		return FromZooKeeper, "the brokers run in ZooKeeper mode; the controllers are formatted but have never started"
-	case usesZooKeeper:
-		return FromZooKeeper, "the brokers run in ZooKeeper mode, and no metadata log was specified"
-	case f.log != nil:
-		return FromUnknown, "the node is formatted but has never started"
-	default:
-		return FromKRaft, "no node is configured for ZooKeeper"
-	}
-}
-
 // runsKafka4 reports whether the metadata.version requires Kafka 4.0 or later.
 func (f *facts) runsKafka4() bool {
 	return f.metadataVersion > release.V3_9.LatestStableMetadataVersion().Level
@@ -222,7 +139,10 @@ func (f *facts) isHybrid() bool {
 
 // metadataVersionName returns a name such as "3.9-IV0", or "unknown".
 func (f *facts) metadataVersionName() string {
-	return cmp.Or(release.MetadataVersionName(f.metadataVersion), "unknown")
+	if name := release.MetadataVersionName(f.metadataVersion); name != "" {
+		return name
+	}
+	return "unknown"
 }
 
 // configsInMode returns the configurations that are in any of the given modes.
@@ -236,10 +156,13 @@ func (f *facts) configsUsingZooKeeper() []*Config {
 	return f.configsInMode(ZooKeeper, ZooKeeperMigrating, KRaftMigrating)
 }
 
+// zooKeeperBrokerConfigs returns the configurations of the brokers in ZooKeeper mode, with
+// or without the migration enabled.
 func (f *facts) zooKeeperBrokerConfigs() []*Config {
 	return f.configsInMode(ZooKeeper, ZooKeeperMigrating)
 }
 
+// controllerConfigs returns the configurations with the controller role, in any mode.
 func (f *facts) controllerConfigs() []*Config {
 	return sliceutil.Filter(f.input.Configs, func(c *Config) bool { return c.Controller })
 }

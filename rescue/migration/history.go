@@ -5,8 +5,6 @@ package migration
 import (
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -37,22 +35,6 @@ const (
 	statePreMigration  int8 = 2
 	statePostMigration int8 = 3
 )
-
-// transferTransactionName is the name of the metadata transaction in which
-// KRaftMigrationDriver copies the metadata, since metadata.version 3.6-IV1.
-const transferTransactionName = "ZK Migration"
-
-// transferredTypes are the types of the records that are copied from ZooKeeper.
-var transferredTypes = []string{
-	"TOPIC_RECORD",
-	"PARTITION_RECORD",
-	"CONFIG_RECORD",
-	"ACCESS_CONTROL_ENTRY_RECORD",
-	"CLIENT_QUOTA_RECORD",
-	"USER_SCRAM_CREDENTIAL_RECORD",
-	"DELEGATION_TOKEN_RECORD",
-	"PRODUCER_IDS_RECORD",
-}
 
 // Moment is the position and time of a record in the metadata log.
 type Moment struct {
@@ -88,57 +70,25 @@ type Transition struct {
 	Moment
 }
 
-// Transfer describes the copying of the metadata from ZooKeeper to the metadata log.
-type Transfer struct {
-	// Transaction is set if the records were written in one metadata transaction
-	// (KIP-868), as they are since metadata.version 3.6-IV1.
-	Transaction bool   `json:"transaction"`
-	Begin       Moment `json:"begin"`
-	// End is nil if the transfer is in progress or the node stopped during it.
-	End     *Moment        `json:"end"`
-	Records int            `json:"recordCount"`
-	Types   map[string]int `json:"types"` // number of records by type, such as TOPIC_RECORD
-}
-
-// isOpenTransaction reports whether t is a transaction that has not ended. t may be nil.
-func (t *Transfer) isOpenTransaction() bool {
-	return t != nil && t.Transaction && t.End == nil
-}
-
-// isOpenWithoutTransaction reports whether t has not ended and does not use a transaction.
-// t may be nil.
-func (t *Transfer) isOpenWithoutTransaction() bool {
-	return t != nil && !t.Transaction && t.End == nil
-}
-
-// Aborted is a transfer whose transaction was aborted. None of its records took effect.
-type Aborted struct {
-	Begin  Moment `json:"begin"`
-	Abort  Moment `json:"end"`
-	Reason string `json:"reason"` // from the AbortTransactionRecord; may be empty
-}
-
 // logHistory is the result of replaying one metadata log.
 type logHistory struct {
 	log *metalog.Log // nil if no log was given
 	img *image.Image // state at the end of the log
 
-	transitions []Transition
-	transfer    *Transfer // last transfer that was not aborted, or nil
-	aborted     []Aborted
-	problems    []string // descriptions of corrupt or inconsistent records
+	transitions []Transition // the start of each stage, oldest first
+	transfer    *Transfer    // the last attempt to copy the metadata that was not aborted, or nil
+	aborted     []Aborted    // the attempts that were aborted
+	problems    []string     // descriptions of corrupt or inconsistent records
 
 	// The last registration of each node, by node ID.
 	brokerRegistrations     map[int32]*Moment
 	controllerRegistrations map[int32]*Moment
 
 	// metadataVersion is the last level of metadata.version, even if the Kafka version
-	// does not support it. It is 0, and metadataVersionSet is nil, if no record sets it.
-	metadataVersion    int16
-	metadataVersionSet *Moment
-
-	// inOtherTransaction is set during the replay of a transaction that is not a transfer.
-	inOtherTransaction bool
+	// does not support it. It is 0 if no record sets it.
+	metadataVersion int16
+	// metadataVersionSetAt is the position of the record that set that level, or nil.
+	metadataVersionSetAt *Moment
 }
 
 // newLogHistory returns the history of a cluster without a metadata log.
@@ -160,35 +110,42 @@ func readHistory(log *metalog.Log, version release.Release) (*logHistory, error)
 
 	// The records of a transaction are held back, and applied only when it is committed.
 	var transactions metalog.Transactions
-	apply := func(step *metalog.Step) bool {
+	apply := func(step *metalog.Step) (keepGoing bool) {
 		builder.Step(step)
 		h.recordEvent(step.Record)
 		return true
 	}
+
+	// The tracker also sees uncommitted records, so that it finds open and aborted transfers.
+	var transfers transferTracker
 	for r, err := range log.Records(metalog.Since(0)) {
 		var damage *metalog.Damage
-		switch {
-		case errors.As(err, &damage):
-			// An incomplete last batch may just be a write in progress.
-			if !damage.Tail {
-				h.problems = append(h.problems, damage.Describe())
-			}
-		case err != nil:
+		if errors.As(err, &damage) {
+			h.recordDamage(damage)
+			continue
+		}
+		if err != nil {
 			return nil, err
-		default:
-			transactions.Take(r, apply)
-			if !r.InSnapshot() {
-				h.trackTransfer(r)
-			}
+		}
+
+		transactions.Take(r, apply)
+		if !r.InSnapshot() {
+			transfers.observe(r)
 		}
 	}
 	builder.Finish()
 
-	// PRE_MIGRATION alone does not show that a transfer without a transaction has begun.
-	if h.transfer.isOpenWithoutTransaction() && h.transfer.Records == 0 {
-		h.transfer = nil
-	}
+	h.transfer = transfers.lastTransfer()
+	h.aborted = transfers.aborted
 	return h, nil
+}
+
+// recordDamage records corruption. It ignores an incomplete last batch, which may just be
+// a write in progress.
+func (h *logHistory) recordDamage(damage *metalog.Damage) {
+	if !damage.Tail {
+		h.problems = append(h.problems, damage.Describe())
+	}
 }
 
 // recordProblem records a problem from the replay. It ignores the kinds of problem that
@@ -212,7 +169,7 @@ func (h *logHistory) recordEvent(r *metalog.Record) {
 	case *metadata.FeatureLevelRecord:
 		if body.Name == image.MetadataVersionFeature {
 			h.metadataVersion = body.FeatureLevel
-			h.metadataVersionSet = momentOf(r)
+			h.metadataVersionSetAt = momentOf(r)
 		}
 	}
 }
@@ -229,62 +186,6 @@ func (h *logHistory) recordTransition(r *metalog.Record, state int8) {
 		return
 	}
 	h.transitions = append(h.transitions, Transition{Stage: h.currentStage(), State: name, Moment: *momentOf(r)})
-}
-
-// trackTransfer updates the transfer with the next record in log order, whether or not
-// the record is committed. Before metadata.version 3.6-IV1 there are no transactions, and
-// the transfer consists of the records between PRE_MIGRATION and MIGRATION.
-func (h *logHistory) trackTransfer(r *metalog.Record) {
-	inTransaction := h.transfer.isOpenTransaction()
-
-	switch body := r.Record.(type) {
-	case *metadata.BeginTransactionRecord:
-		isTransfer := body.Name.String == transferTransactionName
-		h.inOtherTransaction = !isTransfer
-		if isTransfer {
-			h.transfer = &Transfer{Transaction: true, Begin: *momentOf(r), Types: map[string]int{}}
-		}
-
-	case *metadata.EndTransactionRecord:
-		h.inOtherTransaction = false
-		if inTransaction {
-			h.transfer.End = momentOf(r)
-		}
-
-	case *metadata.AbortTransactionRecord:
-		h.inOtherTransaction = false
-		if inTransaction {
-			h.aborted = append(h.aborted, Aborted{
-				Begin:  h.transfer.Begin,
-				Abort:  *momentOf(r),
-				Reason: strings.Clone(body.Reason.String),
-			})
-			h.transfer = nil
-		}
-
-	case *metadata.ZkMigrationStateRecord:
-		if body.ZkMigrationState == statePreMigration && !inTransaction {
-			h.transfer = &Transfer{Begin: *momentOf(r), Types: map[string]int{}}
-		}
-		if body.ZkMigrationState == stateMigration && h.transfer.isOpenWithoutTransaction() {
-			h.transfer.End = momentOf(r)
-		}
-
-	default:
-		h.countTransferred(body)
-	}
-}
-
-// countTransferred adds a record to the counts of the open transfer, if it belongs to it.
-func (h *logHistory) countTransferred(body metadata.Record) {
-	isOpen := h.transfer != nil && h.transfer.End == nil
-	if !isOpen || h.inOtherTransaction || body == nil {
-		return
-	}
-	if name := metadata.DumpName(body.APIKey()); slices.Contains(transferredTypes, name) {
-		h.transfer.Types[name]++
-		h.transfer.Records++
-	}
 }
 
 // currentStage returns the stage that corresponds to the migration state of the image.
@@ -308,6 +209,11 @@ func (h *logHistory) currentStage() Stage {
 	default:
 		return None
 	}
+}
+
+// hasMetadataVersion reports whether the log sets metadata.version.
+func (h *logHistory) hasMetadataVersion() bool {
+	return h.metadataVersion > 0
 }
 
 // hasRecords reports whether there is a metadata log whose node has been started. The log

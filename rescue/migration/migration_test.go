@@ -1,15 +1,12 @@
 package migration_test
 
 import (
-	"errors"
-	"maps"
 	"path"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/inspect/copies"
-	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/rescue/migration"
 )
 
@@ -107,156 +104,34 @@ func TestStagesOfRealMigration(t *testing.T) {
 				assertContains(t, strings.Join(report.Next.Notes, " "), "cannot be undone")
 			}
 
-			var offsets []int64
-			for _, stage := range report.Stages {
-				offsets = append(offsets, stage.Offset)
+			if got := stageOffsets(report); !slices.Equal(got, test.stageOffsets) {
+				t.Errorf("stages began at offsets %v, want %v", got, test.stageOffsets)
 			}
-			if !slices.Equal(offsets, test.stageOffsets) {
-				t.Errorf("stages began at offsets %v, want %v", offsets, test.stageOffsets)
-			}
-
-			copied := 0
-			if report.Transfer != nil {
-				copied = report.Transfer.Records
-			}
-			assertEqual(t, "copied records", copied, test.copiedRecords)
-
-			var mode migration.Mode
-			for _, node := range report.Nodes {
-				if node.ID == 1 {
-					mode = node.Runs
-				}
-			}
-			assertEqual(t, "mode of broker 1", mode, test.broker1Mode)
+			assertEqual(t, "copied records", copiedRecords(report), test.copiedRecords)
+			assertEqual(t, "mode of broker 1", runningMode(report, 1), test.broker1Mode)
 		})
 	}
 }
 
-// The counts, offsets and time are those in the recorded log of the dual-write stage.
-func TestTransferOfRealMigration(t *testing.T) {
-	transfer := examine(t, migration.Input{Logs: openLogs(t, migrationCorpus(t), stage2)}).Transfer
+// stageOffsets returns the offset at which each stage in the report began.
+func stageOffsets(report *migration.Report) []int64 {
+	return sliceutil.Map(report.Stages, func(stage migration.Transition) int64 { return stage.Offset })
+}
 
-	wantTypes := map[string]int{
-		"TOPIC_RECORD":                 4,
-		"PARTITION_RECORD":             11,
-		"CONFIG_RECORD":                10,
-		"ACCESS_CONTROL_ENTRY_RECORD":  3,
-		"CLIENT_QUOTA_RECORD":          4,
-		"USER_SCRAM_CREDENTIAL_RECORD": 1,
-		"PRODUCER_IDS_RECORD":          1,
+// copiedRecords returns the number of records that were copied from ZooKeeper so far.
+func copiedRecords(report *migration.Report) int {
+	if report.Transfer == nil {
+		return 0
 	}
-	if !maps.Equal(transfer.Types, wantTypes) {
-		t.Errorf("record types = %v, want %v", transfer.Types, wantTypes)
+	return report.Transfer.Records
+}
+
+// runningMode returns the mode in which a node last registered, or "" if it never did.
+func runningMode(report *migration.Report, nodeID int32) migration.Mode {
+	for _, node := range report.Nodes {
+		if node.ID == nodeID {
+			return node.Runs
+		}
 	}
-	assertEqual(t, "transfer.Transaction", transfer.Transaction, true)
-	assertEqual(t, "transfer.Begin.Offset", transfer.Begin.Offset, 31)
-	assertEqual(t, "transfer.End.Offset", transfer.End.Offset, 68)
-	assertEqual(t, "transfer.End.Time", transfer.End.Time, "2026-11-21T06:41:51.161Z")
-}
-
-// Each node has its own copy of the metadata log. The report is based on the most recent
-// copy, even if it belongs to an observer.
-func TestMostRecentCopyIsUsed(t *testing.T) {
-	fsys := migrationCorpus(t)
-
-	t.Run("logs of different stages", func(t *testing.T) {
-		report := examine(t, migration.Input{Logs: openLogs(t, fsys, stage1, stage4, stage2)})
-		assertSuffix(t, report.Log.Name, "4-finalised")
-		assertEqual(t, "Stage", report.Stage, migration.Finalised)
-		assertEqual(t, "len(Copies)", len(report.Copies), 3)
-	})
-
-	t.Run("observer ahead of the controller", func(t *testing.T) {
-		report := examine(t, migration.Input{Logs: openLogs(t, fsys, stage2, corpusRoot+"broker1-stage2-dual-write")})
-		assertSuffix(t, report.Log.Name, "broker1-stage2-dual-write")
-		assertEqual(t, "Log.LastOffset", report.Log.LastOffset, 94)
-	})
-}
-
-func TestLogsOfDifferentClustersAreRejected(t *testing.T) {
-	own := openLogs(t, migrationCorpus(t), stage1)
-	foreign := openLogs(t, blockedCorpus(t), "stage1-ibp38")
-	inputs := map[string]migration.Input{
-		"foreign copy":   {Logs: slices.Concat(own, foreign), Release: release.V3_9},
-		"foreign backup": {Logs: own, Backup: foreign, Release: release.V3_9},
-	}
-	for name, in := range inputs {
-		t.Run(name, func(t *testing.T) {
-			if _, err := migration.Examine(in); !errors.Is(err, copies.ErrDifferentClusters) {
-				t.Errorf("Examine() error = %v, want %v", err, copies.ErrDifferentClusters)
-			}
-		})
-	}
-}
-
-// assertRelations checks how each copy, by name, relates to the copy that the report uses.
-func assertRelations(t *testing.T, report *migration.Report, want map[string]string) {
-	t.Helper()
-	got := map[string]string{}
-	for _, c := range report.Copies {
-		got[c.Name] = string(c.Relation)
-	}
-	if !maps.Equal(got, want) {
-		t.Errorf("relations = %v, want %v", got, want)
-	}
-}
-
-func TestObserverAheadOfVoters(t *testing.T) {
-	l := atStage(t, migration.DualWrite)
-	late := l.openAt("late")
-
-	l.topic("b", 1)
-	voter := l.openAt("voter")
-	same := l.openAt("same")
-
-	// Nodes 1 and 2 are observers, and each has more records than the logs above.
-	observer := l.topic("c", 1).openAs("observer", 1)
-	furthest := l.kraftBroker(1).openAs("furthest", 2)
-
-	report := examine(t, migration.Input{Logs: slices.Concat(late, voter, same, observer, furthest)})
-	assertEqual(t, "Log.Name", report.Log.Name, "furthest")
-	assertEqual(t, "Hybrid", report.Hybrid, false)
-	assertRules(t, report.Blockers)
-	assertRelations(t, report, map[string]string{
-		"late":     "behind",
-		"voter":    "behind",
-		"same":     "behind",
-		"observer": "behind",
-		"furthest": "reference",
-	})
-}
-
-func TestIntactCopyIsPreferredToDamagedCopy(t *testing.T) {
-	good := atStage(t, migration.DualWrite)
-	position := good.topic("b", 1).lastBatchByte()
-	good.topic("c", 1).topic("d", 1)
-	bad := good.clone()
-	bad.segment[position] ^= 1
-
-	report := examine(t, migration.Input{Logs: slices.Concat(bad.openAt("bad"), good.openAt("good"))})
-	blocker := requireFinding(t, report.Blockers, "copies-disagree")
-	assertEqual(t, "Log.Name", report.Log.Name, "good")
-	assertEqual(t, "blocker.File", blocker.File, "bad")
-	assertEqual(t, "Message", blocker.Message, "this metadata log is corrupt")
-	assertRelations(t, report, map[string]string{"bad": "damaged", "good": "reference"})
-}
-
-// Records after the damage do not make a copy more recent.
-func TestDamagedCopyEndsAtItsDamage(t *testing.T) {
-	bad := atStage(t, migration.DualWrite)
-	position := bad.topic("b", 1).lastBatchByte()
-	short := bad.clone()
-	bad.topic("c", 1).kraftBroker(1)
-	bad.segment[position] ^= 1
-
-	report := examine(t, migration.Input{Logs: slices.Concat(bad.openAt("bad"), short.openAt("short"))})
-	assertEqual(t, "Log.Name", report.Log.Name, "short")
-	requireFinding(t, report.Blockers, "copies-disagree")
-}
-
-func TestDivergedCopyIsReported(t *testing.T) {
-	l := atStage(t, migration.DualWrite).topic("b", 1).topic("c", 1).topic("d", 1)
-	report := examine(t, migration.Input{Logs: append(l.logs(), divergedCopies(l)...)})
-	assertPrefix(t, requireFinding(t, report.Blockers, "copies-disagree").Message,
-		"this metadata log differs from the log that this report is based on (")
+	return ""
 }

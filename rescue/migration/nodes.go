@@ -1,9 +1,6 @@
 package migration
 
 import (
-	"cmp"
-	"slices"
-
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -45,40 +42,59 @@ func (s nodeSet) getOrAdd(id int32) *Node {
 	return s[id]
 }
 
-// listNodes returns all known nodes, sorted by ID, with dedicated controllers last. Each
-// configuration file without an ID is listed as a separate node.
+// listNodes returns all known nodes. The nodes without an ID come first, and the others are
+// sorted by ID, except that dedicated controllers come last.
 func (f *facts) listNodes() []Node {
-	byID := f.nodesInLog()
-	for _, id := range f.voters {
-		node := byID.getOrAdd(id)
-		node.Voter = true
-		node.Controller = true
-	}
-
-	nodes := []Node{}
-	for _, c := range f.input.Configs {
-		if c.ID >= 0 {
-			byID.getOrAdd(c.ID).addConfig(c)
-			continue
-		}
-		withoutID := Node{ID: c.ID}
-		withoutID.addConfig(c)
-		nodes = append(nodes, withoutID)
-	}
-
-	for _, dir := range f.directories {
-		if !dir.Properties.NoNodeID {
-			byID.getOrAdd(dir.Properties.NodeID).addDirectory(dir)
-		}
-	}
-
+	nodes := nodesWithoutID(f.input.Configs)
+	byID := f.nodesWithID()
 	for _, id := range sliceutil.SortedKeys(byID) {
 		nodes = append(nodes, *byID[id])
 	}
 	for i, node := range nodes {
 		nodes[i].Roles = config.Roles{Broker: node.Broker, Controller: node.Controller}.Names()
 	}
-	slices.SortStableFunc(nodes, func(a, b Node) int { return cmp.Compare(a.sortRank(), b.sortRank()) })
+
+	controllers := sliceutil.Filter(nodes, isDedicatedController)
+	return append(sliceutil.Reject(nodes, isDedicatedController), controllers...)
+}
+
+// isDedicatedController reports whether the node is a controller but not a broker.
+func isDedicatedController(node Node) bool {
+	return node.Controller && !node.Broker
+}
+
+// nodesWithoutID returns a separate node for each configuration file that sets no ID. The
+// result is never nil, so that the list of nodes is not null in JSON.
+func nodesWithoutID(configs []*Config) []Node {
+	nodes := []Node{}
+	for _, c := range configs {
+		if !c.hasID() {
+			node := Node{ID: c.ID}
+			node.addConfig(c)
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes
+}
+
+// nodesWithID merges the registrations, voters, configurations and directories by node ID.
+func (f *facts) nodesWithID() nodeSet {
+	nodes := f.nodesInLog()
+	for _, id := range f.voters {
+		node := nodes.getOrAdd(id)
+		node.Voter = true
+		node.Controller = true
+	}
+	for _, c := range f.input.Configs {
+		if c.hasID() {
+			nodes.getOrAdd(c.ID).addConfig(c)
+		}
+	}
+	for _, dir := range f.directories {
+		if !dir.Properties.NoNodeID {
+			nodes.getOrAdd(dir.Properties.NodeID).addDirectory(dir)
+		}
+	}
 	return nodes
 }
 
@@ -122,14 +138,6 @@ func (h *logHistory) nodesInLog() nodeSet {
 		}
 	}
 	return nodes
-}
-
-// sortRank orders dedicated controllers after all other nodes.
-func (n *Node) sortRank() int {
-	if n.Controller && !n.Broker {
-		return 1
-	}
-	return 0
 }
 
 // zooKeeperBrokers returns the sorted IDs of the brokers registered in ZooKeeper mode.

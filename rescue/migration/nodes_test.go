@@ -59,14 +59,6 @@ func TestSourcesOfOneNodeAreMerged(t *testing.T) {
 	assertEqual(t, "broker.MetaVersion", *broker.MetaVersion, 0)
 }
 
-// A metadata.version of Kafka 4 is not enough while a node is configured for ZooKeeper.
-func TestKafka4IsNotReachedWithZooKeeperBroker(t *testing.T) {
-	readiness := examineLog(t, newLog(t).metadataVersion(level41), configSpec{zkBroker}).Kafka4
-	assertEqual(t, "readiness.Reached", readiness.Reached, false)
-	assertEqual(t, "readiness.Ready", readiness.Ready, false)
-	requireFinding(t, readiness.Obstacles, "config-on-zookeeper")
-}
-
 func TestZeroIsAValidNodeID(t *testing.T) {
 	t.Run("in a registration", func(t *testing.T) {
 		report := examineLog(t, atStage(t, migration.DualWrite).kraftBroker(1).zkBroker(0))

@@ -35,7 +35,7 @@ const reportVersion = 1
 type Report struct {
 	Version   int    `json:"version"`
 	ClusterID string `json:"clusterId,omitempty"`
-	Release   string `json:"kafkaVersion"`
+	Release   string `json:"kafkaVersion"` // the Kafka version that the checks assume
 	// MetadataVersion is the name of the finalized metadata.version, if a log has one.
 	MetadataVersion string `json:"metadataVersion,omitempty"`
 
@@ -58,7 +58,8 @@ type Report struct {
 	// Aborted lists the attempts that were aborted.
 	Transfer *Transfer `json:"transfer,omitempty"`
 	Aborted  []Aborted `json:"aborted"`
-	Nodes    []Node    `json:"nodes"`
+	// Nodes lists the nodes that any log, directory or configuration file shows.
+	Nodes []Node `json:"nodes"`
 
 	// Blockers must be fixed before the next stage. Warnings do not block it.
 	Blockers []finding.Finding `json:"blockers"`
@@ -67,9 +68,11 @@ type Report struct {
 	Next Step `json:"nextStage"`
 	Back Step `json:"previousStage"`
 	// Done is set if the cluster was created in KRaft mode or already runs Kafka 4.
-	Done     bool        `json:"done"`
-	Kafka4   Readiness   `json:"kafka4"`
-	Compared *Comparison `json:"comparison,omitempty"` // nil if no backup was given
+	Done bool `json:"done"`
+	// Kafka4 is whether the cluster can be upgraded to Kafka 4.
+	Kafka4 Readiness `json:"kafka4"`
+	// Compared lists the changes since the backup. It is nil if no backup was given.
+	Compared *Comparison `json:"comparison,omitempty"`
 }
 
 // LogRead describes the end of the metadata log on which a report is based.
@@ -96,6 +99,8 @@ func (r *Report) Valid() bool {
 
 // Examine determines the state of the migration. It returns an error if a log cannot be
 // read, and wraps [copies.ErrDifferentClusters] if the logs belong to different clusters.
+// If the error occurs during the Kafka 4 check or the comparison with the backup, the
+// incomplete report is returned with it.
 func Examine(input Input) (*Report, error) {
 	f, err := gatherFacts(input)
 	if err != nil {
@@ -123,7 +128,7 @@ func Examine(input Input) (*Report, error) {
 	if f.img.Migration != nil {
 		report.State = image.MigrationStates[*f.img.Migration]
 	}
-	if f.metadataVersion > 0 {
+	if f.hasMetadataVersion() {
 		report.MetadataVersion = f.metadataVersionName()
 	}
 
@@ -132,10 +137,14 @@ func Examine(input Input) (*Report, error) {
 	if err != nil {
 		return report, err
 	}
+
 	if len(input.Backup) > 0 {
 		report.Compared, err = f.compareWithBackup(input.Backup)
+		if err != nil {
+			return report, err
+		}
 	}
-	return report, err
+	return report, nil
 }
 
 // describeLog returns the end of the metadata log, or nil if no log was given.

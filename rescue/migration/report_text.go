@@ -44,24 +44,17 @@ func WriteText(w io.Writer, r *Report) error {
 	writeStage(out, r)
 	writeSources(out, r)
 	text.Table(out, "\nSTAGES\n", "", r.Stages, formatTransition)
-	writeTransfers(out, r.Aborted, r.Transfer)
+	writeAbortedTransfers(out, r.Aborted)
+	if r.Transfer != nil {
+		writeTransfer(out, r.Transfer)
+	}
 
 	const nodeHeader = "  ID\tROLE\tRUNNING AS\tREGISTERED AT\tCONFIGURED AS\tMETA.PROPERTIES\tCONFIGURATION FILE"
 	text.Table(out, "\nNODES\n", nodeHeader, r.Nodes, formatNode)
 
-	blockersTitle := "TO FIX FIRST"
-	if r.Next.To != "" {
-		blockersTitle = "BLOCKERS (must be fixed to " + goals[r.Next.To] + ")"
-	}
-	writeList(out, "\n"+blockersTitle, "  ", r.Blockers, formatFinding)
+	writeList(out, "\n"+blockersTitle(r.Next), "  ", r.Blockers, formatFinding)
 	writeList(out, "\nWARNINGS (these do not block the migration)", "  ", r.Warnings, formatFinding)
-
-	// In a hybrid cluster, the next steps are themselves the fix for the blockers.
-	nextTitle := stepTitle("NEXT STEPS", r.Next)
-	if len(r.Blockers) > 0 && !r.Hybrid {
-		nextTitle += ", after you fix the blockers"
-	}
-	writeStep(out, nextTitle, r.Next)
+	writeStep(out, nextStepsTitle(r), r.Next)
 	writeStep(out, stepTitle("ROLLBACK", r.Back), r.Back)
 
 	writeReadiness(out, r.Kafka4)
@@ -111,19 +104,21 @@ func writeStage(out io.Writer, r *Report) {
 	}
 
 	if !nothingToMigrate {
-		fmt.Fprintln(out, formatProgress(r.Stage))
+		fmt.Fprintf(out, "  %s\n", formatProgress(r.Stage))
 	}
 	fmt.Fprintf(out, "  %s\n", r.Why)
 }
 
-// formatProgress returns an indented line that lists all stages, with the current one in
-// brackets.
+// formatProgress lists all stages with the current one in brackets, as in
+// "none → [pre-migration] → dual-write → finalized".
 func formatProgress(current Stage) string {
-	// The outer spaces let the first and the last stage match as whole words.
-	const sequence = " none → pre-migration → dual-write → finalized "
-	label := current.label()
-	marked := strings.Replace(sequence, " "+label+" ", " ["+label+"] ", 1)
-	return " " + strings.TrimRight(marked, " ")
+	labels := sliceutil.Map(allStages, func(stage Stage) string {
+		if stage == current {
+			return "[" + stage.label() + "]"
+		}
+		return stage.label()
+	})
+	return strings.Join(labels, " → ")
 }
 
 // writeSources identifies the cluster and the metadata logs that were read.
@@ -133,12 +128,12 @@ func writeSources(out io.Writer, r *Report) {
 			cmp.Or(r.ClusterID, "none"), cmp.Or(r.MetadataVersion, "none"))
 	}
 
-	switch {
-	case r.Log == nil:
+	if r.Log == nil {
 		return
-	case r.Log.LastOffset < 0:
+	}
+	if r.Log.LastOffset < 0 {
 		fmt.Fprintf(out, "The metadata log in %s has no records yet\n", r.Log.Name)
-	default:
+	} else {
 		fmt.Fprintf(out, "Read the metadata log in %s up to offset %d (epoch %d, %s)\n", r.Log.Name,
 			r.Log.LastOffset, r.Log.LastEpoch, r.Log.Time)
 	}
@@ -152,7 +147,7 @@ func writeSources(out io.Writer, r *Report) {
 
 // describeCopy describes how a metadata log relates to the log that the report is based on.
 func describeCopy(c CopyRead) string {
-	relation := "is identical"
+	var relation string
 	switch c.Relation {
 	case compare.Empty:
 		return "is empty"
@@ -164,8 +159,12 @@ func describeCopy(c CopyRead) string {
 		relation = "is corrupt"
 	case compare.NoOverlap:
 		relation = "covers different offsets"
+	default:
+		relation = "is identical"
 	}
-	return fmt.Sprintf("%s (last offset %d)", relation, c.EndOffset-1)
+
+	lastOffset := c.EndOffset - 1
+	return fmt.Sprintf("%s (last offset %d)", relation, lastOffset)
 }
 
 // formatTransition returns a tab-separated row for the table of stages.
@@ -178,18 +177,17 @@ func formatTransition(t Transition) string {
 		t.Stage.label(), since, t.Offset, t.LeaderEpoch, t.Time, t.State)
 }
 
-// writeTransfers writes the aborted attempts to copy the metadata, followed by the last
-// transfer, which may be nil.
-func writeTransfers(out io.Writer, aborted []Aborted, transfer *Transfer) {
+// writeAbortedTransfers writes the aborted attempts to copy the metadata from ZooKeeper.
+func writeAbortedTransfers(out io.Writer, aborted []Aborted) {
 	for _, a := range aborted {
 		fmt.Fprintf(out,
 			"\nThe metadata copy from ZooKeeper that began at offset %d was aborted at offset %d: %s\n",
 			a.Begin.Offset, a.Abort.Offset, cmp.Or(a.Reason, "no reason is recorded"))
 	}
-	if transfer == nil {
-		return
-	}
+}
 
+// writeTransfer writes when the metadata was copied, and how many records of each type.
+func writeTransfer(out io.Writer, transfer *Transfer) {
 	method := "in one metadata transaction"
 	if !transfer.Transaction {
 		method = "without a metadata transaction, so the count starts at the pre-migration stage"
@@ -273,6 +271,25 @@ func formatFinding(f finding.Finding) string {
 		lines = append(lines, "fix: "+f.Fix)
 	}
 	return strings.Join(lines, "\n    ")
+}
+
+// blockersTitle returns the heading for the findings that block the next step.
+func blockersTitle(next Step) string {
+	if next.To == "" {
+		return "TO FIX FIRST"
+	}
+	return "BLOCKERS (must be fixed to " + goals[next.To] + ")"
+}
+
+// nextStepsTitle returns the heading for r.Next.
+func nextStepsTitle(r *Report) string {
+	title := stepTitle("NEXT STEPS", r.Next)
+
+	// In a hybrid cluster, the next steps are themselves the fix for the blockers.
+	if len(r.Blockers) > 0 && !r.Hybrid {
+		title += ", after you fix the blockers"
+	}
+	return title
 }
 
 // stepTitle appends the goal of step to title if the goal can be reached.

@@ -39,6 +39,11 @@ type violation struct {
 	fix      string // what the operator should do
 }
 
+// hasNode reports whether v concerns a node whose ID is known.
+func (v violation) hasNode() bool {
+	return v.nodeID >= 0
+}
+
 // toFinding converts v to a finding of the rule that newFinding belongs to.
 func (v violation) toFinding(newFinding findingConstructor, severity finding.Severity) finding.Finding {
 	result := newFinding(v.place, "%s", v.message)
@@ -47,7 +52,7 @@ func (v violation) toFinding(newFinding findingConstructor, severity finding.Sev
 	if v.evidence != "" {
 		result.Evidence = []string{v.evidence}
 	}
-	if v.nodeID >= 0 {
+	if v.hasNode() {
 		result.NodeID = &v.nodeID
 	}
 	return result
@@ -75,4 +80,18 @@ func (f *facts) checkRules() (blockers, warnings []finding.Finding) {
 		}
 	}
 	return blockers, warnings
+}
+
+// firstPerNode returns the first violation of each node. It drops the violations whose node
+// is unknown.
+func firstPerNode(violations []violation) []violation {
+	var kept []violation
+	seen := map[int32]bool{}
+	for _, v := range violations {
+		if v.hasNode() && !seen[v.nodeID] {
+			seen[v.nodeID] = true
+			kept = append(kept, v)
+		}
+	}
+	return kept
 }

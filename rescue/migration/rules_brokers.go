@@ -29,7 +29,7 @@ func checkGeneratedIDs(f *facts) []violation {
 	var found []violation
 	for _, c := range f.zooKeeperBrokerConfigs() {
 		// In a file that Kafka rejects, the ID may be set but invalid or unresolved.
-		if c.ID < 0 && c.verdict.Refusal == nil {
+		if !c.hasID() && c.verdict.Refusal == nil {
 			found = append(found, violation{
 				nodeID:  noNode,
 				place:   c.placeOf(brokerIDKey),
@@ -72,11 +72,14 @@ func checkProtocolMatches(f *facts) []violation {
 		// have to register in ZooKeeper mode.
 		willMigrate := c.Mode == ZooKeeper && f.stage == PreMigration
 		mustRegister := c.Mode == ZooKeeperMigrating || willMigrate
-		if !mustRegister || !f.hasProtocolMismatch(c) {
+		if !mustRegister {
 			continue
 		}
 
-		protocol, _ := c.interBrokerProtocol(f.input.Release) // hasProtocolMismatch has validated it
+		protocol, isMismatched := f.mismatchedProtocol(c)
+		if !isMismatched {
+			continue
+		}
 		found = append(found, violation{
 			nodeID: c.ID,
 			place:  c.placeOf(ibpKey),
@@ -90,18 +93,22 @@ func checkProtocolMatches(f *facts) []violation {
 	return found
 }
 
-// hasProtocolMismatch reports whether c configures a ZooKeeper broker that cannot register.
-// Such a broker announces its inter.broker.protocol.version as the only metadata.version
-// that it supports (kafka.server.KafkaServer).
-func (f *facts) hasProtocolMismatch(c *Config) bool {
+// mismatchedProtocol returns the inter.broker.protocol.version of a ZooKeeper broker, and
+// whether the controllers reject the broker because of it. Such a broker announces that
+// version as the only metadata.version that it supports (kafka.server.KafkaServer).
+func (f *facts) mismatchedProtocol(c *Config) (protocol release.MetadataVersion, isMismatched bool) {
 	runsInKRaft := f.isRegistered(c.ID) && !f.runsOnZooKeeper(c.ID)
-	if !c.isZooKeeperBroker() || runsInKRaft || f.metadataVersion <= 0 {
-		return false
+	usesProtocol := c.isZooKeeperBroker() && !runsInKRaft
+	if !usesProtocol || !f.hasMetadataVersion() {
+		return release.MetadataVersion{}, false
 	}
 
-	// A protocol version that is too low to migrate at all is reported by other rules.
-	protocol, ok := c.interBrokerProtocol(f.input.Release)
-	return ok && protocol.Level >= release.LevelMigration && protocol.Level != f.metadataVersion
+	// Other rules report a version that is invalid, or too low to migrate at all.
+	protocol, isValid := c.interBrokerProtocol(f.input.Release)
+	if !isValid || protocol.Level < release.LevelMigration {
+		return release.MetadataVersion{}, false
+	}
+	return protocol, protocol.Level != f.metadataVersion
 }
 
 // checkJBOD reports brokers whose versions are too old to migrate several log directories.
@@ -142,12 +149,12 @@ func checkJBOD(f *facts) []violation {
 func checkBrokersPrepared(f *facts) []violation {
 	var found []violation
 	for _, c := range f.configsInMode(ZooKeeper) {
-		// Once the metadata is copied, the broker can go straight to KRaft mode. If it
-		// is registered, one of brokerModeRules reports it.
-		missedTransfer := f.stage == DualWrite && !f.isRegistered(c.ID) && !c.isUnresolved(brokerIDKey)
+		// A registered broker is reported by one of brokerModeRules instead.
+		isKnownUnregistered := !f.isRegistered(c.ID) && !c.isUnresolved(brokerIDKey)
 
 		switch {
-		case missedTransfer:
+		case f.stage == DualWrite && isKnownUnregistered:
+			// The metadata has been copied, so the broker can go straight to KRaft mode.
 			found = append(found, violation{
 				nodeID:  c.ID,
 				place:   c.placeOf(migrationKey),
@@ -220,20 +227,17 @@ func checkBrokersRegistered(f *facts) []violation {
 	}
 
 	var found []violation
-	reported := map[int32]bool{}
 	for _, broker := range f.expectedBrokers() {
-		if broker.id < 0 || f.isRegistered(broker.id) || reported[broker.id] {
-			continue
+		if !f.isRegistered(broker.id) {
+			found = append(found, violation{
+				nodeID:  broker.id,
+				place:   broker.place,
+				message: "the broker has not registered with the controllers",
+				fix:     broker.fix,
+			})
 		}
-		reported[broker.id] = true
-		found = append(found, violation{
-			nodeID:  broker.id,
-			place:   broker.place,
-			message: "the broker has not registered with the controllers",
-			fix:     broker.fix,
-		})
 	}
-	return found
+	return firstPerNode(found)
 }
 
 // An expectedBroker is a broker that should be registered at the current stage.
@@ -254,20 +258,28 @@ func (f *facts) expectedBrokers() []expectedBroker {
 			continue
 		}
 
-		fix := "restart the broker to apply its migration settings; " +
-			"if you already did, look for registration errors in its server log"
-		if c.verdict.Refusal != nil || f.hasProtocolMismatch(c) {
-			fix = "fix the broker's configuration errors listed in this report, and restart the broker"
-		}
+		fix := f.describeRegistrationFix(c)
 		brokers = append(brokers, expectedBroker{id: c.ID, place: c.placeOf(migrationKey), fix: fix})
 	}
 
 	const addSettings = "add " + migrationKey + "=true, " + votersKey + " and " + listenerNamesKey +
 		" to the broker's configuration, and restart the broker"
 	for _, dir := range f.input.Directories {
-		if id := nodeIDOf(dir); isZooKeeperDirectory(dir) && f.brokerConfig(id) == nil {
+		id := nodeIDOf(dir)
+		if isZooKeeperDirectory(dir) && f.brokerConfig(id) == nil {
 			brokers = append(brokers, expectedBroker{id: id, place: finding.Place{File: dir.Path}, fix: addSettings})
 		}
 	}
 	return brokers
+}
+
+// describeRegistrationFix explains what to do if the broker that c configures has not
+// registered. A plain restart is advised only if the configuration allows it to register.
+func (f *facts) describeRegistrationFix(c *Config) string {
+	_, isMismatched := f.mismatchedProtocol(c)
+	if isMismatched || c.verdict.Refusal != nil {
+		return "fix the broker's configuration errors listed in this report, and restart the broker"
+	}
+	return "restart the broker to apply its migration settings; " +
+		"if you already did, look for registration errors in its server log"
 }

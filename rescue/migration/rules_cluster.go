@@ -78,13 +78,13 @@ func checkCreatedInKRaft(f *facts) []violation {
 
 // checkMetadataVersion reports a metadata.version that does not support the migration.
 func checkMetadataVersion(f *facts) []violation {
-	isTooLow := f.metadataVersion > 0 && f.metadataVersion < release.LevelMigration
+	isTooLow := f.hasMetadataVersion() && f.metadataVersion < release.LevelMigration
 	if !isTooLow || f.origin != FromZooKeeper {
 		return nil
 	}
 	return []violation{{
 		nodeID: noNode,
-		place:  f.metadataVersionSet.place(),
+		place:  f.metadataVersionSetAt.place(),
 		message: fmt.Sprintf("metadata.version is %s, but the migration requires 3.4-IV0 or later",
 			f.metadataVersionName()),
 		fix: "reformat the controllers with the latest metadata.version (kraftctl format --kafka-version 3.9)",
@@ -110,34 +110,30 @@ func checkClusterIDs(f *facts) []violation {
 	return found
 }
 
-// checkNodeIDConflicts reports ZooKeeper brokers that have the ID of a controller. In
-// KRaft mode, brokers and controllers share one ID space.
+// checkNodeIDConflicts reports ZooKeeper brokers that have the ID of a controller, once
+// each. In KRaft mode, brokers and controllers share one ID space.
 func checkNodeIDConflicts(f *facts) []violation {
-	controllerIDs := map[int32]bool{}
-	for _, id := range f.voters {
-		controllerIDs[id] = true
-	}
-	for _, c := range f.controllerConfigs() {
-		if !c.Broker {
-			controllerIDs[c.ID] = true
-		}
-	}
-
 	var found []violation
-	reported := map[int32]bool{}
 	for _, broker := range f.locateZooKeeperBrokers() {
-		if broker.id < 0 || !controllerIDs[broker.id] || reported[broker.id] {
-			continue
+		if f.isControllerID(broker.id) {
+			found = append(found, violation{
+				nodeID:  broker.id,
+				place:   broker.place,
+				message: fmt.Sprintf("broker %d and a controller have the same ID", broker.id),
+				fix:     "reformat the controllers with node IDs that no broker uses; the brokers must keep their IDs",
+			})
 		}
-		reported[broker.id] = true
-		found = append(found, violation{
-			nodeID:  broker.id,
-			place:   broker.place,
-			message: fmt.Sprintf("broker %d and a controller have the same ID", broker.id),
-			fix:     "reformat the controllers with node IDs that no broker uses; the brokers must keep their IDs",
-		})
 	}
-	return found
+	return firstPerNode(found)
+}
+
+// isControllerID reports whether id belongs to a voter, or to a node that is configured as
+// a dedicated controller.
+func (f *facts) isControllerID(id int32) bool {
+	if slices.Contains(f.voters, id) {
+		return true
+	}
+	return slices.ContainsFunc(f.controllerConfigs(), func(c *Config) bool { return c.ID == id && !c.Broker })
 }
 
 // A brokerLocation is a place in the input that contains the ID of a broker.
@@ -173,9 +169,11 @@ func checkZooKeeperConnect(f *facts) []violation {
 	}
 
 	first := configs[0]
+	expected := normalizeConnect(first.value(connectKey))
+
 	var found []violation
 	for _, c := range configs[1:] {
-		if normalizeConnect(c.value(connectKey)) != normalizeConnect(first.value(connectKey)) {
+		if normalizeConnect(c.value(connectKey)) != expected {
 			found = append(found, violation{
 				nodeID:  c.ID,
 				place:   c.placeOf(connectKey),

@@ -76,6 +76,7 @@ func checkCombinedRoles(f *facts) []violation {
 
 // checkVotersRegistered reports voters that have not registered with the active controller.
 func checkVotersRegistered(f *facts) []violation {
+	// With an older metadata.version, the log has no registrations of controllers.
 	if f.metadataVersion < levelControllerRegistration {
 		return nil
 	}
@@ -164,6 +165,8 @@ func findFinalizingVoters(f *facts) []violation {
 
 	var found []violation
 	for _, id := range f.voters {
+		// If both the file and the registration disable the migration, only the file is
+		// reported, because the fix has to be made there.
 		c := f.controllerConfig(id)
 		switch {
 		case c != nil && c.isMigrationDisabled():
@@ -194,31 +197,38 @@ func checkEncoderSecret(f *facts) []violation {
 	if !ok {
 		return nil
 	}
-	brokerSecret := broker.value(encoderSecretKey)
+	brokerPlace := broker.placeOf(encoderSecretKey)
 
 	var found []violation
 	for _, c := range f.configsInMode(KRaftMigrating) {
-		secret := c.value(encoderSecretKey)
-		// An unresolved config provider reference could have any value.
-		mayMatch := secret == brokerSecret || hasReference(secret) || hasReference(brokerSecret)
-		isSet := c.isSet(encoderSecretKey)
-		if isSet && mayMatch {
+		var message string
+		switch {
+		case !c.isSet(encoderSecretKey):
+			message = fmt.Sprintf("password.encoder.secret is not set on this controller but is set in %s", brokerPlace)
+		case areKnownToDiffer(c.value(encoderSecretKey), broker.value(encoderSecretKey)):
+			message = fmt.Sprintf("password.encoder.secret differs from %s", brokerPlace)
+		default:
 			continue
 		}
 
-		mismatch := "differs from"
-		if !isSet {
-			mismatch = "is not set on this controller but is set in"
-		}
 		found = append(found, violation{
 			nodeID:   c.ID,
 			place:    c.placeOf(encoderSecretKey),
-			message:  fmt.Sprintf("password.encoder.secret %s %s", mismatch, broker.placeOf(encoderSecretKey)),
+			message:  message,
 			evidence: "the controller cannot decrypt sensitive dynamic configurations",
 			fix:      "set password.encoder.secret to the brokers' value before the migration",
 		})
 	}
 	return found
+}
+
+// areKnownToDiffer reports whether two configuration values are certainly different. A
+// value with an unresolved config provider reference could be anything.
+func areKnownToDiffer(a, b string) bool {
+	if hasReference(a) || hasReference(b) {
+		return false
+	}
+	return a != b
 }
 
 // checkControllerAuthorizer reports controllers without an authorizer if a broker has one.

@@ -1,6 +1,6 @@
 // This file lists the cases of TestEveryRule for the rules about controllers.
 //
-// The keys of each table are rule slugs. A rule must be reported in every situation under
+// The keys of the table are rule slugs. A rule must be reported in every situation under
 // raised, and in none under notRaised. A configSpec is the path of a configuration file,
 // followed by edits: "-key" removes a key, and "key=value" appends a line.
 

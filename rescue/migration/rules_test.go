@@ -1,9 +1,10 @@
 package migration_test
 
 import (
-	"strings"
+	"slices"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/rescue/migration"
@@ -12,6 +13,10 @@ import (
 // TestRulesOnRealDirectories combines the directories of a real migration with
 // configurations that have at most one mistake each. A configSpec names a file of the
 // corpus and then lists edits: "-key" removes a key, and "key=value" appends a line.
+//
+// The directories are those of one controller: formatted (stage0), in pre-migration
+// (stage1), in dual-write with its broker in ZooKeeper mode (stage2) or in KRaft mode
+// (stage3), and finalized (stage4).
 func TestRulesOnRealDirectories(t *testing.T) {
 	combinedController := configSpec{
 		migratingController,
@@ -27,7 +32,7 @@ func TestRulesOnRealDirectories(t *testing.T) {
 
 		wantBlockers []string // rule slugs, sorted
 		wantWarnings []string // rule slugs, sorted
-		wantPlace    string   // location of the first blocker; not checked if empty
+		wantPlace    string   // FILE:LINE (after the edits) or offset of the first blocker; optional
 	}{
 		"ready to begin": {dir: stage0, configs: []configSpec{{zkBroker}, {migratingController}}},
 		"migration not enabled on the controller": {
@@ -301,9 +306,13 @@ func TestRulesOnRealDirectories(t *testing.T) {
 			assertRules(t, report.Blockers, test.wantBlockers...)
 			assertRules(t, report.Warnings, test.wantWarnings...)
 			assertActionable(t, report)
-			if test.wantPlace != "" && len(report.Blockers) > 0 {
-				assertEqual(t, "location of the first blocker", report.Blockers[0].Place.String(), test.wantPlace)
+			if test.wantPlace == "" {
+				return
 			}
+			if len(report.Blockers) == 0 {
+				t.Fatalf("got no blockers, want one at %s", test.wantPlace)
+			}
+			assertEqual(t, "location of the first blocker", report.Blockers[0].Place.String(), test.wantPlace)
 		})
 	}
 }
@@ -331,141 +340,70 @@ func TestFailedMigrations(t *testing.T) {
 	})
 }
 
-// A quorum that has run once with the migration disabled can never migrate.
-func TestClusterCreatedInKRaftMode(t *testing.T) {
-	l := newLog(t).metadataVersion(level39).state(stateNone)
-
-	t.Run("no configurations", func(t *testing.T) {
-		report := examineLog(t, l)
-		assertEqual(t, "Stage", report.Stage, migration.None)
-		assertEqual(t, "Origin", report.Origin, migration.FromKRaft)
-		assertEqual(t, "Valid()", report.Valid(), true)
-		assertEqual(t, "Next.Possible", report.Next.Possible, false)
-		assertEqual(t, "Back.Possible", report.Back.Possible, false)
-	})
-
-	t.Run("configurations that expect a migration", func(t *testing.T) {
-		report := examineLog(t, l, configSpec{migratingController}, configSpec{zkBroker})
-		assertRules(t, report.Blockers, "born-in-kraft")
-		assertEqual(t, "len(Blockers)", len(report.Blockers), 2) // one for each configuration
-	})
-}
-
-// A cluster that runs Kafka 4 has nothing left to migrate, so its configurations are not
-// checked against Kafka 3.9.
-func TestClusterOnKafka4IsDone(t *testing.T) {
-	rejectedBy39 := configSpec{
-		kraftBroker,
-		"group.coordinator.rebalance.protocols=classic,consumer,streams",
-		"log.segment.bytes=1",
-	}
+// TestMessageVariants checks messages whose wording depends on the stage or the input.
+func TestMessageVariants(t *testing.T) {
+	preMigration := atStage(t, migration.PreMigration)
 	tests := []struct {
-		log       *logBuilder
-		wantStage string // the JSON value
-		wantLabel string // in the text
+		name    string
+		logs    []*metalog.Log
+		configs []configSpec
+		rule    string
+		want    string // a part of the message
 	}{
-		{log: newLog(t).metadataVersion(level41), wantStage: "none", wantLabel: "none"},
 		{
-			log: newLog(t).metadataVersion(level39).state(statePreMigration).
-				state(stateMigration).state(statePostMigration).metadataVersion(level41),
-			wantStage: "finalised",
-			wantLabel: "finalized",
+			name:    "before the first start",
+			configs: []configSpec{{zkBroker}, {plainController}},
+			rule:    "controller-flag-missing",
+			want:    "cannot be enabled after its first start",
+		},
+		{
+			name:    "before the copy",
+			logs:    preMigration.logs(),
+			configs: []configSpec{{plainController}},
+			rule:    "controller-flag-missing",
+			want:    "so the metadata cannot be copied from ZooKeeper",
+		},
+		{
+			name:    "no secret",
+			logs:    preMigration.logs(),
+			configs: []configSpec{{migratingBroker}, {migratingController, "-password.encoder.secret"}},
+			rule:    "encoder-secret-missing",
+			want:    "is not set on this controller but is set in",
+		},
+		{
+			name:    "different secret",
+			logs:    preMigration.logs(),
+			configs: []configSpec{{migratingBroker}, {migratingController, "password.encoder.secret=x"}},
+			rule:    "encoder-secret-missing",
+			want:    "differs from",
+		},
+		{
+			name: "one partition",
+			logs: preMigration.clone().topic("b", unregisteredBroker).logs(),
+			rule: "replicas-on-unknown-broker",
+			want: "has replicas of 1 partition but",
+		},
+		{
+			name: "two partitions",
+			logs: preMigration.clone().topic("b", unregisteredBroker).topic("c", unregisteredBroker).logs(),
+			rule: "replicas-on-unknown-broker",
+			want: "has replicas of 2 partitions but",
 		},
 	}
 
+	fsys := migrationCorpus(t)
 	for _, test := range tests {
-		t.Run(test.wantStage, func(t *testing.T) {
-			report := examineLog(t, test.log, rejectedBy39)
-			assertEqual(t, "string(Stage)", string(report.Stage), test.wantStage)
-			assertEqual(t, "Done", report.Done, true)
-			assertEqual(t, "Valid()", report.Valid(), true)
-			assertEqual(t, "Next.Possible", report.Next.Possible, false)
-			assertEqual(t, "Kafka4.Ready", report.Kafka4.Ready, true)
-			assertEqual(t, "Kafka4.Reached", report.Kafka4.Reached, true)
-			assertRules(t, report.Warnings)
-			assertContains(t, textOf(t, report),
-				"Migration stage: "+test.wantLabel+" (",
-				"KAFKA 4 UPGRADE: not needed, because the cluster already runs Kafka 4",
-			)
+		t.Run(test.name, func(t *testing.T) {
+			report := examine(t, migration.Input{Logs: test.logs, Configs: readConfigs(t, fsys, test.configs...)})
+			findings := slices.Concat(report.Blockers, report.Warnings)
+			assertContains(t, requireFinding(t, findings, test.rule).Message, test.want)
 		})
 	}
 }
 
-// A controller claims the /controller znode before it copies the metadata. Once brokers
-// know about the controllers, a rollback must therefore delete that znode.
-func TestRollbackBeforeCopy(t *testing.T) {
-	fsys := migrationCorpus(t)
-	logs := openLogs(t, fsys, stage1)
-
-	withoutBrokers := map[string]migration.Input{
-		"no configurations": {Logs: logs},
-		"unprepared broker": {
-			Logs:    logs,
-			Configs: readConfigs(t, fsys, configSpec{zkBroker}, configSpec{migratingController}),
-		},
-	}
-	for name, in := range withoutBrokers {
-		t.Run(name, func(t *testing.T) {
-			if steps := examine(t, in).Back.Steps; len(steps) != 1 {
-				t.Errorf("rollback = %q, want a single step", steps)
-			}
-		})
-	}
-
-	withBrokers := map[string]migration.Input{
-		"registered broker": {Logs: newLog(t).metadataVersion(level39).state(statePreMigration).zkBroker(1).logs()},
-		"configured broker": {Logs: logs, Configs: readConfigs(t, fsys, configSpec{migratingBroker})},
-	}
-	for name, in := range withBrokers {
-		t.Run(name, func(t *testing.T) {
-			steps := strings.Join(examine(t, in).Back.Steps, "\n")
-			assertContains(t, steps, "deleteall /controller", "delete /migration")
-		})
-	}
-}
-
-func TestObstaclesToKafka4(t *testing.T) {
-	tests := map[string]struct {
-		dir           string
-		configs       []configSpec
-		wantObstacles []string // rule slugs, sorted
-	}{
-		"ready":      {dir: stage4, configs: []configSpec{{kraftBroker}, {plainController}}},
-		"dual write": {dir: stage3, wantObstacles: []string{"migration-unfinished"}},
-		"hybrid": {
-			dir:           stage2,
-			configs:       []configSpec{{migratingBroker}},
-			wantObstacles: []string{"config-on-zookeeper", "migration-unfinished"},
-		},
-		"migration not started": {
-			dir:           stage0,
-			configs:       []configSpec{{zkBroker}},
-			wantObstacles: []string{"config-on-zookeeper", "not-migrated"},
-		},
-		"a setting that Kafka 4.0 rejects": {
-			dir:           stage4,
-			configs:       []configSpec{{kraftBroker, "log.segment.bytes=1000"}},
-			wantObstacles: []string{"configuration-refused"},
-		},
-		"pre-migration": {dir: stage1, wantObstacles: []string{"migration-unfinished"}},
-	}
-
-	fsys := migrationCorpus(t)
-	for name, test := range tests {
-		t.Run(name, func(t *testing.T) {
-			report := examine(t, migration.Input{
-				Logs:    openLogs(t, fsys, test.dir),
-				Configs: readConfigs(t, fsys, test.configs...),
-			})
-			assertRules(t, report.Kafka4.Obstacles, test.wantObstacles...)
-			assertEqual(t, "Kafka4.Ready", report.Kafka4.Ready, len(test.wantObstacles) == 0)
-			assertActionable(t, report)
-		})
-	}
-
-	t.Run("metadata.version 3.3-IV0", func(t *testing.T) {
-		const level33IV0 = 4
-		report := examineLog(t, newLog(t).metadataVersion(level33IV0))
-		assertRules(t, report.Kafka4.Obstacles, "feature-level")
-	})
+func TestReplicasOnUnregisteredBrokerCauseWarning(t *testing.T) {
+	l := atStage(t, migration.PreMigration).kraftBroker(1).state(stateMigration)
+	report := examineLog(t, l.topic("a", 1).topic("b", unregisteredBroker))
+	assertRules(t, report.Warnings, "replicas-on-unknown-broker")
+	assertNodeIDs(t, report.Warnings, unregisteredBroker)
 }

@@ -15,8 +15,8 @@ import (
 type situation struct {
 	name   string
 	stages []migration.Stage
-	// log modifies the standard log of the stage. At stage None, the input has a log only
-	// if this field is set.
+	// log appends to the log that atStage builds for the stage. At stage None, the input
+	// has a log only if this field is set.
 	log func(l *logBuilder)
 	// copies returns other nodes' copies of the log.
 	copies func(l *logBuilder) []*metalog.Log
@@ -91,24 +91,21 @@ func TestEveryRule(t *testing.T) {
 // testRule checks a rule against its cases, which must raise it at each of its stages.
 func testRule(t *testing.T, fsys fstest.MapFS, rule string, info migration.RuleInfo, cases ruleCases) {
 	assertEqual(t, "Blocks", info.Blocks, !slices.Contains(warningRules, rule))
+	assertCasesAreComplete(t, info, cases)
 
+	wantRaised := ruleListing{asBlocker: info.Blocks, asWarning: !info.Blocks}
+	t.Run("raised", func(t *testing.T) { testSituations(t, fsys, rule, cases.raised, wantRaised) })
+	t.Run("not raised", func(t *testing.T) { testSituations(t, fsys, rule, cases.notRaised, ruleListing{}) })
+}
+
+// assertCasesAreComplete checks that a rule has a positive case for each of its stages, and
+// at least one negative case.
+func assertCasesAreComplete(t *testing.T, info migration.RuleInfo, cases ruleCases) {
+	t.Helper()
 	var covered []migration.Stage
 	for _, s := range cases.raised {
 		covered = append(covered, s.stages...)
-		for _, stage := range s.stages {
-			if !isRaised(t, s.examine(t, fsys, stage), rule, info) {
-				t.Errorf("%s at stage %s: got no finding, want one", s.name, stage)
-			}
-		}
 	}
-	for _, s := range cases.notRaised {
-		for _, stage := range s.stages {
-			if isRaised(t, s.examine(t, fsys, stage), rule, info) {
-				t.Errorf("%s at stage %s: got a finding, want none", s.name, stage)
-			}
-		}
-	}
-
 	for _, stage := range info.Stages {
 		if !slices.Contains(covered, stage) {
 			t.Errorf("no case raises the rule at stage %s", stage)
@@ -119,23 +116,37 @@ func testRule(t *testing.T, fsys fstest.MapFS, rule string, info migration.RuleI
 	}
 }
 
-// isRaised reports whether report has a finding of the rule. It fails the test if a blocker
-// is listed as a warning, or vice versa.
-func isRaised(t *testing.T, report *migration.Report, rule string, info migration.RuleInfo) bool {
-	t.Helper()
-	isBlocker := slices.Contains(rulesOf(report.Blockers), rule)
-	isWarning := slices.Contains(rulesOf(report.Warnings), rule)
-	if info.Blocks && isWarning {
-		t.Errorf("%s is listed as a warning, want a blocker", rule)
-	}
-	if !info.Blocks && isBlocker {
-		t.Errorf("%s is listed as a blocker, want a warning", rule)
-	}
-	return isBlocker || isWarning
+// A ruleListing is where a report lists the findings of a rule. The zero value is nowhere.
+type ruleListing struct {
+	asBlocker bool
+	asWarning bool
 }
 
-// examine returns the report for the situation at the given stage.
-func (s situation) examine(t *testing.T, fsys fstest.MapFS, stage migration.Stage) *migration.Report {
+// testSituations checks how the rule is listed in each situation, at each of its stages.
+func testSituations(t *testing.T, fsys fstest.MapFS, rule string, situations []situation, want ruleListing) {
+	for _, s := range situations {
+		for _, stage := range s.stages {
+			t.Run(s.name+"/"+string(stage), func(t *testing.T) {
+				report := examine(t, s.input(t, fsys, stage))
+				if report.Stage != stage {
+					t.Fatalf("Stage = %s, want %s", report.Stage, stage)
+				}
+				assertActionable(t, report)
+
+				got := ruleListing{
+					asBlocker: slices.Contains(rulesOf(report.Blockers), rule),
+					asWarning: slices.Contains(rulesOf(report.Warnings), rule),
+				}
+				if got != want {
+					t.Errorf("rule %s is listed %+v, want %+v", rule, got, want)
+				}
+			})
+		}
+	}
+}
+
+// input builds the logs and configurations of the situation at the given stage.
+func (s situation) input(t *testing.T, fsys fstest.MapFS, stage migration.Stage) migration.Input {
 	t.Helper()
 	in := migration.Input{Directories: s.dirs, Release: s.release}
 	if in.Release == 0 {
@@ -156,14 +167,12 @@ func (s situation) examine(t *testing.T, fsys fstest.MapFS, stage migration.Stag
 	if s.copies != nil {
 		in.Logs = append(in.Logs, s.copies(l)...)
 	}
-
-	report := examine(t, in)
-	if report.Stage != stage {
-		t.Fatalf("%s: stage = %s, want %s", s.name, report.Stage, stage)
-	}
-	assertActionable(t, report)
-	return report
+	return in
 }
+
+// keepLog leaves the log unchanged. As a situation's log, it makes the input include a log
+// at stage None.
+func keepLog(*logBuilder) {}
 
 // convertBroker registers broker 1 in KRaft mode, as its last restart does.
 func convertBroker(l *logBuilder) {
@@ -179,7 +188,7 @@ func bootstrapInKRaft(l *logBuilder) {
 func corruptBatch(l *logBuilder) {
 	position := l.topic("xx", 1).lastBatchByte()
 	l.topic("yy", 1)
-	l.segment[position] ^= 1
+	l.corruptAt(position)
 }
 
 // tearLastBatch appends an incomplete batch, as in the directory of a running node.

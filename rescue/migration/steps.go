@@ -1,15 +1,12 @@
 package migration
 
-import (
-	"fmt"
-
-	"github.com/kraftctl/kraftctl/internal/text"
-)
+import "github.com/kraftctl/kraftctl/internal/text"
 
 // Step holds the instructions for moving the cluster to another stage. Steps and Notes are
 // never nil.
 type Step struct {
-	// To is a [Stage], "kafka 4" or "zookeeper". It is empty if there is no such move.
+	// To is the target: a [Stage], "kafka 4" or "zookeeper". It is empty if there is
+	// nothing to move to.
 	To       string   `json:"stage"`
 	Possible bool     `json:"possible"`     // To can be reached from the current stage
 	Final    bool     `json:"irreversible"` // the move cannot be undone
@@ -25,7 +22,6 @@ const (
 
 // nextStep returns the instructions for continuing the migration.
 func (f *facts) nextStep() Step {
-	isLogIntact := len(f.problems) == 0
 	switch {
 	case f.isNotStarted():
 		return startControllersStep(f.clusterID)
@@ -39,13 +35,24 @@ func (f *facts) nextStep() Step {
 		return noStep()
 	case f.stage == Finalised:
 		return upgradeStep()
-	case f.origin == FromUnknown && !f.hasRecords() && isLogIntact:
-		return noStep("also pass the brokers' configuration files to check whether they use ZooKeeper. " +
-			"A controller that first starts without " + migrationKey + "=true can never migrate")
-	case f.origin == FromKRaft && isLogIntact:
-		return noStep("this cluster was created in KRaft mode, so there is nothing to migrate")
 	default:
-		return noStep("run this command again with the log directory of a node whose metadata log is not corrupt")
+		return noStep(f.explainNoStep())
+	}
+}
+
+// explainNoStep returns the note for a cluster that is not known to need a migration or to
+// be done with it.
+func (f *facts) explainNoStep() string {
+	isLogIntact := len(f.problems) == 0
+	neverStarted := f.origin == FromUnknown && !f.hasRecords()
+	switch {
+	case isLogIntact && neverStarted:
+		return "also pass the brokers' configuration files to check whether they use ZooKeeper. " +
+			"A controller that first starts without " + migrationKey + "=true can never migrate"
+	case isLogIntact && f.origin == FromKRaft:
+		return "this cluster was created in KRaft mode, so there is nothing to migrate"
+	default:
+		return "run this command again with the log directory of a node whose metadata log is not corrupt"
 	}
 }
 
@@ -97,8 +104,8 @@ func registerBrokersStep() Step {
 	}
 }
 
-// convertBrokersStep switches the given brokers to KRaft mode, which must precede
-// finalization.
+// convertBrokersStep leads toward finalization while the given brokers still run in
+// ZooKeeper mode. They must be switched to KRaft mode first.
 func convertBrokersStep(brokers []int32) Step {
 	return Step{
 		To:       string(Finalised),
@@ -158,63 +165,4 @@ func describeRollingRestart(brokers []int32) string {
 		names += " (one at a time)"
 	}
 	return names
-}
-
-// The rollback instructions that several stages share.
-const (
-	removeControllers     = "stop the KRaft controllers, and delete their log directories"
-	deleteControllerZNode = "immediately run 'deleteall /controller' in zookeeper-shell.sh; " +
-		"until you do, no broker can become the controller"
-	deleteMigrationZNode = "run 'get /migration' in zookeeper-shell.sh, save the output, " +
-		"and run 'delete /migration', so that you can retry the migration later"
-	removeBrokerSettings = "remove " + migrationKey + ", " + listenerNamesKey + " and " + votersKey +
-		" (or " + bootstrapKey + ") from the brokers, and restart them one at a time"
-
-	noDataLossNote = "a rollback loses no metadata, because ZooKeeper has all changes"
-)
-
-// rollbackStep returns the instructions for returning the cluster to ZooKeeper.
-func (f *facts) rollbackStep() Step {
-	fullRollback := []string{removeControllers, deleteControllerZNode, deleteMigrationZNode, removeBrokerSettings}
-	brokersUntouched := len(f.img.Brokers) == 0 && len(f.configsInMode(ZooKeeperMigrating)) == 0
-	kraftBrokers := f.kraftBrokers()
-
-	switch {
-	case f.isNotStarted():
-		return newRollback([]string{"nothing to undo: the migration has not started"})
-
-	case f.stage == None:
-		return noStep()
-
-	case f.stage == PreMigration && brokersUntouched:
-		return newRollback([]string{removeControllers})
-
-	case f.stage == PreMigration:
-		// A controller claims the /controller znode before it copies the metadata, so the
-		// full rollback is needed as soon as a broker has been set up for the migration.
-		return newRollback(fullRollback, "no metadata was copied to KRaft, and the brokers still use ZooKeeper")
-
-	case f.stage == DualWrite && len(kraftBrokers) == 0:
-		return newRollback(fullRollback, noDataLossNote)
-
-	case f.stage == DualWrite:
-		revertBrokers := fmt.Sprintf("on %s: remove process.roles, rename node.id to broker.id, "+
-			"restore zookeeper.connect and the other zookeeper.* settings, keep %s=true, and restart",
-			describeRollingRestart(kraftBrokers), migrationKey)
-		return newRollback(append([]string{revertBrokers}, fullRollback...),
-			"in step 1, each broker deletes its own __cluster_metadata-0 directory when it restarts; this is expected",
-			"if you use ACLs, also set authorizer.class.name back to "+zookeeperAuthorizer+" in step 1",
-			noDataLossNote)
-
-	default:
-		impossible := noStep(
-			"you cannot roll back, because the migration is finalized and ZooKeeper does not have the later changes")
-		impossible.To = targetZooKeeper
-		return impossible
-	}
-}
-
-// newRollback returns a Step that returns the cluster to ZooKeeper with the given actions.
-func newRollback(actions []string, notes ...string) Step {
-	return Step{To: targetZooKeeper, Possible: true, Steps: actions, Notes: append([]string{}, notes...)}
 }

@@ -1,166 +1,15 @@
-// This file lists the cases of TestEveryRule for the rules about the input and the cluster.
+// This file lists the cases of TestEveryRule for the rules about the whole cluster.
 //
-// The keys of each table are rule slugs. A rule must be reported in every situation under
+// The keys of the table are rule slugs. A rule must be reported in every situation under
 // raised, and in none under notRaised. A configSpec is the path of a configuration file,
 // followed by edits: "-key" removes a key, and "key=value" appends a line.
 
 package migration_test
 
 import (
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
-
-// upgradeToKafka4 converts the last broker and upgrades metadata.version beyond Kafka 3.9.
-func upgradeToKafka4(l *logBuilder) {
-	l.kraftBroker(1).metadataVersion(level41)
-}
-
-// inputCases covers the rules about the logs and configuration files themselves.
-var inputCases = map[string]ruleCases{
-	"log-damaged": {
-		raised: []situation{
-			{name: "a corrupt batch", stages: anyStage, log: corruptBatch},
-			{
-				name:   "a partition of an unknown topic",
-				stages: onceStarted,
-				log:    func(l *logBuilder) { l.orphanPartition() },
-			},
-		},
-		notRaised: []situation{
-			{name: "an intact log", stages: onceStarted},
-			{name: "a batch that is being written", stages: onceStarted, log: tearLastBatch},
-			{
-				name:   "a transaction that is still open",
-				stages: atPreMigration,
-				log:    func(l *logBuilder) { l.beginCopy().topic("b", 1) },
-			},
-		},
-	},
-	"copies-disagree": {
-		raised: []situation{
-			{name: "another record at the same offset", stages: onceStarted, copies: divergedCopies},
-			{
-				name:   "another record at the same offset",
-				stages: atNone,
-				log:    bootstrapInKRaft,
-				copies: divergedCopies,
-			},
-		},
-		notRaised: []situation{
-			{name: "a copy that is behind", stages: onceStarted, copies: laggingCopies},
-			{
-				name:   "an identical copy",
-				stages: onceStarted,
-				copies: func(l *logBuilder) []*metalog.Log { return l.openAt("same") },
-			},
-		},
-	},
-	"configuration-refused": {
-		raised: []situation{
-			{
-				name:    "a broker on ZooKeeper",
-				stages:  atNone,
-				configs: []configSpec{{zkBroker, "num.io.threads=0"}},
-			},
-			{
-				name:    "a migrating broker",
-				stages:  duringMigration,
-				configs: []configSpec{{migratingBroker, "num.io.threads=0"}},
-			},
-			{
-				name:    "a KRaft broker",
-				stages:  atFinalised,
-				log:     convertBroker,
-				configs: []configSpec{{kraftBroker, "num.io.threads=0"}},
-			},
-			{
-				name:    "a reference without a provider",
-				stages:  atPreMigration,
-				configs: []configSpec{{migratingBroker, "num.io.threads=${env:N}"}},
-			},
-		},
-		notRaised: []situation{
-			{
-				name:    "the lowest valid value",
-				stages:  duringMigration,
-				configs: []configSpec{{migratingBroker, "num.io.threads=1"}},
-			},
-			{
-				name:   "a value from a config provider",
-				stages: duringMigration,
-				configs: []configSpec{
-					{migratingBroker, "num.io.threads=${env:N}", envProvider, envProviderClass},
-				},
-			},
-			{
-				name:    "a cluster that already runs Kafka 4",
-				stages:  atFinalised,
-				log:     upgradeToKafka4,
-				configs: []configSpec{{kraftBroker, "num.io.threads=0"}},
-			},
-		},
-	},
-	"config-unresolved": {
-		raised: []situation{
-			{
-				name:    "a reference in a numeric setting",
-				stages:  atNone,
-				configs: []configSpec{{zkBroker, "num.io.threads=${env:N}", envProvider, envProviderClass}},
-			},
-			{
-				name:   "a reference in a numeric setting",
-				stages: duringMigration,
-				configs: []configSpec{
-					{migratingBroker, "num.io.threads=${env:N}", envProvider, envProviderClass},
-				},
-			},
-			{
-				name:    "a reference in a numeric setting",
-				stages:  atFinalised,
-				log:     convertBroker,
-				configs: []configSpec{{kraftBroker, "num.io.threads=${env:N}", envProvider, envProviderClass}},
-			},
-		},
-		notRaised: []situation{
-			{
-				name:   "a reference in a setting that accepts any text",
-				stages: duringMigration,
-				configs: []configSpec{
-					{migratingBroker, "client.quota.callback.x=${env:N}", envProvider, envProviderClass},
-				},
-			},
-			{
-				name:    "an invalid number in a file that declares a provider",
-				stages:  atPreMigration,
-				configs: []configSpec{{migratingBroker, "num.io.threads=0", envProvider, envProviderClass}},
-			},
-		},
-	},
-	"copy-given-up": {
-		raised: []situation{
-			{
-				name:   "the only attempt was aborted",
-				stages: atPreMigration,
-				log:    func(l *logBuilder) { l.beginCopy().topic("b", 1).abort("no leader") },
-			},
-			{
-				name:   "one of two attempts was aborted",
-				stages: atDualWrite,
-				log:    func(l *logBuilder) { l.beginCopy().topic("b", 1).abort("") },
-			},
-		},
-		notRaised: []situation{
-			{
-				name:   "an unrelated transaction",
-				stages: duringMigration,
-				log:    func(l *logBuilder) { l.begin("Bootstrap records").topic("b", 1).abort("") },
-			},
-			{name: "abort without a transaction", stages: duringMigration, log: func(l *logBuilder) { l.abort("?") }},
-		},
-	},
-}
 
 // clusterCases covers the rules about the cluster as a whole.
 var clusterCases = map[string]ruleCases{
@@ -251,7 +100,7 @@ var clusterCases = map[string]ruleCases{
 			{
 				name:    "a broker of another cluster",
 				stages:  atNone,
-				log:     func(*logBuilder) {}, // At stage None, a log exists only if this is set.
+				log:     keepLog,
 				configs: []configSpec{{zkBroker}},
 				dirs:    []metaprops.Directory{zkDirectory(1, corpusClusterID)},
 			},
@@ -296,9 +145,9 @@ var clusterCases = map[string]ruleCases{
 				name:    "in a directory",
 				stages:  atNone,
 				configs: []configSpec{{zkBroker}, {migratingController}},
-				dirs:    []metaprops.Directory{zkDirectory(3000, corpusClusterID)},
+				dirs:    []metaprops.Directory{zkDirectory(controllerID, corpusClusterID)},
 			},
-			{name: "in a registration", stages: duringMigration, log: func(l *logBuilder) { l.zkBroker(3000) }},
+			{name: "in a registration", stages: duringMigration, log: func(l *logBuilder) { l.zkBroker(controllerID) }},
 			{
 				name:   "the ID of a controller that is not a voter",
 				stages: atPreMigration,
@@ -329,12 +178,12 @@ var clusterCases = map[string]ruleCases{
 			{
 				name:   "the controller's own directory",
 				stages: duringMigration,
-				dirs:   []metaprops.Directory{kraftDirectory(3000)},
+				dirs:   []metaprops.Directory{kraftDirectory(controllerID)},
 			},
 			{
 				name:   "both roles in one node",
 				stages: atPreMigration,
-				log:    func(l *logBuilder) { l.kraftBroker(3000) },
+				log:    func(l *logBuilder) { l.kraftBroker(controllerID) },
 			},
 			{
 				name:   "the ID of a KRaft broker",
@@ -422,7 +271,11 @@ var clusterCases = map[string]ruleCases{
 	},
 	"replicas-on-unknown-broker": {
 		raised: []situation{
-			{name: "an unregistered broker", stages: duringMigration, log: func(l *logBuilder) { l.topic("b", 9) }},
+			{
+				name:   "an unregistered broker",
+				stages: duringMigration,
+				log:    func(l *logBuilder) { l.topic("b", unregisteredBroker) },
+			},
 		},
 		notRaised: []situation{
 			{
@@ -433,7 +286,7 @@ var clusterCases = map[string]ruleCases{
 			{
 				name:   "a replica in an aborted copy",
 				stages: duringMigration,
-				log:    func(l *logBuilder) { l.beginCopy().topic("b", 9).abort("") },
+				log:    func(l *logBuilder) { l.beginCopy().topic("b", unregisteredBroker).abort("") },
 			},
 		},
 	},

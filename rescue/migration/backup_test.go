@@ -18,7 +18,7 @@ func TestComparisonWithRealBackup(t *testing.T) {
 	fsys := migrationCorpus(t)
 	dualWriteLogs := openLogs(t, fsys, stage2)
 	finalizedLogs := openLogs(t, fsys, stage4)
-	const stage2LastOffset = 93
+	const dualWriteLastOffset = 93 // the last offset in the log of stage2
 	added := []string{
 		"/topics/byName/final-a/0",
 		"/topics/byName/final-a/1",
@@ -32,7 +32,7 @@ func TestComparisonWithRealBackup(t *testing.T) {
 		compared := examine(t, migration.Input{Logs: finalizedLogs, Backup: dualWriteLogs}).Compared
 		assertEqual(t, "compared.Stage", compared.Stage, migration.DualWrite)
 		assertEqual(t, "compared.Younger", compared.Younger, false)
-		assertEqual(t, "compared.LastOffset", compared.LastOffset, stage2LastOffset)
+		assertEqual(t, "compared.LastOffset", compared.LastOffset, dualWriteLastOffset)
 		assertEqual(t, "len(compared.Lost)", len(compared.Lost), 0)
 		if got := changedPaths(compared.New); !slices.Equal(got, added) {
 			t.Errorf("new paths = %q, want %q", got, added)
@@ -145,46 +145,60 @@ var losableEntities = []struct {
 	},
 }
 
+// A fate is what happens to an entity after the backup.
+type fate string
+
+const (
+	neverExisted fate = "never existed"
+	unchanged    fate = "unchanged"
+	lost         fate = "lost"
+	writtenAgain fate = "written again"
+)
+
+// drawFates returns a random fate for each of losableEntities.
+func drawFates(t *rapid.T) []fate {
+	anyFate := rapid.SampledFrom([]fate{neverExisted, unchanged, lost, writtenAgain})
+	count := len(losableEntities)
+	return rapid.SliceOfN(anyFate, count, count).Draw(t, "fates")
+}
+
+// logAtBackup returns a log with those of losableEntities that existed at the backup.
+func logAtBackup(t *testing.T, fates []fate) *logBuilder {
+	l := newLog(t).metadataVersion(level40).state(statePostMigration).topic("a", 1)
+	for i, entity := range losableEntities {
+		if fates[i] != neverExisted {
+			l.add(entity.add)
+		}
+	}
+	return l
+}
+
 // For any combination of entities, exactly the lost ones are listed, with secrets masked.
 func TestComparisonListsExactlyTheLosses(t *testing.T) {
-	// A fate is what happens to an entity after the backup.
-	const (
-		neverExisted = "never existed"
-		unchanged    = "unchanged"
-		lost         = "lost"
-		writtenAgain = "written again"
-	)
-	fates := []string{neverExisted, unchanged, lost, writtenAgain}
-
 	rapid.Check(t, func(rt *rapid.T) {
-		count := len(losableEntities)
-		fateOf := rapid.SliceOfN(rapid.SampledFrom(fates), count, count).Draw(rt, "fates")
+		fates := drawFates(rt)
+		backup := logAtBackup(t, fates)
 
-		l := newLog(t).metadataVersion(level40).state(statePostMigration).topic("a", 1)
+		current := backup.clone()
+		var wantPrefixes []string
 		for i, entity := range losableEntities {
-			if fateOf[i] != neverExisted {
-				l.add(entity.add)
-			}
-		}
-		backup := l.logs()
-
-		var want []string
-		for i, entity := range losableEntities {
-			switch fateOf[i] {
+			switch fates[i] {
 			case lost:
-				l.add(entity.lose)
-				want = append(want, entity.pathPrefix)
+				current.add(entity.lose)
+				wantPrefixes = append(wantPrefixes, entity.pathPrefix)
 			case writtenAgain:
-				l.add(entity.add)
+				current.add(entity.add)
+			case neverExisted, unchanged:
+				// No record is written after the backup.
 			}
 		}
 
-		compared := examine(t, migration.Input{Logs: l.logs(), Backup: backup}).Compared
+		compared := examine(t, migration.Input{Logs: current.logs(), Backup: backup.logs()}).Compared
 		got := changedPaths(compared.Lost)
 		slices.Sort(got)
-		slices.Sort(want)
-		if !slices.EqualFunc(got, want, strings.HasPrefix) {
-			rt.Fatalf("lost paths = %q, want paths that start with %q", got, want)
+		slices.Sort(wantPrefixes)
+		if !slices.EqualFunc(got, wantPrefixes, strings.HasPrefix) {
+			rt.Fatalf("lost paths = %q, want paths that start with %q", got, wantPrefixes)
 		}
 		if len(compared.New) != 0 {
 			rt.Fatalf("new paths = %q, want none", changedPaths(compared.New))
@@ -192,10 +206,15 @@ func TestComparisonListsExactlyTheLosses(t *testing.T) {
 		if dump := fmt.Sprintf("%+v", compared); strings.Contains(dump, "s3cr3t") {
 			rt.Fatalf("the comparison reveals a secret: %s", dump)
 		}
+	})
+}
 
-		self := examine(t, migration.Input{Logs: backup, Backup: backup}).Compared
-		if differences := len(self.Lost) + len(self.New) + self.Usual; differences != 0 {
-			rt.Fatalf("comparison of a log with itself = %+v, want no differences", self)
+func TestComparisonOfLogWithItself(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		logs := logAtBackup(t, drawFates(rt)).logs()
+		compared := examine(t, migration.Input{Logs: logs, Backup: logs}).Compared
+		if differences := len(compared.Lost) + len(compared.New) + compared.Usual; differences != 0 {
+			rt.Fatalf("comparison = %+v, want no differences", compared)
 		}
 	})
 }

@@ -1,0 +1,53 @@
+// Each node has its own copy of the metadata log. This file selects the most recent copy,
+// on which the report is based, and finds the copies that conflict with it.
+
+package migration
+
+import (
+	"slices"
+
+	"github.com/kraftctl/kraftctl/inspect/compare"
+	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// selectLatestLog compares logs, and returns the most recent one and the comparison.
+func selectLatestLog(logs []*metalog.Log) (*metalog.Log, *compare.Report, error) {
+	logCopies, err := copies.Read(logs)
+	if err != nil {
+		return nil, nil, err
+	}
+	report, err := compare.Copies(logCopies, compare.Options{NoStates: true})
+	if err != nil {
+		return nil, nil, err
+	}
+
+	// The reference is the most recent log, and report.Copies is ordered like logCopies.
+	latest := slices.IndexFunc(report.Copies, func(c compare.CopyReport) bool { return c.Name == report.Reference })
+	return logCopies[latest].Log, report, nil
+}
+
+// compatibleRelations are the relations that do not indicate a conflict with the most
+// recent log. Damaged is among them because the most recent log can itself be damaged,
+// which checkLogDamage reports. The other logs are checked for corruption separately.
+var compatibleRelations = []compare.Relation{
+	compare.Reference, compare.Same, compare.Behind, compare.Empty, compare.NoOverlap, compare.Damaged,
+}
+
+// classifyCopies returns all compared logs, and those that conflict with the most recent.
+func classifyCopies(comparison *compare.Report) (all, conflicting []CopyRead) {
+	all = []CopyRead{} // never null in JSON
+	for _, c := range comparison.Copies {
+		entry := CopyRead{Name: c.Name, EndOffset: c.EndOffset, LastEpoch: c.LastEpoch, Relation: c.Relation}
+		isCorrupt := c.Name != comparison.Reference && c.Damages > 0
+		if isCorrupt {
+			entry.Relation = compare.Damaged
+		}
+
+		all = append(all, entry)
+		if isCorrupt || !slices.Contains(compatibleRelations, c.Relation) {
+			conflicting = append(conflicting, entry)
+		}
+	}
+	return all, conflicting
+}

@@ -1,0 +1,72 @@
+package migration
+
+import "fmt"
+
+// The rollback instructions that several stages share.
+const (
+	removeControllers     = "stop the KRaft controllers, and delete their log directories"
+	deleteControllerZNode = "immediately run 'deleteall /controller' in zookeeper-shell.sh; " +
+		"until you do, no broker can become the controller"
+	deleteMigrationZNode = "run 'get /migration' in zookeeper-shell.sh, save the output, " +
+		"and run 'delete /migration', so that you can retry the migration later"
+	removeBrokerSettings = "remove " + migrationKey + ", " + listenerNamesKey + " and " + votersKey +
+		" (or " + bootstrapKey + ") from the brokers, and restart them one at a time"
+
+	noDataLossNote = "a rollback loses no metadata, because ZooKeeper has all changes"
+)
+
+// rollbackStep returns the instructions for returning the cluster to ZooKeeper.
+func (f *facts) rollbackStep() Step {
+	fullRollback := []string{removeControllers, deleteControllerZNode, deleteMigrationZNode, removeBrokerSettings}
+	brokersUntouched := len(f.img.Brokers) == 0 && len(f.configsInMode(ZooKeeperMigrating)) == 0
+	kraftBrokers := f.kraftBrokers()
+
+	switch {
+	case f.isNotStarted():
+		return newRollback([]string{"nothing to undo: the migration has not started"})
+
+	case f.stage == None:
+		return noStep() // Nothing shows that the cluster ever used ZooKeeper.
+
+	case f.stage == PreMigration && brokersUntouched:
+		return newRollback([]string{removeControllers})
+
+	case f.stage == PreMigration:
+		// A controller claims the /controller znode before it copies the metadata, so the
+		// full rollback is needed as soon as a broker has been set up for the migration.
+		return newRollback(fullRollback, "no metadata was copied to KRaft, and the brokers still use ZooKeeper")
+
+	case f.stage == DualWrite && len(kraftBrokers) == 0:
+		return newRollback(fullRollback, noDataLossNote)
+
+	case f.stage == DualWrite:
+		return kraftBrokersRollback(kraftBrokers, fullRollback)
+
+	default: // Finalised
+		return Step{
+			To:    targetZooKeeper,
+			Steps: []string{},
+			Notes: []string{
+				"you cannot roll back, because the migration is finalized " +
+					"and ZooKeeper does not have the later changes",
+			},
+		}
+	}
+}
+
+// kraftBrokersRollback returns a rollback that first returns the given brokers from KRaft
+// to ZooKeeper mode, and then continues with laterActions.
+func kraftBrokersRollback(brokers []int32, laterActions []string) Step {
+	revertBrokers := fmt.Sprintf("on %s: remove process.roles, rename node.id to broker.id, "+
+		"restore zookeeper.connect and the other zookeeper.* settings, keep %s=true, and restart",
+		describeRollingRestart(brokers), migrationKey)
+	return newRollback(append([]string{revertBrokers}, laterActions...),
+		"in step 1, each broker deletes its own __cluster_metadata-0 directory when it restarts; this is expected",
+		"if you use ACLs, also set authorizer.class.name back to "+zookeeperAuthorizer+" in step 1",
+		noDataLossNote)
+}
+
+// newRollback returns a Step that returns the cluster to ZooKeeper with the given actions.
+func newRollback(actions []string, notes ...string) Step {
+	return Step{To: targetZooKeeper, Possible: true, Steps: actions, Notes: append([]string{}, notes...)}
+}
