@@ -29,8 +29,8 @@ type Adoption struct {
 	// ReplicationFactor is the highest number of replicas found for one partition.
 	ReplicationFactor int `json:"replicationFactor"`
 
-	// ReplacesID is the ID of a topic of the same name in the metadata, which has no replica
-	// left. It is assumed to have been deleted and recreated.
+	// ReplacesID is set if the metadata has a topic with the same name, another ID and no
+	// replica left. It is the ID of that topic, which is assumed to have been deleted.
 	ReplacesID string `json:"replacesTopicId,omitempty"`
 
 	// DeletingBrokers have marked a partition of a new topic for deletion, so the topic may
@@ -68,6 +68,8 @@ func (c *cluster) findAdoptions() ([]adoptedTopic, error) {
 	}
 
 	newPartitions := c.partitionsOnlyOnDisks()
+
+	// The IDs are sorted so that the same input always leads to the same error.
 	var topics []adoptedTopic
 	byText := func(a, b clusterid.ID) int { return cmp.Compare(a.String(), b.String()) }
 	for _, id := range slices.SortedFunc(maps.Keys(newPartitions), byText) {
@@ -106,7 +108,8 @@ func (c *cluster) partitionsOnlyOnDisks() map[clusterid.ID][]int32 {
 	return numbersByTopic
 }
 
-// adopt describes the new partitions of one topic. numbers are in ascending order.
+// adopt describes the new partitions of one topic. numbers lists the partitions that are
+// only on the disks. It must be in ascending order and must not be empty.
 func (c *cluster) adopt(id clusterid.ID, numbers []int32) (adoptedTopic, error) {
 	name, err := c.topicName(id, numbers)
 	if err != nil {
@@ -122,13 +125,14 @@ func (c *cluster) adopt(id clusterid.ID, numbers []int32) (adoptedTopic, error) 
 
 	if existing := c.in.Metadata.Topics.ByID(id); existing != nil {
 		topic.PreviousCount = existing.Len()
-	} else if sameName := c.in.Metadata.Topics.ByName(name); sameName != nil {
-		// The topic was deleted and recreated, unless the old one may still have replicas.
-		if c.mayHaveReplicas(sameName) {
-			return adoptedTopic{}, c.twoIDsError(name, sameName.ID, id)
+	} else {
+		topic.replaces, err = c.findReplacedTopic(name, id)
+		if err != nil {
+			return adoptedTopic{}, err
 		}
-		topic.replaces = sameName
-		topic.ReplacesID = sameName.ID.String()
+	}
+	if topic.replaces != nil {
+		topic.ReplacesID = topic.replaces.ID.String()
 	}
 
 	isNewName := topic.PreviousCount == 0 && topic.replaces == nil
@@ -136,18 +140,46 @@ func (c *cluster) adopt(id clusterid.ID, numbers []int32) (adoptedTopic, error) 
 		topic.DeletingBrokers = c.brokersDeleting(name, numbers)
 	}
 
-	if missing := topic.Count - topic.PreviousCount - len(numbers); missing > maxMissingPartitions {
-		return adoptedTopic{}, fault.New(fault.Conflict,
-			"if that directory is not a real partition, move it out of the log directory and create the plan again",
-			"cannot recover topic %s: directory %s-%d exists, but %d lower-numbered partitions are missing",
-			name, name, topic.Count-1, missing)
+	// The gaps are checked first, because the next step visits every new partition number.
+	if err := topic.checkGaps(len(numbers)); err != nil {
+		return adoptedTopic{}, err
 	}
-
-	for number := range topic.newNumbers {
-		found := c.index.replicasOf(PartitionID{Topic: id, Number: number})
-		topic.ReplicationFactor = max(topic.ReplicationFactor, len(found))
-	}
+	topic.ReplicationFactor = c.highestReplicaCount(&topic)
 	return topic, nil
+}
+
+// findReplacedTopic returns the topic in the metadata that has the name of a topic with a
+// new ID, or nil. The former topic is assumed to have been deleted and recreated. It is an
+// error if the former topic may still have replicas.
+func (c *cluster) findReplacedTopic(name string, newID clusterid.ID) (*image.Topic, error) {
+	former := c.in.Metadata.Topics.ByName(name)
+	if former != nil && c.mayHaveReplicas(former) {
+		return nil, c.twoIDsError(name, former.ID, newID)
+	}
+	return former, nil
+}
+
+// checkGaps returns an error if too many of the new partitions are on no disk. foundCount
+// is the number of new partitions that were found.
+func (t *adoptedTopic) checkGaps(foundCount int) error {
+	missing := t.Count - t.PreviousCount - foundCount
+	if missing <= maxMissingPartitions {
+		return nil
+	}
+	return fault.New(fault.Conflict,
+		"if that directory is not a real partition, move it out of the log directory and create the plan again",
+		"cannot recover topic %s: directory %s-%d exists, but %d lower-numbered partitions are missing",
+		t.Topic, t.Topic, t.Count-1, missing)
+}
+
+// highestReplicaCount returns the most replicas that were found for any new partition.
+func (c *cluster) highestReplicaCount(topic *adoptedTopic) int {
+	highest := 0
+	for number := range topic.newNumbers {
+		found := c.index.replicasOf(PartitionID{Topic: topic.id, Number: number})
+		highest = max(highest, len(found))
+	}
+	return highest
 }
 
 // newNumbers yields the numbers of the partitions to create.
@@ -174,7 +206,7 @@ func (c *cluster) initialPartition(topic *adoptedTopic, number int32) image.Part
 		Replicas:    replicas,
 		ISR:         replicas,
 		Leader:      replicas[0],
-		Directories: make([]clusterid.ID, len(replicas)),
+		Directories: make([]clusterid.ID, len(replicas)), // zero until the brokers report them
 		LeaderEpoch: noEpoch,
 	}
 }
@@ -185,7 +217,9 @@ func (c *cluster) topicName(id clusterid.ID, numbers []int32) (string, error) {
 	const hint = "move the directories that are not real partitions out of the log directories, " +
 		"and create the plan again"
 
-	first := c.index.replicasOf(PartitionID{Topic: id, Number: numbers[0]})[0]
+	// Each listed partition has a replica. All replicas are compared with the first one.
+	lowestPartition := PartitionID{Topic: id, Number: numbers[0]}
+	first := c.index.replicasOf(lowestPartition)[0]
 	for _, number := range numbers {
 		for _, replica := range c.index.replicasOf(PartitionID{Topic: id, Number: number}) {
 			if replica.topic != first.topic {
@@ -229,8 +263,8 @@ func (c *cluster) brokersOfTopic(id clusterid.ID) []int32 {
 // that was not examined.
 func (c *cluster) mayHaveReplicas(topic *image.Topic) bool {
 	for partition := range topic.Partitions() {
-		pc := c.newCase(topic.ID, &partition, nil)
-		if len(pc.replicas) > 0 || pc.anyInState(partition.Replicas, replicaUnexamined) {
+		ev := c.gatherEvidence(topic.ID, &partition, nil)
+		if len(ev.replicas) > 0 || ev.anyInState(partition.Replicas, replicaUnexamined) {
 			return true
 		}
 	}

@@ -1,5 +1,8 @@
 // This file corrects the brokers and log directories to which a partition is assigned. The
 // best replicas are the most up-to-date ones that were found on the brokers' disks.
+//
+// In this file, ev.old is the state of the partition in the recovered metadata, and next
+// is the new state that is being built.
 
 package reconcile
 
@@ -15,17 +18,17 @@ var unassignedDirectory = clusterid.ID{15: 1}
 
 // assignFoundReplicas makes the assignment in next include the best replicas. They are on
 // other brokers or disks if the partition was moved after the end of the recovered log.
-func (pc *partitionCase) assignFoundReplicas(next *image.Partition) {
-	// An unassigned replica may be a leftover of an earlier reassignment. It is not needed
-	// if an assigned replica is as good, unless the assignment itself is outdated.
-	lacksBestReplica := pc.hasData() && !slices.ContainsFunc(pc.old.Replicas, pc.isBest)
-	needsUnassigned := lacksBestReplica || pc.isOutdated
+func (ev *partitionEvidence) assignFoundReplicas(next *image.Partition) {
+	// A replica on an unassigned broker may be a leftover of an earlier reassignment. Its
+	// broker is added only if no assigned replica is as good, or if the metadata is outdated.
+	assignmentLacksBest := ev.hasData() && !slices.ContainsFunc(ev.old.Replicas, ev.isBest)
+	mayAddBrokers := assignmentLacksBest || ev.isMetadataOutdated
 
-	for _, replica := range pc.replicas {
+	for _, replica := range ev.replicas {
 		if index := slices.Index(next.Replicas, replica.brokerID); index >= 0 {
 			correctDirectory(next, index, replica.directoryID)
-		} else if needsUnassigned && pc.isBest(replica.brokerID) {
-			pc.assignBroker(next, replica.brokerID)
+		} else if mayAddBrokers && ev.isBest(replica.brokerID) {
+			ev.assignBroker(next, replica.brokerID)
 		}
 	}
 }
@@ -35,27 +38,38 @@ func (pc *partitionCase) assignFoundReplicas(next *image.Partition) {
 //
 // The directory of the new replica is left zero, because the broker reports the directory
 // when it loads the replica (KIP-858).
-func (pc *partitionCase) assignBroker(next *image.Partition, brokerID int32) {
+func (ev *partitionEvidence) assignBroker(next *image.Partition, brokerID int32) {
 	// The slices are shared with the metadata, which must not change.
 	next.Replicas = slices.Clone(next.Replicas)
 	next.Directories = slices.Clone(next.Directories)
 
-	index := slices.IndexFunc(next.Replicas, func(id int32) bool { return pc.stateOf(id) == replicaAbsent })
+	index := slices.IndexFunc(next.Replicas, func(id int32) bool { return ev.stateOf(id) == replicaAbsent })
 	if index >= 0 {
-		replaced := next.Replicas[index]
-		isKept := func(id int32) bool { return id != replaced }
-		next.Adding = filter(next.Adding, isKept)
-		next.Removing = filter(next.Removing, isKept)
-		next.Replicas[index] = brokerID
-	} else {
-		index = len(next.Replicas)
-		next.Replicas = append(next.Replicas, brokerID)
-		next.Directories = append(next.Directories, clusterid.Zero)
+		replaceReplica(next, index, brokerID)
+		return
 	}
+	next.Replicas = append(next.Replicas, brokerID)
+	next.Directories = append(next.Directories, clusterid.Zero)
+	clearDirectory(next, len(next.Replicas)-1)
+}
 
-	// The metadata can have fewer directories than replicas.
-	if index < len(next.Directories) {
-		next.Directories[index] = clusterid.Zero
+// replaceReplica assigns partition.Replicas[index] to another broker, and removes the
+// former broker from any reassignment in progress.
+func replaceReplica(partition *image.Partition, index int, brokerID int32) {
+	replaced := partition.Replicas[index]
+	isKept := func(id int32) bool { return id != replaced }
+	partition.Adding = filter(partition.Adding, isKept)
+	partition.Removing = filter(partition.Removing, isKept)
+
+	partition.Replicas[index] = brokerID
+	clearDirectory(partition, index)
+}
+
+// clearDirectory zeroes the directory of partition.Replicas[index], if there is an entry
+// for it. The metadata does not always list one directory for each replica.
+func clearDirectory(partition *image.Partition, index int) {
+	if index < len(partition.Directories) {
+		partition.Directories[index] = clusterid.Zero
 	}
 }
 

@@ -11,9 +11,9 @@ const elrFeature = "eligible.leader.replicas.version"
 // cluster is an [Input] with the indexes that the decisions need.
 type cluster struct {
 	in      *Input
-	brokers map[int32]*broker
-	index   *replicaIndex
-	hasELR  bool // eligible leader replicas are enabled
+	brokers map[int32]*broker // by broker ID
+	index   *replicaIndex     // the replicas that were found on the disks
+	hasELR  bool              // eligible leader replicas are enabled
 
 	// hasSeenAllBrokers is true if every broker that may have been running is dead or has
 	// a complete inventory.
@@ -36,14 +36,18 @@ func newCluster(in *Input) (*cluster, error) {
 		hasELR:  in.Metadata.Features[elrFeature] > 0,
 	}
 
-	c.hasSeenAllBrokers = len(c.unseenBrokers(map[int32]bool{})) == 0
-	c.hasLostDisks = len(in.DeadDirectories) > 0 || slices.ContainsFunc(in.DeadNodes, func(id int32) bool {
-		return in.Metadata.Brokers[id] != nil
-	})
+	// The assignments are not decided yet, so only the registrations are considered.
+	noAssignments := map[int32]bool{}
+	c.hasSeenAllBrokers = len(c.unseenBrokers(noAssignments)) == 0
+
+	// A dead node that is only a controller held no replicas.
+	isBroker := func(id int32) bool { return in.Metadata.Brokers[id] != nil }
+	c.hasLostDisks = len(in.DeadDirectories) > 0 || slices.ContainsFunc(in.DeadNodes, isBroker)
 	return c, nil
 }
 
-// unknownBroker stands in for a broker that is neither registered nor inventoried.
+// unknownBroker stands in for a broker that is neither registered nor inventoried. It
+// must not be modified.
 var unknownBroker = &broker{}
 
 // broker returns what is known about a broker. The result is never nil.
@@ -54,14 +58,15 @@ func (c *cluster) broker(id int32) *broker {
 	return unknownBroker
 }
 
-// keepsRunning reports whether the metadata lets a broker lead as soon as the log is recovered.
-func (c *cluster) keepsRunning(id int32) bool {
+// canLeadImmediately reports whether a broker can lead as soon as the metadata log is
+// recovered, because it is registered, is not fenced and keeps running.
+func (c *cluster) canLeadImmediately(id int32) bool {
 	registration := c.in.Metadata.Brokers[id]
 	if registration == nil || registration.Fenced {
 		return false
 	}
 	b := c.broker(id)
-	return !b.restarts && !b.isDead
+	return !b.willRestart && !b.isDead
 }
 
 // isShuttingDown reports whether the metadata shows a broker in the middle of a controlled
@@ -83,6 +88,7 @@ func (c *cluster) unseenBrokers(assigned map[int32]bool) []int32 {
 		}
 	}
 	return filter(slices.Sorted(maps.Keys(mayHoldReplicas)), func(id int32) bool {
-		return !c.broker(id).isDead && !c.broker(id).isInventoried
+		b := c.broker(id)
+		return !b.isDead && !b.isInventoried
 	})
 }

@@ -1,6 +1,9 @@
 // This file decides which replicas of a partition may become leader: the in-sync replicas
 // (ISR) and the eligible leader replicas (ELR, KIP-966). The best replicas are the most
 // up-to-date ones that were found on the brokers' disks.
+//
+// In this file, ev.old is the state of the partition in the recovered metadata, and next
+// is the new state that is being built.
 
 package reconcile
 
@@ -10,73 +13,105 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
+// hasIneligibleCandidate reports whether the metadata has a leader, or lets Kafka elect
+// one, that must not lead.
+func (ev *partitionEvidence) hasIneligibleCandidate() bool {
+	if !ev.old.Offline() && !ev.isEligible(ev.old.Leader) {
+		return true
+	}
+	return slices.ContainsFunc(ev.old.Candidates(), func(id int32) bool { return !ev.isEligible(id) })
+}
+
+// removeIneligible removes the brokers that must not lead from next. If no in-sync replica
+// remains, it chooses new ones and returns why they may lack records. The result is empty
+// if no such loss is suspected.
+func (ev *partitionEvidence) removeIneligible(next *image.Partition) Cause {
+	next.ISR = filter(next.ISR, ev.isEligible)
+	next.ELR = filter(next.ELR, ev.isEligible)
+	next.LastKnownELR = filter(next.LastKnownELR, ev.isEligible)
+	if len(next.InSync()) > 0 {
+		return ""
+	}
+	return ev.replaceISR(next)
+}
+
 // isEligible reports whether a broker may remain in the ISR or the ELR.
-func (pc *partitionCase) isEligible(brokerID int32) bool {
+func (ev *partitionEvidence) isEligible(brokerID int32) bool {
 	// The log of a running broker may have grown since it was examined, so such a broker
 	// is never removed for being behind.
-	isRunning := pc.broker(brokerID).isRunning
+	isRunning := ev.broker(brokerID).isRunning
 
-	switch pc.stateOf(brokerID) {
+	switch ev.stateOf(brokerID) {
 	case replicaFound:
 		if isRunning {
 			return true
 		}
-		return pc.isBest(brokerID) && !pc.prefersUnexamined()
+		return ev.isBest(brokerID) && !ev.needsUnexaminedReplica()
 
 	case replicaAbsent:
 		// The broker would start with an empty log, which is safe only if no other
 		// replica has records.
-		return !pc.hasData() && !pc.anyInState(pc.old.InSync(), replicaUnexamined)
+		return !ev.hasData() && !ev.anyInState(ev.old.InSync(), replicaUnexamined)
 
 	case replicaUnexamined:
 		// An outdated ISR does not show that the replica has the records that were found.
-		mayBeBehind := pc.isOutdated && pc.hasData()
+		mayBeBehind := ev.isMetadataOutdated && ev.hasData()
 		return isRunning || !mayBeBehind
 
-	default:
+	default: // replicaLost
 		return false
 	}
 }
 
-// prefersUnexamined reports whether all replicas that were found lack committed records,
-// which only an in-sync replica that was not examined can still have.
-func (pc *partitionCase) prefersUnexamined() bool {
-	return pc.lacksCommittedRecords() && !pc.isOutdated && pc.anyInState(pc.old.InSync(), replicaUnexamined)
+// needsUnexaminedReplica reports whether the replicas that were found all lack committed
+// records that an unexamined in-sync replica may still have.
+func (ev *partitionEvidence) needsUnexaminedReplica() bool {
+	if ev.isMetadataOutdated {
+		return false // The unexamined replica may have left the ISR since.
+	}
+	return ev.lacksCommittedRecords() && ev.anyInState(ev.old.InSync(), replicaUnexamined)
 }
 
 // replaceISR chooses new in-sync replicas for next after all former ones became ineligible.
 // It returns why the new ones may lack records, or "" if that choice loses nothing.
-func (pc *partitionCase) replaceISR(next *image.Partition) Cause {
-	survivors := pc.survivors(next.Replicas)
+func (ev *partitionEvidence) replaceISR(next *image.Partition) Cause {
+	survivors := ev.survivors(next.Replicas)
 	if len(survivors) == 0 {
 		// There is nothing to truncate, so the first broker to return starts with an empty
 		// log. With an ELR, Kafka would wait for all of the brokers, so only one is kept.
-		next.ISR = pc.old.InSync()
-		if pc.hasELR && len(next.ISR) > 1 {
+		next.ISR = ev.old.InSync()
+		if ev.hasELR && len(next.ISR) > 1 {
 			next.ISR = next.ISR[:1]
 		}
 		return NoReplica
 	}
 
-	// If the metadata is wrong about the ISR, the disks show the real in-sync replicas.
-	best := filter(next.Replicas, pc.isBest)
-	isISRWrong := pc.isOutdated || !pc.anyInState(pc.old.InSync(), replicaLost)
-	if isISRWrong && len(best) > 0 && pc.hasData() {
+	// The metadata is wrong about the ISR if it is outdated, or if all in-sync replicas
+	// became ineligible without any being lost. The disks then show the real ISR.
+	best := filter(next.Replicas, ev.isBest)
+	isISRWrong := ev.isMetadataOutdated || !ev.anyInState(ev.old.InSync(), replicaLost)
+	if isISRWrong && len(best) > 0 && ev.hasData() {
 		next.ISR = best
 		next.Recovery = image.Recovered
 		return ""
 	}
 
-	if id, ok := pc.inSyncUntilShutdown(survivors); ok {
+	if id, ok := ev.inSyncUntilShutdown(survivors); ok {
 		next.ISR = []int32{id}
 		return LeftISRAtShutdown
 	}
+	return ev.chooseUncleanISR(next, survivors, best)
+}
 
-	// This is an unclean election, in which Kafka allows only one in-sync replica (KIP-704).
+// chooseUncleanISR makes one out-of-sync survivor the ISR of next, because Kafka allows
+// only one in-sync replica after an unclean election (KIP-704). best lists the survivors
+// that have a best replica. The result is [OutOfSync], or [Undecided] if there are several
+// survivors and not all of them were examined. In that case, next is left unchanged.
+func (ev *partitionEvidence) chooseUncleanISR(next *image.Partition, survivors, best []int32) Cause {
 	switch {
 	case len(survivors) == 1:
 		next.ISR = survivors
-	case pc.anyInState(survivors, replicaUnexamined):
+	case ev.anyInState(survivors, replicaUnexamined):
 		return Undecided
 	case len(best) > 0:
 		next.ISR = best[:1]
@@ -90,43 +125,35 @@ func (pc *partitionCase) replaceISR(next *image.Partition) Cause {
 // inSyncUntilShutdown returns the survivor that left the ISR in a controlled shutdown that
 // was never completed. That broker was in sync until it stopped. ok is false if there is
 // no such broker, or if its disk shows that it does not have a best replica.
-func (pc *partitionCase) inSyncUntilShutdown(survivors []int32) (brokerID int32, ok bool) {
-	brokerID, ok = pc.in.LastToLeaveISR[pc.id]
-	if !ok || !pc.isShuttingDown(brokerID) || !slices.Contains(survivors, brokerID) {
+func (ev *partitionEvidence) inSyncUntilShutdown(survivors []int32) (brokerID int32, ok bool) {
+	brokerID, ok = ev.in.LastToLeaveISR[ev.id]
+	if !ok || !ev.isShuttingDown(brokerID) || !slices.Contains(survivors, brokerID) {
 		return 0, false
 	}
-	return brokerID, pc.stateOf(brokerID) == replicaUnexamined || pc.isBest(brokerID)
+	return brokerID, ev.stateOf(brokerID) == replicaUnexamined || ev.isBest(brokerID)
 }
 
 // elect sets the leader of next as the active controller would
-// (org.apache.kafka.controller.PartitionChangeBuilder).
-func (pc *partitionCase) elect(next *image.Partition) {
+// (org.apache.kafka.controller.PartitionChangeBuilder), and updates the ISR and the ELR
+// to match.
+func (ev *partitionEvidence) elect(next *image.Partition) {
 	formerLeader := next.Leader
 	inSync := next.InSync()
+	next.Leader = ev.chooseLeader(*next)
 
-	// A broker that restarts must register again before it can lead.
-	available := *next
-	available.ISR = filter(next.ISR, func(id int32) bool {
-		return !pc.broker(id).restarts && pc.stateOf(id) != replicaLost
-	})
-	next.Leader = available.Elect(func(id int32) bool {
-		return pc.keepsRunning(id) && pc.stateOf(id) != replicaLost
-	})
-
-	if next.Leader >= 0 {
+	switch {
+	case !next.Offline():
 		next.LastKnownELR = nil
 		if !slices.Contains(next.ISR, next.Leader) {
 			// The leader was elected from the ELR, and becomes the only in-sync replica.
 			next.ISR = []int32{next.Leader}
 			next.ELR = filter(inSync, func(id int32) bool { return id != next.Leader })
 		}
-		return
-	}
 
-	// No broker can lead yet, so the in-sync replicas wait in the ELR. A broker leaves the
-	// ELR when it registers after an unclean shutdown. If all of them do, Kafka elects the
-	// first entry of LastKnownELR (KIP-966).
-	if pc.hasELR && len(inSync) > 0 {
+	case ev.hasELR && len(inSync) > 0:
+		// No broker can lead yet, so the in-sync replicas wait in the ELR. A broker leaves
+		// the ELR when it registers after an unclean shutdown. If all of them do, Kafka
+		// elects the first entry of LastKnownELR (KIP-966).
 		next.ISR = nil
 		next.ELR = inSync
 		next.LastKnownELR = inSync[:1]
@@ -134,4 +161,17 @@ func (pc *partitionCase) elect(next *image.Partition) {
 			next.LastKnownELR = []int32{formerLeader}
 		}
 	}
+}
+
+// chooseLeader returns the broker that can lead partition as soon as the metadata log is
+// recovered, or [image.NoLeader].
+func (ev *partitionEvidence) chooseLeader(partition image.Partition) int32 {
+	// Elect keeps a leader that is in the ISR, so the brokers that must register again or
+	// have lost their replica are first removed from this copy of the partition.
+	partition.ISR = filter(partition.ISR, func(id int32) bool {
+		return !ev.broker(id).willRestart && ev.stateOf(id) != replicaLost
+	})
+	return partition.Elect(func(id int32) bool {
+		return ev.canLeadImmediately(id) && ev.stateOf(id) != replicaLost
+	})
 }

@@ -2,6 +2,7 @@ package reconcile
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/clusterid"
@@ -14,8 +15,8 @@ import (
 // for each replica, and never holds more than one loaded directory.
 //
 // The index is built in three passes: addDirectory appends the replicas to their topics,
-// rankPartitions groups and ranks them, and compareHistories settles the partitions whose
-// divergence depends on a leader epoch history.
+// rankPartitions groups and ranks them, and compareHistories decides whether replicas
+// that end in different leader epochs have diverged. See index_encoding.go for the format.
 type replicaIndex struct {
 	directories []examinedDirectory
 	// topics has the topics of which at least one replica was found.
@@ -35,14 +36,6 @@ type indexedTopic struct {
 	packed varint.Writer
 }
 
-// packedPartition is the encoded form of a partition: its [divergence] in one byte,
-// followed by its replicas, best first, as written by [indexedTopic.pack].
-type packedPartition []byte
-
-func (p packedPartition) divergence() divergence     { return divergence(p[0]) }
-func (p packedPartition) setDivergence(d divergence) { p[0] = byte(d) }
-func (p packedPartition) replicas() varint.Reader    { return varint.Reader(p[1:]) }
-
 // indexedPartition locates one partition in the packed form of its topic.
 type indexedPartition struct {
 	number int32
@@ -59,12 +52,10 @@ func indexReplicas(topics *image.Topics, directories []examinedDirectory) (*repl
 		}
 	}
 
-	// Leader epoch histories are too large to keep, and matter only if replicas end in
-	// different epochs. The directories with the best of those replicas are read again.
-	needsHistory := make([]bool, len(directories))
-	for _, topic := range index.topics {
-		index.rankPartitions(topic, needsHistory)
-	}
+	needsHistory := index.rankPartitions()
+
+	// Leader epoch histories are too large to keep, and matter only if the replicas of a
+	// partition end in different epochs. The directories that are needed are read again.
 	for i := range directories {
 		if !needsHistory[i] {
 			continue
@@ -103,60 +94,57 @@ func (x *replicaIndex) addDirectory(dir *examinedDirectory, topics *image.Topics
 			x.topics[replica.TopicID] = topic
 		}
 		found := newFoundReplica(replica, dir, contents.Checkpoints[replica.Name])
-		topic.packed.Int32(found.number)
-		topic.pack(&found, 0)
+		topic.appendUnranked(&found)
 	}
 	return nil
 }
 
-// rankPartitions groups the replicas that addDirectory appended to a topic by partition,
-// and ranks them. It sets needsHistory[i] if compareHistories must read x.directories[i].
-func (x *replicaIndex) rankPartitions(topic *indexedTopic, needsHistory []bool) {
-	var remaining []foundReplica
-	for unread := varint.Reader(topic.packed); len(unread) > 0; {
-		number := unread.Int32()
-		remaining = append(remaining, x.unpack(&unread, topic, number, 0))
-	}
-	slices.SortStableFunc(remaining, func(a, b foundReplica) int { return cmp.Compare(a.number, b.number) })
+// rankPartitions replaces the unranked replicas of every topic with ranked partitions. The
+// result has one entry for each of x.directories, which is true if the directory holds the
+// best replica of a partition whose divergence depends on that replica's epoch history.
+func (x *replicaIndex) rankPartitions() (needsHistory []bool) {
+	needsHistory = make([]bool, len(x.directories))
+	for _, topic := range x.topics {
+		unranked := x.readUnranked(topic)
+		topic.packed = topic.packed[:0]
 
-	topic.packed = topic.packed[:0]
-	for len(remaining) > 0 {
-		// The replicas of the next partition are now adjacent.
-		count := 1
-		for count < len(remaining) && remaining[count].number == remaining[0].number {
-			count++
+		for replicas := range groupByPartition(unranked) {
+			ranked := rankReplicas(replicas)
+			verdict := findDivergence(ranked, nil) // The history is not loaded.
+			topic.appendPartition(ranked, verdict)
+			if verdict == mayHaveDiverged {
+				best := &ranked[0]
+				needsHistory[best.directoryIndex] = true
+			}
 		}
-		ranked := rankReplicas(remaining[:count])
-		remaining = remaining[count:]
 
-		verdict := findDivergence(ranked, nil)
-		topic.appendPartition(ranked, verdict)
-		if verdict == mayHaveDiverged {
-			best := &ranked[0]
-			needsHistory[best.directoryIndex] = true
-		}
+		// Release the spare capacity.
+		topic.packed = slices.Clone(topic.packed)
+		topic.partitions = slices.Clone(topic.partitions)
 	}
-
-	// Release the spare capacity.
-	topic.packed = slices.Clone(topic.packed)
-	topic.partitions = slices.Clone(topic.partitions)
+	return needsHistory
 }
 
-// appendPartition appends a [packedPartition]. Partitions must be added in ascending order.
-func (t *indexedTopic) appendPartition(ranked []foundReplica, verdict divergence) {
-	start := uint32(len(t.packed)) //nolint:gosec // a topic would need 400 million replicas to overflow
-	t.partitions = append(t.partitions, indexedPartition{number: ranked[0].number, start: start})
-
-	t.packed = append(t.packed, byte(verdict))
-	previousEnd := int64(0)
-	for i := range ranked {
-		t.pack(&ranked[i], previousEnd)
-		previousEnd = ranked[i].end.EndOffset
+// groupByPartition sorts the replicas of one topic in place, and yields the replicas of
+// each partition in ascending order of the partition numbers.
+func groupByPartition(replicas []foundReplica) iter.Seq[[]foundReplica] {
+	slices.SortStableFunc(replicas, func(a, b foundReplica) int { return cmp.Compare(a.number, b.number) })
+	return func(yield func([]foundReplica) bool) {
+		for start := 0; start < len(replicas); {
+			end := start + 1
+			for end < len(replicas) && replicas[end].number == replicas[start].number {
+				end++
+			}
+			if !yield(replicas[start:end]) {
+				return
+			}
+			start = end
+		}
 	}
 }
 
-// compareHistories settles the divergence of each undecided partition whose best replica
-// is in dir.
+// compareHistories decides the divergence of each partition that is marked mayHaveDiverged
+// and has its best replica in dir, using the leader epoch history of that replica.
 func (x *replicaIndex) compareHistories(dir *examinedDirectory) error {
 	loaded, err := dir.Load()
 	if err != nil {
@@ -179,27 +167,6 @@ func (x *replicaIndex) compareHistories(dir *examinedDirectory) error {
 	return nil
 }
 
-// partition returns the part of t.packed that describes a partition. It returns nil if
-// the partition has no replica, or if t is nil.
-func (t *indexedTopic) partition(number int32) packedPartition {
-	if t == nil {
-		return nil
-	}
-	i, exists := slices.BinarySearchFunc(t.partitions, number, func(p indexedPartition, number int32) int {
-		return cmp.Compare(p.number, number)
-	})
-	if !exists {
-		return nil
-	}
-
-	start := t.partitions[i].start
-	if i == len(t.partitions)-1 {
-		return packedPartition(t.packed[start:])
-	}
-	end := t.partitions[i+1].start
-	return packedPartition(t.packed[start:end])
-}
-
 // find returns the replicas of a partition, best first, and whether they have diverged.
 // It overwrites buffer, which may be nil.
 func (x *replicaIndex) find(id PartitionID, buffer []foundReplica) ([]foundReplica, divergence) {
@@ -212,7 +179,7 @@ func (x *replicaIndex) find(id PartitionID, buffer []foundReplica) ([]foundRepli
 
 	const usualReplicationFactor = 3
 	replicas = slices.Grow(replicas, usualReplicationFactor)
-	previousEnd := int64(0)
+	previousEnd := absoluteOffsets
 	for unread := packed.replicas(); len(unread) > 0; {
 		replica := x.unpack(&unread, topic, id.Number, previousEnd)
 		replicas = append(replicas, replica)
@@ -239,41 +206,4 @@ func (x *replicaIndex) numbersOf(topicID clusterid.ID) []int32 {
 		numbers[i] = partition.number
 	}
 	return numbers
-}
-
-// pack appends a replica, without its partition number. Its end offset is stored relative to
-// base, because the replicas of a partition usually end at nearly the same offset.
-// The high watermark and the last batch's epoch are also stored as small differences.
-func (t *indexedTopic) pack(replica *foundReplica, base int64) {
-	hasOwnName := replica.topic != t.name || replica.nonstandardName != ""
-
-	w := &t.packed
-	w.Flags(replica.hasRecords, hasOwnName)
-	w.Int(int64(replica.directoryIndex))
-	w.Int(replica.end.EndOffset - base)
-	w.Int(replica.end.EndOffset - replica.highWatermark)
-	w.Int32(replica.latestEpoch)
-	w.Int32(replica.latestEpoch - replica.end.LeaderEpoch)
-	if hasOwnName {
-		w.Text(replica.topic)
-		w.Text(replica.nonstandardName)
-	}
-}
-
-// unpack reads a replica that [indexedTopic.pack] wrote with the same base.
-func (x *replicaIndex) unpack(r *varint.Reader, topic *indexedTopic, number int32, base int64) foundReplica {
-	replica := foundReplica{topic: topic.name, number: number}
-
-	var hasOwnName bool
-	r.Flags(&replica.hasRecords, &hasOwnName)
-	replica.examinedDirectory = &x.directories[r.Int()]
-	replica.end.EndOffset = base + r.Int()
-	replica.highWatermark = replica.end.EndOffset - r.Int()
-	replica.latestEpoch = r.Int32()
-	replica.end.LeaderEpoch = replica.latestEpoch - r.Int32()
-	if hasOwnName {
-		replica.topic = r.Text()
-		replica.nonstandardName = r.Text()
-	}
-	return replica
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-// Input is everything that [Reconcile] decides from.
+// Input is the recovered metadata and what is known about the brokers' disks.
 type Input struct {
 	// Metadata is the state at the end of the recovered metadata log.
 	Metadata *image.Image
@@ -22,8 +22,8 @@ type Input struct {
 	// of a controlled shutdown.
 	LastToLeaveISR map[PartitionID]int32
 
-	// Inventories has at most one entry for each broker. A dead broker has one if some of
-	// its disks survived.
+	// Inventories has at most one entry for each broker. A dead broker has an inventory if
+	// some of its disks survived.
 	Inventories []Inventory
 
 	// DeadNodes and DeadDirectories are the IDs of the nodes and log directories that are
@@ -50,7 +50,8 @@ type Inventory struct {
 	Running bool
 
 	// HasAllDirectories is true if Directories are known to be all of the broker's log
-	// directories. Otherwise, they are compared with the broker's registration.
+	// directories. If it is false, the inventory is complete only if it has every surviving
+	// directory that the broker's registration lists.
 	HasAllDirectories bool
 
 	// Directories are the log directories that were inventoried.
@@ -97,73 +98,6 @@ func isSameDirectory(a, b *collect.Directory) bool {
 	return idA != nil && idB != nil && *idA == *idB
 }
 
-// broker is what is known about one broker.
-type broker struct {
-	isDead bool
-	// isInventoried is true if the inventory covers all of the broker's surviving disks.
-	isInventoried bool
-	// isRunning and isStopped are both false if there is no inventory.
-	isRunning bool
-	isStopped bool
-	// restarts is true if the broker must register again before it can become leader.
-	restarts bool
-}
-
-// describeBrokers combines the registrations, the inventories and the list of dead nodes.
-func describeBrokers(in *Input) map[int32]*broker {
-	brokers := map[int32]*broker{}
-	for id := range in.Metadata.Brokers {
-		brokers[id] = &broker{}
-	}
-	getOrAdd := func(id int32) *broker {
-		if brokers[id] == nil {
-			brokers[id] = &broker{}
-		}
-		return brokers[id]
-	}
-
-	for _, inventory := range in.Inventories {
-		b := getOrAdd(inventory.BrokerID)
-		b.isRunning = inventory.Running
-		b.isStopped = !inventory.Running
-		b.restarts = b.isStopped
-		b.isInventoried = isInventoryComplete(in, &inventory)
-	}
-
-	for _, id := range in.RestartingBrokers {
-		getOrAdd(id).restarts = true
-	}
-	for _, id := range in.DeadNodes {
-		getOrAdd(id).isDead = true
-	}
-	return brokers
-}
-
-// isInventoryComplete reports whether all directories in an inventory could be read, and
-// each other directory that the broker has registered is known to be lost.
-func isInventoryComplete(in *Input, inventory *Inventory) bool {
-	var inventoried []clusterid.ID
-	for _, dir := range inventory.Directories {
-		if !dir.Contents.Known() {
-			return false
-		}
-		if id := dir.Meta.Value.DirectoryID; id != nil {
-			inventoried = append(inventoried, *id)
-		}
-	}
-
-	registration := in.Metadata.Brokers[inventory.BrokerID]
-	if inventory.HasAllDirectories || registration == nil {
-		return true
-	}
-	for _, id := range registration.Directories {
-		if !slices.Contains(inventoried, id) && !slices.Contains(in.DeadDirectories, id) {
-			return false
-		}
-	}
-	return true
-}
-
 // examinedDirectory is a readable log directory that is not dead.
 type examinedDirectory struct {
 	*collect.Directory
@@ -171,7 +105,9 @@ type examinedDirectory struct {
 	directoryID clusterid.ID // zero if the directory has no ID
 	isRunning   bool         // the broker was running when the inventory was taken
 
-	directoryIndex int // the index in the result of examinedDirectories
+	// directoryIndex is the position in the result of examinedDirectories. The replica
+	// index stores this number instead of a pointer, to save memory.
+	directoryIndex int
 }
 
 // examinedDirectories returns the readable directories in the inventories that are not dead.

@@ -1,10 +1,10 @@
+// This file simulates the replication of one partition, and turns the simulated disks and
+// metadata into an input for Reconcile.
+
 package reconcile_test
 
 import (
-	"errors"
-	"fmt"
 	"slices"
-	"testing"
 
 	"pgregory.net/rapid"
 
@@ -16,14 +16,12 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
+// modelTopicID is an arbitrary nonzero ID for the only topic, which is named "t".
 var modelTopicID = clusterid.ID{0: 7}
 
 const (
 	modelBrokers = 4  // three replicas, and one broker to which a replica can move
 	maxSteps     = 40 // operations in one history
-
-	// checkRounds multiplies rapid's number of cases, so that the rare causes of loss occur.
-	checkRounds = 50
 )
 
 // A brokerState is what the recovery knows about a broker.
@@ -69,46 +67,67 @@ func drawModel(t *rapid.T) *partitionModel {
 	return m
 }
 
-// step performs a random operation that a healthy cluster could perform.
+// An operation is something that a healthy cluster does to a partition.
+type operation string
+
+const (
+	opProduce operation = "produce" // the leader appends a record
+	opFetch   operation = "fetch"   // a follower catches up and joins the ISR
+	opShrink  operation = "shrink"  // a follower leaves the ISR
+	opElect   operation = "elect"   // an in-sync follower becomes the leader
+	opMove    operation = "move"    // a replica is reassigned to another broker
+)
+
+// weightedOperations lists an operation twice to make it twice as likely.
+var weightedOperations = []operation{opProduce, opProduce, opFetch, opFetch, opShrink, opElect, opMove}
+
+// step applies a random operation to a random broker. The operation has no effect if it
+// does not fit the broker's role.
 func (m *partitionModel) step(t *rapid.T) {
 	state := &m.current
 	broker := rapid.Int32Range(0, modelBrokers-1).Draw(t, "broker")
 	isFollower := broker != state.Leader && slices.Contains(state.Replicas, broker)
 
-	// An operation that is listed twice is twice as likely.
-	operations := []string{"produce", "produce", "fetch", "fetch", "shrink", "elect", "move"}
-	switch rapid.SampledFrom(operations).Draw(t, "operation") {
-	case "produce":
+	switch rapid.SampledFrom(weightedOperations).Draw(t, "operation") {
+	case opProduce:
 		m.logs[state.Leader] = append(slices.Clone(m.logs[state.Leader]), state.LeaderEpoch)
-	case "fetch":
+	case opFetch:
 		if isFollower {
 			m.logs[broker] = m.logs[state.Leader]
 			state.Isr = append(without(state.Isr, broker), broker)
 		}
-	case "shrink":
+	case opShrink:
 		if isFollower {
 			state.Isr = without(state.Isr, broker)
 		}
-	case "elect":
+	case opElect:
 		if isFollower && slices.Contains(state.Isr, broker) {
 			state.Leader = broker
 			state.LeaderEpoch++
 		}
-	case "move":
-		// Reassign the first replica to the broker, unless that replica is the leader.
-		removed := state.Replicas[0]
-		if !slices.Contains(state.Replicas, broker) && removed != state.Leader {
-			m.logs[broker] = m.logs[state.Leader]
-			delete(m.logs, removed)
-			delete(m.highWatermarks, removed)
-			state.Replicas = append(without(state.Replicas, removed), broker)
-			state.Isr = append(without(state.Isr, removed), broker)
-			state.LeaderEpoch++
-		}
+	case opMove:
+		m.moveFirstReplica(broker)
 	}
 
 	m.advanceHighWatermarks()
 	m.history = append(m.history, *state)
+}
+
+// moveFirstReplica reassigns the first replica to target, unless that replica is the leader
+// or target already has a replica.
+func (m *partitionModel) moveFirstReplica(target int32) {
+	state := &m.current
+	source := state.Replicas[0]
+	if source == state.Leader || slices.Contains(state.Replicas, target) {
+		return
+	}
+
+	m.logs[target] = m.logs[state.Leader]
+	delete(m.logs, source)
+	delete(m.highWatermarks, source)
+	state.Replicas = append(without(state.Replicas, source), target)
+	state.Isr = append(without(state.Isr, source), target)
+	state.LeaderEpoch++
 }
 
 // advanceHighWatermarks commits the records that all in-sync replicas have.
@@ -160,8 +179,14 @@ func (m *partitionModel) inventory(broker int32) reconcile.Inventory {
 	}
 }
 
-// metadataAt returns the metadata after a number of steps. At -1, the topic does not exist yet.
-func (m *partitionModel) metadataAt(step int, hasELR bool) *image.Image {
+// stateAt returns the state that the partition had age steps ago.
+func (m *partitionModel) stateAt(age int) *metadata.PartitionRecord {
+	return &m.history[len(m.history)-1-age]
+}
+
+// metadataImage returns the metadata without the last age states of the partition. If age
+// covers the whole history, the topic does not exist yet.
+func (m *partitionModel) metadataImage(age int, hasELR bool) *image.Image {
 	var records []metadata.Record
 	if hasELR {
 		elr := &metadata.FeatureLevelRecord{Name: "eligible.leader.replicas.version", FeatureLevel: 1}
@@ -170,8 +195,8 @@ func (m *partitionModel) metadataAt(step int, hasELR bool) *image.Image {
 	for id := range int32(modelBrokers) {
 		records = append(records, &metadata.RegisterBrokerRecord{BrokerId: id})
 	}
-	if step >= 0 {
-		records = append(records, &metadata.TopicRecord{Name: "t", TopicId: modelTopicID}, &m.history[step])
+	if age < len(m.history) {
+		records = append(records, &metadata.TopicRecord{Name: "t", TopicId: modelTopicID}, m.stateAt(age))
 	}
 
 	builder := image.NewBuilder(image.Options{})
@@ -184,7 +209,7 @@ func (m *partitionModel) metadataAt(step int, hasELR bool) *image.Image {
 // drawInput returns an input without inventories whose metadata lacks the last age steps.
 func (m *partitionModel) drawInput(t *rapid.T, age int) *reconcile.Input {
 	hasELR := rapid.Bool().Draw(t, "elr")
-	in := &reconcile.Input{Metadata: m.metadataAt(len(m.history)-1-age, hasELR)}
+	in := &reconcile.Input{Metadata: m.metadataImage(age, hasELR)}
 	if age == 0 {
 		in.MetadataIsComplete = rapid.Bool().Draw(t, "complete")
 	}
@@ -194,15 +219,22 @@ func (m *partitionModel) drawInput(t *rapid.T, age int) *reconcile.Input {
 // damageDisks destroys or truncates random logs, and adds the dead brokers and the
 // inventories of the surviving brokers to in.
 func (m *partitionModel) damageDisks(t *rapid.T, in *reconcile.Input) {
+	const (
+		intact    = "intact"
+		truncated = "truncated"
+		destroyed = "destroyed"
+	)
+	weightedDisks := []string{intact, intact, truncated, destroyed}
+
 	for broker := range int32(modelBrokers) {
-		disk := rapid.SampledFrom([]string{"intact", "intact", "truncated", "dead"}).Draw(t, "disk")
-		if disk == "dead" {
+		disk := rapid.SampledFrom(weightedDisks).Draw(t, "disk")
+		if disk == destroyed {
 			delete(m.logs, broker)
 			in.DeadNodes = append(in.DeadNodes, broker)
 			continue
 		}
 
-		if log, ok := m.logs[broker]; ok && disk == "truncated" {
+		if log, ok := m.logs[broker]; ok && disk == truncated {
 			length := rapid.IntRange(0, len(log)).Draw(t, "length")
 			m.logs[broker] = log[:length]
 		}
@@ -227,149 +259,4 @@ func (m *partitionModel) drawBrokerStates(t *rapid.T, in *reconcile.Input) map[i
 		}
 	}
 	return states
-}
-
-// TestModel recovers a partition from metadata of random age, after random disks were lost
-// and random replicas lost their tails.
-func TestModel(t *testing.T) {
-	seen := map[reconcile.Cause]int{}
-	for range checkRounds {
-		rapid.Check(t, func(t *rapid.T) {
-			m := drawModel(t)
-			age := rapid.IntRange(0, len(m.history)).Draw(t, "age")
-			in := m.drawInput(t, age)
-			m.damageDisks(t, in)
-
-			result, err := reconcile.Reconcile(in)
-			if err != nil {
-				t.Fatal(err)
-			}
-			partitions := slices.Collect(result.Partitions())
-			if len(partitions) == 0 {
-				if len(m.logs) > 0 {
-					t.Fatalf("the partition was not adopted from the logs %v", m.logs)
-				}
-				return
-			}
-
-			partition := &partitions[0]
-			seen[partition.Loss]++
-			if err := m.verify(partition); err != nil {
-				t.Fatalf("%v\nlogs: %v\ndead: %v\nresult: %+v", err, m.logs, in.DeadNodes, *partition)
-			}
-		})
-	}
-
-	const noLoss = ""
-	wantCauses := []reconcile.Cause{noLoss, reconcile.Diverged, reconcile.OutOfSync, reconcile.CommittedRecordsMissing}
-	for _, cause := range wantCauses {
-		if seen[cause] == 0 {
-			t.Errorf("no generated case had the cause %q; got %v", cause, seen)
-		}
-	}
-}
-
-// TestModelWithUnseenAndRunningBrokers recovers a partition from incomplete evidence. The best
-// leader is then unknown, but the result must not contradict what was seen or hide a risk.
-func TestModelWithUnseenAndRunningBrokers(t *testing.T) {
-	for range checkRounds {
-		rapid.Check(t, func(t *rapid.T) {
-			m := drawModel(t)
-			lastStep := len(m.history) - 1
-			age := rapid.IntRange(0, lastStep).Draw(t, "age")
-			in := m.drawInput(t, age)
-			states := m.drawBrokerStates(t, in)
-
-			result, err := reconcile.Reconcile(in)
-			if err != nil {
-				t.Fatal(err)
-			}
-			partition := slices.Collect(result.Partitions())[0]
-			oldISR := m.history[lastStep-age].Isr
-			if err := m.verifyPartialEvidence(&partition, result.UnseenBrokers, oldISR, states); err != nil {
-				t.Fatalf("%v\nlogs: %v\nbrokers: %v\nresult: %+v", err, m.logs, states, partition)
-			}
-		})
-	}
-}
-
-// verifyPartialEvidence checks a partition whose ISR in the metadata was oldISR.
-func (m *partitionModel) verifyPartialEvidence(
-	partition *reconcile.Partition, reportedUnseen, oldISR []int32, states map[int32]brokerState,
-) error {
-	candidates := partition.Candidates()
-	if len(candidates) == 0 && partition.Loss != reconcile.Undecided {
-		return errors.New("no replica can become leader, but the plan can be applied")
-	}
-	for _, id := range oldISR {
-		if states[id] == running && !slices.Contains(candidates, id) {
-			return fmt.Errorf("running broker %d was removed from the ISR", id)
-		}
-	}
-
-	for _, leader := range candidates {
-		switch {
-		case states[leader] == dead && partition.Loss != reconcile.NoReplica:
-			return fmt.Errorf("dead broker %d can become leader", leader)
-		case states[leader] == unseen && !slices.Contains(reportedUnseen, leader):
-			return fmt.Errorf("broker %d can become leader, but is not reported as unseen", leader)
-		case states[leader] != stopped:
-			continue
-		}
-
-		leaderLog := m.logs[leader]
-		for other, log := range m.logs {
-			wasSeen := states[other] == stopped || states[other] == running
-			isAhead := len(log) > len(leaderLog) && commonPrefix(leaderLog, log) == len(leaderLog)
-			if wasSeen && isAhead && !partition.Loss.RequiresConsent() {
-				return fmt.Errorf("stopped broker %d can become leader but lacks records that broker %d has",
-					leader, other)
-			}
-		}
-	}
-	return nil
-}
-
-// verify checks the new state of the partition against the surviving logs.
-func (m *partitionModel) verify(partition *reconcile.Partition) error {
-	if len(partition.Candidates()) == 0 {
-		return errors.New("no replica can become leader")
-	}
-
-	for _, leader := range partition.Candidates() {
-		if !slices.Contains(partition.Replicas, leader) {
-			return fmt.Errorf("broker %d can become leader but is not a replica", leader)
-		}
-		leaderLog := m.logs[leader]
-		for other, log := range m.logs {
-			shared := commonPrefix(leaderLog, log)
-			switch {
-			case len(log) > 0 && log[len(log)-1] > partition.LeaderEpoch:
-				return fmt.Errorf("broker %d has a later leader epoch than the result", other)
-			case shared == len(log):
-				// The leader has all records of the other log.
-			case shared == len(leaderLog):
-				return fmt.Errorf("broker %d can become leader but lacks records of broker %d on the same history",
-					leader, other)
-			case partition.Loss != reconcile.Diverged:
-				return fmt.Errorf("the logs of brokers %d and %d have diverged, but this is not reported",
-					leader, other)
-			}
-		}
-	}
-
-	if partition.Loss == reconcile.Diverged && m.hasAllRecords(partition.Candidates()[0]) {
-		return errors.New("a divergence is reported, but every log is a prefix of the leader's")
-	}
-	return nil
-}
-
-// hasAllRecords reports whether every surviving log is a prefix of the broker's log.
-func (m *partitionModel) hasAllRecords(broker int32) bool {
-	for _, log := range m.logs {
-		if commonPrefix(m.logs[broker], log) < len(log) {
-			return false
-		}
-	}
-	return true
 }

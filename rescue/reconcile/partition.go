@@ -20,20 +20,22 @@ const (
 	replicaLost                           // the replica was on a dead broker or a dead disk
 )
 
-// partitionCase holds the evidence about one partition.
-type partitionCase struct {
+// partitionEvidence is what the metadata and the brokers' disks show about one partition.
+// A best replica is one that no other replica on the disks is ahead of.
+type partitionEvidence struct {
 	*cluster
 	id  PartitionID
 	old *image.Partition // the state in the recovered metadata
 
 	// replicas are those found on the disks, best (most up to date) first. They can be on
 	// brokers that old does not list.
-	replicas   []foundReplica
+	replicas []foundReplica
+	// divergence is whether any of them has records that the best replica lacks.
 	divergence divergence
 
-	// isOutdated is true if a disk has a later leader epoch than the metadata, which proves
-	// that the ISR in the metadata is not the last one.
-	isOutdated bool
+	// isMetadataOutdated is true if a disk has a later leader epoch than the metadata,
+	// which proves that the ISR in the metadata is not the last one.
+	isMetadataOutdated bool
 	// committedOffset is the highest high watermark on any disk.
 	committedOffset int64
 }
@@ -47,66 +49,79 @@ type decision struct {
 	removedFromISR bool
 }
 
-// newCase returns the evidence about a partition. It overwrites buffer, which may be nil.
-func (c *cluster) newCase(topicID clusterid.ID, old *image.Partition, buffer []foundReplica) partitionCase {
-	id := PartitionID{Topic: topicID, Number: old.ID}
-	pc := partitionCase{cluster: c, id: id, old: old}
-	pc.replicas, pc.divergence = c.index.find(id, buffer)
-	for _, replica := range pc.replicas {
-		if replica.latestEpoch > old.LeaderEpoch {
-			pc.isOutdated = true
-		}
-		pc.committedOffset = max(pc.committedOffset, replica.highWatermark)
+// differsFrom reports whether the decision changes the leader, the replicas that can become
+// leader or the assignment of old.
+func (d *decision) differsFrom(old *image.Partition) bool {
+	next := &d.partition
+	if d.removedFromISR || next.Leader != old.Leader {
+		return true
 	}
-	return pc
+	return !slices.Equal(next.Replicas, old.Replicas) || !slices.Equal(next.Directories, old.Directories)
+}
+
+// gatherEvidence looks up the replicas of a partition. old is the partition's state in the
+// metadata. The replicas are stored in buffer, which may be nil, to avoid an allocation.
+func (c *cluster) gatherEvidence(topicID clusterid.ID, old *image.Partition, buffer []foundReplica) partitionEvidence {
+	id := PartitionID{Topic: topicID, Number: old.ID}
+	ev := partitionEvidence{cluster: c, id: id, old: old}
+	ev.replicas, ev.divergence = c.index.find(id, buffer)
+	for _, replica := range ev.replicas {
+		if replica.latestEpoch > old.LeaderEpoch {
+			ev.isMetadataOutdated = true
+		}
+		ev.committedOffset = max(ev.committedOffset, replica.highWatermark)
+	}
+	return ev
 }
 
 // decide returns the state of the partition in the recovered log.
-func (pc *partitionCase) decide() decision {
-	next := *pc.old
-	for _, replica := range pc.replicas {
+func (ev *partitionEvidence) decide() decision {
+	next := *ev.old
+	for _, replica := range ev.replicas {
 		next.LeaderEpoch = max(next.LeaderEpoch, replica.latestEpoch)
 	}
-	pc.assignFoundReplicas(&next)
 
-	hasIneligibleLeader := next.Leader >= 0 && !pc.isEligible(next.Leader)
-	removedFromISR := hasIneligibleLeader || !all(pc.old.Candidates(), pc.isEligible)
+	// The assignment comes first, because a new ISR is chosen from the assigned replicas.
+	ev.assignFoundReplicas(&next)
+
 	var isrLoss Cause
-	if removedFromISR {
-		next.ISR = filter(next.ISR, pc.isEligible)
-		next.ELR = filter(next.ELR, pc.isEligible)
-		next.LastKnownELR = filter(next.LastKnownELR, pc.isEligible)
-		if len(next.InSync()) == 0 {
-			isrLoss = pc.replaceISR(&next)
-		}
+	hasIneligible := ev.hasIneligibleCandidate()
+	if hasIneligible {
+		isrLoss = ev.removeIneligible(&next)
 	}
-	loss := chooseLoss(isrLoss, pc.lossOnDisks(&next))
+	loss := chooseLoss(isrLoss, ev.lossOnDisks(&next))
 
-	if removedFromISR || pc.broker(next.Leader).restarts {
-		pc.elect(&next)
+	// The leader may have become ineligible, or may have to register again before it leads.
+	if hasIneligible || ev.broker(next.Leader).willRestart {
+		ev.elect(&next)
 	}
-	return decision{partition: next, loss: loss, removedFromISR: removedFromISR}
+	return decision{partition: next, loss: loss, removedFromISR: hasIneligible}
+}
+
+// bestReplica returns the most up-to-date replica. At least one must have been found.
+func (ev *partitionEvidence) bestReplica() *foundReplica {
+	return &ev.replicas[0]
 }
 
 // replicaOn returns the replica that was found on a broker, or nil.
-func (pc *partitionCase) replicaOn(brokerID int32) *foundReplica {
-	for i := range pc.replicas {
-		if pc.replicas[i].brokerID == brokerID {
-			return &pc.replicas[i]
+func (ev *partitionEvidence) replicaOn(brokerID int32) *foundReplica {
+	for i := range ev.replicas {
+		if ev.replicas[i].brokerID == brokerID {
+			return &ev.replicas[i]
 		}
 	}
 	return nil
 }
 
 // stateOf returns what is known about the partition's replica on a broker.
-func (pc *partitionCase) stateOf(brokerID int32) replicaState {
-	if pc.replicaOn(brokerID) != nil {
+func (ev *partitionEvidence) stateOf(brokerID int32) replicaState {
+	if ev.replicaOn(brokerID) != nil {
 		return replicaFound
 	}
 
-	b := pc.broker(brokerID)
+	b := ev.broker(brokerID)
 	switch {
-	case b.isDead || pc.isOnDeadDisk(brokerID):
+	case b.isDead || ev.isOnDeadDisk(brokerID):
 		return replicaLost
 	case b.isInventoried && b.isStopped:
 		return replicaAbsent
@@ -116,50 +131,45 @@ func (pc *partitionCase) stateOf(brokerID int32) replicaState {
 }
 
 // isOnDeadDisk reports whether the metadata places a broker's replica in a dead directory.
-func (pc *partitionCase) isOnDeadDisk(brokerID int32) bool {
-	index := slices.Index(pc.old.Replicas, brokerID)
-	if index < 0 || index >= len(pc.old.Directories) {
+func (ev *partitionEvidence) isOnDeadDisk(brokerID int32) bool {
+	index := slices.Index(ev.old.Replicas, brokerID)
+	if index < 0 || index >= len(ev.old.Directories) {
 		return false
 	}
-	return slices.Contains(pc.in.DeadDirectories, pc.old.Directories[index])
+	return slices.Contains(ev.in.DeadDirectories, ev.old.Directories[index])
 }
 
 // anyInState reports whether the replica of any of the brokers is in the given state.
-func (pc *partitionCase) anyInState(brokerIDs []int32, state replicaState) bool {
-	return slices.ContainsFunc(brokerIDs, func(id int32) bool { return pc.stateOf(id) == state })
+func (ev *partitionEvidence) anyInState(brokerIDs []int32, state replicaState) bool {
+	return slices.ContainsFunc(brokerIDs, func(id int32) bool { return ev.stateOf(id) == state })
 }
 
 // isBest reports whether a broker has a replica that no other replica is ahead of.
-func (pc *partitionCase) isBest(brokerID int32) bool {
-	replica := pc.replicaOn(brokerID)
-	return replica != nil && replica.end == pc.replicas[0].end
+func (ev *partitionEvidence) isBest(brokerID int32) bool {
+	replica := ev.replicaOn(brokerID)
+	return replica != nil && replica.end == ev.bestReplica().end
 }
 
 // isAdopted reports whether the partition is only on the disks, not in the metadata. Such
 // a partition has no leader epoch yet (see [cluster.initialPartition]).
-func (pc *partitionCase) isAdopted() bool {
-	return pc.old.LeaderEpoch < 0
+func (ev *partitionEvidence) isAdopted() bool {
+	return ev.old.LeaderEpoch < 0
 }
 
 // hasData reports whether any replica that was found has ever held a record.
-func (pc *partitionCase) hasData() bool {
-	return len(pc.replicas) > 0 && pc.replicas[0].end.EndOffset > 0
+func (ev *partitionEvidence) hasData() bool {
+	return len(ev.replicas) > 0 && ev.bestReplica().end.EndOffset > 0
 }
 
 // survivors returns the brokers whose replica is not lost.
-func (pc *partitionCase) survivors(brokerIDs []int32) []int32 {
-	return filter(brokerIDs, func(id int32) bool { return pc.stateOf(id) != replicaLost })
+func (ev *partitionEvidence) survivors(brokerIDs []int32) []int32 {
+	return filter(brokerIDs, func(id int32) bool { return ev.stateOf(id) != replicaLost })
 }
 
 // lacksCommittedRecords reports whether even the best replica that was found ends before
 // the high watermark on some disk.
-func (pc *partitionCase) lacksCommittedRecords() bool {
-	return len(pc.replicas) > 0 && pc.replicas[0].end.EndOffset < pc.committedOffset
-}
-
-// all reports whether every ID satisfies a predicate.
-func all(ids []int32, satisfies func(int32) bool) bool {
-	return !slices.ContainsFunc(ids, func(id int32) bool { return !satisfies(id) })
+func (ev *partitionEvidence) lacksCommittedRecords() bool {
+	return len(ev.replicas) > 0 && ev.bestReplica().end.EndOffset < ev.committedOffset
 }
 
 // filter returns a new slice with the IDs that satisfy keep. Unlike sliceutil.Filter, it

@@ -26,29 +26,33 @@ func chooseLoss(fromNewISR, onDisks Cause) Cause {
 	}
 }
 
-// lossOnDisks returns why records may be missing although an eligible replica survives.
-// next is the new state of the partition.
-func (pc *partitionCase) lossOnDisks(next *image.Partition) Cause {
-	if len(pc.replicas) > 0 {
-		if cause := pc.lossInFoundReplicas(next); cause != "" {
-			return cause
+// lossOnDisks returns the loss that follows from the replicas that were or were not found
+// on the disks. next is the new state of the partition.
+func (ev *partitionEvidence) lossOnDisks(next *image.Partition) Cause {
+	if len(ev.replicas) == 0 {
+		if ev.anyInState(next.Replicas, replicaUnexamined) {
+			// A disk that was not examined may still have the partition.
+			return ev.lossFromIncompleteMetadata(next)
 		}
-	} else if !pc.anyInState(next.Replicas, replicaUnexamined) {
-		return pc.lossWithoutReplicas()
+		return ev.lossWithoutReplicas()
 	}
-	return pc.lossFromIncompleteMetadata(next)
+
+	if cause := ev.lossInFoundReplicas(next); cause != "" {
+		return cause
+	}
+	return ev.lossFromIncompleteMetadata(next)
 }
 
 // lossInFoundReplicas returns the most serious loss that the replicas on the disks show.
-func (pc *partitionCase) lossInFoundReplicas(next *image.Partition) Cause {
+func (ev *partitionEvidence) lossInFoundReplicas(next *image.Partition) Cause {
 	switch {
-	case pc.divergence == diverged:
+	case ev.divergence == diverged:
 		return Diverged
-	case pc.lacksCommittedRecords() && !pc.anyInState(next.InSync(), replicaUnexamined):
+	case ev.lacksCommittedRecords() && !ev.anyInState(next.InSync(), replicaUnexamined):
 		return CommittedRecordsMissing
-	case slices.ContainsFunc(next.InSync(), pc.isRunningAndBehind):
+	case slices.ContainsFunc(next.InSync(), ev.isRunningAndBehind):
 		return RunningBrokerBehind
-	case pc.divergence == mayHaveDiverged:
+	case ev.divergence == mayHaveDiverged:
 		return UnknownHistory
 	default:
 		return ""
@@ -58,13 +62,13 @@ func (pc *partitionCase) lossInFoundReplicas(next *image.Partition) Cause {
 // lossWithoutReplicas returns the cause for a partition that is on no surviving disk. The
 // loss is certain only if the metadata is complete, because the topic may otherwise have
 // been deleted after the end of the recovered log.
-func (pc *partitionCase) lossWithoutReplicas() Cause {
-	if pc.in.MetadataIsComplete {
+func (ev *partitionEvidence) lossWithoutReplicas() Cause {
+	if ev.in.MetadataIsComplete {
 		return NoReplica
 	}
 
-	foundOtherPartitions := pc.index.topics[pc.id.Topic] != nil
-	if foundOtherPartitions && pc.hasSeenAllBrokers {
+	foundOtherPartitions := ev.index.topics[ev.id.Topic] != nil
+	if foundOtherPartitions && ev.hasSeenAllBrokers {
 		return MissingFromTopic
 	}
 	return NotOnAnyDisk
@@ -72,14 +76,14 @@ func (pc *partitionCase) lossWithoutReplicas() Cause {
 
 // lossFromIncompleteMetadata returns the loss that is possible if the recovered ISR is not
 // the last one, so that a lost or unexamined replica may have been ahead of the others.
-func (pc *partitionCase) lossFromIncompleteMetadata(next *image.Partition) Cause {
-	mayHaveMovedToLostDisk := pc.isOutdated && pc.hasLostDisks
+func (ev *partitionEvidence) lossFromIncompleteMetadata(next *image.Partition) Cause {
+	mayHaveMovedToLostDisk := ev.isMetadataOutdated && ev.hasLostDisks
 	switch {
-	case pc.in.MetadataIsComplete:
+	case ev.in.MetadataIsComplete:
 		return ""
-	case mayHaveMovedToLostDisk || pc.anyInState(next.Replicas, replicaLost):
+	case mayHaveMovedToLostDisk || ev.anyInState(next.Replicas, replicaLost):
 		return NewerOnLostDisks
-	case pc.anyInState(next.Replicas, replicaUnexamined):
+	case ev.anyInState(next.Replicas, replicaUnexamined):
 		return NotExamined
 	default:
 		return ""
@@ -88,12 +92,12 @@ func (pc *partitionCase) lossFromIncompleteMetadata(next *image.Partition) Cause
 
 // isRunningAndBehind reports whether a running broker lacks records that a stopped broker
 // has and knew to be committed. The records cannot be fetched from a stopped broker.
-func (pc *partitionCase) isRunningAndBehind(brokerID int32) bool {
-	replica := pc.replicaOn(brokerID)
+func (ev *partitionEvidence) isRunningAndBehind(brokerID int32) bool {
+	replica := ev.replicaOn(brokerID)
 	if replica == nil || !replica.isRunning {
 		return false
 	}
-	return slices.ContainsFunc(pc.replicas, func(other foundReplica) bool {
+	return slices.ContainsFunc(ev.replicas, func(other foundReplica) bool {
 		committedEnd := min(other.end.EndOffset, other.highWatermark)
 		return !other.isRunning && replica.end.EndOffset < committedEnd
 	})
