@@ -29,6 +29,11 @@ func (c *checker) fetchesInitialRecords() bool {
 	return isBrokerOnly || c.joinsDynamicQuorum()
 }
 
+// initializesLog reports whether the node would write the initial records to its log itself.
+func (c *checker) initializesLog() bool {
+	return c.logIsEmpty() && !c.fetchesInitialRecords()
+}
+
 // initialRecordsFile returns the file from which the release reads the initial records. The
 // result is zero if there is no such file.
 func (c *checker) initialRecordsFile() metalog.Name {
@@ -38,47 +43,67 @@ func (c *checker) initialRecordsFile() metalog.Name {
 	return c.log.Bootstrap
 }
 
-// checkBootstrap checks the file that would initialize an empty log. Most releases decode
-// bootstrap.checkpoint even if the log is not empty.
+// checkBootstrap checks the file that would initialize an empty log, and reports where the
+// initial records come from. The file matters even if the log is not empty, because most
+// releases decode bootstrap.checkpoint at every start.
 func (c *checker) checkBootstrap() error {
 	file := c.initialRecordsFile()
-	hasFile := file.Base != ""
-	usesCheckpoint := hasFile && file == c.log.Bootstrap
-	initializesLog := c.logIsEmpty() && !c.fetchesInitialRecords()
-
-	switch {
-	case initializesLog && hasFile:
-		c.report.Reads.Bootstrap = file.Base
-	case initializesLog:
-		c.report.Reads.Bootstrap = initializedByDefault
+	c.report.Reads.Bootstrap = c.initialRecordsSource(file)
+	if c.report.Reads.Bootstrap == initializedByDefault {
 		c.loaded.levels[release.MetadataVersionFeature] = defaultLevel(c.rel)
-	case c.logIsEmpty():
-		c.report.Reads.Bootstrap = initializedByLeader
 	}
 
+	hasCheckpoint := c.log.Bootstrap.Base != ""
+	usesCheckpoint := hasCheckpoint && file == c.log.Bootstrap
 	if usesCheckpoint {
 		c.addFileUse(c.checkpointPath(), useRead, c.describeInitialRecordsUse())
-	} else if c.log.Bootstrap.Base != "" {
+	} else if hasCheckpoint {
 		c.addFileUse(c.checkpointPath(), useIgnored, "the bootstrap snapshot contains the initial metadata records")
 	}
 
-	initial := newScanner(c.rel, c.node)
-	initial.isBootstrapFile = true
-	initial.initializesLog = initializesLog
-	if err := c.readFile(file, initial.scanRecord); err != nil {
+	initial, err := c.scanInitialRecords(file)
+	if err != nil {
 		return err
 	}
-	if initializesLog {
+	if initial.initializesLog {
 		maps.Copy(c.loaded.levels, initial.levels)
 	}
 	c.addFindings(initial.findings...)
 
 	// Every release requires a metadata.version in an existing bootstrap.checkpoint
-	// (org.apache.kafka.metadata.bootstrap.BootstrapMetadata.fromRecords).
-	if usesCheckpoint && !initial.hasMetadataVersion() && len(initial.findings) == 0 {
+	// (org.apache.kafka.metadata.bootstrap.BootstrapMetadata.fromRecords). The file counts
+	// as corrupt only if no other finding explains why the record is missing.
+	isCorrupt := !initial.hasMetadataVersion() && len(initial.findings) == 0
+	if usesCheckpoint && isCorrupt {
 		c.addFindings(c.corruptCheckpointFinding())
 	}
 	return nil
+}
+
+// initialRecordsSource returns the value of [Reads.Bootstrap], given the result of
+// initialRecordsFile.
+func (c *checker) initialRecordsSource(file metalog.Name) string {
+	switch {
+	case !c.logIsEmpty():
+		return ""
+	case c.fetchesInitialRecords():
+		return initializedByLeader
+	case file.Base == "":
+		return initializedByDefault
+	default:
+		return file.Base
+	}
+}
+
+// scanInitialRecords checks the records of file, and returns the scanner with the results.
+func (c *checker) scanInitialRecords(file metalog.Name) (*scanner, error) {
+	s := newScanner(c.rel, c.node)
+	s.isBootstrapFile = true
+	s.initializesLog = c.initializesLog()
+	if err := c.readFile(file, s.scanRecord); err != nil {
+		return nil, err
+	}
+	return s, nil
 }
 
 // corruptCheckpointFinding describes a bootstrap.checkpoint without a metadata.version,
@@ -89,7 +114,7 @@ func (c *checker) corruptCheckpointFinding() Finding {
 	f.Log = []string{"No FeatureLevelRecord for metadata.version was found in the bootstrap metadata " +
 		"from the binary bootstrap metadata file: " + path}
 
-	if c.logIsEmpty() && !c.fetchesInitialRecords() {
+	if c.initializesLog() {
 		f.Fix = "The node has never run, so delete the files that formatting created and format the node again."
 	} else {
 		f.Fix = "Rename bootstrap.checkpoint, which the metadata log no longer needs: " + text.MoveAsideCommand(path)

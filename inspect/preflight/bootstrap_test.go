@@ -16,27 +16,30 @@ import (
 // bootstrap.checkpoint remains after the log is initialized, and Kafka 3.x rejects an
 // unknown level in it (observed with 3.7.2 on a directory of 3.9.2).
 func TestNewerLevelInBootstrapCheckpoint(t *testing.T) {
-	fsys := newDirectory(
-		files{"bootstrap.checkpoint": snapshotOf(metadataVersion(21))},
-		batch(1, metadataVersion(19)),
-		batch(2, noOp()),
-	)
+	const levelOf37, levelOf39 = 19, 21 // the highest stable metadata.version of each release
+	batches := [][]byte{batch(1, metadataVersion(levelOf37)), batch(2, noOp())}
+	withCheckpoint := newDirectory(files{"bootstrap.checkpoint": snapshotOf(metadataVersion(levelOf39))}, batches...)
 
-	// Level 19 is the highest that Kafka 3.7 supports.
-	report := check(t, fsys, "3.7")
-	assertVerdict(t, report, preflight.Fails)
-	assertFatalMessage(t, report, "No MetadataVersion with metadata version 21")
-	assertTextContains(t, report, "mv ./bootstrap.checkpoint ./bootstrap.checkpoint.old")
+	t.Run("fails on 3.7", func(t *testing.T) {
+		report := check(t, withCheckpoint, "3.7")
+		assertVerdict(t, report, preflight.Fails)
+		assertFatalMessage(t, report, "No MetadataVersion with metadata version 21")
+		assertTextContains(t, report, "mv ./bootstrap.checkpoint ./bootstrap.checkpoint.old")
+	})
 
 	for _, version := range []string{"3.8", "4.0", "4.4"} {
-		assertVerdict(t, check(t, fsys, version), preflight.Loads)
+		t.Run("loads on "+version, func(t *testing.T) {
+			assertVerdict(t, check(t, withCheckpoint, version), preflight.Loads)
+		})
 	}
 
-	delete(fsys, "bootstrap.checkpoint")
-	assertVerdict(t, check(t, fsys, "3.7"), preflight.Loads)
+	t.Run("loads on 3.7 without the file", func(t *testing.T) {
+		assertVerdict(t, check(t, newDirectory(nil, batches...), "3.7"), preflight.Loads)
+	})
 }
 
-// If the node has never run, the bootstrap records determine the verdict.
+// If the node has never run, the bootstrap records determine the verdict. Kafka 4.2 supports
+// metadata.version up to level 29, and Kafka 4.3 up to level 30.
 func TestNewlyFormattedDirectory(t *testing.T) {
 	formattedBy43 := newDirectory(files{"bootstrap.checkpoint": snapshotOf(metadataVersion(30), scramUser("alice"))})
 	formattedBy44 := newDirectory(files{
@@ -167,7 +170,10 @@ func TestBootstrapRecordsMissingFromLog(t *testing.T) {
 // The finding lists only the records that no other file has, and advises running the
 // previous version only if that can preserve them.
 func TestIgnoredBootstrapRecords(t *testing.T) {
-	const runPrevious = "Run the node on its previous Kafka version"
+	const (
+		runNode     = "Run the node"
+		runPrevious = runNode + " on its previous Kafka version"
+	)
 
 	t.Run("empty log", func(t *testing.T) {
 		fsys := newDirectory(files{
@@ -184,7 +190,7 @@ func TestIgnoredBootstrapRecords(t *testing.T) {
 		if want := []string{"/users/alice/SCRAM-SHA-256"}; !slices.Equal(f.Details, want) {
 			t.Errorf("details = %q, want %q", f.Details, want)
 		}
-		if strings.HasPrefix(f.Fix, "Run the node") {
+		if strings.HasPrefix(f.Fix, runNode) {
 			t.Errorf("fix = %q, want no advice to run the node", f.Fix)
 		}
 	})
@@ -207,7 +213,7 @@ func TestIgnoredBootstrapRecords(t *testing.T) {
 	t.Run("log without metadata.version", func(t *testing.T) {
 		fsys := newDirectory(files{bootstrapSnapshot: snapshotOf(metadataVersion(7))}, batch(1, noOp()))
 		f := requireFinding(t, check(t, fsys, "3.5"), "records-ignored")
-		if strings.HasPrefix(f.Fix, "Run the node") {
+		if strings.HasPrefix(f.Fix, runNode) {
 			t.Errorf("fix = %q, want no advice to run the node", f.Fix)
 		}
 	})

@@ -13,7 +13,8 @@ import (
 // only just miss, the condition of a rule. The highest stable metadata.version is 21 for
 // Kafka 3.9, 25 for 4.0 and 29 for 4.2. Level 7 is supported by all releases.
 func TestFindingsAtRuleBoundaries(t *testing.T) {
-	laterEpochSnapshot := metalog.PartitionDir + "/" + metalog.SnapshotName(0, 5)
+	const laterEpoch = 5 // only the snapshot at epoch 0 is the bootstrap snapshot
+	laterEpochSnapshot := metalog.PartitionDir + "/" + metalog.SnapshotName(0, laterEpoch)
 	twoVoters := strings.Replace(staticState, `[{"voterId":1}]`, `[{"voterId":1},{"voterId":2}]`, 1)
 	noVoters := strings.Replace(staticState, `[{"voterId":1}]`, `[]`, 1)
 
@@ -142,6 +143,7 @@ func TestFindingsAtRuleBoundaries(t *testing.T) {
 	}
 }
 
+// Kafka 4.0 requires metadata.version 7 or higher.
 func TestLowestSupportedLevel(t *testing.T) {
 	atLowest := check(t, newDirectory(nil, batch(1, metadataVersion(7))), "4.0")
 	assertTextOmits(t, atLowest, "too low")
@@ -150,8 +152,8 @@ func TestLowestSupportedLevel(t *testing.T) {
 	assertTextContains(t, belowLowest,
 		"4.0 supports levels 7 to 25 too low",
 		"or: No MetadataVersion with feature level 6. Valid feature levels are from 7 to 26.")
-	if len(belowLowest.Raises) > 0 {
-		t.Errorf("upgrades from an unsupported level = %v, want none", belowLowest.Raises)
+	if len(belowLowest.Upgrades) > 0 {
+		t.Errorf("upgrades from an unsupported level = %v, want none", belowLowest.Upgrades)
 	}
 }
 
@@ -170,17 +172,20 @@ func TestUpgradeReversibility(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			upgrades := check(t, newDirectory(nil, batch(1, metadataVersion(test.from))), "4.2").Raises
+			upgrades := check(t, newDirectory(nil, batch(1, metadataVersion(test.from))), "4.2").Upgrades
 			if len(upgrades) == 0 {
 				t.Fatalf("no upgrade from level %d, want one to level %d", test.from, highest)
 			}
 
 			got := upgrades[0]
-			if got.From != test.from || got.To != highest {
-				t.Errorf("upgrade from level %d to %d, want from %d to %d", got.From, got.To, test.from, highest)
+			if got.From != test.from {
+				t.Errorf("upgrade starts at level %d, want %d", got.From, test.from)
 			}
-			if got.Back != test.wantReversible {
-				t.Errorf("upgrade is reversible = %t, want %t", got.Back, test.wantReversible)
+			if got.To != highest {
+				t.Errorf("upgrade ends at level %d, want %d", got.To, highest)
+			}
+			if got.Reversible != test.wantReversible {
+				t.Errorf("upgrade is reversible = %t, want %t", got.Reversible, test.wantReversible)
 			}
 		})
 	}
@@ -188,7 +193,7 @@ func TestUpgradeReversibility(t *testing.T) {
 	t.Run("from the highest level", func(t *testing.T) {
 		report := check(t, newDirectory(nil, batch(1, metadataVersion(highest))), "4.2")
 		if hasUpgrade(report, "metadata.version") {
-			t.Errorf("upgrades from level %d = %v, want none of metadata.version", highest, report.Raises)
+			t.Errorf("upgrades from level %d = %v, want none of metadata.version", highest, report.Upgrades)
 		}
 	})
 }

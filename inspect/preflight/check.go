@@ -23,9 +23,9 @@ type Options struct {
 	// Verified is the result of [verify.Log] for the log. If it is nil, Check computes it.
 	Verified *verify.Report
 
-	// LogFilesOnly is for callers that check the node's configuration, meta.properties and
-	// topic configs themselves. It omits the findings about those, except for a
-	// meta.properties whose version Release does not support.
+	// LogFilesOnly omits the findings about the node's configuration, meta.properties and
+	// topic configs, for callers that check those themselves. An unsupported version of
+	// meta.properties is still reported.
 	LogFilesOnly bool
 }
 
@@ -49,9 +49,9 @@ type checker struct {
 	loaded                   *scanner        // summary of the records that the release loads
 	bootstrapSnapshotRecords int64           // number of metadata records in bootstrapSnapshot
 	quorum                   *metalog.Quorum // content of quorum-state, or nil
-	quorumIsNewer            bool            // quorum-state is too new for kraftctl to parse
+	quorumIsTooNewToParse    bool            // even kraftctl does not support its data_version
 
-	// builder, if not nil, also receives the records that the release loads.
+	// builder receives the records that the release loads. Only [CheckAndLoad] sets it.
 	builder *image.Builder
 
 	report *Report
@@ -125,7 +125,7 @@ func (c *checker) completeReport() {
 
 	// The advice depends on the features and the verdict.
 	report.Steps = c.planSteps()
-	report.Raises = c.possibleUpgrades()
+	report.Upgrades = c.possibleUpgrades()
 }
 
 func (c *checker) addFindings(findings ...Finding) {

@@ -49,15 +49,17 @@ func (c *checker) checkConfig(verdict *config.Verdict) {
 }
 
 // CheckTopicConfigs checks whether a Kafka version accepts the configs of all topics in
-// state. If not, it returns a finding without a file, and the message that brokers would
-// log. Otherwise, it returns nil. server is the --bootstrap-server argument in the fix.
+// state. If it does, the results are nil and "". Otherwise they are a finding without a file,
+// and the message that brokers would log. server is the value of --bootstrap-server in the
+// command that the finding suggests.
 func CheckTopicConfigs(state *image.Image, version release.Release, server string) (*finding.Finding, string) {
 	invalid := invalidSegmentBytes(state, version)
 	if len(invalid) == 0 {
 		return nil, ""
 	}
 	topics := slices.Sorted(maps.Keys(invalid))
-	minimum, _ := release.TopicMinimum(version, segmentBytesKey, "")
+	firstValue := invalid[topics[0]]
+	minimum, _ := release.TopicMinimum(version, segmentBytesKey, firstValue)
 
 	values := text.FormatEach(topics, func(topic string) string {
 		return fmt.Sprintf("topic %s has %s=%s", topic, segmentBytesKey, invalid[topic])
@@ -69,7 +71,7 @@ func CheckTopicConfigs(state *image.Image, version release.Release, server strin
 		setSegmentBytesCommand(server, topics, minimum)
 
 	logMessage := fmt.Sprintf("Invalid value %s for configuration %s: Value must be at least %d",
-		invalid[topics[0]], segmentBytesKey, minimum)
+		firstValue, segmentBytesKey, minimum)
 	return &f, logMessage
 }
 
@@ -118,20 +120,24 @@ func (s *scanner) noteConfig(r *metalog.Record, record *metadata.ConfigRecord) {
 		}
 	case record.ResourceType == image.BrokerConfig && r.InSnapshot():
 		// The record's strings point into a buffer that the reader reuses.
-		if s.snapshotConfigs[record.ResourceName] == nil {
-			s.snapshotConfigs[strings.Clone(record.ResourceName)] = map[string]string{}
+		configs := s.snapshotConfigs[record.ResourceName]
+		if configs == nil {
+			configs = map[string]string{}
+			s.snapshotConfigs[strings.Clone(record.ResourceName)] = configs
 		}
-		s.snapshotConfigs[record.ResourceName][strings.Clone(record.Name)] = strings.Clone(record.Value.String)
+		configs[strings.Clone(record.Name)] = strings.Clone(record.Value.String)
 	}
 }
 
 // checkTopics reports topic configs that the release rejects. It replays the log, but only
 // if the scan saw an invalid value. The replay is needed because the value may have been
-// corrected since, or the topic deleted.
+// corrected since, or the topic deleted. A damaged log cannot be replayed, so it is skipped.
 func (c *checker) checkTopics() error {
 	if !c.loaded.sawInvalidTopicConfig || c.loaded.damaged {
 		return nil
 	}
+
+	// Partitions do not affect configs, and their records make up most of a log.
 	states := image.States{Log: c.log, Skip: metadata.IsValidPartitionRecord}
 	state, err := states.Before(image.End)
 	if err != nil {
@@ -145,8 +151,9 @@ func (c *checker) checkTopics() error {
 	f := topicConfig.at(c.dir, "%s", invalid.Message)
 	f.Evidence = invalid.Evidence
 	f.Fix = invalid.Fix
-	if c.node.IsController() && !c.node.IsBroker() {
-		f.Effect = Harms // the controller itself will start
+	isControllerOnly := c.node.IsController() && !c.node.IsBroker()
+	if isControllerOnly {
+		f.Effect = Harms // this node will start, but the brokers will not
 	} else {
 		f.Log = []string{logMessage}
 	}

@@ -18,8 +18,9 @@ var renameAdvice = map[metalog.Kind]string{
 	metalog.EpochCheckpoint: "Rename the corrupt file so that Kafka rebuilds it from the metadata log",
 }
 
-// checkDamage adds a finding for each damaged file in report. If report is nil, it
-// verifies the log first.
+// checkDamage adds a finding for each damaged file in report, which is the result of
+// [verify.Log]. If report is nil, it verifies the log first. Otherwise it overwrites the
+// predicted consequences in report with those for the release.
 func (c *checker) checkDamage(report *verify.Report) error {
 	if report == nil {
 		report = verify.Log(c.log)
@@ -44,10 +45,11 @@ func (c *checker) checkDamage(report *verify.Report) error {
 	return nil
 }
 
-// isReportedElsewhere reports whether another check covers the problems of file.
+// isReportedElsewhere reports whether checkQuorumState or checkMetaProperties has already
+// reported the problems of file.
 func (c *checker) isReportedElsewhere(file *verify.File) bool {
 	if file.Kind == metalog.QuorumState {
-		return c.quorumIsNewer
+		return c.quorumIsTooNewToParse
 	}
 	return file.Kind == metalog.MetaProperties
 }
@@ -72,7 +74,8 @@ func (c *checker) reportDamagedFile(file *verify.File) {
 	c.addFindings(f)
 }
 
-// damageFinding describes a problem in the file at path.
+// damageFinding describes a problem in the file at path. The finding has a specific fix if
+// the file can be renamed or a segment is missing, and otherwise the rule's general advice.
 func damageFinding(path string, kind metalog.Kind, problem *verify.Problem) Finding {
 	f := damage.at(path, "%s", problem.Message)
 	f.Type = string(problem.Kind)

@@ -26,9 +26,15 @@ func TestBadCRCIsDamage(t *testing.T) {
 // Kafka rebuilds indexes and does not load superseded snapshots, so damage to those files
 // does not prevent startup (observed on 4.2.1).
 func TestEffectOfDamageDependsOnFile(t *testing.T) {
+	const (
+		missingFooterBytes = 20  // fewer bytes than the footer batch has
+		keptBootstrapBytes = 180 // fewer bytes than the bootstrap snapshot has
+		indexSize          = 24  // three entries
+	)
 	valid := snapshotOf(metadataVersion(21))
-	truncated := valid[:len(valid)-20]                 // ends inside the footer
-	truncatedBootstrap := bootstrapSnapshotOf(1)[:180] // ends before the footer is complete
+	truncated := valid[:len(valid)-missingFooterBytes]
+	truncatedBootstrap := bootstrapSnapshotOf(1)[:keptBootstrapBytes]
+	garbageIndex := strings.Repeat("\x7f", indexSize)
 	index := strings.TrimSuffix(segment, ".log") + ".index"
 
 	tests := []struct {
@@ -39,7 +45,7 @@ func TestEffectOfDamageDependsOnFile(t *testing.T) {
 	}{
 		{
 			name:     "index",
-			files:    files{index: strings.Repeat("\x7f", 24)},
+			files:    files{index: garbageIndex},
 			want:     preflight.Loads,
 			wantNote: "at startup, Kafka will rebuild the index",
 		},
@@ -155,6 +161,7 @@ func TestInvalidQuorumStateIsReportedOnce(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			fsys := newDirectory(nil, batch(1, metadataVersion(7)))
+			// Set the file directly, because newDirectory would omit an empty file.
 			fsys[quorumState] = &fstest.MapFile{Data: []byte(test.content)}
 			assertFindings(t, check(t, fsys, "4.4"), test.want)
 		})

@@ -48,20 +48,30 @@ func TestDynamicQuorumRequiresKafka39(t *testing.T) {
 		batch(1, metadataVersion(19)),
 	)
 
-	messageByVersion := map[string]string{
-		"3.6": "QuorumStateData: unable to locate field 'clusterId', which is mandatory in version 1",
-		"3.7": "Unknown data version of 1",
-		"3.8": "Next offset -1 must be greater than or equal to 0",
+	failures := []struct {
+		release     string
+		wantMessage string
+	}{
+		{
+			release:     "3.6",
+			wantMessage: "QuorumStateData: unable to locate field 'clusterId', which is mandatory in version 1",
+		},
+		{release: "3.7", wantMessage: "Unknown data version of 1"},
+		{release: "3.8", wantMessage: "Next offset -1 must be greater than or equal to 0"},
 	}
-	for version, message := range messageByVersion {
-		report := check(t, fsys, version)
-		assertFatalMessage(t, report, message)
-		assertTextContains(t, report, "Can't downgrade the version of this feature", "Stay on Kafka 3.9 or later")
+	for _, test := range failures {
+		t.Run("fails on "+test.release, func(t *testing.T) {
+			report := check(t, fsys, test.release)
+			assertFatalMessage(t, report, test.wantMessage)
+			assertTextContains(t, report, "Can't downgrade the version of this feature", "Stay on Kafka 3.9 or later")
+		})
 	}
 
 	for _, version := range []string{"3.9", "4.3", "4.4"} {
-		const noFatalFinding = ""
-		assertFatalMessage(t, check(t, fsys, version), noFatalFinding)
+		t.Run("starts on "+version, func(t *testing.T) {
+			const noFatalFinding = ""
+			assertFatalMessage(t, check(t, fsys, version), noFatalFinding)
+		})
 	}
 }
 

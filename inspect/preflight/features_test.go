@@ -35,16 +35,24 @@ func TestDowngradedLevelInLogIsFatal(t *testing.T) {
 func TestLogWithoutMetadataVersion(t *testing.T) {
 	fsys := newDirectory(nil, batch(1, noOp()))
 
-	report := check(t, fsys, "3.5")
-	assertVerdict(t, report, preflight.Loads)
-	assertEffect(t, report, "no-metadata-version", preflight.Note)
+	t.Run("loads on 3.5", func(t *testing.T) {
+		report := check(t, fsys, "3.5")
+		assertVerdict(t, report, preflight.Loads)
+		assertEffect(t, report, "no-metadata-version", preflight.Note)
+	})
 
-	report = check(t, fsys, "4.0")
-	assertVerdict(t, report, preflight.Fails)
-	assertTextContains(t, report, "Unknown metadata version for FeaturesImage", "upgrade --feature metadata.version=7")
+	t.Run("fails on 4.0", func(t *testing.T) {
+		report := check(t, fsys, "4.0")
+		assertVerdict(t, report, preflight.Fails)
+		assertTextContains(t, report,
+			"Unknown metadata version for FeaturesImage",
+			"upgrade --feature metadata.version=7")
+	})
 }
 
-// TestFeatureLevelSupport covers levels that are too old, too new or unstable.
+// TestFeatureLevelSupport covers levels that are too old, too new or unstable. Kafka 4.x
+// requires metadata.version 7 or higher. Level 31 is unstable in Kafka 4.3, level 34 is
+// unstable in Kafka 4.4, and no release has level 99.
 func TestFeatureLevelSupport(t *testing.T) {
 	tests := []struct {
 		name          string
@@ -125,7 +133,9 @@ func TestFeatureLevelSupport(t *testing.T) {
 			fsys := newDirectory(nil, batch(1, metadataVersion(21)), batch(2, test.record))
 			report := check(t, fsys, test.release, withConfig(config.Node{UnstableFeatureVersions: test.allowUnstable}))
 			assertVerdict(t, report, test.want)
-			assertTextContains(t, report, test.wantText)
+			if test.wantText != "" {
+				assertTextContains(t, report, test.wantText)
+			}
 		})
 	}
 }
@@ -153,6 +163,7 @@ unstable.metadata.versions.enable=`
 
 // Feature names from the start of a log must stay valid after the reader reuses its buffer.
 func TestLogLargerThanReadBuffer(t *testing.T) {
+	// The filler records take up about 7 MB.
 	const batchCount = 30
 	const batchSize = 1_000
 	topic := metadata.NewTopicRecord()
@@ -168,10 +179,7 @@ func TestLogLargerThanReadBuffer(t *testing.T) {
 	}
 	report := check(t, newDirectory(nil, batches...), "4.3")
 
-	fatal := firstWithEffect(report, preflight.Stops)
-	if fatal == nil {
-		t.Fatalf("the report has no fatal finding:\n%s", report.Text())
-	}
+	fatal := requireFatal(t, report)
 	if fatal.Feature != "metadata.version" {
 		t.Errorf("feature of the first fatal finding = %q, want metadata.version", fatal.Feature)
 	}
@@ -187,16 +195,16 @@ func TestLogLargerThanReadBuffer(t *testing.T) {
 func TestSuggestedUpgrades(t *testing.T) {
 	report := check(t, newDirectory(nil, batch(1, metadataVersion(25))), "4.2")
 	want := []preflight.FeatureUpgrade{
-		{Name: "metadata.version", From: 25, To: 29, Back: true},
-		{Name: "kraft.version", From: 0, To: 1, Back: false},
-		{Name: "transaction.version", From: 0, To: 2, Back: true},
-		{Name: "group.version", From: 0, To: 1, Back: true},
-		{Name: "eligible.leader.replicas.version", From: 0, To: 1, Back: true},
-		{Name: "share.version", From: 0, To: 1, Back: true},
-		{Name: "streams.version", From: 0, To: 1, Back: true},
+		{Name: "metadata.version", From: 25, To: 29, Reversible: true},
+		{Name: "kraft.version", From: 0, To: 1, Reversible: false},
+		{Name: "transaction.version", From: 0, To: 2, Reversible: true},
+		{Name: "group.version", From: 0, To: 1, Reversible: true},
+		{Name: "eligible.leader.replicas.version", From: 0, To: 1, Reversible: true},
+		{Name: "share.version", From: 0, To: 1, Reversible: true},
+		{Name: "streams.version", From: 0, To: 1, Reversible: true},
 	}
-	if !reflect.DeepEqual(report.Raises, want) {
-		t.Errorf("upgrades = %+v, want %+v", report.Raises, want)
+	if !reflect.DeepEqual(report.Upgrades, want) {
+		t.Errorf("upgrades = %+v, want %+v", report.Upgrades, want)
 	}
 	assertTextContains(t, report,
 		"metadata.version 25 (4.0-IV3) → 29 (4.2-IV1) can be downgraded later",

@@ -12,6 +12,17 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
+// Directories that several of the fileUseCases share.
+var (
+	withDirectoryID = newDirectory(files{
+		"meta.properties": metaProperties + "directory.id=MvDxzVmcRsaTz33bUuRU6A\n",
+	})
+	bothBootstrapFiles = newDirectory(files{
+		"bootstrap.checkpoint": snapshotOf(metadataVersion(7)),
+		bootstrapSnapshot:      snapshotOf(metadataVersion(7)),
+	})
+)
+
 // fileUseCases lists how releases use the files of a directory. Most cases use
 // metadata.version 7 (3.3-IV3), which all of the releases support.
 var fileUseCases = []struct {
@@ -34,13 +45,13 @@ var fileUseCases = []struct {
 	{
 		name:     "directory.id",
 		releases: []string{"3.7", "4.4"},
-		fsys:     newDirectory(files{"meta.properties": metaProperties + "directory.id=MvDxzVmcRsaTz33bUuRU6A\n"}),
+		fsys:     withDirectoryID,
 		want:     []string{"read meta.properties: version 1"},
 	},
 	{
 		name:     "directory.id for an old release",
 		releases: []string{"3.3", "3.6"},
-		fsys:     newDirectory(files{"meta.properties": metaProperties + "directory.id=MvDxzVmcRsaTz33bUuRU6A\n"}),
+		fsys:     withDirectoryID,
 		want: []string{
 			"read meta.properties: version 1; Kafka $RELEASE ignores directory.id and leaves it in place",
 		},
@@ -111,10 +122,7 @@ var fileUseCases = []struct {
 	{
 		name:     "bootstrap.checkpoint with a bootstrap snapshot",
 		releases: []string{"4.4"},
-		fsys: newDirectory(files{
-			"bootstrap.checkpoint": snapshotOf(metadataVersion(7)),
-			bootstrapSnapshot:      snapshotOf(metadataVersion(7)),
-		}),
+		fsys:     bothBootstrapFiles,
 		want: []string{
 			"ignored bootstrap.checkpoint: the bootstrap snapshot contains the initial metadata records",
 			"read 00000000000000000000-0000000000.checkpoint: provides the initial metadata records",
@@ -123,10 +131,7 @@ var fileUseCases = []struct {
 	{
 		name:     "bootstrap.checkpoint with a bootstrap snapshot",
 		releases: []string{"4.3"},
-		fsys: newDirectory(files{
-			"bootstrap.checkpoint": snapshotOf(metadataVersion(7)),
-			bootstrapSnapshot:      snapshotOf(metadataVersion(7)),
-		}),
+		fsys:     bothBootstrapFiles,
 		want: []string{
 			"read bootstrap.checkpoint: provides the initial metadata records",
 			"read 00000000000000000000-0000000000.checkpoint: only the voters are used; " +
@@ -136,10 +141,7 @@ var fileUseCases = []struct {
 	{
 		name:     "bootstrap.checkpoint with a bootstrap snapshot",
 		releases: []string{"3.6", "4.2"},
-		fsys: newDirectory(files{
-			"bootstrap.checkpoint": snapshotOf(metadataVersion(7)),
-			bootstrapSnapshot:      snapshotOf(metadataVersion(7)),
-		}),
+		fsys:     bothBootstrapFiles,
 		want: []string{
 			"read bootstrap.checkpoint: not applied; the log already has metadata records",
 			"read 00000000000000000000-0000000000.checkpoint: loading starts from this snapshot",
@@ -148,10 +150,7 @@ var fileUseCases = []struct {
 	{
 		name:     "bootstrap.checkpoint with a bootstrap snapshot",
 		releases: []string{"3.3", "3.5"},
-		fsys: newDirectory(files{
-			"bootstrap.checkpoint": snapshotOf(metadataVersion(7)),
-			bootstrapSnapshot:      snapshotOf(metadataVersion(7)),
-		}),
+		fsys:     bothBootstrapFiles,
 		want: []string{
 			"read bootstrap.checkpoint: provides the initial metadata records",
 			"ignored 00000000000000000000-0000000000.checkpoint: " +
@@ -252,8 +251,10 @@ func TestReportListsHowEachFileIsUsed(t *testing.T) {
 				want := strings.ReplaceAll(strings.Join(test.want, "\n"), "$RELEASE", version)
 				lines := formatFileUses(check(t, test.fsys, version))
 
-				// Most cases do not list the valid meta.properties.
-				if !strings.HasPrefix(want, "read meta.properties") {
+				// Every directory has a meta.properties, so a valid one is compared only if
+				// the case lists it.
+				listsMetaProperties := strings.HasPrefix(want, "read meta.properties")
+				if !listsMetaProperties {
 					lines = slices.DeleteFunc(lines, func(line string) bool {
 						return strings.HasPrefix(line, "read meta.properties: version 1")
 					})
@@ -277,6 +278,8 @@ func formatFileUses(report *preflight.Report) []string {
 	return lines
 }
 
+// Offset 0 of each log holds a control record, which Reads.Records does not count. rolledLog
+// has metadata records at offsets 1 to 5, and one record in each snapshot.
 func TestReadsDescribeLoadedRecords(t *testing.T) {
 	tests := []struct {
 		name    string

@@ -9,13 +9,21 @@ import (
 // An Effect is the consequence of a finding for the node.
 type Effect string
 
-// The effects of a finding, from the most to the least severe.
+// The effects of a finding, from the most to the least severe. The most severe effect in a
+// report determines its [Verdict].
 const (
-	Stops  Effect = "stops"   // the node exits or never becomes ready
-	Harms  Effect = "harms"   // the node starts, but never becomes ready or causes a loss elsewhere
-	Breaks Effect = "damaged" // a file is damaged; the loss depends on the location
-	Hides  Effect = "ignored" // the node starts without some of the metadata in the directory
-	Note   Effect = "note"    // the finding is informational
+	// Stops means that the node fails while it loads the directory. It causes [Fails].
+	Stops Effect = "stops"
+	// Harms means that the node can load the directory, but starting it is unsafe: other
+	// nodes fail, data is lost, or the node never becomes ready. It causes [MustNotStart].
+	Harms Effect = "harms"
+	// Breaks means that a file is corrupt, truncated or missing. It causes [Damaged].
+	Breaks Effect = "damaged"
+	// Hides means that the node starts without some of the metadata in the directory. It
+	// causes [LoadsIgnoring].
+	Hides Effect = "ignored"
+	// Note means that the finding is informational. It does not affect the verdict.
+	Note Effect = "note"
 )
 
 // A Role identifies the nodes to which a finding applies.
@@ -29,9 +37,9 @@ const (
 	ControllerRole Role = "controller"
 )
 
-// A Finding is a fact about the directory that affects the release. Its Offset is that of
-// the first affected record. Offset is nil if the finding is not about records, or if the
-// records are in a snapshot.
+// A Finding is a problem that the release would have with the directory, or a note about it.
+// The embedded Offset is the offset of the first affected record. It is nil if the finding is
+// not about records, or if the records are in a snapshot.
 type Finding struct {
 	finding.Finding
 	Effect Effect `json:"effect"` // determines the Severity
@@ -45,13 +53,13 @@ type Finding struct {
 	Feature       string `json:"feature,omitempty"`
 	Level         *int16 `json:"level,omitempty"`
 
-	// Log lists messages of which Kafka will log at least one. Two of Kafka's threads race
-	// for the same record, and the slower one may log nothing.
+	// Log lists the messages that Kafka may log; at least one of them will appear. There
+	// can be several, because two of Kafka's threads race to fail on the same record.
 	Log []string `json:"kafkaMessages,omitempty"`
 	// Details lists the metadata that is ignored or lost, one item per line.
 	Details []string `json:"hidden,omitempty"`
 
-	rule *rule
+	rule *rule // nil for a finding that was passed to [Report.Add]
 	// isAboutVersion is true for a valid meta.properties whose version the release rejects.
 	isAboutVersion bool
 
@@ -64,11 +72,12 @@ type Finding struct {
 // inSnapshot is the batchOffset of findings in a snapshot. It sorts before all offsets.
 const inSnapshot = -1
 
-// DependsOnVersion reports whether another Kafka version might not have the problem.
+// DependsOnVersion reports whether another Kafka version might not have the problem. That is
+// not the case for a corrupt file, or for a missing or invalid meta.properties.
 func (f Finding) DependsOnVersion() bool {
 	isCorrupt := f.Effect == Breaks || f.rule == bootstrapDamaged
-	lacksIdentity := f.rule == metaProperties && !f.isAboutVersion
-	return !isCorrupt && !lacksIdentity
+	lacksMetaProperties := f.rule == metaProperties && !f.isAboutVersion
+	return !isCorrupt && !lacksMetaProperties
 }
 
 // isAboutLevel reports whether the finding is an unsupported feature level.
@@ -76,11 +85,13 @@ func (f *Finding) isAboutLevel() bool {
 	return f.rule == featureLevel || f.rule == bootstrapLevel
 }
 
-// alignWithEffect updates the severity and explanation of f, because a check can give a
-// finding a different effect than its rule has.
+// alignWithEffect makes the severity and explanation of f match its effect. Both start as
+// the defaults of the rule, and are out of date if a check has overridden the effect.
 func (f *Finding) alignWithEffect() {
 	f.Severity = severities[f.Effect]
-	if f.Effect == Hides && f.Why == loadingStops {
+
+	predictsFailure := f.Why == loadingStops
+	if predictsFailure && f.Effect == Hides {
 		f.Why = "The node will start but will ignore these records."
 	}
 }

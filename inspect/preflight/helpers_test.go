@@ -117,7 +117,7 @@ func hasFinding(r *preflight.Report, rule string) bool {
 
 // hasUpgrade reports whether the report suggests an upgrade of the feature.
 func hasUpgrade(r *preflight.Report, feature string) bool {
-	return slices.ContainsFunc(r.Raises, func(u preflight.FeatureUpgrade) bool { return u.Name == feature })
+	return slices.ContainsFunc(r.Upgrades, func(u preflight.FeatureUpgrade) bool { return u.Name == feature })
 }
 
 // summarizeFindings lists the effect, rule and offset (if any) of each finding, as in
@@ -155,6 +155,16 @@ func assertEffect(t *testing.T, r *preflight.Report, rule string, want preflight
 	if got := requireFinding(t, r, rule).Effect; got != want {
 		t.Errorf("effect of %s on Kafka %s = %s, want %s:\n%s", rule, r.Release, got, want, r.Text())
 	}
+}
+
+// requireFatal returns the first fatal finding, and ends the test if there is none.
+func requireFatal(t *testing.T, r *preflight.Report) *preflight.Finding {
+	t.Helper()
+	fatal := firstWithEffect(r, preflight.Stops)
+	if fatal == nil {
+		t.Fatalf("the report has no fatal finding:\n%s", r.Text())
+	}
+	return fatal
 }
 
 // assertFatalMessage checks the first Kafka log message of the first fatal finding.

@@ -1,6 +1,7 @@
 // This file reports metadata records that exist only in the bootstrap snapshot (the snapshot
 // at offset 0 and epoch 0). Kafka 4.4 writes a cluster's initial records there, but earlier
 // releases either ignore those records or load them without copying them to the log.
+// The most serious consequence is a log without a metadata.version.
 
 package preflight
 
@@ -8,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -20,16 +22,10 @@ const maxShownChanges = 12
 const waitForOwnSnapshot = "Run the node on its previous Kafka version until it writes a snapshot, " +
 	"which will contain all metadata records."
 
-// checkIgnoredRecords reports metadata that exists only in the bootstrap snapshot, if the
-// release ignores that metadata or never replicates it. visible is the result of
-// [checker.visibleLog].
-func (c *checker) checkIgnoredRecords(visible *metalog.Log) error {
-	// In a damaged log, the metadata.version record may be among the unreadable records.
-	lacksVersion := !c.logIsEmpty() && !c.loaded.hasMetadataVersion() && !c.loaded.damaged
-	if lacksVersion {
-		c.addFindings(c.missingVersionFinding())
-	}
-
+// checkSnapshotOnlyRecords reports metadata that exists only in the bootstrap snapshot, if
+// the release ignores that metadata or never replicates it. visible is the log without the
+// snapshots that the release skips.
+func (c *checker) checkSnapshotOnlyRecords(visible *metalog.Log) error {
 	hasNewerSnapshot := len(c.log.Snapshots) > 1
 	if c.bootstrapSnapshotRecords == 0 || hasNewerSnapshot {
 		return nil
@@ -37,12 +33,14 @@ func (c *checker) checkIgnoredRecords(visible *metalog.Log) error {
 
 	loadsSnapshot := len(visible.Snapshots) > 0
 	if loadsSnapshot {
-		if c.joinsDynamicQuorum() {
-			return nil // the node fetches its log, so it has nothing to replicate
-		}
 		return c.checkUnreplicatedRecords()
 	}
+	return c.checkIgnoredRecords(visible)
+}
 
+// checkIgnoredRecords reports the metadata that the node lacks because the release skips the
+// bootstrap snapshot.
+func (c *checker) checkIgnoredRecords(visible *metalog.Log) error {
 	// Nothing is lost if an empty log is filled from the snapshot or by the active controller.
 	getsInitialRecords := initializesFromSnapshot.Contains(c.rel) || c.fetchesInitialRecords()
 	if c.logIsEmpty() && getsInitialRecords {
@@ -50,15 +48,12 @@ func (c *checker) checkIgnoredRecords(visible *metalog.Log) error {
 	}
 
 	changes, err := c.ignoredMetadata(visible)
-	if err != nil || len(changes) == 0 {
+	if err != nil {
 		return err
 	}
-
-	f := c.ignoredRecordsFinding(changes)
-	if !c.logIsEmpty() && !lacksVersion {
-		f.Fix = waitForOwnSnapshot
+	if len(changes) > 0 {
+		c.addFindings(c.ignoredRecordsFinding(changes))
 	}
-	c.addFindings(f)
 	return nil
 }
 
@@ -78,8 +73,20 @@ func (c *checker) ignoredRecordsFinding(changes []image.Change) Finding {
 		level := formatLevel(release.MetadataVersionFeature, defaultLevel(c.rel))
 		f.Evidence = []string{fmt.Sprintf("Kafka will initialize the metadata log with its default "+
 			"metadata.version %s and no other features", level)}
+	case !c.lacksMetadataVersion():
+		// If the log lacks a metadata.version, missingVersionFinding gives the advice instead.
+		f.Fix = waitForOwnSnapshot
 	}
 	return f
+}
+
+// lacksMetadataVersion reports whether the release loads records, but none that sets
+// metadata.version. It returns false for a damaged log, where that record may be unreadable.
+func (c *checker) lacksMetadataVersion() bool {
+	if c.logIsEmpty() || c.loaded.damaged {
+		return false
+	}
+	return !c.loaded.hasMetadataVersion()
 }
 
 // missingVersionFinding describes a log that has records but no metadata.version.
@@ -109,14 +116,26 @@ func (c *checker) missingVersionFinding() Finding {
 // checkUnreplicatedRecords reports records that the release loads from the bootstrap
 // snapshot but never writes to the log, so that other nodes do not receive them.
 func (c *checker) checkUnreplicatedRecords() error {
+	if c.joinsDynamicQuorum() {
+		return nil // the node fetches its log, so it has nothing to replicate
+	}
+
+	// A metadata.version in the segments shows that the initial records reached the log.
 	segmentsOnly := *c.log
 	segmentsOnly.Snapshots = nil
 	inSegments := newScanner(c.rel, c.node)
-	err := visitRecords(segmentsOnly.Records(wholeLog), inSegments.scanRecord)
-	if err != nil || inSegments.hasMetadataVersion() {
+	if err := visitRecords(segmentsOnly.Records(wholeLog), inSegments.scanRecord); err != nil {
 		return err
 	}
+	if !inSegments.hasMetadataVersion() {
+		c.addFindings(c.unreplicatedRecordsFinding())
+	}
+	return nil
+}
 
+// unreplicatedRecordsFinding describes initial records that other nodes do not receive. The
+// finding is only a note if the cluster may have no other nodes.
+func (c *checker) unreplicatedRecordsFinding() Finding {
 	f := recordsNotInLog.at(c.log.Path(c.bootstrapSnapshot.Base),
 		"Kafka %s loads the records in this bootstrap snapshot but never writes them to the metadata log", c.rel)
 	f.Evidence = []string{
@@ -127,13 +146,13 @@ func (c *checker) checkUnreplicatedRecords() error {
 	f.batchOffset = inSnapshot
 	f.Fix = "If the cluster has more than one node, format with 'kraftctl format --portable'."
 
-	// A sole voter with both roles, or with unknown roles, may be the whole cluster.
+	// A broker-only or controller-only node cannot form a cluster by itself.
 	hasSingleRole := c.node.IsBroker() != c.node.IsController()
-	if !c.hasSeveralVoters() && !hasSingleRole {
+	hasOtherNodes := hasSingleRole || c.hasSeveralVoters()
+	if !hasOtherNodes {
 		f.Effect = Note
 	}
-	c.addFindings(f)
-	return nil
+	return f
 }
 
 // ignoredMetadata returns the changes from the state that the release would load to the
@@ -141,6 +160,9 @@ func (c *checker) checkUnreplicatedRecords() error {
 func (c *checker) ignoredMetadata(visible *metalog.Log) ([]image.Change, error) {
 	complete := image.NewBuilder(image.Options{})
 	loaded := image.NewBuilder(image.Options{})
+
+	// The release reads the control records of the bootstrap snapshot, which list the voters,
+	// even though it skips the metadata records.
 	err := errors.Join(
 		visitRecords(c.log.Records(wholeLog), complete.Apply),
 		visitRecords(visible.Records(wholeLog), loaded.Apply),
@@ -154,25 +176,31 @@ func (c *checker) ignoredMetadata(visible *metalog.Log) ([]image.Change, error) 
 	case initializedByDefault:
 		loaded.Image().Features[release.MetadataVersionFeature] = defaultLevel(c.rel)
 	}
-	return image.Diff(loaded.Image(), complete.Image()), err
+	if err != nil {
+		return nil, err
+	}
+	return image.Diff(loaded.Image(), complete.Image()), nil
 }
 
-// describeChanges returns a line for each of the first maxShownChanges changes. A line
-// includes the new value if the change affects a single field that is not secret.
+// describeChanges returns a line for each of the first maxShownChanges changes, and a final
+// line that counts the omitted changes.
 func describeChanges(changes []image.Change) []string {
-	var lines []string
-	for _, change := range changes[:min(len(changes), maxShownChanges)] {
-		line := change.Path
-		if len(change.Fields) == 1 {
-			if field := change.Fields[0]; !field.Secret && field.New != nil {
-				line += fmt.Sprintf(" = %v", field.New)
-			}
-		}
-		lines = append(lines, line)
-	}
-
-	if more := len(changes) - maxShownChanges; more > 0 {
-		lines = append(lines, fmt.Sprintf("... and %d more", more))
+	lines := sliceutil.Map(changes[:min(len(changes), maxShownChanges)], describeChange)
+	if omitted := len(changes) - maxShownChanges; omitted > 0 {
+		lines = append(lines, fmt.Sprintf("... and %d more", omitted))
 	}
 	return lines
+}
+
+// describeChange returns the path of the changed entry. It adds the new value if the change
+// affects a single field that is not secret.
+func describeChange(change image.Change) string {
+	if len(change.Fields) != 1 {
+		return change.Path
+	}
+	field := change.Fields[0]
+	if field.Secret || field.New == nil {
+		return change.Path
+	}
+	return fmt.Sprintf("%s = %v", change.Path, field.New)
 }

@@ -1,26 +1,23 @@
-// This file describes the feature levels that releases support, and how they can change.
+// This file describes the feature levels that releases support, and how far they can be
+// downgraded.
 
 package preflight
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// firstKRaftVersionUpgrade is the first release that can upgrade kraft.version. Kafka 3.9.2
-// and 4.0.2 report success but leave the quorum static.
-const firstKRaftVersionUpgrade = release.V4_1
-
 // formatChanges lists the metadata.version levels that changed the record format
 // (MetadataVersion.didMetadataChange in 3.9.2 and 4.4.0). Kafka refuses to downgrade below
-// such a level, even with --unsafe.
+// such a level, even with --unsafe. The list is in ascending order.
 var formatChanges = []int16{1, 3, 5, 6, 7, 8, 11, 13, 14, 15, 17, 23, 30, 32, 33}
 
-// lowestDowngrade returns the lowest metadata.version to which level can be downgraded.
+// lowestDowngrade returns the lowest metadata.version to which level can be downgraded. That
+// is the last format change up to level.
 func lowestDowngrade(level int16) int16 {
 	lowest := level
 	for _, changed := range formatChanges {
@@ -39,24 +36,26 @@ func defaultLevel(r release.Release) int16 { return r.LatestStableMetadataVersio
 // every FeatureLevelRecord against this range, which is 0 to 0 for an unknown feature.
 // allowUnstable is the value of unstable.feature.versions.enable.
 func supportedLevels(r release.Release, feature string, allowUnstable bool) image.Range {
-	var levels image.Range
 	if feature == release.MetadataVersionFeature {
-		levels.Min = max(r.MetadataVersions()[0].Level, release.LevelKRaft)
-		levels.Max = defaultLevel(r)
+		oldest := r.MetadataVersions()[0]
+		levels := image.Range{Min: max(oldest.Level, release.LevelKRaft), Max: defaultLevel(r)}
 		if allowUnstable {
 			levels.Max = r.LatestMetadataVersion().Level
 		}
 		return levels
 	}
 
-	// Count up from level 0 until r lacks the next level. An unknown feature has no levels.
+	// The definition of an unknown feature is empty, so it has no level above 0.
 	definition, _ := r.Feature(feature)
-	for {
-		if _, ok := definition.Level(r, levels.Max+1, allowUnstable); !ok {
-			return levels
-		}
-		levels.Max++
+	hasLevel := func(level int16) bool {
+		_, ok := definition.Level(r, level, allowUnstable)
+		return ok
 	}
+	var highest int16
+	for hasLevel(highest + 1) {
+		highest++
+	}
+	return image.Range{Min: 0, Max: highest}
 }
 
 // loadedFeatures returns the feature levels that the release would load, sorted by name.
@@ -81,7 +80,8 @@ func (c *checker) acceptRegisteredLevel() {
 	}
 
 	nodeID := *c.report.NodeID
-	highestRegistered := max(c.loaded.controllerLevels[nodeID], c.loaded.brokerLevels[nodeID])
+	// A node can register as a controller, as a broker, or as both.
+	highestRegistered := max(c.loaded.controllerMaxLevels[nodeID], c.loaded.brokerMaxLevels[nodeID])
 	for i := range c.report.Findings {
 		f := &c.report.Findings[i]
 		if f.Feature != release.MetadataVersionFeature || f.Level == nil {
@@ -99,57 +99,6 @@ func (c *checker) acceptRegisteredLevel() {
 			formatLevel(f.Feature, *f.Level), release.Newest())
 		f.Evidence = []string{"the node's registration shows that it supports this level"}
 	}
-}
-
-// possibleUpgrades returns the features that can be upgraded once all nodes run the
-// release, starting with metadata.version. The result is never nil.
-func (c *checker) possibleUpgrades() []FeatureUpgrade {
-	upgrades := []FeatureUpgrade{}
-	current, hasVersion := c.loaded.levels[release.MetadataVersionFeature]
-	if c.report.Verdict == Fails || !hasVersion {
-		return upgrades
-	}
-
-	target := defaultLevel(c.rel)
-	if current < target {
-		upgrades = append(upgrades, FeatureUpgrade{
-			Name:      release.MetadataVersionFeature,
-			From:      current,
-			To:        target,
-			Back:      lowestDowngrade(target) <= current,
-			BlockedBy: c.blockingControllers(target),
-		})
-	}
-
-	for _, feature := range c.rel.Features() {
-		isKRaftVersion := feature.Name == release.KRaftVersionFeature
-		if isKRaftVersion && c.rel < firstKRaftVersionUpgrade {
-			continue
-		}
-
-		from := c.loaded.levels[feature.Name]
-		to := feature.Default(c.rel, target)
-		if from < to {
-			upgrades = append(upgrades, FeatureUpgrade{
-				Name: feature.Name,
-				From: from,
-				To:   to,
-				Back: !isKRaftVersion, // kraft.version cannot be downgraded
-			})
-		}
-	}
-	return upgrades
-}
-
-// blockingControllers returns the former voters whose registrations prevent an upgrade of
-// metadata.version to level. Kafka checks every registration (observed on 4.3.1:
-// "Controller 2 only supports versions 7-27").
-func (c *checker) blockingControllers(level int16) []int32 {
-	voters := c.recordedVoters()
-	return sliceutil.Filter(sliceutil.SortedKeys(c.loaded.controllerLevels), func(id int32) bool {
-		isFormerVoter := len(voters) > 0 && !slices.Contains(voters, id)
-		return isFormerVoter && c.loaded.controllerLevels[id] < level
-	})
 }
 
 // formatLevel returns level as a number. For metadata.version, it adds the level's name.

@@ -11,13 +11,24 @@ import (
 // TestLowestDowngrade uses the responses of each release to UpdateFeatures with
 // validateOnly, starting from the release's default level.
 func TestLowestDowngrade(t *testing.T) {
-	lowestByLevel := map[int16]int16{
-		7: 7, 8: 8, 10: 8, 11: 11, 14: 14, 19: 17, 20: 17, 21: 17,
-		25: 23, 27: 23, 29: 23, 30: 30, 31: 30, 33: 33,
+	tests := []struct {
+		levels []int16
+		want   int16
+	}{
+		{levels: []int16{7}, want: 7},
+		{levels: []int16{8, 10}, want: 8},
+		{levels: []int16{11}, want: 11},
+		{levels: []int16{14}, want: 14},
+		{levels: []int16{19, 20, 21}, want: 17},
+		{levels: []int16{25, 27, 29}, want: 23},
+		{levels: []int16{30, 31}, want: 30},
+		{levels: []int16{33}, want: 33},
 	}
-	for level, want := range lowestByLevel {
-		if got := lowestDowngrade(level); got != want {
-			t.Errorf("lowestDowngrade(%d) = %d, want %d", level, got, want)
+	for _, test := range tests {
+		for _, level := range test.levels {
+			if got := lowestDowngrade(level); got != test.want {
+				t.Errorf("lowestDowngrade(%d) = %d, want %d", level, got, test.want)
+			}
 		}
 	}
 }

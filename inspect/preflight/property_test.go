@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kraftctl/kraftctl/inspect/preflight"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -22,33 +23,34 @@ const (
 // A log that only sets metadata.version loads if the release supports every level in it,
 // in any order. Otherwise the first unsupported level is reported first.
 func TestEveryLoadedLevelMustBeSupported(t *testing.T) {
+	const maxLevelCount = 6
 	rapid.Check(t, func(rt *rapid.T) {
 		rel := rapid.SampledFrom(release.All()).Draw(rt, "release")
-		levels := rapid.SliceOfN(rapid.Int16Range(lowestCommonLevel, unstableLevel), 1, 6).Draw(rt, "levels")
+		anyLevel := rapid.Int16Range(lowestCommonLevel, unstableLevel)
+		levels := rapid.SliceOfN(anyLevel, 1, maxLevelCount).Draw(rt, "levels")
 		covered := rapid.IntRange(0, len(levels)-1).Draw(rt, "levels covered by a snapshot")
-
-		report := checkPartition(t, directoryWithLevels(levels, covered), rel)
 
 		// Since 3.6, Kafka starts from the snapshot, which has the last level that it covers.
 		loaded := levels
 		if covered > 0 && rel >= release.V3_6 {
 			loaded = levels[covered-1:]
 		}
-
 		highest := rel.LatestStableMetadataVersion().Level
-		unsupported := slices.IndexFunc(loaded, func(level int16) bool { return level > highest })
-		wantLoads := unsupported < 0
+		firstUnsupported, hasUnsupported := sliceutil.Find(loaded, func(level int16) bool { return level > highest })
+
+		report := checkPartition(t, directoryWithLevels(levels, covered), rel)
+
+		wantLoads := !hasUnsupported
 		if loads := report.Verdict == preflight.Loads; loads != wantLoads {
 			rt.Fatalf("Kafka %s loads levels %v = %t, want %t:\n%s", rel, loaded, loads, wantLoads, report.Text())
 		}
-		if !wantLoads {
-			if got := *firstWithEffect(report, preflight.Stops).Level; got != loaded[unsupported] {
-				rt.Fatalf("first rejected level of %v on Kafka %s = %d, want %d", loaded, rel, got, loaded[unsupported])
+		if hasUnsupported {
+			if got := *firstWithEffect(report, preflight.Stops).Level; got != firstUnsupported {
+				rt.Fatalf("first rejected level of %v on Kafka %s = %d, want %d", loaded, rel, got, firstUnsupported)
 			}
 		}
-		got := report.Features[0].Level
 		want := loaded[len(loaded)-1]
-		if got != want {
+		if got := report.Features[0].Level; got != want {
 			rt.Fatalf("final level of %v = %d, want %d", loaded, got, want)
 		}
 	})
@@ -77,7 +79,7 @@ func TestAdvisedDowngradeMakesLogLoad(t *testing.T) {
 		level := rapid.Int16Range(lowestCommonLevel, highestStableLevel).Draw(rt, "level")
 		before := checkPartition(t, newDirectory(nil, batch(1, metadataVersion(level))), rel)
 		if before.Verdict == preflight.Loads || before.Steps[0].Risk == preflight.Impossible {
-			return
+			return // no downgrade is advised
 		}
 
 		downgrade := metadataVersion(rel.LatestStableMetadataVersion().Level)
@@ -99,14 +101,15 @@ func TestAdvisedDowngradeMakesLogLoad(t *testing.T) {
 func FuzzCheck(f *testing.F) {
 	// The arguments are the contents of the segment, of both checkpoint files and of both
 	// text files, and an index into release.All.
+	indexOf := func(rel release.Release) uint8 { return uint8(slices.Index(release.All(), rel)) }
 	f.Add(
 		batch(1, metadataVersion(33), noOp()),
 		[]byte(snapshotOf(metadataVersion(7))),
 		[]byte(metaProperties),
-		uint8(3),
+		indexOf(release.V3_6),
 	)
-	f.Add([]byte{}, []byte(bootstrapSnapshotOf(1)), []byte("version=0"), uint8(11))
-	f.Add(batch(0, featureLevel("share.version", 2)), []byte{}, []byte{}, uint8(0))
+	f.Add([]byte{}, []byte(bootstrapSnapshotOf(1)), []byte("version=0"), indexOf(release.V4_4))
+	f.Add(batch(0, featureLevel("share.version", 2)), []byte{}, []byte{}, indexOf(release.V3_3))
 
 	f.Fuzz(func(t *testing.T, log, checkpoint, textFile []byte, releaseIndex uint8) {
 		fsys := fstest.MapFS{

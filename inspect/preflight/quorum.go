@@ -15,8 +15,8 @@ import (
 // quorumStateName is the name of the file in which a node stores its election state.
 const quorumStateName = "quorum-state"
 
-// checkQuorumState checks the quorum-state file, if there is one, and sets c.quorum and
-// c.quorumIsNewer.
+// checkQuorumState checks whether the release accepts the version and the voters of the
+// quorum-state file, if there is one. It stores the file's content in c.quorum.
 func (c *checker) checkQuorumState() error {
 	exists := slices.ContainsFunc(c.log.Files, func(n metalog.Name) bool { return n.Kind == metalog.QuorumState })
 	if !exists {
@@ -32,8 +32,10 @@ func (c *checker) checkQuorumState() error {
 	version, hasVersion := quorumDataVersion(data)
 	switch {
 	case hasVersion && version > maxQuorumDataVersion(c.rel):
+		// The release cannot read the file. If ParseQuorum fails too, the reason is the
+		// version, so checkDamage must not report the file as corrupt.
 		c.quorum = &quorum
-		c.quorumIsNewer = parseErr != nil
+		c.quorumIsTooNewToParse = parseErr != nil
 		c.addFileUse(path, useMisread, fmt.Sprintf("data_version %d", version))
 		c.addFindings(c.quorumVersionFinding(path, version))
 	case parseErr == nil:
@@ -78,8 +80,10 @@ func (c *checker) quorumVersionFinding(path string, version int16) Finding {
 func (c *checker) checkStaticVoters(path string) {
 	configured := c.node.VoterIDs()
 	recorded := slices.Sorted(slices.Values(c.quorum.Voters))
-	votersDiffer := len(configured) > 0 && len(recorded) > 0 && !slices.Equal(configured, recorded)
-	if !votersDiffer || !comparesVoters.Contains(c.rel) {
+	if len(configured) == 0 || len(recorded) == 0 {
+		return // there is nothing to compare
+	}
+	if slices.Equal(configured, recorded) || !comparesVoters.Contains(c.rel) {
 		return
 	}
 

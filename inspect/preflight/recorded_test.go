@@ -80,10 +80,7 @@ func (s *recordedStart) assertSameState(t *testing.T, r *preflight.Report) {
 // assertSameFailure checks that the server logged a message of the first fatal finding.
 func (s *recordedStart) assertSameFailure(t *testing.T, r *preflight.Report) {
 	t.Helper()
-	fatal := firstWithEffect(r, preflight.Stops)
-	if fatal == nil {
-		t.Fatalf("the server failed, but the report has no fatal finding:\n%s", r.Text())
-	}
+	fatal := requireFatal(t, r)
 
 	inLog := func(text string) bool {
 		return slices.ContainsFunc(s.LogLines, func(line string) bool { return strings.Contains(line, text) })

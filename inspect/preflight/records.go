@@ -1,5 +1,5 @@
-// This file checks each record against the record types, versions and feature levels that
-// a release supports.
+// This file checks each record against the record types and versions that a release
+// supports. The findings are created without a file, which addFinding fills in.
 
 package preflight
 
@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -32,23 +31,6 @@ var (
 		"BrokerRegistrationChangeRecord": "the log directories of the broker",
 	}
 )
-
-// checkBrokerRegistration notes the broker's highest metadata.version, and reports a broker
-// in ZooKeeper mode if the release does not support migration.
-func (s *scanner) checkBrokerRegistration(r *metalog.Record, record *metadata.RegisterBrokerRecord) {
-	for _, feature := range record.Features {
-		if feature.Name == release.MetadataVersionFeature {
-			s.brokerLevels[record.BrokerId] = feature.MaxSupportedVersion
-		}
-	}
-
-	if record.IsMigratingZkBroker && !release.Migrating.Contains(s.rel) {
-		f := zkBroker.at("",
-			"a broker registered in ZooKeeper mode during a migration; Kafka %s supports only KRaft mode", s.rel)
-		f.Evidence = []string{"the record is harmless; no action is needed if the broker now runs in KRaft mode"}
-		s.addFinding(r, "RegisterBrokerRecord", f)
-	}
-}
 
 // checkDecodable reports whether the release can decode r. It adds a finding if the release
 // does not fully support the record's type or version.
@@ -86,7 +68,9 @@ func (s *scanner) rejectType(r *metalog.Record, typeName string) {
 	s.addUndecodable(r, typeName, f)
 }
 
-// addUndecodable adds f for a record that the release cannot decode.
+// addUndecodable adds f for a record that the release cannot decode. If the release skips
+// the batch instead of failing, f becomes a warning and replaces the findings about the
+// feature levels in that batch.
 func (s *scanner) addUndecodable(r *metalog.Record, typeName string, f Finding) {
 	if skipsUndecodableBatch.Contains(s.rel) && !s.isBootstrapFile {
 		f.Effect = Hides
@@ -118,99 +102,27 @@ func (s *scanner) checkNewerVersion(r *metalog.Record, typeName string, highest 
 	return f.Effect == Hides
 }
 
-// checkFeatureLevel records and checks a feature level. Kafka applies the levels in order,
-// so an unsupported level fails even if a later record replaces it.
-func (s *scanner) checkFeatureLevel(r *metalog.Record, record *metadata.FeatureLevelRecord) {
-	name := strings.Clone(record.Name) // the reader reuses the record's buffer
-	level := record.FeatureLevel
-	supported := supportedLevels(s.rel, name, s.allowsUnstable)
-	report := func(f Finding) {
-		f.Feature = name
-		f.Level = &level
-		s.addFinding(r, "FeatureLevelRecord", f)
-	}
-
-	// Kafka 3.9 and 4.0 write this record for an upgrade of kraft.version, but later releases
-	// still use level 0 (written by 3.9.2 and 4.0.2, then loaded by 4.1.2 and 4.4.0).
-	if name == release.KRaftVersionFeature && supported.Has(level) {
-		report(kraftVersionRecord.at("",
-			"an upgrade to kraft.version %d on Kafka 3.9 or 4.0 had no effect; the quorum is still static", level))
-		return
-	}
-
-	if level == 0 {
-		delete(s.levels, name)
-	} else {
-		s.levels[name] = level
-	}
-	if supported.Has(level) || s.batchSkipped {
-		return
-	}
-	if f, fails := s.unsupportedLevelFinding(name, level, supported); fails {
-		report(f)
-	}
-}
-
-// unsupportedLevelFinding describes a level outside the supported range. It returns false
-// if the release would never evaluate the level.
-func (s *scanner) unsupportedLevelFinding(name string, level int16, supported image.Range) (Finding, bool) {
-	isKnown := true
-	if name == release.MetadataVersionFeature {
-		_, isKnown = s.rel.MetadataVersionAt(level)
-	}
-
-	// If a bootstrap file is not applied, at most its metadata.version is looked up.
-	isOnlyDecoded := s.isBootstrapFile && !s.initializesLog
-	lookupFails := !isKnown && validatesCheckpointLevel.Contains(s.rel)
-	if isOnlyDecoded && !lookupFails {
-		return Finding{}, false
-	}
-
-	levelRule := featureLevel
-	if s.initializesLog {
-		levelRule = bootstrapLevel
-	}
-	f := levelRule.at("", "%s is set to %s, but Kafka %s supports %s",
-		name, formatLevel(name, level), s.rel, formatLevelRange(supported))
-
-	unknownMessage := fmt.Sprintf(unknownLevelMessage.forRelease(s.rel), level, s.rel.LatestMetadataVersion().Level)
-	refusalMessage := fmt.Sprintf(
-		"Tried to apply FeatureLevelRecord FeatureLevelRecord(name='%s', featureLevel=%d), "+
-			"but this controller only supports versions %s",
-		name, level, supported)
-	switch {
-	case isOnlyDecoded:
-		f.Role = AnyRole
-		f.Log = []string{unknownMessage}
-	case isKnown:
-		f.Log = []string{refusalMessage}
-	default:
-		f.Log = []string{refusalMessage, unknownMessage}
-	}
-	return f, true
-}
-
 // checkControlRecord checks the control records of dynamic quorums (KIP-853). All releases
 // handle the other control records in the same way.
 func (s *scanner) checkControlRecord(r *metalog.Record) {
-	var typeName string
 	switch record := r.Control.(type) {
 	case *metadata.KRaftVersionRecord:
-		if record.KRaftVersion == 0 {
-			delete(s.levels, release.KRaftVersionFeature)
-			return
+		s.setLevel(release.KRaftVersionFeature, record.KRaftVersion)
+		if record.KRaftVersion != 0 {
+			s.checkDynamicQuorum(r, "KRaftVersionRecord")
 		}
-		typeName = "KRaftVersionRecord"
-		s.levels[release.KRaftVersionFeature] = record.KRaftVersion
 	case *metadata.VotersRecord:
-		typeName = "VotersRecord"
 		s.voters = nil
 		for _, voter := range record.Voters {
 			s.voters = append(s.voters, voter.VoterId)
 		}
-	default:
-		return
+		s.checkDynamicQuorum(r, "VotersRecord")
 	}
+}
+
+// checkDynamicQuorum adds a finding for r, which shows that the quorum is dynamic, if the
+// release supports only static quorums.
+func (s *scanner) checkDynamicQuorum(r *metalog.Record, typeName string) {
 	if supportsDynamicQuorum.Contains(s.rel) {
 		return
 	}
@@ -225,31 +137,4 @@ func (s *scanner) checkControlRecord(r *metalog.Record) {
 	}
 	f.Fix = "Use Kafka 3.9 or later for this quorum, because kraft.version cannot be downgraded."
 	s.addFinding(r, typeName, f)
-}
-
-// The states of an unfinished migration from ZooKeeper
-// (org.apache.kafka.metadata.migration.ZkMigrationState).
-const (
-	stateMigration    int8 = 1
-	statePreMigration int8 = 2
-)
-
-// checkMigrationState reports an unfinished ZooKeeper migration, which Kafka 4.0 and later
-// ignores. Each state replaces the previous one.
-func (s *scanner) checkMigrationState(r *metalog.Record, state int8) {
-	s.findings = slices.DeleteFunc(s.findings, func(f Finding) bool { return f.rule == zkMigration })
-
-	isUnfinished := state == stateMigration || state == statePreMigration
-	if !isUnfinished || release.Migrating.Contains(s.rel) {
-		return
-	}
-
-	f := zkMigration.at("", "the ZooKeeper migration is not finished (state %s)",
-		image.EnumName(image.MigrationStates, state))
-	f.Evidence = []string{
-		fmt.Sprintf("Kafka %s will ignore the migration and continue in KRaft mode", s.rel),
-		"the cluster will lose the brokers that are still in ZooKeeper mode, and you cannot roll back to ZooKeeper",
-	}
-	f.Fix = "Finish the ZooKeeper migration on Kafka 3.9 first. Run 'kraftctl migrate DIR' to see the remaining steps."
-	s.addFinding(r, "ZkMigrationStateRecord", f)
 }

@@ -3,7 +3,6 @@ package preflight_test
 import (
 	"fmt"
 	"testing"
-	"testing/fstest"
 
 	"github.com/kraftctl/kraftctl/inspect/preflight"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -17,7 +16,7 @@ func TestHighestVersionOfEveryRecordType(t *testing.T) {
 		for _, rel := range release.All() {
 			highest, isKnown := recordType.HighestIn(rel)
 			hasNewerVersion := isKnown && highest != recordType.Highest()
-			if !hasNewerVersion || recordType.Name == "FeatureLevelRecord" {
+			if !hasNewerVersion {
 				continue
 			}
 
@@ -63,11 +62,17 @@ func assertNewerVersionReported(t *testing.T, report *preflight.Report, typeName
 	if *f.Offset != 2 {
 		t.Errorf("Offset = %d, want 2", *f.Offset)
 	}
-	if got := f.Effect == preflight.Hides; got != isReadable {
-		t.Errorf("effect = %s, want ignored = %t", f.Effect, isReadable)
+
+	// Kafka logs an error only for a record that it cannot read.
+	wantEffect := preflight.Stops
+	if isReadable {
+		wantEffect = preflight.Hides
 	}
-	if got := len(f.Log) == 0; got != isReadable {
-		t.Errorf("Kafka messages = %q, want empty = %t", f.Log, isReadable)
+	if f.Effect != wantEffect {
+		t.Errorf("Effect = %s, want %s", f.Effect, wantEffect)
+	}
+	if isSilent := len(f.Log) == 0; isSilent != isReadable {
+		t.Errorf("Log = %q, want empty = %t", f.Log, isReadable)
 	}
 }
 
@@ -90,7 +95,7 @@ func TestRecordTypeIsReportedOnlyByReleasesThatLackIt(t *testing.T) {
 // appending such records to real logs.
 func TestEffectOfNewerRecords(t *testing.T) {
 	partition := metadata.NewPartitionRecord()
-	partition.Directories = []metadata.UUID{{9}}
+	partition.Directories = []metadata.UUID{{9}} // any ID; the field is new in version 1
 	change := metadata.NewPartitionChangeRecord()
 
 	tests := []struct {
@@ -234,13 +239,12 @@ func TestKafka33SkipsBatchWithUnknownRecord(t *testing.T) {
 // Up to 3.7, Kafka encounters faults batch by batch. Later releases first encounter all
 // records that they cannot decode.
 func TestFindingsAreInStartupOrder(t *testing.T) {
-	fsys := newDirectory(
-		files{quorumState: futureState, "bootstrap.checkpoint": snapshotOf(unknownRecord)},
+	batches := [][]byte{
 		batch(1, metadataVersion(7)),
 		batch(2, featureLevel("foo.version", 1), noOp()),
 		batch(4, featureLevel("bar.version", 1), unknownRecord),
 		batch(6, featureLevel("foo.version", 1)),
-	)
+	}
 
 	// The first two findings are in bootstrap.checkpoint and quorum-state.
 	const (
@@ -248,92 +252,33 @@ func TestFindingsAreInStartupOrder(t *testing.T) {
 		batchByBatch  = beforeLog + "stops feature-level @2, stops record-type @5, stops feature-level @4"
 		decodingFirst = beforeLog + "stops record-type @5, stops feature-level @2, stops feature-level @4"
 	)
-	assertFindings(t, check(t, fsys, "3.7"), batchByBatch)
-	assertFindings(t, check(t, fsys, "3.8"), decodingFirst)
-	assertFindings(t, check(t, fsys, "4.4"), decodingFirst)
-
-	fsys["meta.properties"] = &fstest.MapFile{Data: []byte("version=1\n")}
-	assertFindings(t, check(t, fsys, "4.4"), "stops meta-properties, "+decodingFirst)
-}
-
-// Only the last state of a migration from ZooKeeper matters.
-func TestOnlyLastMigrationStateIsReported(t *testing.T) {
 	tests := []struct {
-		name    string
-		release string
-		records []versionedRecord
-		want    string // "EFFECT RULE @OFFSET" for each finding
+		name           string
+		release        string
+		metaProperties string
+		want           string // "EFFECT RULE @OFFSET" for each finding
 	}{
-		{name: "none", release: "4.0", records: []versionedRecord{migrationState(noMigration)}, want: ""},
+		{name: "batch by batch", release: "3.7", metaProperties: metaProperties, want: batchByBatch},
+		{name: "decoding first", release: "3.8", metaProperties: metaProperties, want: decodingFirst},
+		{name: "decoding first", release: "4.4", metaProperties: metaProperties, want: decodingFirst},
 		{
-			name:    "pre-migration",
-			release: "4.0",
-			records: []versionedRecord{migrationState(preMigration)},
-			want:    "ignored migration-unfinished @2",
-		},
-		{
-			name:    "dual write",
-			release: "4.0",
-			records: []versionedRecord{migrationState(preMigration), migrationState(dualWrite)},
-			want:    "ignored migration-unfinished @3",
-		},
-		{
-			name:    "finished",
-			release: "4.0",
-			records: []versionedRecord{
-				migrationState(preMigration),
-				migrationState(dualWrite),
-				migrationState(postMigration),
-			},
-			want: "",
-		},
-		{
-			name:    "dual write on a release that migrates",
-			release: "3.9",
-			records: []versionedRecord{migrationState(dualWrite)},
-			want:    "",
-		},
-		{
-			name:    "a broker in ZooKeeper mode",
-			release: "4.0",
-			records: []versionedRecord{zkBroker()},
-			want:    "note zookeeper-broker @2",
-		},
-		{
-			name:    "two brokers in ZooKeeper mode",
-			release: "4.0",
-			records: []versionedRecord{zkBroker(), zkBroker()},
-			want:    "note zookeeper-broker @2",
-		},
-		{
-			name:    "a broker in ZooKeeper mode on a release that supports it",
-			release: "3.9",
-			records: []versionedRecord{zkBroker()},
-			want:    "",
+			name:           "invalid meta.properties first",
+			release:        "4.4",
+			metaProperties: "version=1\n",
+			want:           "stops meta-properties, " + decodingFirst,
 		},
 	}
 
 	for _, test := range tests {
-		t.Run(test.name, func(t *testing.T) {
-			fsys := newDirectory(nil, batch(1, metadataVersion(11)), batch(2, test.records...))
-			assertFindings(t, check(t, fsys, test.release), test.want)
+		t.Run(test.name+" on "+test.release, func(t *testing.T) {
+			contents := files{
+				"meta.properties":      test.metaProperties,
+				"bootstrap.checkpoint": snapshotOf(unknownRecord),
+				quorumState:            futureState,
+			}
+			assertFindings(t, check(t, newDirectory(contents, batches...), test.release), test.want)
 		})
 	}
-}
-
-func TestMigrationStateInSnapshot(t *testing.T) {
-	fsys := newDirectory(files{snapshotPath(3): snapshotOf(metadataVersion(11), migrationState(preMigration))})
-	report := check(t, fsys, "4.0")
-
-	f := requireFinding(t, report, "migration-unfinished")
-	if f.Offset != nil {
-		t.Errorf("Offset = %d, want none for a snapshot", *f.Offset)
-	}
-	if want := snapshotPath(3); f.File != want {
-		t.Errorf("File = %s, want %s", f.File, want)
-	}
-	assertTextContains(t, report,
-		"the ZooKeeper migration is not finished (state PRE_MIGRATION) Kafka 4.0 will ignore the migration")
 }
 
 // Only control records that set kraft.version to 1 or list voters make a quorum dynamic.

@@ -32,7 +32,7 @@ var newest = release.Newest().String()
 
 // releaseCases has a directory for each difference in startup behavior between releases.
 // The outcomes were observed on real servers; see conformance/preflight_test.go and
-// testdata/starts.jsonl.
+// testdata/starts.jsonl. All releases support metadata.version 7, and none has level 35.
 var releaseCases = []struct {
 	name     string
 	fsys     fstest.MapFS
@@ -363,18 +363,31 @@ func unsupportedLevel(feature string, level int) string {
 func TestOutcomeOnEveryRelease(t *testing.T) {
 	for _, test := range releaseCases {
 		t.Run(test.name, func(t *testing.T) {
-			remaining := test.outcomes
 			for _, rel := range release.All() {
-				assertOutcome(t, check(t, test.fsys, rel.String(), test.option), remaining[0])
-				if rel.String() == remaining[0].until {
-					remaining = remaining[1:]
-				}
-			}
-			if len(remaining) > 0 {
-				t.Errorf("outcomes %v do not end at a known release", remaining)
+				t.Run(rel.String(), func(t *testing.T) {
+					report := check(t, test.fsys, rel.String(), test.option)
+					assertOutcome(t, report, outcomeFor(t, test.outcomes, rel))
+				})
 			}
 		})
 	}
+}
+
+// outcomeFor returns the outcome that applies to rel. It ends the test if there is none, or if
+// the outcomes are not in ascending order of known releases.
+func outcomeFor(t *testing.T, outcomes []outcome, rel release.Release) outcome {
+	t.Helper()
+	for i := 1; i < len(outcomes); i++ {
+		if parseRelease(t, outcomes[i].until) <= parseRelease(t, outcomes[i-1].until) {
+			t.Fatalf("outcomes %v are not in ascending order", outcomes)
+		}
+	}
+
+	i := slices.IndexFunc(outcomes, func(o outcome) bool { return rel <= parseRelease(t, o.until) })
+	if i < 0 {
+		t.Fatalf("outcomes %v end before Kafka %s", outcomes, rel)
+	}
+	return outcomes[i]
 }
 
 // assertOutcome checks the verdict, and the rule and message of the finding that decides it.

@@ -6,14 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"math"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// wholeLog selects the records that a node reads on startup.
+// wholeLog selects the records that a node reads on startup: those of the newest snapshot,
+// even if it is damaged, and all later records. From is End because a snapshot may replace
+// any earlier records.
 var wholeLog = metalog.Span{From: metalog.End, To: metalog.End, AsKafka: true}
 
 // checkMetadataLog checks quorum-state, the records that the release loads, and the files
@@ -30,14 +31,11 @@ func (c *checker) checkMetadataLog() error {
 		return err
 	}
 
-	err := c.readFile(c.bootstrapSnapshot, func(r *metalog.Record) {
-		if r.Record != nil {
-			c.bootstrapSnapshotRecords++
-		}
-	})
+	count, err := c.countMetadataRecords(c.bootstrapSnapshot)
 	if err != nil {
 		return err
 	}
+	c.bootstrapSnapshotRecords = count
 
 	visible := c.visibleLog()
 	if err := c.scanLog(visible); err != nil {
@@ -46,31 +44,50 @@ func (c *checker) checkMetadataLog() error {
 	c.report.Reads = summarizeReads(visible, c.loaded)
 	c.addFindings(c.loaded.findings...)
 
+	// The remaining checks depend on whether the scan found any metadata records.
 	if err := c.checkBootstrap(); err != nil {
 		return err
 	}
-	c.addLogFileUses(visible)
-	return c.checkIgnoredRecords(visible)
+	c.addSnapshotUses(visible)
+	c.addSegmentUses(visible)
+
+	if c.lacksMetadataVersion() {
+		c.addFindings(c.missingVersionFinding())
+	}
+	return c.checkSnapshotOnlyRecords(visible)
+}
+
+// countMetadataRecords returns the number of readable metadata records in a file.
+func (c *checker) countMetadataRecords(name metalog.Name) (int64, error) {
+	var count int64
+	err := c.readFile(name, func(r *metalog.Record) {
+		if r.Record != nil {
+			count++
+		}
+	})
+	return count, err
 }
 
 // visibleLog returns a copy of the log without the snapshots that the release skips.
 func (c *checker) visibleLog() *metalog.Log {
 	visible := *c.log
-	newest, hasSnapshot := visible.SnapshotBefore(math.MaxInt64)
-
-	// Without segments, the log starts where its newest snapshot ends.
-	startsAtZero := hasSnapshot && newest.Offset == 0
-	if len(visible.Segments) > 0 {
-		startsAtZero = visible.Segments[0].Offset == 0
-	}
-
 	switch {
-	case replaysFromZero.Contains(c.rel) && startsAtZero:
+	case replaysFromZero.Contains(c.rel) && startsAtOffsetZero(c.log):
 		visible.Snapshots = nil
 	case skipsBootstrapSnapshot.Contains(c.rel):
 		visible.Snapshots = sliceutil.Reject(visible.Snapshots, isBootstrapSnapshot)
 	}
 	return &visible
+}
+
+// startsAtOffsetZero reports whether the first offset of log is 0. A log without segments
+// starts where its newest snapshot ends.
+func startsAtOffsetZero(log *metalog.Log) bool {
+	if len(log.Segments) > 0 {
+		return log.Segments[0].Offset == 0
+	}
+	newest, hasSnapshot := log.SnapshotBefore(metalog.End)
+	return hasSnapshot && newest.Offset == 0
 }
 
 // scanLog passes the records of visible, a result of [checker.visibleLog], to c.loaded and
@@ -101,7 +118,7 @@ func (c *checker) scanLog(visible *metalog.Log) error {
 // summarizeReads describes the records of the visible log, given the scanner that read them.
 func summarizeReads(visible *metalog.Log, loaded *scanner) Reads {
 	reads := Reads{Records: loaded.records, EndOffset: loaded.endOffset}
-	if snapshot, ok := visible.SnapshotBefore(math.MaxInt64); ok {
+	if snapshot, ok := visible.SnapshotBefore(metalog.End); ok {
 		reads.Snapshot = snapshot.Base
 		reads.FirstOffset = snapshot.Offset
 		reads.EndOffset = max(loaded.endOffset, snapshot.Offset)
@@ -111,9 +128,9 @@ func summarizeReads(visible *metalog.Log, loaded *scanner) Reads {
 	return reads
 }
 
-// addLogFileUses records how the release uses each snapshot and segment.
-func (c *checker) addLogFileUses(visible *metalog.Log) {
-	start, hasSnapshot := visible.SnapshotBefore(math.MaxInt64)
+// addSnapshotUses reports how the release uses each snapshot, including the skipped ones.
+func (c *checker) addSnapshotUses(visible *metalog.Log) {
+	start, hasSnapshot := visible.SnapshotBefore(metalog.End)
 	for _, snapshot := range c.log.Snapshots {
 		path := c.log.Path(snapshot.Base)
 		switch {
@@ -128,7 +145,11 @@ func (c *checker) addLogFileUses(visible *metalog.Log) {
 			c.addFileUse(path, useIgnored, "a newer snapshot exists")
 		}
 	}
+}
 
+// addSegmentUses reports from which offset the release reads each segment.
+func (c *checker) addSegmentUses(visible *metalog.Log) {
+	start, hasSnapshot := visible.SnapshotBefore(metalog.End) // start.Offset is 0 without a snapshot
 	segments := c.log.Segments
 	for i, segment := range segments {
 		path := c.log.Path(segment.Base)

@@ -34,9 +34,9 @@ type Report struct {
 	Findings  []Finding        `json:"findings"` // in the order in which the node encounters them
 	Files     []FileUse        `json:"files"`    // how the release would use each file
 	Steps     []Step           `json:"steps"`    // what to do before starting the release
-	Raises    []FeatureUpgrade `json:"raises"`   // optional upgrades once all nodes run the release
+	Upgrades  []FeatureUpgrade `json:"raises"`   // optional upgrades once all nodes run the release
 
-	snapshotConfigs map[string]map[string]string // values by resource and config name
+	snapshotConfigs map[string]map[string]string // by resource, then by config name; see SnapshotConfigs
 }
 
 // newReport returns a report without findings. Its lists are empty instead of nil, so that
@@ -51,7 +51,7 @@ func newReport(dir string, rel release.Release) *Report {
 		Findings:  []Finding{},
 		Files:     []FileUse{},
 		Steps:     []Step{},
-		Raises:    []FeatureUpgrade{},
+		Upgrades:  []FeatureUpgrade{},
 	}
 }
 
@@ -96,24 +96,24 @@ type Feature struct {
 
 // A FileUse describes how the release would use a file on startup.
 type FileUse struct {
-	File string `json:"file"`
-	Use  string `json:"use"` // "read", "ignored", "misread" or "missing"
-	Why  string `json:"why"`
+	File string `json:"file"` // path of the file, for messages
+	Use  string `json:"use"`  // "read", "ignored", "misread" or "missing"
+	Why  string `json:"why"`  // explanation of Use
 }
 
 // The values of [FileUse.Use].
 const (
-	useRead    = "read"
-	useIgnored = "ignored"
-	useMisread = "misread"
-	useMissing = "missing"
+	useRead    = "read"    // the release reads the file
+	useIgnored = "ignored" // the release does not load the file's content
+	useMisread = "misread" // the release does not support the file's format version
+	useMissing = "missing" // the release needs the file, but it does not exist
 )
 
 // A Step is an action for the operator.
 type Step struct {
 	Command string `json:"command,omitempty"` // command line, or "" if there is nothing to run
 	Risk    string `json:"risk"`              // Safe, Loses or Impossible
-	Text    string `json:"text"`
+	Text    string `json:"text"`              // what to do and why, in complete sentences
 }
 
 // The values of [Step.Risk].
@@ -125,10 +125,10 @@ const (
 
 // A FeatureUpgrade is a feature level upgrade that becomes possible with the release.
 type FeatureUpgrade struct {
-	Name string `json:"name"`
-	From int16  `json:"fromLevel"`
-	To   int16  `json:"toLevel"`
-	Back bool   `json:"canBeLowered"` // whether the upgrade can be reverted
+	Name       string `json:"name"`
+	From       int16  `json:"fromLevel"`
+	To         int16  `json:"toLevel"`
+	Reversible bool   `json:"canBeLowered"` // whether the feature can be downgraded to From again
 	// BlockedBy lists former voters whose registrations make Kafka reject the upgrade.
 	BlockedBy []int32 `json:"blockedBy,omitempty"`
 }
@@ -161,7 +161,9 @@ func (r *Report) hasFinding(match func(Finding) bool) bool {
 }
 
 // Add prepends findings from checks outside the metadata directory, and updates the
-// verdict. It skips findings below severity error and rules that the report already has.
+// verdict. Each finding gets the effect [Harms], and its fix becomes a step. The last of
+// findings ends up first. Add skips findings below severity error, and findings of a rule
+// that the report already has.
 func (r *Report) Add(findings []finding.Finding) {
 	for _, f := range findings {
 		isReported := r.hasFinding(func(own Finding) bool { return own.Rule == f.Rule })

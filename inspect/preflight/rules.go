@@ -18,7 +18,8 @@ func newRule(effect Effect, role Role, when phase, description finding.Rule) *ru
 	return &rule{Rule: finding.Register(description), effect: effect, role: role, phase: when}
 }
 
-// at returns a finding of the rule in file, with a formatted message.
+// at returns a finding of the rule with a formatted message. file is the path of the affected
+// file, or "" if there is none or the caller sets it later.
 func (r *rule) at(file, format string, args ...any) Finding {
 	return Finding{
 		Finding: r.At(finding.Place{File: file}, format, args...),
@@ -48,7 +49,8 @@ var VotersChanged = finding.Register(finding.Rule{
 		"'kraftctl quorum status' shows no lag, then restart the existing voters with the new configuration.",
 })
 
-// These rules are also used by package migration.
+// ConfigRefused and MetaProperties are the rules for a rejected configuration and for an
+// unusable meta.properties. Package migration also reports them.
 var (
 	ConfigRefused  = configRefused.Rule
 	MetaProperties = metaProperties.Rule
@@ -63,7 +65,8 @@ var (
 		Fix:  "Run 'kraftctl validate' on the configuration file and fix the errors that it reports.",
 	})
 
-	// Older releases refuse to start with changed voters, so the warning becomes fatal.
+	// votersRefused reuses the registered rule VotersChanged. That rule is only a warning,
+	// but Kafka 3.7 and earlier refuses to start with changed voters.
 	votersRefused = &rule{Rule: VotersChanged, effect: Stops, role: AnyRole, phase: atQuorum}
 
 	metaProperties = newRule(Stops, AnyRole, atDirectory, finding.Rule{

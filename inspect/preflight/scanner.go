@@ -17,9 +17,9 @@ type scanner struct {
 	isBootstrapFile bool // whether the records come from the file with the initial records
 	initializesLog  bool // whether the node would write those records to its empty log
 
-	// The highest versions that the release reads. They are looked up once, because nearly
-	// all records have one of these two types.
-	partitionVersion, partitionChangeVersion int16
+	// The highest versions of PartitionRecord and PartitionChangeRecord that the release
+	// reads. They are looked up once, because nearly all records have one of these types.
+	maxPartitionVersion, maxPartitionChangeVersion int16
 
 	// The batch that contains the current record.
 	file         *metalog.File
@@ -36,8 +36,8 @@ type scanner struct {
 	levels    map[string]int16 // nonzero feature levels by name
 	voters    []int32          // voters in the last VotersRecord
 
-	// The highest metadata.version in each node's registration, by node ID.
-	controllerLevels, brokerLevels map[int32]int16
+	// The highest metadata.version that each node's registration supports, by node ID.
+	controllerMaxLevels, brokerMaxLevels map[int32]int16
 
 	sawInvalidTopicConfig bool                         // whether any record set a topic config that the release rejects
 	snapshotConfigs       map[string]map[string]string // see Report.SnapshotConfigs
@@ -46,14 +46,14 @@ type scanner struct {
 // newScanner returns a scanner for a node that runs rel.
 func newScanner(rel release.Release, node *config.Node) *scanner {
 	return &scanner{
-		rel:                    rel,
-		allowsUnstable:         node.UnstableFeatureVersions,
-		levels:                 map[string]int16{},
-		controllerLevels:       map[int32]int16{},
-		brokerLevels:           map[int32]int16{},
-		snapshotConfigs:        map[string]map[string]string{},
-		partitionVersion:       highestVersion(&metadata.PartitionRecord{}, rel),
-		partitionChangeVersion: highestVersion(&metadata.PartitionChangeRecord{}, rel),
+		rel:                       rel,
+		allowsUnstable:            node.UnstableFeatureVersions,
+		levels:                    map[string]int16{},
+		controllerMaxLevels:       map[int32]int16{},
+		brokerMaxLevels:           map[int32]int16{},
+		snapshotConfigs:           map[string]map[string]string{},
+		maxPartitionVersion:       highestVersion(&metadata.PartitionRecord{}, rel),
+		maxPartitionChangeVersion: highestVersion(&metadata.PartitionChangeRecord{}, rel),
 	}
 }
 
@@ -79,14 +79,15 @@ func (s *scanner) isSupportedPartition(value []byte) bool {
 		return false
 	}
 
-	// The header consists of the frame version, the record type and the record version.
+	// PartitionOf has validated the header, which has one byte each for the frame version,
+	// the record type and the record version.
 	const typeIndex, versionIndex = 1, 2
 	key := int16(value[typeIndex])
 	version := int16(value[versionIndex])
 	if key == new(metadata.PartitionRecord).APIKey() {
-		return version <= s.partitionVersion
+		return version <= s.maxPartitionVersion
 	}
-	return version <= s.partitionChangeVersion
+	return version <= s.maxPartitionChangeVersion
 }
 
 // skipPartition reports whether value is a partition record that need not be decoded, and
@@ -132,7 +133,11 @@ func (s *scanner) scanRecord(r *metalog.Record) {
 	if isDecodable := s.checkDecodable(r); !isDecodable {
 		return
 	}
+	s.applyRecord(r)
+}
 
+// applyRecord updates the results for a metadata record that the release can decode.
+func (s *scanner) applyRecord(r *metalog.Record) {
 	switch record := r.Record.(type) {
 	case *metadata.FeatureLevelRecord:
 		s.checkFeatureLevel(r, record)
@@ -143,37 +148,49 @@ func (s *scanner) scanRecord(r *metalog.Record) {
 	case *metadata.RegisterControllerRecord:
 		for _, feature := range record.Features {
 			if feature.Name == release.MetadataVersionFeature {
-				s.controllerLevels[record.ControllerId] = feature.MaxSupportedVersion
+				s.controllerMaxLevels[record.ControllerId] = feature.MaxSupportedVersion
 			}
 		}
 	case *metadata.UnregisterControllerRecord:
-		delete(s.controllerLevels, record.ControllerId)
+		delete(s.controllerMaxLevels, record.ControllerId)
 	case *metadata.RegisterBrokerRecord:
-		s.checkBrokerRegistration(r, record)
+		for _, feature := range record.Features {
+			if feature.Name == release.MetadataVersionFeature {
+				s.brokerMaxLevels[record.BrokerId] = feature.MaxSupportedVersion
+			}
+		}
+		s.checkZkBroker(r, record)
 	}
 }
 
 // addFinding adds f for record r. If an earlier record caused the same finding, it extends
 // that finding instead.
 func (s *scanner) addFinding(r *metalog.Record, typeName string, f Finding) {
-	index := slices.IndexFunc(s.findings, func(earlier Finding) bool {
-		wasInSnapshot := earlier.batchOffset == inSnapshot
-		samePlace := wasInSnapshot == r.InSnapshot()
-		sameVersion := earlier.RecordVersion == nil || *earlier.RecordVersion == r.Version
-		return samePlace && sameVersion && earlier.MessageWithEvidence() == f.MessageWithEvidence()
-	})
-
-	if index < 0 {
+	i := slices.IndexFunc(s.findings, func(earlier Finding) bool { return isRepetition(earlier, f, r) })
+	if i < 0 {
 		f.Type = typeName
-		index = len(s.findings)
 		s.findings = append(s.findings, s.locate(f, r))
+		i = len(s.findings) - 1
 	}
 
-	merged := &s.findings[index]
+	merged := &s.findings[i]
 	merged.Count++
 	if merged.Offset != nil {
 		merged.LastOffset = new(r.Offset)
 	}
+}
+
+// isRepetition reports whether f, which r caused, describes the same fault as earlier. Faults
+// in a snapshot and in the segments are reported separately.
+func isRepetition(earlier, f Finding, r *metalog.Record) bool {
+	wasInSnapshot := earlier.batchOffset == inSnapshot
+	if wasInSnapshot != r.InSnapshot() {
+		return false
+	}
+	if earlier.RecordVersion != nil && *earlier.RecordVersion != r.Version {
+		return false
+	}
+	return earlier.MessageWithEvidence() == f.MessageWithEvidence()
 }
 
 // locate returns f with the location of r, which belongs to the current batch.
@@ -185,6 +202,9 @@ func (s *scanner) locate(f Finding, r *metalog.Record) Finding {
 	if r.InSnapshot() {
 		f.batchOffset = inSnapshot
 	}
+
+	// Offsets within a snapshot would be mistaken for log offsets, so they are shown only for
+	// the file with the initial records.
 	if !r.InSnapshot() || s.isBootstrapFile {
 		f.Offset = new(r.Offset)
 	}
@@ -193,16 +213,19 @@ func (s *scanner) locate(f Finding, r *metalog.Record) Finding {
 
 // phaseOf returns the phase of startup in which the release encounters f.
 func (s *scanner) phaseOf(f *Finding) phase {
-	// A controller that initializes the log notices an unsupported level only when it replays
-	// the record, unless the release validates the level while reading the file.
-	failsOnlyWhenApplied := f.isAboutLevel() && s.initializesLog && !validatesCheckpointLevel.Contains(s.rel)
-	failsWhenDecoded := !f.isAboutLevel() && f.Effect == Stops
-	switch {
-	case s.isBootstrapFile && !failsOnlyWhenApplied:
+	if s.isBootstrapFile {
+		// A controller that initializes the log notices an unsupported level only when it
+		// replays the record, unless the release validates levels while reading the file.
+		checksLevelsOnReplay := s.initializesLog && !validatesCheckpointLevel.Contains(s.rel)
+		if f.isAboutLevel() && checksLevelsOnReplay {
+			return atReplay
+		}
 		return atBootstrap
-	case decodesBeforeReplay.Contains(s.rel) && failsWhenDecoded:
-		return atScan
-	default:
-		return atReplay
 	}
+
+	failsWhenDecoded := f.Effect == Stops && !f.isAboutLevel()
+	if failsWhenDecoded && decodesBeforeReplay.Contains(s.rel) {
+		return atScan
+	}
+	return atReplay
 }

@@ -79,10 +79,7 @@ func TestVerdictsMatchRealStarts(t *testing.T) {
 				return
 			}
 
-			fatal := firstWithEffect(report, preflight.Stops)
-			if fatal == nil {
-				t.Fatalf("the report has no fatal finding:\n%s", report.Text())
-			}
+			fatal := requireFatal(t, report)
 			if !slices.Contains(fatal.Log, test.wantMessage) {
 				t.Errorf("predicted messages = %q, want them to include %q", fatal.Log, test.wantMessage)
 			}

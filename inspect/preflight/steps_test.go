@@ -420,7 +420,7 @@ func matchesStep(got, want string) bool {
 	return got == want
 }
 
-func TestFormatStepHasPlaceholderForUnknownClusterID(t *testing.T) {
+func TestFormatCommandHasPlaceholderForUnknownClusterID(t *testing.T) {
 	fsys := newDirectory(files{"meta.properties": "", "bootstrap.checkpoint": snapshotOf(metadataVersion(21))})
 	const want = "kraftctl format --portable --release-version 3.7 -c server.properties -t CLUSTER_ID"
 	if got := check(t, fsys, "3.7").Steps[0].Command; got != want {
@@ -434,8 +434,9 @@ func TestFindingsWithSameFixShareStep(t *testing.T) {
 		files{bootstrapSnapshot: bootstrapSnapshotOf(1)},
 		controlBatch(1, metadata.NewVotersRecord()),
 	)
-	const secondFinding = 1
-	assertSingleFix(t, check(t, fsys, "3.7"), secondFinding)
+	report := check(t, fsys, "3.7")
+	requireFindingCount(t, report, 2)
+	assertOnlyFix(t, report, report.Findings[1].Fix)
 }
 
 func TestNoteHasNoStep(t *testing.T) {
@@ -450,25 +451,30 @@ func TestNoteHasNoStep(t *testing.T) {
 
 	report := check(t, fsys, "4.1", rejectedConfig)
 	assertVerdict(t, report, preflight.Fails)
-	const firstFinding = 0
-	assertSingleFix(t, report, firstFinding)
-	if report.Raises == nil || len(report.Raises) > 0 {
-		t.Errorf("Raises = %#v, want an empty, non-nil slice", report.Raises)
+	requireFindingCount(t, report, 2)
+	assertOnlyFix(t, report, requireFinding(t, report, "configuration-refused").Fix)
+
+	// No upgrades are suggested for a node that fails, and JSON must encode that as [].
+	if report.Upgrades == nil || len(report.Upgrades) > 0 {
+		t.Errorf("Upgrades = %#v, want an empty, non-nil slice", report.Upgrades)
 	}
 }
 
-// assertSingleFix checks that a report with two findings has only two steps: the fix of the
-// finding at findingIndex, and the final step to check again.
-func assertSingleFix(t *testing.T, report *preflight.Report, findingIndex int) {
+// requireFindingCount ends the test unless the report has the given number of findings.
+func requireFindingCount(t *testing.T, report *preflight.Report, want int) {
 	t.Helper()
-	if len(report.Findings) != 2 {
-		t.Fatalf("got %d findings, want 2:\n%s", len(report.Findings), report.Text())
+	if got := len(report.Findings); got != want {
+		t.Fatalf("got %d findings, want %d:\n%s", got, want, report.Text())
 	}
+}
+
+// assertOnlyFix checks that the report has only two steps: the fix want, and the final step
+// to run preflight again.
+func assertOnlyFix(t *testing.T, report *preflight.Report, want string) {
+	t.Helper()
 	if len(report.Steps) != 2 {
 		t.Fatalf("got %d steps, want 2:\n%s", len(report.Steps), report.Text())
 	}
-
-	want := report.Findings[findingIndex].Fix
 	if got := report.Steps[0].Text; got != want {
 		t.Errorf("first step = %q, want %q", got, want)
 	}

@@ -2,10 +2,8 @@ package preflight
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -26,23 +24,6 @@ var verdictLabels = map[Verdict]string{
 	MustNotStart:  "UNSAFE TO START",
 }
 
-// effectLabels name the effects in the text report. JSON has the Effect values themselves.
-var effectLabels = map[Effect]string{
-	Stops:  "fatal",
-	Harms:  "unsafe",
-	Breaks: "damaged",
-	Hides:  "warning",
-	Note:   "note",
-}
-
-// roleNotes explain, by rule, how a finding for [ControllerRole] affects each kind of node.
-var roleNotes = map[string]string{
-	featureLevel.Slug: "A controller or combined node will exit. A broker-only node will log a fault and never " +
-		"become ready.",
-	bootstrapLevel.Slug: "A controller that bootstraps a cluster will exit. Broker-only nodes and controllers that " +
-		"join an existing cluster do not use this file. Pass --config to check which applies.",
-}
-
 // upgradeSideEffects describe, by feature, what else Kafka changes during an upgrade.
 var upgradeSideEffects = map[string]string{
 	release.KRaftVersionFeature: "converts a static quorum to a dynamic quorum.\n" +
@@ -57,25 +38,31 @@ var trailingSpaces = text.LazyRegexp(` +\n`)
 // Text formats the report for a terminal.
 func (r *Report) Text() string {
 	// Paths and messages can contain control characters from the files.
-	r = text.Escaped(r)
+	escaped := text.Escaped(r)
 
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s on Kafka %s: %s\n%s", r.title(), r.Release, verdictLabels[r.Verdict], r.Reads.describe())
-	r.writeFindings(&b)
-	r.writeFeatures(&b)
-	r.writeFiles(&b)
-	r.writeSteps(&b)
-	r.writeUpgrades(&b)
+	fmt.Fprintf(&b, "%s on Kafka %s: %s\n", escaped.title(), escaped.Release, verdictLabels[escaped.Verdict])
+	b.WriteString(escaped.Reads.describe())
+	escaped.writeFindings(&b)
+	escaped.writeFeatures(&b)
+	escaped.writeFiles(&b)
+	escaped.writeSteps(&b)
+	escaped.writeUpgrades(&b)
 	return trailingSpaces().ReplaceAllString(b.String(), "\n")
 }
 
 // Line formats the release, the verdict and the decisive finding as one line, for a list of
 // several releases.
 func (r *Report) Line() string {
-	r = text.Escaped(r)
-	line := fmt.Sprintf("  %-4s  %-28s", r.Release, verdictLabels[r.Verdict])
-	if f, _ := r.decisiveFinding(); f != nil {
-		line += "  " + f.locationPrefix() + f.MessageWithEvidence()
+	escaped := text.Escaped(r)
+
+	// The columns are as wide as the longest release and the longest of the verdictLabels.
+	line := fmt.Sprintf("  %-4s  %-28s  ", escaped.Release, verdictLabels[escaped.Verdict])
+	if f, _ := escaped.decisiveFinding(); f != nil {
+		if location, ok := f.location(); ok {
+			line += location + ": "
+		}
+		line += f.MessageWithEvidence()
 	}
 	return strings.TrimRight(line, " ") + "\n"
 }
@@ -126,50 +113,6 @@ func (r Reads) describe() string {
 	return checked + empty + "Kafka would initialize it from " + r.Bootstrap + ".\n"
 }
 
-// writeFindings writes the findings. Each of the roleNotes appears at most once.
-func (r *Report) writeFindings(b *strings.Builder) {
-	if len(r.Findings) > 0 {
-		b.WriteString("\nFindings, in the order that Kafka encounters them\n")
-	}
-
-	shownNotes := map[string]bool{}
-	for i := range r.Findings {
-		f := &r.Findings[i]
-		writeFinding(b, f)
-
-		note := roleNotes[f.Rule]
-		noteApplies := note != "" && f.Role == ControllerRole
-		if noteApplies && !shownNotes[note] {
-			shownNotes[note] = true
-			fmt.Fprintf(b, "           %s\n", note)
-		}
-	}
-}
-
-// writeFinding writes the effect, location and message of f, followed by its indented details.
-func writeFinding(b *strings.Builder, f *Finding) {
-	fmt.Fprintf(b, "  %-8s ", effectLabels[f.Effect])
-	if location := f.locationPrefix(); location != "" {
-		fmt.Fprintf(b, "%s\n           ", strings.TrimSpace(location))
-	}
-	fmt.Fprintln(b, f.Message)
-
-	lines := f.Evidence
-	if f.Rule == recordsIgnored.Slug {
-		lines = append(slices.Clone(lines), "the node would start without this metadata:")
-	}
-	for _, line := range slices.Concat(lines, f.Details) {
-		fmt.Fprintf(b, "             %s\n", line)
-	}
-
-	if f.Effect == Harms {
-		fmt.Fprintf(b, "           %s\n", f.Why)
-	}
-	if len(f.Log) > 0 {
-		fmt.Fprintf(b, "           Kafka will log: %s\n", strings.Join(f.Log, "\n                       or: "))
-	}
-}
-
 // writeFeatures writes a table that compares the feature levels with the supported ranges.
 func (r *Report) writeFeatures(b *strings.Builder) {
 	text.Table(b, "\nFeature levels\n", "", r.Features, func(f Feature) string {
@@ -199,24 +142,32 @@ func (r *Report) writeFiles(b *strings.Builder) {
 // with the same use and reason to maxSimilarFiles entries and a summary.
 func (r *Report) abbreviatedFiles() []FileUse {
 	var shown []FileUse
-	for remaining := r.Files; len(remaining) > 0; {
-		first := remaining[0]
-		similar := 1
-		for similar < len(remaining) && remaining[similar].isSimilarTo(first) {
-			similar++
-		}
-
-		for _, f := range remaining[:min(similar, maxSimilarFiles)] {
+	for _, group := range groupSimilarFiles(r.Files) {
+		for _, f := range group[:min(len(group), maxSimilarFiles)] {
 			f.File = strings.TrimPrefix(f.File, r.Directory+"/")
 			shown = append(shown, f)
 		}
-		if omitted := similar - maxSimilarFiles; omitted > 0 {
-			summary := fmt.Sprintf("... and %d more", omitted)
-			shown = append(shown, FileUse{File: summary, Use: first.Use, Why: first.Why})
+		if omitted := len(group) - maxSimilarFiles; omitted > 0 {
+			summary := group[0]
+			summary.File = fmt.Sprintf("... and %d more", omitted)
+			shown = append(shown, summary)
 		}
-		remaining = remaining[similar:]
 	}
 	return shown
+}
+
+// groupSimilarFiles splits files into groups of consecutive files with the same use and reason.
+func groupSimilarFiles(files []FileUse) [][]FileUse {
+	var groups [][]FileUse
+	start := 0
+	for i, f := range files {
+		isLast := i == len(files)-1
+		if isLast || !f.isSimilarTo(files[i+1]) {
+			groups = append(groups, files[start:i+1])
+			start = i + 1
+		}
+	}
+	return groups
 }
 
 // isSimilarTo reports whether both files have the same use for the same reason.
@@ -247,15 +198,15 @@ func (r *Report) writeSteps(b *strings.Builder) {
 // writeUpgrades writes a table of the optional upgrades, followed by advice about them.
 func (r *Report) writeUpgrades(b *strings.Builder) {
 	title := fmt.Sprintf("\nOptional feature level upgrades, once all nodes run Kafka %s\n", r.Release)
-	text.Table(b, title, "", r.Raises, func(upgrade FeatureUpgrade) string {
+	text.Table(b, title, "", r.Upgrades, func(upgrade FeatureUpgrade) string {
 		reversibility := "can be downgraded later"
-		if !upgrade.Back {
+		if !upgrade.Reversible {
 			reversibility = "cannot be downgraded later"
 		}
 		return fmt.Sprintf("  %s\t%s → %s\t%s",
 			upgrade.Name, formatLevel(upgrade.Name, upgrade.From), formatLevel(upgrade.Name, upgrade.To), reversibility)
 	})
-	if len(r.Raises) > 0 {
+	if len(r.Upgrades) > 0 {
 		r.writeUpgradeAdvice(b)
 	}
 }
@@ -264,7 +215,7 @@ func (r *Report) writeUpgrades(b *strings.Builder) {
 // effects. There must be at least one upgrade.
 func (r *Report) writeUpgradeAdvice(b *strings.Builder) {
 	// If metadata.version can be upgraded, it is the first entry.
-	first := r.Raises[0]
+	first := r.Upgrades[0]
 	if len(first.BlockedBy) > 0 {
 		fmt.Fprintf(b, "  Kafka will reject the upgrade because of the old registration of %s "+
 			"(no longer in the quorum).\n"+
@@ -277,46 +228,9 @@ func (r *Report) writeUpgradeAdvice(b *strings.Builder) {
 			featuresTool, first.To)
 	}
 
-	for _, upgrade := range r.Raises {
+	for _, upgrade := range r.Upgrades {
 		if sideEffect := upgradeSideEffects[upgrade.Name]; sideEffect != "" {
 			fmt.Fprintf(b, "  Upgrading %s %s\n", upgrade.Name, sideEffect)
 		}
 	}
-}
-
-// WithLocation returns the finding for use outside a report. If the finding is about
-// particular records, their location is the first line of evidence.
-func (f *Finding) WithLocation() finding.Finding {
-	located := f.Finding
-	if f.Offset != nil || f.Count > 1 {
-		location := "in " + strings.TrimSuffix(f.locationPrefix(), ": ")
-		located.Evidence = slices.Concat([]string{location}, f.Evidence)
-	}
-	return located
-}
-
-// locationPrefix returns the file name and the affected offsets, followed by ": ". It
-// returns "" if the finding has no location.
-func (f *Finding) locationPrefix() string {
-	var parts []string
-	if f.File != "" {
-		baseName := f.File[strings.LastIndexByte(f.File, '/')+1:]
-		parts = append(parts, baseName)
-	}
-
-	hasRange := f.Offset != nil && f.LastOffset != nil
-	switch {
-	case hasRange && *f.LastOffset > *f.Offset:
-		parts = append(parts, fmt.Sprintf("%s at offsets %d to %d",
-			text.Count(f.Count, "record"), *f.Offset, *f.LastOffset))
-	case f.Offset != nil:
-		parts = append(parts, fmt.Sprintf("offset %d", *f.Offset))
-	case f.Count > 1:
-		parts = append(parts, text.Count(f.Count, "record"))
-	}
-
-	if len(parts) == 0 {
-		return ""
-	}
-	return strings.Join(parts, ", ") + ": "
 }

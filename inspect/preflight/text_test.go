@@ -40,6 +40,7 @@ func TestText(t *testing.T) {
 
 // TestJSON checks the stable JSON form of a report, and that it decodes without loss.
 func TestJSON(t *testing.T) {
+	// F1 was run by Kafka 4.4 with share.version 2, which Kafka 4.3 does not support.
 	report := checkAt(t, corpus.Load(t, "testdata", "directories"), "F1", "4.3")
 	encoded, err := json.MarshalIndent(report, "", "  ")
 	if err != nil {
@@ -98,6 +99,7 @@ func TestReportOfValidDirectory(t *testing.T) {
 // TestLines checks the summary lines that --kafka-version all prints. Each line shows the
 // first finding that determines the verdict, which need not be the first finding.
 func TestLines(t *testing.T) {
+	// Z1 was formatted by Kafka 4.4 and then run by Kafka 4.2.
 	directories := corpus.Load(t, "testdata", "directories")
 	var lines strings.Builder
 	for _, rel := range release.All() {
@@ -112,6 +114,7 @@ func TestLines(t *testing.T) {
 
 // Records with the same fault share a line, which shows their number and offsets.
 func TestFindingLocations(t *testing.T) {
+	dataVersion7 := strings.Replace(dynamicState, `"data_version":1`, `"data_version":7`, 1)
 	tests := []struct {
 		name  string
 		files files
@@ -154,7 +157,7 @@ func TestFindingLocations(t *testing.T) {
 		},
 		{
 			name:  "file without records",
-			files: files{quorumState: strings.Replace(dynamicState, `version":1`, `version":7`, 1)},
+			files: files{quorumState: dataVersion7},
 			want: "fatal quorum-state: the file has data_version 7, " +
 				"but Kafka 4.1 supports at most data_version 1",
 		},
@@ -181,25 +184,37 @@ func segmentWith(batches ...[]byte) string {
 
 // At most three files with the same use are named, and the others are counted.
 func TestLongFileListIsTruncated(t *testing.T) {
-	// All snapshots but the newest are ignored.
+	// snapshots returns count snapshots, which end at offsets 2, 3, and so on. All but the
+	// newest are ignored.
 	snapshots := func(count int64) files {
+		const firstEndOffset = 2
 		all := files{}
 		for i := range count {
-			all[snapshotPath(2+i)] = snapshotOf(metadataVersion(7))
+			all[snapshotPath(firstEndOffset+i)] = snapshotOf(metadataVersion(7))
 		}
 		return all
 	}
-	assertTextOmits(t, check(t, newDirectory(snapshots(4)), "4.4"), "... and")
-	assertTextContains(t, check(t, newDirectory(snapshots(5)), "4.4"), "ignored ... and 1 more a newer snapshot exists")
 
-	report := check(t, newDirectory(snapshots(7), batch(1, metadataVersion(7))), "4.4")
-	if len(report.Files) != 9 {
-		t.Errorf("files = %v, want 7 snapshots, a segment and meta.properties", report.Files)
-	}
-	assertTextContains(t, report,
-		"ignored __cluster_metadata-0/00000000000000000002-0000000001.checkpoint a newer snapshot exists",
-		"ignored __cluster_metadata-0/00000000000000000004-0000000001.checkpoint a newer snapshot exists "+
-			"ignored ... and 3 more a newer snapshot exists read __cluster_metadata-0/00000000000000000008")
+	t.Run("three ignored snapshots", func(t *testing.T) {
+		assertTextOmits(t, check(t, newDirectory(snapshots(4)), "4.4"), "... and")
+	})
+
+	t.Run("four ignored snapshots", func(t *testing.T) {
+		report := check(t, newDirectory(snapshots(5)), "4.4")
+		assertTextContains(t, report, "ignored ... and 1 more a newer snapshot exists")
+	})
+
+	t.Run("only the text is truncated", func(t *testing.T) {
+		const snapshotCount = 7
+		report := check(t, newDirectory(snapshots(snapshotCount), batch(1, metadataVersion(7))), "4.4")
+		if len(report.Files) != snapshotCount+2 {
+			t.Errorf("files = %v, want %d snapshots, a segment and meta.properties", report.Files, snapshotCount)
+		}
+		assertTextContains(t, report,
+			"ignored __cluster_metadata-0/00000000000000000002-0000000001.checkpoint a newer snapshot exists",
+			"ignored __cluster_metadata-0/00000000000000000004-0000000001.checkpoint a newer snapshot exists "+
+				"ignored ... and 3 more a newer snapshot exists read __cluster_metadata-0/00000000000000000008")
+	})
 }
 
 func TestLongDetailListIsTruncated(t *testing.T) {
