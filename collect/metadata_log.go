@@ -228,7 +228,7 @@ func (l *MetadataLog) verifyAndLoad(node *Node, log *metalog.Log) error {
 	l.State = &Metadata{state}
 	l.EndOffset = startup.End
 
-	corruptionIsFatal := startup.Stops != ""
+	corruptionIsFatal := startup.Failure != ""
 	l.addLoadProblems(node, report, corruptionIsFatal)
 	return nil
 }

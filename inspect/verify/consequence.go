@@ -13,23 +13,31 @@ import (
 type stage uint8
 
 const (
-	stageNone     stage = iota // Kafka ignores or repairs the problem
-	stageOpen                  // the node fails to start, regardless of other problems
-	stageRecovery              // the log is truncated at the problem
-	stageOverflow              // the node fails to start, unless the log is truncated earlier
-	stageRead                  // the node fails to start if it reads the batch
-	stageReplay                // the surrounding records may be inconsistent if they are replayed
+	// stageNone means that Kafka ignores or repairs the problem.
+	stageNone stage = iota
+	// stageOpen means that the node fails to start, regardless of other problems.
+	stageOpen
+	// stageRecovery means that log recovery truncates the log at the problem.
+	stageRecovery
+	// stageOverflow means that log recovery fails on an offset that is out of range for its
+	// segment, unless an earlier problem makes recovery truncate the log first.
+	stageOverflow
+	// stageRead means that the node fails to start if it has to read the affected batch.
+	stageRead
+	// stageReplay means that Kafka does not detect the problem itself, but records are
+	// missing or repeated, so the loaded metadata may be inconsistent.
+	stageReplay
 )
 
 // A consequence describes how Kafka handles a problem. For segments and snapshots, the
 // outcome also depends on the problem's location, which [Forecast] takes into account.
 type consequence struct {
 	stage stage
-	text  string // follows the word "Kafka"; if empty, defaultStageText applies
+	text  string // completes "At startup, Kafka ..."; if empty, defaultStageText applies
 }
 
-// describe returns the phrase that follows the word "Kafka" for a file that is verified
-// without its log.
+// describe returns a phrase that completes "At startup, Kafka ...". It does not take the
+// other files of the log into account.
 func (c consequence) describe() string {
 	if c.text != "" {
 		return c.text
@@ -86,7 +94,8 @@ var consequences = map[metalog.DamageKind]consequence{
 	},
 }
 
-// unreadableConsequences holds the consequence of an unreadable file, by kind of file.
+// unreadableConsequences holds the consequence of an unreadable file, by kind of file. An
+// unrecognized file has the zero consequence, because Kafka does not read it.
 var unreadableConsequences = [...]consequence{
 	metalog.Segment: {
 		stage: stageOpen,
@@ -124,7 +133,7 @@ const (
 	rebuildsIndex = "will rebuild the index"
 )
 
-// defaultStageText describes each stage for a file that is verified without its log.
+// defaultStageText holds the text for the stages whose consequences may omit their own.
 var defaultStageText = map[stage]string{
 	stageRecovery: "will truncate the log here and delete all later segments",
 	stageRead:     "will fail to start if this data is in the newest snapshot or in the log after that snapshot",
@@ -138,6 +147,7 @@ func consequenceOf(file metalog.Kind, kind metalog.DamageKind) consequence {
 	case kind == kindUnreadable || file == metalog.Other:
 		return unreadableConsequences[file]
 	case kind == metalog.BadOffset && file != metalog.Segment:
+		// Log recovery checks the offsets of batches only in segments.
 		return consequence{stage: stageNone, text: notDetected}
 	}
 	return consequences[kind]

@@ -76,7 +76,9 @@ func TestDamageIsReportedForTheRightFile(t *testing.T) {
 		reservedDirectory = "version=1\nnode.id=1\ncluster.id=x\ndirectory.id=AAAAAAAAAAAAAAAAAAAAAA\n"
 	)
 
-	// leader-epoch-checkpoint has a version, a count and one "EPOCH OFFSET" line per entry.
+	// The log has only epoch 1, its newest snapshot ends at offset 2110, and the log ends at
+	// offset 2114. leader-epoch-checkpoint has a version, a count and one "EPOCH OFFSET" line
+	// per entry.
 	tests := []damageTest{
 		{
 			name:     "segment deleted",
@@ -218,7 +220,8 @@ func TestFirstEpochMayStartAtOffsetCoveredBySnapshot(t *testing.T) {
 
 // deleteLogStart deletes all snapshots and all segments except the last.
 func deleteLogStart(files fstest.MapFS) {
-	delete(files, logDir+"/00000000000000001295.log")
+	const firstSegment = logDir + "/00000000000000001295.log"
+	delete(files, firstSegment)
 	delete(files, middleStem+".log")
 	for name := range files {
 		if strings.HasPrefix(name, logDir) && strings.HasSuffix(name, ".checkpoint") {

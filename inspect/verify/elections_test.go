@@ -10,26 +10,39 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
+// The logs in this file belong to a node that is the leader and the only voter.
+const (
+	nodeID      = 1
+	firstEpoch  = 1
+	secondEpoch = 2
+)
+
+// electedInSecondSegment returns a node whose first segment has a record at offset 0, and
+// whose second segment has the leader change of the same epoch.
+func electedInSecondSegment() *lab.Node {
+	const baseOffset = 1
+	segment := metalog.PartitionDir + "/" + metalog.SegmentName(baseOffset)
+	source := lab.NewNode(nodeID).StartAt(baseOffset).Elect(firstEpoch, nodeID, nodeID)
+
+	node := lab.NewNode(nodeID).Append(firstEpoch, &metadata.NoOpRecord{})
+	node.Extra[segment] = source.Files()[source.Dir()+"/"+segment].Data
+	return node
+}
+
+// electedInThirdChunk returns a node whose leader change is in the third of the chunks in
+// which a segment is read.
+func electedInThirdChunk() *lab.Node {
+	const chunkSize = 256 << 10
+	node := lab.NewNode(nodeID)
+	for node.Size() < 2*chunkSize+chunkSize/2 {
+		node.Append(firstEpoch, &metadata.NoOpRecord{})
+	}
+	return node.Elect(firstEpoch, nodeID, nodeID)
+}
+
 // Every epoch needs a LeaderChange record, but other records may precede it.
 func TestLeaderChangeMayBeAnywhereInItsEpoch(t *testing.T) {
-	const nodeID = 1 // the leader and the only voter
-	const firstEpoch, secondEpoch = 1, 2
 	noOp := &metadata.NoOpRecord{}
-
-	// The first segment has a record at offset 0, and the second has the leader change.
-	twoSegments := lab.NewNode(nodeID).Append(firstEpoch, noOp)
-	secondSegment := metalog.PartitionDir + "/" + metalog.SegmentName(1)
-	electedAtOffset1 := lab.NewNode(nodeID).StartAt(1).Elect(firstEpoch, nodeID, nodeID)
-	twoSegments.Extra[secondSegment] = electedAtOffset1.Files()["node1/"+secondSegment].Data
-
-	// A file is read in chunks. This log has its leader change in the third chunk.
-	const chunkSize = 256 << 10
-	severalChunks := lab.NewNode(nodeID)
-	for severalChunks.Size() < 2*chunkSize+chunkSize/2 {
-		severalChunks.Append(firstEpoch, noOp)
-	}
-	severalChunks.Elect(firstEpoch, nodeID, nodeID)
-
 	missing := []metalog.DamageKind{"no-leader-change"}
 	tests := []struct {
 		name string
@@ -52,12 +65,12 @@ func TestLeaderChangeMayBeAnywhereInItsEpoch(t *testing.T) {
 		},
 		{
 			name: "in the next segment",
-			node: twoSegments,
+			node: electedInSecondSegment(),
 			want: nil,
 		},
 		{
 			name: "in a later chunk",
-			node: severalChunks,
+			node: electedInThirdChunk(),
 			want: nil,
 		},
 		{

@@ -22,7 +22,8 @@ const (
 // An OptionalInt is an optional size, position or offset. It is -1 if absent or unknown.
 type OptionalInt int64
 
-// unknown stands for a size, position or offset that is absent or cannot be determined.
+// unknown stands for a size, position or offset that is absent or cannot be determined. It is
+// untyped, because it is used both as an OptionalInt and as an int64.
 const unknown = -1
 
 // IsZero reports whether n is absent, so that the omitzero option omits it from JSON.
@@ -60,9 +61,10 @@ type Problem struct {
 	Message string `json:"message"`
 	Lost    string `json:"lost,omitempty"` // the data that can no longer be read, if any
 
-	// Kafka completes the sentence "At startup, Kafka ...". Effect rates that outcome,
-	// and is set by [Forecast].
-	Kafka  string `json:"consequence,omitempty"`
+	// Kafka describes what happens at startup. It completes the sentence "At startup,
+	// Kafka ...", as in "will rebuild the index".
+	Kafka string `json:"consequence,omitempty"`
+	// Effect is the severity of that outcome. It is valid only after [Forecast].
 	Effect Effect `json:"-"`
 
 	consequence // how Kafka handles the problem, regardless of the other files
@@ -92,12 +94,13 @@ func describeLoss(d *metalog.Damage) string {
 		return "" // these kinds of damage leave all records readable
 	}
 
+	hasFirstOffset := d.FirstOffset >= 0
 	switch {
 	case d.Intact:
 		return ""
-	case d.FirstOffset >= 0 && d.LastOffset >= d.FirstOffset:
+	case hasFirstOffset && d.LastOffset >= d.FirstOffset:
 		return formatOffsets(d.FirstOffset, d.LastOffset)
-	case d.FirstOffset >= 0:
+	case hasFirstOffset:
 		return fmt.Sprintf("an unknown number of records starting at offset %d", d.FirstOffset)
 	default:
 		return fmt.Sprintf("any records in these %d bytes", d.Length)
@@ -148,8 +151,9 @@ func (f *File) addNote(format string, args ...any) {
 	f.Notes = append(f.Notes, fmt.Sprintf(format, args...))
 }
 
-// add marks f as damaged by p and returns p. It sets p.Kafka to what can be predicted
-// from this file alone; [Forecast] refines that prediction.
+// add marks f as damaged by p and returns p, which the caller may still amend. Unless p has
+// a consequence, add assigns the default for its kind. It sets p.Kafka to what can be
+// predicted from this file alone; [Forecast] refines that prediction.
 func (f *File) add(p *Problem) *Problem {
 	if p.consequence == (consequence{}) {
 		p.consequence = consequenceOf(f.Kind, p.Kind)

@@ -25,24 +25,37 @@ type index struct {
 // An indexSet holds the existing indexes of one segment.
 type indexSet []*index
 
-// openIndex reads the index with the given base name. The result contains that index, or
-// is empty if the file does not exist. A read error becomes a problem of the index.
-func (v *verifier) openIndex(base string) indexSet {
+// openIndexes reads the indexes with the given base names, and omits those that do not exist.
+func (v *verifier) openIndexes(bases ...string) indexSet {
+	var indexes indexSet
+	for _, base := range bases {
+		if idx := v.openIndex(base); idx != nil {
+			indexes = append(indexes, idx)
+		}
+	}
+	return indexes
+}
+
+// openIndex reads the index with the given base name, or returns nil if the file does not
+// exist. Any other error becomes a problem of the index.
+func (v *verifier) openIndex(base string) *index {
 	name := metalog.ParseName(base)
+	idx := &index{File: newFile(v.log.Path(base), name.Kind, unknown), baseOffset: name.Offset}
+
 	f, err := v.log.Open(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-
-	idx := &index{File: newFile(v.log.Path(base), name.Kind, unknown), baseOffset: name.Offset}
-	if err == nil {
-		defer f.Close()
-		err = idx.load(f)
-	}
 	if err != nil {
 		idx.addProblem(kindUnreadable, "%v", err)
+		return idx
 	}
-	return indexSet{idx}
+	defer f.Close()
+
+	if err := idx.load(f); err != nil {
+		idx.addProblem(kindUnreadable, "%v", err)
+	}
+	return idx
 }
 
 // addIndexes runs [index.checkOrder] on each index and adds it to the results.
@@ -76,22 +89,25 @@ func (idx *index) load(f *metalog.File) error {
 		return err
 	}
 
-	// Kafka preallocates an index with zeros. The last entry may also end in zeros, so
-	// the used length is rounded up to a multiple of the entry size.
 	entrySize := idx.Kind.EntrySize()
-	withoutPadding := len(bytes.TrimRight(idx.data, "\x00"))
-	entryCount := (withoutPadding + entrySize - 1) / entrySize
-	used := min(entryCount*entrySize, len(idx.data))
-
-	partial := used % entrySize
-	idx.data = idx.data[:used-partial]
-	if partial != 0 {
-		return fmt.Errorf("the last entry is truncated (%d of %d bytes)", partial, entrySize)
+	used := trimPadding(idx.data, entrySize)
+	partialSize := len(used) % entrySize
+	idx.data = used[:len(used)-partialSize]
+	if partialSize != 0 {
+		return fmt.Errorf("the last entry is truncated (%d of %d bytes)", partialSize, entrySize)
 	}
 	return nil
 }
 
-func (idx *index) len() int { return len(idx.data) / idx.Kind.EntrySize() }
+// trimPadding removes the zeros with which Kafka preallocates an index. It keeps trailing
+// zeros that belong to the last entry.
+func trimPadding(data []byte, entrySize int) []byte {
+	nonzeroSize := len(bytes.TrimRight(data, "\x00"))
+	startedEntries := (nonzeroSize + entrySize - 1) / entrySize // rounded up
+	return data[:min(startedEntries*entrySize, len(data))]
+}
+
+func (idx *index) entryCount() int { return len(idx.data) / idx.Kind.EntrySize() }
 
 func (idx *index) entry(i int) metalog.IndexEntry {
 	return idx.Kind.Entry(idx.data[i*idx.Kind.EntrySize():], idx.baseOffset)
@@ -107,8 +123,8 @@ func (idx *index) entryDamage(i int, format string, args ...any) *metalog.Damage
 		Length:      int64(size),
 		FirstOffset: offset,
 		LastOffset:  offset,
-		Intact:      true,
-		Err:         fmt.Errorf("entry %d: "+format, append([]any{i}, args...)...),
+		Intact:      true, // the records themselves remain readable
+		Err:         fmt.Errorf("entry %d: %s", i, fmt.Sprintf(format, args...)),
 	}
 }
 
@@ -120,7 +136,8 @@ func (idx *index) addDamage(d *metalog.Damage) {
 }
 
 // newBatchCheck returns a function that compares a batch with the index entries that
-// point into it. The function must receive batches in file order, but may miss some.
+// point into it. The function returns the first mismatch, or nil. It must be called in
+// file order, but need not be called for every batch.
 func (s indexSet) newBatchCheck() func(*metalog.Batch) *metalog.Damage {
 	cursors := make([]int, len(s)) // the next entry of each index
 	return func(b *metalog.Batch) *metalog.Damage {
@@ -138,10 +155,10 @@ func (s indexSet) newBatchCheck() func(*metalog.Batch) *metalog.Damage {
 // checkBatch compares b with the entries that point into it, starting at entry first. It
 // stops at the first mismatch, and returns the entry at which to continue with the next batch.
 func (idx *index) checkBatch(first int, b *metalog.Batch) (next int, damage *metalog.Damage) {
-	for i := first; i < idx.len(); i++ {
+	for i := first; i < idx.entryCount(); i++ {
 		target, start, end := idx.locate(i, b)
 		if target >= end {
-			return i, nil
+			return i, nil // the entry belongs to a later batch
 		}
 		if target < start {
 			continue // the entry belongs to an earlier batch
@@ -150,7 +167,7 @@ func (idx *index) checkBatch(first int, b *metalog.Batch) (next int, damage *met
 			return i, mismatch
 		}
 	}
-	return idx.len(), nil
+	return idx.entryCount(), nil
 }
 
 // locate returns the target of entry i and the half-open range that b covers. These are
@@ -184,30 +201,52 @@ func (idx *index) compareEntry(i int, b *metalog.Batch) *metalog.Damage {
 	return nil
 }
 
-// checkOrder checks that the entries ascend and stay within the segment. endOffset is the
-// offset after the segment's last record, or -1 if unknown.
+// checkOrder checks that the entries ascend and stay within the segment. It reports at most
+// one problem per entry. endOffset is the offset after the segment's last record, or negative
+// if unknown.
 func (idx *index) checkOrder(segmentSize, endOffset int64) {
-	report := func(i int, format string, args ...any) {
-		idx.addDamage(idx.entryDamage(i, format, args...))
-	}
-	hasPositions := idx.Kind == metalog.OffsetIndex
-
-	var last metalog.IndexEntry
-	for i := range idx.len() {
-		e := idx.entry(i)
-		isPastEnd := endOffset >= 0 && e.Offset >= endOffset
-		switch {
-		case e.Offset < idx.baseOffset || isPastEnd:
-			report(i, "offset %d is outside the segment", e.Offset)
-		case hasPositions && e.Position >= segmentSize:
-			report(i, "position %d is outside the segment (%d bytes)", e.Position, segmentSize)
-		case i > 0 && e.Offset < last.Offset:
-			report(i, "offset %d is out of order (the previous entry has offset %d)", e.Offset, last.Offset)
-		case i > 0 && hasPositions && e.Position <= last.Position:
-			report(i, "position %d is out of order (the previous entry has position %d)", e.Position, last.Position)
-		case e.Timestamp < last.Timestamp:
-			report(i, "timestamp %d is out of order (the previous entry has timestamp %d)", e.Timestamp, last.Timestamp)
+	for i := range idx.entryCount() {
+		if damage := idx.boundsDamage(i, segmentSize, endOffset); damage != nil {
+			idx.addDamage(damage)
+		} else if damage := idx.orderDamage(i); damage != nil {
+			idx.addDamage(damage)
 		}
-		last = e
 	}
+}
+
+// boundsDamage returns damage if entry i points outside the segment.
+func (idx *index) boundsDamage(i int, segmentSize, endOffset int64) *metalog.Damage {
+	e := idx.entry(i)
+	isPastEnd := endOffset >= 0 && e.Offset >= endOffset
+	if e.Offset < idx.baseOffset || isPastEnd {
+		return idx.entryDamage(i, "offset %d is outside the segment", e.Offset)
+	}
+	if idx.Kind == metalog.OffsetIndex && e.Position >= segmentSize {
+		return idx.entryDamage(i, "position %d is outside the segment (%d bytes)", e.Position, segmentSize)
+	}
+	return nil
+}
+
+// orderDamage returns damage if entry i belongs before the previous entry. For the first
+// entry, it checks only that the timestamp is not negative.
+func (idx *index) orderDamage(i int) *metalog.Damage {
+	e := idx.entry(i)
+	var previous metalog.IndexEntry
+	if i > 0 {
+		previous = idx.entry(i - 1)
+		if e.Offset < previous.Offset {
+			return idx.entryDamage(i, "offset %d is out of order (the previous entry has offset %d)",
+				e.Offset, previous.Offset)
+		}
+		if idx.Kind == metalog.OffsetIndex && e.Position <= previous.Position {
+			return idx.entryDamage(i, "position %d is out of order (the previous entry has position %d)",
+				e.Position, previous.Position)
+		}
+	}
+
+	if e.Timestamp < previous.Timestamp {
+		return idx.entryDamage(i, "timestamp %d is out of order (the previous entry has timestamp %d)",
+			e.Timestamp, previous.Timestamp)
+	}
+	return nil
 }

@@ -22,7 +22,7 @@ func (v *verifier) checkMissingSegments() {
 		return
 	}
 
-	end := max(v.endOffset, 0)
+	end := max(v.endOffset, 0) // 0 if the end offset is unknown
 	if snapshot, ok := v.log.SnapshotBefore(metalog.End); ok {
 		end = max(end, snapshot.Offset)
 	}
@@ -71,18 +71,32 @@ type missingSegment struct {
 	knownEnd   int64  // the highest end offset that the log is known to have had, or 0
 }
 
-// findMissingSegment looks for evidence that the log once continued after end.
+// findMissingSegment looks for evidence that the log once continued after end, which is the
+// offset after the last record of the log and its snapshots. It tries the most specific
+// evidence first: an index identifies the segment, and a producer snapshot its end.
 func (v *verifier) findMissingSegment(end int64) (missingSegment, bool) {
 	producerState := v.newestProducerStateAfter(end)
 	missing := missingSegment{baseOffset: end, knownEnd: producerState.Offset}
+
 	if index, ok := v.orphanedIndex(); ok {
 		missing.baseOffset = index.Offset
 		missing.evidence = fmt.Sprintf("its index %s still exists", index.Base)
-	} else if producerState.Offset > end && !v.hasDamagedSegment() {
+		return missing, true
+	}
+	if missing.knownEnd > end && !v.hasDamagedSegment() {
 		missing.evidence = fmt.Sprintf("%s shows that the log reached offset %d",
-			producerState.Base, producerState.Offset-1)
-	} else {
-		missing.evidence = v.evidenceOfEarlierLog(end)
+			producerState.Base, missing.knownEnd-1)
+		return missing, true
+	}
+	if len(v.log.Segments) > 0 {
+		return missingSegment{}, false
+	}
+
+	// Kafka creates a segment when it first starts and always keeps at least one, so any
+	// sign that Kafka has run on the directory is evidence.
+	missing.evidence = v.evidenceInEpochCheckpoint()
+	if missing.evidence == "" {
+		missing.evidence = v.evidenceInLogDirectory(end)
 	}
 	return missing, missing.evidence != ""
 }
@@ -151,32 +165,37 @@ func (v *verifier) isAbsent(base string) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// evidenceOfEarlierLog describes the evidence that Kafka has run on a directory that now
-// has no segments, or returns "" if there is none. Kafka creates a segment when it first
-// starts, and always keeps at least one.
-//
-// snapshotEnd is the end offset of the newest snapshot, or 0 if there is no snapshot.
-// Errors are ignored, because other checks report unreadable files.
-func (v *verifier) evidenceOfEarlierLog(snapshotEnd int64) string {
-	if len(v.log.Segments) > 0 {
+// evidenceInEpochCheckpoint describes the last entry of leader-epoch-checkpoint, or returns ""
+// if there is none. It ignores errors, because other checks report unreadable files.
+func (v *verifier) evidenceInEpochCheckpoint() string {
+	data, err := v.log.ReadFile("leader-epoch-checkpoint")
+	if err != nil {
+		return ""
+	}
+	epochs, err := metalog.ParseEpochs(data)
+	if err != nil || len(epochs) == 0 {
 		return ""
 	}
 
-	if data, err := v.log.ReadFile("leader-epoch-checkpoint"); err == nil {
-		if epochs, err := metalog.ParseEpochs(data); err == nil && len(epochs) > 0 {
-			last := epochs[len(epochs)-1]
-			return fmt.Sprintf("leader-epoch-checkpoint shows that epoch %d began at offset %d",
-				last.Epoch, last.Offset)
-		}
-	}
+	last := epochs[len(epochs)-1]
+	return fmt.Sprintf("leader-epoch-checkpoint shows that epoch %d began at offset %d", last.Epoch, last.Offset)
+}
 
-	// A backup or a restored directory may have a quorum-state file and no segments, so the
-	// remaining evidence counts only if a broker has used the log directory. Without a
-	// metadata log directory, the node may keep its metadata log in another log directory.
+// evidenceInLogDirectory describes the signs that Kafka has run on a log directory that
+// now has no segments, or returns "" if there are none. snapshotEnd is the end offset
+// of the newest snapshot, or 0 if there is no snapshot.
+func (v *verifier) evidenceInLogDirectory(snapshotEnd int64) string {
 	dir := v.log.LogDir()
 	_, err := v.log.Stat(dir.FileName("recovery-point-offset-checkpoint"))
-	usedByBroker := err == nil
-	if snapshotEnd > 0 || !dir.Nested || !usedByBroker {
+	isUsedByBroker := err == nil
+
+	// A backup or a restored directory may have a snapshot and quorum-state but no segments,
+	// so the signs count only without a snapshot, in a directory that a broker has used.
+	if snapshotEnd > 0 || !isUsedByBroker {
+		return ""
+	}
+	// Without a metadata partition, the node may keep its metadata log in another directory.
+	if !dir.Nested {
 		return ""
 	}
 

@@ -25,6 +25,12 @@ func TestMissingSegmentIsReportedOnlyIfRecordsAreLost(t *testing.T) {
 	original[dir] = &fstest.MapFile{Mode: fs.ModeDir}
 	original["node/recovery-point-offset-checkpoint"] = &fstest.MapFile{}
 
+	// The directory has files like these:
+	//
+	//	00000000000000011277.log, .index, .timeindex  a segment and its indexes
+	//	00000000000000011277.snapshot                 a producer snapshot
+	//	OFFSET-EPOCH.checkpoint                       a metadata snapshot
+	//	leader-epoch-checkpoint, quorum-state
 	tests := []struct {
 		name        string
 		deleted     string // regular expression for the base names of the files to delete

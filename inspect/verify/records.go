@@ -37,6 +37,8 @@ func (v *verifier) checkRecords(f *metalog.File, indexes indexSet) (*File, error
 	if summary.Size == 0 {
 		result.addNote("the file is empty")
 	}
+
+	// An incomplete last batch is not damage, but must not hide damage before it.
 	if tail := summary.Tail; tail != nil {
 		if result.Verdict == Valid {
 			result.Verdict = Unfinished
@@ -55,7 +57,8 @@ func (v *verifier) checkRecords(f *metalog.File, indexes indexSet) (*File, error
 func summarizedFile(f *metalog.File, summary *listing.Summary) *File {
 	result := newFile(f.Path, f.Name.Kind, summary.Size)
 	result.Summary = summary
-	if summary.FirstOffset >= 0 {
+	hasRecords := summary.FirstOffset >= 0
+	if hasRecords {
 		result.Contents = &Contents{
 			FirstOffset: summary.FirstOffset,
 			LastOffset:  OptionalInt(summary.NextOffset - 1),
@@ -105,7 +108,8 @@ func unknownRecordProblem(summary *listing.Summary) *Problem {
 
 // recoveryConsequence returns how Kafka's log recovery handles damage in a segment: it
 // truncates the log, or fails on an offset that the segment cannot contain. The result
-// is zero if recovery does not detect the damage.
+// is zero if recovery does not detect the damage, so that [File.add] applies the default
+// consequence for the kind of damage.
 func recoveryConsequence(segment *metalog.File, d *metalog.Damage) consequence {
 	if d.Truncates() {
 		return consequence{stage: stageRecovery}
@@ -116,32 +120,39 @@ func recoveryConsequence(segment *metalog.File, d *metalog.Damage) consequence {
 	}
 
 	// Without a readable header, there is no offset that could be out of range.
-	var data [record.HeaderSize]byte
-	if _, err := segment.ReadAt(data[:], d.Position); err != nil {
+	var header [record.HeaderSize]byte
+	if _, err := segment.ReadAt(header[:], d.Position); err != nil {
 		return consequence{}
 	}
-	batch, err := record.ParseHeader(data[:])
+	batch, err := record.ParseHeader(header[:])
 	if err != nil {
 		return consequence{}
 	}
 
-	// Indexes store an offset as its 32-bit distance from the segment's base offset.
-	relativeOffset := batch.LastOffset() - segment.Name.Offset
-	isInRange := relativeOffset >= 0 && relativeOffset <= math.MaxInt32
-
-	// Kafka moves an overflowing last batch to a new segment (LogLoader.retryOnOffsetOverflow).
-	size, _ := segment.Size() //nolint:errcheck // the size has been read before
-	isLastBatch := segment.Active && d.Position+record.LogOverhead+int64(batch.Length) == size
-	isMovedToNewSegment := isLastBatch && relativeOffset > math.MaxInt32
-	if isInRange || isMovedToNewSegment {
+	batchEnd := d.Position + record.LogOverhead + int64(batch.Length)
+	if recoveryAcceptsOffset(segment, batch.LastOffset(), batchEnd) {
 		return consequence{}
 	}
-
 	return consequence{
 		stage: stageOverflow,
 		text: fmt.Sprintf("will fail to start: offset %d is out of range for this segment (LogSegment.recover)",
 			batch.LastOffset()),
 	}
+}
+
+// recoveryAcceptsOffset reports whether log recovery succeeds if segment has a batch that
+// ends with lastOffset. batchEnd is the byte position after that batch.
+func recoveryAcceptsOffset(segment *metalog.File, lastOffset, batchEnd int64) bool {
+	size, _ := segment.Size() //nolint:errcheck // the size has been read before
+	isLastBatch := segment.Active && batchEnd == size
+
+	// Indexes store an offset as its 32-bit distance from the segment's base offset.
+	relativeOffset := lastOffset - segment.Name.Offset
+	if relativeOffset > math.MaxInt32 {
+		// Kafka moves an overflowing last batch to a new segment (LogLoader.retryOnOffsetOverflow).
+		return isLastBatch
+	}
+	return relativeOffset >= 0
 }
 
 // checkHeaderAndFooter checks that a snapshot begins with its only header record and ends

@@ -14,8 +14,8 @@ import (
 type Replay struct {
 	// Log is the directory of the log, as shown to the user.
 	Log string `json:"directory"`
-	// Partition is the number of partitions at the end of the log.
-	Partition int `json:"partitionCount"`
+	// PartitionCount is the number of partitions at the end of the log.
+	PartitionCount int `json:"partitionCount"`
 	// Snapshots holds the comparison of each snapshot with the replayed state.
 	Snapshots []image.CheckedSnapshot `json:"comparisons"`
 	// Problems lists the records and snapshots that contradict the replayed state.
@@ -40,7 +40,7 @@ func (r *Report) Replay(log *metalog.Log) error {
 		snapshot.Changes = image.Masked(snapshot.Changes, showSecrets)
 		result.Snapshots = append(result.Snapshots, snapshot)
 	}
-	result.Partition = state.Topics.Partitions()
+	result.PartitionCount = state.Topics.Partitions()
 	r.Replays = append(r.Replays, result)
 	return nil
 }
@@ -63,7 +63,7 @@ func (r *Replay) writeText(out io.Writer) {
 	}
 
 	fmt.Fprintf(out, "%s: replayed the metadata of %s and found %s\n",
-		r.Log, text.Count(r.Partition, "partition"), text.Count(inconsistent, "inconsistent record"))
+		r.Log, text.Count(r.PartitionCount, "partition"), text.Count(inconsistent, "inconsistent record"))
 	fmt.Fprintf(out, "  snapshots: %d found, %d could be compared with the replayed log, %d did not match\n",
 		len(r.Snapshots), compared, mismatched)
 

@@ -54,8 +54,8 @@ func (r *Report) Text(quiet bool) string {
 	}
 
 	for _, startUp := range r.StartUps {
-		if startUp.Stops != "" {
-			fmt.Fprintf(&b, "%s: Kafka will fail to start\n  cause: %s\n", startUp.Log, startUp.Stops)
+		if startUp.Failure != "" {
+			fmt.Fprintf(&b, "%s: Kafka will fail to start\n  cause: %s\n", startUp.Log, startUp.Failure)
 		} else {
 			fmt.Fprintf(&b, "%s: Kafka %v\n", startUp.Log, startUp)
 		}

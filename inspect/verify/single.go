@@ -19,7 +19,8 @@ func SingleFile(fsys fs.FS, name, displayPath string) (*Report, error) {
 	}
 
 	// Indexes and state files are read through the log that contains them.
-	displayDir := strings.TrimSuffix(strings.TrimSuffix(displayPath, parsed.Base), "/")
+	displayPrefix := strings.TrimSuffix(displayPath, parsed.Base)
+	displayDir := strings.TrimSuffix(displayPrefix, "/")
 	log, err := metalog.OpenLog(fsys, path.Dir(name), displayDir)
 	if err != nil {
 		return nil, err
@@ -28,10 +29,10 @@ func SingleFile(fsys fs.FS, name, displayPath string) (*Report, error) {
 	v := newVerifier(log)
 	if isStateFile(parsed.Kind) {
 		v.checkStateFile(parsed.Base, parsed.Kind)
-	} else {
-		err = v.checkSingleIndex(parsed)
+	} else if err := v.checkSingleIndex(parsed); err != nil {
+		return nil, err
 	}
-	return NewReport(v.files...), err
+	return NewReport(v.files...), nil
 }
 
 // singleRecordFile implements [SingleFile] for a file that contains record batches.
@@ -52,7 +53,7 @@ func singleRecordFile(fsys fs.FS, name, displayPath string) (*Report, error) {
 // checkSingleIndex verifies an index against its segment, and leaves the segment out of
 // the report.
 func (v *verifier) checkSingleIndex(name metalog.Name) error {
-	indexes := v.openIndex(name.Base)
+	indexes := v.openIndexes(name.Base)
 
 	segmentName := strings.TrimSuffix(name.Base, path.Ext(name.Base)) + ".log"
 	f, err := v.log.Open(metalog.ParseName(segmentName))

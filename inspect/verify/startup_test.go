@@ -25,7 +25,7 @@ func TestForecast(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			starts := forecast.Stops == ""
+			starts := forecast.Failure == ""
 			if starts != observed.Starts {
 				t.Fatalf("got forecast %q, want starts = %t", forecast, observed.Starts)
 			}

@@ -53,7 +53,10 @@ func (*verifier) checkMetaProperties(f *File, data []byte) error {
 		f.addProblem(kindIdentity, "directory.id %s is a reserved value and cannot identify a log directory",
 			p.DirectoryID)
 	}
-	if _, err := clusterid.Parse(p.ClusterID); err != nil && !p.NoClusterID {
+	if p.NoClusterID {
+		return nil
+	}
+	if _, err := clusterid.Parse(p.ClusterID); err != nil {
 		f.addNote("cluster.id %q is not a UUID; Kafka 3.7 and later accept any string", p.ClusterID)
 	}
 	return nil
@@ -89,7 +92,7 @@ func (v *verifier) checkEpochCheckpoint(f *File, data []byte) error {
 		}
 	}
 
-	hasStartOffset := v.startOffset >= 0
+	hasStartOffset := v.startOffset != unknown
 	if hasStartOffset && !v.log.IsTopic {
 		v.compareEpochs(f, entries)
 	}
@@ -125,7 +128,7 @@ func (v *verifier) checkEpochsAreListed(f *File, entries []metalog.EpochStart, l
 			continue
 		}
 
-		// For the epoch that contains the log start offset, any offset up to there is valid.
+		// The epoch that contains logStart may be listed with any offset up to logStart.
 		offset, isListed := listedOffsets[e.Epoch]
 		bothPrecedeLogStart := e.Offset <= logStart && offset <= logStart
 		isValid := offset == e.Offset || bothPrecedeLogStart

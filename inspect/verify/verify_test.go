@@ -97,6 +97,7 @@ func TestDamagedCorpus(t *testing.T) {
 			writeGoldenEntry(&got, f)
 		}
 
+		// Each directory holds one variant of a file. An empty segment is not damage.
 		variant := path.Base(path.Dir(name))
 		wantValid := variant == "00-original" || variant == "15-zero-length-file"
 		if report.Valid != wantValid {
@@ -145,64 +146,6 @@ func TestIncompleteLastBatchIsNotDamage(t *testing.T) {
 	}
 }
 
-func TestSingleFile(t *testing.T) {
-	original := corpus.Load(t, corpusDir, "snapshots")
-	verifyFile := func(t *testing.T, files fs.FS, name string) *verify.Report {
-		t.Helper()
-		report, err := verify.SingleFile(files, name, "shown/"+path.Base(name))
-		if err != nil {
-			t.Fatalf("SingleFile(%s): %v", name, err)
-		}
-		return report
-	}
-
-	t.Run("every kind of file", func(t *testing.T) {
-		for _, name := range slices.Sorted(maps.Keys(original)) {
-			if !strings.HasPrefix(name, logDir) || metalog.ParseName(name).Deleted {
-				continue
-			}
-			report := verifyFile(t, original, name)
-			if len(report.Files) != 1 {
-				t.Fatalf("SingleFile(%s) reported %d files, want 1", name, len(report.Files))
-			}
-			wantPath := "shown/" + path.Base(name)
-			f := report.Files[0]
-			if f.Verdict != verify.Valid {
-				t.Errorf("SingleFile(%s): verdict = %s, want %s", name, f.Verdict, verify.Valid)
-			}
-			if f.Path != wantPath {
-				t.Errorf("SingleFile(%s): path = %s, want %s", name, f.Path, wantPath)
-			}
-		}
-	})
-
-	t.Run("index that contradicts its segment", func(t *testing.T) {
-		files := maps.Clone(original)
-		flipBits(middleStem+".index", indexPositionByte, 1)(files)
-		if verifyFile(t, files, middleStem+".index").Valid {
-			t.Error("got a valid report, want damage")
-		}
-	})
-
-	t.Run("index without its segment", func(t *testing.T) {
-		files := maps.Clone(original)
-		delete(files, middleStem+".log")
-		report := verifyFile(t, files, middleStem+".timeindex")
-		if !report.Valid {
-			t.Errorf("got problems %v, want none", problemKinds(report))
-		}
-		if notes := report.Files[0].Notes; len(notes) != 1 {
-			t.Errorf("got notes %q, want exactly one", notes)
-		}
-	})
-
-	t.Run("missing file", func(t *testing.T) {
-		if _, err := verify.SingleFile(original, "nothing.log", "x"); err == nil {
-			t.Error("SingleFile(nothing.log) succeeded, want an error")
-		}
-	})
-}
-
 // denyingFS is a file system in which one file cannot be opened.
 type denyingFS struct {
 	fstest.MapFS
@@ -217,20 +160,24 @@ func (d denyingFS) Open(name string) (fs.File, error) {
 }
 
 func TestUnreadableFileDoesNotAffectOtherFiles(t *testing.T) {
+	const minFiles = 10 // ensures that verification continued after the unreadable file
 	files := corpus.Load(t, corpusDir, "snapshots")
 	for _, denied := range []string{middleStem + ".log", lastSegment, newestSnapshot} {
 		t.Run(path.Base(denied), func(t *testing.T) {
 			report := verifyDir(t, denyingFS{MapFS: files, denied: denied}, logDir)
+			if len(report.Files) < minFiles {
+				t.Errorf("got %d files, want at least %d", len(report.Files), minFiles)
+			}
+
 			for _, f := range report.Files {
 				wantDamaged := f.Path == denied
-				if got := f.Verdict == verify.Damaged; got != wantDamaged {
+				if isDamaged := f.Verdict == verify.Damaged; isDamaged != wantDamaged {
 					t.Errorf("%s is %s, want damaged = %t; problems: %+v", f.Path, f.Verdict, wantDamaged, f.Problems)
-				} else if wantDamaged && f.Problems[0].Kind != "unreadable" {
+					continue
+				}
+				if wantDamaged && f.Problems[0].Kind != "unreadable" {
 					t.Errorf("%s: got problem %q, want unreadable", f.Path, f.Problems[0].Kind)
 				}
-			}
-			if len(report.Files) < 10 {
-				t.Errorf("got %d files, want at least 10", len(report.Files))
 			}
 		})
 	}

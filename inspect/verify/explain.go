@@ -1,0 +1,98 @@
+// This file describes what each problem means for a startup that has been simulated.
+
+package verify
+
+import (
+	"fmt"
+
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// explain sets p.Kafka and p.Effect from the outcome of the simulation. p is a problem of f.
+func (s *StartUp) explain(f *File, p *Problem) {
+	p.Kafka = p.text
+	p.Effect = Harmless
+
+	isInLog := f.Kind == metalog.Segment || f.Kind == metalog.Snapshot
+	switch {
+	case p.stage == stageOpen:
+		p.Effect = Stops
+	case p.Kind == MissingSegment:
+		s.explainMissingSegment(p)
+	case p.stage == stageNone || !isInLog:
+		// The outcome does not depend on the other files, so the text of p stands.
+	case s.causesTruncation(f, p):
+		s.explainTruncation(p)
+	case s.isTruncatedAway(f, p):
+		p.Kafka = fmt.Sprintf("will discard this data, because another problem makes Kafka truncate the log at "+
+			"offset %d", s.truncateAt)
+	case s.precedesLoadedSnapshot(f, p):
+		p.Kafka = "will skip this data because it loads the newer snapshot " + s.snapshot.Base
+	case s.Failure != "":
+		p.Kafka = "will fail to start: " + s.Failure
+		p.Effect = Stops
+	default:
+		p.Kafka = "will not detect the problem and may load incorrect metadata"
+		p.Effect = Loses
+	}
+}
+
+// causesTruncation reports whether p is the problem at which recovery truncates the log.
+func (s *StartUp) causesTruncation(f *File, p *Problem) bool {
+	if f.Kind != metalog.Segment || p.stage != stageRecovery {
+		return false
+	}
+	return int64(p.FirstOffset) == s.truncateAt
+}
+
+// isTruncatedAway reports whether p is in a part of the log that a truncation removes.
+func (s *StartUp) isTruncatedAway(f *File, p *Problem) bool {
+	if f.Kind != metalog.Segment || !s.truncatesLog() {
+		return false
+	}
+	return s.discardsLog || int64(p.FirstOffset) >= s.truncateAt
+}
+
+// precedesLoadedSnapshot reports whether p is in data that the loaded snapshot supersedes.
+// f must be a segment or a snapshot.
+func (s *StartUp) precedesLoadedSnapshot(f *File, p *Problem) bool {
+	if f.Kind == metalog.Segment {
+		return int64(p.LastOffset) < s.snapshot.Offset
+	}
+	return f.Summary != nil && f.Summary.Name != s.snapshot
+}
+
+// explainMissingSegment describes how Kafka starts without the newest segments. This was
+// observed on 4.1.2 without a snapshot, and on 4.3.1 with one.
+func (s *StartUp) explainMissingSegment(p *Problem) {
+	p.Effect = Loses
+	switch {
+	case s.Failure != "":
+		p.Kafka = "will fail to start: " + s.Failure
+	case s.End == 0:
+		p.Kafka = "will start with an empty metadata log; unless another controller has the records, " +
+			"all topics are lost and brokers mark their partitions as stray"
+	default:
+		p.Kafka = fmt.Sprintf(
+			"will resume at offset %d; later metadata changes are lost unless another controller has them", s.End)
+	}
+}
+
+// explainTruncation describes the problem at which recovery truncates the log.
+func (s *StartUp) explainTruncation(p *Problem) {
+	if s.discardsLog {
+		p.Kafka = fmt.Sprintf(
+			"will truncate the log at offset %d, then discard the log because the newest snapshot is ahead, "+
+				"and resume at offset %d", s.truncateAt, s.End)
+	} else {
+		p.Kafka = fmt.Sprintf("will truncate the log at offset %d and delete all later segments", s.truncateAt)
+	}
+
+	if !s.removesRecords() {
+		p.Kafka += "; no other records will be lost"
+		return
+	}
+	p.Effect = Loses
+	p.Kafka += fmt.Sprintf("; %s on this node, which will fetch them again if the quorum leader has them",
+		s.describeLoss())
+}

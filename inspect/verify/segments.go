@@ -1,0 +1,86 @@
+// This file checks that the segments of a log form a contiguous range of offsets.
+
+package verify
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// checkSegments verifies the segments in log order.
+func (v *verifier) checkSegments() {
+	for i, name := range v.log.Segments {
+		isFirst := i == 0
+		v.checkSegment(name, isFirst)
+	}
+}
+
+// checkSegment verifies a segment and its indexes, and that its offsets and epochs continue
+// those of the previous segment. It advances v.endOffset to the end of the segment.
+func (v *verifier) checkSegment(name metalog.Name, isFirst bool) {
+	stem := strings.TrimSuffix(name.Base, ".log")
+	indexes := v.openIndexes(stem+".index", stem+".timeindex")
+	segment := v.openAndCheck(name, indexes)
+	if segment == nil {
+		return // a running node has deleted the segment
+	}
+	v.addFile(segment)
+
+	summary := segment.Summary
+	if summary == nil {
+		// The end of an unreadable segment is unknown, so the next segment cannot be
+		// checked for a gap.
+		v.endOffset = unknown
+		v.addIndexesWithoutSegment(indexes)
+		return
+	}
+
+	if isFirst {
+		v.startOffset = name.Offset
+	}
+	v.checkBaseOffset(segment, name.Offset, isFirst)
+	if !v.isTopicLog {
+		v.addEpochs(segment, isFirst)
+	}
+
+	hasRecords := summary.NextOffset >= 0
+	if hasRecords {
+		v.endOffset = summary.NextOffset
+	} else if v.endOffset == unknown {
+		v.endOffset = name.Offset
+	}
+	v.addIndexes(indexes, summary.Size, summary.NextOffset)
+}
+
+// checkBaseOffset checks that a segment starts where the previous segment ends. The
+// records before the first segment must be in a snapshot.
+func (v *verifier) checkBaseOffset(segment *File, base int64, isFirst bool) {
+	previousLast := v.endOffset - 1
+	lacksStart := isFirst && base > 0 && !v.snapshotCovers(base)
+	switch {
+	case base < v.endOffset:
+		p := segment.addProblemAt(metalog.Overlap, base, previousLast,
+			"the previous segment ends at offset %d, but this segment starts at offset %d", previousLast, base)
+		p.Position = 0
+	case v.isTopicLog:
+		// The offsets of a topic may have gaps.
+	case lacksStart:
+		p := segment.addProblemAt(kindStart, 0, base-1,
+			"the log starts at offset %d, but no snapshot covers the earlier offsets", base)
+		p.Lost = fmt.Sprintf("the metadata before offset %d", base)
+	case v.endOffset != unknown && base > v.endOffset:
+		lost := fmt.Sprintf("offsets %d to %d", v.endOffset, base-1)
+		p := segment.addProblemAt(metalog.Gap, v.endOffset, base-1,
+			"the previous segment ends at offset %d, so %s are missing", previousLast, lost)
+		p.Position = 0
+		p.Lost = lost
+	}
+}
+
+// snapshotCovers reports whether a snapshot contains all records before offset.
+func (v *verifier) snapshotCovers(offset int64) bool {
+	return slices.ContainsFunc(v.log.Snapshots, func(s metalog.Name) bool { return s.Offset >= offset })
+}
