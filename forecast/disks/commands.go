@@ -31,9 +31,9 @@ func partitionName(topic *image.Topic, partition *image.Partition) string {
 	return toolPartition{Topic: topic.Name, Partition: partition.ID}.String()
 }
 
-// selectUnsettled returns the partitions for which include is true, among those that are
-// offline, under-replicated or being reassigned.
-func selectUnsettled(metadata *image.Image, include func(*image.Partition) bool) []toolPartition {
+// selectPartitions returns the partitions for which include is true. It considers only
+// partitions that are offline, under-replicated or being reassigned.
+func selectPartitions(metadata *image.Image, include func(*image.Partition) bool) []toolPartition {
 	// The partition escapes to the heap through include. Declaring it outside the loop
 	// avoids an allocation per iteration.
 	var partition image.Partition
@@ -55,7 +55,13 @@ func selectUnsettled(metadata *image.Image, include func(*image.Partition) bool)
 // formatUncleanElection returns a command that runs an unclean leader election for the
 // given partitions.
 func formatUncleanElection(partitions []toolPartition, metadata *image.Image) string {
-	input := map[string]any{"partitions": partitions}
+	// The input of kafka-leader-election.sh does not list replicas.
+	withoutReplicas := make([]toolPartition, len(partitions))
+	for i, p := range partitions {
+		withoutReplicas[i] = toolPartition{Topic: p.Topic, Partition: p.Partition}
+	}
+
+	input := map[string]any{"partitions": withoutReplicas}
 	return fmt.Sprintf("%s | kafka-leader-election.sh --election-type unclean --bootstrap-server %s "+
 		"--path-to-json-file /dev/stdin", echoJSON(input), BootstrapServer(metadata, "--admin.config"))
 }
@@ -69,8 +75,8 @@ func formatCancelReassignment(partitions []toolPartition, metadata *image.Image)
 		"--reassignment-json-file /dev/stdin", echoJSON(input), BootstrapServer(metadata, "--command-config"))
 }
 
-// CancelReassignmentsCommand returns a command that cancels the running reassignments of some
-// topics, or "" if there are none.
+// CancelReassignmentsCommand returns a command that cancels the running reassignments of the
+// named topics, or "" if there are none.
 func CancelReassignmentsCommand(topics []string, metadata *image.Image) string {
 	var moves []toolPartition
 	for _, name := range topics {
@@ -94,14 +100,9 @@ func CancelReassignmentsCommand(topics []string, metadata *image.Image) string {
 // partitions that have no replica that Kafka would elect. It returns "" if there are none.
 func UncleanElectionCommand(metadata *image.Image) string {
 	needsUncleanElection := func(p *image.Partition) bool { return p.Offline() && len(p.Candidates()) == 0 }
-	partitions := selectUnsettled(metadata, needsUncleanElection)
+	partitions := selectPartitions(metadata, needsUncleanElection)
 	if len(partitions) == 0 {
 		return ""
-	}
-
-	// The input of kafka-leader-election.sh does not list replicas.
-	for i := range partitions {
-		partitions[i].Replicas = nil
 	}
 	return formatUncleanElection(partitions, metadata)
 }
@@ -113,31 +114,42 @@ func echoJSON(value map[string]any) string {
 }
 
 // BootstrapServer returns the argument for the --bootstrap-server flag of a Kafka tool: the
-// address of a running broker. If the listener is secured, configFlag and a placeholder for
-// the client properties file follow the address. If no broker is running, the result is a
-// placeholder.
+// address of a running broker, or a placeholder if no broker is running.
+//
+// configFlag is the tool's flag for a client properties file. It is appended if the listener
+// is secured, as in "kafka1:9093 --command-config client.properties".
 func BootstrapServer(metadata *image.Image, configFlag string) string {
-	const plaintext = 0 // SecurityProtocol.PLAINTEXT
-	isPlaintext := func(endpoint image.Endpoint) bool { return endpoint.Protocol == plaintext }
+	broker := firstRunningBroker(metadata)
+	if broker == nil {
+		return "BROKER:9092"
+	}
 
-	for _, id := range slices.Sorted(maps.Keys(metadata.Brokers)) {
-		broker := metadata.Brokers[id]
-		if broker.Fenced || len(broker.Endpoints) == 0 {
-			continue
-		}
+	// Prefer a plaintext listener, which works without a client properties file.
+	endpoint := broker.Endpoints[0]
+	if i := slices.IndexFunc(broker.Endpoints, isPlaintext); i >= 0 {
+		endpoint = broker.Endpoints[i]
+	}
 
-		// Prefer a plaintext listener, which works without a client properties file.
-		endpoint := broker.Endpoints[0]
-		if i := slices.IndexFunc(broker.Endpoints, isPlaintext); i >= 0 {
-			endpoint = broker.Endpoints[i]
-		}
-
-		placeholder := fmt.Sprintf("BROKER%d:PORT", id)
-		server := config.AddressOrPlaceholder(remote.Server(endpoint.Host, endpoint.Port), placeholder)
-		if !isPlaintext(endpoint) {
-			server += " " + configFlag + " client.properties"
-		}
+	placeholder := fmt.Sprintf("BROKER%d:PORT", broker.ID)
+	server := config.AddressOrPlaceholder(remote.Server(endpoint.Host, endpoint.Port), placeholder)
+	if isPlaintext(endpoint) {
 		return server
 	}
-	return "BROKER:9092"
+	return server + " " + configFlag + " client.properties"
+}
+
+// firstRunningBroker returns the unfenced broker with the lowest ID that has an endpoint,
+// or nil if there is none.
+func firstRunningBroker(metadata *image.Image) *image.Broker {
+	for _, id := range slices.Sorted(maps.Keys(metadata.Brokers)) {
+		if broker := metadata.Brokers[id]; !broker.Fenced && len(broker.Endpoints) > 0 {
+			return broker
+		}
+	}
+	return nil
+}
+
+func isPlaintext(endpoint image.Endpoint) bool {
+	const plaintext = 0 // SecurityProtocol.PLAINTEXT
+	return endpoint.Protocol == plaintext
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -103,8 +104,8 @@ func CheckComparable(dir *collect.Directory) error {
 		return reject(dir.Contents.Reason.Message, dir.Contents.Reason.Hint)
 	}
 
-	// An unreadable file is tolerated, unless it is the log directory itself. The
-	// latest error is reported.
+	// An unreadable file is tolerated, unless it is the log directory itself. If the
+	// directory has several errors, report the last.
 	for _, file := range slices.Backward(dir.Contents.Value.BadFiles) {
 		if file.Path == dir.Path {
 			return reject(file.Error, "check dmesg for disk errors")
@@ -145,33 +146,40 @@ func Compare(dir *collect.Directory, metadata *image.Image, siblings ...*collect
 		}
 	}
 
-	for _, replica := range replicas {
+	result.Endangered = append(result.Endangered, findDuplicates(dir, siblings)...)
+
+	var brokerConfig *config.Node // unknown here, so only dynamic configs and defaults apply
+	result.Expiring, _ = FindUntrimmedIndexes(dir, broker, brokerConfig, metadata)
+	return result, nil
+}
+
+// findDuplicates returns the replicas in dir that another directory in siblings also has.
+func findDuplicates(dir *collect.Directory, siblings []*collect.Directory) []Endangered {
+	var duplicates []Endangered
+	for _, replica := range dir.Contents.Value.Replicas {
 		hasDuplicate := func(other *collect.Directory) bool {
 			return other.Path != dir.Path && findReplica(other, replica.Name) != nil
 		}
 		if slices.ContainsFunc(siblings, hasDuplicate) {
-			result.Endangered = append(result.Endangered, newEndangered(replica, InTwoDirectories))
+			duplicates = append(duplicates, newEndangered(replica, InTwoDirectories))
 		}
 	}
-
-	// The broker's configuration file is not available here.
-	result.Expiring, _ = FindUntrimmedIndexes(dir, broker, nil, metadata)
-	return result, nil
+	return duplicates
 }
 
 // CompareReplica compares one of a broker's replicas with the metadata. The Danger of the
 // result is [NoDanger] if they match.
 func CompareReplica(replica *collect.Replica, broker int32, metadata *image.Image) Endangered {
-	result := newEndangered(replica, UnknownTopic)
-
 	// A topic that was deleted and recreated has the same name but a new ID.
 	topic := metadata.Topics.ByID(replica.TopicID)
 	if topic == nil {
 		topic = metadata.Topics.ByName(replica.Topic)
 	}
 	if topic == nil {
-		return result
+		return newEndangered(replica, UnknownTopic)
 	}
+
+	result := newEndangered(replica, NoDanger)
 	result.ExpectedTopicID = topic.ID.String()
 	if topic.ID != replica.TopicID {
 		result.Danger = OtherTopicID
@@ -180,6 +188,7 @@ func CompareReplica(replica *collect.Replica, broker int32, metadata *image.Imag
 
 	partition, exists := topic.Partition(replica.Partition)
 	if !exists {
+		result.Danger = UnknownTopic
 		return result
 	}
 	result.Replicas = append(result.Replicas, partition.Replicas...)
@@ -191,12 +200,12 @@ func CompareReplica(replica *collect.Replica, broker int32, metadata *image.Imag
 		result.Danger = LaterLeaderEpoch
 		result.LeaderEpoch = replica.LatestEpoch
 		result.KnownLeaderEpoch = partition.LeaderEpoch
-	default:
-		result.Danger = NoDanger
 	}
 	return result
 }
 
+// newEndangered describes a replica without the details that come from the metadata. Its
+// Replicas are empty rather than nil, so that they appear as [] in JSON.
 func newEndangered(replica *collect.Replica, danger Danger) Endangered {
 	return Endangered{
 		Partition:        replica.Name,

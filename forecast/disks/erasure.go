@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -17,24 +16,28 @@ type Erasure struct {
 	Broker     int32    `json:"nodeId"`
 	Partitions []string `json:"topicPartitions"`
 
-	// Unsettled is true if the controllers may not have fenced the broker yet. Any in-sync
-	// replica can then become the last one, and no other replica can be elected. After an
-	// outage, a broker that registers before it is fenced stays in the ISR (seen on 3.9.2).
+	// Unsettled is true if the ISRs can still shrink, because the controllers may not have
+	// fenced the broker yet. The broker then counts as the last in-sync replica of every
+	// partition that it could lead, and Fix does not suggest an election. After an outage,
+	// a broker that registers before it is fenced stays in the ISR (seen on 3.9.2).
 	Unsettled bool `json:"unsettled"`
 
 	// Fix is a lowercase clause that tells the operator what to do before the broker starts.
 	Fix string `json:"fix"`
 }
 
-// PredictErasure returns what a broker would erase if it started without the replicas for
-// which isLost is true, or nil if it would erase nothing. isUnsettled has the meaning of
+// PredictErasure returns what a broker would erase if it started without some of its
+// replicas, or nil if it would erase nothing.
+//
+// isLost reports whether the broker has lost its replica of a partition, whose name has the
+// form "orders-0". isUnsettled tells whether the ISRs can still shrink; see
 // [Erasure.Unsettled].
 func PredictErasure(
 	broker int32, isUnsettled bool, metadata *image.Image, isLost func(partition *image.Partition, name string) bool,
 ) *Erasure {
 	// A partition with a single replica has no other log that could be truncated.
-	isReplicatedOnBroker := func(placement *image.Partition) bool {
-		return len(placement.Replicas) > 1 && slices.Contains(placement.Replicas, broker)
+	isReplicatedOnBroker := func(partition *image.Partition) bool {
+		return len(partition.Replicas) > 1 && slices.Contains(partition.Replicas, broker)
 	}
 	isRunningPeer := func(id int32) bool {
 		registration := metadata.Brokers[id]
@@ -100,48 +103,6 @@ func erasureFix(isUnsettled bool, peers []int32, electable []toolPartition, meta
 	}
 }
 
-// BrokersWithFailedDisk returns the set of brokers that have a replica in a log directory
-// that is no longer part of their registration.
-func BrokersWithFailedDisk(metadata *image.Image) map[int32]bool {
-	isOnFailedDisk := func(id int32, partition *image.Partition) bool {
-		broker := metadata.Brokers[id]
-		return broker != nil && !broker.HasOnlineReplica(partition)
-	}
-	hasFailedDisk := func(placement *image.Partition) bool {
-		return slices.ContainsFunc(placement.Replicas, func(id int32) bool { return isOnFailedDisk(id, placement) })
-	}
-
-	brokers := map[int32]bool{}
-	for _, partition := range metadata.Topics.WithPlacement(hasFailedDisk) {
-		for _, id := range partition.Replicas {
-			if isOnFailedDisk(id, &partition) {
-				brokers[id] = true
-			}
-		}
-	}
-	return brokers
-}
-
-// FindLastReplicasOnFailedDisk reports the partitions whose last in-sync replica is on a
-// failed disk of a running broker. It returns nil if there are none.
-func FindLastReplicasOnFailedDisk(broker *image.Broker, metadata *image.Image) *finding.Finding {
-	isOnFailedDisk := func(partition *image.Partition, _ string) bool { return !broker.HasOnlineReplica(partition) }
-	const isUnsettled = false
-	erasure := PredictErasure(broker.ID, isUnsettled, metadata, isOnFailedDisk)
-	if erasure == nil {
-		return nil
-	}
-
-	f := LastReplica.At(finding.Place{}, "broker %d has the last in-sync replica of %s on a failed disk",
-		broker.ID, text.Count(len(erasure.Partitions), "partition"))
-	f = f.WithEvidence("partitions: " + text.JoinFirstTen(erasure.Partitions))
-	f.Why = "With a new, empty disk, the broker would become leader with an empty log, and the other replicas " +
-		"would delete their records."
-	f.Fix = fmt.Sprintf("If the disk is usable again, restart broker %d; no records are lost. Otherwise, before you "+
-		"replace the disk, %s", broker.ID, erasure.Fix)
-	return &f
-}
-
 // LostBrokerAdvice returns a lowercase clause that says what to do before the replicas of
 // a permanently lost broker can be reassigned. It returns "" if no step is needed.
 //
@@ -149,12 +110,12 @@ func FindLastReplicasOnFailedDisk(broker *image.Broker, metadata *image.Image) *
 // completes, the reassignment of a partition whose last in-sync replica is on that broker.
 func LostBrokerAdvice(broker int32, metadata *image.Image) string {
 	movesToBroker := func(partition *image.Partition) bool { return slices.Contains(partition.Adding, broker) }
-	if moves := selectUnsettled(metadata, movesToBroker); len(moves) > 0 {
+	if moves := selectPartitions(metadata, movesToBroker); len(moves) > 0 {
 		return fmt.Sprintf("first cancel the reassignment of %s to broker %d: %s",
 			text.Count(len(moves), "partition"), broker, formatCancelReassignment(moves, metadata))
 	}
 
-	const isUnsettled = false
+	const isUnsettled = false // the broker will not return, so the current ISRs apply
 	allAreLost := func(*image.Partition, string) bool { return true }
 	if erasure := PredictErasure(broker, isUnsettled, metadata, allAreLost); erasure != nil {
 		return erasure.Fix

@@ -18,7 +18,7 @@ func FindEndlessReassignments(metadata *image.Image) *finding.Finding {
 		isBeingRemoved := func(id int32) bool { return slices.Contains(partition.Removing, id) }
 		return slices.ContainsFunc(partition.Adding, isBeingRemoved)
 	}
-	moves := selectUnsettled(metadata, addsAndRemovesSameReplica)
+	moves := selectPartitions(metadata, addsAndRemovesSameReplica)
 	if len(moves) == 0 {
 		return nil
 	}

@@ -24,7 +24,7 @@ import (
 func FindUntrimmedIndexes(
 	dir *collect.Directory, broker int32, settings *config.Node, metadata *image.Image,
 ) (*finding.Finding, []string) {
-	configs := brokerConfigs{broker: broker, static: settings, metadata: metadata}
+	configs := brokerConfigs{broker: broker, file: settings, metadata: metadata}
 
 	var partitions, indexFiles []string
 	for _, replica := range dir.Contents.Value.Replicas {
@@ -56,44 +56,60 @@ func FindUntrimmedIndexes(
 	return &f, partitions
 }
 
+// configKeys are the keys under which one topic config can be set, in order of precedence.
+type configKeys struct {
+	topic  string // overrides the default for one topic
+	broker string // sets the default, dynamically or in the configuration file
+
+	// fileOnly are alternatives to broker that count only in the configuration file.
+	fileOnly []string
+}
+
+// The configs that decide whether Kafka deletes old segments.
+var (
+	retentionTime = configKeys{
+		topic:    "retention.ms",
+		broker:   "log.retention.ms",
+		fileOnly: []string{"log.retention.minutes", "log.retention.hours"},
+	}
+	cleanupPolicy = configKeys{topic: "cleanup.policy", broker: "log.cleanup.policy"}
+)
+
 // brokerConfigs resolves topic configs as one broker sees them.
 type brokerConfigs struct {
 	broker   int32
-	static   *config.Node // the broker's configuration file, or nil
+	file     *config.Node // the broker's configuration file, or nil
 	metadata *image.Image // holds the dynamic configs
 }
 
 // deletesByAge reports whether time-based retention applies to a topic. That is Kafka's
 // default, so it applies if neither config is set.
 func (c brokerConfigs) deletesByAge(topic string) bool {
-	retention := c.lookup(topic, "retention.ms", "log.retention.ms", "log.retention.minutes", "log.retention.hours")
-	isUnlimited := strings.HasPrefix(retention, "-") // a negative time, usually -1
-	isOnlyCompacted := c.lookup(topic, "cleanup.policy", "log.cleanup.policy") == "compact"
+	isUnlimited := strings.HasPrefix(c.lookup(topic, retentionTime), "-") // usually -1
+	isOnlyCompacted := c.lookup(topic, cleanupPolicy) == "compact"
 	return !isUnlimited && !isOnlyCompacted
 }
 
 // lookup returns the effective value of a topic config, or "" if it is not set anywhere.
-// brokerKey is the broker config that provides the default. staticSynonyms are alternatives
-// to brokerKey that count only in the configuration file, in order of precedence.
-func (c brokerConfigs) lookup(topic, topicKey, brokerKey string, staticSynonyms ...string) string {
+func (c brokerConfigs) lookup(topic string, keys configKeys) string {
 	topicResource := image.Resource{Type: image.TopicConfig, Name: topic}
-	if value, ok := c.metadata.Configs[topicResource][topicKey]; ok {
+	if value, ok := c.metadata.Configs[topicResource][keys.topic]; ok {
 		return value
 	}
 
 	const clusterWide = "" // the resource name of the defaults for all brokers
 	for _, name := range []string{strconv.Itoa(int(c.broker)), clusterWide} {
 		brokerResource := image.Resource{Type: image.BrokerConfig, Name: name}
-		if value, ok := c.metadata.Configs[brokerResource][brokerKey]; ok {
+		if value, ok := c.metadata.Configs[brokerResource][keys.broker]; ok {
 			return value
 		}
 	}
 
-	if c.static == nil {
+	if c.file == nil {
 		return ""
 	}
-	for _, key := range append([]string{brokerKey}, staticSynonyms...) {
-		if value, ok := c.static.Text(key); ok {
+	for _, key := range append([]string{keys.broker}, keys.fileOnly...) {
+		if value, ok := c.file.Text(key); ok {
 			return value
 		}
 	}
