@@ -1,13 +1,12 @@
 // Package impact predicts what a cluster loses while some of its nodes are down.
 //
-// A [Cluster] wraps the state from the metadata log. [Cluster.PredictOutage] returns a [Report] with
-// the [Effect] of an outage on each partition and on the controller quorum.
+// A [Cluster] wraps the state from the metadata log. [Cluster.PredictOutage] returns a
+// [Report] with the [Effect] of an outage on each partition and on the controller quorum.
 // [Cluster.Rolling], [Cluster.Parallel] and [Cluster.Next] use such reports to order the
 // steps of a rolling restart. The package does not contact the cluster.
 package impact
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -27,7 +26,13 @@ const (
 	Offline                     // the partition has no leader
 )
 
-var effectNames = []string{"none", "last-copy", "refuses-writes", "loses-records", "offline"}
+var effectNames = [...]string{
+	None:          "none",
+	LastCopy:      "last-copy",
+	RefusesWrites: "refuses-writes",
+	LosesRecords:  "loses-records",
+	Offline:       "offline",
+}
 
 // String returns the name of the effect, as used in JSON.
 func (e Effect) String() string { return effectNames[e] }
@@ -117,42 +122,7 @@ type Report struct {
 }
 
 // Loss reports whether the outage affects availability or can lose records.
-func (r *Report) Loss() bool { return r.losses() != losses{} }
-
-// losses summarizes a report, so that outages can be ranked. The zero value means that
-// everything keeps working.
-type losses struct {
-	quorums    int    // 1 if the controllers lose their majority
-	worst      Effect // None unless a partition stops working or loses records
-	partitions int    // the number of affected partitions, or 0 if worst is None
-}
-
-// newLosses summarizes an outage that affects the given number of partitions. quorum is nil
-// if the voters are unknown.
-func newLosses(quorum *Quorum, worst Effect, partitions int) losses {
-	var result losses
-	if quorum != nil && !quorum.Majority {
-		result.quorums = 1
-	}
-	// A partition with a single in-sync replica still serves reads and writes.
-	if worst > LastCopy {
-		result.worst = worst
-		result.partitions = partitions
-	}
-	return result
-}
-
-// isLessThan reports whether l is less severe than other. The quorum matters most, then
-// the worst effect, and then the number of partitions.
-func (l losses) isLessThan(other losses) bool {
-	return cmp.Or(
-		cmp.Compare(l.quorums, other.quorums),
-		cmp.Compare(l.worst, other.worst),
-		cmp.Compare(l.partitions, other.partitions),
-	) < 0
-}
-
-func (r *Report) losses() losses { return newLosses(r.Quorum, r.worst, len(r.Partitions)) }
+func (r *Report) Loss() bool { return !r.losses().isZero() }
 
 // PredictOutage predicts the outage of the nodes in down.
 func (c *Cluster) PredictOutage(down []int32) *Report {
@@ -173,6 +143,8 @@ func (c *Cluster) PredictOutage(down []int32) *Report {
 // AffectedPartitions returns the partitions that are degraded or offline in the current
 // state, worst first.
 func (c *Cluster) AffectedPartitions() []Partition {
+	// A scenario lists the partitions that are worse off than a baseline. With the baseline
+	// None and no node stopped, those are all partitions that are affected now.
 	now := c.newScenario()
 	for topic, p := range c.State.Topics.Unsettled() {
 		if p.Offline() || len(p.ISR) < len(p.Replicas) {
@@ -191,8 +163,8 @@ func (c *Cluster) quorum(down []int32) *Quorum {
 	}
 
 	for _, id := range q.Voters {
-		isUp := slices.Contains(c.restarted, id) || !slices.Contains(c.Silent, id)
-		if isUp && !slices.Contains(down, id) {
+		isAlreadyDown := slices.Contains(c.Silent, id) && !slices.Contains(c.restarted, id)
+		if !isAlreadyDown && !slices.Contains(down, id) {
 			q.Left = append(q.Left, id)
 		}
 	}

@@ -18,7 +18,7 @@ import (
 // topicID is the ID of orders, the only topic in these tests.
 var topicID = metadata.UUID{15: 9}
 
-// Values for the racks parameter of [impact.Cluster.Next].
+// Values for the wholeRacks parameter of [impact.Cluster.Next].
 const (
 	singleNodes = false
 	wholeRacks  = true
@@ -67,7 +67,7 @@ func newInSyncCluster(replicas ...int32) *impact.Cluster {
 	return newCluster(newPartition(replicas, slices.Clone(replicas)), nil)
 }
 
-// TestImpact in the conformance tests checks the same situations against real brokers.
+// The conformance test TestImpact checks the same situations against real brokers.
 func TestEffectOfOutageOnPartition(t *testing.T) {
 	minISR2 := map[string]string{impact.MinISR: "2"}
 	minISR3 := map[string]string{impact.MinISR: "3"}
@@ -273,7 +273,9 @@ func TestNextChoosesSafestNodeOrWaits(t *testing.T) {
 	inSync := newInSyncCluster(11, 12)
 	singleReplica := newInSyncCluster(11)
 	underReplicated := newCluster(newPartition([]int32{11, 12}, []int32{11}), nil)
-	unusedBrokerFenced := newCluster(newPartition([]int32{11, 12}, []int32{11, 12}), nil, 13)
+
+	const unusedBroker = 13
+	unusedBrokerFenced := newCluster(newPartition([]int32{11, 12}, []int32{11, 12}), nil, unusedBroker)
 
 	unreachableVoter := newInSyncCluster(11, 12)
 	unreachableVoter.Silent = []int32{3}
@@ -288,9 +290,10 @@ func TestNextChoosesSafestNodeOrWaits(t *testing.T) {
 		restarted  []int32
 		wantNodes  []int32
 		wantReason string // a part of the reason
+		wantDone   bool
 	}{
 		{
-			name:       "a controller first",
+			name:       "a controller restarts first",
 			cluster:    inSync,
 			wantNodes:  []int32{1},
 			wantReason: "node 1 (controller) next",
@@ -309,26 +312,28 @@ func TestNextChoosesSafestNodeOrWaits(t *testing.T) {
 		},
 		{name: "a voter is unreachable", cluster: unreachableVoter, wantReason: "node 3 is down"},
 		{
-			name:       "a former controller",
+			name:       "a former controller is skipped",
 			cluster:    removedController,
 			restarted:  []int32{1, 2, 3, 11, 12, 13},
 			wantReason: allRestarted,
+			wantDone:   true,
 		},
 		{
-			name:       "a fenced broker without replicas",
+			name:       "a fenced broker without replicas is skipped",
 			cluster:    unusedBrokerFenced,
 			restarted:  []int32{1, 2, 3, 11, 12},
 			wantReason: allRestarted,
+			wantDone:   true,
 		},
 		{
-			name:       "the only replica",
+			name:       "the broker with the only replica is postponed",
 			cluster:    singleReplica,
 			restarted:  []int32{1, 2, 3},
 			wantNodes:  []int32{12},
 			wantReason: "node 12",
 		},
 		{
-			name:       "the least loss",
+			name:       "a loss is accepted if no other node is left",
 			cluster:    singleReplica,
 			restarted:  []int32{1, 2, 3, 12, 13},
 			wantNodes:  []int32{11},
@@ -350,8 +355,8 @@ func TestNextChoosesSafestNodeOrWaits(t *testing.T) {
 			if !strings.Contains(next.Reason, test.wantReason) {
 				t.Errorf("Reason = %q, want it to contain %q", next.Reason, test.wantReason)
 			}
-			if wantDone := test.wantReason == allRestarted; next.Done != wantDone {
-				t.Errorf("Done = %t, want %t", next.Done, wantDone)
+			if next.Done != test.wantDone {
+				t.Errorf("Done = %t, want %t", next.Done, test.wantDone)
 			}
 		})
 	}
@@ -361,17 +366,17 @@ func TestNextChoosesSafestNodeOrWaits(t *testing.T) {
 func TestParallelGroupsBrokersByRack(t *testing.T) {
 	tests := []struct {
 		name  string
-		racks []string // of brokers 11, 12 and 13
+		racks map[int32]string // by broker ID
 		want  [][]int32
 	}{
 		{
 			name:  "replicas in different racks",
-			racks: []string{"a", "b", "b"},
+			racks: map[int32]string{11: "a", 12: "b", 13: "b"},
 			want:  [][]int32{{1}, {2}, {3}, {11}, {12, 13}},
 		},
 		{
 			name:  "both replicas in one rack",
-			racks: []string{"a", "a", "b"},
+			racks: map[int32]string{11: "a", 12: "a", 13: "b"},
 			want:  [][]int32{{1}, {2}, {3}, {13}, {11}, {12}},
 		},
 	}
@@ -379,8 +384,8 @@ func TestParallelGroupsBrokersByRack(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			cluster := newInSyncCluster(11, 12)
-			for i, rack := range test.racks {
-				cluster.State.Brokers[int32(11+i)].Rack = metadata.Str(rack)
+			for id, rack := range test.racks {
+				cluster.State.Brokers[id].Rack = metadata.Str(rack)
 			}
 
 			var got [][]int32
@@ -410,10 +415,11 @@ func TestRestartedDetectsNewRegistrations(t *testing.T) {
 // newLargeCluster returns a cluster with three racks in which every partition needs both
 // of its replicas, so that every restart of a broker blocks some writes.
 func newLargeCluster(brokers, partitions int32) *impact.Cluster {
+	const rackCount = 3
 	builder := image.NewBuilder(image.Options{})
 	builder.Apply(&metalog.Record{Record: &metadata.TopicRecord{Name: "orders", TopicId: topicID}})
 	for id := range brokers {
-		rack := metadata.Str(fmt.Sprint(id % 3))
+		rack := metadata.Str(fmt.Sprint(id % rackCount))
 		builder.Apply(&metalog.Record{Record: &metadata.RegisterBrokerRecord{BrokerId: id, Rack: rack}})
 	}
 

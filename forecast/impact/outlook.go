@@ -28,21 +28,22 @@ type outlook struct {
 
 // nodeOutlook is the effect of stopping a node on the partitions that have a replica on it.
 type nodeOutlook struct {
-	// healthy is the outage of the node, limited to the partitions that are fully in sync.
+	// healthy holds the effects on the partitions whose replicas are all available and in
+	// sync. Restarts of other nodes do not change it.
 	healthy *scenario
 	// degraded lists the node's other partitions.
 	degraded []*degradedPartition
-	// worsened counts the degraded partitions by the effect that stopping the node has on
-	// them; see [degradedPartition.afterStop].
-	worsened [Offline + 1]int
+	// countByEffect counts the degraded partitions by their effect while the node is
+	// stopped. A partition that the stop does not make worse is counted under None.
+	countByEffect [Offline + 1]int
 }
 
 // degradedPartition is a partition with a replica that is unavailable or out of sync.
 type degradedPartition struct {
 	topic *image.Topic
 	id    int32
-	// configs are those of the topic. They are kept because degraded partitions are visited
-	// by node, which would otherwise cost a lookup among all topics for each visit.
+	// configs are the topic's configs. Storing them saves a lookup among all topics each
+	// time the partition is evaluated.
 	configs map[string]string
 
 	// effect is the partition's state after the restarts so far, while no node is stopped.
@@ -52,6 +53,12 @@ type degradedPartition struct {
 	// afterStop has an element for each replica: the effect while that replica's node is
 	// stopped, or None if the stop does not make the partition worse.
 	afterStop []Effect
+}
+
+// partition returns the metadata of d.
+func (d *degradedPartition) partition() image.Partition {
+	p, _ := d.topic.Partition(d.id) // exists, because the metadata does not change
+	return p
 }
 
 // newOutlook evaluates all partitions for the state before the first restart.
@@ -94,7 +101,7 @@ func (o *outlook) addDegraded(topic *image.Topic, p *image.Partition) {
 			continue // the broker is not registered
 		}
 		node.degraded = append(node.degraded, degraded)
-		node.worsened[None]++ // matches the initial value of afterStop
+		node.countByEffect[None]++ // matches the initial value of afterStop
 	}
 	o.evaluate(degraded)
 }
@@ -111,35 +118,40 @@ func (o *outlook) restart(node int32) {
 // evaluate recomputes the effects on a degraded partition. In each count that includes the
 // partition, it replaces the old result with the new one.
 func (o *outlook) evaluate(degraded *degradedPartition) {
-	p, _ := degraded.topic.Partition(degraded.id) // exists, because the metadata does not change
-	o.evaluator.selectTopic(degraded.topic.Name, degraded.configs)
-	effectWithout := func(down []int32) Effect {
-		o.evaluator.Down = down
-		return o.evaluator.predict(degraded.topic.Name, &p).Effect
-	}
+	p := degraded.partition()
 
+	// Update the effect while no node is stopped, which is the baseline for the stops below.
 	if degraded.isAlreadyAffected {
 		o.alreadyAffected--
 	}
-	degraded.effect = effectWithout(nil)
+	degraded.effect = o.effectWhileDown(degraded, &p)
 	degraded.isAlreadyAffected = degraded.effect > None && len(p.ISR) < len(p.Replicas)
 	if degraded.isAlreadyAffected {
 		o.alreadyAffected++
 	}
 
+	// Update the effect of stopping the node of each replica.
 	for i, id := range p.Replicas {
 		node := o.nodes[id]
 		if node == nil {
-			continue
+			continue // the broker is not registered
 		}
-		effect := effectWithout([]int32{id})
+		effect := o.effectWhileDown(degraded, &p, id)
 		if effect <= degraded.effect {
-			effect = None
+			effect = None // the stop does not make the partition worse
 		}
-		node.worsened[degraded.afterStop[i]]--
-		node.worsened[effect]++
+		node.countByEffect[degraded.afterStop[i]]--
+		node.countByEffect[effect]++
 		degraded.afterStop[i] = effect
 	}
+}
+
+// effectWhileDown returns the effect on a degraded partition, whose metadata is p, while the
+// nodes in down are stopped. It reuses o.evaluator to avoid creating a scenario per call.
+func (o *outlook) effectWhileDown(degraded *degradedPartition, p *image.Partition, down ...int32) Effect {
+	o.evaluator.Down = down
+	o.evaluator.selectTopic(degraded.topic.Name, degraded.configs)
+	return o.evaluator.predict(degraded.topic.Name, p).Effect
 }
 
 // lossesIfStopped summarizes the result of [outlook.reportIfStopped] from the stored counts,
@@ -148,8 +160,8 @@ func (o *outlook) lossesIfStopped(id int32) losses {
 	node := o.nodes[id]
 	worst := node.healthy.worst
 	partitions := len(node.healthy.Partitions)
-	for effect := None + 1; effect <= Offline; effect++ {
-		if count := node.worsened[effect]; count > 0 {
+	for effect := LastCopy; effect <= Offline; effect++ {
+		if count := node.countByEffect[effect]; count > 0 {
 			worst = max(worst, effect)
 			partitions += count
 		}
@@ -163,17 +175,18 @@ func (o *outlook) reportIfStopped(id int32) *Report {
 
 	// Start from the stored result for the healthy partitions, and add the degraded ones.
 	s := o.newScenarioWith(o.evaluator.brokers, id)
-	s.Partitions = slices.Clip(node.healthy.Partitions)
+	s.Partitions = slices.Clip(node.healthy.Partitions) // makes s.add append to a copy
 	s.worst = node.healthy.worst
 	s.Pausing = node.healthy.Pausing
 	s.Already = o.alreadyAffected
 	maps.Copy(s.assumed, node.healthy.assumed)
 
 	for _, degraded := range node.degraded {
+		// s.add decides anew whether the partition belongs in Already, so do not count it twice.
 		if degraded.isAlreadyAffected {
-			s.Already-- // add counts the partition again, unless the stop makes it worse
+			s.Already--
 		}
-		p, _ := degraded.topic.Partition(degraded.id) // exists, because the metadata does not change
+		p := degraded.partition()
 		s.selectTopic(degraded.topic.Name, degraded.configs)
 		s.add(degraded.topic.Name, &p, degraded.effect)
 	}

@@ -1,9 +1,9 @@
 package impact
 
 import (
-	"maps"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -50,7 +50,7 @@ func indexOfSafest(steps []Step, forecast *outlook) int {
 	var smallestLoss losses
 	for i, step := range steps {
 		loss := forecast.lossesIfStopped(step.Node)
-		if loss == (losses{}) {
+		if loss.isZero() {
 			return i
 		}
 		if i == 0 || loss.isLessThan(smallestLoss) {
@@ -89,35 +89,33 @@ func (c *Cluster) Parallel() []*Next {
 // Nodes returns a step without a report for every node, in the preferred restart order:
 // nodes that are down, then the others by ID, then the active controller.
 func (c *Cluster) Nodes() []Step {
-	controllers := slices.AppendSeq(slices.Clone(c.voters()), maps.Keys(c.State.Controllers))
-	ids := slices.AppendSeq(slices.Clone(controllers), maps.Keys(c.State.Brokers))
+	controllers := slices.Concat(c.voters(), sliceutil.SortedKeys(c.State.Controllers))
+	ids := slices.Concat(controllers, sliceutil.SortedKeys(c.State.Brokers))
 	slices.Sort(ids)
+	ids = slices.Compact(ids)
 
-	var nodes []Step
-	for _, id := range slices.Compact(ids) {
+	var down, others, active []Step
+	for _, id := range ids {
 		broker := c.State.Brokers[id]
 		roles := config.Roles{Broker: broker != nil, Controller: slices.Contains(controllers, id)}
 		isFenced := broker != nil && broker.Fenced
-		nodes = append(nodes, Step{
+		step := Step{
 			Node:   id,
 			Roles:  roles.Names(),
 			Active: id == c.State.Leader.ID,
 			Down:   slices.Contains(c.Silent, id) || isFenced,
-		})
-	}
+		}
 
-	rank := func(s Step) int {
 		switch {
-		case s.Down:
-			return 0
-		case s.Active:
-			return 2
+		case step.Down:
+			down = append(down, step)
+		case step.Active:
+			active = append(active, step)
 		default:
-			return 1
+			others = append(others, step)
 		}
 	}
-	slices.SortStableFunc(nodes, func(a, b Step) int { return rank(a) - rank(b) })
-	return nodes
+	return slices.Concat(down, others, active)
 }
 
 // nodesInService is like [Cluster.Nodes], but omits decommissioned nodes that are still
@@ -132,16 +130,18 @@ func (c *Cluster) nodesInService() []Step {
 	}
 
 	voters := c.voters()
-	return slices.DeleteFunc(c.Nodes(), func(s Step) bool {
+	isDecommissioned := func(s Step) bool {
 		broker := c.State.Brokers[s.Node]
 		isUnfenced := broker != nil && !broker.Fenced
 		servesAsBroker := hasReplicas[s.Node] || isUnfenced
 
+		// If the voters are unknown, any controller may be a voter.
 		isNonVoter := len(voters) > 0 && !slices.Contains(voters, s.Node)
 		leftQuorum := isNonVoter && slices.Contains(c.Silent, s.Node)
 		servesAsController := slices.Contains(s.Roles, "controller") && !leftQuorum
 		return !servesAsBroker && !servesAsController
-	})
+	}
+	return slices.DeleteFunc(c.Nodes(), isDecommissioned)
 }
 
 // Restarted reports for each node in after whether it has registered with a new incarnation

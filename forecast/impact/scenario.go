@@ -3,17 +3,10 @@ package impact
 import (
 	"cmp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
-)
-
-// Kafka's defaults for [MinISR] and [Unclean].
-const (
-	defaultMinISR  = "1"
-	defaultUnclean = "false"
 )
 
 // A scenario builds the report for one outage, one partition at a time.
@@ -24,16 +17,11 @@ type scenario struct {
 	brokers map[int32]brokerState // states before the nodes in Down stop
 	assumed map[string]bool       // set of entries for Report.Assumed
 
-	// These fields cache config lookups, which would otherwise be repeated per partition.
+	// These fields cache the lookups of [scenario.topicConfig], which would otherwise be
+	// repeated per partition.
 	topic        string                // most recently used topic
 	topicConfigs map[string]string     // configs of that topic
 	inherited    map[nodeConfig]string // values for topics that do not override them
-}
-
-// A nodeConfig identifies a config as seen by the node that applies it.
-type nodeConfig struct {
-	key  string
-	node int32
 }
 
 // brokerState is a registered broker. The zero value is a broker that is not registered.
@@ -89,6 +77,7 @@ func (s *scenario) add(topic string, p *image.Partition, before Effect) {
 		s.Already++
 	}
 
+	// After a crash, the partition would wait for the broker to be fenced.
 	if after.Effect < Offline && s.stopsInSyncReplica(p) {
 		s.Pausing++
 	}
@@ -115,14 +104,16 @@ func (s *scenario) predict(topic string, p *image.Partition) Partition {
 	}
 
 	var buffer [8]int32 // keeps the ISR on the stack for common replication factors
-	inSync, firstAlive := s.survivors(buffer[:0], p)
+	inSync := s.appendInSync(buffer[:0], p)
 
+	// Run a clean election among the replicas that stay available.
 	remaining := *p
 	remaining.ISR = inSync
+	isAvailable := func(id int32) bool { return s.serves(id, p) }
 	result := Partition{
 		Topic:     topic,
 		Partition: p.ID,
-		Leader:    remaining.Elect(func(id int32) bool { return s.serves(id, p) }),
+		Leader:    remaining.Elect(isAvailable),
 		InSync:    []int32{},
 		MinISR:    s.minISR(topic, p),
 		WaitsFor:  []int32{},
@@ -134,13 +125,15 @@ func (s *scenario) predict(topic string, p *image.Partition) Partition {
 	}
 
 	switch {
-	case len(inSync) == 0 && firstAlive != image.NoLeader && s.allowsUncleanElection(topic):
-		result.Effect = LosesRecords
-		result.Leader = firstAlive
-		inSync = append(inSync, firstAlive)
 	case len(inSync) == 0:
-		result.Effect = Offline
-		result.WaitsFor = leaderCandidates(p)
+		if leader, ok := s.electUncleanly(topic, p); ok {
+			result.Effect = LosesRecords
+			result.Leader = leader
+			inSync = append(inSync, leader)
+		} else {
+			result.Effect = Offline
+			result.WaitsFor = leaderCandidates(p)
+		}
 	case len(inSync) < result.MinISR:
 		result.Effect = RefusesWrites
 	case len(inSync) == 1 && len(p.Replicas) > 1:
@@ -157,31 +150,28 @@ func (s *scenario) serves(broker int32, p *image.Partition) bool {
 	return s.brokers[broker].canServe(p) && !slices.Contains(s.Down, broker)
 }
 
-// survivors appends to dst the replicas that stay in sync during the outage. firstAlive is
-// the first replica that stays available, whether in sync or not, or [image.NoLeader].
-func (s *scenario) survivors(dst []int32, p *image.Partition) (inSync []int32, firstAlive int32) {
-	inSync = dst
-	firstAlive = image.NoLeader
+// appendInSync appends to dst the replicas that are in sync during the outage.
+func (s *scenario) appendInSync(dst []int32, p *image.Partition) []int32 {
 	for _, id := range p.Replicas {
 		if !s.serves(id, p) {
 			continue
 		}
-		if firstAlive == image.NoLeader {
-			firstAlive = id
-		}
 		if slices.Contains(p.ISR, id) || s.brokers[id].hasRestarted {
-			inSync = append(inSync, id)
+			dst = append(dst, id)
 		}
 	}
-	return inSync, firstAlive
+	return dst
 }
 
-// minISR returns the number of in-sync replicas that the partition's leader requires for
-// acks=all, at most the number of replicas.
-func (s *scenario) minISR(topic string, p *image.Partition) int {
-	value := s.topicConfig(topic, MinISR, defaultMinISR, p.Leader)
-	configured, _ := strconv.Atoi(value) // a value that is not a number requires no replicas
-	return min(configured, len(p.Replicas))
+// electUncleanly returns the first available replica, whether or not it is in sync. ok is
+// false if no replica is available or the topic does not allow unclean elections.
+func (s *scenario) electUncleanly(topic string, p *image.Partition) (leader int32, ok bool) {
+	for _, id := range p.Replicas {
+		if s.serves(id, p) {
+			return id, s.allowsUncleanElection(topic)
+		}
+	}
+	return image.NoLeader, false
 }
 
 // leaderCandidates returns the replicas that can lead an offline partition when they
@@ -193,51 +183,4 @@ func leaderCandidates(p *image.Partition) []int32 {
 		candidates = append(candidates, p.LastKnownELR...)
 	}
 	return candidates
-}
-
-// allowsUncleanElection reports whether the active controller, which applies this config,
-// may elect an out-of-sync replica of the topic.
-func (s *scenario) allowsUncleanElection(topic string) bool {
-	return s.topicConfig(topic, Unclean, defaultUnclean, s.cluster.State.Leader.ID) == "true"
-}
-
-// selectTopic provides the configs of a topic, so that topicConfig need not look them up.
-func (s *scenario) selectTopic(name string, configs map[string]string) {
-	s.topic = name
-	s.topicConfigs = configs
-}
-
-// topicConfig returns the effective value of a topic config on the node that applies it.
-func (s *scenario) topicConfig(topic, key, kafkaDefault string, node int32) string {
-	if topic != s.topic {
-		s.selectTopic(topic, s.cluster.State.Configs[image.Resource{Type: image.TopicConfig, Name: topic}])
-	}
-	if value, ok := s.topicConfigs[key]; ok {
-		return value
-	}
-
-	cacheKey := nodeConfig{key: key, node: node}
-	value, ok := s.inherited[cacheKey]
-	if !ok {
-		value = s.brokerConfig(key, kafkaDefault, node)
-		s.inherited[cacheKey] = value
-	}
-	return value
-}
-
-// brokerConfig returns the first value of key among the node's dynamic configs, the
-// cluster-wide dynamic configs and [Cluster.Defaults]. Otherwise, it assumes kafkaDefault.
-func (s *scenario) brokerConfig(key, kafkaDefault string, node int32) string {
-	const clusterWide = "" // the resource name of the defaults for all brokers
-	for _, name := range []string{strconv.Itoa(int(node)), clusterWide} {
-		if value, ok := s.cluster.State.Configs[image.Resource{Type: image.BrokerConfig, Name: name}][key]; ok {
-			return value
-		}
-	}
-	if value, ok := s.cluster.Defaults[key]; ok {
-		return value
-	}
-
-	s.assumed[key+"="+kafkaDefault] = true
-	return kafkaDefault
 }

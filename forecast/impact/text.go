@@ -82,7 +82,7 @@ func describeEffect(partitions []Partition, down []int32) []string {
 	count := len(partitions)
 	lines := []string{text.Count(count, "partition") + " " + effectPhrases[partitions[0].Effect]}
 	for _, p := range partitions[:min(count, maxShownPartitions)] {
-		lines = append(lines, "  "+p.line(down))
+		lines = append(lines, "  "+p.describe(down))
 	}
 	if omitted := count - maxShownPartitions; omitted > 0 {
 		lines = append(lines, fmt.Sprintf("  ... and %d more; use --output json to list all", omitted))
@@ -105,8 +105,8 @@ func describeQuorum(q *Quorum) string {
 	}
 }
 
-// line describes the effect on the partition while the nodes in down are stopped.
-func (p *Partition) line(down []int32) string {
+// describe explains the effect on the partition while the nodes in down are stopped.
+func (p *Partition) describe(down []int32) string {
 	name := fmt.Sprintf("%s-%d", p.Topic, p.Partition)
 	switch p.Effect {
 	case Offline:
@@ -167,12 +167,7 @@ func ParallelText(steps []*Next, source Source) string {
 	var b strings.Builder
 	b.WriteString("Restart the nodes in this order. Nodes in the same step can restart together:\n")
 	for i, s := range steps {
-		// The reason reads "restart ... next", which does not suit a numbered list.
-		step := strings.Replace(text.Escape(s.Reason), " next", "", 1)
-		if reason, isWait := strings.CutPrefix(step, waitPrefix); isWait {
-			step = "wait before you restart any node, because " + reason
-		}
-		fmt.Fprintf(&b, "%3d. %s\n", i+1, step)
+		fmt.Fprintf(&b, "%3d. %s\n", i+1, s.listItem())
 		if len(s.Nodes) > 1 {
 			fmt.Fprintf(&b, "       nodes %s\n", text.IDs(s.Nodes))
 		}
@@ -181,20 +176,31 @@ func ParallelText(steps []*Next, source Source) string {
 	return b.String()
 }
 
+// listItem returns the escaped reason, worded as an item of a numbered list. For example,
+// "restart node 1 (broker) next" becomes "restart node 1 (broker)".
+func (n *Next) listItem() string {
+	item := strings.Replace(text.Escape(n.Reason), " next", "", 1)
+	if reason, isWait := strings.CutPrefix(item, waitPrefix); isWait {
+		return "wait before you restart any node, because " + reason
+	}
+	return item
+}
+
 // adviceBetweenSteps returns the checks to run before each restart.
 func adviceBetweenSteps(source Source) string {
+	// Some of the commands need a running cluster. If the state came from files, they show a
+	// placeholder for its address.
 	cluster := remote.Scheme + "HOST:PORT"
 	if source.IsCluster {
 		cluster = source.Arguments
 	}
 
-	return fmt.Sprintf("Before you stop the next node, "+
-		"check that all nodes are back and no partitions are under-replicated:\n"+
-		"  kraftctl quorum status %[2]s\n"+
-		"  kraftctl inspect partitions %[1]s --under-replicated\n"+
-		"The order can change after each restart. "+
-		"To get the next step from the live cluster, run 'kraftctl restart --next %[2]s'.\n",
-		source.Arguments, cluster)
+	return "Before you stop the next node, " +
+		"check that all nodes are back and no partitions are under-replicated:\n" +
+		"  kraftctl quorum status " + cluster + "\n" +
+		"  kraftctl inspect partitions " + source.Arguments + " --under-replicated\n" +
+		"The order can change after each restart. " +
+		"To get the next step from the live cluster, run 'kraftctl restart --next " + cluster + "'.\n"
 }
 
 // Sentence returns the reason in a form that can be printed on its own.

@@ -1,0 +1,77 @@
+package impact
+
+import (
+	"strconv"
+
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+// This file resolves the topic configs that determine the effect of an outage.
+
+// Kafka's defaults for [MinISR] and [Unclean].
+const (
+	defaultMinISR  = "1"
+	defaultUnclean = "false"
+)
+
+// A nodeConfig identifies a config as seen by the node that applies it.
+type nodeConfig struct {
+	key  string
+	node int32
+}
+
+// minISR returns the number of in-sync replicas that the partition's leader requires for
+// acks=all, at most the number of replicas.
+func (s *scenario) minISR(topic string, p *image.Partition) int {
+	value := s.topicConfig(topic, MinISR, defaultMinISR, p.Leader)
+	configured, _ := strconv.Atoi(value) // a value that is not a number requires no replicas
+	return min(configured, len(p.Replicas))
+}
+
+// allowsUncleanElection reports whether the active controller, which applies this config,
+// may elect an out-of-sync replica of the topic.
+func (s *scenario) allowsUncleanElection(topic string) bool {
+	return s.topicConfig(topic, Unclean, defaultUnclean, s.cluster.State.Leader.ID) == "true"
+}
+
+// selectTopic caches the configs of a topic for the following calls of topicConfig.
+func (s *scenario) selectTopic(name string, configs map[string]string) {
+	s.topic = name
+	s.topicConfigs = configs
+}
+
+// topicConfig returns the effective value of a topic config on the node that applies it.
+func (s *scenario) topicConfig(topic, key, kafkaDefault string, node int32) string {
+	if topic != s.topic {
+		s.selectTopic(topic, s.cluster.State.Configs[image.Resource{Type: image.TopicConfig, Name: topic}])
+	}
+	if value, ok := s.topicConfigs[key]; ok {
+		return value
+	}
+
+	cacheKey := nodeConfig{key: key, node: node}
+	value, ok := s.inherited[cacheKey]
+	if !ok {
+		value = s.brokerConfig(key, kafkaDefault, node)
+		s.inherited[cacheKey] = value
+	}
+	return value
+}
+
+// brokerConfig returns the first value of key among the node's dynamic configs, the
+// cluster-wide dynamic configs and [Cluster.Defaults]. If there is none, it returns
+// kafkaDefault and records the assumption for [Report.Assumed].
+func (s *scenario) brokerConfig(key, kafkaDefault string, node int32) string {
+	const clusterWide = "" // the resource name of the defaults for all brokers
+	for _, name := range []string{strconv.Itoa(int(node)), clusterWide} {
+		if value, ok := s.cluster.State.Configs[image.Resource{Type: image.BrokerConfig, Name: name}][key]; ok {
+			return value
+		}
+	}
+	if value, ok := s.cluster.Defaults[key]; ok {
+		return value
+	}
+
+	s.assumed[key+"="+kafkaDefault] = true
+	return kafkaDefault
+}
