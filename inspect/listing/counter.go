@@ -17,8 +17,8 @@ type counter struct {
 	// total is shared by all counters. Only Deliver modifies it, which metalog.Work calls for
 	// one chunk at a time, in file order.
 	total *Summary
-	// chunk summarizes the current chunk. Its Types are not filled in.
-	chunk Summary
+	// current summarizes the chunk that Work read last. Its Types are not filled in.
+	current Summary
 
 	decodesRecords bool
 	checkBatch     func(batch *metalog.Batch) *metalog.Damage // may be nil
@@ -27,10 +27,10 @@ type counter struct {
 	decoder metadata.Decoder
 
 	// countByType covers all chunks of this counter. Most records have the same type as their
-	// predecessor, so currentCount caches the entry for currentType.
-	countByType  map[string]*int64
-	currentType  metalog.RecordType
-	currentCount *int64
+	// predecessor, so cachedCount points to the entry for cachedType.
+	countByType map[string]*int64
+	cachedType  metalog.RecordType
+	cachedCount *int64
 }
 
 func newCounter(total *Summary, opts Options) *counter {
@@ -43,17 +43,24 @@ func newCounter(total *Summary, opts Options) *counter {
 
 // Work summarizes a chunk.
 func (c *counter) Work(chunk *metalog.Chunk) error {
-	c.chunk = Summary{
+	c.current = Summary{
 		FirstOffset: unset,
 		FirstTime:   math.MaxInt64, // any batch lowers it
 		LastTime:    unset,
-		Epochs:      c.chunk.Epochs[:0],
-		Damage:      c.chunk.Damage[:0],
+		Epochs:      c.current.Epochs[:0],
+		Damage:      c.current.Damage[:0],
 	}
 	return chunk.Entries(func(entry *metalog.Entry) bool {
 		c.addEntry(entry)
 		return true
 	})
+}
+
+// Deliver merges the summary of the current chunk into the total. It always asks for more chunks.
+func (c *counter) Deliver() (bool, error) {
+	mergeBatches(c.total, &c.current)
+	mergeProblems(c.total, &c.current)
+	return true, nil
 }
 
 // addEntry adds a batch or a corrupt region to the summary of the chunk.
@@ -79,38 +86,26 @@ func (c *counter) addEntry(entry *metalog.Entry) {
 }
 
 func (c *counter) addDamage(damage *metalog.Damage) {
-	c.chunk.Damage = append(c.chunk.Damage, damage)
+	c.current.Damage = append(c.current.Damage, damage)
 }
 
 // addHeader adds the offsets, timestamp and leader epoch of a batch.
 func (c *counter) addHeader(batch *metalog.Batch) {
-	chunk := &c.chunk
-	chunk.Batches++
-	if chunk.FirstOffset < 0 {
-		chunk.FirstOffset = batch.BaseOffset
+	c.current.Batches++
+	if c.current.FirstOffset < 0 { // still unset
+		c.current.FirstOffset = batch.BaseOffset
 	}
-	chunk.NextOffset = batch.NextOffset()
-	chunk.FirstTime = min(chunk.FirstTime, batch.MaxTimestamp)
-	chunk.LastTime = max(chunk.LastTime, batch.MaxTimestamp)
+	c.current.NextOffset = batch.NextOffset()
+	c.current.FirstTime = min(c.current.FirstTime, batch.MaxTimestamp)
+	c.current.LastTime = max(c.current.LastTime, batch.MaxTimestamp)
 
-	chunk.Epochs = appendEpoch(chunk.Epochs, Epoch{
+	c.current.Epochs = appendEpoch(c.current.Epochs, Epoch{
 		EpochStart: metalog.EpochStart{Epoch: batch.LeaderEpoch, Offset: batch.BaseOffset},
 		Elected:    batch.Control() && c.startsWithLeaderChange(batch),
 	})
 }
 
-// appendEpoch appends next to epochs, or merges it into the last element if that has the same number.
-func appendEpoch(epochs []Epoch, next Epoch) []Epoch {
-	last := len(epochs) - 1
-	if last < 0 || epochs[last].Epoch != next.Epoch {
-		return append(epochs, next)
-	}
-	if next.Elected {
-		epochs[last].Elected = true
-	}
-	return epochs
-}
-
+// startsWithLeaderChange reports whether the first record of batch announces a new leader.
 func (c *counter) startsWithLeaderChange(batch *metalog.Batch) bool {
 	c.records.Start(&batch.Batch, batch.Data)
 	return c.records.Next() && batch.TypeOf(c.records.Record()).String() == "LEADER_CHANGE"
@@ -124,23 +119,20 @@ func (c *counter) addRecords(batch *metalog.Batch) {
 		count++
 		rec := c.records.Record()
 
-		isFirstInChunk := c.chunk.FirstType == ""
-		if recordType := batch.TypeOf(rec); recordType != c.currentType || isFirstInChunk {
-			c.switchType(recordType)
-		}
-		*c.currentCount++
+		c.countType(batch.TypeOf(rec))
 
 		if c.decodesRecords && needsDecoding(batch, rec) {
 			c.decodeRecord(batch, rec)
 		}
 	}
-	c.chunk.Records += count
+	c.current.Records += count
 
 	err := c.records.Err()
 	if err == nil {
 		err = checkRecordCount(batch, count)
 	}
 	if err != nil {
+		// The damage extends from the first record that was not read to the end of the batch.
 		firstUnread := batch.BaseOffset + count
 		c.addDamage(batch.Undecodable(firstUnread, max(batch.LastOffset(), firstUnread), err))
 	}
@@ -163,39 +155,51 @@ func checkRecordCount(batch *metalog.Batch, count int64) error {
 		batch.BaseOffset, batch.LastOffset(), count)
 }
 
-// switchType makes recordType the type whose records are being counted.
-func (c *counter) switchType(recordType metalog.RecordType) {
-	name := recordType.String()
-	if c.chunk.FirstType == "" {
-		c.chunk.FirstType = name
+// countType counts one record of the given type, and updates FirstType and LastType.
+func (c *counter) countType(recordType metalog.RecordType) {
+	// The cache outlives a chunk, but FirstType and LastType must be set for each chunk.
+	isFirstInChunk := c.current.FirstType == ""
+	if recordType == c.cachedType && !isFirstInChunk {
+		*c.cachedCount++
+		return
 	}
-	c.chunk.LastType = name
+
+	name := recordType.String()
+	if isFirstInChunk {
+		c.current.FirstType = name
+	}
+	c.current.LastType = name
 
 	if c.countByType[name] == nil {
 		c.countByType[name] = new(int64)
 	}
-	c.currentType = recordType
-	c.currentCount = c.countByType[name]
+	c.cachedType = recordType
+	c.cachedCount = c.countByType[name]
+	*c.cachedCount++
 }
 
 // decodeRecord decodes a record. It reports a corrupt record as damage, and counts a record
 // that a later Kafka version may have written as unknown.
 func (c *counter) decodeRecord(batch *metalog.Batch, rec *record.Record) {
 	var decoded metalog.Record
-	corruption := decoded.Decode(&c.decoder, batch, rec)
-	if name := userChosenName(decoded.Record); !utf8.ValidString(name) {
-		corruption = fmt.Errorf("the name %q in a %s %w", name, batch.TypeOf(rec), ErrInvalidUTF8)
-	}
-
+	decodeErr := decoded.Decode(&c.decoder, batch, rec)
 	offset := batch.Offset(rec)
-	if corruption != nil {
-		c.addDamage(batch.Undecodable(offset, offset, corruption))
+
+	// An invalid name is reported in preference to a decoding error.
+	if name := userChosenName(decoded.Record); !utf8.ValidString(name) {
+		err := fmt.Errorf("the name %q in a %s %w", name, batch.TypeOf(rec), ErrInvalidUTF8)
+		c.addDamage(batch.Undecodable(offset, offset, err))
 		return
 	}
+	if decodeErr != nil {
+		c.addDamage(batch.Undecodable(offset, offset, decodeErr))
+		return
+	}
+
 	if err := checkSupported(&decoded); err != nil {
-		c.chunk.UnknownCount++
-		if c.chunk.Unknown == nil {
-			c.chunk.Unknown = batch.Undecodable(offset, offset, err)
+		c.current.UnknownCount++
+		if c.current.Unknown == nil {
+			c.current.Unknown = batch.Undecodable(offset, offset, err)
 		}
 	}
 }
@@ -230,51 +234,4 @@ func userChosenName(rec metadata.Record) string {
 	default:
 		return ""
 	}
-}
-
-// Deliver merges the summary of the current chunk into the total. It always asks for more chunks.
-func (c *counter) Deliver() (bool, error) {
-	mergeBatches(c.total, &c.chunk)
-	mergeProblems(c.total, &c.chunk)
-	return true, nil
-}
-
-// mergeBatches adds the offsets, times, counts and epochs of the next chunk to total.
-func mergeBatches(total, chunk *Summary) {
-	if chunk.Batches > 0 {
-		if total.FirstOffset < 0 {
-			total.FirstOffset = chunk.FirstOffset
-			total.FirstTime = chunk.FirstTime
-			total.FirstType = chunk.FirstType
-		}
-		total.NextOffset = chunk.NextOffset
-		total.LastType = chunk.LastType
-		total.FirstTime = min(total.FirstTime, chunk.FirstTime)
-		total.LastTime = max(total.LastTime, chunk.LastTime)
-		total.Batches += chunk.Batches
-		total.Records += chunk.Records
-	}
-	for _, epoch := range chunk.Epochs {
-		total.Epochs = appendEpoch(total.Epochs, epoch)
-	}
-}
-
-// mergeProblems adds the corrupt regions and unknown records of the next chunk to total.
-func mergeProblems(total, chunk *Summary) {
-	for _, damage := range chunk.Damage {
-		// An incomplete last batch is normal while the node is writing, so it is not corruption.
-		if damage.Tail {
-			total.Tail = damage
-			continue
-		}
-		total.DamageCount++
-		if len(total.Damage) < MaxDamage {
-			total.Damage = append(total.Damage, damage)
-		}
-	}
-
-	if total.Unknown == nil {
-		total.Unknown = chunk.Unknown
-	}
-	total.UnknownCount += chunk.UnknownCount
 }

@@ -116,10 +116,10 @@ func List(log *metalog.Log, opts Options) ([]*Summary, error) {
 			return summaries, err
 		}
 
-		summary, err := Summarize(file, opts)
+		summary, readErr := Summarize(file, opts)
 		closeErr := file.Close()
-		if err != nil || closeErr != nil {
-			return summaries, errors.Join(err, closeErr)
+		if err := errors.Join(readErr, closeErr); err != nil {
+			return summaries, err
 		}
 
 		if summary.State == Sealed && isLastSegment(log, name) {
@@ -188,6 +188,8 @@ func Summarize(file *metalog.File, opts Options) (*Summary, error) {
 	return summary, readErr
 }
 
+// stateOf returns the state of a file as far as its name and content show it. It returns
+// Sealed for the active segment, which only [List] can identify.
 func stateOf(summary *Summary) State {
 	switch {
 	case summary.Name.Deleted:

@@ -32,50 +32,57 @@ func listDir(t *testing.T, files fstest.MapFS, dir string, opts listing.Options)
 }
 
 // TestListRealLog lists a log from Kafka 4.3.1 that has several segments and snapshots, of
-// which half are marked for deletion.
+// which half are marked for deletion. The expected numbers describe that recorded log.
 func TestListRealLog(t *testing.T) {
 	const dir = "snapshots/4.3.1/node1/" + metalog.PartitionDir
 	summaries := listDir(t, corpus.Load(t, corpusDir, "snapshots"), dir, listing.Options{Workers: 2})
 
-	countByState := map[listing.State]int{}
-	for _, s := range summaries {
-		countByState[s.State]++
+	t.Run("every file is intact and its counts agree", func(t *testing.T) {
+		for _, s := range summaries {
+			var sumOfTypes int64
+			for _, count := range s.Types {
+				sumOfTypes += count
+			}
+			if sumOfTypes != s.Records {
+				t.Errorf("%s: got %d records by type, want %d", s.Path, sumOfTypes, s.Records)
+			}
+			if offsetCount := s.NextOffset - s.FirstOffset; offsetCount != s.Records {
+				t.Errorf("%s: got %d offsets, want %d", s.Path, offsetCount, s.Records)
+			}
+			if s.Damage != nil {
+				t.Errorf("%s: got damage %v, want none", s.Path, s.Damage)
+			}
+		}
+	})
 
-		var sumOfTypes int64
-		for _, count := range s.Types {
-			sumOfTypes += count
+	t.Run("states", func(t *testing.T) {
+		got := map[listing.State]int{}
+		for _, s := range summaries {
+			got[s.State]++
 		}
-		if sumOfTypes != s.Records {
-			t.Errorf("%s: got %d records by type, want %d", s.Path, sumOfTypes, s.Records)
+		want := map[listing.State]int{listing.Sealed: 7, listing.Active: 1, listing.Deleted: 8}
+		if !maps.Equal(got, want) {
+			t.Errorf("files by state = %v, want %v", got, want)
 		}
-		if offsetCount := s.NextOffset - s.FirstOffset; offsetCount != s.Records {
-			t.Errorf("%s: got %d offsets, want %d", s.Path, offsetCount, s.Records)
-		}
-		if s.Damage != nil {
-			t.Errorf("%s: got damage %v, want none", s.Path, s.Damage)
-		}
-	}
+	})
 
-	wantStates := map[listing.State]int{listing.Sealed: 7, listing.Active: 1, listing.Deleted: 8}
-	if !maps.Equal(countByState, wantStates) {
-		t.Errorf("files by state = %v, want %v", countByState, wantStates)
-	}
-
-	type extent struct {
-		file                             string
-		firstOffset, nextOffset, batches int64
-	}
-	last := summaries[len(summaries)-1]
-	got := extent{
-		file:        path.Base(last.Path),
-		firstOffset: last.FirstOffset,
-		nextOffset:  last.NextOffset,
-		batches:     last.Batches,
-	}
-	want := extent{file: "00000000000000001781.log", firstOffset: 1781, nextOffset: 2114, batches: 5}
-	if got != want {
-		t.Errorf("last file = %+v, want %+v", got, want)
-	}
+	t.Run("the newest segment comes last", func(t *testing.T) {
+		type extent struct {
+			file                             string
+			firstOffset, nextOffset, batches int64
+		}
+		last := summaries[len(summaries)-1]
+		got := extent{
+			file:        path.Base(last.Path),
+			firstOffset: last.FirstOffset,
+			nextOffset:  last.NextOffset,
+			batches:     last.Batches,
+		}
+		want := extent{file: "00000000000000001781.log", firstOffset: 1781, nextOffset: 2114, batches: 5}
+		if got != want {
+			t.Errorf("last file = %+v, want %+v", got, want)
+		}
+	})
 }
 
 func TestListReportsFileStates(t *testing.T) {
@@ -114,7 +121,12 @@ func TestDecodeFindsCorruptAndUnknownRecords(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.dir, func(t *testing.T) {
-			got := listDir(t, files, "damage/4.3.1/"+test.dir, listing.Options{Decode: true})[0]
+			summaries := listDir(t, files, "damage/4.3.1/"+test.dir, listing.Options{Decode: true})
+			if len(summaries) != 1 {
+				t.Fatalf("got %d files, want a single segment", len(summaries))
+			}
+
+			got := summaries[0]
 			if got.DamageCount != test.wantDamage {
 				t.Errorf("DamageCount = %d, want %d; damage: %v", got.DamageCount, test.wantDamage, got.Damage)
 			}
