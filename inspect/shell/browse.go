@@ -14,7 +14,8 @@ import (
 // check for write errors, which [Session.Run] reports when it flushes the output.
 
 // forEachMatch calls visit for each node that one of the glob patterns matches. For a pattern
-// without a match, it prints notFoundFormat, which has one %s for the pattern.
+// without a match, it prints notFoundFormat, which has one %s for the pattern. Matches and
+// messages appear in the order of the patterns.
 func (s *Session) forEachMatch(patterns []string, notFoundFormat string, visit func(pattern string, m match)) {
 	root := match{path: "/", name: "/", node: s.Root}
 	for _, pattern := range patterns {
@@ -100,7 +101,8 @@ func (s *Session) find(patterns []string) error {
 
 // printPaths prints the path of node and the paths of all its descendants.
 func (s *Session) printPaths(path string, node *image.Node) error {
-	// Kafka's tree lists the quota of a default entity, but has no node for that name.
+	// Kafka's tree lists the quota of a default entity, but has no node for that name. Kafka's
+	// shell fails there, and so does find.
 	if node == nil {
 		return fmt.Errorf("%s: Kafka's shell lists this name, but has nothing there, and ends; "+
 			"the command tree shows the others", path)
@@ -128,19 +130,24 @@ func (s *Session) ls(patterns []string) error {
 		}
 	})
 
-	s.printColumns("", fileNames, nil)
+	neverDir := func(string) bool { return false }
+	s.printColumns(fileNames, neverDir)
 
 	// The content of a single directory needs no heading.
-	needsHeadings := len(fileNames) > 0 || len(dirs) > 1
+	hasFiles := len(fileNames) > 0
+	needsHeadings := hasFiles || len(dirs) > 1
 	for i, dir := range dirs {
-		heading := ""
+		names := s.childNames(dir.node)
+		if len(names) == 0 {
+			continue // an empty directory does not get a heading either
+		}
+		if hasFiles || i > 0 {
+			fmt.Fprintln(s.out)
+		}
 		if needsHeadings {
-			heading = s.escape(dir.name) + ":"
+			fmt.Fprintf(s.out, "%s:\n", s.escape(dir.name))
 		}
-		if followsOtherOutput := len(fileNames) > 0 || i > 0; followsOtherOutput {
-			heading = "\n" + heading
-		}
-		s.printColumns(heading, s.childNames(dir.node), dir.node)
+		s.printColumns(names, func(name string) bool { return dir.node.Child(name).IsDir() })
 	}
 	return nil
 }
@@ -151,18 +158,14 @@ const (
 	resetColor     = "\x1b[0m"
 )
 
-// printColumns prints names from top to bottom in as many columns as fit, below heading
-// unless that is empty. parent is the directory that contains the names, or nil if all of
-// them are files.
-func (s *Session) printColumns(heading string, names []string, parent *image.Node) {
+// printColumns prints names from top to bottom in as many columns as fit. If the session is
+// colored, it highlights the names for which isDir is true.
+func (s *Session) printColumns(names []string, isDir func(name string) bool) {
 	if len(names) == 0 {
 		return
 	}
-	if heading != "" {
-		fmt.Fprintln(s.out, heading)
-	}
 
-	const gap = 2
+	const gap = 2 // spaces between columns
 	columnWidth := 0
 	for _, name := range names {
 		columnWidth = max(columnWidth, utf8.RuneCountInString(s.escape(name))+gap)
@@ -176,7 +179,7 @@ func (s *Session) printColumns(heading string, names []string, parent *image.Nod
 
 			// The padding is measured first, because color codes take no space on the screen.
 			padding := columnWidth - utf8.RuneCountInString(cell)
-			if s.Colored && parent.Child(names[i]).IsDir() {
+			if s.Colored && isDir(names[i]) {
 				cell = directoryColor + cell + resetColor
 			}
 			if isLastInRow := i+rowCount >= len(names); !isLastInRow {

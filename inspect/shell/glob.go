@@ -34,16 +34,18 @@ func (s *Session) matchGlob(pattern string, start match, visit func(match)) bool
 	found := false
 	for _, name := range names {
 		child := match{path: image.Join(start.path, name), name: name, node: start.node.Child(name)}
-		if child.node != nil && s.matchGlob(remainder, child, visit) {
-			found = true
+		if child.node == nil {
+			continue
 		}
+		foundBelow := s.matchGlob(remainder, child, visit)
+		found = found || foundBelow
 	}
 	return found
 }
 
 // compileGlob translates one path element with the wildcards ?, * and {a,b} into a regular
-// expression. It returns nil if the element is to be taken literally, because it has no wildcard
-// or is malformed (org.apache.kafka.shell.glob.GlobComponent).
+// expression. It returns nil if the element has no wildcard or is malformed. Kafka's shell
+// takes such an element literally (org.apache.kafka.shell.glob.GlobComponent).
 func compileGlob(element string) *regexp.Regexp {
 	source, isGlob := translateGlob(element)
 	if !isGlob {

@@ -19,15 +19,24 @@ import (
 // offset 0 and is unfenced at offset 1, and the user alice is created at offset 2.
 func newSession(t *testing.T) *Session {
 	t.Helper()
+	const (
+		leaderEpoch = 1
+		brokerEpoch = 7
+		scramSHA256 = 1
+	)
 	registration := metadata.NewRegisterBrokerRecord()
 	registration.BrokerId = 1
-	registration.BrokerEpoch = 7
+	registration.BrokerEpoch = brokerEpoch
 	registration.Fenced = true
-	const epoch = 1
-	log := lab.NewNode(1).Append(epoch,
+	log := lab.NewNode(1).Append(leaderEpoch,
 		registration,
-		&metadata.UnfenceBrokerRecord{Id: 1, Epoch: 7},
-		&metadata.UserScramCredentialRecord{Name: "alice", Mechanism: 1, Salt: []byte("salt"), Iterations: 4096},
+		&metadata.UnfenceBrokerRecord{Id: 1, Epoch: brokerEpoch},
+		&metadata.UserScramCredentialRecord{
+			Name:       "alice",
+			Mechanism:  scramSHA256,
+			Salt:       []byte("salt"),
+			Iterations: 4096,
+		},
 	).Log(t)
 
 	// A point names the last included record, whereas image.Load takes an exclusive offset.
@@ -68,53 +77,104 @@ func enter(t *testing.T, session *Session, line string) string {
 
 func TestInteractiveSession(t *testing.T) {
 	const (
-		timestamp = "2026-11-18T11:06:40.000Z"
+		timestamp = "2026-11-18T11:06:40.000Z" // of every record in the test log
 		offset0   = "offset 0, epoch 1, " + timestamp + "\n"
 		offset1   = "offset 1, epoch 1, " + timestamp + "\n"
 		offset2   = "offset 2, epoch 1, " + timestamp + "\n"
 	)
 
-	// The steps share one session, so their order matters.
-	steps := []struct{ line, want string }{
-		{line: ""},
-		{line: "pwd", want: "/\n"},
-		{line: "cd brokers"},
-		{line: "pwd", want: "/brokers\n"},
-		{line: "ls", want: "1\n"},
-		{line: "cd 1", want: "cd: 1: not a directory.\n"},
-		{line: "cd nope", want: "cd: nope: no such directory.\n"},
-		{line: "cd"},
-		{line: "at 0", want: offset0},
-		{line: "ls /users"},
+	// A step is an entered line and its complete output.
+	type step struct{ line, want string }
+	tests := []struct {
+		name  string
+		steps []step // entered in order in a new session
+	}{
 		{
-			line: "diff 1",
-			want: "from " + offset1 + "  to " + offset0 +
-				"~ /brokers/1: state \"active\" → \"fenced\", fenced false → true\n",
+			name: "cd changes the working directory",
+			steps: []step{
+				{line: "pwd", want: "/\n"},
+				{line: "cd brokers"},
+				{line: "pwd", want: "/brokers\n"},
+				{line: "ls", want: "1\n"},
+				{line: "cd 1", want: "cd: 1: not a directory.\n"},
+				{line: "cd nope", want: "cd: nope: no such directory.\n"},
+				{line: "cd"},
+				{line: "pwd", want: "/\n"},
+			},
 		},
-		{line: "at", want: offset2},
-		{line: "diff 0 1 /users", want: "from " + offset0 + "  to " + offset1 + "no differences\n"},
-		{line: "diff /users", want: "diff: missing offset or time; usage: diff POINT [POINT] [PATH]\n"},
-		{line: "at noon", want: "no such point\n"},
 		{
-			line: "log /users/alice",
-			want: timestamp + "  offset 2  epoch 1  USER_SCRAM_CREDENTIAL_RECORD\n" +
-				"  + /users/alice/SCRAM-SHA-256: iterations 4096, salt (redacted), " +
-				"storedKey (redacted), serverKey (redacted)\n",
+			name: "at switches the state",
+			steps: []step{
+				{line: "at 0", want: offset0},
+				{line: "ls /users"}, // alice does not exist yet
+				{line: "at", want: offset2},
+				{line: "at noon", want: "no such point\n"},
+			},
 		},
-		{line: "log /topics", want: "log: /topics: no changes found\n"},
-		{line: "cat", want: "cat: too few arguments; usage: cat PATH...\n"},
-		{line: "pwd x", want: "pwd: too many arguments; usage: pwd \n"},
-		{line: "man ls", want: "ls: List metadata nodes.\n\nusage: ls [PATH...]\n"},
-		{line: "man frob", want: "man: unknown command frob. Type help to get a list of commands.\n"},
-		{line: "history x", want: "history: \"x\" is not a count\n"},
-		{line: "history 1", want: "   21  history 1\n"}, // the non-empty lines are numbered from 0
+		{
+			name: "diff compares one point with the current state",
+			steps: []step{
+				{line: "at 0", want: offset0},
+				{
+					line: "diff 1",
+					want: "from " + offset1 + "  to " + offset0 +
+						"~ /brokers/1: state \"active\" → \"fenced\", fenced false → true\n",
+				},
+			},
+		},
+		{
+			name: "diff compares two points below a path",
+			steps: []step{
+				{line: "diff 0 1 /users", want: "from " + offset0 + "  to " + offset1 + "no differences\n"},
+				{line: "diff /users", want: "diff: missing offset or time; usage: diff POINT [POINT] [PATH]\n"},
+			},
+		},
+		{
+			name: "log shows the changes of a path",
+			steps: []step{
+				{
+					line: "log /users/alice",
+					want: timestamp + "  offset 2  epoch 1  USER_SCRAM_CREDENTIAL_RECORD\n" +
+						"  + /users/alice/SCRAM-SHA-256: iterations 4096, salt (redacted), " +
+						"storedKey (redacted), serverKey (redacted)\n",
+				},
+				{line: "log /topics", want: "log: /topics: no changes found\n"},
+			},
+		},
+		{
+			name: "wrong number of arguments",
+			steps: []step{
+				{line: "cat", want: "cat: too few arguments; usage: cat PATH...\n"},
+				{line: "pwd x", want: "pwd: too many arguments; usage: pwd \n"},
+			},
+		},
+		{
+			name: "man describes a command",
+			steps: []step{
+				{line: "man ls", want: "ls: List metadata nodes.\n\nusage: ls [PATH...]\n"},
+				{line: "man frob", want: "man: unknown command frob. Type help to get a list of commands.\n"},
+			},
+		},
+		{
+			name: "history numbers the non-empty lines from 0",
+			steps: []step{
+				{line: ""},
+				{line: "pwd", want: "/\n"},
+				{line: "history x", want: "history: \"x\" is not a count\n"},
+				{line: "history 1", want: "    2  history 1\n"},
+			},
+		},
 	}
 
-	session := newSession(t)
-	for _, step := range steps {
-		if got := enter(t, session, step.line); got != step.want {
-			t.Errorf("%q printed %q, want %q", step.line, got, step.want)
-		}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			session := newSession(t)
+			for _, step := range test.steps {
+				if got := enter(t, session, step.line); got != step.want {
+					t.Errorf("%q printed %q, want %q", step.line, got, step.want)
+				}
+			}
+		})
 	}
 }
 
@@ -196,14 +256,16 @@ func TestColoredOutput(t *testing.T) {
 	session.Colored = true
 
 	const green = "\x1b[32m"
-	tests := []struct{ line, want string }{
-		{line: "ls", want: directoryColor + "brokers" + resetColor + "\n"},
-		{line: "ls", want: "\nquorum\n"}, // files have no color
-		{line: "diff 1", want: green + "+ /users/alice/SCRAM-SHA-256" + resetColor},
+	tests := []struct{ name, line, want string }{
+		{name: "a directory is colored", line: "ls", want: directoryColor + "brokers" + resetColor + "\n"},
+		{name: "a file is not colored", line: "ls", want: "\nquorum\n"},
+		{name: "an addition is green", line: "diff 1", want: green + "+ /users/alice/SCRAM-SHA-256" + resetColor},
 	}
 	for _, test := range tests {
-		if got := enter(t, session, test.line); !strings.Contains(got, test.want) {
-			t.Errorf("%q printed %q, want it to contain %q", test.line, got, test.want)
-		}
+		t.Run(test.name, func(t *testing.T) {
+			if got := enter(t, session, test.line); !strings.Contains(got, test.want) {
+				t.Errorf("%q printed %q, want it to contain %q", test.line, got, test.want)
+			}
+		})
 	}
 }
