@@ -25,45 +25,68 @@ func readAllControllers(t *testing.T, scenario string) *eventLog {
 	return readEvents(t, timeline.DefaultOptions(), logs["controller1"], logs["controller2"], logs["controller3"])
 }
 
-// TestPageInBrowser exercises the chart, the search, the detail view and the filters.
+// TestPageInBrowser exercises the chart, the search, the detail view and the filters. Starting
+// a browser is slow, so the steps share one page, and each continues from the previous step.
 func TestPageInBrowser(t *testing.T) {
 	events := readAllControllers(t, "quorum-3c2b")
 	total := len(events.Events)
 	page := openPage(t, events)
 	page.checkEventCount("after loading", total, total)
 
-	// Look for a color component, other than alpha, that is neither black nor almost white.
+	checkChartIsDrawn(t, page)
+	checkSearchAndDetails(t, page, total)
+	checkFilters(t, page, events)
+
+	page.do(chromedp.Click(chromedp.CSS("#reset")))
+	page.checkEventCount("after resetting", total, total)
+}
+
+func checkChartIsDrawn(t *testing.T, page *tab) {
+	t.Helper()
 	hasDrawing := eval[bool](page, `(() => {
 		const canvas = $("lanes");
 		const rgba = canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height).data;
-		return rgba.some((value, i) => i % 4 !== 3 && value > 0 && value < 250);
+		const isAlpha = (i) => i % 4 === 3;
+		const almostWhite = 250;
+		return rgba.some((value, i) => !isAlpha(i) && value > 0 && value < almostWhite);
 	})()`)
 	if !hasDrawing {
 		t.Error("the chart is blank")
 	}
+}
 
-	// Search for the election at offset 127, and open its details.
+// checkSearchAndDetails searches for the election at offset 127, and opens its details.
+func checkSearchAndDetails(t *testing.T, page *tab, total int) {
+	t.Helper()
 	page.do(chromedp.SendKeys(chromedp.CSS("#search"), "Elected 127"))
 	page.checkEventCount("after searching", 1, total)
 	checkContains(t, page.text("#rows .row"), "controller 2 was elected leader for epoch 4 "+
 		"(votes from [2,3] of voters [1,2,3]; previous leader: controller 1)")
 
+	const electionTime = "2026-11-21T06:20:33.974Z"
 	page.do(chromedp.Click(chromedp.CSS("#rows .row")))
-	checkContains(t, page.text("#detail"), "2026-11-21T06:20:33.974Z")
+	checkContains(t, page.text("#detail"), electionTime)
+}
 
-	// Level 3 is "critical only", and level 0 is "all severities".
-	page.run(`$("search").value = ""; $("level").value = "3"; filter()`)
-	badEvents := events.count(timeline.LeaderUnclean) + events.count(timeline.PartitionOffline)
-	page.checkEventCount("with only the worst level", badEvents, total)
+// checkFilters clears the search, and filters first by severity and then by node.
+func checkFilters(t *testing.T, page *tab, events *eventLog) {
+	t.Helper()
+	// The values of the severity menu.
+	const (
+		allSeverities = `"0"`
+		criticalOnly  = `"3"`
+	)
+	total := len(events.Events)
 
-	page.run(`$("level").value = "0"; $("node").value = "2"; filter()`)
+	page.run(`$("search").value = ""; $("level").value = ` + criticalOnly + `; filter()`)
+	critical := events.count(timeline.LeaderUnclean) + events.count(timeline.PartitionOffline)
+	page.checkEventCount("with only critical events", critical, total)
+
+	page.run(`$("level").value = ` + allSeverities + `; $("node").value = "2"; filter()`)
 	shown := eval[int](page, `parseInt($("count").textContent)`)
 	if shown == 0 || shown == total {
 		t.Errorf("got %d events for node 2, want some but not all of %d", shown, total)
 	}
-
-	page.do(chromedp.Click(chromedp.CSS("#reset")))
-	page.checkEventCount("after resetting", total, total)
 }
 
 // TestPageZooms verifies that the mouse wheel narrows the period and the list of events.
@@ -79,28 +102,48 @@ func TestPageZooms(t *testing.T) {
 	}
 }
 
-// TestPageWithManyEvents verifies that a page with almost 100,000 events filters quickly
-// and creates elements only for the visible rows.
-func TestPageWithManyEvents(t *testing.T) {
+// readManyEvents returns the timeline of a simulated log that almost fills a page.
+func readManyEvents(t *testing.T) *eventLog {
+	t.Helper()
+	const (
+		logSize   = 14 << 20
+		neverRoll = 1 << 30 // a segment size that keeps all records in one file
+		minEvents = 90_000
+		maxEvents = 100_000 // the page groups events above this number
+
+		// The name of the log also checks that the page escapes its data.
+		logName = "<script>alert(1)</script>"
+	)
 	dir := t.TempDir()
-	if err := simulate.Write(dir, simulate.Options{Size: 14 << 20, SegmentSize: 1 << 30, Seed: 1}); err != nil {
+	if err := simulate.Write(dir, simulate.Options{Size: logSize, SegmentSize: neverRoll, Seed: 1}); err != nil {
 		t.Fatal(err)
 	}
-	// The name of the log also checks that the page escapes its data.
-	log, err := metalog.OpenLog(os.DirFS(dir), "__cluster_metadata-0", "<script>alert(1)</script>")
+	log, err := metalog.OpenLog(os.DirFS(dir), metalog.PartitionDir, logName)
 	if err != nil {
 		t.Fatal(err)
 	}
-	events := readEvents(t, timeline.DefaultOptions(), log)
-	total := len(events.Events)
-	if total < 90_000 || total > 100_000 {
-		t.Fatalf("the simulated log has %d events, want 90,000 to 100,000", total)
-	}
 
+	events := readEvents(t, timeline.DefaultOptions(), log)
+	if total := len(events.Events); total < minEvents || total > maxEvents {
+		t.Fatalf("the simulated log has %d events, want %d to %d", total, minEvents, maxEvents)
+	}
+	return events
+}
+
+// TestPageWithManyEvents verifies that a page with almost 100,000 events filters quickly
+// and creates elements only for the visible rows.
+func TestPageWithManyEvents(t *testing.T) {
+	const (
+		maxFilterMs    = 5000 // filtering takes about 100 ms on an idle machine
+		maxRowElements = 200
+		scrolledTo     = 50_000 // the index of the first visible event
+		rowsAbove      = 5      // the page also creates this many rows above the visible ones
+	)
+	events := readManyEvents(t)
+	total := len(events.Events)
 	page := openPage(t, events)
 	page.checkEventCount("after loading", total, total)
 
-	// Filtering takes about 100 ms on an idle machine.
 	elapsedMs := eval[float64](page, `(() => {
 		const start = performance.now();
 		$("search").value = "elected epoch e1";
@@ -108,22 +151,20 @@ func TestPageWithManyEvents(t *testing.T) {
 		return performance.now() - start;
 	})()`)
 	t.Logf("filtering and drawing %d events took %.0f ms", total, elapsedMs)
-	if elapsedMs > 5000 {
-		t.Errorf("filtering took %.0f ms, want at most 5000", elapsedMs)
+	if elapsedMs > maxFilterMs {
+		t.Errorf("filtering took %.0f ms, want at most %d", elapsedMs, maxFilterMs)
 	}
 	checkContains(t, page.text("#rows .row .text"), "was elected leader for epoch 1 ")
 
-	// The page creates elements for the visible rows and for 5 rows above them.
-	rows := eval[int](page, `$("search").value = "";
-		filter();
-		$("list").scrollTop = 50000 * rowHeight();
-		rows();
-		document.querySelectorAll("#rows .row").length`)
-	if rows > 200 {
-		t.Errorf("got %d row elements, want at most 200", rows)
+	page.run(`$("search").value = ""; filter()`)
+	page.run(fmt.Sprintf(`$("list").scrollTop = %d * rowHeight(); rows()`, scrolledTo))
+	if got := eval[int](page, `document.querySelectorAll("#rows .row").length`); got > maxRowElements {
+		t.Errorf("got %d row elements, want at most %d", got, maxRowElements)
 	}
-	if !eval[bool](page, `document.querySelector("#rows .row .text").textContent === events[49995][TEXT]`) {
-		t.Error("after scrolling to event 50000, the first row element is not event 49995")
+	got := eval[string](page, `document.querySelector("#rows .row .text").textContent`)
+	want := eval[string](page, fmt.Sprintf(`events[%d][TEXT]`, scrolledTo-rowsAbove))
+	if got != want {
+		t.Errorf("after scrolling to event %d, the first row element is %q, want %q", scrolledTo, got, want)
 	}
 }
 
@@ -195,19 +236,31 @@ func TestPageSearchesAllPartitions(t *testing.T) {
 }
 
 func TestPageOnNarrowScreens(t *testing.T) {
-	const width = 400
+	const (
+		width        = 400
+		height       = 800
+		minTextWidth = 300
+	)
 	page := openPage(t, readEvents(t, timeline.DefaultOptions(), quorumLog(t)))
-	page.do(chromedp.EmulateViewport(width, 800))
+	page.do(chromedp.EmulateViewport(width, height))
+	page.run(`rows()`)
 
-	isStacked := eval[bool](page, `rows(); (() => {
-		const row = document.querySelector("#rows .row");
-		const box = (selector) => row.querySelector(selector).getBoundingClientRect();
-		return box(".text").bottom <= box(".time").top + 1 &&
-			box(".text").width > 300 &&
-			row.getBoundingClientRect().height === rowHeight();
-	})()`)
-	if !isStacked {
-		t.Error("the description is not above the time at full width, or rows overlap")
+	// measure returns one side or dimension of the first element that selector matches.
+	measure := func(selector, property string) float64 {
+		const script = `document.querySelector(%q).getBoundingClientRect().%s`
+		return eval[float64](page, fmt.Sprintf(script, selector, property))
+	}
+	const tolerance = 1 // pixel
+	textBottom := measure("#rows .row .text", "bottom")
+	if timeTop := measure("#rows .row .time", "top"); textBottom > timeTop+tolerance {
+		t.Errorf("the description ends at y=%v, want it above the time at y=%v", textBottom, timeTop)
+	}
+	if got := measure("#rows .row .text", "width"); got <= minTextWidth {
+		t.Errorf("the description is %v pixels wide, want more than %d", got, minTextWidth)
+	}
+	spacing := eval[float64](page, `rowHeight()`)
+	if got := measure("#rows .row", "height"); got != spacing {
+		t.Errorf("a row is %v pixels high, want the row spacing of %v", got, spacing)
 	}
 	if got := eval[int](page, `document.documentElement.scrollWidth`); got > width {
 		t.Errorf("the page is %d pixels wide, want at most %d", got, width)

@@ -15,7 +15,8 @@ import (
 // maxExamples is the number of topics, partitions or details that a description names.
 const maxExamples = 3
 
-// describeCreatedTopics describes a TopicCreated event.
+// describeCreatedTopics describes a TopicCreated event. An event with several topics follows
+// the separate events of the first topics in a series, so its description says "more".
 func describeCreatedTopics(topics []string, partitionCount int) string {
 	partitions := text.Count(partitionCount, "partition")
 	if len(topics) == 1 {
@@ -30,8 +31,7 @@ func (e *Event) summarizePartitions() {
 	e.Count = len(e.partitions)
 	e.Topics = append(e.Topics, e.partitions[0].topic)
 
-	// Most events have one topic. The first topic is not stored in the map, so those events
-	// never write to it.
+	// Most events have one topic, so comparing with the first topic usually avoids the map.
 	seen := map[string]bool{}
 	for _, p := range e.partitions {
 		if p.topic != e.Topics[0] && !seen[p.topic] {
@@ -44,12 +44,14 @@ func (e *Event) summarizePartitions() {
 // appendDescription appends a sentence such as "the leader of partition a-0 changed from
 // broker 1 to broker 2". It avoids fmt because a log can have millions of such events.
 func (e *Event) appendDescription(dst []byte) []byte {
+	// The detail, such as "to broker 2", is stated once if all partitions share it.
 	detail := e.partitions[0].detail
 	hasOtherDetail := func(p partitionChange) bool { return p.detail != detail }
 	if slices.ContainsFunc(e.partitions, hasOtherDetail) {
 		detail = summarizeDetails(e.partitions)
 	}
 
+	// The subject holds the fixed words around the partitions and the detail.
 	dst = append(dst, e.subject.prefix...)
 	dst = e.appendPartitions(dst)
 	dst = append(dst, e.subject.infix...)
@@ -92,7 +94,8 @@ func (p *partitionChange) appendName(dst []byte) []byte {
 	return strconv.AppendInt(dst, int64(p.partition), 10)
 }
 
-// summarizeDetails lists the first distinct details, each with its number of partitions.
+// summarizeDetails lists the first distinct details, each with its number of partitions:
+// "to broker 2 (3 partitions), to broker 3 (1 partition)".
 func summarizeDetails(changes []partitionChange) string {
 	count := map[string]int{}
 	var details []string
@@ -120,7 +123,7 @@ func (e *Event) fillExportedFields() {
 		e.Text = string(e.line)
 	}
 
-	// The text already names a single partition.
+	// A single partition is named in the text, so Partitions stays nil.
 	if len(e.partitions) <= 1 {
 		return
 	}
@@ -140,22 +143,29 @@ func formatRanges(ids []int32) string {
 	slices.Sort(ids)
 
 	var b []byte
-	for first := 0; first < len(ids); {
-		// Extend the range over consecutive and repeated IDs.
-		last := first
-		for last+1 < len(ids) && ids[last+1] <= ids[last]+1 {
-			last++
-		}
+	for remaining := ids; len(remaining) > 0; {
+		run := leadingRun(remaining)
+		remaining = remaining[len(run):]
 
 		if len(b) > 0 {
 			b = append(b, ',')
 		}
-		b = strconv.AppendInt(b, int64(ids[first]), 10)
-		if ids[last] > ids[first] {
+		first := run[0]
+		b = strconv.AppendInt(b, int64(first), 10)
+		if last := run[len(run)-1]; last > first {
 			b = append(b, '-')
-			b = strconv.AppendInt(b, int64(ids[last]), 10)
+			b = strconv.AppendInt(b, int64(last), 10)
 		}
-		first = last + 1
 	}
 	return string(b)
+}
+
+// leadingRun returns the longest prefix of sorted IDs that has no gap. IDs may repeat.
+func leadingRun(ids []int32) []int32 {
+	for i := 1; i < len(ids); i++ {
+		if ids[i] > ids[i-1]+1 {
+			return ids[:i]
+		}
+	}
+	return ids
 }

@@ -2,8 +2,6 @@ package timeline
 
 import (
 	"fmt"
-	"iter"
-	"math"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -11,46 +9,43 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// This file handles copies of a log that have diverged into several histories. A term is
-// the period in which one controller was the leader.
+// This file derives the events for copies of a log that have diverged. Each branch of the
+// log is a history, and a term is the period in which one controller was the leader.
 
 // addDivergenceEvents reports where the histories diverge and where their leaders overlap.
-// These events depend on the terms of all histories, so the logs are read an extra time.
+// It also sets the start and end time of each history. All of this depends on the terms of
+// every history, so the logs are read an extra time.
 func (t *Timeline) addDivergenceEvents() error {
 	if err := t.collectTerms(); err != nil {
 		return err
 	}
 
 	for i := range t.Histories {
-		history := &t.Histories[i]
 		terms := sliceutil.Filter(t.terms, func(term Term) bool { return term.History == i })
-		for _, term := range terms {
-			if history.Time == 0 {
-				history.Time = term.From
-			}
-			history.End = max(history.End, term.To)
-		}
-		// The first history is the one from which the others diverge.
-		if i > 0 && len(terms) > 0 {
+		t.Histories[i].extendTimes(terms)
+		if i != mainHistory && len(terms) > 0 {
 			t.extraEvents = append(t.extraEvents, t.newDivergenceEvent(i, terms))
 		}
 	}
-
-	for _, a := range t.terms {
-		for _, b := range t.terms {
-			if t.isSplitBrain(a, b) {
-				t.extraEvents = append(t.extraEvents, newSplitBrainEvent(a, b))
-			}
-		}
-	}
+	t.extraEvents = append(t.extraEvents, t.findSplitBrains()...)
 	return nil
 }
 
-// collectTerms reads all histories to fill t.terms, without producing events.
+// extendTimes makes h.Time and h.End cover the given terms, which are in log order.
+func (h *History) extendTimes(terms []Term) {
+	for _, term := range terms {
+		if h.Time == 0 { // not yet known
+			h.Time = term.From
+		}
+		h.End = max(h.End, term.To)
+	}
+}
+
+// collectTerms replays all histories only for the side effect of filling t.terms.
 func (t *Timeline) collectTerms() error {
-	// An empty list would select all kinds, so select a kind that does not exist.
+	// Deselect all events during the replay, so that no time is spent on deriving them.
 	selectedKinds := t.opts.Kinds
-	t.opts.Kinds = []Kind{"none"}
+	t.opts.Kinds = []Kind{noKind}
 	defer func() { t.opts.Kinds = selectedKinds }()
 
 	for i := range t.Histories {
@@ -66,6 +61,8 @@ func (t *Timeline) collectTerms() error {
 // newDivergenceEvent returns the event for the start of a history with the given terms.
 func (t *Timeline) newDivergenceEvent(index int, terms []Term) *Event {
 	history := t.Histories[index]
+
+	// In a trusted history, the divergence is harmless because no committed record is lost.
 	level := Warn
 	outcome := "the diverged records were never committed and will be truncated when a leader is available"
 	if !history.Trusted {
@@ -87,10 +84,11 @@ func (t *Timeline) newDivergenceEvent(index int, terms []Term) *Event {
 		Copies:     history.Copies,
 		History:    index,
 		Text: fmt.Sprintf("the log of %s diverged from the log of %s at offset %d (%s); %s",
-			text.And(history.Copies), text.And(t.Histories[0].Copies), history.Offset, epochs, outcome),
+			text.And(history.Copies), text.And(t.Histories[mainHistory].Copies), history.Offset, epochs, outcome),
 	}
 }
 
+// describeTerm returns a phrase such as "epoch 6 led by controller 3".
 func describeTerm(term Term) string {
 	leader := "an unknown controller"
 	if term.Leader >= 0 {
@@ -99,102 +97,58 @@ func describeTerm(term Term) string {
 	return fmt.Sprintf("epoch %d led by %s", term.Epoch, leader)
 }
 
-// isSplitBrain reports whether two leaders wrote different histories at the same time.
-// So that each pair is found once, a must belong to the history with the lower index.
-func (t *Timeline) isSplitBrain(a, b Term) bool {
-	if a.History >= b.History {
+// findSplitBrains returns an event for each pair of terms in which two leaders wrote
+// different histories at the same time.
+func (t *Timeline) findSplitBrains() []*Event {
+	var events []*Event
+	for _, base := range t.terms {
+		for _, branch := range t.terms {
+			// Ordering the pair by history finds each pair only once.
+			if base.History < branch.History && t.isSplitBrain(base, branch) {
+				events = append(events, newSplitBrainEvent(base, branch))
+			}
+		}
+	}
+	return events
+}
+
+// isSplitBrain reports whether the leader of base was still writing after the history of
+// branch had diverged, while branch had another leader in another epoch.
+func (t *Timeline) isSplitBrain(base, branch Term) bool {
+	if base.Leader == branch.Leader || base.Epoch == branch.Epoch {
 		return false
 	}
-	if a.Leader == b.Leader || a.Epoch == b.Epoch {
-		return false
-	}
-	overlapInTime := max(a.From, b.From) <= min(a.To, b.To)
-	reachesDivergence := a.lastOffset >= t.Histories[b.History].Offset
+	overlapInTime := max(base.From, branch.From) <= min(base.To, branch.To)
+	reachesDivergence := base.lastOffset >= t.Histories[branch.History].Offset
 	return overlapInTime && reachesDivergence
 }
 
-// newSplitBrainEvent returns the event for the period in which a and b overlap.
-func newSplitBrainEvent(a, b Term) *Event {
+// newSplitBrainEvent returns the event for the period in which two terms overlap.
+func newSplitBrainEvent(base, branch Term) *Event {
 	return &Event{
-		Offset:     b.firstOffset,
-		LastOffset: b.lastOffset,
-		Time:       max(a.From, b.From),
-		LastTime:   min(a.To, b.To),
-		Epoch:      max(a.Epoch, b.Epoch),
-		Controller: a.Leader,
+		Offset:     branch.firstOffset,
+		LastOffset: branch.lastOffset,
+		Time:       max(base.From, branch.From),
+		LastTime:   min(base.To, branch.To),
+		Epoch:      max(base.Epoch, branch.Epoch),
+		Controller: base.Leader,
 		Kind:       TwoLeaders,
 		Level:      Bad,
-		Nodes:      []int32{a.Leader, b.Leader},
-		Count:      2,
-		History:    b.History,
+		Nodes:      []int32{base.Leader, branch.Leader},
+		Count:      2, // leaders
+		History:    branch.History,
 		Text: fmt.Sprintf(
 			"SPLIT BRAIN: controller %d (epoch %d) and controller %d (epoch %d) were leaders at the same time",
-			a.Leader, a.Epoch, b.Leader, b.Epoch),
+			base.Leader, base.Epoch, branch.Leader, branch.Epoch),
 	}
 }
 
-// trackSharedRecord takes a record of the first history. In each history that diverges after
-// that record, it updates [History.Left], the time of the last shared record.
+// trackSharedRecord updates [History.Left], the time of the last shared record, in each
+// history that diverges after step. step must be a record of the main history.
 func (t *Timeline) trackSharedRecord(step *metalog.Step) {
-	for i := 1; i < len(t.Histories); i++ {
-		if h := &t.Histories[i]; step.Offset < h.Offset {
-			h.Left = step.Timestamp
+	for i := mainHistory + 1; i < len(t.Histories); i++ {
+		if history := &t.Histories[i]; step.Offset < history.Offset {
+			history.Left = step.Timestamp
 		}
 	}
-}
-
-// A historyCursor holds the next event of one history during a merge.
-type historyCursor struct {
-	next  func() (*Event, error, bool)
-	event *Event
-	err   error
-	ok    bool // event or err is set
-
-	// latest is the highest event time so far. It is the sort key, so that a history
-	// stays in offset order even if a clock was set back.
-	latest int64
-}
-
-func (c *historyCursor) advance() {
-	c.event, c.err, c.ok = c.next()
-	if c.event != nil {
-		c.latest = max(c.latest, c.event.Time)
-	}
-}
-
-// mergeHistories yields the events of all histories, interleaved by time.
-func (t *Timeline) mergeHistories(yield func(*Event, error) bool) {
-	cursors := make([]historyCursor, len(t.Histories))
-	for i := range cursors {
-		next, stop := iter.Pull2(t.readHistory(i))
-		defer stop()
-		cursors[i] = historyCursor{next: next, latest: math.MinInt64}
-		cursors[i].advance()
-	}
-
-	for {
-		earliest := earliestCursor(cursors)
-		if earliest == nil {
-			return
-		}
-		if !yield(earliest.event, earliest.err) || earliest.err != nil {
-			return
-		}
-		earliest.advance()
-	}
-}
-
-// earliestCursor returns the cursor whose event comes next, or nil if all are exhausted.
-func earliestCursor(cursors []historyCursor) *historyCursor {
-	var earliest *historyCursor
-	for i := range cursors {
-		cursor := &cursors[i]
-		if !cursor.ok {
-			continue
-		}
-		if earliest == nil || cursor.latest < earliest.latest {
-			earliest = cursor
-		}
-	}
-	return earliest
 }

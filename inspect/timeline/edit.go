@@ -11,6 +11,29 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
+// Edit describes an event that replaces one value, in enough detail to revert the event.
+type Edit struct {
+	// Subject identifies the value among the events of all kinds. It is empty if the event
+	// does not replace a value.
+	Subject string `json:"subject,omitempty"`
+
+	Resource image.Resource      `json:"resource,omitzero"` // of a configuration
+	Entity   []image.QuotaEntity `json:"entity,omitempty"`  // of a quota
+	ACL      *image.ACL          `json:"acl,omitempty"`
+
+	// Key is the name of the configuration, quota or feature.
+	Key string `json:"key,omitempty"`
+
+	// Before and After are nil if the value is not set. They point to "" if the value is
+	// secret, and IsSecret is then true.
+	//
+	// For a broker registration, they are comma-separated endpoints. For cordoned log
+	// directories, After holds the comma-separated IDs of the newly cordoned directories.
+	Before   *string `json:"before,omitempty"`
+	After    *string `json:"after,omitempty"`
+	IsSecret bool    `json:"secret,omitempty"`
+}
+
 // editOf describes how a record is about to change a value in state. It returns the zero
 // Edit for a record that does not replace a value. The result shares no memory with the
 // record, whose buffer will be reused.

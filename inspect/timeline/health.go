@@ -109,18 +109,20 @@ func (h *healthTracker) sample(timestamp int64) {
 }
 
 // downsample reduces samples in place to the peak and the last counts of each bucket of
-// time, so that short outages stay visible.
+// time, so that short outages stay visible. bucketWidth is in milliseconds.
 func downsample(samples []Health, bucketWidth int64) []Health {
 	kept := samples[:0]
-	for i := 0; i < len(samples); {
-		peak := samples[i]
-		last := peak
-		bucket := peak.Time / bucketWidth
-		for ; i < len(samples) && samples[i].Time/bucketWidth == bucket; i++ {
-			last = samples[i]
-			peak.UnderReplicated = max(peak.UnderReplicated, last.UnderReplicated)
-			peak.Offline = max(peak.Offline, last.Offline)
+	for remaining := samples; len(remaining) > 0; {
+		bucket := firstBucket(remaining, bucketWidth)
+		remaining = remaining[len(bucket):]
+
+		// The peak is dated at the first sample of the bucket.
+		peak := bucket[0]
+		for _, sample := range bucket {
+			peak.UnderReplicated = max(peak.UnderReplicated, sample.UnderReplicated)
+			peak.Offline = max(peak.Offline, sample.Offline)
 		}
+		last := bucket[len(bucket)-1]
 
 		kept = append(kept, peak)
 		if last.Time != peak.Time {
@@ -128,4 +130,15 @@ func downsample(samples []Health, bucketWidth int64) []Health {
 		}
 	}
 	return kept
+}
+
+// firstBucket returns the leading samples that are in the same bucket of time as samples[0].
+func firstBucket(samples []Health, bucketWidth int64) []Health {
+	bucket := samples[0].Time / bucketWidth
+	for i, sample := range samples {
+		if sample.Time/bucketWidth != bucket {
+			return samples[:i]
+		}
+	}
+	return samples
 }

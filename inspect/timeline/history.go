@@ -10,34 +10,31 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// A History is one branch of a log whose copies have diverged. The first history is that
-// of the most advanced copy. Each other history starts where it diverges from the first.
+// This file decides which records to read when several nodes provide a copy of the
+// metadata log. The copies can differ in length, and can have diverged.
+
+const (
+	// mainHistory is the index of the history of the most advanced copy.
+	mainHistory = 0
+	// endOfLog is an exclusive offset that lies beyond every record.
+	endOfLog = math.MaxInt64
+)
+
+// A History is one branch of a log whose copies have diverged. The main history comes first,
+// and is that of the most advanced copy. Each other history starts where it diverges from
+// the main history.
 type History struct {
 	Copies []string `json:"copies"` // the names of the copies that end in this history
 	Offset int64    `json:"offset"` // the first offset
 
 	// These times are in milliseconds since the Unix epoch, or 0 if unknown.
-	Left int64 `json:"left"` // of the last record shared with the first history
+	Left int64 `json:"left"` // of the last record shared with the main history
 	Time int64 `json:"time"` // of the first record
 	End  int64 `json:"end"`  // of the last record
 
-	// Trusted is false for all histories if more than one may have been committed.
+	// Trusted is true if the histories do not conflict. If more than one of them may contain
+	// committed records, it is false for all.
 	Trusted bool `json:"trusted"`
-}
-
-// A Term is the period in which one controller was the leader.
-type Term struct {
-	Epoch  int32 `json:"epoch"`
-	Leader int32 `json:"leader"` // the node ID, or -1 if unknown
-
-	// From and To are the times of the first and last record, in milliseconds since the
-	// Unix epoch. They are close to the real bounds, because a leader writes twice a second.
-	From int64 `json:"from"`
-	To   int64 `json:"to"`
-
-	History int `json:"history"` // an index into [Timeline.Histories]
-
-	firstOffset, lastOffset int64 // of the first and last record
 }
 
 // A part is a range of one copy's log from which events are derived. A history has one
@@ -56,13 +53,14 @@ type copyExtent struct {
 	until int64 // exclusive offset
 }
 
-// findHistories compares the copies, and decides which copy each history is read from.
+// findHistories compares the copies, and decides which copy each history is read from. It
+// sets the ClusterID, Copies, Histories and parts of t, and reports damaged copies.
 func (t *Timeline) findHistories(logs []*metalog.Log) error {
 	for _, log := range logs {
 		t.Copies = append(t.Copies, copyName(log))
 	}
 	if len(logs) == 1 {
-		t.parts = []part{{log: logs[0], to: math.MaxInt64}}
+		t.parts = []part{{log: logs[0], to: endOfLog}}
 		return nil
 	}
 
@@ -78,7 +76,7 @@ func (t *Timeline) findHistories(logs []*metalog.Log) error {
 
 	for i, source := range assessment.Histories() {
 		history := History{Copies: []string{}, Trusted: assessment.Conflict == nil}
-		if i > 0 {
+		if i != mainHistory {
 			history.Offset = copies.Agree(assessment.Best(), source).Until
 		}
 		t.addHistory(history, source, allCopies)
@@ -101,7 +99,7 @@ func (t *Timeline) addHistory(history History, source *copies.Copy, allCopies []
 
 		// The comparison stops at damage, but the source is read beyond it.
 		if other == source {
-			sharedUntil = math.MaxInt64
+			sharedUntil = endOfLog
 		}
 		extents = append(extents, copyExtent{name: other.Name, until: sharedUntil})
 	}
@@ -109,15 +107,16 @@ func (t *Timeline) addHistory(history History, source *copies.Copy, allCopies []
 	t.parts = append(t.parts, part{
 		log:     source.Log,
 		from:    history.Offset,
-		to:      math.MaxInt64,
+		to:      endOfLog,
 		history: len(t.Histories),
 		extents: extents,
 	})
 	t.Histories = append(t.Histories, history)
 }
 
-// addDamageOfUnreadCopies reports damage in the copies that no history is read from. The
-// records after the damage are treated as missing from such a copy.
+// addDamageOfUnreadCopies reports damage in the copies that no history is read from, which
+// a replay would never reach. The records after the damage are treated as missing from such
+// a copy.
 func (t *Timeline) addDamageOfUnreadCopies(allCopies []*copies.Copy) {
 	for _, c := range allCopies {
 		isRead := slices.ContainsFunc(t.parts, func(p part) bool { return p.log == c.Log })
@@ -126,7 +125,7 @@ func (t *Timeline) addDamageOfUnreadCopies(allCopies []*copies.Copy) {
 		}
 
 		t.Damaged = true
-		if c.Tail != nil {
+		if hasRecordsAfterDamage := c.Tail != nil; hasRecordsAfterDamage {
 			t.Notes = append(t.Notes, fmt.Sprintf(
 				"%s is corrupt at offset %d, so its later records (up to offset %d) are treated as missing; "+
 					"run 'kraftctl inspect timeline %s' to see them",
@@ -142,7 +141,8 @@ func (t *Timeline) addDamageOfUnreadCopies(allCopies []*copies.Copy) {
 	}
 }
 
-// historyOf returns the first history that contains all valid records of c, or 0.
+// historyOf returns the first history that contains all valid records of c. It falls back
+// to the main history.
 func (t *Timeline) historyOf(c *copies.Copy) int {
 	for _, p := range t.parts {
 		for _, extent := range p.extents {
@@ -151,37 +151,43 @@ func (t *Timeline) historyOf(c *copies.Copy) int {
 			}
 		}
 	}
-	return 0
+	return mainHistory
 }
 
-// prependOlderRecords extends the first history backward if another copy still has records
+// prependOlderRecords extends the main history backward if another copy still has records
 // that the most advanced copy has already deleted.
 func (t *Timeline) prependOlderRecords(assessment *copies.Assessment) error {
-	var bestStart, earliestStart int64
+	best := assessment.Best()
+	bestStart, err := best.Log.Start(metalog.Since(0))
+	if err != nil {
+		return err
+	}
+
 	var oldest *metalog.Log
-	for i, c := range assessment.Ranked {
-		start, err := c.Log.Start(metalog.Since(0))
+	oldestOffset := bestStart.Offset
+	for _, other := range assessment.Ranked[1:] { // best ranks first
+		start, err := other.Log.Start(metalog.Since(0))
 		if err != nil {
 			return err
 		}
-		if i == 0 { // the most advanced copy ranks first
-			bestStart = start.Offset
-			earliestStart = start.Offset
+		if start.Offset >= oldestOffset || len(other.Log.Segments) == 0 {
 			continue
 		}
-
 		// The older records are usable only if they lead up to the most advanced copy.
-		startsEarlier := start.Offset < earliestStart && len(c.Log.Segments) > 0
-		if startsEarlier && copies.Agree(assessment.Best(), c).Until >= bestStart {
-			earliestStart = start.Offset
-			oldest = c.Log
+		if copies.Agree(best, other).Until >= bestStart.Offset {
+			oldest = other.Log
+			oldestOffset = start.Offset
 		}
 	}
-
-	if oldest != nil {
-		t.parts[0].from = bestStart
-		t.parts = slices.Insert(t.parts, 0, part{log: oldest, to: bestStart, extents: t.parts[0].extents})
+	if oldest == nil {
+		return nil
 	}
+
+	// Until now, the main history has consisted of the first part only.
+	newer := &t.parts[0]
+	newer.from = bestStart.Offset
+	older := part{log: oldest, to: newer.from, history: mainHistory, extents: newer.extents}
+	t.parts = slices.Insert(t.parts, 0, older)
 	return nil
 }
 
@@ -199,25 +205,6 @@ func (p *part) annotate(e *Event) {
 	if len(names) < len(p.extents) {
 		e.Copies = names
 	}
-}
-
-// trackTerm extends the current term by the current record, or starts a new term.
-func (o *observer) trackTerm(history int) {
-	step := o.step
-	if n := len(o.terms); n == 0 || o.terms[n-1].Epoch != step.Epoch {
-		o.terms = append(o.terms, Term{
-			Epoch:       step.Epoch,
-			Leader:      o.state().Leader.ID,
-			From:        step.Timestamp,
-			To:          step.Timestamp,
-			History:     history,
-			firstOffset: step.Offset,
-		})
-	}
-
-	term := &o.terms[len(o.terms)-1]
-	term.To = max(term.To, step.Timestamp)
-	term.lastOffset = max(term.lastOffset, step.Offset)
 }
 
 // copyName returns the name by which events and notes refer to a copy of the log.

@@ -42,10 +42,23 @@ func TestCombiningCopiesLosesNoElections(t *testing.T) {
 	}
 }
 
-// The synthetic logs below are built with Elect(epoch, leader, voters...) and
-// Append(epoch, records...). Clone(id) copies a log to another node.
+// The node IDs and leader epochs of the synthetic logs below.
+const (
+	node1 = 1
+	node2 = 2
+	node3 = 3
 
-func TestDivergedCopiesRedactSecretsByDefault(t *testing.T) {
+	epoch1 = 1
+	epoch2 = 2
+)
+
+// threeVoters is the quorum of most synthetic logs.
+var threeVoters = []int32{node1, node2, node3}
+
+// logsWithDivergedPasswords returns two copies of a log. After they diverge, each sets
+// another password and creates another topic.
+func logsWithDivergedPasswords(t *testing.T) []*metalog.Log {
+	t.Helper()
 	setPassword := func(password string) *metadata.ConfigRecord {
 		return &metadata.ConfigRecord{
 			ResourceType: image.BrokerConfig,
@@ -54,15 +67,18 @@ func TestDivergedCopiesRedactSecretsByDefault(t *testing.T) {
 			Value:        metadata.Str(password),
 		}
 	}
-	first := lab.NewNode(1).Elect(1, 1, 1, 2, 3)
-	second := first.Clone(2).Elect(2, 2, 1, 2, 3)
-	first.Append(1, setPassword("old-secret")).Append(1, &metadata.TopicRecord{Name: "lost"})
-	second.Append(2, setPassword("new-secret")).Append(2, &metadata.TopicRecord{Name: "kept"})
-	logs := []*metalog.Log{first.Log(t), second.Log(t)}
+	first := lab.NewNode(node1).Elect(epoch1, node1, threeVoters...)
+	second := first.Clone(node2).Elect(epoch2, node2, threeVoters...)
+	first.Append(epoch1, setPassword("old-secret")).Append(epoch1, &metadata.TopicRecord{Name: "lost"})
+	second.Append(epoch2, setPassword("new-secret")).Append(epoch2, &metadata.TopicRecord{Name: "kept"})
+	return []*metalog.Log{first.Log(t), second.Log(t)}
+}
+
+func TestDivergedCopiesRedactSecretsByDefault(t *testing.T) {
+	events := readEvents(t, timeline.DefaultOptions(), logsWithDivergedPasswords(t)...)
 
 	const useColor = true
 	var out bytes.Buffer
-	events := readEvents(t, timeline.DefaultOptions(), logs...)
 	if err := timeline.WriteText(&out, events.Timeline, useColor, nil); err != nil {
 		t.Fatal(err)
 	}
@@ -75,19 +91,26 @@ func TestDivergedCopiesRedactSecretsByDefault(t *testing.T) {
 		"changed from default to (redacted)",
 		"\x1b[33mcontroller-elected", // yellow
 	)
+}
 
+func TestDivergedCopiesShowSecretsOnRequest(t *testing.T) {
 	opts := timeline.DefaultOptions()
 	opts.ShowSecrets = true
-	checkContains(t, readEvents(t, opts, logs...).String(),
-		`ssl.keystore.password changed from default to "new-secret"`)
+	events := readEvents(t, opts, logsWithDivergedPasswords(t)...)
+	checkContains(t, events.String(), `ssl.keystore.password changed from default to "new-secret"`)
 }
 
 func TestDamagedCopy(t *testing.T) {
 	topic := func(name string) metadata.Record { return &metadata.TopicRecord{Name: name} }
-	// Topic b is at offset 2. In the damaged copy, a bit in its batch is inverted.
-	short := lab.NewNode(1).Elect(1, 1, 1, 2).Append(1, topic("a"))
-	complete := short.Clone(2).Append(1, topic("b")).Append(1, topic("c"))
-	damaged := short.Clone(3).Append(1, topic("b")).FlipBit(3).Append(1, topic("c"))
+
+	// In the damaged copy, a bit is inverted near the end of the batch that creates topic b.
+	const (
+		damagedOffset = 2
+		bytesFromEnd  = 3
+	)
+	short := lab.NewNode(node1).Elect(epoch1, node1, node1, node2).Append(epoch1, topic("a"))
+	complete := short.Clone(node2).Append(epoch1, topic("b")).Append(epoch1, topic("c"))
+	damaged := short.Clone(node3).Append(epoch1, topic("b")).FlipBit(bytesFromEnd).Append(epoch1, topic("c"))
 
 	t.Run("damage is reported although another copy is complete", func(t *testing.T) {
 		events := readEvents(t, timeline.DefaultOptions(), complete.Log(t), damaged.Log(t))
@@ -104,7 +127,7 @@ func TestDamagedCopy(t *testing.T) {
 
 	t.Run("events after the damage belong to one copy", func(t *testing.T) {
 		for _, e := range readEvents(t, timeline.DefaultOptions(), short.Log(t), damaged.Log(t)).Events {
-			if e.Offset >= 2 && len(e.Copies) != 1 {
+			if e.Offset >= damagedOffset && len(e.Copies) != 1 {
 				t.Errorf("offset %d (%s): got copies %q, want one", e.Offset, e.Text, e.Copies)
 			}
 		}
@@ -112,64 +135,79 @@ func TestDamagedCopy(t *testing.T) {
 }
 
 // TestEventsOfTwoHistoriesAreMerged reads three real controllers whose logs have two
-// committed histories. Each event must appear once, in order of time.
+// committed histories.
 func TestEventsOfTwoHistoriesAreMerged(t *testing.T) {
 	const divergenceOffset = 493
 	logs := lab.Logs(t, corpusDir, "restored-voter", "4.3.1")
 	events := readEvents(t, timeline.DefaultOptions(), logs["controller3"], logs["controller1"], logs["controller2"])
 
-	seen := map[string]bool{}
-	for i, e := range events.Events {
-		if i > 0 && e.Time < events.Events[i-1].Time {
-			t.Errorf("the event at offset %d is earlier than the previous event", e.Offset)
-		}
+	t.Run("each event appears once and in order of time", func(t *testing.T) {
+		seen := map[string]bool{}
+		for i, e := range events.Events {
+			if i > 0 && e.Time < events.Events[i-1].Time {
+				t.Errorf("the event at offset %d is earlier than the previous event", e.Offset)
+			}
 
-		key := fmt.Sprint(e.Offset, e.Kind, e.Text, e.Epoch)
-		if seen[key] {
-			t.Errorf("duplicate event: %s", key)
+			key := fmt.Sprint(e.Offset, e.Kind, e.Text, e.Epoch)
+			if seen[key] {
+				t.Errorf("duplicate event: %s", key)
+			}
+			seen[key] = true
 		}
-		seen[key] = true
+	})
 
-		isShared := len(e.Copies) == 0
-		if want := e.Offset < divergenceOffset; isShared != want {
-			t.Errorf("offset %d: got copies %v, want shared by all = %t", e.Offset, e.Copies, want)
+	t.Run("only the events before the divergence are shared", func(t *testing.T) {
+		for _, e := range events.Events {
+			isShared := len(e.Copies) == 0
+			if want := e.Offset < divergenceOffset; isShared != want {
+				t.Errorf("offset %d: got copies %v, want shared by all = %t", e.Offset, e.Copies, want)
+			}
 		}
-	}
-	checkContains(t, events.String(),
-		"493 history-diverged ",
-		"(epoch 6 led by controller 3); both logs may contain committed records",
-	)
+	})
 
-	if len(events.Histories) != 2 {
-		t.Fatalf("got histories %+v, want 2", events.Histories)
-	}
-	first := events.Histories[0]
-	second := events.Histories[1]
-	if len(first.Copies) != 1 {
-		t.Errorf("first history: Copies = %v, want 1 copy", first.Copies)
-	}
-	if first.Trusted {
-		t.Error("first history: Trusted = true, want false")
-	}
-	if len(second.Copies) != 2 {
-		t.Errorf("second history: Copies = %v, want 2 copies", second.Copies)
-	}
-	if second.Offset != divergenceOffset {
-		t.Errorf("second history: Offset = %d, want %d", second.Offset, divergenceOffset)
-	}
+	t.Run("the divergence is an event", func(t *testing.T) {
+		checkContains(t, events.String(),
+			"493 history-diverged ",
+			"(epoch 6 led by controller 3); both logs may contain committed records",
+		)
+	})
+
+	t.Run("both histories are described", func(t *testing.T) {
+		if len(events.Histories) != 2 {
+			t.Fatalf("got histories %+v, want 2", events.Histories)
+		}
+		first := events.Histories[0]
+		second := events.Histories[1]
+		if len(first.Copies) != 1 {
+			t.Errorf("first history: Copies = %v, want 1 copy", first.Copies)
+		}
+		if first.Trusted {
+			t.Error("first history: Trusted = true, want false")
+		}
+		if len(second.Copies) != 2 {
+			t.Errorf("second history: Copies = %v, want 2 copies", second.Copies)
+		}
+		if second.Offset != divergenceOffset {
+			t.Errorf("second history: Offset = %d, want %d", second.Offset, divergenceOffset)
+		}
+	})
 }
 
 // TestTwoLeadersAtOnce lets controller 1 continue in epoch 1 while controllers 2 and 3
 // have moved on to epoch 2.
 func TestTwoLeadersAtOnce(t *testing.T) {
 	noOp := &metadata.NoOpRecord{}
-	first := lab.NewNode(1).Elect(1, 1, 1, 2, 3).Append(1, noOp)
-	second := first.Clone(2).Elect(2, 2, 1, 2, 3).Append(2, noOp).Append(2, noOp).SetQuorumState(2, 2, 2)
-	third := second.Clone(3)
+	first := lab.NewNode(node1).Elect(epoch1, node1, threeVoters...).Append(epoch1, noOp)
+
+	second := first.Clone(node2).Elect(epoch2, node2, threeVoters...).Append(epoch2, noOp).Append(epoch2, noOp)
+	second.SetQuorumState(epoch2, node2, node2) // node 2 leads, and voted for itself
+	third := second.Clone(node3)
+
+	// Controller 1 keeps writing for longer than epoch 2 lasts.
 	for range 4 {
-		first.Append(1, noOp)
+		first.Append(epoch1, noOp)
 	}
-	first.SetQuorumState(1, 1, 1)
+	first.SetQuorumState(epoch1, node1, node1)
 
 	events := readEvents(t, timeline.DefaultOptions(), first.Log(t), second.Log(t), third.Log(t))
 	checkContains(t, events.String(),

@@ -58,19 +58,24 @@ func WriteHTML(w io.Writer, t *Timeline) error {
 		templateData.Notes = append(slices.Clip(t.Notes), grouper.note())
 	}
 
-	page := template.New("page").Funcs(template.FuncMap{
-		"list":   func(copies []string) string { return strings.Join(copies, ", ") },
-		"short":  func(copies []string) []string { return sliceutil.Map(copies, path.Base) },
-		"number": func(index int) int { return index + 1 },
-	})
 	out := bufio.NewWriterSize(w, outputBufferSize)
-	if err := template.Must(page.Parse(pageHTML)).Execute(out, templateData); err != nil {
+	if err := parsePage().Execute(out, templateData); err != nil {
 		return err
 	}
 	if err := t.writeScript(out, grouper.events); err != nil {
 		return err
 	}
 	return out.Flush()
+}
+
+// parsePage returns the template of everything that precedes the script.
+func parsePage() *template.Template {
+	funcs := template.FuncMap{
+		"list":   func(copies []string) string { return strings.Join(copies, ", ") },
+		"short":  func(copies []string) []string { return sliceutil.Map(copies, path.Base) },
+		"number": func(index int) int { return index + 1 },
+	}
+	return template.Must(template.New("page").Funcs(funcs).Parse(pageHTML))
 }
 
 // writeScript writes the data and code of the page, and the closing tags. The data is safe
@@ -92,16 +97,17 @@ func (t *Timeline) writeScript(out *bufio.Writer, events []Event) error {
 		Topics:      topics,
 	}
 
+	// out retains the first write error, so the last write reports those of the Fprint calls.
 	encoder := json.NewEncoder(out)
-	out.WriteString("<script>\n\"use strict\";\nconst EVENTS = [\n") //nolint:errcheck // Flush reports it
+	fmt.Fprint(out, "<script>\n\"use strict\";\nconst EVENTS = [\n")
 	for i := range events {
 		if err := encoder.Encode(pageRow(&events[i], topicIndexes, t.Copies)); err != nil {
 			return err
 		}
-		out.WriteByte(',') //nolint:errcheck // Flush reports it
+		fmt.Fprint(out, ",")
 	}
 
-	out.WriteString("];\nconst DATA = ") //nolint:errcheck // Flush reports it
+	fmt.Fprint(out, "];\nconst DATA = ")
 	if err := encoder.Encode(data); err != nil {
 		return err
 	}
@@ -129,15 +135,8 @@ func indexTopics(events []Event) (topics []string, indexes map[string]int) {
 // The order of the elements must match the index constants in the page's script.
 func pageRow(e *Event, topicIndexes map[string]int, allCopies []string) []any {
 	topics := make([]int, len(e.Topics))
-	partitions := []string{}
 	for i, name := range e.Topics {
 		topics[i] = topicIndexes[name]
-		switch {
-		case e.absorbed > 0:
-			partitions = append(partitions, "*") // grouping has discarded the partition IDs
-		case e.Partitions != nil:
-			partitions = append(partitions, e.Partitions[name])
-		}
 	}
 	copies := sliceutil.Map(e.Copies, func(name string) int { return slices.Index(allCopies, name) })
 
@@ -161,10 +160,27 @@ func pageRow(e *Event, topicIndexes map[string]int, allCopies []string) []any {
 		e.Count,
 		copies,
 		e.History,
-		partitions,
+		partitionRanges(e),
 		e.Level,
 		eventCount,
 	}
+}
+
+// partitionRanges returns the partition IDs of each topic of e, such as "0-11,14", for the
+// search on the page. The result is empty, but not nil, if e has no list of partitions.
+func partitionRanges(e *Event) []string {
+	const anyPartition = "*"
+
+	ranges := []string{}
+	for _, topic := range e.Topics {
+		switch {
+		case e.absorbed > 0:
+			ranges = append(ranges, anyPartition) // grouping has discarded the partition IDs
+		case e.Partitions != nil:
+			ranges = append(ranges, e.Partitions[topic])
+		}
+	}
+	return ranges
 }
 
 // collectNodes returns the sorted IDs of the controllers and brokers that events mention.
@@ -177,15 +193,15 @@ func collectNodes(events []Event) (controllers, brokers []int32) {
 			isController[e.Controller] = true
 		}
 
-		nodesOfRole := isBroker
-		switch e.Kind {
-		case ControllerElected, ControllerRegistered, VoterAdded, VoterRemoved, VoterUpdated, TwoLeaders:
-			nodesOfRole = isController
-		case SnapshotTaken:
-			continue // nodes of both roles take snapshots
-		}
 		for _, id := range e.Nodes {
-			nodesOfRole[id] = true
+			switch e.Kind {
+			case ControllerElected, ControllerRegistered, VoterAdded, VoterRemoved, VoterUpdated, TwoLeaders:
+				isController[id] = true
+			case SnapshotTaken:
+				// Nodes of both roles take snapshots.
+			default:
+				isBroker[id] = true
+			}
 		}
 	}
 	return sliceutil.SortedKeys(isController), sliceutil.SortedKeys(isBroker)

@@ -45,6 +45,10 @@ var (
 	Damage                = newKind("damage", Bad)
 )
 
+// noKind is not the kind of any event. As the only element of [Options.Kinds] it deselects
+// all events, whereas an empty list selects all.
+const noKind Kind = "none"
+
 // The registry of kinds, filled by newKind.
 var (
 	kinds  []Kind             // in order of declaration

@@ -1,7 +1,6 @@
 package timeline
 
 import (
-	"cmp"
 	"fmt"
 
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -39,8 +38,9 @@ func (o *observer) apply() { o.builder.Step(o.step) }
 // wants reports whether the current record should produce events of the given kind.
 func (o *observer) wants(kind Kind) bool { return o.isSelected && o.opts.wants(kind) }
 
-// startEvent initializes e for the current record, queues it if it is wanted, and returns
-// it. The slices of e are reused.
+// startEvent resets e to an event of the current record, keeping the capacity of its slices,
+// and returns e. It queues e only if the kind is wanted. The caller can complete e in either
+// case, because an event that is not queued is never shown.
 func (o *observer) startEvent(e *Event, kind Kind) *Event {
 	r := o.step.Record
 	*e = Event{
@@ -90,7 +90,8 @@ func (o *observer) observe(step *metalog.Step, isSelected bool) {
 	o.step = step
 	o.isSelected = isSelected
 
-	switch r := step.Record.Record.(type) {
+	decoded := step.Record.Record
+	switch r := decoded.(type) {
 	case nil:
 		o.observeUndecoded()
 	case *metadata.PartitionRecord:
@@ -110,6 +111,7 @@ func (o *observer) observe(step *metalog.Step, isSelected bool) {
 	case *metadata.ZkMigrationStateRecord:
 		o.observeMigration()
 	default:
+		// The events of all other records need the value that the record will replace.
 		o.reportBeforeApply(r)
 		o.attachEdit(func() Edit { return editOf(r, o.state()) })
 		o.apply()
@@ -146,8 +148,7 @@ func (o *observer) reportBeforeApply(record metadata.Record) {
 		o.trackFencing(r.BrokerId, isFenced)
 		o.emit(BrokerUnregistered, []int32{r.BrokerId}, "broker %d was unregistered", r.BrokerId)
 	case *metadata.AbortTransactionRecord:
-		o.emit(TransactionAborted, nil, "a metadata transaction with %s was aborted (reason: %s)",
-			text.Count(o.step.Dropped, "record"), cmp.Or(r.Reason.String, "not recorded"))
+		o.reportAbortedTransaction(r)
 	case *metadata.RegisterControllerRecord:
 		o.reportControllerRegistration(r)
 	case *metadata.ConfigRecord:
@@ -168,4 +169,14 @@ func (o *observer) reportBeforeApply(record metadata.Record) {
 	case *metadata.RemoveDelegationTokenRecord:
 		o.emit(TokenChanged, nil, "delegation token %s was removed", r.TokenId)
 	}
+}
+
+// reportAbortedTransaction reports a transaction whose records were discarded.
+func (o *observer) reportAbortedTransaction(r *metadata.AbortTransactionRecord) {
+	reason := r.Reason.String
+	if reason == "" {
+		reason = "not recorded"
+	}
+	o.emit(TransactionAborted, nil, "a metadata transaction with %s was aborted (reason: %s)",
+		text.Count(o.step.Dropped, "record"), reason)
 }

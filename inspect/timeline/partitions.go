@@ -1,7 +1,6 @@
 package timeline
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 
@@ -13,9 +12,12 @@ import (
 // This file derives the events for changes of partitions. These records make up most of a
 // busy log, so descriptions are built only for events that will be shown.
 
-// fold adds a partition to the open event for key, or starts a new event. In the event's
-// description, the partitions replace the first %s of key.format, and detail replaces the
-// second. nodes are the brokers that the change affects.
+// fold adds the change of one partition to an event that combines all similar changes. It
+// extends the latest event for key if that still accepts records, and starts a new event
+// otherwise. nodes are the brokers that the change affects.
+//
+// In the event's description, the partitions replace the first %s of key.format, and detail
+// replaces the second.
 func (o *observer) fold(topic *image.Topic, partitionID int32, key foldKey, detail string, nodes []int32) {
 	if !o.wants(key.kind) {
 		return
@@ -28,7 +30,8 @@ func (o *observer) fold(topic *image.Topic, partitionID int32, key foldKey, deta
 		s.event.isOpen = true
 		s.event.foldWindow = o.opts.Fold.Milliseconds()
 	}
-	s.event.addPartition(o.step, partitionChange{topic: topic.Name, partition: partitionID, detail: detail}, nodes)
+	change := partitionChange{topic: topic.Name, partition: partitionID, detail: detail}
+	s.event.addPartition(o.step, change, nodes)
 }
 
 // observePartitionChange applies the current record, and reports how it changed the
@@ -43,7 +46,7 @@ func (o *observer) observePartitionChange(r *metadata.PartitionChangeRecord) {
 	before, ok := topic.Partition(r.PartitionId)
 	o.apply()
 	if !ok {
-		return
+		return // the record refers to an unknown partition
 	}
 	after, _ := topic.Partition(r.PartitionId) // a change never removes the partition
 
@@ -70,9 +73,10 @@ func (o *observer) observePartitionChange(r *metadata.PartitionChangeRecord) {
 }
 
 // reportISRChange reports the brokers that left or joined the in-sync replicas (ISR).
+// These events have no detail, so the second %s of their formats stays empty.
 func (o *observer) reportISRChange(topic *image.Topic, before, after *image.Partition) {
 	o.scratchIDs = appendWithout(o.scratchIDs[:0], before.ISR, after.ISR)
-	if left := o.scratchIDs; len(left) > 0 {
+	if left := o.scratchIDs; len(left) > 0 && o.wants(ISRShrunk) {
 		key := foldKey{kind: ISRShrunk, format: brokerNames(left) + " left the ISR of %s%s"}
 		o.fold(topic, after.ID, key, "", left)
 	}
@@ -87,35 +91,39 @@ func (o *observer) reportISRChange(topic *image.Topic, before, after *image.Part
 // reportLeaderChange reports a clean or unclean election, or the loss of the leader.
 func (o *observer) reportLeaderChange(topic *image.Topic, before, after *image.Partition) {
 	nodes := []int32{before.Leader, after.Leader}
-	if after.Offline() {
-		previous := brokerNames(nodes[:1]) // before.Leader
+	switch {
+	case after.Offline():
+		previous := brokerName(before.Leader)
 		key := foldKey{
 			kind:   PartitionOffline,
 			format: "%s went offline (no leader; previous leader: %s)",
 			group:  previous,
 		}
 		o.fold(topic, after.ID, key, previous, nodes)
-		return
-	}
 
-	isUnclean := isUncleanElection(before, after)
-	if !isUnclean && !o.wants(LeaderMoved) {
-		return
-	}
-
-	to := "to broker " + strconv.Itoa(int(after.Leader))
-	from := "from none"
-	if !before.Offline() {
-		from = "from broker " + strconv.Itoa(int(before.Leader))
-	}
-	if isUnclean {
-		format := "UNCLEAN election: the leader of %s changed " + from + " %s, " +
+	case isUncleanElection(before, after):
+		format := "UNCLEAN election: " + leaderChangeFormat(before) + ", " +
 			describeUncleanLeader(before, after.Leader) + "; topic records may be lost"
-		o.fold(topic, after.ID, foldKey{kind: LeaderUnclean, format: format}, to, nodes)
-		return
+		key := foldKey{kind: LeaderUnclean, format: format}
+		o.fold(topic, after.ID, key, describeNewLeader(after), nodes)
+
+	case o.wants(LeaderMoved):
+		key := foldKey{kind: LeaderMoved, format: leaderChangeFormat(before)}
+		o.fold(topic, after.ID, key, describeNewLeader(after), nodes)
 	}
-	key := foldKey{kind: LeaderMoved, format: "the leader of %s changed " + from + " %s"}
-	o.fold(topic, after.ID, key, to, nodes)
+}
+
+// leaderChangeFormat returns a format for [observer.fold] that names the previous leader.
+func leaderChangeFormat(before *image.Partition) string {
+	if before.Offline() {
+		return "the leader of %s changed from none %s"
+	}
+	return "the leader of %s changed from broker " + strconv.Itoa(int(before.Leader)) + " %s"
+}
+
+// describeNewLeader returns the detail that completes a leaderChangeFormat.
+func describeNewLeader(after *image.Partition) string {
+	return "to broker " + strconv.Itoa(int(after.Leader))
 }
 
 // describeUncleanLeader explains why the new leader of a partition may lack records.
@@ -135,59 +143,14 @@ func isUncleanElection(before, after *image.Partition) bool {
 	return !slices.Contains(before.ISR, after.Leader) && !slices.Contains(before.ELR, after.Leader)
 }
 
-// reportReassignment reports a reassignment that starts, completes or is canceled.
-func (o *observer) reportReassignment(topic *image.Topic, before, after *image.Partition) {
-	hasSameTarget := slices.Equal(before.Adding, after.Adding) && slices.Equal(before.Removing, after.Removing)
-	switch {
-	case after.Reassigning() && !hasSameTarget:
-		// During a reassignment, Replicas contains both the old and the new replicas.
-		from := text.IDList(without(after.Replicas, after.Adding))
-		to := text.IDList(without(after.Replicas, after.Removing))
-		key := foldKey{kind: ReassignmentBegun, format: "reassignment of %s started %s"}
-		o.fold(topic, after.ID, key, "from replicas "+from+" to "+to, slices.Concat(after.Adding, after.Removing))
+// brokerName returns a name such as "broker 1". It avoids fmt, because it can be called for
+// millions of records.
+func brokerName(id int32) string { return "broker " + strconv.Itoa(int(id)) }
 
-	case before.Reassigning() && !after.Reassigning():
-		lacksNewReplica := len(without(before.Adding, after.Replicas)) > 0
-		keepsOldReplica := len(without(before.Removing, after.Replicas)) < len(before.Removing)
-		key := foldKey{kind: ReassignmentEnded, format: "reassignment of %s completed %s"}
-		if lacksNewReplica || keepsOldReplica {
-			key = foldKey{kind: ReassignmentCancelled, format: "reassignment of %s was canceled %s"}
-		}
-		detail := "with replicas " + text.IDList(after.Replicas)
-		o.fold(topic, after.ID, key, detail, slices.Concat(before.Adding, before.Removing))
-
-	case !before.Reassigning() && !slices.Equal(before.Replicas, after.Replicas):
-		// The reassignment started and completed in a single record.
-		key := foldKey{kind: ReassignmentEnded, format: "the replicas of %s changed %s"}
-		detail := "from " + text.IDList(before.Replicas) + " to " + text.IDList(after.Replicas)
-		o.fold(topic, after.ID, key, detail, without(after.Replicas, before.Replicas))
-	}
-}
-
-// reportDirectoryMoves reports replicas that moved between the log directories of a broker.
-func (o *observer) reportDirectoryMoves(topic *image.Topic, before, after *image.Partition) {
-	// Directories is parallel to Replicas, so entries are comparable only if Replicas is unchanged.
-	if !slices.Equal(before.Replicas, after.Replicas) {
-		return
-	}
-
-	for i := range min(len(before.Directories), len(after.Directories)) {
-		from := before.Directories[i]
-		to := after.Directories[i]
-		// A reserved ID is a placeholder, not a directory.
-		if from == to || from.ReservedDirectory() || to.ReservedDirectory() {
-			continue
-		}
-		key := foldKey{kind: ReplicaMoved, format: fmt.Sprintf("broker %d moved %%s %%s", after.Replicas[i])}
-		o.fold(topic, after.ID, key, "to log directory "+to.String(), after.Replicas[i:i+1])
-	}
-}
-
-// brokerNames returns "broker 1" or "brokers 1 and 2". The case of one broker avoids fmt,
-// because it can occur in millions of records.
+// brokerNames returns a phrase such as "broker 1" or "brokers 1 and 2".
 func brokerNames(ids []int32) string {
 	if len(ids) == 1 {
-		return "broker " + strconv.Itoa(int(ids[0]))
+		return brokerName(ids[0])
 	}
 	return text.Nodes("broker", ids)
 }

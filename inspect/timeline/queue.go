@@ -34,7 +34,8 @@ type partitionChange struct {
 	detail    string // may differ between the partitions of an event, such as the new leader
 }
 
-// A subject holds the state that all events with the same foldKey share.
+// A subject holds what all events with the same foldKey share: the fixed words of their
+// description, and the event that the next change can join.
 type subject struct {
 	// These are the parts of foldKey.format before, between and after its two %s verbs.
 	prefix, infix, suffix string
@@ -87,7 +88,8 @@ func (q *queue) allocateEvent() *Event {
 // given timestamp and epoch could still join.
 func (q *queue) releaseComplete(timestamp int64, epoch int32) {
 	for len(q.waiting) > 0 {
-		if q.waiting[0].accepts(timestamp, epoch) && len(q.waiting) < maxWaiting {
+		isFull := len(q.waiting) >= maxWaiting
+		if !isFull && q.waiting[0].accepts(timestamp, epoch) {
 			return
 		}
 		q.releaseOldest()
@@ -107,11 +109,14 @@ func (q *queue) releaseOldest() {
 	q.waiting[0] = nil // let the garbage collector free the event
 	q.waiting = q.waiting[1:]
 
+	// Keep later records from joining the event.
 	e.isOpen = false
-	if e.subject != nil && e.subject.event == e {
+	isFolded := e.subject != nil
+	if isFolded && e.subject.event == e {
 		e.subject.event = nil
 	}
 
+	// The description of an event with several records can be built only now.
 	if e.Kind == TopicCreated {
 		e.Text = describeCreatedTopics(e.Topics, e.Count)
 	}
@@ -122,10 +127,10 @@ func (q *queue) releaseOldest() {
 	}
 
 	if !q.stopped {
-		q.stopped = !q.yield(e)
+		wantsMore := q.yield(e)
+		q.stopped = !wantsMore
 	}
 
-	isFolded := e.subject != nil
 	if isFolded && cap(e.partitions) <= maxRecycledPartitions {
 		q.recycled = append(q.recycled, e)
 	}

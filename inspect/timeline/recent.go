@@ -59,44 +59,31 @@ type Change struct {
 	IsTopicSetup bool `json:"topicSetup,omitempty"`
 }
 
-// Edit describes an event that replaces one value, in enough detail to revert the event.
-type Edit struct {
-	// Subject identifies the value among the events of all kinds. It is empty if the event
-	// does not replace a value.
-	Subject string `json:"subject,omitempty"`
-
-	Resource image.Resource      `json:"resource,omitzero"` // of a configuration
-	Entity   []image.QuotaEntity `json:"entity,omitempty"`  // of a quota
-	ACL      *image.ACL          `json:"acl,omitempty"`
-
-	// Key is the name of the configuration, quota or feature.
-	Key string `json:"key,omitempty"`
-
-	// Before and After are nil if the value is not set. They point to "" if the value is
-	// secret, and IsSecret is then true.
-	//
-	// For a broker registration, they are comma-separated endpoints. For cordoned log
-	// directories, After holds the comma-separated IDs of the newly cordoned directories.
-	Before   *string `json:"before,omitempty"`
-	After    *string `json:"after,omitempty"`
-	IsSecret bool    `json:"secret,omitempty"`
-}
-
 // ReadRecent returns the events of the last day of a log. end is the log's last record.
 //
 // The work is bounded: ReadRecent goes back beyond the newest snapshot only if an older
 // snapshot, or the start of the log, is at most 200,000 records before the end.
 func ReadRecent(log *metalog.Log, end image.Provenance) (*Recent, error) {
 	// Validating a snapshot in advance would read it twice, so the first attempt trusts it.
-	// After damage, a second attempt validates the snapshots and starts from an intact one.
 	options := recentOptions(log, end)
 	options.trustsSnapshots = true
-	recent, timeline, err := collectRecent(log, end, options)
-	if timeline != nil && timeline.Damaged {
-		options.trustsSnapshots = false
-		recent, _, err = collectRecent(log, end, options)
+	timeline, err := Read([]*metalog.Log{log}, options)
+	if err != nil {
+		return nil, err
 	}
-	return recent, err
+	recent, err := collectRecent(timeline, log, end)
+	if !timeline.Damaged {
+		return recent, err
+	}
+
+	// The damage may be in the snapshot, and may have caused any error above. Start again
+	// with validation, which selects an intact snapshot.
+	options.trustsSnapshots = false
+	timeline, err = Read([]*metalog.Log{log}, options)
+	if err != nil {
+		return nil, err
+	}
+	return collectRecent(timeline, log, end)
 }
 
 // LoadWithRecent returns the results of [image.Load] and [ReadRecent] for the end of a log,
@@ -118,12 +105,17 @@ func LoadWithRecent(log *metalog.Log) (*image.Image, *Recent, bool) {
 		return nil, nil, false
 	}
 
-	// A running node may append records during the replay. They change the state but hardly
-	// the period that counts as recent.
-	recent, timeline, err := collectRecent(log, end, options)
+	timeline, err := Read([]*metalog.Log{log}, options)
+	if err != nil {
+		return nil, nil, false
+	}
+	recent, err := collectRecent(timeline, log, end)
 	if err != nil || timeline.Damaged {
 		return nil, nil, false
 	}
+
+	// A running node may have appended records during the replay, so the state can be beyond
+	// end. That is acceptable, because it hardly shifts the period that counts as recent.
 	state := timeline.builder.Image()
 	_, isInTransaction := timeline.builder.InTransaction()
 	reachedEnd := state.Provenance == end || state.Provenance.Offset > end.Offset
@@ -141,56 +133,59 @@ func recentOptions(log *metalog.Log, end image.Provenance) Options {
 	return options
 }
 
-// collectRecent collects the recent events that options selects. It also returns the timeline
-// that it has read, which is nil only if reading could not start.
-func collectRecent(log *metalog.Log, end image.Provenance, options Options) (*Recent, *Timeline, error) {
-	timeline, err := Read([]*metalog.Log{log}, options)
-	if err != nil {
-		return nil, timeline, err
-	}
-
-	recent := &Recent{}
+// collectRecent reads the events of timeline, and summarizes those of the last RecentPeriod
+// before end. log is the only log of timeline.
+func collectRecent(timeline *Timeline, log *metalog.Log, end image.Provenance) (*Recent, error) {
 	cutoff := end.Timestamp - RecentPeriod.Milliseconds()
-
-	// The events that precede the snapshot at which the replay starts are unknown.
-	if snapshot, ok := log.SnapshotBefore(options.From); ok && snapshot.Offset > 0 {
-		taken, err := log.SnapshotTime(snapshot)
-		if err != nil {
-			return nil, timeline, err
-		}
-		recent.Since = image.Timestamp(max(taken, cutoff))
+	since, err := completeSince(log, timeline.opts.From, cutoff)
+	if err != nil {
+		return nil, err
 	}
 
 	// The first controller writes the initial feature levels and users before any broker
 	// can register. Those records do not change a running cluster.
-	isBootstrap := options.From == 0
+	isBootstrapping := timeline.opts.From == 0
 	var changes, degradations newestChanges
 	for event, err := range timeline.rawEvents() {
 		if err != nil {
-			return nil, timeline, err
+			return nil, err
 		}
-		if isBootstrap && !slices.Contains(bootstrapKinds, event.Kind) {
-			isBootstrap = false
+		if isBootstrapping && slices.Contains(bootstrapKinds, event.Kind) {
+			continue
 		}
-		if isBootstrap || isInternalTopicSetup(event) || changesNothing(event) {
+		isBootstrapping = false
+		if isInternalTopicSetup(event) || changesNothing(event) {
 			continue
 		}
 
 		switch {
 		case event.Time < cutoff:
-			recent.Since = max(recent.Since, image.Timestamp(cutoff))
+			// The event is omitted, so the lists are complete only from the cutoff.
+			since = max(since, image.Timestamp(cutoff))
 		case slices.Contains(degradationKinds, event.Kind):
 			degradations.add(event)
 		default:
 			if dropped := changes.add(event); dropped {
-				recent.Since = changes.oldest().Time
+				since = changes.oldest().Time
 			}
 		}
 	}
+	return &Recent{Since: since, Changes: changes.list(), Degradations: degradations.list()}, nil
+}
 
-	recent.Changes = changes.list()
-	recent.Degradations = degradations.list()
-	return recent, timeline, nil
+// completeSince returns the initial value of [Recent.Since] for a replay of the events from
+// the given offset. If the replay starts at a snapshot, the earlier events are unknown, and
+// the result is the later of the snapshot's time and cutoff. Otherwise, it is zero.
+func completeSince(log *metalog.Log, offset, cutoff int64) (image.Timestamp, error) {
+	snapshot, ok := log.SnapshotBefore(offset)
+	if !ok || snapshot.Offset <= 0 {
+		return 0, nil
+	}
+	snapshotTime, err := log.SnapshotTime(snapshot)
+	if err != nil {
+		return 0, err
+	}
+	return image.Timestamp(max(snapshotTime, cutoff)), nil
 }
 
 // bootstrapKinds are the kinds of events that a new cluster's first controller produces.
@@ -233,7 +228,8 @@ func changesNothing(event *Event) bool {
 		return false
 	}
 	if edit.Before == nil || edit.After == nil {
-		return edit.Before == edit.After
+		return edit.Before == nil && edit.After == nil // an unset value is removed again
 	}
+	// Secret values are not recorded, so they always count as changed.
 	return !edit.IsSecret && *edit.Before == *edit.After
 }

@@ -30,21 +30,30 @@ func (c *snapshotCounter) Open(name string) (fs.File, error) {
 // Stat keeps [fs.Stat] from opening the file.
 func (c *snapshotCounter) Stat(name string) (fs.FileInfo, error) { return fs.Stat(c.FS, name) }
 
-// openBusyLog returns a log with two snapshots and more than maxRecentEvents degradations
-// after each. counter counts the reads of its snapshots, and dir is its log directory.
-func openBusyLog(t *testing.T) (log *metalog.Log, counter *snapshotCounter, dir string) {
+// A busyLog is a simulated log with two snapshots and more than maxRecentEvents degradations
+// after each.
+type busyLog struct {
+	log     *metalog.Log
+	dir     string           // the log directory on disk
+	counter *snapshotCounter // the file system from which log is read
+}
+
+// openBusyLog generates a busyLog in a temporary directory.
+func openBusyLog(t *testing.T) busyLog {
 	t.Helper()
-	dir = t.TempDir()
-	options := simulate.Options{Size: 2 << 20, SegmentSize: 1 << 30, Seed: 1, Partitions: 5000}
+	const neverRoll = 1 << 30 // a segment size that keeps all records in one file
+	dir := t.TempDir()
+	options := simulate.Options{Size: 2 << 20, SegmentSize: neverRoll, Seed: 1, Partitions: 5000}
 	if err := simulate.Write(dir, options); err != nil {
 		t.Fatal(err)
 	}
-	counter = &snapshotCounter{FS: os.DirFS(dir)}
+
+	counter := &snapshotCounter{FS: os.DirFS(dir)}
 	log, err := metalog.OpenLog(counter, metalog.PartitionDir, "log")
 	if err != nil {
 		t.Fatal(err)
 	}
-	return log, counter, dir
+	return busyLog{log: log, dir: dir, counter: counter}
 }
 
 // loadState returns the state at the end of log.
@@ -68,23 +77,25 @@ func mustReadRecent(t *testing.T, log *metalog.Log, end image.Provenance) *Recen
 }
 
 func TestLoadWithRecentDeclinesIfEventsPrecedeNewestSnapshot(t *testing.T) {
-	log, _, _ := openBusyLog(t)
+	log := openBusyLog(t).log
 	if _, _, ok := LoadWithRecent(log); ok {
 		t.Error("LoadWithRecent() succeeded for a log with two recent snapshots, want false")
 	}
 }
 
 func TestLoadWithRecentMatchesSeparateReads(t *testing.T) {
-	log, counter, _ := openBusyLog(t)
+	busy := openBusyLog(t)
+	log := busy.log
 	log.Snapshots = log.Snapshots[1:] // hide the older snapshot
-	counter.opened = 0
+	busy.counter.opened = 0
+
 	state, recent, ok := LoadWithRecent(log)
 	if !ok {
 		t.Fatal("LoadWithRecent() returned false for a log with one snapshot, want true")
 	}
 	// The snapshot is opened once for its records and once for its timestamp.
-	if counter.opened > 2 {
-		t.Errorf("the snapshot was opened %d times, want at most 2", counter.opened)
+	if got := busy.counter.opened; got > 2 {
+		t.Errorf("the snapshot was opened %d times, want at most 2", got)
 	}
 
 	wantState := loadState(t, log)
@@ -120,7 +131,7 @@ func allDegradations(t *testing.T, log *metalog.Log) []string {
 }
 
 func TestRecentKeepsTheNewestEvents(t *testing.T) {
-	log, _, _ := openBusyLog(t)
+	log := openBusyLog(t).log
 	all := allDegradations(t, log)
 	if len(all) <= maxRecentEvents {
 		t.Fatalf("the log has %d degradations, want more than %d", len(all), maxRecentEvents)
@@ -138,22 +149,26 @@ func TestRecentKeepsTheNewestEvents(t *testing.T) {
 }
 
 func TestRecentSkipsACorruptSnapshot(t *testing.T) {
-	log, _, dir := openBusyLog(t)
-	newestSnapshot := log.Snapshots[1]
+	busy := openBusyLog(t)
+	log := busy.log
+	newestSnapshot := log.Snapshots[len(log.Snapshots)-1]
 
 	// With this end, the recent events begin right after the newest snapshot.
 	end := loadState(t, log).Provenance
 	end.Offset = newestSnapshot.Offset + maxRecentRecords
 	want := mustReadRecent(t, log, end).Degradations
 
+	// ReadRecent must fall back to the older snapshot and return the same events.
 	const truncatedSize = 1000
-	if err := os.Truncate(filepath.Join(dir, metalog.PartitionDir, newestSnapshot.Base), truncatedSize); err != nil {
+	snapshotPath := filepath.Join(busy.dir, metalog.PartitionDir, newestSnapshot.Base)
+	if err := os.Truncate(snapshotPath, truncatedSize); err != nil {
 		t.Fatal(err)
 	}
 	if got := mustReadRecent(t, log, end).Degradations; !reflect.DeepEqual(got, want) {
 		t.Errorf("degradations after truncating the newest snapshot = %+v, want %+v", got, want)
 	}
 
+	// LoadWithRecent has no fallback, so it must decline.
 	log.Snapshots = []metalog.Name{newestSnapshot}
 	if _, _, ok := LoadWithRecent(log); ok {
 		t.Error("LoadWithRecent() succeeded with only a truncated snapshot, want false")

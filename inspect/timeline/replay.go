@@ -25,31 +25,42 @@ func (t *Timeline) newObserver(p *part, yield func(*Event) bool) *observer {
 
 	// Continue the samples of the previous part. The counts start from zero, because
 	// this part rebuilds the state.
-	if p.history == 0 && !o.isFirstPart {
+	if p.history == mainHistory && !o.isFirstPart {
 		o.health = t.health
 		o.health.current = Health{}
 	}
 	return o
 }
 
-// readPart passes the events of p to yield. It returns false if yield did, or on an error.
-func (t *Timeline) readPart(p *part, yield func(*Event) bool) (bool, error) {
-	o := t.newObserver(p, yield)
-	t.builder = o.builder
+// needsSnapshotRecords reports whether the observer must see each record of a snapshot. A
+// snapshot produces no events, but its records affect the health of the partitions, and can
+// begin a series of created topics that continues in the log.
+func (t *Timeline) needsSnapshotRecords() bool {
+	return t.tracksHealth || t.opts.wants(TopicCreated)
+}
 
+// replaySpan returns the span of p, set up to avoid decoding the partition records that the
+// selected events do not need. builder will receive the records.
+func (t *Timeline) replaySpan(p *part, builder *image.Builder) metalog.Span {
 	span := p.span
 	needsPartitions := t.tracksHealth || slices.ContainsFunc(partitionKinds, t.opts.wants)
 	if !needsPartitions {
 		span.Skip = metadata.IsValidPartitionRecord
 	}
-	// A snapshot produces no events. Its records must be observed only for the health of
-	// the partitions, and for a series of created topics that continues in the log.
-	onlyLoadsSnapshot := !t.tracksHealth && !t.opts.wants(TopicCreated)
-	if onlyLoadsSnapshot {
-		span.LeaveEncoded = o.builder.IsRepeatedPartition
+	if !t.needsSnapshotRecords() {
+		span.LeaveEncoded = builder.IsRepeatedPartition
 	}
+	return span
+}
 
-	for step, err := range p.log.Replay(span) {
+// readPart passes the events of p to yield, and stores the resulting state, terms and health
+// samples in t. wantsMore is false after an error, or if yield returned false.
+func (t *Timeline) readPart(p *part, yield func(*Event) bool) (wantsMore bool, err error) {
+	o := t.newObserver(p, yield)
+	t.builder = o.builder
+	observesSnapshot := t.needsSnapshotRecords()
+
+	for step, err := range p.log.Replay(t.replaySpan(p, o.builder)) {
 		if damage, ok := errors.AsType[*metalog.Damage](err); ok {
 			t.reportDamage(o, damage)
 			continue
@@ -57,11 +68,12 @@ func (t *Timeline) readPart(p *part, yield func(*Event) bool) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		if onlyLoadsSnapshot && step.InSnapshot() {
+		if step.InSnapshot() && !observesSnapshot {
 			o.builder.Step(step)
 			continue
 		}
 
+		// The records that precede the part only rebuild the state.
 		isInPart := !step.InSnapshot() && step.Offset >= p.from
 		isSelected := isInPart && t.opts.Contains(step.Offset, step.Timestamp)
 		o.observe(step, isSelected)
@@ -71,14 +83,14 @@ func (t *Timeline) readPart(p *part, yield func(*Event) bool) (bool, error) {
 		if isSelected {
 			o.trackTerm(p.history)
 		}
-		if p.history == 0 && !step.InSnapshot() {
+		if p.history == mainHistory && !step.InSnapshot() {
 			t.trackSharedRecord(step)
 		}
 	}
 	o.releaseAll()
 
 	t.terms = append(t.terms, o.terms...)
-	if p.history == 0 {
+	if p.history == mainHistory { // the chart shows the health of this history only
 		t.health = o.health
 	}
 	return !o.stopped, nil

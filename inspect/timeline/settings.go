@@ -13,13 +13,34 @@ import (
 // This file derives the events for configurations, quotas, features, security settings
 // and the ZooKeeper migration.
 
-// reportConfig reports a change of a dynamic configuration. Secrets are masked unless
-// [Options.ShowSecrets] is set.
+// reportConfig reports a change of a dynamic configuration.
 func (o *observer) reportConfig(r *metadata.ConfigRecord) {
 	if !o.wants(ConfigChanged) {
 		return
 	}
 
+	e := o.startEvent(new(Event), ConfigChanged)
+	e.Text = o.describeConfigChange(r)
+
+	switch {
+	case r.ResourceName == "":
+		// The cluster-wide defaults belong to no particular topic or node.
+	case r.ResourceType == image.TopicConfig:
+		e.Topics = []string{strings.Clone(r.ResourceName)} // the record's buffer will be reused
+		// The controller writes a new topic's configurations before its partitions.
+		topic := o.state().Topics.ByName(r.ResourceName)
+		e.isTopicSetup = topic != nil && topic.Len() == 0
+	default:
+		// The resource name of a broker is its node ID.
+		if nodeID, err := strconv.ParseInt(r.ResourceName, 10, 32); err == nil {
+			e.Nodes = []int32{int32(nodeID)}
+		}
+	}
+}
+
+// describeConfigChange describes how r is about to change the state. Secrets are masked
+// unless [Options.ShowSecrets] is set.
+func (o *observer) describeConfigChange(r *metadata.ConfigRecord) string {
 	resource := image.Resource{Type: r.ResourceType, Name: r.ResourceName}
 	oldValue, wasSet := o.state().Configs[resource][r.Name]
 	isMasked := !o.opts.ShowSecrets && release.Sensitive(r.Name)
@@ -29,24 +50,12 @@ func (o *observer) reportConfig(r *metadata.ConfigRecord) {
 		after = "default (was already unset)"
 	}
 
-	e := o.startEvent(new(Event), ConfigChanged)
-	name := strings.Clone(r.ResourceName) // the record's buffer will be reused
-	switch {
-	case name == "":
-		name = "defaults (cluster-wide)"
-	case r.ResourceType == image.TopicConfig:
-		e.Topics = []string{name}
-		// The controller writes a new topic's configurations before its partitions.
-		topic := o.state().Topics.ByName(name)
-		e.isTopicSetup = topic != nil && topic.Len() == 0
-	default:
-		// The resource name of a broker is its node ID.
-		if nodeID, err := strconv.ParseInt(name, 10, 32); err == nil {
-			e.Nodes = []int32{int32(nodeID)}
-		}
+	resourceName := r.ResourceName
+	if resourceName == "" {
+		resourceName = "defaults (cluster-wide)"
 	}
-	e.Text = fmt.Sprintf("%s %s: %s changed from %s to %s",
-		image.NameOrNumber(image.ConfigTypes, r.ResourceType), name, r.Name, before, after)
+	return fmt.Sprintf("%s %s: %s changed from %s to %s",
+		image.NameOrNumber(image.ConfigTypes, r.ResourceType), resourceName, r.Name, before, after)
 }
 
 // formatConfigValue returns the quoted value, or a placeholder if it is unset or masked.
@@ -143,13 +152,13 @@ func (o *observer) observeMigration() {
 	before := o.state().Migration
 	o.apply()
 	after := o.state().Migration
-	if after == nil {
-		return
-	}
 
-	if before == nil {
+	switch {
+	case after == nil:
+		// The record has not set a state.
+	case before == nil:
 		o.emit(Migration, nil, "ZooKeeper migration state was set to %s", image.EnumName(image.MigrationStates, *after))
-	} else if *before != *after {
+	case *before != *after:
 		o.emit(Migration, nil, "ZooKeeper migration state changed from %s to %s",
 			image.EnumName(image.MigrationStates, *before), image.EnumName(image.MigrationStates, *after))
 	}

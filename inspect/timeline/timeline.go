@@ -91,7 +91,8 @@ func (t *Timeline) findSpans() error {
 			return err
 		}
 		span.From = max(span.From, p.from)
-		span.To = max(span.From, min(span.To, p.to))
+		span.To = min(span.To, p.to)
+		span.To = max(span.To, span.From) // empty if the part is outside the selected range
 		span.Unchecked = t.opts.trustsSnapshots
 		p.span = span
 
@@ -99,9 +100,11 @@ func (t *Timeline) findSpans() error {
 		if err != nil {
 			return err
 		}
+
+		// A replay starts from a snapshot or an unknown state if older records were deleted.
 		lacksOlderRecords := start.HasSnapshot || start.Unknown
 		startsLate := lacksOlderRecords && start.Offset > span.From
-		if startsLate && p.history == 0 {
+		if startsLate && p.history == mainHistory {
 			t.Notes = append(t.Notes, fmt.Sprintf(
 				"the metadata log of %s starts at offset %d; earlier events cannot be shown",
 				copyName(p.log), start.Offset))
@@ -125,13 +128,13 @@ func (t *Timeline) Events() iter.Seq2[*Event, error] {
 	}
 }
 
-// rawEvents is like Events, but saves the cost of setting Text and Partitions of the events
-// that combine changes to partitions.
+// rawEvents is like Events, but leaves Text and Partitions unset in the events that combine
+// changes to partitions, which saves allocations. Their description is in [Event.line].
 func (t *Timeline) rawEvents() iter.Seq2[*Event, error] {
 	if len(t.Histories) > 1 {
 		return t.mergeHistories
 	}
-	return t.readHistory(0)
+	return t.readHistory(mainHistory)
 }
 
 // readHistory yields the events of one history: those that are derived from its records,
@@ -140,50 +143,61 @@ func (t *Timeline) readHistory(history int) iter.Seq2[*Event, error] {
 	return func(yield func(*Event, error) bool) {
 		// The terms are collected anew on each pass.
 		t.terms = slices.DeleteFunc(t.terms, func(term Term) bool { return term.History == history })
-		extra := sliceutil.Filter(t.extraEvents, func(e *Event) bool { return e.History == history })
 
+		out := interleaver{
+			extra: sliceutil.Filter(t.extraEvents, func(e *Event) bool { return e.History == history }),
+			yield: yield,
+		}
 		for i := range t.parts {
 			p := &t.parts[i]
 			if p.history != history {
 				continue
 			}
 			wantsMore, err := t.readPart(p, func(e *Event) bool {
-				if !yieldPreceding(&extra, e, yield) {
-					return false
-				}
 				p.annotate(e)
-				return yield(e, nil)
+				return out.send(e)
 			})
 			if err != nil {
 				yield(nil, err)
+				return
 			}
 			if !wantsMore {
 				return
 			}
 		}
-
-		for _, e := range extra {
-			if !yield(e, nil) {
-				return
-			}
-		}
+		out.flush()
 	}
 }
 
-// yieldPreceding yields and removes the leading events of *extra that precede next.
-// It returns false as soon as yield does.
-func yieldPreceding(extra *[]*Event, next *Event, yield func(*Event, error) bool) bool {
-	for len(*extra) > 0 && (*extra)[0].precedes(next) {
-		e := (*extra)[0]
+// An interleaver inserts extra events, such as snapshots, among the events of records.
+type interleaver struct {
+	extra []*Event // not yet yielded, sorted by offset
+	yield func(*Event, error) bool
+}
+
+// send yields the extra events that precede next, and then next. It returns false as soon as
+// yield does.
+func (in *interleaver) send(next *Event) bool {
+	for len(in.extra) > 0 && in.extra[0].precedes(next) {
+		e := in.extra[0]
+		in.extra = in.extra[1:]
 		if e.Kind == Damage {
 			// The time of damage is an estimate, which must not break the order.
 			e.Time = min(e.Time, next.Time)
 			e.LastTime = e.Time
 		}
-		if !yield(e, nil) {
+		if !in.yield(e, nil) {
 			return false
 		}
-		*extra = (*extra)[1:]
 	}
-	return true
+	return in.yield(next, nil)
+}
+
+// flush yields the extra events that follow the last record.
+func (in *interleaver) flush() {
+	for _, e := range in.extra {
+		if !in.yield(e, nil) {
+			return
+		}
+	}
 }

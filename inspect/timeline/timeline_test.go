@@ -56,6 +56,12 @@ func quorumLog(t *testing.T) *metalog.Log {
 	return lab.Logs(t, corpusDir, "quorum-3c2b", "4.3.1")["controller1"]
 }
 
+// newSingleVoter returns a node whose only record is its own election in epoch 1.
+func newSingleVoter() *lab.Node {
+	const nodeID = 1
+	return lab.NewNode(nodeID).Elect(epoch1, nodeID, nodeID)
+}
+
 // String returns a line "OFFSET KIND TEXT" for each event.
 func (l *eventLog) String() string {
 	var b strings.Builder
@@ -85,6 +91,7 @@ func checkContains(t *testing.T, got string, substrings ...string) {
 	}
 }
 
+// The offsets and texts in this test describe the recorded log; see quorumLog.
 func TestEventsOfRealCluster(t *testing.T) {
 	events := readEvents(t, timeline.DefaultOptions(), quorumLog(t))
 	checkCount(t, events, timeline.ControllerElected, 4)
@@ -110,12 +117,15 @@ func TestEventsOfRealCluster(t *testing.T) {
 }
 
 func TestOnlyFirstTopicsOfSeriesHaveOwnEvents(t *testing.T) {
-	const topicCount = 40
+	const (
+		topicCount         = 40
+		partitionsPerTopic = 2
+	)
 	var records []metadata.Record
 	for i := range byte(topicCount) {
 		id := metadata.UUID{15: i + 1}
 		records = append(records, &metadata.TopicRecord{Name: fmt.Sprintf("t%02d", i), TopicId: id})
-		for partition := range int32(2) {
+		for partition := range int32(partitionsPerTopic) {
 			records = append(records, &metadata.PartitionRecord{
 				PartitionId: partition,
 				TopicId:     id,
@@ -125,22 +135,26 @@ func TestOnlyFirstTopicsOfSeriesHaveOwnEvents(t *testing.T) {
 			})
 		}
 	}
-	log := lab.NewNode(1).Elect(1, 1, 1).Append(1, records...).Log(t)
+	log := newSingleVoter().Append(epoch1, records...).Log(t)
 
-	events := readEvents(t, timeline.DefaultOptions(), log)
-	const (
-		ownEvents     = 10
-		summaryEvents = 1
-	)
-	checkCount(t, events, timeline.TopicCreated, ownEvents+summaryEvents)
-	checkContains(t, events.String(),
-		"28 topic-created topic t09 was created with 2 partitions\n",
-		"31 topic-created 30 more topics (t10, t11, t12, ...) were created with 60 partitions in total\n",
-	)
+	t.Run("with folding", func(t *testing.T) {
+		events := readEvents(t, timeline.DefaultOptions(), log)
+		const (
+			ownEvents     = 10
+			summaryEvents = 1
+		)
+		checkCount(t, events, timeline.TopicCreated, ownEvents+summaryEvents)
+		checkContains(t, events.String(),
+			"28 topic-created topic t09 was created with 2 partitions\n",
+			"31 topic-created 30 more topics (t10, t11, t12, ...) were created with 60 partitions in total\n",
+		)
+	})
 
-	unfolded := timeline.DefaultOptions()
-	unfolded.Fold = 0
-	checkCount(t, readEvents(t, unfolded, log), timeline.TopicCreated, topicCount)
+	t.Run("without folding", func(t *testing.T) {
+		opts := timeline.DefaultOptions()
+		opts.Fold = 0
+		checkCount(t, readEvents(t, opts, log), timeline.TopicCreated, topicCount)
+	})
 }
 
 func TestOptionsSelectEvents(t *testing.T) {
@@ -167,6 +181,7 @@ func TestOptionsSelectEvents(t *testing.T) {
 
 	t.Run("last two seconds", func(t *testing.T) {
 		opts := timeline.DefaultOptions()
+		// The recorded log ends about two seconds after this time.
 		opts.FromTime = time.Date(2026, 11, 21, 6, 21, 59, 0, time.UTC).UnixMilli()
 		const wantFirst = "489 broker-unregistered"
 		got := readEvents(t, opts, log)
@@ -261,10 +276,11 @@ func TestScenarios(t *testing.T) {
 const damageAtOffset2 = "2 damage cannot read metadata records because file "
 
 func TestDamageIsAnEvent(t *testing.T) {
-	node := lab.NewNode(1).Elect(1, 1, 1)
-	node.Append(1, &metadata.TopicRecord{Name: "a"})
-	node.Append(1, &metadata.TopicRecord{Name: "b"}).FlipBit(3) // corrupts the batch at offset 2
-	node.Append(1, &metadata.NoOpRecord{})
+	const bytesFromEnd = 3
+	node := newSingleVoter()
+	node.Append(epoch1, &metadata.TopicRecord{Name: "a"})
+	node.Append(epoch1, &metadata.TopicRecord{Name: "b"}).FlipBit(bytesFromEnd) // corrupts the batch at offset 2
+	node.Append(epoch1, &metadata.NoOpRecord{})
 
 	checkContains(t, readEvents(t, timeline.DefaultOptions(), node.Log(t)).String(), damageAtOffset2)
 }

@@ -12,28 +12,42 @@ import (
 
 // This file derives the events for topics that are created, extended or deleted.
 
-// maxSeparateTopics is the number of consecutively created topics that get an event each.
-// The remaining topics of the series share one event.
+// A series is a run of topics that are created in quick succession. The first
+// maxSeparateTopics topics of a series get an event each, and the others share one event.
 const maxSeparateTopics = 10
 
-// reportTopicCreation starts an event that the topic's PartitionRecords will join.
+// openCreation returns the latest TopicCreated event if the current record can still join
+// it, and nil otherwise.
+func (o *observer) openCreation() *Event {
+	if o.lastCreated == nil || !o.lastCreated.accepts(o.step.Timestamp, o.step.Epoch) {
+		return nil
+	}
+	return o.lastCreated
+}
+
+// reportTopicCreation adds a topic to a TopicCreated event, which the topic's
+// PartitionRecords will also join.
 func (o *observer) reportTopicCreation(r *metadata.TopicRecord) {
 	name := strings.Clone(r.Name) // the record's buffer will be reused
 
-	seriesIndex := 1
-	previous := o.lastCreated
-	if previous != nil && previous.accepts(o.step.Timestamp, o.step.Epoch) {
-		isSharedEvent := previous.seriesIndex > maxSeparateTopics && o.opts.Fold > 0
-		if isSharedEvent {
-			previous.Topics = append(previous.Topics, name)
-			previous.nextPartition = 0
-			previous.LastOffset = o.step.Offset
-			previous.LastTime = o.step.Timestamp
-			return
-		}
-		seriesIndex = previous.seriesIndex + 1
+	previous := o.openCreation()
+	switch {
+	case previous == nil:
+		o.startCreation(name, 1)
+	case previous.seriesIndex <= maxSeparateTopics || o.opts.Fold <= 0:
+		o.startCreation(name, previous.seriesIndex+1)
+	default:
+		// previous is the event that the remaining topics of the series share.
+		previous.Topics = append(previous.Topics, name)
+		previous.nextPartition = 0
+		previous.LastOffset = o.step.Offset
+		previous.LastTime = o.step.Timestamp
 	}
+}
 
+// startCreation starts a TopicCreated event. seriesIndex is the topic's position in its
+// series, starting at 1.
+func (o *observer) startCreation(name string, seriesIndex int) {
 	e := o.startEvent(new(Event), TopicCreated)
 	e.Topics = []string{name}
 	e.Count = 0 // each PartitionRecord increments it
@@ -69,6 +83,7 @@ func (o *observer) observePartition(topicID metadata.UUID, partitionID int32) {
 	topic := o.state().Topics.ByID(topicID)
 	if _, exists := topic.Partition(partitionID); exists {
 		// The record replaces the state of the partition, as after "kraftctl recover" or a restore.
+		// observePartitionChange applies the current record, and needs only the IDs from its argument.
 		o.observePartitionChange(&metadata.PartitionChangeRecord{TopicId: topicID, PartitionId: partitionID})
 		return
 	}
@@ -99,8 +114,8 @@ func (o *observer) observePartition(topicID metadata.UUID, partitionID int32) {
 // continuesCreation reports whether a partition is the next one of the topic that is being
 // created, as opposed to a partition that is added later.
 func (o *observer) continuesCreation(topic *image.Topic, partitionID int32) bool {
-	created := o.lastCreated
-	if created == nil || !created.accepts(o.step.Timestamp, o.step.Epoch) {
+	created := o.openCreation()
+	if created == nil {
 		return false
 	}
 	lastTopic := created.Topics[len(created.Topics)-1]

@@ -1,0 +1,37 @@
+package timeline
+
+// A Term is the period in which one controller was the leader.
+type Term struct {
+	Epoch  int32 `json:"epoch"`
+	Leader int32 `json:"leader"` // the node ID, or -1 if unknown
+
+	// From and To are the times of the first and last record, in milliseconds since the
+	// Unix epoch. They are close to the real bounds, because a leader writes twice a second.
+	From int64 `json:"from"`
+	To   int64 `json:"to"`
+
+	History int `json:"history"` // an index into [Timeline.Histories]
+
+	firstOffset, lastOffset int64 // of the first and last record
+}
+
+// trackTerm extends the latest term by the current record, or starts a new term if the
+// record begins another epoch. history is the index of the history that is being read.
+func (o *observer) trackTerm(history int) {
+	step := o.step
+	isNewEpoch := len(o.terms) == 0 || o.terms[len(o.terms)-1].Epoch != step.Epoch
+	if isNewEpoch {
+		o.terms = append(o.terms, Term{
+			Epoch:       step.Epoch,
+			Leader:      o.state().Leader.ID,
+			From:        step.Timestamp,
+			To:          step.Timestamp,
+			History:     history,
+			firstOffset: step.Offset,
+		})
+	}
+
+	term := &o.terms[len(o.terms)-1]
+	term.To = max(term.To, step.Timestamp)
+	term.lastOffset = max(term.lastOffset, step.Offset)
+}
