@@ -5,12 +5,12 @@ package kube
 
 import (
 	"errors"
-	"fmt"
 	"path"
 	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -39,14 +39,14 @@ type CollectRequest struct {
 }
 
 // ErrEmptyVolume is the result of collecting a node whose configuration is unknown and whose
-// volumes have no files. The agent reports it by its text.
+// volumes have no files. The caller recognizes its message in the agent's standard error.
 var ErrEmptyVolume = errors.New("the volumes are empty")
 
 // site is a running container in which the agent can be started.
 type site struct {
 	pod        string
 	container  *container
-	executable string
+	executable string // the command that starts kraftctl in the container
 }
 
 // errUnsuitable means that a container does not see the volumes that a task needs.
@@ -93,6 +93,26 @@ func (m *Member) executableIn(c *container) (executable string, ok bool) {
 	return "", false
 }
 
+// usesKraftctlImage reports whether a container's image has kraftctl as its entry point. A
+// private registry may have the image under any name, so the arguments also count.
+func (c *container) usesKraftctlImage() bool {
+	if len(c.Command) > 0 {
+		return c.Command[0] == imageExecutable
+	}
+	repository, _, _ := strings.Cut(path.Base(c.Image), ":")
+	return repository == "kraftctl" || c.runsEnsure() || c.isHelper()
+}
+
+// KraftctlImage returns the kraftctl image that the pod uses, or "" if it uses none.
+func (m *Member) KraftctlImage() string {
+	for _, c := range slices.Concat(m.pod.Spec.InitContainers, m.pod.Spec.Containers) {
+		if c.usesKraftctlImage() {
+			return c.Image
+		}
+	}
+	return ""
+}
+
 // logDirectories returns the configured directories, or nil if the configuration is unknown.
 func (m *Member) logDirectories() []string {
 	if !m.Config.Known() {
@@ -103,13 +123,19 @@ func (m *Member) logDirectories() []string {
 
 // dataMounts returns the mounts of Kafka's container that are claims or hold a log directory.
 func (m *Member) dataMounts() []volumeMount {
-	return slices.DeleteFunc(slices.Clone(m.kafka.VolumeMounts), func(mount volumeMount) bool {
-		holdsDirectory := slices.ContainsFunc(m.logDirectories(), func(dir string) bool {
-			location, ok := m.locate(m.kafka, dir)
-			return ok && location.volume == mount.Name
-		})
-		return !holdsDirectory && !m.pod.isClaim(mount)
+	return sliceutil.Filter(m.kafka.VolumeMounts, func(mount volumeMount) bool {
+		return m.pod.isClaim(mount) || m.hasLogDirectoryOn(mount.Name)
 	})
+}
+
+// hasLogDirectoryOn reports whether one of the configured directories is on the named volume.
+func (m *Member) hasLogDirectoryOn(volumeName string) bool {
+	for _, dir := range m.logDirectories() {
+		if location, ok := m.locate(m.kafka, dir); ok && location.volume == volumeName {
+			return true
+		}
+	}
+	return false
 }
 
 // collectRequest returns the request with which the agent reads the node from container c.
@@ -131,13 +157,8 @@ func (m *Member) collectRequest(c *container) (*CollectRequest, error) {
 		request.Mounts = append(request.Mounts, fsx.Mount{Path: mount.MountPath, Actual: actual})
 	}
 
-	// A log directory that is not on a volume would look empty to every container except
-	// Kafka's. In that case, leave the configuration out so that the agent searches the roots.
-	isHidden := func(dir string) bool {
-		_, isOnVolume := m.locate(m.kafka, dir)
-		return !isOnVolume && !isKafkaContainer
-	}
-	if m.Config.Known() && !slices.ContainsFunc(m.logDirectories(), isHidden) {
+	// Without the configuration, the agent searches the roots for log directories.
+	if m.Config.Known() && m.canSeeLogDirectories(c) {
 		settings := m.Config.Value.StorageSettings()
 		request.Config = string(settings.Text)
 		request.ConfigName = settings.Node.File
@@ -150,46 +171,17 @@ func (m *Member) collectRequest(c *container) (*CollectRequest, error) {
 	return request, nil
 }
 
-// PlanLocation is the metadata log directory next to which "kraftctl ensure" looks for a
-// recovery plan.
-type PlanLocation struct {
-	// LogDirectory is the path in the container that runs ensure.
-	LogDirectory string
-
-	parent volumePath // the directory that contains LogDirectory
-}
-
-// ErrNoEnsure means that no container of a pod would carry out a recovery plan.
-var ErrNoEnsure = errors.New("the pod does not run 'kraftctl ensure' before it starts Kafka")
-
-// LocatePlan returns where a recovery plan has to be stored for the node. metadataLogDir is
-// the path that Kafka's container uses.
-func (m *Member) LocatePlan(metadataLogDir string) (PlanLocation, error) {
-	ensure := m.ensureContainer()
-	if ensure == nil {
-		return PlanLocation{}, ErrNoEnsure
+// canSeeLogDirectories reports whether all configured directories exist for container c,
+// provided that c mounts the node's volumes. A directory that is not on a volume would look
+// empty to every container except Kafka's.
+func (m *Member) canSeeLogDirectories(c *container) bool {
+	if c.Name == m.kafka.Name {
+		return true
 	}
-
-	location, isOnVolume := m.locate(m.kafka, metadataLogDir)
-	logDir, isVisible := m.pathIn(ensure, location, writeAccess)
-	if !isOnVolume || !isVisible {
-		return PlanLocation{}, fmt.Errorf("log directory %s is not on a volume that container %s can write to",
-			metadataLogDir, ensure.Name)
+	for _, dir := range m.logDirectories() {
+		if _, isOnVolume := m.locate(m.kafka, dir); !isOnVolume {
+			return false
+		}
 	}
-
-	parent, isOnVolume := m.locate(ensure, path.Dir(logDir))
-	if !isOnVolume || parent.volume != location.volume {
-		return PlanLocation{}, fmt.Errorf("the plan must be stored next to log directory %s, "+
-			"but the parent directory is not on the same volume in container %s", logDir, ensure.Name)
-	}
-	return PlanLocation{LogDirectory: logDir, parent: parent}, nil
-}
-
-// logDirectoryIn returns the path of the log directory in a container that can write next to it.
-func (m *Member) logDirectoryIn(c *container, plan PlanLocation) (string, error) {
-	parent, isWritable := m.pathIn(c, plan.parent, writeAccess)
-	if !isWritable {
-		return "", errUnsuitable
-	}
-	return path.Join(parent, path.Base(plan.LogDirectory)), nil
+	return true
 }

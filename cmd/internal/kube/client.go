@@ -94,8 +94,10 @@ func (c *Client) request(ctx context.Context, namespace string, stdin []byte, ar
 	defer cancel()
 
 	out := &boundedBuffer{}
-	err := c.stream(ctx, namespace, args, bytes.NewReader(stdin), out)
-	return out.data, err
+	if err := c.stream(ctx, namespace, args, bytes.NewReader(stdin), out); err != nil {
+		return nil, err
+	}
+	return out.data, nil
 }
 
 // boundedBuffer is a buffer that fails instead of growing beyond maxResponseBytes.

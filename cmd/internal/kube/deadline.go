@@ -9,8 +9,12 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
+// pastDeadline is an arbitrary time that has passed.
+const pastDeadline = "2000-01-01T00:00:00Z"
+
 var (
-	// deadlineFlag captures the value of --first-deployment-until in a command line.
+	// deadlineFlag captures VALUE in --first-deployment-until=VALUE. A space may take the
+	// place of "=", and VALUE may be quoted.
 	deadlineFlag = text.LazyRegexp(`--first-deployment-until[= ]+["']?([^\s"']+)`)
 
 	// wholeVariableName captures NAME in a value that is only $NAME, ${NAME} or $(NAME).
@@ -21,7 +25,8 @@ var (
 type Deadline struct {
 	Time time.Time // zero if the flag is missing or its value is not known
 
-	// ExpireCommand sets the deadline to the past. It is empty unless a ConfigMap has the value.
+	// ExpireCommand is a kubectl command that moves the deadline into the past. It is empty
+	// unless the value comes from a ConfigMap.
 	ExpireCommand string
 }
 
@@ -51,6 +56,7 @@ func (w *Workload) FirstDeploymentDeadline(member *Member) Deadline {
 // if it is not known. If a ConfigMap supplies the value, it also returns the command that
 // changes the value to a time in the past.
 func (w *Workload) resolveDeadlineVariable(c *container, name string) (value, expireCommand string) {
+	// If the variable is defined more than once, the last definition takes effect.
 	for _, env := range c.Env {
 		if env.Name != name {
 			continue
@@ -61,11 +67,15 @@ func (w *Workload) resolveDeadlineVariable(c *container, name string) (value, ex
 		for _, cm := range w.configMaps {
 			if cm.Metadata.Name == source.Name {
 				value = cm.Data[source.Key]
-				patch := fmt.Sprintf(`{"data":{%q:"2000-01-01T00:00:00Z"}}`, source.Key)
-				expireCommand = w.client.ShellCommand(w.Address.Namespace,
-					"patch", "configmap", source.Name, "--patch", patch)
+				expireCommand = w.expireCommand(source.Name, source.Key)
 			}
 		}
 	}
 	return value, expireCommand
+}
+
+// expireCommand returns the kubectl command that sets a key of a ConfigMap to pastDeadline.
+func (w *Workload) expireCommand(configMapName, key string) string {
+	patch := fmt.Sprintf(`{"data":{%q:%q}}`, key, pastDeadline)
+	return w.client.ShellCommand(w.Address.Namespace, "patch", "configmap", configMapName, "--patch", patch)
 }

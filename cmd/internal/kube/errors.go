@@ -28,7 +28,8 @@ func isDenied(err error) bool {
 	return ok && deniedRequest().MatchString(failure.stderr)
 }
 
-// isFromAgent reports whether kubectl has started kraftctl, which then failed.
+// isFromAgent reports whether the error comes from a kraftctl process that kubectl exec has
+// started in a container, and not from kubectl itself.
 func (e *commandError) isFromAgent() bool {
 	return strings.HasPrefix(e.stderr, "kraftctl: ") || strings.Contains(e.stderr, "\nkraftctl: ")
 }
@@ -60,12 +61,7 @@ func (e *commandError) explain() (message, hint string, kind fault.Kind) {
 		return message, hint, fault.Usage
 	}
 
-	// kubectl logs each failed attempt before it prints the error.
-	lines := slices.DeleteFunc(transport.LastLines(e.stderr), func(line string) bool {
-		return logLine().MatchString(line) || strings.HasPrefix(line, "command terminated with exit code")
-	})
-	reported := strings.TrimPrefix(strings.Join(lines, "; "), "error: ")
-
+	reported := e.summarizeStderr()
 	const selectCluster = "select the cluster with --context or --kubeconfig, and check it with 'kubectl get pods'"
 	switch {
 	case clusterUnreachable().MatchString(reported):
@@ -79,12 +75,25 @@ func (e *commandError) explain() (message, hint string, kind fault.Kind) {
 	}
 }
 
+// summarizeStderr returns the end of the standard error as one line. It omits the log
+// messages that kubectl prints for each failed attempt, and its note about the exit code.
+func (e *commandError) summarizeStderr() string {
+	lines := slices.DeleteFunc(transport.LastLines(e.stderr), func(line string) bool {
+		return logLine().MatchString(line) || strings.HasPrefix(line, "command terminated with exit code")
+	})
+	return strings.TrimPrefix(strings.Join(lines, "; "), "error: ")
+}
+
 // These patterns match the standard error of kubectl.
 var (
 	// logLine matches the prefix of a log message, such as "E0131 12:".
 	logLine = text.LazyRegexp(`^[EWI]\d{4} \d\d:`)
 
+	// clusterUnreachable matches a failure to connect to the API server.
 	clusterUnreachable = text.LazyRegexp(`Unable to connect to the server|connection to the server .* was refused`)
-	invalidKubeconfig  = text.LazyRegexp(
+
+	// invalidKubeconfig matches the errors for an unknown context, rejected credentials, and a
+	// kubeconfig file that is invalid or missing ("stat FILE: no such file or directory").
+	invalidKubeconfig = text.LazyRegexp(
 		`context .*(does not exist|not found)|You must be logged in|Error in configuration|^stat |loading config file`)
 )

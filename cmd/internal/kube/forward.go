@@ -1,30 +1,30 @@
+// This file manages "kubectl port-forward" processes, which behave as follows (observed with
+// version 1.34):
+//
+//   - kubectl prints its local port and accepts connections even if nothing listens in the pod.
+//   - If the pod refuses a connection, kubectl logs that, closes the local connection and exits.
+//   - After the pod has been deleted, kubectl may keep running until the next connection fails.
+//
+// So if a connection is closed before the server has sent a byte, the cause must be taken
+// from kubectl's standard error.
+
 package kube
 
 import (
 	"context"
 	"errors"
-	"net"
-	"os"
+	"maps"
 	"os/exec"
+	"regexp"
 	"runtime"
 	"strconv"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
-
-// kubectl port-forward behaves as follows (observed with version 1.34):
-//
-//   - It prints its local port and accepts connections even if nothing listens in the pod.
-//   - If the pod refuses a connection, it logs that, closes the local connection and exits.
-//   - After the pod has been deleted, it may keep running until the next connection fails.
-//
-// So if a connection is closed before the server has sent a byte, the cause must be taken
-// from kubectl's standard error.
 
 const (
 	// reportDelay is how long kubectl's report of an error may lag behind the closed connection.
@@ -79,6 +79,28 @@ type forward struct {
 	failure *remote.TunnelError // set before ended is closed
 }
 
+// isBroken reports, without waiting, whether the process has become unusable.
+func (f *forward) isBroken() bool {
+	select {
+	case <-f.broken:
+		return true
+	default:
+		return false
+	}
+}
+
+// awaitFailure waits up to reportDelay for the forward to break, and returns the cause.
+// It returns fallback if the forward is still usable.
+func (f *forward) awaitFailure(fallback error) error {
+	select {
+	case <-f.broken:
+		<-f.ended
+		return f.failure
+	case <-time.After(reportDelay):
+		return fallback
+	}
+}
+
 // NewForwarder returns a forwarder that has no processes yet. The caller must close it.
 func (c *Client) NewForwarder() *Forwarder {
 	ctx, cancel := context.WithCancel(context.Background())
@@ -124,13 +146,7 @@ func (f *Forwarder) findOrStart(target podPort) (*forward, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
-	for key, existing := range f.forwards {
-		select {
-		case <-existing.broken:
-			delete(f.forwards, key)
-		default:
-		}
-	}
+	maps.DeleteFunc(f.forwards, func(_ podPort, existing *forward) bool { return existing.isBroken() })
 
 	if f.ctx.Err() != nil {
 		return nil, tunnelFailure("", "the port-forward to pod %s was interrupted", target.pod)
@@ -142,13 +158,18 @@ func (f *Forwarder) findOrStart(target podPort) (*forward, error) {
 		return nil, tunnelFailure("", "cannot reach pod %s: %d port-forwards are already open", target.pod, maxForwards)
 	}
 
-	started := &forward{listening: make(chan struct{}), broken: make(chan struct{}), ended: make(chan struct{})}
+	started := &forward{
+		listening: make(chan struct{}),
+		broken:    make(chan struct{}),
+		ended:     make(chan struct{}),
+	}
 	f.forwards[target] = started
 	f.processes.Go(func() { f.run(started, target) })
 	return started, nil
 }
 
-// run runs kubectl until it fails or the forwarder is closed.
+// run runs kubectl until it fails or the forwarder is closed. It reports the progress
+// through the channels of current.
 func (f *Forwarder) run(current *forward, target podPort) {
 	// On Linux, endWithParent ties the process to the thread that started it, so that
 	// thread must stay alive while kubectl runs.
@@ -159,39 +180,53 @@ func (f *Forwarder) run(current *forward, target podPort) {
 	defer kill()
 	markBroken := sync.OnceFunc(func() { close(current.broken) })
 
-	stdout := &outputWatcher{find: forwardStarted().FindStringSubmatch, onMatch: func(match []string) {
-		current.address = match[1]
-		close(current.listening)
-	}}
-	stderr := &outputWatcher{find: forwardFailed().FindStringSubmatch, onMatch: func([]string) {
-		markBroken()
-		kill() // not every version of kubectl exits by itself
-	}}
-
-	words := f.client.commandLine(target.namespace,
-		"port-forward", "--address=127.0.0.1", "pod/"+target.pod, ":"+strconv.Itoa(target.port))
-	if f.client.OnRun != nil {
-		f.client.OnRun(words)
+	stdout := &outputWatcher{
+		pattern: forwardStarted(),
+		onMatch: func(match []string) {
+			current.address = match[1]
+			close(current.listening)
+		},
 	}
-	process := exec.CommandContext(ctx, words[0], words[1:]...)
+	stderr := &outputWatcher{
+		pattern: forwardFailed(),
+		onMatch: func([]string) {
+			markBroken()
+			kill() // not every version of kubectl exits by itself
+		},
+	}
+
+	process := f.client.portForwardCommand(ctx, target)
 	process.Stdout = stdout
 	process.Stderr = stderr
-	process.SysProcAttr = endWithParent()
-	process.WaitDelay = reportDelay
-
 	err := process.Run()
 	markBroken()
 
-	hasStarted := process.ProcessState != nil
-	if !hasStarted {
-		current.failure = tunnelFailure("", "cannot run kubectl: %w", err)
-	} else {
+	if hasStarted := process.ProcessState != nil; hasStarted {
 		current.failure = f.explainExit(target, stderr.tail, stdout.hasMatched)
+	} else {
+		current.failure = tunnelFailure("", "cannot run kubectl: %w", err)
 	}
 	close(current.ended)
 }
 
-// explainExit decides whether kubectl ended because of the pod, or because of a problem on our side.
+// portForwardCommand returns the command that forwards a free local port to target, and
+// reports the command to c.OnRun.
+func (c *Client) portForwardCommand(ctx context.Context, target podPort) *exec.Cmd {
+	words := c.commandLine(target.namespace,
+		"port-forward", "--address=127.0.0.1", "pod/"+target.pod, ":"+strconv.Itoa(target.port))
+	if c.OnRun != nil {
+		c.OnRun(words)
+	}
+
+	process := exec.CommandContext(ctx, words[0], words[1:]...)
+	process.SysProcAttr = endWithParent()
+	process.WaitDelay = reportDelay
+	return process
+}
+
+// explainExit returns why kubectl has exited. The result's ServerIsDown is true if the cause
+// is the pod, and false if it is the tunnel. wasListening is true if kubectl had opened its
+// local port.
 func (f *Forwarder) explainExit(target podPort, stderr string, wasListening bool) *remote.TunnelError {
 	serverDown := func(format string, args ...any) *remote.TunnelError {
 		hint := "check the pods with '" + f.client.ShellCommand(target.namespace, "get", "pods") + "'"
@@ -224,7 +259,8 @@ func (f *Forwarder) explainExit(target podPort, stderr string, wasListening bool
 	}
 }
 
-// isStopped reports whether the API server confirms that a pod is not running Kafka.
+// isStopped reports whether the API server confirms that a pod is not running Kafka. It
+// returns false if the state of the pod cannot be read.
 func (f *Forwarder) isStopped(target podPort) bool {
 	ctx, cancel := context.WithTimeout(f.ctx, podLookupTimeout)
 	defer cancel()
@@ -250,19 +286,20 @@ func tunnelFailure(hint, format string, args ...any) *remote.TunnelError {
 	return &remote.TunnelError{Reason: fault.New(fault.Failure, hint, format, args...)}
 }
 
-// outputWatcher keeps the end of a process's output, and calls onMatch for the first match.
+// outputWatcher keeps the end of a process's output, and calls onMatch with the submatches
+// of the first match of pattern.
 type outputWatcher struct {
-	find    func(output string) []string
+	pattern *regexp.Regexp
 	onMatch func(match []string)
 
-	tail       string
+	tail       string // the last maxForwardOutput bytes
 	hasMatched bool
 }
 
 func (w *outputWatcher) Write(data []byte) (int, error) {
 	w.tail += string(data)
 	if !w.hasMatched {
-		if match := w.find(w.tail); match != nil {
+		if match := w.pattern.FindStringSubmatch(w.tail); match != nil {
 			w.hasMatched = true
 			w.onMatch(match)
 		}
@@ -271,66 +308,4 @@ func (w *outputWatcher) Write(data []byte) (int, error) {
 		w.tail = w.tail[excess:]
 	}
 	return len(data), nil
-}
-
-// dial connects to a port of a pod. translate may replace the errors of the port-forward.
-func (f *Forwarder) dial(ctx context.Context, target podPort, translate func(error) error) (net.Conn, error) {
-	current, err := f.open(ctx, target)
-	if err != nil {
-		return nil, translate(err)
-	}
-
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", current.address)
-	if err != nil {
-		// The local port belongs to kubectl, so this error does not mean that the pod is down.
-		fallback := tunnelFailure("", "cannot connect to the port-forward for pod %s: %s", target.pod, err.Error())
-		return nil, translate(current.awaitFailure(fallback))
-	}
-	return &forwardedConn{Conn: conn, forward: current, translate: translate}, nil
-}
-
-// awaitFailure waits up to reportDelay for the forward to break, and returns the cause.
-// It returns fallback if the forward is still usable.
-func (f *forward) awaitFailure(fallback error) error {
-	select {
-	case <-f.broken:
-		<-f.ended
-		return f.failure
-	case <-time.After(reportDelay):
-		return fallback
-	}
-}
-
-// forwardedConn reports the failure of its port-forward until the server has sent a byte.
-type forwardedConn struct {
-	net.Conn
-	forward     *forward
-	translate   func(error) error
-	hasReceived atomic.Bool
-}
-
-func (c *forwardedConn) Read(data []byte) (int, error) {
-	n, err := c.Conn.Read(data)
-	if n > 0 {
-		c.hasReceived.Store(true)
-	}
-	return n, c.explain(err)
-}
-
-func (c *forwardedConn) Write(data []byte) (int, error) {
-	n, err := c.Conn.Write(data)
-	return n, c.explain(err)
-}
-
-// explain replaces an I/O error with the failure of the port-forward, if that may be its
-// cause.
-func (c *forwardedConn) explain(err error) error {
-	if err == nil || c.hasReceived.Load() {
-		return err
-	}
-	isCausedByCaller := errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, net.ErrClosed)
-	if isCausedByCaller {
-		return err
-	}
-	return c.translate(c.forward.awaitFailure(err))
 }

@@ -33,6 +33,9 @@ const (
 	// pollInterval is the time between two checks of whether a helper has started.
 	pollInterval = 500 * time.Millisecond
 
+	// rootUID is the user ID of root.
+	rootUID = 0
+
 	// strimziAndBitnamiUID is the user that the Kafka images of Strimzi and Bitnami run as.
 	strimziAndBitnamiUID = 1001
 )
@@ -43,23 +46,30 @@ type helper struct {
 	lifetime time.Duration // how long the container idles before it exits
 }
 
+// idleArgs are the arguments of a helper's own process, which are followed by its lifetime.
+var idleArgs = []string{AgentCommand, "idle"}
+
 // isHelper reports whether kraftctl has added the container, possibly in an earlier run.
 func (c *container) isHelper() bool {
-	return len(c.Args) > 1 && c.Args[0] == AgentCommand && c.Args[1] == "idle"
+	return len(c.Args) >= len(idleArgs) && slices.Equal(c.Args[:len(idleArgs)], idleArgs)
 }
 
 // newHelper returns a container that runs as Kafka's user and mounts the node's volumes.
 func (m *Member) newHelper(name, image string, access accessMode, lifetime time.Duration) *helper {
-	h := &helper{lifetime: lifetime}
-	h.Name = name
-	h.Image = image
-	h.Args = []string{AgentCommand, "idle", lifetime.String()}
+	h := &helper{
+		container: container{
+			Name:  name,
+			Image: image,
+			Args:  slices.Concat(idleArgs, []string{lifetime.String()}),
+		},
+		lifetime: lifetime,
+	}
 
 	// A container's security context takes precedence over that of its pod.
-	ofContainer := m.kafka.SecurityContext
-	ofPod := m.pod.Spec.SecurityContext
-	h.SecurityContext.RunAsUser = cmp.Or(ofContainer.RunAsUser, ofPod.RunAsUser, m.imageUser())
-	h.SecurityContext.RunAsGroup = cmp.Or(ofContainer.RunAsGroup, ofPod.RunAsGroup)
+	containerContext := m.kafka.SecurityContext
+	podContext := m.pod.Spec.SecurityContext
+	h.SecurityContext.RunAsUser = cmp.Or(containerContext.RunAsUser, podContext.RunAsUser, m.imageUser())
+	h.SecurityContext.RunAsGroup = cmp.Or(containerContext.RunAsGroup, podContext.RunAsGroup)
 
 	// Kafka may mount several subpaths of a volume, but the helper mounts each volume once.
 	for _, mount := range m.dataMounts() {
@@ -75,7 +85,8 @@ func (m *Member) newHelper(name, image string, access accessMode, lifetime time.
 	return h
 }
 
-// imageUser returns the user of Kafka's image if it differs from that of the kraftctl image.
+// imageUser returns the user ID of a Kafka image that is known to run as another user than
+// the kraftctl image. It returns nil for all other images.
 func (m *Member) imageUser() *int64 {
 	if m.IsStrimzi() || strings.Contains(m.kafka.Image, "bitnami") {
 		return new(int64(strimziAndBitnamiUID))
@@ -89,7 +100,7 @@ func (h *helper) securityFields() map[string]any {
 	user := h.SecurityContext.RunAsUser
 	group := h.SecurityContext.RunAsGroup
 	fields := map[string]any{
-		"runAsNonRoot":             user == nil || *user != 0,
+		"runAsNonRoot":             user == nil || *user != rootUID,
 		"readOnlyRootFilesystem":   true,
 		"allowPrivilegeEscalation": false,
 		"capabilities":             map[string]any{"drop": []string{"ALL"}},
@@ -104,11 +115,31 @@ func (h *helper) securityFields() map[string]any {
 	return fields
 }
 
-// inheritedPodFields decide where a pod may run and how it accesses its image and volumes.
+// podContainerFields returns the definition of the helper as the container of a temporary pod.
+func (h *helper) podContainerFields() map[string]any {
+	return map[string]any{
+		"name":            h.Name,
+		"image":           h.Image,
+		"imagePullPolicy": "IfNotPresent",
+		"args":            h.Args,
+		"volumeMounts":    h.VolumeMounts,
+		"securityContext": h.securityFields(),
+
+		// A namespace with a ResourceQuota rejects a pod without these.
+		"resources": map[string]any{
+			"requests": map[string]any{"cpu": "10m", "memory": "64Mi"},
+			"limits":   map[string]any{"cpu": "1", "memory": "512Mi"},
+		},
+	}
+}
+
+// inheritedPodFields are copied from the member's pod to a temporary pod. They decide where
+// the pod may run and how it accesses its image and volumes.
 var inheritedPodFields = []string{"securityContext", "imagePullSecrets", "nodeSelector", "tolerations"}
 
 // temporaryPod returns the manifest of a pod that runs h. The pod has none of the member's
-// labels, so that no Service routes to it and no StatefulSet adopts it.
+// labels, so that no Service routes to it and no StatefulSet adopts it. All mounts of h must
+// be claims, which checkHelperCanStart verifies.
 func (m *Member) temporaryPod(name string, h *helper) map[string]any {
 	var volumes []volume
 	for _, mount := range h.VolumeMounts {
@@ -124,24 +155,11 @@ func (m *Member) temporaryPod(name string, h *helper) map[string]any {
 		"terminationGracePeriodSeconds": 1,
 		"activeDeadlineSeconds":         int(h.lifetime.Seconds()),
 		"volumes":                       volumes,
-		"containers": []any{map[string]any{
-			"name":            h.Name,
-			"image":           h.Image,
-			"imagePullPolicy": "IfNotPresent",
-			"args":            h.Args,
-			"volumeMounts":    h.VolumeMounts,
-			"securityContext": h.securityFields(),
-
-			// A namespace with a ResourceQuota rejects a pod without these.
-			"resources": map[string]any{
-				"requests": map[string]any{"cpu": "10m", "memory": "64Mi"},
-				"limits":   map[string]any{"cpu": "1", "memory": "512Mi"},
-			},
-		}},
+		"containers":                    []any{h.podContainerFields()},
 	}
-	original, _ := decodeObject(m.pod.raw)["spec"].(map[string]any)
+	memberSpec := decodeSpec(m.pod.raw)
 	for _, field := range inheritedPodFields {
-		if value, isSet := original[field]; isSet {
+		if value, isSet := memberSpec[field]; isSet {
 			spec[field] = value
 		}
 	}
@@ -160,11 +178,11 @@ func (m *Member) temporaryPod(name string, h *helper) map[string]any {
 	}
 }
 
-// needsTemporaryPod reports whether no pod has mounted the member's volumes.
+// needsTemporaryPod reports whether the helper must be a temporary pod, because the member
+// has no pod in which an ephemeral container could run.
 func (m *Member) needsTemporaryPod() bool {
 	hasEnded := m.pod.Status.Phase == "Failed" || m.pod.Status.Phase == "Succeeded"
-	isScheduled := m.HasPod && m.pod.Spec.NodeName != ""
-	return !isScheduled || hasEnded || m.lacksSandbox()
+	return !m.isScheduled() || hasEnded || m.lacksSandbox()
 }
 
 // lacksSandbox reports whether the kubelet cannot start any container of the pod yet, for
@@ -176,24 +194,29 @@ func (m *Member) lacksSandbox() bool {
 // checkHelperCanStart returns why a helper cannot reach the member's volumes, or nil.
 func (m *Member) checkHelperCanStart() error {
 	mounts := m.dataMounts()
-	isNotClaim := func(mount volumeMount) bool { return !m.pod.isClaim(mount) }
-
-	switch {
-	case len(mounts) == 0:
+	if len(mounts) == 0 {
 		return fmt.Errorf("pod %s does not store Kafka's data on a volume", m.Name())
-	case m.IsTerminating():
+	}
+	if m.IsTerminating() {
 		return fault.New(fault.Failure, "run the command again when the pod has stopped",
 			"pod %s is terminating", m.Name())
-	case !m.needsTemporaryPod():
-		return nil
-	case len(m.unboundClaims()) > 0:
-		return fmt.Errorf("pod %s has no volume, because claim %s does not exist or is not bound",
-			m.Name(), text.And(m.unboundClaims()))
-	case slices.ContainsFunc(mounts, isNotClaim):
-		return fmt.Errorf("pod %s is not running, and its data is not on a claim", m.Name())
-	default:
+	}
+	if !m.needsTemporaryPod() {
 		return nil
 	}
+
+	// An ephemeral container shares all volumes of its pod, but a temporary pod can mount
+	// only claims that are bound.
+	if unbound := m.unboundClaims(); len(unbound) > 0 {
+		return fmt.Errorf("pod %s has no volume, because claim %s does not exist or is not bound",
+			m.Name(), text.And(unbound))
+	}
+	for _, mount := range mounts {
+		if !m.pod.isClaim(mount) {
+			return fmt.Errorf("pod %s is not running, and its data is not on a claim", m.Name())
+		}
+	}
+	return nil
 }
 
 // DescribeHelper describes how reading the member's volumes would change the cluster.
@@ -256,8 +279,8 @@ func (c *Client) awaitHelper(ctx context.Context, target Address, h *helper, tim
 	}
 }
 
-// explainHelperFailure returns why a helper that is not running will not start, or nil if it
-// still may.
+// explainHelperFailure examines a helper that has not started after the duration waited. It
+// returns why the helper will never start, or nil if it is worth waiting longer.
 func explainHelperFailure(p *pod, h *helper, waited, timeout time.Duration) error {
 	const passImage = "pass a kraftctl image that the cluster can pull, " +
 		"of the same version as this kraftctl, with --image"

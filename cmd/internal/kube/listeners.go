@@ -36,7 +36,7 @@ type Listener struct {
 	Assumption string
 
 	port    int  // the port inside the pod
-	isGuess bool // nothing in the pod's specification refers to the port
+	isGuess bool // port is only the default, because the pod's specification names none
 }
 
 // settings returns the member's configuration, or nil if it is not known.
@@ -59,40 +59,47 @@ func (w *Workload) ControllerListeners() []Listener {
 			continue
 		}
 
-		if listener, ok := w.configuredListener(member, (*config.Node).ControllerListenerName); ok {
-			listeners = append(listeners, listener)
-		} else {
-			listeners = append(listeners, w.assumedControllerListener(member))
-		}
+		listeners = append(listeners, w.controllerListener(member))
 	}
 	return listeners
+}
+
+// controllerListener returns the controller listener in the member's configuration. If that
+// is not known, it returns an assumed listener.
+func (w *Workload) controllerListener(member *Member) Listener {
+	if settings := member.settings(); settings != nil {
+		if listener, ok := w.configuredListener(member, settings.ControllerListenerName()); ok {
+			return listener
+		}
+	}
+	return w.assumedControllerListener(member)
 }
 
 // BrokerListeners returns the inter-broker listener of each member that is known to be a broker.
 func (w *Workload) BrokerListeners() []Listener {
 	var listeners []Listener
 	for _, member := range w.Members {
-		listener, ok := w.configuredListener(member, func(n *config.Node) string { return n.InterBrokerListenerName })
-		if ok && member.settings().IsBroker() {
+		settings := member.settings()
+		if settings == nil || !settings.IsBroker() {
+			continue
+		}
+		if listener, ok := w.configuredListener(member, settings.InterBrokerListenerName); ok {
 			listeners = append(listeners, listener)
 		}
 	}
 	return listeners
 }
 
-// configuredListener returns the member's listener with the name that listenerName selects.
-// It returns false if the configuration is unknown or has no such listener.
-func (w *Workload) configuredListener(member *Member, listenerName func(*config.Node) string) (Listener, bool) {
+// configuredListener returns the named listener of a member whose configuration is known.
+// It returns false if the configuration has no such listener.
+func (w *Workload) configuredListener(member *Member, name string) (Listener, bool) {
 	settings := member.settings()
-	if settings == nil {
-		return Listener{}, false
-	}
-	name := listenerName(settings)
 	bound, ok := findEndpoint(settings.Listeners, name)
 	if !ok {
 		return Listener{}, false
 	}
 
+	// Collect the addresses under which other nodes may know the listener.
 	var candidates []string
 	if name == settings.ControllerListenerName() {
 		candidates = quorumServers(settings)
@@ -125,35 +132,44 @@ func (w *Workload) chooseServer(member *Member, port int, candidates []string) s
 // assumedControllerListener guesses the controller listener of a member whose
 // configuration is unknown, from the names of its container ports.
 func (w *Workload) assumedControllerListener(member *Member) Listener {
-	listener := Listener{Member: member, NodeID: unknownNodeID, port: defaultControllerPort, isGuess: true}
+	named, isNamed := sliceutil.Find(member.kafka.Ports, func(port containerPort) bool {
+		return controllerPortName().MatchString(port.Name)
+	})
+
+	port := defaultControllerPort
 	source := "the usual port"
-	for _, port := range member.kafka.Ports {
-		if controllerPortName().MatchString(port.Name) {
-			listener.port = port.ContainerPort
-			listener.isGuess = false
-			source = fmt.Sprintf("the container port named %q", port.Name)
-			break
-		}
+	if isNamed {
+		port = named.ContainerPort
+		source = fmt.Sprintf("the container port named %q", named.Name)
 	}
-	listener.Server = remote.Server(w.hostName(member), listener.port)
-	listener.Assumption = fmt.Sprintf("the controllers listen on port %d (%s)", listener.port, source)
-	return listener
+	return Listener{
+		Member:     member,
+		NodeID:     unknownNodeID,
+		Server:     remote.Server(w.hostName(member), port),
+		Assumption: fmt.Sprintf("the controllers listen on port %d (%s)", port, source),
+		port:       port,
+		isGuess:    !isNamed,
+	}
 }
 
 // ControllerServers returns the addresses at which to look for the quorum leader. For a
 // single pod or a StatefulSet of brokers, they include controllers outside of the workload.
 func (w *Workload) ControllerServers() []string {
 	listeners := w.ControllerListeners()
-	servers := text.FormatEach(listeners, func(listener Listener) string { return listener.Server })
+	servers := sliceutil.Map(listeners, func(listener Listener) string { return listener.Server })
 	if len(servers) > 0 && w.Kind != SinglePod {
 		return servers
 	}
 
-	if settings := w.Members[0].settings(); settings != nil {
-		for _, server := range quorumServers(settings) {
-			if _, ok := w.route(server); ok && !slices.Contains(servers, server) {
-				servers = append(servers, server)
-			}
+	// The nodes of a cluster share one quorum, so the configuration of any member will do.
+	settings := w.Members[0].settings()
+	if settings == nil {
+		return servers
+	}
+	for _, server := range quorumServers(settings) {
+		_, leadsToPod := w.route(server)
+		if leadsToPod && !slices.Contains(servers, server) {
+			servers = append(servers, server)
 		}
 	}
 	return servers
@@ -161,7 +177,7 @@ func (w *Workload) ControllerServers() []string {
 
 // quorumServers returns the controller addresses in a configuration.
 func quorumServers(settings *config.Node) []string {
-	voters := text.FormatEach(settings.Voters, func(voter config.Voter) string { return voter.HostPort.String() })
+	voters := sliceutil.Map(settings.Voters, func(voter config.Voter) string { return voter.HostPort.String() })
 	return append(voters, settings.BootstrapServers...)
 }
 

@@ -3,6 +3,7 @@ package kube
 import (
 	"encoding/json"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // decodeYAML decodes a Kubernetes object through JSON, as kubectl delivers it.
@@ -31,8 +33,9 @@ func decodeYAML[T any](t *testing.T, text string) *T {
 	return object
 }
 
-// memberWithMounts returns a member whose init container and Kafka container each mount the
-// claim as given.
+// memberWithMounts returns a member with an init container that runs ensure, a sidecar and a
+// Kafka container. ensureMount and kafkaMount are the YAML fields with which the first and
+// the last mount the claim data-kafka-0.
 func memberWithMounts(t *testing.T, ensureMount, kafkaMount string) *Member {
 	t.Helper()
 	p := decodeYAML[pod](t, `
@@ -96,10 +99,13 @@ func TestCollectRequestRejectsUnknownSubPathExpr(t *testing.T) {
 
 func TestLocatePlan(t *testing.T) {
 	tests := []struct {
-		name, ensureMount, kafkaMount, logDir string
+		name        string
+		ensureMount string
+		kafkaMount  string
+		logDir      string // the metadata log directory in Kafka's container
 
-		wantInHelper string
-		wantError    string
+		wantInHelper string // the same directory in a helper
+		wantError    string // part of the error message
 	}{
 		{
 			name:         "log directory below the mount",
@@ -166,10 +172,14 @@ func TestLocatePlan(t *testing.T) {
 }
 
 func TestClaimsCountAsMembersOnlyWithoutReplicas(t *testing.T) {
-	// Only the first two names are those of claims that the StatefulSet would create.
-	var claims []*claim
-	for _, name := range []string{"data-kafka-0", "data-kafka-2", "data-kafka-02", "data-kafka-ui-0", "logs-kafka-5"} {
-		claims = append(claims, &claim{Metadata: objectMeta{Name: name}})
+	claims := []*claim{
+		{Metadata: objectMeta{Name: "data-kafka-0"}},
+		{Metadata: objectMeta{Name: "data-kafka-2"}},
+
+		// The StatefulSet would not create claims with these names.
+		{Metadata: objectMeta{Name: "data-kafka-02"}},
+		{Metadata: objectMeta{Name: "data-kafka-ui-0"}},
+		{Metadata: objectMeta{Name: "logs-kafka-5"}},
 	}
 
 	tests := []struct {
@@ -194,11 +204,8 @@ spec:
 				t.Fatalf("membersOfSet() failed: %v", err)
 			}
 
-			var got []string
-			for _, member := range members {
-				got = append(got, member.Name())
-			}
-			if !reflect.DeepEqual(got, test.want) {
+			got := sliceutil.Map(members, (*Member).Name)
+			if !slices.Equal(got, test.want) {
 				t.Errorf("membersOfSet() = %v, want %v", got, test.want)
 			}
 		})

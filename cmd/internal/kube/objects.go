@@ -1,3 +1,6 @@
+// This file declares the few fields of the Kubernetes API (core/v1 and apps/v1) that kraftctl
+// uses. The official types would add more to the binary than all other dependencies together.
+
 package kube
 
 import (
@@ -5,10 +8,9 @@ import (
 	"slices"
 	"strings"
 	"time"
-)
 
-// This file declares the few fields of the Kubernetes API (core/v1 and apps/v1) that kraftctl
-// uses. The official types would add more to the binary than all other dependencies together.
+	"github.com/kraftctl/kraftctl/internal/text"
+)
 
 type objectMeta struct {
 	Name        string            `json:"name"`
@@ -173,8 +175,9 @@ type stateDetails struct {
 
 // statusOf returns the status of a container. It is zero if the kubelet has not reported one.
 func (p *pod) statusOf(containerName string) containerStatus {
-	s := &p.Status
-	for _, status := range slices.Concat(s.InitContainerStatuses, s.ContainerStatuses, s.EphemeralContainerStatuses) {
+	statuses := slices.Concat(
+		p.Status.InitContainerStatuses, p.Status.ContainerStatuses, p.Status.EphemeralContainerStatuses)
+	for _, status := range statuses {
 		if status.Name == containerName {
 			return status
 		}
@@ -200,6 +203,42 @@ func (p *pod) volume(name string) volume {
 		}
 	}
 	return volume{}
+}
+
+// isClaim reports whether a mount refers to a PersistentVolumeClaim.
+func (p *pod) isClaim(mount volumeMount) bool {
+	return p.volume(mount.Name).PersistentVolumeClaim != nil
+}
+
+// keyedField matches a field path such as metadata.labels['app'], and captures the name of
+// the map and the key.
+var keyedField = text.LazyRegexp(`^metadata\.(labels|annotations)\['(.+)'\]$`)
+
+// field returns the value of a field of the downward API, or "" if it is not known.
+func (p *pod) field(fieldPath string) string {
+	if match := keyedField().FindStringSubmatch(fieldPath); match != nil {
+		collection := match[1]
+		key := match[2]
+		if collection == "labels" {
+			return p.Metadata.Labels[key]
+		}
+		return p.Metadata.Annotations[key]
+	}
+
+	switch fieldPath {
+	case "metadata.name":
+		return p.Metadata.Name
+	case "metadata.namespace":
+		return p.Metadata.Namespace
+	case "spec.nodeName":
+		return p.Spec.NodeName
+	case "status.podIP":
+		return p.Status.PodIP
+	case "status.hostIP":
+		return p.Status.HostIP
+	default:
+		return ""
+	}
 }
 
 type statefulSet struct {
@@ -243,6 +282,11 @@ type claim struct {
 	} `json:"status"`
 }
 
+// isMountable reports whether the claim is bound to a volume and is not being deleted.
+func (c *claim) isMountable() bool {
+	return c.Status.Phase == "Bound" && c.Metadata.DeletionTimestamp == nil
+}
+
 // mayBindToData reports whether a pending claim refers to an existing volume or to a snapshot.
 func (c *claim) mayBindToData() bool {
 	hasSource := c.Spec.VolumeName != "" || c.Spec.DataSource != nil || c.Spec.DataSourceRef != nil
@@ -252,6 +296,11 @@ func (c *claim) mayBindToData() bool {
 type configMap struct {
 	Metadata objectMeta        `json:"metadata"`
 	Data     map[string]string `json:"data"`
+}
+
+type service struct {
+	Metadata objectMeta     `json:"metadata"`
+	Spec     map[string]any `json:"spec"`
 }
 
 type event struct {

@@ -21,20 +21,26 @@ const (
 	// prepareTimeout is how long [Workload.Prepare] waits for its port-forwards in total.
 	prepareTimeout = 10 * time.Second
 
-	// stragglerTimeout is how long it waits for the others after the first one has opened.
+	// stragglerTimeout is how long [Workload.Prepare] waits for the remaining port-forwards
+	// after the first one has opened.
 	stragglerTimeout = 6 * time.Second
 )
 
-// route returns the pod and the port to which an address leads inside the cluster.
+// route returns the pod and the port to which a HOST:PORT leads inside the cluster. It
+// returns false if the address does not identify exactly one pod.
 func (w *Workload) route(server string) (podPort, bool) {
-	host, portText, _ := net.SplitHostPort(server)
+	host, portText, err := net.SplitHostPort(server)
+	if err != nil || host == "" {
+		return podPort{}, false
+	}
 	port, err := strconv.Atoi(portText)
-	if err != nil || host == "" || port <= 0 {
+	if err != nil || port <= 0 {
 		return podPort{}, false
 	}
 	namespace := w.Address.Namespace
 
-	// A load balancer or a node port can map the advertised port to a different one.
+	// Advertised addresses come first, because a load balancer or a node port can map the
+	// advertised port to a different port of the pod.
 	var advertisers []podPort
 	for _, member := range w.Members {
 		if bound, ok := member.listenerAdvertisedAs(server); ok {
@@ -53,13 +59,15 @@ func (w *Workload) route(server string) (podPort, bool) {
 		}
 	}
 
-	// The pod may have been scaled away, or belong to another StatefulSet.
-	_, _, hasOrdinal := splitPodName(name)
-	isPodOfSet := isInNamespace && hasOrdinal
-	return podPort{namespace: namespace, pod: name, port: port}, isPodOfSet
+	// A name such as kafka-2 may be a pod that was scaled away or belongs to another StatefulSet.
+	if _, _, hasOrdinal := splitPodName(name); isInNamespace && hasOrdinal {
+		return podPort{namespace: namespace, pod: name, port: port}, true
+	}
+	return podPort{}, false
 }
 
-// listenerAdvertisedAs returns the entry of listeners that the member advertises as server.
+// listenerAdvertisedAs returns the entry of the listeners setting that the member advertises
+// as server. It ignores local addresses such as localhost, which do not identify a pod.
 func (m *Member) listenerAdvertisedAs(server string) (config.Endpoint, bool) {
 	settings := m.settings()
 	if settings == nil {
@@ -88,34 +96,38 @@ func podNameIn(host, namespace string) (name string, ok bool) {
 }
 
 // isReachableOnLoopback reports whether a listener that is bound to host accepts connections
-// to localhost, which is where the container runtime sends those of a port-forward.
+// to localhost. The container runtime sends the connections of a port-forward to localhost.
 func isReachableOnLoopback(host string) bool {
 	ip := net.ParseIP(host)
 	return host == "" || host == "localhost" || ip.IsUnspecified() || ip.IsLoopback()
 }
 
+// resolveHint is the advice for an address that no port-forward can reach.
+const resolveHint = "map the address to one that this machine can reach, with --resolve HOST:PORT=ADDRESS:PORT"
+
 // Dialer returns a function that connects to the pods through the port-forwards of f.
 func (w *Workload) Dialer(f *Forwarder) remote.DialFunc {
-	const resolveHint = "map the address to one that this machine can reach, with --resolve HOST:PORT=ADDRESS:PORT"
-
 	return func(ctx context.Context, server string) (net.Conn, error) {
 		target, ok := w.route(server)
 		if !ok {
 			return nil, tunnelFailure(resolveHint,
 				"no pod in namespace %s is known to have this address", w.Address.Namespace)
 		}
-
-		return f.dial(ctx, target, func(err error) error {
-			failure, ok := errors.AsType[*remote.TunnelError](err)
-			if !ok || !failure.ServerIsDown {
-				return err
-			}
-			if doubt := w.explainFalseRefusal(target); doubt != "" {
-				return tunnelFailure(resolveHint, "%s, but %s", failure.Error(), doubt)
-			}
-			return err
-		})
+		return f.dial(ctx, target, func(err error) error { return w.qualifyRefusal(target, err) })
 	}
+}
+
+// qualifyRefusal turns an error that reports target as down into an error of the tunnel if
+// the node may in fact be running. It returns all other errors unchanged.
+func (w *Workload) qualifyRefusal(target podPort, err error) error {
+	failure, ok := errors.AsType[*remote.TunnelError](err)
+	if !ok || !failure.ServerIsDown {
+		return err
+	}
+	if doubt := w.explainFalseRefusal(target); doubt != "" {
+		return tunnelFailure(resolveHint, "%s, but %s", failure.Error(), doubt)
+	}
+	return err
 }
 
 // explainFalseRefusal returns why a connection to target could fail although the node is
@@ -146,48 +158,63 @@ func (w *Workload) member(name string) *Member {
 	return member
 }
 
-// Prepare opens the port-forwards to some servers, so that the start of kubectl does not count
-// toward the timeout of a request. It returns an error only if kubectl exited with an error of
-// its own for all of them.
+// Prepare opens the port-forwards to servers in parallel, so that the start of kubectl does
+// not count toward the timeout of a request. It returns an error only if kubectl itself
+// failed for every server, for example because of a missing permission. A pod that is down
+// or slow is not an error.
 func (w *Workload) Prepare(f *Forwarder, servers []string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), prepareTimeout)
 	defer cancel()
 
-	results := make(chan error, len(servers))
-	started := 0
-	for _, server := range servers {
-		target, ok := w.route(server)
-		if !ok {
-			continue
-		}
-		if member := w.member(target.pod); member != nil && !member.IsKafkaRunning() {
-			continue
-		}
-		started++
+	targets := w.runningTargets(servers)
+	if len(targets) == 0 {
+		return nil
+	}
+	results := make(chan error, len(targets))
+	for _, target := range targets {
 		go func() {
 			_, err := f.open(ctx, target)
 			results <- err
 		}()
 	}
 
-	var failures []error
-	for range started {
+	var kubectlFailures []error
+	for range targets {
 		err := <-results
 		if err == nil {
+			// The timer of the first success fires first, and the later ones have no effect.
 			time.AfterFunc(stragglerTimeout, cancel)
 			continue
 		}
-		failure, ok := errors.AsType[*remote.TunnelError](err)
-		if ok && !failure.ServerIsDown && ctx.Err() == nil {
-			failures = append(failures, failure.Reason)
+		if ctx.Err() != nil {
+			continue // the port-forward may only be slow
+		}
+		if failure, ok := errors.AsType[*remote.TunnelError](err); ok && !failure.ServerIsDown {
+			kubectlFailures = append(kubectlFailures, failure.Reason)
 		}
 	}
-	if started == 0 || len(failures) < started {
+	if len(kubectlFailures) < len(targets) {
 		return nil
 	}
 
 	// The results arrive in any order, so choose the error by its text to be deterministic.
-	return slices.MinFunc(failures, func(a, b error) int { return cmp.Compare(a.Error(), b.Error()) })
+	return slices.MinFunc(kubectlFailures, func(a, b error) int { return cmp.Compare(a.Error(), b.Error()) })
+}
+
+// runningTargets returns the pod and port of each server. It omits servers that lead to no
+// pod, and members that are not running Kafka.
+func (w *Workload) runningTargets(servers []string) []podPort {
+	var targets []podPort
+	for _, server := range servers {
+		target, ok := w.route(server)
+		if !ok {
+			continue
+		}
+		if member := w.member(target.pod); member == nil || member.IsKafkaRunning() {
+			targets = append(targets, target)
+		}
+	}
+	return targets
 }
 
 // PodExpectation describes whether Kubernetes is meant to run the pod at an address.

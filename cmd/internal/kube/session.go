@@ -1,13 +1,11 @@
 package kube
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -15,6 +13,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -33,7 +32,8 @@ const ConsentFlag = "--allow-helper-containers"
 type Session struct {
 	Client *Client
 
-	// Image is the kraftctl image for helpers. If it is empty, the pod's own is used.
+	// Image is the kraftctl image for helpers. If it is empty, a helper uses the kraftctl
+	// image of the member's pod.
 	Image string
 	// StartTimeout bounds the start of a helper.
 	StartTimeout time.Duration
@@ -50,97 +50,40 @@ type Session struct {
 	temporaryPods []Address
 }
 
-// Task is one run of the agent on the volumes of a member.
-type Task struct {
-	Member *Member
-	// Err is the result. [Session.Run] sets it.
-	Err error
-
-	access accessMode
-	// prepare returns the agent's arguments and streams for one attempt in container c.
-	prepare func(c *container) (*invocation, error)
-}
-
-// invocation holds the arguments and streams for one run of the agent.
-type invocation struct {
-	args   []string
-	stdin  io.Reader
-	stdout io.Writer
-}
-
-// Output receives an archive. Reset discards what an earlier attempt has written.
-type Output interface {
-	io.Writer
-	Reset() error
-}
-
-// CollectTask returns a task that writes the member's archive, as kraftctl collect does.
-func CollectTask(member *Member, out Output) *Task {
-	prepare := func(c *container) (*invocation, error) {
-		request, err := member.collectRequest(c)
-		if err != nil {
-			return nil, err
-		}
-		input, err := json.Marshal(request)
-		if err != nil {
-			return nil, err
-		}
-		if err := out.Reset(); err != nil {
-			return nil, err
-		}
-		return &invocation{args: []string{"collect"}, stdin: bytes.NewReader(input), stdout: out}, nil
-	}
-	return &Task{Member: member, access: readAccess, prepare: prepare}
-}
-
-// DeliverTask returns a task that stores files next to the member's metadata log directory.
-// open returns the files as a tar stream, and is called once for each attempt. If
-// mustBeStopped is true, the task fails while Kafka is using the directory.
-func DeliverTask(member *Member, plan PlanLocation, mustBeStopped bool, open func() io.Reader) *Task {
-	prepare := func(c *container) (*invocation, error) {
-		logDir, err := member.logDirectoryIn(c, plan)
-		if err != nil {
-			return nil, err
-		}
-		args := []string{"receive", fmt.Sprintf("--require-stopped=%t", mustBeStopped), logDir}
-		return &invocation{args: args, stdin: open(), stdout: io.Discard}, nil
-	}
-	return &Task{Member: member, access: writeAccess, prepare: prepare}
-}
-
 // errNeedsHelper is the interim result of a task that no existing container could run.
 var errNeedsHelper = errors.New("no running container has kraftctl")
 
 // Run runs tasks in parallel, and sets their Err. It deletes its temporary pods before it
-// returns, even if ctx has ended. The error reports only a failure to do so.
+// returns, even if ctx has ended, and returns an error only if that cleanup fails.
 func (s *Session) Run(ctx context.Context, tasks []*Task) error {
 	forEachTask(tasks, func(task *Task) error { return s.runInExistingContainer(ctx, task) })
 
-	var waiting []*Task
-	var changes []string
+	// The remaining tasks need helpers. Collect them first, so that the user is asked only once.
+	var helperTasks []*Task
 	for _, task := range tasks {
 		if !errors.Is(task.Err, errNeedsHelper) {
 			continue
 		}
-		task.Err = s.checkHelper(task.Member)
-		if task.Err == nil {
-			waiting = append(waiting, task)
-			changes = append(changes, task.Member.DescribeHelper())
+		if err := s.checkHelper(task.Member); err != nil {
+			task.Err = err
+			continue
 		}
+		helperTasks = append(helperTasks, task)
 	}
-	if len(waiting) == 0 {
+	if len(helperTasks) == 0 {
 		return nil
 	}
 
+	changes := sliceutil.Map(helperTasks, func(task *Task) string { return task.Member.DescribeHelper() })
 	if !s.Confirm(changes) {
-		for _, task := range waiting {
+		for _, task := range helperTasks {
 			task.Err = fault.New(fault.Usage, "to allow that, pass "+ConsentFlag,
 				"to access the volumes of %s, kraftctl must %s", task.Member.Name(), task.Member.DescribeHelper())
 		}
 		return nil
 	}
 
-	forEachTask(waiting, func(task *Task) error { return s.runInHelper(ctx, task) })
+	forEachTask(helperTasks, func(task *Task) error { return s.runInHelper(ctx, task) })
 	return s.deleteTemporaryPods(context.WithoutCancel(ctx))
 }
 
@@ -179,7 +122,8 @@ func isUnusableSite(err error) bool {
 	if !isReported || isDenied(err) {
 		return false
 	}
-	return !failure.isFromAgent() || strings.Contains(failure.stderr, "unknown command")
+	isTooOld := strings.Contains(failure.stderr, "unknown command")
+	return !failure.isFromAgent() || isTooOld
 }
 
 // runAt runs the agent for a task in one container with kubectl exec.
@@ -205,6 +149,7 @@ func (s *Session) runAt(ctx context.Context, at site, task *Task) error {
 	return err
 }
 
+// imageFor returns the image for a member's helper, or "" if there is none.
 func (s *Session) imageFor(member *Member) string {
 	return cmp.Or(s.Image, member.KraftctlImage())
 }
@@ -250,6 +195,7 @@ func (s *Session) runInHelper(ctx context.Context, task *Task) error {
 	return s.runAt(ctx, site{pod: target.Name, container: &h.container, executable: imageExecutable}, task)
 }
 
+// newHelperName returns a random name such as kraftctl-1a2b3c4d.
 func (s *Session) newHelperName() (string, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -293,21 +239,29 @@ func (s *Session) deleteTemporaryPods(ctx context.Context) error {
 
 	var failures []error
 	for namespace, names := range byNamespace {
-		args := slices.Concat([]string{"delete", "pods"}, names)
-
-		// A repeated Ctrl-C also reaches kubectl, so retry after a failure.
-		quickArgs := slices.Concat(args, []string{"--ignore-not-found", "--wait=false"})
-		var err error
-		for range deleteAttempts {
-			_, err = s.Client.request(ctx, namespace, nil, quickArgs...)
-			if err == nil || isDenied(err) {
-				break
-			}
-		}
-		if err != nil {
-			failures = append(failures, fault.New(fault.Failure, "run '"+s.Client.ShellCommand(namespace, args...)+"'",
-				"cannot delete the temporary pod %s: %s", text.And(names), err.Error()))
+		if err := s.Client.deletePods(ctx, namespace, names); err != nil {
+			failures = append(failures, err)
 		}
 	}
 	return errors.Join(failures...)
+}
+
+// deletePods deletes temporary pods of one namespace. It retries after a failure, because a
+// repeated Ctrl-C also interrupts kubectl.
+func (c *Client) deletePods(ctx context.Context, namespace string, names []string) error {
+	deleteArgs := slices.Concat([]string{"delete", "pods"}, names)
+	noWaitArgs := slices.Concat(deleteArgs, []string{"--ignore-not-found", "--wait=false"})
+
+	var err error
+	for range deleteAttempts {
+		_, err = c.request(ctx, namespace, nil, noWaitArgs...)
+		if err == nil {
+			return nil
+		}
+		if isDenied(err) {
+			break
+		}
+	}
+	return fault.New(fault.Failure, "run '"+c.ShellCommand(namespace, deleteArgs...)+"'",
+		"cannot delete the temporary pod %s: %s", text.And(names), err.Error())
 }

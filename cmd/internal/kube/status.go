@@ -9,60 +9,66 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 )
 
-// A restarted container counts as crashing until it has run for one of these durations.
 const (
-	// Without a readiness probe, a container is "ready" during each attempt to start.
-	crashWindowIfReady = 30 * time.Second
-	// A broker that cannot register gives up only after a minute.
+	// crashWindow is how long a restarted container must run before it no longer counts as
+	// crashing. It is long because a broker that cannot register exits only after a minute.
 	crashWindow = 5 * time.Minute
+
+	// crashWindowIfReady replaces crashWindow for a container that is ready. It is not zero,
+	// because a container without a readiness probe is "ready" during each attempt to start.
+	crashWindowIfReady = 30 * time.Second
+
+	// maxEventAge is the age at which a warning event no longer applies. Kubernetes retries a
+	// failed operation, and so renews its event, at least this often.
+	maxEventAge = 20 * time.Minute
 )
 
 // Describe returns the state of a member's pod. If the pod is not ready, the result includes
 // the end of the log of the container that is holding it up.
 func (w *Workload) Describe(ctx context.Context, member *Member, now time.Time) *collect.Pod {
-	facts := member.summarizeStatus(now)
-	facts.Workload = w.Address.String()
-	facts.ClusterFlags = w.ClusterFlags()
+	summary := member.summarizeStatus(now)
+	summary.Workload = w.Address.String()
+	summary.ClusterFlags = w.ClusterFlags()
 	namespace := member.Address.Namespace
 
-	isAbsent := facts.State == collect.PodAbsent
+	isAbsent := summary.State == collect.PodAbsent
 	if isAbsent {
 		setName, _, _ := splitPodName(member.Name()) // an absent pod always belongs to a StatefulSet
-		facts.DescribeCommand = w.client.ShellCommand(namespace, "describe", "statefulset", setName)
+		summary.DescribeCommand = w.client.ShellCommand(namespace, "describe", "statefulset", setName)
 	} else {
-		facts.DescribeCommand = w.client.ShellCommand(namespace, "describe", "pod", member.Name())
+		summary.DescribeCommand = w.client.ShellCommand(namespace, "describe", "pod", member.Name())
 	}
 
-	awaitsSandbox := facts.State == collect.PodStarting && member.lacksSandbox()
+	awaitsSandbox := summary.State == collect.PodStarting && member.lacksSandbox()
 	if isAbsent || awaitsSandbox {
-		w.addBlockingEvent(ctx, member, facts, now)
+		w.addBlockingEvent(ctx, member, summary, now)
 	}
 
-	w.addLog(ctx, member, facts)
-	return facts
+	w.addLog(ctx, member, summary)
+	return summary
 }
 
-// addLog adds the end of the log of facts.Container, if that container has exited or is
-// running but not ready.
-func (w *Workload) addLog(ctx context.Context, member *Member, facts *collect.Pod) {
-	isRunning := member.pod.statusOf(facts.Container).State.Running != nil
-	hasExited := facts.State == collect.PodExited
-	isStarting := facts.State == collect.PodStarting && isRunning
+// addLog adds the end of the log of the container that summary names, if that container
+// has exited or is running but not ready.
+func (w *Workload) addLog(ctx context.Context, member *Member, summary *collect.Pod) {
+	isRunning := member.pod.statusOf(summary.Container).State.Running != nil
+	hasExited := summary.State == collect.PodExited
+	isStarting := summary.State == collect.PodStarting && isRunning
 	if !hasExited && !isStarting {
 		return
 	}
 
 	// The log of a container that has just been restarted does not have the error yet.
-	args := []string{"logs", member.Name(), "--container=" + facts.Container}
+	args := []string{"logs", member.Name(), "--container=" + summary.Container}
 	if hasExited && isRunning {
 		args = append(args, "--previous")
 	}
 	namespace := member.Address.Namespace
-	facts.LogCommand = w.client.ShellCommand(namespace, args...)
+	summary.LogCommand = w.client.ShellCommand(namespace, args...)
 
 	output, err := w.client.request(ctx, namespace, nil, append(args, "--tail=2000")...)
 	if err != nil {
-		facts.Errors = collect.NotKnown[[]collect.LogError](collect.ReasonOf(collect.NotAvailable, err))
+		summary.Errors = notAvailable[[]collect.LogError](err)
 		return
 	}
 
@@ -70,104 +76,118 @@ func (w *Workload) addLog(ctx context.Context, member *Member, facts *collect.Po
 	// the log. With FallbackToLogsOnError, the status has a copy of the last lines.
 	log := string(output)
 	if strings.TrimSpace(log) == "" || strings.HasPrefix(log, "unable to retrieve container logs") {
-		log = facts.Message
+		log = summary.Message
 	}
 	if hasExited {
-		facts.Message = "" // the message may contain secrets, and only the log is redacted
+		summary.Message = "" // the message may contain secrets, and only the log is redacted
 	}
-	facts.SetLog(log, member.settings())
+	summary.SetLog(log, member.settings())
 }
 
 // blockingReasons are the events that explain why a pod or its sandbox has not been created.
 var blockingReasons = []string{"FailedCreate", "FailedMount", "FailedAttachVolume", "FailedCreatePodSandBox"}
 
-// addBlockingEvent looks for a recent event that keeps a pod from starting. The status of the
-// pod does not show these failures.
-func (w *Workload) addBlockingEvent(ctx context.Context, member *Member, facts *collect.Pod, now time.Time) {
-	// The controllers retry, and so renew the event, at least this often.
-	const maxAge = 20 * time.Minute
-
+// addBlockingEvent marks the pod as blocked if a recent event shows why it cannot start. The
+// status of the pod does not show these failures.
+func (w *Workload) addBlockingEvent(ctx context.Context, member *Member, summary *collect.Pod, now time.Time) {
 	// If the pod could not be created, the event is attached to its StatefulSet.
-	subject := member.pod.Metadata.UID
+	objectUID := member.pod.Metadata.UID
 	if !member.HasPod {
 		if w.set == nil || w.set.Spec.Replicas == 0 {
-			return
+			return // nothing is trying to create the pod
 		}
-		subject = w.set.Metadata.UID
+		objectUID = w.set.Metadata.UID
 	}
 	events, err := getAll[event](ctx, w.client, member.Address.Namespace,
-		"events", "--field-selector=type=Warning,involvedObject.uid="+subject)
+		"events", "--field-selector=type=Warning,involvedObject.uid="+objectUID)
 	if err != nil {
-		facts.Errors = collect.NotKnown[[]collect.LogError](collect.ReasonOf(collect.NotAvailable, err))
+		summary.Errors = notAvailable[[]collect.LogError](err)
 		return
 	}
 
-	// The newest matching event is applied last, and so takes precedence.
-	slices.SortStableFunc(events, func(a, b *event) int { return a.LastTimestamp.Compare(b.LastTimestamp) })
-	for _, e := range events {
-		isAboutPod := member.HasPod || strings.Contains(e.Message, member.Name()+" ")
-		isRecent := now.Sub(e.LastTimestamp) < maxAge
-		if isAboutPod && isRecent && slices.Contains(blockingReasons, e.Reason) {
-			facts.State = collect.PodBlocked
-			facts.Container = ""
-			facts.Reason = e.Reason
-			facts.Message = e.Message
-		}
+	if blocking := member.newestBlockingEvent(events, now); blocking != nil {
+		summary.State = collect.PodBlocked
+		summary.Container = ""
+		summary.Reason = blocking.Reason
+		summary.Message = blocking.Message
 	}
 }
 
-// summarizeStatus returns the facts that follow from the pod object alone.
+// newestBlockingEvent returns the newest of the recent events that keep the member's pod from
+// starting, or nil if there is none.
+func (m *Member) newestBlockingEvent(events []*event, now time.Time) *event {
+	var newest *event
+	for _, e := range events {
+		isRecent := now.Sub(e.LastTimestamp) < maxEventAge
+		if !isRecent || !slices.Contains(blockingReasons, e.Reason) {
+			continue
+		}
+		// An event of the StatefulSet may be about any of its pods.
+		if !m.HasPod && !strings.Contains(e.Message, m.Name()+" ") {
+			continue
+		}
+		if newest == nil || !e.LastTimestamp.Before(newest.LastTimestamp) {
+			newest = e
+		}
+	}
+	return newest
+}
+
+// summarizeStatus returns the part of the description that needs no further request.
 func (m *Member) summarizeStatus(now time.Time) *collect.Pod {
-	facts := &collect.Pod{
+	summary := &collect.Pod{
 		Name:       m.Name(),
 		Address:    m.Address.String(),
 		HasFSGroup: m.pod.Spec.SecurityContext.FSGroup != nil,
 	}
 	if m.Config.Known() {
-		facts.NodeID = &m.Config.Value.Node.NodeID
+		summary.NodeID = &m.Config.Value.Node.NodeID
 	}
 	for _, mount := range m.kafka.VolumeMounts {
 		if m.pod.isClaim(mount) {
-			facts.ClaimMounts = append(facts.ClaimMounts, mount.MountPath)
+			summary.ClaimMounts = append(summary.ClaimMounts, mount.MountPath)
 		}
 	}
 
 	scheduled := m.pod.condition("PodScheduled")
 	switch {
 	case !m.HasPod:
-		facts.State = collect.PodAbsent
+		summary.State = collect.PodAbsent
 	case m.IsTerminating():
-		facts.State = collect.PodTerminating
+		summary.State = collect.PodTerminating
 	case scheduled.Status == "False":
-		facts.State = collect.PodUnscheduled
-		facts.Reason = scheduled.Reason
-		facts.Message = scheduled.Message
+		summary.State = collect.PodUnscheduled
+		summary.Reason = scheduled.Reason
+		summary.Message = scheduled.Message
 	default:
-		m.addContainerStatus(facts, now)
+		m.addContainerStatus(summary, now)
 	}
-	return facts
+	return summary
 }
 
-// addContainerStatus adds the state of the container that a scheduled pod has reached.
-func (m *Member) addContainerStatus(facts *collect.Pod, now time.Time) {
+// addContainerStatus adds the state of a scheduled pod's current container to summary.
+func (m *Member) addContainerStatus(summary *collect.Pod, now time.Time) {
 	current := m.currentContainer()
-	facts.Container = current.Name
-	facts.IsInit = current.Name != m.kafka.Name
-	facts.RunsEnsure = current.runsEnsure()
+	summary.Container = current.Name
+	summary.IsInit = current.Name != m.kafka.Name
+	summary.RunsEnsure = current.runsEnsure()
+
+	// Kafka's container starts only after all init containers have succeeded.
 	initRunsEnsure := slices.ContainsFunc(m.pod.Spec.InitContainers, func(c container) bool { return c.runsEnsure() })
-	facts.PassedCheck = initRunsEnsure && !facts.IsInit
+	summary.PassedCheck = initRunsEnsure && !summary.IsInit
 
 	state, details := classifyContainer(m.pod.statusOf(current.Name), now)
-	if state == collect.PodReady && facts.IsInit {
-		state = collect.PodStarting
+	if state == collect.PodReady && summary.IsInit {
+		state = collect.PodStarting // the pod is ready only when Kafka's container is
 	}
-	facts.State = state
-	facts.Reason = details.Reason
-	facts.Message = details.Message
-	facts.ExitCode = details.ExitCode
+	summary.State = state
+	summary.Reason = details.Reason
+	summary.Message = details.Message
+	summary.ExitCode = details.ExitCode
 }
 
-// currentContainer returns the first init container that has not finished, or else Kafka's.
+// currentContainer returns the init container that the pod is waiting for, or else Kafka's
+// container.
 func (m *Member) currentContainer() *container {
 	if m.HasStartedKafka() {
 		return m.kafka

@@ -3,7 +3,6 @@ package kube
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -24,9 +23,6 @@ const (
 	Strimzi     Kind = "Strimzi cluster"
 )
 
-// maxReplicas bounds the pods that are derived from the replica count of a StatefulSet.
-const maxReplicas = 1000
-
 // Workload is what an [Address] refers to, at the time of [Client.Find].
 type Workload struct {
 	Address Address
@@ -35,7 +31,7 @@ type Workload struct {
 
 	client     *Client
 	set        *statefulSet // nil unless a StatefulSet manages the pods
-	configMaps []*configMap
+	configMaps []*configMap // the ConfigMaps that the pods refer to
 
 	// lacksService is true if [Workload.Manifests] has found that the StatefulSet's Service
 	// does not exist.
@@ -56,14 +52,12 @@ func (c *Client) Find(ctx context.Context, address Address) (*Workload, error) {
 
 	// A user may have permissions for only some kinds of objects, so a denied request is
 	// reported only if no other kind matches.
-	var denied error
+	var denials []error
 	for _, find := range finders {
 		workload, err := find(ctx, address)
 		switch {
 		case isDenied(err):
-			if denied == nil {
-				denied = err
-			}
+			denials = append(denials, err)
 		case err != nil:
 			return nil, err
 		case workload != nil:
@@ -73,15 +67,19 @@ func (c *Client) Find(ctx context.Context, address Address) (*Workload, error) {
 			return workload, nil
 		}
 	}
-	if denied != nil {
-		return nil, denied
+	if len(denials) > 0 {
+		return nil, denials[0]
 	}
+	return nil, c.notFoundError(address)
+}
 
+// notFoundError returns the error for an address that matches no object.
+func (c *Client) notFoundError(address Address) error {
 	wanted := "StatefulSet, pod or Strimzi cluster"
 	if address.IsPod {
 		wanted = "pod"
 	}
-	return nil, fault.New(fault.Usage,
+	return fault.New(fault.Usage,
 		"list the names with '"+c.ShellCommand(address.Namespace, "get", "statefulsets,pods")+"'",
 		"no %s named %s was found in namespace %s", wanted, address.Name, address.Namespace)
 }
@@ -103,7 +101,8 @@ func (c *Client) findStatefulSet(ctx context.Context, address Address) (*Workloa
 		return nil, err
 	}
 
-	// A claim that was created by hand, for example from a snapshot, may lack the labels.
+	// List all claims, because one that was created by hand, for example from a snapshot, may
+	// lack the labels of the selector.
 	claims, err := getAll[claim](ctx, c, address.Namespace, "persistentvolumeclaims")
 	if err != nil {
 		return nil, err
@@ -117,148 +116,6 @@ func (c *Client) findStatefulSet(ctx context.Context, address Address) (*Workloa
 		return nil, fault.New(fault.Usage, "", "StatefulSet %s has no pods and no claims", address.Name)
 	}
 	return &Workload{Kind: StatefulSet, Members: members, set: set}, nil
-}
-
-// membersOfSet returns a member for each pod that a StatefulSet has or should have.
-//
-// If the StatefulSet was scaled to zero, its claims show which nodes it had. Otherwise, a
-// claim beyond the replica count was left behind by a scale-down and is not a member.
-func membersOfSet(set *statefulSet, pods []*pod, claims []*claim) ([]*Member, error) {
-	podPrefix := set.Metadata.Name + "-"
-	replicas := set.Spec.Replicas
-	if replicas == 0 {
-		replicas = formerReplicas(set, claims)
-	}
-
-	// The value is nil for a pod that should exist but does not.
-	podsByOrdinal := map[int]*pod{}
-	for i := range min(replicas, maxReplicas) {
-		podsByOrdinal[set.Spec.Ordinals.Start+i] = nil
-	}
-	for _, p := range pods {
-		if ordinal, ok := ordinalOf(p.Metadata.Name, podPrefix); ok {
-			podsByOrdinal[ordinal] = p
-		}
-	}
-
-	var members []*Member
-	for _, ordinal := range slices.Sorted(maps.Keys(podsByOrdinal)) {
-		member, err := memberOfSet(set, ordinal, podsByOrdinal[ordinal], claims)
-		if err != nil {
-			return nil, err
-		}
-		members = append(members, member)
-	}
-	return members, nil
-}
-
-// formerReplicas estimates the replica count that a StatefulSet had before it was scaled to
-// zero. The claims of the last pods may be lost, so the applied manifest also counts.
-func formerReplicas(set *statefulSet, claims []*claim) int {
-	var applied statefulSet
-	manifest := set.Metadata.Annotations["kubectl.kubernetes.io/last-applied-configuration"]
-	_ = json.Unmarshal([]byte(manifest), &applied) // other tools do not set the annotation
-
-	replicas := applied.Spec.Replicas
-	for _, template := range set.Spec.VolumeClaimTemplates {
-		claimPrefix := template.Metadata.Name + "-" + set.Metadata.Name + "-"
-		for _, claim := range claims {
-			if ordinal, ok := ordinalOf(claim.Metadata.Name, claimPrefix); ok {
-				replicas = max(replicas, ordinal-set.Spec.Ordinals.Start+1)
-			}
-		}
-	}
-	return replicas
-}
-
-// memberOfSet returns the member with an ordinal. p is nil if its pod does not exist.
-func memberOfSet(set *statefulSet, ordinal int, p *pod, claims []*claim) (*Member, error) {
-	hasPod := p != nil
-	if !hasPod {
-		var err error
-		p, err = podFromTemplate(set, ordinal)
-		if err != nil {
-			return nil, fmt.Errorf("invalid pod template in StatefulSet %s: %w", set.Metadata.Name, err)
-		}
-	}
-
-	member, err := newMember(p)
-	if err != nil {
-		return nil, err
-	}
-	member.HasPod = hasPod
-	member.Ordinal = ordinal
-	member.claims = map[string]*claim{}
-	for _, claim := range claims {
-		member.claims[claim.Metadata.Name] = claim
-	}
-	return member, nil
-}
-
-// ordinalOf returns the number in a name such as kafka-2, if prefix is all that precedes it.
-func ordinalOf(name, prefix string) (int, bool) {
-	suffix, hasPrefix := strings.CutPrefix(name, prefix)
-	ordinal, err := strconv.Atoi(suffix)
-	if !hasPrefix || err != nil {
-		return 0, false
-	}
-	isCanonical := strconv.Itoa(ordinal) == suffix // rejects "02" and "+2"
-	return ordinal, isCanonical && ordinal >= 0
-}
-
-// ordinalPrefix returns name up to and including its last hyphen, or "" if it has none.
-func ordinalPrefix(name string) string {
-	return name[:strings.LastIndexByte(name, '-')+1]
-}
-
-// splitPodName splits a name such as kafka-2 into the name of a StatefulSet and an ordinal.
-// ok is false if the name does not have that form.
-func splitPodName(name string) (setName string, ordinal int, ok bool) {
-	setName = strings.TrimSuffix(ordinalPrefix(name), "-")
-	ordinal, ok = ordinalOf(name, setName+"-")
-	return setName, ordinal, ok
-}
-
-// podFromTemplate returns the pod that the StatefulSet controller would create.
-func podFromTemplate(set *statefulSet, ordinal int) (*pod, error) {
-	var template struct {
-		Metadata objectMeta     `json:"metadata"`
-		Spec     map[string]any `json:"spec"`
-	}
-	if err := json.Unmarshal(set.Spec.Template, &template); err != nil {
-		return nil, err
-	}
-
-	metadata := template.Metadata
-	metadata.Name = fmt.Sprintf("%s-%d", set.Metadata.Name, ordinal)
-	metadata.Namespace = set.Metadata.Namespace
-	metadata.Labels = map[string]string{
-		"apps.kubernetes.io/pod-index":       strconv.Itoa(ordinal),
-		"statefulset.kubernetes.io/pod-name": metadata.Name,
-	}
-	maps.Copy(metadata.Labels, template.Metadata.Labels)
-
-	// The claims come first, because they replace a volume of the same name.
-	var volumes []any
-	for _, claimTemplate := range set.Spec.VolumeClaimTemplates {
-		name := claimTemplate.Metadata.Name
-		source := &claimSource{ClaimName: name + "-" + metadata.Name}
-		volumes = append(volumes, volume{Name: name, PersistentVolumeClaim: source})
-	}
-	others, _ := template.Spec["volumes"].([]any)
-	spec := map[string]any{}
-	maps.Copy(spec, template.Spec)
-	spec["volumes"] = append(volumes, others...)
-
-	data, err := json.Marshal(map[string]any{"metadata": metadata, "spec": spec})
-	if err != nil {
-		return nil, err
-	}
-	p := &pod{}
-	if err := json.Unmarshal(data, p); err != nil {
-		return nil, err
-	}
-	return p, nil
 }
 
 // findPod returns the pod at an address, or nil if neither the pod nor its claims exist.
@@ -278,8 +135,8 @@ func (c *Client) findPod(ctx context.Context, address Address) (*Workload, error
 	return &Workload{Kind: SinglePod, Members: []*Member{member}}, nil
 }
 
-// findAbsentPod returns a pod that its StatefulSet does not currently run. It returns nil
-// unless the pod has left a bound claim behind.
+// findAbsentPod returns the workload of a pod that its StatefulSet does not currently run. It
+// returns nil unless the pod has left a bound claim behind.
 func (c *Client) findAbsentPod(ctx context.Context, address Address) (*Workload, error) {
 	setName, ordinal, hasOrdinal := splitPodName(address.Name)
 	if !hasOrdinal {
@@ -355,8 +212,7 @@ func (w *Workload) ClusterFlags() []string {
 // deadline is the end of the longest grace period, or zero if none has begun.
 func (w *Workload) Stopping() (names []string, deadline time.Time) {
 	for _, member := range w.Members {
-		isSurplus := w.set != nil && member.HasPod && w.ReplicasToInclude(member) > w.set.Spec.Replicas
-		if isSurplus || member.IsTerminating() {
+		if member.IsTerminating() || w.isSurplus(member) {
 			names = append(names, member.Name())
 		}
 		if end := member.pod.Metadata.DeletionTimestamp; end != nil && end.After(deadline) {
@@ -364,4 +220,13 @@ func (w *Workload) Stopping() (names []string, deadline time.Time) {
 		}
 	}
 	return names, deadline
+}
+
+// isSurplus reports whether a member still has a pod although its ordinal is beyond the
+// StatefulSet's replica count.
+func (w *Workload) isSurplus(member *Member) bool {
+	if w.set == nil || !member.HasPod {
+		return false
+	}
+	return w.ReplicasToInclude(member) > w.set.Spec.Replicas
 }
