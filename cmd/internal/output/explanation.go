@@ -31,7 +31,7 @@ type Explanation struct {
 type RuleInfo struct {
 	*finding.Rule
 
-	// The fields from Scope to Good are set only for the rules of "kraftctl validate".
+	// This group of fields is set only for the rules of "kraftctl validate".
 	Scope          validate.Scope   `json:"scope,omitempty"`
 	Profile        validate.Profile `json:"profile,omitempty"`
 	*release.Range                  // the Kafka versions to which the rule applies
@@ -60,7 +60,7 @@ func NewRuleInfo(rule *finding.Rule) RuleInfo {
 	return info
 }
 
-// Applicability describes the releases and the profile to which a rule applies, for example
+// Applicability describes the Kafka versions and the profile to which a rule applies, for example
 // "Kafka 3.4 to 3.9, with --profile production". It returns "" for rules of commands other
 // than validate.
 func (r RuleInfo) Applicability() string {
@@ -104,6 +104,7 @@ var scopeDescriptions = map[validate.Scope]string{
 
 // writeRule writes the description of a rule, with its examples and related Kafka errors.
 func (t *textReport) writeRule(r RuleInfo) {
+	// For a rule of validate, the severity continues as in "error-level rule that checks ...".
 	t.printf("%s  %s", t.rule(r.Slug), t.severity[r.Severity](r.Severity.String()))
 	if r.Range != nil {
 		t.printf("-level rule that %s; applies to %s", scopeDescriptions[r.Scope], r.Applicability())

@@ -9,6 +9,9 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
+// documentVersion is the version of the format of [document].
+const documentVersion = 1
+
 // document is the output of "kraftctl validate --output json". Scripts depend on it, so
 // fields may be added but never changed.
 type document struct {
@@ -31,7 +34,8 @@ func newSummary(report *validate.Report) summary {
 
 // JSON writes the report as one indented JSON document.
 func JSON(out io.Writer, report *validate.Report, _ Options) error {
-	return encode.JSON(out, "  ").Encode(document{Version: 1, Summary: newSummary(report), Report: report})
+	doc := document{Version: documentVersion, Summary: newSummary(report), Report: report}
+	return encode.JSON(out, "  ").Encode(doc)
 }
 
 // JSONLines writes each part of the report as a JSON object on its own line, ending with

@@ -1,12 +1,10 @@
 package output_test
 
 import (
-	"bytes"
 	"encoding/json"
 	"encoding/xml"
 	"errors"
 	"flag"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -171,14 +169,16 @@ func TestSARIFMatchesSchema(t *testing.T) {
 
 	reports := map[string]*validate.Report{"sample": sampleReport(), "empty": {}}
 	for name, report := range reports {
-		log := render(t, "sarif", report, output.Options{Version: "1.2.3"})
-		document, err := jsonschema.UnmarshalJSON(strings.NewReader(log))
-		if err != nil {
-			t.Fatalf("%s report is not valid JSON: %v", name, err)
-		}
-		if err := schema.Validate(document); err != nil {
-			t.Errorf("%s report violates the schema: %v", name, err)
-		}
+		t.Run(name, func(t *testing.T) {
+			log := render(t, "sarif", report, output.Options{Version: "1.2.3"})
+			document, err := jsonschema.UnmarshalJSON(strings.NewReader(log))
+			if err != nil {
+				t.Fatalf("the log is not valid JSON: %v", err)
+			}
+			if err := schema.Validate(document); err != nil {
+				t.Errorf("the log violates the schema: %v", err)
+			}
+		})
 	}
 }
 
@@ -256,13 +256,19 @@ func TestJUnitFailLevel(t *testing.T) {
 		{failLevel: finding.Info, wantSkipped: unchecked},
 	}
 	for _, test := range tests {
-		got := render(t, "junit", sampleReport(), output.Options{FailLevel: test.failLevel})
+		t.Run(test.failLevel.String(), func(t *testing.T) {
+			got := render(t, "junit", sampleReport(), output.Options{FailLevel: test.failLevel})
 
-		// The total is the last attribute of the root element.
-		want := fmt.Sprintf("skipped=\"%d\">\n  <testsuite", test.wantSkipped)
-		if !strings.Contains(got, want) {
-			t.Errorf("output at fail level %v does not contain %q:\n%s", test.failLevel, want, got)
-		}
+			var root struct {
+				Skipped int `xml:"skipped,attr"`
+			}
+			if err := xml.Unmarshal([]byte(got), &root); err != nil {
+				t.Fatalf("invalid XML: %v\n%s", err, got)
+			}
+			if root.Skipped != test.wantSkipped {
+				t.Errorf("skipped = %d, want %d:\n%s", root.Skipped, test.wantSkipped, got)
+			}
+		})
 	}
 }
 
@@ -302,8 +308,10 @@ func TestTextHasNoControlCharacters(t *testing.T) {
 }
 
 func TestTextShortensLongExcerpt(t *testing.T) {
-	const target = "here"
-	const maxWidth = 150
+	const (
+		target   = "here" // the list element in the middle of the line that the finding points at
+		maxWidth = 150    // leaves room for the line number in addition to 120 characters of text
+	)
 	before := "k=" + strings.Repeat("ä,", 5000)
 	report := reportOf(finding.Finding{Place: finding.Place{
 		File:    "f",
@@ -327,59 +335,11 @@ func TestTextShortensLongExcerpt(t *testing.T) {
 
 	// The line of carets is ASCII, so its byte offsets are columns.
 	firstCaret := strings.IndexByte(carets, '^')
+	if firstCaret < 0 {
+		t.Fatalf("got line %q below the excerpt, want carets", carets)
+	}
 	if marked := string(excerpt[firstCaret:len(carets)]); marked != target {
 		t.Errorf("carets mark %q, want %q:\n%s\n%s", marked, target, string(excerpt), carets)
-	}
-}
-
-func TestColored(t *testing.T) {
-	tests := []struct {
-		name string
-		env  map[string]string
-		want bool
-	}{
-		{
-			name: "not a terminal",
-			env:  nil,
-			want: false,
-		},
-		{
-			name: "forced",
-			env:  map[string]string{"CLICOLOR_FORCE": "1"},
-			want: true,
-		},
-		{
-			name: "not forced",
-			env:  map[string]string{"CLICOLOR_FORCE": "0"},
-			want: false,
-		},
-		{
-			name: "NO_COLOR overrides force",
-			env:  map[string]string{"CLICOLOR_FORCE": "1", "NO_COLOR": "1"},
-			want: false,
-		},
-		{
-			name: "force overrides dumb terminal",
-			env:  map[string]string{"CLICOLOR_FORCE": "1", "TERM": "dumb"},
-			want: true,
-		},
-		{
-			name: "disabled",
-			env:  map[string]string{"CLICOLOR": "0"},
-			want: false,
-		},
-	}
-
-	for _, test := range tests {
-		t.Run(test.name, func(t *testing.T) {
-			lookupEnv := func(key string) (string, bool) {
-				value, ok := test.env[key]
-				return value, ok
-			}
-			if got := output.Colored(&bytes.Buffer{}, lookupEnv); got != test.want {
-				t.Errorf("Colored with environment %v = %t, want %t", test.env, got, test.want)
-			}
-		})
 	}
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// SafeWriter escapes text that is shown on a terminal now or later, as a build log may be.
-// It prevents a log, a configuration or a file name from controlling the terminal.
+// SafeWriter escapes output, so that the content of a log, a configuration or a file name
+// cannot control a terminal. That includes a terminal that shows a saved build log later.
 //
 // Control characters other than newline and tab, and characters that change the text
 // direction, are written as escapes such as \u001b. JSON keeps its meaning, because it uses
@@ -23,6 +23,9 @@ type SafeWriter struct {
 	pending []byte // an incomplete character or color sequence from the previous Write
 	buf     []byte // reused for escaped output
 }
+
+// escapeByte is ESC, with which a control sequence starts.
+const escapeByte = '\x1b'
 
 // invalidFd is the descriptor that [os.File.Fd] returns for a closed file.
 const invalidFd = ^uintptr(0)
@@ -43,7 +46,16 @@ func (w *SafeWriter) Write(b []byte) (int, error) {
 	if len(w.pending) > 0 {
 		input = append(w.pending, b...)
 	}
+	output, undecided := w.escape(input)
+	w.pending = bytes.Clone(undecided)
 
+	_, err := w.Out.Write(output)
+	return len(b), err
+}
+
+// escape returns input with unsafe characters escaped. If input ends within a character or a
+// color sequence, that part is returned as undecided. output is valid until the next call.
+func (w *SafeWriter) escape(input []byte) (output, undecided []byte) {
 	// escaped is the output for input[:copied], and input[copied:pos] is known to be safe.
 	escaped := w.buf[:0]
 	copied := 0
@@ -64,16 +76,13 @@ func (w *SafeWriter) Write(b []byte) (int, error) {
 		pos += size
 		copied = pos
 	}
-	w.pending = bytes.Clone(input[pos:])
 
-	// In the common case nothing was escaped, and the input is written without a copy.
-	output := input[:pos]
-	if copied > 0 {
-		w.buf = append(escaped, input[copied:pos]...)
-		output = w.buf
+	// In the common case nothing was escaped, and the input does not have to be copied.
+	if copied == 0 {
+		return input[:pos], input[pos:]
 	}
-	_, err := w.Out.Write(output)
-	return len(b), err
+	w.buf = append(escaped, input[copied:pos]...)
+	return w.buf, input[pos:]
 }
 
 // Close escapes and writes any input that was held back. It does not close Out.
@@ -92,7 +101,7 @@ func (w *SafeWriter) safePrefix(b []byte) (length int, isDecided bool) {
 	switch {
 	case b[0] == '\n' || b[0] == '\t':
 		return 1 + printableLinesLength(b[1:]), true
-	case b[0] == '\x1b' && w.Colored:
+	case b[0] == escapeByte && w.Colored:
 		return colorSequenceLength(b)
 	case !utf8.FullRune(b):
 		return 0, false
@@ -124,10 +133,13 @@ func isPrintableOrNewline(word uint64) bool {
 		eachByte = 0x0101010101010101 // multiplying by this repeats a byte eight times
 		highBits = 0x80 * eachByte
 	)
+
+	// In these masks, only the high bit of each byte is meaningful.
 	aboveTilde := word | (word + eachByte) // not ASCII, or at least 0x7f
 	belowSpace := ^(word + (0x80-' ')*eachByte)
 	notNewline := (word ^ '\n'*eachByte) + 0x7f*eachByte // the XOR is 0 only for '\n'
-	return (aboveTilde|(belowSpace&notNewline))&highBits == 0
+	unsafeBytes := aboveTilde | (belowSpace & notNewline)
+	return unsafeBytes&highBits == 0
 }
 
 // colorSequenceLength returns the length of the color sequence (ESC [ parameters m) at the

@@ -25,29 +25,41 @@ func writeAndClose(t *testing.T, input []byte) string {
 
 // TestSafeWriter checks that the output does not depend on how the input is split into writes.
 func TestSafeWriter(t *testing.T) {
-	const input = "größe\tok\n\x1b[1;31mred\x1b[0m \x1b[2J\x1b]0;title\x07 \u202eab \x9b31m 注文\r\n"
-	const escapedRest = ` \u001b[2J\u001b]0;title\u0007 \u202eab \x9b31m 注文\r` + "\n"
+	const (
+		plainText   = "größe\tok\n"
+		coloredText = "\x1b[1;31mred\x1b[0m"
+
+		// These are sequences that clear the screen and set the title, a change of the text
+		// direction, an 8-bit control sequence, and a carriage return after printable text.
+		unsafeText  = " \x1b[2J\x1b]0;title\x07 \u202eab \x9b31m 注文\r\n"
+		escapedText = ` \u001b[2J\u001b]0;title\u0007 \u202eab \x9b31m 注文\r` + "\n"
+
+		input = plainText + coloredText + unsafeText
+	)
 	tests := []struct {
+		name    string
 		colored bool
 		want    string
 	}{
-		{colored: false, want: "größe\tok\n" + `\u001b[1;31mred\u001b[0m` + escapedRest},
-		{colored: true, want: "größe\tok\n\x1b[1;31mred\x1b[0m" + escapedRest},
+		{name: "colors are escaped", colored: false, want: plainText + `\u001b[1;31mred\u001b[0m` + escapedText},
+		{name: "colors are kept", colored: true, want: plainText + coloredText + escapedText},
 	}
 
 	for _, test := range tests {
-		for size := 1; size <= len(input); size++ {
-			var out strings.Builder
-			w := &output.SafeWriter{Out: &out, Colored: test.colored}
-			for chunk := range slices.Chunk([]byte(input), size) {
-				if n, err := w.Write(chunk); err != nil || n != len(chunk) {
-					t.Fatalf("Write(%q) = %d, %v; want %d, nil", chunk, n, err, len(chunk))
+		t.Run(test.name, func(t *testing.T) {
+			for size := 1; size <= len(input); size++ {
+				var out strings.Builder
+				w := &output.SafeWriter{Out: &out, Colored: test.colored}
+				for chunk := range slices.Chunk([]byte(input), size) {
+					if n, err := w.Write(chunk); err != nil || n != len(chunk) {
+						t.Fatalf("Write(%q) = %d, %v; want %d, nil", chunk, n, err, len(chunk))
+					}
+				}
+				if got := out.String(); got != test.want {
+					t.Fatalf("chunks of %d bytes:\ngot  %q\nwant %q", size, got, test.want)
 				}
 			}
-			if got := out.String(); got != test.want {
-				t.Fatalf("Colored %t, chunks of %d bytes:\ngot  %q\nwant %q", test.colored, size, got, test.want)
-			}
-		}
+		})
 	}
 }
 

@@ -1,5 +1,5 @@
-// SARIF is built from plain maps, because a SARIF library would initialize its schema
-// validator at the start of every command.
+// This file writes reports in the SARIF format. It uses plain maps, because a SARIF library
+// would initialize its schema validator at the start of every command.
 
 package output
 
@@ -27,16 +27,13 @@ func SARIF(out io.Writer, report *validate.Report, o Options) error {
 	rules := sarifRules{}
 	results := []object{}
 	for _, f := range report.Findings {
-		results = append(results, sarifResult(f, rules.indexOf(f.Rule)))
+		ruleIndex := rules.add(f.Rule)
+		results = append(results, sarifResult(f, ruleIndex))
 	}
 	for _, f := range report.Suppressed {
-		// SARIF distinguishes comments in the checked file from all other suppressions.
-		kind := "external"
-		if f.By == "comment" {
-			kind = "inSource"
-		}
-		result := sarifResult(f.Finding, rules.indexOf(f.Rule))
-		result["suppressions"] = []object{{"kind": kind, "justification": f.Reason}}
+		ruleIndex := rules.add(f.Rule)
+		result := sarifResult(f.Finding, ruleIndex)
+		result["suppressions"] = []object{sarifSuppression(f)}
 		results = append(results, result)
 	}
 
@@ -52,6 +49,16 @@ func SARIF(out io.Writer, report *validate.Report, o Options) error {
 		"results":     results,
 	}
 	return encode.JSON(out, "  ").Encode(object{"$schema": sarifSchema, "version": "2.1.0", "runs": []object{run}})
+}
+
+// sarifSuppression describes how a finding was suppressed. SARIF distinguishes comments in
+// the checked file from all other suppressions.
+func sarifSuppression(f validate.Suppressed) object {
+	kind := "external"
+	if f.By == "comment" {
+		kind = "inSource"
+	}
+	return object{"kind": kind, "justification": f.Reason}
 }
 
 // sarifNotifications returns a notification for everything that was not read or checked.
@@ -72,8 +79,8 @@ func sarifNotifications(report *validate.Report) []object {
 // sarifRules is the list of rule descriptions, to which results refer by index.
 type sarifRules []object
 
-// indexOf returns the index of a rule, and adds the rule if it is not yet in the list.
-func (s *sarifRules) indexOf(slug string) int {
+// add adds a rule unless it is already in the list, and returns the index of the rule.
+func (s *sarifRules) add(slug string) int {
 	if i := slices.IndexFunc(*s, func(rule object) bool { return rule["id"] == slug }); i >= 0 {
 		return i
 	}

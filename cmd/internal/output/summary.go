@@ -90,41 +90,63 @@ func (t *textReport) writeSummary(report *validate.Report) {
 		return
 	}
 
-	var unread, rejected int
-	noun := "file"
-	for _, file := range report.Files {
-		// A manifest can define several nodes, each of which appears as FILE#NAME.
-		if strings.Contains(file.Path, "#") {
-			noun = "node"
-		}
-		switch {
-		case file.Kafka == nil:
-			unread++
-		case !file.Kafka.Accepted && file.Kafka.Assumption == "":
-			rejected++
-		}
-	}
-
-	if unread == len(report.Files) && len(report.Findings) == 0 {
+	files := countFiles(report.Files)
+	if files.read == 0 && len(report.Findings) == 0 {
 		t.b.WriteString("Nothing was checked.\n")
 	} else {
-		checked := text.Count(len(report.Files)-unread, noun)
-		t.printf("Found %s in %s (checked against %s).\n", countFindings(report), checked, describeRelease(report))
+		checked := text.Count(files.read, checkedNoun(report.Files))
+		t.printf("Found %s in %s (checked against %s).\n", describeFindings(report), checked, describeRelease(report))
 	}
-	if rejected > 0 {
-		t.printf("Kafka would reject %s at startup.\n", text.Count(rejected, "configuration"))
+	if files.rejected > 0 {
+		t.printf("Kafka would reject %s at startup.\n", text.Count(files.rejected, "configuration"))
 	}
-	if unread > 0 {
-		t.printf("%s could not be read.\n", text.Count(unread, "file"))
+	if files.unreadable > 0 {
+		t.printf("%s could not be read.\n", text.Count(files.unreadable, "file"))
 	}
 	if len(report.NotChecked) > 0 {
 		t.printf("The result is incomplete (%s not checked). The notes above give the reasons.\n",
-			countUnchecked(report))
+			describeUnchecked(report))
 	}
 	t.b.WriteString(Incomplete(report))
 	if count := len(report.Suppressed); count > 0 {
 		t.printf("Not shown: %s suppressed by %s.\n", text.Count(count, "finding"), describeSuppressors(report))
 	}
+}
+
+// fileCounts counts the files of a report by their outcome.
+type fileCounts struct {
+	read       int
+	unreadable int
+	rejected   int // files that were read, and that Kafka would certainly reject
+}
+
+func countFiles(files []validate.File) fileCounts {
+	var counts fileCounts
+	for _, file := range files {
+		verdict := file.Kafka
+		if verdict == nil {
+			counts.unreadable++
+			continue
+		}
+		counts.read++
+
+		// A rejection that rests on an assumption is not certain.
+		if !verdict.Accepted && verdict.Assumption == "" {
+			counts.rejected++
+		}
+	}
+	return counts
+}
+
+// checkedNoun returns what the summary calls the entries of files. They are nodes if any of
+// them comes from a manifest, which has an entry FILE#NAME for each of its nodes.
+func checkedNoun(files []validate.File) string {
+	for _, file := range files {
+		if strings.Contains(file.Path, "#") {
+			return "node"
+		}
+	}
+	return "file"
 }
 
 // describeRelease names the Kafka version that the files were checked against, and its source.
@@ -142,36 +164,39 @@ func describeRelease(report *validate.Report) string {
 	return description
 }
 
-// countFindings returns a phrase such as "2 errors and 1 warning".
-func countFindings(report *validate.Report) string {
-	var counts []string
-	add := func(n int, noun string) {
-		if n > 0 {
-			counts = append(counts, text.Count(n, noun))
-		}
-	}
+// describeFindings returns a phrase such as "2 errors and 1 warning".
+func describeFindings(report *validate.Report) string {
+	total := newSummary(report)
 
-	errors, warnings, infos := report.Count()
-	add(errors, "error")
-	add(warnings, "warning")
-	add(infos, "suggestion")
-	if len(counts) == 0 {
+	var phrases []string
+	if total.Errors > 0 {
+		phrases = append(phrases, text.Count(total.Errors, "error"))
+	}
+	if total.Warnings > 0 {
+		phrases = append(phrases, text.Count(total.Warnings, "warning"))
+	}
+	if total.Infos > 0 {
+		phrases = append(phrases, text.Count(total.Infos, "suggestion"))
+	}
+	if len(phrases) == 0 {
 		return "no problems"
 	}
-	return text.And(counts)
+	return text.And(phrases)
+}
+
+// suppressorNames maps each value of [validate.Suppressed.By] to its name in the summary.
+var suppressorNames = map[string]string{
+	"comment":  "kraftctl:ignore comments",
+	"flag":     "--ignore",
+	"settings": "the kraftctl settings file",
+	"baseline": "the --baseline file",
 }
 
 // describeSuppressors lists the mechanisms that suppressed findings of the report.
 func describeSuppressors(report *validate.Report) string {
-	names := map[string]string{
-		"comment":  "kraftctl:ignore comments",
-		"flag":     "--ignore",
-		"settings": "the kraftctl settings file",
-		"baseline": "the --baseline file",
-	}
 	var used []string
 	for _, s := range report.Suppressed {
-		if name := names[s.By]; !slices.Contains(used, name) {
+		if name := suppressorNames[s.By]; !slices.Contains(used, name) {
 			used = append(used, name)
 		}
 	}

@@ -92,13 +92,15 @@ func (t *textReport) writeFindings(findings []finding.Finding) {
 		}
 	}
 
-	// In a long report, errors go to the end, which stays visible in the terminal.
+	// A report with repeated findings tends to be long. Move its errors to the end, which
+	// stays visible in the terminal.
+	ordered := findings
 	if isRepetitive {
-		findings = slices.Clone(findings)
-		slices.SortStableFunc(findings, func(a, b finding.Finding) int { return cmp.Compare(a.Severity, b.Severity) })
+		ordered = slices.Clone(findings)
+		slices.SortStableFunc(ordered, func(a, b finding.Finding) int { return cmp.Compare(a.Severity, b.Severity) })
 	}
 
-	for _, f := range findings {
+	for _, f := range ordered {
 		occurrences := positions[identityOf(f)]
 		switch {
 		case len(occurrences) <= maxRepetitions:
@@ -130,7 +132,8 @@ func (t *textReport) writeFinding(f finding.Finding, otherPositions []string) {
 	}
 	for _, change := range f.Changes {
 		t.printf("  %s %s %s\n", t.dim("recent change:"), plain(change.Time), plain(change.Text))
-		if change.Revert != "" && !strings.Contains(f.Fix, change.Revert) {
+		isPartOfFix := strings.Contains(f.Fix, change.Revert)
+		if change.Revert != "" && !isPartOfFix {
 			t.printf("    %s %s\n", t.dim("revert:"), plain(change.Revert))
 		}
 	}
@@ -145,6 +148,7 @@ func (t *textReport) writeFinding(f finding.Finding, otherPositions []string) {
 }
 
 // writeExcerpt writes the source line of a place, with carets below the relevant part.
+// key is the configuration key of the finding, or empty.
 func (t *textReport) writeExcerpt(place finding.Place, key string) {
 	line := []rune(plain(strings.TrimRight(place.Excerpt, "\r\n")))
 	if len(line) == 0 {
@@ -158,7 +162,8 @@ func (t *textReport) writeExcerpt(place finding.Place, key string) {
 		length = tokenLength(string(line[:start]), string(line[start:]), key)
 	}
 	shown, caretOffset := shortenLine(line, start)
-	caretCount := max(1, min(length, maxExcerptWidth-caretOffset))
+	columnsLeft := maxExcerptWidth - caretOffset
+	caretCount := max(1, min(length, columnsLeft))
 
 	number := fmt.Sprintf("%4d", place.Line)
 	gutter := strings.Repeat(" ", len(number))
@@ -167,20 +172,30 @@ func (t *textReport) writeExcerpt(place finding.Place, key string) {
 	t.printf("  %s %s%s\n", t.dim(gutter+" |"), strings.Repeat(" ", caretOffset), carets)
 }
 
-// shortenLine cuts a long line to about maxExcerptWidth characters around the index focus.
-// It returns the shortened line and the index of the same character in it.
-func shortenLine(line []rune, focus int) (string, int) {
+// shortenLine cuts a long line to about maxExcerptWidth characters that include line[focus],
+// and marks each cut with an ellipsis. shownFocus is the index of that character in shown.
+func shortenLine(line []rune, focus int) (shown string, shownFocus int) {
+	if len(line) <= maxExcerptWidth {
+		return string(line), focus
+	}
+
+	const (
+		ellipsis        = "…"
+		keptBeforeFocus = maxExcerptWidth / 3
+	)
+	start := 0
 	prefix := ""
-	if focus > maxExcerptWidth/2 && len(line) > maxExcerptWidth {
-		const keptBefore = maxExcerptWidth / 3
-		line = line[focus-keptBefore:]
-		prefix = "…"
-		focus = keptBefore + utf8.RuneCountInString(prefix)
+	if focus > maxExcerptWidth/2 {
+		start = focus - keptBeforeFocus
+		prefix = ellipsis
 	}
-	if len(line) > maxExcerptWidth {
-		return prefix + string(line[:maxExcerptWidth]) + "…", focus
+	end := min(start+maxExcerptWidth, len(line))
+
+	shown = prefix + string(line[start:end])
+	if end < len(line) {
+		shown += ellipsis
 	}
-	return prefix + string(line), focus
+	return shown, utf8.RuneCountInString(prefix) + focus - start
 }
 
 // tokenLength returns the number of characters in the key, list element or value at the start
@@ -190,6 +205,7 @@ func tokenLength(before, s, key string) int {
 		return utf8.RuneCountInString(key)
 	}
 
+	// A backslash continues the value on the next line.
 	var terminators string
 	switch preceding := strings.TrimSpace(before); {
 	case preceding == "": // a key

@@ -49,8 +49,8 @@ func Incomplete(report *validate.Report) string {
 	return "The run failed because fail-on-unchecked is set and not all nodes were checked.\n"
 }
 
-// countUnchecked returns a phrase such as "2 files and 1 node".
-func countUnchecked(report *validate.Report) string {
+// describeUnchecked returns a phrase such as "2 files and 1 node".
+func describeUnchecked(report *validate.Report) string {
 	counts := map[string]int{}
 	for _, skipped := range report.NotChecked {
 		// Kind is "node", a kind of file such as "shell script", or empty for part of a node.
@@ -74,13 +74,15 @@ func countUnchecked(report *validate.Report) string {
 }
 
 // uncheckedFindings describes what was not checked, for formats that have only findings.
+// The findings are errors only if they fail the run because of --fail-on-unchecked.
 func uncheckedFindings(report *validate.Report) []finding.Finding {
 	var all []finding.Finding
 	for _, skipped := range report.NotChecked {
 		f := finding.Finding{
-			Rule:    validate.NotCheckedRule,
-			Message: skipped.What + " was not checked: " + skipped.Because,
-			Place:   finding.Place{File: skipped.File, Line: 1},
+			Rule:     validate.NotCheckedRule,
+			Severity: finding.Info,
+			Message:  skipped.What + " was not checked: " + skipped.Because,
+			Place:    finding.Place{File: skipped.File, Line: 1},
 		}
 		if skipped.Fix != "" {
 			f.Message = strings.TrimSuffix(f.Message, ".") + ". " + skipped.Fix

@@ -37,13 +37,21 @@ func (w wrappingWriter) Write(b []byte) (int, error) {
 const (
 	// minTextWidth is the number of columns below which wrapped text becomes unreadable.
 	minTextWidth = 20
-	// fallbackIndent is the indentation of a table's last column if it has to move to a
-	// line of its own because less than minTextWidth remains.
+	// fallbackIndent is the indentation of a table's last column on a line of its own. The
+	// column moves there if the other columns leave less than minTextWidth.
 	fallbackIndent = 4
 )
 
-// programName matches the programs that appear in suggested commands.
-const programName = `(?:kraftctl|kafka-[a-z-]+(?:\.sh)?|sudo|sed|rm|mv|cp|chown|diff|tar|jq)`
+const (
+	// programName matches the programs that appear in suggested commands.
+	programName = `(?:kraftctl|kafka-[a-z-]+(?:\.sh)?|sudo|sed|rm|mv|cp|chown|diff|tar|jq)`
+
+	// quotedCommand matches a command in single quotes, with any punctuation that follows it.
+	quotedCommand = `'` + programName + ` [^']*'\S*`
+
+	// unquotedCommand matches a command such as "rm -r DIR" up to the end of the line.
+	unquotedCommand = programName + ` [a-z-].*`
+)
 
 var (
 	// verbatimStart matches the start of a command or a file excerpt, which is never wrapped.
@@ -54,28 +62,29 @@ var (
 	// Examples: "- ", "2. " and "fix: ".
 	paragraphLabel = text.LazyRegexp(`^(?:[-!] |\d+\. |(?:hint|why|fix|do): )`)
 
-	// unbreakable matches what must stay on one line: a command in single quotes, an unquoted
-	// command up to the end of the line, or else a single word.
-	unbreakable = text.LazyRegexp(`'` + programName + ` [^']*'\S*|` + programName + ` [a-z-].*|\S+`)
+	// unbreakable matches what must stay on one line: a command, or else a single word.
+	unbreakable = text.LazyRegexp(quotedCommand + `|` + unquotedCommand + `|\S+`)
 
 	// colorSequence matches an ANSI color sequence, which has no width.
 	colorSequence = text.LazyRegexp("\x1b\\[[0-9;]*m")
 )
 
-// Wrap breaks lines that are wider than width columns between words. In a table, a list or
+// Wrap breaks each line that is wider than width columns at a space. In a table, a list or
 // a help screen, the last column continues at its own indentation. Commands are never
 // broken, so that they can be copied.
 func Wrap(s string, width int) string {
 	var b strings.Builder
 	for line := range strings.Lines(s) {
-		body := strings.TrimRight(line, "\n")
+		body, hasNewline := strings.CutSuffix(line, "\n")
 		if displayWidth(body) > width {
 			prefix, lastColumn := splitLastColumn(body)
 			writeWrapped(&b, prefix, lastColumn, width)
 		} else {
 			b.WriteString(body)
 		}
-		b.WriteString(line[len(body):])
+		if hasNewline {
+			b.WriteByte('\n')
+		}
 	}
 	return b.String()
 }
@@ -91,20 +100,25 @@ func splitLastColumn(line string) (prefix, lastColumn string) {
 	return strings.TrimSuffix(line, lastColumn), lastColumn
 }
 
-// writeWrapped writes prefix unchanged, followed by paragraph wrapped to width.
+// writeWrapped writes prefix, followed by paragraph wrapped to width. The paragraph is not
+// wrapped if it is a command or an excerpt, or if there is too little room for it.
 func writeWrapped(b *strings.Builder, prefix, paragraph string, width int) {
 	uncolored := colorSequence().ReplaceAllString(paragraph, "")
+
+	// Continuation lines start below the paragraph's first word after any label.
 	indent := displayWidth(prefix) + len(paragraphLabel().FindString(uncolored))
 
 	// If the other columns leave too little room, move the paragraph to a line of its own.
-	isCramped := width-indent < minTextWidth && strings.Contains(uncolored, " ")
-	newLineHelps := width-fallbackIndent >= minTextWidth && strings.TrimSpace(prefix) != ""
-	if isCramped && newLineHelps {
+	hasOtherColumns := strings.TrimSpace(prefix) != ""
+	hasSeveralWords := strings.Contains(uncolored, " ")
+	hasRoomOnlyOnOwnLine := width-indent < minTextWidth && width-fallbackIndent >= minTextWidth
+	if hasOtherColumns && hasSeveralWords && hasRoomOnlyOnOwnLine {
 		b.WriteString(strings.TrimRight(prefix, " ") + "\n")
 		prefix = strings.Repeat(" ", fallbackIndent)
 		indent = fallbackIndent
 	}
 	b.WriteString(prefix)
+
 	if verbatimStart().MatchString(uncolored) || width-indent < minTextWidth {
 		b.WriteString(paragraph)
 		return

@@ -1,0 +1,94 @@
+// This file colors the words that describe problems in the output of a command.
+
+package output
+
+import (
+	"bytes"
+	"io"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// These are the words with which reports describe a problem.
+var (
+	errorWords   = []string{"damaged", "offline", "DAMAGED", "DOES NOT LOAD"}
+	warningWords = []string{"under-replicated", "fenced", "behind", "unformatted"}
+)
+
+// problemWord matches one of errorWords or warningWords. Its first alternative consumes a
+// count of zero, such as "0 offline", so that the word in it is not highlighted.
+var problemWord = text.LazyRegexp(`\b0 [a-z-]+|` +
+	`\b(?:` + strings.Join(slices.Concat(errorWords, warningWords), "|") + `)\b`)
+
+// Highlighted is like [Wrapped], but also colors words such as "offline" if [Colored]
+// allows it.
+func Highlighted(out io.Writer, lookupEnv func(string) (string, bool)) io.Writer {
+	colored := Colored(out, lookupEnv)
+	if !colored {
+		return Wrapped(out)
+	}
+	return highlighter{out: Wrapped(out), colors: newPalette(colored)}
+}
+
+// highlighter colors the matches of problemWord within each call to Write.
+type highlighter struct {
+	out    io.Writer
+	colors palette
+}
+
+// Write writes b with its problem words colored.
+func (h highlighter) Write(b []byte) (int, error) {
+	var marked []byte
+	copied := 0 // marked holds the output for b[:copied]
+	for _, match := range problemWord().FindAllIndex(b, -1) {
+		start := match[0]
+		end := match[1]
+		word := string(b[start:end])
+		severity, isProblem := severityOfWord(word)
+		if !isProblem || isPartOfName(b, start, end) {
+			continue
+		}
+		marked = append(marked, b[copied:start]...)
+		marked = append(marked, h.colors.severity[severity](word)...)
+		copied = end
+	}
+	marked = append(marked, b[copied:]...)
+
+	_, err := h.out.Write(marked)
+	return len(b), err
+}
+
+// severityOfWord returns the severity of a match of problemWord. isProblem is false for a
+// count of zero.
+func severityOfWord(word string) (severity finding.Severity, isProblem bool) {
+	switch {
+	case slices.Contains(errorWords, word):
+		return finding.Error, true
+	case slices.Contains(warningWords, word):
+		return finding.Warning, true
+	default:
+		return finding.Info, false
+	}
+}
+
+// isPartOfName reports whether the word line[from:to] belongs to a longer name, such as the
+// path damaged/meta.properties or the file damaged.tar.zst. A period that ends a sentence
+// does not make the word a name.
+func isPartOfName(line []byte, from, to int) bool {
+	const separators = `/\.-`
+	if from > 0 && strings.IndexByte(separators, line[from-1]) >= 0 {
+		return true
+	}
+
+	following := line[to:]
+	if after, ok := bytes.CutPrefix(following, []byte(".")); ok {
+		next, _ := utf8.DecodeRune(after)
+		return unicode.IsLetter(next) || unicode.IsDigit(next)
+	}
+	return len(following) > 0 && strings.IndexByte(separators, following[0]) >= 0
+}
