@@ -1,5 +1,6 @@
 // Package renderer runs the user's helm or kustomize on a private copy of a chart or overlay.
-// Package render decides what is copied.
+// The copy is described by a [render.Job]. The tool gets none of the user's plugins or
+// credentials, and is limited in its run time and in the size of its output.
 package renderer
 
 import (
@@ -57,7 +58,8 @@ type command struct {
 
 // run runs the command for a job in an isolated environment, and returns its standard output.
 func (c command) run(ctx context.Context, job *render.Job, timeout time.Duration) ([]byte, error) {
-	// The cause of the cancellation tells too much output from a timeout.
+	// The tool is stopped if it prints too much or takes too long. The cause of the
+	// cancellation records which of the two has happened.
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	ctx, stop := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("did not finish within %s", timeout))
@@ -83,6 +85,7 @@ func (c command) run(ctx context.Context, job *render.Job, timeout time.Duration
 	case hasExited:
 		return nil, job.Failure(stderr.buffer.Bytes())
 	case job.Restricted && errors.Is(err, os.ErrPermission):
+		// The unprivileged user that confine has selected cannot execute the program.
 		return nil, &render.Problem{
 			Reason: "other users can write to its files, and " + c.program +
 				" cannot be run without root's permissions",
@@ -94,7 +97,8 @@ func (c command) run(ctx context.Context, job *render.Job, timeout time.Duration
 	return stdout.buffer.Bytes(), nil
 }
 
-// findProgram looks up a tool in PATH. It never returns a program in the working directory.
+// findProgram looks up a tool in PATH, and returns the subcommand that renders manifests.
+// kubectl can stand in for kustomize. A program in a relative entry of PATH is never used.
 func findProgram(tool render.Tool) (program, subcommand string, err error) {
 	type invocation struct{ program, subcommand string }
 	candidates := []invocation{{program: "helm", subcommand: "template"}}
@@ -105,8 +109,8 @@ func findProgram(tool render.Tool) (program, subcommand string, err error) {
 		}
 	}
 	for _, candidate := range candidates {
-		if program, err := exec.LookPath(candidate.program); err == nil && filepath.IsAbs(program) {
-			return program, candidate.subcommand, nil
+		if path, err := exec.LookPath(candidate.program); err == nil && filepath.IsAbs(path) {
+			return path, candidate.subcommand, nil
 		}
 	}
 	return "", "", &render.Problem{
@@ -128,7 +132,7 @@ func writeCopy(dir string, job *render.Job) ([]string, error) {
 		return args, nil
 	}
 
-	// Skip the validation, because Helm would download the URLs that a chart's JSON schema refers to.
+	// Skip the schema validation, because Helm would download the URLs in a chart's schema.
 	args = append(args, "--skip-schema-validation", "--skip-tests")
 	for i, file := range job.Values {
 		name := fmt.Sprintf("values-%d.yaml", i)
@@ -154,10 +158,13 @@ var homeVariables = []string{
 	"HELM_PLUGINS", "KUSTOMIZE_PLUGIN_HOME", "KUBECONFIG",
 }
 
-// environment returns the tool's variables. The home directory does not exist, so the tool
-// finds no plugins, repositories, credentials or clusters.
+// environment returns the tool's variables. home must be a path that does not exist, so that
+// the tool finds no plugins, repositories, credentials or clusters.
 func environment(home string) []string {
-	env := []string{"GIT_ALLOW_PROTOCOL=none", "PATH=" + os.Getenv("PATH")}
+	env := []string{
+		"GIT_ALLOW_PROTOCOL=none", // keeps git from fetching remote repositories
+		"PATH=" + os.Getenv("PATH"),
+	}
 	for _, name := range homeVariables {
 		env = append(env, name+"="+home)
 	}

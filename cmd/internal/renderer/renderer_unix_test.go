@@ -3,6 +3,7 @@
 package renderer
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -17,8 +18,10 @@ import (
 func installTool(t *testing.T, name, script string) string {
 	t.Helper()
 	dir := t.TempDir()
-	for _, parent := range []string{dir, filepath.Dir(dir)} {
-		if err := os.Chmod(parent, 0o755); err != nil {
+
+	// TempDir creates two levels of directories, and other users must be able to enter both.
+	for _, level := range []string{dir, filepath.Dir(dir)} {
+		if err := os.Chmod(level, 0o755); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -92,6 +95,7 @@ func TestRootIsDroppedForRestrictedJob(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("requires root")
 	}
+	// The arguments are "template" and the directory of the copied chart.
 	installTool(t, "helm", `id -u; cat "$2/Chart.yaml"`)
 	job := chartJob()
 	job.Restricted = true
@@ -100,8 +104,7 @@ func TestRootIsDroppedForRestrictedJob(t *testing.T) {
 	if err != nil {
 		t.Fatalf("Run() failed: %v", err)
 	}
-	const want = "65534\nname: kafka\n" // the ID of the user nobody, and the chart
-	if string(got) != want {
+	if want := fmt.Sprintf("%d\nname: kafka\n", nobody); string(got) != want {
 		t.Errorf("Run() = %q, want %q", got, want)
 	}
 }
