@@ -20,8 +20,9 @@ const (
 	sshFailed = 255
 )
 
-// A name that starts with "-" would be an option of ssh. Other special characters could
-// reach a shell through %h and %r in a ProxyCommand (CVE-2023-51385).
+// These patterns restrict host and user names. A name that starts with "-" would be an option
+// of ssh. Other special characters could reach a shell through %h and %r in a ProxyCommand
+// (CVE-2023-51385).
 var (
 	hostPattern = text.LazyRegexp(`^\w[\w.-]*$`)
 	userPattern = text.LazyRegexp(`^\w[\w.@-]*$`)
@@ -42,7 +43,7 @@ func parseSSH(address string) (Endpoint, error) {
 
 	authority, path, _ := strings.Cut(strings.TrimPrefix(address, sshScheme), "/")
 	if user, _, _ := splitUser(authority); strings.Contains(user, ":") {
-		// The address is not quoted, because it contains a password.
+		// The message omits the address, because the address contains a password.
 		return nil, fault.New(fault.Usage, "remove the password, and use an SSH key or agent",
 			"an ssh:// address must not contain a password")
 	}
@@ -62,12 +63,13 @@ func newSSHEndpoint(authority, path string) (*sshEndpoint, error) {
 		return nil, err
 	}
 
+	hasControlCharacters := text.Escape(path) != path
 	switch {
 	case hasUser && !userPattern().MatchString(user):
 		return nil, errors.New(`the user must consist of letters, digits and "_.@-", and must not start with "-"`)
 	case path == "":
 		return nil, errors.New("the path of a configuration file or log directory is missing")
-	case text.Escape(path) != path:
+	case hasControlCharacters:
 		return nil, errors.New("the path must not contain control characters")
 	}
 	return &sshEndpoint{user: user, host: host, port: port, path: "/" + path}, nil
@@ -121,6 +123,7 @@ func (e *sshEndpoint) CommandLine(options Options) []string {
 	// -T disables the terminal, -a agent forwarding, and -x X11 forwarding.
 	words := []string{"ssh", "-T", "-a", "-x", "-o", "ClearAllForwardings=yes", "-o", "RemoteCommand=none"}
 
+	// ssh takes the timeout in whole seconds.
 	seconds := max(1, int(math.Ceil(options.ConnectTimeout.Seconds())))
 	words = append(words, "-o", "ConnectTimeout="+strconv.Itoa(seconds))
 	if !options.Interactive {

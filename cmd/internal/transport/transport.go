@@ -28,7 +28,8 @@ const (
 	// MaxOutput bounds what one machine can send, in bytes, before and after decompression.
 	MaxOutput = 64 << 30
 
-	// Only the end of standard error is kept, because a login banner may precede the error.
+	// These limit how much of standard error is kept. The end is kept, because a login banner
+	// may precede the error.
 	maxStderrBytes = 4 << 10
 	maxStderrLines = 5
 
@@ -79,11 +80,11 @@ type Problem string
 // The problems that can keep an endpoint from being collected.
 const (
 	Unreachable  Problem = "unreachable"   // no connection could be established, or it broke
-	LoginDenied  Problem = "login-denied"  // a prompt on the terminal might resolve this
+	LoginDenied  Problem = "login-denied"  // the credentials or the host key were rejected
 	SudoDenied   Problem = "sudo-denied"   // the login worked, but sudo refused the command
 	NotInstalled Problem = "not-installed" // kraftctl is missing or too old on the other machine
-	TimedOut     Problem = "timed-out"
-	Failed       Problem = "failed" // anything else
+	TimedOut     Problem = "timed-out"     // the transfer took longer than [Options.Timeout]
+	Failed       Problem = "failed"        // anything else
 )
 
 // Error describes why an endpoint could not be collected.
@@ -145,8 +146,9 @@ func Fetch(ctx context.Context, endpoint Endpoint, options Options, out io.Write
 // program.
 var errOutput = errors.New("cannot store the output")
 
-// Run runs the command line in words until it exits or ctx ends, and returns the end of its
-// standard error. stdin may be nil. The program is stopped if it writes more than [MaxOutput].
+// Run runs a local program until it exits or ctx ends, and returns the end of its standard
+// error. words has the program and its arguments, and stdin may be nil. The program is stopped
+// if it writes more than [MaxOutput], or if writing to out fails.
 func Run(ctx context.Context, words []string, stdin io.Reader, out io.Writer) (stderr string, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -218,11 +220,12 @@ func containsAny(text string, phrases ...string) bool {
 	return false
 }
 
-// LastLines returns the last lines that are not blank. It omits the hints of the remote
-// kraftctl, which assume that the user ran that command directly.
-func LastLines(text string) []string {
+// LastLines returns the last few non-blank lines of a remote command's standard error, without
+// the prefix "kraftctl: ". It omits the hints of the remote kraftctl, which assume that the
+// user ran that command directly.
+func LastLines(stderr string) []string {
 	var lines []string
-	for line := range strings.Lines(text) {
+	for line := range strings.Lines(stderr) {
 		line = strings.TrimSpace(line)
 		if line != "" && !strings.HasPrefix(line, "hint: ") {
 			lines = append(lines, strings.TrimPrefix(line, "kraftctl: "))
@@ -231,7 +234,8 @@ func LastLines(text string) []string {
 	return lines[max(0, len(lines)-maxStderrLines):]
 }
 
-// limitedWriter calls stop when out fails or the limit is exceeded.
+// limitedWriter passes a limited number of bytes on to out. It calls stop when out fails or
+// the limit is exceeded.
 type limitedWriter struct {
 	out       io.Writer
 	remaining int64 // bytes that may still be written
