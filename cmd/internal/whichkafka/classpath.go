@@ -32,9 +32,11 @@ func (s Sources) ClassPath(version release.Release) []string {
 		return nil
 	}
 
-	entries = append(slices.Compact(entries), filepath.SplitList(s.getenv("CLASSPATH"))...)
+	// Several sources often lead to the same installation.
+	entries = slices.Compact(entries)
+	entries = append(entries, filepath.SplitList(s.getenv("CLASSPATH"))...)
 
-	// Java adds the JAR file of an agent to the class path.
+	// Java adds the JAR file in an option -javaagent:JAR[=ARGUMENTS] to the class path.
 	for option := range strings.FieldsSeq(s.getenv("KAFKA_OPTS")) {
 		if agent, isAgent := strings.CutPrefix(option, "-javaagent:"); isAgent {
 			jar, _, _ := strings.Cut(agent, "=")

@@ -1,3 +1,6 @@
+// This file locates Kafka installations and reads their version from the name of the
+// kafka-clients JAR. Its functions return the zero Result if they find no installation.
+
 package whichkafka
 
 import (
@@ -11,15 +14,13 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// This file locates Kafka installations and reads their version from the name of the
-// kafka-clients JAR. Its functions return the zero Result if they find no installation.
-
 var (
 	// archiveLibDirs are the JAR directories relative to a directory that holds only Kafka:
 	// an Apache archive, a Homebrew keg and a Confluent archive.
 	archiveLibDirs = []string{"libs", "libexec/libs", "share/java/kafka"}
 
-	// prefixLibDirs also covers packages, which share bin and etc with other programs.
+	// prefixLibDirs are the JAR directories relative to the parent of bin or etc. In addition
+	// to archives, they cover packages, which share bin and etc with other programs.
 	prefixLibDirs = []string{
 		"libs", "libexec/libs", "share/java/kafka", "usr/share/java/kafka", "opt/kafka/libexec/libs",
 	}
@@ -56,7 +57,7 @@ func Links(path string) []string {
 	for len(paths) <= maxLinks {
 		target, err := os.Readlink(path)
 		if err != nil {
-			break
+			break // path is not a link, or does not exist
 		}
 		if !filepath.IsAbs(target) {
 			target = filepath.Join(filepath.Dir(path), target)
@@ -130,15 +131,23 @@ func newestClientsJAR(dir string) Result {
 
 		jar := filepath.Join(dir, entry.Name())
 		version, err := release.Parse(versionText)
-		isBetter := !best.isSupported() || version > best.Release
-		switch {
-		case err == nil && isBetter:
+		if err != nil {
+			if !best.isFound() {
+				best = guessForUnsupportedJAR(jar)
+			}
+			continue
+		}
+		if !best.isSupported() || version > best.Release {
 			best = Result{Release: version, Patch: release.PatchOf(versionText), From: jar}
-		case !best.isFound():
-			guess := fmt.Sprintf("%s is from an unsupported Kafka version (kraftctl supports %s to %s)",
-				jar, release.Oldest(), release.Newest())
-			best = Result{Release: release.Newest(), From: jar, Guess: guess}
 		}
 	}
 	return best
+}
+
+// guessForUnsupportedJAR returns the result for a kafka-clients JAR whose version kraftctl
+// does not support.
+func guessForUnsupportedJAR(jar string) Result {
+	reason := fmt.Sprintf("%s is from an unsupported Kafka version (kraftctl supports %s to %s)",
+		jar, release.Oldest(), release.Newest())
+	return Result{Release: release.Newest(), From: jar, Guess: reason}
 }

@@ -75,11 +75,11 @@ func findByPath(t *testing.T, dir, name string) whichkafka.Result {
 	return mustFind(t, sources)
 }
 
-// The layouts and the JAR names are those of real distributions.
+// TestFindDetectsInstallations uses the layouts and JAR names of real distributions.
 func TestFindDetectsInstallations(t *testing.T) {
 	tests := map[string]struct {
-		start string // the entry at which the search starts
-		files []string
+		start string   // the entry at which the search starts
+		files []string // the other entries, in the notation of createTree
 		want  release.Release
 	}{
 		"archive, by link": {
@@ -164,44 +164,92 @@ func TestFindDetectsInstallations(t *testing.T) {
 	}
 }
 
-// The test starts with all sources and removes the deciding one in each step.
+// TestFindPrecedence checks that each source decides if all sources before it are missing.
 func TestFindPrecedence(t *testing.T) {
-	const configJAR = "kafka/libs/kafka-clients-3.7.2.jar"
-	const homeJAR = "home/libs/kafka-clients-3.6.2.jar"
-	dir := createTree(t, "kafka/config/server.properties", configJAR, homeJAR)
-	env := map[string]string{whichkafka.Variable: "4.1.1", whichkafka.Home: filepath.Join(dir, "home")}
-	sources := whichkafka.Sources{
-		Flag:         "4.2",
-		LookupEnv:    lookupIn(env),
-		Settings:     "3.9",
-		SettingsName: ".kraftctl.yaml",
-		Images:       new(release.V3_8),
-		Paths:        []string{filepath.Join(dir, "kafka/config/server.properties")},
-		Directory:    func() whichkafka.Result { return whichkafka.Result{Release: release.V3_5, From: "the log"} },
-	}
+	const (
+		configFile = "kafka/config/server.properties"
+		configJAR  = "kafka/libs/kafka-clients-3.7.2.jar"
+		homeJAR    = "home/libs/kafka-clients-3.6.2.jar"
+	)
+	dir := createTree(t, configFile, configJAR, homeJAR)
 
-	steps := []struct {
-		want   release.Release
-		from   string
-		remove func()
+	// The sources are in order of precedence, and each one has a different version.
+	tests := []struct {
+		name     string
+		add      func(sources *whichkafka.Sources, env map[string]string)
+		want     release.Release
+		wantFrom string
 	}{
-		{want: release.V4_2, from: "--kafka-version", remove: func() { sources.Flag = "" }},
-		{want: release.V4_1, from: "KRAFTCTL_KAFKA_VERSION", remove: func() { delete(env, whichkafka.Variable) }},
-		{want: release.V3_9, from: ".kraftctl.yaml", remove: func() { sources.Settings = "" }},
-		{want: release.V3_8, from: "image tags", remove: func() { sources.Images = nil }},
-		{want: release.V3_7, from: filepath.Join(dir, configJAR), remove: func() { sources.Paths = nil }},
-		{want: release.V3_6, from: filepath.Join(dir, homeJAR), remove: func() { delete(env, whichkafka.Home) }},
-		{want: release.V3_5, from: "the log", remove: func() { sources.Directory = nil }},
+		{
+			name:     "flag",
+			add:      func(s *whichkafka.Sources, _ map[string]string) { s.Flag = "4.2" },
+			want:     release.V4_2,
+			wantFrom: "--kafka-version",
+		},
+		{
+			name:     "variable",
+			add:      func(_ *whichkafka.Sources, env map[string]string) { env[whichkafka.Variable] = "4.1.1" },
+			want:     release.V4_1,
+			wantFrom: "KRAFTCTL_KAFKA_VERSION",
+		},
+		{
+			name:     "settings file",
+			add:      func(s *whichkafka.Sources, _ map[string]string) { s.Settings = "3.9" },
+			want:     release.V3_9,
+			wantFrom: ".kraftctl.yaml",
+		},
+		{
+			name:     "images",
+			add:      func(s *whichkafka.Sources, _ map[string]string) { s.Images = new(release.V3_8) },
+			want:     release.V3_8,
+			wantFrom: "image tags",
+		},
+		{
+			name: "installation of the configuration",
+			add: func(s *whichkafka.Sources, _ map[string]string) {
+				s.Paths = []string{filepath.Join(dir, configFile)}
+			},
+			want:     release.V3_7,
+			wantFrom: filepath.Join(dir, configJAR),
+		},
+		{
+			name: "KAFKA_HOME",
+			add: func(_ *whichkafka.Sources, env map[string]string) {
+				env[whichkafka.Home] = filepath.Join(dir, "home")
+			},
+			want:     release.V3_6,
+			wantFrom: filepath.Join(dir, homeJAR),
+		},
+		{
+			name: "log directory",
+			add: func(s *whichkafka.Sources, _ map[string]string) {
+				s.Directory = func() whichkafka.Result {
+					return whichkafka.Result{Release: release.V3_5, From: "the log"}
+				}
+			},
+			want:     release.V3_5,
+			wantFrom: "the log",
+		},
 	}
-	for _, step := range steps {
-		got := mustFind(t, sources)
-		checkDetected(t, got, step.want)
-		if got.From != step.from {
-			t.Errorf("Find().From = %q, want %q", got.From, step.from)
-		}
-		step.remove()
-	}
+	for i, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			env := map[string]string{}
+			sources := whichkafka.Sources{LookupEnv: lookupIn(env), SettingsName: ".kraftctl.yaml"}
+			for _, source := range tests[i:] {
+				source.add(&sources, env)
+			}
 
+			got := mustFind(t, sources)
+			checkDetected(t, got, test.want)
+			if got.From != test.wantFrom {
+				t.Errorf("Find().From = %q, want %q", got.From, test.wantFrom)
+			}
+		})
+	}
+}
+
+func TestFindGuessesWithoutSources(t *testing.T) {
+	sources := whichkafka.Sources{LookupEnv: lookupIn(nil), SettingsName: ".kraftctl.yaml"}
 	got := mustFind(t, sources)
 	if got.Guess == "" {
 		t.Errorf("Find() without sources = %+v, want a guess", got)
