@@ -4,7 +4,6 @@ package kubernetes
 
 import (
 	"encoding/json"
-	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -24,7 +23,7 @@ func (ns *namespace) awaitFailure(t *testing.T, pod string) {
 
 	eventually(t, pod+" has failed", func() error {
 		if status := ns.kubectl("get", "pod", pod, "--output=jsonpath="+exitCodes); status.stdout == "" {
-			return fmt.Errorf("%s", status)
+			return status.unexpected()
 		}
 		return nil
 	})
@@ -37,10 +36,10 @@ func (ns *namespace) checkFirstFinding(t *testing.T, pattern string) {
 	doctor := kraftctl("doctor", ns.address(), allowHelpers)
 	t.Logf("doctor took %s\n%s", time.Since(started).Round(time.Second/10), doctor)
 
-	first, _, _ := strings.Cut(doctor.stdout, "\n\n")
-	if doctor.code != 1 {
-		t.Errorf("doctor exited with code %d, want 1", doctor.code)
+	if doctor.code != exitFindings {
+		t.Errorf("doctor exited with code %d, want %d", doctor.code, exitFindings)
 	}
+	first, _, _ := strings.Cut(doctor.stdout, "\n\n") // a blank line ends each finding
 	if !regexp.MustCompile(pattern).MatchString(first) {
 		t.Errorf("doctor's first finding is\n%s\nwant a match for %q", first, pattern)
 	}
@@ -109,7 +108,7 @@ func TestDoctorOnMissingObjects(t *testing.T) {
 	eventually(t, "the mount has failed", func() error {
 		events := ns.kubectl("get", "events", "--field-selector=reason=FailedMount,involvedObject.name=kafka-0")
 		if events.stdout == "" {
-			return fmt.Errorf("%s", events)
+			return events.unexpected()
 		}
 		return nil
 	})
@@ -129,66 +128,83 @@ func TestDoctorOnRunningCluster(t *testing.T) {
 	ns.writeRecords(t, 100)
 	ns.awaitReplicated(t)
 
-	// The pods have kraftctl for their readiness probe, so allowHelpers is not needed.
-	t.Run("healthy", func(t *testing.T) {
-		t.Log(kraftctl("doctor", ns.address()).mustSucceed(t))
-		kraftctl("inspect", "compare", ns.address()).mustSucceed(t)
-		kraftctl("inspect", "verify", ns.address()).mustSucceed(t)
-	})
+	t.Run("healthy", func(t *testing.T) { testHealthyCluster(t, ns) })
+	t.Run("Strimzi labels", func(t *testing.T) { testStrimziLabels(t, ns) })
+	t.Run("wrong cluster ID", func(t *testing.T) { testWrongClusterID(t, ns) })
+	t.Run("image that cannot be pulled", func(t *testing.T) { testUnpullableImage(t, ns) })
+	t.Run("minimal Role", func(t *testing.T) { testMinimalRole(t, ns) })
+}
 
-	t.Run("Strimzi labels", func(t *testing.T) {
-		labels := []string{"label", "pods", "--selector=app=kafka"}
-		ns.kubectl(append(labels, "strimzi.io/cluster=events", "strimzi.io/name=events-kafka")...).mustSucceed(t)
-		defer ns.kubectl(append(labels, "strimzi.io/cluster-", "strimzi.io/name-")...)
+// testHealthyCluster checks that the commands that read the volumes find no problems. The
+// pods have kraftctl for their readiness probe, so allowHelpers is not needed.
+func testHealthyCluster(t *testing.T, ns *namespace) {
+	t.Log(kraftctl("doctor", ns.address()).mustSucceed(t))
+	kraftctl("inspect", "compare", ns.address()).mustSucceed(t)
+	kraftctl("inspect", "verify", ns.address()).mustSucceed(t)
+}
 
-		compared := kraftctl("inspect", "compare", "k8s://"+ns.name+"/events").mustSucceed(t)
-		if !strings.Contains(compared, "voters [0,1,2]") {
-			t.Errorf("inspect compare printed\n%s\nwant three voters", compared)
+// testStrimziLabels checks that pods with the labels of a Strimzi cluster are found under the
+// name of that cluster.
+func testStrimziLabels(t *testing.T, ns *namespace) {
+	labelPods := []string{"label", "pods", "--selector=app=kafka"}
+	ns.kubectl(append(labelPods, "strimzi.io/cluster=events", "strimzi.io/name=events-kafka")...).mustSucceed(t)
+	// A name that ends in "-" removes the label.
+	defer ns.kubectl(append(labelPods, "strimzi.io/cluster-", "strimzi.io/name-")...)
+
+	compared := kraftctl("inspect", "compare", "k8s://"+ns.name+"/events").mustSucceed(t)
+	if !strings.Contains(compared, "voters [0,1,2]") {
+		t.Errorf("inspect compare printed\n%s\nwant three voters", compared)
+	}
+}
+
+// testWrongClusterID changes the cluster ID on the volume of kafka-2, and checks that doctor
+// reports that ID. Pod kafka-2 is left unable to start.
+func testWrongClusterID(t *testing.T, ns *namespace) {
+	const wrongID = "b3Nlcy1zdGFnaW5nLTAwMQ"
+	ns.kubectl("exec", "kafka-2", "--container=kafka", "--", "sed", "-i",
+		"s/^cluster.id=.*/cluster.id="+wrongID+"/", "/var/lib/kafka/data/kafka-logs/meta.properties",
+	).mustSucceed(t)
+	ns.kubectl("delete", "pod", "kafka-2").mustSucceed(t)
+	ns.awaitFailure(t, "kafka-2")
+	ns.checkFirstFinding(t, `(?s): error: .*`+wrongID)
+}
+
+// testUnpullableImage removes pod kafka-2, so that reading its claim takes a temporary pod.
+// It checks the error for a temporary pod whose image does not exist.
+func testUnpullableImage(t *testing.T, ns *namespace) {
+	ns.kubectl("scale", "statefulset/kafka", "--replicas=2").mustSucceed(t)
+	ns.awaitDeletion(t, "kafka-2")
+
+	got := kraftctl("inspect", "ls", "k8s://"+ns.name+"/kafka-2", allowHelpers,
+		"--image=registry.invalid/kraftctl:0")
+	if got.code == 0 {
+		t.Errorf("%s\nwant a failure", got)
+	}
+	for _, want := range []string{"cannot pull image", "--image"} {
+		if !strings.Contains(got.stderr, want) {
+			t.Errorf("%s\nwant an error that contains %q", got, want)
 		}
-	})
+	}
+	ns.awaitNoTemporaryPods(t)
+}
 
-	t.Run("wrong cluster ID", func(t *testing.T) {
-		ns.kubectl("exec", "kafka-2", "--container=kafka", "--", "sed", "-i",
-			"s/^cluster.id=.*/cluster.id=b3Nlcy1zdGFnaW5nLTAwMQ/", "/var/lib/kafka/data/kafka-logs/meta.properties",
-		).mustSucceed(t)
-		ns.kubectl("delete", "pod", "kafka-2").mustSucceed(t)
-		ns.awaitFailure(t, "kafka-2")
-		ns.checkFirstFinding(t, `(?s): error: .*b3Nlcy1zdGFnaW5nLTAwMQ`)
-	})
+// testMinimalRole checks that a user without permissions is told what is missing, and that
+// deploy/kubernetes/role.yaml grants enough.
+func testMinimalRole(t *testing.T, ns *namespace) {
+	asUser := "--kubeconfig=" + ns.impersonate(t, "operator")
+	got := kraftctl("doctor", ns.address(), asUser)
+	if !strings.Contains(got.stderr, "permission to get statefulsets") {
+		t.Errorf("%s\nwant an error that names the permission", got)
+	}
 
-	t.Run("image that cannot be pulled", func(t *testing.T) {
-		ns.kubectl("scale", "statefulset/kafka", "--replicas=2").mustSucceed(t)
-		ns.kubectl("wait", "pod/kafka-2", "--for=delete", "--timeout="+waitTimeout.String()).mustSucceed(t)
-
-		got := kraftctl("inspect", "ls", "k8s://"+ns.name+"/kafka-2", allowHelpers,
-			"--image=registry.invalid/kraftctl:0")
-		if got.code == 0 {
-			t.Errorf("%s\nwant a failure", got)
-		}
-		for _, want := range []string{"cannot pull image", "--image"} {
-			if !strings.Contains(got.stderr, want) {
-				t.Errorf("%s\nwant an error that contains %q", got, want)
-			}
-		}
-		ns.awaitNoTemporaryPods(t)
-	})
-
-	t.Run("minimal Role", func(t *testing.T) {
-		asUser := "--kubeconfig=" + ns.impersonate(t, "operator")
-		got := kraftctl("doctor", ns.address(), asUser)
-		if !strings.Contains(got.stderr, "permission to get statefulsets") {
-			t.Errorf("%s\nwant an error that names the permission", got)
-		}
-
-		ns.kubectl("apply", "--filename="+filepath.Join(ns.dir, "deploy/kubernetes/role.yaml")).mustSucceed(t)
-		ns.kubectl("create", "rolebinding", "operator", "--role=kraftctl", "--user=operator").mustSucceed(t)
-		kraftctl("inspect", "ls", "k8s://"+ns.name+"/kafka-2", asUser, allowHelpers).mustSucceed(t)
-		got = kraftctl("doctor", ns.address(), asUser)
-		if strings.Contains(got.stdout+got.stderr, "denied the permission") {
-			t.Errorf("%s\nwant no missing permission", got)
-		}
-		ns.awaitNoTemporaryPods(t)
-	})
+	ns.kubectl("apply", "--filename="+filepath.Join(ns.dir, "deploy/kubernetes/role.yaml")).mustSucceed(t)
+	ns.kubectl("create", "rolebinding", "operator", "--role=kraftctl", "--user=operator").mustSucceed(t)
+	kraftctl("inspect", "ls", "k8s://"+ns.name+"/kafka-2", asUser, allowHelpers).mustSucceed(t)
+	got = kraftctl("doctor", ns.address(), asUser)
+	if strings.Contains(got.stdout+got.stderr, "denied the permission") {
+		t.Errorf("%s\nwant no missing permission", got)
+	}
+	ns.awaitNoTemporaryPods(t)
 }
 
 // awaitNoTemporaryPods waits until all pods that kraftctl has created are deleted.
@@ -197,7 +213,7 @@ func (ns *namespace) awaitNoTemporaryPods(t *testing.T) {
 	eventually(t, "kraftctl's pods are gone", func() error {
 		pods := ns.kubectl("get", "pods", "--selector=app.kubernetes.io/managed-by=kraftctl", "--output=name")
 		if pods.code != 0 || pods.stdout != "" {
-			return fmt.Errorf("%s", pods)
+			return pods.unexpected()
 		}
 		return nil
 	})

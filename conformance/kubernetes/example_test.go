@@ -41,7 +41,7 @@ func TestExample(t *testing.T) {
 			ns.awaitReplicated(t)
 			step.run(t, ns)
 
-			ns.awaitReady(t, 3)
+			ns.awaitReady(t, exampleReplicas)
 			if got := ns.awaitVoters(t, 0, 1, 2).ClusterID; got != clusterID {
 				t.Fatalf("the cluster ID changed from %s to %s", clusterID, got)
 			}
@@ -54,21 +54,21 @@ func TestExample(t *testing.T) {
 	}
 }
 
-// applyAgain checks that repeating the documented commands changes neither the deadline
-// nor the pods.
+// applyAgain checks that repeating the documented commands changes neither the pods nor the
+// deadline until which an empty node may bootstrap a cluster. It then expires that deadline.
 func applyAgain(t *testing.T, ns *namespace) {
-	state := func() string {
+	deadlineAndGeneration := func() string {
 		return ns.kubectl("get", "configmap/kafka-first-deployment", "statefulset/kafka",
 			"--output=jsonpath={.items[0].data.until} {.items[1].metadata.generation}").mustSucceed(t)
 	}
-	before := state()
+	before := deadlineAndGeneration()
 
 	again := ns.shell(documentedCommands(t, setDeadlineBlock))
 	if !strings.Contains(again.stderr, "exists") {
 		t.Errorf("setting the deadline again must fail because the ConfigMap exists:\n%s", again)
 	}
 	ns.apply(t)
-	if after := state(); after != before {
+	if after := deadlineAndGeneration(); after != before {
 		t.Errorf("the deadline and the generation changed from %q to %q", before, after)
 	}
 
@@ -109,12 +109,18 @@ spec:
 func backUpWhilePodIsDown(t *testing.T, ns *namespace) {
 	// Keep kafka-0, the first address in the CronJob, from being recreated.
 	ns.kubectl("patch", "statefulset/kafka", `--patch={"spec":{"replicas":2,"ordinals":{"start":1}}}`).mustSucceed(t)
-	ns.kubectl("wait", "pod/kafka-0", "--for=delete", "--timeout="+waitTimeout.String()).mustSucceed(t)
+	ns.awaitDeletion(t, "kafka-0")
 
 	ns.runDocumented(t, applyCronJobBlock)
 	t.Log(ns.runDocumented(t, runBackupBlock))
 	ns.kubectl("patch", "statefulset/kafka", `--patch={"spec":{"replicas":3,"ordinals":null}}`).mustSucceed(t)
+	ns.checkBackup(t)
+}
 
+// checkBackup runs verifierPod, and ends the test unless the backup is valid and contains the
+// topic "records".
+func (ns *namespace) checkBackup(t *testing.T) {
+	t.Helper()
 	ns.create(t, fmt.Sprintf(verifierPod, kraftctlImage))
 	var phase string
 	eventually(t, "the verifier has exited", func() error {
@@ -146,7 +152,7 @@ func deleteAllPods(t *testing.T, ns *namespace) {
 func replaceVolume(t *testing.T, ns *namespace) {
 	before := ns.awaitVoters(t, 0, 1, 2).directoryOf(0)
 	ns.runDocumented(t, replaceVolumeBlock)
-	ns.awaitReady(t, 3)
+	ns.awaitReady(t, exampleReplicas)
 	if after := ns.awaitVoters(t, 0, 1, 2).directoryOf(0); after == before {
 		t.Errorf("voter 0 still has the directory ID %q", before)
 	}
@@ -155,7 +161,7 @@ func replaceVolume(t *testing.T, ns *namespace) {
 // scaleUpAndDown adds node 3, checks that it becomes a voter, and removes it again.
 func scaleUpAndDown(t *testing.T, ns *namespace) {
 	ns.runDocumented(t, addNodeBlock)
-	ns.awaitReady(t, 4)
+	ns.awaitReady(t, exampleReplicas+1)
 	ns.awaitVoters(t, 0, 1, 2, 3)
 	ns.checkRecords(t)
 	ns.runDocumented(t, removeNodeBlock)
@@ -171,7 +177,7 @@ func changeTemplate(t *testing.T, ns *namespace) {
 
 	ns.whileProducing(t, func() {
 		ns.apply(t, edit{from: "-Xmx1g", to: "-Xmx900m"})
-		ns.awaitReady(t, 3)
+		ns.awaitReady(t, exampleReplicas)
 	})
 	for _, id := range podIDs() {
 		if slices.Contains(before, id) {
@@ -184,35 +190,39 @@ func changeTemplate(t *testing.T, ns *namespace) {
 // a node.
 func TestEnsureExplainsItself(t *testing.T) {
 	skipIfShort(t)
-	singleNode := edit{from: "replicas: 3", to: "replicas: 1"}
-	awaitDescription := func(t *testing.T, ns *namespace, want ...string) {
-		t.Helper()
-		eventually(t, "the description has the reason", func() error {
-			description := ns.runDocumented(t, describePodBlock)
-			for _, text := range want {
-				if !strings.Contains(description, text) {
-					return fmt.Errorf("%q is missing from:\n%s", text, description)
-				}
-			}
-			return nil
-		})
-	}
 
+	// A node that belongs to another cluster must never start.
 	t.Run("refusal", func(t *testing.T) {
 		ns := deployExample(t, singleNode)
 		ns.awaitReady(t, 1)
 
-		ns.apply(t, singleNode, edit{from: "--cluster-id=auto", to: "--cluster-id=4L6g3nShT-eMCtK--X86sw"})
-		awaitDescription(t, ns, "Exit Code:    3", "do not start node 0")
+		ns.apply(t, singleNode, otherClusterID)
+		ns.awaitDescription(t, "Exit Code:    3", "do not start node 0")
 	})
 
+	// After the deadline, an empty node must wait for a cluster instead of bootstrapping one.
 	t.Run("wait", func(t *testing.T) {
 		ns := newNamespace(t)
 		ns.runDocumented(t, setDeadlineBlock)
 		ns.expireDeadline(t)
 
 		ns.apply(t, singleNode, edit{from: "--wait=2m", to: "--wait=5s"})
-		awaitDescription(t, ns, "Exit Code:    1", "waiting up to 5s")
+		ns.awaitDescription(t, "Exit Code:    1", "waiting up to 5s")
+	})
+}
+
+// awaitDescription waits until the output of the documented "kubectl describe" command
+// contains all of the wanted texts.
+func (ns *namespace) awaitDescription(t *testing.T, want ...string) {
+	t.Helper()
+	eventually(t, "the description has the reason", func() error {
+		description := ns.runDocumented(t, describePodBlock)
+		for _, text := range want {
+			if !strings.Contains(description, text) {
+				return fmt.Errorf("%q is missing from:\n%s", text, description)
+			}
+		}
+		return nil
 	})
 }
 
@@ -250,7 +260,7 @@ func (ns *namespace) awaitVoters(t *testing.T, want ...int) quorumStatus {
 	eventually(t, fmt.Sprintf("the voters are %v", want), func() error {
 		printed := ns.kraftctlIn("kafka-1", "quorum", "status", "kafka://localhost:9093", "--output=json")
 		if err := json.Unmarshal([]byte(printed.stdout), &status); err != nil {
-			return fmt.Errorf("%s", printed)
+			return printed.unexpected()
 		}
 
 		var got []int
@@ -259,7 +269,7 @@ func (ns *namespace) awaitVoters(t *testing.T, want ...int) quorumStatus {
 		}
 		slices.Sort(got)
 		if !slices.Equal(got, want) || status.ClusterID == "" {
-			return fmt.Errorf("%s", printed)
+			return printed.unexpected()
 		}
 		return nil
 	})

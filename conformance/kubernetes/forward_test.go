@@ -5,7 +5,6 @@ package kubernetes
 import (
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -38,7 +37,7 @@ func testForwardedQueries(t *testing.T, ns *namespace) {
 			want: "broker ready: node 2",
 		},
 		{
-			args: []string{"ready", ns.address() + "-1", "--wait=1m"},
+			args: []string{"ready", ns.address() + "-1", "--wait=1m"}, // only pod kafka-1
 			want: "controller ready: node 1",
 		},
 		{
@@ -63,8 +62,10 @@ func testForwardedQueries(t *testing.T, ns *namespace) {
 		},
 	}
 	for _, test := range tests {
-		if got := kraftctl(test.args...); got.code != 0 || !strings.Contains(got.stdout, test.want) {
-			t.Errorf("%s\nwant exit code 0 and %q", got, test.want)
+		got := kraftctl(test.args...)
+		got.checkCode(t, 0)
+		if !strings.Contains(got.stdout, test.want) {
+			t.Errorf("%s\nwant output that contains %q", got, test.want)
 		}
 	}
 }
@@ -76,43 +77,48 @@ func testDeniedPortForward(t *testing.T, ns *namespace) {
 		"--resource=statefulsets,pods,configmaps,persistentvolumeclaims").mustSucceed(t)
 	ns.kubectl("create", "rolebinding", "reader", "--role=reader", "--user=reader").mustSucceed(t)
 
+	// Copy the current kubeconfig, and make its user impersonate the reader.
 	kubeconfig := filepath.Join(t.TempDir(), "kubeconfig")
 	ns.shell(fmt.Sprintf(`kubectl config view --minify --flatten >%[1]q
 		user=$(kubectl --kubeconfig %[1]q config view --output 'jsonpath={.users[0].name}')
 		kubectl --kubeconfig %[1]q config set "users.$user.act-as" reader`, kubeconfig)).mustSucceed(t)
 
 	got := kraftctl("quorum", "status", ns.address(), "--kubeconfig", kubeconfig)
-	if got.code != 2 || !strings.Contains(got.stderr, "pods/portforward") {
-		t.Errorf("%s\nwant exit code 2 and the name of the permission", got)
+	got.checkCode(t, exitUsage)
+	if want := "pods/portforward"; !strings.Contains(got.stderr, want) {
+		t.Errorf("%s\nwant an error that names the permission %s", got, want)
 	}
 }
 
 // testLeaveAfterScaleDown leaves node 3 behind as a stopped voter. It checks that restart and
 // doctor both suggest "quorum leave", and that the suggested command works.
 func testLeaveAfterScaleDown(t *testing.T, ns *namespace) {
-	for _, replicas := range []int{4, 3} {
+	for _, replicas := range []int{exampleReplicas + 1, exampleReplicas} {
 		ns.kubectl("scale", "statefulset/kafka", fmt.Sprintf("--replicas=%d", replicas)).mustSucceed(t)
 		ns.awaitReady(t, replicas)
 	}
 
-	leave := regexp.MustCompile(`kraftctl (quorum leave ` + ns.address() + ` --node 3)\n`)
-	awaitLeaveArgs := func(args ...string) []string {
-		var match []string
-		eventually(t, args[0]+" names 'quorum leave'", func() error {
-			got := kraftctl(args...)
-			match = leave.FindStringSubmatch(got.stdout + got.stderr)
-			if match == nil || got.code != 1 {
-				return fmt.Errorf("%s", got)
-			}
-			return nil
-		})
-		return strings.Fields(match[1])
-	}
-	awaitLeaveArgs("restart", "--next", ns.address())
-	leaveArgs := awaitLeaveArgs("doctor", ns.address())
+	ns.awaitLeaveSuggestion(t, "restart", "--next", ns.address())
+	leaveArgs := ns.awaitLeaveSuggestion(t, "doctor", ns.address())
 
 	kraftctl(leaveArgs...).mustSucceed(t)
 	kraftctl("quorum", "status", ns.address()).mustSucceed(t)
+}
+
+// awaitLeaveSuggestion repeats a kraftctl command until it reports a problem and suggests
+// removing node 3 from the quorum. It returns the arguments of the suggested command.
+func (ns *namespace) awaitLeaveSuggestion(t *testing.T, args ...string) []string {
+	t.Helper()
+	leave := "quorum leave " + ns.address() + " --node 3"
+	eventually(t, args[0]+" names 'quorum leave'", func() error {
+		got := kraftctl(args...)
+		suggestsLeave := strings.Contains(got.stdout+got.stderr, "kraftctl "+leave+"\n")
+		if !suggestsLeave || got.code != exitFindings {
+			return got.unexpected()
+		}
+		return nil
+	})
+	return strings.Fields(leave)
 }
 
 // testForwardedRollingRestart checks that "restart --next" names each node exactly once. It
@@ -125,7 +131,7 @@ func testForwardedRollingRestart(t *testing.T, ns *namespace) {
 		next := kraftctl("restart", "--next", ns.address(), "--from", started, "--wait=4m")
 		node := strings.TrimSpace(next.mustSucceed(t))
 		if node == "" {
-			break
+			break // all nodes have been restarted
 		}
 		if slices.Contains(restarted, node) {
 			t.Fatalf("%s\nnodes %v have already been restarted", next, restarted)

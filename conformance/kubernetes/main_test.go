@@ -5,6 +5,7 @@ package kubernetes
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -39,8 +40,8 @@ func TestMain(m *testing.M) {
 func runTests(m *testing.M) error {
 	// Never use the cluster in KUBECONFIG by accident.
 	if kraftctlImage == "" {
-		return fmt.Errorf("run 'make conformance-kubernetes', or set %s to use the cluster in KUBECONFIG",
-			"KRAFTCTL_KUBERNETES_IMAGE")
+		return errors.New("run 'make conformance-kubernetes', " +
+			"or set KRAFTCTL_KUBERNETES_IMAGE to use the cluster in KUBECONFIG")
 	}
 
 	dir, err := os.MkdirTemp("", "kraftctl-kubernetes-")
@@ -93,6 +94,12 @@ func skipIfShort(t *testing.T) {
 	}
 }
 
+// These are exit codes of kraftctl.
+const (
+	exitFindings = 1 // the command ran, and found a problem
+	exitUsage    = 2 // for example, a permission is missing
+)
+
 // result describes a command that has exited.
 type result struct {
 	command        string
@@ -107,9 +114,22 @@ func (r result) String() string {
 // err returns an error with the command and its output, or nil if the command succeeded.
 func (r result) err() error {
 	if r.code != 0 {
-		return fmt.Errorf("%s", r)
+		return r.unexpected()
 	}
 	return nil
+}
+
+// unexpected returns an error with the command and its output, whatever its exit code.
+func (r result) unexpected() error {
+	return errors.New(r.String())
+}
+
+// checkCode fails the test unless the command exited with the wanted code.
+func (r result) checkCode(t *testing.T, want int) {
+	t.Helper()
+	if r.code != want {
+		t.Errorf("%s\nwant exit code %d", r, want)
+	}
 }
 
 // mustSucceed ends the test if the command failed, and otherwise returns its standard output.
@@ -131,7 +151,9 @@ func run(cmd *exec.Cmd) result {
 	if err := cmd.Start(); err != nil {
 		return result{command: cmd.String(), code: -1, stderr: err.Error()}
 	}
-	timer := time.AfterFunc(waitTimeout, func() { _ = cmd.Process.Kill() })
+	timer := time.AfterFunc(waitTimeout, func() {
+		_ = cmd.Process.Kill() // fails only if the command has just exited
+	})
 	defer timer.Stop()
 	_ = cmd.Wait() // the exit code describes a failure
 

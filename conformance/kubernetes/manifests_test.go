@@ -69,28 +69,18 @@ func builtInObjects(t *testing.T, manifest []byte) string {
 // reaches a node.
 func TestRole(t *testing.T) {
 	skipIfShort(t)
-	singleNode := edit{from: "replicas: 3", to: "replicas: 1"}
 	ns := deployExample(t, singleNode)
 	ns.awaitReady(t, 1)
-
-	ns.create(t, readFile(t, repositoryRoot+"/deploy/kubernetes/role.yaml"))
-	kubeconfig := filepath.Join(ns.dir, "kubeconfig")
-	ns.shell(`
-		kubectl -n "$NAMESPACE" create serviceaccount operator
-		kubectl -n "$NAMESPACE" create rolebinding kraftctl --role=kraftctl --serviceaccount="$NAMESPACE:operator"
-		token=$(kubectl -n "$NAMESPACE" create token operator)
-		kubectl config view --minify --flatten >kubeconfig
-		kubectl --kubeconfig=kubeconfig config set-credentials role-test --token="$token"
-		kubectl --kubeconfig=kubeconfig config set-context --current --user=role-test
-	`).mustSucceed(t)
+	kubeconfig := ns.createRoleKubeconfig(t)
 
 	// checkUses runs a command as the service account. It must succeed, and its standard error
 	// must mention the access method.
 	checkUses := func(method string, args ...string) {
 		t.Helper()
 		got := kraftctl(append(args, ns.address(), "--kubeconfig", kubeconfig)...)
-		if got.code != 0 || !strings.Contains(got.stderr, method) {
-			t.Errorf("want a successful command that uses %q:\n%s", method, got)
+		got.checkCode(t, 0)
+		if !strings.Contains(got.stderr, method) {
+			t.Errorf("%s\nwant standard error to mention %q", got, method)
 		}
 	}
 	checkUses("port-forward", "quorum", "status", "--verbose")
@@ -98,7 +88,7 @@ func TestRole(t *testing.T) {
 
 	// With the wrong cluster ID, ensure (the second init container) refuses to start the node
 	// and exits with code 3. No container is then running.
-	ns.apply(t, singleNode, edit{from: "--cluster-id=auto", to: "--cluster-id=4L6g3nShT-eMCtK--X86sw"})
+	ns.apply(t, singleNode, otherClusterID)
 	eventually(t, "ensure has failed", func() error {
 		return ns.kubectl("wait", "pod/kafka-0", "--timeout=10s",
 			"--for=jsonpath={.status.initContainerStatuses[1].lastState.terminated.exitCode}=3").err()
@@ -107,6 +97,22 @@ func TestRole(t *testing.T) {
 
 	// Without a pod, only the claim remains.
 	ns.kubectl("scale", "statefulset/kafka", "--replicas=0").mustSucceed(t)
-	ns.kubectl("wait", "pod/kafka-0", "--for=delete", "--timeout="+waitTimeout.String()).mustSucceed(t)
+	ns.awaitDeletion(t, "kafka-0")
 	checkUses("temporary pod", "inspect", "verify", allowHelpers)
+}
+
+// createRoleKubeconfig creates a service account that has only the permissions in
+// deploy/kubernetes/role.yaml, and returns the path of a kubeconfig for that account.
+func (ns *namespace) createRoleKubeconfig(t *testing.T) string {
+	t.Helper()
+	ns.create(t, readFile(t, repositoryRoot+"/deploy/kubernetes/role.yaml"))
+	ns.shell(`
+		kubectl -n "$NAMESPACE" create serviceaccount operator
+		kubectl -n "$NAMESPACE" create rolebinding kraftctl --role=kraftctl --serviceaccount="$NAMESPACE:operator"
+		token=$(kubectl -n "$NAMESPACE" create token operator)
+		kubectl config view --minify --flatten >kubeconfig
+		kubectl --kubeconfig=kubeconfig config set-credentials role-test --token="$token"
+		kubectl --kubeconfig=kubeconfig config set-context --current --user=role-test
+	`).mustSucceed(t)
+	return filepath.Join(ns.dir, "kubeconfig")
 }

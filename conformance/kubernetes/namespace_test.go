@@ -24,6 +24,18 @@ type namespace struct {
 // edit replaces every occurrence of a text in deploy/kubernetes/kafka.yaml.
 type edit struct{ from, to string }
 
+// These edits are used by several tests.
+var (
+	// singleNode reduces the cluster to one node.
+	singleNode = edit{from: "replicas: 3", to: "replicas: 1"}
+
+	// otherClusterID makes "kraftctl ensure" refuse to start a node that is already formatted.
+	otherClusterID = edit{from: "--cluster-id=auto", to: "--cluster-id=4L6g3nShT-eMCtK--X86sw"}
+)
+
+// exampleReplicas is the number of nodes in the unedited deploy/kubernetes/kafka.yaml.
+const exampleReplicas = 3
+
 // guideBlock identifies a block of shell commands in docs/guides/deploy.md.
 type guideBlock struct {
 	heading string
@@ -81,7 +93,7 @@ func startExample(t *testing.T, edits ...edit) *namespace {
 	t.Helper()
 	ns := deployExample(t, edits...)
 	ns.runDocumented(t, awaitRolloutBlock)
-	ns.awaitReady(t, 3)
+	ns.awaitReady(t, exampleReplicas)
 	return ns
 }
 
@@ -148,9 +160,7 @@ func (ns *namespace) runDocumented(t *testing.T, block guideBlock) string {
 // documentedCommands returns the shell commands in a block of docs/guides/deploy.md.
 func documentedCommands(t *testing.T, block guideBlock) string {
 	t.Helper()
-	page := readFile(t, repositoryRoot+"/docs/guides/deploy.md")
-	_, afterHeading, _ := strings.Cut(page, "# "+block.heading+"\n")
-	section, _, _ := strings.Cut(afterHeading, "\n#")
+	section := readSection(t, "docs/guides/deploy.md", "# "+block.heading)
 
 	// The first part is the text before block 1.
 	parts := strings.Split(section, "```sh\n")
@@ -175,10 +185,16 @@ func (ns *namespace) awaitReady(t *testing.T, replicas int) {
 		const states = `{range .items[*]}{.status.containerStatuses[0].ready}{.metadata.deletionTimestamp} {end}`
 		pods := ns.kubectl("get", "pods", "--selector=app=kafka", "--output=jsonpath="+states)
 		if pods.stdout != strings.Repeat("true ", replicas) {
-			return fmt.Errorf("%s", pods)
+			return pods.unexpected()
 		}
 		return nil
 	})
+}
+
+// awaitDeletion waits until a pod no longer exists.
+func (ns *namespace) awaitDeletion(t *testing.T, pod string) {
+	t.Helper()
+	ns.kubectl("wait", "pod/"+pod, "--for=delete", "--timeout="+waitTimeout.String()).mustSucceed(t)
 }
 
 // logPods logs what is needed to understand a failed test.
@@ -188,6 +204,16 @@ func (ns *namespace) logPods(t *testing.T) {
 	for pod := range strings.FieldsSeq(ns.kubectl("get", "pods", "--output=name").stdout) {
 		t.Log(ns.kubectl("logs", pod, "--all-containers", "--ignore-errors", "--tail=20"))
 	}
+}
+
+// readSection returns the text of a Markdown page from the line that ends with heading to the
+// next heading, or "" if there is no such line. page is relative to the repository's root.
+func readSection(t *testing.T, page, heading string) string {
+	t.Helper()
+	text := readFile(t, filepath.Join(repositoryRoot, page))
+	_, afterHeading, _ := strings.Cut(text, heading+"\n")
+	section, _, _ := strings.Cut(afterHeading, "\n#")
+	return section
 }
 
 func readFile(t *testing.T, path string) string {

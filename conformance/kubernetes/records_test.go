@@ -114,18 +114,19 @@ func (ns *namespace) whileProducing(t *testing.T, action func()) {
 		t.Fatal(err)
 	}
 	defer func() {
-		_ = producer.Process.Kill() // it has already exited unless the test failed
+		// The producer has already finished unless the test failed, so the errors do not matter.
+		_ = producer.Process.Kill()
 		_ = producer.Wait()
 	}()
 
 	output := bufio.NewReader(stdout)
 	if line, err := output.ReadString('\n'); line != "started\n" {
-		t.Fatalf("the producer did not start: %q, %v", line, err)
+		t.Fatalf("the producer printed %q (error %v), want \"started\"", line, err)
 	}
 	action()
 
-	// The producer stops when its standard input is closed.
-	// If either call fails, the check of the output below reports it.
+	// When its standard input is closed, the producer prints the number of records and exits.
+	// If closing or reading fails, that number is missing, which is reported below.
 	_ = stdin.Close()
 	lastLine, _ := io.ReadAll(output)
 	written, err := strconv.Atoi(strings.TrimSpace(string(lastLine)))

@@ -16,6 +16,9 @@ var (
 	scaleCommand  = regexp.MustCompile(`kubectl .* scale .*`)
 )
 
+// shellBlock captures the first line of a block of shell commands in Markdown.
+var shellBlock = regexp.MustCompile("```sh\n *(.*)\n")
+
 // runbook has the command lines for the steps of a recovery.
 type runbook struct {
 	stop    string // scales the StatefulSet to zero
@@ -28,13 +31,11 @@ type runbook struct {
 // for this namespace.
 func (ns *namespace) runbookCommands(t *testing.T) runbook {
 	t.Helper()
-	page := readFile(t, repositoryRoot+"/docs/runbooks/recovery.md")
-	_, afterHeading, _ := strings.Cut(page, "## Recover on Kubernetes\n")
-	section, _, _ := strings.Cut(afterHeading, "\n#")
+	section := readSection(t, "docs/runbooks/recovery.md", "## Recover on Kubernetes")
 
 	// Each block has one command, which uses the namespace "prod".
 	var commands []string
-	for _, match := range regexp.MustCompile("```sh\n *(.*)\n").FindAllStringSubmatch(section, -1) {
+	for _, match := range shellBlock.FindAllStringSubmatch(section, -1) {
 		commands = append(commands, strings.ReplaceAll(match[1], "prod", ns.name))
 	}
 	if len(commands) != 4 {
@@ -43,7 +44,8 @@ func (ns *namespace) runbookCommands(t *testing.T) runbook {
 	return runbook{stop: commands[0], plan: commands[1], start: commands[2], cleanUp: commands[3]}
 }
 
-// paste runs a command line in which kraftctl is the binary under test.
+// paste runs a command line as if the user had pasted it into a shell. A shell function makes
+// the word kraftctl run the binary under test.
 func (ns *namespace) paste(t *testing.T, line string) result {
 	t.Helper()
 	binary, err := filepath.Abs(kraftctlBinary)
@@ -64,6 +66,7 @@ func TestRecoverFromTwoLostVolumes(t *testing.T) {
 	ns.kubectl("delete", "pvc", "data-kafka-1", "data-kafka-2", "--wait=false").mustSucceed(t)
 	ns.kubectl("delete", "pods", "kafka-1", "kafka-2", "--now").mustSucceed(t)
 	if !testing.Short() {
+		// Once the remaining node has lost its quorum, doctor must suggest the recovery.
 		ns.kubectl("wait", "pod/kafka-0", "--for=condition=Ready=false",
 			"--timeout="+waitTimeout.String()).mustSucceed(t)
 		ns.checkFirstFinding(t, `kraftctl recover `+ns.address()+` --dead 1,2`)
@@ -79,13 +82,16 @@ func TestRecoverFromTwoLostVolumes(t *testing.T) {
 	plan := ns.paste(t, commands.plan+" "+allowHelpers)
 	t.Log(plan)
 	apply := applyCommand.FindString(plan.stdout)
-	if apply == "" || strings.Contains(apply, "--accept-data-loss") {
+	if apply == "" {
+		t.Fatal("the plan has no --apply command")
+	}
+	if strings.Contains(apply, "--accept-data-loss") {
 		t.Fatalf("the plan's --apply command is %q, want one without data loss", apply)
 	}
 	ns.paste(t, apply).mustSucceed(t)
 	ns.paste(t, commands.start).mustSucceed(t)
 
-	ns.awaitReady(t, 3)
+	ns.awaitReady(t, exampleReplicas)
 	ns.awaitReplicated(t)
 	ns.checkRecords(t)
 	ns.writeRecords(t, 100)
@@ -101,12 +107,12 @@ func TestRecoverFromTwoLostVolumes(t *testing.T) {
 func checkStartsAfterRecovery(t *testing.T, ns *namespace, cleanUp string) {
 	// The plan stays on the volumes, and must not get in the way of later starts.
 	ns.kubectl("delete", "pods", "--selector=app=kafka").mustSucceed(t)
-	ns.awaitReady(t, 3)
+	ns.awaitReady(t, exampleReplicas)
 	ns.awaitReplicated(t)
 	ns.checkRecords(t)
 
-	// Node 0 supplied the recovered log. The plan must not block it after it has lost its
-	// log directory either.
+	// Node 0 supplied the recovered log. Even if that node loses its log directory, the old
+	// plan must not keep it from starting.
 	ns.kubectl("exec", "kafka-0", "--container=kafka", "--",
 		"mv", "/var/lib/kafka/data/kafka-logs", "/var/lib/kafka/data/old").mustSucceed(t)
 	ns.kubectl("delete", "pod", "kafka-0", "--now").mustSucceed(t)
@@ -114,14 +120,16 @@ func checkStartsAfterRecovery(t *testing.T, ns *namespace, cleanUp string) {
 	ns.checkRecords(t)
 
 	ns.paste(t, cleanUp).mustSucceed(t)
-	left := ns.kubectl("exec", "kafka-0", "--container=kafka", "--", "ls", "/var/lib/kafka/data")
-	if left.code != 0 || strings.Contains(left.stdout, "recovery-") {
-		t.Errorf("after the cleanup:\n%s\nwant no recovery files", left)
+	listing := ns.kubectl("exec", "kafka-0", "--container=kafka", "--", "ls", "/var/lib/kafka/data")
+	listing.checkCode(t, 0)
+	if strings.Contains(listing.stdout, "recovery-") {
+		t.Errorf("after the cleanup:\n%s\nwant no recovery files", listing)
 	}
 }
 
-// TestRecoverWithoutClaims loses the first voter, which would bootstrap a second cluster if it
-// started without the plan before the deadline for the first deployment.
+// TestRecoverWithoutClaims recovers a cluster after the claims of nodes 0 and 1 were deleted.
+// Until the deadline for the first deployment, an empty node 0 would bootstrap a second
+// cluster. So recover must not offer to apply its plan before that deadline has expired.
 func TestRecoverWithoutClaims(t *testing.T) {
 	skipIfShort(t)
 	ns := startExample(t)
@@ -130,6 +138,7 @@ func TestRecoverWithoutClaims(t *testing.T) {
 
 	commands := ns.runbookCommands(t)
 	ns.paste(t, commands.stop).mustSucceed(t)
+	// The result is ignored, because kubectl wait can fail if the pods are already gone.
 	ns.kubectl("wait", "pods", "--selector=app=kafka", "--for=delete", "--timeout="+waitTimeout.String())
 	ns.kubectl("delete", "pvc", "data-kafka-0", "data-kafka-1").mustSucceed(t)
 
@@ -140,15 +149,19 @@ func TestRecoverWithoutClaims(t *testing.T) {
 
 	plan := kraftctl("recover", ns.address(), "--dead=0,1", allowHelpers)
 	expire := expireCommand.FindString(plan.stdout)
-	if expire == "" || strings.Contains(plan.stdout, "--apply") {
-		t.Fatalf("%s\nwant a command that expires the deadline, and no --apply command", plan)
+	if expire == "" {
+		t.Fatalf("%s\nwant a command that expires the deadline", plan)
+	}
+	if strings.Contains(plan.stdout, "--apply") {
+		t.Fatalf("%s\nwant no --apply command before the deadline has expired", plan)
 	}
 	ns.paste(t, expire).mustSucceed(t)
 
+	// Each step prints the command for the next one.
 	plan = kraftctl("recover", ns.address(), "--dead=0,1", allowHelpers)
 	applied := ns.paste(t, applyCommand.FindString(plan.stdout)).mustSucceed(t)
 	ns.paste(t, scaleCommand.FindString(applied)).mustSucceed(t)
-	ns.awaitReady(t, 3)
+	ns.awaitReady(t, exampleReplicas)
 	ns.awaitVoters(t, 0, 1, 2)
 	ns.checkRecords(t)
 }

@@ -40,7 +40,8 @@ func main() {
 	}
 }
 
-// run runs one of the commands in the package comment.
+// run runs one of the commands in the package comment. Only the tests start this program, so
+// the number of arguments is not checked.
 func run(command string, args []string) error {
 	var numbers []int
 	for _, arg := range args {
@@ -103,29 +104,32 @@ func write(client *kgo.Client, first, count int) error {
 // stream writes records until standard input is closed. It prints "started" after the first
 // acknowledgement, and the number of records at the end.
 func stream(client *kgo.Client, first int) error {
-	const batch = 10
+	const (
+		batchSize     = 10
+		batchInterval = 100 * time.Millisecond
+	)
 
-	closed := make(chan struct{})
+	inputClosed := make(chan struct{})
 	go func() {
 		_, _ = io.Copy(io.Discard, os.Stdin) // an error also means that the input has ended
-		close(closed)
+		close(inputClosed)
 	}()
 
 	written := 0
 	for {
-		if err := write(client, first+written, batch); err != nil {
+		if err := write(client, first+written, batchSize); err != nil {
 			return fmt.Errorf("after %d records: %w", written, err)
 		}
 		if written == 0 {
 			fmt.Println("started")
 		}
-		written += batch
+		written += batchSize
 
 		select {
-		case <-closed:
+		case <-inputClosed:
 			fmt.Println(written)
 			return nil
-		case <-time.After(100 * time.Millisecond):
+		case <-time.After(batchInterval):
 		}
 	}
 }
@@ -136,6 +140,7 @@ func printCount(client *kgo.Client) error {
 	defer cancel()
 
 	ends, err := kadm.NewClient(client).ListEndOffsets(ctx, topic)
+	// The request can fail as a whole or for single partitions.
 	if err := errors.Join(err, ends.Error()); err != nil {
 		return fmt.Errorf("cannot list the end offsets: %w", err)
 	}
@@ -155,7 +160,8 @@ func printCount(client *kgo.Client) error {
 		}
 		fetches.EachRecord(func(record *kgo.Record) {
 			keys[string(record.Key)] = true
-			if record.Offset+1 >= unread[record.Partition] {
+			lastOffset := unread[record.Partition] - 1
+			if record.Offset >= lastOffset {
 				delete(unread, record.Partition)
 			}
 		})
