@@ -58,42 +58,49 @@ func Verify(fsys fs.FS, displayName string) (*Manifest, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := verifyFiles(fsys, manifest.Files, displayName); err != nil {
+		return nil, err
+	}
+	return manifest, nil
+}
 
-	// pending holds the expected checksums of the files that have not been visited yet.
-	// The manifest is expected too, but has no checksum.
-	pending := map[string]string{ManifestName: ""}
-	for _, entry := range manifest.Files {
-		pending[entry.Name] = entry.SHA256
+// verifyFiles returns a usage error unless fsys contains exactly the manifest and the
+// listed files, each with its listed checksum.
+func verifyFiles(fsys fs.FS, listed []Entry, displayName string) error {
+	// The walk removes each file that it finds, so the files that remain are missing.
+	unvisited := map[string]Entry{}
+	for _, entry := range listed {
+		unvisited[entry.Name] = entry
 	}
 
-	err = fs.WalkDir(fsys, ".", func(name string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() {
+	err := fs.WalkDir(fsys, ".", func(name string, dirEntry fs.DirEntry, err error) error {
+		if err != nil || dirEntry.IsDir() {
 			return err
 		}
 
-		want, isListed := pending[name]
-		delete(pending, name)
+		entry, isListed := unvisited[name]
+		delete(unvisited, name)
 		if name == ManifestName {
-			return nil // already verified by its digest
+			return nil // The manifest is covered by its own digest.
 		}
 
-		got, err := computeChecksum(fsys, name)
+		checksum, err := computeChecksum(fsys, name)
 		if err != nil {
 			return err
 		}
-		if !isListed || got != want {
+		if !isListed || checksum != entry.SHA256 {
 			return modifiedError(displayName, "%s does not match its checksum", name)
 		}
 		return nil
 	})
 	if err != nil {
-		return nil, err
+		return err
 	}
 
-	if missing := sliceutil.SortedKeys(pending); len(missing) > 0 {
-		return nil, modifiedError(displayName, "%s is missing", missing[0])
+	if missing := sliceutil.SortedKeys(unvisited); len(missing) > 0 {
+		return modifiedError(displayName, "%s is missing", missing[0])
 	}
-	return manifest, nil
+	return nil
 }
 
 // computeChecksum returns the SHA-256 checksum of the named file, in hexadecimal.

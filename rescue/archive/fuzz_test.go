@@ -35,10 +35,13 @@ func FuzzVerify(f *testing.F) {
 		f.Fatal(err)
 	}
 
-	// The second argument is shouldCompress.
-	f.Add(buf.Bytes(), false)
-	f.Add(tarData, true)
-	f.Add([]byte{0x28, 0xb5, 0x2f, 0xfd, 4, 0}, false) // a truncated zstd frame
+	const (
+		readAsIs      = false
+		compressFirst = true
+	)
+	f.Add(buf.Bytes(), readAsIs)
+	f.Add(tarData, compressFirst)
+	f.Add([]byte{0x28, 0xb5, 0x2f, 0xfd, 4, 0}, readAsIs) // a truncated zstd frame
 
 	encoder, err := zstd.NewWriter(nil)
 	if err != nil {
@@ -49,7 +52,9 @@ func FuzzVerify(f *testing.F) {
 			data = encoder.EncodeAll(data, nil)
 		}
 
-		a, err := archive.Read(bytes.NewReader(data), "x", source.Options{TempDir: t.TempDir(), MaxUnpacked: 1 << 22})
+		// The limit keeps a decompression bomb from filling the disk.
+		opts := source.Options{TempDir: t.TempDir(), MaxUnpacked: 4 << 20}
+		a, err := archive.Read(bytes.NewReader(data), archiveName, opts)
 		if err != nil {
 			return // Most inputs are not valid archives.
 		}

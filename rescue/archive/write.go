@@ -44,9 +44,10 @@ func (files Files) Entries() []Entry {
 	return entries
 }
 
-// Write writes an archive of files to w and returns its manifest, which includes the JSON
-// encoding of details. The same arguments always produce the same bytes. Callers should
-// verify the stored result with [Read].
+// Write writes an archive of files to w and returns its manifest. The arguments kind, tool
+// and created become the [Manifest] fields of the same names, and details is stored there
+// as JSON. The same arguments always produce the same bytes. Callers should verify the
+// stored result with [Read].
 //
 // If a file is shorter than its declared size, the error is an [*fs.PathError] that wraps
 // [io.ErrUnexpectedEOF].
@@ -64,9 +65,11 @@ func Write(w io.Writer, kind Kind, tool string, created time.Time, files Files, 
 	}
 	manifest.Details = encodedDetails
 
-	// A single encoder keeps the output deterministic. NewWriter fails only if an option
-	// is invalid.
-	compressor, _ := zstd.NewWriter(w, zstd.WithEncoderConcurrency(1))
+	// Compressing without concurrency keeps the output deterministic.
+	compressor, err := zstd.NewWriter(w, zstd.WithEncoderConcurrency(1))
+	if err != nil {
+		return manifest, err
+	}
 	tarWriter := tar.NewWriter(compressor)
 	for i, file := range files {
 		manifest.Files[i], err = writeFile(tarWriter, file)
@@ -92,18 +95,18 @@ func writeFile(w *tar.Writer, file File) (Entry, error) {
 		Mode:     int64(file.Mode.Perm()),
 		ModTime:  file.Modified.UTC().Truncate(time.Second),
 	}
-	entry := Entry{
-		Name:     file.Name,
-		Mode:     fmt.Sprintf("%04o", header.Mode),
-		Modified: header.ModTime.Format(time.RFC3339),
+	size, checksum, err := writeContent(w, header, file.Content)
+	if err != nil {
+		return Entry{}, &fs.PathError{Op: "pack", Path: file.Name, Err: err}
 	}
 
-	var err error
-	entry.Size, entry.SHA256, err = writeContent(w, header, file.Content)
-	if err != nil {
-		return entry, &fs.PathError{Op: "pack", Path: file.Name, Err: err}
-	}
-	return entry, nil
+	return Entry{
+		Name:     file.Name,
+		Size:     size,
+		SHA256:   checksum,
+		Mode:     fmt.Sprintf("%04o", header.Mode),
+		Modified: header.ModTime.Format(time.RFC3339),
+	}, nil
 }
 
 // writeContent writes header and content to w. It returns the number of bytes of content
