@@ -50,7 +50,7 @@ type Details struct {
 	LogError string `json:"error,omitempty"`
 }
 
-// Collection holds the validated facts of an archive.
+// Collection describes a collected node. It holds the validated facts of an archive.
 type Collection struct {
 	Details
 
@@ -69,6 +69,44 @@ func Read(files fs.FS, manifest *archive.Manifest, displayName string) (*Collect
 		return nil, fault.New(fault.Usage,
 			"collect the node again, with the same kraftctl version as on this machine",
 			"%s: the archive has an invalid %s: %w", displayName, factsName, err)
+	}
+	return collection, nil
+}
+
+// decode parses and validates the facts file of an archive.
+func decode(files fs.FS, manifest *archive.Manifest) (*Collection, error) {
+	data, err := readFactsFile(files)
+	if err != nil {
+		return nil, err
+	}
+
+	// Call UnmarshalJSON directly: json.Unmarshal would first scan all replicas twice.
+	var cluster collect.Cluster
+	if err := cluster.UnmarshalJSON(data); err != nil {
+		return nil, err
+	}
+	if len(cluster.Nodes) != 1 {
+		return nil, fmt.Errorf("expected 1 node, but found %d", len(cluster.Nodes))
+	}
+
+	// Copy only the fields that Write stores. A crafted archive could use the other fields
+	// to contradict its own metadata log.
+	stored := cluster.Nodes[0]
+	collection := &Collection{
+		Time:    cluster.Time,
+		Version: cluster.Version,
+		Node: &collect.Node{
+			Config:                  stored.Config,
+			Directories:             stored.Directories,
+			MayHaveOtherDirectories: stored.MayHaveOtherDirectories,
+			Running:                 stored.Running,
+		},
+	}
+	if err := json.Unmarshal(manifest.Details, &collection.Details); err != nil {
+		return nil, err
+	}
+	if err := collection.Node.CheckInventory(); err != nil {
+		return nil, err
 	}
 	return collection, nil
 }
@@ -92,41 +130,8 @@ func readFactsFile(files fs.FS) ([]byte, error) {
 	return data, nil
 }
 
-// decode parses and validates the facts file of an archive.
-func decode(files fs.FS, manifest *archive.Manifest) (*Collection, error) {
-	data, err := readFactsFile(files)
-	if err != nil {
-		return nil, err
-	}
-
-	// Call UnmarshalJSON directly: json.Unmarshal would first scan all replicas twice.
-	var cluster collect.Cluster
-	if err := cluster.UnmarshalJSON(data); err != nil {
-		return nil, err
-	}
-	if len(cluster.Nodes) != 1 {
-		return nil, fmt.Errorf("expected 1 node, but found %d", len(cluster.Nodes))
-	}
-
-	// Other facts are dropped, so that an archive cannot contradict its own metadata log.
-	stored := cluster.Nodes[0]
-	collection := &Collection{
-		Time:    cluster.Time,
-		Version: cluster.Version,
-		Node: &collect.Node{
-			Config:                  stored.Config,
-			Directories:             stored.Directories,
-			MayHaveOtherDirectories: stored.MayHaveOtherDirectories,
-			Running:                 stored.Running,
-		},
-	}
-	if err := json.Unmarshal(manifest.Details, &collection.Details); err != nil {
-		return nil, err
-	}
-	return collection, collection.Node.CheckInventory()
-}
-
-// Spill moves the replicas of all directories out of memory; see [collect.Directory.Spill].
+// Spill moves the replica lists of all directories from memory to spool, because those of
+// a large cluster need gigabytes. Call [collect.Directory.Load] before reading them again.
 func (c *Collection) Spill(spool *source.Spool) error {
 	for _, dir := range c.Node.Directories {
 		if err := dir.Spill(spool); err != nil {
@@ -142,15 +147,16 @@ func (c *Collection) HasMetadataLog() bool {
 	return dir != nil && dir.HasMetadataLog && c.LogError == ""
 }
 
-// Inventory is the usable part of a broker's log directories.
+// Inventory lists the log directories of a broker whose replicas could be read.
 type Inventory struct {
 	// Directories are the log directories whose replicas are known.
 	Directories []*collect.Directory
 
-	// IsComplete is true if the broker has no other log directories.
+	// IsComplete is true if Directories are known to be all of the broker's log
+	// directories. Only then does a replica that they lack not exist on the broker.
 	IsComplete bool
 
-	// Unusable explains each directory that was left out.
+	// Unusable has one error for each directory that is not in Directories.
 	Unusable []error
 }
 
@@ -165,8 +171,11 @@ func (c *Collection) Inventory() Inventory {
 			inventory.IsComplete = false
 			continue
 		}
+
+		// If the disk of another broker is mounted here, its replicas are known, but those
+		// on this broker's own disk are not. CheckComparable ensures that NodeID is set.
 		if *dir.Meta.Value.NodeID != c.Node.StoredNodeID() {
-			inventory.IsComplete = false // the disk of another broker is mounted here
+			inventory.IsComplete = false
 		}
 		inventory.Directories = append(inventory.Directories, dir)
 	}

@@ -26,12 +26,20 @@ import (
 
 const (
 	firstSegment = "00000000000000000000.log"
-	topicRecord  = "a topic record"
+	topicRecord  = "a topic record" // the text in every record of a topic
 
 	// The active segment of every replica starts at activeOffset, and its batches are in
 	// leaderEpoch.
 	activeOffset = 1000
 	leaderEpoch  = 7
+)
+
+// nodeState tells whether Kafka is running, and therefore holds the lock of its directory.
+type nodeState int
+
+const (
+	stopped nodeState = iota
+	running
 )
 
 // testDisk is the real file system, except that it serves every segment of a topic from
@@ -44,8 +52,11 @@ type testDisk struct {
 	mu     sync.Mutex     // guards opened, because replicas are read concurrently
 	opened map[string]int // how often each segment name was opened
 
-	listingErr error  // if set, listing __cluster_metadata-0 fails with this error
-	isLocked   []bool // the results of the next calls of LockNode
+	listingErr error // if set, listing __cluster_metadata-0 fails with this error
+
+	// nodeStates holds the state of the node at each of the next calls of LockNode. Write
+	// makes one call before it reads a directory and one after. The default is stopped.
+	nodeStates []nodeState
 }
 
 // countingFile adds the number of bytes that are read from a file to count.
@@ -66,13 +77,17 @@ func (f countingFile) Read(into []byte) (int, error) {
 	return n, err
 }
 
+// Open returns d.segment for every segment of the topic "orders".
 func (d *testDisk) Open(name string) (io.ReadCloser, error) {
-	if !strings.Contains(name, "orders-") || !strings.HasSuffix(name, ".log") {
+	isTopicSegment := strings.Contains(name, "orders-") && strings.HasSuffix(name, ".log")
+	if !isTopicSegment {
 		return d.OS.Open(name)
 	}
+
 	d.mu.Lock()
 	d.opened[filepath.Base(name)]++
 	d.mu.Unlock()
+
 	file, err := fstest.MapFS{"segment": {Data: d.segment}}.Open("segment")
 	return countingFile{File: file, count: &d.bytesRead}, err
 }
@@ -84,24 +99,34 @@ func (d *testDisk) ReadDir(name string) ([]fs.DirEntry, error) {
 	return d.OS.ReadDir(name)
 }
 
+// LockNode consumes the next of d.nodeStates, and fails if the node is running.
 func (d *testDisk) LockNode(string) (io.Closer, error) {
-	if len(d.isLocked) > 0 {
-		isLocked := d.isLocked[0]
-		d.isLocked = d.isLocked[1:]
-		if isLocked {
-			return nil, &fsx.HeldError{}
-		}
+	state := stopped
+	if len(d.nodeStates) > 0 {
+		state = d.nodeStates[0]
+		d.nodeStates = d.nodeStates[1:]
+	}
+	if state == running {
+		return nil, &fsx.HeldError{}
 	}
 	return io.NopCloser(nil), nil
 }
 
-// newBroker creates a log directory. Each replica has an old segment, and an active segment
-// with the given number of batches of 1 KiB, which starts at activeOffset.
-func newBroker(t *testing.T, replicas, batches int) (*testDisk, string) {
+// brokerSize is the amount of topic data on a test broker.
+type brokerSize struct {
+	replicas int // of the topic "orders"
+	batches  int // in the active segment of each replica; each has one record of about 1 KiB
+}
+
+var minimalBroker = brokerSize{replicas: 1, batches: 1}
+
+// newBroker creates the log directory of broker 4 after a clean shutdown, and returns its
+// disk and path. Each replica has an old segment, and an active one at activeOffset.
+func newBroker(t *testing.T, size brokerSize) (*testDisk, string) {
 	t.Helper()
 	disk := &testDisk{opened: map[string]int{}}
 	value := fmt.Appendf(nil, "%-950s", topicRecord) // padded so that a batch has about 1 KiB
-	for i := range batches {
+	for i := range size.batches {
 		header := record.NewBatch(int64(activeOffset+i), leaderEpoch, 0)
 		disk.segment = record.AppendBatch(disk.segment, header, []record.Record{{Value: value}})
 	}
@@ -113,7 +138,7 @@ func newBroker(t *testing.T, replicas, batches int) (*testDisk, string) {
 		"__cluster_metadata-0/notes.txt":                  "",
 		".kafka_cleanshutdown":                            "",
 	}
-	for i := range replicas {
+	for i := range size.replicas {
 		files[fmt.Sprintf("orders-%d/%s", i, firstSegment)] = ""
 		files[fmt.Sprintf("orders-%d/%020d.log", i, activeOffset)] = ""
 	}
@@ -162,7 +187,17 @@ func fileNames(opened *archive.Archive) string {
 	return strings.Join(names, " ")
 }
 
-// readFacts returns the JSON text of the facts in an archive.
+// replicasOf returns the replicas in the only log directory of a collection.
+func replicasOf(t *testing.T, collection *Collection) []*collect.Replica {
+	t.Helper()
+	dirs := collection.Inventory().Directories
+	if len(dirs) != 1 {
+		t.Fatalf("the inventory has %d directories, want 1", len(dirs))
+	}
+	return dirs[0].Contents.Value.Replicas
+}
+
+// readFacts returns the text of the archive's facts file, which describes the node in JSON.
 func readFacts(t *testing.T, opened *archive.Archive) string {
 	t.Helper()
 	facts, err := fs.ReadFile(opened.FS, factsName)
@@ -174,24 +209,24 @@ func readFacts(t *testing.T, opened *archive.Archive) string {
 
 func TestValidatesLogsAfterUncleanShutdown(t *testing.T) {
 	tests := []struct {
-		name      string
-		isRunning bool
-		wantEnd   int64
+		name    string
+		state   nodeState
+		wantEnd int64
 	}{
-		{name: "stopped node ends at the corrupt batch", wantEnd: activeOffset + 1},
-		{name: "running node is not validated", isRunning: true, wantEnd: activeOffset + 3},
+		{name: "stopped node ends at the corrupt batch", state: stopped, wantEnd: activeOffset + 1},
+		{name: "running node is not validated", state: running, wantEnd: activeOffset + 3},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			disk, dir := newBroker(t, 1, 3)
-			disk.segment[len(disk.segment)/2]++ // in the second batch
-			disk.isLocked = []bool{test.isRunning, test.isRunning}
+			disk, dir := newBroker(t, brokerSize{replicas: 1, batches: 3})
+			disk.segment[len(disk.segment)/2]++ // Corrupt the second batch.
+			disk.nodeStates = []nodeState{test.state, test.state}
 			if err := os.Remove(filepath.Join(dir, ".kafka_cleanshutdown")); err != nil {
 				t.Fatal(err)
 			}
 
 			collection, _ := roundTrip(t, Request{Disk: disk, Directories: []string{dir}})
-			got := collection.Inventory().Directories[0].Contents.Value.Replicas[0]
+			got := replicasOf(t, collection)[0]
 			if got.EndOffset != test.wantEnd {
 				t.Errorf("end offset = %d, want %d", got.EndOffset, test.wantEnd)
 			}
@@ -204,10 +239,10 @@ func TestReadsOnlyTheEndOfEachLog(t *testing.T) {
 		replicas = 4000
 		batches  = 32 << 10
 	)
-	disk, dir := newBroker(t, replicas, batches)
+	disk, dir := newBroker(t, brokerSize{replicas: replicas, batches: batches})
 	collection, opened := roundTrip(t, Request{Disk: disk, Directories: []string{dir}})
 
-	found := collection.Inventory().Directories[0].Contents.Value.Replicas
+	found := replicasOf(t, collection)
 	if len(found) != replicas {
 		t.Fatalf("got %d replicas, want %d", len(found), replicas)
 	}
@@ -239,10 +274,11 @@ func TestReadsOnlyTheEndOfEachLog(t *testing.T) {
 	}
 }
 
-// A node that stops during Write may have appended records after they were read.
+// A node that stops during Write may have appended records after its logs were read, so it
+// must be treated as running.
 func TestWriteWhileNodeStops(t *testing.T) {
-	disk, dir := newBroker(t, 1, 1)
-	disk.isLocked = []bool{true, false} // running before, stopped after
+	disk, dir := newBroker(t, minimalBroker)
+	disk.nodeStates = []nodeState{running, stopped}
 
 	collection, opened := roundTrip(t, Request{Disk: disk, Directories: []string{dir}})
 	if !collection.Node.Running {
@@ -254,8 +290,8 @@ func TestWriteWhileNodeStops(t *testing.T) {
 }
 
 func TestWriteFailsIfNodeStarts(t *testing.T) {
-	disk, dir := newBroker(t, 1, 1)
-	disk.isLocked = []bool{false, true} // stopped before, running after
+	disk, dir := newBroker(t, minimalBroker)
+	disk.nodeStates = []nodeState{stopped, running}
 
 	const want = "was started"
 	_, err := Write(io.Discard, Request{Disk: disk, Directories: []string{dir}})
@@ -265,7 +301,7 @@ func TestWriteFailsIfNodeStarts(t *testing.T) {
 }
 
 func TestWriteOmitsMetadataLogOnFailedDisk(t *testing.T) {
-	disk, dir := newBroker(t, 1, 1)
+	disk, dir := newBroker(t, minimalBroker)
 	disk.listingErr = syscall.EIO
 
 	collection, _ := roundTrip(t, Request{Disk: disk, Directories: []string{dir}})
@@ -281,7 +317,7 @@ func TestWriteOmitsMetadataLogOnFailedDisk(t *testing.T) {
 }
 
 func TestWriteFailsWithoutPermissionForMetadataLog(t *testing.T) {
-	disk, dir := newBroker(t, 1, 1)
+	disk, dir := newBroker(t, minimalBroker)
 	disk.listingErr = fs.ErrPermission
 
 	if _, err := Write(io.Discard, Request{Disk: disk, Directories: []string{dir}}); err == nil {
@@ -290,7 +326,8 @@ func TestWriteFailsWithoutPermissionForMetadataLog(t *testing.T) {
 }
 
 // configuredRequest returns a request for broker 4 with the given additional settings.
-func configuredRequest(disk fsx.FS, text string) Request {
+// They may refer to the environment variables MS (1234) and PW (hunter2).
+func configuredRequest(disk fsx.FS, settings string) Request {
 	const common = "process.roles=broker\nnode.id=4\ncontroller.listener.names=C\ncontroller.quorum.voters=1@a:9093\n"
 	env := map[string]string{"MS": "1234", "PW": "hunter2"}
 	options := config.Options{
@@ -299,11 +336,11 @@ func configuredRequest(disk fsx.FS, text string) Request {
 		Disk:    disk,
 		Env:     func(name string) (string, bool) { return env[name], true },
 	}
-	return Request{Disk: disk, Config: collect.ParseConfig([]byte(common+text), options)}
+	return Request{Disk: disk, Config: collect.ParseConfig([]byte(common+settings), options)}
 }
 
 func TestConfigurationSecretsAreOmitted(t *testing.T) {
-	disk, dir := newBroker(t, 1, 1)
+	disk, dir := newBroker(t, minimalBroker)
 	properties := `# the old password was hunter2
 ssl.key.password=hunter2
 ssl.keystore.password=${env:PW}
@@ -334,7 +371,7 @@ log.dirs=` + dir
 }
 
 func TestInventoryIsCompleteOnlyWithAllConfiguredDirectories(t *testing.T) {
-	disk, dir := newBroker(t, 1, 1)
+	disk, dir := newBroker(t, minimalBroker)
 	tests := map[string]struct {
 		request      Request
 		wantComplete bool
@@ -359,12 +396,12 @@ func TestInventoryIsCompleteOnlyWithAllConfiguredDirectories(t *testing.T) {
 }
 
 func TestReadRejectsHostileFacts(t *testing.T) {
-	disk, dir := newBroker(t, 2, 1)
+	disk, dir := newBroker(t, brokerSize{replicas: 2, batches: 1})
 	_, opened := roundTrip(t, configuredRequest(disk, "log.dirs="+dir))
 	valid := readFacts(t, opened)
 	replace := func(old, replacement string) string { return strings.Replace(valid, old, replacement, 1) }
 
-	tests := map[string]string{
+	factsByDefect := map[string]string{
 		"no node":            `{"nodes":[]}`,
 		"null":               `null`,
 		"truncated":          valid[:len(valid)/2],
@@ -379,7 +416,7 @@ func TestReadRejectsHostileFacts(t *testing.T) {
 		"unordered epochs":   replace(`"partition":0`, `"partition":0,"epochs":[{"epoch":2},{"epoch":1}]`),
 	}
 
-	for name, facts := range tests {
+	for name, facts := range factsByDefect {
 		t.Run(name, func(t *testing.T) {
 			files := fstest.MapFS{factsName: {Data: []byte(facts)}}
 			if _, err := Read(files, &archive.Manifest{Details: json.RawMessage("{}")}, "test"); err == nil {

@@ -20,20 +20,20 @@ const listingAttempts = 5
 // openLog holds the files of a metadata log open, so that they stay readable even if a
 // running node deletes them.
 type openLog struct {
-	disk       fsx.FS
-	dir        string // metadata.log.dir
-	isChanging bool   // the node is running
+	disk          fsx.FS
+	dir           string // metadata.log.dir
+	isNodeRunning bool
 
 	files   archive.Files // the open files, with names relative to dir
 	closers []io.Closer   // one for each opened file
 }
 
 // open opens all files of the log. It starts over if a running node deletes a file between
-// the listing and the opening.
+// the listing and the opening. The caller must call close, even after an error.
 func (l *openLog) open() error {
 	var err error
 	for range listingAttempts {
-		l.close()
+		l.close() // Discard the files of the previous attempt.
 		err = l.openOnce()
 		if !errors.Is(err, fs.ErrNotExist) {
 			break
@@ -45,7 +45,8 @@ func (l *openLog) open() error {
 // openOnce lists and opens the files of the log. The error wraps [fs.ErrNotExist] only if a
 // listed file has disappeared; a directory without a log is not an error.
 func (l *openLog) openOnce() error {
-	for _, name := range []string{metaprops.Name, metalog.BootstrapName} {
+	optionalFiles := []string{metaprops.Name, metalog.BootstrapName}
+	for _, name := range optionalFiles {
 		err := l.add(name)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
@@ -79,13 +80,14 @@ func (l *openLog) includes(name string) bool {
 	case metalog.Other:
 		return false
 	default:
-		// Indexes and producer snapshots can prove that a segment is missing. On a running
-		// node, they would not match the segments, which are read at another moment.
-		return !l.isChanging
+		// The remaining kinds are indexes and producer snapshots. They are useful because
+		// they can prove that a segment is missing. A running node keeps writing them,
+		// however, so their copies would not match the copies of the segments.
+		return !l.isNodeRunning
 	}
 }
 
-// add opens a file, whose name is relative to metadata.log.dir.
+// add opens a file and appends it to l.files. The name is relative to l.dir.
 func (l *openLog) add(name string) error {
 	file, err := fsx.Dir(l.disk, l.dir).Open(name)
 	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
@@ -101,6 +103,8 @@ func (l *openLog) add(name string) error {
 	if err != nil {
 		return err
 	}
+
+	// The files of fsx.Dir always implement io.ReaderAt.
 	content := source.Content{R: file.(io.ReaderAt), Size: info.Size(), Modified: info.ModTime()}
 	l.files = append(l.files, archive.File{Name: name, Mode: fileMode, Content: content})
 	return nil

@@ -1,0 +1,148 @@
+package collection
+
+import (
+	"slices"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+)
+
+// This file reads and checks the log directories of the node that is being collected.
+
+// readNode returns the requested node with its log directories, their replicas, and its
+// storage settings, which contain no secrets.
+func readNode(request Request) (*collect.Node, error) {
+	if request.Config == nil {
+		return readUnconfiguredNode(request)
+	}
+
+	cluster := collect.Collect(collect.Request{
+		Kinds: collect.KindDirectories | collect.KindReplicas,
+		Nodes: []collect.NodeRequest{{Config: collect.Observe(request.Config)}},
+	})
+	node := cluster.Nodes[0]
+	node.Config = collect.Assume(request.Config.StorageSettings(),
+		"the settings that 'kraftctl collect' omits have their default values")
+
+	for _, dir := range node.Directories {
+		if err := checkReadable(dir); err != nil {
+			return nil, err
+		}
+	}
+	if err := node.CheckInventory(); err != nil {
+		return nil, err
+	}
+	return node, nil
+}
+
+// readUnconfiguredNode reads request.Directories, which must all belong to one node and
+// may contain at most one metadata log.
+func readUnconfiguredNode(request Request) (*collect.Node, error) {
+	var dirs []*collect.Directory
+	var metadataDir *collect.Directory
+
+	for _, name := range request.Directories {
+		isSame := func(dir *collect.Directory) bool { return fsx.Same(request.Disk, dir.Path, name) }
+		if slices.ContainsFunc(dirs, isSame) {
+			continue // The directory was passed twice, possibly by different paths.
+		}
+
+		dir, err := readFormattedDirectory(request.Disk, name)
+		if err != nil {
+			return nil, err
+		}
+		if len(dirs) > 0 {
+			if err := checkSameNode(dirs[0], dir, name); err != nil {
+				return nil, err
+			}
+		}
+		dirs = append(dirs, dir)
+
+		if !dir.HasMetadataLog {
+			continue
+		}
+		if metadataDir != nil {
+			return nil, fault.New(fault.Usage,
+				"pass the node's configuration file with -c, or collect each directory separately",
+				"log directories %q and %q both contain a metadata log", metadataDir.Path, name)
+		}
+		metadataDir = dir
+	}
+
+	node := collect.NodeOfDirectories(dirs, request.Version.Value, nil)
+	if metadataDir == nil {
+		// The default depends on the order of request.Directories. Use the first directory
+		// in sorted order instead, as Read does for the same archive.
+		node.Settings().MetadataLogDir = node.Directories[0].Path
+	}
+	return node, nil
+}
+
+// readFormattedDirectory reads a log directory and its replicas. It returns a usage error
+// unless the directory is readable and formatted for a node.
+func readFormattedDirectory(disk fsx.FS, name string) (*collect.Directory, error) {
+	const withReplicas = true
+	dir := collect.ReadDirectory(disk, name, withReplicas)
+	if err := checkReadable(dir); err != nil {
+		return nil, err
+	}
+	if err := checkFormatted(dir); err != nil {
+		return nil, err
+	}
+	return dir, nil
+}
+
+// checkSameNode returns a usage error unless first and other have the same node ID and
+// cluster ID. Both must have passed checkFormatted. The error refers to other as otherName.
+func checkSameNode(first, other *collect.Directory, otherName string) error {
+	firstMeta := first.Meta.Value
+	otherMeta := other.Meta.Value
+	if *firstMeta.NodeID == *otherMeta.NodeID && firstMeta.ClusterID == otherMeta.ClusterID {
+		return nil
+	}
+	return fault.New(fault.Usage, "run 'kraftctl collect' once for each node",
+		"log directories %q and %q belong to different nodes "+
+			"(node %d of cluster %s, and node %d of cluster %s)",
+		first.Path, otherName, *firstMeta.NodeID, firstMeta.ClusterID, *otherMeta.NodeID, otherMeta.ClusterID)
+}
+
+// validateUnflushed lowers the end offset of each replica of a stopped node to exclude the
+// invalid batches that Kafka will truncate when it recovers from an unclean shutdown.
+func validateUnflushed(disk fsx.FS, node *collect.Node) error {
+	for _, dir := range node.Directories {
+		dir.ValidateUnflushed(disk)
+		if err := checkReadable(dir); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkReadable returns a usage error if kraftctl could not read dir for a reason that the
+// operator can correct, such as missing permissions. A failed disk is not an error.
+func checkReadable(dir *collect.Directory) error {
+	for _, reason := range []collect.Reason{dir.Meta.Reason, dir.Contents.Reason} {
+		// NotCollected is the zero Cause. Any other value means that reading failed.
+		if reason.Cause != collect.NotCollected {
+			return fault.New(fault.Usage, reason.Hint, "cannot read log directory %q: %s", dir.Path, reason.Message)
+		}
+	}
+	return nil
+}
+
+// checkFormatted returns a usage error unless dir has a meta.properties with a node ID.
+func checkFormatted(dir *collect.Directory) error {
+	const hint = "pass the node's server.properties, or the directories in its log.dirs and metadata.log.dir"
+	meta := dir.Meta.Value
+	switch {
+	case dir.Absent:
+		return fault.New(fault.Usage, hint, "path %q does not exist", dir.Path)
+	case meta.Error != "":
+		return fault.New(fault.Usage, hint, "cannot identify the node of %q: %s", dir.Path, meta.Error)
+	case meta.NodeID == nil:
+		return fault.New(fault.Usage, hint,
+			"%q is not a Kafka log directory: it has no meta.properties with a node ID", dir.Path)
+	}
+	return nil
+}
