@@ -37,7 +37,8 @@ type Options struct {
 	// KeepUnknownConfigs keeps the values of keys that no Kafka version defines, unless
 	// they look like secrets.
 	KeepUnknownConfigs bool
-	// AcceptHits writes the bundle even if [Bundle.Write] finds a leftover secret.
+	// AcceptHits makes [Bundle.Write] write the bundle even if it finds a [Hit], which is
+	// a place where the text of a redacted secret still occurs.
 	AcceptHits bool
 
 	Tool    string    // name and version of the program, for the manifest
@@ -57,9 +58,11 @@ type Bundle struct {
 	spool     *source.Spool   // redacted segments and snapshots, concatenated
 }
 
-// New reads and redacts the files in opts. The caller must close the returned bundle.
+// New reads and redacts the files in opts, and adds a README. The caller must close the
+// returned bundle.
 func New(opts Options) (*Bundle, error) {
 	b := &Bundle{
+		// The lists in the summary are never nil, so that they are not null in JSON.
 		Summary: Summary{
 			Version: summaryVersion,
 			Tool:    opts.Tool,
@@ -130,7 +133,7 @@ func (b *Bundle) AddReport(name string, data []byte) {
 }
 
 // addFileReport adds an empty report for a file to the summary and returns it. The report
-// counts redactions in the given unit, which is "record" or "line".
+// counts redactions in the given unit, which is recordUnit or lineUnit.
 func (b *Bundle) addFileReport(name, sourcePath, unit string) *FileReport {
 	report := &FileReport{File: name, Source: sourcePath, CutAt: notTruncated, unit: unit}
 	b.Summary.Files = append(b.Summary.Files, report)
@@ -159,15 +162,19 @@ func (b *Bundle) Write(w io.Writer) (archive.Manifest, error) {
 	}
 	b.Summary.Scan.Done = true
 
-	details, _ := json.Marshal(&b.Summary) // Strings and integers cannot fail to encode.
+	// The manifest does not exist yet, so scan the summary that it will contain.
+	details, err := json.Marshal(&b.Summary)
+	if err != nil {
+		return archive.Manifest{}, err
+	}
 	if err := b.scan(archive.ManifestName, bytes.NewReader(details)); err != nil {
 		return archive.Manifest{}, err
 	}
 	return archive.Write(w, archive.Bundle, b.opts.Tool, b.opts.Created, b.Files, &b.Summary)
 }
 
-// scanFile scans the content and the name of file. The name is scanned even after an error,
-// so that the summary lists the matches in both.
+// scanFile scans the content and the name of file, and returns the first error. The name is
+// scanned even after an error, so that the summary lists the hits in both.
 func (b *Bundle) scanFile(file archive.File) error {
 	contentErr := b.scan(file.Name, file.Reader())
 	nameErr := b.scan("the name of a file", strings.NewReader(file.Name))
@@ -177,23 +184,32 @@ func (b *Bundle) scanFile(file archive.File) error {
 	return nameErr
 }
 
-// scan searches r for secrets and adds the matches to the summary under fileName. Unless
-// Options.AcceptHits is set, it fails if the summary has a match. That error takes
-// precedence over a read error.
-func (b *Bundle) scan(fileName string, r io.Reader) error {
+// scan searches r for secrets and records each hit in the summary. The location names r in
+// these hits. scan returns the error of checkHits if there is one, or else any read error.
+func (b *Bundle) scan(location string, r io.Reader) error {
 	report := &b.Summary.Scan
-	size, err := b.scanner.search(r, func(position int64, origin string) {
+	size, readErr := b.scanner.search(r, func(position int64, origin string) {
 		report.HitCount++
 		if len(report.Hits) < maxReportedHits {
-			report.Hits = append(report.Hits, &Hit{File: fileName, Position: position, Secret: origin})
+			report.Hits = append(report.Hits, &Hit{File: location, Position: position, Secret: origin})
 		}
 	})
 	report.Bytes += size
 
-	if len(report.Hits) > 0 && !b.opts.AcceptHits {
-		return fault.New(fault.Failure,
-			"if the match is a coincidence and does not reveal the secret, pass --accept-hits to write the bundle "+
-				"and list all matches in its report", "%w", report.Hits[0])
+	if err := b.checkHits(); err != nil {
+		return err
 	}
-	return err
+	return readErr
+}
+
+// checkHits returns an error that wraps the first hit so far, unless there is none or
+// Options.AcceptHits is set.
+func (b *Bundle) checkHits() error {
+	hits := b.Summary.Scan.Hits
+	if len(hits) == 0 || b.opts.AcceptHits {
+		return nil
+	}
+	const hint = "if the match is a coincidence and does not reveal the secret, " +
+		"pass --accept-hits to write the bundle and list all matches in its report"
+	return fault.New(fault.Failure, hint, "%w", hits[0])
 }

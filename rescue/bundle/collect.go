@@ -26,12 +26,7 @@ func (b *Bundle) addNode(log *metalog.Log) error {
 	report := newNodeReport(log, metaProperties)
 	report.Folder = b.reserveName(folderName(&report), "")
 
-	c := &nodeCollector{bundle: b, log: log, report: &report, partitionFolder: report.Folder}
-	hasLogFiles := len(log.Segments) > 0 || len(log.Snapshots) > 0
-	if logDir.Nested || hasLogFiles {
-		c.partitionFolder = path.Join(report.Folder, metalog.PartitionDir)
-	}
-
+	c := &nodeCollector{bundle: b, log: log, report: &report, partitionFolder: partitionFolderFor(log, report.Folder)}
 	if metaProperties != nil {
 		name := path.Join(report.Folder, metaprops.Name)
 		c.addSmallFile(name, logDir.FileName(metaprops.Name), metaProperties, metalog.MetaProperties)
@@ -47,13 +42,27 @@ func (b *Bundle) addNode(log *metalog.Log) error {
 	return nil
 }
 
+// partitionFolderFor returns the folder in the bundle for the files in the directory of log.
+// That is the __cluster_metadata-0 subfolder of nodeFolder, unless the source has neither
+// such a subdirectory nor any segment or snapshot.
+func partitionFolderFor(log *metalog.Log, nodeFolder string) string {
+	hasLogFiles := len(log.Segments) > 0 || len(log.Snapshots) > 0
+	if log.LogDir().Nested || hasLogFiles {
+		return path.Join(nodeFolder, metalog.PartitionDir)
+	}
+	return nodeFolder
+}
+
 // newNodeReport returns the report for a log whose files have not been added yet. It has
 // the node's IDs only if metaProperties is a valid meta.properties file.
 func newNodeReport(log *metalog.Log, metaProperties []byte) NodeReport {
 	report := NodeReport{Source: log.Path(""), StartOffset: noOffset, EndOffset: noOffset, LastEpoch: noEpoch}
-	properties, err := metaprops.Parse(metaProperties)
-	if metaProperties == nil || err != nil {
+	if metaProperties == nil {
 		return report
+	}
+	properties, err := metaprops.Parse(metaProperties)
+	if err != nil {
+		return report // A corrupt file must not prevent the bundle.
 	}
 
 	report.ClusterID = properties.ClusterID
@@ -123,32 +132,38 @@ func (c *nodeCollector) addRecordFile(name string, file metalog.Name) error {
 	}
 	defer f.Close()
 
+	// The redacted file is appended to the spool, where it stays until the bundle is written.
 	spool := c.bundle.spool
 	start := spool.Size()
-	report := c.bundle.addFileReport(name, f.Path, "record")
-	s := &stream{redactor: &c.bundle.redactor, report: report}
-	if err := s.copy(f, spool); err != nil {
+	report := c.bundle.addFileReport(name, f.Path, recordUnit)
+	s := newStream(f, &c.bundle.redactor, report)
+	if err := s.copyTo(spool); err != nil {
 		return err
 	}
 	size := spool.Size() - start
 
-	sourceName := file.Base
 	switch file.Kind {
 	case metalog.Segment:
 		c.extendLogRange(s)
 	case metalog.Snapshot:
 		c.report.Snapshots = append(c.report.Snapshots, file.Base)
-	case metalog.Bootstrap:
-		// This file is in the log directory, and not next to the segments.
-		sourceName = c.log.LogDir().FileName(file.Base)
 	}
 
 	c.bundle.addFile(name, source.Content{
 		R:        io.NewSectionReader(spool, start, size),
 		Size:     size,
-		Modified: c.modTime(sourceName),
+		Modified: c.modTime(c.sourceName(file)),
 	})
 	return nil
+}
+
+// sourceName returns the path of file relative to the metadata log.
+func (c *nodeCollector) sourceName(file metalog.Name) string {
+	if file.Kind == metalog.Bootstrap {
+		// This file is in the log directory, and not next to the segments.
+		return c.log.LogDir().FileName(file.Base)
+	}
+	return file.Base
 }
 
 // extendLogRange updates the offsets and the epoch in the node's report after s has copied
@@ -193,7 +208,8 @@ func (c *nodeCollector) omit(file metalog.Name, reason string) {
 	summary.LeftOut = append(summary.LeftOut, LeftOut{File: c.log.Path(file.Base), Why: reason})
 }
 
-// omissionReason returns the [LeftOut.Why] for a file, or "" if the file is included.
+// omissionReason returns why a file is omitted from the bundle, or "" if it is included.
+// A reason completes the heading "files omitted because", so it is in the plural.
 func omissionReason(n metalog.Name) string {
 	switch {
 	case n.Deleted:

@@ -2,112 +2,19 @@ package bundle
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
-	"path"
 	"slices"
-	"strconv"
 	"strings"
 	"unicode/utf8"
 
-	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/java"
-	"github.com/kraftctl/kraftctl/internal/source"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// This file adds configuration files to a bundle and redacts them.
+// This file redacts a properties file without changing its layout.
 
 // propertiesWhitespace contains the characters that java.util.Properties skips.
 const propertiesWhitespace = " \t\f"
-
-// Config is a node's configuration: a properties file, or a list of environment variables.
-type Config struct {
-	Source string // the path it was read from
-	Data   []byte
-}
-
-// addConfig redacts a configuration file and adds it to the bundle.
-func (b *Bundle) addConfig(c Config) error {
-	folder, err := folderForConfig(c.Data)
-	if err != nil {
-		return fault.New(fault.Usage,
-			"pass the node's server.properties, or its environment variables (docker exec NODE env > node.env)",
-			"%s: %w", c.Source, err)
-	}
-
-	slashedSource := strings.ReplaceAll(c.Source, `\`, "/") // may be a Windows path
-	preferredName := path.Join(folder, path.Base(slashedSource))
-	ext := path.Ext(preferredName)
-	name := b.reserveName(strings.TrimSuffix(preferredName, ext), ext)
-
-	masked, secretLines, err := b.redactor.maskProperties(c.Data, name)
-	if err != nil {
-		return err
-	}
-	report := b.addFileReport(name, c.Source, "line")
-	report.Secrets = secretLines
-	b.addFile(name, source.Bytes(masked, b.opts.Created))
-	return nil
-}
-
-// yamlSyntax matches a YAML document marker ("---"), a list item ("- name"), or a key
-// without a value ("services:" or "data: |") that is followed by an indented line.
-var yamlSyntax = text.LazyRegexp(`(?m)^---\s*$|^[ \t]*- |^[ \t]*[\w.\-]+:[ \t]*[|>]?[+\-]?\r?\n[ \t]+[^\s#!]`)
-
-// folderForConfig returns the folder in the bundle for a configuration file, based on the
-// node ID that it sets. It returns an error if data is not a Kafka configuration, because
-// the secrets in other files cannot be identified.
-func folderForConfig(data []byte) (string, error) {
-	isBinary := bytes.IndexByte(data, 0) >= 0
-	isPEM := bytes.HasPrefix(bytes.TrimSpace(data), []byte("-----BEGIN"))
-	if isBinary || isPEM {
-		return "", errors.New("not a properties file; keys and keystores cannot be included in a bundle")
-	}
-	if yamlSyntax().Match(data) {
-		return "", errors.New("YAML files cannot be included because kraftctl cannot identify the secrets in them")
-	}
-	entries, err := java.ScanProperties(data)
-	if err != nil {
-		return "", err
-	}
-
-	if !slices.ContainsFunc(entries, isKafkaSetting) {
-		return "", errors.New("the file contains no Kafka settings, so kraftctl cannot identify the secrets in it")
-	}
-
-	if id, ok := configuredNodeID(entries); ok {
-		return fmt.Sprintf("node-%d/config", id), nil
-	}
-	return configFolder, nil
-}
-
-// isKafkaSetting reports whether any Kafka version defines the key of entry.
-func isKafkaSetting(entry java.Entry) bool {
-	_, ok := release.ConfigKeyReleases(toConfigKey(entry.Key))
-	return ok
-}
-
-// configuredNodeID returns the last valid node.id in entries, or else the first valid
-// broker.id. It reports whether there is one.
-func configuredNodeID(entries []java.Entry) (id int64, found bool) {
-	for _, entry := range entries {
-		key := toConfigKey(entry.Key)
-		isFallback := key == "broker.id" && !found
-		if key != "node.id" && !isFallback {
-			continue
-		}
-
-		value, err := strconv.ParseInt(strings.TrimSpace(entry.Value), 10, 32)
-		if err == nil && value >= 0 {
-			id = value
-			found = true
-		}
-	}
-	return id, found
-}
 
 // maskProperties replaces the secret values in a properties file and removes the text of
 // its comments, which may also contain secrets. Line numbers and all other bytes are
@@ -119,8 +26,8 @@ func (r *redactor) maskProperties(data []byte, fileName string) (masked []byte, 
 	}
 	lines := java.Lines(data)
 
-	// If a secret spans lines without a backslash, its later lines are parsed as keys.
-	// These lines are called fragments.
+	// If a secret spans lines without a backslash, Java parses its later lines as keys.
+	// Masking values would miss these fragments, so their whole lines are replaced below.
 	isFragment := config.SecretFragments(data) // by 1-based line number
 
 	for _, entry := range entries {
@@ -129,24 +36,33 @@ func (r *redactor) maskProperties(data []byte, fileName string) (masked []byte, 
 			continue
 		}
 		lineCount := r.maskEntry(lines, entry, fileName)
-		if !isFragment[entry.KeyPos.Line] { // Fragments are counted below.
+		if !isFragment[entry.KeyPos.Line] { // Do not count a fragment twice.
 			secretLines += lineCount
 		}
 	}
 
 	for i, line := range lines {
 		if isFragment[i+1] {
-			line.Text = maskFragment(line)
+			lines[i].Text = maskFragment(line)
 			secretLines++
 		}
-		content := bytes.TrimLeft(line.Text, propertiesWhitespace)
-		if line.Comment && len(content) > 0 {
-			line.Text = content[:1] // Keep only the # or !.
-		}
-		masked = append(masked, line.Text...)
-		masked = append(masked, line.End...)
 	}
-	return masked, secretLines, nil
+	return joinWithoutComments(lines), secretLines, nil
+}
+
+// joinWithoutComments concatenates lines, and reduces each comment to its leading # or !.
+func joinWithoutComments(lines []java.Line) []byte {
+	var joined []byte
+	for _, line := range lines {
+		unindented := bytes.TrimLeft(line.Text, propertiesWhitespace)
+		if line.Comment && len(unindented) > 0 {
+			joined = append(joined, unindented[0])
+		} else {
+			joined = append(joined, line.Text...)
+		}
+		joined = append(joined, line.End...)
+	}
+	return joined
 }
 
 // maskFragment returns the replacement for a line whose key may be part of a secret. The
@@ -172,18 +88,19 @@ func (r *redactor) maskEntry(lines []java.Line, entry java.Entry, fileName strin
 	firstLine := valueLines[0].Text
 	valueStart := columnOffset(firstLine, entry.ValuePos.Column)
 
+	// Remember the secret as Java reads it, and also as it is spelled in the file. The two
+	// differ if the value has escapes or UTF-8, which Java decodes as Latin-1.
 	key := toConfigKey(entry.Key)
 	origin := fmt.Sprintf("%s on line %d of %s", entry.Key, entry.ValuePos.Line, fileName)
 	if isCertainlySecret(key, entry.Value) {
 		r.secrets.addWithEmbedded(entry.Value, origin)
 	}
-	// The raw value differs if it has escapes or UTF-8, which Java decodes as Latin-1.
 	raw := string(firstLine[valueStart:])
 	if len(valueLines) == 1 && isCertainlySecret(key, raw) {
 		r.secrets.addWithEmbedded(raw, origin)
 	}
 
-	// Escape only when necessary, so that provider references remain searchable.
+	// Escape only when necessary, so that references such as ${env:PW} keep their spelling.
 	if strings.ContainsFunc(masked, needsEscaping) {
 		masked = java.EscapeValue(masked, java.ToStream)
 	}
@@ -193,7 +110,8 @@ func (r *redactor) maskEntry(lines []java.Line, entry java.Entry, fileName strin
 
 // linesOfValue returns the subslice of lines that contains the value of entry.
 func linesOfValue(lines []java.Line, entry java.Entry) []java.Line {
-	// Line numbers start at 1.
+	// Line numbers start at 1. The value may start on a later line than its key, and ends
+	// with the first line of the entry that is not continued by a backslash.
 	first := entry.ValuePos.Line - 1
 	last := entry.KeyPos.Line - 1
 	for lines[last].Continues && last+1 < len(lines) {
@@ -209,7 +127,8 @@ func replaceLines(lines []java.Line, content []byte) {
 		if i == 0 {
 			lines[i].Text = content
 		} else {
-			// An empty line between a CR and an LF would turn them into one line ending.
+			// Leave a space. If the line were empty, a CR before it and an LF after it
+			// would merge into one line ending.
 			lines[i].Text = []byte{' '}
 		}
 		if i < len(lines)-1 {
@@ -221,16 +140,6 @@ func replaceLines(lines []java.Line, content []byte) {
 // needsEscaping reports whether r is a backslash or is not printable ASCII.
 func needsEscaping(r rune) bool {
 	return r < ' ' || r > '~' || r == '\\'
-}
-
-// toConfigKey converts an environment variable of a Kafka container to its configuration key
-// (KIP-975), such as KAFKA_SSL_KEY_PASSWORD to ssl.key.password. Other names are unchanged.
-func toConfigKey(name string) string {
-	variable, ok := strings.CutPrefix(name, "KAFKA_")
-	if !ok {
-		return name
-	}
-	return strings.NewReplacer("___", "-", "__", "_", "_", ".").Replace(strings.ToLower(variable))
 }
 
 // columnOffset converts a 1-based column, counted in characters, to a byte offset in line.

@@ -146,6 +146,15 @@ func TestMaskPropertiesReportsSecretsAndLines(t *testing.T) {
 	}
 }
 
+// Java parses a secret on the line after its key as another key.
+func TestMaskPropertiesMasksSecretOnNextLine(t *testing.T) {
+	const text = "ssl.key.password=\n  example\nnode.id=1\n"
+	const want = "ssl.key.password=\n  " + Marker + "\nnode.id=1\n"
+	if got, _, _ := mustMask(t, text); got != want {
+		t.Errorf("maskProperties(%q) = %q, want %q", text, got, want)
+	}
+}
+
 func TestMaskPropertiesRejectsMalformedEscape(t *testing.T) {
 	const input = `a=\u12`
 	if _, _, err := new(redactor).maskProperties([]byte(input), "f"); err == nil {
@@ -189,7 +198,10 @@ func TestFolderForConfig(t *testing.T) {
 	}
 }
 
-// drawProperties returns a random properties file whose secret values contain "S3cret~".
+// drawnSecret is the text of every secret in a file from drawProperties.
+const drawnSecret = "S3cret~"
+
+// drawProperties returns a random properties file, which may be malformed.
 func drawProperties(t *rapid.T) string {
 	var b strings.Builder
 	writeOneOf := func(label string, choices ...string) {
@@ -199,7 +211,8 @@ func drawProperties(t *rapid.T) string {
 		writeOneOf("prefix", "", " ", "#", "! ")
 		writeOneOf("key", "node.id", "ssl.key.password", "sasl.jaas.config", "k\\ ey", "passw\\\n ord", "")
 		writeOneOf("separator", "=", ":", " ", " = ", "", "=\\\n  ")
-		writeOneOf("value", "", "1", "S3cret~", "S3cret~ \\\n S3cret~", "\\\\", "a\\", "${env:X}S3cret~")
+		writeOneOf("value", "", "1", "\\\\", "a\\",
+			drawnSecret, drawnSecret+" \\\n "+drawnSecret, "${env:X}"+drawnSecret)
 		writeOneOf("ending", "\n", "\r\n", "\r", "\n\n")
 	}
 	return b.String()
@@ -228,26 +241,34 @@ func TestMaskPropertiesPreservesLayout(t *testing.T) {
 
 		isFragment := config.SecretFragments([]byte(input))
 		for i, entry := range after {
-			// A line that continues a secret without a backslash loses its key too.
-			if isFragment[before[i].KeyPos.Line] {
-				if strings.Contains(entry.Key+entry.Value, "S3cret~") {
-					t.Fatalf("maskProperties(%q) = %q, want no fragment of the secret", input, got)
-				}
-				continue
-			}
-
-			if entry.Key != before[i].Key {
-				t.Fatalf("maskProperties(%q) = %q, want key %q unchanged", input, got, before[i].Key)
-			}
-			if entry.KeyPos != before[i].KeyPos {
-				t.Fatalf("maskProperties(%q) = %q, want key %q at %v", input, got, entry.Key, before[i].KeyPos)
-			}
-			isSensitive := entry.Key == "ssl.key.password" || entry.Key == "sasl.jaas.config"
-			if isSensitive && strings.Contains(entry.Value, "S3cret~") {
-				t.Fatalf("maskProperties(%q) = %q, want no secret", input, got)
+			if err := checkDrawnEntry(before[i], entry, isFragment[before[i].KeyPos.Line]); err != nil {
+				t.Fatalf("maskProperties(%q) = %q: %v", input, got, err)
 			}
 		}
 	})
+}
+
+// checkDrawnEntry returns an error unless masked is a correct result for the original entry
+// of a file from drawProperties. A fragment is a line that continues a secret without a
+// backslash. It is parsed as an entry, so its key must be masked too.
+func checkDrawnEntry(original, masked java.Entry, isFragment bool) error {
+	if isFragment {
+		if strings.Contains(masked.Key+masked.Value, drawnSecret) {
+			return fmt.Errorf("got entry %+v, want no fragment of the secret", masked)
+		}
+		return nil
+	}
+
+	isSensitive := masked.Key == "ssl.key.password" || masked.Key == "sasl.jaas.config"
+	switch {
+	case masked.Key != original.Key:
+		return fmt.Errorf("got key %q, want %q", masked.Key, original.Key)
+	case masked.KeyPos != original.KeyPos:
+		return fmt.Errorf("key %q is at %v, want %v", masked.Key, masked.KeyPos, original.KeyPos)
+	case isSensitive && strings.Contains(masked.Value, drawnSecret):
+		return fmt.Errorf("got %s=%q, want no secret", masked.Key, masked.Value)
+	}
+	return nil
 }
 
 // FuzzMaskProperties checks that masking changes only values, keeps the number of lines,
@@ -303,12 +324,4 @@ func checkOnlyValuesMasked(before []java.Entry, masked []byte) error {
 		}
 	}
 	return nil
-}
-
-func TestMaskSecretWithoutBackslash(t *testing.T) {
-	const text = "ssl.key.password=\n  example\nnode.id=1\n"
-	const want = "ssl.key.password=\n  " + Marker + "\nnode.id=1\n"
-	if got, _, _ := mustMask(t, text); got != want {
-		t.Errorf("maskProperties(%q) = %q, want %q", text, got, want)
-	}
 }

@@ -25,6 +25,12 @@ const (
 	notTruncated = -1
 )
 
+// The units in which a [FileReport] counts redactions.
+const (
+	recordUnit = "record"
+	lineUnit   = "line"
+)
+
 // Summary describes the contents of a bundle and the redactions in it. It is stored in the
 // details of the manifest, and its JSON form is stable.
 type Summary struct {
@@ -84,7 +90,7 @@ type FileReport struct {
 	// dropped, or -1 if the file was not truncated.
 	CutAt int64 `json:"cutPosition"`
 
-	unit string // what Secrets and Unknown count: "record" or "line"
+	unit string // what Secrets and Unknown count: recordUnit or lineUnit
 }
 
 // Overwritten is a region of a file that was overwritten because it could not be decoded.

@@ -3,18 +3,13 @@ package bundle
 import (
 	"bufio"
 	"bytes"
-	"encoding/base64"
 	"encoding/binary"
-	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
-	"strconv"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -31,8 +26,6 @@ const (
 	filterBits = 20
 	// scanWindow is the number of bytes that are searched at a time.
 	scanWindow = 1 << 20
-	// base64GroupSize is the number of bytes that base64 encodes together.
-	base64GroupSize = 3
 )
 
 // Hit is an occurrence of a secret in a file that was about to be written.
@@ -47,35 +40,9 @@ func (h *Hit) Error() string {
 	return fmt.Sprintf("the text in %s at byte %d matches a secret (%s)", h.File, h.Position, h.Secret)
 }
 
-// A secretSet holds the secrets that were redacted. The zero value is an empty set.
-type secretSet struct {
-	origins map[string]string // describes where each secret was first found
-}
-
-// add adds secret, unless it is empty or already redacted. A secret that is added twice
-// keeps its first origin.
-func (s *secretSet) add(secret, origin string) {
-	if secret == "" || secret == Marker {
-		return
-	}
-	if s.origins == nil {
-		s.origins = map[string]string{}
-	}
-	if _, exists := s.origins[secret]; !exists {
-		s.origins[secret] = origin
-	}
-}
-
-// addWithEmbedded adds value and the secrets inside it, such as the passwords in a JAAS
-// configuration.
-func (s *secretSet) addWithEmbedded(value, origin string) {
-	s.add(value, origin)
-	for _, secret := range embeddedSecrets(value) {
-		s.add(secret, origin)
-	}
-}
-
-// A scanner searches for all encodings of a set of secrets at once.
+// A scanner searches for all encodings of a set of secrets at once. At each position of
+// the input, it hashes the next minSecretLength bytes, and compares only the patterns
+// whose first bytes have the same hash.
 type scanner struct {
 	byPrefix map[uint64][]pattern // keyed by hashPrefix
 	// filter is true at the filterIndex of each key of byPrefix. It avoids most map lookups.
@@ -84,7 +51,8 @@ type scanner struct {
 	patternCount int
 	maxLength    int // of a pattern, in bytes
 
-	// The sorted origins of the secrets that are not searched for.
+	// The secrets that are not searched for, because they would match by chance. Both
+	// lists are sorted, and contain the origins of the secrets instead of their values.
 	tooShort  []string // shorter than minSecretLength
 	tooCommon []string // part of publicVocabulary
 }
@@ -131,7 +99,8 @@ func (sc *scanner) add(p pattern) {
 	sc.maxLength = max(sc.maxLength, len(p.text))
 }
 
-// hashPrefix returns the Fibonacci hash of the first minSecretLength bytes of b.
+// hashPrefix returns the Fibonacci hash of the first minSecretLength bytes of b. It runs
+// for every byte of a bundle, so it is limited to two loads and a multiplication.
 func hashPrefix(b []byte) uint64 {
 	const goldenRatio = 0x9e3779b97f4a7c15 // spreads the input over the top bits
 
@@ -144,48 +113,6 @@ func hashPrefix(b []byte) uint64 {
 // filterIndex returns the top filterBits bits of hash.
 func filterIndex(hash uint64) uint64 {
 	return hash >> (64 - filterBits)
-}
-
-// encodingsOf returns the distinct forms in which secret may appear: raw, in hexadecimal, in
-// base64 at each alignment, and escaped for Go, JSON and properties files.
-func encodingsOf(secret []byte) [][]byte {
-	lowerHex := hex.EncodeToString(secret)
-	all := [][]byte{secret, []byte(lowerHex), []byte(strings.ToUpper(lowerHex))}
-	for _, encoding := range []*base64.Encoding{base64.RawStdEncoding, base64.RawURLEncoding} {
-		for alignment := range base64GroupSize {
-			all = append(all, base64Fragment(encoding, secret, alignment))
-		}
-	}
-
-	raw := string(secret)
-	goJSON, _ := json.Marshal(raw) // A string cannot fail to encode.
-	kafkaJSON := metadata.AppendJSONString(nil, raw)
-	for _, quoted := range []string{strconv.Quote(raw), string(kafkaJSON), string(goJSON)} {
-		withoutQuotes := quoted[1 : len(quoted)-1]
-		all = append(all, []byte(withoutQuotes))
-	}
-	for _, escaping := range []java.Escaping{java.ToWriter, java.ToStream} {
-		all = append(all, []byte(java.EscapeValue(raw, escaping)))
-	}
-
-	slices.SortFunc(all, bytes.Compare)
-	return slices.CompactFunc(all, bytes.Equal)
-}
-
-// base64Fragment returns the base64 characters that depend only on secret when it starts
-// alignment bytes into a three-byte group of a longer input.
-func base64Fragment(encoding *base64.Encoding, secret []byte, alignment int) []byte {
-	const (
-		bitsPerByte = 8
-		bitsPerChar = 6
-	)
-	padded := append(make([]byte, alignment), secret...)
-	encoded := encoding.EncodeToString(padded)
-
-	// Round inward, to drop the characters that also encode bits of the neighboring bytes.
-	start := (alignment*bitsPerByte + bitsPerChar - 1) / bitsPerChar
-	end := len(padded) * bitsPerByte / bitsPerChar
-	return []byte(encoded[start:end])
 }
 
 // publicVocabulary returns, in lower case, the names of all configuration keys, record types
@@ -229,11 +156,14 @@ func (sc *scanner) find(data []byte, start int) (position int, match *pattern) {
 // search calls onMatch for each position in r at which a pattern starts. It returns the
 // number of bytes that it searched, and any read error.
 func (sc *scanner) search(r io.Reader, onMatch func(position int64, origin string)) (size int64, err error) {
-	// A match may extend past the window, so the buffer overlaps the next window by the
-	// longest pattern. The overlap is searched twice, and is kept to a fraction of the window.
-	const minWindowPerOverlap = 4
-	window := max(scanWindow, minWindowPerOverlap*sc.maxLength)
-	in := bufio.NewReaderSize(r, window+sc.maxLength)
+	// Each round reports the matches that start in one window of the input. Such a match
+	// may end after the window, so the buffer also holds the start of the next window.
+	overlap := sc.maxLength
+
+	// The overlap is searched twice, so the window must be several times as large.
+	const minWindowToOverlapRatio = 4
+	window := max(scanWindow, minWindowToOverlapRatio*overlap)
+	in := bufio.NewReaderSize(r, window+overlap)
 
 	for {
 		data, err := in.Peek(in.Size())
@@ -250,7 +180,7 @@ func (sc *scanner) search(r io.Reader, onMatch func(position int64, origin strin
 		searched, _ := in.Discard(min(window, len(data))) // Buffered bytes can always be discarded.
 		size += int64(searched)
 		if searched < window {
-			return size, nil
+			return size, nil // The input ended inside this window.
 		}
 	}
 }

@@ -50,13 +50,16 @@ var metaPropertiesLine = text.LazyRegexp(`^(?:#?` + // an empty line or comment
 	`|\s*(?:version|cluster\.id|node\.id|broker\.id|directory\.id)\s*[=:].{0,64})$`) // node.id=1
 
 // addSmallFile adds data to the bundle as name, and overwrites unrecognized content.
-// sourceName is the file's path relative to the metadata log.
+// sourceName is the file's path relative to the metadata log. The kind must be
+// metalog.MetaProperties or a key of validators.
 func (c *nodeCollector) addSmallFile(name, sourceName string, data []byte, kind metalog.Kind) {
-	report := c.bundle.addFileReport(name, c.log.Path(sourceName), "line")
+	report := c.bundle.addFileReport(name, c.log.Path(sourceName), lineUnit)
 	redacted := bytes.Clone(data)
-	if kind == metalog.MetaProperties {
+	switch {
+	case kind == metalog.MetaProperties:
+		// Each line stands alone, so the node's IDs can be kept even if other lines cannot.
 		overwriteUnknownLines(redacted, report)
-	} else if err := validators[kind](data); err != nil {
+	case validators[kind](data) != nil:
 		overwriteUnreadable(redacted, 0, report)
 	}
 	c.bundle.addFile(name, source.Bytes(redacted, c.modTime(sourceName)))
@@ -66,7 +69,7 @@ func (c *nodeCollector) addSmallFile(name, sourceName string, data []byte, kind 
 // Kafka would not have written, and adds them to report.
 func overwriteUnknownLines(data []byte, report *FileReport) {
 	position := 0
-	for _, line := range java.Lines(data) {
+	for _, line := range java.Lines(data) { // Each line.Text is a subslice of data.
 		if !metaPropertiesLine().Match(line.Text) {
 			overwriteUnreadable(line.Text, position, report)
 		}

@@ -32,44 +32,44 @@ const (
 
 // A stream copies one segment or snapshot, batch by batch, and redacts its records.
 type stream struct {
-	*redactor
-	report *FileReport
+	file     *metalog.File
+	redactor *redactor   // shared by all files of the bundle
+	report   *FileReport // receives the changes to the file
 
 	firstOffset int64 // of the first valid batch; noOffset until there is one
 	nextOffset  int64 // expected offset of the next batch; noOffset if unknown
 	lastEpoch   int32 // leader epoch of the last valid batch
 }
 
-// copy writes the redacted contents of f to out. It omits an incomplete last batch that the
-// node may still be writing. Corruption is recorded in the report and is not an error.
-func (s *stream) copy(f *metalog.File, out io.Writer) error {
-	s.firstOffset = noOffset
-	s.nextOffset = noOffset
-	if f.Name.Kind == metalog.Segment {
-		s.nextOffset = f.Name.Offset
+func newStream(file *metalog.File, r *redactor, report *FileReport) *stream {
+	s := &stream{file: file, redactor: r, report: report, firstOffset: noOffset, nextOffset: noOffset}
+	if file.Name.Kind == metalog.Segment {
+		s.nextOffset = file.Name.Offset // A segment is named after its first offset.
 	}
+	return s
+}
 
-	for batch, readErr := range f.Batches(0) {
-		var damage *metalog.Damage
-		if readErr != nil && !errors.As(readErr, &damage) {
+// copyTo writes the redacted contents of the file to out. Corruption is recorded in the
+// report and is not an error.
+func (s *stream) copyTo(out io.Writer) error {
+	for batch, readErr := range s.file.Batches(0) {
+		damage, isDamage := errors.AsType[*metalog.Damage](readErr)
+		if readErr != nil && !isDamage {
 			return readErr
 		}
 
-		isBatch := batch.Data != nil // false for the bytes between and after batches
-		hasBadCRC := damage != nil && damage.Kind == metalog.BadCRC
-
 		var err error
 		switch {
-		case isBatch && hasBadCRC:
-			_, err = out.Write(s.overwriteCorruptBatch(&batch))
-		case isBatch:
-			_, err = out.Write(s.copyBatch(&batch))
-		case damage == nil || damage.Kind == metalog.ZeroTail:
+		case batch.Data != nil:
+			_, err = out.Write(s.replacementFor(&batch, damage))
+		case !isDamage || damage.Kind == metalog.ZeroTail:
 			// The zeros at the end of a preallocated file are omitted.
 		case damage.Tail:
+			// The node may still be writing this last batch, so it is omitted too.
 			s.report.CutAt = damage.Position
 			return nil
 		default:
+			// Bytes that do not form a batch could contain anything.
 			s.report.addOverwritten(damage.Kind.String(), damage.Position, damage.Length)
 			_, err = io.CopyN(out, markerReader{}, damage.Length)
 		}
@@ -88,8 +88,12 @@ func (markerReader) Read(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// copyBatch returns the redacted form of a batch with a valid CRC, and tracks its offsets.
-func (s *stream) copyBatch(b *metalog.Batch) []byte {
+// replacementFor returns the bytes that stand for b in the bundle, and advances the offsets
+// of s if b is valid. The damage is what the reader found in b, or nil.
+func (s *stream) replacementFor(b *metalog.Batch, damage *metalog.Damage) []byte {
+	if damage != nil && damage.Kind == metalog.BadCRC {
+		return s.overwriteCorruptBatch(b)
+	}
 	data := s.redactBatch(b)
 
 	// The CRC does not cover the base offset, so an implausible offset may consist of
@@ -117,12 +121,14 @@ func (s *stream) overwriteCorruptBatch(b *metalog.Batch) []byte {
 	out := make([]byte, len(b.Data))
 	fillWithMarker(out)
 
-	// A header with an unexpected offset may really be part of a record.
+	// If the offset is unexpected, what looks like a header may really be the middle of a
+	// record with a secret, so none of it is kept.
 	if b.BaseOffset != s.nextOffset {
 		return out
 	}
 
-	// Keep only the offset and the length, which show the position of the batch.
+	// Write a new header with the original offset and length, so that readers can still
+	// locate this batch and the next one.
 	header := record.NewBatch(b.BaseOffset, s.lastEpoch, 0)
 	copy(out, record.AppendBatch(nil, header, nil))
 	copy(out[lengthPosition:epochPosition], b.Data[lengthPosition:epochPosition])
@@ -144,9 +150,10 @@ func (s *stream) overwriteUndecodableBatch(b *metalog.Batch) []byte {
 func (s *stream) redactBatch(b *metalog.Batch) []byte {
 	var records []record.Record
 	changed := b.Compression() != record.Uncompressed
-	s.iterator.Start(&b.Batch, b.Data)
-	for s.iterator.Next() {
-		rec := *s.iterator.Record()
+	iterator := &s.redactor.iterator
+	iterator.Start(&b.Batch, b.Data)
+	for iterator.Next() {
+		rec := *iterator.Record()
 		hadSecret, hadUnknown := s.redactRecord(b, &rec)
 
 		// A record with both is counted only once.
@@ -161,7 +168,7 @@ func (s *stream) redactBatch(b *metalog.Batch) []byte {
 		records = append(records, rec)
 	}
 
-	if s.iterator.Err() != nil {
+	if iterator.Err() != nil {
 		return s.overwriteUndecodableBatch(b)
 	}
 	if !changed {
@@ -171,7 +178,10 @@ func (s *stream) redactBatch(b *metalog.Batch) []byte {
 	header := b.Batch
 	header.Attributes &^= compressionBits
 	out := record.AppendBatch(nil, header, records)
-	out[magicPosition] = b.Data[magicPosition] // A corrupt magic byte stays visible.
+
+	// AppendBatch writes a valid magic byte. Keep the original, so that any corruption of
+	// it is still reported.
+	out[magicPosition] = b.Data[magicPosition]
 	return out
 }
 
@@ -186,7 +196,8 @@ func (s *stream) redactRecord(b *metalog.Batch, rec *record.Record) (hadSecret, 
 		hadSecret, hadUnknown = s.redactMetadataValue(rec, b.Offset(rec))
 	}
 
-	// In a metadata log, Kafka writes no headers, and keys only for control records.
+	// In a metadata log, Kafka writes no headers, and keys only for control records. Any
+	// other headers and key bytes are unknown data, and are dropped.
 	if len(rec.Key) > keySize || len(rec.Headers) > 0 {
 		rec.Key = rec.Key[:min(keySize, len(rec.Key))]
 		rec.Headers = nil
@@ -195,19 +206,22 @@ func (s *stream) redactRecord(b *metalog.Batch, rec *record.Record) (hadSecret, 
 	return hadSecret, hadUnknown
 }
 
-// redactMetadataValue implements redactRecord for the value of a metadata record.
+// redactMetadataValue redacts the value of rec, the metadata record at the given offset. It
+// reports whether it replaced a secret, and whether it overwrote unknown data.
 func (s *stream) redactMetadataValue(rec *record.Record, offset int64) (hadSecret, hadUnknown bool) {
-	body, version, err := s.decoder.Decode(rec.Value)
+	body, version, err := s.redactor.decoder.Decode(rec.Value)
 	if err != nil {
-		return false, overwriteValue(rec, 0)
+		hadUnknown = overwriteValue(rec, 0)
+		return false, hadUnknown
 	}
 	if unknown, ok := body.(*metadata.Unknown); ok {
 		// The frame with the record's type and version is kept.
 		frameSize := len(rec.Value) - len(unknown.Raw)
-		return false, overwriteValue(rec, frameSize)
+		hadUnknown = overwriteValue(rec, frameSize)
+		return false, hadUnknown
 	}
 
-	for _, field := range s.secretFields(body) {
+	for _, field := range s.redactor.secretFields(body) {
 		original, changed := redactField(body, field)
 		if changed {
 			hadSecret = true
@@ -222,7 +236,8 @@ func (s *stream) redactMetadataValue(rec *record.Record, offset int64) (hadSecre
 	return hadSecret, hadUnknown
 }
 
-// rememberSecret adds the value that was removed from a field of body to s.secrets.
+// rememberSecret adds the value that was removed from a field of body to the secrets that
+// [Bundle.Write] searches for.
 func (s *stream) rememberSecret(body metadata.Record, field, value string, offset int64) {
 	origin := fmt.Sprintf("%s of %s at offset %d in %s", field, metadata.DumpName(body.APIKey()), offset, s.report.File)
 	switch body := body.(type) {
@@ -230,17 +245,17 @@ func (s *stream) rememberSecret(body metadata.Record, field, value string, offse
 		origin += fmt.Sprintf(" (%q)", body.Name)
 	case *metadata.ConfigRecord:
 		if !isCertainlySecret(body.Name, value) {
-			return
+			return // The value was redacted only as a precaution, and may occur elsewhere.
 		}
 		origin += fmt.Sprintf(" (%q)", body.Name)
 	}
-	s.secrets.addWithEmbedded(value, origin)
+	s.redactor.secrets.addWithEmbedded(value, origin)
 }
 
 // redactControlValue removes everything but the known fields from the value of a control
 // record, and reports whether that changed it. Kafka ignores bytes after these fields.
 func (s *stream) redactControlValue(rec *record.Record) bool {
-	body, err := s.decoder.DecodeControl(rec.ControlType(), rec.Value)
+	body, err := s.redactor.decoder.DecodeControl(rec.ControlType(), rec.Value)
 	_, isUnknownType := body.(*metadata.UnknownControl)
 	if isUnknownType || err != nil {
 		return overwriteValue(rec, 0)

@@ -5,7 +5,6 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io/fs"
 	"path"
 	"slices"
@@ -16,7 +15,6 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
-	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
@@ -57,12 +55,12 @@ func redactFile(t fataler, name string, data []byte) ([]byte, *FileReport, *secr
 	f := openFile(t, name, data)
 	defer f.Close()
 
-	s := &stream{redactor: &redactor{}, report: &FileReport{File: name}}
+	s := newStream(f, &redactor{}, &FileReport{File: name})
 	var out bytes.Buffer
-	if err := s.copy(f, &out); err != nil {
-		t.Fatalf("copy(%q): %v", name, err)
+	if err := s.copyTo(&out); err != nil {
+		t.Fatalf("redacting %s: %v", name, err)
 	}
-	return out.Bytes(), s.report, &s.secrets
+	return out.Bytes(), s.report, &s.redactor.secrets
 }
 
 // readLayout returns what redaction must preserve: the headers of the valid batches without
@@ -106,16 +104,10 @@ func checkSameLayout(t fataler, name string, original, redacted []byte) {
 	t.Helper()
 	want, wantCorruption := readLayout(t, name, original)
 	got, gotCorruption := readLayout(t, name, redacted)
-	sameBatches := slices.EqualFunc(want, got, func(a, b record.Batch) bool {
-		isImplausible := a.BaseOffset < 0 || a.BaseOffset >= maxOffset || b.BaseOffset < 0
-		if isImplausible {
-			a.BaseOffset = b.BaseOffset
-		}
-		return a == b
-	})
-	if !sameBatches {
+	if !slices.EqualFunc(want, got, isSameHeader) {
 		t.Fatalf("%s: batches = %v, want %v", name, got, want)
 	}
+
 	isCorrupt := len(gotCorruption) > 0
 	wasCorrupt := len(wantCorruption) > 0
 	if isCorrupt != wasCorrupt {
@@ -123,7 +115,19 @@ func checkSameLayout(t fataler, name string, original, redacted []byte) {
 	}
 }
 
-// withDecompressed returns data followed by the decompressed records of its batches.
+// isSameHeader reports whether two headers from readLayout are equal. It ignores a base
+// offset that readLayout cleared, or that redaction replaces because it is implausible.
+func isSameHeader(original, redacted record.Batch) bool {
+	isImplausible := original.BaseOffset < 0 || original.BaseOffset >= maxOffset
+	isCleared := redacted.BaseOffset < 0
+	if isImplausible || isCleared {
+		original.BaseOffset = redacted.BaseOffset
+	}
+	return original == redacted
+}
+
+// withDecompressed returns data followed by the decompressed records of its batches, so
+// that one search covers both. It skips what cannot be decompressed.
 func withDecompressed(t fataler, name string, data []byte) []byte {
 	t.Helper()
 	f := openFile(t, name, data)
@@ -142,11 +146,11 @@ func withDecompressed(t fataler, name string, data []byte) []byte {
 	return all
 }
 
-// leaks reports whether all contains minLeakLength consecutive bytes of secret, or its
+// leaks reports whether data contains minLeakLength consecutive bytes of secret, or its
 // hexadecimal or base64 form. It is independent of the scanner under test.
-func leaks(all []byte, secret string) bool {
+func leaks(data []byte, secret string) bool {
 	for i := 0; i+minLeakLength <= len(secret); i++ {
-		if bytes.Contains(all, []byte(secret[i:i+minLeakLength])) {
+		if bytes.Contains(data, []byte(secret[i:i+minLeakLength])) {
 			return true
 		}
 	}
@@ -158,145 +162,7 @@ func leaks(all []byte, secret string) bool {
 		base64.RawStdEncoding.EncodeToString(raw),
 		base64.RawURLEncoding.EncodeToString(raw),
 	}
-	return slices.ContainsFunc(encodings, func(encoded string) bool { return bytes.Contains(all, []byte(encoded)) })
-}
-
-// logGenerator generates a random segment and remembers the secrets in it.
-type logGenerator struct {
-	*rapid.T
-	secrets []string
-	offset  int64 // of the next batch
-}
-
-// oneIn returns true about once in n calls.
-func (g *logGenerator) oneIn(n int, label string) bool {
-	return rapid.IntRange(0, n-1).Draw(g.T, label) == 0
-}
-
-// secret returns a new, unique secret and remembers it.
-func (g *logGenerator) secret() string {
-	s := fmt.Sprintf("%s#%04d", rapid.StringMatching(`[A-Z0-9~^]{12,40}`).Draw(g.T, "secret"), len(g.secrets))
-	g.secrets = append(g.secrets, s)
-	return s
-}
-
-// value returns the value of a random metadata record.
-func (g *logGenerator) value() []byte {
-	kinds := []string{
-		"credential", "secret config", "plain config", "unknown type", "bad frame", "unknown tag", "no-op",
-	}
-	switch rapid.SampledFrom(kinds).Draw(g.T, "kind") {
-	case "credential":
-		return metadata.AppendFramed(nil, &metadata.UserScramCredentialRecord{
-			Name:       "alice",
-			Mechanism:  image.ScramSHA256,
-			Salt:       []byte(g.secret()),
-			StoredKey:  []byte(g.secret()),
-			ServerKey:  []byte(g.secret()),
-			Iterations: 4096,
-		}, 0)
-	case "secret config":
-		keys := []string{"ssl.key.password", "sasl.jaas.config", "listener.name.a.ssl.keystore.password"}
-		return configRecord(image.BrokerConfig, "1", rapid.SampledFrom(keys).Draw(g.T, "name"), g.secret())
-	case "plain config":
-		return configRecord(image.TopicConfig, "t", "retention.ms", "1000")
-	case "unknown type":
-		return metadata.AppendFramed(nil, &metadata.Unknown{Key: unknownAPIKey, Version: 1, Raw: []byte(g.secret())}, 1)
-	case "bad frame":
-		const invalidFrameVersion = 0x77
-		return append([]byte{invalidFrameVersion}, g.secret()...)
-	case "unknown tag":
-		tags := []metadata.Tag{{Number: unknownTag, Data: []byte(g.secret())}}
-		return metadata.AppendFramed(nil, &metadata.TopicRecord{Name: "t", UnknownTags: tags}, 0)
-	default:
-		return metadata.AppendFramed(nil, &metadata.NoOpRecord{}, 0)
-	}
-}
-
-// configRecord returns an encoded ConfigRecord.
-func configRecord(resourceType int8, resourceName, key, value string) []byte {
-	return metadata.AppendFramed(nil, &metadata.ConfigRecord{
-		ResourceType: resourceType,
-		ResourceName: resourceName,
-		Name:         key,
-		Value:        metadata.Str(value),
-	}, 0)
-}
-
-// batch returns a random batch. Some have secrets in keys, headers or control records.
-func (g *logGenerator) batch() []byte {
-	const (
-		recordsPerEpoch = 20
-		startMillis     = 1_700_000_000_000
-	)
-	b := record.NewBatch(g.offset, int32(g.offset/recordsPerEpoch), startMillis+g.offset)
-	b.Attributes = int16(rapid.IntRange(int(record.Uncompressed), int(record.Zstd)).Draw(g.T, "compression"))
-
-	var records []record.Record
-	for i := range rapid.IntRange(1, 6).Draw(g.T, "records") {
-		rec := record.Record{OffsetDelta: int64(i), TimestampDelta: int64(i % 3), Value: g.value()}
-		if g.oneIn(10, "header") {
-			rec.Headers = []record.Header{{Key: g.secret(), Value: []byte(g.secret())}}
-			rec.Key = []byte(g.secret())
-		}
-		records = append(records, rec)
-	}
-
-	if g.oneIn(6, "control") {
-		b.Attributes |= record.ControlAttributes
-		leader := (&metadata.LeaderChangeMessage{LeaderId: 3}).Append(nil, 0)
-		const leaderChangeType = 2
-		const unknownType = 77
-		records = []record.Record{
-			{Key: record.ControlKey(leaderChangeType), Value: append(leader, g.secret()...)},
-			{OffsetDelta: 1, Key: append(record.ControlKey(unknownType), g.secret()...), Value: []byte(g.secret())},
-		}
-	}
-	g.offset += int64(len(records))
-	return record.AppendBatch(nil, b, records)
-}
-
-// log returns a random segment.
-func (g *logGenerator) log() []byte {
-	var data []byte
-	for range rapid.IntRange(1, 12).Draw(g.T, "batches") {
-		data = append(data, g.batch()...)
-	}
-	return data
-}
-
-// checkNoLeaks fails if the redacted segment contains any of the generated secrets.
-func (g *logGenerator) checkNoLeaks(redacted []byte) {
-	g.Helper()
-	all := withDecompressed(g.T, segment, redacted)
-	for _, secret := range g.secrets {
-		if leaks(all, secret) {
-			g.Fatalf("the redacted segment contains the secret %q", secret)
-		}
-	}
-}
-
-// corrupt returns a copy of data with a flipped bit, a zeroed or missing region, a
-// truncated end or trailing zeros.
-func corrupt(t *rapid.T, data []byte) []byte {
-	data = append(bytes.Clone(data), 0) // The extra byte ensures that data is not empty.
-	at := rapid.IntRange(0, len(data)-1).Draw(t, "at")
-	end := min(len(data), at+rapid.IntRange(1, 200).Draw(t, "length"))
-
-	damages := []string{"flipped bit", "zeroed region", "truncated end", "missing region", "trailing zeros"}
-	switch rapid.SampledFrom(damages).Draw(t, "damage") {
-	case "flipped bit":
-		data[at] ^= 1 << rapid.IntRange(0, 7).Draw(t, "bit")
-	case "zeroed region":
-		clear(data[at:end])
-	case "truncated end":
-		return data[:max(1, at)]
-	case "missing region":
-		return append(data[:at:at], data[end:]...)
-	case "trailing zeros":
-		return append(data, make([]byte, 100)...)
-	}
-	return data
+	return slices.ContainsFunc(encodings, func(encoded string) bool { return bytes.Contains(data, []byte(encoded)) })
 }
 
 func TestRedactionPreservesValidLog(t *testing.T) {
@@ -364,7 +230,8 @@ func TestRedactionOfCorpus(t *testing.T) {
 	fileCount := 0
 	for name, file := range corpus.Load(t, "../../testdata/corpus") {
 		base := path.Base(name)
-		if !metalog.ParseName(base).Kind.HasRecords() || strings.Contains(name, "/oracle/") {
+		isToolOutput := strings.Contains(name, "/oracle/")
+		if isToolOutput || !metalog.ParseName(base).Kind.HasRecords() {
 			continue
 		}
 
@@ -383,11 +250,15 @@ func TestRedactionOfCorpus(t *testing.T) {
 	}
 
 	// Guard against a test that passes because the corpus was not loaded.
-	if fileCount < 50 {
-		t.Errorf("the corpus has %d files, want at least 50", fileCount)
+	const (
+		minFiles   = 50
+		minSecrets = 20
+	)
+	if fileCount < minFiles {
+		t.Errorf("the corpus has %d files, want at least %d", fileCount, minFiles)
 	}
-	if secretCount < 20 {
-		t.Errorf("the corpus has %d secrets, want at least 20", secretCount)
+	if secretCount < minSecrets {
+		t.Errorf("the corpus has %d secrets, want at least %d", secretCount, minSecrets)
 	}
 }
 
@@ -402,12 +273,12 @@ func FuzzRedact(f *testing.F) {
 	credential := &metadata.UserScramCredentialRecord{Name: "u", Salt: []byte("salt-salt"), StoredKey: []byte("key")}
 	scram := metadata.AppendFramed(nil, credential, 0)
 
-	truncatedBatch := batch(int16(record.Snappy), scram)[:70] // ends shortly after the header
-	trailingZeros := make([]byte, 80)
+	truncatedBatch := batch(int16(record.Snappy), scram)[:record.HeaderSize+9] // ends inside the records
+	zeros := make([]byte, 80)
 	f.Add(batch(int16(record.Uncompressed), scram))
 	f.Add(append(batch(int16(record.Zstd), scram), truncatedBatch...))
 	f.Add(batch(record.ControlAttributes, scram))
-	f.Add(append(batch(int16(record.Gzip), []byte("nothing")), trailingZeros...))
+	f.Add(append(batch(int16(record.Gzip), []byte("nothing")), zeros...))
 
 	f.Fuzz(func(t *testing.T, data []byte) {
 		out, _, _ := redactFile(t, segment, data)

@@ -15,16 +15,30 @@ import (
 // A shell default such as ${PASSWORD:-hunter2} contains the secret, and does not match.
 var providerReference = text.LazyRegexp(`\$\{[A-Za-z][\w.-]*:[^-}][^}]*\}`)
 
+// The parts of a regular expression for the assignment of a secret.
+const (
+	secretWords = `password|passphrase|passwd|pwd|secret|credential|private|api[._-]?key|access[._-]?key`
+
+	// secretNameSyntax matches the name to which a secret is assigned.
+	secretNameSyntax = `(?:[\w.\-]*(?:` + secretWords + `)[\w.\-]*` + // db.password.1
+		`|\buser_[^\s="]+` + // user_alice, which sets a password in JAAS
+		`|\b[\w.\-]*token` + // access_token
+		`|\bpass)`
+
+	// assignmentSyntax matches an equals sign, or the quote and colon after a JSON key.
+	assignmentSyntax = `(?:\s*=|["']\s*:)\s*`
+
+	// assignedValueSyntax captures a value without its quotes.
+	assignedValueSyntax = `(?:"((?:[^"\\]|\\.)*)"` + // "SECRET", which may have escapes
+		`|'([^']*)'` + // 'SECRET'
+		`|([^\s;,"'&]+))` // SECRET, up to a delimiter
+)
+
 // embeddedSecretPatterns match secrets inside the value of any key. In each match, one
 // capture group contains the secret and all other groups are empty.
 var embeddedSecretPatterns = []func() *regexp.Regexp{
 	// An assignment in JAAS, a URL query or JSON: password="SECRET" or "token": "SECRET".
-	text.LazyRegexp(`(?i)(?:[\w.\-]*` +
-		// The name either contains one of these words,
-		`(?:password|passphrase|passwd|pwd|secret|credential|private|api[._-]?key|access[._-]?key)[\w.\-]*|` +
-		// or starts with "user_", ends with "token" or is "pass". It is followed by = or
-		// by a quote and a colon, and then by a double-quoted, single-quoted or bare value.
-		`\buser_[^\s="]+|\b[\w.\-]*token|\bpass)(?:\s*=|["']\s*:)\s*(?:"((?:[^"\\]|\\.)*)"|'([^']*)'|([^\s;,"'&]+))`),
+	text.LazyRegexp(`(?i)` + secretNameSyntax + assignmentSyntax + assignedValueSyntax),
 
 	// The password in a URL: https://user:SECRET@host.
 	text.LazyRegexp(`(?i)[a-z][a-z0-9+.\-]*://[^/\s:@]*:([^/\s]+)@`),
@@ -58,7 +72,8 @@ func mayContainSecret(value string) bool {
 }
 
 // isCertainlySecret reports whether a redacted value must not appear anywhere else in the
-// bundle. The value of an unknown key is redacted as a precaution, but may be a common word.
+// bundle. It is false for a value that was redacted only because its key is unknown, since
+// such a value may be a common word.
 func isCertainlySecret(key, value string) bool {
 	return release.LooksSecret(key) || containsSecret(value)
 }
@@ -80,8 +95,8 @@ func embeddedSecrets(value string) []string {
 		for _, match := range pattern().FindAllStringSubmatch(value, -1) {
 			groups := match[1:]
 			secret := strings.Join(groups, "") // At most one group is not empty.
-			literal := providerReference().ReplaceAllString(secret, "")
-			if literal != "" && literal != Marker {
+			withoutReferences := providerReference().ReplaceAllString(secret, "")
+			if withoutReferences != "" && withoutReferences != Marker {
 				found = append(found, secret)
 			}
 		}
