@@ -25,7 +25,7 @@ type aclEntry struct {
 }
 
 func (e aclEntry) addTo(s *state) {
-	s.acl(e.resourceType, e.pattern, e.name, e.principal, e.host, e.operation, e.permission)
+	s.addACL(e.resourceType, e.pattern, e.name, e.principal, e.host, e.operation, e.permission)
 }
 
 // However the commands combine valid ACLs, they create exactly the ACLs of the cluster.
@@ -97,31 +97,44 @@ func TestEveryACLIsCreatedOrReported(t *testing.T) {
 		if result.Commands > len(all) {
 			rt.Fatalf("got %d commands, want at most one for each of the %d ACLs", result.Commands, len(all))
 		}
+
+		// The cluster has only ACLs, so there can be no other kind of loss.
 		if reported > 0 && result.Losses[0].Count != reported {
 			rt.Fatalf("losses = %v, want %d lost ACLs", result.Losses, reported)
 		}
 	})
 }
 
-// createdACLs returns the ACLs that calls of kafka-acls.sh create, which are all combinations
-// of the resources and grants of each call. It fails if an ACL is created twice.
+// createdACLs returns the set of ACLs that calls of kafka-acls.sh create. It fails if an ACL
+// is created twice.
 func createdACLs(rt *rapid.T, calls []call) map[aclEntry]bool {
 	created := map[aclEntry]bool{}
 	for _, c := range calls {
-		grants := slices.Concat(parseGrants(c, "allow", allow), parseGrants(c, "deny", deny))
-		for _, resource := range parseResources(c) {
-			for _, entry := range grants {
-				entry.resourceType = resource.resourceType
-				entry.pattern = resource.pattern
-				entry.name = resource.name
-				if created[entry] {
-					rt.Fatalf("the ACL %+v is created twice", entry)
-				}
-				created[entry] = true
+		for _, entry := range parseACLs(c) {
+			if created[entry] {
+				rt.Fatalf("the ACL %+v is created twice", entry)
 			}
+			created[entry] = true
 		}
 	}
 	return created
+}
+
+// parseACLs returns the ACLs that one call of kafka-acls.sh creates: every grant on every
+// resource. A grant allows or denies one operation for one principal and host.
+func parseACLs(c call) []aclEntry {
+	grants := slices.Concat(parseGrants(c, "allow", allow), parseGrants(c, "deny", deny))
+
+	var entries []aclEntry
+	for _, resource := range parseResources(c) {
+		for _, entry := range grants {
+			entry.resourceType = resource.resourceType
+			entry.pattern = resource.pattern
+			entry.name = resource.name
+			entries = append(entries, entry)
+		}
+	}
+	return entries
 }
 
 // parseResources returns an entry with the type, pattern and name of each resource of c.
@@ -134,13 +147,13 @@ func parseResources(c call) []aclEntry {
 		"--user-principal":   userResource,
 	}
 	pattern := int8(literal)
-	if value, _ := c.value("--resource-pattern-type"); value == "prefixed" {
+	if value, _ := c.flagValue("--resource-pattern-type"); value == "prefixed" {
 		pattern = prefixed
 	}
 
 	var resources []aclEntry
 	for flag, resourceType := range typeByFlag {
-		for _, name := range c.all(flag) {
+		for _, name := range c.flagValues(flag) {
 			resources = append(resources, aclEntry{resourceType: resourceType, pattern: pattern, name: name})
 		}
 	}
@@ -153,15 +166,15 @@ func parseResources(c call) []aclEntry {
 // parseGrants returns an entry for each combination of principal, host and operation in c.
 // prefix is "allow" or "deny", as in the names of the flags.
 func parseGrants(c call, prefix string, permission int8) []aclEntry {
-	hosts := c.all("--" + prefix + "-host")
+	hosts := c.flagValues("--" + prefix + "-host")
 	if len(hosts) == 0 {
-		hosts = []string{"*"}
+		hosts = []string{"*"} // the default of kafka-acls.sh
 	}
 
 	var grants []aclEntry
-	for _, principal := range c.all("--" + prefix + "-principal") {
+	for _, principal := range c.flagValues("--" + prefix + "-principal") {
 		for _, host := range hosts {
-			for _, operation := range c.all("--operation") {
+			for _, operation := range c.flagValues("--operation") {
 				grants = append(grants, aclEntry{
 					principal:  principal,
 					host:       host,

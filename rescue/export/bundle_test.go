@@ -109,18 +109,20 @@ func imageFromBundle(t *testing.T, data []byte) *image.Image {
 func TestRedactedValuesStayHidden(t *testing.T) {
 	img := imageFromBundle(t, writeBundle(t, recordsWithSecrets()))
 	for _, showSecrets := range []bool{false, true} {
-		t.Run(fmt.Sprintf("ShowSecrets=%t", showSecrets), func(t *testing.T) {
-			opts := export.Options{Kinds: allKinds, ShowSecrets: showSecrets, Release: release.Newest()}
+		opts := export.Options{Kinds: allKinds, ShowSecrets: showSecrets, Release: release.Newest()}
+
+		t.Run(fmt.Sprintf("documents with ShowSecrets=%t", showSecrets), func(t *testing.T) {
 			yamlOutput := render(t, "yaml", img, opts)
-			jsonOutput := render(t, "json", img, opts)
 			checkContains(t, yamlOutput,
 				"    background.threads: \"11\"\n",
 				"  hiddenConfigs: [my.reporter.url, ssl.keystore.password]\n",
 				"    iterations: 4096\n",
 			)
 			checkOmits(t, yamlOutput, release.Redacted, "storedKey")
-			checkOmits(t, jsonOutput, release.Redacted, "storedKey")
+			checkOmits(t, render(t, "json", img, opts), release.Redacted, "storedKey")
+		})
 
+		t.Run(fmt.Sprintf("script with ShowSecrets=%t", showSecrets), func(t *testing.T) {
 			script, result := writeScript(t, img, opts)
 			checkContains(t, script, "--entity-name 10 --add-config background.threads=11\n")
 			for line := range strings.Lines(script) {
@@ -129,14 +131,8 @@ func TestRedactedValuesStayHidden(t *testing.T) {
 				}
 			}
 
-			const wantReason = "replaced by (redacted)"
-			loss := result.Losses[0]
-			if !strings.Contains(loss.String(), wantReason) {
-				t.Errorf("first loss = %q, want it to contain %q", loss, wantReason)
-			}
-			if loss.Count != 2 {
-				t.Errorf("first loss = %q, want 2 configurations (the password and the URL)", loss)
-			}
+			const redactedConfigs = 2 // the password and the URL
+			checkFirstLoss(t, result, redactedConfigs, "replaced by (redacted)")
 		})
 	}
 }

@@ -62,11 +62,11 @@ type script struct {
 	commandCount  int
 	lossCounts    map[*Reason]int      // objects that cannot be recreated
 	hasUTF8Locale bool                 // the script already sets LC_ALL
-	keyRejections map[configKey]string // cache for keyRejection
+	keyRejections map[configKey]string // see cachedKeyRejection
 
 	// The state of the current section.
 	pendingTitle string      // written before the first line, so empty sections have no title
-	topicCount   int         // topics so far, none of which can keep its ID
+	topicCount   int         // exported topics, whose lost IDs are reported together
 	aclGroups    []*aclGroup // ACLs that are written at the end of the section
 }
 
@@ -96,6 +96,7 @@ func (s *script) writePreamble(img *image.Image) {
 
 // finishSection writes the lines that depend on all objects of the current section.
 func (s *script) finishSection() {
+	// Every topic gets a new ID, so one comment covers all of them.
 	if s.topicCount > 0 {
 		s.writeComment("cannot be recreated: the original IDs of the topics above, because " + lostTopicID.Why)
 		s.lossCounts[lostTopicID] = s.topicCount
@@ -123,8 +124,10 @@ func (s *script) writeComment(comment string) {
 	s.write("# " + strings.Map(controlToSpace, comment) + "\n")
 }
 
+// controlToSpace maps ASCII control characters to a space.
 func controlToSpace(r rune) rune {
-	if r < ' ' || r == '\x7f' {
+	const del = '\x7f'
+	if r < ' ' || r == del {
 		return ' '
 	}
 	return r
@@ -158,6 +161,8 @@ func (s *script) writeCommandWithInput(input, tool string, args ...string) {
 	if input != "" {
 		s.write(`printf '%s\n' ` + text.ShellQuote(input) + " | ")
 	}
+
+	// Build the line in the writer's free space, to avoid an allocation for each command.
 	line := s.appendCommand(s.out.AvailableBuffer(), tool, args)
 	_, _ = s.out.Write(line) // Flush returns the error.
 	s.write("\n")
@@ -202,7 +207,8 @@ func containsNonASCII(s string) bool {
 	return strings.ContainsFunc(s, func(r rune) bool { return r > unicode.MaxASCII })
 }
 
-// hasOuterSpace reports whether Java's String.trim would change s.
+// hasOuterSpace reports whether Java's String.trim would change s. That method removes
+// leading and trailing spaces and all characters below the space.
 func hasOuterSpace(s string) bool {
 	if s == "" {
 		return false

@@ -12,6 +12,10 @@ import (
 // This file writes the kafka-acls.sh commands. One command creates an ACL for every
 // combination of its operations, hosts, resources and principals, so similar ACLs are
 // merged into few commands.
+//
+// Each ACL starts as a group of its own. The groups are then merged by one field at a time.
+// For example, Read and Write on topics a and b first become the groups {Read, Write} on a
+// and {Read, Write} on b, and then the single group {Read, Write} on {a, b}.
 
 // An aclField is an attribute of which one command can have several values. ACLs are
 // merged by each field in this order.
@@ -46,8 +50,8 @@ const flagOverhead = len(" --delegation-token ''")
 type aclGroup struct {
 	*image.ACL // the first ACL; all share its permission, resource type and pattern type
 
-	values [aclFieldCount][]string // the distinct values of each field
-	length int                     // approximate length of the command, in bytes
+	values      [aclFieldCount][]string // the distinct values of each field
+	addedLength int                     // approximate bytes that merging has added to the command
 }
 
 // addTo queues the ACL for writeACLGroups.
@@ -86,14 +90,14 @@ func (s *script) writeACLGroups() {
 }
 
 // mergeGroups merges the groups that differ only in the given field into the first of
-// them, until its command reaches maxCommandLength.
+// them. Once that group has grown by maxCommandLength, the next one takes its place.
 func mergeGroups(groups []*aclGroup, field aclField) []*aclGroup {
-	targets := make(map[string]*aclGroup, len(groups))
+	targets := make(map[string]*aclGroup, len(groups)) // the group to merge into, by key
 	merged := make([]*aclGroup, 0, len(groups))
 	for _, group := range groups {
 		key := group.keyWithout(field)
 		target, ok := targets[key]
-		if !ok || target.length > maxCommandLength {
+		if !ok || target.addedLength > maxCommandLength {
 			targets[key] = group
 			merged = append(merged, group)
 			continue
@@ -102,7 +106,7 @@ func mergeGroups(groups []*aclGroup, field aclField) []*aclGroup {
 		for _, value := range group.values[field] {
 			if !slices.Contains(target.values[field], value) {
 				target.values[field] = append(target.values[field], value)
-				target.length += len(value) + flagOverhead
+				target.addedLength += len(value) + flagOverhead
 			}
 		}
 	}
@@ -111,7 +115,7 @@ func mergeGroups(groups []*aclGroup, field aclField) []*aclGroup {
 
 // keyWithout returns a string that is equal for groups that differ only in excluded.
 func (g *aclGroup) keyWithout(excluded aclField) string {
-	// No value contains a NUL byte; see isValidArgument.
+	// aclRejection ensures that no value contains a NUL byte.
 	const (
 		valueSeparator = "\x00"
 		fieldSeparator = "\x01"
@@ -188,15 +192,23 @@ func aclRejection(a *image.ACL, version release.Release) string {
 			" does not support this operation for resource type " + a.ResourceType
 	case !strings.Contains(a.Principal, ":"):
 		return "kafka-acls.sh requires a principal in the form type:name"
+	case !canPassNames(a):
+		return "kafka-acls.sh does not support empty values or leading and trailing spaces"
+	default:
+		return ""
+	}
+}
+
+// canPassNames reports whether the resource name, principal and host of a are valid
+// arguments that kafka-acls.sh leaves unchanged.
+func canPassNames(a *image.ACL) bool {
+	if !isValidArgument(a.ResourceName) || !isValidArgument(a.Principal) || !isValidArgument(a.Host) {
+		return false
 	}
 
 	// kafka-acls.sh trims all of its arguments, except for transactional IDs.
-	isNameTrimmed := hasOuterSpace(a.ResourceName) && a.ResourceType != "TRANSACTIONAL_ID"
-	wouldBeTrimmed := isNameTrimmed || hasOuterSpace(a.Principal) || hasOuterSpace(a.Host)
-	for _, value := range []string{a.ResourceName, a.Principal, a.Host} {
-		if !isValidArgument(value) || wouldBeTrimmed {
-			return "kafka-acls.sh does not support empty values or leading and trailing spaces"
-		}
+	if hasOuterSpace(a.Principal) || hasOuterSpace(a.Host) {
+		return false
 	}
-	return ""
+	return a.ResourceType == "TRANSACTIONAL_ID" || !hasOuterSpace(a.ResourceName)
 }

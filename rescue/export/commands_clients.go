@@ -26,17 +26,18 @@ var (
 // kafka-configs.sh would reject as lost.
 func (q *quota) addTo(s *script) {
 	args, entityRejection := q.entityArgs()
+
 	var settings []setting
 	for _, key := range sliceutil.SortedKeys(q.Spec.Quotas) {
-		why := entityRejection
-		if why == "" && !slices.Contains(q.supportedKeys(), key) {
-			why = "kafka-configs.sh does not support this quota for the entity type"
+		switch {
+		case entityRejection != "":
+			s.recordLossBecause(lostQuota, q.describe(key), entityRejection)
+		case !slices.Contains(q.supportedKeys(), key):
+			const why = "kafka-configs.sh does not support this quota for the entity type"
+			s.recordLossBecause(lostQuota, q.describe(key), why)
+		default:
+			settings = append(settings, setting{key: key, value: q.Spec.Quotas[key].String()})
 		}
-		if why != "" {
-			s.recordLossBecause(lostQuota, describeNamed("quota", key)+" of "+strconv.Quote(q.name), why)
-			continue
-		}
-		settings = append(settings, setting{key: key, value: q.Spec.Quotas[key].String()})
 	}
 	if len(settings) == 0 {
 		return
@@ -44,6 +45,11 @@ func (q *quota) addTo(s *script) {
 
 	list, _ := formatAddConfig(settings) // Numbers are always valid in --add-config.
 	s.writeCommand("kafka-configs.sh", append(args, "--add-config", list)...)
+}
+
+// describe returns a phrase that names one of the entity's quotas in a comment.
+func (q *quota) describe(key string) string {
+	return describeNamed("quota", key) + " of " + strconv.Quote(q.name)
 }
 
 // supportedKeys returns the quotas that kafka-configs.sh can set for the entity.
@@ -74,6 +80,7 @@ func (q *quota) entityArgs() (args []string, rejection string) {
 		case entity.Default:
 			args = append(args, "--entity-type", typeName, "--entity-default")
 		default:
+			// Only the default entity has no name.
 			args = append(args, "--entity-type", typeName, "--entity-name", *entity.Name)
 		}
 	}

@@ -22,10 +22,16 @@ type entityType struct {
 	keys       release.ResourceConfigs // supported keys; nil allows any key
 }
 
+// The values of --entity-type that need special treatment.
+const (
+	topicsEntity  = "topics"
+	brokersEntity = "brokers"
+)
+
 // entityTypes maps the resource types of an image to entity types.
 var entityTypes = map[string]entityType{
-	"topic":         {name: "topics", versions: release.Since(release.V3_3), keys: release.TopicConfigs},
-	"broker":        {name: "brokers", versions: release.Since(release.V3_3), hasDefault: true},
+	"topic":         {name: topicsEntity, versions: release.Since(release.V3_3), keys: release.TopicConfigs},
+	"broker":        {name: brokersEntity, versions: release.Since(release.V3_3), hasDefault: true},
 	"broker-logger": {name: "broker-loggers", versions: release.Since(release.V3_3)},
 	"client-metrics": {
 		name:     "client-metrics",
@@ -41,31 +47,42 @@ var validKeyPattern = text.LazyRegexp(`^[a-zA-Z0-9._-]+$`)
 // keyRejection explains why the given Kafka version rejects key for this entity type. It
 // returns "" if the key is accepted.
 func (e entityType) keyRejection(version release.Release, key string) string {
-	definition, isDefined := release.LookupConfigKey(version, key)
-	_, isDefinedInAnyVersion := release.ConfigKeyReleases(key)
-
-	// A broker key that no version defines is accepted, because it may belong to a plugin.
-	isBroker := e.name == "brokers"
-	isFromOtherVersion := isBroker && !isDefined && isDefinedInAnyVersion
-	isUnsupported := e.keys != nil && !e.keys.Knows(version, key)
-
 	switch {
 	case !validKeyPattern().MatchString(key):
 		return "kafka-configs.sh accepts only letters, digits and ._- in a key"
-	case isBroker && isDefined && definition.Mode == release.ReadOnly:
+	case e.name == brokersEntity && isReadOnlyBrokerKey(version, key):
 		return "in Kafka " + version.String() + " this key can only be set in server.properties"
-	case isFromOtherVersion || isUnsupported:
+	case !e.supportsKey(version, key):
 		return "Kafka " + version.String() + " does not support this key"
 	default:
 		return ""
 	}
 }
 
+// isReadOnlyBrokerKey reports whether the given Kafka version defines key as a broker
+// configuration that cannot be changed dynamically.
+func isReadOnlyBrokerKey(version release.Release, key string) bool {
+	definition, isDefined := release.LookupConfigKey(version, key)
+	return isDefined && definition.Mode == release.ReadOnly
+}
+
+// supportsKey reports whether the given Kafka version supports key for this entity type.
+func (e entityType) supportsKey(version release.Release, key string) bool {
+	if e.name != brokersEntity {
+		return e.keys == nil || e.keys.Knows(version, key)
+	}
+
+	// A broker key that no version defines is accepted, because it may belong to a plugin.
+	_, isDefined := release.LookupConfigKey(version, key)
+	_, isDefinedInAnyVersion := release.ConfigKeyReleases(key)
+	return isDefined || !isDefinedInAnyVersion
+}
+
 // valueRejection explains why the given Kafka version rejects value for a supported key. It
 // returns "" if the value is accepted. Only the minimums of topic configurations are checked.
 func (e entityType) valueRejection(version release.Release, key, value string) string {
 	minimum, isBelow := release.TopicMinimum(version, key, value)
-	if isBelow && e.name == "topics" {
+	if isBelow && e.name == topicsEntity {
 		return "Kafka " + version.String() + " requires a value of at least " + strconv.FormatInt(minimum, 10)
 	}
 	return ""
@@ -74,9 +91,9 @@ func (e entityType) valueRejection(version release.Release, key, value string) s
 // configKey identifies a configuration key of an entity type.
 type configKey struct{ entityType, name string }
 
-// keyRejection caches [entityType.keyRejection], which is slow. Most topics use the same
-// few keys.
-func (s *script) keyRejection(entity entityType, name string) string {
+// cachedKeyRejection returns [entityType.keyRejection] for the script's Kafka version. The
+// result is cached because that method is slow, and most topics use the same few keys.
+func (s *script) cachedKeyRejection(entity entityType, name string) string {
 	key := configKey{entityType: entity.name, name: name}
 	why, found := s.keyRejections[key]
 	if !found {
@@ -102,7 +119,8 @@ func (r *resource) addTo(s *script) {
 		return
 	}
 	entity := entityTypes[r.Metadata.Type]
-	s.alterConfigs(entity, name, s.acceptedSettings(subject, entity, &r.Spec))
+	settings := s.acceptedSettings(subject, entity, &r.Spec)
+	s.alterConfigs(entity, name, settings)
 }
 
 // resourceRejection explains why kafka-configs.sh cannot configure a resource, or returns
@@ -115,10 +133,10 @@ func (s *script) resourceRejection(resourceType, name string) string {
 		return "kafka-configs.sh in Kafka " + s.options.Release.String() + " does not support the resource type"
 	case isDefault && !entity.hasDefault:
 		return "kafka-configs.sh has no default for " + entity.name
-	case entity.name == "topics":
+	case entity.name == topicsEntity:
 		// The configurations of existing topics are exported with the topics.
 		return "the topic does not exist in the exported metadata"
-	case entity.name == "brokers" && !isDefault && !s.isRegisteredBroker(name):
+	case entity.name == brokersEntity && !isDefault && !s.isRegisteredBroker(name):
 		return "the broker is not registered, so kafka-configs.sh would wait indefinitely"
 	case !isDefault && !isValidArgument(name):
 		return "the name cannot be passed on a command line"
@@ -147,7 +165,7 @@ func (s *script) acceptedSettings(subject string, entity entityType, c *configs)
 	var accepted []setting
 	for _, key := range slices.Sorted(maps.Keys(c.Configs)) {
 		value := c.Configs[key]
-		why := s.keyRejection(entity, key)
+		why := s.cachedKeyRejection(entity, key)
 		if why == "" {
 			why = entity.valueRejection(s.options.Release, key, value)
 		}

@@ -9,19 +9,20 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/testkit/golden"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/rescue/export"
 )
 
 func TestCommandsMatchGoldenFiles(t *testing.T) {
-	s := richState()
-	script, result := exportScript(t, s, export.Options{Origin: "dir\nrm -rf /", Tool: "kraftctl 1.0"})
+	// The newline in Origin must not end the comment that shows it.
+	script, result := exportScript(t, richState(), export.Options{Origin: "dir\nrm -rf /", Tool: "kraftctl 1.0"})
 	golden.Check(t, "rich.sh", script)
 	losses := sliceutil.Map(result.Losses, export.Loss.String)
 	golden.Check(t, "rich.losses", strings.Join(losses, "\n")+"\n")
+}
 
-	script, _ = exportScript(t, s, export.Options{
+func TestCommandsWithOptionsMatchGoldenFile(t *testing.T) {
+	script, _ := exportScript(t, richState(), export.Options{
 		Kinds:           []export.Kind{export.KindTopic, export.KindConfig},
 		ShowSecrets:     true,
 		Bootstrap:       "a:1,b:2",
@@ -44,22 +45,22 @@ func checkLineLength(t *testing.T, script string, maxBytes int) {
 
 func TestCommandsOmitWhatReleaseDoesNotSupport(t *testing.T) {
 	s := newState()
-	s.topic("t", [][]int32{{1}},
+	s.addTopic("t", [][]int32{{1}},
 		"message.format.version", "3.0",
 		"compression.zstd.level", "3",
 		"retention.ms", "1",
 		"no.such.config", "x",
 	)
-	s.config(image.GroupConfig, "g", "consumer.session.timeout.ms", "50000", "streams.num.standby.replicas", "1")
-	s.config(image.ClientMetricsConfig, "m", "interval.ms", "1000")
-	s.config(image.BrokerConfig, "1",
+	s.setConfigs(image.GroupConfig, "g", "consumer.session.timeout.ms", "50000", "streams.num.standby.replicas", "1")
+	s.setConfigs(image.ClientMetricsConfig, "m", "interval.ms", "1000")
+	s.setConfigs(image.BrokerConfig, "1",
 		"log.message.format.version", "3.0",
 		"num.io.threads", "9",
 		"node.id", "1",
 		"plugin.x", "y",
 	)
-	s.acl(groupResource, literal, "g", "User:a", "*", opDescribeConfigs, allow)
-	s.acl(transactionalIDResource, literal, "tx", "User:a", "*", opTwoPhaseCommit, allow)
+	s.addACL(groupResource, literal, "g", "User:a", "*", opDescribeConfigs, allow)
+	s.addACL(transactionalIDResource, literal, "tx", "User:a", "*", opTwoPhaseCommit, allow)
 
 	tests := []struct {
 		version    string
@@ -120,41 +121,19 @@ func TestCommandsOmitWhatReleaseDoesNotSupport(t *testing.T) {
 	}
 }
 
-func TestTopicsWithUnusualPartitions(t *testing.T) {
-	withGap := metadata.UUID{1}
-	withoutReplicas := metadata.UUID{2}
-	wide := metadata.UUID{3}
-
+func TestTopicsWithInvalidPartitionsAreLost(t *testing.T) {
 	s := newState()
-	s.apply(
-		&metadata.TopicRecord{Name: "hole", TopicId: withGap},
-		&metadata.TopicRecord{Name: "none", TopicId: withoutReplicas},
-		&metadata.TopicRecord{Name: "wide", TopicId: wide},
-		&metadata.TopicRecord{Name: "empty", TopicId: metadata.UUID{4}},
-	)
-	s.partition(withGap, 0, []int32{1})
-	s.partition(withGap, 2, []int32{1})
-	s.partition(withoutReplicas, 0, nil)
-	for i := range int32(10_500) { // more than one request can create
-		s.partition(wide, i, []int32{1 + i%2})
-	}
-	s.topic("mixed", [][]int32{{1, 2}, {3}, {4, 5, 6}})
+	s.addTopicWithPartitions("hole", 0, 2)
+	s.addTopicWithPartitions("empty")
+	s.addTopic("none", [][]int32{nil})
 
 	script, result := exportScript(t, s, export.Options{})
 	checkContains(t, script,
 		`topic "hole", because the partition numbers have gaps`,
-		`topic "none", because a partition has no replicas`,
 		`topic "empty", because the partition numbers`,
-		"--topic wide --partitions 10000 --replication-factor 1\n",
-		"--alter --if-exists --topic wide --partitions 10500\n",
-		`{"topic":"wide","partition":10499,"replicas":[2]}]}' | kafka-reassign-partitions.sh `+
-			`--bootstrap-server "$BOOTSTRAP_SERVER" --reassignment-json-file /dev/stdin --execute `+
-			`--additional`,
-		"--topic mixed --partitions 3 --replication-factor 1\n",
-		`{"version":1,"partitions":[{"topic":"mixed","partition":0,"replicas":[1,2]},`,
+		`topic "none", because a partition has no replicas`,
 	)
-	// "wide" is created, extended and reassigned in 11 parts. "mixed" is created and reassigned.
-	checkCommandCount(t, result, 2+11+2)
+	checkCommandCount(t, result, 0)
 	if len(result.Losses) < 2 {
 		t.Fatalf("losses = %v, want at least 2", result.Losses)
 	}
@@ -166,12 +145,44 @@ func TestTopicsWithUnusualPartitions(t *testing.T) {
 	}
 }
 
+func TestTopicTooLargeForOneRequestIsReassigned(t *testing.T) {
+	// The 10,500 partitions alternate between two brokers.
+	s := newState()
+	s.addTopic("wide", slices.Repeat([][]int32{{1}, {2}}, 10_500/2))
+
+	script, result := exportScript(t, s, export.Options{})
+	checkContains(t, script,
+		"--topic wide --partitions 10000 --replication-factor 1\n",
+		"--alter --if-exists --topic wide --partitions 10500\n",
+		`{"topic":"wide","partition":10499,"replicas":[2]}]}' | kafka-reassign-partitions.sh `+
+			`--bootstrap-server "$BOOTSTRAP_SERVER" --reassignment-json-file /dev/stdin --execute `+
+			`--additional`,
+	)
+	const (
+		creations     = 2  // of up to 10,000 partitions each
+		reassignments = 11 // of up to 1,000 partitions each
+	)
+	checkCommandCount(t, result, creations+reassignments)
+}
+
+func TestTopicWithMixedFactorsIsReassigned(t *testing.T) {
+	s := newState()
+	s.addTopic("mixed", [][]int32{{1, 2}, {3}, {4, 5, 6}})
+
+	script, result := exportScript(t, s, export.Options{})
+	checkContains(t, script,
+		"--topic mixed --partitions 3 --replication-factor 1\n",
+		`{"version":1,"partitions":[{"topic":"mixed","partition":0,"replicas":[1,2]},`,
+	)
+	checkCommandCount(t, result, 2) // one creation and one reassignment
+}
+
 // An assignment that is too long for one argument is applied by a reassignment.
 func TestLongAssignmentBecomesReassignment(t *testing.T) {
 	s := newState()
 	// With long broker IDs, the assignment is too long although one request could create
 	// all partitions.
-	s.topic("t", slices.Repeat([][]int32{{100_001, 100_002}}, 9_000))
+	s.addTopic("t", slices.Repeat([][]int32{{100_001, 100_002}}, 9_000))
 
 	script, _ := exportScript(t, s, export.Options{})
 	checkContains(t, script,
@@ -183,38 +194,18 @@ func TestLongAssignmentBecomesReassignment(t *testing.T) {
 	checkLineLength(t, script, maxArgumentBytes)
 }
 
-// Objects that Kafka's tools cannot create are explained in comments.
-func TestUnsupportedObjectsBecomeComments(t *testing.T) {
-	const (
-		unknownConfigResource = 64
-		unknownPattern        = 5
-		unknownACLResource    = 9
-		anyPermission         = 1 // valid only in an ACL filter
-	)
-
+func TestUnsupportedConfigsBecomeComments(t *testing.T) {
+	const unknownConfigResource = 64
 	s := newState()
-	s.config(image.TopicConfig, "gone", "retention.ms", "1")
-	s.config(image.GroupConfig, "", "consumer.session.timeout.ms", "1")
-	s.config(image.GroupConfig, "a\x00b", "consumer.session.timeout.ms", "1")
-	s.config(image.BrokerConfig, "1", "bad name", "1")
-	s.config(unknownConfigResource, "x", "k", "v")
-	s.config(image.BrokerConfig, "3", "background.threads", "9")
-	s.config(image.BrokerConfig, "2", "long.plugin.value", strings.Repeat("x", 120_000))
+	s.setConfigs(image.TopicConfig, "gone", "retention.ms", "1")
+	s.setConfigs(image.GroupConfig, "", "consumer.session.timeout.ms", "1")
+	s.setConfigs(image.GroupConfig, "a\x00b", "consumer.session.timeout.ms", "1")
+	s.setConfigs(image.BrokerConfig, "1", "bad name", "1")
+	s.setConfigs(unknownConfigResource, "x", "k", "v")
+	s.setConfigs(image.BrokerConfig, "3", "background.threads", "9")
 
-	s.quota("producer_byte_rate", 1, "ip", "10.0.0.1", "user", "u")
-	s.quota("producer_byte_rate", 1, "ip", "10.0.0.1")
-	s.quota("tea_rate", 1, "user", "u")
-	s.quota("request_percentage", 1, "planet", "earth")
-
-	s.acl(topicResource, unknownPattern, "t", "User:a", "*", opRead, allow)
-	s.acl(unknownACLResource, literal, "t", "User:a", "*", opRead, allow)
-	s.acl(topicResource, literal, "t", "nobody", "*", opRead, allow)
-	s.acl(topicResource, literal, " t", "User:a", "*", opRead, allow)
-	s.acl(topicResource, literal, "t", "User:a", "", opRead, allow)
-	s.acl(topicResource, literal, "t", "User:a", "*", opRead, anyPermission)
-	s.acl(clusterResource, prefixed, "kafka-", "User:a", "*", opRead, allow)
-	s.acl(topicResource, literal, "t", "User:a", "*", opClusterAction, allow)
-	s.acl(transactionalIDResource, literal, " tx ", "User:a", "*", opWrite, allow)
+	// This value is too long for an argument, but can still be recreated.
+	s.setConfigs(image.BrokerConfig, "2", "long.plugin.value", strings.Repeat("x", 120_000))
 
 	script, result := exportScript(t, s, export.Options{ShowSecrets: true})
 	checkContains(t, script,
@@ -224,12 +215,52 @@ func TestUnsupportedObjectsBecomeComments(t *testing.T) {
 		`configuration "bad name", because kafka-configs.sh accepts only letters`,
 		`64 "x", because kafka-configs.sh in Kafka `+release.Newest().String()+
 			" does not support the resource type",
+		`broker "3", because the broker is not registered`,
 		"| kafka-configs.sh --bootstrap-server \"$BOOTSTRAP_SERVER\" --alter --entity-type brokers "+
 			"--entity-name 2 --add-config-file /dev/stdin",
+	)
+	checkOmits(t, script, "\x00", "\r")
+	checkCommandCount(t, result, 1)
+}
+
+func TestUnsupportedQuotasBecomeComments(t *testing.T) {
+	s := newState()
+	s.setQuota("producer_byte_rate", 1, "ip", "10.0.0.1", "user", "u")
+	s.setQuota("producer_byte_rate", 1, "ip", "10.0.0.1")
+	s.setQuota("tea_rate", 1, "user", "u")
+	s.setQuota("request_percentage", 1, "planet", "earth")
+
+	script, result := exportScript(t, s, export.Options{})
+	checkContains(t, script,
 		"an IP address cannot be combined with another entity",
-		`broker "3", because the broker is not registered`,
+		"does not support this quota for the entity type",
 		`"tea_rate" of`,
 		"does not support the entity type",
+	)
+	checkOmits(t, script, "\x00", "\r")
+	checkCommandCount(t, result, 0)
+}
+
+func TestUnsupportedACLsBecomeComments(t *testing.T) {
+	const (
+		unknownPattern     = 5
+		unknownACLResource = 9
+	)
+	s := newState()
+	s.addACL(topicResource, unknownPattern, "t", "User:a", "*", opRead, allow)
+	s.addACL(unknownACLResource, literal, "t", "User:a", "*", opRead, allow)
+	s.addACL(topicResource, literal, "t", "nobody", "*", opRead, allow)
+	s.addACL(topicResource, literal, " t", "User:a", "*", opRead, allow)
+	s.addACL(topicResource, literal, "t", "User:a", "", opRead, allow)
+	s.addACL(topicResource, literal, "t", "User:a", "*", opRead, filterAny)
+	s.addACL(clusterResource, prefixed, "kafka-", "User:a", "*", opRead, allow)
+	s.addACL(topicResource, literal, "t", "User:a", "*", opClusterAction, allow)
+
+	// This ACL can be recreated, because kafka-acls.sh does not trim transactional IDs.
+	s.addACL(transactionalIDResource, literal, " tx ", "User:a", "*", opWrite, allow)
+
+	script, result := exportScript(t, s, export.Options{})
+	checkContains(t, script,
 		"kafka-acls.sh cannot add ACLs with this pattern type",
 		"does not support the resource type",
 		"a principal in the form type:name",
@@ -240,14 +271,13 @@ func TestUnsupportedObjectsBecomeComments(t *testing.T) {
 		"--operation Write --transactional-id ' tx '",
 	)
 	checkOmits(t, script, "\x00", "\r")
-	// Only the configuration of broker 2 and the last ACL can be recreated.
-	checkCommandCount(t, result, 2)
+	checkCommandCount(t, result, 1)
 }
 
 func TestManyACLsAreCombinedIntoFewCommands(t *testing.T) {
 	s := newState()
 	for i := range 3000 {
-		s.acl(topicResource, literal, "topic-"+strconv.Itoa(i), "User:a", "*", opRead, allow)
+		s.addACL(topicResource, literal, "topic-"+strconv.Itoa(i), "User:a", "*", opRead, allow)
 	}
 
 	script, result := exportScript(t, s, export.Options{})
@@ -270,7 +300,7 @@ func millionPartitionState() *state {
 		replicas[i] = []int32{leader, leader + 1, leader + 2}
 	}
 	for i := range 10_000 {
-		s.topic("topic-"+strconv.Itoa(i), replicas, "retention.ms", "1000")
+		s.addTopic("topic-"+strconv.Itoa(i), replicas, "retention.ms", "1000")
 	}
 	return s
 }

@@ -2,6 +2,7 @@ package export
 
 import (
 	"encoding/json"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -34,8 +35,7 @@ func (t *topic) addTo(s *script) {
 		s.recordLoss(lostPartitionGaps, subject)
 		return
 	}
-	assignment, minReplicas := t.replicaAssignment()
-	if minReplicas == 0 {
+	if t.minReplicas() == 0 {
 		s.recordLoss(lostPlacement, subject)
 		return
 	}
@@ -44,21 +44,30 @@ func (t *topic) addTo(s *script) {
 	}
 
 	entity := entityTypes["topic"]
-	configArgs, deferred := splitTopicSettings(s.acceptedSettings(subject, entity, &t.Spec.configs))
+	settings := s.acceptedSettings(subject, entity, &t.Spec.configs)
+	configArgs, deferred := splitTopicSettings(settings)
+	s.createTopic(t, configArgs)
+	s.alterConfigs(entity, name, deferred)
+}
 
-	createArgs := []string{"--create", "--if-not-exists", "--topic", name}
-	switch {
-	case s.options.FactorOnly:
+// createTopic writes the commands that create t and place its replicas. configArgs are the
+// --config arguments of kafka-topics.sh.
+func (s *script) createTopic(t *topic, configArgs []string) {
+	createArgs := []string{"--create", "--if-not-exists", "--topic", t.Metadata.Name}
+	if s.options.FactorOnly {
 		s.createWithFactor(t, createArgs, t.Spec.ReplicationFactor, configArgs)
-	case assignment != "":
+		return
+	}
+
+	if assignment, ok := t.replicaAssignment(); ok {
 		assignmentArgs := []string{"--replica-assignment", assignment}
 		s.writeCommand("kafka-topics.sh", slices.Concat(createArgs, assignmentArgs, configArgs)...)
-	default:
-		// --replica-assignment cannot express the placement, so the replicas are moved later.
-		s.createWithFactor(t, createArgs, minReplicas, configArgs)
-		s.reassignPartitions(t)
+		return
 	}
-	s.alterConfigs(entity, name, deferred)
+
+	// --replica-assignment cannot express the placement, so the replicas are moved afterward.
+	s.createWithFactor(t, createArgs, t.minReplicas(), configArgs)
+	s.reassignPartitions(t)
 }
 
 // splitTopicSettings returns the --config arguments of kafka-topics.sh, and the settings
@@ -89,33 +98,42 @@ func isSafeForTopicsTool(value string) bool {
 	return isPlainValue(value) && !strings.Contains(value, "=")
 }
 
-// replicaAssignment returns the value for --replica-assignment, such as "1:2,2:3", or "" if
-// that flag cannot express the assignment. It also returns the smallest number of replicas
-// of a partition. The topic must have at least one partition.
-func (t *topic) replicaAssignment() (assignment string, minReplicas int) {
-	partitions := t.Spec.Assignment
-	minReplicas = len(partitions[0].targetReplicas())
-	isUniform := true
+// minReplicas returns the smallest number of target replicas of any partition. The topic
+// must have at least one partition.
+func (t *topic) minReplicas() int {
+	fewest := math.MaxInt
+	for _, partition := range t.Spec.Assignment {
+		fewest = min(fewest, len(partition.targetReplicas()))
+	}
+	return fewest
+}
 
+// replicaAssignment returns the value for --replica-assignment, such as "1:2,2:3". The
+// boolean is false if the partitions differ in their number of replicas, or if they do not
+// fit in one request or one argument. The topic must have at least one partition.
+func (t *topic) replicaAssignment() (string, bool) {
+	partitions := t.Spec.Assignment
+	if len(partitions) > maxPartitionsPerRequest {
+		return "", false
+	}
+
+	factor := len(partitions[0].targetReplicas())
 	var list []byte
 	for i, partition := range partitions {
 		replicas := partition.targetReplicas()
-		if len(replicas) != minReplicas {
-			isUniform = false
+		if len(replicas) != factor {
+			return "", false
 		}
-		minReplicas = min(minReplicas, len(replicas))
-
 		if i > 0 {
 			list = append(list, ',')
 		}
 		list = image.AppendNumbers(list, replicas, ":")
 	}
 
-	isTooLarge := len(partitions) > maxPartitionsPerRequest || len(list) > maxArgumentLength
-	if !isUniform || isTooLarge {
-		return "", minReplicas
+	if len(list) > maxArgumentLength {
+		return "", false
 	}
-	return string(list), minReplicas
+	return string(list), true
 }
 
 // createWithFactor writes the commands that create t with the given replication factor,

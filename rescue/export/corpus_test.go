@@ -15,7 +15,8 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/export"
 )
 
-// loadImage returns the metadata at the end of a log in the corpus.
+// loadImage returns the metadata at the end of a log in the corpus, which holds files that
+// real Kafka clusters wrote.
 func loadImage(t testing.TB, scenario, dir string) *image.Image {
 	t.Helper()
 	log, err := metalog.OpenLog(corpus.Load(t, "../../testdata/corpus", scenario), dir+"/__cluster_metadata-0", dir)
@@ -73,11 +74,7 @@ func TestRealClusters(t *testing.T) {
 			scriptOpts := opts
 			scriptOpts.Release = test.release
 			script, result := writeScript(t, img, scriptOpts)
-			// The golden file also lists the losses, as comments.
-			for _, loss := range result.Losses {
-				script += "# " + loss.String() + "\n"
-			}
-			golden.Check(t, test.name+".sh", script)
+			golden.Check(t, test.name+".sh", script+lossComments(result))
 			calls := runScript(t, tools, script)
 			checkCommandCount(t, result, len(calls))
 
@@ -87,17 +84,28 @@ func TestRealClusters(t *testing.T) {
 	}
 }
 
+// lossComments returns a shell comment for each loss, so that a golden script covers them too.
+func lossComments(result export.Result) string {
+	var b strings.Builder
+	for _, loss := range result.Losses {
+		fmt.Fprintf(&b, "# %s\n", loss)
+	}
+	return b.String()
+}
+
 func TestOutputDoesNotDependOnOrderOfKinds(t *testing.T) {
 	img := loadImage(t, "combined-1node", "combined-1node/4.3.1/node1")
 	reversed := slices.Clone(allKinds)
 	slices.Reverse(reversed)
 
 	for form := range writers {
-		want := render(t, form, img, export.Options{Kinds: allKinds, Release: release.V4_3})
-		got := render(t, form, img, export.Options{Kinds: reversed, Release: release.V4_3})
-		if got != want {
-			t.Errorf("%s with the kinds reversed:\n%s\nwant:\n%s", form, got, want)
-		}
+		t.Run(form, func(t *testing.T) {
+			want := render(t, form, img, export.Options{Kinds: allKinds, Release: release.V4_3})
+			got := render(t, form, img, export.Options{Kinds: reversed, Release: release.V4_3})
+			if got != want {
+				t.Errorf("output with the kinds reversed:\n%s\nwant:\n%s", got, want)
+			}
+		})
 	}
 }
 
@@ -108,11 +116,11 @@ func TestKindsCanBeExportedSeparately(t *testing.T) {
 	var combined []any
 	for _, kind := range allKinds {
 		docs := asYAML(t, img, export.Options{Kinds: []export.Kind{kind}})
-		if got := field(docs[0], "kind"); got != "Export" {
+		if got := field(docs[headerIndex], "kind"); got != "Export" {
 			t.Errorf("%s: kind of the first document = %v, want Export", kind, got)
 		}
 
-		objects := docs[1:]
+		objects := docs[firstObjectIndex:]
 		if len(objects) == 0 {
 			t.Errorf("the test cluster has no object of kind %s", kind)
 		}
@@ -124,7 +132,7 @@ func TestKindsCanBeExportedSeparately(t *testing.T) {
 		combined = append(combined, objects...)
 	}
 
-	want := asYAML(t, img, export.Options{Kinds: allKinds})[1:]
+	want := asYAML(t, img, export.Options{Kinds: allKinds})[firstObjectIndex:]
 	if !reflect.DeepEqual(combined, want) {
 		t.Errorf("separate exports:\n%v\nwant:\n%v", combined, want)
 	}
@@ -160,7 +168,7 @@ func TestIncompleteExportIsMarked(t *testing.T) {
 
 			docsByForm := map[string][]any{"YAML": asYAML(t, s.Image, opts), "JSON": asJSON(t, s.Image, opts)}
 			for form, docs := range docsByForm {
-				if got := field(docs[0], "spec", "complete"); got != wantComplete {
+				if got := field(docs[headerIndex], "spec", "complete"); got != wantComplete {
 					t.Errorf("%s: complete = %v, want %t", form, got, wantComplete)
 				}
 			}

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -15,7 +14,13 @@ import (
 // A value that is too long for kafka-topics.sh is set with kafka-configs.sh, and a value that
 // is too long for any argument is piped to that tool.
 func TestLongTopicConfigValues(t *testing.T) {
-	const key = "follower.replication.throttled.replicas"
+	const (
+		key = "follower.replication.throttled.replicas"
+
+		// The exporter's limits, in bytes.
+		topicsToolLimit = 20_000
+		argumentLimit   = 100_000
+	)
 	tests := []struct {
 		name       string
 		length     int // of the value
@@ -24,25 +29,25 @@ func TestLongTopicConfigValues(t *testing.T) {
 	}{
 		{
 			name:       "longest value for kafka-topics.sh",
-			length:     19_999,
+			length:     topicsToolLimit - 1,
 			want:       []string{"--config " + key + "=x"},
 			wantAbsent: []string{"kafka-configs.sh"},
 		},
 		{
 			name:       "too long for kafka-topics.sh",
-			length:     20_000,
+			length:     topicsToolLimit,
 			want:       []string{"--entity-type topics --entity-name t --add-config " + key + "=x"},
 			wantAbsent: []string{"--config follower"},
 		},
 		{
 			name:       "still fits in an argument",
-			length:     90_000,
+			length:     argumentLimit * 9 / 10,
 			want:       []string{"--add-config follower"},
 			wantAbsent: []string{"/dev/stdin"},
 		},
 		{
 			name:       "too long for an argument",
-			length:     100_000,
+			length:     argumentLimit,
 			want:       []string{`printf '%s\n' ` + key + "=xxx", "| kafka-configs.sh", "--add-config-file /dev/stdin"},
 			wantAbsent: []string{"--add-config follower"},
 		},
@@ -50,7 +55,7 @@ func TestLongTopicConfigValues(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			s := newState()
-			s.topic("t", [][]int32{{1}}, key, strings.Repeat("x", test.length))
+			s.addTopic("t", [][]int32{{1}}, key, strings.Repeat("x", test.length))
 			script, _ := exportScript(t, s, export.Options{})
 			checkContains(t, script, test.want...)
 			checkOmits(t, script, test.wantAbsent...)
@@ -60,17 +65,33 @@ func TestLongTopicConfigValues(t *testing.T) {
 
 // Only the values that --add-config would alter are passed in a file.
 func TestValuesThatNeedConfigFile(t *testing.T) {
-	needsFile := map[string]bool{
-		"x": false, "a,b": false, "a=b": false, "a b": false, "": false, "$x": false,
-		" x": true, "x ": true, "x\t": true, "[x": true, "x]": true, "é": true, "a\nb": true, "a\x7fb": true,
+	tests := []struct {
+		name     string
+		value    string
+		wantFile bool
+	}{
+		{name: "plain", value: "x"},
+		{name: "comma", value: "a,b"},
+		{name: "inner space", value: "a b"},
+		{name: "dollar sign", value: "$x"},
+		{name: "equals sign", value: "a=b"},
+		{name: "empty", value: ""},
+		{name: "opening bracket", value: "[x", wantFile: true},
+		{name: "closing bracket", value: "x]", wantFile: true},
+		{name: "trailing tab", value: "x\t", wantFile: true},
+		{name: "leading space", value: " x", wantFile: true},
+		{name: "trailing space", value: "x ", wantFile: true},
+		{name: "non-ASCII", value: "é", wantFile: true},
+		{name: "newline", value: "a\nb", wantFile: true},
+		{name: "DEL", value: "a\x7fb", wantFile: true},
 	}
-	for value, want := range needsFile {
-		t.Run(strconv.Quote(value), func(t *testing.T) {
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
 			s := newState()
-			s.config(image.BrokerConfig, "1", "my.plugin", value)
+			s.setConfigs(image.BrokerConfig, "1", "my.plugin", test.value)
 			script, _ := exportScript(t, s, export.Options{ShowSecrets: true})
-			if got := strings.Contains(script, "/dev/stdin"); got != want {
-				t.Errorf("value %q: uses a file = %t, want %t\n%s", value, got, want, script)
+			if got := strings.Contains(script, "/dev/stdin"); got != test.wantFile {
+				t.Errorf("value %q: uses a file = %t, want %t\n%s", test.value, got, test.wantFile, script)
 			}
 		})
 	}
@@ -78,26 +99,39 @@ func TestValuesThatNeedConfigFile(t *testing.T) {
 
 // Values that kafka-topics.sh --config would alter or reject are set with kafka-configs.sh.
 func TestTopicValuesThatNeedConfigsTool(t *testing.T) {
-	needsConfigsTool := map[string]bool{
-		"x": false, "a,b": false, "[x]": false, "a b": false, "$x": false,
-		"": true, "a=b": true, " x": true, "x ": true, "é": true, "a\nb": true, "a\x7fb": true,
+	tests := []struct {
+		name            string
+		value           string
+		wantConfigsTool bool
+	}{
+		{name: "plain", value: "x"},
+		{name: "comma", value: "a,b"},
+		{name: "inner space", value: "a b"},
+		{name: "dollar sign", value: "$x"},
+		{name: "brackets", value: "[x]"},
+		{name: "empty", value: "", wantConfigsTool: true},
+		{name: "equals sign", value: "a=b", wantConfigsTool: true},
+		{name: "leading space", value: " x", wantConfigsTool: true},
+		{name: "trailing space", value: "x ", wantConfigsTool: true},
+		{name: "non-ASCII", value: "é", wantConfigsTool: true},
+		{name: "newline", value: "a\nb", wantConfigsTool: true},
+		{name: "DEL", value: "a\x7fb", wantConfigsTool: true},
 	}
-	for value, want := range needsConfigsTool {
-		t.Run(strconv.Quote(value), func(t *testing.T) {
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
 			s := newState()
-			s.topic("t", [][]int32{{1}}, "cleanup.policy", value)
+			s.addTopic("t", [][]int32{{1}}, "cleanup.policy", test.value)
 			script, result := exportScript(t, s, export.Options{})
 
-			usesConfigsTool := strings.Contains(script, "kafka-configs.sh")
-			usesConfigFlag := strings.Contains(script, " --config ")
-			if usesConfigsTool != want {
-				t.Errorf("value %q: uses kafka-configs.sh = %t, want %t\n%s", value, usesConfigsTool, want, script)
-			}
-			if wantFlag := !want; usesConfigFlag != wantFlag {
-				t.Errorf("value %q: uses --config = %t, want %t\n%s", value, usesConfigFlag, wantFlag, script)
+			if test.wantConfigsTool {
+				checkContains(t, script, "kafka-configs.sh")
+				checkOmits(t, script, " --config ")
+			} else {
+				checkContains(t, script, " --config ")
+				checkOmits(t, script, "kafka-configs.sh")
 			}
 			if len(result.Losses) != 1 {
-				t.Errorf("value %q: losses = %v, want only the topic ID", value, result.Losses)
+				t.Errorf("value %q: losses = %v, want only the topic ID", test.value, result.Losses)
 			}
 		})
 	}
@@ -105,10 +139,10 @@ func TestTopicValuesThatNeedConfigsTool(t *testing.T) {
 
 func TestNamesCannotEscapeComments(t *testing.T) {
 	s := newState()
-	s.config(image.TopicConfig, "a\nrm -rf /\r\x1b[2K\x7f\x00", "retention.ms", "1")
-	s.user("a\nrm -rf /", image.ScramSHA256)
-	s.user("", image.ScramSHA256)
-	s.token("a\nrm -rf /")
+	s.setConfigs(image.TopicConfig, "a\nrm -rf /\r\x1b[2K\x7f\x00", "retention.ms", "1")
+	s.addUser("a\nrm -rf /", image.ScramSHA256)
+	s.addUser("", image.ScramSHA256)
+	s.addToken("a\nrm -rf /")
 	script, result := exportScript(t, s, export.Options{Origin: "a\nb\x7f", Tool: "c\rd"})
 
 	checkCommandCount(t, result, 0)
@@ -124,11 +158,9 @@ func TestNamesCannotEscapeComments(t *testing.T) {
 
 func TestJSONHasOneUnescapedItemPerLine(t *testing.T) {
 	s := newState()
-	s.acl(topicResource, literal, "<a>&b", "User:a", "*", opRead, allow)
-	s.acl(topicResource, literal, "t", "User:a", "*", opRead, allow)
-	got := captureOutput(t, func(b *strings.Builder) error {
-		return export.WriteJSON(b, s.Image, export.Options{Kinds: allKinds})
-	})
+	s.addACL(topicResource, literal, "<a>&b", "User:a", "*", opRead, allow)
+	s.addACL(topicResource, literal, "t", "User:a", "*", opRead, allow)
+	got := render(t, "json", s.Image, export.Options{Kinds: allKinds})
 	checkContains(t, got, "<a>&b")
 
 	const opening = `{"apiVersion":"kraftctl/v1","kind":"List","items":[` + "\n"
@@ -173,7 +205,7 @@ func TestQuotasHaveNoExponent(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.want, func(t *testing.T) {
 			s := newState()
-			s.quota("producer_byte_rate", test.value, "user", "u")
+			s.setQuota("producer_byte_rate", test.value, "user", "u")
 			yamlOutput := render(t, "yaml", s.Image, opts)
 			jsonOutput := render(t, "json", s.Image, opts)
 			script, _ := exportScript(t, s, opts)
@@ -200,9 +232,9 @@ func TestInternalTopics(t *testing.T) {
 	for name, want := range isInternal {
 		t.Run(name, func(t *testing.T) {
 			s := newState()
-			s.topic(name, [][]int32{{1}})
+			s.addTopic(name, [][]int32{{1}})
 
-			doc := asYAML(t, s.Image, export.Options{Kinds: allKinds})[1] // after the header
+			doc := asYAML(t, s.Image, export.Options{Kinds: allKinds})[firstObjectIndex]
 			if got := field(doc, "spec", "internal"); got != want {
 				t.Errorf("spec.internal = %v, want %t", got, want)
 			}
@@ -216,13 +248,14 @@ func TestInternalTopics(t *testing.T) {
 				checkOmits(t, script, "# skipped internal topic "+name)
 			}
 
-			script, _ = exportScript(t, s, export.Options{IncludeInternal: true})
-			checkContains(t, script, "--topic "+name)
+			withInternal, _ := exportScript(t, s, export.Options{IncludeInternal: true})
+			checkContains(t, withInternal, "--topic "+name)
 		})
 	}
 }
 
-// A topic with more partitions than one request allows is created in several steps.
+// A topic with more than the 10,000 partitions that one request allows is
+// created in several steps.
 func TestLargeTopicIsCreatedInSteps(t *testing.T) {
 	tests := []struct {
 		name       string
@@ -254,7 +287,7 @@ func TestLargeTopicIsCreatedInSteps(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			s := newState()
-			s.topic("t", slices.Repeat([][]int32{{1}}, test.partitions))
+			s.addTopic("t", slices.Repeat([][]int32{{1}}, test.partitions))
 			script, _ := exportScript(t, s, export.Options{FactorOnly: true})
 			checkContains(t, script, test.want...)
 			checkOmits(t, script, test.wantAbsent...)

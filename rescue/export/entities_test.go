@@ -60,11 +60,11 @@ func TestClientQuotaEntities(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			s := newState()
-			s.quota("request_percentage", 12.5, test.entity...)
-			s.quota("producer_byte_rate", 1e6, test.entity...)
-			s.quota("consumer_byte_rate", 0.1, test.entity...)
-			s.quota("controller_mutation_rate", 3, test.entity...)
-			s.quota("connection_creation_rate", 3, test.entity...)
+			s.setQuota("request_percentage", 12.5, test.entity...)
+			s.setQuota("producer_byte_rate", 1e6, test.entity...)
+			s.setQuota("consumer_byte_rate", 0.1, test.entity...)
+			s.setQuota("controller_mutation_rate", 3, test.entity...)
+			s.setQuota("connection_creation_rate", 3, test.entity...) // valid only for IP addresses
 
 			script, result := exportScript(t, s, export.Options{})
 			const quotas = "consumer_byte_rate=0.1,controller_mutation_rate=3," +
@@ -77,9 +77,7 @@ func TestClientQuotaEntities(t *testing.T) {
 			if len(result.Losses) != 1 {
 				t.Fatalf("losses = %v, want one", result.Losses)
 			}
-			if got := result.Losses[0].Count; got != 1 {
-				t.Errorf("got %d lost quotas, want 1", got)
-			}
+			checkFirstLoss(t, result, 1, "quota")
 		})
 	}
 }
@@ -92,7 +90,7 @@ func TestIPQuotaEntities(t *testing.T) {
 	for flags, address := range addressByFlags {
 		t.Run(flags, func(t *testing.T) {
 			s := newState()
-			s.quota("connection_creation_rate", 20, "ip", address)
+			s.setQuota("connection_creation_rate", 20, "ip", address)
 			script, _ := exportScript(t, s, export.Options{})
 			checkContains(t, script, "--alter "+flags+" --add-config connection_creation_rate=20\n")
 			checkOmits(t, script, "cannot be recreated")
@@ -121,11 +119,11 @@ func TestOrderOfSections(t *testing.T) {
 func TestNumericNamesAreSortedByValue(t *testing.T) {
 	s := newState()
 	for _, name := range []string{"b", "10", "a", "9", "1"} {
-		s.config(image.GroupConfig, name, "consumer.session.timeout.ms", "50000")
+		s.setConfigs(image.GroupConfig, name, "consumer.session.timeout.ms", "50000")
 	}
 
 	var got []string
-	objects := asYAML(t, s.Image, export.Options{Kinds: allKinds})[1:] // after the header
+	objects := asYAML(t, s.Image, export.Options{Kinds: allKinds})[firstObjectIndex:]
 	for _, doc := range objects {
 		got = append(got, field(doc, "metadata", "name").(string))
 	}
@@ -134,34 +132,42 @@ func TestNumericNamesAreSortedByValue(t *testing.T) {
 	}
 }
 
-// Documents and FactorOnly use the most common replication factor. Otherwise the topic is
-// created with the smallest factor and then reassigned.
 func TestMixedReplicationFactors(t *testing.T) {
 	s := newState()
-	s.topic("t", [][]int32{{1, 2}, {1}, {2, 1}, {9, 10, 1}})
-	topic := asYAML(t, s.Image, export.Options{Kinds: allKinds})[1] // after the header
-	if got := field(topic, "spec", "replicationFactor"); got != 2 {
-		t.Errorf("replicationFactor = %v, want 2", got)
-	}
+	s.addTopic("t", [][]int32{{1, 2}, {1}, {2, 1}, {9, 10, 1}})
 
-	script, _ := exportScript(t, s, export.Options{FactorOnly: true})
-	checkContains(t, script, "--partitions 4 --replication-factor 2\n")
-	checkOmits(t, script, "kafka-reassign-partitions.sh")
-	script, _ = exportScript(t, s, export.Options{})
-	checkContains(t, script, "--partitions 4 --replication-factor 1\n", "kafka-reassign-partitions.sh")
+	t.Run("the document has the most common factor", func(t *testing.T) {
+		topic := asYAML(t, s.Image, export.Options{Kinds: allKinds})[firstObjectIndex]
+		if got := field(topic, "spec", "replicationFactor"); got != 2 {
+			t.Errorf("replicationFactor = %v, want 2", got)
+		}
+	})
+	t.Run("FactorOnly uses the most common factor", func(t *testing.T) {
+		script, _ := exportScript(t, s, export.Options{FactorOnly: true})
+		checkContains(t, script, "--partitions 4 --replication-factor 2\n")
+		checkOmits(t, script, "kafka-reassign-partitions.sh")
+	})
+	t.Run("the default uses the smallest factor and then reassigns", func(t *testing.T) {
+		script, _ := exportScript(t, s, export.Options{})
+		checkContains(t, script, "--partitions 4 --replication-factor 1\n", "kafka-reassign-partitions.sh")
+	})
+}
+
+func TestLocaleIsNotSetForASCIINames(t *testing.T) {
+	s := newState()
+	s.setConfigs(image.GroupConfig, "plain", "consumer.session.timeout.ms", "50000")
+	script, _ := exportScript(t, s, export.Options{})
+	checkOmits(t, script, "LC_ALL")
 }
 
 // The script sets a UTF-8 locale once, before the first name that is not ASCII.
 func TestLocaleIsSetBeforeNonASCIINames(t *testing.T) {
 	s := newState()
-	s.config(image.GroupConfig, "plain", "consumer.session.timeout.ms", "50000")
-	script, _ := exportScript(t, s, export.Options{})
-	checkOmits(t, script, "LC_ALL")
-
-	for _, name := range []string{"é", "日本"} {
-		s.config(image.GroupConfig, name, "consumer.session.timeout.ms", "50000")
+	for _, name := range []string{"plain", "é", "日本"} {
+		s.setConfigs(image.GroupConfig, name, "consumer.session.timeout.ms", "50000")
 	}
-	script, _ = exportScript(t, s, export.Options{})
+
+	script, _ := exportScript(t, s, export.Options{})
 	if count := strings.Count(script, "\nexport LC_ALL=C.UTF-8\n"); count != 1 {
 		t.Errorf("the locale is set %d times, want once:\n%s", count, script)
 	}

@@ -32,11 +32,20 @@ var writers = map[string]func(io.Writer, *image.Image, export.Options) error{
 // render returns the export of img in one of the forms in writers.
 func render(t testing.TB, form string, img *image.Image, opts export.Options) string {
 	t.Helper()
-	return captureOutput(t, func(b *strings.Builder) error { return writers[form](b, img, opts) })
+	var out strings.Builder
+	if err := writers[form](&out, img, opts); err != nil {
+		t.Fatalf("writing %s: %v", form, err)
+	}
+	return out.String()
 }
 
-// asYAML exports img as YAML and returns the decoded documents. Document 0 is the header,
-// so the first object is at index 1.
+// Indexes of the documents in an export.
+const (
+	headerIndex      = 0 // describes the source
+	firstObjectIndex = 1
+)
+
+// asYAML exports img as YAML and returns the decoded documents.
 func asYAML(t testing.TB, img *image.Image, opts export.Options) []any {
 	t.Helper()
 	decoder := yaml.NewDecoder(strings.NewReader(render(t, "yaml", img, opts)))
@@ -118,14 +127,15 @@ func TestFormsRoundTrip(t *testing.T) {
 		value := nameGenerator().Draw(rt, "value")
 
 		s := newState()
-		s.topic("t", [][]int32{{1, 2}, {2}}, key, value)
-		s.config(image.GroupConfig, name, "k", value)
-		if name != "" {
-			s.quota("producer_byte_rate", rapid.Float64Range(0, 1e18).Draw(rt, "rate"), "user", name)
+		s.addTopic("t", [][]int32{{1, 2}, {2}}, key, value)
+		s.setConfigs(image.GroupConfig, name, "k", value)
+		if name != "" { // An empty name would select the default user.
+			s.setQuota("producer_byte_rate", rapid.Float64Range(0, 1e18).Draw(rt, "rate"), "user", name)
 		}
-		s.acl(topicResource, literal, name, value, key, opRead, allow)
-		s.user(name, image.ScramSHA256)
-		s.token(name)
+		// The ACL reuses the value as its principal and the key as its host.
+		s.addACL(topicResource, literal, name, value, key, opRead, allow)
+		s.addUser(name, image.ScramSHA256)
+		s.addToken(name)
 
 		opts := export.Options{Kinds: allKinds, ShowSecrets: true, Origin: name, Tool: value}
 		docs := asYAML(t, s.Image, opts)
@@ -135,7 +145,7 @@ func TestFormsRoundTrip(t *testing.T) {
 		}
 
 		// The topic is the first object after the header, and the ACL is the last.
-		if got := field(docs[1], "spec", "configs", key); got != value {
+		if got := field(docs[firstObjectIndex], "spec", "configs", key); got != value {
 			rt.Fatalf("topic config %q = %q, want %q", key, got, value)
 		}
 		acl := field(docs[len(docs)-1], "spec")
@@ -151,14 +161,16 @@ func TestFormsRoundTrip(t *testing.T) {
 func TestHardNamesRoundTrip(t *testing.T) {
 	opts := export.Options{Kinds: allKinds}
 	for _, name := range hardNames {
-		s := newState()
-		s.user(name, image.ScramSHA512)
-		docsByForm := map[string][]any{"YAML": asYAML(t, s.Image, opts), "JSON": asJSON(t, s.Image, opts)}
-		for form, docs := range docsByForm {
-			if got := field(docs[1], "metadata", "name"); got != name {
-				t.Errorf("%s: user name = %q, want %q", form, got, name)
+		t.Run(strconv.QuoteToASCII(name), func(t *testing.T) {
+			s := newState()
+			s.addUser(name, image.ScramSHA512)
+			docsByForm := map[string][]any{"YAML": asYAML(t, s.Image, opts), "JSON": asJSON(t, s.Image, opts)}
+			for form, docs := range docsByForm {
+				if got := field(docs[firstObjectIndex], "metadata", "name"); got != name {
+					t.Errorf("%s: user name = %q, want %q", form, got, name)
+				}
 			}
-		}
+		})
 	}
 }
 
@@ -166,15 +178,15 @@ func TestHardNamesRoundTrip(t *testing.T) {
 // invalid UTF-8 in the same way.
 func TestAmbiguousValuesAreQuoted(t *testing.T) {
 	s := newState()
-	s.config(image.GroupConfig, "g",
+	s.setConfigs(image.GroupConfig, "g",
 		"=", "\ta\n\tb",
 		"b", "\xff",
 		"c", "yes",
 		"d", "1:30",
 		"e", "1e3",
 	)
-	s.quota("producer_byte_rate", 1e6, "user", "u")
-	s.quota("consumer_byte_rate", math.NaN(), "user", "u")
+	s.setQuota("producer_byte_rate", 1e6, "user", "u")
+	s.setQuota("consumer_byte_rate", math.NaN(), "user", "u")
 	opts := export.Options{Kinds: allKinds, ShowSecrets: true}
 
 	checkContains(t, render(t, "yaml", s.Image, opts),
@@ -196,7 +208,7 @@ func TestLargeExportHasOneDocumentPerObject(t *testing.T) {
 	const acls = 2000
 	s := newState()
 	for i := range acls {
-		s.acl(topicResource, literal, "topic-"+strconv.Itoa(i), "User:a", "*", opRead, allow)
+		s.addACL(topicResource, literal, "topic-"+strconv.Itoa(i), "User:a", "*", opRead, allow)
 	}
 
 	opts := export.Options{Kinds: allKinds}
@@ -206,17 +218,18 @@ func TestLargeExportHasOneDocumentPerObject(t *testing.T) {
 	checkFormsAgree(t, s.Image, opts)
 }
 
-func TestYAMLShowsSecretsOnlyOnRequest(t *testing.T) {
-	img := richState().Image
+func TestYAMLHidesSecretsByDefault(t *testing.T) {
 	opts := export.Options{Kinds: allKinds, Origin: "dir", Tool: "kraftctl 1.0", DamagedParts: 2}
-	withoutSecrets := render(t, "yaml", img, opts)
-	golden.Check(t, "rich.yaml", withoutSecrets)
-	checkOmits(t, withoutSecrets, "sesame", "salt")
+	got := render(t, "yaml", richState().Image, opts)
+	golden.Check(t, "rich.yaml", got)
+	checkOmits(t, got, "sesame", "salt")
+}
 
-	opts = export.Options{Kinds: []export.Kind{export.KindConfig, export.KindUser}, ShowSecrets: true}
-	withSecrets := render(t, "yaml", img, opts)
-	checkContains(t, withSecrets, "    ssl.keystore.password: sesame\n", "    salt: c2FsdHNhbHQ=\n")
-	checkOmits(t, withSecrets, "kind: Topic", "hiddenConfigs")
+func TestYAMLShowsSecretsOnRequest(t *testing.T) {
+	opts := export.Options{Kinds: []export.Kind{export.KindConfig, export.KindUser}, ShowSecrets: true}
+	got := render(t, "yaml", richState().Image, opts)
+	checkContains(t, got, "    ssl.keystore.password: sesame\n", "    salt: c2FsdHNhbHQ=\n")
+	checkOmits(t, got, "kind: Topic", "hiddenConfigs")
 }
 
 // A partition that is being reassigned is exported with its target replicas.
@@ -226,7 +239,7 @@ func TestOngoingReassignmentUsesTargetReplicas(t *testing.T) {
 	s.apply(&metadata.TopicRecord{Name: "t", TopicId: id})
 	adding := []int32{3, 4}
 	removing := []int32{1, 2}
-	s.reassigningPartition(id, 0, []int32{3, 4, 1, 2}, adding, removing)
+	s.addReassigningPartition(id, 0, []int32{3, 4, 1, 2}, adding, removing)
 
 	checkContains(t, render(t, "yaml", s.Image, export.Options{Kinds: allKinds}),
 		"  replicationFactor: 2\n",

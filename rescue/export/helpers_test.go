@@ -60,29 +60,41 @@ func (s *state) apply(records ...metadata.Record) {
 // sequentialID returns the UUID whose numeric value is n.
 func sequentialID(n uint64) metadata.UUID {
 	var id metadata.UUID
-	binary.BigEndian.PutUint64(id[8:], n)
+	lowHalf := id[len(id)/2:]
+	binary.BigEndian.PutUint64(lowHalf, n)
 	return id
 }
 
-// topic adds a topic whose partition i has replicas[i]. configs alternates keys and values.
-func (s *state) topic(name string, replicas [][]int32, configs ...string) {
+// addTopic adds a topic whose partition i has replicas[i]. configs alternates keys and values.
+func (s *state) addTopic(name string, replicas [][]int32, configs ...string) {
 	s.topics++
 	id := sequentialID(s.topics)
 	s.apply(&metadata.TopicRecord{Name: name, TopicId: id})
 
 	for i, list := range replicas {
-		s.partition(id, int32(i), list)
+		s.addPartition(id, int32(i), list)
 	}
-	s.config(image.TopicConfig, name, configs...)
+	s.setConfigs(image.TopicConfig, name, configs...)
 }
 
-// partition adds a partition whose replicas are all in sync.
-func (s *state) partition(topic metadata.UUID, id int32, replicas []int32) {
-	s.reassigningPartition(topic, id, replicas, nil, nil)
+// addTopicWithPartitions adds a topic whose partitions have the given IDs and one replica.
+func (s *state) addTopicWithPartitions(name string, partitionIDs ...int32) {
+	s.topics++
+	topicID := sequentialID(s.topics)
+	s.apply(&metadata.TopicRecord{Name: name, TopicId: topicID})
+
+	for _, id := range partitionIDs {
+		s.addPartition(topicID, id, []int32{1})
+	}
 }
 
-// reassigningPartition is like partition, with replicas that are being added and removed.
-func (s *state) reassigningPartition(topic metadata.UUID, id int32, replicas, adding, removing []int32) {
+// addPartition adds a partition whose replicas are all in sync.
+func (s *state) addPartition(topic metadata.UUID, id int32, replicas []int32) {
+	s.addReassigningPartition(topic, id, replicas, nil, nil)
+}
+
+// addReassigningPartition is like addPartition, with replicas that are being added and removed.
+func (s *state) addReassigningPartition(topic metadata.UUID, id int32, replicas, adding, removing []int32) {
 	p := metadata.NewPartitionRecord()
 	p.TopicId = topic
 	p.PartitionId = id
@@ -95,8 +107,8 @@ func (s *state) reassigningPartition(topic metadata.UUID, id int32, replicas, ad
 	s.apply(p)
 }
 
-// config configures a resource. configs alternates keys and values.
-func (s *state) config(resourceType int8, name string, configs ...string) {
+// setConfigs sets configurations of a resource. configs alternates keys and values.
+func (s *state) setConfigs(resourceType int8, name string, configs ...string) {
 	for i := 0; i < len(configs); i += 2 {
 		s.apply(&metadata.ConfigRecord{
 			ResourceType: resourceType,
@@ -107,21 +119,21 @@ func (s *state) config(resourceType int8, name string, configs ...string) {
 	}
 }
 
-// quota sets a quota. entity alternates types and names, and an empty name is the default.
-func (s *state) quota(key string, value float64, entity ...string) {
+// setQuota sets a quota. entity alternates types and names, and an empty name is the default.
+func (s *state) setQuota(key string, value float64, entity ...string) {
 	r := &metadata.ClientQuotaRecord{Key: key, Value: value}
 	for i := 0; i < len(entity); i += 2 {
-		e := metadata.QuotaEntity{EntityType: entity[i]}
-		if entity[i+1] != "" {
-			e.EntityName = metadata.Str(entity[i+1])
+		part := metadata.QuotaEntity{EntityType: entity[i]}
+		if name := entity[i+1]; name != "" {
+			part.EntityName = metadata.Str(name)
 		}
-		r.Entity = append(r.Entity, e)
+		r.Entity = append(r.Entity, part)
 	}
 	s.apply(r)
 }
 
-// acl adds an ACL. The int8 arguments are the codes of Kafka's enums.
-func (s *state) acl(resourceType, pattern int8, name, principal, host string, operation, permission int8) {
+// addACL adds an ACL. The int8 arguments are the codes of Kafka's enums in codes_test.go.
+func (s *state) addACL(resourceType, pattern int8, name, principal, host string, operation, permission int8) {
 	id := sequentialID(uint64(len(s.ACLs)) + 1)
 	s.apply(&metadata.AccessControlEntryRecord{
 		Id:             id,
@@ -135,8 +147,8 @@ func (s *state) acl(resourceType, pattern int8, name, principal, host string, op
 	})
 }
 
-// user adds a SCRAM credential with a fixed salt and keys.
-func (s *state) user(name string, mechanism int8) {
+// addUser adds a SCRAM credential with a fixed salt and keys.
+func (s *state) addUser(name string, mechanism int8) {
 	s.apply(&metadata.UserScramCredentialRecord{
 		Name:       name,
 		Mechanism:  mechanism,
@@ -147,8 +159,8 @@ func (s *state) user(name string, mechanism int8) {
 	})
 }
 
-// token adds a delegation token that belongs to User:a.
-func (s *state) token(id string) {
+// addToken adds a delegation token that belongs to User:a.
+func (s *state) addToken(id string) {
 	s.apply(&metadata.DelegationTokenRecord{
 		TokenId:             id,
 		Owner:               "User:a",
@@ -164,31 +176,21 @@ func (s *state) token(id string) {
 func richState() *state {
 	s := newState()
 	s.apply(&metadata.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: 29})
-	s.topic("orders", [][]int32{{1, 2}, {2, 1}}, "retention.ms", "-1", "cleanup.policy", "compact,delete")
-	s.topic("__consumer_offsets", [][]int32{{1}})
-	s.config(image.BrokerConfig, "", "log.cleaner.threads", "2")
-	s.config(image.BrokerConfig, "10", "background.threads", "11", "ssl.keystore.password", "sesame")
-	s.config(image.BrokerConfig, "9", "background.threads", "12")
-	s.config(image.ClientMetricsConfig, "my sub", "metrics", "a,b")
-	s.config(image.GroupConfig, "g", "consumer.session.timeout.ms", "50000")
-	s.quota("producer_byte_rate", 1.5e10, "user", "alice", "client-id", "")
-	s.quota("connection_creation_rate", 5, "ip", "")
-	s.user("alice", image.ScramSHA256)
-	s.user("alice", image.ScramSHA512)
-	s.token("tok")
-	s.acl(topicResource, prefixed, "ord", "User:alice", "*", opRead, allow)
-	s.acl(topicResource, prefixed, "ord", "User:alice", "*", opDescribe, allow)
+	s.addTopic("orders", [][]int32{{1, 2}, {2, 1}}, "retention.ms", "-1", "cleanup.policy", "compact,delete")
+	s.addTopic("__consumer_offsets", [][]int32{{1}})
+	s.setConfigs(image.BrokerConfig, "", "log.cleaner.threads", "2")
+	s.setConfigs(image.BrokerConfig, "10", "background.threads", "11", "ssl.keystore.password", "sesame")
+	s.setConfigs(image.BrokerConfig, "9", "background.threads", "12")
+	s.setConfigs(image.ClientMetricsConfig, "my sub", "metrics", "a,b")
+	s.setConfigs(image.GroupConfig, "g", "consumer.session.timeout.ms", "50000")
+	s.setQuota("producer_byte_rate", 1.5e10, "user", "alice", "client-id", "")
+	s.setQuota("connection_creation_rate", 5, "ip", "")
+	s.addUser("alice", image.ScramSHA256)
+	s.addUser("alice", image.ScramSHA512)
+	s.addToken("tok")
+	s.addACL(topicResource, prefixed, "ord", "User:alice", "*", opRead, allow)
+	s.addACL(topicResource, prefixed, "ord", "User:alice", "*", opDescribe, allow)
 	return s
-}
-
-// captureOutput returns the output of write, and fails the test if write returns an error.
-func captureOutput(t testing.TB, write func(*strings.Builder) error) string {
-	t.Helper()
-	var b strings.Builder
-	if err := write(&b); err != nil {
-		t.Fatal(err)
-	}
-	return b.String()
 }
 
 // exportScript returns the script for s. By default it exports all kinds of objects for the
@@ -246,6 +248,22 @@ func checkCommandCount(t *testing.T, result export.Result, want int) {
 	t.Helper()
 	if result.Commands != want {
 		t.Errorf("got %d commands, want %d", result.Commands, want)
+	}
+}
+
+// checkFirstLoss checks that the first loss in result has the given count, and that its
+// description contains wantText.
+func checkFirstLoss(t *testing.T, result export.Result, wantCount int, wantText string) {
+	t.Helper()
+	if len(result.Losses) == 0 {
+		t.Fatalf("got no losses, want %d that contain %q", wantCount, wantText)
+	}
+	loss := result.Losses[0]
+	if loss.Count != wantCount {
+		t.Errorf("first loss = %q, want a count of %d", loss, wantCount)
+	}
+	if !strings.Contains(loss.String(), wantText) {
+		t.Errorf("first loss = %q, want it to contain %q", loss, wantText)
 	}
 }
 

@@ -17,8 +17,8 @@ import (
 var configLifetimes = []struct {
 	resourceType int8
 	key          string
-	since        release.Release
-	until        release.Release // zero if the newest release accepts the key
+	since        release.Release // the first release that accepts the key
+	until        release.Release // the last one; zero if the newest release accepts the key
 }{
 	{resourceType: image.TopicConfig, key: "retention.ms", since: release.V3_3},
 	{resourceType: image.TopicConfig, key: "remote.storage.enable", since: release.V3_3},
@@ -66,26 +66,31 @@ var configLifetimes = []struct {
 
 // A config is set for the releases that support it, and reported as lost for all others.
 func TestConfigsDependOnRelease(t *testing.T) {
+	const (
+		resourceName = "1" // valid for every resource type, including brokers
+		value        = "1"
+	)
+
 	// Every topic loses its ID, which is not what this test is about.
 	isLostConfig := func(loss export.Loss) bool { return !strings.HasPrefix(loss.What, "topic ID") }
 	for _, test := range configLifetimes {
 		t.Run(test.key, func(t *testing.T) {
 			s := newState()
 			if test.resourceType == image.TopicConfig {
-				s.topic("1", [][]int32{{1}})
+				s.addTopic(resourceName, [][]int32{{1}})
 			}
-			s.config(test.resourceType, "1", test.key, "1")
+			s.setConfigs(test.resourceType, resourceName, test.key, value)
 
 			for _, rel := range release.All() {
 				script, result := exportScriptFor(t, s, rel)
-				isSet := strings.Contains(script, test.key+"=1\n")
-				isLost := slices.ContainsFunc(result.Losses, isLostConfig)
 				isRemoved := test.until != 0 && rel > test.until
-				want := rel >= test.since && !isRemoved
-				if isSet != want {
-					t.Errorf("Kafka %s: set = %t, want %t:\n%s", rel, isSet, want, script)
+				wantSet := rel >= test.since && !isRemoved
+				wantLost := !wantSet
+
+				if isSet := strings.Contains(script, test.key+"="+value+"\n"); isSet != wantSet {
+					t.Errorf("Kafka %s: set = %t, want %t:\n%s", rel, isSet, wantSet, script)
 				}
-				if wantLost := !want; isLost != wantLost {
+				if isLost := slices.ContainsFunc(result.Losses, isLostConfig); isLost != wantLost {
 					t.Errorf("Kafka %s: lost = %t, want %t:\n%s", rel, isLost, wantLost, script)
 				}
 			}
@@ -100,12 +105,13 @@ func TestTopicConfigsWithBrokerDefaultsAreSupported(t *testing.T) {
 	for _, rel := range release.All() {
 		t.Run(rel.String(), func(t *testing.T) {
 			s := newState()
-			s.topic("t", [][]int32{{1}})
+			s.addTopic("t", [][]int32{{1}})
 			names := map[string]bool{}
 			for _, key := range release.ConfigKeys(rel) {
+				// key.Topic lists the topic configs whose default is this broker config.
 				for name := range strings.FieldsSeq(key.Topic) {
 					names[name] = true
-					s.config(image.TopicConfig, "t", name, value)
+					s.setConfigs(image.TopicConfig, "t", name, value)
 				}
 			}
 			const minNames = 15 // guards against a test that checks nothing
@@ -130,13 +136,14 @@ func TestReadOnlyBrokerConfigsAreLost(t *testing.T) {
 			for _, key := range release.ConfigKeys(rel) {
 				if !release.Sensitive(key.Name) {
 					isDynamic[key.Name] = key.Mode != release.ReadOnly
-					s.config(image.BrokerConfig, "1", key.Name, "1")
+					s.setConfigs(image.BrokerConfig, "1", key.Name, "1")
 				}
 			}
 
 			script, result := exportScriptFor(t, s, rel)
 			readOnly := 0
 			for name, want := range isDynamic {
+				// The key is either the first in the list of --add-config, or follows a comma.
 				isSet := strings.Contains(script, " "+name+"=1") || strings.Contains(script, ","+name+"=1")
 				if isSet != want {
 					t.Errorf("Kafka %s: %s is set = %t, want %t", rel, name, isSet, want)
@@ -166,7 +173,7 @@ func TestACLOperationsDependOnRelease(t *testing.T) {
 	tests := []struct {
 		resource  int8
 		operation string
-		since     release.Release
+		since     release.Release // the first release that accepts the ACL
 	}{
 		{resource: topicResource, operation: "READ", since: release.V3_3},
 		{resource: topicResource, operation: "ALTER_CONFIGS", since: release.V3_3},
@@ -194,11 +201,11 @@ func TestACLOperationsDependOnRelease(t *testing.T) {
 		t.Run(fmt.Sprintf("%s on resource type %d", test.operation, test.resource), func(t *testing.T) {
 			name := "x"
 			if test.resource == clusterResource {
-				name = "kafka-cluster"
+				name = "kafka-cluster" // the only valid name
 			}
 			operation := int8(slices.Index(image.Operations, test.operation))
 			s := newState()
-			s.acl(test.resource, literal, name, "User:a", "*", operation, allow)
+			s.addACL(test.resource, literal, name, "User:a", "*", operation, allow)
 
 			for _, rel := range release.All() {
 				_, result := exportScriptFor(t, s, rel)

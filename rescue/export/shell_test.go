@@ -26,16 +26,16 @@ type call struct {
 	stdin string
 }
 
-// value returns the argument after the first occurrence of flag.
-func (c call) value(flag string) (string, bool) {
+// flagValue returns the argument after the first occurrence of flag.
+func (c call) flagValue(flag string) (string, bool) {
 	if i := slices.Index(c.args, flag); i >= 0 && i+1 < len(c.args) {
 		return c.args[i+1], true
 	}
 	return "", false
 }
 
-// all returns the argument after each occurrence of flag.
-func (c call) all(flag string) []string {
+// flagValues returns the argument after each occurrence of flag.
+func (c call) flagValues(flag string) []string {
 	var values []string
 	for i, arg := range c.args[:len(c.args)-1] {
 		if arg == flag {
@@ -54,6 +54,9 @@ const recorder = `#!/bin/sh
 	printf '\0'
 } >> "$RECORD"
 `
+
+// envBootstrap is the value of $BOOTSTRAP_SERVER while a script runs.
+const envBootstrap = "host:9092"
 
 // installFakeTools returns a directory with a recorder for each of Kafka's tools.
 func installFakeTools(t *testing.T) string {
@@ -78,7 +81,7 @@ func runScript(t testing.TB, dir, script string) []call {
 
 	cmd := exec.Command("sh", "-s")
 	cmd.Stdin = strings.NewReader(script)
-	cmd.Env = []string{"PATH=" + dir + ":/usr/bin:/bin", "BOOTSTRAP_SERVER=host:9092", "RECORD=" + record}
+	cmd.Env = []string{"PATH=" + dir + ":/usr/bin:/bin", "BOOTSTRAP_SERVER=" + envBootstrap, "RECORD=" + record}
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		t.Fatalf("sh failed: %v, with output %q, for:\n%s", err, out, script)
@@ -131,15 +134,17 @@ func TestNamesReachToolsUnchanged(t *testing.T) {
 		client := nameGenerator().Draw(rt, "client")
 		bootstrap := nameGenerator().Draw(rt, "bootstrap")
 
+		// An empty name would select the default entity.
 		s := newState()
 		if group != "" {
-			s.config(image.GroupConfig, group, "consumer.session.timeout.ms", "50000")
+			s.setConfigs(image.GroupConfig, group, "consumer.session.timeout.ms", "50000")
 		}
 		if user != "" && client != "" {
-			s.quota("request_percentage", 0.5, "user", user, "client-id", client)
+			s.setQuota("request_percentage", 0.5, "user", user, "client-id", client)
 		}
-		s.user(user, image.ScramSHA256) // appears only in a comment
+		s.addUser(user, image.ScramSHA256) // appears only in a comment
 
+		// The same arbitrary text tests the quoting of both connection flags.
 		script, result := exportScript(t, s, export.Options{Bootstrap: bootstrap, CommandConfig: bootstrap})
 		calls := runScript(t, dir, script)
 		if len(calls) != result.Commands {
@@ -148,14 +153,16 @@ func TestNamesReachToolsUnchanged(t *testing.T) {
 
 		wantServer := bootstrap
 		if wantServer == "" {
-			wantServer = "host:9092" // from the environment
+			wantServer = envBootstrap
 		}
 		for _, c := range calls {
-			if got, _ := c.value("--bootstrap-server"); got != wantServer {
+			if got, _ := c.flagValue("--bootstrap-server"); got != wantServer {
 				rt.Fatalf("--bootstrap-server = %q, want %q", got, wantServer)
 			}
-			got := c.all("--entity-name")
-			if !slices.Equal(got, []string{group}) && !slices.Equal(got, []string{user, client}) {
+			got := c.flagValues("--entity-name")
+			isGroupCommand := slices.Equal(got, []string{group})
+			isQuotaCommand := slices.Equal(got, []string{user, client})
+			if !isGroupCommand && !isQuotaCommand {
 				rt.Fatalf("--entity-name = %q, want [%q] or [%q %q]:\n%s", got, group, user, client, script)
 			}
 		}
@@ -176,7 +183,7 @@ func TestValuesReachToolsUnchanged(t *testing.T) {
 		want := map[string]string{}
 		for _, key := range keys[:rapid.IntRange(1, len(keys)).Draw(rt, "count")] {
 			want[key] = valueGenerator().Draw(rt, key)
-			s.config(image.ClientMetricsConfig, "m", key, want[key])
+			s.setConfigs(image.ClientMetricsConfig, "m", key, want[key])
 		}
 
 		script, _ := exportScript(t, s, export.Options{})
@@ -197,18 +204,22 @@ func TestTopicValuesReachToolsUnchanged(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		want := valueGenerator().Draw(rt, "value")
 		s := newState()
-		s.topic("t", [][]int32{{1}}, "cleanup.policy", want)
+		s.addTopic("t", [][]int32{{1}}, "cleanup.policy", want)
 		script, _ := exportScript(t, s, export.Options{})
 		calls := runScript(t, dir, script)
 
 		var got string
-		if config, ok := calls[0].value("--config"); ok {
-			if len(calls) != 1 {
-				rt.Fatalf("got %d commands, want only kafka-topics.sh:\n%s", len(calls), script)
-			}
+		switch len(calls) {
+		case 1: // only kafka-topics.sh
+			config, _ := calls[0].flagValue("--config")
 			got = topicConfigValue(rt, config, "cleanup.policy")
-		} else {
+		case 2: // kafka-topics.sh, and then kafka-configs.sh
+			if config, ok := calls[0].flagValue("--config"); ok {
+				rt.Fatalf("got --config %q and a second command, want only one of them:\n%s", config, script)
+			}
 			got = toolConfigs(rt, calls[1])["cleanup.policy"]
+		default:
+			rt.Fatalf("got %d commands, want 1 or 2:\n%s", len(calls), script)
 		}
 
 		if got != want {
@@ -234,8 +245,8 @@ func topicConfigValue(t *rapid.T, config, wantKey string) string {
 // toolConfigs returns the configs that a call of kafka-configs.sh sets. It mirrors
 // kafka.admin.ConfigCommand.parseConfigsToBeAdded.
 func toolConfigs(t *rapid.T, c call) map[string]string {
-	props := map[string]string{}
-	if file, ok := c.value("--add-config-file"); ok {
+	configs := map[string]string{}
+	if file, ok := c.flagValue("--add-config-file"); ok {
 		if file != "/dev/stdin" {
 			t.Fatalf("--add-config-file = %q, want /dev/stdin", file)
 		}
@@ -243,23 +254,30 @@ func toolConfigs(t *rapid.T, c call) map[string]string {
 		if err != nil {
 			t.Fatalf("parsing the standard input %q: %v", c.stdin, err)
 		}
-		for _, e := range entries {
-			props[e.Key] = e.Value
+		for _, entry := range entries {
+			configs[entry.Key] = entry.Value
 		}
 	}
 
-	if text, ok := c.value("--add-config"); ok {
-		for _, pair := range splitOutsideBrackets(text, ',') {
-			parts := splitOutsideBrackets(pair, '=')
-			if len(parts) != 2 {
-				t.Fatalf("--add-config %q contains %q, want a key and a value", text, parts)
-			}
-			key := parts[0]
-			value := strings.NewReplacer("[", "", "]", "").Replace(parts[1])
-			props[javaTrim(key)] = javaTrim(value)
-		}
+	if list, ok := c.flagValue("--add-config"); ok {
+		maps.Copy(configs, parseAddConfig(t, list))
 	}
-	return props
+	return configs
+}
+
+// parseAddConfig parses the value of --add-config, such as "a=1,b=[x,y]".
+func parseAddConfig(t *rapid.T, list string) map[string]string {
+	bracketRemover := strings.NewReplacer("[", "", "]", "")
+	configs := map[string]string{}
+	for _, pair := range splitOutsideBrackets(list, ',') {
+		parts := splitOutsideBrackets(pair, '=')
+		if len(parts) != 2 {
+			t.Fatalf("--add-config %q contains %q, want a key and a value", list, parts)
+		}
+		key := javaTrim(parts[0])
+		configs[key] = javaTrim(bracketRemover.Replace(parts[1]))
+	}
+	return configs
 }
 
 // splitOutsideBrackets splits s at each separator that is not enclosed in square brackets.
