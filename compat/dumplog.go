@@ -2,17 +2,14 @@ package compat
 
 import (
 	"bufio"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
-	"math"
 	"path"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/inspect/dump"
-	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -59,19 +56,17 @@ var (
 	namesTransactionStatus = release.Since(release.V4_4)
 )
 
-const (
-	outputBufferSize = 64 << 10  // in bytes
-	maxSmallFileSize = 256 << 20 // the read limit for files that are loaded into memory, in bytes
-)
+// outputBufferSize is the size of the buffer for standard output, in bytes.
+const outputBufferSize = 64 << 10
 
 // Run prints the files in order, and then reports non-consecutive offsets on d.Err.
-// Corruption is also reported on d.Err and sets damaged. Any other error ends the run, and
-// is returned with damaged set.
+// Corruption is also reported on d.Err and sets damaged, but does not end the run. Any
+// other error ends the run and is returned.
 func (d *DumpLog) Run(files []string) (damaged bool, err error) {
 	d.out = bufio.NewWriterSize(d.Out, outputBufferSize)
 	for _, file := range files {
 		if err := d.printFile(metaprops.JavaPath(file)); err != nil {
-			return true, errors.Join(err, d.out.Flush())
+			return d.damaged, errors.Join(err, d.out.Flush())
 		}
 	}
 
@@ -102,17 +97,23 @@ func (d *DumpLog) printFile(filePath string) error {
 		return nil
 	}
 
-	fsys, name := d.FS(filePath)
-	file, err := metalog.OpenFile(fsys, name, filePath)
-	// A PathError has the name within fsys. Report the path that the user passed instead.
-	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
-		return fmt.Errorf("%s: %w", filePath, pathErr.Err)
-	}
+	file, err := d.openFile(filePath)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
 	return printContents(file)
+}
+
+// openFile opens a file through d.FS. An error has the path that the user passed, rather than
+// the name within the file system.
+func (d *DumpLog) openFile(filePath string) (*metalog.File, error) {
+	fsys, name := d.FS(filePath)
+	file, err := metalog.OpenFile(fsys, name, filePath)
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
+		return nil, fmt.Errorf("%s: %w", filePath, pathErr.Err)
+	}
+	return file, err
 }
 
 // printSegmentHeader prints d.Notes and the offset that is encoded in the file name.
@@ -134,116 +135,4 @@ func (d *DumpLog) printSegmentHeader(filePath string) error {
 func (d *DumpLog) reportDamage(err error) {
 	d.damaged = true
 	fmt.Fprintln(d.Err, err)
-}
-
-// printIndex verifies an offset or time index against its segment and prints it.
-func (d *DumpLog) printIndex(file *metalog.File) error {
-	fsys, name := d.FS(file.Path)
-	report, err := verify.SingleFile(fsys, name, file.Path)
-	if err != nil {
-		return err
-	}
-	for _, problem := range report.Files[0].Problems {
-		d.reportDamage(fmt.Errorf("%s: %s", file.Path, problem.Message))
-	}
-
-	size, err := file.Size()
-	if err != nil {
-		return err
-	}
-	printsEntries := !d.IndexSanityCheck && !d.VerifyIndexOnly
-	switch {
-	case size == 0 && file.Name.Kind == metalog.OffsetIndex:
-		fmt.Fprintf(d.out, "%s is empty.\n", file.Path)
-	case d.IndexSanityCheck && report.Valid:
-		fmt.Fprintf(d.out, "%s passed sanity check.\n", file.Path)
-	case printsEntries && size > 0:
-		return d.printIndexEntries(file)
-	}
-	return nil
-}
-
-// printIndexEntries prints a line for each entry of an offset or time index.
-func (d *DumpLog) printIndexEntries(file *metalog.File) error {
-	isTimeIndex := file.Name.Kind == metalog.TimeIndex
-	isEmpty := true
-	for entry, err := range metalog.ReadIndex(file, file.Name.Kind, file.Name.Offset) {
-		if err != nil {
-			return err
-		}
-		isEmpty = false
-		fmt.Fprintf(d.out, "%s\n", dump.AppendIndexEntry(nil, entry, isTimeIndex))
-	}
-
-	// A running node preallocates the file. If it has no entries yet, Kafka prints the
-	// first zeros as an entry.
-	if isEmpty {
-		zeroEntry := metalog.IndexEntry{Offset: file.Name.Offset}
-		fmt.Fprintf(d.out, "%s\n", dump.AppendIndexEntry(nil, zeroEntry, isTimeIndex))
-	}
-	return nil
-}
-
-// The layout of an entry of a transaction index (AbortedTxn), in bytes. It starts with an
-// int16 version, of which Kafka reads only the first byte. The other fields are int64.
-const (
-	txnProducerIDPos       = 2
-	txnFirstOffsetPos      = 10
-	txnLastOffsetPos       = 18
-	txnLastStableOffsetPos = 26
-	abortedTxnSize         = 34
-)
-
-// printTransactionIndex prints all complete entries, even if reading fails partway.
-func (d *DumpLog) printTransactionIndex(file *metalog.File) error {
-	data, err := readSmallFile(file)
-	for ; len(data) >= abortedTxnSize; data = data[abortedTxnSize:] {
-		fmt.Fprintf(d.out, "version: %d producerId: %d firstOffset: %d lastOffset: %d lastStableOffset: %d\n",
-			int8(data[0]), int64At(data, txnProducerIDPos), int64At(data, txnFirstOffsetPos),
-			int64At(data, txnLastOffsetPos), int64At(data, txnLastStableOffsetPos))
-	}
-	return err
-}
-
-// printProducerSnapshot prints a line for each producer in a .snapshot file.
-func (d *DumpLog) printProducerSnapshot(file *metalog.File) error {
-	data, err := readSmallFile(file)
-	if err != nil {
-		return err
-	}
-	producers, err := metalog.ParseProducerState(data)
-	if err != nil {
-		d.reportDamage(fmt.Errorf("%s: this is not a valid snapshot of producers: %w", file.Path, err))
-	}
-
-	for _, p := range producers {
-		txnFirstOffset := "OptionalLong.empty"
-		hasOpenTransaction := p.CurrentTxnFirstOffset >= 0
-		if hasOpenTransaction {
-			txnFirstOffset = fmt.Sprintf("OptionalLong[%d]", p.CurrentTxnFirstOffset)
-		}
-		fmt.Fprintf(d.out,
-			"producerId: %d producerEpoch: %d coordinatorEpoch: %d currentTxnFirstOffset: %s lastTimestamp: %d",
-			p.ProducerID, p.ProducerEpoch, p.CoordinatorEpoch, txnFirstOffset, p.Timestamp)
-
-		hasLastBatch := p.LastOffset >= 0
-		if hasLastBatch {
-			// Sequence numbers wrap from math.MaxInt32 to 0, so the sign bit is cleared.
-			firstSequence := (p.LastSequence - p.OffsetDelta) & math.MaxInt32
-			fmt.Fprintf(d.out, " firstSequence: %d lastSequence: %d lastOffset: %d offsetDelta: %d timestamp: %d",
-				firstSequence, p.LastSequence, p.LastOffset, p.OffsetDelta, p.Timestamp)
-		}
-		fmt.Fprintln(d.out)
-	}
-	return nil
-}
-
-// readSmallFile returns the content of file, up to maxSmallFileSize bytes.
-func readSmallFile(file *metalog.File) ([]byte, error) {
-	return io.ReadAll(io.NewSectionReader(file, 0, maxSmallFileSize))
-}
-
-// int64At decodes the big-endian integer at data[pos:].
-func int64At(data []byte, pos int) int64 {
-	return int64(binary.BigEndian.Uint64(data[pos:]))
 }

@@ -1,7 +1,6 @@
 package compat
 
 import (
-	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -23,10 +22,18 @@ var (
 	doublesSpace = release.Until(release.V4_3)
 )
 
-// RemovedController returns the line that remove-controller prints after it has removed a voter.
-func RemovedController(version release.Release, dryRun bool, id int32, directory clusterid.ID) string {
+// A ChangeMode specifies whether a change to the quorum was made or only previewed.
+type ChangeMode int
+
+const (
+	Applied ChangeMode = iota // the change was made
+	DryRun                    // the change was skipped because of --dry-run
+)
+
+// RemoveControllerLine returns the line that remove-controller prints on success.
+func RemoveControllerLine(version release.Release, mode ChangeMode, id int32, directory clusterid.ID) string {
 	verb := "Removed"
-	if dryRun {
+	if mode == DryRun {
 		verb = "DRY RUN of removing"
 	}
 	if doublesSpace.Contains(version) {
@@ -35,18 +42,18 @@ func RemovedController(version release.Release, dryRun bool, id int32, directory
 	return fmt.Sprintf("%s KRaft controller %d with directory id %s", verb, id, directory)
 }
 
-// UnregisteredController returns the second line that remove-controller --unregister prints.
-func UnregisteredController(dryRun bool, id int32) string {
-	if dryRun {
+// UnregisterControllerLine returns the second line that remove-controller --unregister prints.
+func UnregisterControllerLine(mode ChangeMode, id int32) string {
+	if mode == DryRun {
 		return fmt.Sprintf("DRY RUN of unregistering KRaft controller %d", id)
 	}
 	return fmt.Sprintf("Unregistered KRaft controller %d", id)
 }
 
-// AddedController returns the line that add-controller prints after it has added a voter.
-func AddedController(dryRun bool, member quorum.Member) string {
+// AddControllerLine returns the line that add-controller prints on success.
+func AddControllerLine(mode ChangeMode, member quorum.Member) string {
 	verb := "Added"
-	if dryRun {
+	if mode == DryRun {
 		verb = "DRY RUN of adding"
 	}
 	endpoints := make([]string, len(member.Endpoints))
@@ -57,6 +64,7 @@ func AddedController(dryRun bool, member quorum.Member) string {
 		verb, member.ID, member.DirectoryID, strings.Join(endpoints, ", "))
 }
 
+// statusFormat is the layout of describe --status.
 const statusFormat = `ClusterId:              %s
 LeaderId:               %d
 LeaderEpoch:            %d
@@ -104,44 +112,59 @@ func replicaListText(replicas []quorum.Replica, version release.Release) string 
 // QuorumReplication returns the output of describe --replication. If humanReadable is set,
 // timestamps are printed relative to now.
 func QuorumReplication(status *quorum.Status, humanReadable bool, now time.Time) string {
-	// ageMs is relative to the leader's clock, and negative if the time is unknown.
-	formatTime := func(ageMs int64) string {
-		if ageMs < 0 {
-			return "-1"
-		}
-		timestamp := status.Now - ageMs
-		if humanReadable {
-			return fmt.Sprintf("%d ms ago", now.UnixMilli()-timestamp)
-		}
-		return strconv.FormatInt(timestamp, 10)
-	}
-	newRow := func(replica quorum.Replica, role string) []string {
-		return []string{
-			strconv.Itoa(int(replica.ID)),
-			cmp.Or(replica.DirectoryID, clusterid.Zero.String()),
-			strconv.FormatInt(replica.LogEndOffset, 10),
-			strconv.FormatInt(replica.Lag, 10),
-			formatTime(replica.FetchedAgo),
-			formatTime(replica.CaughtUpAgo),
-			role,
-		}
-	}
-
+	clock := replicationClock{leaderNowMs: status.Now, localNow: now, humanReadable: humanReadable}
 	rows := [][]string{
 		{"NodeId", "DirectoryId", "LogEndOffset", "Lag", "LastFetchTimestamp", "LastCaughtUpTimestamp", "Status"},
 	}
 	if leader := status.Voter(status.LeaderID); leader != nil {
-		rows = append(rows, newRow(*leader, "Leader"))
+		rows = append(rows, replicationRow(*leader, "Leader", clock))
 	}
 	for _, voter := range status.Voters {
 		if voter.ID != status.LeaderID {
-			rows = append(rows, newRow(voter, "Follower"))
+			rows = append(rows, replicationRow(voter, "Follower", clock))
 		}
 	}
 	for _, observer := range status.Observers {
-		rows = append(rows, newRow(observer, "Observer"))
+		rows = append(rows, replicationRow(observer, "Observer", clock))
 	}
 	return formatTable(rows)
+}
+
+// replicationRow returns the cells of one row of describe --replication.
+func replicationRow(replica quorum.Replica, role string, clock replicationClock) []string {
+	directoryID := replica.DirectoryID
+	if directoryID == "" {
+		directoryID = clusterid.Zero.String()
+	}
+	return []string{
+		strconv.Itoa(int(replica.ID)),
+		directoryID,
+		strconv.FormatInt(replica.LogEndOffset, 10),
+		strconv.FormatInt(replica.Lag, 10),
+		clock.format(replica.FetchedAgo),
+		clock.format(replica.CaughtUpAgo),
+		role,
+	}
+}
+
+// A replicationClock formats the times in describe --replication.
+type replicationClock struct {
+	leaderNowMs   int64 // the leader's time when it responded, in Unix milliseconds
+	localNow      time.Time
+	humanReadable bool // print the time that has elapsed until localNow, not a timestamp
+}
+
+// format formats the time that lies ageMs before the leader's response. A negative age means
+// that the time is unknown.
+func (c replicationClock) format(ageMs int64) string {
+	if ageMs < 0 {
+		return "-1"
+	}
+	timestamp := c.leaderNowMs - ageMs
+	if c.humanReadable {
+		return fmt.Sprintf("%d ms ago", c.localNow.UnixMilli()-timestamp)
+	}
+	return strconv.FormatInt(timestamp, 10)
 }
 
 // formatTable pads each cell to the width of its column and terminates it with a tab.

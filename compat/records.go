@@ -30,6 +30,9 @@ const (
 	controlKRaftVoters  = 6
 )
 
+// payloadLabel precedes the value of a record.
+const payloadLabel = " payload: "
+
 // printRecord prints the line for one record.
 func (p *printer) printRecord(batch *record.Batch, rec *record.Record) {
 	if !p.SkipRecordMetadata {
@@ -95,8 +98,6 @@ func (p *printer) printTextRecord(key, value []byte) {
 	p.text = metadata.AppendText(p.text, wire.AliasString(value))
 }
 
-const payloadLabel = " payload: "
-
 // printKeyLabel prints the text before a key, which starts the line if the record metadata
 // is skipped.
 func (p *printer) printKeyLabel() {
@@ -118,6 +119,7 @@ func (p *printer) printKeylessPayloadLabel() {
 func (p *printer) printMetadataRecord(offset int64, value []byte) {
 	p.printKeylessPayloadLabel()
 
+	// A record of an unknown type has its own message, whether or not err is set.
 	rec, version, err := p.metadata.Decode(value)
 	_, isUnknown := rec.(*metadata.Unknown)
 	switch {
@@ -132,16 +134,18 @@ func (p *printer) printMetadataRecord(offset int64, value []byte) {
 }
 
 // describeDecodeError returns the message for a metadata record that cannot be decoded. An
-// invalid header need not be corruption, because the record may be from another topic or
-// Kafka version, so it is described with the text of Kafka's AbstractApiMessageSerde.
+// invalid header gets the same message as in Kafka's AbstractApiMessageSerde, because it also
+// occurs in valid files, such as those of another topic or Kafka version.
 func describeDecodeError(err error) string {
-	headerErr, ok := errors.AsType[*metadata.HeaderError](err)
+	const previewFrameVersion = 0 // written by Kafka 2.8
+
+	headerErr, isHeaderErr := errors.AsType[*metadata.HeaderError](err)
 	switch {
-	case !ok:
+	case !isHeaderErr:
 		return err.Error()
 	case headerErr.Field != "":
 		return "Error while reading " + headerErr.Field
-	case headerErr.Frame == 0:
+	case headerErr.Frame == previewFrameVersion:
 		return "Could not deserialize metadata record with frame version 0. " +
 			"Note that upgrades from the preview release of KRaft in 2.8 to newer versions are not supported."
 	default:
@@ -174,20 +178,14 @@ func (p *printer) printCoordinatorRecord(offset int64, key, value []byte) {
 	p.printKeyLabel()
 
 	rec, err := p.coordinator.Decode(key, value)
-	unknown, ok := errors.AsType[*coordinator.UnknownError](err)
-	isUnknownType := ok && unknown.Version < 0 // as opposed to an unknown version of a known type
-	if isUnknownType {
-		p.text = fmt.Appendf(p.text, "Unknown record type %d at offset %d, skipping.", unknown.Type, offset)
-		return
-	}
 	if err != nil {
-		p.text = fmt.Appendf(p.text, "Error at offset %d, skipping. %v", offset, err)
+		p.printCoordinatorError(offset, err)
 		return
 	}
 
 	p.text = fmt.Appendf(p.text, `{"type":"%d","data":%s}`, rec.Type.Number, rec.Key)
 	p.text = append(p.text, payloadLabel...)
-	if rec.Value == nil {
+	if rec.Value == nil { // a tombstone
 		p.text = append(p.text, "<DELETE>"...)
 		return
 	}
@@ -197,6 +195,16 @@ func (p *printer) printCoordinatorRecord(offset int64, key, value []byte) {
 		data = nameTransactionStatus(data)
 	}
 	p.text = fmt.Appendf(p.text, `{"version":"%d","data":%s}`, rec.Version, data)
+}
+
+// printCoordinatorError prints why the coordinator's record at offset cannot be decoded.
+func (p *printer) printCoordinatorError(offset int64, err error) {
+	// An UnknownError has a negative version if the type itself is unknown.
+	if unknown, ok := errors.AsType[*coordinator.UnknownError](err); ok && unknown.Version < 0 {
+		p.text = fmt.Appendf(p.text, "Unknown record type %d at offset %d, skipping.", unknown.Type, offset)
+		return
+	}
+	p.text = fmt.Appendf(p.text, "Error at offset %d, skipping. %v", offset, err)
 }
 
 // transactionStates lists the names of Kafka's TransactionState by ID.

@@ -12,6 +12,13 @@ import (
 // This file prints the records of __remote_log_metadata (tiered storage), for which
 // kafka-dump-log uses the Java toString methods instead of JSON.
 
+// The names of the record types in the topic.
+const (
+	remoteSegmentType         = "RemoteLogSegmentMetadata"
+	remoteSegmentUpdateType   = "RemoteLogSegmentMetadataUpdate"
+	remotePartitionDeleteType = "RemotePartitionDeleteMetadata"
+)
+
 // remoteMetadata is the union of the fields of all record types in the topic. It is decoded
 // from the JSON form of a record's value.
 type remoteMetadata struct {
@@ -31,6 +38,7 @@ type remoteMetadata struct {
 	TxnIndexEmpty              bool
 }
 
+// remoteSegmentID identifies a segment in remote storage.
 type remoteSegmentID struct {
 	TopicIDPartition topicIDPartition
 	ID               string
@@ -41,6 +49,7 @@ func (id remoteSegmentID) String() string {
 	return fmt.Sprintf("RemoteLogSegmentId{topicIdPartition=%s, id=%s}", id.TopicIDPartition, id.ID)
 }
 
+// topicIDPartition identifies a partition by the name and the ID of its topic.
 type topicIDPartition struct {
 	Name      string
 	ID        string
@@ -62,12 +71,17 @@ var (
 
 // appendRemoteMetadata appends the text of rec to dst. After an error, dst is unchanged.
 func appendRemoteMetadata(dst []byte, rec *coordinator.Record) ([]byte, error) {
-	var m remoteMetadata
-	if err := json.Unmarshal(rec.Value, &m); err != nil {
+	var value remoteMetadata
+	if err := json.Unmarshal(rec.Value, &value); err != nil {
 		return dst, err
 	}
+	return value.appendAs(dst, rec.Type.Name)
+}
 
-	state, err := m.stateName(rec.Type.Name)
+// appendAs appends the result of the toString method of the given record type to dst. It
+// returns dst unchanged and an error if m has an unknown state.
+func (m *remoteMetadata) appendAs(dst []byte, recordType string) ([]byte, error) {
+	state, err := m.stateName(recordType)
 	if err != nil {
 		return dst, err
 	}
@@ -76,19 +90,19 @@ func appendRemoteMetadata(dst []byte, rec *coordinator.Record) ([]byte, error) {
 		custom = fmt.Sprintf("Optional[CustomMetadata{%d bytes}]", len(m.CustomMetadata))
 	}
 
-	switch rec.Type.Name {
-	case "RemoteLogSegmentMetadata":
+	switch recordType {
+	case remoteSegmentType:
 		dst = fmt.Appendf(dst, "RemoteLogSegmentMetadata{remoteLogSegmentId=%s, startOffset=%d, endOffset=%d, "+
 			"brokerId=%d, maxTimestampMs=%d, eventTimestampMs=%d, segmentLeaderEpochs={%s}, "+
 			"segmentSizeInBytes=%d, customMetadata=%s, state=%s, txnIdxEmpty=%t}",
 			m.RemoteLogSegmentID, m.StartOffset, m.EndOffset,
 			m.BrokerID, m.MaxTimestampMs, m.EventTimestampMs, m.formatLeaderEpochs(),
 			m.SegmentSizeInBytes, custom, state, m.TxnIndexEmpty)
-	case "RemoteLogSegmentMetadataUpdate":
+	case remoteSegmentUpdateType:
 		dst = fmt.Appendf(dst, "RemoteLogSegmentMetadataUpdate{remoteLogSegmentId=%s, customMetadata=%s, state=%s, "+
 			"eventTimestampMs=%d, brokerId=%d}",
 			m.RemoteLogSegmentID, custom, state, m.EventTimestampMs, m.BrokerID)
-	case "RemotePartitionDeleteMetadata":
+	case remotePartitionDeleteType:
 		dst = fmt.Appendf(dst,
 			"RemotePartitionDeleteMetadata{topicPartition=%s, state=%s, eventTimestampMs=%d, brokerId=%d}",
 			m.TopicIDPartition, state, m.EventTimestampMs, m.BrokerID)
@@ -107,7 +121,7 @@ func appendRemoteMetadata(dst []byte, rec *coordinator.Record) ([]byte, error) {
 func (m *remoteMetadata) stateName(recordType string) (string, error) {
 	names := segmentStates
 	id := m.RemoteLogSegmentState
-	if recordType == "RemotePartitionDeleteMetadata" {
+	if recordType == remotePartitionDeleteType {
 		names = partitionStates
 		id = m.RemotePartitionDeleteState
 	}

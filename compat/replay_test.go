@@ -88,6 +88,7 @@ func (r *recordedRun) release(t *testing.T) release.Release {
 	return version
 }
 
+// topicByDecoderFlag maps each decoder flag of kafka-dump-log to the topic that it decodes.
 var topicByDecoderFlag = map[string]string{
 	"--cluster-metadata-decoder":    "__cluster_metadata",
 	"--offsets-decoder":             "__consumer_offsets",
@@ -100,32 +101,37 @@ var topicByDecoderFlag = map[string]string{
 // arguments that only the tests of the command line cover.
 func (r *recordedRun) configure(t *testing.T) (tool compat.DumpLog, names []string, ok bool) {
 	t.Helper()
-	tool = compat.DumpLog{Release: r.release(t), MaxBytes: math.MaxInt32, Workers: 2}
-	switches := map[string]*bool{
-		"--print-data-log":       &tool.PrintData,
-		"--deep-iteration":       &tool.Deep,
-		"--skip-record-metadata": &tool.SkipRecordMetadata,
-		"--verify-index-only":    &tool.VerifyIndexOnly,
-		"--index-sanity-check":   &tool.IndexSanityCheck,
-	}
 
 	// The supported command lines have the form "[FLAG...] --files NAME,...".
 	filesIndex := slices.Index(r.Args, "--files")
-	if filesIndex < 0 || len(r.Args[filesIndex:]) != 2 {
-		return tool, nil, false
+	valueIndex := filesIndex + 1
+	if filesIndex < 0 || valueIndex != len(r.Args)-1 {
+		return compat.DumpLog{}, nil, false
 	}
+
+	tool = compat.DumpLog{Release: r.release(t), MaxBytes: math.MaxInt32, Workers: 2}
 	for _, flag := range r.Args[:filesIndex] {
-		switch {
-		case switches[flag] != nil:
-			*switches[flag] = true
-		case topicByDecoderFlag[flag] != "" && tool.Topic == "":
-			tool.Topic = topicByDecoderFlag[flag]
+		switch flag {
+		case "--print-data-log":
 			tool.PrintData = true
+		case "--deep-iteration":
+			tool.Deep = true
+		case "--skip-record-metadata":
+			tool.SkipRecordMetadata = true
+		case "--verify-index-only":
+			tool.VerifyIndexOnly = true
+		case "--index-sanity-check":
+			tool.IndexSanityCheck = true
 		default:
-			return tool, nil, false
+			topic, isDecoder := topicByDecoderFlag[flag]
+			if !isDecoder || tool.Topic != "" {
+				return compat.DumpLog{}, nil, false // an unsupported flag, or a second decoder
+			}
+			tool.Topic = topic
+			tool.PrintData = true
 		}
 	}
-	return tool, strings.Split(r.Args[filesIndex+1], ","), true
+	return tool, strings.Split(r.Args[valueIndex], ","), true
 }
 
 // replayRuns repeats the supported runs. minRuns guards against skipping them by accident.
@@ -138,8 +144,10 @@ func replayRuns(t *testing.T, files fstest.MapFS, runs []recordedRun, minRuns in
 			continue
 		}
 		replayed++
-		got := dumpFiles(tool, files, run.Dir, names)
-		run.check(t, got, string(files[run.Stdout].Data))
+		t.Run(run.ID, func(t *testing.T) {
+			got := dumpFiles(tool, files, run.Dir, names)
+			run.check(t, got, string(files[run.Stdout].Data))
+		})
 	}
 	if replayed < minRuns {
 		t.Errorf("replayed %d runs, want at least %d", replayed, minRuns)
@@ -159,13 +167,13 @@ func (r *recordedRun) check(t *testing.T, got dumpResult, wantStdout string) {
 		stdoutMatches = containsRecordLines(got.stdout, wantStdout)
 	}
 	if !stdoutMatches {
-		t.Errorf("%s: stdout differs: %s", r.ID, firstDifference(got.stdout, wantStdout))
+		t.Errorf("stdout differs: %s", firstDifference(got.stdout, wantStdout))
 	}
 
 	wantSuccess := r.Exit == 0
 	isAllowedFailure := isCorrupt && !got.succeeded
 	if got.succeeded != wantSuccess && !isAllowedFailure {
-		t.Errorf("%s: success = %t, want %t; stderr: %s", r.ID, got.succeeded, wantSuccess, got.stderr)
+		t.Errorf("success = %t, want %t; stderr: %s", got.succeeded, wantSuccess, got.stderr)
 	}
 }
 

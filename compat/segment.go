@@ -13,6 +13,7 @@ import (
 
 // This file prints the batches of a log segment or snapshot for kafka-dump-log. The file
 // is split into chunks, which are formatted in parallel and written in order.
+// A region is a range of bytes that package metalog reports as damage.
 
 // Sizes, in bytes.
 const (
@@ -31,26 +32,30 @@ func (d *DumpLog) printSegment(file *metalog.File) error {
 
 	printers := make([]*printer, max(1, d.Workers))
 	for i := range printers {
-		printers[i] = &printer{DumpLog: d, file: file, metadata: metadata.Decoder{AnyVersion: true}}
-		if topic := coordinator.TopicOf(d.Topic); topic != nil {
-			printers[i].coordinator = coordinator.NewDecoder(topic)
-		}
+		printers[i] = d.newPrinter(file)
 	}
 
 	// When it iterates over records, Kafka expects every segment to start at offset 0.
-	startsAfterZero := size > 0 && file.Name.Kind == metalog.Segment && file.Name.Offset > 0
-	if startsAfterZero && d.printsRecords() {
-		absPath := file.Path
-		if !filepath.IsAbs(absPath) {
-			absPath = d.Dir + "/" + absPath
-		}
-		fmt.Fprintf(&d.gaps, "Non-consecutive offsets in %s\n  -1 is followed by %d\n", absPath, file.Name.Offset)
+	startsAfterZero := file.Name.Kind == metalog.Segment && file.Name.Offset > 0
+	iteratesRecords := size > 0 && d.printsRecords()
+	if startsAfterZero && iteratesRecords {
+		d.addInitialGap(file)
 	}
 
 	chunks := file.ChunksBetween(0, min(size, int64(d.MaxBytes)), chunkSize)
 	return metalog.Work(printers, chunks.Next)
 }
 
+// addInitialGap adds the first offset of a segment to the report of non-consecutive offsets.
+func (d *DumpLog) addInitialGap(file *metalog.File) {
+	absPath := file.Path
+	if !filepath.IsAbs(absPath) {
+		absPath = d.Dir + "/" + absPath
+	}
+	fmt.Fprintf(&d.gaps, "Non-consecutive offsets in %s\n  -1 is followed by %d\n", absPath, file.Name.Offset)
+}
+
+// printsRecords reports whether the output has a line for each record, not only for each batch.
 func (d *DumpLog) printsRecords() bool {
 	return d.Deep || d.PrintData
 }
@@ -67,6 +72,15 @@ type printer struct {
 	text     []byte  // the output for the current chunk
 	problems []error // the corruption in the current chunk
 	err      error   // an error that ends the run
+}
+
+// newPrinter returns a printer for file, with its own decoders.
+func (d *DumpLog) newPrinter(file *metalog.File) *printer {
+	p := &printer{DumpLog: d, file: file, metadata: metadata.Decoder{AnyVersion: true}}
+	if topic := coordinator.TopicOf(d.Topic); topic != nil {
+		p.coordinator = coordinator.NewDecoder(topic)
+	}
+	return p
 }
 
 // Work formats a chunk in memory. It runs concurrently with the other printers.
@@ -94,7 +108,6 @@ func (p *printer) Deliver() (bool, error) {
 // printEntry prints a batch, a damaged region, or both.
 func (p *printer) printEntry(entry *metalog.Entry) {
 	hasBatch := entry.Batch.Data != nil
-	hasValidCRC := true
 	if damage := entry.Damage; damage != nil {
 		switch damage.Kind {
 		case metalog.Gap, metalog.Overlap, metalog.EpochBack:
@@ -102,7 +115,7 @@ func (p *printer) printEntry(entry *metalog.Entry) {
 		case metalog.Truncated:
 			p.printTruncation(damage)
 		case metalog.BadCRC:
-			hasValidCRC = false
+			// If there is a batch, its line shows "isvalid: false".
 			if !hasBatch {
 				p.printRegion(damage)
 			}
@@ -112,6 +125,7 @@ func (p *printer) printEntry(entry *metalog.Entry) {
 	}
 
 	if hasBatch {
+		hasValidCRC := entry.Damage == nil || entry.Damage.Kind != metalog.BadCRC
 		p.printBatch(&entry.Batch.Batch, entry.Batch.Data, entry.Batch.Position, hasValidCRC)
 	}
 }
@@ -130,23 +144,12 @@ func (p *printer) printTruncation(damage *metalog.Damage) {
 // It may be a batch that is too large for a metadata log, a batch with a wrong length, or a
 // message from before Kafka 0.11. Anything but a valid batch is reported as damage.
 func (p *printer) printRegion(damage *metalog.Damage) {
-	header := make([]byte, record.HeaderSize)
-	n, _ := p.file.ReadAt(header, damage.Position) // A short read is handled as damage.
-	batch, err := record.ParseHeader(header)
-	hasHeader := err == nil && n == len(header)
-	if !hasHeader || batch.Length < minMessageLength {
+	batch, ok := p.readRegionHeader(damage)
+	if !ok {
 		p.problems = append(p.problems, damage)
 		return
 	}
-
-	// Read the whole batch if the region can hold it, and otherwise the start of the region.
-	size := min(damage.Length, maxRegionSize)
-	if batchSize := int64(batch.Size()); batchSize <= min(damage.Length, maxBatchSize) {
-		size = batchSize
-	}
-	data := make([]byte, max(size, record.HeaderSize))
-	n, _ = p.file.ReadAt(data, damage.Position) // A short read makes the batch invalid.
-	data = data[:n]
+	data := p.readRegion(damage, int64(batch.Size()))
 
 	isCompleteBatch := batch.Magic == record.Magic && batch.Size() == len(data)
 	isValid := isCompleteBatch && record.CheckCRC(data) == nil
@@ -159,6 +162,32 @@ func (p *printer) printRegion(damage *metalog.Damage) {
 	case record.Magic:
 		p.printBatch(&batch, data, damage.Position, isValid)
 	}
+}
+
+// readRegionHeader parses the start of a region as a batch header. It returns false if the
+// header is incomplete or declares a length that is too small for any message.
+func (p *printer) readRegionHeader(damage *metalog.Damage) (batch record.Batch, ok bool) {
+	header := make([]byte, record.HeaderSize)
+	if n, _ := p.file.ReadAt(header, damage.Position); n < len(header) {
+		return record.Batch{}, false // The caller reports the damage, whatever the error was.
+	}
+	batch, err := record.ParseHeader(header)
+	if err != nil {
+		return record.Batch{}, false
+	}
+	return batch, batch.Length >= minMessageLength
+}
+
+// readRegion returns the first batchSize bytes of a region. If batchSize exceeds the region or
+// maxBatchSize, it returns up to maxRegionSize bytes instead. It reads at least a header.
+func (p *printer) readRegion(damage *metalog.Damage, batchSize int64) []byte {
+	size := batchSize
+	if batchSize > damage.Length || batchSize > maxBatchSize {
+		size = min(damage.Length, maxRegionSize)
+	}
+	data := make([]byte, max(size, record.HeaderSize))
+	n, _ := p.file.ReadAt(data, damage.Position) // A short read makes the batch invalid.
+	return data[:n]
 }
 
 // printBatch prints the header of a batch and, if requested, its records.

@@ -1,7 +1,6 @@
 package compat
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -19,6 +18,21 @@ import (
 // Source: org.apache.kafka.shell, org.apache.kafka.image.node, and the toString methods in
 // org.apache.kafka.metadata.
 func ShellTree(file *metalog.File, onDamage func(*metalog.Damage)) (*image.Node, error) {
+	img, err := loadImage(file, onDamage)
+	if err != nil {
+		return nil, err
+	}
+
+	newest := release.Newest()
+	local := image.Nodes{
+		"version":  image.Scalar(newest.Observed()),
+		"commitId": image.Scalar(newest.Commit()),
+	}
+	return image.Nodes{"local": local.Dir(), "image": imageTree(img)}.Dir(), nil
+}
+
+// loadImage returns the metadata state that results from applying the records in file.
+func loadImage(file *metalog.File, onDamage func(*metalog.Damage)) (*image.Image, error) {
 	builder := image.NewBuilder(image.Options{})
 	var index int64
 	for rec, err := range file.Records(0) {
@@ -38,13 +52,7 @@ func ShellTree(file *metalog.File, onDamage func(*metalog.Damage)) (*image.Node,
 			builder.Apply(rec)
 		}
 	}
-
-	newest := release.Newest()
-	local := image.Nodes{
-		"version":  image.Scalar(newest.Observed()),
-		"commitId": image.Scalar(newest.Commit()),
-	}
-	return image.Nodes{"local": local.Dir(), "image": imageTree(builder.Image())}.Dir(), nil
+	return builder.Image(), nil
 }
 
 // lazyLeaf returns a constructor for leaves that call toString only when they are read.
@@ -137,8 +145,7 @@ func showsConfig(resourceType int8, key string) bool {
 	return resourceType == image.BrokerConfig || knownConfigs[resourceType].Knows(release.Newest(), key)
 }
 
-// configsTree returns /image/configs. Its entries are named TYPE:NAME, or TYPE for the
-// default of a type (see org.apache.kafka.common.config.ConfigResource.Type).
+// configsTree returns /image/configs. It omits the resources that have no visible key.
 func configsTree(configs map[image.Resource]map[string]string) *image.Node {
 	resources := image.Nodes{}
 	for resource, settings := range configs {
@@ -152,45 +159,63 @@ func configsTree(configs map[image.Resource]map[string]string) *image.Node {
 			continue
 		}
 
-		typeName := cmp.Or(image.ConfigTypes[resource.Type], "unknown")
-		name := strings.ToUpper(strings.ReplaceAll(typeName, "-", "_"))
-		if resource.Name != "" {
-			name += ":" + resource.Name
-		}
-		resources[name] = visible.Dir()
+		resources[resourceName(resource)] = visible.Dir()
 	}
 	return resources.Dir()
+}
+
+// resourceName returns the name of an entry of /image/configs, which is TYPE:NAME, or TYPE
+// for the default of a type.
+//
+// Source: org.apache.kafka.common.config.ConfigResource.Type.
+func resourceName(resource image.Resource) string {
+	typeName := image.ConfigTypes[resource.Type]
+	if typeName == "" {
+		typeName = "unknown"
+	}
+	javaTypeName := strings.ToUpper(strings.ReplaceAll(typeName, "-", "_"))
+	if resource.Name == "" {
+		return javaTypeName
+	}
+	return javaTypeName + ":" + resource.Name
 }
 
 // quotaEscapes escapes the characters that delimit the name of a quota entity.
 var quotaEscapes = strings.NewReplacer(`\`, `\\`, `(`, `\(`, `)`, `\)`)
 
-// quotasTree returns /image/clientQuotas, whose entries have names such as
-// "clientId(app)_user(alice)".
-//
-// Source: org.apache.kafka.image.node.ClientQuotasImageNode.clientQuotaEntityToString.
+// quotasTree returns /image/clientQuotas.
 func quotasTree(quotas map[string]*image.Quota) *image.Node {
 	newLimit := func(limit float64) *image.Node { return image.Scalar(limit) }
 
-	entities := image.Nodes{}
+	entries := image.Nodes{}
 	for _, quota := range quotas {
-		var parts []string
-		for _, entity := range quota.Entity {
-			if !entity.Default {
-				typeName := strings.Replace(entity.Type, "client-id", "clientId", 1)
-				parts = append(parts, typeName+"("+quotaEscapes.Replace(*entity.Name)+")")
-			}
+		name, isComplete := quotaName(quota)
+		if isComplete {
+			entries[name] = image.DirOf(quota.Values, image.ByName, newLimit)
+			continue
 		}
-		name := strings.Join(parts, "_")
 
-		// Kafka omits default entities from the name. Such a name is listed, but it resolves
-		// to another quota or to nothing.
-		hasDefaultEntity := len(parts) < len(quota.Entity)
-		if !hasDefaultEntity {
-			entities[name] = image.DirOf(quota.Values, image.ByName, newLimit)
-		} else if _, isListed := entities[name]; !isListed {
-			entities[name] = nil // listed, but not resolvable
+		// Kafka lists an incomplete name, but cannot open the quota by that name. A nil
+		// entry has the same effect. It must not replace a quota that really has the name.
+		if _, isListed := entries[name]; !isListed {
+			entries[name] = nil
 		}
 	}
-	return entities.Dir()
+	return entries.Dir()
+}
+
+// quotaName returns the name of an entry of /image/clientQuotas, such as
+// "clientId(app)_user(alice)". Like Kafka, it omits default entities, such as the default
+// user. isComplete reports whether nothing was omitted.
+//
+// Source: org.apache.kafka.image.node.ClientQuotasImageNode.clientQuotaEntityToString.
+func quotaName(quota *image.Quota) (name string, isComplete bool) {
+	var parts []string
+	for _, entity := range quota.Entity {
+		if !entity.Default {
+			typeName := strings.Replace(entity.Type, "client-id", "clientId", 1)
+			parts = append(parts, typeName+"("+quotaEscapes.Replace(*entity.Name)+")")
+		}
+	}
+	return strings.Join(parts, "_"), len(parts) == len(quota.Entity)
 }

@@ -63,10 +63,7 @@ func FormatLines(plan *format.Plan) []string {
 		lines = append(lines, fmt.Sprintf(warning, plan.MetadataVersion.Name))
 	}
 
-	// Kafka lists the unreadable directories in the order of a Java hash table.
-	skipped := plan.Skipped.PathsInState(metaprops.Unreadable)
-	buckets := max(java.CopyBuckets(len(skipped)), java.DefaultBuckets)
-	for _, dir := range java.HashOrder(skipped, java.StringHash, buckets) {
+	for _, dir := range unreadableDirectories(plan) {
 		lines = append(lines, fmt.Sprintf("I/O error trying to read log directory %s. Ignoring...", dir))
 	}
 
@@ -88,6 +85,14 @@ func FormatLines(plan *format.Plan) []string {
 	return lines
 }
 
+// unreadableDirectories returns the directories that plan skips because of an I/O error.
+// Kafka lists them in the iteration order of a Java hash table.
+func unreadableDirectories(plan *format.Plan) []string {
+	dirs := plan.Skipped.PathsInState(metaprops.Unreadable)
+	buckets := max(java.CopyBuckets(len(dirs)), java.DefaultBuckets)
+	return java.HashOrder(dirs, java.StringHash, buckets)
+}
+
 // printedDirectories returns the directory of each "Formatting" line, in Kafka's order.
 func printedDirectories(plan *format.Plan) []string {
 	dirs := sliceutil.Map(plan.Directories, func(work stage.Work) string { return work.Dir })
@@ -98,6 +103,7 @@ func printedDirectories(plan *format.Plan) []string {
 	case release.FormatsByName.Contains(plan.Release):
 		return dirs
 	case repeatsLines.Contains(plan.Release):
+		// After adding each directory, Kafka prints all that it has added so far.
 		var repeated []string
 		for i := range dirs {
 			repeated = append(repeated, copierOrder(plan.Formatted, dirs[:i+1])...)
@@ -114,9 +120,12 @@ func printedDirectories(plan *format.Plan) []string {
 //
 // Source: MetaPropertiesEnsemble.Copier.
 func copierOrder(formatted, unformatted []string) []string {
-	all := java.HashOrder(slices.Concat(formatted, unformatted), java.StringHash, java.CopyBuckets(len(formatted)))
-	pending := sliceutil.Filter(all, func(dir string) bool { return slices.Contains(unformatted, dir) })
-	return java.HashOrder(pending, java.StringHash, java.DefaultBuckets)
+	allDirs := slices.Concat(formatted, unformatted)
+	firstMapOrder := java.HashOrder(allDirs, java.StringHash, java.CopyBuckets(len(formatted)))
+
+	// The order of the first map matters for directories that share a bucket in the second.
+	moved := sliceutil.Filter(firstMapOrder, func(dir string) bool { return slices.Contains(unformatted, dir) })
+	return java.HashOrder(moved, java.StringHash, java.DefaultBuckets)
 }
 
 // bootstrapLine returns the line that lists the bootstrap records.
@@ -127,7 +136,8 @@ func bootstrapLine(plan *format.Plan) string {
 		strings.Join(records, ", "), plan.MetadataVersion.Level)
 }
 
-// bootstrapRecordText matches Kafka's ApiMessageAndVersion.toString.
+// bootstrapRecordText matches Kafka's ApiMessageAndVersion.toString for the two types of
+// records that formatting writes.
 func bootstrapRecordText(rec metadata.Record) string {
 	var message string
 	switch rec := rec.(type) {

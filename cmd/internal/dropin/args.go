@@ -24,23 +24,26 @@ const (
 	joptSimple
 )
 
-// parse sets the flags of cmd and of the selected subcommand. It returns that command, even
-// with an error, and the operands. The error is [pflag.ErrHelp] if help was requested.
+// parse sets the flags of cmd and of the subcommand that args select, if any. It returns the
+// selected command and the operands, which are the arguments that are not flags.
+//
+// With an error, selected is the command that the error concerns. The error is
+// [pflag.ErrHelp] if help was requested.
 func (p argParser) parse(cmd *cobra.Command, args []string) (selected *cobra.Command, operands []string, err error) {
 	cmd.InitDefaultHelpFlag()
-	operands, err = p.parseFlags(cmd, args)
+	unparsed, err := p.parseFlags(cmd, args)
 	if err != nil {
 		return cmd, nil, err
 	}
 	if !cmd.HasSubCommands() {
-		return cmd, operands, validateFlags(cmd)
+		return cmd, unparsed, validateFlags(cmd)
 	}
 
-	subcommand, err := findSubcommand(cmd, operands)
+	subcommand, err := findSubcommand(cmd, unparsed)
 	if err != nil {
 		return cmd, nil, err
 	}
-	selected, operands, err = p.parse(subcommand, operands[1:])
+	selected, operands, err = p.parse(subcommand, unparsed[1:])
 	if err != nil {
 		return selected, nil, err
 	}
@@ -74,25 +77,28 @@ func findSubcommand(cmd *cobra.Command, operands []string) (*cobra.Command, erro
 
 // parseFlags sets the flags of cmd and returns the other arguments. If cmd has subcommands,
 // it stops at the first operand, because the remaining flags belong to the subcommand.
-func (p argParser) parseFlags(cmd *cobra.Command, args []string) (operands []string, err error) {
-	for len(args) > 0 {
-		switch arg := args[0]; {
+func (p argParser) parseFlags(cmd *cobra.Command, args []string) ([]string, error) {
+	var operands []string
+	for pending := args; len(pending) > 0; {
+		switch arg := pending[0]; {
 		case p.looksLikeFlag(arg):
-			args, err = p.parseFlag(cmd, arg, args[1:])
+			consumed, err := p.parseFlag(cmd, pending)
 			if err != nil {
 				return nil, err
 			}
+			pending = pending[consumed:]
 		case cmd.HasSubCommands():
-			return args, nil
-		case arg == "--":
-			operands = append(operands, args[1:]...)
-			args = nil
+			return pending, nil
+		case arg == "--": // All further arguments are operands.
+			operands = append(operands, pending[1:]...)
+			pending = nil
 		default:
 			operands = append(operands, arg)
-			args = args[1:]
+			pending = pending[1:]
 		}
 
-		// None of the subcommands takes operands.
+		// No subcommand takes operands. The check is inside the loop so that the first
+		// mistake in the command line is the one that is reported.
 		if len(operands) > 0 && cmd.HasParent() {
 			return nil, fmt.Errorf("there is no place for the argument %q", operands[0])
 		}
@@ -108,43 +114,68 @@ func (p argParser) looksLikeFlag(arg string) bool {
 	if !hasDash || isOnlyDashes {
 		return false
 	}
+	if p == joptSimple {
+		return true
+	}
 	isNegativeNumber := strings.Trim(afterDash, "0123456789") == ""
-	return p == joptSimple || !isNegativeNumber
+	return !isNegativeNumber
 }
 
-// parseFlag sets the flag that arg names. following holds the arguments after arg, the first
-// of which may be the flag's value. parseFlag returns those that it did not consume.
-func (p argParser) parseFlag(cmd *cobra.Command, arg string, following []string) ([]string, error) {
+// parseFlag sets the flag in args[0]. It returns the number of arguments that it consumed,
+// which is 2 if args[1] is the flag's value, and otherwise 1.
+func (p argParser) parseFlag(cmd *cobra.Command, args []string) (consumed int, err error) {
+	arg, err := p.splitFlagArg(cmd, args[0])
+	if err != nil {
+		return 0, err
+	}
+	flag := arg.flag
+
+	switch {
+	case isBoolFlag(flag):
+		// argparse4j rejects a value, and joptSimple ignores it.
+		if arg.hasValue && p == argparse4j {
+			return 0, fmt.Errorf("--%s takes no value, but has %q", flag.Name, arg.value)
+		}
+		return 1, p.setFlag(cmd, flag, "true")
+	case arg.hasValue:
+		return 1, p.setFlag(cmd, flag, arg.value)
+	case len(args) > 1 && p.acceptsValue(flag, args[1]):
+		return 2, p.setFlag(cmd, flag, args[1])
+	case requiresValue(flag):
+		return 0, fmt.Errorf("--%s needs a value", flag.Name)
+	default:
+		return 1, p.setFlag(cmd, flag, flag.NoOptDefVal)
+	}
+}
+
+// A flagArg is an argument that names a flag. It may include a value, as in --config=FILE
+// or -cFILE.
+type flagArg struct {
+	flag     *pflag.Flag
+	value    string
+	hasValue bool // distinguishes "--config=" from "--config"
+}
+
+// splitFlagArg splits arg into a flag of cmd and a value. If arg combines several short
+// flags, splitFlagArg sets all but the last one, which it returns.
+func (p argParser) splitFlagArg(cmd *cobra.Command, arg string) (flagArg, error) {
 	name, value, hasValue := strings.Cut(arg, "=")
 	flag, err := p.lookupFlag(cmd.Flags(), name)
 	if err != nil {
-		return nil, err
+		return flagArg{}, err
 	}
-	if flag == nil {
-		flag, value, err = p.parseShortFlags(cmd, arg)
-		if err != nil {
-			return nil, err
-		}
-		hasValue = value != ""
+	if flag != nil {
+		return flagArg{flag: flag, value: value, hasValue: hasValue}, nil
 	}
 
-	if isBoolFlag(flag) {
-		if hasValue && p == argparse4j {
-			return nil, fmt.Errorf("--%s takes no value, but has %q", flag.Name, value)
-		}
-		return following, p.setFlag(cmd, flag, "true")
+	if p == joptSimple || strings.HasPrefix(arg, "--") {
+		return flagArg{}, unknownOptionError(arg)
 	}
+	return p.parseShortFlags(cmd, arg)
+}
 
-	switch {
-	case hasValue:
-		return following, p.setFlag(cmd, flag, value)
-	case len(following) > 0 && p.acceptsValue(flag, following[0]):
-		return following[1:], p.setFlag(cmd, flag, following[0])
-	case requiresValue(flag):
-		return nil, fmt.Errorf("--%s needs a value", flag.Name)
-	default:
-		return following, p.setFlag(cmd, flag, flag.NoOptDefVal)
-	}
+func unknownOptionError(arg string) error {
+	return fmt.Errorf("there is no option %s", arg)
 }
 
 // acceptsValue reports whether the argument after flag is its value.
@@ -169,29 +200,32 @@ func (p argParser) setFlag(cmd *cobra.Command, flag *pflag.Flag, value string) e
 	if flag.Name == "help" {
 		return pflag.ErrHelp
 	}
-	if p == joptSimple && !isBoolFlag(flag) && flag.Changed {
+	hasValueAlready := flag.Changed && !isBoolFlag(flag)
+	if hasValueAlready && p == joptSimple {
 		return fmt.Errorf("--%s is given twice", flag.Name)
 	}
 	return cli.ExplainFlagError(cmd, cmd.Flags().Set(flag.Name, value))
 }
 
 // parseShortFlags parses combined short flags, such as -gcFILE. It sets all but the last
-// flag, which it returns together with the remainder of arg.
-func (p argParser) parseShortFlags(cmd *cobra.Command, arg string) (last *pflag.Flag, value string, err error) {
-	canBeCombined := p == argparse4j && !strings.HasPrefix(arg, "--")
+// flag, which it returns with the remainder of arg as its value.
+func (p argParser) parseShortFlags(cmd *cobra.Command, arg string) (flagArg, error) {
 	letters := strings.TrimPrefix(arg, "-")
 	for {
 		flag := cmd.Flags().ShorthandLookup(letters[:1])
-		if flag == nil || !canBeCombined {
-			return nil, "", fmt.Errorf("there is no option %s", arg)
+		if flag == nil {
+			return flagArg{}, unknownOptionError(arg)
 		}
 
 		letters = letters[1:]
-		if letters == "" || !isBoolFlag(flag) {
-			return flag, letters, nil
+		if letters == "" {
+			return flagArg{flag: flag}, nil
+		}
+		if !isBoolFlag(flag) {
+			return flagArg{flag: flag, value: letters, hasValue: true}, nil
 		}
 		if err := p.setFlag(cmd, flag, "true"); err != nil {
-			return nil, "", err
+			return flagArg{}, err
 		}
 	}
 }
@@ -199,25 +233,30 @@ func (p argParser) parseShortFlags(cmd *cobra.Command, arg string) (last *pflag.
 // lookupFlag returns the flag that name refers to, or nil if there is none. name includes
 // its dashes. An ambiguous prefix is an error.
 func (p argParser) lookupFlag(flags *pflag.FlagSet, name string) (*pflag.Flag, error) {
+	afterDash := strings.TrimPrefix(name, "-")
+	bareName, isLong := strings.CutPrefix(afterDash, "-")
 	if p == joptSimple {
-		afterFirstDash := strings.TrimPrefix(name, "-")
-		return flags.Lookup(strings.TrimPrefix(afterFirstDash, "-")), nil
+		return flags.Lookup(bareName), nil
+	}
+
+	if len(afterDash) == 1 {
+		return flags.ShorthandLookup(afterDash), nil
 	}
 
 	// A complete name takes precedence over the longer names that start with it.
-	if longName, isLong := strings.CutPrefix(name, "--"); isLong {
-		if flag := flags.Lookup(longName); flag != nil {
-			return flag, nil
-		}
+	if flag := flags.Lookup(bareName); isLong && flag != nil {
+		return flag, nil
 	}
-	if len(name) == len("-x") {
-		return flags.ShorthandLookup(name[1:]), nil
-	}
+	return lookupByPrefix(flags, name)
+}
 
+// lookupByPrefix returns the flag whose name starts with prefix, such as "--conf", or nil if
+// there is none. It returns an error if there are several.
+func lookupByPrefix(flags *pflag.FlagSet, prefix string) (*pflag.Flag, error) {
 	var matches []*pflag.Flag
 	flags.VisitAll(func(flag *pflag.Flag) {
 		fullName := "--" + flag.Name
-		if strings.HasPrefix(fullName, name) {
+		if strings.HasPrefix(fullName, prefix) {
 			matches = append(matches, flag)
 		}
 	})
@@ -227,6 +266,6 @@ func (p argParser) lookupFlag(flags *pflag.FlagSet, name string) (*pflag.Flag, e
 	case 1:
 		return matches[0], nil
 	default:
-		return nil, fmt.Errorf("%s can mean --%s or --%s", name, matches[0].Name, matches[len(matches)-1].Name)
+		return nil, fmt.Errorf("%s can mean --%s or --%s", prefix, matches[0].Name, matches[len(matches)-1].Name)
 	}
 }

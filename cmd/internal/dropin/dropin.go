@@ -28,37 +28,6 @@ import (
 // exitFailure is the exit code of Kafka's tools for every kind of failure.
 const exitFailure = 1
 
-// tool describes one of Kafka's tools.
-type tool struct {
-	newCommand func(*invocation) *cobra.Command
-	parser     argParser
-	mainClass  string // the Java class that the tool's script runs
-}
-
-// tools maps the name of a script, without its extension, to the tool.
-var tools = map[string]tool{
-	"kafka-storage": {
-		newCommand: (*invocation).storageCommand,
-		parser:     argparse4j,
-		mainClass:  "kafka.tools.StorageTool",
-	},
-	"kafka-dump-log": {
-		newCommand: (*invocation).dumpLogCommand,
-		parser:     joptSimple,
-		mainClass:  "kafka.tools.DumpLogSegments",
-	},
-	"kafka-metadata-shell": {
-		newCommand: (*invocation).shellCommand,
-		parser:     argparse4j,
-		mainClass:  "org.apache.kafka.shell.MetadataShell",
-	},
-	"kafka-metadata-quorum": {
-		newCommand: (*invocation).quorumCommand,
-		parser:     argparse4j,
-		mainClass:  "org.apache.kafka.tools.MetadataQuorumCommand",
-	},
-}
-
 // invocation is one run of kraftctl in place of a Kafka tool.
 type invocation struct {
 	*cli.App
@@ -67,8 +36,10 @@ type invocation struct {
 	args    []string        // the command line without the program name
 }
 
-// needsJavaError reports a request that only Kafka's own tool can handle.
-type needsJavaError struct{ error }
+// tool returns the description of the imitated tool.
+func (inv *invocation) tool() tool {
+	return tools[inv.name](inv.release)
+}
 
 // Run runs the Kafka tool that program is named after and returns its exit code. If there
 // is no such tool, it does nothing and ok is false.
@@ -79,43 +50,49 @@ func Run(app *cli.App, program string, args []string) (code int, ok bool) {
 		return 0, false
 	}
 	inv := &invocation{App: app, name: name, args: args}
+	return inv.main(), true
+}
 
-	// Detect the Kafka version from the environment, or from the installation that contains
-	// the program or a file argument. kraftctl's settings file does not apply to Kafka's tools.
-	sources := whichkafka.Sources{
-		LookupEnv: inv.LookupEnv,
-		Paths:     append([]string{inv.programPath()}, sliceutil.Filter(args, isRegularFile)...),
-	}
-	detected, err := sources.Find()
+// main selects the Kafka version to imitate, runs the tool and returns the exit code.
+func (inv *invocation) main() int {
+	detected, err := inv.detectVersion()
 	if err != nil {
-		return inv.fail(err), true
+		return inv.fail(err)
 	}
 	inv.release = detected.Release
 
-	// Guess explains why the version had to be assumed. If an installation was found
-	// nevertheless, its version is unsupported, and its own tool is the safer choice.
-	if detected.Guess != "" {
-		isUnsupportedVersion := detected.From != ""
-		if isUnsupportedVersion && inv.findRunClassScript() != "" {
-			return inv.delegateToKafka(errors.New(detected.Guess)), true
-		}
+	// If the installed Kafka has an unsupported version, its own tool is the safer choice.
+	isGuess := detected.Guess != ""
+	isUnsupportedVersion := isGuess && detected.From != ""
+	if isUnsupportedVersion && inv.findRunClassScript() != "" {
+		return inv.delegateToKafka(errors.New(detected.Guess))
+	}
+	if isGuess {
 		fmt.Fprintf(inv.Err, "kraftctl: note: %s; assuming the latest version, %s. Set %s or %s\n",
 			detected.Guess, inv.release, whichkafka.Variable, whichkafka.Home)
 	}
 
 	// Output is escaped only on a terminal. Elsewhere, it must be identical to Kafka's.
-	if output.IsTerminal(app.Out) {
-		restore := app.PrintSafely()
-		defer restore()
+	if output.IsTerminal(inv.Out) {
+		flush := inv.PrintSafely()
+		defer flush()
 	}
-	return inv.run(), true
+	return inv.runCommand()
 }
 
-// run parses the arguments, runs the selected command and returns the exit code.
-func (inv *invocation) run() int {
-	root := tools[inv.name].newCommand(inv)
-	root.Use = inv.name + strings.TrimPrefix(root.Use, root.Name())
+// detectVersion finds the Kafka version in the environment, or in the installation that
+// contains the program or a file argument. kraftctl's settings file is not consulted,
+// because it does not apply to Kafka's tools.
+func (inv *invocation) detectVersion() (whichkafka.Result, error) {
+	program := inv.programPath()
+	files := sliceutil.Filter(inv.args, isRegularFile)
+	sources := whichkafka.Sources{LookupEnv: inv.LookupEnv, Paths: append([]string{program}, files...)}
+	return sources.Find()
+}
 
+// runCommand parses the arguments, runs the selected command and returns the exit code.
+func (inv *invocation) runCommand() int {
+	root := inv.tool().newCommand(inv)
 	cmd, operands, err := inv.parseArgs(root)
 	if errors.Is(err, pflag.ErrHelp) {
 		return inv.printHelp(cmd)
@@ -146,87 +123,36 @@ func (inv *invocation) run() int {
 // parseArgs calls [argParser.parse], after expanding @FILE for the tools that support it.
 func (inv *invocation) parseArgs(root *cobra.Command) (selected *cobra.Command, operands []string, err error) {
 	args := inv.args
-	if inv.name == "kafka-storage" && inv.release >= release.V3_5 {
+	if inv.tool().expandsArgFiles {
 		args, err = expandArgFiles(args, inv.ReadFile)
 		if err != nil {
 			return root, nil, err
 		}
 	}
-	return tools[inv.name].parser.parse(root, args)
+	return inv.tool().parser.parse(root, args)
 }
 
 // printHelp prints the usage of cmd and returns the exit code. The stream and the code are
-// those of Kafka's tool, and most of the tools report a request for help as a failure.
+// those of Kafka's tool.
 func (inv *invocation) printHelp(cmd *cobra.Command) int {
 	out := inv.Out
-	if inv.name == "kafka-dump-log" {
+	if inv.tool().printsHelpToStderr {
 		out = inv.Err
 	}
 	fmt.Fprintf(output.Wrapped(out), "%s\n\n%s\n", cmd.Short, strings.TrimSpace(cmd.UsageString()))
+	return inv.tool().helpExitCode
+}
 
-	switch {
-	case inv.name == "kafka-metadata-quorum":
-		return cli.ExitOK
-	case inv.name == "kafka-storage" && inv.release >= release.V3_9:
-		return cli.ExitOK
-	default:
-		return exitFailure
-	}
+// printLines writes lines to standard output, with their control characters escaped.
+func (inv *invocation) printLines(lines ...string) error {
+	write := cli.Lines(lines)
+	return write(inv.Out)
 }
 
 // fail prints err and returns the exit code.
 func (inv *invocation) fail(err error) int {
 	fmt.Fprintf(inv.Err, "%s: %v\n", inv.name, err)
 	return exitFailure
-}
-
-// delegateToKafka runs Kafka's own tool with the same arguments and returns its exit code.
-// reason explains why this is necessary, and is printed only if the tool cannot be run.
-func (inv *invocation) delegateToKafka(reason error) int {
-	script := inv.findRunClassScript()
-	if script == "" {
-		return inv.fail(fmt.Errorf("%w; there is no kafka-run-class.sh beside this link or in %s to do it",
-			reason, whichkafka.Home))
-	}
-
-	class := tools[inv.name].mainClass
-	if inv.name == "kafka-dump-log" && inv.release >= release.V4_3 {
-		class = "org.apache." + class // The class moved to another package in 4.3.
-	}
-
-	inv.Progress.Stop() // The tool may prompt on the terminal.
-	cmd := exec.Command(script, append([]string{class}, inv.args...)...)
-	cmd.Stdin = inv.In
-	cmd.Stdout = inv.Out
-	cmd.Stderr = inv.Err
-
-	// A tool that was killed by a signal has no exit code, and is reported as an error.
-	err := cmd.Run()
-	if exited, ok := errors.AsType[*exec.ExitError](err); ok && exited.ExitCode() > 0 {
-		return exited.ExitCode()
-	}
-	if err != nil {
-		return inv.fail(fmt.Errorf("%w; and %s: %w", reason, script, err))
-	}
-	return cli.ExitOK
-}
-
-// findRunClassScript returns the path of kafka-run-class, or "" if there is none. It looks
-// next to the program, next to its link targets, and in $KAFKA_HOME/bin.
-func (inv *invocation) findRunClassScript() string {
-	dirs := sliceutil.Map(whichkafka.Links(inv.programPath()), filepath.Dir)
-	if home, ok := inv.LookupEnv(whichkafka.Home); ok && home != "" {
-		dirs = append(dirs, filepath.Join(home, "bin"))
-	}
-
-	for _, dir := range dirs {
-		for _, name := range []string{"kafka-run-class.sh", "kafka-run-class"} {
-			if script := filepath.Join(dir, name); isRegularFile(script) {
-				return script
-			}
-		}
-	}
-	return ""
 }
 
 // programPath returns the path that the program was started with, without resolving links.

@@ -34,7 +34,14 @@ var topicDecoders = []struct {
 	{flag: "share-group-state-decoder", topic: "__share_group_state", since: release.V4_0},
 }
 
+// The flags that select a Java class as the decoder.
 const (
+	valueDecoderFlag = "value-decoder-class"
+	keyDecoderFlag   = "key-decoder-class"
+)
+
+const (
+	// stringDecoderClass is the default decoder, and the only class that kraftctl imitates.
 	stringDecoderClass = "org.apache.kafka.tools.api.StringDecoder"
 
 	// legacyDecoderPackage held the decoders before Kafka 3.8. It is deprecated in 3.8 and 3.9.
@@ -67,29 +74,41 @@ func (inv *invocation) dumpLogCommand() *cobra.Command {
 	addDumpFlags(flags, dumper)
 
 	cmd.RunE = func(*cobra.Command, []string) error {
-		switch {
-		case *printVersion:
+		if *printVersion {
 			_, err := fmt.Fprintln(inv.Out, inv.release.Observed())
 			return err
-		case !flags.Changed("files"):
+		}
+		if !flags.Changed("files") {
 			return errors.New("kafka-dump-log: --files is missing")
-		case dumper.MaxBytes < 0:
-			return fmt.Errorf("invalid value %d for --max-bytes: must not be negative", dumper.MaxBytes)
 		}
-		if err := selectDecoder(flags, dumper); err != nil {
-			return err
-		}
-
-		workDir, err := os.Getwd()
-		if err != nil {
-			return err
-		}
-		dumper.Dir = workDir
-
-		damaged, err := dumper.Run(java.Split(*files, ","))
-		return cli.Verdict(err, !damaged)
+		return dumpFiles(flags, dumper, java.Split(*files, ","))
 	}
 	return cmd
+}
+
+// dumpFiles completes the options of dumper from the parsed flags, and prints the files. It
+// returns an error without a message if dumper has already reported corruption.
+func dumpFiles(flags *pflag.FlagSet, dumper *compat.DumpLog, files []string) error {
+	if dumper.MaxBytes < 0 {
+		return fmt.Errorf("invalid value %d for --max-bytes: must not be negative", dumper.MaxBytes)
+	}
+	if err := selectDecoder(flags, dumper); err != nil {
+		return err
+	}
+	workDir, err := os.Getwd()
+	if err != nil {
+		return err
+	}
+	dumper.Dir = workDir
+
+	damaged, err := dumper.Run(files)
+	if err != nil {
+		return err
+	}
+	if damaged {
+		return &cli.ExitError{Code: exitFailure}
+	}
+	return nil
 }
 
 // addDumpFlags defines the flags that configure dumper.
@@ -112,15 +131,14 @@ func addDumpFlags(flags *pflag.FlagSet, dumper *compat.DumpLog) {
 	}
 
 	// The value of these two flags is optional.
-	flags.String("value-decoder-class", stringDecoderClass, "decoder `class` for record values")
-	flags.String("key-decoder-class", stringDecoderClass, "decoder `class` for record keys")
-	flags.Lookup("value-decoder-class").NoOptDefVal = stringDecoderClass
-	flags.Lookup("key-decoder-class").NoOptDefVal = stringDecoderClass
+	flags.String(valueDecoderFlag, stringDecoderClass, "decoder `class` for record values")
+	flags.String(keyDecoderFlag, stringDecoderClass, "decoder `class` for record keys")
+	flags.Lookup(valueDecoderFlag).NoOptDefVal = stringDecoderClass
+	flags.Lookup(keyDecoderFlag).NoOptDefVal = stringDecoderClass
 }
 
 // selectDecoder applies the decoder flags to dumper. Each of them implies --print-data-log,
-// and a topic decoder takes precedence over the decoder classes. selectDecoder returns a
-// needsJavaError for a custom decoder class.
+// and a topic decoder takes precedence over the decoder classes.
 func selectDecoder(flags *pflag.FlagSet, dumper *compat.DumpLog) error {
 	for _, decoder := range topicDecoders {
 		if flags.Changed(decoder.flag) {
@@ -129,16 +147,21 @@ func selectDecoder(flags *pflag.FlagSet, dumper *compat.DumpLog) error {
 			return nil
 		}
 	}
+	return applyDecoderClasses(flags, dumper)
+}
 
+// applyDecoderClasses applies the flags that name a decoder class to dumper. It returns a
+// needsJavaError for a custom class.
+func applyDecoderClasses(flags *pflag.FlagSet, dumper *compat.DumpLog) error {
 	warnsOfLegacyPackage := dumper.Release == release.V3_8 || dumper.Release == release.V3_9
-	for _, name := range []string{"value-decoder-class", "key-decoder-class"} {
+	for _, name := range []string{valueDecoderFlag, keyDecoderFlag} {
 		if !flags.Changed(name) {
 			continue
 		}
 		dumper.PrintData = true
 
 		class := flags.Lookup(name).Value.String()
-		isBuiltIn := strings.HasSuffix(class, ".StringDecoder") // in either package
+		isBuiltIn := strings.HasSuffix(class, ".StringDecoder") // in the current or the legacy package
 		if !isBuiltIn {
 			return needsJavaError{fmt.Errorf("%s is a class that only Kafka can load", class)}
 		}

@@ -94,7 +94,8 @@ func (q *quorumTool) describeCommand() *cobra.Command {
 	flags := cmd.Flags()
 	flags.Bool("status", false, "show the quorum leader, high watermark and voters")
 	replication := flags.Bool("replication", false, "show the replication status of each voter and observer")
-	human := flags.Bool("human-readable", false, "show elapsed times instead of timestamps (requires --replication)")
+	humanReadable := flags.Bool("human-readable", false,
+		"show elapsed times instead of timestamps (requires --replication)")
 	cmd.MarkFlagsOneRequired("status", "replication")
 	cmd.MarkFlagsMutuallyExclusive("status", "replication")
 	cmd.MarkFlagsMutuallyExclusive("status", "human-readable")
@@ -106,9 +107,11 @@ func (q *quorumTool) describeCommand() *cobra.Command {
 		}
 		defer cluster.Close()
 
-		report := compat.QuorumStatus(status, q.release)
+		var report string
 		if *replication {
-			report = compat.QuorumReplication(status, *human, q.Now())
+			report = compat.QuorumReplication(status, *humanReadable, q.Now())
+		} else {
+			report = compat.QuorumStatus(status, q.release)
 		}
 		_, err = fmt.Fprint(q.Out, report)
 		return err
@@ -130,20 +133,28 @@ func (q *quorumTool) addControllerCommand() *cobra.Command {
 			return err
 		}
 
-		if !*dryRun {
-			cluster, status, err := q.connect()
-			if err != nil {
-				return err
-			}
-			defer cluster.Close()
-			if err := quorum.AddVoter(context.Background(), cluster, status.Answered, member); err != nil {
-				return err
-			}
+		if *dryRun {
+			_, err := fmt.Fprintln(q.Out, compat.AddControllerLine(compat.DryRun, member))
+			return err
 		}
-		_, err = fmt.Fprintln(q.Out, compat.AddedController(*dryRun, member))
-		return err
+		return q.addController(member)
 	}
 	return cmd
+}
+
+// addController adds member to the voters and prints a confirmation.
+func (q *quorumTool) addController(member quorum.Member) error {
+	cluster, status, err := q.connect()
+	if err != nil {
+		return err
+	}
+	defer cluster.Close()
+
+	if err := quorum.AddVoter(context.Background(), cluster, status.Answered, member); err != nil {
+		return err
+	}
+	_, err = fmt.Fprintln(q.Out, compat.AddControllerLine(compat.Applied, member))
+	return err
 }
 
 // readNewController returns the IDs and endpoints of the controller whose configuration
@@ -168,6 +179,13 @@ func (q *quorumTool) readNewController() (quorum.Member, error) {
 	return quorum.MemberOf(node, defaultHost)
 }
 
+// A removal holds the flags of remove-controller.
+type removal struct {
+	id          int32
+	directoryID clusterid.ID
+	unregister  bool // also unregister the controller after it has been removed as a voter
+}
+
 // removeControllerCommand returns the subcommand remove-controller.
 func (q *quorumTool) removeControllerCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "remove-controller", Short: "Remove a voter."}
@@ -190,56 +208,73 @@ func (q *quorumTool) removeControllerCommand() *cobra.Command {
 			return fmt.Errorf("invalid value %d for --controller-id: must not be negative", *id)
 		}
 
+		request := removal{id: *id, directoryID: directoryID, unregister: unregister}
 		if *dryRun {
-			lines := []string{compat.RemovedController(q.release, *dryRun, *id, directoryID)}
-			if unregister {
-				lines = append(lines, compat.UnregisteredController(*dryRun, *id))
-			}
-			return cli.Lines(lines)(q.Out)
+			return q.previewRemoval(request)
 		}
-		return q.removeVoter(*id, directoryID, unregister)
+		return q.removeController(request)
 	}
 	return cmd
 }
 
-// unregisterTimeout leaves time for the election that follows the removal of the leader.
-// It is the default of default.api.timeout.ms, which bounds the same wait in Kafka's tool.
-const unregisterTimeout = time.Minute
+// previewRemoval prints what removeController would do.
+func (q *quorumTool) previewRemoval(r removal) error {
+	lines := []string{compat.RemoveControllerLine(q.release, compat.DryRun, r.id, r.directoryID)}
+	if r.unregister {
+		lines = append(lines, compat.UnregisterControllerLine(compat.DryRun, r.id))
+	}
+	return q.printLines(lines...)
+}
 
-// removeVoter removes a voter and optionally unregisters it. Each step is printed when it
-// completes, so the output of a failed run shows whether the voter was removed.
-func (q *quorumTool) removeVoter(id int32, directoryID clusterid.ID, unregister bool) error {
+// removeController removes a voter and optionally unregisters it. Each step is printed when
+// it completes, so the output of a failed run shows whether the voter was removed.
+func (q *quorumTool) removeController(r removal) error {
 	cluster, status, err := q.connect()
 	if err != nil {
 		return err
 	}
 	defer cluster.Close()
 
-	if err := quorum.RemoveVoter(context.Background(), cluster, status.Answered, id, directoryID.String()); err != nil {
-		isRemovable := status.Voter(id) != nil && status.IsDynamic()
-		if unregister && !isRemovable {
+	if err := q.removeVoter(cluster, status, r); err != nil {
+		return err
+	}
+	if r.unregister {
+		return q.unregisterController(cluster, r.id)
+	}
+	return nil
+}
+
+// removeVoter removes a controller from the voters and prints a confirmation.
+func (q *quorumTool) removeVoter(cluster *remote.Cluster, status *quorum.Status, r removal) error {
+	ctx := context.Background()
+	if err := quorum.RemoveVoter(ctx, cluster, status.Answered, r.id, r.directoryID.String()); err != nil {
+		// If no retry can remove the voter, explain how to perform the second step alone.
+		isRemovable := status.Voter(r.id) != nil && status.IsDynamic()
+		if r.unregister && !isRemovable {
 			return fmt.Errorf(
 				"cannot remove voter %d: %w\nTo unregister the controller without removing a voter, run: %s",
-				id, err, q.unregisterCommandLine(id))
+				r.id, err, q.unregisterCommandLine(r.id))
 		}
 		return err
 	}
+	_, err := fmt.Fprintln(q.Out, compat.RemoveControllerLine(q.release, compat.Applied, r.id, r.directoryID))
+	return err
+}
 
-	const dryRun = false
-	if _, err := fmt.Fprintln(q.Out, compat.RemovedController(q.release, dryRun, id, directoryID)); err != nil {
-		return err
-	}
-	if !unregister {
-		return nil
-	}
+// unregisterTimeout leaves time for the election that follows the removal of the leader.
+// It is the default of default.api.timeout.ms, which bounds the same wait in Kafka's tool.
+const unregisterTimeout = time.Minute
 
+// unregisterController unregisters a controller that has just been removed from the voters,
+// and prints a confirmation.
+func (q *quorumTool) unregisterController(cluster *remote.Cluster, id int32) error {
 	ctx, cancel := context.WithTimeout(context.Background(), unregisterTimeout)
 	defer cancel()
 	if err := quorum.UnregisterController(ctx, cluster, id); err != nil {
 		return fmt.Errorf("controller %d was removed from the voters but could not be unregistered: %w\n"+
 			"To retry, run: %s", id, err, q.unregisterCommandLine(id))
 	}
-	_, err = fmt.Fprintln(q.Out, compat.UnregisteredController(dryRun, id))
+	_, err := fmt.Fprintln(q.Out, compat.UnregisterControllerLine(compat.Applied, id))
 	return err
 }
 

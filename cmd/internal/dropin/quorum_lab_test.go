@@ -24,10 +24,16 @@ const (
 	unformattedNode = 7 // the node that has no meta.properties
 )
 
+// The values for the parameter isBroker of [simulate.Controllers.ServeAs].
+const (
+	asBroker     = true
+	asController = false
+)
+
 // labOptions selects the variant of the environment that a run was recorded in.
 type labOptions struct {
-	version            string
-	staticQuorumIsDown bool
+	version            string // the Kafka version, such as "4.3.1"
+	staticQuorumIsDown bool   // the static cluster does not respond
 }
 
 // lab recreates the environment of the recorded runs: a cluster with a dynamic quorum, a cluster
@@ -41,8 +47,6 @@ type lab struct {
 // form the dynamic cluster. Nodes 5 and 6 and broker 12 form the static cluster.
 func newLab(t *testing.T, opts labOptions) *lab {
 	t.Helper()
-	const asBroker, asController = true, false
-
 	dynamic := &simulate.Controllers{
 		ClusterID: labClusterID,
 		Leader:    1,
@@ -62,14 +66,21 @@ func newLab(t *testing.T, opts labOptions) *lab {
 	l.values = map[string]string{
 		"{LAB}":  l.dir,
 		"{DEAD}": "127.0.0.1:1", // no server listens here
-		"{B}":    dynamic.ServeAs(t, asBroker),
-		"{C1}":   leaderAddress,
-		"{C2}":   follower.Serve(t),
-		"{SB}":   static.ServeAs(t, asBroker),
-		"{SC1}":  static.ServeAs(t, asController),
-		"{PS1}":  "10005", // the ports of the static voters
-		"{PS2}":  "10006",
+
+		// The addresses of the broker, the leader and a follower of the dynamic cluster.
+		"{B}":  dynamic.ServeAs(t, asBroker),
+		"{C1}": leaderAddress,
+		"{C2}": follower.Serve(t),
+
+		// The addresses of the broker and a controller of the static cluster, and the ports
+		// of its two voters.
+		"{SB}":  static.ServeAs(t, asBroker),
+		"{SC1}": static.ServeAs(t, asController),
+		"{PS1}": fmt.Sprint(static.Voters[0].Port),
+		"{PS2}": fmt.Sprint(static.Voters[1].Port),
 	}
+
+	// Each node has a placeholder for its directory ID and one for its port.
 	for id := int32(1); id <= lastNodeID; id++ {
 		l.values[fmt.Sprintf("{DIR%d}", id)] = labDirectoryID(id).String()
 		l.values[fmt.Sprintf("{P%d}", id)] = fmt.Sprint(basePort + id)
@@ -79,6 +90,7 @@ func newLab(t *testing.T, opts labOptions) *lab {
 	return l
 }
 
+// newStaticQuorum returns the cluster of voters 5 and 6 and broker 12.
 func newStaticQuorum(opts labOptions) *simulate.Controllers {
 	// The voters of a static quorum have no directory IDs.
 	voters := []simulate.Replica{labReplica(5), labReplica(6)}
@@ -99,10 +111,12 @@ func newStaticQuorum(opts labOptions) *simulate.Controllers {
 	return static
 }
 
+// labReplica returns the directory ID and the address of a node.
 func labReplica(id int32) simulate.Replica {
 	return simulate.Replica{ID: id, DirectoryID: labDirectoryID(id), Host: "127.0.0.1", Port: uint16(basePort + id)}
 }
 
+// labDirectoryID returns an ID in which every byte is nodeID.
 func labDirectoryID(nodeID int32) clusterid.ID {
 	return clusterid.ID(bytes.Repeat([]byte{byte(nodeID)}, len(clusterid.ID{})))
 }

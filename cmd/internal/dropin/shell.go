@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/inspect"
 	"github.com/kraftctl/kraftctl/compat"
 	"github.com/kraftctl/kraftctl/inspect/shell"
@@ -74,9 +73,9 @@ func (inv *invocation) runShellCommand(session *shell.Session, command string, p
 		return nil
 	case !slices.Contains(validCommands, command):
 		message := fmt.Sprintf("invalid choice: '%s' (choose from '%s')", command, strings.Join(validCommands, "', '"))
-		return cli.Lines([]string{message})(inv.Out)
+		return inv.printLines(message)
 	case needsPath && len(paths) == 0:
-		return cli.Lines([]string{"too few arguments"})(inv.Out)
+		return inv.printLines("too few arguments")
 	default:
 		return session.Run(inv.Out, append([]string{command}, paths...)...)
 	}

@@ -26,7 +26,8 @@ type corpusCase struct {
 	Exit    int
 }
 
-// The replacement prints the tree of Kafka 4.3.1, whichever version it imitates.
+// TestShellReplay repeats the recorded runs of the shell of Kafka 4.3.1. The replacement
+// prints the same tree whichever version it imitates.
 func TestShellReplay(t *testing.T) {
 	recorded := release.V4_3
 	cases := sliceutil.Filter(readCases[corpusCase](t, corpusDir+"/cases.jsonl.gz"), func(c corpusCase) bool {
@@ -80,35 +81,59 @@ func TestShellArguments(t *testing.T) {
 	const rootListing = "image\nlocal\n"
 
 	tests := []struct {
+		name       string
 		version    string
 		args       string
 		wantStdout string // not checked if it is empty
 		wantStderr string // a substring
 		wantCode   int
 	}{
-		{version: "4.3.1", args: "ls -s b.checkpoint /", wantStdout: rootListing},
-		{version: "4.3.1", args: "ls --snap=b.checkpoint /", wantStdout: rootListing},
-		{version: "4.3.1", args: "-sb.checkpoint ls -- /", wantStdout: rootListing},
-		{version: "4.3.1", args: "-s b.checkpoint cat nope", wantStdout: "cat: nope: No such file or directory.\n"},
-		{version: "4.3.1", args: "-s b.checkpoint cat", wantStdout: "too few arguments\n"},
+		{name: "flag among operands", version: "4.3.1", args: "ls -s b.checkpoint /", wantStdout: rootListing},
+		{name: "abbreviated flag", version: "4.3.1", args: "ls --snap=b.checkpoint /", wantStdout: rootListing},
 		{
+			name:       "attached value and double dash",
+			version:    "4.3.1",
+			args:       "-sb.checkpoint ls -- /",
+			wantStdout: rootListing,
+		},
+		{
+			name:       "missing path",
+			version:    "4.3.1",
+			args:       "-s b.checkpoint cat nope",
+			wantStdout: "cat: nope: No such file or directory.\n",
+		},
+		{
+			name:       "no operand for cat",
+			version:    "4.3.1",
+			args:       "-s b.checkpoint cat",
+			wantStdout: "too few arguments\n",
+		},
+		{
+			name:       "abbreviated command",
 			version:    "4.3.1",
 			args:       "-s b.checkpoint ca /",
 			wantStdout: "invalid choice: 'ca' (choose from 'cat', 'find', 'ls', 'tree')\n",
 		},
 		{
+			name:       "unknown option",
 			version:    "4.3.1",
 			args:       "-s b.checkpoint ls --foo",
 			wantStderr: "kafka-metadata-shell: there is no option --foo",
 			wantCode:   1,
 		},
-		{version: "4.3.1", args: "-s", wantStderr: "--snapshot needs a value", wantCode: 1},
-		{version: "3.3.2", args: "", wantStderr: "--snapshot is required", wantCode: 1},
-		{version: "3.3.2", args: "-s nope ls", wantStderr: "nope", wantCode: 1},
-		{version: "4.3.1", args: "ls --help", wantCode: 1},
+		{
+			name:       "flag without value",
+			version:    "4.3.1",
+			args:       "-s",
+			wantStderr: "--snapshot needs a value",
+			wantCode:   1,
+		},
+		{name: "no snapshot flag", version: "3.3.2", args: "", wantStderr: "--snapshot is required", wantCode: 1},
+		{name: "missing snapshot", version: "3.3.2", args: "-s nope ls", wantStderr: "nope", wantCode: 1},
+		{name: "help", version: "4.3.1", args: "ls --help", wantCode: 1},
 	}
 	for _, test := range tests {
-		t.Run(test.version+" "+test.args, func(t *testing.T) {
+		t.Run(test.name, func(t *testing.T) {
 			got := metadataShell(test.version).run(strings.Fields(test.args)...)
 			if got.ExitCode != test.wantCode {
 				t.Errorf("exit code = %d, want %d; stderr: %s", got.ExitCode, test.wantCode, got.Stderr)

@@ -40,7 +40,10 @@ func (inv *invocation) infoCommand() *cobra.Command {
 			return err
 		}
 		fmt.Fprint(inv.Out, info.Text())
-		return cli.Verdict(nil, len(info.Problems) == 0)
+		if len(info.Problems) > 0 {
+			return &cli.ExitError{Code: exitFailure} // The text includes the problems.
+		}
+		return nil
 	})
 }
 
@@ -67,7 +70,7 @@ func (inv *invocation) formatCommand() *cobra.Command {
 		if err := plan.Apply(ctx, node.Disk); err != nil {
 			return err
 		}
-		return cli.Lines(compat.FormatLines(plan))(inv.Out)
+		return inv.printLines(compat.FormatLines(plan)...)
 	})
 }
 
@@ -91,8 +94,9 @@ func (inv *invocation) randomUUIDCommand() *cobra.Command {
 // the results for the preceding arguments are still printed.
 func (inv *invocation) lookupCommand(lookup setup.Lookup) *cobra.Command {
 	lookup.RunE = func(*cobra.Command, []string) error {
-		_, lines, err := lookup.Answer(inv.release)
-		return errors.Join(cli.Lines(lines)(inv.Out), err)
+		_, lines, lookupErr := lookup.Answer(inv.release)
+		printErr := inv.printLines(lines...)
+		return errors.Join(printErr, lookupErr)
 	}
 	return lookup.Command
 }
@@ -104,23 +108,33 @@ func (inv *invocation) withNodeConfig(cmd *cobra.Command, run func(node *config.
 	requireFlags(cmd, "config")
 
 	cmd.RunE = func(*cobra.Command, []string) error {
-		file, err := inv.ReadConfig(*path)
+		node, err := inv.readNodeConfig(*path)
 		if err != nil {
 			return err
 		}
-		verdict := file.Check(inv.release)
-
-		// A third-party config provider is a Java class, which kraftctl cannot load.
-		for _, value := range verdict.Unresolved {
-			if value.Class != "" && format.DependsOnKey(value.Key) {
-				err := fmt.Errorf("%s: %s needs %s, which only Kafka can run", value.Key, value.Reference, value.Class)
-				return needsJavaError{err}
-			}
-		}
-		if verdict.Refusal != nil {
-			return errors.New(verdict.Refusal.Message)
-		}
-		return run(verdict.Node)
+		return run(node)
 	}
 	return cmd
+}
+
+// readNodeConfig reads a server.properties file and validates it as Kafka does. It returns a
+// needsJavaError if a value that affects formatting comes from a third-party config provider,
+// which is a Java class.
+func (inv *invocation) readNodeConfig(path string) (*config.Node, error) {
+	file, err := inv.ReadConfig(path)
+	if err != nil {
+		return nil, err
+	}
+
+	verdict := file.Check(inv.release)
+	for _, value := range verdict.Unresolved {
+		if value.Class != "" && format.DependsOnKey(value.Key) {
+			err := fmt.Errorf("%s: %s needs %s, which only Kafka can run", value.Key, value.Reference, value.Class)
+			return nil, needsJavaError{err}
+		}
+	}
+	if verdict.Refusal != nil {
+		return nil, errors.New(verdict.Refusal.Message)
+	}
+	return verdict.Node, nil
 }

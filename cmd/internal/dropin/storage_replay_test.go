@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -24,13 +25,13 @@ type storageCase struct {
 
 	// These fields describe the directory before the run. The paths are relative to it.
 	Directories []string          `json:"dirs_preexisting"`
-	Files       map[string]string `json:"files"`
-	Symlinks    map[string]string `json:"symlinks"`
-	Modes       map[string]int    `json:"modes"`
+	Files       map[string]string `json:"files"`    // the content of each file
+	Symlinks    map[string]string `json:"symlinks"` // the target of each link
+	Modes       map[string]int    `json:"modes"`    // permission bits
 
 	// RecordedDir is set if the output depends on the absolute path of the original run.
 	RecordedDir string `json:"dir"`
-	// Volatile names the parts of the result that differ between runs of the real tool.
+	// Volatile has a label for each part of the result that differs between runs of the real tool.
 	Volatile []string `json:"volatile"`
 
 	// Expected is the result of the real tool. Dirs and Tree describe the directory after the run.
@@ -43,9 +44,18 @@ type storageCase struct {
 	} `json:"expected"`
 }
 
-// isVolatile reports whether any name in c.Volatile contains part.
+// Substrings of the labels in storageCase.Volatile. A complete label also says where the
+// difference appears, as in "tree:d1/bootstrap.checkpoint:scram-salt-and-keys".
+const (
+	volatilePartialResult = "which-directories-were-done" // before an error stopped the tool
+	volatileStackTrace    = "stdout:java-stack-frames"
+	volatileUUID          = "stdout:uuid"
+	volatileScramKeys     = "scram-salt-and-keys"
+)
+
+// isVolatile reports whether any label in c.Volatile contains part.
 func (c *storageCase) isVolatile(part string) bool {
-	return strings.Contains(strings.Join(c.Volatile, " "), part)
+	return slices.ContainsFunc(c.Volatile, func(label string) bool { return strings.Contains(label, part) })
 }
 
 // TestStorageReplay repeats every recorded run. Set KRAFTCTL_STORAGE_CASES to use another file.
@@ -142,7 +152,7 @@ func (c *storageCase) checkFailure(t *testing.T, dir string, got result) {
 // checkSuccess compares the files and the output of a successful run with the recording.
 func (c *storageCase) checkSuccess(t *testing.T, dir string, got result) {
 	t.Helper()
-	if !c.isVolatile("which-directories-were-done") {
+	if !c.isVolatile(volatilePartialResult) {
 		checkTree(t, c.readTree(t, dir), tree{dirs: c.Expected.Dirs, files: c.Expected.Tree})
 	}
 	c.checkStdout(t, strings.ReplaceAll(got.Stdout, dir, dirPlaceholder))
@@ -163,15 +173,15 @@ func (c *storageCase) checkStdout(t *testing.T, got string) {
 	t.Helper()
 	want := c.Expected.Stdout
 	isHelp := strings.HasPrefix(want, "usage:") // kraftctl has its own help text
-	isUnpredictable := c.isVolatile("which-directories") || c.isVolatile("stdout:java-stack-frames")
+	isUnpredictable := c.isVolatile(volatilePartialResult) || c.isVolatile(volatileStackTrace)
 	if isHelp || isUnpredictable {
 		return
 	}
 
 	switch {
-	case c.isVolatile("stdout:uuid") && uuidLine.MatchString(got):
+	case c.isVolatile(volatileUUID) && uuidLine.MatchString(got):
 		got = "@UUID@\n"
-	case c.isVolatile("scram-salt-and-keys"):
+	case c.isVolatile(volatileScramKeys):
 		got = scramKeys.ReplaceAllString(got, "salt=[@RANDOM@], storedKey=[@RANDOM@], serverKey=[@RANDOM@]")
 	}
 

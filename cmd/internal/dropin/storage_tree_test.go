@@ -28,7 +28,8 @@ type tree struct {
 	files map[string]treeEntry
 }
 
-// treeEntry describes a file or symbolic link. One of the first four fields is set.
+// treeEntry describes a file or symbolic link. Exactly one of Symlink, Unchanged, Text and
+// Checksum is set.
 type treeEntry struct {
 	Symlink   string `json:"symlink"`     // the target of a link
 	Unchanged bool   `json:"unchanged"`   // the run did not modify the file
@@ -82,17 +83,11 @@ func isToolInput(name string) bool { return name == "c.properties" || name == "a
 func (c *storageCase) initialTree() tree {
 	files := map[string]treeEntry{}
 	dirs := map[string]bool{}
-	addWithParents := func(dir string) {
-		for ; dir != "."; dir = filepath.Dir(dir) {
-			dirs[dir] = true
-		}
-	}
-
 	for _, dir := range c.Directories {
-		addWithParents(dir)
+		addWithParents(dirs, dir)
 	}
 	for name := range c.Files {
-		addWithParents(filepath.Dir(name))
+		addWithParents(dirs, filepath.Dir(name))
 		if !isToolInput(name) {
 			files[name] = treeEntry{Unchanged: true}
 		}
@@ -101,6 +96,13 @@ func (c *storageCase) initialTree() tree {
 		files[name] = treeEntry{Symlink: target}
 	}
 	return tree{dirs: sliceutil.SortedKeys(dirs), files: files}
+}
+
+// addWithParents adds a relative path and all its parent directories to the set dirs.
+func addWithParents(dirs map[string]bool, path string) {
+	for dir := path; dir != "."; dir = filepath.Dir(dir) {
+		dirs[dir] = true
+	}
 }
 
 // readTree describes the content of root after the run.
@@ -115,15 +117,21 @@ func (c *storageCase) readTree(t *testing.T, root string) tree {
 		case name == ".":
 			// The root itself is not part of the tree.
 		case entry.Type()&fs.ModeSymlink != 0:
-			var target string
-			target, err = os.Readlink(filepath.Join(root, name))
+			target, err := os.Readlink(filepath.Join(root, name))
+			if err != nil {
+				return err
+			}
 			found.files[name] = treeEntry{Symlink: target}
 		case entry.IsDir():
 			found.dirs = append(found.dirs, name)
 		case !isToolInput(name):
-			found.files[name], err = c.describeFile(root, name)
+			file, err := c.describeFile(root, name)
+			if err != nil {
+				return err
+			}
+			found.files[name] = file
 		}
-		return err
+		return nil
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -167,11 +175,8 @@ func (c *storageCase) describeSnapshot(root, name string, data []byte) (treeEntr
 	maskSnapshotTimes(data)
 
 	// The snapshot of a dynamic quorum lists the node's directory ID among the voters.
-	if logDir, _, isInLog := strings.Cut(name, "/__cluster"); isInLog {
-		meta, _ := os.ReadFile(filepath.Join(root, logDir, "meta.properties")) // checkTree reports a missing file
-		if id, err := clusterid.Parse(c.randomDirectoryID(string(meta))); err == nil {
-			data = bytes.ReplaceAll(data, id[:], make([]byte, len(id)))
-		}
+	if logDir, _, isInMetadataLog := strings.Cut(name, "/__cluster_metadata"); isInMetadataLog {
+		data = c.maskDirectoryID(data, filepath.Join(root, logDir))
 	}
 
 	info, err := os.Stat(filepath.Join(root, name))
@@ -180,6 +185,19 @@ func (c *storageCase) describeSnapshot(root, name string, data []byte) (treeEntr
 	}
 	sum := sha256.Sum256(data)
 	return treeEntry{Checksum: hex.EncodeToString(sum[:]), Mode: fmt.Sprintf("0o%o", info.Mode().Perm())}, nil
+}
+
+// maskDirectoryID returns snapshot with the ID of logDir zeroed, if the run generated that ID.
+func (c *storageCase) maskDirectoryID(snapshot []byte, logDir string) []byte {
+	meta, err := os.ReadFile(filepath.Join(logDir, "meta.properties"))
+	if err != nil {
+		return snapshot // checkTree reports the missing file.
+	}
+	id, err := clusterid.Parse(c.randomDirectoryID(string(meta)))
+	if err != nil {
+		return snapshot // The ID is not random.
+	}
+	return bytes.ReplaceAll(snapshot, id[:], clusterid.Zero[:])
 }
 
 // randomDirectoryID returns the directory ID in a meta.properties if the run generated it. It
