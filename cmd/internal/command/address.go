@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -15,9 +14,16 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
+// The parts of hostPortList.
+const (
+	ipv6HostPattern = `\[[0-9A-Fa-f:.]+\]` // such as [::1]
+	hostNamePattern = `[\w.-]+`            // also matches an IPv4 address
+	hostPortPattern = `(` + ipv6HostPattern + `|` + hostNamePattern + `):\d{1,5}`
+)
+
 // hostPortList matches a comma-separated list of HOST:PORT addresses, such as
 // "kafka1:9093,10.0.0.2:9093,[::1]:9093".
-var hostPortList = text.LazyRegexp(`^((\[[0-9A-Fa-f:.]+\]|[\w.-]+):\d{1,5}(,|$))+$`)
+var hostPortList = text.LazyRegexp(`^(` + hostPortPattern + `(,|$))+$`)
 
 // commandsWithoutAddress lists the commands that connect to a cluster but do not take
 // its address as an argument.
@@ -48,8 +54,8 @@ type addressNormalizer struct {
 	controllers string // the value of --bootstrap-controller
 	servers     string // the value of --bootstrap-server
 
-	sourceIndex int  // the position at which the command expects the address
-	takesNames  bool // the arguments after the first are names, never addresses
+	addressIndex int  // the index of the argument that is the address
+	takesNames   bool // the arguments after the first are names, never addresses
 }
 
 // newAddressNormalizer adds the --bootstrap flags to cmd, and returns a normalizer that
@@ -60,7 +66,7 @@ func newAddressNormalizer(cmd *cobra.Command) *addressNormalizer {
 		takesNames: strings.HasPrefix(cmd.CommandPath(), cmd.Root().Name()+" inspect "),
 	}
 	if cmd.Name() == "export" {
-		n.sourceIndex = 1 // The first argument is the type of the objects to export.
+		n.addressIndex = 1 // The first argument is the type of the objects to export.
 	}
 
 	cmd.Flags().StringVar(&n.controllers, "bootstrap-controller", "",
@@ -88,18 +94,33 @@ func (n *addressNormalizer) wrap(next commandHook) commandHook {
 	}
 }
 
-// normalize returns a copy of args. If a --bootstrap flag is set, its address is inserted
-// as an argument. Otherwise, each HOST:PORT argument gets the kafka:// prefix.
+// normalize returns a copy of args in which the address has the kafka:// form, whether the
+// user passed it in a flag or as an argument.
 func (n *addressNormalizer) normalize(args []string) []string {
-	normalized := slices.Clone(args)
+	switch {
+	case n.controllers != "":
+		return n.insertAddress(args, n.controllers)
+	case n.servers != "":
+		return n.insertAddress(args, n.servers)
+	default:
+		return n.addSchemes(args)
+	}
+}
 
-	if bootstrap := cmp.Or(n.controllers, n.servers); bootstrap != "" {
-		if !cli.IsCluster(bootstrap) {
-			bootstrap = remote.Scheme + bootstrap
-		}
-		return slices.Insert(normalized, min(n.sourceIndex, len(args)), bootstrap)
+// insertAddress returns a copy of args that includes the address from a --bootstrap flag.
+func (n *addressNormalizer) insertAddress(args []string, address string) []string {
+	if !cli.IsCluster(address) {
+		address = remote.Scheme + address
 	}
 
+	// The arguments have not been validated yet, so there may be too few.
+	index := min(n.addressIndex, len(args))
+	return slices.Insert(slices.Clone(args), index, address)
+}
+
+// addSchemes returns a copy of args in which each HOST:PORT has the prefix kafka://.
+func (n *addressNormalizer) addSchemes(args []string) []string {
+	normalized := slices.Clone(args)
 	for i, arg := range args {
 		isName := i > 0 && n.takesNames
 		if !isName && isBareAddress(arg) {

@@ -25,7 +25,7 @@ func TestCorruptResponses(t *testing.T) {
 
 		corruptOffset = 2112 // an offset in the served log, whose batch some faults corrupt
 		minCommands   = 25   // guards against commands that fail for an unrelated reason
-		garbledRuns   = 3
+		garbledRuns   = 3    // each with a different random seed
 	)
 
 	healthyServer := serveController(t, listenOnLoopback(t), nil)
@@ -92,18 +92,20 @@ func runClusterCommands(t *testing.T, server, timeout string) map[string]string 
 	outputs := map[string]string{}
 	for _, cmd := range allCommands(command.Tree()) {
 		name := commandName(cmd)
-		args := argsByCommand[name]
-		connects := cmd.Flag("command-config") != nil
-		isOnlyGroup := cmd.HasSubCommands() && args == nil
-		if !connects || isOnlyGroup {
-			continue
+		if cmd.Flag("command-config") == nil {
+			continue // The command does not connect to a cluster.
 		}
 
-		if args == nil {
-			if !strings.HasPrefix(name, "inspect ") {
-				t.Fatalf("%s is missing from clusterCommandArgs", name)
-			}
+		args, isListed := argsByCommand[name]
+		switch {
+		case isListed:
+			// The command needs its own arguments.
+		case cmd.HasSubCommands():
+			continue // The command only groups its subcommands.
+		case strings.HasPrefix(name, "inspect "):
 			args = []string{remote.Scheme + server}
+		default:
+			t.Fatalf("%s is missing from clusterCommandArgs", name)
 		}
 
 		commandLine := slices.Concat(strings.Fields(name), args, []string{"--timeout", timeout})
@@ -144,7 +146,7 @@ log.dirs=%[2]s
 		"export":              {"all", cluster},
 		"inspect bundle":      {cluster, "--out", filepath.Join(dir, "bundle.tar.zst")},
 		"inspect compare":     {cluster, cluster},
-		"inspect diff":        {cluster, "1000", "2000"},
+		"inspect diff":        {cluster, "1000", "2000"}, // two offsets in the served log
 		"inspect history":     {cluster, "/brokers/1"},
 		"inspect impact":      {cluster, "--down", "1"},
 		"inspect shell":       {cluster, "ls", "/"},
@@ -160,13 +162,15 @@ log.dirs=%[2]s
 		"restart":             {cluster, "--next"},
 		"restore": {
 			backup, filepath.Join(dir, "restored"), "--dry-run",
-			"--resolve", "127.0.0.1:19201=" + server,
+			"--resolve", backupVoterAddress + "=" + server,
 		},
 	}
 }
 
-// writeVoterBackup writes a backup in which controller 1 has the address 127.0.0.1:19201,
-// and returns its path.
+// backupVoterAddress is the address of controller 1 in the backup that writeVoterBackup writes.
+const backupVoterAddress = "127.0.0.1:19201"
+
+// writeVoterBackup writes a backup of a controller from the examples, and returns its path.
 func writeVoterBackup(t *testing.T, dir string) string {
 	t.Helper()
 	voter := repoPath("testdata/examples/incident/controller1.tar.gz")

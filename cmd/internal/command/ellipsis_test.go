@@ -40,37 +40,39 @@ func isShortened(text, output string) bool {
 	return strings.HasSuffix("\n"+unmatched, "\n"+last)
 }
 
-// shortenLike shortens output in the way that old was shortened. In each paragraph after
-// the first, it omits the lines before the first line that old also has. If old is not
-// shortened, it returns output unchanged.
-func shortenLike(output, old string) string {
-	if !strings.Contains("\n"+old, ellipsisLine) {
+// shortenLike shortens output in the way that example was shortened. In each paragraph
+// after the first, it omits the lines before the first line that example also has. If
+// example is not shortened, it returns output unchanged.
+func shortenLike(output, example string) string {
+	if !strings.Contains("\n"+example, ellipsisLine) {
 		return output
 	}
 
-	inOld := map[string]bool{}
-	for line := range strings.Lines(old) {
+	inExample := map[string]bool{}
+	for line := range strings.Lines(example) {
 		if line != "\n" {
-			inOld[withoutPlanHash(line)] = true
+			inExample[withoutPlanHash(line)] = true
 		}
 	}
 
+	const (
+		copying        = iota // lines are kept until the paragraph ends
+		paragraphStart        // the previous line was empty
+		omitting              // the ellipsis has been written
+	)
 	var shortened strings.Builder
-	omitting := false
-	afterEllipsis := false
+	state := copying
 	for line := range strings.Lines(output) {
-		if inOld[withoutPlanHash(line)] {
-			omitting = false
-		}
-		if !omitting {
+		switch {
+		case state == copying || inExample[withoutPlanHash(line)]:
 			shortened.WriteString(line)
-		} else if !afterEllipsis {
+			state = copying
+			if line == "\n" {
+				state = paragraphStart
+			}
+		case state == paragraphStart:
 			shortened.WriteString("…\n")
-		}
-
-		afterEllipsis = omitting
-		if line == "\n" { // the end of a paragraph
-			omitting = true
+			state = omitting
 		}
 	}
 	return shortened.String()
@@ -107,6 +109,26 @@ func TestIsShortened(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			if got := isShortened(test.text, output); got != test.want {
 				t.Errorf("isShortened(%q, %q) = %t, want %t", test.text, output, got, test.want)
+			}
+		})
+	}
+}
+
+func TestShortenLike(t *testing.T) {
+	const output = "title\n\na\nb\nc\n"
+	tests := []struct {
+		name    string
+		example string
+		want    string
+	}{
+		{name: "example not shortened", example: "title\n", want: output},
+		{name: "start of a paragraph omitted", example: "old title\n\n…\nc\n", want: "title\n\n…\nc\n"},
+		{name: "whole paragraph omitted", example: "old title\n\n…\n", want: "title\n\n…\n"},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			if got := shortenLike(output, test.example); got != test.want {
+				t.Errorf("shortenLike(%q, %q) = %q, want %q", output, test.example, got, test.want)
 			}
 		})
 	}

@@ -28,10 +28,7 @@ func wrapErrors(cmd *cobra.Command) {
 	}
 	if checkArgs := cmd.Args; checkArgs != nil {
 		cmd.Args = func(cmd *cobra.Command, args []string) error {
-			if err := checkArgs(cmd, args); err != nil {
-				return argumentsError(cmd, args, checkArgs)
-			}
-			return nil
+			return checkArguments(cmd, args, checkArgs)
 		}
 	}
 
@@ -51,32 +48,45 @@ func withExitCode(err error) error {
 	return &cli.ExitError{Code: cli.ExitFailure, Err: err}
 }
 
-// argumentsError explains why checkArgs rejects args. A cobra validator does not expose
-// its limits, so argumentsError finds them by trying longer and shorter argument lists.
-func argumentsError(cmd *cobra.Command, args []string, checkArgs cobra.PositionalArgs) error {
+// checkArguments calls checkArgs, and turns its error into a usage error.
+func checkArguments(cmd *cobra.Command, args []string, checkArgs cobra.PositionalArgs) error {
+	err := checkArgs(cmd, args)
+	if err == nil {
+		return nil
+	}
+
+	isAccepted := func(candidate []string) bool { return checkArgs(cmd, candidate) == nil }
+	if countErr := argumentCountError(args, isAccepted); countErr != nil {
+		err = countErr
+	}
+	return cli.UsageError(err, "usage: "+strings.TrimSuffix(cmd.UseLine(), " [flags]"))
+}
+
+// argumentCountError returns an error if args were rejected because there are too few or too
+// many, and otherwise nil. A cobra validator does not expose its limits, so they are found
+// by trying longer and shorter argument lists.
+func argumentCountError(args []string, isAccepted func(candidate []string) bool) error {
 	const (
 		maxMissing  = 3   // the most arguments to add before giving up
 		placeholder = "x" // stands in for a missing argument
 	)
 
-	usage := "usage: " + strings.TrimSuffix(cmd.UseLine(), " [flags]")
-
 	// Too few arguments: add placeholders until the list is accepted.
 	padded := slices.Clone(args)
 	for missing := 1; missing <= maxMissing; missing++ {
 		padded = append(padded, placeholder)
-		if checkArgs(cmd, padded) == nil {
-			return cli.UsageError(fmt.Errorf("missing %s", formatRequiredArguments(missing)), usage)
+		if isAccepted(padded) {
+			return fmt.Errorf("missing %s", formatRequiredArguments(missing))
 		}
 	}
 
 	// Too many arguments: drop the last ones until the list is accepted.
 	for i, arg := range slices.Backward(args) {
-		if checkArgs(cmd, args[:i]) == nil {
-			return cli.UsageError(fmt.Errorf("unexpected argument %q", arg), usage)
+		if isAccepted(args[:i]) {
+			return fmt.Errorf("unexpected argument %q", arg)
 		}
 	}
-	return cli.UsageError(checkArgs(cmd, args), usage)
+	return nil
 }
 
 func formatRequiredArguments(n int) string {
@@ -86,16 +96,13 @@ func formatRequiredArguments(n int) string {
 	return strconv.Itoa(n) + " required arguments"
 }
 
-// printError writes err to standard error. err must be nil or a [cli.ExitError], as
+// printError writes err to standard error. err must contain a [cli.ExitError], as
 // [cli.ExplainFlagError] guarantees. Each message, detail and hint takes one line, even if
 // it quotes a name with a line break. Flags are spelled as the user typed them.
 func printError(app *cli.App, err error, aliases flagAliases) {
 	exit, ok := errors.AsType[*cli.ExitError](err)
-	if !ok {
-		return // The command succeeded.
-	}
-	if exit.Err == nil {
-		return // The command has already printed the problem.
+	if !ok || exit.Err == nil {
+		return // An ExitError without a cause means that the problem has been printed.
 	}
 
 	for _, message := range errorMessages(err) {

@@ -52,20 +52,20 @@ func TestFlagsAreConsistent(t *testing.T) {
 func checkFlagName(t *testing.T, cmd *cobra.Command, flag *pflag.Flag) {
 	t.Helper()
 	for _, standard := range standardFlags {
-		isStandardFlag := flag.Name == standard.name
-		hasShorthand := flag.Shorthand != ""
-		hasStandardShorthand := flag.Shorthand == standard.shorthand
-		switch {
-		case slices.Contains(standard.synonyms, flag.Name):
+		if slices.Contains(standard.synonyms, flag.Name) {
 			t.Errorf("%s has the flag --%s, want --%s", cmd.CommandPath(), flag.Name, standard.name)
-		case !hasShorthand:
-			if isStandardFlag && standard.needsShorthand {
-				t.Errorf("%s: --%s has no shorthand, want -%s", cmd.CommandPath(), flag.Name, standard.shorthand)
+		}
+
+		if flag.Name == standard.name {
+			isAllowedOmission := flag.Shorthand == "" && !standard.needsShorthand
+			if flag.Shorthand != standard.shorthand && !isAllowedOmission {
+				t.Errorf("%s: --%s has the shorthand %q, want %q",
+					cmd.CommandPath(), flag.Name, flag.Shorthand, standard.shorthand)
 			}
-		case isStandardFlag && !hasStandardShorthand:
-			t.Errorf("%s: --%s has the shorthand %q, want %q",
-				cmd.CommandPath(), flag.Name, flag.Shorthand, standard.shorthand)
-		case !isStandardFlag && hasStandardShorthand:
+			continue
+		}
+
+		if flag.Shorthand != "" && flag.Shorthand == standard.shorthand {
 			t.Errorf("%s: --%s has the shorthand -%s, which is reserved for --%s",
 				cmd.CommandPath(), flag.Name, flag.Shorthand, standard.name)
 		}

@@ -49,8 +49,7 @@ var (
 )
 
 // runNotingHeadlines runs a command of a script, and writes a note for each headline that
-// is too long. The command has its own process and cannot fail the test, so checkNotes
-// reports the notes when all scripts have finished.
+// is too long. See notes_test.go for how notes reach the test.
 func runNotingHeadlines(args []string, app *cli.App) int {
 	dir := os.Getenv(notesDirVariable)
 
@@ -91,12 +90,14 @@ func hasLongHeadline(line string) bool {
 	headline := match[1]
 	rule := match[2]
 
-	if _, ok := finding.Lookup(rule); !ok {
-		return false
+	if _, isRule := finding.Lookup(rule); !isRule {
+		return false // The line only resembles a finding.
 	}
-	if strings.Contains(line, ": error: ") && slices.Contains(rulesWithKafkaText, config.Code(rule)) {
-		return false
+	isError := strings.Contains(line, ": error: ")
+	if isError && slices.Contains(rulesWithKafkaText, config.Code(rule)) {
+		return false // The whole headline is Kafka's text.
 	}
+
 	ownText := uncontrolledText.ReplaceAllString(headline, "")
 	return utf8.RuneCountInString(ownText) > maxHeadline
 }

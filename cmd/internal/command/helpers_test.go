@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"strings"
 	"testing"
 
 	"github.com/spf13/cobra"
 
+	"github.com/kraftctl/kraftctl/cmd/internal/command"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 )
 
@@ -26,6 +28,29 @@ func newCapturingApp() (app *cli.App, stdout, stderr *bytes.Buffer) {
 	app.Out = stdout
 	app.Err = stderr
 	return app, stdout, stderr
+}
+
+// runExpanded runs a command line in this process, after expanding its variables.
+// It returns the exit code and the output, and fails the test if the command panics.
+func runExpanded(t *testing.T, invocation string, vars map[string]string) (code int, output string) {
+	t.Helper()
+	defer func() {
+		if r := recover(); r != nil {
+			t.Errorf("%s: panic: %v\n%s", invocation, r, debug.Stack())
+		}
+	}()
+
+	args := strings.Fields(invocation)
+	for i, arg := range args {
+		args[i] = os.Expand(arg, func(name string) string { return vars[name] })
+	}
+	var out bytes.Buffer
+	app := cli.System()
+	app.In = strings.NewReader("")
+	app.Out = &out
+	app.Err = &out
+	code = command.Main(args, app)
+	return code, out.String()
 }
 
 // allCommands returns root and all commands below it, each before its subcommands.

@@ -1,17 +1,14 @@
 package command_test
 
 import (
-	"bytes"
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
-	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
@@ -100,6 +97,17 @@ func TestIncompleteConfigurations(t *testing.T) {
 	}
 }
 
+func TestConfigCommandsAreComplete(t *testing.T) {
+	for _, cmd := range allCommands(command.Tree()) {
+		listed := slices.ContainsFunc(configCommands, func(invocation string) bool {
+			return strings.HasPrefix(invocation, cmd.CommandPath()+" ")
+		})
+		if cmd.Flag("config") != nil && !listed {
+			t.Errorf("%s has a --config flag, but is missing from configCommands", cmd.CommandPath())
+		}
+	}
+}
+
 // A configSample is a valid configuration of node 1.
 type configSample struct {
 	name        string
@@ -119,13 +127,7 @@ func setUpSample(t *testing.T, sample configSample) (lines []string, vars map[st
 		"LOG":    filepath.Join(dir, "node1"),
 	}
 
-	const epoch, leader = 1, 1
-	voters := []int32{1, 2, 3}
-	node := lab.NewNode(leader).Elect(epoch, leader, voters...)
-	node.Append(epoch, &metadata.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: 21})
-	if err := os.CopyFS(dir, node.Files()); err != nil {
-		t.Fatal(err)
-	}
+	writeMetadataLog(t, dir)
 
 	lines = localSample(sample.text, dir, 1)
 	writeLines(t, vars["CONFIG"], lines)
@@ -137,6 +139,23 @@ func setUpSample(t *testing.T, sample configSample) (lines []string, vars map[st
 		}
 	}
 	return lines, vars
+}
+
+// writeMetadataLog writes the log directory dir/node1, whose metadata log has an election
+// and a metadata.version.
+func writeMetadataLog(t *testing.T, dir string) {
+	t.Helper()
+	const (
+		epoch  = 1
+		leader = 1
+		level  = 21 // 3.9-IV0
+	)
+	voters := []int32{1, 2, 3}
+	node := lab.NewNode(leader).Elect(epoch, leader, voters...)
+	node.Append(epoch, &metadata.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: level})
+	if err := os.CopyFS(dir, node.Files()); err != nil {
+		t.Fatal(err)
+	}
 }
 
 // replaceLine returns a copy of lines in which line i is replaced.
@@ -158,63 +177,35 @@ func runConfigCommands(t *testing.T, config []string, vars map[string]string) {
 	}
 }
 
-func TestConfigCommandsAreComplete(t *testing.T) {
-	for _, cmd := range allCommands(command.Tree()) {
-		listed := slices.ContainsFunc(configCommands, func(invocation string) bool {
-			return strings.HasPrefix(invocation, cmd.CommandPath()+" ")
-		})
-		if cmd.Flag("config") != nil && !listed {
-			t.Errorf("%s has a --config flag, but is missing from configCommands", cmd.CommandPath())
-		}
-	}
+// closedPorts assigns ports on which no server listens to each node of the samples.
+var closedPorts = map[int]struct{ controller, broker string }{
+	1: {controller: "1", broker: "2"},
+	2: {controller: "3", broker: "4"},
+	3: {controller: "5", broker: "6"},
 }
 
-// localSample returns the lines of a sample, adapted to node id and with its log directory
-// in dir. The addresses are replaced with loopback ports on which no server listens: nodes
-// 1, 2 and 3 have the controller ports 1, 3 and 5, and the broker ports 2, 4 and 6.
+// localSample returns the lines of a sample, adapted to node id. Its log directory is in
+// dir, and its addresses are closedPorts on the loopback interface.
 func localSample(sample, dir string, id int) []string {
-	controllerPort := fmt.Sprint(2*id - 1)
-	brokerPort := fmt.Sprint(2 * id)
 	replacer := strings.NewReplacer(
 		"node.id=1", fmt.Sprint("node.id=", id),
 		"/var/lib/kafka/data", filepath.ToSlash(filepath.Join(dir, fmt.Sprint("data", id))),
-		"://kafka1:9093", "://127.0.0.1:"+controllerPort,
-		"://:9093", "://:"+controllerPort,
-		"kafka1:9093", "127.0.0.1:1",
-		"kafka2:9093", "127.0.0.1:3",
-		"kafka3:9093", "127.0.0.1:5",
+
+		// The listeners of the node itself.
+		"://kafka1:9093", "://127.0.0.1:"+closedPorts[id].controller,
+		"://:9093", "://:"+closedPorts[id].controller,
+		"9092", closedPorts[id].broker,
+
+		// The addresses of the controllers, and any other use of the host name.
+		"kafka1:9093", "127.0.0.1:"+closedPorts[1].controller,
+		"kafka2:9093", "127.0.0.1:"+closedPorts[2].controller,
+		"kafka3:9093", "127.0.0.1:"+closedPorts[3].controller,
 		"kafka1", "127.0.0.1",
-		"9092", brokerPort,
 	)
 	return strings.Split(strings.TrimSpace(replacer.Replace(sample)), "\n")
 }
 
 func writeLines(t *testing.T, path string, lines []string) {
 	t.Helper()
-	if err := os.WriteFile(path, []byte(strings.Join(lines, "\n")+"\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-}
-
-// runExpanded runs a command line in this process, after expanding its variables.
-// It returns the exit code and the output, and fails the test if the command panics.
-func runExpanded(t *testing.T, invocation string, vars map[string]string) (code int, output string) {
-	t.Helper()
-	defer func() {
-		if r := recover(); r != nil {
-			t.Errorf("%s: panic: %v\n%s", invocation, r, debug.Stack())
-		}
-	}()
-
-	args := strings.Fields(invocation)
-	for i, arg := range args {
-		args[i] = os.Expand(arg, func(name string) string { return vars[name] })
-	}
-	var out bytes.Buffer
-	app := cli.System()
-	app.In = strings.NewReader("")
-	app.Out = &out
-	app.Err = &out
-	code = command.Main(args, app)
-	return code, out.String()
+	writeFile(t, path, []byte(strings.Join(lines, "\n")+"\n"))
 }

@@ -1,13 +1,12 @@
 package command_test
 
-// This file checks the JSON that commands print during TestScripts. Each command runs in
-// its own process, so it writes notes to a file, and checkNotes evaluates them at the end.
+// This file checks the JSON reports that commands print during TestScripts. The results
+// reach the test as notes; see notes_test.go.
 
 import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"os"
@@ -22,16 +21,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-)
-
-// notesDirVariable names the environment variable that holds the directory for the notes.
-const notesDirVariable = "KRAFTCTL_TEST_KEYS"
-
-// Each line of the notes starts with one of these prefixes.
-const (
-	commandNote = "command " // a command printed JSON
-	exampleNote = "example " // a jq example in a command's help worked on that JSON
-	problemNote = "wrong "   // the rest of the line is a test failure
 )
 
 // jqExample matches the end of a help example that pipes a report to jq, such as
@@ -53,17 +42,20 @@ func runNotingKeys(args []string, app *cli.App) int {
 	code := command.Main(args, app)
 
 	cmd, _, err := command.Tree().Find(args[1:])
+	if err != nil {
+		return code // An unknown command prints no report.
+	}
 	isFiltered := slices.Contains(args, "--jq") // the output is no longer a report
-	if err == nil && printsReports(cmd) && !isFiltered {
+	if printsReports(cmd) && !isFiltered {
 		notes := notesOnOutput(cmd, args, &printed)
 		file := filepath.Join(dir, fmt.Sprint(os.Getpid()))
-		_ = os.WriteFile(file, []byte(notes), 0o600) // checkNotes reports missing notes
+		_ = os.WriteFile(file, []byte(notes), 0o600) // checkJSONCoverage reports missing notes.
 	}
 	return code
 }
 
 // printsReports reports whether the JSON that cmd prints is a report, whose keys must be
-// documented in package keys.
+// documented in package keys. The JSON of export is in the formats of other programs.
 func printsReports(cmd *cobra.Command) bool {
 	return cmd.Name() != "export"
 }
@@ -71,62 +63,72 @@ func printsReports(cmd *cobra.Command) bool {
 // notesOnOutput returns the notes about each JSON document that cmd has printed.
 func notesOnOutput(cmd *cobra.Command, args []string, printed io.Reader) string {
 	invocation := strings.Join(args, " ")
-	decoder := json.NewDecoder(printed)
+	reports, err := decodeReports(printed)
+	if len(reports) == 0 {
+		return "" // The output is not JSON from the start, so it is not meant as a report.
+	}
 
 	var notes strings.Builder
-	for {
-		var report any
-		if err := decoder.Decode(&report); err != nil {
-			// Output that is not JSON from the start is not a report.
-			followsReport := notes.Len() > 0
-			if followsReport && !errors.Is(err, io.EOF) {
-				fmt.Fprintf(&notes, "%s%s prints invalid JSON: %v\n", problemNote, invocation, err)
-			}
-			return notes.String()
-		}
-
-		fmt.Fprintf(&notes, "%s%s\n", commandNote, cmd.CommandPath())
-		for _, match := range jqExample.FindAllStringSubmatch(cmd.Example, -1) {
-			example := match[0]
-			program := match[1]
-			if jqFindsValues(program, report) {
-				fmt.Fprintf(&notes, "%s%s %s\n", exampleNote, cmd.CommandPath(), example)
-			}
+	fmt.Fprintf(&notes, "%s%s\n", commandNote, cmd.CommandPath())
+	if err != nil {
+		fmt.Fprintf(&notes, "%s%s prints invalid JSON: %v\n", problemNote, invocation, err)
+	}
+	for _, report := range reports {
+		for _, example := range workingExamples(cmd, report) {
+			fmt.Fprintf(&notes, "%s%s %s\n", exampleNote, cmd.CommandPath(), example)
 		}
 		for _, problem := range keyProblems(report) {
 			fmt.Fprintf(&notes, "%s%s: %s\n", problemNote, invocation, problem)
 		}
 	}
+	return notes.String()
+}
+
+// decodeReports decodes a sequence of JSON documents. With an error, it also returns the
+// documents that precede the invalid one.
+func decodeReports(printed io.Reader) ([]any, error) {
+	var reports []any
+	decoder := json.NewDecoder(printed)
+	for {
+		var report any
+		err := decoder.Decode(&report)
+		if errors.Is(err, io.EOF) {
+			return reports, nil
+		}
+		if err != nil {
+			return reports, err
+		}
+		reports = append(reports, report)
+	}
+}
+
+// workingExamples returns the jq examples in the help of cmd that find values in report.
+func workingExamples(cmd *cobra.Command, report any) []string {
+	var examples []string
+	for _, match := range jqExample.FindAllStringSubmatch(cmd.Example, -1) {
+		example := match[0]
+		program := match[1]
+		if jqFindsValues(program, report) {
+			examples = append(examples, example)
+		}
+	}
+	return examples
 }
 
 // jqFindsValues reports whether a jq program produces output for report, and that output
 // has no null, which jq yields for a missing key.
 func jqFindsValues(program string, report any) bool {
-	query, err := gojq.Parse("[" + program + `] | length > 0 and (tojson | contains("null") | not)`)
+	const (
+		isNotEmpty = `length > 0`
+		hasNoNull  = `(tojson | contains("null") | not)`
+	)
+	query, err := gojq.Parse(fmt.Sprintf("[%s] | %s and %s", program, isNotEmpty, hasNoNull))
 	if err != nil {
 		return false
 	}
 	result, _ := query.Run(report).Next()
 	found, _ := result.(bool) // an error is not a bool
 	return found
-}
-
-// checkNotes reports the problems in the notes in dir. If all scripts have run, it also
-// checks that they covered the JSON output and the jq examples of every command.
-func checkNotes(t *testing.T, dir string) {
-	t.Helper()
-	notes := readNotes(t, dir)
-	for note := range notes {
-		if strings.HasPrefix(note, problemNote) {
-			t.Error(note)
-		}
-	}
-
-	filter := flag.Lookup("test.run").Value.String()
-	ranAllScripts := filter == "" || filter == "TestScripts"
-	if ranAllScripts {
-		checkJSONCoverage(t, notes)
-	}
 }
 
 // checkJSONCoverage checks that notes cover the JSON output and the jq examples of every
@@ -148,25 +150,4 @@ func checkJSONCoverage(t *testing.T, notes map[string]bool) {
 			}
 		}
 	}
-}
-
-// readNotes returns the set of lines in the files in dir.
-func readNotes(t *testing.T, dir string) map[string]bool {
-	t.Helper()
-	files, err := os.ReadDir(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	notes := map[string]bool{}
-	for _, file := range files {
-		data, err := os.ReadFile(filepath.Join(dir, file.Name()))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for line := range strings.Lines(string(data)) {
-			notes[strings.TrimSpace(line)] = true
-		}
-	}
-	return notes
 }

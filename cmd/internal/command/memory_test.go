@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 )
 
 // maxMemoryMiB is the limit for the peak memory of every command. A lower limit for small
@@ -23,41 +24,42 @@ const maxMemoryMiB = 256
 // logReaders lists the commands that read a metadata log. DIR is the log directory.
 var logReaders = []struct {
 	line string
-	// visitsAllRecords is set for the commands that are tested even without KRAFTCTL_BIG_LOG.
-	visitsAllRecords bool
+	// alwaysTested is set for the commands that visit all records. The others are tested
+	// only if KRAFTCTL_BIG_LOG is set.
+	alwaysTested bool
 }{
-	{line: "backup DIR --out DIR.tar.zst", visitsAllRecords: true},
+	{line: "backup DIR --out DIR.tar.zst", alwaysTested: true},
 	{line: "doctor DIR"},
-	{line: "export all DIR", visitsAllRecords: true},
+	{line: "export all DIR", alwaysTested: true},
 	{line: "inspect DIR"},
 	{line: "inspect acls DIR"},
 	{line: "inspect brokers DIR"},
 	{line: "inspect bundle DIR --out DIR-bundle.tar.zst"},
-	{line: "inspect compare DIR DIR", visitsAllRecords: true},
+	{line: "inspect compare DIR DIR", alwaysTested: true},
 	{line: "inspect configs DIR"},
 	{line: "inspect controllers DIR"},
-	{line: "inspect diff DIR 2026-01-01T06:00:00Z 2026-01-02T00:00:00Z", visitsAllRecords: true},
+	{line: "inspect diff DIR 2026-01-01T06:00:00Z 2026-01-02T00:00:00Z", alwaysTested: true},
 	{line: "inspect diff DIR 2026-01-01T06:00:00Z 2026-01-02T00:00:00Z -o json"},
 	{line: "inspect disks DIR"},
-	{line: "inspect dump DIR", visitsAllRecords: true},
+	{line: "inspect dump DIR", alwaysTested: true},
 	{line: "inspect features DIR"},
-	{line: "inspect history DIR /brokers/1", visitsAllRecords: true},
+	{line: "inspect history DIR /brokers/1", alwaysTested: true},
 	{line: "inspect impact DIR --rolling"},
 	{line: "inspect impact DIR --rolling -o json"},
-	{line: "inspect ls DIR", visitsAllRecords: true},
+	{line: "inspect ls DIR", alwaysTested: true},
 	{line: "inspect partitions DIR"},
 	{line: "inspect quotas DIR"},
 	{line: "inspect reassignments DIR"},
 	{line: "inspect shell DIR ls /"},
-	{line: "inspect state DIR /topics", visitsAllRecords: true},
-	{line: "inspect timeline DIR", visitsAllRecords: true},
+	{line: "inspect state DIR /topics", alwaysTested: true},
+	{line: "inspect timeline DIR", alwaysTested: true},
 	{line: "inspect tokens DIR"},
 	{line: "inspect topics DIR"},
 	{line: "inspect users DIR"},
-	{line: "inspect verify DIR --replay", visitsAllRecords: true},
+	{line: "inspect verify DIR --replay", alwaysTested: true},
 	{line: "inspect voters DIR"},
-	{line: "migrate DIR", visitsAllRecords: true},
-	{line: "preflight DIR --kafka-version 4.3", visitsAllRecords: true},
+	{line: "migrate DIR", alwaysTested: true},
+	{line: "preflight DIR --kafka-version 4.3", alwaysTested: true},
 	{line: "recover DIR --dead 100,102 --out DIR-seed"},
 }
 
@@ -76,7 +78,7 @@ func TestMemoryIsBounded(t *testing.T) {
 	}
 
 	for _, reader := range logReaders {
-		if !useBigLog && !reader.visitsAllRecords {
+		if !useBigLog && !reader.alwaysTested {
 			continue
 		}
 		t.Run(strings.ReplaceAll(reader.line, "DIR", ""), func(t *testing.T) {
@@ -121,14 +123,14 @@ func runGo(t *testing.T, args ...string) {
 }
 
 // checkMemory runs a command, and reports an error if its peak memory exceeds the limit.
-// Exit code 1, which means that the command found problems, is accepted.
+// The command may report findings, but must not fail otherwise.
 func checkMemory(t *testing.T, child *exec.Cmd) {
 	t.Helper()
 	var stderr bytes.Buffer
 	child.Stderr = &stderr
 	err := child.Run()
 	state := child.ProcessState
-	if err != nil && state.ExitCode() != 1 {
+	if err != nil && state.ExitCode() != int(cli.ExitFindings) {
 		t.Fatalf("%s failed: %v; stderr:\n%s", child, err, &stderr)
 	}
 
@@ -151,42 +153,60 @@ func TestRecoverMemoryIsBounded(t *testing.T) {
 	}
 	kraftctl := buildKraftctl(t)
 
-	const brokerCount = 60 // in the cluster that biglog generates
-
 	// After a backup is restored, the replicas have later leader epochs than the metadata.
 	for _, epochsAhead := range []string{"0", "2"} {
 		t.Run("epochs ahead "+epochsAhead, func(t *testing.T) {
-			dir := t.TempDir()
-			node := filepath.Join(dir, "node")
-			runGo(t, "run", "../gen/biglog",
-				"--partitions", "1000000", "--collections", dir, "--epochs-ahead", epochsAhead, node)
-			archives, err := filepath.Glob(filepath.Join(dir, "*.tar.zst"))
-			if err != nil {
-				t.Fatal(err)
-			}
-			if len(archives) != brokerCount {
-				t.Fatalf("found %d archives, want %d", len(archives), brokerCount)
-			}
+			logDir, archives := generateBigCluster(t, epochsAhead)
 
-			// recover writes the recovered metadata log to seed, and its report next to it.
-			seed := filepath.Join(dir, "seed")
-			args := slices.Concat([]string{"recover", node}, archives,
-				[]string{"--dead", "100,101,102", "--as-node", "100", "--force-standalone", "--out", seed})
-			var plan bytes.Buffer
-			review := exec.Command(kraftctl, args...)
-			review.Stdout = &plan
-			checkMemory(t, review)
+			// All three controllers are lost, and node 100 becomes the only voter. recover
+			// writes the recovered metadata log to outDir, and its report next to it.
+			outDir := filepath.Join(t.TempDir(), "seed")
+			flags := []string{"--dead", "100,101,102", "--as-node", "100", "--force-standalone", "--out", outDir}
+			planArgs := slices.Concat([]string{"recover", logDir}, archives, flags)
+			hash := checkPlanMemory(t, exec.Command(kraftctl, planArgs...))
 
 			// Without --allow-unseen-brokers, --apply succeeds only if every archive was used.
-			match := planHashLine.FindStringSubmatch(plan.String())
-			if match == nil {
-				t.Fatalf("the plan has no hash:\n%s", &plan)
-			}
-			applyArgs := slices.Concat(args, []string{"--apply", match[1], "--output", "json"})
+			applyArgs := slices.Concat(planArgs, []string{"--apply", hash, "--output", "json"})
 			checkMemory(t, exec.Command(kraftctl, applyArgs...))
-			if _, err := os.Stat(seed + ".report.json"); err != nil {
+			if _, err := os.Stat(outDir + ".report.json"); err != nil {
 				t.Errorf("--apply wrote no report: %v", err)
 			}
 		})
 	}
+}
+
+// generateBigCluster writes a metadata log with a million partitions and an archive of each
+// broker, whose replicas are epochsAhead leader epochs ahead of the log.
+func generateBigCluster(t *testing.T, epochsAhead string) (logDir string, archives []string) {
+	t.Helper()
+	const brokerCount = 60 // in the cluster that biglog generates
+
+	dir := t.TempDir()
+	logDir = filepath.Join(dir, "node")
+	runGo(t, "run", "../gen/biglog",
+		"--partitions", "1000000", "--collections", dir, "--epochs-ahead", epochsAhead, logDir)
+
+	archives, err := filepath.Glob(filepath.Join(dir, "*.tar.zst"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(archives) != brokerCount {
+		t.Fatalf("found %d archives, want %d", len(archives), brokerCount)
+	}
+	return logDir, archives
+}
+
+// checkPlanMemory calls checkMemory for a command that prints a recovery plan, and returns
+// the hash of the plan.
+func checkPlanMemory(t *testing.T, child *exec.Cmd) (hash string) {
+	t.Helper()
+	var plan bytes.Buffer
+	child.Stdout = &plan
+	checkMemory(t, child)
+
+	match := planHashLine.FindStringSubmatch(plan.String())
+	if match == nil {
+		t.Fatalf("the plan has no hash:\n%s", &plan)
+	}
+	return match[1]
 }

@@ -7,13 +7,11 @@ import (
 	"os"
 	"strconv"
 	"strings"
-	"testing"
-
-	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 )
 
 // fakePortForward is the main function of the program "fake-port-forward POD PORT", which
 // scripts run in place of "kubectl port-forward". It prints the messages of kubectl 1.34.
+// A script creates a pod by writing the file pods/POD; see forwardConnection for its content.
 func fakePortForward() {
 	pod := os.Args[1]
 	port := os.Args[2]
@@ -83,29 +81,4 @@ func exitOnError(err error) {
 	if err != nil {
 		exitf("error: %v", err)
 	}
-}
-
-// serveScaledDownQuorum returns the address of the leader of a quorum whose voters are the pods
-// kafka-1 to kafka-4. The last voter has not contacted the leader.
-func serveScaledDownQuorum(t *testing.T) string {
-	t.Helper()
-	const (
-		voterCount   = 4
-		neverFetched = -1 // the value of Lag for a replica that has not contacted the leader
-	)
-
-	quorum := simulate.Controllers{ClusterID: "XcZZOzUqS4yHOjhMQB6JLQ", Leader: 1}
-	for id := int32(1); id <= voterCount; id++ {
-		voter := simulate.Replica{
-			ID:          id,
-			DirectoryID: [16]byte{byte(id)},
-			Host:        fmt.Sprintf("kafka-%d.kafka", id),
-			Port:        9093,
-		}
-		if id == voterCount {
-			voter.Lag = neverFetched
-		}
-		quorum.Voters = append(quorum.Voters, voter)
-	}
-	return quorum.Serve(t)
 }

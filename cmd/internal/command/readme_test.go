@@ -60,17 +60,9 @@ func checkSessions(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Fatalf("%s has no console block", path)
 	}
 
-	normalize := func(output string) string { return localPort.ReplaceAllString(mask(ts, output), "") }
 	current := consoleBlock.ReplaceAllStringFunc(page, func(block string) string {
-		want := consoleBlock.FindStringSubmatch(block)[1]
-		got := runSession(ts, want)
-		ts.Check(checkExitCodes(want, got))
-		if normalize(got) == normalize(want) {
-			return block
-		}
-		return "```console\n" + got + "```"
+		return refreshConsoleBlock(ts, block)
 	})
-
 	if current == page {
 		return
 	}
@@ -79,6 +71,21 @@ func checkSessions(ts *testscript.TestScript, neg bool, args []string) {
 			path, current)
 	}
 	ts.Check(os.WriteFile(path, []byte(current), 0o600))
+}
+
+// refreshConsoleBlock runs the commands of a console block, and returns the block with their
+// current output. If only ports, paths, times or IDs differ, it returns block unchanged.
+func refreshConsoleBlock(ts *testscript.TestScript, block string) string {
+	match := consoleBlock.FindStringSubmatch(block)
+	shown := match[1]
+	printed := runSession(ts, shown)
+	ts.Check(checkExitCodes(shown, printed))
+
+	normalize := func(output string) string { return localPort.ReplaceAllString(mask(ts, output), "") }
+	if normalize(printed) == normalize(shown) {
+		return block
+	}
+	return "```console\n" + printed + "```"
 }
 
 // runSession runs the commands of a console block in one shell and returns the transcript.
@@ -99,6 +106,7 @@ func runSession(ts *testscript.TestScript, block string) string {
 	ts.Check(os.WriteFile(ts.MkAbs("session.sh"), []byte(script.String()), 0o600))
 	ts.Check(ts.Exec("sh", "session.sh"))
 
+	// The pages show the output that a reader gets in a home directory.
 	transcript := strings.ReplaceAll(ts.ReadFile("stdout"), ts.Getenv("WORK"), "/home/me")
 	return tmpWarning.ReplaceAllString(transcript, "")
 }

@@ -1,18 +1,6 @@
-// Package command is the command-line interface of kraftctl.
-//
-// The commands are defined in the subpackages, and share the environment and helpers in
-// package cli. A command only parses flags, calls a library package and prints the result.
-//
-// This package assembles the commands into a tree and adds the behavior that they have in
-// common: help, shell completion, flag aliases, address notations and error reporting.
-// [Main] is the entry point.
 package command
 
 import (
-	"os"
-	"slices"
-	"strings"
-
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
@@ -22,8 +10,6 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/quorum"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/rescue"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/setup"
-	"github.com/kraftctl/kraftctl/cmd/internal/dropin"
-	"github.com/kraftctl/kraftctl/cmd/internal/output"
 )
 
 // A constructor defines a command and its flags.
@@ -61,81 +47,6 @@ var commandGroups = []struct {
 		title:    "Back up and recover:",
 		commands: []constructor{rescue.NewBackup, rescue.NewRestore, rescue.NewCollect, rescue.NewRecover},
 	},
-}
-
-// Main runs the command line argv, whose first element is the program name, and returns
-// the exit code.
-func Main(argv []string, app *cli.App) int {
-	// Files and connections that the command opens are closed when its scope ends.
-	app, end := app.Scope()
-	defer end()
-	defer app.Progress.Stop()
-
-	// A progress indicator would overwrite the text that the user is typing.
-	args := argv[1:]
-	if readsTypedInput(app, args) {
-		app.Progress.Stop()
-	}
-
-	// Under the name of one of Kafka's tools, the binary imitates that tool.
-	if code, ok := dropin.Run(app, argv[0], args); ok {
-		return code
-	}
-
-	// Names in the input may contain control characters, which must be escaped.
-	flush := app.PrintSafely()
-	defer flush()
-
-	root := newRootFor(app, args)
-	if isArgumentCompletion(args) {
-		registerFlagCompletions(app, root)
-		request := args[0]
-		typedWords := args[1:]
-		root.SetArgs(append([]string{request}, addImplicitInspect(root, typedWords)...))
-	} else {
-		root.SetArgs(addImplicitInspect(root, args))
-	}
-
-	cmd, err := root.ExecuteC()
-	app.Progress.Stop()
-	err = cli.ExplainFlagError(cmd, err)
-	printError(app, err, typedAliases(cmd, args))
-	return cli.ExitCode(err)
-}
-
-// isArgumentCompletion reports whether a shell asks to complete a word after the name of
-// a command. Such a request has the form "__complete COMMAND [ARG...] PARTIAL_WORD".
-func isArgumentCompletion(args []string) bool {
-	return len(args) > 2 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd)
-}
-
-// readsTypedInput reports whether args name standard input as a file to read, and standard
-// input is a terminal.
-func readsTypedInput(app *cli.App, args []string) bool {
-	namesStdin := slices.ContainsFunc(args, func(arg string) bool {
-		return arg == "-" || strings.HasSuffix(arg, "=-") || strings.HasSuffix(arg, "/dev/stdin")
-	})
-	in, isFile := app.In.(*os.File)
-	return namesStdin && isFile && output.IsTerminal(in)
-}
-
-// addImplicitInspect prepends "inspect" to args if they start with the name of a command
-// that exists only below inspect. Users tend to try "kraftctl compare" first.
-func addImplicitInspect(root *cobra.Command, args []string) []string {
-	if len(args) == 0 || strings.HasPrefix(args[0], "-") {
-		return args
-	}
-	for _, cmd := range root.Commands() {
-		if cmd.Name() == args[0] || cmd.HasAlias(args[0]) {
-			return args
-		}
-	}
-
-	cmd, _, err := root.Find([]string{"inspect", args[0]})
-	if err != nil || cmd.Name() == "inspect" {
-		return args
-	}
-	return append([]string{"inspect"}, args...)
 }
 
 // newInspect returns the inspect command. Its subcommand bundle is defined in package
@@ -220,8 +131,11 @@ func addSharedBehavior(app *cli.App, root *cobra.Command) {
 	app.RegisterVerbose(root)
 	root.SetGlobalNormalizationFunc(normalizeFlagName)
 	configureHelp(root)
-	wrapErrors(root)
 	registerPathCompletions(root)
+
+	// Each of these calls wraps the hooks of the commands, so the last wrapper runs first.
+	// An address from a --bootstrap flag is thus in place before the arguments are counted.
+	wrapErrors(root)
 	acceptKubernetesAddresses(app, root)
 	acceptKafkaAddresses(root)
 }

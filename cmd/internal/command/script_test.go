@@ -59,14 +59,7 @@ func TestScripts(t *testing.T) {
 	t.Cleanup(func() { checkNotes(t, notesDir) })
 
 	// Scripts reach these simulated quorums through $CONTROLLERS and $SCALED_DOWN.
-	node := func(id int32) simulate.Replica { return simulate.Replica{ID: id, DirectoryID: [16]byte{byte(id)}} }
-	quorum := simulate.Controllers{
-		ClusterID: "XcZZOzUqS4yHOjhMQB6JLQ",
-		Leader:    1,
-		Voters:    []simulate.Replica{node(1), node(2), node(3)},
-		Observers: []simulate.Replica{node(4)},
-	}
-	controllers := quorum.Serve(t)
+	controllers := serveHealthyQuorum(t)
 	scaledDown := serveScaledDownQuorum(t)
 
 	testscript.Run(t, testscript.Params{
@@ -81,12 +74,7 @@ func TestScripts(t *testing.T) {
 			env.Setenv("SCALED_DOWN", scaledDown)
 			return setExamplesDir(env)
 		},
-		Condition: func(name string) (bool, error) {
-			if name != "root" {
-				return false, fmt.Errorf("unknown condition %s", name)
-			}
-			return os.Geteuid() == 0, nil
-		},
+		Condition: evaluateCondition,
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
 			"exitcode":         checkExitCode,
 			"mask":             maskFile,
@@ -95,6 +83,53 @@ func TestScripts(t *testing.T) {
 			"faultycontroller": serveFaultyController,
 		},
 	})
+}
+
+// serveHealthyQuorum returns the address of the leader of a quorum with the voters 1 to 3 and
+// the observer 4.
+func serveHealthyQuorum(t *testing.T) string {
+	t.Helper()
+	node := func(id int32) simulate.Replica { return simulate.Replica{ID: id, DirectoryID: [16]byte{byte(id)}} }
+	quorum := simulate.Controllers{
+		ClusterID: "XcZZOzUqS4yHOjhMQB6JLQ",
+		Leader:    1,
+		Voters:    []simulate.Replica{node(1), node(2), node(3)},
+		Observers: []simulate.Replica{node(4)},
+	}
+	return quorum.Serve(t)
+}
+
+// serveScaledDownQuorum returns the address of the leader of a quorum whose voters are the pods
+// kafka-1 to kafka-4. The last voter has not contacted the leader.
+func serveScaledDownQuorum(t *testing.T) string {
+	t.Helper()
+	const (
+		voterCount   = 4
+		neverFetched = -1 // the value of Lag for a replica that has not contacted the leader
+	)
+
+	quorum := simulate.Controllers{ClusterID: "XcZZOzUqS4yHOjhMQB6JLQ", Leader: 1}
+	for id := int32(1); id <= voterCount; id++ {
+		voter := simulate.Replica{
+			ID:          id,
+			DirectoryID: [16]byte{byte(id)},
+			Host:        fmt.Sprintf("kafka-%d.kafka", id),
+			Port:        9093,
+		}
+		if id == voterCount {
+			voter.Lag = neverFetched
+		}
+		quorum.Voters = append(quorum.Voters, voter)
+	}
+	return quorum.Serve(t)
+}
+
+// evaluateCondition implements the script condition [root], which holds for the superuser.
+func evaluateCondition(name string) (bool, error) {
+	if name != "root" {
+		return false, fmt.Errorf("unknown condition %s", name)
+	}
+	return os.Geteuid() == 0, nil
 }
 
 // setExamplesDir sets $EXAMPLES to the absolute path of testdata/examples.
