@@ -52,23 +52,57 @@ type layout struct {
 	Fields   []field
 }
 
+// isFlexible reports whether version has compact lengths and tagged fields.
+func (l *layout) isFlexible(version int16) bool {
+	return l.Flexible >= 0 && version >= l.Flexible
+}
+
 // field describes a field of a structure. The exported fields come from the schema files.
 type field struct {
-	Name, Type   string
-	Since, Until int16 // inclusive range of versions; an Until of 0 in the file means no limit
+	Name         string
+	Type         string // such as "int32" or "[]string", or the name of a structure
+	Since, Until int16  // inclusive range of versions; an Until of 0 in the file means no limit
 	Nullable     bool
 	Tag          *uint32 // nil unless the field is tagged
 	Default      string  // JSON default of a tagged field, if it is not the zero value
-	Names        string  // what the value identifies: "group", "topic", "partition", "protocol" or ""
-	Holds        *layout // structure that a bytes field contains in consumer groups
 	Fields       []field // fields of a nested structure
 
+	// Names is the kind of entity that the value names, such as namesGroup. It is empty
+	// for all other values.
+	Names string
+
+	// Holds is the structure that a bytes field contains if the group's protocol type is
+	// "consumer". It is nil if the bytes are always opaque.
+	Holds *layout
+
 	// These fields are computed by prepare.
-	jsonKey     string // a comma, the quoted name and a colon
-	kind        string // Type without "[]", or "struct" for any structure
+	jsonKey     string // a comma, the quoted name and a colon, as in `,"groupId":`
+	kind        string // Type without "[]", or kindStruct for any structure
 	isArray     bool   // whether Type starts with "[]"
 	defaultJSON string // the default value, formatted as the decoder formats values
 }
+
+// The values of field.kind.
+const (
+	kindStruct = "struct"
+	kindString = "string"
+	kindBytes  = "bytes"
+	kindUUID   = "uuid"
+	kindBool   = "bool"
+	kindInt8   = "int8"
+	kindInt16  = "int16"
+	kindUint16 = "uint16"
+	kindInt32  = "int32"
+	kindInt64  = "int64"
+)
+
+// The values of field.Names.
+const (
+	namesGroup     = "group"
+	namesTopic     = "topic"
+	namesPartition = "partition"
+	namesProtocol  = "protocol" // the protocol type of a group, such as "consumer"
+)
 
 // Topics returns all internal topics. The first call parses the embedded schemas.
 var Topics = sync.OnceValue(func() []*Topic {
@@ -148,7 +182,8 @@ func TypeNamed(name string) *Type {
 func prepare(fields []field) {
 	for i := range fields {
 		f := &fields[i]
-		f.jsonKey = `,"` + strings.ToLower(f.Name[:1]) + f.Name[1:] + `":`
+		lowerCamelName := strings.ToLower(f.Name[:1]) + f.Name[1:]
+		f.jsonKey = `,"` + lowerCamelName + `":`
 		f.kind, f.isArray = strings.CutPrefix(f.Type, "[]")
 		if f.Until == 0 {
 			f.Until = math.MaxInt16
@@ -158,7 +193,7 @@ func prepare(fields []field) {
 			prepare(f.Holds.Fields)
 		}
 		if f.Fields != nil {
-			f.kind = "struct"
+			f.kind = kindStruct
 			prepare(f.Fields)
 		}
 		f.defaultJSON = f.formatDefault()
@@ -173,7 +208,8 @@ func (f *field) formatDefault() string {
 		return f.Default
 	case f.isArray:
 		return "[]"
-	case f.kind == "struct":
+	case f.kind == kindStruct:
+		// Tagged members are omitted from the JSON if they have their default values.
 		var members strings.Builder
 		for _, member := range f.Fields {
 			if member.Tag == nil {
@@ -181,11 +217,11 @@ func (f *field) formatDefault() string {
 			}
 		}
 		return "{" + strings.TrimPrefix(members.String(), ",") + "}"
-	case f.kind == "string" || f.kind == "bytes":
+	case f.kind == kindString || f.kind == kindBytes:
 		return `""`
-	case f.kind == "uuid":
+	case f.kind == kindUUID:
 		return `"AAAAAAAAAAAAAAAAAAAAAA"` // the zero UUID in base64
-	case f.kind == "bool":
+	case f.kind == kindBool:
 		return "false"
 	}
 	return "0"
