@@ -3,7 +3,6 @@ package quorum
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -13,15 +12,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-// Change describes a change to the quorum that was made, or that a dry run would make.
-type Change struct {
-	Changed bool     `json:"changed"`
-	Steps   []string `json:"actions"`        // the steps taken, in order
-	Next    []string `json:"next,omitempty"` // the steps that remain for the operator
-}
-
-// retryInterval is the delay before a failed change is attempted again.
-const retryInterval = 500 * time.Millisecond
+var errStaticQuorum = fault.New(fault.Usage, "convert the quorum with 'kraftctl quorum make-dynamic'",
+	"cannot change the voters of a static quorum (controller.quorum.voters)")
 
 // Join adds a controller to the voters, and does nothing if it is already a voter. It waits
 // until the controller has caught up or ctx is done. If the voters include the same node with
@@ -69,7 +61,13 @@ func planJoin(ctx context.Context, c *remote.Cluster, s *Status, member Member) 
 	}
 
 	if voter != nil {
-		return removalStep(ctx, c, s, voter, ", which belongs to the replaced disk")
+		// The entry for the replaced disk must go first. The next step adds member.
+		removal, err := planRemoval(ctx, c, s, voter)
+		if err != nil {
+			return nil, err
+		}
+		removal.description += ", which belongs to the replaced disk"
+		return removal, nil
 	}
 	return &step{
 		description: fmt.Sprintf("add voter %d with directory ID %s", member.ID, member.DirectoryID),
@@ -81,33 +79,44 @@ func planJoin(ctx context.Context, c *remote.Cluster, s *Status, member Member) 
 // It fails if the remaining voters would not have a majority. If dryRun is true, Leave only
 // reports the step.
 func Leave(ctx context.Context, c *remote.Cluster, id int32, dryRun bool) (*Change, error) {
-	result, err := applySteps(ctx, c, dryRun, func(s *Status) (*step, error) {
-		if !s.IsDynamic() {
-			return nil, errStaticQuorum
-		}
-		voter := s.Voter(id)
-		if voter == nil {
-			return nil, nil
-		}
-		return removalStep(ctx, c, s, voter, "")
+	change, err := applySteps(ctx, c, dryRun, func(s *Status) (*step, error) {
+		return planLeave(ctx, c, s, id)
 	})
-	if err == nil && result.Changed {
-		result.Next = append(result.Next,
-			fmt.Sprintf("stop controller %d if it is running; it is now an observer", id),
-			fmt.Sprintf(
-				"controller %d stays registered with its current Kafka version, which can block a later "+
-					"metadata.version upgrade. If it does, briefly run a controller with node.id=%[1]d, an empty "+
-					"disk and the new Kafka version", id))
+	if err != nil {
+		return change, err
 	}
-	return result, err
+	if change.Changed {
+		change.Next = instructionsAfterLeave(id)
+	}
+	return change, nil
 }
 
-var errStaticQuorum = fault.New(fault.Usage, "convert the quorum with 'kraftctl quorum make-dynamic'",
-	"cannot change the voters of a static quorum (controller.quorum.voters)")
+// planLeave returns the step that removes voter id, or nil if there is no such voter.
+func planLeave(ctx context.Context, c *remote.Cluster, s *Status, id int32) (*step, error) {
+	if !s.IsDynamic() {
+		return nil, errStaticQuorum
+	}
+	voter := s.Voter(id)
+	if voter == nil {
+		return nil, nil
+	}
+	return planRemoval(ctx, c, s, voter)
+}
 
-// removalStep returns the step that removes voter, with remark appended to its description.
-// It fails if the remaining voters would not have a majority.
-func removalStep(ctx context.Context, c *remote.Cluster, s *Status, voter *Replica, remark string) (*step, error) {
+// instructionsAfterLeave returns what the operator must do after voter id has been removed.
+func instructionsAfterLeave(id int32) []string {
+	return []string{
+		fmt.Sprintf("stop controller %d if it is running; it is now an observer", id),
+		fmt.Sprintf(
+			"controller %d stays registered with its current Kafka version, which can block a later "+
+				"metadata.version upgrade. If it does, briefly run a controller with node.id=%[1]d, an empty "+
+				"disk and the new Kafka version", id),
+	}
+}
+
+// planRemoval returns the step that removes voter. It fails if the remaining voters would not
+// have a majority.
+func planRemoval(ctx context.Context, c *remote.Cluster, s *Status, voter *Replica) (*step, error) {
 	remaining := Status{Voters: sliceutil.Reject(s.Voters, func(other Replica) bool { return other.ID == voter.ID })}
 	switch {
 	case len(remaining.Voters) == 0:
@@ -120,91 +129,25 @@ func removalStep(ctx context.Context, c *remote.Cluster, s *Status, voter *Repli
 	}
 
 	return &step{
-		description: fmt.Sprintf("remove voter %d with directory ID %s%s", voter.ID, voter.DirectoryID, remark),
+		description: fmt.Sprintf("remove voter %d with directory ID %s", voter.ID, voter.DirectoryID),
 		apply:       func() error { return RemoveVoter(ctx, c, s.Answered, voter.ID, voter.DirectoryID) },
 	}, nil
-}
-
-// step is a single request that changes the quorum.
-type step struct {
-	description string
-	apply       func() error
-}
-
-// planFunc returns the next step for a quorum, or nil if it is in the desired state.
-type planFunc func(*Status) (*step, error)
-
-// applySteps applies the steps from plan until none is left. It reads the status again after
-// every step, because Kafka's response does not prove that a change took effect. Errors other
-// than usage errors and conflicts are retried until ctx is done. The Change is never nil.
-func applySteps(ctx context.Context, c *remote.Cluster, dryRun bool, plan planFunc) (*Change, error) {
-	result := &Change{Steps: []string{}}
-	if dryRun {
-		next, err := nextStep(ctx, c, plan)
-		if err == nil && next != nil {
-			result.addStep(next)
-		}
-		return result, err
-	}
-
-	for {
-		applied, err := applyNextStep(ctx, c, plan)
-		if err == nil {
-			if applied == nil {
-				return result, nil
-			}
-			result.addStep(applied)
-			continue
-		}
-
-		if kind := fault.KindOf(err); kind == fault.Usage || kind == fault.Conflict {
-			return result, err
-		}
-		select {
-		case <-ctx.Done():
-			return result, fault.New(fault.Findings, "run the same command again to resume",
-				"timed out before the quorum change was complete: %w", err)
-		case <-time.After(retryInterval):
-		}
-	}
-}
-
-func (c *Change) addStep(s *step) {
-	c.Changed = true
-	c.Steps = append(c.Steps, s.description)
-}
-
-// applyNextStep applies the next step from plan and returns it, or nil if none is left.
-func applyNextStep(ctx context.Context, c *remote.Cluster, plan planFunc) (*step, error) {
-	next, err := nextStep(ctx, c, plan)
-	if err != nil || next == nil {
-		return nil, err
-	}
-	return next, next.apply()
-}
-
-// nextStep reads the current status of the quorum and passes it to plan.
-func nextStep(ctx context.Context, c *remote.Cluster, plan planFunc) (*step, error) {
-	status, err := Describe(ctx, c, c.Servers()...)
-	if err != nil {
-		return nil, err
-	}
-	return plan(status)
 }
 
 // AddVoter sends one AddRaftVoter request to server, which is the leader or a broker. Unlike
 // [Join], it performs no checks and does not retry.
 func AddVoter(ctx context.Context, c *remote.Cluster, server string, member Member) error {
-	req := kmsg.NewPtrAddRaftVoterRequest()
-	req.VoterID = member.ID
-	if member.ClusterID != "" {
-		req.ClusterID = &member.ClusterID
-	}
 	directoryID, err := clusterid.Parse(member.DirectoryID)
 	if err != nil {
 		return err
 	}
+
+	req := kmsg.NewPtrAddRaftVoterRequest()
+	req.VoterID = member.ID
 	req.VoterDirectoryID = directoryID
+	if member.ClusterID != "" {
+		req.ClusterID = &member.ClusterID
+	}
 	for _, endpoint := range member.Endpoints {
 		req.Listeners = append(req.Listeners, kmsg.AddRaftVoterRequestListener{
 			Name: endpoint.Name,
@@ -223,11 +166,12 @@ func AddVoter(ctx context.Context, c *remote.Cluster, server string, member Memb
 // RemoveVoter sends one RemoveRaftVoter request to server, which is the leader or a broker.
 // Unlike [Leave], it does not check that a majority remains.
 func RemoveVoter(ctx context.Context, c *remote.Cluster, server string, id int32, directory string) error {
-	req := kmsg.NewPtrRemoveRaftVoterRequest()
 	directoryID, err := clusterid.Parse(directory)
 	if err != nil {
 		return err
 	}
+
+	req := kmsg.NewPtrRemoveRaftVoterRequest()
 	req.VoterID = id
 	req.VoterDirectoryID = directoryID
 

@@ -42,10 +42,15 @@ func leave(id int32) changeFunc {
 }
 
 // formatVoters returns the node ID and the disk letter of each voter, as in "1a 2b".
+// The voters of a static quorum have no letter.
 func formatVoters(voters []simulate.Replica) string {
 	var words []string
 	for _, voter := range voters {
-		words = append(words, fmt.Sprintf("%d%c", voter.ID, voter.DirectoryID[0]))
+		word := fmt.Sprint(voter.ID)
+		if letter := voter.DirectoryID[0]; letter != 0 {
+			word += string(rune(letter))
+		}
+		words = append(words, word)
 	}
 	return strings.Join(words, " ")
 }
@@ -63,69 +68,134 @@ func TestJoinAndLeave(t *testing.T) {
 	static := []simulate.Replica{{ID: 1}} // the voters of a static quorum have no directory IDs
 
 	tests := []struct {
-		name       string
-		voters     []simulate.Replica
-		change     changeFunc
-		wantVoters string // see formatVoters; empty if the voters must not change
-		wantErr    string
+		name        string
+		voters      []simulate.Replica
+		change      changeFunc
+		wantVoters  string // see formatVoters
+		wantChanged bool
+		wantErr     string // part of the error; empty for success
 	}{
-		{name: "join", voters: threeVoters, change: join(4, 'd'), wantVoters: "1a 2b 3c 4d"},
-		{name: "join again", voters: threeVoters, change: join(2, 'b')},
-		{name: "replace a disk", voters: threeVoters, change: join(3, 'x'), wantVoters: "1a 2b 3x"},
 		{
-			name: "replace a disk without a majority", voters: twoLagging, change: join(3, 'x'),
-			wantErr: "too few of the remaining voters",
+			name:        "join",
+			voters:      threeVoters,
+			change:      join(4, 'd'),
+			wantVoters:  "1a 2b 3c 4d",
+			wantChanged: true,
 		},
 		{
-			name: "duplicate node ID", voters: threeVoters, change: join(2, 'y'),
-			wantErr: "another node is running as voter 2",
+			name:       "join again",
+			voters:     threeVoters,
+			change:     join(2, 'b'),
+			wantVoters: "1a 2b 3c",
 		},
 		{
-			name: "join too early", voters: threeVoters, change: join(5, 'e'),
-			wantErr: "timed out before the quorum change was complete: node 5 is still 9000 records behind",
+			name:        "replace a disk",
+			voters:      threeVoters,
+			change:      join(3, 'x'),
+			wantVoters:  "1a 2b 3x",
+			wantChanged: true,
 		},
-		{name: "join while down", voters: threeVoters, change: join(6, 'f'), wantErr: "check that the node is running"},
-		{name: "join a static quorum", voters: static, change: join(4, 'd'), wantErr: "voters of a static quorum"},
-		{name: "leave", voters: threeVoters, change: leave(3), wantVoters: "1a 2b"},
-		{name: "leave again", voters: threeVoters, change: leave(7)},
-		{name: "leave a minority", voters: threeVoters, change: leave(2), wantErr: "too few of the remaining voters"},
-		{name: "leave as the last voter", voters: threeVoters[:1], change: leave(1), wantErr: "only voter"},
+		{
+			name:       "replace a disk without a majority",
+			voters:     twoLagging,
+			change:     join(3, 'x'),
+			wantVoters: "1a 2b 3c",
+			wantErr:    "too few of the remaining voters",
+		},
+		{
+			name:       "duplicate node ID",
+			voters:     threeVoters,
+			change:     join(2, 'y'),
+			wantVoters: "1a 2b 3c",
+			wantErr:    "another node is running as voter 2",
+		},
+		{
+			name:       "join too early",
+			voters:     threeVoters,
+			change:     join(5, 'e'),
+			wantVoters: "1a 2b 3c",
+			wantErr:    "timed out before the quorum change was complete: node 5 is still 9000 records behind",
+		},
+		{
+			name:       "join while down",
+			voters:     threeVoters,
+			change:     join(6, 'f'),
+			wantVoters: "1a 2b 3c",
+			wantErr:    "check that the node is running",
+		},
+		{
+			name:       "join a static quorum",
+			voters:     static,
+			change:     join(4, 'd'),
+			wantVoters: "1",
+			wantErr:    "voters of a static quorum",
+		},
+		{
+			name:        "leave",
+			voters:      threeVoters,
+			change:      leave(3),
+			wantVoters:  "1a 2b",
+			wantChanged: true,
+		},
+		{
+			name:       "leave again",
+			voters:     threeVoters,
+			change:     leave(7),
+			wantVoters: "1a 2b 3c",
+		},
+		{
+			name:       "leave a minority",
+			voters:     threeVoters,
+			change:     leave(2),
+			wantVoters: "1a 2b 3c",
+			wantErr:    "too few of the remaining voters",
+		},
+		{
+			name:       "leave as the last voter",
+			voters:     threeVoters[:1],
+			change:     leave(1),
+			wantVoters: "1a",
+			wantErr:    "only voter",
+		},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			wantChanged := test.wantVoters != ""
-			wantVoters := formatVoters(test.voters)
-			if wantChanged {
-				wantVoters = test.wantVoters
-			}
 			leader := &simulate.Controllers{
 				ClusterID: "the-cluster", Leader: 1, Voters: test.voters, Observers: observers,
 			}
+			cluster := connect(t, leader.Serve(t))
 
 			// Join retries until the timeout if the node is down or behind.
 			ctx, cancel := context.WithTimeout(t.Context(), 600*time.Millisecond)
 			defer cancel()
+			change, err := test.change(ctx, cluster)
 
-			change, err := test.change(ctx, connect(t, leader.Serve(t)))
-
-			if got := formatVoters(leader.Voters); got != wantVoters {
-				t.Errorf("got voters %q, want %q", got, wantVoters)
+			checkFault(t, err, test.wantErr)
+			if got := formatVoters(leader.Voters); got != test.wantVoters {
+				t.Errorf("got voters %q, want %q", got, test.wantVoters)
 			}
-			if change.Changed != wantChanged {
-				t.Errorf("got change %+v, want Changed = %t", change, wantChanged)
-			}
-			if test.wantErr == "" {
-				if err != nil {
-					t.Errorf("got error %v, want none", err)
-				}
-				return
-			}
-			if _, ok := errors.AsType[*fault.Error](err); !ok {
-				t.Fatalf("got error %v of type %[1]T, want a *fault.Error", err)
-			}
-			if !strings.Contains(err.Error(), test.wantErr) {
-				t.Errorf("got error %q, want it to contain %q", err, test.wantErr)
+			if change.Changed != test.wantChanged {
+				t.Errorf("got change %+v, want Changed = %t", change, test.wantChanged)
 			}
 		})
+	}
+}
+
+// checkFault verifies that err is a *fault.Error whose message contains want, or that err is
+// nil if want is empty.
+func checkFault(t *testing.T, err error, want string) {
+	t.Helper()
+	if want == "" {
+		if err != nil {
+			t.Errorf("got error %v, want none", err)
+		}
+		return
+	}
+	if _, ok := errors.AsType[*fault.Error](err); !ok {
+		t.Errorf("got error %v of type %[1]T, want a *fault.Error", err)
+		return
+	}
+	if !strings.Contains(err.Error(), want) {
+		t.Errorf("got error %q, want it to contain %q", err, want)
 	}
 }

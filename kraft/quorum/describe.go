@@ -18,30 +18,40 @@ import (
 // concurrently. Each may be the leader, another controller or a broker.
 func Describe(ctx context.Context, c *remote.Cluster, servers ...string) (*Status, error) {
 	answers := remote.First(ctx, servers, func(ctx context.Context, server string) (*Status, error) {
-		status, err := queryStatus(ctx, c, server)
-		if notLeader, ok := errors.AsType[*notLeaderError](err); ok {
-			status, err = queryLeaderOf(ctx, c, notLeader)
-		}
-		if err != nil && ctx.Err() != nil {
-			// The request was cut short, so its error says nothing about the server.
-			return nil, ctx.Err()
-		}
-		return status, err
+		return describeVia(ctx, c, server)
 	})
 
-	var errs []error
+	var serverErrs []error
 	for _, answer := range answers {
-		switch {
-		case answer.Err == nil:
-			answer.Value.ClusterID = clusterIDOf(ctx, c, answer.Value.Answered)
-			return answer.Value, nil
-		case errors.Is(answer.Err, context.Canceled):
+		if answer.Err == nil {
+			status := answer.Value
+			status.ClusterID = clusterIDOf(ctx, c, status.Answered)
+			return status, nil
+		}
+		if errors.Is(answer.Err, context.Canceled) {
 			return nil, answer.Err
-		case answer.Err != ctx.Err(): //nolint:errorlint // the caller's deadline proves nothing about the server
-			errs = append(errs, answer.Err)
+		}
+
+		// The caller's deadline proves nothing about the server, so it is not reported.
+		hitDeadline := answer.Err == ctx.Err() //nolint:errorlint // describeVia does not wrap this error
+		if !hitDeadline {
+			serverErrs = append(serverErrs, answer.Err)
 		}
 	}
-	return nil, noLeaderError(errs)
+	return nil, noLeaderError(serverErrs)
+}
+
+// describeVia obtains the status from server or, if server is a follower, from its leader.
+// If ctx ends first, the error is ctx.Err().
+func describeVia(ctx context.Context, c *remote.Cluster, server string) (*Status, error) {
+	status, err := queryStatus(ctx, c, server)
+	if _, isFollower := errors.AsType[*notLeaderError](err); isFollower {
+		status, err = queryLeaderOf(ctx, c, server)
+	}
+	if err != nil && ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	return status, err
 }
 
 // notLeaderError is the response of a controller that is not the leader. The response does
@@ -68,16 +78,23 @@ func queryStatus(ctx context.Context, c *remote.Cluster, server string) (*Status
 	return newStatus(server, partition, resp.Nodes), nil
 }
 
-// queryLeaderOf asks a follower for the leader, and returns the status from that leader.
-// notLeader is the follower's response to DescribeQuorum. It is returned as the error if the
-// follower cannot report a leader.
-func queryLeaderOf(ctx context.Context, c *remote.Cluster, notLeader *notLeaderError) (*Status, error) {
+// hasLoadedMetadata reports whether the controller that sent versions has loaded any metadata
+// since it started. Until then, it has no finalized features.
+func hasLoadedMetadata(versions *kmsg.ApiVersionsResponse) bool {
+	return versions.FinalizedFeaturesEpoch >= 0
+}
+
+// queryLeaderOf asks the controller at follower for the leader, and returns the status from
+// that leader. If the follower cannot report a leader, the error is a *notLeaderError.
+func queryLeaderOf(ctx context.Context, c *remote.Cluster, follower string) (*Status, error) {
+	notLeader := &notLeaderError{server: follower}
+
 	// A controller that has no metadata yet would log an error for DescribeCluster.
-	versions, err := c.Versions(ctx, notLeader.server)
-	if err != nil || versions.FinalizedFeaturesEpoch < 0 {
+	versions, err := c.Versions(ctx, follower)
+	if err != nil || !hasLoadedMetadata(versions) {
 		return nil, notLeader
 	}
-	cluster, err := c.DescribeCluster(ctx, notLeader.server)
+	cluster, err := c.DescribeCluster(ctx, follower)
 	if err != nil {
 		return nil, notLeader
 	}
@@ -92,7 +109,7 @@ func queryLeaderOf(ctx context.Context, c *remote.Cluster, notLeader *notLeaderE
 
 	status, err := queryStatus(ctx, c, remote.Server(leader.Host, leader.Port))
 	if remote.IsUnknownHost(err) {
-		cause := fmt.Errorf("%s reports node %d as the quorum leader, but %w", notLeader.server, leader.NodeID, err)
+		cause := fmt.Errorf("%s reports node %d as the quorum leader, but %w", follower, leader.NodeID, err)
 		return nil, fault.New(fault.Failure,
 			"specify the address of the leader or a broker, or map the leader's host name with --resolve "+
 				"NAME:PORT=ADDRESS:PORT",
@@ -120,8 +137,10 @@ func noLeaderError(errs []error) error {
 	}
 
 	// Servers that close the connection usually require other security settings.
+	// If all of them do, that is the likely cause.
 	closed := sliceutil.Filter(errs, remote.IsClosedByServer)
-	if len(errs) > 0 && len(closed) == len(errs) {
+	allClosed := len(errs) > 0 && len(closed) == len(errs)
+	if allClosed {
 		return errs[0]
 	}
 
@@ -158,11 +177,11 @@ func clusterIDOf(ctx context.Context, c *remote.Cluster, server string) string {
 	return ""
 }
 
-// nonVoters returns the nodes with the given role that are not voters. A server lists only
-// nodes of its own role, so the result is nil if s came from a server of the other role.
-// It is also nil if a request fails.
-func (s *Status) nonVoters(
-	ctx context.Context, c *remote.Cluster, role remote.Role,
+// queryNonVoters returns the nodes with the given role that are not voters in s. It asks the
+// server that s came from. A server lists only nodes of its own role, so the result is nil if
+// that server has the other role. It is also nil if a request fails.
+func queryNonVoters(
+	ctx context.Context, c *remote.Cluster, s *Status, role remote.Role,
 ) []kmsg.DescribeClusterResponseBroker {
 	isBroker, err := c.IsBroker(ctx, s.Answered)
 	wantsBrokers := role == remote.Broker

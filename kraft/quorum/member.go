@@ -5,13 +5,10 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
-
-// This file derives a node's identity and addresses from its configuration.
 
 // Member identifies a node to the quorum.
 type Member struct {
@@ -31,7 +28,8 @@ func MemberOf(node *config.Node, hostname string) (Member, error) {
 		}
 	}
 
-	dir := metaprops.Load(node.Disk, []string{node.MetadataLogDir})[0]
+	dirs := metaprops.Load(node.Disk, []string{node.MetadataLogDir})
+	dir := dirs[0] // Load returns one entry for each path.
 	if dir.Err != nil {
 		return member, dir.Err
 	}
@@ -47,7 +45,8 @@ func MemberOf(node *config.Node, hostname string) (Member, error) {
 }
 
 // ControllerOptions returns the addresses and security settings with which node connects to the
-// controllers. If the configuration has no controllers, [remote.Connect] reports the error.
+// controllers. If the configuration has no controllers, the options have no servers and an
+// error in Unusable, which [remote.Connect] returns.
 func ControllerOptions(node *config.Node) remote.Options {
 	options := remote.Options{Servers: slices.Clone(node.BootstrapServers)}
 	for _, voter := range node.Voters {
@@ -74,87 +73,19 @@ func IsOnlyController(node *config.Node) bool {
 	if len(node.Voters) > 0 {
 		return len(node.Voters) == 1
 	}
-	if len(node.BootstrapServers) != 1 {
-		return false
-	}
+	return len(node.BootstrapServers) == 1 && isOwnController(node, node.BootstrapServers[0])
+}
 
-	// The only bootstrap server must be the node itself.
+// isOwnController reports whether server is the address of one of node's controller listeners,
+// with either the advertised host or a loopback host.
+func isOwnController(node *config.Node, server string) bool {
 	for _, listener := range node.AdvertisedControllerListeners {
 		for _, host := range []string{listener.Host, "localhost", "127.0.0.1", "::1"} {
 			ownAddress := config.HostPort{Host: host, Port: listener.Port}
-			if strings.EqualFold(node.BootstrapServers[0], ownAddress.String()) {
+			if strings.EqualFold(server, ownAddress.String()) {
 				return true
 			}
 		}
 	}
 	return false
-}
-
-// Listener is the listener on which a node serves one of its roles.
-type Listener struct {
-	Role string // "broker", "controller", or "" if only the address is known
-	Self Member
-
-	// Options connect to the listener from the node's own machine. The listener is the
-	// first server. The other servers are used to find the leader.
-	remote.Options
-}
-
-// Listeners returns one listener for each role of node.
-func Listeners(node *config.Node) ([]Listener, error) {
-	// MemberOf returns the node ID even on error, and that is enough to identify the node.
-	self, _ := MemberOf(node, "")
-
-	var listeners []Listener
-	if node.IsBroker() {
-		options, err := withOwnListener(remote.Options{}, node, node.InterBrokerListenerName, node.AdvertisedListeners)
-		if err != nil {
-			return nil, err
-		}
-		listeners = append(listeners, Listener{Role: "broker", Self: self, Options: options})
-	}
-
-	if node.IsController() && len(node.AdvertisedControllerListeners) > 0 {
-		peers := ControllerOptions(node)
-		if len(peers.Servers) == 0 {
-			return nil, peers.Unusable
-		}
-		options, err := withOwnListener(peers, node, node.ControllerListenerName(), node.AdvertisedControllerListeners)
-		if err != nil {
-			return nil, err
-		}
-		listeners = append(listeners, Listener{Role: "controller", Self: self, Options: options})
-	}
-	return listeners, nil
-}
-
-// withOwnListener returns a copy of options whose first server is the named listener of
-// node, and which uses the security settings of that listener. endpoints are the node's
-// advertised endpoints for the listener's role.
-func withOwnListener(
-	options remote.Options, node *config.Node, name string, endpoints []config.Endpoint,
-) (remote.Options, error) {
-	hasName := func(endpoint config.Endpoint) bool { return strings.EqualFold(endpoint.Name, name) }
-	advertised, isAdvertised := sliceutil.Find(endpoints, hasName)
-	bound, isBound := sliceutil.Find(node.Listeners, hasName)
-	if !isAdvertised || !isBound {
-		return options, fault.New(fault.Usage, "", "%s does not define listener %s", node.File, name)
-	}
-
-	if advertised.Host == "" {
-		advertised.Host = "localhost"
-	}
-	server := remote.Server(advertised.Host, advertised.Port)
-	others := sliceutil.Reject(options.Servers, func(other string) bool { return other == server })
-	options.Servers = append([]string{server}, others...)
-
-	// The certificate has the advertised name, but the connection goes to the bound address.
-	if config.IsWildcard(bound.Host) {
-		bound.Host = "localhost"
-	}
-	if address := bound.HostPort.String(); address != server {
-		options.Resolve = map[string]string{server: address}
-	}
-	options.UseListener(node, name)
-	return options, nil
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"sync"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -14,9 +13,10 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-// Peer is the evidence of an existing cluster that one controller provides.
+// Peer is the result of asking one controller whether a cluster already exists. For a
+// controller that is unreachable, only Server is set.
 type Peer struct {
-	Server string
+	Server string // HOST:PORT
 
 	// Member is true if the controller has followed a leader since it started, which proves
 	// that a cluster exists. False proves nothing: until a majority is back, a restarted
@@ -52,13 +52,15 @@ func queryPeer(ctx context.Context, c *remote.Cluster, server string) Peer {
 		return Peer{Server: server, Err: explainPeerError(err)}
 	}
 
-	// A controller has finalized features only after it has loaded metadata. That proves
-	// membership even if the request for the cluster ID fails.
+	hasMetadata := hasLoadedMetadata(versions)
 	clusterID, err := queryClusterID(ctx, c, server)
-	isMember := versions.FinalizedFeaturesEpoch >= 0 || clusterID != ""
-	if err != nil && !isMember {
+	if err != nil {
+		if hasMetadata {
+			return Peer{Server: server, Member: true} // The metadata is sufficient proof.
+		}
 		return Peer{Server: server, Err: explainPeerError(err)}
 	}
+	isMember := hasMetadata || clusterID != ""
 	return Peer{Server: server, Member: isMember, ClusterID: clusterID}
 }
 
@@ -89,10 +91,10 @@ func queryClusterID(ctx context.Context, c *remote.Cluster, server string) (stri
 	return cluster.ClusterID, nil
 }
 
-// CheckClusterMayBeNew returns nil if a failure to read the metadata log, readErr, is
-// consistent with a cluster that does not exist yet: every controller is unreachable, or
-// has answered that it has never followed a leader. Otherwise it returns the reason why
-// a cluster exists or may exist.
+// CheckClusterMayBeNew checks whether reading the metadata log may have failed with readErr
+// just because the cluster does not exist yet. It returns nil if every controller is
+// unreachable or has not followed a leader since it started. Otherwise it returns the reason
+// why a cluster exists or may exist.
 func CheckClusterMayBeNew(readErr error, peers []Peer) error {
 	if !remote.IsLeaderless(readErr) {
 		return readErr
@@ -104,125 +106,6 @@ func CheckClusterMayBeNew(readErr error, peers []Peer) error {
 		if peer.Member {
 			return fmt.Errorf("%s belongs to an existing cluster, but %w", peer.Server, readErr)
 		}
-	}
-	return nil
-}
-
-// Newcomer describes a controller that is about to be formatted.
-type Newcomer struct {
-	ID         int32
-	FirstVoter int32 // the only node that may bootstrap a cluster, or -1
-
-	// Until is the end of the first deployment. From then on, controllers that do not
-	// respond no longer indicate that the cluster is new.
-	Until time.Time
-	Now   time.Time // the current time
-
-	Blank     bool   // whether the log directories have no data of any cluster
-	ClusterID string // from the user or from disk; empty if unknown
-}
-
-// Decision is the result of [Newcomer.Decide].
-type Decision struct {
-	// Found is true if the node bootstraps a new cluster as its first voter. Otherwise the
-	// node joins the cluster once it exists, which is always safe.
-	Found bool
-
-	ClusterID string // empty if a new ID must be generated
-	Reason    string // an explanation for the user
-}
-
-// Decide determines whether the node bootstraps a cluster or joins one. Two clusters are worse
-// than none, so it bootstraps only if the node is the first voter, its disks are blank, no
-// peer reports a cluster, and the first deployment has not ended. The error is of kind
-// [fault.Findings] if waiting may help.
-func (n *Newcomer) Decide(peers []Peer) (Decision, error) {
-	evidence, err := collectEvidence(n.ClusterID, peers)
-	if err != nil {
-		return Decision{}, err
-	}
-
-	// Joining is always safe, but requires the cluster ID.
-	if reason, mustJoin := n.reasonToJoin(evidence); mustJoin && evidence.clusterID != "" {
-		return Decision{ClusterID: evidence.clusterID, Reason: reason}, nil
-	}
-
-	if err := n.checkMayBootstrap(evidence); err != nil {
-		return Decision{}, err
-	}
-	return Decision{
-		Found:     true,
-		ClusterID: evidence.clusterID,
-		Reason: "this node is the first voter, its log directories are empty, and no controller reports an " +
-			"existing cluster",
-	}, nil
-}
-
-// clusterEvidence summarizes what the peers report about an existing cluster.
-type clusterEvidence struct {
-	clusterID    string // the expected ID, or else that of a member; empty if unknown
-	memberServer string // a peer that belongs to a cluster; empty if there is none
-	peerErr      error  // the first failure to query a peer
-}
-
-// collectEvidence summarizes peers. It fails if their cluster IDs differ from each other or
-// from expectedID, which may be empty.
-func collectEvidence(expectedID string, peers []Peer) (clusterEvidence, error) {
-	evidence := clusterEvidence{clusterID: expectedID}
-	for _, peer := range peers {
-		bothHaveIDs := evidence.clusterID != "" && peer.ClusterID != ""
-		if bothHaveIDs && evidence.clusterID != peer.ClusterID {
-			return clusterEvidence{}, fault.New(fault.Conflict,
-				"correct --cluster-id, or correct the controller addresses in the configuration file",
-				"%s belongs to cluster %s, but cluster %s was expected",
-				peer.Server, peer.ClusterID, evidence.clusterID)
-		}
-		if peer.Member {
-			evidence.memberServer = peer.Server
-			if evidence.clusterID == "" {
-				evidence.clusterID = peer.ClusterID
-			}
-		}
-		if evidence.peerErr == nil {
-			evidence.peerErr = peer.Err
-		}
-	}
-	return evidence, nil
-}
-
-// reasonToJoin reports whether the node must join a cluster instead of bootstrapping one,
-// and why.
-func (n *Newcomer) reasonToJoin(evidence clusterEvidence) (reason string, mustJoin bool) {
-	switch {
-	case evidence.memberServer != "":
-		return evidence.memberServer + " is already a member of the cluster", true
-	case !n.Blank:
-		return "the node's log directories already belong to the cluster", true
-	case n.ID != n.FirstVoter:
-		return fmt.Sprintf("only node %d may bootstrap the cluster", n.FirstVoter), true
-	}
-	return "", false
-}
-
-// checkMayBootstrap returns an error if there is any doubt that the cluster is new, or if
-// another node is responsible for bootstrapping it.
-func (n *Newcomer) checkMayBootstrap(evidence clusterEvidence) error {
-	switch {
-	case evidence.memberServer != "":
-		return fault.New(fault.Conflict, "pass the cluster ID with --cluster-id",
-			"%s belongs to a cluster but does not report the cluster ID", evidence.memberServer)
-	case evidence.peerErr != nil:
-		return evidence.peerErr
-	case n.ID != n.FirstVoter || !n.Blank:
-		return fault.New(fault.Findings,
-			"start the other controllers, or pass the cluster ID with --cluster-id",
-			"no controller has reported the cluster ID yet")
-	case !n.Now.Before(n.Until):
-		return fault.New(fault.Findings,
-			"start the other controllers; if this is a new cluster, set --first-deployment-until to a time in "+
-				"the near future",
-			"no controller reports an existing cluster, but bootstrapping is only allowed before "+
-				"--first-deployment-until")
 	}
 	return nil
 }

@@ -4,12 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
-	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -47,32 +44,14 @@ func newCheck(state State, format string, args ...any) Check {
 // identified by its address. A node that is down results in NotReady. An error means that
 // waiting will not help.
 func CheckListener(ctx context.Context, c *remote.Cluster, role string, self Member) (Check, error) {
-	server := c.Servers()[0]
-	if role == "" {
-		var err error
-		role, err = detectRole(ctx, c, server)
-		if err != nil {
-			return notReadyIfTemporary(Check{Role: "node"}, err)
-		}
+	check, err := checkRole(ctx, c, role, self)
+	if err == nil || remote.IsClientError(err) {
+		return check, err
 	}
 
-	var check Check
-	var err error
-	switch role {
-	case "broker":
-		check, err = checkBroker(ctx, c, server, self)
-	case "controller":
-		check, err = checkController(ctx, c, server, self)
-	}
-	check.Role = role
-	return notReadyIfTemporary(check, err)
-}
-
-// notReadyIfTemporary converts an error that may go away, such as a refused connection, into
-// a NotReady result for the role of check. Otherwise it returns its arguments.
-func notReadyIfTemporary(check Check, err error) (Check, error) {
+	// Any other failure of a request, such as a refused connection, may go away.
 	explained, ok := errors.AsType[*fault.Error](err)
-	if !ok || remote.IsClientError(err) {
+	if !ok {
 		return check, err
 	}
 	return Check{
@@ -84,16 +63,37 @@ func notReadyIfTemporary(check Check, err error) (Check, error) {
 	}, nil
 }
 
-// detectRole returns "broker" or "controller", depending on the listener at server.
+// checkRole is like CheckListener, but returns every failed request as an error. The Role of
+// the result is set even then.
+func checkRole(ctx context.Context, c *remote.Cluster, role string, self Member) (check Check, err error) {
+	server := c.Servers()[0]
+	if role == "" {
+		role, err = detectRole(ctx, c, server)
+		if err != nil {
+			return Check{Role: "node"}, err
+		}
+	}
+
+	switch role {
+	case roleBroker:
+		check, err = checkBroker(ctx, c, server, self)
+	case roleController:
+		check, err = checkController(ctx, c, server, self)
+	}
+	check.Role = role
+	return check, err
+}
+
+// detectRole returns roleBroker or roleController, depending on the listener at server.
 func detectRole(ctx context.Context, c *remote.Cluster, server string) (string, error) {
 	isBroker, err := c.IsBroker(ctx, server)
 	if err != nil {
 		return "", err
 	}
 	if isBroker {
-		return "broker", nil
+		return roleBroker, nil
 	}
-	return "controller", nil
+	return roleController, nil
 }
 
 // checkBroker checks that a broker is unfenced and caught up. The broker's own list of
@@ -106,10 +106,8 @@ func checkBroker(ctx context.Context, c *remote.Cluster, server string, self Mem
 	if self.ID < 0 {
 		self.ID = brokerIDAt(cluster.Brokers, server)
 	}
-	isUnfenced := slices.ContainsFunc(cluster.Brokers, func(broker kmsg.DescribeClusterResponseBroker) bool {
-		return broker.NodeID == self.ID
-	})
 
+	// The broker forwards this request to the leader.
 	status, err := queryStatus(ctx, c, server)
 	switch {
 	case remote.IsClientError(err):
@@ -124,25 +122,32 @@ func checkBroker(ctx context.Context, c *remote.Cluster, server string, self Mem
 			"unknown because no broker advertises %s", server), nil
 	}
 
+	// A broker is an observer, unless it is also a controller.
 	check := checkReplication(status, slices.Concat(status.Observers, status.Voters), self)
+	isUnfenced := slices.ContainsFunc(cluster.Brokers, func(broker kmsg.DescribeClusterResponseBroker) bool {
+		return broker.NodeID == self.ID
+	})
 	if check.State == Ready && !isUnfenced {
 		return newCheck(NotReady, "broker %d is fenced", self.ID), nil
 	}
 	return check, nil
 }
 
-// brokerIDAt returns the ID of the broker that advertises server, or -1 if there is none.
+// unknownID is the ID of a node that is known only by its address.
+const unknownID = -1
+
+// brokerIDAt returns the ID of the broker that advertises server, or unknownID.
 func brokerIDAt(brokers []kmsg.DescribeClusterResponseBroker, server string) int32 {
 	for _, broker := range brokers {
 		if remote.Server(broker.Host, broker.Port) == server {
 			return broker.NodeID
 		}
 	}
-	return -1
+	return unknownID
 }
 
-// voterIDAt returns the ID of the voter that has server as an endpoint, or -1 if there is
-// none. If several voters have that endpoint, it returns the last.
+// voterIDAt returns the ID of the voter that has server as an endpoint, or unknownID. If
+// several voters have that endpoint, it returns the last.
 func voterIDAt(voters []Replica, server string) int32 {
 	matchesServer := func(endpoint string) bool { return strings.HasSuffix(endpoint, "://"+server) }
 	for _, voter := range slices.Backward(voters) {
@@ -150,22 +155,24 @@ func voterIDAt(voters []Replica, server string) int32 {
 			return voter.ID
 		}
 	}
-	return -1
+	return unknownID
 }
 
 // checkController checks that a controller is a voter and caught up with a leader that serves
 // requests. Only the leader knows that, so it is queried even if server is a follower.
 func checkController(ctx context.Context, c *remote.Cluster, server string, self Member) (Check, error) {
 	status, err := queryStatus(ctx, c, server)
-	if _, isFollower := errors.AsType[*notLeaderError](err); isFollower {
+	_, isFollower := errors.AsType[*notLeaderError](err)
+	if isFollower {
 		status, err = Describe(ctx, c, c.Servers()...)
-	} else if err == nil {
-		self.ID = status.LeaderID // Among the controllers, only the leader returns a status.
 	}
 	if err != nil {
 		return Check{}, err
 	}
 
+	if !isFollower {
+		self.ID = status.LeaderID
+	}
 	if self.ID < 0 {
 		self.ID = voterIDAt(status.Voters, server)
 	}
@@ -185,6 +192,8 @@ func checkController(ctx context.Context, c *remote.Cluster, server string, self
 	if check.State != Ready {
 		return check, nil
 	}
+
+	// A leader that cannot be tested is not known to serve requests either.
 	if serves, err := LeaderIsServing(ctx, c, status); err != nil || !serves {
 		return newCheck(NotReady,
 			"the quorum leader (node %d) is still loading metadata, so brokers cannot register yet",
@@ -214,50 +223,4 @@ func checkReplication(status *Status, replicas []Replica, self Member) Check {
 		return newCheck(Ready, "node %d is the quorum leader", self.ID)
 	}
 	return newCheck(Ready, "node %d is caught up with the quorum leader (node %d)", self.ID, leaderID)
-}
-
-// An active controller writes a record every 500 ms (metadata.max.idle.interval.ms), so its
-// high watermark advances within maxIdleTime.
-const (
-	maxIdleTime  = 700 * time.Millisecond
-	pollInterval = 50 * time.Millisecond
-)
-
-// LeaderIsServing reports whether the leader in the recent status s serves requests. A new leader
-// first replays the whole log, which takes a minute with a million partitions, and rejects
-// the requests of brokers and administrators until then.
-//
-// If s came through a broker, the leader cannot be tested and counts as serving. An idle
-// leader that the client lacks the permission to test counts as loading.
-func LeaderIsServing(ctx context.Context, c *remote.Cluster, s *Status) (bool, error) {
-	// Only controllers accept heartbeats.
-	isController, err := c.Supports(ctx, s.Answered, kmsg.BrokerHeartbeat)
-	if err != nil || !isController {
-		return true, err
-	}
-
-	// A high watermark that advances shows that the leader is active.
-	for range maxIdleTime / pollInterval {
-		time.Sleep(pollInterval)
-		current, err := queryStatus(ctx, c, s.Answered)
-		if err != nil {
-			return false, err
-		}
-		if current.HighWatermark != s.HighWatermark {
-			return true, nil
-		}
-	}
-
-	// A heartbeat for a nonexistent broker is conclusive. It is the last resort because it
-	// leaves a line in the leader's server log.
-	heartbeat := kmsg.NewPtrBrokerHeartbeatRequest()
-	heartbeat.BrokerID = math.MaxInt32
-	heartbeat.BrokerEpoch = -1
-	resp, err := heartbeat.RequestWith(ctx, c.At(s.Answered))
-	if err != nil {
-		return false, err
-	}
-	isLoading := resp.ErrorCode == kerr.NotController.Code
-	isDenied := resp.ErrorCode == kerr.ClusterAuthorizationFailed.Code
-	return !isLoading && !isDenied, nil
 }

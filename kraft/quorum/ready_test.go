@@ -12,13 +12,29 @@ import (
 
 func TestCheckListener(t *testing.T) {
 	// The arguments of replica are the node ID, a letter that identifies the disk, and the lag.
-	observers := []simulate.Replica{replica(4, 'd', 0), replica(11, 'k', 100), replica(12, 'l', 4000)}
-	leader := &simulate.Controllers{Leader: 1, HighWatermark: 9, Voters: threeVoters, Observers: observers}
-	leaderAddress := leader.Serve(t)
-	follower := &simulate.Controllers{}
-	broker := &simulate.Controllers{
-		Leader: 1, HighWatermark: 9, Voters: threeVoters, Observers: observers, Brokers: []int32{11, 12},
+	observers := []simulate.Replica{
+		replica(4, 'd', 0),     // a controller that is not a voter
+		replica(11, 'k', 100),  // a broker that is caught up
+		replica(12, 'l', 4000), // a broker that is cut off from the leader
 	}
+	const (
+		highWatermark   = 9 // any offset; it shows that a majority has acknowledged the leader
+		noHighWatermark = -1
+	)
+
+	leader := &simulate.Controllers{Leader: 1, HighWatermark: highWatermark, Voters: threeVoters, Observers: observers}
+	leaderAddress := leader.Serve(t)
+	loadingLeader := &simulate.Controllers{Leader: 1, HighWatermark: highWatermark, Voters: threeVoters, Loading: true}
+	follower := &simulate.Controllers{}
+
+	// A server with Brokers acts as a broker, which lists these brokers as unfenced.
+	broker := &simulate.Controllers{
+		Leader: 1, HighWatermark: highWatermark, Voters: threeVoters, Observers: observers, Brokers: []int32{11, 12},
+	}
+	onlyBroker12Unfenced := &simulate.Controllers{
+		Leader: 1, Voters: threeVoters, Observers: observers, Brokers: []int32{12},
+	}
+
 	member := func(id int32, disk byte) quorum.Member {
 		return quorum.Member{ID: id, DirectoryID: clusterid.ID(diskID(disk)).String()}
 	}
@@ -47,15 +63,15 @@ func TestCheckListener(t *testing.T) {
 		},
 		{
 			name:       "loading leader",
+			server:     loadingLeader,
 			self:       member(1, 'a'),
-			server:     &simulate.Controllers{Leader: 1, HighWatermark: 9, Voters: threeVoters, Loading: true},
 			want:       quorum.NotReady,
 			wantReason: "is still loading metadata",
 		},
 		{
 			name:       "leader without a majority",
+			server:     &simulate.Controllers{Leader: 1, HighWatermark: noHighWatermark, Voters: threeVoters},
 			self:       member(1, 'a'),
-			server:     &simulate.Controllers{Leader: 1, HighWatermark: -1, Voters: threeVoters},
 			want:       quorum.NotReady,
 			wantReason: "not been acknowledged by a majority",
 		},
@@ -109,25 +125,23 @@ func TestCheckListener(t *testing.T) {
 			wantReason: "4000 records behind and last caught up 4s ago",
 		},
 		{
-			name: "fenced broker",
-			self: member(11, 'k'),
-			server: &simulate.Controllers{
-				Leader: 1, Observers: observers, Voters: threeVoters, Brokers: []int32{12},
-			},
+			name:       "fenced broker",
+			server:     onlyBroker12Unfenced,
+			self:       member(11, 'k'),
 			want:       quorum.NotReady,
 			wantReason: "broker 11 is fenced",
 		},
 		{
 			name:       "broker without a leader",
-			self:       member(11, 'k'),
 			server:     &simulate.Controllers{Silent: true, Brokers: []int32{11}},
+			self:       member(11, 'k'),
 			want:       quorum.NotReady,
 			wantReason: "no quorum leader responded",
 		},
 		{
 			name:       "broker that denies access",
-			self:       member(11, 'k'),
 			server:     &simulate.Controllers{Denied: true, Brokers: []int32{11}},
+			self:       member(11, 'k'),
 			want:       quorum.Unclear,
 			wantReason: "lacks the Describe permission",
 		},

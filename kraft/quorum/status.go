@@ -45,11 +45,20 @@ type Replica struct {
 	Endpoints []string `json:"endpoints,omitempty"`
 }
 
-// An idle leader writes a record twice a second, and a running replica fetches as often.
+// An idle leader writes a record twice a second, and a running replica fetches as often, so
+// both limits allow for several missed fetches.
 const (
-	maxLagMillis     = 3000 // after this time, a replica no longer counts as caught up
-	maxSilenceMillis = 2000 // after this time without a fetch, a replica counts as silent
+	// maxLagMillis is the time after which a replica no longer counts as caught up, and
+	// after which one that has not fetched counts as stopped.
+	maxLagMillis = 3000
+
+	// maxSilenceMillis is the shorter limit with which [Status.IsSilent] detects a node that
+	// has stopped fetching while it still counts as caught up.
+	maxSilenceMillis = 2000
 )
+
+// unknownAge is the value of FetchedAgo and CaughtUpAgo if the leader does not know the time.
+const unknownAge = -1
 
 // IsCaughtUp reports whether the replica was caught up within the last few seconds.
 func (r *Replica) IsCaughtUp() bool {
@@ -81,8 +90,9 @@ func (s *Status) Voter(id int32) *Replica {
 	return findReplica(s.Voters, id, anyDirectory)
 }
 
-// Follower returns the voter or observer with the given node ID that is caught up, or nil
-// if there is none.
+// Follower returns the replica with which a node follows the log: the voter or observer with
+// that node ID that is caught up. It returns nil if there is none. A node whose disk was
+// replaced is listed twice, as a voter with the old disk and as an observer with the new one.
 func (s *Status) Follower(id int32) *Replica {
 	for _, replica := range slices.Concat(s.Voters, s.Observers) {
 		if replica.ID == id && replica.IsCaughtUp() {
@@ -136,8 +146,11 @@ const anyDirectory = ""
 // are compared only if both are known.
 func findReplica(replicas []Replica, id int32, directoryID string) *Replica {
 	for i, replica := range replicas {
-		diskMatches := directoryID == anyDirectory || replica.DirectoryID == "" || replica.DirectoryID == directoryID
-		if replica.ID == id && diskMatches {
+		if replica.ID != id {
+			continue
+		}
+		canCompareDisks := directoryID != anyDirectory && replica.DirectoryID != ""
+		if !canCompareDisks || replica.DirectoryID == directoryID {
 			return &replicas[i]
 		}
 	}
@@ -165,6 +178,8 @@ func newStatus(
 		Answered:      server,
 		Now:           now,
 	}
+
+	// The response lists the endpoints separately from the voters.
 	for _, node := range nodes {
 		voter := status.Voter(node.NodeID)
 		if voter == nil {
@@ -177,13 +192,14 @@ func newStatus(
 	return status
 }
 
-// newReplicas converts and sorts replica states. now and logEnd are those of the leader.
+// newReplicas converts replica states and sorts them by ID. now is the leader's time in
+// milliseconds since 1970, and logEnd is the leader's log end offset.
 func newReplicas(
 	states []kmsg.DescribeQuorumResponseTopicPartitionReplicaState, leaderID int32, now, logEnd int64,
 ) []Replica {
 	millisSince := func(timestamp int64) int64 {
 		if timestamp < 0 {
-			return -1
+			return unknownAge
 		}
 		return now - timestamp
 	}

@@ -48,28 +48,29 @@ const firstVoterID = 1
 // deployment is a set of controllers that run 'kraftctl ensure' before every start.
 type deployment struct {
 	nodes       []*controller
-	cut         map[link]bool // the connections that are down
+	linkIsDown  map[link]bool
 	now         time.Time
 	until       time.Time // the value of --first-deployment-until
 	generatesID bool      // whether the cluster ID is generated rather than given
 	bootstraps  int       // how often a node has bootstrapped a cluster
-	voters      []voter
+	voters      []voter   // the voter set of the cluster; empty before the bootstrap
 
 	needsRecovery bool // whether lostMajority was true at any time
 }
 
+// canReach reports whether both controllers are running and can connect to each other.
 func (d *deployment) canReach(a, b *controller) bool {
 	if !a.running || !b.running {
 		return false
 	}
-	return a == b || !d.cut[linkBetween(a, b)]
+	return a == b || !d.linkIsDown[linkBetween(a, b)]
 }
 
 // peers returns what quorum.Peers would report to node.
 func (d *deployment) peers(node *controller) (peers []quorum.Peer) {
 	for _, other := range d.nodes {
 		peer := quorum.Peer{Server: fmt.Sprint("controller", other.id)}
-		isReachable := other != node && other.running && !d.cut[linkBetween(node, other)]
+		isReachable := other != node && other.running && !d.linkIsDown[linkBetween(node, other)]
 		switch {
 		case !isReachable:
 			// An unreachable controller provides no evidence.
@@ -86,32 +87,36 @@ func (d *deployment) peers(node *controller) (peers []quorum.Peer) {
 
 // start formats node if necessary, and starts it if it is then formatted.
 func (d *deployment) start(t *rapid.T, node *controller) {
-	if node.cluster != "" {
-		node.running = true
-		return
+	if node.cluster == "" {
+		d.format(t, node)
 	}
-	node.running = d.format(t, node)
+	node.running = node.cluster != ""
 }
 
-// format applies the decision for an unformatted node, and reports whether it was formatted.
-func (d *deployment) format(t *rapid.T, node *controller) bool {
+// format calls Decide for an unformatted node and applies the decision. If Decide fails, the
+// node stays unformatted.
+func (d *deployment) format(t *rapid.T, node *controller) {
 	self := quorum.Newcomer{ID: node.id, FirstVoter: firstVoterID, Until: d.until, Now: d.now, Blank: true}
 	if !d.generatesID {
 		self.ClusterID = "given"
 	}
 	peers := d.peers(node)
 	if d.violatesAssumption(node, peers) {
-		return false
+		return
 	}
 	decision, err := self.Decide(peers)
 	if err != nil {
-		return false
+		return
 	}
 
 	node.cluster = decision.ClusterID
-	if !decision.Found {
-		return true // The node joins instead of bootstrapping.
+	if decision.Found {
+		d.bootstrap(t, node)
 	}
+}
+
+// bootstrap makes node the only voter of a new cluster. The test fails if a cluster exists.
+func (d *deployment) bootstrap(t *rapid.T, node *controller) {
 	if member, exists := d.findMember(); exists {
 		t.Fatalf("node %d bootstraps a second cluster; node %d has the first", node.id, member.id)
 	}
@@ -121,7 +126,6 @@ func (d *deployment) format(t *rapid.T, node *controller) bool {
 	if d.generatesID {
 		node.cluster = fmt.Sprint("generated", d.bootstraps)
 	}
-	return true
 }
 
 // findMember returns a controller that has the metadata of a cluster.
@@ -189,16 +193,20 @@ func (d *deployment) lostMajority() bool {
 	return d.bootstraps > 0 && intact <= len(d.voters)/2
 }
 
-// drawDeployment returns up to five unformatted controllers at the start of their first
-// deployment, which lasts five seconds.
+// drawDeployment returns some unformatted controllers at the start of their first deployment.
 func drawDeployment(t *rapid.T) *deployment {
+	const (
+		maxControllers  = 5
+		firstDeployment = 5 * time.Second // short enough for "time passes" events to end it
+	)
+	start := time.Unix(0, 0)
 	d := &deployment{
-		cut:         map[link]bool{},
-		now:         time.Unix(0, 0),
-		until:       time.Unix(5, 0),
+		linkIsDown:  map[link]bool{},
+		now:         start,
+		until:       start.Add(firstDeployment),
 		generatesID: rapid.Bool().Draw(t, "generatesID"),
 	}
-	count := rapid.Int32Range(1, 5).Draw(t, "controllers")
+	count := rapid.Int32Range(1, maxControllers).Draw(t, "controllers")
 	for id := int32(1); id <= count; id++ {
 		d.nodes = append(d.nodes, &controller{id: id})
 	}
@@ -229,7 +237,7 @@ func (d *deployment) events() map[string]func(*rapid.T) {
 		},
 		"cut or heal": func(t *rapid.T) {
 			between := linkBetween(anyNode.Draw(t, "node"), anyNode.Draw(t, "other"))
-			d.cut[between] = !d.cut[between]
+			d.linkIsDown[between] = !d.linkIsDown[between]
 		},
 		"time passes": func(*rapid.T) { d.now = d.now.Add(time.Second) },
 
@@ -245,7 +253,7 @@ func (d *deployment) events() map[string]func(*rapid.T) {
 
 // endFailures repairs the network and the credentials, and starts all nodes.
 func (d *deployment) endFailures(t *rapid.T) {
-	clear(d.cut)
+	clear(d.linkIsDown)
 	if d.bootstraps == 0 {
 		d.until = d.now.Add(time.Hour) // as the error message advises
 	}
@@ -263,14 +271,14 @@ func (d *deployment) endFailures(t *rapid.T) {
 }
 
 // Whatever restarts, disk losses and network partitions occur, the controllers never bootstrap
-// a second cluster, which deployment.format checks. After the failures end, all controllers
+// a second cluster, which deployment.bootstrap checks. After the failures end, all controllers
 // become voters of the first cluster.
-func TestOneClusterWhateverHappens(t *testing.T) {
+func TestDecideNeverBootstrapsSecondCluster(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		d := drawDeployment(t)
 		t.Repeat(d.events())
 		if d.needsRecovery {
-			return
+			return // Without a majority of the disks, the cluster cannot heal by itself.
 		}
 
 		d.endFailures(t)

@@ -1,0 +1,106 @@
+package quorum
+
+import (
+	"context"
+	"time"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// Change describes a change to the quorum that was made, or that a dry run would make.
+type Change struct {
+	Changed bool     `json:"changed"`
+	Steps   []string `json:"actions"`        // the steps taken, in order
+	Next    []string `json:"next,omitempty"` // the steps that remain for the operator
+}
+
+// retryInterval is the delay before a failed change is attempted again.
+const retryInterval = 500 * time.Millisecond
+
+// step is a single request that changes the quorum.
+type step struct {
+	description string // an entry for Change.Steps
+	apply       func() error
+}
+
+// planFunc returns the next step for a quorum, or nil if it is in the desired state.
+type planFunc func(*Status) (*step, error)
+
+// applySteps applies the steps from plan until none is left. It reads the status again after
+// every step, because Kafka's response does not prove that a change took effect. Temporary
+// errors are retried until ctx is done. If dryRun is true, applySteps only reports the first
+// step.
+//
+// The Change is never nil. On error, it lists the steps that were completed.
+func applySteps(ctx context.Context, c *remote.Cluster, dryRun bool, plan planFunc) (*Change, error) {
+	change := &Change{Steps: []string{}}
+	if dryRun {
+		next, err := nextStep(ctx, c, plan)
+		if err != nil {
+			return change, err
+		}
+		if next != nil {
+			change.addStep(next)
+		}
+		return change, nil
+	}
+
+	for {
+		applied, err := applyNextStepWithRetries(ctx, c, plan)
+		if err != nil {
+			return change, err
+		}
+		if applied == nil {
+			return change, nil
+		}
+		change.addStep(applied)
+	}
+}
+
+func (c *Change) addStep(s *step) {
+	c.Changed = true
+	c.Steps = append(c.Steps, s.description)
+}
+
+// applyNextStepWithRetries calls applyNextStep until it succeeds, fails permanently, or ctx
+// is done. Usage errors and conflicts are permanent, because only the user can resolve them.
+func applyNextStepWithRetries(ctx context.Context, c *remote.Cluster, plan planFunc) (*step, error) {
+	for {
+		applied, err := applyNextStep(ctx, c, plan)
+		if err == nil {
+			return applied, nil
+		}
+		if kind := fault.KindOf(err); kind == fault.Usage || kind == fault.Conflict {
+			return nil, err
+		}
+
+		select {
+		case <-ctx.Done():
+			return nil, fault.New(fault.Findings, "run the same command again to resume",
+				"timed out before the quorum change was complete: %w", err)
+		case <-time.After(retryInterval):
+		}
+	}
+}
+
+// applyNextStep applies the next step from plan and returns it, or nil if none is left.
+func applyNextStep(ctx context.Context, c *remote.Cluster, plan planFunc) (*step, error) {
+	next, err := nextStep(ctx, c, plan)
+	if err != nil || next == nil {
+		return nil, err
+	}
+	if err := next.apply(); err != nil {
+		return nil, err
+	}
+	return next, nil
+}
+
+// nextStep reads the current status of the quorum and passes it to plan.
+func nextStep(ctx context.Context, c *remote.Cluster, plan planFunc) (*step, error) {
+	status, err := Describe(ctx, c, c.Servers()...)
+	if err != nil {
+		return nil, err
+	}
+	return plan(status)
+}
