@@ -8,7 +8,12 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
-// batches iterates over the batch headers in data, which validateBatches must have accepted.
+// ErrDamaged reports that the leader sent invalid batches. A leader sends its files as they
+// are on disk, without validating them.
+var ErrDamaged = errors.New("the quorum leader's metadata is corrupt")
+
+// batches iterates over the batch headers in data. It does not report errors, so data must
+// consist of complete batches that validateBatches has accepted.
 func batches(data []byte) iter.Seq[record.Batch] {
 	return func(yield func(record.Batch) bool) {
 		for len(data) > 0 {
@@ -55,6 +60,25 @@ func isTruncatedBatch(err error) bool {
 	return ok && truncated.Want <= maxLogResponseBytes
 }
 
-// ErrDamaged reports that the leader sent invalid batches. A leader sends its files as they
-// are on disk, without validating them.
-var ErrDamaged = errors.New("the quorum leader's metadata is corrupt")
+// chunkValidator validates a file of batches that arrives in chunks, which may split a
+// batch. The zero value expects the first batch to contain offset 0.
+type chunkValidator struct {
+	validBytes int64  // the size of the batches that were accepted so far
+	nextOffset int64  // the offset that follows those batches
+	pending    []byte // the start of a batch that the next chunk continues
+}
+
+// add validates the batches that chunk completes. isLast is true for the last chunk of the
+// file. After an error, v.validBytes is the position of the invalid batch.
+func (v *chunkValidator) add(chunk []byte, isLast bool) error {
+	v.pending = append(v.pending, chunk...)
+	size, nextOffset, err := validateBatches(v.pending, v.nextOffset)
+	v.validBytes += int64(size)
+	v.nextOffset = nextOffset
+	v.pending = v.pending[size:]
+
+	if !isLast && isTruncatedBatch(err) {
+		return nil
+	}
+	return err
+}

@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
-	"os"
 	"sync"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -18,13 +16,15 @@ import (
 // has used, and is safe for concurrent use.
 type Cluster struct {
 	options  Options
-	security *security
+	security *security // loaded from Options.Properties
 
-	controllerSecurity *security // nil without Options.ControllerSettings
-	controllers        sync.Map  // the keys are the controllers' advertised addresses
+	// controllerSecurity is loaded from Options.ControllerSettings, and is nil without them.
+	// It applies to the servers in controllers, a set of advertised HOST:PORT strings.
+	controllerSecurity *security
+	controllers        sync.Map
 
-	mu    sync.Mutex // guards conns
-	conns map[string]*serverConn
+	mu    sync.Mutex             // guards conns
+	conns map[string]*serverConn // by HOST:PORT
 }
 
 // Connect checks the addresses and loads the security settings. It does not use the network
@@ -52,11 +52,15 @@ func Connect(options Options) (*Cluster, error) {
 		ReadFile:   options.ReadFile,
 		Unusable:   options.Unusable,
 	})
+
+	// Whether a server is down can be determined without security settings, so some errors
+	// in them are reported only when a server accepts a connection.
 	isFromNode := options.Origins != nil
 	reportLater := isFromNode || errors.Is(c.security.unusable, ErrUnsupported)
 	if c.security.unusable != nil && !reportLater {
 		return nil, c.security.unusable
 	}
+
 	if options.ControllerSettings != nil {
 		c.controllerSecurity = loadSecurity(*options.ControllerSettings)
 	}
@@ -91,15 +95,13 @@ func (c *Cluster) Split(ctx context.Context) []*Cluster {
 // Connected returns those of [Cluster.Servers] to which a connection is open.
 func (c *Cluster) Connected() []string {
 	return sliceutil.Filter(c.options.Servers, func(server string) bool {
-		s := c.serverConn(server)
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		return s.conn != nil
+		return c.serverConn(server).isOpen()
 	})
 }
 
-// At returns the argument for a request's RequestWith method that sends the request to
-// server. Requests are not retried.
+// At returns a Requestor that sends requests to server and does not retry them:
+//
+//	resp, err := req.RequestWith(ctx, c.At(server))
 func (c *Cluster) At(server string) kmsg.Requestor { return c.serverConn(server) }
 
 // Close closes all connections.
@@ -109,12 +111,7 @@ func (c *Cluster) Close() error {
 
 	var err error
 	for _, s := range c.conns {
-		s.mu.Lock()
-		if s.conn != nil {
-			err = errors.Join(err, s.conn.Close())
-		}
-		s.conn = nil
-		s.mu.Unlock()
+		err = errors.Join(err, s.close())
 	}
 	return err
 }
@@ -136,129 +133,4 @@ func (c *Cluster) withDeadline(ctx context.Context) (context.Context, context.Ca
 		return context.WithCancel(ctx)
 	}
 	return context.WithDeadline(ctx, c.options.Until)
-}
-
-// isNearDeadline reports whether so little time remains until [Options.Until] that even a
-// healthy server may not respond.
-func (c *Cluster) isNearDeadline() bool {
-	if c.options.Until.IsZero() {
-		return false
-	}
-	margin := min(time.Second, c.options.Timeout/2)
-
-	// Library packages do not call time.Now. A context whose deadline has passed is done
-	// from the start, which gives the same answer.
-	ctx, cancel := context.WithDeadline(context.Background(), c.options.Until.Add(-margin))
-	defer cancel()
-	return ctx.Err() != nil
-}
-
-// serverConn serializes the requests to one server, and connects on demand.
-type serverConn struct {
-	cluster *Cluster
-	server  string
-
-	mu   sync.Mutex // held for the duration of a request
-	conn *conn      // nil if not connected
-}
-
-// Request implements [kmsg.Requestor]. It does not send a request that the server does not support.
-func (s *serverConn) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
-	var resp kmsg.Response
-	err := s.use(ctx, func(conn *conn) (err error) {
-		if err := conn.negotiateVersion(req); err != nil {
-			return err
-		}
-		resp, err = conn.roundTrip(req)
-		return err
-	})
-	return resp, err
-}
-
-// use calls do with an open connection, enforces the time limits, and converts any error into
-// a message for the user.
-func (s *serverConn) use(ctx context.Context, do func(*conn) error) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-
-	ctx, cancel := s.cluster.withDeadline(ctx)
-	defer cancel()
-	startedLate := s.cluster.isNearDeadline()
-
-	err := s.useLocked(ctx, do)
-	if err != nil && startedLate && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return fault.New(fault.Failure, "increase --timeout", "%s %w", s.server, errLate)
-	}
-	return err
-}
-
-// useLocked connects if necessary and calls do. It interrupts either step if that step makes
-// no progress for [Options.Timeout]. The caller must hold s.mu.
-func (s *serverConn) useLocked(ctx context.Context, do func(*conn) error) error {
-	// The timer restarts whenever a large response makes progress.
-	timeout := s.cluster.options.Timeout
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	stallTimer := time.AfterFunc(timeout, func() { cancel(os.ErrDeadlineExceeded) })
-	defer stallTimer.Stop()
-
-	if s.conn == nil {
-		opened, err := s.cluster.open(ctx, s.server)
-		if err != nil {
-			return s.cluster.explainOpen(ctx, s.server, err)
-		}
-		s.conn = opened
-	}
-	s.conn.onProgress = func() { stallTimer.Reset(timeout) }
-	stallTimer.Reset(timeout)
-
-	stop := context.AfterFunc(ctx, s.conn.interrupt)
-	err := do(s.conn)
-	wasInterrupted := !stop()
-
-	// After an I/O error, the position in the stream is unknown. A fault.Error leaves the
-	// connection usable, because no response is pending.
-	_, isExplained := errors.AsType[*fault.Error](err)
-	isIOError := err != nil && !isExplained
-	if wasInterrupted || isIOError {
-		_ = s.conn.Close() // the connection has already failed
-		s.conn = nil
-	}
-	if err != nil {
-		return s.cluster.explain(ctx, s.server, err)
-	}
-	return nil
-}
-
-// An Answer holds the result of querying one server.
-type Answer[T any] struct {
-	Value T
-	Err   error
-}
-
-// First queries all servers concurrently, so that those that are down cause no delay, and
-// returns only the first successful answer. If all queries fail, it returns all answers in
-// the order of servers, which keeps error messages deterministic.
-func First[T any](
-	ctx context.Context, servers []string, query func(ctx context.Context, server string) (T, error),
-) []Answer[T] {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-
-	answers := make([]Answer[T], len(servers))
-	done := make(chan int, len(servers))
-	for i, server := range servers {
-		go func() {
-			answers[i].Value, answers[i].Err = query(ctx, server)
-			done <- i
-		}()
-	}
-
-	for range servers {
-		i := <-done
-		if answers[i].Err == nil {
-			return answers[i : i+1]
-		}
-	}
-	return answers
 }

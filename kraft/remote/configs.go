@@ -21,7 +21,7 @@ type BrokerConfig struct {
 	File  *string // the value in the file at startup; nil for a secret or if InFile is false
 
 	InFile  bool // whether the configuration file had the key at startup
-	Dynamic bool // whether a dynamic value overrides the file
+	Dynamic bool // whether the key has a dynamic value, which overrides the file
 
 	// First is the value from the source with the highest precedence. It differs from Value
 	// if the broker has rejected a change. It is nil for a secret, and if that source sets
@@ -29,8 +29,8 @@ type BrokerConfig struct {
 	First *Synonym
 }
 
-// Synonym is the value that one source, such as the file, has for a key. Kafka's default
-// counts as [config.FromFile].
+// Synonym is Kafka's term for the value that one source has for a key. Source is
+// [config.FromFile] for both the configuration file and Kafka's built-in default.
 type Synonym struct {
 	Value  string
 	Source config.Source
@@ -78,9 +78,10 @@ func newBrokerConfig(entry *kmsg.DescribeConfigsResponseResourceConfig) BrokerCo
 	result := BrokerConfig{Value: entry.Value}
 	for i, synonym := range entry.ConfigSynonyms {
 		if synonym.Name != entry.Name {
-			continue
+			continue // This source sets the value under a different key.
 		}
-		if i == 0 && synonym.Value != nil {
+		takesPrecedence := i == 0
+		if takesPrecedence && synonym.Value != nil {
 			result.First = &Synonym{Value: *synonym.Value, Source: sourceOf(synonym.Source)}
 		}
 		switch synonym.Source {
@@ -95,6 +96,7 @@ func newBrokerConfig(entry *kmsg.DescribeConfigsResponseResourceConfig) BrokerCo
 }
 
 // sourceOf converts the source of a value from the Kafka protocol's representation.
+// config.FromDefault is the dynamic default for all brokers, not Kafka's built-in default.
 func sourceOf(source kmsg.ConfigSource) config.Source {
 	switch source {
 	case kmsg.ConfigSourceDynamicBrokerConfig:
@@ -116,8 +118,15 @@ type Difference struct {
 
 // String describes the difference for the user.
 func (d Difference) String() string {
-	return fmt.Sprintf("%s (running with %s, file has %s)",
-		d.Key, cmp.Or(d.Runs, "no value"), cmp.Or(d.File, "no value"))
+	return fmt.Sprintf("%s (running with %s, file has %s)", d.Key, displayValue(d.Runs), displayValue(d.File))
+}
+
+// displayValue returns value, or a placeholder if it is empty.
+func displayValue(value string) string {
+	if value == "" {
+		return "no value"
+	}
+	return value
 }
 
 // CompareConfigs compares a node's configuration file with the result of [Cluster.BrokerConfigs].
@@ -135,13 +144,16 @@ func CompareConfigs(node *config.Node, running map[string]BrokerConfig) (edited,
 		if release.Sensitive(entry.Key) {
 			diff.File = release.Redacted
 		}
+
 		isOverridden := live.Dynamic && live.Value != nil && *live.Value != fileValue
 		switch {
 		case !live.InFile:
+			// The key was added to the file after the node started.
 			edited = append(edited, diff)
 		case live.File == nil:
 			// The value is a secret, so it cannot be compared.
 		case java.Trim(*live.File) != fileValue:
+			// The value in the file was changed after the node started.
 			diff.Runs = *live.File
 			edited = append(edited, diff)
 		case isOverridden:
@@ -165,9 +177,11 @@ func removedKeys(node *config.Node, running map[string]BrokerConfig) []Differenc
 	var removed []Difference
 	for key, live := range running {
 		wasRemoved := live.InFile && !inFileNow[key]
+		if !wasRemoved {
+			continue
+		}
 		// Kafka derives these keys from each other, so it reports both even if only one is set.
-		isNodeID := key == "broker.id" || key == "node.id"
-		if !wasRemoved || isNodeID {
+		if key == "broker.id" || key == "node.id" {
 			continue
 		}
 

@@ -1,14 +1,9 @@
 package remote
 
 import (
-	"cmp"
-	"context"
-	"crypto/tls"
 	"encoding/binary"
-	"errors"
 	"io"
 	"net"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kbin"
@@ -32,202 +27,21 @@ const (
 	progressBytes = 64 << 10
 )
 
-// These requests have fixed versions instead of negotiated ones.
-const (
-	apiVersionsVersion   = 3 // the first version that reports features
-	saslHandshakeVersion = 1 // the version that is followed by SaslAuthenticate requests
-)
-
 // conn is a connection to one server. Its messages have these formats:
 //
 //	request:  size int32, key int16, version int16, correlation int32, client ID, [tags], body
 //	response: size int32, correlation int32, [tags], body
 type conn struct {
 	net.Conn
-	server        string
-	versions      *kmsg.ApiVersionsResponse
-	correlationID int32 // of the last request
+	server        string                    // the advertised HOST:PORT, which may differ from the dialed address
+	versions      *kmsg.ApiVersionsResponse // set by the handshake
+	correlationID int32                     // of the last request
 	format        *kmsg.RequestFormatter
 	onProgress    func() // called after each progressBytes of a large response
 }
 
-// dial opens a TCP connection to a server.
-func (c *Cluster) dial(ctx context.Context, server string) (net.Conn, error) {
-	address := c.options.addressOf(server)
-
-	var raw net.Conn
-	var err error
-	if c.options.Dial != nil && c.options.Resolve[server] == "" {
-		raw, err = c.options.Dial(ctx, server)
-	} else {
-		raw, err = new(net.Dialer).DialContext(ctx, "tcp", address)
-	}
-	if c.options.OnDial != nil {
-		c.options.OnDial(server, address, err)
-	}
-	if err != nil {
-		return nil, &stageError{stage: stageDial, error: cancellationCause(ctx, err)}
-	}
-	return raw, nil
-}
-
-// cancellationCause returns why ctx was canceled if that caused err, and otherwise err.
-// The timeout of a request cancels its context, and must not look like an interrupt.
-func cancellationCause(ctx context.Context, err error) error {
-	if cause := context.Cause(ctx); cause != nil && errors.Is(err, context.Canceled) {
-		return cause
-	}
-	return err
-}
-
-// Probe opens a TCP connection to a server and closes it again. It sends nothing, so it
-// does not depend on the security settings.
-func (c *Cluster) Probe(ctx context.Context, server string) error {
-	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
-	defer cancel()
-	raw, err := c.dial(ctx, server)
-	if err != nil {
-		return c.explain(ctx, server, err)
-	}
-	return raw.Close()
-}
-
-// open connects to a server and authenticates. It retries once if a tunnel has gone stale.
-func (c *Cluster) open(ctx context.Context, server string) (*conn, error) {
-	opened, err := c.openOnce(ctx, server)
-	if isStaleTunnel(err) {
-		return c.openOnce(ctx, server)
-	}
-	return opened, err
-}
-
-// openOnce makes one attempt to connect and authenticate. It dials even if the security
-// settings are unusable, so that a server that is down is reported as such.
-func (c *Cluster) openOnce(ctx context.Context, server string) (*conn, error) {
-	raw, err := c.dial(ctx, server)
-	if err != nil {
-		return nil, err
-	}
-	sec := c.securityFor(server)
-	if sec.unusable != nil {
-		_ = raw.Close() // nothing was sent
-		return nil, sec.unusable
-	}
-
-	opened := &conn{
-		Conn:       raw,
-		server:     server,
-		format:     kmsg.NewRequestFormatter(kmsg.FormatterClientID(ClientID)),
-		onProgress: func() {},
-	}
-	stop := context.AfterFunc(ctx, opened.interrupt)
-	defer stop()
-	if err := opened.handshake(ctx, sec); err != nil {
-		_ = raw.Close() // the handshake error is more useful
-		return nil, err
-	}
-	return opened, nil
-}
-
-// handshake sets up TLS, requests the supported API versions, and authenticates with SASL.
-func (c *conn) handshake(ctx context.Context, s *security) error {
-	if s.tls != nil {
-		host, _, _ := net.SplitHostPort(c.server) // validated by Connect
-		secure := tls.Client(c.Conn, s.tlsConfigFor(host))
-		if err := secure.HandshakeContext(ctx); err != nil {
-			return &stageError{stage: stageTLS, error: cancellationCause(ctx, err)}
-		}
-		c.Conn = secure
-	}
-
-	req := kmsg.NewPtrApiVersionsRequest()
-	req.Version = apiVersionsVersion
-	req.ClientSoftwareName = ClientID
-	req.ClientSoftwareVersion = "1"
-	resp, err := c.roundTrip(req)
-	if err != nil {
-		return &stageError{stage: stageVersions, error: err}
-	}
-	c.versions = resp.(*kmsg.ApiVersionsResponse)
-	if s.login == nil {
-		return nil
-	}
-	return c.login(ctx, s)
-}
-
-// login negotiates the SASL mechanism and exchanges messages until authentication is complete.
-func (c *conn) login(ctx context.Context, s *security) error {
-	if err := c.selectMechanism(s.login.Name()); err != nil {
-		return err
-	}
-
-	session, message, err := s.login.Authenticate(ctx, c.server)
-	if err != nil {
-		return &stageError{stage: stageSASL, error: err}
-	}
-	for done := false; !done; {
-		challenge, err := c.sendSASLMessage(s, message)
-		if err != nil {
-			return err
-		}
-		done, message, err = session.Challenge(challenge)
-		if err != nil {
-			return &stageError{stage: stageSASL, error: err}
-		}
-	}
-	return nil
-}
-
-// selectMechanism announces the SASL mechanism, and fails if the server does not support it.
-func (c *conn) selectMechanism(mechanism string) error {
-	req := kmsg.NewPtrSASLHandshakeRequest()
-	req.Version = saslHandshakeVersion
-	req.Mechanism = mechanism
-	resp, err := c.roundTrip(req)
-	if err != nil {
-		return &stageError{stage: stageSASL, error: err}
-	}
-
-	offer := resp.(*kmsg.SASLHandshakeResponse)
-	if offer.ErrorCode == 0 {
-		return nil
-	}
-	if len(offer.SupportedMechanisms) == 0 {
-		return loginError("set security.protocol to PLAINTEXT or SSL", "%s does not use SASL authentication", c.server)
-	}
-	return loginError("set sasl.mechanism to a mechanism that the server supports",
-		"%s does not support SASL mechanism %s; it supports %s",
-		c.server, mechanism, strings.Join(offer.SupportedMechanisms, ", "))
-}
-
-// sendSASLMessage sends one message of the SASL exchange and returns the server's challenge.
-func (c *conn) sendSASLMessage(s *security, message []byte) (challenge []byte, err error) {
-	req := kmsg.NewPtrSASLAuthenticateRequest()
-	req.SASLAuthBytes = message
-	if err := c.negotiateVersion(req); err != nil {
-		return nil, err
-	}
-	resp, err := c.roundTrip(req)
-	if err != nil {
-		return nil, &stageError{stage: stageSASL, error: err}
-	}
-	result := resp.(*kmsg.SASLAuthenticateResponse)
-
-	// Kafka rejects a token with a challenge instead of an error code (RFC 7628, section 3.2.2).
-	mechanism := s.login.Name()
-	if mechanism == "OAUTHBEARER" && len(result.SASLAuthBytes) > 0 {
-		return nil, loginError("check that the token has not expired, and has the issuer, audience and scope that "+
-			"the listener expects", "%s rejected the OAUTHBEARER token", c.server)
-	}
-	if result.ErrorCode != 0 {
-		reason := cmp.Or(truncateMessage(result.ErrorMessage), "no reason given")
-		return nil, loginError("check the username and password in "+s.settings.originOf("sasl.jaas.config"),
-			"%s rejected the %s credentials: %s", c.server, mechanism, reason)
-	}
-	return result.SASLAuthBytes, nil
-}
-
-// negotiateVersion sets req to the newest version that both sides support.
+// negotiateVersion sets req to the newest version that both sides support, and fails if
+// there is none.
 func (c *conn) negotiateVersion(req kmsg.Request) error {
 	for _, key := range c.versions.ApiKeys {
 		if key.ApiKey != req.Key() {
@@ -270,7 +84,8 @@ func (c *conn) roundTrip(req kmsg.Request) (kmsg.Response, error) {
 
 // responseLimit returns the maximum size of the response to req, in bytes.
 func responseLimit(req kmsg.Request) uint32 {
-	// This package fetches only one partition per request.
+	// This package fetches only one partition per request. A fetch at offsetPastEnd asks only
+	// for the state of the log.
 	fetch, isFetch := req.(*kmsg.FetchRequest)
 	wantsRecords := isFetch && fetch.Topics[0].Partitions[0].FetchOffset < offsetPastEnd
 	if wantsRecords || req.Key() == int16(kmsg.FetchSnapshot) {
@@ -279,26 +94,40 @@ func responseLimit(req kmsg.Request) uint32 {
 	return maxResponseBytes
 }
 
-// readResponse reads a response of at most limit bytes, and returns what follows the
-// correlation ID.
-func (c *conn) readResponse(limit uint32) ([]byte, error) {
-	// The head consists of the size and the correlation ID. The size includes the latter.
-	const correlationIDSize = 4
-	var head [8]byte
+// readHeader reads the size and the correlation ID of a response, and returns the number of
+// bytes that follow them. If the size exceeds limit or the ID is not that of the last
+// request, the server is assumed to speak another protocol.
+func (c *conn) readHeader(limit uint32) (bodySize uint32, err error) {
+	const (
+		sizeBytes          = 4
+		correlationIDBytes = 4
+	)
+	var head [sizeBytes + correlationIDBytes]byte
 	if n, err := io.ReadFull(c, head[:]); err != nil {
 		if n > 0 {
-			return nil, &notKafkaError{head: head} // a TLS alert, for example, is this short
+			return 0, &notKafkaError{head: head} // a TLS alert, for example, is this short
 		}
-		return nil, err
-	}
-	size := binary.BigEndian.Uint32(head[:4])
-	correlationID := binary.BigEndian.Uint32(head[4:])
-	hasValidSize := correlationIDSize <= size && size <= limit
-	if !hasValidSize || correlationID != uint32(c.correlationID) {
-		return nil, &notKafkaError{head: head}
+		return 0, err
 	}
 
-	data := make([]byte, size-correlationIDSize)
+	size := binary.BigEndian.Uint32(head[:sizeBytes]) // includes the correlation ID
+	correlationID := binary.BigEndian.Uint32(head[sizeBytes:])
+	hasValidSize := correlationIDBytes <= size && size <= limit
+	if !hasValidSize || correlationID != uint32(c.correlationID) {
+		return 0, &notKafkaError{head: head}
+	}
+	return size - correlationIDBytes, nil
+}
+
+// readResponse reads a response of at most limit bytes, and returns what follows the
+// correlation ID. It reads in chunks, so that it can report progress.
+func (c *conn) readResponse(limit uint32) ([]byte, error) {
+	bodySize, err := c.readHeader(limit)
+	if err != nil {
+		return nil, err
+	}
+
+	data := make([]byte, bodySize)
 	for received := 0; received < len(data); {
 		chunkEnd := min(received+progressBytes, len(data))
 		n, err := io.ReadFull(c, data[received:chunkEnd])
@@ -314,4 +143,7 @@ func (c *conn) readResponse(limit uint32) ([]byte, error) {
 }
 
 // interrupt makes pending and future I/O fail, by setting a deadline in the past.
-func (c *conn) interrupt() { _ = c.SetDeadline(time.Unix(1, 0)) }
+func (c *conn) interrupt() {
+	longAgo := time.Unix(1, 0)
+	_ = c.SetDeadline(longAgo) // fails only if the connection is already closed
+}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"math"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -40,37 +39,57 @@ func atOffset(offset int64) logPosition {
 	return logPosition{offset: offset, epoch: currentEpoch}
 }
 
-// leader is a client for the quorum leader, the only node that serves the metadata log. It
-// follows changes of leadership.
-type leader struct {
-	cluster *Cluster
-
-	// While the leader is unknown, server is empty, and id and epoch describe the previous leader.
-	leaderInfo
-
-	following bool // see View.Follow
-
-	// corruption remembers invalid data in the log, so that it is not requested again: the
-	// leader logs an error for each such request. It is nil if none has been found.
-	corruption *logCorruption
-}
-
 // logCorruption is invalid data that one leader has sent.
 type logCorruption struct {
-	offset      int64
-	leaderEpoch int32
-	err         error
+	offset      int64 // where the invalid data starts
+	leaderEpoch int32 // identifies the leader; another one may have a valid copy
+	err         error // wraps ErrDamaged
 }
 
 // fetch returns approximately maxBytes of valid batches that start at from. Up to Kafka 4.2,
 // the leader may send more.
+//
+// If valid batches are followed by corrupt data, fetch returns the valid batches, and reports
+// the corruption when the caller asks for the next offset.
 func (l *leader) fetch(from logPosition, maxBytes int32) (*kmsg.FetchResponseTopicPartition, error) {
-	if c := l.corruption; c != nil && c.offset == from.offset && c.leaderEpoch == l.epoch {
-		return nil, c.err
+	if l.isKnownCorrupt(from.offset) {
+		return nil, l.corruption.err
+	}
+	resp, err := l.fetchUnvalidated(from, maxBytes)
+	if err != nil {
+		return nil, err
 	}
 
+	validSize, validEnd, batchErr := validateBatches(resp.RecordBatches, from.offset)
+	resp.RecordBatches = resp.RecordBatches[:validSize]
+
+	// A response may end with an incomplete batch, as long as it has a complete one as well.
+	endsInsideBatch := validSize > 0 && isTruncatedBatch(batchErr)
+	if batchErr == nil || endsInsideBatch {
+		return resp, nil
+	}
+
+	l.corruption = &logCorruption{
+		offset:      validEnd,
+		leaderEpoch: l.epoch,
+		err:         l.corruptionError("log at offset", validEnd, batchErr),
+	}
+	if validSize == 0 {
+		return nil, l.corruption.err
+	}
+	return resp, nil
+}
+
+// isKnownCorrupt reports whether the current leader has already sent invalid data for offset.
+func (l *leader) isKnownCorrupt(offset int64) bool {
+	return l.corruption != nil && l.corruption.offset == offset && l.corruption.leaderEpoch == l.epoch
+}
+
+// fetchUnvalidated is like fetch, but returns the batches as the leader has sent them.
+func (l *leader) fetchUnvalidated(from logPosition, maxBytes int32) (*kmsg.FetchResponseTopicPartition, error) {
 	var resp *kmsg.FetchResponseTopicPartition
 	err := l.retry(func(ctx context.Context, server string) (err error) {
+		// The leader's epoch can change between attempts.
 		position := from
 		if position.epoch == currentEpoch {
 			position.epoch = l.epoch
@@ -81,26 +100,18 @@ func (l *leader) fetch(from logPosition, maxBytes int32) (*kmsg.FetchResponseTop
 		}
 		return l.checkResponse(resp, from.offset)
 	})
-	if err != nil || len(resp.RecordBatches) == 0 {
-		return resp, err
-	}
+	return resp, err
+}
 
-	// Return the valid prefix. The caller learns of any corruption with its next request. A
-	// response may end with an incomplete batch, as long as it has a complete one as well.
-	size, nextOffset, err := validateBatches(resp.RecordBatches, from.offset)
-	endsInsideBatch := size > 0 && isTruncatedBatch(err)
-	if err != nil && !endsInsideBatch {
-		l.corruption = &logCorruption{
-			offset:      nextOffset,
-			leaderEpoch: l.epoch,
-			err:         l.corruptionError("log at offset", nextOffset, err),
-		}
-	}
-	if size == 0 {
-		return nil, l.corruption.err
-	}
-	resp.RecordBatches = resp.RecordBatches[:size]
-	return resp, nil
+// fetchFromStart fetches from offset 0. If the leader has a snapshot, the response has the ID
+// of the newest one instead of records. Otherwise, the offset of that ID is negative.
+func (l *leader) fetchFromStart() (*kmsg.FetchResponseTopicPartition, error) {
+	return l.fetch(logPosition{}, smallFetchBytes)
+}
+
+// snapshotIDOf returns the ID of the snapshot to which a Fetch response refers.
+func snapshotIDOf(resp *kmsg.FetchResponseTopicPartition) logPosition {
+	return logPosition{offset: resp.SnapshotID.EndOffset, epoch: resp.SnapshotID.Epoch}
 }
 
 // checkResponse returns an error if the response to a fetch from offset is not usable.
@@ -134,93 +145,47 @@ func (l *leader) corruptionError(where string, position int64, err error) error 
 // server is not the leader. Kafka does not distinguish these cases.
 var errNotServed = errors.New("the quorum leader does not serve the snapshot")
 
-// fetchSnapshotChunk returns the part of a snapshot that starts at a byte position.
+// fetchSnapshotChunk returns the part of a snapshot that starts at a byte position. A
+// snapshot's ID is the position in the log at which the snapshot ends.
 func (l *leader) fetchSnapshotChunk(id logPosition, position int64) (*kmsg.FetchSnapshotResponseTopicPartition, error) {
 	var chunk *kmsg.FetchSnapshotResponseTopicPartition
 	err := l.retry(func(ctx context.Context, server string) error {
-		partition := kmsg.NewFetchSnapshotRequestTopicPartition()
-		partition.CurrentLeaderEpoch = l.epoch
-		partition.Position = position
-		partition.SnapshotID.EndOffset = id.offset
-		partition.SnapshotID.Epoch = id.epoch
-		topic := kmsg.NewFetchSnapshotRequestTopic()
-		topic.Topic = metadataTopic
-		topic.Partitions = append(topic.Partitions, partition)
-		req := kmsg.NewPtrFetchSnapshotRequest()
-		req.MaxBytes = largeFetchBytes
-		req.Topics = append(req.Topics, topic)
-
+		req := newFetchSnapshotRequest(l.epoch, id, position)
 		resp, err := req.RequestWith(ctx, l.cluster.At(server))
 		if err != nil {
 			return err
 		}
+
 		hasPartition := len(resp.Topics) == 1 && len(resp.Topics[0].Partitions) == 1
-		if resp.ErrorCode != 0 || !hasPartition || resp.Topics[0].Partitions[0].ErrorCode != 0 {
+		if resp.ErrorCode != 0 || !hasPartition {
 			return errNotServed
 		}
-		chunk = &resp.Topics[0].Partitions[0]
+		partition := &resp.Topics[0].Partitions[0]
+		if partition.ErrorCode != 0 {
+			return errNotServed
+		}
+		chunk = partition
 		return nil
 	})
 	return chunk, err
 }
 
-const (
-	// initialBackoff is the first delay between attempts. It grows because the leader may
-	// log an error for each attempt.
-	initialBackoff = 200 * time.Millisecond
-	maxBackoff     = time.Second
+// newFetchSnapshotRequest returns the request for one chunk of a snapshot.
+func newFetchSnapshotRequest(leaderEpoch int32, id logPosition, position int64) *kmsg.FetchSnapshotRequest {
+	partition := kmsg.NewFetchSnapshotRequestTopicPartition()
+	partition.CurrentLeaderEpoch = leaderEpoch
+	partition.Position = position
+	partition.SnapshotID.EndOffset = id.offset
+	partition.SnapshotID.Epoch = id.epoch
 
-	// followTimeoutFactor extends the wait for a new leader; see View.Follow.
-	followTimeoutFactor = 6
-)
+	topic := kmsg.NewFetchSnapshotRequestTopic()
+	topic.Topic = metadataTopic
+	topic.Partitions = append(topic.Partitions, partition)
 
-// retry calls request with the leader's address until it succeeds, fails in a way that
-// waiting cannot fix, or has failed for the duration of [Options.Timeout].
-func (l *leader) retry(request func(ctx context.Context, server string) error) error {
-	ctx, cancel := l.cluster.withDeadline(context.Background())
-	defer cancel()
-
-	var giveUp <-chan time.Time // starts at the first failure
-	for backoff := initialBackoff; ; backoff = min(2*backoff, maxBackoff) {
-		retriable, err := l.attempt(ctx, request)
-		if err == nil || !retriable {
-			return err
-		}
-
-		if giveUp == nil {
-			giveUp = time.After(l.retryTimeout())
-		}
-		select {
-		case <-giveUp:
-			return err
-		case <-ctx.Done():
-			return err
-		case <-time.After(backoff):
-		}
-	}
-}
-
-// attempt locates the leader if necessary and calls request once. retriable reports whether
-// a failure may be temporary.
-func (l *leader) attempt(
-	ctx context.Context, request func(ctx context.Context, server string) error,
-) (retriable bool, err error) {
-	if retriable, err := l.discover(ctx); err != nil {
-		return retriable, err
-	}
-	if err := request(ctx, l.server); err != nil {
-		l.server = "" // the leader may have changed
-		return !IsClientError(err) && !errors.Is(err, errNotServed), err
-	}
-	return false, nil
-}
-
-// retryTimeout returns how long retry continues after the first failure.
-func (l *leader) retryTimeout() time.Duration {
-	if l.following {
-		return followTimeoutFactor * l.cluster.options.Timeout
-	}
-	return l.cluster.options.Timeout
+	req := kmsg.NewPtrFetchSnapshotRequest()
+	req.MaxBytes = largeFetchBytes
+	req.Topics = append(req.Topics, topic)
+	return req
 }
 
 // fetchLog sends one Fetch request for the metadata log. It also returns the leader's address
@@ -228,20 +193,7 @@ func (l *leader) retryTimeout() time.Duration {
 func (c *Cluster) fetchLog(
 	ctx context.Context, server string, leaderEpoch int32, from logPosition, maxBytes int32,
 ) (result *kmsg.FetchResponseTopicPartition, leaderAddress string, err error) {
-	// The constructors set required defaults. With a HighWatermark of 0, for example, the
-	// leader would respond to every request immediately.
-	partition := kmsg.NewFetchRequestTopicPartition()
-	partition.FetchOffset = from.offset
-	partition.LastFetchedEpoch = from.epoch
-	partition.CurrentLeaderEpoch = leaderEpoch
-	partition.PartitionMaxBytes = maxBytes
-	topic := kmsg.NewFetchRequestTopic()
-	topic.TopicID = metalog.TopicID
-	topic.Partitions = append(topic.Partitions, partition)
-	req := kmsg.NewPtrFetchRequest()
-	req.MaxBytes = maxBytes
-	req.Topics = append(req.Topics, topic)
-
+	req := newFetchRequest(leaderEpoch, from, maxBytes)
 	resp, err := req.RequestWith(ctx, c.At(server))
 	if err != nil {
 		return nil, "", err
@@ -261,4 +213,24 @@ func (c *Cluster) fetchLog(
 		}
 	}
 	return result, "", nil
+}
+
+// newFetchRequest returns the request for approximately maxBytes of the metadata log.
+func newFetchRequest(leaderEpoch int32, from logPosition, maxBytes int32) *kmsg.FetchRequest {
+	// The constructors set required defaults. With a HighWatermark of 0, for example, the
+	// leader would respond to every request immediately.
+	partition := kmsg.NewFetchRequestTopicPartition()
+	partition.FetchOffset = from.offset
+	partition.LastFetchedEpoch = from.epoch
+	partition.CurrentLeaderEpoch = leaderEpoch
+	partition.PartitionMaxBytes = maxBytes
+
+	topic := kmsg.NewFetchRequestTopic()
+	topic.TopicID = metalog.TopicID
+	topic.Partitions = append(topic.Partitions, partition)
+
+	req := kmsg.NewPtrFetchRequest()
+	req.MaxBytes = maxBytes
+	req.Topics = append(req.Topics, topic)
+	return req
 }

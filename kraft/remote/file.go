@@ -2,7 +2,6 @@ package remote
 
 import (
 	"errors"
-	"fmt"
 	"math"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -12,25 +11,22 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// This file downloads the snapshots and log segments of a View.
-
-// maxAttempts limits how often a download starts over.
+// maxAttempts limits how often a download starts over, either because the leader has changed
+// or because it has deleted the file.
 const maxAttempts = 3
 
 // fillFunc appends the data that is available to f, and reports whether f is complete.
 type fillFunc func(f *remoteFile) (complete bool, err error)
 
-// unknown is the value of a size or an offset that only the first response reveals.
-const unknown = -1
-
-// remoteFile holds the part of a snapshot or segment that has been fetched so far.
+// remoteFile is a snapshot or log segment of a View. It is downloaded on demand, and its
+// Spool holds the part that has been fetched so far.
 type remoteFile struct {
 	*source.Spool
 
 	view       *View
-	fill       fillFunc
-	complete   bool // whether there is nothing left to fetch
-	generation int  // View.generation at the last successful fill
+	fill       fillFunc // downloads the content
+	complete   bool     // whether there is nothing left to fetch
+	generation int      // View.generation at the last successful fill
 }
 
 // grow fetches new data, at most once per directory listing, and returns the file's size.
@@ -66,14 +62,14 @@ func (f *remoteFile) fetchSnapshot(id logPosition) (complete bool, err error) {
 			return false, err
 		}
 
-		// If the snapshot still exists, the leader may have changed. The new leader's file
-		// can have different content under the same name, so the download starts over.
-		// A fetch from offset 0 returns the ID of the newest snapshot.
-		resp, err := f.view.leader.fetch(logPosition{}, smallFetchBytes)
+		// A snapshot that is no longer the newest one counts as deleted. Otherwise, the leader
+		// may have changed. The new leader's file can have different content under the same
+		// name, so the download starts over.
+		resp, err := f.view.leader.fetchFromStart()
 		if err != nil {
 			return false, err
 		}
-		if resp.SnapshotID.EndOffset != id.offset || resp.SnapshotID.Epoch != id.epoch {
+		if snapshotIDOf(resp) != id {
 			return false, f.view.noteDeleted(name)
 		}
 	}
@@ -89,122 +85,52 @@ func (f *remoteFile) copySnapshot(id logPosition) error {
 		return err
 	}
 
+	// All chunks must come from the same leader as the first, and agree with it on the size.
 	leader := &f.view.leader
-	var (
-		totalSize  int64  = unknown
-		epoch      int32  // of the leader that sent the first chunk
-		nextOffset int64  // of the next batch to validate
-		pending    []byte // the start of an incomplete batch
-	)
-	for f.Size() != totalSize {
-		start := f.Size()
-		chunk, err := leader.fetchSnapshotChunk(id, start)
-		if err != nil {
+	chunk, err := leader.fetchSnapshotChunk(id, 0)
+	if err != nil {
+		return err
+	}
+	totalSize := chunk.Size
+	firstEpoch := leader.epoch
+
+	var validator chunkValidator
+	for {
+		if err := checkChunk(leader.server, chunk, f.Size(), totalSize); err != nil {
 			return err
 		}
-		if totalSize == unknown {
-			totalSize = chunk.Size
-			epoch = leader.epoch
-		}
-		if leader.epoch != epoch {
-			return errNotServed
-		}
-
-		end := start + int64(len(chunk.Bytes))
-		hasValidSize := chunk.Size == totalSize && totalSize <= math.MaxInt32
-		hasValidRange := chunk.Position == start && start < end && end <= totalSize
-		if !hasValidSize || !hasValidRange {
-			return fault.New(fault.Failure, "",
-				"the quorum leader %s sent an invalid snapshot chunk (bytes %d to %d of %d)",
-				leader.server, chunk.Position, end, chunk.Size)
-		}
-
-		pending = append(pending, chunk.Bytes...)
-		validSize, validEnd, err := validateBatches(pending, nextOffset)
-		pending = pending[validSize:]
-		nextOffset = validEnd
-		continuesInNextChunk := end < totalSize && isTruncatedBatch(err)
-		if err != nil && !continuesInNextChunk {
+		isLast := f.Size()+int64(len(chunk.Bytes)) == totalSize
+		if err := validator.add(chunk.Bytes, isLast); err != nil {
 			where := metalog.SnapshotName(id.offset, id.epoch) + " at position"
-			return leader.corruptionError(where, end-int64(len(pending)), err)
+			return leader.corruptionError(where, validator.validBytes, err)
 		}
 		if err := f.append(chunk.Bytes); err != nil {
 			return err
 		}
+		if isLast {
+			return nil
+		}
+
+		chunk, err = leader.fetchSnapshotChunk(id, f.Size())
+		if err != nil {
+			return err
+		}
+		if leader.epoch != firstEpoch {
+			return errNotServed
+		}
+	}
+}
+
+// checkChunk verifies that a chunk from server begins at the byte position start, is not
+// empty, and fits into a snapshot of totalSize bytes.
+func checkChunk(server string, chunk *kmsg.FetchSnapshotResponseTopicPartition, start, totalSize int64) error {
+	end := start + int64(len(chunk.Bytes))
+	hasValidSize := chunk.Size == totalSize && totalSize <= math.MaxInt32
+	hasValidRange := chunk.Position == start && start < end && end <= totalSize
+	if !hasValidSize || !hasValidRange {
+		return fault.New(fault.Failure, "",
+			"the quorum leader %s sent an invalid snapshot chunk (bytes %d to %d of %d)",
+			server, chunk.Position, end, chunk.Size)
 	}
 	return nil
-}
-
-// logRange is a range of the log that remains to be fetched.
-type logRange struct {
-	next        logPosition
-	end         int64 // exclusive
-	uncommitted bool  // whether to include records after the high watermark
-}
-
-// fill is the fillFunc of a segment. It fetches the committed records of the range.
-func (r *logRange) fill(f *remoteFile) (complete bool, err error) {
-	// The first response fixes the target, so that a busy leader cannot prolong the loop.
-	target := int64(unknown)
-	for target == unknown || r.next.offset < target {
-		resp, err := r.fetch(f.view, largeFetchBytes)
-		if err != nil {
-			return false, err
-		}
-		if target == unknown {
-			target = min(resp.HighWatermark, r.end)
-		}
-
-		data := r.consume(resp)
-		if len(data) == 0 && r.next.offset < target {
-			return false, noRecordsError(f.view.Name, r.next.offset)
-		}
-		if err := f.append(data); err != nil {
-			return false, err
-		}
-	}
-
-	f.view.deletions = 0 // A successful download ends the series of failures.
-	return r.next.offset >= r.end, nil
-}
-
-// fetch requests approximately maxBytes from the start of the range.
-func (r *logRange) fetch(v *View, maxBytes int32) (*kmsg.FetchResponseTopicPartition, error) {
-	resp, err := v.leader.fetch(r.next, maxBytes)
-	switch {
-	case err != nil:
-		return nil, err
-	case resp.SnapshotID.EndOffset >= 0:
-		// The leader refers to a snapshot if it no longer has the records.
-		return nil, v.noteDeleted(fmt.Sprintf("the metadata records from offset %d", r.next.offset))
-	case resp.DivergingEpoch.EndOffset >= 0 && !r.uncommitted:
-		// The leader's log differs from the records that were already fetched.
-		return nil, fault.New(fault.Failure,
-			"run the command again; 'kraftctl inspect compare' shows which metadata records each controller "+
-				"has on disk",
-			"%s: the metadata log now ends at offset %d but was committed up to offset %d; either the cluster "+
-				"lost records or this is a different cluster",
-			v.Name, resp.DivergingEpoch.EndOffset, r.next.offset)
-	}
-	return resp, nil
-}
-
-// consume returns the batches of resp that belong to the range, and advances the range.
-func (r *logRange) consume(resp *kmsg.FetchResponseTopicPartition) []byte {
-	size := 0
-	for batch := range batches(resp.RecordBatches) {
-		isCommitted := batch.NextOffset() <= resp.HighWatermark
-		isWanted := isCommitted || r.uncommitted
-		if batch.BaseOffset >= r.end || !isWanted {
-			break
-		}
-		size += batch.Size()
-		r.next = logPosition{offset: batch.NextOffset(), epoch: batch.LeaderEpoch}
-	}
-	return resp.RecordBatches[:size]
-}
-
-func noRecordsError(server string, offset int64) error {
-	return fault.New(fault.Failure, "run the command again", "%s returned no metadata records from offset %d",
-		server, offset)
 }

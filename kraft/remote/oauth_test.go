@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -15,53 +16,75 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-// oauthOptions returns options that obtain a token from endpoint. moreOptions is appended to
-// the options of the login module.
-func oauthOptions(endpoint, moreOptions string) remote.Options {
+const (
+	// secretPrefix is the part of clientSecret that looks the same with and without URL encoding.
+	secretPrefix = "hunter"
+	clientSecret = secretPrefix + "+2"
+)
+
+// oauthOptions returns options that obtain a token from endpoint. moduleOptions are additional
+// options of the login module, as KEY=VALUE.
+func oauthOptions(endpoint string, moduleOptions ...string) remote.Options {
+	const module = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule"
+	jaas := fmt.Sprintf(`%s required clientId="node" clientSecret=%q scope="kafka" %s;`,
+		module, clientSecret, strings.Join(moduleOptions, " "))
 	return remote.Options{Properties: map[string]string{
 		"security.protocol":                   "SASL_PLAINTEXT",
 		"sasl.mechanism":                      "OAUTHBEARER",
 		"sasl.oauthbearer.token.endpoint.url": endpoint,
-		"sasl.jaas.config": "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required " +
-			`clientId="node" clientSecret="hunter+2" scope="kafka" ` + moreOptions + ";",
+		"sasl.jaas.config":                    jaas,
 	}}
 }
 
-func TestTokenEndpoint(t *testing.T) {
+// serveTokens starts a token endpoint with TLS, and returns it with a counter of its requests.
+func serveTokens(t *testing.T) (*httptest.Server, *atomic.Int32) {
+	t.Helper()
 	var requests atomic.Int32
 	endpoint := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		requests.Add(1)
-		id, secret, _ := r.BasicAuth()
-		got := strings.Join([]string{id, secret, r.PostFormValue("grant_type"), r.PostFormValue("scope")}, " ")
-		if want := "node hunter+2 client_credentials kafka"; got != want {
-			t.Errorf("got the request %q, want %q", got, want)
+		id, secret, _ := r.BasicAuth() // Missing credentials fail the comparison below.
+		got := []string{id, secret, r.PostFormValue("grant_type"), r.PostFormValue("scope")}
+		want := []string{"node", clientSecret, "client_credentials", "kafka"}
+		if !slices.Equal(got, want) {
+			t.Errorf("got client ID, secret, grant type and scope %q, want %q", got, want)
 		}
-		fmt.Fprint(w, `{"access_token": "the.to.ken", "expires_in": "3600"}`)
+		fmt.Fprintf(w, `{"access_token": %q, "expires_in": "3600"}`, validToken)
 	}))
-	defer endpoint.Close()
+	t.Cleanup(endpoint.Close)
+	return endpoint, &requests
+}
+
+func TestUntrustedTokenEndpointReceivesNoCredentials(t *testing.T) {
+	endpoint, requests := serveTokens(t)
 	server := serve(t, newSASLServer(t).Serve)
 
-	// Without a truststore, the credentials must not be sent.
-	_, err := describe(t, oauthOptions(endpoint.URL, ""), server)
+	_, err := describe(t, oauthOptions(endpoint.URL), server)
 	checkError(t, err, "certificate")
 	if !remote.IsUnusable(err) {
-		t.Errorf("without a truststore: IsUnusable(%v) = false, want true", err)
+		t.Errorf("IsUnusable(%v) = false, want true", err)
 	}
 	if got := requests.Load(); got != 0 {
-		t.Errorf("without a truststore: got %d token requests, want 0", got)
+		t.Errorf("got %d token requests, want 0", got)
 	}
+}
 
-	// With a truststore, all connections share one token.
+func TestConnectionsShareToken(t *testing.T) {
+	endpoint, requests := serveTokens(t)
+	server := serve(t, newSASLServer(t).Serve)
+
 	truststore := filepath.Join(t.TempDir(), "ca.pem")
 	certificate := &pem.Block{Type: "CERTIFICATE", Bytes: endpoint.Certificate().Raw}
 	must(t, os.WriteFile(truststore, pem.EncodeToMemory(certificate), 0o600))
-	options := oauthOptions(endpoint.URL, fmt.Sprintf("ssl.truststore.type=PEM ssl.truststore.location=%q", truststore))
-	for range 3 {
+	location := fmt.Sprintf("ssl.truststore.location=%q", truststore)
+	options := oauthOptions(endpoint.URL, "ssl.truststore.type=PEM", location)
+
+	const connections = 3
+	for range connections {
 		_, err := describe(t, options, server)
 		must(t, err)
 	}
 	if got := requests.Load(); got != 1 {
-		t.Errorf("got %d token requests for 3 connections, want 1", got)
+		t.Errorf("got %d token requests for %d connections, want 1", got, connections)
 	}
 }
 
@@ -75,13 +98,14 @@ func TestTokenEndpointFailures(t *testing.T) {
 		}
 		switch r.URL.Path {
 		case "/rejects":
-			http.Error(w, `{"error": "invalid_client", "error_description": "hunter+2"}`, http.StatusUnauthorized)
+			body := fmt.Sprintf(`{"error": "invalid_client", "error_description": %q}`, clientSecret)
+			http.Error(w, body, http.StatusUnauthorized)
 		case "/redirects":
 			http.Redirect(w, r, "/rejects", http.StatusTemporaryRedirect)
 		case "/hangs":
 			<-r.Context().Done()
 		default:
-			fmt.Fprint(w, "hunter+2")
+			fmt.Fprint(w, clientSecret)
 		}
 	}))
 	defer endpoint.Close()
@@ -96,11 +120,15 @@ func TestTokenEndpointFailures(t *testing.T) {
 		{name: "redirect", url: endpoint.URL + "/redirects", wantErr: "returned HTTP status 307"},
 		{name: "no response", url: endpoint.URL + "/hangs", wantErr: "did not respond before the timeout expired"},
 		{name: "not JSON", url: endpoint.URL + "/other", wantErr: "returned no access_token"},
-		{name: "secret in URL", url: "http://127.0.0.1:1/?key=hunter", wantErr: "cannot get a token from 127.0.0.1:1"},
+		{
+			name:    "secret in URL",
+			url:     "http://127.0.0.1:1/?key=" + secretPrefix,
+			wantErr: "cannot get a token from 127.0.0.1:1",
+		},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			options := oauthOptions(test.url, "")
+			options := oauthOptions(test.url)
 			options.Servers = []string{server}
 			options.Timeout = 2 * time.Second
 			cluster, err := remote.Connect(options)
@@ -118,7 +146,7 @@ func TestTokenEndpointFailures(t *testing.T) {
 				t.Errorf("IsUnreachable(%v) = true, want false", err)
 			}
 			checkError(t, err, test.wantErr)
-			if strings.Contains(err.Error(), "hunter") {
+			if strings.Contains(err.Error(), secretPrefix) {
 				t.Errorf("error %q reveals the secret", err)
 			}
 		})

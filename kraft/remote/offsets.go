@@ -79,3 +79,12 @@ func latestOffsetQueries(partitions []TopicPartition) []kmsg.ListOffsetsRequestT
 	}
 	return topics
 }
+
+// groupByTopic returns the partition numbers of each topic.
+func groupByTopic(partitions []TopicPartition) map[string][]int32 {
+	groups := map[string][]int32{}
+	for _, partition := range partitions {
+		groups[partition.Topic] = append(groups[partition.Topic], partition.Partition)
+	}
+	return groups
+}

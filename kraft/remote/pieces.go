@@ -2,7 +2,6 @@ package remote
 
 import (
 	"iter"
-	"math"
 	"path"
 	"slices"
 	"time"
@@ -12,7 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
-// Part selects the records that [View.Pieces] fetches.
+// Part selects the records that [View.Pieces] fetches, and their order.
 type Part struct {
 	metalog.Range
 	Backward    bool // start with the newest records
@@ -20,14 +19,13 @@ type Part struct {
 }
 
 const (
-	// maxClockSkewMillis widens a time range, because the controllers' clocks may differ.
-	maxClockSkewMillis = int64(time.Hour / time.Millisecond)
-
 	// The first piece is small, because the caller may need only a few records. Each
 	// following piece is growthFactor times as large, up to maxPieceRecords.
-	minPieceRecords    = 1000
-	maxPieceRecords    = largeFetchBytes / typicalRecordBytes
-	growthFactor       = 8
+	minPieceRecords = 1000
+	maxPieceRecords = largeFetchBytes / typicalRecordBytes
+	growthFactor    = 8
+
+	// typicalRecordBytes converts a number of records into the size of a request.
 	typicalRecordBytes = 64
 )
 
@@ -41,17 +39,14 @@ func (v *View) Pieces(want Part) iter.Seq2[*metalog.File, error] {
 			yield(nil, err)
 			return
 		}
-		fetch := (*logRange).fetchFirst
 		if want.Backward {
-			fetch = (*logRange).fetchLast
 			slices.Reverse(ranges)
 		}
 
 		for _, r := range ranges {
 			count := int64(minPieceRecords)
-			// Each fetch shrinks the range.
-			for r.next.offset < r.end {
-				data, err := fetch(r, v, count)
+			for !r.isEmpty() {
+				data, err := v.takeRecords(r, count, want.Backward)
 				if err != nil {
 					yield(nil, err)
 					return
@@ -66,8 +61,17 @@ func (v *View) Pieces(want Part) iter.Seq2[*metalog.File, error] {
 	}
 }
 
+// takeRecords fetches approximately count records and removes them from r. It takes them from
+// the end of r if backward is true, and from the start otherwise.
+func (v *View) takeRecords(r *logRange, count int64, backward bool) ([]byte, error) {
+	if backward {
+		return r.fetchLast(v, count)
+	}
+	return r.fetchFirst(v, count)
+}
+
 // End returns the end of the committed log. It reports false if all records are in a snapshot.
-func (v *View) End() (metalog.OffsetAndEpoch, bool, error) {
+func (v *View) End() (end metalog.OffsetAndEpoch, ok bool, err error) {
 	// Going backward, the first piece has the last record.
 	for file, err := range v.Pieces(Part{Range: metalog.Whole(), Backward: true}) {
 		if err != nil {
@@ -94,50 +98,6 @@ func (v *View) openPiece(data []byte, uncommitted bool) (*metalog.File, error) {
 	return file, nil
 }
 
-// fetchFirst fetches approximately the first count records and removes them from the range.
-func (r *logRange) fetchFirst(v *View, count int64) ([]byte, error) {
-	remaining := r.end - r.next.offset
-	size := max(smallFetchBytes, typicalRecordBytes*min(count, remaining))
-	resp, err := r.fetch(v, int32(size)) //nolint:gosec // size is at most largeFetchBytes
-	if err != nil {
-		return nil, err
-	}
-	data := r.consume(resp)
-	if len(data) == 0 {
-		return nil, noRecordsError(v.Name, r.next.offset)
-	}
-	return data, nil
-}
-
-// fetchLast fetches approximately the last count records and removes them from the range.
-func (r *logRange) fetchLast(v *View, count int64) ([]byte, error) {
-	tail := *r
-	tail.skipTo(r.end - count)
-
-	var data []byte
-	for tail.next.offset < tail.end {
-		more, err := tail.fetchFirst(v, count)
-		if err != nil {
-			return nil, err
-		}
-		data = append(data, more...)
-	}
-
-	first, err := record.ParseHeader(data)
-	if err != nil {
-		return nil, err
-	}
-	r.end = first.BaseOffset
-	return data, nil
-}
-
-// skipTo advances the start of the range to offset, unless it is already past it.
-func (r *logRange) skipTo(offset int64) {
-	if offset > r.next.offset {
-		r.next = atOffset(offset)
-	}
-}
-
 // locate returns the committed range that covers want, followed by the uncommitted tail of
 // the log if want includes it.
 func (v *View) locate(want Part) ([]*logRange, error) {
@@ -155,61 +115,10 @@ func (v *View) locate(want Part) ([]*logRange, error) {
 
 	committed.skipTo(want.From)
 	if want.To < committed.end {
-		committed.end = want.To + 1
+		committed.end = want.To + 1 // want.To is inclusive
 	}
-
-	// The extreme values mean that there is no time limit.
-	if want.FromTime > math.MinInt64 {
-		from, _, err := v.searchTime(want.FromTime-maxClockSkewMillis, *committed)
-		if err != nil {
-			return nil, err
-		}
-		committed.skipTo(from)
-	}
-	if want.ToTime < math.MaxInt64 {
-		_, to, err := v.searchTime(want.ToTime+maxClockSkewMillis, *committed)
-		if err != nil {
-			return nil, err
-		}
-		committed.end = to
+	if err := v.narrowToTimes(committed, want.Range); err != nil {
+		return nil, err
 	}
 	return ranges, nil
-}
-
-// searchTime narrows r down to the place where the records become newer than timestamp (in
-// milliseconds since 1970). The records before from are not newer, and those from to onward
-// are. The two offsets are about one response apart.
-func (v *View) searchTime(timestamp int64, r logRange) (from, to int64, err error) {
-	from = r.next.offset
-	to = r.end
-
-	// Narrowing the range to less than one response would not save any requests.
-	recordsPerResponse := int64(minPieceRecords)
-	for step := int64(minPieceRecords); to-from > recordsPerResponse; step *= growthFactor {
-		// The time is often recent, so step back from the end in growing steps. Once a step
-		// would pass the middle, this becomes a binary search.
-		middle := from + (to-from)/2
-		probe := max(middle, to-step)
-		resp, err := v.leader.fetch(atOffset(probe), smallFetchBytes)
-		if err != nil {
-			return 0, 0, err
-		}
-
-		// A newer batch lowers the upper bound.
-		olderEnd := probe // the end of the last fetched batch that is not newer
-		for batch := range batches(resp.RecordBatches) {
-			recordsPerResponse = max(recordsPerResponse, batch.NextOffset()-probe)
-			if batch.MaxTimestamp > timestamp {
-				to = min(to, max(from, batch.BaseOffset))
-			} else {
-				olderEnd = batch.NextOffset()
-			}
-		}
-
-		// The lower bound can rise only if the record at probe is not newer.
-		if to > probe {
-			from = min(olderEnd, to)
-		}
-	}
-	return from, to, nil
 }

@@ -3,6 +3,7 @@ package remote_test
 import (
 	"fmt"
 	"iter"
+	"math"
 	"net"
 	"os"
 	"slices"
@@ -73,92 +74,137 @@ func serveGeneratedLog(t *testing.T, size int64) (server string, all []batch, se
 	return server, collectBatches(t, log.Batches(0)), sent
 }
 
-// Pieces returns the requested part of a log, and transfers little more than that.
-func TestPieces(t *testing.T) {
-	const logSize = 16 * mib
-	server, all, sent := serveGeneratedLog(t, logSize)
+// connectView returns a view of the leader at server that is closed at the end of the test.
+func connectView(t *testing.T, server string) *remote.View {
+	t.Helper()
 	cluster, err := remote.Connect(remote.Options{Servers: []string{server}})
 	must(t, err)
 	view, err := remote.OpenView(cluster, time.Unix(1, 0))
+	t.Cleanup(func() { _ = view.Close() })
 	must(t, err)
-	defer view.Close()
-	if got := sent.Load(); got > 64*kib {
-		t.Errorf("OpenView transferred %d bytes, want at most 64 KiB", got)
-	}
+	return view
+}
+
+// offsetRange returns the range of the offsets from first to last, without a time limit.
+func offsetRange(first, last int64) metalog.Range {
+	r := metalog.Whole()
+	r.From = first
+	r.To = last
+	return r
+}
+
+// timeRange returns the range of the timestamps from first to last, without an offset limit.
+func timeRange(first, last int64) metalog.Range {
+	r := metalog.Whole()
+	r.FromTime = first
+	r.ToTime = last
+	return r
+}
+
+// logSize is the size of the generated log. It is large enough to show whether a test
+// transfers the whole log or only a part.
+const logSize = 16 * mib
+
+func TestOpenViewDoesNotFetchTheLog(t *testing.T) {
+	server, _, sent := serveGeneratedLog(t, logSize)
+	connectView(t, server)
+	checkTransferred(t, sent, 64*kib)
+}
+
+// Pieces returns the requested part of a log, and transfers little more than that.
+func TestPieces(t *testing.T) {
+	server, all, sent := serveGeneratedLog(t, logSize)
+	view := connectView(t, server)
 
 	const minuteMillis = 60_000
 	last := all[len(all)-1]
+	middleOffset := last.lastOffset / 2
 	middleTime := all[len(all)/2].minTime
-	forward := func(*remote.Part) {}
-	backward := func(p *remote.Part) { p.Backward = true }
 
 	tests := []struct {
-		name      string
-		change    func(*remote.Part) // modifies a request for the whole log
-		stopAfter int                // the number of batches to read; 0 for all
-		maxBytes  int64              // the limit for the transferred bytes
+		name     string
+		part     remote.Part
+		maxBytes int64 // the limit for the transferred bytes
 	}{
-		{name: "everything", change: forward, maxBytes: logSize + logSize/8},
-		{name: "backward", change: backward, maxBytes: logSize + logSize/4},
-		{name: "first records", change: forward, stopAfter: 10, maxBytes: 256 * kib},
-		{name: "last records", change: backward, stopAfter: 10, maxBytes: 512 * kib},
 		{
-			name: "at an offset",
-			change: func(p *remote.Part) {
-				p.From = last.lastOffset / 2
-				p.To = p.From
-			},
+			name:     "everything",
+			part:     remote.Part{Range: metalog.Whole()},
+			maxBytes: logSize + logSize/8,
+		},
+		{
+			name:     "backward",
+			part:     remote.Part{Range: metalog.Whole(), Backward: true},
+			maxBytes: logSize + logSize/4,
+		},
+		{
+			name:     "at an offset",
+			part:     remote.Part{Range: offsetRange(middleOffset, middleOffset)},
 			maxBytes: 256 * kib,
 		},
 		{
 			name:     "from an offset",
-			change:   func(p *remote.Part) { p.From = last.lastOffset - 5000 },
+			part:     remote.Part{Range: offsetRange(last.lastOffset-5000, metalog.End)},
 			maxBytes: 1 * mib,
 		},
 		{
 			name:     "from a time",
-			change:   func(p *remote.Part) { p.FromTime = last.maxTime - minuteMillis },
+			part:     remote.Part{Range: timeRange(last.maxTime-minuteMillis, math.MaxInt64)},
 			maxBytes: 3 * mib,
 		},
 		{
-			name: "between two times",
-			change: func(p *remote.Part) {
-				p.FromTime = middleTime
-				p.ToTime = middleTime + minuteMillis
-			},
+			name:     "between two times",
+			part:     remote.Part{Range: timeRange(middleTime, middleTime+minuteMillis)},
 			maxBytes: 6 * mib,
 		},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			part := remote.Part{Range: metalog.Whole()}
-			test.change(&part)
+			sent.Store(0)
+			got := readPieces(t, view, test.part, math.MaxInt)
+			checkTransferred(t, sent, test.maxBytes)
 
-			before := sent.Load()
-			got := readPieces(t, view, part, test.stopAfter)
-			if transferred := sent.Load() - before; transferred > test.maxBytes {
-				t.Errorf("transferred %d bytes for %d batches, want at most %d", transferred, len(got), test.maxBytes)
-			}
-
-			var want []batch
-			switch {
-			case test.stopAfter == 0:
-				want = sliceutil.Filter(all, func(b batch) bool { return b.overlaps(part) })
-				got = trimNeighbors(got, want)
-			case part.Backward:
-				want = all[len(all)-len(got):]
-			default:
-				want = all[:len(got)]
-			}
-			if !slices.Equal(got, want) {
-				t.Errorf("got offsets %s, want %s", summarize(got), summarize(want))
-			}
+			want := sliceutil.Filter(all, func(b batch) bool { return b.overlaps(test.part) })
+			checkBatches(t, trimNeighbors(got, want), want)
 		})
 	}
 }
 
-// readPieces returns the batches of a part of the log, in log order. If stopAfter is positive,
-// it fetches no further piece once it has that many batches.
+// A caller that stops after a few batches causes only a small transfer.
+func TestPiecesFetchesOnDemand(t *testing.T) {
+	const fewBatches = 10
+	server, all, sent := serveGeneratedLog(t, logSize)
+	view := connectView(t, server)
+
+	t.Run("first records", func(t *testing.T) {
+		sent.Store(0)
+		got := readPieces(t, view, remote.Part{Range: metalog.Whole()}, fewBatches)
+		checkTransferred(t, sent, 256*kib)
+		checkBatches(t, got, all[:len(got)])
+	})
+	t.Run("last records", func(t *testing.T) {
+		sent.Store(0)
+		got := readPieces(t, view, remote.Part{Range: metalog.Whole(), Backward: true}, fewBatches)
+		checkTransferred(t, sent, 512*kib)
+		checkBatches(t, got, all[len(all)-len(got):])
+	})
+}
+
+func checkTransferred(t *testing.T, sent *atomic.Int64, maxBytes int64) {
+	t.Helper()
+	if got := sent.Load(); got > maxBytes {
+		t.Errorf("transferred %d bytes, want at most %d", got, maxBytes)
+	}
+}
+
+func checkBatches(t *testing.T, got, want []batch) {
+	t.Helper()
+	if !slices.Equal(got, want) {
+		t.Errorf("got offsets %s, want %s", summarize(got), summarize(want))
+	}
+}
+
+// readPieces returns the batches of a part of the log, in log order. It fetches no
+// further piece once it has stopAfter batches.
 func readPieces(t *testing.T, view *remote.View, part remote.Part, stopAfter int) []batch {
 	t.Helper()
 	var all []batch
@@ -170,7 +216,7 @@ func readPieces(t *testing.T, view *remote.View, part remote.Part, stopAfter int
 		} else {
 			all = append(all, piece...)
 		}
-		if stopAfter > 0 && len(all) >= stopAfter {
+		if len(all) >= stopAfter {
 			break
 		}
 	}

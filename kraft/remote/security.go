@@ -1,7 +1,6 @@
 package remote
 
 import (
-	"cmp"
 	"crypto/tls"
 	"errors"
 	"slices"
@@ -11,13 +10,14 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
+	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
 // security holds the TLS configuration and the credentials that were loaded from Settings.
 type security struct {
 	settings Settings
-	unusable error // if it is not nil, the fields below are incomplete
+	unusable error // why the settings cannot be used; if it is not nil, the fields below are incomplete
 
 	tls         *tls.Config                       // nil without TLS
 	trust       trust                             // verifies the certificates of servers
@@ -27,24 +27,40 @@ type security struct {
 	read        func(name string) ([]byte, error) // reads the files that the settings name; see Options
 }
 
+// loadSecurity reads the files that the settings name. It does not fail, but stores
+// any error in the unusable field of the result.
+func loadSecurity(settings Settings) *security {
+	if settings.ReadFile == nil {
+		settings.ReadFile = fsx.OS{}.ReadFile
+	}
+	s := &security{settings: settings, principal: "User:ANONYMOUS", read: settings.ReadFile}
+	if settings.Unusable != nil {
+		s.unusable = settings.explainUnusable(settings.Unusable)
+	} else if err := s.configure(settings.Properties); err != nil {
+		s.unusable = settings.blamePlugin(settings.explainUnusable(err))
+	}
+	return s
+}
+
 // configure sets up TLS and SASL as security.protocol requires.
 func (s *security) configure(properties map[string]string) error {
-	protocol := cmp.Or(strings.ToUpper(properties["security.protocol"]), "PLAINTEXT")
-	layer, usesSASL := strings.CutPrefix(protocol, "SASL_")
-	if layer != "PLAINTEXT" && layer != "SSL" {
+	switch protocol := strings.ToUpper(properties["security.protocol"]); protocol {
+	case "", "PLAINTEXT":
+		return nil
+	case "SSL":
+		return s.useTLS(properties)
+	case "SASL_PLAINTEXT":
+		return s.useSASL(properties)
+	case "SASL_SSL":
+		if err := s.useTLS(properties); err != nil {
+			return err
+		}
+		return s.useSASL(properties)
+	default:
 		return unusable("security.protocol",
 			"set security.protocol to PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL",
 			errors.New(protocol+" is not a valid protocol"))
 	}
-	if layer == "SSL" {
-		if err := s.useTLS(properties); err != nil {
-			return err
-		}
-	}
-	if usesSASL {
-		return s.useSASL(properties)
-	}
-	return nil
 }
 
 // useTLS loads the truststore and the keystore, and configures host name verification.
@@ -57,18 +73,27 @@ func (s *security) useTLS(properties map[string]string) error {
 		return err
 	}
 
+	verifiesHosts, err := verifiesHostNames(properties)
+	if err != nil {
+		return err
+	}
+	s.trust.AnyName = !verifiesHosts
+	return nil
+}
+
+// verifiesHostNames reports whether a server's certificate must match its host name.
+func verifiesHostNames(properties map[string]string) (bool, error) {
 	const key = "ssl.endpoint.identification.algorithm"
 	algorithm, isSet := properties[key]
 	switch {
 	case !isSet:
-		return nil // Kafka verifies host names by default.
-	case strings.EqualFold(algorithm, "https") || strings.EqualFold(algorithm, "ldaps"):
-		return nil
+		return true, nil // Kafka's default
 	case algorithm == "":
-		s.trust.AnyName = true
-		return nil
+		return false, nil
+	case strings.EqualFold(algorithm, "https") || strings.EqualFold(algorithm, "ldaps"):
+		return true, nil
 	default:
-		return unusable(key,
+		return false, unusable(key,
 			"set ssl.endpoint.identification.algorithm to https to verify host names, or to an empty value to "+
 				"skip verification", errors.New("unsupported algorithm"))
 	}
@@ -82,7 +107,7 @@ func (s *security) loadTruststore(properties map[string]string) error {
 	}
 	s.trust.anchors, err = truststore.certificates()
 	if err != nil {
-		return unusable(truststore.key,
+		return unusable(truststore.settingName,
 			"check that the truststore is valid and that ssl.truststore.password is correct", err)
 	}
 	s.trust.hasTruststore = true
@@ -97,11 +122,11 @@ func (s *security) loadKeystore(properties map[string]string) error {
 	}
 	keyPassword, isSet := properties["ssl.key.password"]
 	if !isSet {
-		keyPassword = keystore.password
+		keyPassword = keystore.password // Kafka's default
 	}
 	cert, err := keystore.keyPair(keyPassword)
 	if err != nil {
-		return unusable(keystore.key,
+		return unusable(keystore.settingName,
 			"check that the keystore is valid and that ssl.keystore.password and ssl.key.password are correct", err)
 	}
 
@@ -119,33 +144,50 @@ const missingLoginHint = "set sasl.jaas.config, or name a JAAS file with KAFKA_O
 
 // useSASL sets up the SASL mechanism with the credentials in sasl.jaas.config.
 func (s *security) useSASL(properties map[string]string) error {
-	mechanism := cmp.Or(properties["sasl.mechanism"], "GSSAPI") // Kafka's default
+	mechanism := properties["sasl.mechanism"]
+	if mechanism == "" {
+		mechanism = "GSSAPI" // Kafka's default
+	}
 	if !slices.Contains(config.SupportedMechanisms, mechanism) {
 		return unsupported("sasl.mechanism", mechanism)
 	}
 
-	jaas := &config.Login{}
-	if text := properties["sasl.jaas.config"]; text != "" {
-		var err error
-		jaas, err = config.ParseLogin(text)
-		if err != nil {
-			return unusable("sasl.jaas.config", loginSyntaxHint, err)
-		}
-		if !strings.HasPrefix(jaas.Module, kafkaSecurityPackage) {
-			return unsupported("sasl.jaas.config", "the login module "+jaas.Module)
-		}
+	jaas, err := parseJAAS(properties["sasl.jaas.config"])
+	if err != nil {
+		return err
 	}
 	if mechanism == "OAUTHBEARER" {
 		return s.useOAuth(properties, jaas.Options)
 	}
+	return s.usePassword(mechanism, jaas)
+}
 
-	user := jaas.Options["username"]
-	password := jaas.Options["password"]
-	switch {
-	case jaas.Module == "":
+// parseJAAS parses the value of sasl.jaas.config, which must name one of Kafka's own login
+// modules. An empty value results in a Login without a module, because OAUTHBEARER can do
+// without one.
+func parseJAAS(value string) (*config.Login, error) {
+	if value == "" {
+		return &config.Login{}, nil
+	}
+	jaas, err := config.ParseLogin(value)
+	if err != nil {
+		return nil, unusable("sasl.jaas.config", loginSyntaxHint, err)
+	}
+	if !strings.HasPrefix(jaas.Module, kafkaSecurityPackage) {
+		return nil, unsupported("sasl.jaas.config", "the login module "+jaas.Module)
+	}
+	return jaas, nil
+}
+
+// usePassword sets up SCRAM or PLAIN with the username and password of the login module.
+func (s *security) usePassword(mechanism string, jaas *config.Login) error {
+	if jaas.Module == "" {
 		return unusable("sasl.jaas.config", missingLoginHint,
 			errors.New("the setting is missing, and no JAAS file was found"))
-	case user == "":
+	}
+	user := jaas.Options["username"]
+	password := jaas.Options["password"]
+	if user == "" {
 		return unusable("sasl.jaas.config", loginSyntaxHint, errors.New("the username option is missing"))
 	}
 
@@ -156,7 +198,7 @@ func (s *security) useSASL(properties map[string]string) error {
 		s.login = scramAuth.AsSha256Mechanism()
 	case "SCRAM-SHA-512":
 		s.login = scramAuth.AsSha512Mechanism()
-	default:
+	default: // PLAIN
 		s.login = plain.Auth{User: user, Pass: password}.AsMechanism()
 	}
 	return nil
@@ -170,16 +212,4 @@ func (s *security) tlsConfigFor(host string) *tls.Config {
 		return s.trust.verify(state.PeerCertificates, host)
 	}
 	return tlsConfig
-}
-
-// closedConnectionHint suggests why a server may have closed the connection without responding.
-func (s *security) closedConnectionHint(failedStage stage) string {
-	switch {
-	case failedStage == stageVersions && s.tls == nil:
-		return "the listener may require TLS; set security.protocol in the --command-config file"
-	case s.login == nil:
-		return "the listener may require SASL authentication (configure it in the --command-config file), or the " +
-			"server may have just stopped"
-	}
-	return "the server may have just stopped; try again"
 }

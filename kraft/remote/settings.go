@@ -5,16 +5,15 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
-// Settings are the security settings for one listener. See [Options] for the fields.
+// Settings are the security settings for one listener. The fields are the same as in [Options].
 type Settings struct {
-	Properties map[string]string
-	Origins    map[string]string
-	ReadFile   func(name string) ([]byte, error)
-	Unusable   error
+	Properties map[string]string                 // the settings of a Java client.properties file
+	Origins    map[string]string                 // the name of each property in a node's configuration
+	ReadFile   func(name string) ([]byte, error) // reads the files that Properties name; may be nil
+	Unusable   error                             // if not nil, why Properties cannot be used
 }
 
 // Role is the kind of listener at an address. The zero value means that it is unknown.
@@ -43,21 +42,6 @@ func (o *Options) UseListener(node *config.Node, listener string) {
 	}
 	o.Properties, o.Origins, o.Unusable = node.ConnectionProperties(listener)
 	o.ReadFile = node.ReadFile
-}
-
-// loadSecurity reads the files that the settings name. It does not fail, but stores
-// any error in the unusable field of the result.
-func loadSecurity(settings Settings) *security {
-	if settings.ReadFile == nil {
-		settings.ReadFile = fsx.OS{}.ReadFile
-	}
-	s := &security{settings: settings, principal: "User:ANONYMOUS", read: settings.ReadFile}
-	if settings.Unusable != nil {
-		s.unusable = settings.explainUnusable(settings.Unusable)
-	} else if err := s.configure(settings.Properties); err != nil {
-		s.unusable = settings.blamePlugin(settings.explainUnusable(err))
-	}
-	return s
 }
 
 // NoteController records that a server is a controller, so that [Options.ControllerSettings]

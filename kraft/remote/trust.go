@@ -29,7 +29,7 @@ type Stores struct {
 }
 
 // OpenStores loads the keystore and truststore that the client properties name, using read
-// for files. An error names the setting to correct.
+// for files. The error is [ErrDependsOnJava], or names the setting to correct.
 func OpenStores(properties map[string]string, read func(name string) ([]byte, error)) (*Stores, error) {
 	s := &security{read: read}
 	if err := s.useTLS(properties); err != nil {
@@ -38,16 +38,16 @@ func OpenStores(properties map[string]string, read func(name string) ([]byte, er
 	if s.hasPBES2Key {
 		return nil, ErrDependsOnJava
 	}
-	stores := &Stores{trust: s.trust}
-	// There is at most one key pair.
-	for _, pair := range s.tls.Certificates {
-		own, err := x509.ParseCertificates(slices.Concat(pair.Certificate...))
-		if err != nil {
-			return nil, err
-		}
-		stores.Own = own
+	if len(s.tls.Certificates) == 0 {
+		return &Stores{trust: s.trust}, nil // There is no keystore.
 	}
-	return stores, nil
+
+	keyPair := s.tls.Certificates[0] // useTLS loads at most one
+	own, err := x509.ParseCertificates(slices.Concat(keyPair.Certificate...))
+	if err != nil {
+		return nil, err
+	}
+	return &Stores{Own: own, trust: s.trust}, nil
 }
 
 // NewStores returns the stores of a node whose certificate chain is own and whose truststore
@@ -72,8 +72,9 @@ func (s *Stores) VerifyPeer(other *Stores, usage x509.ExtKeyUsage, now time.Time
 	return s.verifyChain(other.Own, usage, now)
 }
 
-// Principal returns the principal that the node's certificate has without mapping rules, which is
-// its subject in Java's notation. It returns "" if Java might format the subject differently.
+// Principal returns the node's principal if no mapping rules apply: "User:" followed by the
+// subject of its certificate, or "User:ANONYMOUS" without a keystore. It returns "" if Java
+// might format the subject differently than Go does.
 func (s *Stores) Principal() string {
 	if len(s.Own) == 0 {
 		return "User:ANONYMOUS"
@@ -86,10 +87,17 @@ func (s *Stores) Principal() string {
 	return "User:" + subject.String()
 }
 
-// plainSubject matches a subject whose attributes all have names in Java and need no
-// escaping, such as "CN=broker 1,O=Example". Each attribute is a known name, an equals sign,
-// and words that are separated by single spaces.
-var plainSubject = text.LazyRegexp(`^((CN|OU|O|L|ST|STREET|C)=[\w./:@*()'-]+( [\w./:@*()'-]+)*(,|$))+$`)
+const (
+	// plainWord matches text that needs no escaping in a subject.
+	plainWord = `[\w./:@*()'-]+`
+
+	// plainAttribute matches an attribute that has a name in Java, and whose value consists
+	// of plain words with single spaces between them, such as "CN=broker 1".
+	plainAttribute = `(CN|OU|O|L|ST|STREET|C)=` + plainWord + `( ` + plainWord + `)*`
+)
+
+// plainSubject matches a subject that Go and Java format alike, such as "CN=broker 1,O=Example".
+var plainSubject = text.LazyRegexp(`^(` + plainAttribute + `(,|$))+$`)
 
 // Holds reports whether cert itself is in the truststore. Java then trusts it without further
 // checks, even if it has expired.
@@ -97,7 +105,8 @@ func (t *trust) Holds(cert *x509.Certificate) bool { return slices.ContainsFunc(
 
 // verify checks the certificate chain that the server at host presents.
 func (t *trust) verify(chain []*x509.Certificate, host string) error {
-	if err := t.verifyChain(chain, x509.ExtKeyUsageServerAuth, time.Time{}); err != nil {
+	var systemClock time.Time // crypto/x509 replaces the zero time with the current time
+	if err := t.verifyChain(chain, x509.ExtKeyUsageServerAuth, systemClock); err != nil {
 		return err
 	}
 	if !t.AnyName && !matchesHost(chain[0], host) {
@@ -129,12 +138,19 @@ func (t *trust) verifyChain(chain []*x509.Certificate, usage x509.ExtKeyUsage, n
 		return err
 	}
 
-	isRestricted := len(leaf.ExtKeyUsage)+len(leaf.UnknownExtKeyUsage) > 0
-	allowsUsage := slices.Contains(leaf.ExtKeyUsage, usage) || slices.Contains(leaf.ExtKeyUsage, x509.ExtKeyUsageAny)
-	if isRestricted && !allowsUsage {
+	if !allowsUsage(leaf, usage) {
 		return x509.CertificateInvalidError{Cert: leaf, Reason: x509.IncompatibleUsage}
 	}
 	return nil
+}
+
+// allowsUsage reports whether the extended key usages of cert include usage. A certificate
+// that lists no usages allows all of them.
+func allowsUsage(cert *x509.Certificate, usage x509.ExtKeyUsage) bool {
+	if len(cert.ExtKeyUsage) == 0 && len(cert.UnknownExtKeyUsage) == 0 {
+		return true
+	}
+	return slices.Contains(cert.ExtKeyUsage, usage) || slices.Contains(cert.ExtKeyUsage, x509.ExtKeyUsageAny)
 }
 
 // rootPool returns the certificates in the truststore with unlimited validity periods, because
@@ -167,8 +183,11 @@ func matchesHost(cert *x509.Certificate, host string) bool {
 // any part of one label, but is not allowed in the last label.
 func matchesDNSName(name, host string) bool {
 	patterns := strings.Split(strings.ToLower(name), ".")
-	hasOtherGlobSyntax := strings.ContainsAny(name, `[\?`)
-	if hasOtherGlobSyntax || strings.Contains(patterns[len(patterns)-1], "*") {
+	if lastPattern := patterns[len(patterns)-1]; strings.Contains(lastPattern, "*") {
+		return false
+	}
+	// path.Match would give these characters a special meaning, and no host name has them.
+	if strings.ContainsAny(name, `[\?`) {
 		return false
 	}
 

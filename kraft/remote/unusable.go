@@ -10,11 +10,13 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 )
 
-// Kafka supports security settings that kraftctl cannot use, such as Kerberos and plugins.
-// kraftctl can find out that a server is down without them, so it reports such settings only
-// after a server has accepted the TCP connection. Errors in settings from a node's
-// configuration are delayed in the same way, because the node may be able to read files that
-// kraftctl cannot.
+// This file defines the errors for security settings that kraftctl cannot use: those that are
+// invalid, and those that only Kafka supports, such as Kerberos and plugins.
+//
+// kraftctl needs no security settings to find out that a server is down, so it reports
+// unsupported settings only after a server has accepted the TCP connection. Errors in settings
+// from a node's configuration are delayed in the same way, because the node may be able to
+// read files that kraftctl cannot.
 
 // ErrUnsupported is wrapped by the errors for settings that Kafka may support, but kraftctl
 // does not.
@@ -22,7 +24,7 @@ var ErrUnsupported = errors.New("not supported")
 
 // unsupported returns an [ErrUnsupported] for the setting key. what describes its value.
 func unsupported(key, what string) error {
-	return unusable(key, supportedSettings, fmt.Errorf("%s is %w", what, ErrUnsupported))
+	return unusable(key, supportedSettingsHint, fmt.Errorf("%s is %w", what, ErrUnsupported))
 }
 
 // settingError is an error in the value of one client setting.
@@ -54,32 +56,42 @@ func IsUnusable(err error) bool {
 // Unusable returns why kraftctl cannot use the security settings, or nil if it can.
 func (c *Cluster) Unusable() error { return c.security.unusable }
 
-// explainUnusable rewrites err for the user, who knows the settings by their names in the
-// original file.
+// explainUnusable returns err as a usage error that satisfies [IsUnusable]. The message calls
+// the setting by the name that it has in the user's file.
 func (s Settings) explainUnusable(err error) error {
-	explained := &fault.Error{Code: fault.Usage}
+	cause := err
+	if setting, ok := errors.AsType[*settingError](err); ok {
+		cause = &settingError{key: s.originOf(setting.key), err: setting.err}
+	}
+
+	explained := &fault.Error{Code: fault.Usage, Err: &unusableError{cause}}
 	if original, ok := errors.AsType[*fault.Error](err); ok {
 		explained.Hint = original.Hint
 		explained.Details = original.Details
 	}
-	if setting, ok := errors.AsType[*settingError](err); ok {
-		err = &settingError{key: s.originOf(setting.key), err: setting.err}
-	}
-	explained.Err = &unusableError{err}
-
-	if explained.Hint == "" && errors.Is(err, fs.ErrPermission) {
-		explained.Hint = fsx.PermissionHintFor(err)
+	if explained.Hint == "" && errors.Is(cause, fs.ErrPermission) {
+		explained.Hint = fsx.PermissionHintFor(cause)
 	}
 
-	// The node's own settings may be right for Kafka, so changing them must not be the only fix.
-	if s.Origins != nil && !strings.Contains(explained.Hint, "--command-config") {
-		const otherSettings = "to connect with other client settings, pass --command-config FILE"
-		if explained.Hint != "" {
-			explained.Hint += "; "
-		}
-		explained.Hint += otherSettings
+	// A node's own settings may be right for Kafka, so changing them must not be the only fix.
+	isFromNode := s.Origins != nil
+	if isFromNode {
+		explained.Hint = withCommandConfigHint(explained.Hint)
 	}
 	return explained
+}
+
+// withCommandConfigHint adds the advice to use --command-config, unless hint already has it.
+func withCommandConfigHint(hint string) string {
+	const advice = "to connect with other client settings, pass --command-config FILE"
+	switch {
+	case hint == "":
+		return advice
+	case strings.Contains(hint, "--command-config"):
+		return hint
+	default:
+		return hint + "; " + advice
+	}
 }
 
 // originOf returns the name that the setting key has in the user's file.
@@ -91,7 +103,8 @@ func (s Settings) originOf(key string) string {
 }
 
 // pluginKeys are the settings that name a Java class, which can replace the configured
-// certificates or credentials. Each applies only if security.protocol contains its layer.
+// certificates or credentials. Each applies only if the name of the security protocol contains
+// layer: SASL_SSL, for example, contains both layers.
 var pluginKeys = []struct{ layer, key string }{
 	{layer: "SSL", key: "ssl.engine.factory.class"},
 	{layer: "SASL", key: "sasl.login.class"},
@@ -101,14 +114,19 @@ var pluginKeys = []struct{ layer, key string }{
 }
 
 const (
+	// kafkaSecurityPackage is the prefix of Kafka's own classes, which are not plugins.
 	kafkaSecurityPackage = "org.apache.kafka.common.security."
-	supportedSettings    = "pass --command-config FILE with client settings that kraftctl supports: TLS " +
+
+	// supportedSettingsHint is the hint for an ErrUnsupported.
+	supportedSettingsHint = "pass --command-config FILE with client settings that kraftctl supports: TLS " +
 		"certificates, PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER"
 )
 
-// blamePlugin attributes a failure to authenticate to a plugin, if the settings have one.
-// kraftctl tries the standard settings first, because many plugins also use them. If that
-// fails, it does not follow that Kafka's own client would fail.
+// blamePlugin turns err, a failure to authenticate, into an [ErrUnsupported] if the settings
+// name a plugin. Otherwise it returns err.
+//
+// kraftctl cannot run plugins. It tries the standard settings, because many plugins also use
+// them, but a failure does not mean that Kafka's own client would fail.
 func (s Settings) blamePlugin(err error) error {
 	protocol := strings.ToUpper(s.Properties["security.protocol"])
 	for _, plugin := range pluginKeys {
@@ -120,7 +138,7 @@ func (s Settings) blamePlugin(err error) error {
 		// The cause is not wrapped, so that it does not count as rejected credentials.
 		cause := fmt.Errorf("the plugin %s is %w, and connecting without the plugin failed: %s",
 			class, ErrUnsupported, err.Error())
-		return s.explainUnusable(unusable(plugin.key, supportedSettings, cause))
+		return s.explainUnusable(unusable(plugin.key, supportedSettingsHint, cause))
 	}
 	return err
 }

@@ -1,7 +1,6 @@
 package remote
 
 import (
-	"context"
 	"errors"
 	"io/fs"
 	"math"
@@ -11,13 +10,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
-	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/metaprops"
 )
 
 // View presents the committed metadata of a running cluster as a log directory, which package
@@ -38,20 +34,24 @@ type View struct {
 	leader   leader
 	now      time.Time                 // the modification time of all files
 	files    map[string]source.Content // by path
-	tree     fs.FS                     // the file system that has files
+	tree     fs.FS                     // serves the entries of files
 	spools   []*source.Spool           // the storage of all fetched files, for Close
 	logStart logPosition               // the first position that can be fetched
 
-	generation int  // the number of times that the partition directory was listed
-	deletions  int  // the number of consecutive downloads that failed because of a deletion
-	expired    bool // whether the leader has deleted one of the listed files
+	// generation counts the listings of the partition directory. A file fetches new records
+	// at most once per generation, so its size is stable between two listings.
+	generation int
+
+	deletions int  // the number of consecutive downloads that failed because of a deletion
+	expired   bool // whether the leader has deleted a listed file, so that list must run again
 }
 
 // OpenView locates the leader and lists its metadata files, with now as their modification
-// time. The view is not nil even on error. Closing it also closes c.
+// time. The view takes ownership of c: it is not nil even on error, and closing it closes c.
 func OpenView(c *Cluster, now time.Time) (*View, error) {
 	v := &View{leader: leader{cluster: c}, now: now}
-	return v, v.list()
+	err := v.list()
+	return v, err
 }
 
 // Follow makes the view wait six times as long for a new leader, so that a caller that tails
@@ -73,8 +73,9 @@ func (v *View) Open(name string) (fs.File, error) { return v.tree.Open(name) }
 // Stat implements [fs.StatFS]. It does not fetch the file.
 func (v *View) Stat(name string) (fs.FileInfo, error) { return fs.Stat(v.tree, name) }
 
-// ReadDir implements [fs.ReadDirFS]. Listing the partition directory lets the files grow
-// again, and replaces them if the leader has deleted one.
+// ReadDir implements [fs.ReadDirFS]. Listing the partition directory makes the records
+// visible that were committed since the last listing. If the leader has deleted one of the
+// files, ReadDir replaces all of them with the leader's current files.
 func (v *View) ReadDir(name string) ([]fs.DirEntry, error) {
 	if name == metalog.PartitionDir {
 		v.generation++
@@ -89,15 +90,14 @@ func (v *View) ReadDir(name string) ([]fs.DirEntry, error) {
 
 // list rebuilds the set of files from the leader's current state.
 func (v *View) list() error {
-	// If the leader has a snapshot, it responds to offset 0 with the ID of the newest one.
-	resp, err := v.leader.fetch(logPosition{}, smallFetchBytes)
+	resp, err := v.leader.fetchFromStart()
 	if err != nil {
 		return err
 	}
 	v.Name = v.leader.server
 	v.expired = false
 	v.logStart = logPosition{}
-	v.files = v.identityFiles()
+	v.files = v.leader.identityFiles(v.now)
 
 	if err := v.addLogFiles(resp); err != nil {
 		return err
@@ -112,42 +112,54 @@ const noEnd = math.MaxInt64
 // addLogFiles adds the snapshots and segments, and sets v.logStart. resp is the leader's
 // response to a fetch from offset 0.
 func (v *View) addLogFiles(resp *kmsg.FetchResponseTopicPartition) error {
-	newestSnapshot := logPosition{offset: resp.SnapshotID.EndOffset, epoch: resp.SnapshotID.Epoch}
+	newestSnapshot := snapshotIDOf(resp)
 	if newestSnapshot.offset < 0 {
 		// There is no snapshot, so one segment has the whole log.
 		return v.addFirstSegment(resp, noEnd)
 	}
 
-	switch {
-	case resp.LogStartOffset == 0:
-		// The log is complete, but offset 0 now yields the snapshot ID instead of records.
-		// Starting at offset 1 skips the first batch if it has only the first leader change.
-		v.logStart = atOffset(1)
-		first, err := v.leader.fetch(v.logStart, smallFetchBytes)
-		if err != nil {
-			return err
-		}
-		if err := v.addFirstSegment(first, newestSnapshot.offset); err != nil {
-			return err
-		}
-	case resp.LogStartOffset < newestSnapshot.offset:
-		// The log starts at an older snapshot.
-		var err error
-		v.logStart, err = v.findOldestSnapshot(resp.LogStartOffset)
-		if err != nil {
-			return err
-		}
-		v.addSnapshotAndSegment(v.logStart, newestSnapshot.offset)
-	default:
-		v.logStart = newestSnapshot
+	if err := v.addFilesBefore(newestSnapshot, resp.LogStartOffset); err != nil {
+		return err
 	}
 	v.addSnapshotAndSegment(newestSnapshot, noEnd)
 	return nil
 }
 
-// noteDeleted returns the error for data that the leader deleted before it was fetched, as
-// happens some time after a newer snapshot. For the first few attempts, the error wraps
-// [fs.ErrNotExist], and the caller can recover by listing the directory again.
+// addFilesBefore adds what the leader retains between logStartOffset and its newest snapshot,
+// and sets v.logStart.
+func (v *View) addFilesBefore(newestSnapshot logPosition, logStartOffset int64) (err error) {
+	switch {
+	case logStartOffset == 0:
+		// The log is complete, but a fetch from offset 0 now returns the snapshot ID instead
+		// of records. A fetch from offset 1 returns the first batch too, unless that batch
+		// consists only of the first leader change.
+		v.logStart = atOffset(1)
+		resp, err := v.leader.fetch(v.logStart, smallFetchBytes)
+		if err != nil {
+			return err
+		}
+		return v.addFirstSegment(resp, newestSnapshot.offset)
+
+	case logStartOffset < newestSnapshot.offset:
+		// The log starts at an older snapshot.
+		v.logStart, err = v.findOldestSnapshot(logStartOffset)
+		if err != nil {
+			return err
+		}
+		v.addSnapshotAndSegment(v.logStart, newestSnapshot.offset)
+		return nil
+
+	default:
+		// The leader retains nothing before the newest snapshot.
+		v.logStart = newestSnapshot
+		return nil
+	}
+}
+
+// noteDeleted records that the leader deleted data before it was fetched, as happens some
+// time after a newer snapshot, and returns the error to report. what describes the data.
+// Until this has happened maxAttempts times in a row, the error wraps [fs.ErrNotExist], and
+// the caller can recover by listing the directory again.
 func (v *View) noteDeleted(what string) error {
 	v.deletions++
 	if v.deletions < maxAttempts {
@@ -186,19 +198,20 @@ func (v *View) addFirstSegment(resp *kmsg.FetchResponseTopicPartition, end int64
 		segment.next.offset = first.BaseOffset
 	}
 	file := v.addFile(metalog.SegmentName(segment.next.offset), segment.fill)
-	return file.append(segment.consume(resp))
+	data := segment.consume(resp)
+	return file.append(data)
 }
 
 // findOldestSnapshot returns the ID of the snapshot that ends at the log start offset.
 //
-// No request returns its epoch. However, the leader responds to a fetch past the end with a
-// snapshot ID if and only if the request's last fetched epoch is older than that epoch. This
-// permits a binary search.
+// No request returns the epoch of that snapshot. However, the leader responds to a fetch
+// past the end with a snapshot ID if and only if the request's last fetched epoch is older
+// than the snapshot's epoch. A binary search finds the first epoch for which it does not.
 func (v *View) findOldestSnapshot(logStartOffset int64) (logPosition, error) {
 	var fetchErr error
-	epoch := sort.Search(int(v.leader.epoch), func(epoch int) bool {
-		probe := logPosition{offset: offsetPastEnd, epoch: int32(epoch)} //nolint:gosec // below the leader's epoch
-		resp, err := v.leader.fetch(probe, smallFetchBytes)
+	epoch := sort.Search(int(v.leader.epoch), func(candidate int) bool {
+		from := logPosition{offset: offsetPastEnd, epoch: int32(candidate)} //nolint:gosec // below the leader's epoch
+		resp, err := v.leader.fetch(from, smallFetchBytes)
 		if err != nil {
 			fetchErr = err
 			return true // The result is not used.
@@ -206,36 +219,4 @@ func (v *View) findOldestSnapshot(logStartOffset int64) (logPosition, error) {
 		return resp.SnapshotID.EndOffset < 0
 	})
 	return logPosition{offset: logStartOffset, epoch: int32(epoch)}, fetchErr //nolint:gosec // as above
-}
-
-// identityFiles synthesizes the leader's meta.properties and quorum-state. Details that are
-// not available are omitted: controllers report the cluster ID only since Kafka 3.7, and a
-// client that may read the log may lack the permissions for the other requests.
-func (v *View) identityFiles() map[string]source.Content {
-	props := metaprops.Properties{Version: 1, NodeID: v.leader.id}
-	const noVote = -1
-	state := metalog.Quorum{LeaderID: v.leader.id, LeaderEpoch: v.leader.epoch, VotedID: noVote}
-
-	if cluster, err := v.leader.cluster.DescribeCluster(context.Background(), v.leader.server); err == nil {
-		props.ClusterID = cluster.ClusterID
-	}
-	if described, err := v.leader.cluster.DescribeQuorum(context.Background(), v.leader.server); err == nil {
-		for _, voter := range described.Topics[0].Partitions[0].CurrentVoters {
-			state.Voters = append(state.Voters, voter.ReplicaID)
-
-			// Only the voters of a dynamic quorum have directory IDs, and only a dynamic
-			// quorum uses version 1 of the quorum-state file.
-			id := clusterid.ID(voter.ReplicaDirectoryID)
-			if voter.ReplicaID == v.leader.id && id != clusterid.Zero {
-				props.DirectoryID = &id
-				state.DataVersion = 1
-			}
-		}
-	}
-
-	quorumStatePath := path.Join(metalog.PartitionDir, "quorum-state")
-	return map[string]source.Content{
-		metaprops.Name:  source.Bytes(props.Marshal(release.Newest(), v.now), v.now),
-		quorumStatePath: source.Bytes(state.Marshal(), v.now),
-	}
 }

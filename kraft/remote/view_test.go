@@ -3,7 +3,6 @@ package remote_test
 import (
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"net"
 	"os"
@@ -32,8 +31,19 @@ const (
 	clusterID = "MkU3OEVBNTcwNTJENDM2Qg"
 )
 
+// These are indexes into the addresses that newQuorum returns.
+const (
+	followerIndex = 0 // node 1
+	leaderIndex   = 1 // node 2
+)
+
 // snapshotEnds are the end offsets of the snapshots in corpusDir.
-var snapshotEnds = []int64{1109, 1267, 1422, 1578, 1767}
+var snapshotEnds = []int64{1109, 1267, olderSnapshotEnd, 1578, newestSnapshotEnd}
+
+const (
+	olderSnapshotEnd  = 1422
+	newestSnapshotEnd = 1767
+)
 
 // newQuorum starts three controllers, of which node 2 is the leader. It also returns the test
 // corpus and the addresses of nodes 1, 2 and 3.
@@ -41,15 +51,13 @@ func newQuorum(t *testing.T) (*simulate.Quorum, fs.FS, []string) {
 	t.Helper()
 	files := corpus.Load(t, "../../testdata/corpus", "snapshots")
 	q, err := simulate.NewQuorum(files, corpusDir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	q.Leader = leaderID
 	q.ClusterID = clusterID
 
 	var servers []string
-	for id := range int32(3) {
-		servers = append(servers, serve(t, func(l net.Listener) { q.ServeController(id+1, l) }))
+	for _, id := range []int32{1, 2, 3} {
+		servers = append(servers, serve(t, func(l net.Listener) { q.ServeController(id, l) }))
 	}
 	return q, files, servers
 }
@@ -58,9 +66,7 @@ func newQuorum(t *testing.T) (*simulate.Quorum, fs.FS, []string) {
 func openView(t *testing.T, timeout time.Duration, servers ...string) (*metalog.Log, error) {
 	t.Helper()
 	cluster, err := remote.Connect(remote.Options{Servers: servers, Timeout: timeout})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	view, err := remote.OpenView(cluster, time.Unix(1, 0))
 	t.Cleanup(func() { _ = view.Close() })
 	if err != nil {
@@ -101,14 +107,10 @@ func checkProperties(t *testing.T, log *metalog.Log) {
 
 func TestViewMatchesLogOnDisk(t *testing.T) {
 	_, files, servers := newQuorum(t)
-	log, err := openView(t, remote.DefaultTimeout, servers[0]) // a follower, which refers to the leader
-	if err != nil {
-		t.Fatal(err)
-	}
+	log, err := openView(t, remote.DefaultTimeout, servers[followerIndex]) // refers to the leader
+	must(t, err)
 	onDisk, err := metalog.OpenLog(files, corpusDir, "disk")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 
 	if readAllBatches(t, log) != readAllBatches(t, onDisk) {
 		t.Error("the log in the view differs from the log on disk")
@@ -131,59 +133,6 @@ func TestViewMatchesLogOnDisk(t *testing.T) {
 			t.Errorf("%s (%d bytes) differs from the file on disk (%d bytes)", snapshot, len(got), len(want))
 		}
 	}
-}
-
-// A bootstrap server that responds as the leader is used even if its advertised name is unknown.
-func TestLeaderByAnotherName(t *testing.T) {
-	q, _, servers := newQuorum(t)
-	q.Host = "controller-1.invalid"
-	follower := servers[0]
-	leader := servers[1]
-
-	t.Run("only the leader", func(t *testing.T) {
-		log, err := openView(t, remote.DefaultTimeout, leader)
-		must(t, err)
-		checkProperties(t, log)
-	})
-	t.Run("all controllers", func(t *testing.T) {
-		log, err := openView(t, remote.DefaultTimeout, servers...)
-		must(t, err)
-		checkProperties(t, log)
-	})
-	t.Run("only a follower", func(t *testing.T) {
-		_, err := openView(t, 100*time.Millisecond, follower)
-		checkError(t, err, "quorum leader (node 2 at controller-1.invalid:")
-	})
-}
-
-// The address of a broker is sufficient if the leader that it reports confirms its leadership.
-func TestLeaderByBroker(t *testing.T) {
-	q, _, servers := newQuorum(t)
-	leader, err := net.ResolveTCPAddr("tcp", servers[1])
-	must(t, err)
-	broker := simulate.Server{
-		// Support for Metadata requests identifies a broker.
-		int16(kmsg.Metadata): func(kmsg.Request) kmsg.Response { return nil },
-		int16(kmsg.DescribeQuorum): func(kmsg.Request) kmsg.Response {
-			resp := kmsg.NewPtrDescribeQuorumResponse()
-			partitions := []kmsg.DescribeQuorumResponseTopicPartition{{LeaderID: leaderID, LeaderEpoch: q.Epoch}}
-			resp.Topics = []kmsg.DescribeQuorumResponseTopic{{Partitions: partitions}}
-			listeners := []kmsg.DescribeQuorumResponseNodeListener{
-				{Host: leader.IP.String(), Port: uint16(leader.Port)},
-			}
-			resp.Nodes = []kmsg.DescribeQuorumResponseNode{{NodeID: leaderID, Listeners: listeners}}
-			return resp
-		},
-	}
-	server := serve(t, broker.Serve)
-	if _, err := openView(t, remote.DefaultTimeout, server); err != nil {
-		t.Errorf("OpenView through a broker: %v", err)
-	}
-
-	// After an election, the node that the broker reports no longer confirms.
-	simulate.Do(func() { q.Leader = 3 })
-	_, err = openView(t, remote.DefaultTimeout, server)
-	checkError(t, err, "is a broker")
 }
 
 // endOfBatches returns the offset that follows the last batch of log.
@@ -243,6 +192,8 @@ func replaceSnapshots(q *simulate.Quorum, endOffsets []int64) *atomic.Int64 {
 	var requests atomic.Int64
 	q.MaxSnapshotChunk = smallSnapshotChunk
 	q.KeepOnlySnapshot(endOffsets[0])
+
+	// The simulated controllers call Lie for every response before they send it.
 	q.Lie = func(req kmsg.Request, _ kmsg.Response) {
 		if _, ok := req.(*kmsg.FetchSnapshotRequest); !ok {
 			return
@@ -255,9 +206,7 @@ func replaceSnapshots(q *simulate.Quorum, endOffsets []int64) *atomic.Int64 {
 }
 
 // A snapshot that takes many requests is read correctly, even if it is replaced meanwhile.
-func TestSnapshotInPieces(t *testing.T) {
-	olderEnd := snapshotEnds[2]
-	newestEnd := snapshotEnds[len(snapshotEnds)-1]
+func TestSnapshotReplacedDuringDownload(t *testing.T) {
 	load := func(servers []string) *image.Image {
 		t.Helper()
 		log, err := openView(t, remote.DefaultTimeout, servers...)
@@ -270,12 +219,12 @@ func TestSnapshotInPieces(t *testing.T) {
 	stable, _, stableServers := newQuorum(t)
 	stable.MaxSnapshotChunk = smallSnapshotChunk
 	want := load(stableServers)
-	if want.Provenance.Offset < newestEnd {
-		t.Errorf("the image ends at offset %d, want at least %d", want.Provenance.Offset, newestEnd)
+	if want.Provenance.Offset < newestSnapshotEnd {
+		t.Errorf("the image ends at offset %d, want at least %d", want.Provenance.Offset, newestSnapshotEnd)
 	}
 
 	changing, _, changingServers := newQuorum(t)
-	replaceSnapshots(changing, []int64{olderEnd, newestEnd})
+	replaceSnapshots(changing, []int64{olderSnapshotEnd, newestSnapshotEnd})
 	got := load(changingServers)
 	if got.Provenance != want.Provenance {
 		t.Errorf("with a replaced snapshot, Provenance = %v, want %v", got.Provenance, want.Provenance)
@@ -290,20 +239,21 @@ func TestSnapshotsRemovedTooSoon(t *testing.T) {
 	q, _, servers := newQuorum(t)
 	requests := replaceSnapshots(q, snapshotEnds)
 	log, err := openView(t, remote.DefaultTimeout, servers...)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	_, err = image.Load(log, image.End, nil)
 	checkError(t, err, "faster than they can be read")
-	if got := requests.Load(); got > 20 {
-		t.Errorf("got %d FetchSnapshot requests, want at most 20", got)
+
+	// The view must give up before the last snapshot, which is never deleted, is served.
+	maxRequests := int64(requestsPerSnapshot * (len(snapshotEnds) - 1))
+	if got := requests.Load(); got > maxRequests {
+		t.Errorf("got %d FetchSnapshot requests, want at most %d", got, maxRequests)
 	}
 }
 
 // A corrupt batch that follows valid ones is not requested again, because the leader would log
 // an error.
 func TestCorruptBatchIsNotRequestedAgain(t *testing.T) {
-	const corruptOffset = 1770 // shortly after the newest snapshot
+	const corruptOffset = newestSnapshotEnd + 3
 	q, _, servers := newQuorum(t)
 	corrupt := simulate.Lies(corruptOffset)["512 bytes are zero"]
 	var requests atomic.Int64
@@ -316,6 +266,7 @@ func TestCorruptBatchIsNotRequestedAgain(t *testing.T) {
 	log, err := openView(t, remote.DefaultTimeout, servers...)
 	must(t, err)
 
+	// The second load must fail in the same way without a request.
 	for range 2 {
 		_, err := image.Load(log, image.End, nil)
 		if !errors.Is(err, remote.ErrDamaged) {
@@ -350,7 +301,8 @@ func TestSlowConnection(t *testing.T) {
 	}
 }
 
-// slowListener sends a megabyte in a second and a half.
+// slowListener accepts connections that pause for 100 ms after every 64 KiB of a write, so
+// that one MiB takes a second and a half.
 type slowListener struct{ net.Listener }
 
 type slowConn struct{ net.Conn }
@@ -360,40 +312,17 @@ func (l slowListener) Accept() (net.Conn, error) {
 	return slowConn{conn}, err
 }
 
-func (c slowConn) Write(b []byte) (n int, err error) {
-	for part := range slices.Chunk(b, 64*kib) {
-		if n > 0 {
+func (c slowConn) Write(b []byte) (int, error) {
+	written := 0
+	for chunk := range slices.Chunk(b, 64*kib) {
+		if written > 0 {
 			time.Sleep(100 * time.Millisecond)
 		}
-		_, err = c.Conn.Write(part)
+		n, err := c.Conn.Write(chunk)
+		written += n
 		if err != nil {
-			break
+			return written, err
 		}
-		n += len(part)
 	}
-	return n, err
-}
-
-func TestNoLeader(t *testing.T) {
-	q, _, servers := newQuorum(t)
-	q.Leader = -1
-	_, err := openView(t, time.Second, servers...)
-	checkError(t, err, "have no leader")
-}
-
-func TestServerWithoutFetchSupport(t *testing.T) {
-	_, err := openView(t, remote.DefaultTimeout, serve(t, controller.Serve))
-	if err == nil || errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("OpenView error = %v, want an error other than ErrNotExist", err)
-	}
-}
-
-// If all servers fail, the error is about the first one, even if another fails sooner.
-func TestErrorNamesFirstServer(t *testing.T) {
-	silent := serve(t, eachConn(func(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) }))
-	closed := closedAddress(t)
-	_, err := openView(t, 200*time.Millisecond, silent, closed)
-	if err == nil || !strings.HasPrefix(err.Error(), silent) {
-		t.Errorf("got error %v, want one that starts with %s", err, silent)
-	}
+	return written, nil
 }

@@ -33,8 +33,9 @@ var nonReportPaths = []string{
 	"kraft/metalog/quorum.go",
 	"kraft/quorum/origin.go",
 	"kraft/quorum/probe.go",
-	"kraft/remote/brokers.go",
-	"kraft/remote/oauth.go",
+	"kraft/remote/logdirs.go",
+	"kraft/remote/token_endpoint.go",
+	"kraft/remote/transactions.go",
 	"rescue/export/",
 	"validate/baseline.go",
 }

@@ -9,92 +9,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// This file queries a broker about its log directories and its open transactions.
-
 // partitionsPerRequest keeps a response below maxResponseBytes even if each partition belongs to
 // a different topic with a name of the maximum length.
 const partitionsPerRequest = 2500
 
-// groupByTopic returns the partition numbers of each topic.
-func groupByTopic(partitions []TopicPartition) map[string][]int32 {
-	groups := map[string][]int32{}
-	for _, partition := range partitions {
-		groups[partition.Topic] = append(groups[partition.Topic], partition.Partition)
-	}
-	return groups
-}
-
-// LogDir is a log directory as its broker reports it.
-type LogDir struct {
-	Path      string `json:"path"`
-	IsOffline bool   `json:"isOffline,omitempty"`
-
-	// TotalBytes and FreeBytes describe the file system. Both are 0 if they are unknown.
-	TotalBytes int64 `json:"totalBytes,omitempty"`
-	FreeBytes  int64 `json:"freeBytes,omitempty"`
-
-	// Replicas are those of the requested partitions that are in this directory.
-	Replicas []ReplicaSize `json:"replicas,omitempty"`
-}
-
-// ReplicaSize is the total size of the segments of a replica.
-type ReplicaSize struct {
-	Topic     string `json:"topic"`
-	Partition int32  `json:"partition"`
-	Bytes     int64  `json:"bytes"`
-}
-
-// LogDirs returns the log directories of a broker, with the sizes of the given partitions.
-// The list of partitions may be empty.
-func (c *Cluster) LogDirs(ctx context.Context, server string, partitions []TopicPartition) ([]LogDir, error) {
-	// A null list would select all partitions.
-	request := kmsg.NewPtrDescribeLogDirsRequest()
-	request.Topics = []kmsg.DescribeLogDirsRequestTopic{}
-	for topic, ids := range groupByTopic(partitions) {
-		request.Topics = append(request.Topics, kmsg.DescribeLogDirsRequestTopic{Topic: topic, Partitions: ids})
-	}
-	response, err := request.RequestWith(ctx, c.At(server))
-	if err != nil {
-		return nil, err
-	}
-	if err := c.ResponseError(server, "Describe", response.ErrorCode, nil); err != nil {
-		return nil, err
-	}
-
-	var dirs []LogDir
-	for _, described := range response.Dirs {
-		dirs = append(dirs, newLogDir(described))
-	}
-	if len(dirs) == 0 {
-		return nil, fmt.Errorf("%s did not report any log directory", server)
-	}
-	return dirs, nil
-}
-
-// newLogDir converts one directory of a DescribeLogDirs response.
-func newLogDir(described kmsg.DescribeLogDirsResponseDir) LogDir {
-	dir := LogDir{
-		Path:      truncateMessage(&described.Dir),
-		IsOffline: described.ErrorCode == kerr.KafkaStorageError.Code,
-	}
-	hasSizes := described.TotalBytes > 0 && described.UsableBytes >= 0
-	if described.ErrorCode == 0 && hasSizes {
-		dir.TotalBytes = described.TotalBytes
-		dir.FreeBytes = described.UsableBytes
-	}
-
-	for _, topic := range described.Topics {
-		for _, replica := range topic.Partitions {
-			// A future replica is the incomplete target of a move between directories.
-			if replica.IsFuture {
-				continue
-			}
-			size := ReplicaSize{Topic: topic.Topic, Partition: replica.Partition, Bytes: replica.Size}
-			dir.Replicas = append(dir.Replicas, size)
-		}
-	}
-	return dir
-}
+// The isolation levels of a ListOffsets request.
+const (
+	readUncommitted = 0 // the log ends at the high watermark
+	readCommitted   = 1 // the log ends at the last stable offset
+)
 
 // UnstableOffsets returns the partitions in which an open transaction blocks consumers with
 // isolation.level=read_committed, each with the number of offsets that they cannot read.
@@ -103,11 +26,6 @@ func newLogDir(described kmsg.DescribeLogDirsResponseDir) LogDir {
 func (c *Cluster) UnstableOffsets(
 	ctx context.Context, server string, partitions []TopicPartition,
 ) (map[TopicPartition]int64, error) {
-	const (
-		readUncommitted = 0
-		readCommitted   = 1
-	)
-
 	unstable := map[TopicPartition]int64{}
 	var firstErr error
 	for chunk := range slices.Chunk(partitions, partitionsPerRequest) {
@@ -147,16 +65,7 @@ func (c *Cluster) latestOffsets(
 ) (listedOffsets, error) {
 	request := kmsg.NewPtrListOffsetsRequest()
 	request.IsolationLevel = isolation
-	for name, ids := range groupByTopic(partitions) {
-		topic := kmsg.ListOffsetsRequestTopic{Topic: name}
-		for _, id := range ids {
-			query := kmsg.NewListOffsetsRequestTopicPartition()
-			query.Partition = id
-			query.Timestamp = latestTimestamp
-			topic.Partitions = append(topic.Partitions, query)
-		}
-		request.Topics = append(request.Topics, topic)
-	}
+	request.Topics = latestOffsetQueries(partitions)
 	response, err := request.RequestWith(ctx, c.At(server))
 	if err != nil {
 		return listedOffsets{}, err
@@ -175,17 +84,18 @@ func (c *Cluster) latestOffsets(
 	return offsets, nil
 }
 
-// partitionError returns the error for a code in the response for one partition. It is nil
-// if the partition is merely being created, deleted or handed to another leader.
+// partitionError converts the error code of one partition into an error. It returns nil for
+// success, and if the partition is merely being created, deleted or moved to another leader.
+// operation is the ACL operation on the topic that the request requires.
 func partitionError(server, operation, topic string, code int16) error {
 	switch code {
 	case 0, kerr.UnknownTopicOrPartition.Code, kerr.NotLeaderForPartition.Code, kerr.LeaderNotAvailable.Code,
 		kerr.OffsetNotAvailable.Code:
 		return nil
 	case kerr.TopicAuthorizationFailed.Code:
-		return fmt.Errorf("%s denied the %s permission on topic %s", server, operation, truncateMessage(&topic))
+		return fmt.Errorf("%s denied the %s permission on topic %s", server, operation, truncate(topic))
 	default:
-		return fmt.Errorf("%s: topic %s: %w", server, truncateMessage(&topic), kerr.ErrorForCode(code))
+		return fmt.Errorf("%s: topic %s: %w", server, truncate(topic), kerr.ErrorForCode(code))
 	}
 }
 
@@ -266,52 +176,71 @@ type Transaction struct {
 	Partitions []string `json:"partitions,omitempty"`
 }
 
-// Transactions returns the state of those producers that a broker coordinates. Kafka silently
-// omits the transactional IDs that the client may not describe; see [Cluster.HidesTransactions].
+// Transactions returns the state of those producers in producerIDs that the broker at server
+// coordinates. Kafka silently omits the transactional IDs that the client may not describe;
+// see [Cluster.HidesTransactions].
 func (c *Cluster) Transactions(ctx context.Context, server string, producerIDs []int64) ([]Transaction, error) {
-	list := kmsg.NewPtrListTransactionsRequest()
-	list.ProducerIDFilters = producerIDs
-	listed, err := list.RequestWith(ctx, c.At(server))
+	ids, err := c.transactionalIDs(ctx, server, producerIDs)
 	if err != nil {
 		return nil, err
 	}
-	if err := c.ResponseError(server, "Describe", listed.ErrorCode, nil); err != nil {
-		return nil, err
-	}
-	if len(listed.TransactionStates) == 0 {
+	if len(ids) == 0 {
 		return nil, nil
 	}
 
-	describe := kmsg.NewPtrDescribeTransactionsRequest()
-	for _, state := range listed.TransactionStates {
-		describe.TransactionalIDs = append(describe.TransactionalIDs, state.TransactionalID)
-	}
-	described, err := describe.RequestWith(ctx, c.At(server))
+	request := kmsg.NewPtrDescribeTransactionsRequest()
+	request.TransactionalIDs = ids
+	response, err := request.RequestWith(ctx, c.At(server))
 	if err != nil {
 		return nil, err
 	}
 
 	var transactions []Transaction
-	for _, state := range described.TransactionStates {
+	for _, state := range response.TransactionStates {
 		if err := c.ResponseError(server, "Describe", state.ErrorCode, nil); err != nil {
 			return nil, err
 		}
-		transaction := Transaction{
-			ID:             truncateMessage(&state.TransactionalID),
-			ProducerID:     state.ProducerID,
-			State:          truncateMessage(&state.State),
-			StartTimestamp: state.StartTimestamp,
-			TimeoutMillis:  state.TimeoutMillis,
-		}
-		for _, topic := range state.Topics {
-			for _, id := range topic.Partitions {
-				partition := TopicPartition{Topic: topic.Topic, Partition: id}
-				transaction.Partitions = append(transaction.Partitions, partition.String())
-			}
-		}
-		transactions = append(transactions, transaction)
+		transactions = append(transactions, newTransaction(state))
 	}
 	return transactions, nil
+}
+
+// transactionalIDs returns the transactional IDs of those producers in producerIDs that the
+// broker at server coordinates.
+func (c *Cluster) transactionalIDs(ctx context.Context, server string, producerIDs []int64) ([]string, error) {
+	request := kmsg.NewPtrListTransactionsRequest()
+	request.ProducerIDFilters = producerIDs
+	response, err := request.RequestWith(ctx, c.At(server))
+	if err != nil {
+		return nil, err
+	}
+	if err := c.ResponseError(server, "Describe", response.ErrorCode, nil); err != nil {
+		return nil, err
+	}
+
+	var ids []string
+	for _, state := range response.TransactionStates {
+		ids = append(ids, state.TransactionalID)
+	}
+	return ids, nil
+}
+
+// newTransaction converts one entry of a DescribeTransactions response.
+func newTransaction(state kmsg.DescribeTransactionsResponseTransactionState) Transaction {
+	transaction := Transaction{
+		ID:             truncate(state.TransactionalID),
+		ProducerID:     state.ProducerID,
+		State:          truncate(state.State),
+		StartTimestamp: state.StartTimestamp,
+		TimeoutMillis:  state.TimeoutMillis,
+	}
+	for _, topic := range state.Topics {
+		for _, id := range topic.Partitions {
+			partition := TopicPartition{Topic: topic.Topic, Partition: id}
+			transaction.Partitions = append(transaction.Partitions, partition.String())
+		}
+	}
+	return transaction
 }
 
 // HidesTransactions reports whether a broker denies the Describe permission on an arbitrary

@@ -1,0 +1,218 @@
+package remote
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/kraft/config"
+)
+
+// This file locates the quorum leader.
+
+// leaderInfo identifies the leader of an epoch, as reported by some server.
+type leaderInfo struct {
+	server string // HOST:PORT
+	id     int32  // negative if there is no leader
+	epoch  int32
+}
+
+// discover locates the leader, unless it is already known. It queries all bootstrap servers
+// concurrently and accepts the first confirmed leader. retriable reports whether a failure
+// may be temporary.
+func (l *leader) discover(ctx context.Context) (retriable bool, err error) {
+	if l.server != "" {
+		return false, nil
+	}
+	minEpoch := l.epoch
+	answers := First(ctx, l.cluster.Servers(), func(ctx context.Context, server string) (leaderInfo, error) {
+		return l.cluster.findLeader(ctx, server, minEpoch)
+	})
+	best := slices.MaxFunc(answers, func(a, b Answer[leaderInfo]) int {
+		return cmp.Compare(outcomeOf(a), outcomeOf(b))
+	})
+
+	bestOutcome := outcomeOf(best)
+	if bestOutcome == leaderFound {
+		l.leaderInfo = best.Value
+		return false, nil
+	}
+
+	// If there was a leader a moment ago, an election is probably in progress.
+	hadLeader := l.epoch > initialEpoch
+	if hadLeader {
+		return bestOutcome != clientError, best.Err
+	}
+
+	err = best.Err
+	if bestOutcome == unreachable || bestOutcome == noLeaderKnown {
+		err = markLeaderless(err, answers)
+	}
+	return mayGetLeaderSoon(best), err
+}
+
+// mayGetLeaderSoon reports whether it is worth waiting for a leader in a cluster that has not
+// had one so far. best is the most informative answer of its servers.
+func mayGetLeaderSoon(best Answer[leaderInfo]) bool {
+	switch outcomeOf(best) {
+	case noLeaderKnown:
+		return true // A controller is running, so an election may be in progress.
+	case leaderUnavailable:
+		return !IsUnknownHost(best.Err) // Waiting does not make a host name resolve.
+	default:
+		return false
+	}
+}
+
+// markLeaderless wraps err so that it satisfies [IsLeaderless]. However, a server that
+// accepted the connection and then failed may be the leader. If answers have such a failure,
+// markLeaderless appends it to err instead.
+func markLeaderless(err error, answers []Answer[leaderInfo]) error {
+	for _, answer := range answers {
+		if outcomeOf(answer) == requestFailed {
+			return fmt.Errorf("%w; %w", err, answer.Err)
+		}
+	}
+	return &leaderlessError{err}
+}
+
+// outcome is the result of asking one server for the leader. The values are ordered
+// from the least to the most informative, and the most informative one is reported.
+type outcome int
+
+const (
+	unreachable       outcome = iota // see IsUnreachable
+	requestFailed                    // the server may be running, but gave no usable answer
+	noLeaderKnown                    // the server is a controller that knows no leader
+	leaderUnavailable                // the server reported a leader, but confirmLeader failed
+	clientError                      // see IsClientError
+	leaderFound
+)
+
+// outcomeOf classifies a result of findLeader.
+func outcomeOf(answer Answer[leaderInfo]) outcome {
+	answered := answer.Value.server != ""
+	switch {
+	case answer.Err == nil:
+		return leaderFound
+	case IsClientError(answer.Err):
+		return clientError
+	case answered && answer.Value.id >= 0:
+		return leaderUnavailable
+	case answered:
+		return noLeaderKnown
+	case IsUnreachable(answer.Err):
+		return unreachable
+	}
+	return requestFailed
+}
+
+// findLeader asks server for the leader, and confirms that this leader serves the log. A
+// controller that reports an epoch before minEpoch counts as having no leader.
+//
+// If server is a controller and has responded, the result has the reported ID and epoch even
+// on error. outcomeOf uses them to tell the failures apart.
+func (c *Cluster) findLeader(ctx context.Context, server string, minEpoch int32) (leaderInfo, error) {
+	isBroker, err := c.IsBroker(ctx, server)
+	if err != nil {
+		return leaderInfo{}, err
+	}
+	if isBroker {
+		return c.findLeaderViaBroker(ctx, server)
+	}
+
+	partition, advertised, err := c.fetchState(ctx, server, initialEpoch)
+	if err != nil {
+		return leaderInfo{}, err
+	}
+
+	reported := partition.CurrentLeader
+	candidate := leaderInfo{server: server, id: reported.LeaderID, epoch: reported.LeaderEpoch}
+	if candidate.id < 0 || candidate.epoch < minEpoch {
+		return candidate, fault.New(fault.Failure,
+			"start a majority of the controllers, or pass a controller's log directory instead of an address; if "+
+				"the majority is permanently lost, see 'kraftctl recover --help'",
+			"cannot fetch the metadata log because the controllers have no leader")
+	}
+
+	// Try server itself before the advertised address, which may not be reachable from here.
+	if err := c.confirmLeader(ctx, candidate); err == nil {
+		return candidate, nil
+	}
+	if advertised == "" {
+		return candidate, fault.New(fault.Failure,
+			"specify the addresses of all controllers: "+Scheme+"HOST:PORT,HOST:PORT,HOST:PORT",
+			"the quorum leader is node %d, which is not at any of the specified addresses", candidate.id)
+	}
+	candidate.server = advertised
+	return candidate, c.confirmLeader(ctx, candidate)
+}
+
+// findLeaderViaBroker returns the leader from a broker's DescribeQuorum response, which has
+// the controllers' endpoints since Kafka 3.9.
+func (c *Cluster) findLeaderViaBroker(ctx context.Context, server string) (leaderInfo, error) {
+	notFound := fault.New(fault.Usage,
+		"specify a controller address from controller.quorum.bootstrap.servers or controller.quorum.voters",
+		"%s is a broker, and only controllers serve the metadata log", server)
+	resp, err := c.DescribeQuorum(ctx, server)
+	if err != nil {
+		return leaderInfo{}, notFound
+	}
+
+	partition := resp.Topics[0].Partitions[0]
+	for _, node := range resp.Nodes {
+		if node.NodeID != partition.LeaderID {
+			continue
+		}
+		for _, listener := range node.Listeners {
+			address := Server(listener.Host, listener.Port)
+			candidate := leaderInfo{server: address, id: partition.LeaderID, epoch: partition.LeaderEpoch}
+			err := c.confirmLeader(ctx, candidate)
+			if err == nil {
+				return candidate, nil
+			}
+			notFound.Details = append(notFound.Details, err.Error())
+		}
+	}
+	return leaderInfo{}, notFound
+}
+
+// confirmLeader checks that candidate.server serves the metadata log in candidate.epoch.
+func (c *Cluster) confirmLeader(ctx context.Context, candidate leaderInfo) error {
+	partition, _, err := c.fetchState(ctx, candidate.server, candidate.epoch)
+	if err == nil {
+		err = kerr.ErrorForCode(partition.ErrorCode)
+	}
+	if err != nil {
+		return fault.New(fault.Failure,
+			"specify a reachable address of the leader, or pass --resolve "+
+				config.AddressOrPlaceholder(candidate.server, "NAME:PORT")+"=HOST:PORT",
+			"cannot query the quorum leader (node %d at %s): %w", candidate.id, candidate.server, err)
+	}
+	return nil
+}
+
+// initialEpoch precedes the epoch of every leader. It is sent when the epoch is not known.
+const initialEpoch = 0
+
+// fetchState sends a Fetch request that returns no records. The response tells which leader
+// and epoch server knows, and has an error code unless server leads in leaderEpoch.
+func (c *Cluster) fetchState(
+	ctx context.Context, server string, leaderEpoch int32,
+) (partition *kmsg.FetchResponseTopicPartition, leaderAddress string, err error) {
+	return c.fetchLog(ctx, server, leaderEpoch, logPosition{offset: offsetPastEnd}, smallFetchBytes)
+}
+
+// CurrentEpoch returns the latest epoch that a controller knows, even if it has no leader.
+func (c *Cluster) CurrentEpoch(ctx context.Context, server string) (int32, error) {
+	partition, _, err := c.fetchState(ctx, server, initialEpoch)
+	if err != nil {
+		return -1, err
+	}
+	return partition.CurrentLeader.LeaderEpoch, nil
+}

@@ -1,0 +1,87 @@
+package remote
+
+import (
+	"context"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// saslHandshakeVersion is the version of SaslHandshake after which the server expects
+// SaslAuthenticate requests.
+const saslHandshakeVersion = 1
+
+// login negotiates the SASL mechanism and exchanges messages until authentication is complete.
+func (c *conn) login(ctx context.Context, s *security) error {
+	if err := c.selectMechanism(s.login.Name()); err != nil {
+		return err
+	}
+
+	session, message, err := s.login.Authenticate(ctx, c.server)
+	if err != nil {
+		return &stageError{stage: stageSASL, error: err}
+	}
+	for done := false; !done; {
+		challenge, err := c.sendSASLMessage(s, message)
+		if err != nil {
+			return err
+		}
+		done, message, err = session.Challenge(challenge)
+		if err != nil {
+			return &stageError{stage: stageSASL, error: err}
+		}
+	}
+	return nil
+}
+
+// selectMechanism announces the SASL mechanism, and fails if the server does not support it.
+func (c *conn) selectMechanism(mechanism string) error {
+	req := kmsg.NewPtrSASLHandshakeRequest()
+	req.Version = saslHandshakeVersion
+	req.Mechanism = mechanism
+	resp, err := c.roundTrip(req)
+	if err != nil {
+		return &stageError{stage: stageSASL, error: err}
+	}
+
+	offer := resp.(*kmsg.SASLHandshakeResponse)
+	if offer.ErrorCode == 0 {
+		return nil
+	}
+	if len(offer.SupportedMechanisms) == 0 {
+		return loginError("set security.protocol to PLAINTEXT or SSL", "%s does not use SASL authentication", c.server)
+	}
+	return loginError("set sasl.mechanism to a mechanism that the server supports",
+		"%s does not support SASL mechanism %s; it supports %s",
+		c.server, mechanism, strings.Join(offer.SupportedMechanisms, ", "))
+}
+
+// sendSASLMessage sends one message of the SASL exchange and returns the server's challenge.
+func (c *conn) sendSASLMessage(s *security, message []byte) (challenge []byte, err error) {
+	req := kmsg.NewPtrSASLAuthenticateRequest()
+	req.SASLAuthBytes = message
+	if err := c.negotiateVersion(req); err != nil {
+		return nil, err
+	}
+	resp, err := c.roundTrip(req)
+	if err != nil {
+		return nil, &stageError{stage: stageSASL, error: err}
+	}
+	result := resp.(*kmsg.SASLAuthenticateResponse)
+
+	// Kafka rejects a token with a challenge instead of an error code (RFC 7628, section 3.2.2).
+	mechanism := s.login.Name()
+	if mechanism == "OAUTHBEARER" && len(result.SASLAuthBytes) > 0 {
+		return nil, loginError("check that the token has not expired, and has the issuer, audience and scope that "+
+			"the listener expects", "%s rejected the OAUTHBEARER token", c.server)
+	}
+	if result.ErrorCode != 0 {
+		reason := truncateMessage(result.ErrorMessage)
+		if reason == "" {
+			reason = "no reason given"
+		}
+		return nil, loginError("check the username and password in "+s.settings.originOf("sasl.jaas.config"),
+			"%s rejected the %s credentials: %s", c.server, mechanism, reason)
+	}
+	return result.SASLAuthBytes, nil
+}
