@@ -14,10 +14,11 @@ type Agreement struct {
 	// Until is the offset up to which the copies are identical (exclusive).
 	Until int64
 
-	// Diverged reports whether the copies have different valid batches at offset At.
+	// Diverged reports whether the copies have different valid records at some offset.
 	Diverged bool
-	// At is the first offset that is known to differ. It can be greater than Until if the
-	// copies have no batch in common, because the point of divergence is unknown then.
+	// At is the first offset that is known to differ, and is set only if Diverged is true.
+	// It can be greater than Until if the copies have no batch in common, because the exact
+	// point of divergence is unknown then.
 	At int64
 	// SameContent reports whether the batches at At differ only in their epochs. No
 	// checksum covers the epoch, so one of the two batches is corrupt.
@@ -33,38 +34,41 @@ type Agreement struct {
 func Agree(ref, c *Copy) Agreement {
 	// A fingerprint is a hash of the batches in a window of offsets. Fingerprints are
 	// comparable only at the same window size, so both copies use the larger one.
-	from := max(ref.Start, c.Start)
 	windowShift := max(ref.fingerprints.shift, c.fingerprints.shift)
-	refCursor := cursor{source: ref, remaining: ref.fingerprintsFrom(from, windowShift)}
-	otherCursor := cursor{source: c, remaining: c.fingerprintsFrom(from, windowShift)}
+	commonStart := max(ref.Start, c.Start)
+	refCursor := newCursor(ref, commonStart, windowShift)
+	otherCursor := newCursor(c, commonStart, windowShift)
 	result := Agreement{Overlap: !refCursor.atEnd() && !otherCursor.atEnd()}
 
-	commonEnd, hasCommonBatch := skipEqualBatches(&refCursor, &otherCursor)
+	equalEnd, hasEqualBatch := skipEqualBatches(&refCursor, &otherCursor)
 	if refCursor.atSingleBatch() && otherCursor.atSingleBatch() {
 		refBatch := refCursor.remaining[0]
 		otherBatch := otherCursor.remaining[0]
 		result.Diverged = true
-		result.At = max(refBatch.base, otherBatch.base, from)
+		result.At = max(refBatch.base, otherBatch.base, commonStart)
 		result.SameContent = equalIgnoringEpoch(refBatch, otherBatch)
 	}
 
-	// Without a batch in common, only epochs and snapshots show what the copies share.
-	// Batches with negative offsets are corrupt and do not count.
-	if !hasCommonBatch || commonEnd < 0 {
-		commonEnd = commonEndByEpochs(ref, c)
+	// Batches with negative offsets are corrupt, so their equality proves nothing.
+	if hasEqualBatch && equalEnd >= 0 {
+		result.Until = equalEnd
+	} else {
+		// Without a batch in common, only epochs and snapshots show what the copies share.
+		result.Until = commonEndByEpochs(ref, c)
 		if result.Overlap {
-			commonEnd = min(commonEnd, from)
+			// The batches from commonStart onward were compared, and they did not match.
+			result.Until = min(result.Until, commonStart)
 		}
-		refCursor.remaining = ref.fingerprintsFrom(commonEnd, windowShift)
-		otherCursor.remaining = c.fingerprintsFrom(commonEnd, windowShift)
+		refCursor = newCursor(ref, result.Until, windowShift)
+		otherCursor = newCursor(c, result.Until, windowShift)
 	}
-	result.Until = commonEnd
 	result.Lacks = countBatches(refCursor.remaining)
 	result.Extra = countBatches(otherCursor.remaining)
 
+	// Copies without a common offset can still diverge at the end of a snapshot.
 	if !result.Overlap {
-		result.checkSnapshotEpoch(ref, c)
-		result.checkSnapshotEpoch(c, ref)
+		result.recordSnapshotDivergence(ref, c)
+		result.recordSnapshotDivergence(c, ref)
 	}
 	return result
 }
@@ -75,6 +79,12 @@ type cursor struct {
 	remaining []fingerprint
 }
 
+// newCursor returns a cursor at the first batch of source that ends after offset, for
+// windows of 1<<windowShift offsets.
+func newCursor(source *Copy, offset int64, windowShift uint) cursor {
+	return cursor{source: source, remaining: source.fingerprintsFrom(offset, windowShift)}
+}
+
 func (c *cursor) atEnd() bool { return len(c.remaining) == 0 }
 
 // atSingleBatch reports whether there is a next fingerprint and it covers only one batch.
@@ -83,10 +93,9 @@ func (c *cursor) atSingleBatch() bool { return !c.atEnd() && c.remaining[0].batc
 // split replaces the next fingerprint with one for each of its batches. It reports whether
 // that has increased the number of fingerprints.
 func (c *cursor) split() bool {
-	split := c.source.splitFirst(c.remaining)
-	hasGrown := len(split) > len(c.remaining)
-	c.remaining = split
-	return hasGrown
+	oldCount := len(c.remaining)
+	c.remaining = c.source.splitFirst(c.remaining)
+	return len(c.remaining) > oldCount
 }
 
 // skipEqualBatches advances both cursors to the first batch that differs. It returns the
@@ -116,9 +125,9 @@ func equalIgnoringEpoch(x, y fingerprint) bool {
 	return x == y
 }
 
-// checkSnapshotEpoch records a divergence if the newest snapshot of c ends in a different
-// epoch than other has at the same offset.
-func (a *Agreement) checkSnapshotEpoch(c, other *Copy) {
+// recordSnapshotDivergence marks the copies as diverged if the newest snapshot of c ends
+// in a different epoch than other has at the same offset.
+func (a *Agreement) recordSnapshotDivergence(c, other *Copy) {
 	lastOffset := c.snapshotEnd() - 1
 	if lastOffset < 0 {
 		return
@@ -137,7 +146,7 @@ func (a *Agreement) checkSnapshotEpoch(c, other *Copy) {
 // (exclusive), without comparing batches. An epoch and an offset identify a record
 // (KIP-595), and snapshots contain only committed records.
 func commonEndByEpochs(x, y *Copy) int64 {
-	if x.Prefix == nil || y.Prefix == nil {
+	if !x.isUsable() || !y.isUsable() {
 		return 0
 	}
 

@@ -1,7 +1,6 @@
 package copies
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -11,7 +10,9 @@ import (
 )
 
 // An Assessment holds the conclusions from several nodes' copies of one metadata log.
-// A copy is complete if nothing suggests that its node once had more records.
+//
+// The best copy is the most recent one. A copy is complete if nothing suggests that its
+// node once had more records.
 type Assessment struct {
 	// ClusterID is empty if no copy records a cluster ID.
 	ClusterID string
@@ -25,8 +26,8 @@ type Assessment struct {
 	Majority         int     // number of voters that form a majority
 	HasDynamicQuorum bool    // whether the log defines the voters (kraft.version 1)
 
-	// Earlier lists the voters before the last voter change if that change may not have
-	// been committed. In that case, both voter sets can have committed records.
+	// Earlier is the voter set that preceded Voters, or nil if the change to Voters is known
+	// to be committed. Until then, either voter set can have committed records.
 	Earlier []int32
 	// EarlierMissing lists the voters in Earlier without a complete copy.
 	EarlierMissing []int32
@@ -46,8 +47,11 @@ type Assessment struct {
 	// Hold lists the surviving voters that must not start before those in Start.
 	Hold []int32
 
-	agreements map[[2]*Copy]Agreement // cached results of Agree
+	agreements map[copyPair]Agreement // cached results of Agree
 }
+
+// A copyPair holds the arguments of a call to [Agree].
+type copyPair struct{ ref, other *Copy }
 
 // ErrDifferentClusters is returned for copies that belong to different clusters.
 var ErrDifferentClusters error = fault.New(fault.Usage, "pass only log directories or archives from the same cluster",
@@ -76,25 +80,27 @@ func Assess(copies []*Copy, dead []int32) (*Assessment, error) {
 		ClusterID:  clusterID,
 		Ranked:     slices.Clone(copies),
 		Dead:       sortedSet(dead),
-		agreements: map[[2]*Copy]Agreement{},
+		agreements: map[copyPair]Agreement{},
 	}
 
-	// First decide which copies to trust. The checks need the voters, but can also discredit
-	// the copy that listed them, so the voters are selected again afterward.
+	// Rank the copies, which also selects preliminary voters, and find the incomplete ones.
 	a.rank()
 	a.checkCopies()
+
+	// The checks may have discredited the copy that listed the voters, so select them again.
 	a.selectVoters()
 	a.Dead = sliceutil.Filter(a.Dead, a.isVoter)
 	a.Missing = a.withoutCompleteCopy(a.Voters)
 	a.demoteUnconfirmed()
 
-	// The ranking is now final. Each conclusion builds on those before it.
+	// The ranking and the voters are now final. Determine what was committed.
 	a.Conflict = a.findConflict()
 	a.Committed = a.findCommitted()
 	a.Earlier = a.earlierVoters()
 	a.EarlierMissing = a.withoutCompleteCopy(a.Earlier)
-	a.Complete = a.bestHasAllCommitted()
 
+	// Decide whether the copies contain all of it, and which voters are safe to start.
+	a.Complete = a.bestHasAllCommitted()
 	missingOrDead := sortedSet(slices.Concat(a.Missing, a.Dead))
 	a.CompleteWithoutDead = a.Complete && !a.canCommitAlone(missingOrDead, a.Voters)
 	a.Start, a.Hold = a.planStart()
@@ -126,20 +132,16 @@ func (a *Assessment) HasCopyOf(node int32) bool {
 // CurrentEpoch returns the highest epoch that the node of any copy has reached, or -1 if
 // no epoch is known.
 func (a *Assessment) CurrentEpoch() int32 {
-	epoch := int32(-1)
+	epoch := int32(unknownEpoch)
 	for _, c := range a.Ranked {
 		epoch = max(epoch, c.CurrentEpoch())
 	}
 	return epoch
 }
 
-func (a *Assessment) isVoter(id int32) bool { return slices.Contains(a.Voters, id) }
-
-func (a *Assessment) isDead(id int32) bool { return slices.Contains(a.Dead, id) }
-
 // agree is like [Agree], but compares each pair of copies only once.
 func (a *Assessment) agree(ref, c *Copy) Agreement {
-	pair := [2]*Copy{ref, c}
+	pair := copyPair{ref: ref, other: c}
 	agreement, ok := a.agreements[pair]
 	if !ok {
 		agreement = Agree(ref, c)
@@ -148,144 +150,29 @@ func (a *Assessment) agree(ref, c *Copy) Agreement {
 	return agreement
 }
 
-// CompareRecency compares the valid parts of two copies by last epoch and end offset. The
-// result is positive if a is more recent than b, negative if it is older, and zero
-// otherwise. A copy that no node could start from is older than any usable copy.
-func CompareRecency(a, b *Copy) int {
-	return cmp.Or(compareBools(a.Prefix != nil, b.Prefix != nil), a.logEnd().Compare(b.logEnd()))
-}
-
-// rank sorts the copies, most recent first. Among equally recent copies, it prefers
-// undamaged copies, then voters, then surviving nodes.
-func (a *Assessment) rank() {
-	// The tie-breakers need the voters, which come from the most recent copy.
-	slices.SortStableFunc(a.Ranked, func(x, y *Copy) int { return CompareRecency(y, x) })
-	a.selectVoters()
-
-	slices.SortFunc(a.Ranked, func(x, y *Copy) int {
-		return cmp.Or(
-			CompareRecency(y, x),
-			compareBools(x.isDamagedOrTruncated(), y.isDamagedOrTruncated()),
-			compareBools(!a.isVoter(x.NodeID), !a.isVoter(y.NodeID)),
-			compareBools(a.isDead(x.NodeID), a.isDead(y.NodeID)),
-			cmp.Compare(x.NodeID, y.NodeID),
-			cmp.Compare(x.Name, y.Name),
-		)
-	})
-}
-
-// demoteUnconfirmed ranks the copies whose last epoch may be corrupt below all others,
-// provided that the complete copies contain every committed record. In that case, records
-// that exist only in a demoted copy were not committed.
-func (a *Assessment) demoteUnconfirmed() {
-	if a.canCommitAlone(a.Missing, a.Voters) {
-		return
-	}
-	slices.SortStableFunc(a.Ranked, func(x, y *Copy) int {
-		return compareBools(x.hasFinding(Unconfirmed), y.hasFinding(Unconfirmed))
-	})
-}
-
-// selectVoters sets Voters, HasDynamicQuorum, Majority and Surviving from the best copy
-// that lists any voters. It prefers copies whose epochs are confirmed.
-func (a *Assessment) selectVoters() {
-	listsVoters := func(c *Copy) bool { return len(c.Voters) > 0 }
-	source, found := sliceutil.Find(a.Ranked, func(c *Copy) bool {
-		return listsVoters(c) && !c.hasFinding(Unconfirmed)
-	})
-	if !found {
-		source, found = sliceutil.Find(a.Ranked, listsVoters)
-	}
-
-	a.Voters = []int32{}
-	if found {
-		a.Voters = sortedSet(source.Voters)
-		a.HasDynamicQuorum = source.HasDynamicQuorum
-	}
-	a.Majority = len(a.Voters)/2 + 1
-	a.Surviving = sliceutil.Reject(a.Voters, a.isDead)
-}
-
-// canCommitAlone reports whether a subset of voters can have committed records without
-// the other voters.
-//
-// A static quorum needs a majority. In a dynamic quorum, half of an even number of voters
-// is enough: a leader among them can add or remove a voter and commit that change with a
-// majority of the new set (KIP-853). For example, voter 2 of [1,2] can remove voter 1.
-func (a *Assessment) canCommitAlone(subset, voters []int32) bool {
-	if a.HasDynamicQuorum {
-		return len(subset) >= (len(voters)+1)/2
-	}
-	return len(subset) >= len(voters)/2+1
-}
-
-// withoutCompleteCopy returns those voters for which there is no complete copy.
-func (a *Assessment) withoutCompleteCopy(voters []int32) []int32 {
-	return sliceutil.Reject(voters, func(id int32) bool {
-		return slices.ContainsFunc(a.Ranked, func(c *Copy) bool { return c.NodeID == id && c.IsComplete() })
-	})
-}
-
-// earlierVoters returns the voters before the last voter change, or nil if that change is
-// known to be committed. KIP-853 changes one voter at a time, so older sets do not matter.
-func (a *Assessment) earlierVoters() []int32 {
-	sets := a.Best().voterSets
-	if len(sets) < 2 {
-		return nil
-	}
-
-	previous := sets[len(sets)-2]
-	current := sets[len(sets)-1]
-	if current.offset < a.Committed.Certain || slices.Equal(current.ids, previous.ids) {
-		return nil
-	}
-	return previous.ids
+// isPrefixOf reports whether ref contains all records of c.
+func (a *Assessment) isPrefixOf(c, ref *Copy) bool {
+	return a.agree(ref, c).Until >= c.End
 }
 
 // bestHasAllCommitted reports whether the best copy certainly has every committed record.
 func (a *Assessment) bestHasAllCommitted() bool {
-	if len(a.Voters) == 0 || a.Conflict != nil || a.unverifiableRollback() != "" {
+	if len(a.Voters) == 0 || a.mayHaveSplitBrain() {
 		return false
 	}
 
 	best := a.Best()
-	if best.Prefix == nil || best.hasFinding(Unconfirmed) || a.Committed.Certain > best.End {
+	isReliable := best.isUsable() && !best.hasFinding(Unconfirmed)
+	if !isReliable || best.End < a.Committed.Certain {
 		return false
 	}
+
+	// The voters without a complete copy must be too few to have committed further records.
 	return !a.canCommitAlone(a.Missing, a.Voters) && !a.earlierVotersCanHaveMore()
 }
 
-// earlierVotersCanHaveMore reports whether the missing members of the previous voter set
-// can have committed records on their own.
-func (a *Assessment) earlierVotersCanHaveMore() bool {
-	return len(a.Earlier) > 0 && a.canCommitAlone(a.EarlierMissing, a.Earlier)
-}
-
-// voterCopies returns the most recent copy of each voter, excluding replacement disks.
-func (a *Assessment) voterCopies() map[int32]*Copy {
-	byVoter := map[int32]*Copy{}
-	for _, c := range a.Ranked {
-		if a.isVoter(c.NodeID) && byVoter[c.NodeID] == nil && !c.hasFinding(Replaced) {
-			byVoter[c.NodeID] = c
-		}
-	}
-	return byVoter
-}
-
-// sortedSet returns a sorted copy of ids without duplicates. The result is never nil.
-func sortedSet(ids []int32) []int32 {
-	set := append([]int32{}, ids...)
-	slices.Sort(set)
-	return slices.Compact(set)
-}
-
-// compareBools orders false before true.
-func compareBools(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case a:
-		return 1
-	}
-	return -1
+// mayHaveSplitBrain reports whether a split brain is proven, or a node was rolled back and
+// the logs cannot be checked for one.
+func (a *Assessment) mayHaveSplitBrain() bool {
+	return a.Conflict != nil || a.unverifiableRollback() != ""
 }

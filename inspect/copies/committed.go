@@ -28,8 +28,8 @@ const noEvidence = "the provided logs do not show which records were committed"
 // anyEpoch is the epoch limit with which provenCommitted accepts evidence from all epochs.
 const anyEpoch = math.MaxInt32
 
-// findCommitted bounds the high watermark of the most recent copy of the log. Evidence from
-// a copy that diverges from that copy counts only up to the point of divergence.
+// findCommitted bounds the high watermark of the best (most recent) copy of the log. Evidence
+// from a diverged copy counts only up to the point of divergence.
 func (a *Assessment) findCommitted() Committed {
 	committed := Committed{Possible: unknownOffset, Why: noEvidence}
 	for _, c := range a.Histories() {
@@ -48,23 +48,24 @@ func (a *Assessment) findCommitted() Committed {
 }
 
 // Histories returns one copy for each version of the log: the best copy, followed by each
-// usable copy that is not a prefix of an earlier result.
+// usable copy whose records are not all contained in a copy before it in the result.
 func (a *Assessment) Histories() []*Copy {
 	histories := []*Copy{a.Best()}
 	for _, c := range a.Ranked[1:] {
-		containsCopy := func(history *Copy) bool { return a.agree(history, c).Until >= c.End }
-		if c.Prefix != nil && !slices.ContainsFunc(histories, containsCopy) {
+		containsCopy := func(history *Copy) bool { return a.isPrefixOf(c, history) }
+		if c.isUsable() && !slices.ContainsFunc(histories, containsCopy) {
 			histories = append(histories, c)
 		}
 	}
 	return histories
 }
 
-// provenCommitted returns how much of the history of ref was certainly committed before
-// epochLimit began. It does not compute Possible, which is always unknownOffset.
+// provenCommitted returns how many records of ref were certainly committed before epochLimit
+// began. It uses the better of two kinds of evidence: a snapshot, or replication by a
+// majority. It does not compute Possible, which is always unknownOffset.
 func (a *Assessment) provenCommitted(ref *Copy, epochLimit int32) Committed {
 	committed := Committed{Possible: unknownOffset, Why: noEvidence}
-	if ref.Prefix == nil {
+	if !ref.isUsable() {
 		return committed
 	}
 
@@ -103,10 +104,11 @@ func (c *Copy) snapshotPredates(epochLimit int32) bool {
 // majority of the voters replicated during the batch's own epoch. It returns the offset
 // after that batch and those voters, or 0 and nil if there is no such batch.
 func (a *Assessment) replicatedByMajority(ref *Copy, epochLimit int32) (int64, []int32) {
+	// Find how much of ref each voter has. A copy whose epochs may be corrupt is no evidence.
 	byVoter := a.voterCopies()
 	commonEnds := map[int32]int64{}
 	for id, c := range byVoter {
-		if c.Prefix != nil && !c.hasFinding(Unconfirmed) {
+		if c.isUsable() && !c.hasFinding(Unconfirmed) {
 			commonEnds[id] = a.agree(ref, c).Until
 		}
 	}
@@ -116,14 +118,7 @@ func (a *Assessment) replicatedByMajority(ref *Copy, epochLimit int32) (int64, [
 
 	// Try the highest offset that a majority has, then the end of each earlier epoch.
 	majorityEnd := nthHighest(commonEnds, a.Majority)
-	candidateEnds := []int64{majorityEnd}
-	for _, epoch := range slices.Backward(ref.Epochs) {
-		if epoch.Start < majorityEnd {
-			candidateEnds = append(candidateEnds, epoch.Start)
-		}
-	}
-
-	for _, end := range candidateEnds {
+	for _, end := range ref.epochEndsDownFrom(majorityEnd) {
 		epoch := ref.EpochAt(end - 1)
 		if epoch < 0 {
 			break // the offset precedes the available log
@@ -141,6 +136,19 @@ func (a *Assessment) replicatedByMajority(ref *Copy, epochLimit int32) (int64, [
 		}
 	}
 	return 0, nil
+}
+
+// epochEndsDownFrom returns end, followed by the end offset of each epoch that precedes
+// it, in descending order.
+func (r *Run) epochEndsDownFrom(end int64) []int64 {
+	ends := []int64{end}
+	for _, epoch := range slices.Backward(r.Epochs) {
+		// An epoch starts where the previous one ends.
+		if epoch.Start < end {
+			ends = append(ends, epoch.Start)
+		}
+	}
+	return ends
 }
 
 // describeReplication returns the [Committed.Why] for records that voters replicated.
@@ -165,40 +173,51 @@ func (c *Copy) replicatedDuring(epoch int32, end int64) bool {
 }
 
 // possiblyCommittedEnd returns the first offset of the best copy that no majority of the
-// current or the previous voter set can have, or unknownOffset if too many copies are missing.
+// current or the previous voter set can have. It returns unknownOffset if too many copies
+// are missing.
 func (a *Assessment) possiblyCommittedEnd() int64 {
 	if len(a.Voters) == 0 || a.canCommitAlone(a.Missing, a.Voters) {
 		return unknownOffset
 	}
 
-	best := a.Best()
 	voterSets := [][]int32{a.Voters}
-	if n := len(best.voterSets); n > 1 {
-		previous := best.voterSets[n-2]
+	if recorded := a.Best().voterSets; len(recorded) > 1 {
+		previous := recorded[len(recorded)-2]
 		voterSets = append(voterSets, previous.ids)
 	}
 
-	end := int64(unknownOffset)
+	latestEnd := int64(unknownOffset)
 	for _, voters := range voterSets {
-		// A voter without a complete copy may have every record.
-		knownEnds := a.completeCopyEnds(voters)
-		missingCount := len(voters) - len(knownEnds)
-		majority := len(voters)/2 + 1
-		needed := majority - missingCount
-
-		// In a dynamic quorum of even size, a leader whose copy is missing may have added or
-		// removed a voter, after which it needs one voter fewer.
-		isDynamic := len(best.voterSets) > 0
-		hasEvenSize := len(voters)%2 == 0
-		if isDynamic && hasEvenSize && missingCount > 0 {
-			needed--
-		}
-		if needed <= 0 {
+		end, isBounded := a.possibleMajorityEnd(voters)
+		if !isBounded {
 			return unknownOffset
 		}
-		end = max(end, nthHighest(knownEnds, needed))
+		latestEnd = max(latestEnd, end)
 	}
-	return end
+	return latestEnd
+}
+
+// possibleMajorityEnd returns the first offset of the best copy that no majority of voters
+// can have. isBounded is false if the voters without a complete copy are enough to commit
+// records.
+func (a *Assessment) possibleMajorityEnd(voters []int32) (end int64, isBounded bool) {
+	// A voter without a complete copy may have every record, so it counts toward the majority.
+	knownEnds := a.completeCopyEnds(voters)
+	missingCount := len(voters) - len(knownEnds)
+	needed := majorityOf(voters) - missingCount
+
+	// In a dynamic quorum of even size, a leader whose copy is missing may have added or
+	// removed a voter, after which it needs one voter fewer.
+	isDynamic := len(a.Best().voterSets) > 0
+	hasEvenSize := len(voters)%2 == 0
+	if isDynamic && hasEvenSize && missingCount > 0 {
+		needed--
+	}
+
+	if needed <= 0 {
+		return 0, false
+	}
+	return nthHighest(knownEnds, needed), true
 }
 
 // completeCopyEnds returns, for each of voters with a complete copy, the offset up to

@@ -11,9 +11,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-// A Conflict is proof that a voter lost data that it had written, so two histories may
-// have been committed. Raft guarantees a single history only if voters keep their votes
-// and their logs.
+// A Conflict is proof of a split brain: the nodes' copies of the metadata log have diverged,
+// and more than one version may contain committed records. Raft prevents this only as long
+// as every voter keeps the votes and records that it has written.
 type Conflict struct {
 	Offset    int64     `json:"offset"`    // first offset at which the histories differ
 	Histories []History `json:"histories"` // most recent first
@@ -29,8 +29,9 @@ type History struct {
 	LastTime  image.Timestamp `json:"lastTime,omitzero"` // time of the last record
 }
 
-// findConflict returns evidence that is impossible if every voter kept what it had
-// written, or nil if there is none.
+// findConflict returns proof of a split brain, or nil if there is none. Diverged logs are
+// proof only if a node was rolled back to an older state of its disk, or if the logs could
+// not have come from one quorum.
 func (a *Assessment) findConflict() *Conflict {
 	rollbacks := a.rollbackMessages()
 	wasRolledBack := len(rollbacks) > 0
@@ -39,7 +40,7 @@ func (a *Assessment) findConflict() *Conflict {
 		return nil
 	}
 
-	proofs := slices.Concat(sliceutil.Map(rollbacks, rollbackSentence), a.describeContradictions(rivals))
+	proofs := slices.Concat(sliceutil.Map(rollbacks, asSentence), a.describeContradictions(rivals))
 	if len(proofs) == 0 {
 		return nil // logs also diverge harmlessly, if a former leader has uncommitted records
 	}
@@ -63,46 +64,15 @@ func (a *Assessment) rivalHistories(wasRolledBack bool) []*Copy {
 		if c.hasFinding(Unconfirmed) {
 			return false
 		}
-		// After a rollback, copies that are not proven to be identical count as different.
+		// After a rollback, an epoch and an offset no longer identify a record, so a copy
+		// counts as a rival even without a proven divergence.
 		return c == best || wasRolledBack || a.agree(best, c).Diverged
 	})
 }
 
-// rollbackSentence turns a result of rollbackMessages, which always starts with the word
-// "node", into a capitalized sentence.
-func rollbackSentence(message string) string {
-	return "N" + strings.TrimPrefix(message, "n") + "."
-}
-
-// unverifiableRollback describes a rollback whose consequences cannot be checked, because
-// some copy has no offset in common with the best copy. An epoch and an offset identify a
-// record only if no voter votes twice. The result is "" if there is no such rollback.
-func (a *Assessment) unverifiableRollback() string {
-	messages := a.rollbackMessages()
-	if len(messages) == 0 {
-		return ""
-	}
-
-	for _, c := range a.Ranked[1:] {
-		if c.Prefix != nil && !a.agree(a.Best(), c).Overlap {
-			return messages[len(messages)-1]
-		}
-	}
-	return ""
-}
-
-// rollbackMessages returns a message for each sign that a node was rolled back, that is,
-// restored to an older state of its disk. These are the [Outdated] findings.
-func (a *Assessment) rollbackMessages() []string {
-	var messages []string
-	for _, c := range a.Ranked {
-		for _, f := range c.Findings {
-			if f.Rule == Outdated.Slug {
-				messages = append(messages, f.MessageWithEvidence())
-			}
-		}
-	}
-	return messages
+// asSentence capitalizes message, which must start with an ASCII letter, and adds a period.
+func asSentence(message string) string {
+	return strings.ToUpper(message[:1]) + message[1:] + "."
 }
 
 // describeContradictions returns a sentence for each pair of rivals that cannot come from
@@ -127,6 +97,7 @@ func (a *Assessment) describeContradiction(newer, older *Copy) string {
 		return ""
 	}
 
+	// An epoch has one leader, which writes each offset only once.
 	epoch := newer.EpochAt(agreement.At)
 	if epoch == older.EpochAt(agreement.At) {
 		return fmt.Sprintf("The logs of %s and %s have different records at offset %d in the same epoch (%d), which "+
@@ -134,6 +105,7 @@ func (a *Assessment) describeContradiction(newer, older *Copy) string {
 			newer.Title(), older.Title(), agreement.At, epoch)
 	}
 
+	// A leader has every record that was committed before its epoch.
 	committed := a.provenCommitted(older, newer.LastEpoch)
 	if committed.Certain > agreement.At {
 		return fmt.Sprintf("The log of %s is committed up to offset %d (%s), but the leader of the later epoch %d "+
@@ -153,11 +125,11 @@ func (a *Assessment) historyOf(ref *Copy, divergedAt int64) History {
 	}
 
 	for _, c := range a.Ranked {
-		if c.End <= divergedAt || a.agree(ref, c).Until < c.End {
+		if c.End <= divergedAt || !a.isPrefixOf(c, ref) {
 			continue
 		}
 		history.Copies = append(history.Copies, c.Name)
-		if c.NodeID >= 0 {
+		if c.hasNodeID() {
 			history.Nodes = append(history.Nodes, c.NodeID)
 		}
 	}
@@ -165,25 +137,32 @@ func (a *Assessment) historyOf(ref *Copy, divergedAt int64) History {
 	return history
 }
 
+// resolveConflictAdvice is the last paragraph of [Conflict.Explain].
+const resolveConflictAdvice = "Do not start these nodes together, because the elected leader would silently " +
+	"overwrite the other versions of the log. Stop all nodes, back up each log directory, and compare the logs " +
+	"with 'kraftctl inspect diff'. Then select the log to keep with 'kraftctl recover --copy'."
+
 // Explain returns paragraphs that describe the conflict and how to resolve it.
 func (c *Conflict) Explain() []string {
 	headline := fmt.Sprintf("SPLIT BRAIN: the metadata logs diverge at offset %d into %d versions, and more "+
 		"than one version may contain committed records.", c.Offset, len(c.Histories))
-	lines := []string{headline}
 
+	paragraphs := []string{headline}
 	for _, history := range c.Histories {
-		owners := text.And(history.Copies)
-		hasIDForEachCopy := len(history.Nodes) == len(history.Copies)
-		if hasIDForEachCopy {
-			owners = text.Nodes("node", history.Nodes)
-		}
-		lines = append(lines, fmt.Sprintf("The version of the log on %s has offsets %d to %d, ends in epoch %d, and "+
-			"was last written at %s.",
-			owners, c.Offset, history.End-1, history.LastEpoch, image.FormatTime(int64(history.LastTime))))
+		paragraphs = append(paragraphs, history.describe(c.Offset))
 	}
+	paragraphs = append(paragraphs, c.Proofs...)
+	return append(paragraphs, resolveConflictAdvice)
+}
 
-	lines = append(lines, c.Proofs...)
-	return append(lines, "Do not start these nodes together, because the elected leader would silently overwrite the "+
-		"other versions of the log. Stop all nodes, back up each log directory, and compare the logs with 'kraftctl "+
-		"inspect diff'. Then select the log to keep with 'kraftctl recover --copy'.")
+// describe returns a sentence about the records of h from the offset divergedAt onward.
+func (h History) describe(divergedAt int64) string {
+	owners := text.And(h.Copies)
+	hasIDForEachCopy := len(h.Nodes) == len(h.Copies)
+	if hasIDForEachCopy {
+		owners = text.Nodes("node", h.Nodes)
+	}
+	return fmt.Sprintf("The version of the log on %s has offsets %d to %d, ends in epoch %d, and "+
+		"was last written at %s.",
+		owners, divergedAt, h.End-1, h.LastEpoch, image.FormatTime(int64(h.LastTime)))
 }

@@ -1,16 +1,20 @@
 package copies
 
 import (
-	"cmp"
-	"errors"
 	"fmt"
-	"io/fs"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// These values stand for a number that does not exist or cannot be determined.
+const (
+	unknownOffset = -1
+	unknownEpoch  = -1
+	unknownNode   = -1
+	unknownTime   = -1
 )
 
 // A Copy is one node's replica of the metadata log.
@@ -58,146 +62,21 @@ type Copy struct {
 	// some of them.
 	Damages int
 
-	corruptSnapshot metalog.Name           // newest snapshot, if it is corrupt; a node loads it on startup
-	missingSegments *metalog.Damage        // evidence that the newest segments were deleted, or nil
-	latestEnd       int64                  // log end offset after all copies were read, ignoring damage
-	endAfterStartup metalog.OffsetAndEpoch // log end after Kafka's recovery on startup
-}
-
-// maxNotes limits the number of damaged places in segments that [Copy.Notes] lists.
-const maxNotes = 20
-
-// Read scans logs and returns their copies in the same order. Damage is recorded in the
-// copies; Read returns an error only if a log cannot be read at all.
-func Read(logs []*metalog.Log) ([]*Copy, error) {
-	copies := make([]*Copy, len(logs))
-	for i, log := range logs {
-		c := &Copy{
-			Log:             log,
-			Name:            log.LogDir().Path,
-			NodeID:          -1,
-			endAfterStartup: metalog.OffsetAndEpoch{Epoch: -1},
-		}
-		c.readProperties()
-		c.readQuorum()
-		if err := c.readLog(); err != nil {
-			return nil, err
-		}
-		copies[i] = c
-	}
-
-	// A running node may have voted while the logs were read. It writes quorum-state before
-	// its vote appears in any log, so a second read is at least as recent as all logs.
-	for _, c := range copies {
-		c.refresh()
-	}
-	return copies, nil
-}
-
-// refresh reads quorum-state and the end of the log again, and checks for deleted segments.
-// If a file cannot be read now, the result of the first read remains in effect.
-func (c *Copy) refresh() {
-	if quorum, err := c.Log.Quorum(); err == nil {
-		c.Quorum = &quorum
-	}
-
-	c.latestEnd = c.End
-	if logEnd, err := c.Log.End(); err == nil {
-		c.latestEnd = max(c.End, logEnd.Offset)
-	}
-	if c.Prefix != nil && !c.isDamagedOrTruncated() {
-		c.missingSegments = verify.FindMissingSegments(c.Log, c.latestEnd)
-	}
-}
-
-// readProperties sets the IDs from meta.properties. A missing file is not a problem.
-func (c *Copy) readProperties() {
-	properties, err := c.Log.LogDir().Properties()
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		return
-	case err != nil:
-		c.Notes = append(c.Notes, err.Error())
-		return
-	}
-
-	c.ClusterID = properties.ClusterID
-	c.DirectoryID = properties.Directory()
-	if !properties.NoNodeID {
-		c.NodeID = properties.NodeID
-	}
-}
-
-// readQuorum sets c.Quorum from quorum-state. A missing file is not a problem.
-func (c *Copy) readQuorum() {
-	q, err := c.Log.Quorum()
-	switch {
-	case err == nil:
-		c.Quorum = &q
-	case !errors.Is(err, fs.ErrNotExist):
-		c.Notes = append(c.Notes, fmt.Sprintf("quorum-state: %v", err))
-	}
-}
-
-// readLog reads the segments and snapshots, and selects the valid part.
-func (c *Copy) readLog() error {
-	var segments scanner
-	if err := segments.scan(c); err != nil {
-		return err
-	}
-	snapshots, snapshotVoters, err := c.readSnapshots()
-	if err != nil {
-		return err
-	}
-
-	c.Run, c.Prefix = segments.selectValidPart(snapshots)
-	if c.Prefix == nil {
-		// No node could start from this log, but it can still show who the voters are.
-		c.resolveVoters(snapshots, snapshotVoters, segments.lastElectionVoters())
-		return nil
-	}
-
-	// A valid part without batches takes its time from the snapshot.
-	hasTime := c.LastTime >= 0
-	if !hasTime && c.snapshotEnd() > 0 {
-		c.LastTime, err = c.Log.SnapshotTime(c.Prefix.Snapshots[0])
-		if err != nil {
-			return err
-		}
-	}
-
-	c.endAfterStartup = segments.recoveredEnd.Resumed(snapshots)
-	c.resolveVoters(c.Prefix.Snapshots, snapshotVoters, segments.lastElectionVoters())
-	c.Tail, err = c.readTail()
-	return err
-}
-
-// resolveVoters sets c.Voters to the voters at the end of the valid part, or to fallback
-// if neither the valid part nor quorum-state lists any.
-func (c *Copy) resolveVoters(snapshots []metalog.Name, snapshotVoters map[metalog.Name][]voterSet, fallback []int32) {
-	// A snapshot may hold the only remaining VotersRecord.
-	for _, snapshot := range snapshots {
-		c.voterSets = append(c.voterSets, snapshotVoters[snapshot]...)
-	}
-	slices.SortStableFunc(c.voterSets, func(a, b voterSet) int { return cmp.Compare(a.offset, b.offset) })
-
-	switch {
-	case len(c.voterSets) > 0:
-		c.Voters = c.voterSets[len(c.voterSets)-1].ids
-		c.HasDynamicQuorum = true
-	case len(c.elections) > 0:
-		c.Voters = c.elections[len(c.elections)-1].voters
-	case c.Quorum != nil && len(c.Quorum.Voters) > 0:
-		c.Voters = c.Quorum.Voters
-	default:
-		c.Voters = fallback
-	}
+	// corruptSnapshot is the newest snapshot if it is corrupt, and otherwise the zero value.
+	corruptSnapshot metalog.Name
+	// missingSegments is evidence that the newest segments were deleted, or nil.
+	missingSegments *metalog.Damage
+	// latestEnd is the log end offset after all copies were read. It can exceed End, because
+	// it includes records after any damage and records that a running node has appended.
+	latestEnd int64
+	// endAfterStartup is where the log would end after Kafka's recovery on startup.
+	endAfterStartup metalog.OffsetAndEpoch
 }
 
 // Title returns the name of the copy's owner for messages: "node 3", or the directory if
 // the node ID is unknown.
 func (c *Copy) Title() string {
-	if c.NodeID >= 0 {
+	if c.hasNodeID() {
 		return fmt.Sprintf("node %d", c.NodeID)
 	}
 	return c.Name
@@ -229,8 +108,13 @@ func (c *Copy) EpochAt(offset int64) int32 {
 			}
 		}
 	}
-	return -1
+	return unknownEpoch
 }
+
+func (c *Copy) hasNodeID() bool { return c.NodeID >= 0 }
+
+// isUsable reports whether a node could start from the valid part.
+func (c *Copy) isUsable() bool { return c.Prefix != nil }
 
 // snapshotEnd returns the end offset of the newest snapshot of the valid part, or 0.
 func (c *Copy) snapshotEnd() int64 {

@@ -14,11 +14,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// The tests build synthetic logs with these methods of [lab.Node]:
-//
-//	ElectBy(epoch, leader, grantingVoters, voters...)
-//	Append(epoch, records...)
-//	SetQuorumState(epoch, leader, votedFor)
+// allVoters is the voter set of the synthetic logs in this file.
+var allVoters = []int32{1, 2, 3}
 
 // noNode is the ID in a quorum-state file that has no leader or no vote.
 const noNode = -1
@@ -61,15 +58,20 @@ func isOutdated(c *copies.Copy) bool {
 // TestVoteWhileReading checks that a running node is not reported as rolled back if it votes
 // after its own files were read, but before the leader's log is read.
 func TestVoteWhileReading(t *testing.T) {
+	const (
+		oldEpoch = 1
+		newEpoch = 2 // node 2 votes for the leader in this epoch
+		leaderID = 1
+	)
 	quorumState := func(epoch int32) *fstest.MapFile {
-		quorum := metalog.Quorum{LeaderID: noNode, LeaderEpoch: epoch, VotedID: noNode, Voters: []int32{1, 2, 3}}
+		quorum := metalog.Quorum{LeaderID: noNode, LeaderEpoch: epoch, VotedID: noNode, Voters: allVoters}
 		return &fstest.MapFile{Data: quorum.Marshal()}
 	}
 	properties := []byte("version=1\ncluster.id=" + lab.ClusterID + "\nnode.id=2\n")
 	dir := &votingDirectory{MapFS: fstest.MapFS{
 		"meta.properties":                               {Data: properties},
-		"__cluster_metadata-0/quorum-state":             quorumState(1),
-		"__cluster_metadata-0/quorum-state.later":       quorumState(2),
+		"__cluster_metadata-0/quorum-state":             quorumState(oldEpoch),
+		"__cluster_metadata-0/quorum-state.later":       quorumState(newEpoch),
 		"__cluster_metadata-0/partition.metadata":       {},
 		"__cluster_metadata-0/00000000000000000000.log": {},
 	}}
@@ -77,9 +79,12 @@ func TestVoteWhileReading(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	leader := lab.NewNode(1).ElectBy(2, 1, []int32{1, 2}, 1, 2, 3).SetQuorumState(2, 1, 1).Log(t)
+	grantedBy := []int32{leaderID, 2}
+	leader := lab.NewNode(leaderID).
+		ElectBy(newEpoch, leaderID, grantedBy, allVoters...).
+		SetQuorumState(newEpoch, leaderID, leaderID)
 
-	all, _ := readAndAssess(t, voter, leader)
+	all, _ := readAndAssess(t, voter, leader.Log(t))
 	if node2 := all[0]; isOutdated(node2) {
 		t.Errorf("findings of node 2 = %v, want no %s", node2.Findings, copies.Outdated.Slug)
 	}
@@ -91,7 +96,11 @@ func TestVoteWhileReading(t *testing.T) {
 // TestVoteInDamagedEpoch rolls node 2 back to before an election in which it voted. The only
 // log that proves the vote has a corrupt epoch in that batch.
 func TestVoteInDamagedEpoch(t *testing.T) {
-	const flippedBit = 1 << 8
+	const (
+		leaderID   = 1 // wins both elections
+		flippedBit = 1 << 8
+	)
+	grantedBy := []int32{leaderID, 2}
 	tests := []struct {
 		name     string
 		first    int32 // epoch of the first election
@@ -104,13 +113,16 @@ func TestVoteInDamagedEpoch(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			node := func(id int32) *lab.Node { return lab.NewNode(id).ElectBy(test.first, 1, []int32{1, 2}, 1, 2, 3) }
-			all, assessment := readAndAssess(t,
-				node(1).ElectBy(test.corrupt, 1, []int32{1, 2}, 1, 2, 3).SetQuorumState(test.elected, 1, 1).Log(t),
-				node(2).SetQuorumState(test.restored, 1, 1).Log(t),
-				node(3).SetQuorumState(test.restored, 1, 1).Log(t),
-			)
+			afterFirstElection := func(id int32) *lab.Node {
+				return lab.NewNode(id).ElectBy(test.first, leaderID, grantedBy, allVoters...)
+			}
+			leader := afterFirstElection(leaderID).
+				ElectBy(test.corrupt, leaderID, grantedBy, allVoters...).
+				SetQuorumState(test.elected, leaderID, leaderID)
+			rolledBack := afterFirstElection(2).SetQuorumState(test.restored, leaderID, leaderID)
+			behind := afterFirstElection(3).SetQuorumState(test.restored, leaderID, leaderID)
 
+			all, assessment := readAndAssess(t, leader.Log(t), rolledBack.Log(t), behind.Log(t))
 			if node2 := all[1]; !isOutdated(node2) {
 				t.Errorf("findings of node 2 = %v, want %s", node2.Findings, copies.Outdated.Slug)
 			}
@@ -124,18 +136,23 @@ func TestVoteInDamagedEpoch(t *testing.T) {
 // TestRollbackWithoutLostVote restores old disks of voters that have not voted since. The log
 // of node 3 proves that they had read further, because their brokers were unfenced.
 func TestRollbackWithoutLostVote(t *testing.T) {
+	const (
+		epoch    = 1
+		leaderID = 3
+	)
+	grantedBy := []int32{2, leaderID}
 	oldState := func(id int32) *lab.Node {
-		return lab.NewNode(id).ElectBy(1, 3, []int32{2, 3}, 1, 2, 3).Append(1, &metadata.NoOpRecord{})
+		return lab.NewNode(id).ElectBy(epoch, leaderID, grantedBy, allVoters...).Append(epoch, &metadata.NoOpRecord{})
 	}
-	current := oldState(3)
+	current := oldState(leaderID)
 
 	// Brokers 1 and 2 register and are unfenced. A broker's epoch is the offset of its
 	// registration.
 	const unfence = -1
-	current.Append(1, &metadata.RegisterBrokerRecord{BrokerId: 1, BrokerEpoch: 2})
-	current.Append(1, &metadata.BrokerRegistrationChangeRecord{BrokerId: 1, BrokerEpoch: 2, Fenced: unfence})
-	current.Append(1, &metadata.RegisterBrokerRecord{BrokerId: 2, BrokerEpoch: 4})
-	current.Append(1, &metadata.BrokerRegistrationChangeRecord{BrokerId: 2, BrokerEpoch: 4, Fenced: unfence})
+	current.Append(epoch, &metadata.RegisterBrokerRecord{BrokerId: 1, BrokerEpoch: 2})
+	current.Append(epoch, &metadata.BrokerRegistrationChangeRecord{BrokerId: 1, BrokerEpoch: 2, Fenced: unfence})
+	current.Append(epoch, &metadata.RegisterBrokerRecord{BrokerId: 2, BrokerEpoch: 4})
+	current.Append(epoch, &metadata.BrokerRegistrationChangeRecord{BrokerId: 2, BrokerEpoch: 4, Fenced: unfence})
 
 	tests := []struct {
 		name      string
@@ -148,9 +165,9 @@ func TestRollbackWithoutLostVote(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			all, assessment := readAndAssess(t,
-				oldState(1).SetQuorumState(1, 3, noNode).Log(t),
-				test.node2.SetQuorumState(1, 3, 3).Log(t),
-				current.SetQuorumState(1, 3, 3).Log(t),
+				oldState(1).SetQuorumState(epoch, leaderID, noNode).Log(t),
+				test.node2.SetQuorumState(epoch, leaderID, leaderID).Log(t),
+				current.SetQuorumState(epoch, leaderID, leaderID).Log(t),
 			)
 
 			if !slices.Equal(assessment.Start, test.wantStart) {

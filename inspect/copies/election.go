@@ -67,21 +67,27 @@ func (a *Assessment) predictVotes(id int32, byVoter map[int32]*Copy) Candidate {
 		}
 	}
 
-	possibleVotes := len(candidate.Grants) + len(candidate.Unknown)
-	switch {
-	case candidate.Dead || possibleVotes < a.Majority:
-		candidate.Chance = CannotWin
-	case len(candidate.Grants) >= a.Majority:
-		candidate.Chance = CanWin
-	default:
-		candidate.Chance = MightWin
-	}
+	candidate.Chance = chanceOf(candidate, a.Majority)
 	return candidate
+}
+
+// chanceOf returns whether the predicted votes for c can reach majority.
+func chanceOf(c Candidate, majority int) Chance {
+	possibleVotes := len(c.Grants) + len(c.Unknown)
+	switch {
+	case c.Dead || possibleVotes < majority:
+		return CannotWin
+	case len(c.Grants) >= majority:
+		return CanWin
+	default:
+		return MightWin
+	}
 }
 
 // planStart returns the surviving voters that can be started now, and those that must
 // wait. A majority with complete logs elects a leader that has every committed record. A
-// voter without a copy is assumed to have a complete log.
+// voter without a copy is assumed to have a complete log. start is nil if those voters are
+// not a majority, or if there may be a split brain.
 func (a *Assessment) planStart() (start, hold []int32) {
 	byVoter := a.voterCopies()
 	for _, id := range a.Surviving {
@@ -94,7 +100,7 @@ func (a *Assessment) planStart() (start, hold []int32) {
 		}
 	}
 
-	if len(start) < a.Majority || a.Conflict != nil || a.unverifiableRollback() != "" {
+	if len(start) < a.Majority || a.mayHaveSplitBrain() {
 		return nil, hold
 	}
 	return start, hold

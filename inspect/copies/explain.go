@@ -1,10 +1,10 @@
-// This file turns an Assessment into the sentences that compare and recover print.
+// This file turns an Assessment into the sentences that "inspect compare" and "recover" print
+// about committed records.
 
 package copies
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -49,10 +49,10 @@ func (a *Assessment) describeWhyComplete() string {
 		return fmt.Sprintf("No committed records are missing: the metadata logs of all %d voters are complete. "+
 			"This assumes that no log was modified or restored after its node stopped.", voterCount)
 	default:
-		return fmt.Sprintf("No committed records are missing: every committed record is on at least %[2]d of %[3]d "+
-			"voters, and complete metadata logs were provided for all voters except %[1]s. "+
+		return fmt.Sprintf("No committed records are missing: every committed record is on at least %d of %d "+
+			"voters, and complete metadata logs were provided for all voters except %s. "+
 			"This assumes that no log was modified or restored after its node stopped.",
-			text.Nodes("node", a.Missing), a.Majority, voterCount)
+			a.Majority, voterCount, text.Nodes("node", a.Missing))
 	}
 }
 
@@ -84,17 +84,19 @@ func (a *Assessment) describeWhyIncomplete() string {
 }
 
 // describeCommitRule explains why the missing voters can have committed records without
-// the other voters.
+// the other voters. It assumes that canCommitAlone is true for them.
 func describeCommitRule(missing, voters []int32) string {
-	n := len(voters)
+	majority := majorityOf(voters)
 	switch {
-	case n == 1:
+	case len(voters) == 1:
 		return "a single voter commits records on its own"
-	case len(missing) <= n/2:
+	case len(missing) < majority:
+		// Only a dynamic quorum can commit records with less than a majority.
 		return fmt.Sprintf("half of %d voters can add or remove a voter on their own and then commit records with "+
-			"the new voter set", n)
+			"the new voter set", len(voters))
+	default:
+		return fmt.Sprintf("%d of %d voters are enough to commit records", majority, len(voters))
 	}
-	return fmt.Sprintf("%d of %d voters are enough to commit records", n/2+1, n)
 }
 
 // describeOverwrittenCommits returns a paragraph for each history with committed records
@@ -106,13 +108,16 @@ func (a *Assessment) describeOverwrittenCommits() []string {
 	for _, c := range otherHistories {
 		agreement := a.agree(best, c)
 		committed := a.provenCommitted(c, anyEpoch)
-		if agreement.Diverged && committed.Certain > agreement.At {
-			lines = append(lines, fmt.Sprintf("The metadata log of %s is the most recent but lacks committed records. "+
-				"The log of %s is committed up to offset %d (%s), but %s has different records starting at offset "+
-				"%d. Compare the logs with 'kraftctl inspect diff', then select the log to keep with 'kraftctl "+
-				"recover --copy'.",
-				best.Title(), c.Title(), committed.Certain-1, committed.Why, best.Title(), agreement.At))
+		if !agreement.Diverged || committed.Certain <= agreement.At {
+			continue
 		}
+
+		line := fmt.Sprintf("The metadata log of %s is the most recent but lacks committed records. "+
+			"The log of %s is committed up to offset %d (%s), but %s has different records starting at offset %d. "+
+			"Compare the logs with 'kraftctl inspect diff', then select the log to keep with "+
+			"'kraftctl recover --copy'.",
+			best.Title(), c.Title(), committed.Certain-1, committed.Why, best.Title(), agreement.At)
+		lines = append(lines, line)
 	}
 	return lines
 }
@@ -142,7 +147,8 @@ func (a *Assessment) describeLostTails() []string {
 	return lines
 }
 
-// describeObserverRecords reports records that only an observer has, or returns "".
+// describeObserverRecords describes the records that only an observer has. It returns "" if
+// there are none.
 func (a *Assessment) describeObserverRecords() string {
 	var votersEnd int64
 	bestVoter, found := sliceutil.Find(a.Ranked, func(c *Copy) bool { return a.isVoter(c.NodeID) })
@@ -190,9 +196,9 @@ func (a *Assessment) describeEpochWithoutRecords() string {
 		return fmt.Sprintf("According to %s, the leader of epoch %d was node %d, but no provided log contains "+
 			"records from that epoch. %s", c.Title(), epoch, c.Quorum.LeaderID, consequence)
 	case witnesses.candidate != nil:
-		return fmt.Sprintf("No provided log contains records from epoch %[2]d, in which %[1]s was a candidate. This "+
+		return fmt.Sprintf("No provided log contains records from epoch %d, in which %s was a candidate. This "+
 			"alone does not indicate data loss: before Kafka 4.0, a node without a majority starts a new epoch about "+
-			"once per second.", witnesses.candidate.Title(), epoch)
+			"once per second.", epoch, witnesses.candidate.Title())
 	case witnesses.bystander != nil:
 		return fmt.Sprintf("No provided log contains records from epoch %d, which %s reached without learning who "+
 			"the leader was. %s", epoch, witnesses.bystander.Title(), consequence)
@@ -209,7 +215,8 @@ type epochWitnesses struct {
 	bystander   *Copy // the node only reached the epoch
 }
 
-// witnessesOf classifies the copies whose quorum-state file is in the given epoch.
+// witnessesOf classifies the copies whose quorum-state file is in the given epoch. It stops
+// at the first node that knows the leader, because the other roles add nothing then.
 func (a *Assessment) witnessesOf(epoch int32) epochWitnesses {
 	var witnesses epochWitnesses
 	for _, c := range a.Ranked {
@@ -219,83 +226,13 @@ func (a *Assessment) witnessesOf(epoch int32) epochWitnesses {
 		switch {
 		case c.Quorum.LeaderID >= 0:
 			return epochWitnesses{knowsLeader: c}
-		case c.NodeID >= 0 && c.Quorum.VotedID == c.NodeID:
+		case c.hasNodeID() && c.Quorum.VotedID == c.NodeID:
 			witnesses.candidate = c
 		case witnesses.bystander == nil:
 			witnesses.bystander = c
 		}
 	}
 	return witnesses
-}
-
-// StartAdvice returns a paragraph that explains which surviving voters can be started now,
-// and in which order.
-func (a *Assessment) StartAdvice() string {
-	voterCount := len(a.Voters)
-	survivors := "any voter"
-	if len(a.Surviving) > 0 {
-		survivors = text.Nodes("node", a.Surviving)
-	}
-
-	switch {
-	case a.Conflict != nil:
-		return fmt.Sprintf("Do not start %s. The metadata logs have diverged, and more than one version of "+
-			"the log may contain committed records.", survivors)
-	case len(a.Surviving) < a.Majority:
-		return fmt.Sprintf("No leader can be elected: only %d of %s survived, and a majority requires %d.",
-			len(a.Surviving), text.Count(voterCount, "voter"), a.Majority)
-	case len(a.Start) > 0:
-		return a.describeSafeStart()
-	case len(a.Surviving)-len(a.Hold) >= a.Majority:
-		// Enough logs are complete, so only a rolled-back node can have left a.Start empty.
-		return fmt.Sprintf("Do not start %s: %s. The elected leader could lack committed "+
-			"records, and the followers would then delete those records.", survivors, a.unverifiableRollback())
-	case voterCount == 1:
-		return fmt.Sprintf("Do not start %[1]s: its metadata log is incomplete. As the only voter, %[1]s would "+
-			"become the leader even if it lacks committed records.", survivors)
-	default:
-		return fmt.Sprintf("Do not start %s: the metadata log is incomplete on %s, and a safe "+
-			"election requires %s. The voters could elect a leader that lacks committed records, and the followers "+
-			"would then delete those records.",
-			survivors, text.Nodes("node", a.Hold), text.Count(a.Majority, "complete log"))
-	}
-}
-
-// describeSafeStart explains how to start the voters in a.Start, which must not be empty.
-func (a *Assessment) describeSafeStart() string {
-	nodes := text.Nodes("node", a.Start)
-	var advice string
-	switch {
-	case len(a.Hold) > 0:
-		advice = fmt.Sprintf("Start %s first, so that the elected leader has every committed record. "+
-			"Start %s only after a leader is elected.", nodes, text.Nodes("node", a.Hold))
-	case len(a.Start) == 1:
-		advice = fmt.Sprintf("It is safe to start %s, which has every committed record.", nodes)
-	default:
-		advice = fmt.Sprintf("It is safe to start %s. Whichever node is elected leader will have every "+
-			"committed record.", nodes)
-	}
-
-	if unchecked := sliceutil.Reject(a.Start, a.HasCopyOf); len(unchecked) > 0 {
-		advice += fmt.Sprintf(" This advice assumes a complete metadata log on %s, which kraftctl could not check "+
-			"because no log was provided.", text.Nodes("node", unchecked))
-	}
-	return strings.Join(append([]string{advice}, a.CorruptSnapshotAdvice()...), " ")
-}
-
-// CorruptSnapshotAdvice returns an instruction for each voter in a.Start whose newest
-// snapshot is corrupt. Such a node fails to start until the snapshot is removed.
-func (a *Assessment) CorruptSnapshotAdvice() []string {
-	var lines []string
-	byVoter := a.voterCopies()
-	for _, id := range a.Start {
-		c := byVoter[id]
-		if c != nil && c.corruptSnapshot.Offset > 0 {
-			lines = append(lines, fmt.Sprintf("Before you start node %d, move its corrupt snapshot %s out of the log "+
-				"directory. The log segments contain the same metadata.", id, c.Log.Path(c.corruptSnapshot.Base)))
-		}
-	}
-	return lines
 }
 
 // FormatOffsets formats the offsets from start up to end (exclusive), for example as "0-41".

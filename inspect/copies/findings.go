@@ -39,24 +39,32 @@ func (a *Assessment) checkCopies() {
 			c.addEvidence("snapshot %s", c.corruptSnapshot.Base)
 		}
 
-		hasValidRecords := c.Prefix != nil && c.End > 0
-		switch {
-		case hasValidRecords:
+		hasUsableRecords := c.isUsable() && c.End > 0
+		if hasUsableRecords {
 			c.checkLogEnd()
 			a.checkEpochs(c)
 			a.checkOrigin(c)
-		case c.Damage != nil:
-			c.report(Damaged, "the metadata log is corrupt from the start, so no node can start from it")
-		case c.End > 0:
-			c.report(Damaged, "the metadata log starts at offset %d, but no snapshot covers the earlier records",
-				c.Start)
-		case !c.hasFinding(Damaged):
-			c.report(Empty, "the metadata log is empty, so this node would vote for any candidate")
+		} else {
+			c.reportNoUsableRecords()
 		}
 
 		// These checks come last because they skip disks that were reported as Replaced.
 		c.checkLostVotes(votes)
 		a.checkLostProgress(c)
+	}
+}
+
+// reportNoUsableRecords reports why c has no records that a node could start from.
+func (c *Copy) reportNoUsableRecords() {
+	switch {
+	case c.Damage != nil:
+		c.report(Damaged, "the metadata log is corrupt from the start, so no node can start from it")
+	case c.End > 0:
+		c.report(Damaged, "the metadata log starts at offset %d, but no snapshot covers the earlier records", c.Start)
+	case c.hasFinding(Damaged):
+		// The records were in the corrupt snapshot, which has already been reported.
+	default:
+		c.report(Empty, "the metadata log is empty, so this node would vote for any candidate")
 	}
 }
 
@@ -100,6 +108,8 @@ func (a *Assessment) checkEpochs(c *Copy) {
 		c.addEvidence("either quorum-state is stale or the epoch in the log is corrupt")
 	}
 
+	// If two copies have the same batch in different epochs, distrust the higher epoch, which
+	// would make its log look more recent.
 	for _, other := range a.Ranked {
 		agreement := a.agree(c, other)
 		offset := agreement.At
@@ -115,10 +125,11 @@ func (a *Assessment) checkEpochs(c *Copy) {
 
 // checkOrigin reports a copy that is not the current state of its node's original disk.
 func (a *Assessment) checkOrigin(c *Copy) {
-	if c.Backup && c.InUse != "" {
+	switch {
+	case c.Backup && c.InUse != "":
 		c.report(Backup, "the node was running, so the metadata log lacks any records written later")
 		c.addEvidence("stop the node, and read its log directory again")
-	} else if c.Backup {
+	case c.Backup:
 		c.report(Backup, "the metadata log is a backup or an earlier state, so it lacks any records written later")
 		c.addEvidence("if the node's disk is readable, pass its log directory as well")
 	}

@@ -1,5 +1,5 @@
-// This file summarizes the batches of a log in bounded memory, so that two logs can be
-// compared without reading more than the batches around their first difference again.
+// This file summarizes the batches of a log in bounded memory. To compare two logs, only the
+// batches around their first difference have to be read a second time.
 
 package copies
 
@@ -85,7 +85,7 @@ func (l *fingerprintList) add(next fingerprint) {
 	}
 
 	l.list = append(l.list, next)
-	l.limit = max(l.limit, fingerprintLimit)
+	l.limit = max(l.limit, fingerprintLimit) // the limit of a new list is 0
 	if len(l.list) < l.limit {
 		return
 	}
@@ -96,7 +96,8 @@ func (l *fingerprintList) add(next fingerprint) {
 		l.shift++
 	}
 
-	// Different epochs never share a fingerprint, so the list can still be long.
+	// Different epochs never share a fingerprint, so the list can still be long. Leave room
+	// for it to double, so that the next batch does not trigger another pass.
 	l.limit = max(fingerprintLimit, 2*len(l.list))
 }
 
@@ -143,13 +144,15 @@ func (c *Copy) splitFirst(list []fingerprint) []fingerprint {
 		return list
 	}
 
-	// Earlier damage can mislead the search for an offset, so fall back to the log start.
-	for _, from := range []int64{first.base, 0} {
-		if batches := c.rereadBatches(first, from); len(batches) > 0 {
-			return append(batches, list[1:]...)
-		}
+	batches := c.rereadBatches(first, first.base)
+	if len(batches) == 0 {
+		// Earlier damage can mislead the search for an offset, so retry from the log start.
+		batches = c.rereadBatches(first, 0)
 	}
-	return list
+	if len(batches) == 0 {
+		return list
+	}
+	return append(batches, list[1:]...)
 }
 
 // rereadBatches reads the log starting at offset from, and returns a fingerprint for each
@@ -158,8 +161,8 @@ func (c *Copy) rereadBatches(window fingerprint, from int64) []fingerprint {
 	var batches []fingerprint
 	var sum uint64
 	for b, err := range c.Log.Batches(from) {
-		if ignoreDamage(err) != nil {
-			break
+		if err != nil && !isDamageOrUnknown(err) {
+			break // the sum below shows whether the window was read completely
 		}
 		if b.Data == nil || !c.isInValidPart(&b) {
 			continue

@@ -2,9 +2,6 @@ package copies
 
 import "math"
 
-// unknownOffset stands for an offset that does not exist or cannot be determined.
-const unknownOffset = -1
-
 // A Loss is a range of offsets in which committed records may be missing.
 type Loss struct {
 	From  int64 // first offset, or -1 if no record is missing
@@ -32,6 +29,7 @@ func (a *Assessment) Loss(c *Copy) Loss {
 		// Even the best copy may lack committed records, so the loss has no upper bound.
 		return Loss{From: min(a.Committed.Certain, c.End, a.undisputedEnd(c)), Until: unknownOffset}
 	default:
+		// c also lacks whatever the best copy has after their common records.
 		return Loss{From: min(commonEnd, a.Committed.Certain, a.undisputedEnd(c)), Until: unknownOffset}
 	}
 }
@@ -42,7 +40,8 @@ func (a *Assessment) undisputedEnd(c *Copy) int64 {
 	end := int64(math.MaxInt64)
 	for _, other := range a.Ranked {
 		commonEnd := a.agree(c, other).Until
-		if other != c && other.Prefix != nil && commonEnd < other.End {
+		hasOtherRecords := other != c && commonEnd < other.End
+		if hasOtherRecords && other.isUsable() {
 			end = min(end, commonEnd)
 		}
 	}

@@ -1,11 +1,13 @@
 // The tests in this file simulate Raft quorums with random events. The simulation knows
 // which records were really committed, so it can check what package copies concludes from
 // the nodes' disks alone.
+//
+// An offset and an epoch identify a record, so the tests represent a log as the list of the
+// epochs of its records.
 
 package copies_test
 
 import (
-	"fmt"
 	"slices"
 	"testing"
 
@@ -26,8 +28,48 @@ const (
 	allDisks  = true
 )
 
-// quorumKinds maps the name of each kind of quorum to whether its voters are in the log.
-var quorumKinds = map[string]bool{"configured voters": false, "voters in the log": true}
+// quorumKinds lists the kinds of quorum that are simulated.
+var quorumKinds = []struct {
+	name      string
+	isDynamic bool
+}{
+	{name: "configured voters", isDynamic: false},
+	{name: "voters in the log", isDynamic: true},
+}
+
+// An outcome is a kind of result. The tests count outcomes to make sure that the random
+// quorums exercise every property.
+type outcome string
+
+const (
+	outcomeComplete         outcome = "complete"
+	outcomeIncomplete       outcome = "incomplete"
+	outcomeCanStart         outcome = "voters can start"
+	outcomeHasLowerBound    outcome = "lower bound of the committed offset"
+	outcomeHasUpperBound    outcome = "upper bound of the committed offset"
+	outcomeConflictWithLoss outcome = "conflict with lost records"
+)
+
+// checkOutcomes runs property for the given number of rounds. It then fails the test unless
+// property has returned each of the wanted outcomes at least once.
+func checkOutcomes(t *testing.T, rounds int, property func(*rapid.T) []outcome, wanted ...outcome) {
+	t.Helper()
+	counts := map[outcome]int{}
+	for range rounds {
+		rapid.Check(t, func(rt *rapid.T) {
+			for _, got := range property(rt) {
+				counts[got]++
+			}
+		})
+	}
+
+	t.Log(counts)
+	for _, want := range wanted {
+		if counts[want] == 0 {
+			t.Errorf("no generated quorum had the outcome %q", want)
+		}
+	}
+}
 
 // drawQuorum returns a simulated quorum after a random sequence of events.
 func drawQuorum(rt *rapid.T, isDynamic bool) *raft.Quorum {
@@ -39,40 +81,28 @@ func drawQuorum(rt *rapid.T, isDynamic bool) *raft.Quorum {
 	return quorum
 }
 
-// assertCovered fails if the generated quorums never had one of the outcomes.
-func assertCovered(t *testing.T, counts map[string]int, outcomes ...string) {
-	t.Helper()
-	t.Log(counts)
-	for _, outcome := range outcomes {
-		if counts[outcome] == 0 {
-			t.Errorf("no generated quorum had the outcome %q", outcome)
-		}
-	}
-}
-
 // TestAnswersHoldInModel assesses some disks of simulated quorums, of which one may be
 // damaged, and compares the assessment with what was really committed.
 func TestAnswersHoldInModel(t *testing.T) {
-	for name, isDynamic := range quorumKinds {
-		t.Run(name, func(t *testing.T) {
-			// Make batches share fingerprints, as they do in a large log.
-			t.Cleanup(copies.SetFingerprintLimit(3))
+	for _, kind := range quorumKinds {
+		t.Run(kind.name, func(t *testing.T) {
+			// A low limit makes batches share fingerprints, as they do in a large log.
+			const fingerprintLimit = 3
+			restore := copies.SetFingerprintLimit(fingerprintLimit)
+			defer restore()
 
-			counts := map[string]int{}
-			for range modelRounds {
-				rapid.Check(t, func(rt *rapid.T) { checkRandomQuorum(t, rt, isDynamic, counts) })
-			}
-			assertCovered(t, counts, "complete true", "complete false", "start true", "certain", "possible")
+			property := func(rt *rapid.T) []outcome { return checkAssessment(t, rt, drawQuorum(rt, kind.isDynamic)) }
+			checkOutcomes(t, modelRounds, property,
+				outcomeComplete, outcomeIncomplete, outcomeCanStart, outcomeHasLowerBound, outcomeHasUpperBound)
 		})
 	}
 }
 
-// checkRandomQuorum checks the assessment of one quorum and adds its outcomes to counts.
-func checkRandomQuorum(t *testing.T, rt *rapid.T, isDynamic bool, counts map[string]int) {
-	quorum := drawQuorum(rt, isDynamic)
+// checkAssessment checks the assessment of random disks of quorum, and returns its outcomes.
+func checkAssessment(t *testing.T, rt *rapid.T, quorum *raft.Quorum) []outcome {
 	disks := quorum.Disks(rt, t, someDisks)
 	if len(disks) == 0 {
-		return
+		return nil
 	}
 	a := assess(rt, disks)
 
@@ -83,15 +113,24 @@ func checkRandomQuorum(t *testing.T, rt *rapid.T, isDynamic bool, counts map[str
 	checkCommitted(rt, quorum, a)
 	checkLosses(rt, quorum, a)
 	checkStart(rt, quorum, a)
+	return outcomesOf(a)
+}
 
-	counts[fmt.Sprintf("complete %v", a.Complete)]++
-	counts[fmt.Sprintf("start %v", len(a.Start) > 0)]++
+func outcomesOf(a *copies.Assessment) []outcome {
+	outcomes := []outcome{outcomeIncomplete}
+	if a.Complete {
+		outcomes = []outcome{outcomeComplete}
+	}
+	if len(a.Start) > 0 {
+		outcomes = append(outcomes, outcomeCanStart)
+	}
 	if a.Committed.Certain > 0 {
-		counts["certain"]++
+		outcomes = append(outcomes, outcomeHasLowerBound)
 	}
 	if a.Committed.Possible >= 0 {
-		counts["possible"]++
+		outcomes = append(outcomes, outcomeHasUpperBound)
 	}
+	return outcomes
 }
 
 func anyDamaged(disks []raft.Disk) bool {
@@ -112,7 +151,8 @@ func readCopies(rt *rapid.T, disks []raft.Disk) []*copies.Copy {
 
 // assess assesses the disks in random order.
 func assess(rt *rapid.T, disks []raft.Disk) *copies.Assessment {
-	a, err := copies.Assess(readCopies(rt, rapid.Permutation(disks).Draw(rt, "order")), nil)
+	shuffled := rapid.Permutation(disks).Draw(rt, "order")
+	a, err := copies.Assess(readCopies(rt, shuffled), nil)
 	if err != nil {
 		rt.Fatal(err)
 	}
@@ -158,11 +198,14 @@ func checkLosses(rt *rapid.T, quorum *raft.Quorum, a *copies.Assessment) {
 	committed := raft.Epochs(quorum.CommittedLog())
 	for _, c := range a.Ranked {
 		loss := a.Loss(c)
+		if c.Prefix == nil {
+			continue // no node could start from this copy
+		}
+
 		epochs := epochsOf(quorum, c)
 		for offset, epoch := range committed {
 			isLost := offset >= len(epochs) || epochs[offset] != epoch
-			isUsable := c.Prefix != nil
-			if isUsable && isLost && !lossContains(loss, int64(offset)) {
+			if isLost && !lossContains(loss, int64(offset)) {
 				rt.Fatalf("%v lacks offset %d of %v, but the reported loss is from %d to %d",
 					epochs, offset, committed, loss.From, loss.Until)
 			}
@@ -200,21 +243,18 @@ func checkStart(rt *rapid.T, quorum *raft.Quorum, a *copies.Assessment) {
 	}
 }
 
-// TestForgottenVotesInModel restores disks to an older state, which is not always
-// detectable. But if a log has a vote of a node whose own files predate that epoch, no copy
-// may be called complete while it lacks committed records that another copy has.
+// TestForgottenVotesInModel restores a disk to an older state. That is not always detectable,
+// but it must be detected if some log records a vote that the restored node has forgotten.
+// The best copy must then not be called complete if it lacks committed records.
 func TestForgottenVotesInModel(t *testing.T) {
 	const rounds = 4 * modelRounds // few rollbacks lead to a conflict
-	counts := map[string]int{}
-	for range rounds {
-		rapid.Check(t, func(rt *rapid.T) { checkRolledBackQuorum(t, rt, counts) })
-	}
-	assertCovered(t, counts, "conflict true, lost true")
+	property := func(rt *rapid.T) []outcome { return checkRolledBackQuorum(t, rt) }
+	checkOutcomes(t, rounds, property, outcomeConflictWithLoss)
 }
 
-// checkRolledBackQuorum checks the assessment of one quorum with a restored disk, and adds
-// the outcome to counts.
-func checkRolledBackQuorum(t *testing.T, rt *rapid.T, counts map[string]int) {
+// checkRolledBackQuorum checks the assessment of a random quorum with a restored disk, and
+// returns its outcomes.
+func checkRolledBackQuorum(t *testing.T, rt *rapid.T) []outcome {
 	const isDynamic = false
 	voters := rapid.IntRange(2, 5).Draw(rt, "voters")
 	observers := rapid.IntRange(0, 1).Draw(rt, "observers")
@@ -222,18 +262,19 @@ func checkRolledBackQuorum(t *testing.T, rt *rapid.T, counts map[string]int) {
 	quorum.RollBackDisk(rt)
 	disks := quorum.Disks(rt, t, allDisks)
 	if len(disks) == 0 {
-		return
+		return nil
 	}
+
 	a := assess(rt, disks)
-	if quorum.LostData == 0 {
-		return
+	if !hasLostData(quorum) {
+		return nil
+	}
+	lost := lostHistory(quorum, a)
+	if lost == nil {
+		return nil
 	}
 
-	lost := lostHistory(quorum, a)
-	counts[fmt.Sprintf("conflict %v, lost %v", a.Conflict != nil, lost != nil)]++
-
-	isWronglyComplete := lost != nil && a.Complete
-	if isWronglyComplete && hasForgottenVote(quorum, a) {
+	if a.Complete && hasForgottenVote(quorum, a) {
 		for _, c := range a.Ranked {
 			node := quorum.Nodes[c.NodeID]
 			rt.Logf("node %d: epoch %d, log %v from %d to %d, findings %v",
@@ -241,6 +282,15 @@ func checkRolledBackQuorum(t *testing.T, rt *rapid.T, counts map[string]int) {
 		}
 		rt.Fatalf("the copy of node %d is reported as complete, but lacks %v", a.Best().NodeID, lost)
 	}
+	if a.Conflict == nil {
+		return nil
+	}
+	return []outcome{outcomeConflictWithLoss}
+}
+
+// hasLostData reports whether the set of nodes that have lost data is not empty.
+func hasLostData(quorum *raft.Quorum) bool {
+	return len(quorum.LostData.IDs()) > 0
 }
 
 // lostHistory returns committed entries that some copy has and the best copy lacks, or nil.
@@ -248,13 +298,17 @@ func lostHistory(quorum *raft.Quorum, a *copies.Assessment) []raft.Entry {
 	contains := func(c *copies.Copy, entries []raft.Entry) bool {
 		return int(c.End) >= len(entries) && hasPrefix(quorum.Nodes[c.NodeID].Log, entries)
 	}
+	isLost := func(entries []raft.Entry) bool {
+		if contains(a.Best(), entries) {
+			return false
+		}
+		return slices.ContainsFunc(a.Ranked, func(c *copies.Copy) bool { return contains(c, entries) })
+	}
+
 	for _, history := range quorum.Committed {
 		for i := range history {
-			prefix := history[:i+1]
-			for _, c := range a.Ranked[1:] {
-				if contains(c, prefix) && !contains(a.Best(), prefix) {
-					return prefix
-				}
+			if prefix := history[:i+1]; isLost(prefix) {
+				return prefix
 			}
 		}
 	}

@@ -1,12 +1,9 @@
 package copies
 
 import (
-	"errors"
-	"path"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -25,48 +22,6 @@ type Prefix struct {
 	Truncated bool
 }
 
-// ValidLog returns the valid part of the copy as a log of its own, which reads from the
-// files of the copy. c.Prefix must not be nil.
-func (c *Copy) ValidLog() (*metalog.Log, error) {
-	files := map[string]source.Content{}
-	addFile := func(name string, piece Piece) {
-		files[path.Join(metalog.PartitionDir, name)] = source.Content{
-			R:    pieceReader{log: c.Log, piece: piece},
-			Size: piece.To - piece.From,
-		}
-	}
-
-	for _, snapshot := range c.Prefix.Snapshots {
-		info, err := c.Log.Stat(snapshot.Base)
-		if err != nil {
-			return nil, err
-		}
-		addFile(snapshot.Base, Piece{Segment: snapshot, To: info.Size()})
-	}
-	for _, piece := range c.Pieces {
-		addFile(metalog.SegmentName(piece.Base), piece)
-	}
-	return metalog.OpenLog(source.Files(files), metalog.PartitionDir, c.Log.Path(""))
-}
-
-// A pieceReader reads a piece of a log file. It opens the file for each read, so it does
-// not need to be closed.
-type pieceReader struct {
-	log   *metalog.Log
-	piece Piece
-}
-
-// ReadAt implements [io.ReaderAt]. The position is relative to the start of the piece.
-func (r pieceReader) ReadAt(buf []byte, position int64) (int, error) {
-	file, err := r.log.Open(r.piece.Segment)
-	if err != nil {
-		return 0, err
-	}
-	defer file.Close()
-
-	return file.ReadAt(buf, r.piece.From+position)
-}
-
 // selectValidPart returns the most recent run that a node can start from, given the valid
 // snapshots in ascending order. If there is none, it returns the last run and a nil prefix.
 func (s *scanner) selectValidPart(snapshots []metalog.Name) (Run, *Prefix) {
@@ -76,7 +31,7 @@ func (s *scanner) selectValidPart(snapshots []metalog.Name) (Run, *Prefix) {
 	})
 	if len(usable) == 0 {
 		if len(s.runs) == 0 {
-			return Run{LastEpoch: -1, LastTime: -1}, nil
+			return Run{LastEpoch: unknownEpoch, LastTime: unknownTime}, nil
 		}
 		return s.runs[len(s.runs)-1], nil
 	}
@@ -104,8 +59,8 @@ func snapshotRuns(snapshots []metalog.Name) []Run {
 				Start:     snapshot.Offset,
 				End:       snapshot.Offset,
 				LastEpoch: snapshot.Epoch,
-				LastTime:  -1,
-				Epochs:    []Epoch{{Epoch: snapshot.Epoch, Leader: -1, Start: snapshot.Offset}},
+				LastTime:  unknownTime,
+				Epochs:    []Epoch{{Epoch: snapshot.Epoch, Leader: unknownNode, Start: snapshot.Offset}},
 			})
 		}
 	}
@@ -115,15 +70,16 @@ func snapshotRuns(snapshots []metalog.Name) []Run {
 // hasRunAfter reports whether the log continues after run.
 func (s *scanner) hasRunAfter(run *Run) bool {
 	if len(s.runs) > 0 && len(run.Pieces) > 0 {
-		return !s.runs[len(s.runs)-1].hasSameStart(run)
+		isLastRun := s.runs[len(s.runs)-1].hasSameStart(run)
+		return !isLastRun
 	}
 
 	// A snapshot has no position in the segments, so compare offsets instead.
 	return slices.ContainsFunc(s.runs, func(other Run) bool { return other.End > run.End })
 }
 
-// matchingSnapshots returns the value of [Prefix.Snapshots] for the run, given the valid
-// snapshots in ascending order.
+// matchingSnapshots returns the snapshots that a node needs to start from the run, as
+// described for [Prefix.Snapshots]. snapshots must be valid and in ascending order.
 func (r *Run) matchingSnapshots(snapshots []metalog.Name) []metalog.Name {
 	var matching []metalog.Name
 	for _, snapshot := range slices.Backward(snapshots) {
@@ -133,69 +89,11 @@ func (r *Run) matchingSnapshots(snapshots []metalog.Name) []metalog.Name {
 		}
 	}
 
+	// A run from offset 0 also needs the bootstrap snapshot, which is the one at that offset.
 	startsAtBootstrap := r.Start == 0 && len(snapshots) > 0 && snapshots[0].Offset == 0
 	includesBootstrap := len(matching) > 0 && matching[0].Offset == 0
 	if startsAtBootstrap && !includesBootstrap {
 		matching = append(matching, snapshots[0])
 	}
 	return matching
-}
-
-// readSnapshots returns the snapshots that are readable from header to footer, in ascending
-// order, and the voter set in each of them. It records the other snapshots as damage.
-func (c *Copy) readSnapshots() ([]metalog.Name, map[metalog.Name][]voterSet, error) {
-	var valid []metalog.Name
-	voterSets := map[metalog.Name][]voterSet{}
-	for _, snapshot := range c.Log.Snapshots {
-		sets, isValid, err := c.readSnapshot(snapshot)
-		if err != nil {
-			return nil, nil, err
-		}
-		if !isValid {
-			c.corruptSnapshot = snapshot
-			c.Damages++
-			c.Notes = append(c.Notes, "snapshot "+c.Log.Path(snapshot.Base)+" is incomplete or corrupt and was ignored")
-			continue
-		}
-
-		// A node loads only the newest snapshot, so older corrupt ones do not stop it.
-		c.corruptSnapshot = metalog.Name{}
-		valid = append(valid, snapshot)
-		voterSets[snapshot] = sets
-	}
-	return valid, voterSets, nil
-}
-
-// readSnapshot reports whether a snapshot is complete and undamaged. sets holds the last
-// voter set in the snapshot, if any, placed at the last offset that the snapshot covers.
-func (c *Copy) readSnapshot(name metalog.Name) (sets []voterSet, isValid bool, err error) {
-	file, err := c.Log.Open(name)
-	if err != nil {
-		return nil, false, err
-	}
-	defer func() { err = errors.Join(err, file.Close()) }()
-
-	var decoder batchDecoder
-	for b, err := range file.Batches(0) {
-		if err != nil {
-			return nil, false, ignoreDamage(err)
-		}
-		if _, found := decoder.decodeControl(&b); len(found) > 0 {
-			last := found[len(found)-1]
-			last.offset = name.Offset - 1
-			sets = []voterSet{last}
-		}
-	}
-
-	unfinished, err := file.CheckFooter()
-	return sets, unfinished == nil, err
-}
-
-// ignoreDamage returns nil if err is a [metalog.Damage] or a [metalog.UnknownError], and
-// err otherwise.
-func ignoreDamage(err error) error {
-	if errors.As(err, new(*metalog.Damage)) || errors.As(err, new(*metalog.UnknownError)) {
-		return nil
-	}
-	return err
 }

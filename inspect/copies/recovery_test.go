@@ -20,24 +20,29 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
 
+// The outcomes of planning a recovery.
+const (
+	outcomeNoDisks     outcome = "no disks left"
+	outcomeHiddenVoter outcome = "dead voter unknown"
+	outcomeRefused     outcome = "recovery refused"
+	outcomeSafe        outcome = "recovery without loss"
+	outcomeUnsafe      outcome = "recovery with possible loss"
+)
+
 // TestRecoveryInModel destroys and damages disks of simulated quorums. It compares the
 // recovery plan with what was really committed, and with the report of "inspect compare".
 // The "seed" in these tests is the recovered metadata log that the plan would write.
 func TestRecoveryInModel(t *testing.T) {
-	for name, isDynamic := range quorumKinds {
-		t.Run(name, func(t *testing.T) {
-			counts := map[string]int{}
-			for range modelRounds {
-				rapid.Check(t, func(rt *rapid.T) {
-					quorum := drawQuorum(rt, isDynamic)
-					if drawOneInFive(rt, "forget") {
-						quorum.RollBackDisk(rt)
-					}
-					outcome := checkRecovery(t, rt, quorum)
-					counts[outcome]++
-				})
+	for _, kind := range quorumKinds {
+		t.Run(kind.name, func(t *testing.T) {
+			property := func(rt *rapid.T) []outcome {
+				quorum := drawQuorum(rt, kind.isDynamic)
+				if drawOneInFive(rt, "forget") {
+					quorum.RollBackDisk(rt)
+				}
+				return []outcome{checkRecovery(t, rt, quorum)}
 			}
-			assertCovered(t, counts, "refused", "safe true", "safe false")
+			checkOutcomes(t, modelRounds, property, outcomeRefused, outcomeSafe, outcomeUnsafe)
 		})
 	}
 }
@@ -56,7 +61,7 @@ func drawOptions(rt *rapid.T, quorum *raft.Quorum, disks []raft.Disk) recovery.O
 			newestLog = log
 		}
 	}
-	voters, _ := quorum.VotersOf(newestLog)
+	voters, _ := quorum.VotersOf(newestLog) // the offset of the voter set is not needed
 
 	const unspecifiedNode = -1
 	opts := recovery.Options{Node: unspecifiedNode, Standalone: true}
@@ -75,42 +80,47 @@ func drawOptions(rt *rapid.T, quorum *raft.Quorum, disks []raft.Disk) recovery.O
 	return opts
 }
 
-// checkRecovery plans a recovery from random disks, checks the plan and names the outcome.
-func checkRecovery(t *testing.T, rt *rapid.T, quorum *raft.Quorum) string {
+// checkRecovery plans a recovery from random disks, checks the plan and returns the outcome.
+func checkRecovery(t *testing.T, rt *rapid.T, quorum *raft.Quorum) outcome {
 	disks := quorum.Disks(rt, t, someDisks)
 	if len(disks) == 0 {
-		return "nothing left"
+		return outcomeNoDisks
 	}
 	opts := drawOptions(rt, quorum, disks)
 
-	plan, err := recovery.NewPlan(readCopies(rt, disks), opts)
+	plan, planErr := recovery.NewPlan(readCopies(rt, disks), opts)
 	report, compareErr := compare.Copies(readCopies(rt, disks), compare.Options{Dead: opts.Dead, NoStates: true})
 
 	var refusal *fault.Error
 	switch {
-	case errors.Is(err, compare.ErrNotVoter):
+	case errors.Is(planErr, compare.ErrNotVoter):
 		// Damage can hide the record that added a dead voter.
-		return "hidden voter"
-	case errors.As(err, &refusal):
-		checkRefusal(rt, err, report, compareErr)
-		return "refused"
-	case err != nil || compareErr != nil:
-		rt.Fatal(errors.Join(err, compareErr))
+		return outcomeHiddenVoter
+	case errors.As(planErr, &refusal):
+		checkRefusal(rt, planErr, report, compareErr)
+		return outcomeRefused
+	case planErr != nil || compareErr != nil:
+		rt.Fatal(errors.Join(planErr, compareErr))
 	}
 
 	checkAgreement(rt, plan, report)
 
 	// A rolled-back disk is not always detectable, so the plan need not be exact then.
-	if quorum.LostData == 0 {
+	if !hasLostData(quorum) {
 		seed := openSeed(t, plan)
 		checkLossOfPlan(rt, quorum, plan, seed, anyDamaged(disks))
 		checkSeed(rt, quorum, plan, seed, anyDamaged(disks))
 	}
-	return fmt.Sprintf("safe %v", plan.Loss.Safe)
+
+	if plan.Loss.Safe {
+		return outcomeSafe
+	}
+	return outcomeUnsafe
 }
 
-// checkRefusal fails if the reason for which recovery was refused contradicts the result of
-// the comparison, which is either report or compareErr.
+// checkRefusal fails if recover refuses for a reason that contradicts compare, whose result
+// is either report or compareErr. If compare advises starting the voters, recover must not
+// advise against that. Otherwise, recover must not refuse because of a split brain.
 func checkRefusal(rt *rapid.T, refusal error, report *compare.Report, compareErr error) {
 	compareAdvisesStart := compareErr == nil && len(report.Verdict.Start) > 0
 	forbiddenReason := "would cause a split brain"
@@ -149,8 +159,8 @@ func checkAgreement(rt *rapid.T, plan *recovery.Plan, report *compare.Report) {
 	}
 }
 
-// differByAtMostOneBit compares epochs. No checksum covers them, so a flipped bit that keeps
-// them in order is undetectable. It does not lose any record.
+// differByAtMostOneBit compares two lists of epochs of equal length. No checksum covers
+// epochs, so a flipped bit that keeps them in order is undetectable. No record is lost then.
 func differByAtMostOneBit(a, b []int32) bool {
 	flipped := 0
 	for i := range a {
@@ -159,12 +169,9 @@ func differByAtMostOneBit(a, b []int32) bool {
 	return flipped <= 1
 }
 
-// checkLossOfPlan compares the loss that a plan reports with what was committed.
-func checkLossOfPlan(rt *rapid.T, quorum *raft.Quorum, plan *recovery.Plan, seed *metalog.Log, isDamaged bool) {
-	committed := raft.Epochs(quorum.CommittedLog())
-
-	// The records before the start of the seed's log are in a snapshot, and thus committed.
-	epochs := slices.Clone(committed[:plan.Seed.StartOffset])
+// readEpochs returns the epoch of each record in the segments of seed.
+func readEpochs(rt *rapid.T, seed *metalog.Log) []int32 {
+	var epochs []int32
 	for batch, err := range seed.Batches(0) {
 		if err != nil {
 			rt.Fatalf("the seed is damaged: %v", err)
@@ -173,6 +180,16 @@ func checkLossOfPlan(rt *rapid.T, quorum *raft.Quorum, plan *recovery.Plan, seed
 			epochs = append(epochs, batch.LeaderEpoch)
 		}
 	}
+	return epochs
+}
+
+// checkLossOfPlan compares the loss that a plan reports with what was committed. isDamaged
+// tells whether a bit was flipped on one of the disks.
+func checkLossOfPlan(rt *rapid.T, quorum *raft.Quorum, plan *recovery.Plan, seed *metalog.Log, isDamaged bool) {
+	committed := raft.Epochs(quorum.CommittedLog())
+
+	// The records before the start of the seed's log are in a snapshot, and thus committed.
+	epochs := slices.Concat(committed[:plan.Seed.StartOffset], readEpochs(rt, seed))
 	if int64(len(epochs)) != plan.Seed.EndOffset {
 		rt.Fatalf("the seed has %d records, want %d", len(epochs), plan.Seed.EndOffset)
 	}
@@ -194,7 +211,10 @@ func checkLossOfPlan(rt *rapid.T, quorum *raft.Quorum, plan *recovery.Plan, seed
 	if isDamaged {
 		equal = differByAtMostOneBit
 	}
-	if len(epochs) < kept || !equal(epochs[:kept], committed[:kept]) {
+	if len(epochs) < kept {
+		rt.Fatalf("the seed has %d records, want at least %d", len(epochs), kept)
+	}
+	if !equal(epochs[:kept], committed[:kept]) {
 		rt.Fatalf("the seed has %v, want the first %d records of %v", epochs, kept, committed)
 	}
 }
@@ -228,8 +248,8 @@ func openSeed(t *testing.T, plan *recovery.Plan) *metalog.Log {
 		if err != nil {
 			t.Fatal(err)
 		}
-		data, err := io.ReadAll(reader)
-		if err := errors.Join(err, reader.Close()); err != nil {
+		data, readErr := io.ReadAll(reader)
+		if err := errors.Join(readErr, reader.Close()); err != nil {
 			t.Fatal(err)
 		}
 		if int64(len(data)) != file.Size {

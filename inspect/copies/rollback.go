@@ -3,7 +3,10 @@
 
 package copies
 
-import "slices"
+import (
+	"fmt"
+	"slices"
+)
 
 // checkLostProgress reports the first record in any copy that proves that the node of c
 // once had a later epoch or offset. It checks only voters, because other nodes are not
@@ -14,39 +17,48 @@ func (a *Assessment) checkLostProgress(c *Copy) {
 		return
 	}
 
-	for _, other := range a.Ranked {
-		for _, proof := range other.progress {
-			if proof.node != c.NodeID {
-				continue
-			}
-
-			hasOlderEpoch := c.Quorum != nil && c.CurrentEpoch() < proof.epoch
-			if hasOlderEpoch && other.confirmsEpoch(proof.epoch) {
+	for _, source := range a.Ranked {
+		for _, proof := range source.progress {
+			if evidence, isLost := c.describeLostProgress(proof, source); isLost {
 				c.report(Outdated, "node %d was rolled back to an older state", c.NodeID)
-				c.addEvidence("offset %d in the log of %s shows that node %d had reached epoch %d, but the provided "+
-					"directory has only reached epoch %d",
-					proof.offset, other.Title(), c.NodeID, proof.epoch, c.CurrentEpoch())
-				return
-			}
-			if proof.readOffset >= c.latestEnd {
-				c.report(Outdated, "node %d was rolled back to an older state", c.NodeID)
-				c.addEvidence("offset %d in the log of %s shows that node %d had read up to offset %d, but the "+
-					"provided log ends before offset %d",
-					proof.offset, other.Title(), c.NodeID, proof.readOffset, c.latestEnd)
+				c.addEvidence("%s", evidence)
 				return
 			}
 		}
 	}
 }
 
+// describeLostProgress reports whether proof, a record in the log of source, shows that the
+// node of c once had a later epoch or offset. If so, it also describes that evidence.
+func (c *Copy) describeLostProgress(proof progressProof, source *Copy) (evidence string, isLost bool) {
+	if proof.node != c.NodeID {
+		return "", false
+	}
+
+	hasOlderEpoch := c.Quorum != nil && c.CurrentEpoch() < proof.epoch
+	switch {
+	case hasOlderEpoch && source.confirmsEpoch(proof.epoch):
+		return fmt.Sprintf("offset %d in the log of %s shows that node %d had reached epoch %d, but the provided "+
+			"directory has only reached epoch %d",
+			proof.offset, source.Title(), c.NodeID, proof.epoch, c.CurrentEpoch()), true
+	case proof.readOffset >= c.latestEnd:
+		return fmt.Sprintf("offset %d in the log of %s shows that node %d had read up to offset %d, but the "+
+			"provided log ends before offset %d",
+			proof.offset, source.Title(), c.NodeID, proof.readOffset, c.latestEnd), true
+	default:
+		return "", false
+	}
+}
+
 // A vote is proof, from a LeaderChange record, that some nodes took part in an election.
 type vote struct {
-	nodes  []int32
-	source *Copy // copy that contains the record
-	offset int64 // offset of the record
+	nodes  []int32 // the leader and the voters that voted for it
+	source *Copy   // copy that contains the record
+	offset int64   // offset of the record
 
-	// minEpoch and maxEpoch bound the epoch of the election. If quorum-state does not
-	// confirm the epoch of the record, it is only certain to exceed that of the batch before.
+	// minEpoch and maxEpoch bound the epoch of the election. They are equal if the source's
+	// quorum-state file confirms the epoch. Otherwise the epoch may be corrupt, and is only
+	// known to be greater than the epoch of the previous batch.
 	minEpoch, maxEpoch int32
 }
 
@@ -95,7 +107,8 @@ func (a *Assessment) hasConfirmedElection(want election) bool {
 	return false
 }
 
-// checkLostVotes reports a vote that the node cast in an epoch that c has not reached.
+// checkLostVotes reports a vote that the node cast in an epoch that c has not reached. It
+// skips backups and replacement disks, which are not expected to show the node's last vote.
 func (c *Copy) checkLostVotes(votes []vote) {
 	if c.Quorum == nil || c.Backup || c.hasFinding(Replaced) {
 		return
@@ -116,9 +129,9 @@ func (c *Copy) checkLostVotes(votes []vote) {
 	}
 }
 
-// findLostVotes searches votes for those of the node that c does not reflect. lost is the
-// latest vote that is certainly from an epoch that c has not reached, and possiblyLost is
-// a vote that may be. Either can be nil.
+// findLostVotes looks for votes that the node cast in an epoch that c has not reached. lost
+// is the latest vote for which that is certain, or nil. If lost is nil, possiblyLost is a
+// vote whose epoch is too uncertain to tell, or nil.
 func (c *Copy) findLostVotes(votes []vote) (lost, possiblyLost *vote) {
 	for i := range votes {
 		v := &votes[i]
@@ -135,4 +148,35 @@ func (c *Copy) findLostVotes(votes []vote) (lost, possiblyLost *vote) {
 		}
 	}
 	return lost, possiblyLost
+}
+
+// rollbackMessages returns a message for each sign that a node was rolled back, that is,
+// restored to an older state of its disk. These are the [Outdated] findings.
+func (a *Assessment) rollbackMessages() []string {
+	var messages []string
+	for _, c := range a.Ranked {
+		for _, f := range c.Findings {
+			if f.Rule == Outdated.Slug {
+				messages = append(messages, f.MessageWithEvidence())
+			}
+		}
+	}
+	return messages
+}
+
+// unverifiableRollback describes a rollback whose consequences cannot be checked, because
+// some copy has no offset in common with the best copy. An epoch and an offset identify a
+// record only if no voter votes twice. The result is "" if there is no such rollback.
+func (a *Assessment) unverifiableRollback() string {
+	messages := a.rollbackMessages()
+	if len(messages) == 0 {
+		return ""
+	}
+
+	for _, c := range a.Ranked[1:] {
+		if c.isUsable() && !a.agree(a.Best(), c).Overlap {
+			return messages[len(messages)-1]
+		}
+	}
+	return ""
 }

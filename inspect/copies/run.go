@@ -67,7 +67,7 @@ func (r *Run) hasSameStart(other *Run) bool {
 // appendBatch extends the run with b, which contains the given elections and voter sets.
 func (r *Run) appendBatch(b *metalog.Batch, elections []election, voterSets []voterSet) {
 	if len(r.Epochs) == 0 || b.LeaderEpoch != r.LastEpoch {
-		r.Epochs = append(r.Epochs, Epoch{Epoch: b.LeaderEpoch, Leader: -1, Start: b.BaseOffset})
+		r.Epochs = append(r.Epochs, Epoch{Epoch: b.LeaderEpoch, Leader: unknownNode, Start: b.BaseOffset})
 		boundary := epochBoundary{segment: b.File.Name, position: b.Position, previousTime: r.LastTime}
 		r.boundaries = append(r.boundaries, boundary)
 	}

@@ -18,13 +18,17 @@ type scanner struct {
 	totalBytes     int64 // size of the segments, excluding preallocated zeros at their ends
 	endsWithDamage bool  // whether damage follows the last run
 
-	recoveredEnd   metalog.OffsetAndEpoch // log end after Kafka's recovery on startup
-	kafkaTruncates bool                   // whether that recovery stops at damage seen so far
+	// On startup, Kafka truncates the log at some kinds of damage. recoveredEnd is where the
+	// log would end afterward. It stops advancing once such damage has set kafkaTruncates.
+	recoveredEnd   metalog.OffsetAndEpoch
+	kafkaTruncates bool
 
 	decoder batchDecoder
 	current *Run // run that the next batch may extend, or nil
-	// uncut is the previous run at its full length, if the last batch had a lower epoch and
-	// caused that run to be shortened. The next batch shows which epoch was corrupt.
+
+	// When the epoch decreases, the batches with higher epochs are cut from the run. uncut
+	// keeps the complete run until the next batch shows whether the cut was right. It is nil
+	// at all other times.
 	uncut *Run
 }
 
@@ -89,6 +93,9 @@ func (s *scanner) handleDamage(damage *metalog.Damage, b *metalog.Batch) {
 	}
 }
 
+// maxNotes limits the number of damaged places in segments that [Copy.Notes] lists.
+const maxNotes = 20
+
 // recordDamage adds a damaged place to the copy. An unfinished last batch is only noted,
 // because it is normal for a node that is running or has crashed.
 func (c *Copy) recordDamage(damage *metalog.Damage) {
@@ -113,20 +120,35 @@ func (s *scanner) addBatch(log *metalog.Log, b *metalog.Batch) error {
 	elections, voterSets := s.decoder.decodeControl(b)
 	hasElection := len(elections) > 0
 
-	// If the log returns to the earlier epoch without an election, only the single batch
-	// with the lower epoch was corrupt.
-	resumesUncutEpoch := s.uncut != nil && b.LeaderEpoch == s.uncut.LastEpoch
-	if resumesUncutEpoch && !hasElection && s.current != nil {
+	// In epochs 5, 3, 5 without a new election, only the batch with epoch 3 was corrupt, so
+	// the first run should not have been cut.
+	resumesUncutEpoch := s.uncut != nil && b.LeaderEpoch == s.uncut.LastEpoch && !hasElection
+	if resumesUncutEpoch && s.current != nil {
 		s.undoCut()
 	}
 	s.uncut = nil
 
+	if s.current != nil {
+		if err := s.finishRunIfEpochIsImplausible(log, b, hasElection); err != nil {
+			return err
+		}
+	}
+
+	if s.current == nil {
+		s.current = &Run{Start: b.BaseOffset, LastEpoch: unknownEpoch, LastTime: unknownTime}
+	}
+	s.current.appendBatch(b, elections, voterSets)
+	s.current.progress = s.decoder.appendProgress(s.current.progress, b)
+	return nil
+}
+
+// finishRunIfEpochIsImplausible finishes the current run if the epoch decreases at b, or if
+// it increases without an election. hasElection tells whether b has a LeaderChange record.
+func (s *scanner) finishRunIfEpochIsImplausible(log *metalog.Log, b *metalog.Batch, hasElection bool) error {
 	switch {
-	case s.current == nil:
-		// There is no earlier epoch to compare with.
 	case b.LeaderEpoch < s.current.LastEpoch:
 		// The higher epochs before this batch are as likely to be corrupt as the epoch of
-		// this batch, so they are removed from the run.
+		// this batch, so they are cut from the run.
 		s.uncut = s.current
 		s.current = s.current.withoutEpochsAfter(b.LeaderEpoch)
 		s.finishRun()
@@ -139,12 +161,6 @@ func (s *scanner) addBatch(log *metalog.Log, b *metalog.Batch) error {
 			s.finishRun()
 		}
 	}
-
-	if s.current == nil {
-		s.current = &Run{Start: b.BaseOffset, LastEpoch: -1, LastTime: -1}
-	}
-	s.current.appendBatch(b, elections, voterSets)
-	s.current.progress = s.decoder.appendProgress(s.current.progress, b)
 	return nil
 }
 

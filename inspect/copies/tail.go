@@ -62,11 +62,11 @@ func (c *Copy) readTopicNames() (map[metadata.UUID]string, error) {
 
 	names := map[metadata.UUID]string{}
 	for r, err := range c.Log.Records(selection) {
-		if ignoreDamage(err) != nil {
-			return nil, err
+		if isDamageOrUnknown(err) {
+			continue
 		}
 		if err != nil {
-			continue // damage
+			return nil, err
 		}
 		if topic, ok := r.Record.(*metadata.TopicRecord); ok {
 			names[topic.TopicId] = strings.Clone(topic.Name) // the name points into a reused buffer
@@ -95,13 +95,14 @@ func (t *tailReader) readSegment(segment metalog.Name) (err error) {
 	// No checksum covers offsets. Every record takes at least one byte, though, so the size
 	// of the tail limits the plausible offsets.
 	offsetLimit := c.End + c.Prefix.Cut
-	for r, err := range file.Records(0) {
-		if ignoreDamage(err) != nil {
-			return err
+	for r, readErr := range file.Records(0) {
+		if isDamageOrUnknown(readErr) {
+			continue
 		}
-		if err != nil {
-			continue // damage
+		if readErr != nil {
+			return readErr
 		}
+
 		hasContent := r.Record != nil || r.Control != nil
 		isInTail := r.Offset >= c.End && r.Offset < offsetLimit
 		if !hasContent || !isInTail {

@@ -1,0 +1,61 @@
+// This file orders the nodes' copies of a metadata log, so that the best one comes first.
+// The package documentation explains why that copy has the most committed records.
+
+package copies
+
+import (
+	"cmp"
+	"slices"
+)
+
+// CompareRecency compares the valid parts of two copies by last epoch and end offset. The
+// result is positive if a is more recent than b, negative if it is older, and zero
+// otherwise. A copy that no node could start from is older than any usable copy.
+func CompareRecency(a, b *Copy) int {
+	if a.isUsable() != b.isUsable() {
+		return compareBools(a.isUsable(), b.isUsable())
+	}
+	return a.logEnd().Compare(b.logEnd())
+}
+
+// rank sorts the copies, most recent first. Among equally recent copies, it prefers
+// undamaged copies, then voters, then surviving nodes. It also calls selectVoters.
+func (a *Assessment) rank() {
+	// The tie-breakers need the voters, which come from the most recent copy.
+	slices.SortStableFunc(a.Ranked, func(x, y *Copy) int { return CompareRecency(y, x) })
+	a.selectVoters()
+
+	slices.SortFunc(a.Ranked, func(x, y *Copy) int {
+		return cmp.Or(
+			CompareRecency(y, x),
+			compareBools(x.isDamagedOrTruncated(), y.isDamagedOrTruncated()),
+			compareBools(!a.isVoter(x.NodeID), !a.isVoter(y.NodeID)),
+			compareBools(a.isDead(x.NodeID), a.isDead(y.NodeID)),
+			cmp.Compare(x.NodeID, y.NodeID),
+			cmp.Compare(x.Name, y.Name),
+		)
+	})
+}
+
+// demoteUnconfirmed ranks the copies whose last epoch may be corrupt below all others. It
+// does so only if the voters without a complete copy are too few to commit records, because
+// the records that exist only in a demoted copy were not committed then.
+func (a *Assessment) demoteUnconfirmed() {
+	if a.canCommitAlone(a.Missing, a.Voters) {
+		return
+	}
+	slices.SortStableFunc(a.Ranked, func(x, y *Copy) int {
+		return compareBools(x.hasFinding(Unconfirmed), y.hasFinding(Unconfirmed))
+	})
+}
+
+// compareBools orders false before true.
+func compareBools(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return 1
+	}
+	return -1
+}
