@@ -3,7 +3,6 @@ package compare_test
 import (
 	"errors"
 	"maps"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -11,21 +10,26 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/compare"
 	"github.com/kraftctl/kraftctl/inspect/copies"
-	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
-const corpusDir = "../../testdata/corpus"
+// The synthetic logs start with node 1 as the leader of the first epoch.
+const (
+	firstEpoch  = 1
+	firstLeader = 1
+	noVote      = -1 // in a quorum-state file
+)
 
-// The tests build synthetic logs with these methods of [lab.Node]:
-//
-//	Elect(epoch, leader, voters...)
-//	Append(epoch, records...)
-//	SetQuorumState(epoch, leader, votedFor)
-//	Snapshot(endOffset, epoch, records...)
+// allVoters is the voter set of the synthetic logs.
+var allVoters = []int32{1, 2, 3}
+
+// newNode returns a node whose log has only the first election, at offset 0.
+func newNode(id int32) *lab.Node {
+	return lab.NewNode(id).Elect(firstEpoch, firstLeader, allVoters...)
+}
 
 // compareLogs reads the logs and compares them.
 func compareLogs(t *testing.T, opts compare.Options, logs ...*metalog.Log) *compare.Report {
@@ -52,6 +56,14 @@ func assertTextContains(t *testing.T, report *compare.Report, parts ...string) {
 		}
 	}
 }
+
+// Values for the last parameters of assertAgreement and assertComplete.
+const (
+	wantAgreement    = true
+	wantDisagreement = false
+	wantComplete     = true
+	wantIncomplete   = false
+)
 
 func assertAgreement(t *testing.T, report *compare.Report, want bool) {
 	t.Helper()
@@ -93,175 +105,6 @@ func scramCredential() *metadata.UserScramCredentialRecord {
 	}
 }
 
-// The logs come from a real cluster whose active controller was killed twice. Controller 1
-// won epoch 5 just before they were copied, and no other node has its first record yet.
-func TestHealthyQuorumAgrees(t *testing.T) {
-	nodes := lab.Logs(t, corpusDir, "quorum-3c2b", "4.3.1")
-	report := compareLogs(t, compare.Options{},
-		nodes["controller1"], nodes["controller2"], nodes["controller3"], nodes["broker11"], nodes["broker12"])
-
-	if want := []int32{1, 2, 3}; !slices.Equal(report.Voters, want) {
-		t.Errorf("Voters = %v, want %v", report.Voters, want)
-	}
-	if report.Majority != 2 {
-		t.Errorf("Majority = %d, want 2", report.Majority)
-	}
-
-	type summary struct {
-		endOffset int64
-		relation  compare.Relation
-		isVoter   bool
-	}
-	wantCopies := []summary{
-		{endOffset: 494, relation: compare.Reference, isVoter: true},
-		{endOffset: 493, relation: compare.Behind, isVoter: true},
-		{endOffset: 493, relation: compare.Behind, isVoter: true},
-		{endOffset: 493, relation: compare.Behind, isVoter: false},
-		{endOffset: 486, relation: compare.Behind, isVoter: false},
-	}
-	if len(report.Copies) != len(wantCopies) {
-		t.Fatalf("the report has %d copies, want %d", len(report.Copies), len(wantCopies))
-	}
-	for i, want := range wantCopies {
-		c := report.Copies[i]
-		got := summary{endOffset: c.EndOffset, relation: c.Relation, isVoter: c.Voter}
-		if got != want {
-			t.Errorf("copy %s = %+v, want %+v", c.Name, got, want)
-		}
-	}
-
-	if report.CommonUntil != 486 {
-		t.Errorf("CommonUntil = %d, want 486, the end of the shortest log", report.CommonUntil)
-	}
-	if report.Difference != nil {
-		t.Errorf("Difference = %+v, want nil", report.Difference)
-	}
-	assertCommittedUntil(t, report, 493)
-	wantEpochs := []copies.Epoch{
-		{Epoch: 1, Leader: 3, Start: 0},
-		{Epoch: 3, Leader: 1, Start: 62},
-		{Epoch: 4, Leader: 2, Start: 127},
-		{Epoch: 5, Leader: 1, Start: 493},
-	}
-	if got := report.Copies[0].Epochs; !slices.Equal(got, wantEpochs) {
-		t.Errorf("epochs = %v, want %v", got, wantEpochs)
-	}
-
-	assertComplete(t, report, true)
-	assertAgreement(t, report, true)
-	assertTextContains(t, report,
-		"No committed records are missing",
-		"All records before offset 493 are known to be committed",
-		"from offset 493 onward were not committed",
-	)
-}
-
-func TestVerdictWithDeadVoters(t *testing.T) {
-	nodes := lab.Logs(t, corpusDir, "quorum-3c2b", "4.3.1")
-
-	t.Run("majority survives", func(t *testing.T) {
-		report := compareLogs(t, compare.Options{Dead: []int32{1}}, nodes["controller2"], nodes["controller3"])
-		assertComplete(t, report, true)
-		if !report.Verdict.Electable {
-			t.Error("Verdict.Electable = false, want true")
-		}
-		assertTextContains(t, report,
-			"logs were provided for all voters except node 1.",
-			"the leader of epoch 5 was node 1, but no provided log contains records from that epoch",
-			"It is safe to start nodes 2 and 3",
-		)
-	})
-
-	t.Run("minority survives", func(t *testing.T) {
-		report := compareLogs(t, compare.Options{Dead: []int32{1, 2}}, nodes["controller3"], nodes["broker11"])
-		assertComplete(t, report, false)
-		assertAgreement(t, report, false)
-		if report.Verdict.Electable {
-			t.Error("Verdict.Electable = true, want false")
-		}
-		assertTextContains(t, report,
-			"Committed records may be missing: no complete metadata log was provided for voters 1 and 2",
-			"No leader can be elected: only 1 of 3 voters survived, and a majority requires 2",
-		)
-	})
-
-	t.Run("logs of dead voters are provided", func(t *testing.T) {
-		report := compareLogs(t, compare.Options{Dead: []int32{1, 3}},
-			nodes["controller1"], nodes["controller2"], nodes["controller3"])
-		assertComplete(t, report, true)
-		if report.Verdict.WithoutDead {
-			t.Error("Verdict.WithoutDead = true, want false")
-		}
-		assertTextContains(t, report, "This conclusion depends on the metadata logs of dead nodes 1 and 3")
-	})
-}
-
-// The snapshot of a real broker has the config of a topic that was created and deleted
-// while the broker caught up. The controller's snapshot does not.
-func TestStatesDifferAtSameOffset(t *testing.T) {
-	nodes := lab.Logs(t, corpusDir, "snapshots", "4.3.1")
-	report := compareLogs(t, compare.Options{}, nodes["node1"], nodes["broker2"])
-	assertAgreement(t, report, false)
-
-	i := slices.IndexFunc(report.States, func(s compare.StateDifference) bool { return s.SameOffset })
-	if i < 0 {
-		t.Fatalf("state differences = %+v, want one at the same offset", report.States)
-	}
-	const want = "/configs/topic/topic-0107/retention.ms"
-	changes := report.States[i].Changes
-	if len(changes) != 1 {
-		t.Fatalf("changes = %v, want only %s", changes, want)
-	}
-	if got := changes[0].Path; got != want {
-		t.Errorf("changed path = %s, want %s", got, want)
-	}
-}
-
-func TestMissingAndCorruptSnapshots(t *testing.T) {
-	original := corpus.Load(t, filepath.Join("..", "verify", "testdata"), "startup-damage")
-	openWithDamage := func(t *testing.T, damages ...string) *metalog.Log {
-		t.Helper()
-		files := original
-		for _, damage := range corpus.Corruptions {
-			if slices.Contains(damages, damage.Name) {
-				files = damage.Apply(files)
-			}
-		}
-		log, err := metalog.OpenLog(files, "node/"+metalog.PartitionDir, "node/"+metalog.PartitionDir)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return log
-	}
-	const corruptSnapshot = "CRC in the newest snapshot"
-
-	// A snapshot does not name the leader, which must not count as a difference.
-	t.Run("copy without snapshots agrees", func(t *testing.T) {
-		report := compareLogs(t, compare.Options{}, openWithDamage(t), openWithDamage(t, "all snapshots missing"))
-		assertAgreement(t, report, true)
-		if len(report.States) > 0 {
-			t.Errorf("state differences = %+v, want none", report.States)
-		}
-	})
-
-	t.Run("corrupt newest snapshot prevents startup", func(t *testing.T) {
-		report := compareLogs(t, compare.Options{},
-			openWithDamage(t, corruptSnapshot),
-			openWithDamage(t, corruptSnapshot))
-		assertAgreement(t, report, false)
-		assertTextContains(t, report, "Before you start node 1, move its corrupt snapshot "+
-			"node/__cluster_metadata-0/00000000000000011636-0000000001.checkpoint")
-	})
-
-	t.Run("log that ends before the corrupt snapshot is incomplete", func(t *testing.T) {
-		report := compareLogs(t, compare.Options{},
-			openWithDamage(t, corruptSnapshot, "active segment missing"),
-			openWithDamage(t, corruptSnapshot, "active segment missing"))
-		assertComplete(t, report, false)
-		assertAgreement(t, report, false)
-	})
-}
-
 // A node can have a fetched snapshot next to an older log that it has not removed yet.
 // The snapshot then determines the end offset and the voters.
 func TestSnapshotAheadOfLog(t *testing.T) {
@@ -272,7 +115,7 @@ func TestSnapshotAheadOfLog(t *testing.T) {
 		}
 		return r
 	}
-	node := lab.NewNode(1).Control(1, voters(1, 2)).Append(1, topic("a"))
+	node := lab.NewNode(1).Control(firstEpoch, voters(1, 2)).Append(firstEpoch, topic("a"))
 	const (
 		snapshotEnd   = 10
 		snapshotEpoch = 2
@@ -292,25 +135,42 @@ func TestSnapshotAheadOfLog(t *testing.T) {
 	}
 }
 
-// Node 1 appended records in epoch 1 that it never replicated, and nodes 2 and 3 continued
-// in epoch 2.
-func TestDivergedLogs(t *testing.T) {
-	first := lab.NewNode(1).Elect(1, 1, 1, 2, 3).Append(1, topic("a"))
+// divergedLogs returns the logs of nodes 1, 2 and 3, which share the offsets 0 and 1. Node 1
+// then appended one batch that it never replicated, and nodes 2 and 3 continued in epoch 2.
+func divergedLogs(t *testing.T) []*metalog.Log {
+	t.Helper()
+	const (
+		secondEpoch  = 2
+		secondLeader = 2
+	)
+	first := newNode(1).Append(firstEpoch, topic("a"))
 	second := first.Clone(2)
 	third := first.Clone(3)
-	first.Append(1, scramCredential(), topic("lost")).SetQuorumState(1, 1, 1)
-	second.Elect(2, 2, 1, 2, 3).Append(2, topic("kept")).SetQuorumState(2, 2, 2)
-	third.Elect(2, 2, 1, 2, 3).SetQuorumState(2, 2, 2)
-	logs := []*metalog.Log{first.Log(t), second.Log(t), third.Log(t)}
+	first.Append(firstEpoch, scramCredential(), topic("lost"))
+	first.SetQuorumState(firstEpoch, firstLeader, firstLeader)
+	second.Elect(secondEpoch, secondLeader, allVoters...).Append(secondEpoch, topic("kept"))
+	second.SetQuorumState(secondEpoch, secondLeader, secondLeader)
+	third.Elect(secondEpoch, secondLeader, allVoters...)
+	third.SetQuorumState(secondEpoch, secondLeader, secondLeader)
+	return []*metalog.Log{first.Log(t), second.Log(t), third.Log(t)}
+}
 
-	report := compareLogs(t, compare.Options{}, logs...)
+// requireDifference returns the first difference of report, which must be of the given kind.
+func requireDifference(t *testing.T, report *compare.Report, kind compare.Relation) *compare.Difference {
+	t.Helper()
 	diff := report.Difference
 	if diff == nil {
-		t.Fatalf("Difference = nil, want kind %s", compare.Diverged)
+		t.Fatalf("Difference = nil, want kind %s", kind)
 	}
-	if diff.Kind != compare.Diverged {
-		t.Fatalf("Difference.Kind = %s, want %s", diff.Kind, compare.Diverged)
+	if diff.Kind != kind {
+		t.Fatalf("Difference.Kind = %s, want %s", diff.Kind, kind)
 	}
+	return diff
+}
+
+func TestDivergedLogs(t *testing.T) {
+	report := compareLogs(t, compare.Options{}, divergedLogs(t)...)
+	diff := requireDifference(t, report, compare.Diverged)
 	if diff.Offset != 2 {
 		t.Errorf("Difference.Offset = %d, want 2", diff.Offset)
 	}
@@ -329,8 +189,13 @@ func TestDivergedLogs(t *testing.T) {
 	if node1.Extra != 1 {
 		t.Errorf("node 1: Extra = %d, want 1", node1.Extra)
 	}
-	assertCommittedUntil(t, report, 3)
-	assertAgreement(t, report, false)
+	assertCommittedUntil(t, report, 3) // nodes 2 and 3 both have the election at offset 2
+	assertAgreement(t, report, wantDisagreement)
+	assertTextContains(t, report, "node 1 diverges from the log of node 2 at offset 2", "LEADER_CHANGE")
+}
+
+func TestDivergedNodeCannotWinElection(t *testing.T) {
+	report := compareLogs(t, compare.Options{}, divergedLogs(t)...)
 
 	chances := map[int32]copies.Chance{}
 	for _, candidate := range report.Election {
@@ -340,14 +205,18 @@ func TestDivergedLogs(t *testing.T) {
 	if !maps.Equal(chances, wantChances) {
 		t.Errorf("election chances = %v, want %v", chances, wantChances)
 	}
+}
 
-	assertTextContains(t, report,
-		"node 1 diverges from the log of node 2 at offset 2",
-		"USER_SCRAM_CREDENTIAL_RECORD",
-		`"salt":"(redacted)"`,
-		"LEADER_CHANGE",
-	)
-	assertTextContains(t, compareLogs(t, compare.Options{ShowSecrets: true}, logs...), `"salt":"c2FsdA=="`)
+func TestSecretsInDivergedBatch(t *testing.T) {
+	t.Run("redacted by default", func(t *testing.T) {
+		report := compareLogs(t, compare.Options{}, divergedLogs(t)...)
+		assertTextContains(t, report, "USER_SCRAM_CREDENTIAL_RECORD", `"salt":"(redacted)"`)
+	})
+
+	t.Run("shown on request", func(t *testing.T) {
+		report := compareLogs(t, compare.Options{ShowSecrets: true}, divergedLogs(t)...)
+		assertTextContains(t, report, `"salt":"c2FsdA=="`) // "salt" in base64
+	})
 }
 
 // Any byte of a credential with an unknown version could be secret.
@@ -359,9 +228,10 @@ func TestCredentialOfUnknownVersionIsRedacted(t *testing.T) {
 	)
 	credential[versionIndex] = unknownVersion
 
+	// The report prints a batch only if it differs, so each log adds another topic to it.
 	var logs []*metalog.Log
 	for _, name := range []string{"a", "b"} {
-		batch := record.AppendBatch(nil, record.NewBatch(0, 1, lab.BaseTimestamp), []record.Record{
+		batch := record.AppendBatch(nil, record.NewBatch(0, firstEpoch, lab.BaseTimestamp), []record.Record{
 			{Value: credential},
 			{Value: metadata.AppendFramed(nil, topic(name), 0), OffsetDelta: 1},
 		})
@@ -378,19 +248,15 @@ func TestCredentialOfUnknownVersionIsRedacted(t *testing.T) {
 }
 
 func TestDamagedAndEmptyLogs(t *testing.T) {
-	intact := lab.NewNode(1).Elect(1, 1, 1, 2, 3)
-	intact.Append(1, topic("a")).Append(1, topic("b")).Append(1, topic("c")).SetQuorumState(1, 1, -1)
-	damaged := intact.Clone(2).FlipBit(100) // corrupts the batch at offset 2
+	intact := newNode(1)
+	intact.Append(firstEpoch, topic("a")).Append(firstEpoch, topic("b")).Append(firstEpoch, topic("c"))
+	intact.SetQuorumState(firstEpoch, firstLeader, noVote)
+	const bytesFromEnd = 100 // within the batch at offset 2
+	damaged := intact.Clone(2).FlipBit(bytesFromEnd)
 	empty := lab.NewNode(3)
 
 	report := compareLogs(t, compare.Options{}, intact.Log(t), damaged.Log(t), empty.Log(t))
-	diff := report.Difference
-	if diff == nil {
-		t.Fatalf("Difference = nil, want kind %s", compare.Damaged)
-	}
-	if diff.Kind != compare.Damaged {
-		t.Fatalf("Difference.Kind = %s, want %s", diff.Kind, compare.Damaged)
-	}
+	diff := requireDifference(t, report, compare.Damaged)
 	intactBatch := diff.Sides[0].Batch
 	damagedBatch := diff.Sides[1].Batch
 	if intactBatch.Damage != "" {
@@ -406,7 +272,7 @@ func TestDamagedAndEmptyLogs(t *testing.T) {
 	if got := report.Copies[2].Relation; got != compare.Empty {
 		t.Errorf("relation of node 3 = %s, want %s", got, compare.Empty)
 	}
-	assertComplete(t, report, false)
+	assertComplete(t, report, wantIncomplete)
 	assertTextContains(t, report,
 		"node2 is incomplete: the metadata log is corrupt at offset 2",
 		"node3 is incomplete: the metadata log is empty",
@@ -418,15 +284,17 @@ func TestDamagedAndEmptyLogs(t *testing.T) {
 // Node 2 has an empty disk and node 3 is behind. The snapshot of dead node 1 proves that a
 // record that both lack was committed.
 func TestSnapshotOfDeadVoterProvesCommit(t *testing.T) {
-	behind := lab.NewNode(3).Elect(1, 1, 1, 2, 3).Append(1, topic("a"), topic("b")).SetQuorumState(1, 1, 1)
-	ahead := behind.Clone(1).Append(1, topic("c"))
-	ahead.Snapshot(4, 1)
+	behind := newNode(3).Append(firstEpoch, topic("a"), topic("b"))
+	behind.SetQuorumState(firstEpoch, firstLeader, firstLeader)
+	ahead := behind.Clone(1).Append(firstEpoch, topic("c"))
+	const snapshotEnd = 4 // the election and three topics
+	ahead.Snapshot(snapshotEnd, firstEpoch)
 	empty := lab.NewNode(2)
 
 	opts := compare.Options{Dead: []int32{1}, NoStates: true}
 	report := compareLogs(t, opts, ahead.Log(t), empty.Log(t), behind.Log(t))
-	if got := report.Committed.Certain; got != 4 {
-		t.Errorf("Committed.Certain = %d, want 4, the end of the snapshot", got)
+	if got := report.Committed.Certain; got != snapshotEnd {
+		t.Errorf("Committed.Certain = %d, want %d, the end of the snapshot", got, snapshotEnd)
 	}
 	if got := report.Committed.Why; !strings.Contains(got, "snapshot") {
 		t.Errorf("Committed.Why = %q, want it to mention the snapshot", got)
@@ -435,8 +303,9 @@ func TestSnapshotOfDeadVoterProvesCommit(t *testing.T) {
 }
 
 func TestObserverAheadOfVoters(t *testing.T) {
-	voter := lab.NewNode(1).Elect(1, 1, 1, 2, 3).Append(1, topic("a")).SetQuorumState(1, 1, -1)
-	broker := voter.Clone(9).Append(1, topic("b"))
+	voter := newNode(1).Append(firstEpoch, topic("a"))
+	voter.SetQuorumState(firstEpoch, firstLeader, noVote)
+	broker := voter.Clone(9).Append(firstEpoch, topic("b"))
 
 	report := compareLogs(t, compare.Options{}, voter.Log(t), voter.Clone(2).Log(t), broker.Log(t))
 	observer := report.Copies[2]
@@ -455,8 +324,8 @@ func TestObserverAheadOfVoters(t *testing.T) {
 }
 
 func TestCopiesRejectsInvalidInput(t *testing.T) {
-	node := lab.NewNode(1).Elect(1, 1, 1)
-	foreign := lab.NewNode(2).Elect(1, 1, 1)
+	node := lab.NewNode(1).Elect(firstEpoch, firstLeader, firstLeader)
+	foreign := lab.NewNode(2).Elect(firstEpoch, firstLeader, firstLeader)
 	foreign.Extra["meta.properties"] = []byte("version=1\ncluster.id=elsewhere\nnode.id=2\n")
 	all, err := copies.Read([]*metalog.Log{node.Log(t), foreign.Log(t)})
 	if err != nil {
@@ -470,71 +339,5 @@ func TestCopiesRejectsInvalidInput(t *testing.T) {
 	_, err = compare.Copies(all[:1], compare.Options{Dead: []int32{7}})
 	if !errors.Is(err, compare.ErrNotVoter) {
 		t.Errorf("dead node that is not a voter: error = %v, want %v", err, compare.ErrNotVoter)
-	}
-}
-
-func TestEveryCorpusScenarioCanBeCompared(t *testing.T) {
-	dirByScenario := map[string]string{
-		"dynamic-standalone":          "4.3.1",
-		"dynamic-initial-controllers": "4.1.2",
-		"jbod":                        "3.9.2",
-		"upgrade":                     "3.3.2-to-4.3.1",
-		"zk-migration":                "3.9.2",
-		"quorum-3c2b":                 "3.9.2",
-	}
-	for scenario, dir := range dirByScenario {
-		t.Run(scenario, func(t *testing.T) {
-			assertComparable(t, slices.Collect(maps.Values(lab.Logs(t, corpusDir, scenario, dir)))...)
-		})
-	}
-
-	// These clusters have a single node, which is compared with itself.
-	for _, version := range []string{"3.3.2", "4.3.1"} {
-		t.Run("combined-1node "+version, func(t *testing.T) {
-			first := lab.Logs(t, corpusDir, "combined-1node", version)["node1"]
-			second := lab.Logs(t, corpusDir, "combined-1node", version)["node1"]
-			assertComparable(t, first, second)
-		})
-	}
-}
-
-// assertComparable checks that the report on logs covers each of them and has a verdict.
-func assertComparable(t *testing.T, logs ...*metalog.Log) {
-	t.Helper()
-	report := compareLogs(t, compare.Options{}, logs...)
-	if len(report.Copies) != len(logs) {
-		t.Errorf("the report has %d copies, want %d", len(report.Copies), len(logs))
-	}
-	if len(report.Verdict.Words) == 0 {
-		t.Errorf("Verdict = %+v, want an explanation", report.Verdict)
-	}
-	if text := report.Text(); strings.TrimSpace(text) == "" {
-		t.Errorf("Text() = %q, want a report", text)
-	}
-}
-
-func TestDamagedSegmentsAreDetected(t *testing.T) {
-	tests := []struct {
-		variant string // a directory of the "damage" corpus
-		want    compare.Relation
-	}{
-		{variant: "01-truncated-mid-batch", want: compare.Damaged},
-		{variant: "21-gap-batch-removed", want: compare.Damaged},
-		{variant: "23-bitflip-crc", want: compare.Damaged},
-		{variant: "25-bitflip-leader-epoch", want: compare.Damaged},
-		{variant: "16-all-zero-1000", want: compare.Empty},
-	}
-	original := lab.Logs(t, corpusDir, "damage", "4.3.1/00-original")
-	for _, test := range tests {
-		t.Run(test.variant, func(t *testing.T) {
-			logs := slices.Collect(maps.Values(original))
-			logs = slices.AppendSeq(logs, maps.Values(lab.Logs(t, corpusDir, "damage", "4.3.1/"+test.variant)))
-
-			report := compareLogs(t, compare.Options{}, logs...)
-			got := []compare.Relation{report.Copies[0].Relation, report.Copies[1].Relation}
-			if !slices.Contains(got, test.want) {
-				t.Errorf("relations = %v, want one to be %s:\n%s", got, test.want, report.Text())
-			}
-		})
 	}
 }

@@ -5,8 +5,8 @@
 // differ, which voters could win an election, and whether the copies contain every
 // committed record. Package [copies] determines what is committed.
 //
-// Every node that can win an election has all committed records, because a voter rejects
-// a candidate whose log ends in an earlier epoch than its own, or earlier in the same epoch.
+// The predicted elections follow Raft's rule: a voter rejects a candidate whose log ends in
+// an earlier epoch than the voter's log, or at a lower offset in the same epoch.
 package compare
 
 import (
@@ -87,7 +87,7 @@ type CopyReport struct {
 	Name        string `json:"name"`
 	NodeID      *int32 `json:"nodeId,omitempty"` // nil if unknown
 	DirectoryID string `json:"directoryId,omitempty"`
-	Voter       bool   `json:"voter"`
+	Voter       bool   `json:"voter"` // false for an observer
 
 	// These fields describe the valid part of the log, which is its most recent run of
 	// undamaged batches. EndOffset is exclusive.
@@ -188,7 +188,8 @@ func newReport(all []*copies.Copy, a *copies.Assessment) *Report {
 	for _, c := range all {
 		copyReport := newCopyReport(c, a)
 		r.Copies = append(r.Copies, copyReport)
-		if c.End > 0 {
+		isEmpty := c.End == 0
+		if !isEmpty {
 			r.CommonUntil = min(r.CommonUntil, copyReport.AgreesUntil)
 		}
 	}
@@ -248,6 +249,7 @@ func classify(c, ref *copies.Copy, agreement copies.Agreement) Relation {
 		// The copy agrees with the reference, but may be shorter only because of the damage.
 		return Damaged
 	case !agreement.Overlap && agreement.Until < c.End:
+		// Neither batches nor epochs prove that the reference has all records of the copy.
 		return NoOverlap
 	case c.End < ref.End:
 		return Behind

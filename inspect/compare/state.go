@@ -2,13 +2,11 @@ package compare
 
 import (
 	"errors"
-	"hash/maphash"
 	"sync"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
 // A StateDifference describes how the cluster metadata that results from replaying one
@@ -18,11 +16,14 @@ type StateDifference struct {
 	// SameOffset reports whether both states were taken at the offset up to which all logs
 	// are identical. A difference there means that a snapshot contradicts the log. If
 	// SameOffset is false, each state was taken at the end of its own log.
-	SameOffset bool  `json:"sameOffset"`
-	Offset     int64 `json:"offset"`
-	Added      int   `json:"addedCount"`
-	Removed    int   `json:"removedCount"`
-	Changed    int   `json:"changedCount"`
+	SameOffset bool `json:"sameOffset"`
+	// Offset is the offset before which the state of the copy was taken.
+	Offset int64 `json:"offset"`
+
+	// These fields count the paths that the copy adds, removes and changes.
+	Added   int `json:"addedCount"`
+	Removed int `json:"removedCount"`
+	Changed int `json:"changedCount"`
 	// Changes lists the first changes that lead from the reference to the copy.
 	Changes []image.Change `json:"changes"`
 }
@@ -41,10 +42,11 @@ func lazyState(c *copies.Copy, offset int64) stateLoader {
 // compareStates compares the state of each copy with that of ref. r.Copies[i] must describe
 // all[i]. The result is in the order of all and is never nil.
 //
-// States can be large, so each step finishes with one state of ref before the next step
-// loads another.
+// States are compared at two offsets: at the end of the records that all logs share, where
+// they must be equal, and at the end of each log. States can be large, so the comparisons
+// are made one offset at a time, which keeps only one state of ref in memory.
 func (r *Report) compareStates(all []*copies.Copy, ref *copies.Copy, showSecrets bool) ([]StateDifference, error) {
-	suspects, err := findSuspectSnapshots(all, ref, r.CommonUntil)
+	suspects, err := copiesWithSuspectSnapshot(all, ref, r.CommonUntil)
 	if err != nil {
 		return nil, err
 	}
@@ -102,23 +104,22 @@ func compareStatesAt(
 	return differences, nil
 }
 
-// findSuspectSnapshots returns the copies whose state at commonEnd may differ from that of
-// ref. The logs are equal up to commonEnd, so only a snapshot can cause a difference, and
-// it is enough to compare the states at the newest snapshot.
-func findSuspectSnapshots(all []*copies.Copy, ref *copies.Copy, commonEnd int64) ([]*copies.Copy, error) {
-	var newest int64
+// copiesWithSuspectSnapshot returns the copies whose state at commonEnd may differ from that
+// of ref. The logs are equal up to commonEnd, so only a snapshot can cause a difference, and
+// it is enough to compare the states at the newest snapshot of any copy.
+func copiesWithSuspectSnapshot(all []*copies.Copy, ref *copies.Copy, commonEnd int64) ([]*copies.Copy, error) {
+	var snapshotEnd int64
 	for _, c := range all {
-		snapshot, _ := c.Log.SnapshotBefore(commonEnd) // a missing snapshot has offset 0
-		newest = max(newest, snapshot.Offset)
+		snapshotEnd = max(snapshotEnd, startingSnapshot(c.Log, commonEnd).Offset)
 	}
 
 	var suspects []*copies.Copy
-	refState := lazyState(ref, newest)
+	refState := lazyState(ref, snapshotEnd)
 	for _, c := range all {
 		if c == ref || c.End == 0 {
 			continue
 		}
-		isSame, err := haveSameState(c, ref, refState, newest)
+		isSame, err := haveSameState(c, ref, refState, snapshotEnd)
 		if err != nil {
 			return nil, err
 		}
@@ -130,82 +131,33 @@ func findSuspectSnapshots(all []*copies.Copy, ref *copies.Copy, commonEnd int64)
 }
 
 // haveSameState reports whether c and ref certainly have the same state before offset.
+// refState must load the state of ref before offset.
 func haveSameState(c, ref *copies.Copy, refState stateLoader, offset int64) (bool, error) {
 	if haveSameSnapshot(c.Log, ref.Log, offset) {
 		return true, nil
 	}
 
-	// Load the state of one copy and compare it with the snapshot of the other. If c has no
-	// snapshot at offset, c is the copy to load.
-	load := refState
-	snapshotLog := c.Log
-	if snapshot, _ := c.Log.SnapshotBefore(offset); snapshot.Offset < offset {
-		load = lazyState(c, offset)
-		snapshotLog = ref.Log
+	// Only one state is loaded, and it is compared with the other copy's log. Prefer to load
+	// that of ref, which is shared, unless c has no snapshot at offset to compare it with.
+	if startingSnapshot(c.Log, offset).Offset < offset {
+		return stateMatchesLog(lazyState(c, offset), ref.Log, offset)
 	}
+	return stateMatchesLog(refState, c.Log, offset)
+}
+
+// stateMatchesLog reports whether the result of load equals the state of log before offset.
+// It returns false if either state is unknown.
+func stateMatchesLog(load stateLoader, log *metalog.Log, offset int64) (bool, error) {
 	state, err := load()
 	if err != nil || state == nil {
 		return false, err
 	}
 
-	same, err := state.Equals(snapshotLog, offset)
+	isEqual, err := state.Equals(log, offset)
 	if errors.As(err, new(*metalog.UnknownError)) {
 		return false, nil
 	}
-	return same, err
-}
-
-// haveSameSnapshot reports whether two logs load the state before offset from equal
-// snapshots, or both from the start of the log.
-func haveSameSnapshot(a, b *metalog.Log, offset int64) bool {
-	inA, _ := a.SnapshotBefore(offset)
-	inB, _ := b.SnapshotBefore(offset)
-	if inA.Offset != inB.Offset || inA.Epoch != inB.Epoch {
-		return false
-	}
-	if inA.Offset == 0 {
-		return true
-	}
-
-	hashA, ok := hashSnapshot(a, inA)
-	if !ok {
-		return false
-	}
-	hashB, ok := hashSnapshot(b, inB)
-	return ok && hashA == hashB
-}
-
-// hashSeed is shared by all calls of hashSnapshot, so that their results are comparable.
-var hashSeed = maphash.MakeSeed()
-
-// hashSnapshot returns a hash of a snapshot's records. The hash ignores their order, because
-// each controller writes them in a different one. ok is false if the snapshot is empty,
-// unfinished or unreadable.
-func hashSnapshot(log *metalog.Log, name metalog.Name) (sum uint64, ok bool) {
-	f, err := log.Open(name)
-	if err != nil {
-		return 0, false
-	}
-	defer f.Close()
-
-	var it record.Iterator
-	for b, err := range f.Batches(0) {
-		if err != nil {
-			return 0, false
-		}
-		it.Start(&b.Batch, b.Data)
-		for it.Next() {
-			sum += maphash.Bytes(hashSeed, it.Record().Value)
-		}
-		if it.Err() != nil {
-			return 0, false
-		}
-	}
-
-	if unfinished, err := f.CheckFooter(); unfinished != nil || err != nil {
-		return 0, false
-	}
-	return sum, sum != 0
+	return isEqual, err
 }
 
 // compareState compares the state of c before offset with the reference's. It returns nil
@@ -227,19 +179,24 @@ func compareState(c *copies.Copy, refState stateLoader, offset int64, showSecret
 		Changes:    []image.Change{},
 	}
 	for change := range image.Changes(refImage, copyImage) {
-		switch change.Operation {
-		case image.Added:
-			d.Added++
-		case image.Removed:
-			d.Removed++
-		default:
-			d.Changed++
-		}
-		if len(d.Changes) < maxChanges {
-			d.Changes = append(d.Changes, image.Masked([]image.Change{change}, showSecrets)...)
-		}
+		d.add(change, showSecrets)
 	}
 	return d, nil
+}
+
+// add counts change, and lists it unless d already lists maxChanges changes.
+func (d *StateDifference) add(change image.Change, showSecrets bool) {
+	switch change.Operation {
+	case image.Added:
+		d.Added++
+	case image.Removed:
+		d.Removed++
+	default:
+		d.Changed++
+	}
+	if len(d.Changes) < maxChanges {
+		d.Changes = append(d.Changes, image.Masked([]image.Change{change}, showSecrets)...)
+	}
 }
 
 // loadState returns the state of c before offset, or nil if the log does not determine it.

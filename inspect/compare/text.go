@@ -24,8 +24,13 @@ func (r *Report) Text() string {
 
 // format returns the text of a report whose strings are already escaped.
 func (r *Report) format() string {
+	const (
+		tabWidth = 4
+		padding  = 2 // spaces between columns
+	)
 	var b strings.Builder
-	out := tabwriter.NewWriter(&b, 0, 4, 2, ' ', 0)
+	out := tabwriter.NewWriter(&b, 0, tabWidth, padding, ' ', 0)
+
 	if r.ClusterID != "" {
 		fmt.Fprintf(out, "Cluster %s, ", r.ClusterID)
 	}
@@ -175,21 +180,20 @@ func writeSide(out io.Writer, side Side) {
 func (r *Report) writeStates(out io.Writer) {
 	for _, s := range r.States {
 		if s.SameOffset {
-			fmt.Fprintf(out, "\nThe metadata in %s differs from %[3]s, although both should be identical before "+
-				"offset %[2]d: ",
-				s.Copy, s.Offset, r.Reference)
+			fmt.Fprintf(out, "\nThe metadata in %s differs from %s, "+
+				"although both should be identical before offset %d: ", s.Copy, r.Reference, s.Offset)
 		} else {
 			fmt.Fprintf(out, "\nLatest metadata in %s compared with %s: ", s.Copy, r.Reference)
 		}
 		fmt.Fprintf(out, "%s added, %d removed, %d changed\n", text.Count(s.Added, "entry"), s.Removed, s.Changed)
 
-		for i, change := range s.Changes {
-			if i == maxShownChanges {
-				total := s.Added + s.Removed + s.Changed
-				fmt.Fprintf(out, "  ... and %d more\n", total-maxShownChanges)
-				break
-			}
+		shown := s.Changes[:min(len(s.Changes), maxShownChanges)]
+		for _, change := range shown {
 			fmt.Fprintf(out, "  %s\n", formatChange(change))
+		}
+		if len(shown) < len(s.Changes) {
+			total := s.Added + s.Removed + s.Changed
+			fmt.Fprintf(out, "  ... and %d more\n", total-len(shown))
 		}
 	}
 }

@@ -31,6 +31,7 @@ type Verdict struct {
 
 // verdict summarizes the assessment of the copies in all. r.Copies[i] must describe all[i].
 func (r *Report) verdict(all []*copies.Copy, a *copies.Assessment) Verdict {
+	// The slices are copied so that they are never nil, and are encoded as JSON arrays.
 	v := Verdict{
 		Complete:    a.Complete,
 		WithoutDead: a.CompleteWithoutDead,
@@ -38,33 +39,40 @@ func (r *Report) verdict(all []*copies.Copy, a *copies.Assessment) Verdict {
 		Missing:     append([]int32{}, a.Missing...),
 		Start:       append([]int32{}, a.Start...),
 		Hold:        append([]int32{}, a.Hold...),
-		Words:       a.Explain(),
+		Words:       r.explainVerdict(all, a),
 	}
 	if a.Conflict == nil {
 		v.Trust = a.Best().Name
 	}
-	if len(a.Voters) == 0 {
-		return v
-	}
+	return v
+}
 
-	v.explainCaveats(all, a)
+// explainVerdict returns the paragraphs for [Verdict.Words].
+func (r *Report) explainVerdict(all []*copies.Copy, a *copies.Assessment) []string {
+	paragraphs := a.Explain()
+	if len(a.Voters) == 0 {
+		return paragraphs // all further conclusions depend on the voters
+	}
+	paragraphs = append(paragraphs, describeCaveats(all, a)...)
+
+	// After a split brain, no log can be recommended.
 	if a.Conflict == nil {
-		v.Words = append(v.Words, recommendLog(a))
-		v.explainUncertainOffsets(a)
-		v.explainDivergence(all, r.Copies, a.Best())
+		paragraphs = append(paragraphs, recommendLog(a))
+		if uncertain := describeUncertainOffsets(a); uncertain != "" {
+			paragraphs = append(paragraphs, uncertain)
+		}
+		paragraphs = append(paragraphs, describeDivergences(all, r.Copies, a.Best())...)
 	}
 
 	running := runningNodes(all)
 	if len(running) > 0 {
-		v.addParagraph("Kafka was running on %s, so the logs were not captured at the same time "+
-			"and may have grown since.",
-			text.Nodes("node", running))
+		paragraphs = append(paragraphs, fmt.Sprintf("Kafka was running on %s, so the logs were not captured "+
+			"at the same time and may have grown since.", text.Nodes("node", running)))
 	}
-
 	if needsStartAdvice(a, running) {
-		v.Words = append(v.Words, a.StartAdvice())
+		paragraphs = append(paragraphs, a.StartAdvice())
 	}
-	return v
+	return paragraphs
 }
 
 // needsStartAdvice reports whether to explain how to start the voters. That advice is
@@ -77,55 +85,64 @@ func needsStartAdvice(a *copies.Assessment, running []int32) bool {
 	return slices.ContainsFunc(a.Voters, isStopped)
 }
 
-// explainCaveats mentions the logs of dead voters if the verdict depends on them, and each
-// log that cannot be attributed to a node.
-func (v *Verdict) explainCaveats(all []*copies.Copy, a *copies.Assessment) {
-	dependsOnDeadVoters := v.Complete && !v.WithoutDead && len(a.Dead) > 0
+// describeCaveats returns a paragraph if the verdict depends on the logs of dead voters, and
+// one for each log that cannot be attributed to a node.
+func describeCaveats(all []*copies.Copy, a *copies.Assessment) []string {
+	var paragraphs []string
+	dependsOnDeadVoters := a.Complete && !a.CompleteWithoutDead && len(a.Dead) > 0
 	if dependsOnDeadVoters {
-		v.addParagraph("This conclusion depends on the metadata logs of dead %s.", text.Nodes("node", a.Dead))
+		paragraphs = append(paragraphs,
+			fmt.Sprintf("This conclusion depends on the metadata logs of dead %s.", text.Nodes("node", a.Dead)))
 	}
 
 	for _, c := range all {
 		isUnidentified := c.NodeID < 0
 		if isUnidentified && c.End > 0 {
-			v.addParagraph("The node ID of %s is unknown because it has no meta.properties file, "+
-				"so its metadata log is not counted as a voter's log. "+
-				"Specify the node ID with ID=%s.", c.Name, c.Name)
+			paragraphs = append(paragraphs, fmt.Sprintf("The node ID of %s is unknown because it has no "+
+				"meta.properties file, so its metadata log is not counted as a voter's log. "+
+				"Specify the node ID with ID=%s.", c.Name, c.Name))
 		}
 	}
+	return paragraphs
 }
 
-// explainUncertainOffsets describes the records after those that are known to be committed.
-func (v *Verdict) explainUncertainOffsets(a *copies.Assessment) {
+// describeUncertainOffsets describes the records after those that are known to be committed.
+// It returns "" if there are no such records, or if nothing is known about them.
+func describeUncertainOffsets(a *copies.Assessment) string {
 	best := a.Best()
 	certainEnd := a.Committed.Certain
-	possibleEnd := a.Committed.Possible // negative if unknown
+	possibleEnd := a.Committed.Possible
+	hasUpperBound := possibleEnd >= 0
 
 	switch {
 	case possibleEnd > certainEnd:
-		v.addParagraph("Offsets %d to %d may be committed. "+
-			"Later offsets are not committed, assuming that all logs were "+
-			"captured at the same time.", certainEnd, possibleEnd-1)
-	case possibleEnd >= 0 && possibleEnd < best.End:
-		v.addParagraph("The records of %s from offset %d onward were not committed "+
-			"because too few voters have them, "+
-			"assuming that all logs were captured at the same time.", best.Title(), certainEnd)
+		return fmt.Sprintf("Offsets %d to %d may be committed. Later offsets are not committed, "+
+			"assuming that all logs were captured at the same time.", certainEnd, possibleEnd-1)
+	case hasUpperBound && possibleEnd < best.End:
+		return fmt.Sprintf("The records of %s from offset %d onward were not committed because too few voters "+
+			"have them, assuming that all logs were captured at the same time.", best.Title(), certainEnd)
+	default:
+		return ""
 	}
 }
 
-// explainDivergence describes each copy that diverges from best. reports[i] describes all[i].
-func (v *Verdict) explainDivergence(all []*copies.Copy, reports []CopyReport, best *copies.Copy) {
+// describeDivergences returns a paragraph for each copy that diverges from best. reports[i]
+// must describe all[i].
+func describeDivergences(all []*copies.Copy, reports []CopyReport, best *copies.Copy) []string {
+	var paragraphs []string
 	for i, c := range all {
 		if reports[i].Relation != Diverged {
 			continue
 		}
 
 		offset := reports[i].AgreesUntil
-		v.addParagraph("The log of %s diverges from the log of %s at offset %d (epoch %d versus epoch %d). "+
-			"If both nodes run and %s is not the leader, it will truncate its log at that offset and fetch "+
-			"the leader's records.",
+		paragraph := fmt.Sprintf("The log of %s diverges from the log of %s at offset %d "+
+			"(epoch %d versus epoch %d). If both nodes run and %s is not the leader, it will truncate its log "+
+			"at that offset and fetch the leader's records.",
 			c.Title(), best.Title(), offset, c.EpochAt(offset), best.EpochAt(offset), c.Title())
+		paragraphs = append(paragraphs, paragraph)
 	}
+	return paragraphs
 }
 
 // runningNodes returns the nodes whose log was read while Kafka was using it, in ascending order.
@@ -160,9 +177,4 @@ func recommendLog(a *copies.Assessment) string {
 	return fmt.Sprintf("%s Before you rely on that log, "+
 		"check whether you can still retrieve a complete metadata log from %s.",
 		latest, text.Nodes("node", slices.Compact(missing)))
-}
-
-// addParagraph appends a formatted paragraph to the explanation.
-func (v *Verdict) addParagraph(format string, args ...any) {
-	v.Words = append(v.Words, fmt.Sprintf(format, args...))
 }
