@@ -16,52 +16,9 @@ import (
 
 // This file implements the compact format, which prints one short line for each record.
 
-const (
-	// maxTopicNames and maxTopicNameLength bound the memory of TopicNames. The length is
-	// Kafka's own limit.
-	maxTopicNames      = 250_000
-	maxTopicNameLength = 249
-
-	compactTimeLayout = "2006-01-02T15:04:05.000Z"
-)
+const compactTimeLayout = "2006-01-02T15:04:05.000Z"
 
 var noOpType = metalog.RecordType{Number: (*metadata.NoOpRecord)(nil).APIKey()}
-
-// TopicNames maps topic IDs to names for the compact format, which prints the ID of any
-// topic that is missing.
-type TopicNames map[metadata.UUID]string
-
-// add remembers the name of topic, unless n is nil or a limit would be exceeded.
-func (n TopicNames) add(topic *metadata.TopicRecord) {
-	if n != nil && len(n) < maxTopicNames && len(topic.Name) <= maxTopicNameLength {
-		n[topic.TopicId] = strings.Clone(topic.Name) // the name points into a buffer that is reused
-	}
-}
-
-// learn remembers the topic name if r is a TopicRecord. It must be called before the
-// filters are applied, because they may hide that record.
-func (n TopicNames) learn(r *recordView) {
-	if !r.isIntactMetadata(metalog.RecordType{Number: topicRecordKey}) {
-		return
-	}
-	r.decode()
-	if topic, ok := r.value.Record.(*metadata.TopicRecord); ok && r.err == nil {
-		n.add(topic)
-	}
-}
-
-// isIntactMetadata reports whether r has the given type and belongs to an undamaged batch
-// of a metadata log.
-func (r *recordView) isIntactMetadata(typ metalog.RecordType) bool {
-	return !r.isDamaged && r.stateDecoder == nil && r.typ == typ
-}
-
-func (n TopicNames) nameOrID(id metadata.UUID) string {
-	if name, ok := n[id]; ok {
-		return name
-	}
-	return id.String()
-}
 
 // noOpRun is a run of no-op records that have been selected but not printed yet.
 type noOpRun struct {
@@ -70,7 +27,16 @@ type noOpRun struct {
 	lastOffset int64
 }
 
-// take returns the line that stands for the run, or nil if the run is empty, and starts a new run.
+// add extends the run with the record at offset, which would be printed as line.
+func (n *noOpRun) add(line []byte, offset int64) {
+	if n.count == 0 {
+		n.firstLine = bytes.Clone(line)
+	}
+	n.count++
+	n.lastOffset = offset
+}
+
+// take empties the run and returns the line that stands for it, or nil if it was empty.
 func (n *noOpRun) take() []byte {
 	run := *n
 	*n = noOpRun{}
@@ -95,17 +61,18 @@ func (d *dumper) flushNoOps() error {
 	return err
 }
 
-// compactRecord prints the current record in the compact format, or adds it to the run of
-// no-op records.
+// compactRecord prints the current record in the compact format. A no-op record is held back
+// instead, so that consecutive ones can be printed as a single line.
 func (p *printer) compactRecord() {
 	r := &p.view
 	noOps := &p.dumper.noOps
+
+	// Even a no-op record is formatted first, because Filter.Grep applies to its line.
 	start := len(p.out)
 	p.out = text.AppendEscaped(p.out, r.compactLine(&p.dumper.opts))
 	p.out = append(p.out, '\n')
-	p.commitLine(start)
-	if len(p.out) == start {
-		return // --grep rejected the line
+	if isSelected := p.commitLine(start); !isSelected {
+		return
 	}
 
 	isNoOp := r.isIntactMetadata(noOpType) && r.err == nil
@@ -116,21 +83,14 @@ func (p *printer) compactRecord() {
 	}
 
 	// Move the line from the output to the pending run.
-	if noOps.count == 0 {
-		noOps.firstLine = bytes.Clone(p.out[start:])
-	}
-	noOps.count++
-	noOps.lastOffset = r.batch.Offset(r.rec)
+	noOps.add(p.out[start:], r.batch.Offset(r.rec))
 	p.out = p.out[:start]
 }
 
 // compactLine returns the offset, time, type, topic and fields of a record. The caller
 // must escape the line.
 func (r *recordView) compactLine(o *Options) []byte {
-	timestamp := "-"
-	if ms := r.batch.Timestamp(r.rec); ms > 0 && ms/1000 <= maxUnixSecond {
-		timestamp = time.UnixMilli(ms).UTC().Format(compactTimeLayout)
-	}
+	timestamp := compactTime(r.batch.Timestamp(r.rec))
 	kind := compactTypeName(r.typeName())
 	line := fmt.Appendf(nil, "%6d  %-*s  %s", r.batch.Offset(r.rec), len(compactTimeLayout), timestamp, kind)
 	if r.isDamaged {
@@ -152,6 +112,16 @@ func (r *recordView) compactLine(o *Options) []byte {
 		line = append(line, quoteUnlessPlain(subject)...)
 	}
 	return appendFields(line, r.appendObject(nil, o.ShowSecrets), omitted)
+}
+
+// compactTime formats milliseconds since the Unix epoch. It returns "-" for a time that is
+// not positive or is after the year 9999.
+func compactTime(ms int64) string {
+	t := time.UnixMilli(ms)
+	if ms <= 0 || t.Unix() > maxUnixSecond {
+		return "-"
+	}
+	return t.UTC().Format(compactTimeLayout)
 }
 
 // compactTypeName turns "PARTITION_CHANGE_RECORD" into "partition-change".
@@ -200,7 +170,8 @@ func compactSubject(rec metadata.Record, names TopicNames) (subject string, omit
 }
 
 // appendFields appends the members of a JSON object as key=value, in their original order.
-// It works on the JSON form of a record so that secrets are masked in one place for all formats.
+// It skips the keys in omitted, and appends nothing if object is not a JSON object. Starting
+// from JSON lets all formats share the code that masks secrets.
 func appendFields(line, object []byte, omitted []string) []byte {
 	decoder := json.NewDecoder(bytes.NewReader(object))
 	if open, err := decoder.Token(); err != nil || open != json.Delim('{') {
@@ -254,6 +225,7 @@ func isPlain(s string) bool {
 	return isPrintable && !strings.ContainsAny(s, ` "\=`)
 }
 
+// quoteUnlessPlain returns s in quotes if it could be misread without them.
 func quoteUnlessPlain(s string) string {
 	if isPlain(s) {
 		return s

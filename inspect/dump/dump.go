@@ -40,14 +40,9 @@ type Sink struct {
 	Damaged func(*metalog.Damage) // if not nil, called for all damage, in order and never concurrently
 }
 
-const (
-	// chunkSize is the number of bytes that a printer formats at a time. The output is
-	// about five times as large and still fits in the CPU cache.
-	chunkSize = 256 << 10
-
-	// reverseWindow is the number of bytes that are read at a time for reverse output.
-	reverseWindow = 16 * chunkSize
-)
+// chunkSize is the number of bytes that a printer formats at a time. The output is about
+// five times as large and still fits in the CPU cache.
+const chunkSize = 256 << 10
 
 // otherToolsHint accompanies the error for a file that cannot be dumped.
 const otherToolsHint = "check the file with 'kraftctl inspect verify', or use kafka-dump-log.sh to print topic records"
@@ -57,13 +52,15 @@ type dumper struct {
 	Sink
 	opts Options
 
-	printed int64   // the number of records; counted only with a limit, which implies one printer
-	noOps   noOpRun // used only by the compact format, which has one printer
+	// Printers update these fields without locking. That is safe because a dump with a limit
+	// or in the compact format has only one printer.
+	printed int64   // the number of printed records; counted only if there is a limit
+	noOps   noOpRun // the no-op records that the compact format has not printed yet
 
 	current      *metalog.File      // the file that is being printed
-	wroteHeading bool               // for the current file
-	topic        *coordinator.Topic // of the current file, or nil for a metadata log
-	printers     []*printer         // reused, with their buffers, for all files of topic
+	wroteHeading bool               // whether the heading of the current file has been written
+	topic        *coordinator.Topic // the topic of the current file, or nil for a metadata log
+	printers     []*printer         // reused, with their buffers, while topic stays the same
 
 	// previous is the last file that was read to its end, and previousEnd is the offset
 	// after its last record. They serve to detect gaps between segments.
@@ -76,7 +73,8 @@ type dumper struct {
 // error from files, from reading or writing, or from the jq query.
 func Run(files iter.Seq2[*metalog.File, error], opts Options, out io.Writer, damaged func(*metalog.Damage)) error {
 	d := &dumper{opts: opts, Sink: Sink{Out: out, Damaged: damaged}}
-	return d.finish(d.printFiles(files))
+	dumpErr := d.printFiles(files)
+	return d.finish(dumpErr)
 }
 
 // finish prints the pending no-op records, even if the dump has failed with dumpErr. It
@@ -111,15 +109,11 @@ func (d *dumper) reachedLimit() bool {
 
 // printFile prints the selected part of a segment, snapshot or index.
 func (d *dumper) printFile(f *metalog.File) error {
-	kind := f.Name.Kind
-	switch {
-	case kind == metalog.OffsetIndex || kind == metalog.TimeIndex:
+	if f.Name.Kind == metalog.OffsetIndex || f.Name.Kind == metalog.TimeIndex {
 		return d.printIndex(f)
-	case kind != metalog.Other && !kind.HasRecords():
-		return fault.New(fault.Usage, otherToolsHint, "cannot dump %s: %s files contain no records", f.Path, kind)
-	case f.IsTopic && coordinatorTopicOf(f) == nil:
-		return fault.New(fault.Usage, otherToolsHint,
-			"cannot dump %s: the file belongs to a regular topic, not the metadata log", f.Path)
+	}
+	if err := checkHasKnownRecords(f); err != nil {
+		return err
 	}
 
 	start, err := d.startFile(f)
@@ -144,6 +138,20 @@ func (d *dumper) printFile(f *metalog.File) error {
 	return d.printForward(f, start, end, size)
 }
 
+// checkHasKnownRecords returns a usage error unless f can contain metadata records or the
+// records of a coordinator. A file with an unrecognized name is assumed to contain records.
+func checkHasKnownRecords(f *metalog.File) error {
+	kind := f.Name.Kind
+	if kind != metalog.Other && !kind.HasRecords() {
+		return fault.New(fault.Usage, otherToolsHint, "cannot dump %s: %s files contain no records", f.Path, kind)
+	}
+	if f.IsTopic && coordinatorTopicOf(f) == nil {
+		return fault.New(fault.Usage, otherToolsHint,
+			"cannot dump %s: the file belongs to a regular topic, not the metadata log", f.Path)
+	}
+	return nil
+}
+
 // printForward prints the batches between the byte positions start and end of f, which has
 // the given size.
 func (d *dumper) printForward(f *metalog.File, start, end, size int64) error {
@@ -153,12 +161,14 @@ func (d *dumper) printForward(f *metalog.File, start, end, size int64) error {
 
 	chunks := f.ChunksBetween(start, size, chunkSize)
 	chunks.Until = end
-	err := metalog.Work(d.preparePrinters(), chunks.Next)
-	if end == size {
-		d.finishFile(f, chunks)
-		err = errors.Join(err, d.reportUnfinished(f))
+	printErr := metalog.Work(d.preparePrinters(), chunks.Next)
+	if end != size {
+		return printErr // the end of the file is not selected
 	}
-	return err
+
+	d.finishFile(f, chunks)
+	footerErr := d.reportUnfinished(f)
+	return errors.Join(printErr, footerErr)
 }
 
 // startFile makes f the current file, after reporting any gap between the previous segment
@@ -181,7 +191,8 @@ func (d *dumper) startFile(f *metalog.File) (int64, error) {
 	d.wroteHeading = false
 
 	// With a filter, the heading is postponed until the file has a match.
-	if !d.opts.Filter.selectsRecords() && d.opts.Filter.Epoch == nil {
+	isFiltered := d.opts.Filter.selectsRecords() || d.opts.Filter.Epoch != nil
+	if !isFiltered {
 		if err := d.writeHeading(); err != nil {
 			return 0, err
 		}
@@ -206,8 +217,11 @@ func (d *dumper) reportUnfinished(f *metalog.File) error {
 		return nil
 	}
 	damage, err := f.CheckFooter()
-	if damage == nil {
+	if err != nil {
 		return err
+	}
+	if damage == nil {
+		return nil
 	}
 	return d.reportDamage(damage)
 }
@@ -242,7 +256,8 @@ func (d *dumper) preparePrinters() []*printer {
 		count = 1
 	}
 
-	// A record that is printed from the partition cache is not decoded.
+	// The partition cache prints repeated partition records without decoding them, so it
+	// cannot be used if the filter or the format needs their fields.
 	needsDecoding := d.opts.Filter.needsFields() || d.opts.Compact
 	canUseCache := d.topic == nil && !needsDecoding
 
@@ -267,73 +282,7 @@ func (d *dumper) writeHeading() error {
 	if d.current.Uncommitted {
 		line += " (not committed)"
 	}
-	_, err := d.Out.Write(AppendTitle([]byte(line+"\n"), d.current.Name))
+	heading := AppendTitle([]byte(line+"\n"), d.current.Name)
+	_, err := d.Out.Write(heading)
 	return err
-}
-
-// printBackward prints the batches between the positions start and end of f in reverse.
-// Batches can be parsed only forward, so it reads one window at a time and reverses that.
-func (d *dumper) printBackward(f *metalog.File, start, end, size int64) error {
-	isLastWindow := true
-	for start < end && !d.reachedLimit() {
-		windowStart, err := f.SeekBack(end, reverseWindow)
-		if err != nil {
-			return err
-		}
-		windowStart = max(windowStart, start)
-
-		reader := f.ChunksBetween(windowStart, size, chunkSize)
-		reader.Until = end
-		chunks, err := readAllChunks(reader)
-		if err != nil {
-			return err
-		}
-
-		// In reverse, the previous file is the segment that follows f in the log.
-		nextOffset, ok := reader.NextOffset()
-		if ok && isLastWindow && d.previousIsInSameLog(f) {
-			if err := d.reportGap(d.previous.GapBefore(nextOffset)); err != nil {
-				return err
-			}
-		}
-
-		if err := metalog.Work(d.preparePrinters(), chunks.pop); err != nil {
-			return err
-		}
-
-		end = windowStart
-		isLastWindow = false
-	}
-
-	d.previous = f
-	return nil
-}
-
-// A chunkStack hands out chunks in reverse order.
-type chunkStack []*metalog.Chunk
-
-// pop removes and returns the last chunk, or nil if there is none. It never fails; the
-// error result lets it serve as the source for [metalog.Work].
-func (s *chunkStack) pop() (*metalog.Chunk, error) {
-	if len(*s) == 0 {
-		return nil, nil
-	}
-	last := len(*s) - 1
-	chunk := (*s)[last]
-	*s = (*s)[:last]
-	return chunk, nil
-}
-
-func readAllChunks(reader *metalog.ChunkReader) (chunkStack, error) {
-	var chunks chunkStack
-	for {
-		chunk, err := reader.Next()
-		if err != nil {
-			return nil, err
-		}
-		if chunk == nil {
-			return chunks, nil
-		}
-		chunks = append(chunks, chunk)
-	}
 }

@@ -1,6 +1,7 @@
 package dump_test
 
 import (
+	"fmt"
 	"io"
 	"maps"
 	"reflect"
@@ -43,16 +44,31 @@ func TestTextMatchesKafka(t *testing.T) {
 		}
 
 		compared++
-		for _, workers := range []int{1, 4} {
-			got := dumpText(t, files, dump.Options{ShowSecrets: true, Workers: workers}, source)
-			if got != want {
-				t.Errorf("with %d workers, the output (%d bytes) differs from %s (%d bytes)",
-					workers, len(got), path, len(want))
+		t.Run(path, func(t *testing.T) {
+			for _, workers := range []int{1, 4} {
+				got := dumpText(t, files, dump.Options{ShowSecrets: true, Workers: workers}, source)
+				checkSameText(t, fmt.Sprintf("output with %d workers", workers), got, want)
 			}
-		}
+		})
 	}
 	if compared < minComparisons {
 		t.Errorf("compared %d files, want at least %d", compared, minComparisons)
+	}
+}
+
+// checkSameText reports the first line in which two long texts differ.
+func checkSameText(t *testing.T, label, got, want string) {
+	t.Helper()
+	gotLines := strings.Split(got, "\n")
+	wantLines := strings.Split(want, "\n")
+	for i := range min(len(gotLines), len(wantLines)) {
+		if gotLines[i] != wantLines[i] {
+			t.Errorf("%s, line %d:\ngot:  %s\nwant: %s", label, i+1, gotLines[i], wantLines[i])
+			return
+		}
+	}
+	if len(gotLines) != len(wantLines) {
+		t.Errorf("%s has %d lines, want %d", label, len(gotLines), len(wantLines))
 	}
 }
 
@@ -90,6 +106,11 @@ func TestJSONDescribesEveryRecord(t *testing.T) {
 			t.Fatalf("record %d has no data: %+v", i, got)
 		}
 	}
+}
+
+func TestJSONMembersOfFirstRecords(t *testing.T) {
+	files := corpus.Load(t, corpusDir, "combined-1node")
+	records := dumpObjects(t, files, dump.Options{Workers: 3}, logFile)
 
 	if !records[0].Control {
 		t.Errorf("record 0 = %+v, want a control record", records[0])
@@ -125,14 +146,14 @@ func TestReverseListsNewestRecordFirst(t *testing.T) {
 			startOffset = 1295
 			endOffset   = 2114
 		)
-		forward := dumpObjects(t, files, dump.Options{}, paths...)
-		if want := endOffset - startOffset; len(forward) != want {
-			t.Errorf("got %d records, want %d", len(forward), want)
+		records := dumpObjects(t, files, dump.Options{}, paths...)
+		if want := endOffset - startOffset; len(records) != want {
+			t.Errorf("got %d records, want %d", len(records), want)
 		}
 
-		slices.Reverse(forward)
+		slices.Reverse(records)
 		got := joinOffsets(dumpObjects(t, files, dump.Options{Reverse: true, Workers: 3}, paths...))
-		if want := joinOffsets(forward); got != want {
+		if want := joinOffsets(records); got != want {
 			t.Errorf("got offsets %s, want %s", got, want)
 		}
 	})
@@ -149,10 +170,14 @@ func TestReverseListsNewestRecordFirst(t *testing.T) {
 func TestHeadersOnlyListsBatches(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "combined-1node")
 
+	// The oracle is the output of kafka-dump-log without flags.
 	const oracle = scenario + "oracle/node1__00000000000000000000.log.shallow.dump.txt"
-	if dumpText(t, files, dump.Options{HeadersOnly: true}, logFile) != string(files[oracle].Data) {
-		t.Errorf("the output differs from that of kafka-dump-log without flags in %s", oracle)
-	}
+	got := dumpText(t, files, dump.Options{HeadersOnly: true}, logFile)
+	checkSameText(t, "output", got, string(files[oracle].Data))
+}
+
+func TestHeadersOnlyLimitCountsBatches(t *testing.T) {
+	files := corpus.Load(t, corpusDir, "combined-1node")
 
 	batches := dumpObjects(t, files, dump.Options{HeadersOnly: true, Limit: 3}, logFile)
 	if len(batches) != 3 {
@@ -166,13 +191,17 @@ func TestHeadersOnlyListsBatches(t *testing.T) {
 func TestNoDataOmitsRecordContents(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "combined-1node")
 
-	// Unlike NoData, kafka-dump-log still prints the contents of control records.
+	// The oracle is the output of kafka-dump-log --deep-iteration. Unlike NoData, that still
+	// prints the contents of control records, as in "headerKeys: [] LeaderChange: {...}".
 	const oracle = scenario + "oracle/node1__00000000000000000000.log.deep.dump.txt"
 	controlContents := regexp.MustCompile(`\] (LeaderChange: .*|endTxnMarker.*)`)
 	want := controlContents.ReplaceAllString(string(files[oracle].Data), "]")
-	if dumpText(t, files, dump.Options{NoData: true}, logFile) != want {
-		t.Errorf("the output differs from that of kafka-dump-log --deep-iteration in %s", oracle)
-	}
+	got := dumpText(t, files, dump.Options{NoData: true}, logFile)
+	checkSameText(t, "output", got, want)
+}
+
+func TestNoDataKeepsTypeInJSON(t *testing.T) {
+	files := corpus.Load(t, corpusDir, "combined-1node")
 
 	for _, got := range dumpObjects(t, files, dump.Options{NoData: true, Limit: 5}, logFile) {
 		if got.Data != nil {

@@ -53,7 +53,8 @@ func (f *Filter) matchesBatch(b *metalog.Batch) bool {
 	if f.Range == nil {
 		return true
 	}
-	return b.LastOffset() >= f.Range.From && b.MaxTimestamp >= f.Range.FromTime && !f.isAfterRange(b)
+	isBeforeRange := b.LastOffset() < f.Range.From || b.MaxTimestamp < f.Range.FromTime
+	return !isBeforeRange && !f.isAfterRange(b)
 }
 
 // matchesHeader checks the conditions that do not require decoding the record.
@@ -61,8 +62,10 @@ func (f *Filter) matchesHeader(r *recordView) bool {
 	if !f.Range.Contains(r.batch.Offset(r.rec), r.batch.Timestamp(r.rec)) {
 		return false
 	}
-	// The type of a coordinator's record is known only after decoding.
-	return f.Types == nil || r.stateDecoder != nil || slices.Contains(f.Types.records, r.typ)
+	if r.stateDecoder != nil {
+		return true // the type of a coordinator's record is known only after decoding
+	}
+	return f.Types == nil || slices.Contains(f.Types.records, r.typ)
 }
 
 // matchesFields checks the conditions on the fields of a decoded record.
@@ -74,10 +77,12 @@ func (f *Filter) matchesFields(r *recordView) bool {
 		return true
 	}
 
-	// No metadata record refers to a group.
 	rec := r.value.Record
-	if rec == nil || f.Group != "" {
-		return false
+	if rec == nil {
+		return false // a control record, or one that cannot be decoded
+	}
+	if f.Group != "" {
+		return false // no metadata record refers to a group
 	}
 	if f.Topic != nil && !f.Topic.matchesRecord(rec) {
 		return false

@@ -21,11 +21,22 @@ func Follow(ctx context.Context, log *metalog.Log, opts Options, interval time.D
 		return err
 	}
 
-	var err error
-	for log != nil && !d.reachedLimit() {
-		log, err = d.followSegment(ctx, log, interval)
+	followErr := d.followSegments(ctx, log, interval)
+	return d.finish(followErr)
+}
+
+// followSegments prints the last segment of log and each segment that the node creates after
+// it, until ctx is done or the limit is reached.
+func (d *dumper) followSegments(ctx context.Context, log *metalog.Log, interval time.Duration) error {
+	listing := log
+	for listing != nil && !d.reachedLimit() {
+		next, err := d.followSegment(ctx, listing, interval)
+		if err != nil {
+			return err
+		}
+		listing = next
 	}
-	return d.finish(err)
+	return nil
 }
 
 // printInactiveFiles prints the selected files of log that precede its last segment.
@@ -36,9 +47,8 @@ func (d *dumper) printInactiveFiles(log *metalog.Log) error {
 		}
 
 		f, err := log.Open(name)
-		_, isUserFacing := errors.AsType[*fault.Error](err)
-		if errors.Is(err, fs.ErrNotExist) && !isUserFacing {
-			continue // the node has deleted the file; the next segment reports the gap
+		if isDeletedByNode(err) {
+			continue // the gap is reported with the next segment
 		}
 		if err != nil {
 			return err
@@ -51,13 +61,20 @@ func (d *dumper) printInactiveFiles(log *metalog.Log) error {
 	return nil
 }
 
-// followSegment prints the last segment of log until the node starts a new one, and returns
-// a listing that ends with the new segment. The listing is nil if ctx is done, the limit is
-// reached, or there is an error.
+// isDeletedByNode reports whether err means that a listed file no longer exists. A
+// [fault.Error] does not count, because it carries a diagnosis that the user must see.
+func isDeletedByNode(err error) bool {
+	_, hasDiagnosis := errors.AsType[*fault.Error](err)
+	return errors.Is(err, fs.ErrNotExist) && !hasDiagnosis
+}
+
+// followSegment prints the last segment of log until the node starts a new one. It returns
+// a new listing of the log's files whose last segment is the one to follow next, or nil if
+// ctx is done or the limit is reached.
 func (d *dumper) followSegment(ctx context.Context, log *metalog.Log, interval time.Duration) (*metalog.Log, error) {
 	active, ok := lastSegment(log)
 	if !ok { // the node has not created its log yet
-		if !sleep(ctx, interval) {
+		if isCanceled := sleep(ctx, interval); isCanceled {
 			return nil, nil
 		}
 		const beforeFirstOffset = -1
@@ -89,10 +106,12 @@ func (d *dumper) pollSegment(
 	chunks := f.ChunksBetween(start, start, chunkSize)
 	chunks.Follow = true
 
-	// Pass 0 finds the range empty, so pass 1 prints the records that already exist.
-	const backlogPass = 1
-	for pass := 0; ; pass++ {
-		if err := d.printAvailable(chunks, pass == backlogPass); err != nil {
+	// The first pass only flushes the heading, because the range is still empty. The second
+	// pass prints the backlog, which is the records that the segment already contains.
+	const backlogPass = 2
+	for pass := 1; ; pass++ {
+		isBacklog := pass == backlogPass
+		if err := d.printAvailable(chunks, isBacklog); err != nil {
 			return nil, err
 		}
 		if d.reachedLimit() {
@@ -101,7 +120,7 @@ func (d *dumper) pollSegment(
 
 		// Look for a new segment before looking for new records. Nothing is appended to a
 		// segment that has a successor, so no record can be missed in this order.
-		next, err := listThroughNextSegment(log, f.Name.Offset)
+		listing, err := listThroughNextSegment(log, f.Name.Offset)
 		if err != nil {
 			return nil, err
 		}
@@ -113,11 +132,11 @@ func (d *dumper) pollSegment(
 			continue
 		}
 
-		if newest, ok := lastSegment(next); ok && newest.Offset > f.Name.Offset {
+		if newest, ok := lastSegment(listing); ok && newest.Offset > f.Name.Offset {
 			d.finishFile(f, chunks)
-			return next, nil
+			return listing, nil
 		}
-		if !sleep(ctx, interval) {
+		if isCanceled := sleep(ctx, interval); isCanceled {
 			return nil, nil
 		}
 	}
@@ -161,12 +180,12 @@ func listThroughNextSegment(log *metalog.Log, offset int64) (*metalog.Log, error
 	return listing, nil
 }
 
-// sleep waits for interval. It returns false if ctx is done first.
-func sleep(ctx context.Context, interval time.Duration) bool {
+// sleep waits for interval, and reports whether ctx was done first.
+func sleep(ctx context.Context, interval time.Duration) (isCanceled bool) {
 	select {
 	case <-ctx.Done():
-		return false
-	case <-time.After(interval):
 		return true
+	case <-time.After(interval):
+		return false
 	}
 }

@@ -67,71 +67,108 @@ func appendToFile(t *testing.T, path string, data []byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = f.Write(data)
-	if err := errors.Join(err, f.Close()); err != nil {
+	_, writeErr := f.Write(data)
+	if err := errors.Join(writeErr, f.Close()); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func TestFollow(t *testing.T) {
-	dir := t.TempDir()
-	firstSegment := filepath.Join(dir, metalog.SegmentName(0))
-	secondSegment := filepath.Join(dir, metalog.SegmentName(3))
-	appendToFile(t, filepath.Join(dir, "quorum-state"), []byte("{}"))
-	appendToFile(t, firstSegment, noOpBatch(0))
-	log, err := metalog.OpenLog(os.DirFS(dir), ".", dir)
+const (
+	pollInterval = time.Millisecond
+	severalPolls = 20 * pollInterval // long enough for Follow to see a change
+	partialSize  = 30                // less than a batch header, in bytes
+)
+
+// A follower is a call of dump.Follow that runs in the background.
+type follower struct {
+	dir    string
+	out    syncBuffer
+	cancel context.CancelFunc
+	result chan error
+}
+
+// startFollower creates a log with a record at offset 0, starts to follow the log, and waits
+// until that record is printed.
+func startFollower(t *testing.T) *follower {
+	t.Helper()
+	ctx, cancel := context.WithCancel(t.Context())
+	t.Cleanup(cancel)
+	f := &follower{dir: t.TempDir(), cancel: cancel, result: make(chan error, 1)}
+
+	appendToFile(t, filepath.Join(f.dir, "quorum-state"), []byte("{}"))
+	appendToFile(t, f.segmentPath(0), noOpBatch(0))
+	log, err := metalog.OpenLog(os.DirFS(f.dir), ".", f.dir)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	var out syncBuffer
 	sink := dump.Sink{
-		Out:     &out,
+		Out:     &f.out,
 		Flush:   func() error { return nil },
 		Damaged: func(d *metalog.Damage) { t.Errorf("unexpected damage: %v", d) },
 	}
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	result := make(chan error, 1)
 	go func() {
-		result <- dump.Follow(ctx, log, dump.Options{Workers: 2}, time.Millisecond, sink)
+		f.result <- dump.Follow(ctx, log, dump.Options{Workers: 2}, pollInterval, sink)
 	}()
-	out.waitFor(t, "| offset: 0 ")
+	f.out.waitFor(t, "| offset: 0 ")
+	return f
+}
 
-	// A batch that is written in two steps is printed once it is complete.
-	const (
-		partialSize  = 30                    // less than a batch header
-		severalPolls = 20 * time.Millisecond // lets Follow see the incomplete batch
-	)
-	batch := noOpBatch(1)
-	appendToFile(t, firstSegment, batch[:partialSize])
-	time.Sleep(severalPolls)
-	appendToFile(t, firstSegment, batch[partialSize:])
-	out.waitFor(t, "| offset: 1 ")
+// segmentPath returns the path of the segment that starts at baseOffset.
+func (f *follower) segmentPath(baseOffset int64) string {
+	return filepath.Join(f.dir, metalog.SegmentName(baseOffset))
+}
 
-	// No record is lost when the log rolls to a new segment.
-	appendToFile(t, firstSegment, noOpBatch(2))
-	appendToFile(t, secondSegment, noOpBatch(3))
-	out.waitFor(t, "| offset: 3 ")
-	for _, want := range []string{"| offset: 2 ", "Dumping " + filepath.ToSlash(secondSegment)} {
-		if !strings.Contains(out.String(), want) {
-			t.Errorf("missing %q in:\n%s", want, &out)
-		}
-	}
-
-	// A batch that is never completed must not keep Follow from returning.
-	appendToFile(t, secondSegment, noOpBatch(4)[:partialSize])
-	time.Sleep(severalPolls)
-	cancel()
-	if err := <-result; err != nil {
+// stop cancels the call of Follow and checks that it returns no error.
+func (f *follower) stop(t *testing.T) {
+	t.Helper()
+	f.cancel()
+	if err := <-f.result; err != nil {
 		t.Errorf("Follow returned %v, want nil", err)
 	}
+}
+
+func TestFollowWaitsForIncompleteBatch(t *testing.T) {
+	f := startFollower(t)
+	defer f.stop(t)
+
+	batch := noOpBatch(1)
+	appendToFile(t, f.segmentPath(0), batch[:partialSize])
+	time.Sleep(severalPolls)
+	appendToFile(t, f.segmentPath(0), batch[partialSize:])
+	f.out.waitFor(t, "| offset: 1 ")
+}
+
+func TestFollowLosesNoRecordWhenLogRolls(t *testing.T) {
+	f := startFollower(t)
+	defer f.stop(t)
+
+	newSegment := f.segmentPath(2)
+	appendToFile(t, f.segmentPath(0), noOpBatch(1))
+	appendToFile(t, newSegment, noOpBatch(2))
+	f.out.waitFor(t, "| offset: 2 ")
+
+	got := f.out.String()
+	for _, want := range []string{"| offset: 1 ", "Dumping " + filepath.ToSlash(newSegment)} {
+		if !strings.Contains(got, want) {
+			t.Errorf("missing %q in:\n%s", want, got)
+		}
+	}
+}
+
+func TestFollowReturnsDespiteIncompleteBatch(t *testing.T) {
+	f := startFollower(t)
+
+	appendToFile(t, f.segmentPath(0), noOpBatch(1)[:partialSize])
+	time.Sleep(severalPolls)
+	f.stop(t)
 }
 
 // TestMissingSegment verifies that each way to read a log reports a gap between segments.
 func TestMissingSegment(t *testing.T) {
 	dir := t.TempDir()
-	for _, offset := range []int64{0, 5, 6} {
+	segmentOffsets := []int64{0, 5, 6} // each segment has one record, so offsets 1 to 4 are missing
+	for _, offset := range segmentOffsets {
 		appendToFile(t, filepath.Join(dir, metalog.SegmentName(offset)), noOpBatch(offset))
 	}
 	log, err := metalog.OpenLog(os.DirFS(dir), ".", dir)
@@ -168,7 +205,7 @@ func TestMissingSegment(t *testing.T) {
 					return nil
 				}
 				sink := dump.Sink{Out: io.Discard, Flush: stopWhenIdle, Damaged: onDamage}
-				return dump.Follow(ctx, log, dump.Options{Workers: 1}, time.Millisecond, sink)
+				return dump.Follow(ctx, log, dump.Options{Workers: 1}, pollInterval, sink)
 			},
 		},
 	}

@@ -54,17 +54,22 @@ func (d *dumper) printIndex(f *metalog.File) error {
 func (p *printer) printIndexEntry(entry metalog.IndexEntry, isTimeIndex bool) {
 	start := len(p.out)
 	if p.dumper.opts.JSON {
-		p.out = appendJSONStringField(p.out, `{"file":`, p.dumper.current.Path)
-		p.out = appendIntField(p.out, `,"offset":`, entry.Offset)
-		if isTimeIndex {
-			p.out = p.view.envelope.times.appendField(p.out, entry.Timestamp)
-		} else {
-			p.out = appendIntField(p.out, `,"position":`, entry.Position)
-		}
-		p.out = append(p.out, '}')
+		p.out = p.appendIndexEntryJSON(p.out, entry, isTimeIndex)
 	} else {
 		p.out = AppendIndexEntry(p.out, entry, isTimeIndex)
 	}
 	p.out = append(p.out, '\n')
 	p.commitLine(start)
+}
+
+// appendIndexEntryJSON appends an entry of the current file as one JSON object.
+func (p *printer) appendIndexEntryJSON(dst []byte, entry metalog.IndexEntry, isTimeIndex bool) []byte {
+	dst = appendJSONStringField(dst, `{"file":`, p.dumper.current.Path)
+	dst = appendIntField(dst, `,"offset":`, entry.Offset)
+	if isTimeIndex {
+		dst = p.view.envelope.times.appendField(dst, entry.Timestamp)
+	} else {
+		dst = appendIntField(dst, `,"position":`, entry.Position)
+	}
+	return append(dst, '}')
 }

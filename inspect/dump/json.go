@@ -68,9 +68,11 @@ func (r *recordView) appendStateJSON(dst []byte) []byte {
 	return append(dst, r.state.Value...)
 }
 
-// appendObject is like appendData, but gives each field one type in all records. Kafka
-// stores fenced and inControlledShutdown as booleans in RegisterBrokerRecord, and as 1 or
-// -1 in BrokerRegistrationChangeRecord.
+// appendObject appends the fields of a metadata or control record as a JSON object.
+//
+// Kafka stores fenced and inControlledShutdown as booleans in RegisterBrokerRecord, but as
+// 1 or -1 in BrokerRegistrationChangeRecord. Unlike appendData, appendObject prints booleans
+// for both records, so that each field has a single JSON type.
 func (r *recordView) appendObject(dst []byte, showSecrets bool) []byte {
 	start := len(dst)
 	dst = r.appendData(dst, showSecrets)
@@ -80,11 +82,12 @@ func (r *recordView) appendObject(dst []byte, showSecrets bool) []byte {
 		return dst
 	}
 
-	// The replacement would corrupt another number that starts with 1 or -1.
+	// Leave other values alone, because the textual replacement would turn 12 into true2.
 	if !isKnownFlag(change.Fenced) || !isKnownFlag(change.InControlledShutdown) {
 		return dst
 	}
-	return append(dst[:start], flagsToBooleans.Replace(string(dst[start:]))...)
+	object := flagsToBooleans.Replace(string(dst[start:]))
+	return append(dst[:start], object...)
 }
 
 // isKnownFlag reports whether a flag of a BrokerRegistrationChangeRecord is 1 (set),
@@ -104,7 +107,7 @@ var flagsToBooleans = strings.NewReplacer(
 // An envelopeCache holds the JSON members that consecutive records share if they have the
 // same batch and timestamp.
 type envelopeCache struct {
-	// The key of the cached text.
+	// These fields identify the batch and the timestamp to which the cached text applies.
 	file      *metalog.File
 	position  int64
 	timestamp int64
@@ -118,7 +121,8 @@ type envelopeCache struct {
 func (c *envelopeCache) update(r *recordView) {
 	b := r.batch
 	timestamp := b.Timestamp(r.rec)
-	if c.file == b.File && c.position == b.Position && c.timestamp == timestamp {
+	isSameBatch := c.file == b.File && c.position == b.Position
+	if isSameBatch && c.timestamp == timestamp {
 		return
 	}
 	c.file = b.File
@@ -157,7 +161,7 @@ func appendBatchJSON(dst []byte, b *metalog.Batch, isDamaged bool, times *timeFo
 	dst = appendBoolField(dst, `,"control":`, b.Control())
 	dst = appendRawField(dst, `,"compression":"`, b.Compression().String())
 	dst = append(dst, '"')
-	dst = strconv.AppendUint(append(dst, `,"crc":`...), uint64(b.CRC), 10)
+	dst = appendIntField(dst, `,"crc":`, int64(b.CRC))
 	dst = appendBoolField(dst, `,"valid":`, !isDamaged)
 	dst = appendUncommitted(dst, b)
 	return append(dst, '}')

@@ -122,6 +122,14 @@ func TestRawSecrets(t *testing.T) {
 		version      = 2
 		nameLength   = 3
 	)
+
+	// Values that make a record undecodable.
+	const (
+		newerVersion  = 9
+		unknownFrame  = 5
+		twoByteVarint = 0xff // the varint continues in the next byte
+		tooLong       = 0x7f // longer than the record
+	)
 	tests := []struct {
 		name     string
 		rec      metadata.Record
@@ -129,13 +137,53 @@ func TestRawSecrets(t *testing.T) {
 		value    byte
 		isSecret bool
 	}{
-		{name: "credential, newer version", rec: credential, position: version, value: 9, isSecret: true},
-		{name: "credential, unknown frame", rec: credential, position: frameVersion, value: 5, isSecret: true},
-		{name: "credential, invalid length", rec: credential, position: nameLength, value: 0x7f, isSecret: true},
-		{name: "credential, two-byte frame", rec: credential, position: frameVersion, value: 0xff, isSecret: true},
-		{name: "configuration, newer version", rec: config, position: version, value: 9, isSecret: true},
-		{name: "topic, newer version", rec: topic, position: version, value: 9},
-		{name: "topic, unknown frame", rec: topic, position: frameVersion, value: 5},
+		{
+			name:     "credential, newer version",
+			rec:      credential,
+			position: version,
+			value:    newerVersion,
+			isSecret: true,
+		},
+		{
+			name:     "credential, unknown frame",
+			rec:      credential,
+			position: frameVersion,
+			value:    unknownFrame,
+			isSecret: true,
+		},
+		{
+			name:     "credential, invalid length",
+			rec:      credential,
+			position: nameLength,
+			value:    tooLong,
+			isSecret: true,
+		},
+		{
+			name:     "credential, two-byte frame",
+			rec:      credential,
+			position: frameVersion,
+			value:    twoByteVarint,
+			isSecret: true,
+		},
+		{
+			name:     "configuration, newer version",
+			rec:      config,
+			position: version,
+			value:    newerVersion,
+			isSecret: true,
+		},
+		{
+			name:     "topic, newer version",
+			rec:      topic,
+			position: version,
+			value:    newerVersion,
+		},
+		{
+			name:     "topic, unknown frame",
+			rec:      topic,
+			position: frameVersion,
+			value:    unknownFrame,
+		},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -148,14 +196,15 @@ func TestRawSecrets(t *testing.T) {
 			for _, showSecrets := range []bool{secretsMasked, secretsShown} {
 				got := string(view.appendJSON(nil, &Options{ShowSecrets: showSecrets}))
 				raw := rawMember(got)
-				if test.isSecret && !showSecrets {
-					if raw != "(redacted)" {
-						t.Errorf("showSecrets = %t: got %s, want the raw bytes redacted", showSecrets, got)
-					}
-				} else if !isBase64Suffix(raw, encoded) {
+				wantRedacted := test.isSecret && !showSecrets
+				if wantRedacted && raw != "(redacted)" {
+					t.Errorf("showSecrets = %t: got %s, want the raw bytes redacted", showSecrets, got)
+				}
+				if !wantRedacted && !isBase64Suffix(raw, encoded) {
 					t.Errorf("showSecrets = %t: got %s, want the raw bytes of %x", showSecrets, got, encoded)
 				}
 
+				// Describe may fail for such a record. Otherwise, it must mask the same data.
 				_, data, err := Describe(view.batch, view.rec, showSecrets)
 				if err == nil && !strings.Contains(got, string(data)) {
 					t.Errorf("showSecrets = %t: Describe returned %s, want the data in %s", showSecrets, data, got)

@@ -10,8 +10,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
-// A printer is a worker for [metalog.Work]. The Work methods of several printers run
-// concurrently, and their Deliver methods run one at a time in file order.
+// A printer formats chunks of a file as a worker of [metalog.Work]. The Work methods of
+// several printers run concurrently, and their Deliver methods run one at a time in file order.
 type printer struct {
 	dumper *dumper
 
@@ -95,7 +95,8 @@ func (p *printer) printEntry(e *metalog.Entry) {
 		return
 	}
 
-	// Remove the batch's line again if the filter rejects all its records.
+	// Remove the batch's line again if the filter rejects all its records. The compact format
+	// has no such line.
 	countBefore := p.count
 	p.printRecords(e)
 	allRejected := p.count == countBefore && opts.Filter.selectsRecords()
@@ -131,39 +132,52 @@ func (p *printer) addDamage(d *metalog.Damage) {
 	}
 }
 
-// printRecords prints the selected records of a batch.
+// printRecords prints the selected records of a batch. It reports a malformed batch as
+// damage, unless the batch has already been reported.
 func (p *printer) printRecords(e *metalog.Entry) {
-	r := &p.view
-	r.batch = &e.Batch
-	r.isDamaged = e.Damage != nil
+	p.view.batch = &e.Batch
+	p.view.isDamaged = e.Damage != nil
+	p.records.Start(&e.Batch.Batch, e.Batch.Data)
 
 	var parsed int64
-	p.records.Start(&e.Batch.Batch, e.Batch.Data)
-	for !p.dumper.reachedLimit() && p.records.Next() {
-		parsed++
-		r.rec = p.records.Record()
-		if p.dumper.opts.Reverse {
-			// The iterator reuses the record and its list of headers.
-			p.buffered = append(p.buffered, *r.rec)
-			p.buffered[len(p.buffered)-1].Headers = slices.Clone(r.rec.Headers)
-			continue
-		}
-		p.printRecord()
+	if p.dumper.opts.Reverse {
+		parsed = p.printRecordsBackward()
+	} else {
+		parsed = p.printRecordsForward()
 	}
-
-	// p.buffered is empty unless the output is reversed.
-	for _, rec := range slices.Backward(p.buffered) {
-		if p.dumper.reachedLimit() {
-			break
-		}
-		r.rec = &rec
-		p.printRecord()
-	}
-	p.buffered = p.buffered[:0]
 
 	if err := p.records.Err(); err != nil && e.Damage == nil {
-		p.addDamage(e.Batch.Undecodable(e.Batch.BaseOffset+parsed, e.Batch.LastOffset(), err))
+		firstUnparsed := e.Batch.BaseOffset + parsed
+		p.addDamage(e.Batch.Undecodable(firstUnparsed, e.Batch.LastOffset(), err))
 	}
+}
+
+// printRecordsForward prints p.records up to the limit, and returns how many it has parsed.
+func (p *printer) printRecordsForward() (parsed int64) {
+	for !p.dumper.reachedLimit() && p.records.Next() {
+		parsed++
+		p.view.rec = p.records.Record()
+		p.printRecord()
+	}
+	return parsed
+}
+
+// printRecordsBackward is like printRecordsForward, but prints the last record first. Records
+// can be parsed only forward, so it buffers all of them.
+func (p *printer) printRecordsBackward() (parsed int64) {
+	p.buffered = p.buffered[:0]
+	for !p.dumper.reachedLimit() && p.records.Next() {
+		// The iterator reuses the record and its list of headers.
+		rec := *p.records.Record()
+		rec.Headers = slices.Clone(rec.Headers)
+		p.buffered = append(p.buffered, rec)
+	}
+
+	for i := len(p.buffered) - 1; i >= 0 && !p.dumper.reachedLimit(); i-- {
+		p.view.rec = &p.buffered[i]
+		p.printRecord()
+	}
+	return int64(len(p.buffered))
 }
 
 // selectRecord decodes as much of the record in p.view as is needed, and reports whether
@@ -179,11 +193,10 @@ func (p *printer) selectRecord() bool {
 		return false
 	}
 
-	// The partition cache is enabled only if the filter has no conditions on fields.
+	// A coordinator's record must be decoded even to learn its type.
 	needsFields := !opts.NoData || opts.Filter.needsContent() || r.stateDecoder != nil
-	if needsFields && !r.loadCachedFields() {
-		p.decodeRecord()
-		if !opts.Filter.matchesFields(r) {
+	if needsFields {
+		if isSelected := p.loadAndMatchFields(); !isSelected {
 			return false
 		}
 	}
@@ -192,6 +205,16 @@ func (p *printer) selectRecord() bool {
 		return true
 	}
 	return p.runQuery()
+}
+
+// loadAndMatchFields makes the fields of the record in p.view available, and reports whether
+// they meet the conditions of the filter.
+func (p *printer) loadAndMatchFields() bool {
+	if isCached := p.view.loadCachedFields(); isCached {
+		return true // the cache is enabled only if the filter has no conditions on fields
+	}
+	p.decodeRecord()
+	return p.dumper.opts.Filter.matchesFields(&p.view)
 }
 
 // decodeRecord decodes the record in p.view. It reports a failure as damage, unless the
@@ -216,12 +239,14 @@ func (p *printer) printRecord() {
 	}
 
 	opts := &p.dumper.opts
+	if opts.Compact {
+		p.compactRecord()
+		return
+	}
+
 	r := &p.view
 	start := len(p.out)
 	switch {
-	case opts.Compact:
-		p.compactRecord()
-		return
 	case !opts.JSON:
 		p.out = append(r.appendText(p.out, opts), '\n')
 	case opts.Filter.Query != nil:
@@ -241,7 +266,8 @@ func (p *printer) printRecord() {
 func (p *printer) runQuery() bool {
 	opts := &p.dumper.opts
 	p.queryObject = p.view.appendJSON(p.queryObject[:0], opts)
-	p.queryResults, p.err = opts.Filter.Query.run(p.queryInput.convert(p.queryObject), p.queryResults[:0])
+	input := p.queryInput.convert(p.queryObject)
+	p.queryResults, p.err = opts.Filter.Query.run(input, p.queryResults[:0])
 	if p.err != nil {
 		p.err = fmt.Errorf("offset %d: %w", p.view.batch.Offset(p.view.rec), p.err)
 		return false
@@ -255,14 +281,16 @@ func (p *printer) runQuery() bool {
 	})
 }
 
-// commitLine counts p.out[start:] as printed, or removes it if [Filter.Grep] does not match.
-func (p *printer) commitLine(start int) {
+// commitLine counts p.out[start:] as printed and returns true. If [Filter.Grep] does not
+// match that text, commitLine removes it and returns false.
+func (p *printer) commitLine(start int) (isSelected bool) {
 	if grep := p.dumper.opts.Filter.Grep; grep != nil && !grep.Match(p.out[start:]) {
 		p.out = p.out[:start]
-		return
+		return false
 	}
 	p.count++
 	if p.dumper.opts.Limit > 0 {
 		p.dumper.printed++
 	}
+	return true
 }

@@ -44,9 +44,9 @@ func (q *Query) run(value any, results [][]byte) ([][]byte, error) {
 	}
 }
 
-// queryInput converts the JSON of a record to the values that gojq works on. It replaces
-// encoding/json, which takes several times as long as decoding the record and running the
-// query.
+// A queryInput converts the JSON of a record to the values that gojq works on. It is used
+// instead of encoding/json, which would take several times as long as the rest of the work
+// for a record.
 //
 // It accepts only what this package writes: valid JSON in UTF-8, without white space. Other
 // input may cause a panic.
@@ -156,11 +156,11 @@ func (in *queryInput) parseString() string {
 	return unquoted
 }
 
-// parseNumber consumes a number. It returns an int if that prints as the same text, which
-// is not the case for "-0". Any other number keeps its text, so that it stays exact.
+// parseNumber consumes a number. It returns an int for an integer that fits, except for "-0",
+// which would lose its sign. Any other number is a [json.Number], so that it stays exact.
 func (in *queryInput) parseNumber() any {
 	end := 0
-	for in.unread[end] != ',' && in.unread[end] != '}' && in.unread[end] != ']' {
+	for !endsValue(in.unread[end]) {
 		end++
 	}
 	token := in.take(end)
@@ -170,3 +170,6 @@ func (in *queryInput) parseNumber() any {
 	}
 	return json.Number(token)
 }
+
+// endsValue reports whether c is a delimiter that can follow a value.
+func endsValue(c byte) bool { return c == ',' || c == '}' || c == ']' }

@@ -2,7 +2,6 @@ package dump
 
 import (
 	"bytes"
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"path/filepath"
@@ -13,6 +12,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
+
+// unknownType is the number of a record type that has not been determined.
+const unknownType = -1
 
 // A recordView decodes and formats the current record of a printer. It is reused for all
 // records: set batch and rec, call identify, and call decode if the fields are needed.
@@ -80,14 +82,16 @@ func (r *recordView) identify() {
 		return
 	}
 	if r.stateDecoder != nil {
-		r.typ.Number = -1 // unknown until the key is decoded
+		r.typ.Number = unknownType // until the key is decoded
 		return
 	}
 
-	// A metadata record starts with three varints: the frame version, type and version.
+	// A metadata record starts with three varints: the frame version, type and version. If
+	// the type was readable, the version is at a fixed index. A version that is longer than
+	// one byte is left for decode.
 	const (
 		versionIndex    = 2
-		varintContinues = 0x80
+		varintContinues = 0x80 // set in every byte of a varint except the last
 	)
 	hasReadableHeader := r.typ.Number >= 0
 	if hasReadableHeader && r.rec.Value[versionIndex] < varintContinues {
@@ -95,7 +99,8 @@ func (r *recordView) identify() {
 	}
 }
 
-// loadCachedFields looks the record up in partitionCache, and reports whether it was found.
+// loadCachedFields sets r.cachedFields from partitionCache, and reports whether the cache has
+// an entry for the record.
 func (r *recordView) loadCachedFields() (found bool) {
 	r.cachedFields = nil
 	if r.partitionCache != nil && !r.typ.Control {
@@ -106,17 +111,24 @@ func (r *recordView) loadCachedFields() (found bool) {
 
 // decode decodes the record and completes its type and version. Errors are stored in r.err.
 func (r *recordView) decode() {
-	if r.stateDecoder == nil {
-		r.err = r.value.Decode(&r.decoder, r.batch, r.rec)
-		if r.value.Record != nil {
-			r.typ.Number = r.value.Record.APIKey()
-		}
-		return
-	}
-	if r.typ.Control {
+	if r.stateDecoder != nil {
+		r.decodeState()
 		return
 	}
 
+	r.err = r.value.Decode(&r.decoder, r.batch, r.rec)
+	if r.value.Record != nil {
+		r.typ.Number = r.value.Record.APIKey()
+	}
+}
+
+// decodeState implements decode for a record in a coordinator's topic.
+func (r *recordView) decodeState() {
+	if r.typ.Control {
+		return // a transaction marker is printed directly from its bytes
+	}
+
+	// Keep the type and version if they are known, even if the rest cannot be decoded.
 	r.state, r.err = r.stateDecoder.Decode(r.rec.Key, r.rec.Value)
 	if unknown, ok := errors.AsType[*coordinator.UnknownError](r.err); ok {
 		r.typ.Number = unknown.Type
@@ -125,6 +137,12 @@ func (r *recordView) decode() {
 		r.typ.Number = r.state.Type.Number
 		r.value.Version = r.state.Version
 	}
+}
+
+// isIntactMetadata reports whether r has the given type and belongs to an undamaged batch
+// of a metadata log.
+func (r *recordView) isIntactMetadata(typ metalog.RecordType) bool {
+	return !r.isDamaged && r.stateDecoder == nil && r.typ == typ
 }
 
 // typeName returns the type as kafka-dump-log names it.
@@ -174,34 +192,12 @@ func (r *recordView) appendData(dst []byte, showSecrets bool) []byte {
 	return dst
 }
 
-// cacheFields offers the JSON object of the current record to partitionCache, which keeps
-// the fields after the topic and partition IDs.
+// cacheFields offers object, the JSON of the current record, to partitionCache. If the cache
+// accepts the record, it stores the part of object after the topic and partition IDs.
 func (r *recordView) cacheFields(object []byte) {
 	r.partitionCache.Put(r.rec.Value, func() []byte {
 		var buf [80]byte // enough for the JSON of the two IDs
 		ids := metadata.AppendPartition(buf[:0], r.rec.Value)
 		return bytes.Clone(object[len(ids):])
 	})
-}
-
-// markerNames holds the names of the transaction markers, by Kafka's ControlRecordType.
-var markerNames = [...]string{"ABORT", "COMMIT"}
-
-// isMarker reports whether a control record type is that of a transaction marker.
-func isMarker(controlType int16) bool {
-	return controlType >= 0 && int(controlType) < len(markerNames)
-}
-
-// The value of a transaction marker is an int16 version and an int32 coordinator epoch.
-const (
-	markerEpochPosition = 2
-	markerSize          = 6
-)
-
-// coordinatorEpoch returns the epoch in a transaction marker, or -1 if value is too short.
-func coordinatorEpoch(value []byte) int64 {
-	if len(value) < markerSize {
-		return -1
-	}
-	return int64(int32(binary.BigEndian.Uint32(value[markerEpochPosition:])))
 }

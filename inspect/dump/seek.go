@@ -11,8 +11,8 @@ import (
 // from, so that the rest is never read.
 
 // Files returns the files of log to print, in order: the bootstrap snapshot, the other
-// snapshots and the segments. Offsets, times and epochs refer to the log, so a filter on
-// any of them excludes the snapshots, and the segments outside its offset range.
+// snapshots and the segments. A filter on offsets, times or epochs excludes all snapshots,
+// because those values refer to the log. Segments outside the offset range are also excluded.
 func Files(log *metalog.Log, filter *Filter) []metalog.Name {
 	var names []metalog.Name
 	if filter.Range == nil && filter.Epoch == nil {
@@ -68,25 +68,16 @@ func (f *Filter) startPosition(file *metalog.File) (int64, error) {
 // endPosition returns the byte position after which f selects nothing. size is the size
 // of the file.
 func (f *Filter) endPosition(file *metalog.File, size int64) (int64, error) {
-	// Seek close to the first upper bound that is set. An open bound has the maximum value.
-	var pos int64
-	var err error
-	switch {
-	case f.Range != nil && f.Range.To < metalog.End:
-		pos, err = file.SeekOffset(f.Range.To)
-	case f.Range != nil && f.Range.ToTime < math.MaxInt64:
-		pos, err = file.SeekTime(f.Range.ToTime)
-	case f.Epoch != nil:
-		pos, err = file.SeekEpoch(*f.Epoch + 1)
-	default:
-		return size, nil
-	}
+	pos, hasUpperBound, err := f.seekUpperBound(file)
 	if err != nil {
 		return 0, err
 	}
+	if !hasUpperBound {
+		return size, nil
+	}
 
-	// Timestamps can go backward when a clock is reset or another controller takes over,
-	// so the rest of the file is sampled for batches that return to the selection.
+	// Timestamps can go backward when a clock is reset or another controller takes over. So
+	// after each apparent end, sample the rest of the file for a batch that is selected again.
 	mayBeSelected := func(b *metalog.Batch) bool { return !f.isAfterSelection(b) }
 	for {
 		end, err := f.scanForEnd(file, pos, size)
@@ -95,14 +86,31 @@ func (f *Filter) endPosition(file *metalog.File, size int64) (int64, error) {
 		}
 		pos = file.Sample(end+chunkSize, mayBeSelected)
 		if pos < 0 {
-			return end, nil // no sampled batch returns to the selection
+			return end, nil // the sample has no such batch
 		}
 	}
 }
 
-// scanForEnd reads batches from pos and looks for consecutive batches that all come after
-// the selection. It returns the position of the first such run that is longer than a chunk
-// or reaches the end of the file. If there is no such run, it returns size.
+// seekUpperBound returns a byte position near the upper bound of f. If f has several, it
+// prefers the offset, then the time, then the epoch.
+func (f *Filter) seekUpperBound(file *metalog.File) (pos int64, hasUpperBound bool, err error) {
+	// A range without an upper bound has the maximum offset and time.
+	switch {
+	case f.Range != nil && f.Range.To < metalog.End:
+		pos, err = file.SeekOffset(f.Range.To)
+	case f.Range != nil && f.Range.ToTime < math.MaxInt64:
+		pos, err = file.SeekTime(f.Range.ToTime)
+	case f.Epoch != nil:
+		pos, err = file.SeekEpoch(*f.Epoch + 1)
+	default:
+		return 0, false, nil
+	}
+	return pos, true, err
+}
+
+// scanForEnd returns the byte position, at or after pos, at which the selection appears to
+// end, or size if it does not end. A few batches beyond the upper bound do not prove the end,
+// so it looks for a run of them that is longer than a chunk or reaches the end of the file.
 func (f *Filter) scanForEnd(file *metalog.File, pos, size int64) (int64, error) {
 	var runStart int64
 	inRun := false

@@ -57,7 +57,10 @@ type countingFS struct {
 
 func (c *countingFS) Open(name string) (fs.File, error) {
 	f, err := c.FS.Open(name)
-	return &countingFile{File: f, fsys: c}, err
+	if err != nil {
+		return nil, err
+	}
+	return &countingFile{File: f, fsys: c}, nil
 }
 
 type countingFile struct {
@@ -105,7 +108,7 @@ func newSeekFixture(t *testing.T, clockSkew time.Duration) *seekFixture {
 	dir := t.TempDir()
 	opts := simulate.Options{
 		Size:        seekSegmentSize,
-		SegmentSize: 1 << 40, // never start a second segment
+		SegmentSize: unlimited, // never start a second segment
 		Seed:        5,
 		ClockSkew:   clockSkew.Milliseconds(),
 	}
@@ -133,12 +136,16 @@ func (f *seekFixture) dump(t *testing.T, opts dump.Options) (lines []string, byt
 
 // filters returns filters that select different parts of the segment, by name.
 func (f *seekFixture) filters() map[string]dump.Filter {
-	early := f.records[3000]
+	const (
+		earlyIndex = 3000 // a record near the start of the segment
+		margin     = 50   // a few offsets, compared with the size of the segment
+	)
+	early := f.records[earlyIndex]
 	middle := f.records[len(f.records)/2]
 	last := f.records[len(f.records)-1]
 	return map[string]dump.Filter{
-		"from an offset": {Range: offsetRange(last.Offset-50, math.MaxInt64)},
-		"offsets":        {Range: offsetRange(middle.Offset-50, middle.Offset+50)},
+		"from an offset": {Range: offsetRange(last.Offset-margin, math.MaxInt64)},
+		"offsets":        {Range: offsetRange(middle.Offset-margin, middle.Offset+margin)},
 		"until a time":   {Range: timeRange(math.MinInt64, early.Time.UnixMilli())},
 		"times":          {Range: timeRange(middle.Time.UnixMilli(), middle.Time.Add(5*time.Second).UnixMilli())},
 		"first epoch":    {Epoch: &f.records[0].Epoch},
@@ -175,7 +182,8 @@ func testSeeking(t *testing.T, clockSkew time.Duration) {
 	for name, filter := range fixture.filters() {
 		t.Run(name, func(t *testing.T) {
 			want := fixture.linesMatching(filter)
-			maxBytes := int64(seekSegmentSize*len(want)/total) + maxOverhead
+			selectedBytes := int64(seekSegmentSize * len(want) / total) // an estimate
+			maxBytes := selectedBytes + maxOverhead
 
 			for _, reverse := range []bool{false, true} {
 				got, bytesRead := fixture.dump(t, dump.Options{Filter: filter, Reverse: reverse})

@@ -1,0 +1,160 @@
+// Most records identify a topic only by its ID. This file scans a log in advance for the
+// records that map IDs to names.
+
+package dump
+
+import (
+	"math"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/record"
+)
+
+// TopicSourceFiles returns the files that [LearnTopics] must read to resolve the topics in
+// the records that filter selects: the newest valid snapshot before the selection, and the
+// segments from there to the end of the selection. Without such a snapshot, all snapshots
+// are included.
+func TopicSourceFiles(log *metalog.Log, filter *Filter) []metalog.Name {
+	needed := metalog.Whole()
+	snapshots := log.Snapshots
+	if selected := filter.Range; selected != nil {
+		needed.To = selected.To
+		if snapshot, offset, ok := snapshotBefore(log, selected); ok {
+			needed.From = offset
+			snapshots = []metalog.Name{snapshot}
+		}
+	}
+	return append(Files(log, &Filter{Range: &needed}), snapshots...)
+}
+
+// snapshotBefore returns the newest valid snapshot before the selected range, and the
+// offset at which the log continues after it. Errors are ignored, because the caller then
+// reads more files and gets the same result.
+func snapshotBefore(log *metalog.Log, selected *metalog.Range) (snapshot metalog.Name, offset int64, ok bool) {
+	start := selected.From
+	if selected.FromTime > math.MinInt64 {
+		if startByTime, err := log.EndAt(selected.FromTime - 1); err == nil {
+			start = max(start, startByTime)
+		}
+	}
+	if start < 0 || log.IsTopic {
+		return metalog.Name{}, 0, false
+	}
+
+	base, err := log.Start(metalog.Until(start))
+	if err != nil || !base.HasSnapshot || base.Offset > start {
+		return metalog.Name{}, 0, false
+	}
+	return base.Snapshot, base.Offset, true
+}
+
+// LearnTopics scans files for pairs of topic name and ID, and adds them to opts.TopicNames and
+// opts.Filter.Topic, either of which may be nil. Damaged batches are skipped.
+func LearnTopics(files []*metalog.File, opts *Options) error {
+	for _, f := range files {
+		if err := learnTopicsFromFile(f, opts); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// learnTopicsFromFile implements [LearnTopics] for one file.
+func learnTopicsFromFile(f *metalog.File, opts *Options) error {
+	end, err := f.Size()
+	if err != nil {
+		return err
+	}
+	// Topics that are created after the selected records are not needed.
+	if f.Name.Kind == metalog.Segment {
+		end, err = opts.Filter.endPosition(f, end)
+		if err != nil {
+			return err
+		}
+	}
+
+	scanners := make([]*topicScanner, max(1, opts.Workers))
+	for i := range scanners {
+		scanners[i] = &topicScanner{
+			topic: opts.Filter.Topic,
+			names: opts.TopicNames,
+			view:  newRecordView(coordinatorTopicOf(f)),
+		}
+	}
+	chunks := f.ChunksBetween(0, end, chunkSize)
+	return metalog.Work(scanners, chunks.Next)
+}
+
+// A topicScanner is the [metalog.Work] worker of [LearnTopics].
+type topicScanner struct {
+	topic *Topic // nil if only the names are wanted
+	names TopicNames
+	found []metadata.TopicRecord // the topics in the current chunk
+
+	records record.Iterator
+	view    recordView
+}
+
+// Work collects the topics in a chunk.
+func (s *topicScanner) Work(c *metalog.Chunk) error {
+	s.found = s.found[:0]
+	return c.Entries(func(e *metalog.Entry) bool {
+		isIntactBatch := e.Batch.Data != nil && e.Damage == nil
+		if !isIntactBatch || e.Batch.Control() {
+			return true
+		}
+
+		s.records.Start(&e.Batch.Batch, e.Batch.Data)
+		s.view.batch = &e.Batch
+		for s.records.Next() {
+			s.view.rec = s.records.Record()
+			s.collect(&s.view)
+		}
+		return true
+	})
+}
+
+// collect keeps the topics for which r has both a name and an ID.
+func (s *topicScanner) collect(r *recordView) {
+	r.identify()
+	isMetadataLog := r.stateDecoder == nil
+	if isMetadataLog && r.typ.Number != topicRecordKey {
+		return
+	}
+	r.decode()
+
+	if topic, ok := r.value.Record.(*metadata.TopicRecord); ok {
+		s.add(topic.Name, topic.TopicId)
+		return
+	}
+
+	// A coordinator's record pairs names with IDs only if it lists equally many of both.
+	if r.err != nil || r.state == nil {
+		return
+	}
+	if len(r.state.Topics) == len(r.state.TopicIDs) {
+		for i, name := range r.state.Topics {
+			s.add(name, r.state.TopicIDs[i])
+		}
+	}
+}
+
+// add keeps a topic. It clones name, because the chunk's memory is released before Deliver
+// runs.
+func (s *topicScanner) add(name string, id metadata.UUID) {
+	s.found = append(s.found, metadata.TopicRecord{Name: strings.Clone(name), TopicId: id})
+}
+
+// Deliver adds the collected topics to the shared maps. It always asks for more chunks.
+func (s *topicScanner) Deliver() (bool, error) {
+	for _, rec := range s.found {
+		s.names.add(&rec)
+		if s.topic != nil && s.topic.matchesRecord(&rec) {
+			s.topic.ids[rec.TopicId] = true
+			s.topic.names[rec.Name] = true
+		}
+	}
+	return true, nil
+}
