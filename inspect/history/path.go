@@ -57,12 +57,11 @@ func ExpandPath(input string) string {
 	switch {
 	case first == "image":
 		return fromKafkaShellPath("/" + subpath)
+	case first == "partition":
+		return joinPath(directory, partitionSubpath(subpath))
 	case isAlias:
-		if first == "partition" {
-			subpath = partitionSubpath(subpath)
-		}
-		return strings.TrimSuffix(directory+"/"+subpath, "/")
-	case !isAbsolute && !slices.Contains(image.New().Root().Names(), first):
+		return joinPath(directory, subpath)
+	case !isAbsolute && !isTopLevelName(first):
 		// A word that does not name a top-level directory is a topic.
 		return topicsByName + path
 	case first == "topics" && startsWithTopicName(subpath):
@@ -70,6 +69,16 @@ func ExpandPath(input string) string {
 	default:
 		return path
 	}
+}
+
+// joinPath appends subpath, which may be empty, to directory.
+func joinPath(directory, subpath string) string {
+	return strings.TrimSuffix(directory+"/"+subpath, "/")
+}
+
+// isTopLevelName reports whether the root of an image has a child with the given name.
+func isTopLevelName(name string) bool {
+	return slices.Contains(image.New().Root().Names(), name)
 }
 
 // partitionSubpath turns "orders-0" into "orders/0". It returns any other name unchanged.
@@ -91,8 +100,8 @@ func startsWithTopicName(subpath string) bool {
 // fromKafkaShellPath translates a path of kafka-metadata-shell, given without the leading /image.
 func fromKafkaShellPath(path string) string {
 	for _, prefix := range kafkaShellPrefixes {
-		if rest, ok := strings.CutPrefix(path, prefix.kafka); ok {
-			return strings.TrimSuffix(prefix.kraftctl+rest, "/")
+		if suffix, ok := strings.CutPrefix(path, prefix.kafka); ok {
+			return strings.TrimSuffix(prefix.kraftctl+suffix, "/")
 		}
 	}
 	return path
@@ -114,12 +123,16 @@ func SplitTopicPartition(name string) (topic string, partition int32, ok bool) {
 	return name[:hyphen], int32(number), true
 }
 
-// PartitionPath reinterprets the path of a topic whose name has the form TOPIC-PARTITION as
-// the path of that partition. It returns false for all other paths.
+// PartitionPath turns a topic path such as "/topics/byName/orders-0" into the partition path
+// "/topics/byName/orders/0". It returns false unless path is that of a topic whose name has
+// the form TOPIC-PARTITION.
 func PartitionPath(path string) (string, bool) {
 	name, isTopic := strings.CutPrefix(path, topicsByName+"/")
+	if !isTopic {
+		return "", false
+	}
 	topic, partition, ok := SplitTopicPartition(name)
-	if !isTopic || !ok {
+	if !ok {
 		return "", false
 	}
 	return fmt.Sprintf("%s/%s/%d", topicsByName, topic, partition), true

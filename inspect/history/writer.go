@@ -42,15 +42,16 @@ func (w *Writer) Text(change *Change) error {
 	return err
 }
 
-// JSONLine writes a change as a JSON object on one line.
+// JSONLine writes a change as a JSON object on one line. It does not modify change.
 func (w *Writer) JSONLine(change *Change) error {
 	masked := *change
 	masked.Paths = image.Masked(change.Paths, w.ShowSecrets)
-	return encode.JSON(w.Out, "").Encode(masked)
+	const noIndent = ""
+	return encode.JSON(w.Out, noIndent).Encode(masked)
 }
 
-// Difference writes a line for each path that differs between two states, which the labels from
-// and to describe. It returns the number of paths.
+// Difference writes a heading with from and to, which describe two states, and then a line for
+// each of the changes between those states. It returns the number of changes.
 func (w *Writer) Difference(from, to string, changes iter.Seq[image.Change]) (count int, err error) {
 	// If the heading cannot be written, the next write reports the error.
 	fmt.Fprintf(w.Out, "from %s\n  to %s\n", text.Escape(from), text.Escape(to))
@@ -82,8 +83,10 @@ func (w *Writer) Unified(from, to string, changes iter.Seq[image.Change]) (count
 
 		hunk = fmt.Appendf(hunk, "@@ %s @@\n", text.Escape(change.Path))
 		for _, field := range change.Fields {
-			hunk = w.appendUnifiedLine(hunk, '-', image.Field{Name: field.Name, Value: field.Old, Secret: field.Secret})
-			hunk = w.appendUnifiedLine(hunk, '+', image.Field{Name: field.Name, Value: field.New, Secret: field.Secret})
+			before := image.Field{Name: field.Name, Value: field.Old, Secret: field.Secret}
+			after := image.Field{Name: field.Name, Value: field.New, Secret: field.Secret}
+			hunk = w.appendUnifiedLine(hunk, '-', before)
+			hunk = w.appendUnifiedLine(hunk, '+', after)
 		}
 		if _, err := w.Out.Write(hunk); err != nil {
 			return count, err

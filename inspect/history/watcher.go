@@ -1,0 +1,225 @@
+package history
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// A watcher builds the cluster state record by record, and reports the changes at or below one
+// path in its tree, such as /topics/byName/orders.
+type watcher struct {
+	path     string // the watched path
+	onChange func(*Change) error
+	builder  *image.Builder
+
+	// unreportedSnapshot is the snapshot with which the log begins. It is nil if there is none,
+	// and after its content has been reported.
+	unreportedSnapshot *metalog.Name
+
+	// irrelevantTypes has the API keys of the record types that cannot affect the path.
+	irrelevantTypes map[int16]bool
+	// relevantTopics has the IDs of the topics whose partitions can affect the path.
+	relevantTopics map[metadata.UUID]bool
+	decoder        metadata.Decoder
+}
+
+func newWatcher(path string, onChange func(*Change) error) *watcher {
+	w := &watcher{
+		path:            path,
+		onChange:        onChange,
+		builder:         image.NewBuilder(image.Options{}),
+		irrelevantTypes: map[int16]bool{},
+		relevantTopics:  map[metadata.UUID]bool{},
+	}
+	for _, recordType := range metadata.Types() {
+		w.irrelevantTypes[recordType.APIKey] = w.isIrrelevantType(recordType.New())
+	}
+	return w
+}
+
+// isIrrelevantType reports whether no record with the same type as sample can affect the
+// watched path. The fields of sample are empty, so only the top-level directories of the paths
+// that it affects are meaningful.
+func (w *watcher) isIrrelevantType(sample metadata.Record) bool {
+	affected := w.builder.Image().AffectedPaths(sample)
+	if len(affected) == 0 {
+		return false // the sample reveals nothing about its type
+	}
+
+	for _, path := range affected {
+		topDirectory, _, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
+		if w.overlaps("/" + topDirectory) {
+			return false
+		}
+	}
+	return true
+}
+
+// overlaps reports whether a change to path can change the watched path.
+func (w *watcher) overlaps(path string) bool {
+	return IsAtOrBelow(path, w.path) || IsAtOrBelow(w.path, path)
+}
+
+// canSkip reports whether an encoded record does not have to be replayed. Most records of a log
+// concern the partitions of other topics, and no other state depends on those.
+//
+// canSkip must see the records in log order, because it learns from each TopicRecord
+// whether the later records of that topic are relevant.
+func (w *watcher) canSkip(value []byte) bool {
+	if topicID, _, ok := metadata.PartitionOf(value); ok {
+		return !w.relevantTopics[topicID]
+	}
+
+	// An encoded record starts with one byte for the frame version, followed by the API key.
+	const apiKeyIndex = 1
+	if len(value) <= apiKeyIndex {
+		return false
+	}
+	apiKey := int16(value[apiKeyIndex])
+	if apiKey != (*metadata.TopicRecord)(nil).APIKey() {
+		return w.irrelevantTypes[apiKey]
+	}
+
+	w.trackTopic(value)
+	return false
+}
+
+// trackTopic marks the topic of an encoded TopicRecord as relevant if it can affect the
+// watched path.
+func (w *watcher) trackTopic(value []byte) {
+	rec, _, _ := w.decoder.Decode(value) // Replay decodes the record again and reports errors
+	topic, ok := rec.(*metadata.TopicRecord)
+	if ok && slices.ContainsFunc(w.builder.Image().AffectedPaths(topic), w.overlaps) {
+		w.relevantTopics[topic.TopicId] = true
+	}
+}
+
+// apply replays one record and reports how it changes the watched path.
+func (w *watcher) apply(step *metalog.Step) error {
+	// A snapshot has no history, so its records are reported together. The bootstrap snapshot at
+	// offset 0 is an exception, because it holds the first records of the cluster.
+	if step.InSnapshot() && step.File.Name.Offset > 0 {
+		w.unreportedSnapshot = &step.File.Name
+		w.builder.Step(step)
+		return nil
+	}
+	if err := w.reportSnapshot(); err != nil {
+		return err
+	}
+
+	state := w.builder.Image()
+	changes := w.applyAndDiff(step)
+	if len(changes) == 0 {
+		return nil
+	}
+	return w.onChange(&Change{
+		Offset:     step.Offset,
+		Committed:  step.Committed,
+		Epoch:      step.Epoch,
+		Timestamp:  image.Timestamp(step.Timestamp),
+		Controller: state.Leader.ID,
+		Record:     recordTypeName(step),
+		Paths:      changes,
+	})
+}
+
+// applyAndDiff applies one record to the state, and returns how the watched subtree has changed.
+func (w *watcher) applyAndDiff(step *metalog.Step) []image.Change {
+	state := w.builder.Image()
+	paths := w.affectedPaths(step)
+	before := make([]*image.Node, len(paths))
+	for i, path := range paths {
+		before[i] = deepCopy(state.Root().Find(path))
+	}
+
+	w.builder.Step(step)
+
+	var changes []image.Change
+	for i, path := range paths {
+		changes = append(changes, image.DiffNodes(path, before[i], state.Root().Find(path))...)
+	}
+	return changes
+}
+
+// reportSnapshot reports what the initial snapshot contains at the watched path. It does nothing
+// if the log has no such snapshot, or if it was reported before.
+func (w *watcher) reportSnapshot() error {
+	snapshot := w.unreportedSnapshot
+	if snapshot == nil {
+		return nil
+	}
+	w.unreportedSnapshot = nil
+
+	state := w.builder.Image()
+	content := image.DiffNodes(w.path, nil, state.Root().Find(w.path))
+	if len(content) == 0 {
+		return nil
+	}
+
+	// A snapshot is named after the first offset that it does not include.
+	lastOffset := snapshot.Offset - 1
+	return w.onChange(&Change{
+		Offset:     lastOffset,
+		Committed:  lastOffset,
+		Epoch:      snapshot.Epoch,
+		Timestamp:  image.Timestamp(state.Provenance.Timestamp),
+		Controller: unknownController,
+		Record:     "snapshot " + snapshot.Base,
+		Initial:    true,
+		Paths:      content,
+	})
+}
+
+// affectedPaths returns the parts of the watched subtree that a record can change.
+func (w *watcher) affectedPaths(step *metalog.Step) []string {
+	var rec any = step.Record.Record
+	if step.Control != nil {
+		rec = step.Control
+	}
+
+	var paths []string
+	for _, touched := range w.builder.Image().AffectedPaths(rec) {
+		switch {
+		case IsAtOrBelow(touched, topicsByID) && !IsAtOrBelow(w.path, topicsByID):
+			// The tree lists each topic twice. Report the change only under the topic's name.
+		case IsAtOrBelow(touched, w.path):
+			paths = append(paths, touched)
+		case IsAtOrBelow(w.path, touched):
+			paths = append(paths, w.path)
+		}
+	}
+	return paths
+}
+
+// deepCopy returns a copy of a subtree that later records do not change. The original nodes read
+// directly from the image.
+func deepCopy(node *image.Node) *image.Node {
+	if node == nil {
+		return nil
+	}
+	if !node.IsDir() {
+		fields := node.Fields()
+		return image.Leaf(func() []image.Field { return fields })
+	}
+
+	children := image.Nodes{}
+	for _, name := range node.Names() {
+		children[name] = deepCopy(node.Child(name))
+	}
+	return children.Dir()
+}
+
+// recordTypeName returns the type of a record as kafka-dump-log names it.
+func recordTypeName(step *metalog.Step) string {
+	if step.Control == nil {
+		return metadata.DumpName(step.Record.Record.APIKey())
+	}
+
+	// The type is known, because an unknown control record does not change the state.
+	controlType, _ := metadata.ControlTypeOf(step.Control.ControlType())
+	return controlType.DumpName
+}
