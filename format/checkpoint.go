@@ -51,7 +51,8 @@ func (p *Plan) checkpointFiles(dir string) []stage.File {
 
 	// Otherwise, every directory gets the bootstrap records in bootstrap.checkpoint, which
 	// has no timestamp and no quorum records. The snapshot is needed only for the voters.
-	bootstrap := p.encodeSnapshot(0, nil, p.Records)
+	const noTimestamp = 0
+	bootstrap := p.encodeSnapshot(noTimestamp, nil, p.Records)
 	files := []stage.File{replacingFile(metalog.BootstrapName, regularFileMode, bootstrap)}
 	if isMetadataDir && p.Voters != nil {
 		files = append(files, p.initialSnapshot(nil))
@@ -80,9 +81,10 @@ func (p *Plan) encodeSnapshot(lastTimestamp int64, control []metadata.Control, r
 	batches.Control(now, append([]metadata.Control{header}, control...)...)
 
 	for chunk := range slices.Chunk(records, maxRecordsPerBatch) {
+		const recordVersion = 0
 		var values [][]byte
 		for _, rec := range chunk {
-			values = append(values, metadata.AppendFramed(nil, rec, 0))
+			values = append(values, metadata.AppendFramed(nil, rec, recordVersion))
 		}
 		batches.Values(now, values...)
 	}
@@ -112,12 +114,12 @@ func newVotersRecord(voters []Voter, listener string) *metadata.VotersRecord {
 	// Kafka stores the voters in a HashMap and then iterates over a copy of that map. The
 	// order must be reproduced for the file to be identical.
 	ids := sliceutil.Map(voters, func(voter Voter) int32 { return voter.ID })
-	ids = java.HashOrder(ids, java.IntHash, java.DefaultBuckets)
-	ids = java.HashOrder(ids, java.IntHash, java.CopyBuckets(len(ids)))
+	idsInMap := java.HashOrder(ids, java.IntHash, java.DefaultBuckets)
+	idsInCopy := java.HashOrder(idsInMap, java.IntHash, java.CopyBuckets(len(ids)))
 
 	const maxKRaftVersion = 1
 	votersRecord := &metadata.VotersRecord{}
-	for _, id := range ids {
+	for _, id := range idsInCopy {
 		voter, _ := findVoter(voters, id) // Every ID comes from voters.
 		endpoint := metadata.VoterEndpoint{
 			Name: strings.ToUpper(listener),

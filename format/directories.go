@@ -22,9 +22,9 @@ func sortedDirectories(node *config.Node) []string {
 
 // directoryScan groups a node's log directories by their state.
 type directoryScan struct {
-	formatted   []string
-	unformatted []string
-	unreadable  metaprops.Ensemble
+	formatted   []string              // paths that have a meta.properties
+	unformatted []string              // paths that have no meta.properties or do not exist
+	unreadable  metaprops.Ensemble    // directories whose meta.properties cannot be read
 	usedIDs     map[clusterid.ID]bool // the IDs of the formatted directories
 }
 
@@ -37,7 +37,7 @@ func (p *Plan) scanDirectories() (directoryScan, error) {
 	return p.scanByProperties()
 }
 
-// scanByFileName implements Kafka 3.3 to 3.6, which treat a directory as formatted if it
+// scanByFileName scans like Kafka 3.3 to 3.6, which treat a directory as formatted if it
 // has any entry named meta.properties.
 func (p *Plan) scanByFileName() (directoryScan, error) {
 	scan := directoryScan{usedIDs: map[clusterid.ID]bool{}}
@@ -64,7 +64,7 @@ func hasMetaProperties(fsys fsx.FS, dir string) bool {
 	return err == nil
 }
 
-// scanByProperties implements Kafka 3.7 and later, which read every meta.properties and
+// scanByProperties scans like Kafka 3.7 and later, which read every meta.properties and
 // require it to match this cluster and node.
 func (p *Plan) scanByProperties() (directoryScan, error) {
 	ensemble := metaprops.Load(p.Node.Disk, sortedDirectories(p.Node))
@@ -82,26 +82,33 @@ func (p *Plan) scanByProperties() (directoryScan, error) {
 		return scan, alreadyFormattedError(scan.formatted[0])
 	}
 
-	// Kafka 3.7 fails on any unreadable directory, later versions only if no other is left.
-	hasUsableDir := len(scan.formatted)+len(scan.unformatted) > 0
-	canSkipUnreadable := hasUsableDir && p.hasBehavior(release.SkipsBrokenDirectories)
 	for _, dir := range ensemble {
 		if id := dir.Properties.DirectoryID; id != nil {
 			scan.usedIDs[*id] = true
 		}
+	}
+
+	// Kafka 3.7 fails on any unreadable directory. Later versions fail only if every
+	// directory is unreadable.
+	hasUsableDir := len(scan.formatted)+len(scan.unformatted) > 0
+	canSkipUnreadable := hasUsableDir && p.hasBehavior(release.SkipsBrokenDirectories)
+	for _, dir := range ensemble {
 		if dir.State != metaprops.Unreadable {
 			continue
 		}
-
 		scan.unreadable = append(scan.unreadable, dir)
 		if !canSkipUnreadable {
-			return scan, conflictErrorf(
-				"make sure that the disk is mounted and readable, "+
-					"then repair or restore the directory's meta.properties",
-				"cannot read log directory %s: %s", dir.Path, dir.Err)
+			return scan, unreadableDirError(dir)
 		}
 	}
 	return scan, nil
+}
+
+// unreadableDirError returns the conflict for an unreadable directory that cannot be skipped.
+func unreadableDirError(dir metaprops.Directory) error {
+	const hint = "make sure that the disk is mounted and readable, " +
+		"then repair or restore the directory's meta.properties"
+	return conflictErrorf(hint, "cannot read log directory %s: %s", dir.Path, dir.Err)
 }
 
 // alreadyFormattedError returns the conflict for a formatted directory without
@@ -115,7 +122,8 @@ func alreadyFormattedError(dir string) error {
 
 // checkPaths rejects paths that Kafka's tool would format but that a node cannot start on.
 func (r *Request) checkPaths() error {
-	if slices.Contains(sortedDirectories(r.Node), "") {
+	hasEmptyPath := slices.Contains(sortedDirectories(r.Node), "")
+	if hasEmptyPath {
 		return r.configErrorf("metadata.log.dir",
 			"set metadata.log.dir to a directory, or remove the key to use the first entry of log.dirs",
 			"metadata.log.dir is empty; Kafka would write to its working directory and to the root directory")
@@ -176,10 +184,10 @@ func ancestors(dir string) []string {
 }
 
 // checkOutsideOtherNodes rejects a new directory inside another node's log directory,
-// because that broker would no longer start.
+// because a broker does not start if its log directory has an unknown subdirectory.
 func (r *Request) checkOutsideOtherNodes(dir string) error {
-	outer, breaksBroker, found := metaprops.EnclosingLogDir(r.Node.Disk, dir)
-	if !found || !breaksBroker {
+	outer, addsSubdir, found := metaprops.EnclosingLogDir(r.Node.Disk, dir)
+	if !found || !addsSubdir {
 		return nil
 	}
 	if r.Exact {

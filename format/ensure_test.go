@@ -3,6 +3,7 @@ package format_test
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -19,19 +20,29 @@ func ensureRequest(t *testing.T, r release.Release, root string) format.Request 
 	return newRequest(t, r, staticConfig, root+"/a", root+"/b")
 }
 
-// mustEnsure returns the assessment for req.
-func mustEnsure(t *testing.T, req format.Request) *format.Assessment {
+// checkPlannedDirs verifies that the assessment plans to format exactly the given
+// directories, in order.
+func checkPlannedDirs(t *testing.T, assessment *format.Assessment, want ...string) {
 	t.Helper()
-	assessment, err := format.Ensure(seeded(req))
-	if err != nil {
-		t.Fatal(err)
+	if assessment.Plan == nil {
+		t.Fatalf("Ensure() = %+v, want a plan for %q", assessment, want)
 	}
-	return assessment
+
+	var got []string
+	for _, work := range assessment.Plan.Directories {
+		got = append(got, work.Dir)
+	}
+	if !slices.Equal(got, want) {
+		t.Fatalf("Ensure() plans to format %q, want %q", got, want)
+	}
 }
 
-// plansOnly reports whether the assessment plans to format dir and no other directory.
-func plansOnly(assessment *format.Assessment, dir string) bool {
-	return assessment.Plan != nil && len(assessment.Plan.Directories) == 1 && assessment.Plan.Directories[0].Dir == dir
+// removeDir deletes a log directory, as replacing its disk would.
+func removeDir(t *testing.T, dir string) {
+	t.Helper()
+	if err := os.RemoveAll(dir); err != nil {
+		t.Fatal(err)
+	}
 }
 
 // checkNothingToDo verifies that the assessment has no plan and no conflicts.
@@ -45,23 +56,18 @@ func checkNothingToDo(t *testing.T, assessment *format.Assessment) {
 	}
 }
 
-// requireOneConflict stops the test unless the assessment has one conflict and no plan.
-func requireOneConflict(t *testing.T, assessment *format.Assessment) {
+// requireOneConflict returns the conflict of an assessment that must have exactly one
+// conflict and no plan.
+func requireOneConflict(t *testing.T, assessment *format.Assessment) format.Directory {
 	t.Helper()
 	if assessment.Plan != nil {
 		t.Fatalf("Ensure() plan = %+v, want none", assessment.Plan)
 	}
-	if conflicts := assessment.Conflicts(); len(conflicts) != 1 {
+	conflicts := assessment.Conflicts()
+	if len(conflicts) != 1 {
 		t.Fatalf("Ensure() conflicts = %+v, want exactly one", conflicts)
 	}
-}
-
-// mustApply writes the files of plan to the real file system.
-func mustApply(t *testing.T, plan *format.Plan) {
-	t.Helper()
-	if err := plan.Apply(t.Context(), fsx.OS{}); err != nil {
-		t.Fatal(err)
-	}
+	return conflicts[0]
 }
 
 // TestEnsureOnEveryRelease verifies that Ensure formats new directories, leaves formatted
@@ -76,19 +82,12 @@ func TestEnsureOnEveryRelease(t *testing.T) {
 			}
 
 			assessment := mustEnsure(t, req)
-			if assessment.Plan == nil || len(assessment.Plan.Directories) != 2 {
-				t.Fatalf("Ensure() = %+v, want a plan for 2 directories", assessment)
-			}
+			checkPlannedDirs(t, assessment, root+"/a", root+"/b")
 			mustApply(t, assessment.Plan)
 			checkNothingToDo(t, mustEnsure(t, req))
 
-			if err := os.RemoveAll(root + "/b"); err != nil {
-				t.Fatal(err)
-			}
-			after := mustEnsure(t, req)
-			if !plansOnly(after, root+"/b") {
-				t.Errorf("Ensure() after removing b = %+v, want a plan for b", after)
-			}
+			removeDir(t, root+"/b")
+			checkPlannedDirs(t, mustEnsure(t, req), root+"/b")
 		})
 	}
 }
@@ -106,8 +105,8 @@ func TestEnsureConflicts(t *testing.T) {
 
 	validProperties := "version=1\nnode.id=1\ncluster.id=" + testCluster + "\n"
 	tests := map[string]struct {
-		prepare func(t *testing.T, dir string)
-		want    string
+		prepare func(t *testing.T, dir string) // creates log directory b
+		want    string                         // part of the reason for the conflict
 	}{
 		"another cluster": {
 			prepare: writeProperties("version=1\nnode.id=1\ncluster.id=" + otherID + "\n"),
@@ -144,28 +143,14 @@ func TestEnsureConflicts(t *testing.T) {
 			root := t.TempDir()
 			test.prepare(t, root+"/b")
 			assessment := mustEnsure(t, ensureRequest(t, release.Newest(), root))
-			requireOneConflict(t, assessment)
-			if got := assessment.Conflicts()[0].Reason; !strings.Contains(got, test.want) {
-				t.Errorf("conflict reason = %q, want it to contain %q", got, test.want)
+			conflict := requireOneConflict(t, assessment)
+			if !strings.Contains(conflict.Reason, test.want) {
+				t.Errorf("conflict reason = %q, want it to contain %q", conflict.Reason, test.want)
 			}
 			if _, err := os.Stat(root + "/a"); err == nil {
 				t.Error("directory a was created despite the conflict in b")
 			}
 		})
-	}
-}
-
-func createFile(t *testing.T, path string) {
-	t.Helper()
-	if err := os.WriteFile(path, []byte("x"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-}
-
-func makeDir(t *testing.T, path string) {
-	t.Helper()
-	if err := os.MkdirAll(path, 0o755); err != nil {
-		t.Fatal(err)
 	}
 }
 
@@ -181,11 +166,9 @@ func TestEnsureRejectsCopiedDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	assessment := mustEnsure(t, req)
-	const want = "one directory is a copy of the other"
-	requireOneConflict(t, assessment)
-	if got := assessment.Conflicts()[0].Reason; !strings.Contains(got, want) {
-		t.Errorf("conflict reason = %q, want it to contain %q", got, want)
+	conflict := requireOneConflict(t, mustEnsure(t, req))
+	if want := "one directory is a copy of the other"; !strings.Contains(conflict.Reason, want) {
+		t.Errorf("conflict reason = %q, want it to contain %q", conflict.Reason, want)
 	}
 }
 
@@ -202,44 +185,52 @@ func (d failedDisk) ReadFile(name string) ([]byte, error) {
 	return d.FS.ReadFile(name)
 }
 
-// TestEnsureWithoutAFailedDisk verifies that since Kafka 3.7, a broker starts without a
-// failed disk unless it held the metadata log.
-func TestEnsureWithoutAFailedDisk(t *testing.T) {
+// failedDiskRequest returns a request for a node with three log directories under root: a
+// holds the metadata log, b is formatted, and c needs formatting. Reads in failedDir fail.
+func failedDiskRequest(t *testing.T, r release.Release, root, failedDir string) format.Request {
+	t.Helper()
+	req := newRequest(t, r, staticConfig, root+"/a", root+"/b", root+"/c")
+	if r < release.V3_7 {
+		req.Node.Roles.Broker = false // Brokers support several log directories since 3.7.
+	}
+	mustApply(t, mustEnsure(t, req).Plan)
+	removeDir(t, root+"/c")
+
+	req.Node.Disk = failedDisk{FS: fsx.OS{}, dir: failedDir}
+	return req
+}
+
+func TestEnsureRejectsFailedMetadataDisk(t *testing.T) {
 	for _, r := range release.All() {
 		t.Run(r.String(), func(t *testing.T) {
 			root := t.TempDir()
-			req := newRequest(t, r, staticConfig, root+"/a", root+"/b", root+"/c")
+			req := failedDiskRequest(t, r, root, root+"/a")
+			requireOneConflict(t, mustEnsure(t, req))
+		})
+	}
+}
+
+// TestEnsureSkipsFailedDataDisk verifies that a failed data disk is a conflict only before
+// Kafka 3.7. In later versions, a broker starts without that disk.
+func TestEnsureSkipsFailedDataDisk(t *testing.T) {
+	for _, r := range release.All() {
+		t.Run(r.String(), func(t *testing.T) {
+			root := t.TempDir()
+			failedDir := root + "/b"
+			assessment := mustEnsure(t, failedDiskRequest(t, r, root, failedDir))
 			if r < release.V3_7 {
-				req.Node.Roles.Broker = false
-			}
-			mustApply(t, mustEnsure(t, req).Plan)
-
-			// Directory a holds the metadata log, b is formatted, and c needs formatting.
-			if err := os.RemoveAll(root + "/c"); err != nil {
-				t.Fatal(err)
+				requireOneConflict(t, assessment)
+				return
 			}
 
-			t.Run("metadata disk", func(t *testing.T) {
-				req.Node.Disk = failedDisk{FS: fsx.OS{}, dir: root + "/a"}
-				requireOneConflict(t, mustEnsure(t, req))
+			checkPlannedDirs(t, assessment, root+"/c")
+			isMarkedFailed := slices.ContainsFunc(assessment.Directories, func(dir format.Directory) bool {
+				return dir.Path == failedDir && dir.State == format.StateFailed
 			})
-
-			t.Run("data disk", func(t *testing.T) {
-				req.Node.Disk = failedDisk{FS: fsx.OS{}, dir: root + "/b"}
-				assessment := mustEnsure(t, req)
-				if r < release.V3_7 {
-					requireOneConflict(t, assessment)
-					return
-				}
-
-				if !plansOnly(assessment, root+"/c") {
-					t.Errorf("plan = %+v, want a plan only for c", assessment.Plan)
-				}
-				const indexOfB = 1
-				if got := assessment.Directories[indexOfB].State; got != format.StateFailed {
-					t.Errorf("state of b = %v, want %v", got, format.StateFailed)
-				}
-			})
+			if !isMarkedFailed {
+				t.Errorf("directories = %+v, want %s in state %v",
+					assessment.Directories, failedDir, format.StateFailed)
+			}
 		})
 	}
 }
@@ -248,30 +239,30 @@ func TestEnsureWithoutAFailedDisk(t *testing.T) {
 // bootstrap the quorum a second time.
 func TestEnsureDoesNotBootstrapTwice(t *testing.T) {
 	root := t.TempDir()
-	r := release.Newest()
-	req := newRequest(t, r, dynamicConfig+"metadata.log.dir="+root+"/m\n", root+"/d")
-	req.Standalone = true
+	metadataDir := root + "/m"
+	bootstrap := newRequest(t, release.Newest(), dynamicConfig+"metadata.log.dir="+metadataDir+"\n", root+"/d")
+	bootstrap.Standalone = true
+	mustApply(t, mustEnsure(t, bootstrap).Plan)
+	removeDir(t, metadataDir)
 
-	mustApply(t, mustEnsure(t, req).Plan)
-	if err := os.RemoveAll(root + "/m"); err != nil {
-		t.Fatal(err)
-	}
-	assessment := mustEnsure(t, req)
-	requireOneConflict(t, assessment)
-	if got := assessment.Conflicts()[0].Path; got != root+"/m" {
-		t.Fatalf("conflict in %s, want the metadata directory %s", got, root+"/m")
-	}
+	t.Run("bootstrapping again is a conflict", func(t *testing.T) {
+		conflict := requireOneConflict(t, mustEnsure(t, bootstrap))
+		if conflict.Path != metadataDir {
+			t.Errorf("conflict in %s, want the metadata directory %s", conflict.Path, metadataDir)
+		}
+	})
 
-	// The node may join the existing quorum instead.
-	req.Standalone = false
-	req.NoInitialControllers = true
-	assessment = mustEnsure(t, req)
-	if assessment.Plan == nil {
-		t.Error("Ensure() with --no-initial-controllers returned no plan, want one")
-	}
-	if conflicts := assessment.Conflicts(); len(conflicts) != 0 {
-		t.Errorf("Ensure() with --no-initial-controllers: conflicts = %+v, want none", conflicts)
-	}
+	t.Run("joining the quorum is allowed", func(t *testing.T) {
+		join := bootstrap
+		join.Standalone = false
+		join.NoInitialControllers = true
+
+		assessment := mustEnsure(t, join)
+		if conflicts := assessment.Conflicts(); len(conflicts) != 0 {
+			t.Errorf("Ensure() conflicts = %+v, want none", conflicts)
+		}
+		checkPlannedDirs(t, assessment, metadataDir)
+	})
 }
 
 // TestEnsureCompletesAfterPowerCut verifies that Ensure completes the formatting after a
@@ -294,7 +285,8 @@ func TestEnsureCompletesAfterPowerCut(t *testing.T) {
 	)
 	checked := 0
 	disk.After = func(crash.Operation) {
-		for state := range disk.States(statesPerOperation, uint64(checked)) {
+		seed := uint64(checked) // differs for each operation
+		for state := range disk.States(statesPerOperation, seed) {
 			checked++
 			checkRecovery(t, req, state)
 		}

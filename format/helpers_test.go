@@ -87,6 +87,40 @@ func mustPlan(t *testing.T, req format.Request) *format.Plan {
 	return plan
 }
 
+// createFile creates a file with arbitrary content.
+func createFile(t *testing.T, path string) {
+	t.Helper()
+	if err := os.WriteFile(path, []byte("x"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// makeDir creates a directory and its parents.
+func makeDir(t *testing.T, path string) {
+	t.Helper()
+	if err := os.MkdirAll(path, 0o755); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// mustEnsure returns the assessment for req.
+func mustEnsure(t *testing.T, req format.Request) *format.Assessment {
+	t.Helper()
+	assessment, err := format.Ensure(seeded(req))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return assessment
+}
+
+// mustApply writes the files of plan to the real file system.
+func mustApply(t *testing.T, plan *format.Plan) {
+	t.Helper()
+	if err := plan.Apply(t.Context(), fsx.OS{}); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // readRuns decodes the recorded runs of a Kafka tool from a gzipped JSON Lines file.
 func readRuns[Run any](t *testing.T, name string) []Run {
 	t.Helper()

@@ -1,21 +1,14 @@
 package format
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/metaprops"
 )
 
 // This file recovers the identity of a directory that has lost its meta.properties. The
@@ -42,6 +35,7 @@ func (r *Request) recoverIdentity(dir string) (directoryIdentity, error) {
 		return directoryIdentity{}, nil
 	}
 
+	// The replica assignments are needed only to look up the partitions in dir.
 	scope := skipPartitions
 	if len(partitions) > 0 {
 		scope = allRecords
@@ -57,99 +51,20 @@ func (r *Request) recoverIdentity(dir string) (directoryIdentity, error) {
 	// The voter set records the ID of a voter's metadata log directory. Any other
 	// directory can be identified only by the assignments of its partitions.
 	voter := local.Voters[r.Node.NodeID]
-	if dir == metadataDir && local.hasRecords && voter != nil {
+	holdsMetadataLog := dir == metadataDir && local.hasRecords
+	if holdsMetadataLog && voter != nil {
 		return directoryIdentity{hasData: true, id: &voter.Directory}, nil
 	}
 	if len(partitions) == 0 {
+		// This is the metadata log directory, but the voter set does not provide its ID.
 		return directoryIdentity{hasData: local.hasRecords}, nil
 	}
 	return local.identifyByPartitions(dir, r.Node.NodeID, partitions)
 }
 
-// replayScope selects the records that loadLocalMetadata replays.
-type replayScope int
-
-const (
-	allRecords     replayScope = iota // includes the replica assignments
-	skipPartitions                    // faster, for callers that do not need replica assignments
-)
-
-// localMetadata is the cluster state according to a node's own copy of the metadata log.
-type localMetadata struct {
-	*image.Image
-	hasRecords bool // the log holds more than what formatting writes
-}
-
-// loadLocalMetadata replays the metadata log in the log directory dir. If there is no log,
-// it reads the bootstrap records instead. After an error, the result holds the state that
-// was loaded so far.
-//
-// An incomplete write at the end of the log is ignored. Any other corruption is an error,
-// because it could hide the deciding record.
-func loadLocalMetadata(fsys fsx.FS, dir string, scope replayScope) (*localMetadata, error) {
-	local := &localMetadata{Image: image.New()}
-	damage, err := local.replay(fsys, dir, metalog.PartitionDir, scope)
-	if err != nil {
-		return local, err
-	}
-
-	// A snapshot that holds only the initial voters has no metadata.version. It is then
-	// stored in bootstrap.checkpoint, directly in dir.
-	if !local.hasRecords && local.metadataVersion() == 0 {
-		bootstrapDamage, err := local.replay(fsys, dir, ".", scope)
-		if err != nil {
-			return local, err
-		}
-		if bootstrapDamage != nil {
-			damage = bootstrapDamage
-		}
-	}
-
-	if damage != nil {
-		return local, damage
-	}
-	return local, nil
-}
-
-// replay replaces m with the state at the end of the log in dir/subdir, if that exists. It
-// returns the last corruption found before the tail of the log, or nil.
-func (m *localMetadata) replay(fsys fsx.FS, dir, subdir string, scope replayScope) (*metalog.Damage, error) {
-	log, err := metalog.OpenLog(fsx.Dir(fsys, dir), subdir, fsx.Join(dir, subdir))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-
-	var lastDamage *metalog.Damage
-	states := image.States{Log: log}
-	states.Damaged = func(damage *metalog.Damage) {
-		if !damage.Tail {
-			lastDamage = damage
-		}
-	}
-	if scope == skipPartitions {
-		states.Skip = metadata.IsValidPartitionRecord
-	}
-	state, err := states.Before(image.End)
-	if err != nil {
-		return nil, err
-	}
-	m.Image = state
-
-	end, err := log.End()
-	m.hasRecords = end.Offset > 0
-	return lastDamage, err
-}
-
-// metadataVersion returns the level of metadata.version, or 0 if it is not set.
-func (m *localMetadata) metadataVersion() int16 {
-	return m.Features[release.MetadataVersionFeature]
-}
-
 // identifyByPartitions derives the identity of dir from the replica assignments of the
-// partitions that it contains.
+// partitions that it contains, of which there must be at least one. It returns a conflict
+// unless the assignments place those partitions on nodeID, in at most one directory.
 func (m *localMetadata) identifyByPartitions(
 	dir string, nodeID int32, partitions []metalog.Partition,
 ) (directoryIdentity, error) {
@@ -159,48 +74,55 @@ func (m *localMetadata) identifyByPartitions(
 			dir, owner, nodeID)
 	}
 
-	var identity directoryIdentity
-	for _, onDisk := range partitions {
-		topic := m.Topics.ByID(onDisk.TopicID)
-		if topic == nil {
-			continue
-		}
-		partition, _ := topic.Partition(onDisk.Number) // An unknown partition has no replicas.
-		replica := slices.Index(partition.Replicas, nodeID)
-		if replica < 0 {
-			continue
-		}
-		identity.hasData = true
-
-		// A reserved ID is a placeholder that does not identify a directory.
-		id := partition.Directories[replica]
-		if id.ReservedDirectory() {
-			continue
-		}
-		if identity.id != nil && *identity.id != id {
-			return directoryIdentity{}, conflictErrorf(
-				"move the partitions that belong to the other log directory out of this directory",
-				"log directory %s has no meta.properties and contains partitions from two log directories of "+
-					"node %d (directory IDs %s and %s)",
-				dir, nodeID, identity.id, id)
-		}
-		identity.id = &id
-	}
-
-	if !identity.hasData {
+	assignedIDs := m.assignedDirectories(nodeID, partitions)
+	if len(assignedIDs) == 0 {
 		return directoryIdentity{}, conflictErrorf(
 			"restore the directory's meta.properties, or empty the directory if you do not need its data",
 			"log directory %s has no meta.properties and contains partitions (such as %s) that the metadata "+
 				"log does not assign to node %d",
 			dir, partitions[0].Name, nodeID)
 	}
-	return identity, nil
+
+	// A reserved ID is a placeholder that does not identify a directory.
+	realIDs := sliceutil.Reject(assignedIDs, clusterid.ID.ReservedDirectory)
+	if len(realIDs) == 0 {
+		return directoryIdentity{hasData: true}, nil
+	}
+
+	id := realIDs[0]
+	for _, otherID := range realIDs {
+		if otherID != id {
+			return directoryIdentity{}, conflictErrorf(
+				"move the partitions that belong to the other log directory out of this directory",
+				"log directory %s has no meta.properties and contains partitions from two log directories of "+
+					"node %d (directory IDs %s and %s)",
+				dir, nodeID, id, otherID)
+		}
+	}
+	return directoryIdentity{hasData: true, id: &id}, nil
 }
 
-// findOtherOwner returns another broker that has a replica of every given partition that
-// exists in the metadata, unless nodeID does too. Two brokers can share many partitions, so
-// a few matches do not prove ownership of a disk.
-func (m *localMetadata) findOtherOwner(nodeID int32, partitions []metalog.Partition) (int32, bool) {
+// assignedDirectories returns the directory ID of each replica that nodeID has among the
+// given partitions, according to the metadata.
+func (m *localMetadata) assignedDirectories(nodeID int32, partitions []metalog.Partition) []clusterid.ID {
+	var ids []clusterid.ID
+	for _, onDisk := range partitions {
+		partition, exists := m.Topics.ByID(onDisk.TopicID).Partition(onDisk.Number)
+		if !exists {
+			continue
+		}
+		if i := slices.Index(partition.Replicas, nodeID); i >= 0 {
+			ids = append(ids, partition.Directories[i])
+		}
+	}
+	return ids
+}
+
+// findOtherOwner returns the broker that a disk with the given partitions belongs to, if
+// that is not nodeID. Two brokers can share many partitions, so a broker counts as an owner
+// only if it has a replica of all of them. Partitions that are not in the metadata are
+// ignored. If nodeID is one of several owners, it takes precedence and found is false.
+func (m *localMetadata) findOtherOwner(nodeID int32, partitions []metalog.Partition) (owner int32, found bool) {
 	knownPartitions := 0
 	replicaCounts := map[int32]int{}
 	for _, onDisk := range partitions {
@@ -223,38 +145,4 @@ func (m *localMetadata) findOtherOwner(nodeID int32, partitions []metalog.Partit
 		}
 	}
 	return 0, false
-}
-
-// ReadMetadataVersion returns the level of metadata.version in the metadata log directory
-// dir. It falls back to the level that dir was formatted with, and returns 0 if there is
-// none.
-func ReadMetadataVersion(fsys fsx.FS, dir string) (int16, error) {
-	local, err := loadLocalMetadata(fsys, dir, skipPartitions)
-	return local.metadataVersion(), err
-}
-
-// ReadClusterID returns the cluster ID in the node's log directories, or "" if none is
-// formatted. The ID in the metadata log directory takes precedence. blank reports whether
-// the directories hold no data of any cluster, ignoring leftovers of an interrupted format.
-func ReadClusterID(node *config.Node) (clusterID string, blank bool) {
-	hasData := false
-	for _, dir := range metaprops.Load(node.Disk, sortedDirectories(node)) {
-		// A directory that cannot be listed counts as having no partitions.
-		partitions, _ := metalog.Partitions(fsx.Dir(node.Disk, dir.Path))
-		if dir.State != metaprops.Empty || len(partitions) > 0 {
-			hasData = true
-		}
-
-		if dir.State != metaprops.Formatted {
-			continue
-		}
-		if clusterID == "" || dir.Path == node.MetadataLogDir {
-			clusterID = dir.Properties.ClusterID
-		}
-	}
-
-	// An unreadable metadata log may hold records.
-	local, err := loadLocalMetadata(node.Disk, node.MetadataLogDir, skipPartitions)
-	mayHaveRecords := err != nil || local.hasRecords
-	return clusterID, !hasData && !mayHaveRecords
 }

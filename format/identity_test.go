@@ -26,11 +26,11 @@ const (
 
 // capturedNode identifies a node of a real cluster in the test corpus.
 type capturedNode struct {
-	release  release.Release
-	scenario string // the name of an archive in the corpus
-	config   string // brokerConfig or controllerConfig
-	id       int
-	dirs     []string // relative to the scenario
+	release  release.Release // the Kafka version of the request
+	scenario string          // the name of an archive in the corpus
+	config   string          // brokerConfig or controllerConfig
+	id       int             // node.id
+	dirs     []string        // log.dirs, relative to the scenario
 }
 
 // newRequest copies the node's scenario to a temporary directory, and returns a request to
@@ -108,6 +108,7 @@ func TestEnsureRestoresLostDirectoryID(t *testing.T) {
 		},
 	}
 
+	// The previous ID must win even with --standalone, which would generate a new one.
 	quorumFlags := []struct {
 		name       string
 		standalone bool
@@ -191,18 +192,20 @@ func TestPartitionsOfAnotherBrokerAreAConflict(t *testing.T) {
 // checkConflictError verifies that err is a conflict whose message contains want.
 func checkConflictError(t *testing.T, err error, want string) {
 	t.Helper()
-	refusal, ok := errors.AsType[*fault.Error](err)
+	faultErr, ok := errors.AsType[*fault.Error](err)
 	if !ok {
 		t.Fatalf("error = %v, want a *fault.Error", err)
 	}
-	if refusal.Code != fault.Conflict {
-		t.Errorf("error code = %v, want %v", refusal.Code, fault.Conflict)
+	if faultErr.Code != fault.Conflict {
+		t.Errorf("error code = %v, want %v", faultErr.Code, fault.Conflict)
 	}
 	if !strings.Contains(err.Error(), want) {
 		t.Errorf("error = %q, want it to contain %q", err, want)
 	}
 }
 
+// TestReadMetadataVersionWrittenByNewerKafka verifies that the level is read from a log of
+// Kafka 4.3, although the node is configured for Kafka 4.1.
 func TestReadMetadataVersionWrittenByNewerKafka(t *testing.T) {
 	node := capturedNode{
 		release:  release.V4_1,

@@ -55,38 +55,53 @@ func (r *Request) requestedVersionName() (string, bool) {
 	return name, isSet && r.Release <= release.V3_9
 }
 
-// chooseMetadataVersion returns the metadata.version selected by --feature or
-// --release-version, or else the default of the Kafka version.
+// chooseMetadataVersion returns the initial metadata.version, after checking that a new
+// cluster can use it. requested holds the levels from --feature, by name.
 func (r *Request) chooseMetadataVersion(requested map[string]int16) (release.MetadataVersion, error) {
-	name, hasName := r.requestedVersionName()
-	level, hasLevel := requested[release.MetadataVersionFeature]
-
-	// Before 3.9, --feature silently overrides inter.broker.protocol.version.
-	featureOverridesName := !r.hasBehavior(release.ChoosesLevels) && r.ReleaseVersion == nil
-	if hasLevel && hasName && !featureOverridesName {
-		return release.MetadataVersion{}, usageErrorf("remove either --release-version or --feature",
-			"--release-version and --feature %s both set the metadata.version", release.MetadataVersionFeature)
+	version, err := r.resolveMetadataVersion(requested)
+	if err != nil {
+		return release.MetadataVersion{}, err
 	}
-
-	version := r.Release.LatestStableMetadataVersion()
-	isSupported := true
-	switch {
-	case hasLevel:
-		name = fmt.Sprint(level)
-		version, isSupported = r.Release.MetadataVersionAt(level)
-	case hasName:
-		version, isSupported = r.Release.ParseMetadataVersion(name)
-	case r.Node.UnstableFeatureVersions && r.hasBehavior(release.ChoosesLevels):
-		version = r.Release.LatestMetadataVersion()
-	}
-	if !isSupported {
-		return release.MetadataVersion{}, unknownVersionError(r.Release, name)
-	}
-
 	if err := r.checkMetadataVersion(version); err != nil {
 		return release.MetadataVersion{}, err
 	}
 	return version, nil
+}
+
+// resolveMetadataVersion returns the metadata.version selected by --feature or
+// --release-version, or else the default of the Kafka version.
+func (r *Request) resolveMetadataVersion(requested map[string]int16) (release.MetadataVersion, error) {
+	name, hasName := r.requestedVersionName()
+	level, hasLevel := requested[release.MetadataVersionFeature]
+
+	// Before 3.9, --feature silently overrides inter.broker.protocol.version.
+	canOverrideName := r.Release < release.V3_9 && r.ReleaseVersion == nil
+	isSetTwice := hasLevel && hasName
+	if isSetTwice && !canOverrideName {
+		return release.MetadataVersion{}, usageErrorf("remove either --release-version or --feature",
+			"--release-version and --feature %s both set the metadata.version", release.MetadataVersionFeature)
+	}
+
+	if hasLevel {
+		version, ok := r.Release.MetadataVersionAt(level)
+		if !ok {
+			return release.MetadataVersion{}, unknownVersionError(r.Release, fmt.Sprint(level))
+		}
+		return version, nil
+	}
+	if hasName {
+		version, ok := r.Release.ParseMetadataVersion(name)
+		if !ok {
+			return release.MetadataVersion{}, unknownVersionError(r.Release, name)
+		}
+		return version, nil
+	}
+
+	// Since 3.9, enabling unstable versions also changes the default.
+	if r.Node.UnstableFeatureVersions && r.Release >= release.V3_9 {
+		return r.Release.LatestMetadataVersion(), nil
+	}
+	return r.Release.LatestStableMetadataVersion(), nil
 }
 
 // checkMetadataVersion rejects a version that is too old or too new for a new cluster.
@@ -97,7 +112,7 @@ func (r *Request) checkMetadataVersion(version release.MetadataVersion) error {
 	}
 
 	// Kafka 3.6 and earlier do not reject unstable versions.
-	allowsUnstable := r.Node.UnstableFeatureVersions || r.hasBehavior(release.FormatsByName)
+	allowsUnstable := r.Node.UnstableFeatureVersions || r.Release <= release.V3_6
 	if !version.Stable(r.Release) && !allowsUnstable {
 		return usageErrorf(
 			"use an earlier --release-version, or set unstable.feature.versions.enable=true (on a test cluster only)",
@@ -109,18 +124,20 @@ func (r *Request) checkMetadataVersion(version release.MetadataVersion) error {
 // checkMultipleLogDirs rejects a broker with several log directories if version does not
 // support directory IDs. Only Kafka 3.7 and 3.8 check this when formatting.
 func (r *Request) checkMultipleLogDirs(version release.MetadataVersion) error {
-	if r.hasBehavior(release.ChoosesLevels) || r.hasBehavior(release.FormatsByName) {
+	if r.Release != release.V3_7 && r.Release != release.V3_8 {
 		return nil
 	}
-	if r.Node.IsBroker() && len(r.Node.LogDirs) > 1 && version.Level < release.LevelDirectories {
+
+	isJBODBroker := r.Node.IsBroker() && len(r.Node.LogDirs) > 1
+	if isJBODBroker && version.Level < release.LevelDirectories {
 		return r.configErrorf("log.dirs", "use --release-version 3.7, or list only one directory in log.dirs",
 			"metadata.version %s does not support multiple log directories on a broker", version.Name)
 	}
 	return nil
 }
 
-// chooseFeatureLevels returns the level of every feature except metadata.version. It
-// returns nil before Kafka 3.9.
+// chooseFeatureLevels returns the level of every feature except metadata.version: the
+// requested level, or else the default for version. It returns nil before Kafka 3.9.
 func (r *Request) chooseFeatureLevels(
 	requested map[string]int16, version release.MetadataVersion,
 ) (map[string]int16, error) {
@@ -143,8 +160,12 @@ func (r *Request) chooseFeatureLevels(
 	}
 	levels[release.KRaftVersionFeature] = kraftVersion
 
+	// Check the features in sorted order, so that the first error is always the same.
 	for _, name := range sliceutil.SortedKeys(requested) {
-		if _, isSupported := r.Release.Feature(name); !isSupported && name != release.MetadataVersionFeature {
+		if name == release.MetadataVersionFeature {
+			continue // chooseMetadataVersion has checked this level.
+		}
+		if _, isSupported := r.Release.Feature(name); !isSupported {
 			return nil, unknownFeatureError(r.Release, name)
 		}
 	}
@@ -160,9 +181,11 @@ func (r *Request) chooseFeatureLevels(
 // 1 for a dynamic quorum. It fails if a different level is requested.
 func (r *Request) chooseKRaftVersion(requested map[string]int16) (int16, error) {
 	var kraftVersion int16
-	if len(r.Node.Voters) == 0 {
+	isDynamicQuorum := len(r.Node.Voters) == 0 // controller.quorum.voters is not set
+	if isDynamicQuorum {
 		kraftVersion = 1
 	}
+
 	if level, ok := requested[release.KRaftVersionFeature]; ok && level != kraftVersion {
 		return 0, usageErrorf(
 			"remove --feature kraft.version; the level is 0 if controller.quorum.voters is set (static quorum) "+
@@ -187,6 +210,7 @@ func (r *Request) checkFeatureLevel(name string, level int16, version release.Me
 	}
 
 	// A level requires both its own metadata.version and the minimum for all features.
+	// Both lookups succeed in every Kafka version that lets the user choose levels.
 	base, _ := r.Release.FeatureBase()
 	required, _ := r.Release.MetadataVersionAt(max(definition.Needs, base.Level))
 	if version.Level < required.Level {
@@ -210,6 +234,8 @@ func featureRecords(version release.MetadataVersion, levels map[string]int16) []
 	return records
 }
 
+// unknownVersionError returns the error for a metadata.version that Kafka version r does not
+// support. name is the version name or level as the user specified it.
 func unknownVersionError(r release.Release, name string) error {
 	hint := fmt.Sprintf("the latest stable metadata.version in this Kafka version is %s (the default)",
 		r.LatestStableMetadataVersion().Name)

@@ -29,9 +29,35 @@ type formatRun struct {
 	}
 }
 
-// request converts the run's arguments. ok is false unless the run is only about the
-// metadata.version and the feature levels.
-func (run *formatRun) request() (req format.Request, ok bool) {
+// request returns the request that corresponds to the run, with its log directories under
+// dir. ok is false unless the run tests the choice of the metadata.version and the feature
+// levels.
+func (run *formatRun) request(t *testing.T, dir string) (req format.Request, ok bool) {
+	t.Helper()
+	req, ok = run.parseLevelFlags()
+	if !ok {
+		return format.Request{}, false
+	}
+
+	r, err := release.Parse(run.Version)
+	if err != nil {
+		t.Fatalf("%s: %v", run.ID, err)
+	}
+	properties := strings.ReplaceAll(run.Files["c.properties"], "@DIR@", dir)
+	verdict := config.Check([]byte(properties), config.Options{File: "c.properties", Release: r})
+	if verdict.Refusal != nil {
+		return format.Request{}, false // Kafka rejects the configuration before it chooses any level.
+	}
+
+	req.Release = r
+	req.Node = verdict.Node
+	req.ClusterID = testCluster
+	return req, true
+}
+
+// parseLevelFlags returns a request that has only the run's --feature and --release-version
+// values. ok is false if the run has another subject or uses other optional flags.
+func (run *formatRun) parseLevelFlags() (req format.Request, ok bool) {
 	if run.Area != "release" && run.Area != "feature" {
 		return format.Request{}, false
 	}
@@ -40,6 +66,7 @@ func (run *formatRun) request() (req format.Request, ok bool) {
 		return format.Request{}, false
 	}
 
+	// Both relevant flags take a value: -f is --feature, and -r is --release-version.
 	for pair := range slices.Chunk(options, 2) {
 		flag := pair[0]
 		value := pair[1]
@@ -58,30 +85,33 @@ func (run *formatRun) request() (req format.Request, ok bool) {
 // formatOptions returns the arguments that follow "format -c FILE -t CLUSTER_ID". ok is
 // false if args does not begin that way.
 func formatOptions(args []string) (options []string, ok bool) {
-	const prefixLength = 5
-	if len(args) < prefixLength {
+	const anyValue = "*"
+	prefix := []string{"format", "-c", anyValue, "-t", anyValue}
+	if len(args) < len(prefix) {
 		return nil, false
 	}
-	command := args[0]
-	configFlag := args[1]
-	clusterFlag := args[3]
-	return args[prefixLength:], command == "format" && configFlag == "-c" && clusterFlag == "-t"
+	for i, want := range prefix {
+		if want != anyValue && args[i] != want {
+			return nil, false
+		}
+	}
+	return args[len(prefix):], true
 }
 
 // These patterns extract the choices of kafka-storage from its output.
 var (
 	// Matches "with metadata.version 3.9-IV0." at the end of a line.
-	chosenVersion = regexp.MustCompile(`with metadata\.version (\S+)\.\n`)
+	chosenVersion = regexp.MustCompile(`with metadata\.version (?P<version>\S+)\.\n`)
 	// Matches "FeatureLevelRecord(name='group.version', featureLevel=1)".
-	chosenLevel = regexp.MustCompile(`FeatureLevelRecord\(name='([^']+)', featureLevel=(\d+)\)`)
+	chosenLevel = regexp.MustCompile(`FeatureLevelRecord\(name='(?P<name>[^']+)', featureLevel=(?P<level>\d+)\)`)
 )
 
 // printedLevels returns the NAME=LEVEL pairs in the output of kafka-storage.
 func printedLevels(stdout string) []string {
 	var levels []string
 	for _, match := range chosenLevel.FindAllStringSubmatch(stdout, -1) {
-		name := match[1]
-		level := match[2]
+		name := match[chosenLevel.SubexpIndex("name")]
+		level := match[chosenLevel.SubexpIndex("level")]
 		levels = append(levels, name+"="+level)
 	}
 	return levels
@@ -105,30 +135,17 @@ func TestChosenLevelsMatchKafka(t *testing.T) {
 	rejectedRuns := 0
 	dir := t.TempDir()
 	for _, run := range readRuns[formatRun](t, "../testdata/storage/cases.jsonl.gz") {
-		req, ok := run.request()
+		req, ok := run.request(t, dir)
 		if !ok {
 			continue
 		}
 
-		r, err := release.Parse(run.Version)
-		if err != nil {
-			t.Fatal(err)
-		}
-		properties := strings.ReplaceAll(run.Files["c.properties"], "@DIR@", dir)
-		verdict := config.Check([]byte(properties), config.Options{File: "c.properties", Release: r})
-		if verdict.Refusal != nil {
-			continue // Kafka rejects the configuration before it chooses any level.
-		}
-		req.Release = r
-		req.Node = verdict.Node
-		req.ClusterID = testCluster
-
 		if run.Expected.Exit == 0 {
-			run.checkAccepted(t, req)
-			acceptedReleases[r] = true
+			acceptedReleases[req.Release] = true
+			t.Run(run.ID, func(t *testing.T) { run.checkAccepted(t, req) })
 		} else {
-			run.checkRejected(t, req)
 			rejectedRuns++
+			t.Run(run.ID, func(t *testing.T) { run.checkRejected(t, req) })
 		}
 	}
 
@@ -150,7 +167,7 @@ func (run *formatRun) checkRejected(t *testing.T, req format.Request) {
 	t.Helper()
 	_, err := format.NewPlan(seeded(req))
 	if _, ok := errors.AsType[*fault.Error](err); !ok {
-		t.Errorf("%s %q: error = %v, want a refusal like %q", run.ID, run.Args, err, run.Expected.Stderr)
+		t.Errorf("%q: error = %v, want a refusal like %q", run.Args, err, run.Expected.Stderr)
 	}
 }
 
@@ -159,17 +176,16 @@ func (run *formatRun) checkAccepted(t *testing.T, req format.Request) {
 	t.Helper()
 	plan, err := format.NewPlan(seeded(req))
 	if err != nil {
-		t.Errorf("%s %q: NewPlan: %v", run.ID, run.Args, err)
-		return
+		t.Fatalf("%q: NewPlan: %v", run.Args, err)
 	}
 
 	match := chosenVersion.FindStringSubmatch(run.Expected.Stdout)
 	if match == nil {
-		t.Fatalf("%s: recorded output has no metadata.version: %q", run.ID, run.Expected.Stdout)
+		t.Fatalf("recorded output has no metadata.version: %q", run.Expected.Stdout)
 	}
-	wantVersion := match[1]
+	wantVersion := match[chosenVersion.SubexpIndex("version")]
 	if got := plan.MetadataVersion.Name; got != wantVersion {
-		t.Errorf("%s %q: metadata.version = %s, want %s", run.ID, run.Args, got, wantVersion)
+		t.Errorf("%q: metadata.version = %s, want %s", run.Args, got, wantVersion)
 	}
 
 	want := printedLevels(run.Expected.Stdout)
@@ -177,6 +193,6 @@ func (run *formatRun) checkAccepted(t *testing.T, req format.Request) {
 		return // This run did not print its bootstrap records.
 	}
 	if got := plannedLevels(plan); !slices.Equal(got, want) {
-		t.Errorf("%s %q: levels = %q, want %q", run.ID, run.Args, got, want)
+		t.Errorf("%q: levels = %q, want %q", run.Args, got, want)
 	}
 }

@@ -43,10 +43,12 @@ type Mapping struct {
 
 // Lines returns the mapping as `kafka-storage version-mapping` prints it.
 func (m *Mapping) Lines() []string {
-	// Kafka prints the metadata.version under the name that the user passed.
-	version := m.Features[0]
-	lines := []string{fmt.Sprintf("%s=%d (%s)", release.MetadataVersionFeature, version.Level, m.Text)}
-	for _, feature := range m.Features[1:] {
+	var lines []string
+	for _, feature := range m.Features {
+		// Kafka prints the metadata.version under the name that the user passed.
+		if feature.Name == release.MetadataVersionFeature {
+			feature.Version = m.Text
+		}
 		lines = append(lines, feature.String())
 	}
 	return lines
@@ -110,6 +112,8 @@ func Dependencies(r release.Release, argument string) (*Dependency, error) {
 		NamedLevel: NamedLevel{Name: name, Level: level},
 		Requires:   []NamedLevel{}, // encoded as [] instead of null
 	}
+
+	// A metadata.version has a name, and requires no other feature.
 	if name == release.MetadataVersionFeature {
 		version, ok := r.MetadataVersionAt(level)
 		if !ok || level < release.LevelKRaft {
@@ -130,6 +134,8 @@ func Dependencies(r release.Release, argument string) (*Dependency, error) {
 	if !ok && level != 0 {
 		return nil, unknownLevelError(r, name, level)
 	}
+
+	// Needs is 0, which matches no metadata.version, if the level has no requirement.
 	if required, found := r.MetadataVersionAt(definition.Needs); found {
 		dependency.Requires = append(dependency.Requires, MetadataVersion(required))
 	}

@@ -11,15 +11,16 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// TestLevelsMatchKafka replays runs of version-mapping and feature-dependencies that were
+// TestLookupsMatchKafka replays runs of version-mapping and feature-dependencies that were
 // recorded from Kafka (see testdata/README.md).
-func TestLevelsMatchKafka(t *testing.T) {
+func TestLookupsMatchKafka(t *testing.T) {
 	runs := readRuns[lookupRun](t, "testdata/levels.jsonl.gz")
 	if len(runs) == 0 {
 		t.Fatal("the recording has no runs, want at least one")
 	}
 	for _, run := range runs {
-		checkLookup(t, run)
+		name := fmt.Sprintf("%s/%s %q", run.Version, run.Command, run.Values)
+		t.Run(name, func(t *testing.T) { checkLookup(t, run) })
 	}
 }
 
@@ -45,28 +46,30 @@ func checkLookup(t *testing.T, run lookupRun) {
 	if run.Command == "feature-dependencies" {
 		lookup = dependencyLines
 	}
-	lines, err := lookup(r, run.Values)
 
-	name := fmt.Sprintf("Kafka %s: %s %q", run.Version, run.Command, run.Values)
+	// The lines before a failure are printed too, so they are compared in either case.
+	lines, lookupErr := lookup(r, run.Values)
 	var stdout strings.Builder
 	for _, line := range lines {
 		fmt.Fprintln(&stdout, line)
 	}
 	if got := stdout.String(); got != run.Stdout {
-		t.Errorf("%s printed:\n%s\nwant:\n%s", name, got, run.Stdout)
+		t.Errorf("output:\n%s\nwant:\n%s", got, run.Stdout)
 	}
 
-	wantErr := run.Error != ""
-	if gotErr := err != nil; gotErr != wantErr {
-		t.Errorf("%s: error = %v, want %q", name, err, run.Error)
-	}
-	if err == nil {
+	if run.Error == "" {
+		if lookupErr != nil {
+			t.Errorf("error = %v, want none", lookupErr)
+		}
 		return
 	}
 
-	faultErr, ok := errors.AsType[*fault.Error](err)
-	if !ok || faultErr.Hint == "" {
-		t.Errorf("%s: error = %#v, want a *fault.Error with a hint", name, err)
+	faultErr, ok := errors.AsType[*fault.Error](lookupErr)
+	if !ok {
+		t.Fatalf("error = %v, want a *fault.Error like Kafka's %q", lookupErr, run.Error)
+	}
+	if faultErr.Hint == "" {
+		t.Errorf("error %q has no hint, want one", lookupErr)
 	}
 }
 
@@ -96,9 +99,9 @@ func dependencyLines(r release.Release, values []string) ([]string, error) {
 	return lines, nil
 }
 
-// TestLevelsOfReleasesWithoutTheCommands verifies that the lookups also support Kafka
+// TestLookupsSupportEveryRelease verifies that the lookups also support Kafka
 // versions before 4.0, which have neither subcommand.
-func TestLevelsOfReleasesWithoutTheCommands(t *testing.T) {
+func TestLookupsSupportEveryRelease(t *testing.T) {
 	for _, r := range release.All() {
 		t.Run(r.String(), func(t *testing.T) {
 			mapping, err := format.VersionMapping(r, nil)

@@ -3,10 +3,7 @@ package format
 import (
 	"context"
 	"fmt"
-	"io/fs"
-	"slices"
 
-	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
@@ -19,7 +16,8 @@ import (
 type Plan struct {
 	Request
 
-	// ClusterID is Request.ClusterID in the form that the Kafka version writes.
+	// ClusterID is the ID to write to meta.properties. It hides Request.ClusterID, from
+	// which it differs only if the Kafka version converts the ID to its canonical form.
 	ClusterID string
 
 	// MetadataVersion is the initial metadata.version.
@@ -34,7 +32,7 @@ type Plan struct {
 	Skipped     metaprops.Ensemble // directories that are skipped because they are unreadable
 	Formatted   []string           // directories that are already formatted
 	Directories []stage.Work       // directories to format, starting with the metadata directory
-	Aliases     []string           // other paths to Directories, which Kafka's tool formats again
+	Aliases     []string           // duplicate paths of entries in Directories, such as symbolic links
 	Warnings    []string           // problems that do not prevent formatting
 
 	properties map[string]metaprops.Properties // the planned meta.properties, by directory
@@ -78,7 +76,7 @@ func (p *Plan) build() error {
 		return err
 	}
 
-	// The scan is recorded even after an error; see NewPlan.
+	// A failed plan still lists the directories that were scanned, as NewPlan promises.
 	scan, err := p.scanDirectories()
 	p.Formatted = scan.formatted
 	p.Skipped = scan.unreadable
@@ -93,16 +91,17 @@ func (p *Plan) build() error {
 	return nil
 }
 
-// chooseBootstrapMetadata sets the fields that do not depend on the disk.
+// chooseBootstrapMetadata validates the request and sets the fields that do not depend on
+// the disk: ClusterID, MetadataVersion, Voters, Levels and Records.
 func (p *Plan) chooseBootstrapMetadata() error {
-	err := p.checkRoles()
+	if err := p.checkRoles(); err != nil {
+		return err
+	}
+	clusterID, err := p.normalizedClusterID()
 	if err != nil {
 		return err
 	}
-	p.ClusterID, err = p.normalizedClusterID()
-	if err != nil {
-		return err
-	}
+	p.ClusterID = clusterID
 
 	requestedLevels, err := p.parseFeatures()
 	if err != nil {
@@ -126,118 +125,12 @@ func (p *Plan) chooseBootstrapMetadata() error {
 	}
 
 	p.Records = featureRecords(p.MetadataVersion, p.Levels)
-	users, err := p.scramRecords(p.MetadataVersion)
+	credentials, err := p.scramRecords(p.MetadataVersion)
 	if err != nil {
 		return err
 	}
-	p.Records = append(p.Records, users...)
+	p.Records = append(p.Records, credentials...)
 	return nil
-}
-
-// addDirectories plans the files of each directory in dirs. The directory IDs that it
-// assigns are added to usedIDs.
-func (p *Plan) addDirectories(dirs []string, usedIDs map[clusterid.ID]bool) error {
-	// The metadata directory is formatted first. Even after an interruption, a missing
-	// metadata directory next to formatted ones then always means a replaced disk.
-	for _, dir := range moveToFront(dirs, p.Node.MetadataLogDir) {
-		isAlias := slices.ContainsFunc(p.Directories, func(work stage.Work) bool {
-			return p.isSameDir(work.Dir, dir)
-		})
-		if isAlias {
-			p.Aliases = append(p.Aliases, dir)
-			continue
-		}
-
-		if err := p.checkOutsideOtherNodes(dir); err != nil {
-			return err
-		}
-		if err := p.addDirectory(dir, usedIDs); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// moveToFront returns dirs with first at the front, if dirs contains it. It does not modify
-// dirs.
-func moveToFront(dirs []string, first string) []string {
-	i := slices.Index(dirs, first)
-	if i < 0 {
-		return dirs
-	}
-	return slices.Concat([]string{first}, dirs[:i], dirs[i+1:])
-}
-
-// addDirectory plans the files of one unformatted directory.
-func (p *Plan) addDirectory(dir string, usedIDs map[clusterid.ID]bool) error {
-	previous, err := p.recoverIdentity(dir)
-	if err != nil {
-		return err
-	}
-
-	// A directory that already holds this node's data needs only its meta.properties.
-	var files []stage.File
-	if previous.hasData {
-		p.warnLostProperties(dir, previous.id)
-	} else {
-		files = p.checkpointFiles(dir)
-	}
-
-	const kraftPropertiesVersion = 1 // Version 0 is for ZooKeeper mode.
-	properties := metaprops.Properties{Version: kraftPropertiesVersion, ClusterID: p.ClusterID, NodeID: p.Node.NodeID}
-	if p.hasBehavior(release.DirectoryIDs) {
-		properties.DirectoryID, err = p.chooseDirectoryID(dir, previous.id, usedIDs)
-		if err != nil {
-			return err
-		}
-	}
-	p.properties[dir] = properties
-
-	// meta.properties marks the directory as formatted, so it must be the last file.
-	files = append(files, replacingFile(metaprops.Name, regularFileMode, properties.Marshal(p.Release, p.Now)))
-	p.Directories = append(p.Directories, stage.Work{Dir: dir, TempSuffix: ".tmp", Files: files})
-	return nil
-}
-
-// chooseDirectoryID returns the directory.id for dir. In order of preference, this is the
-// previous ID, the ID from the list of initial voters, or an unused random ID.
-func (p *Plan) chooseDirectoryID(
-	dir string, previous *clusterid.ID, usedIDs map[clusterid.ID]bool,
-) (*clusterid.ID, error) {
-	if previous != nil {
-		if usedIDs[*previous] {
-			return nil, conflictErrorf(
-				"mount the disks of this node, or move the copied partitions out of the directory",
-				"log directory %s has no meta.properties, and the metadata assigns its partitions to "+
-					"another log directory (ID %s)",
-				dir, previous)
-		}
-		usedIDs[*previous] = true
-		return previous, nil
-	}
-
-	voter, isVoter := findVoter(p.Voters, p.Node.NodeID)
-	if isVoter && dir == p.Node.MetadataLogDir {
-		return &voter.Directory, nil
-	}
-
-	for {
-		id, err := clusterid.NewDirectory(p.Rand)
-		if err != nil {
-			return nil, err
-		}
-		if !usedIDs[id] {
-			usedIDs[id] = true
-			return &id, nil
-		}
-	}
-}
-
-// replacingFile returns a file that overwrites any leftover of an interrupted run.
-func replacingFile(name string, mode fs.FileMode, data []byte) stage.File {
-	file := stage.Bytes(name, mode, data)
-	file.Replace = true
-	return file
 }
 
 // PropertiesOf returns the meta.properties that the plan writes to dir, which may be any

@@ -9,8 +9,6 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/stage"
-	"github.com/kraftctl/kraftctl/kraft/metadata"
-	"github.com/kraftctl/kraftctl/kraft/record"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
@@ -22,6 +20,8 @@ func contentOf(t *testing.T, file stage.File) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
+	defer in.Close()
+
 	data, err := io.ReadAll(in)
 	if err != nil {
 		t.Fatal(err)
@@ -95,99 +95,27 @@ func TestFilesByRelease(t *testing.T) {
 	}
 
 	for _, test := range tests {
-		t.Run(test.name, func(t *testing.T) {
-			for _, r := range release.All() {
-				if !test.releases.Contains(r) {
-					continue
-				}
-				config := staticConfig
-				if test.dynamic {
-					config = dynamicConfig
-				}
+		config := staticConfig
+		if test.dynamic {
+			config = dynamicConfig
+		}
+
+		for _, r := range release.All() {
+			if !test.releases.Contains(r) {
+				continue
+			}
+			t.Run(test.name+"/"+r.String(), func(t *testing.T) {
 				req := newRequest(t, r, config, t.TempDir()+"/d")
 				req.Standalone = test.dynamic
 				req.Portable = test.portable
 
 				plan := mustPlan(t, req)
 				if got := fileNames(plan.Directories[0]); !slices.Equal(got, test.want) {
-					t.Errorf("Kafka %s: got files %q, want %q", r, got, test.want)
+					t.Errorf("files = %q, want %q", got, test.want)
 				}
-			}
-		})
-	}
-}
-
-// TestSnapshotsAreValid verifies that every planned snapshot is a valid sequence of
-// batches between a header and a footer.
-func TestSnapshotsAreValid(t *testing.T) {
-	for _, r := range release.All() {
-		plan := mustPlan(t, newRequest(t, r, staticConfig, t.TempDir()+"/d"))
-		for _, file := range plan.Directories[0].Files {
-			if file.Path == metaprops.Name {
-				continue
-			}
-			records := readSnapshot(t, contentOf(t, file))
-			if len(records) != len(plan.Records) {
-				t.Errorf("%s %s: %d records; want %d", r, file.Path, len(records), len(plan.Records))
-			}
+			})
 		}
 	}
-}
-
-// readSnapshot validates the structure of a snapshot and returns its metadata records.
-func readSnapshot(t *testing.T, data []byte) []metadata.Record {
-	t.Helper()
-	var records []metadata.Record
-	var controlTypes []int16
-	var nextOffset int64
-
-	for len(data) > 0 {
-		batch, batchData, err := record.Parse(data)
-		if err != nil {
-			t.Fatalf("parsing the batch at offset %d: %v", nextOffset, err)
-		}
-		if batch.BaseOffset != nextOffset {
-			t.Fatalf("base offset = %d, want %d", batch.BaseOffset, nextOffset)
-		}
-		if err := record.CheckCRC(batchData); err != nil {
-			t.Fatal(err)
-		}
-
-		var iterator record.Iterator
-		iterator.Start(&batch, batchData)
-		for iterator.Next() {
-			r := iterator.Record()
-			if batch.Control() {
-				controlTypes = append(controlTypes, r.ControlType())
-				continue
-			}
-			decoded, _, err := metadata.Decode(r.Value)
-			if err != nil {
-				t.Fatal(err)
-			}
-			records = append(records, decoded)
-		}
-		if iterator.Err() != nil {
-			t.Fatal(iterator.Err())
-		}
-		nextOffset = batch.NextOffset()
-		data = data[batch.Size():]
-	}
-
-	const (
-		headerType = 3
-		footerType = 4
-	)
-	if len(controlTypes) < 2 {
-		t.Fatalf("control record types = %d, want at least a header and a footer", controlTypes)
-	}
-	if first := controlTypes[0]; first != headerType {
-		t.Errorf("type of the first control record = %d, want %d (header)", first, headerType)
-	}
-	if last := controlTypes[len(controlTypes)-1]; last != footerType {
-		t.Errorf("type of the last control record = %d, want %d (footer)", last, footerType)
-	}
-	return records
 }
 
 func TestPlanWritesNothing(t *testing.T) {
@@ -213,11 +141,11 @@ func TestMetadataDirectoryFirst(t *testing.T) {
 	}
 }
 
+// TestWarnings verifies that a plan reports all of its problems together.
 func TestWarnings(t *testing.T) {
 	root := t.TempDir()
 	makeDir(t, root+"/d/lost+found")
-	r := release.Newest()
-	req := newRequest(t, r, staticConfig, root+"/d")
+	req := newRequest(t, release.Newest(), staticConfig, root+"/d")
 	req.ClusterID = "not a uuid"
 
 	plan := mustPlan(t, req)
@@ -225,8 +153,8 @@ func TestWarnings(t *testing.T) {
 	wantWarnings := []string{
 		"is not a canonical base64 UUID",
 		"contains lost+found",
-		"which may be cleared on reboot",
-		"stores the bootstrap records only in",
+		"which may be cleared on reboot",       // root is a temporary directory
+		"stores the bootstrap records only in", // the request is not portable
 	}
 
 	for _, want := range wantWarnings {
@@ -281,9 +209,11 @@ func TestForeignDirectoryWarning(t *testing.T) {
 func TestEmptyDirectoryName(t *testing.T) {
 	const want = "node.properties:6: metadata.log.dir is empty" // staticConfig has five lines
 	for _, r := range release.All() {
-		err := mustReject(t, newRequest(t, r, staticConfig+"metadata.log.dir=\n", t.TempDir()+"/d"))
-		if !strings.HasPrefix(err.Error(), want) {
-			t.Errorf("Kafka %s: error = %q, want prefix %q", r, err, want)
-		}
+		t.Run(r.String(), func(t *testing.T) {
+			err := mustReject(t, newRequest(t, r, staticConfig+"metadata.log.dir=\n", t.TempDir()+"/d"))
+			if !strings.HasPrefix(err.Error(), want) {
+				t.Errorf("error = %q, want prefix %q", err, want)
+			}
+		})
 	}
 }

@@ -23,6 +23,7 @@ type Voter struct {
 	Directory       clusterid.ID // the ID of the metadata log directory
 }
 
+// quorumHint is the fix for a controller of a dynamic quorum that has no quorum flag.
 const quorumHint = "for a new cluster, pass --standalone on one controller or --initial-controllers on every " +
 	"initial controller; to join an existing quorum, pass --no-initial-controllers"
 
@@ -66,13 +67,14 @@ func (r *Request) standaloneVoters() ([]Voter, error) {
 			"--standalone requires a controller listener, but none is configured")
 	}
 
+	// If there are several controller listeners, the voter is registered with the first.
 	endpoint := node.AdvertisedControllerListeners[0]
 	if endpoint.Host == "0.0.0.0" {
-		endpoint.Host = "" // The wildcard address becomes localhost.
+		endpoint.Host = "" // normalizeHost turns an empty host into localhost.
 	}
 
-	// Kafka's tool rejects an IPv6 listener here; see Request.Exact.
 	isValidPort := endpoint.Port >= 0 && endpoint.Port <= math.MaxUint16
+	// Kafka's tool rejects an IPv6 listener. Only an exact request reproduces that failure.
 	isRejectedIPv6 := r.Exact && strings.Contains(endpoint.Host, ":")
 	if !isValidPort || isRejectedIPv6 {
 		return nil, r.configErrorf("listeners", "correct the host and port of the controller listener",

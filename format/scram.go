@@ -26,6 +26,8 @@ const (
 	defaultScramIterations = 4096
 )
 
+var errEmptyPassword = errors.New("password is empty")
+
 // scramFields holds the FIELD=VALUE pairs of an --add-scram value.
 type scramFields map[string]string
 
@@ -54,18 +56,20 @@ func (r *Request) scramRecords(version release.MetadataVersion) ([]metadata.Reco
 	return records, nil
 }
 
-// parseScramUser parses one --add-scram value.
+// parseScramUser parses one --add-scram value, such as
+// "SCRAM-SHA-256=[name=alice,password=secret]".
 func (r *Request) parseScramUser(argument string) (*metadata.UserScramCredentialRecord, error) {
+	// Kafka 3.9 replaced the parser. The old one ignores everything after the first space.
+	value := argument
 	parseFields := parseScramFields
-	if !r.hasBehavior(release.ChoosesLevels) {
-		// Before 3.9, Kafka ignores everything after the first space.
-		argument, _, _ = strings.Cut(argument, " ")
+	if r.Release < release.V3_9 {
+		value, _, _ = strings.Cut(argument, " ")
 		parseFields = parseLegacyScramFields
 	}
 
-	name, fieldList, _ := strings.Cut(java.Trim(argument), "=")
-	mechanism, known := scram.Mechanisms[name]
-	if !known {
+	mechanismName, fieldList, _ := strings.Cut(java.Trim(value), "=")
+	mechanism, ok := scram.Mechanisms[mechanismName]
+	if !ok {
 		return nil, errors.New("the value must begin with SCRAM-SHA-256= or SCRAM-SHA-512=")
 	}
 
@@ -80,9 +84,9 @@ func (r *Request) parseScramUser(argument string) (*metadata.UserScramCredential
 //
 // Source: org.apache.kafka.metadata.storage.ScramParser.
 func parseScramFields(list string) (scramFields, error) {
-	inner, opened := strings.CutPrefix(list, "[")
-	inner, closed := strings.CutSuffix(inner, "]")
-	if !opened || !closed {
+	inner, hasOpening := strings.CutPrefix(list, "[")
+	inner, hasClosing := strings.CutSuffix(inner, "]")
+	if !hasOpening || !hasClosing {
 		return nil, errors.New("the fields after the mechanism must be enclosed in [ ]")
 	}
 
@@ -94,14 +98,19 @@ func parseScramFields(list string) (scramFields, error) {
 			return nil, errors.New("each field must be name=, password=, salt=, iterations= or saltedpassword= " +
 				"(a password cannot contain a comma)")
 		}
-
-		isQuoted := len(value) > 1 && value[0] == '"' && value[len(value)-1] == '"'
-		if isQuoted {
-			value = value[1 : len(value)-1]
-		}
-		fields[name] = value
+		fields[name] = trimQuotes(value)
 	}
 	return fields, nil
+}
+
+// trimQuotes removes one pair of double quotes that encloses s, if there is such a pair.
+func trimQuotes(s string) string {
+	inner, hasOpening := strings.CutPrefix(s, `"`)
+	inner, hasClosing := strings.CutSuffix(inner, `"`)
+	if hasOpening && hasClosing {
+		return inner
+	}
+	return s
 }
 
 // parseLegacyScramFields parses "[FIELD=VALUE,...]" like Kafka 3.5 to 3.8, which ignore
@@ -109,7 +118,7 @@ func parseScramFields(list string) (scramFields, error) {
 //
 // Source: kafka.tools.StorageTool.
 func parseLegacyScramFields(list string) (scramFields, error) {
-	if len(list) < 2 {
+	if len(list) < len("[]") {
 		return nil, errors.New("the fields after the mechanism are missing")
 	}
 
@@ -119,7 +128,8 @@ func parseLegacyScramFields(list string) (scramFields, error) {
 	for field := range strings.SplitSeq(strings.TrimRight(inner, ","), ",") {
 		name, value, _ := strings.Cut(field, "=")
 
-		// A second equals sign ends the value, unless it is inside quotes.
+		// A second equals sign ends the value, unless it is inside quotes. For example,
+		// password=a=b has the value a, but password="a=b" has the value a=b.
 		end := strings.IndexByte(value, '=')
 		if end >= 0 && hasPairedQuotes(value[end:]) {
 			value = value[:end]
@@ -169,6 +179,7 @@ func newScramRecord(
 		return nil, err
 	}
 
+	// Generate the values that were not specified. A password overrides saltedpassword.
 	if !fields.has("salt") {
 		salt, err = randomSalt(random)
 		if err != nil {
@@ -200,15 +211,19 @@ func (f scramFields) checkRequired(saltedPassword []byte) error {
 		return errors.New("name is missing")
 	}
 
-	isEmpty := f["password"] == ""
-	if !f.has("password") {
-		if !f.has("salt") {
-			return errors.New("either password, or saltedpassword and salt, must be set")
+	if f.has("password") {
+		if f["password"] == "" {
+			return errEmptyPassword
 		}
-		isEmpty = len(saltedPassword) == 0
+		return nil
 	}
-	if isEmpty {
-		return errors.New("password is empty")
+
+	// A salted password is usable only together with the salt that it was derived with.
+	if !f.has("salt") {
+		return errors.New("either password, or saltedpassword and salt, must be set")
+	}
+	if len(saltedPassword) == 0 {
+		return errEmptyPassword
 	}
 	return nil
 }
@@ -229,11 +244,16 @@ func (f scramFields) iterations() (int, error) {
 // randomSalt returns 130 random bits as base-36 text, like Kafka's
 // ScramFormatter.secureRandomBytes.
 func randomSalt(random io.Reader) ([]byte, error) {
-	raw := make([]byte, 17) // 136 bits
+	const (
+		saltBits   = 130
+		saltBytes  = (saltBits + 7) / 8
+		excessBits = 8*saltBytes - saltBits
+	)
+	raw := make([]byte, saltBytes)
 	if _, err := io.ReadFull(random, raw); err != nil {
 		return nil, err
 	}
 
-	raw[0] &= 0x03 // Keep 2 bits in addition to the 128 bits of the other bytes.
+	raw[0] &= 0xff >> excessBits // Clear the high bits of the big-endian number.
 	return []byte(new(big.Int).SetBytes(raw).Text(36)), nil
 }

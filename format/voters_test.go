@@ -51,7 +51,9 @@ func TestVoterHosts(t *testing.T) {
 	}
 }
 
-func TestVoterRefusals(t *testing.T) {
+// TestInvalidVotersAreRejected verifies that the error for an invalid --initial-controllers
+// value has a hint that shows the syntax.
+func TestInvalidVotersAreRejected(t *testing.T) {
 	const directory = ":" + voterDirectory
 
 	tests := []struct {
@@ -88,9 +90,14 @@ func TestVoterRefusals(t *testing.T) {
 
 // TestVotersRoundTrip verifies that any valid list of voters is parsed and sorted by ID.
 func TestVotersRoundTrip(t *testing.T) {
+	const (
+		maxNodeID = 5000
+		maxVoters = 9
+		idSize    = len(clusterid.ID{})
+	)
 	base := quorumRequest(t, "")
 	rapid.Check(t, func(t *rapid.T) {
-		ids := rapid.SliceOfNDistinct(rapid.Int32Range(0, 5000), 1, 9, rapid.ID[int32]).Draw(t, "ids")
+		ids := rapid.SliceOfNDistinct(rapid.Int32Range(0, maxNodeID), 1, maxVoters, rapid.ID[int32]).Draw(t, "ids")
 		var entries []string
 		var want []format.Voter
 		for _, id := range ids {
@@ -100,7 +107,7 @@ func TestVotersRoundTrip(t *testing.T) {
 					Host: rapid.StringMatching(`[a-z][a-z0-9.-]{0,20}`).Draw(t, "host"),
 					Port: int(rapid.Uint16().Draw(t, "port")),
 				},
-				Directory: clusterid.ID(rapid.SliceOfN(rapid.Byte(), 16, 16).Draw(t, "directory")),
+				Directory: clusterid.ID(rapid.SliceOfN(rapid.Byte(), idSize, idSize).Draw(t, "directory")),
 			}
 			want = append(want, voter)
 			entries = append(entries, fmt.Sprintf("%d@%s:%s", id, voter.HostPort, voter.Directory))
@@ -120,17 +127,20 @@ func TestVotersRoundTrip(t *testing.T) {
 	})
 }
 
-// TestVoterDirectoryID verifies that only the metadata directory of an initial voter gets
-// the voter's directory ID.
+// TestVoterDirectoryID verifies that a node gets the directory ID from
+// --initial-controllers only if the entry has its node ID, which is 1.
 func TestVoterDirectoryID(t *testing.T) {
-	plan := mustPlan(t, quorumRequest(t, "1@a:1:"+voterDirectory))
-	if got := metaPropertiesOf(t, plan.Directories[0]); got.DirectoryID.String() != voterDirectory {
-		t.Errorf("directory.id = %s; want %s", got.DirectoryID, voterDirectory)
-	}
+	t.Run("listed node", func(t *testing.T) {
+		plan := mustPlan(t, quorumRequest(t, "1@a:1:"+voterDirectory))
+		if got := metaPropertiesOf(t, plan.Directories[0]).DirectoryID.String(); got != voterDirectory {
+			t.Errorf("directory.id = %s, want %s", got, voterDirectory)
+		}
+	})
 
-	// The node has ID 1, so it is not in this list.
-	plan = mustPlan(t, quorumRequest(t, "2@a:1:"+voterDirectory))
-	if got := metaPropertiesOf(t, plan.Directories[0]); got.DirectoryID.String() == voterDirectory {
-		t.Errorf("directory.id of a node that is not a voter = %s, want a new ID", got.DirectoryID)
-	}
+	t.Run("unlisted node", func(t *testing.T) {
+		plan := mustPlan(t, quorumRequest(t, "2@a:1:"+voterDirectory))
+		if got := metaPropertiesOf(t, plan.Directories[0]).DirectoryID.String(); got == voterDirectory {
+			t.Errorf("directory.id = %s, want a new ID", got)
+		}
+	})
 }

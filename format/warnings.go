@@ -16,7 +16,8 @@ import (
 // This file reports problems that Kafka's tool does not detect and that do not prevent
 // formatting.
 
-// addWarnings appends to p.Warnings. unformatted lists the directories to be formatted.
+// addWarnings appends the warnings about the request, and then those about each directory,
+// to p.Warnings. unformatted lists the directories to be formatted.
 func (p *Plan) addWarnings(unformatted []string) {
 	p.warnClusterID()
 	p.warnScram()
@@ -33,9 +34,7 @@ func (p *Plan) addWarnings(unformatted []string) {
 		p.warnTemporaryDir(dir)
 		p.warnLostAndFound(dir)
 	}
-	for _, dir := range p.Formatted {
-		p.warnForeignDir(dir)
-	}
+	p.warnForeignDirs()
 }
 
 func (p *Plan) warnf(format string, args ...any) {
@@ -67,25 +66,30 @@ func (p *Plan) warnClusterID() {
 	}
 }
 
-// warnScram warns about SCRAM users that will not be created or cannot authenticate. The
-// first case was observed with Kafka 4.3.1, the second with 3.9.2, 4.1.2 and 4.4.0.
+// warnScram warns about SCRAM users that will not be created or cannot authenticate.
 func (p *Plan) warnScram() {
 	if len(p.Scram) == 0 {
 		return
 	}
-
-	// Only controllers write their bootstrap records to the metadata log.
-	node := p.Node
-	if !node.IsController() {
-		p.warnf("the SCRAM users will not be created because this node is not a controller. Pass --add-scram " +
-			"when you format the initial controllers, " +
-			"or create the users in the running cluster with kafka-configs.sh")
+	if p.Node.IsController() {
+		p.warnScramBetweenControllers()
 		return
 	}
 
-	// Controllers cannot read the credentials from the log until there is a leader, and
-	// they cannot elect one without authenticating to each other.
-	mechanism, _ := node.Text("sasl.mechanism.controller.protocol")
+	// Only controllers write their bootstrap records to the metadata log. This was observed
+	// with Kafka 4.3.1.
+	p.warnf("the SCRAM users will not be created because this node is not a controller. Pass --add-scram " +
+		"when you format the initial controllers, " +
+		"or create the users in the running cluster with kafka-configs.sh")
+}
+
+// warnScramBetweenControllers warns if the controllers use SCRAM to authenticate to each
+// other. They cannot read the credentials from the log until there is a leader, and they
+// cannot elect a leader without authenticating. This was observed with Kafka 3.9.2, 4.1.2
+// and 4.4.0.
+func (p *Plan) warnScramBetweenControllers() {
+	node := p.Node
+	mechanism, _ := node.Text("sasl.mechanism.controller.protocol") // An empty value is not SCRAM.
 	usesScram := strings.HasPrefix(mechanism, "SCRAM-")
 	hasPeers := len(node.Voters)+len(node.BootstrapServers) > 1
 	usesSASL := strings.HasPrefix(node.ProtocolMap[node.ControllerListenerName()], "SASL_")
@@ -143,20 +147,23 @@ func (p *Plan) warnLostAndFound(dir string) {
 	}
 }
 
-// warnForeignDir warns if a formatted directory is unreadable or belongs to another node
-// or cluster. Before Kafka 3.7, formatting skips such a directory without reading it.
-func (p *Plan) warnForeignDir(dir string) {
+// warnForeignDirs warns about each formatted directory that is unreadable or belongs to
+// another node or cluster. Before Kafka 3.7, formatting skips such a directory without
+// reading it.
+func (p *Plan) warnForeignDirs() {
 	if !p.hasBehavior(release.FormatsByName) {
 		return
 	}
 
-	loaded := metaprops.Load(p.Node.Disk, []string{dir})[0]
-	if loaded.State == metaprops.Unreadable {
-		p.warnf("log directory %s is treated as formatted, but its meta.properties cannot be read: %v", dir, loaded.Err)
-		return
-	}
-	mismatch := loaded.Properties.DescribeMismatch(p.ClusterID, p.Node.NodeID)
-	if loaded.State == metaprops.Formatted && mismatch != "" {
-		p.warnf("log directory %s %s; the node will fail to start", dir, mismatch)
+	for _, loaded := range metaprops.Load(p.Node.Disk, p.Formatted) {
+		switch loaded.State {
+		case metaprops.Unreadable:
+			p.warnf("log directory %s is treated as formatted, but its meta.properties cannot be read: %v",
+				loaded.Path, loaded.Err)
+		case metaprops.Formatted:
+			if mismatch := loaded.Properties.DescribeMismatch(p.ClusterID, p.Node.NodeID); mismatch != "" {
+				p.warnf("log directory %s %s; the node will fail to start", loaded.Path, mismatch)
+			}
+		}
 	}
 }

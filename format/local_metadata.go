@@ -1,0 +1,131 @@
+package format
+
+import (
+	"errors"
+	"io/fs"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/metaprops"
+)
+
+// This file reads what a node's own disks record about its cluster.
+
+// replayScope selects the records that loadLocalMetadata replays.
+type replayScope int
+
+const (
+	allRecords     replayScope = iota // includes the replica assignments
+	skipPartitions                    // faster, for callers that do not need replica assignments
+)
+
+// localMetadata is the cluster state according to a node's own copy of the metadata log.
+type localMetadata struct {
+	*image.Image
+	hasRecords bool            // the log holds more than what formatting writes
+	damage     *metalog.Damage // the last corruption other than an incomplete last write, or nil
+}
+
+// loadLocalMetadata replays the metadata log in the log directory dir. If there is no log,
+// it reads the bootstrap records instead. After an error, the result holds the state that
+// was loaded so far.
+//
+// An incomplete write at the end of the log is ignored. Any other corruption is an error,
+// because the unreadable records could change the result.
+func loadLocalMetadata(fsys fsx.FS, dir string, scope replayScope) (*localMetadata, error) {
+	local := &localMetadata{Image: image.New()}
+	if err := local.replay(fsys, dir, metalog.PartitionDir, scope); err != nil {
+		return local, err
+	}
+
+	// A snapshot that holds only the initial voters has no metadata.version. The version is
+	// then stored in bootstrap.checkpoint, directly in dir.
+	if !local.hasRecords && local.metadataVersion() == 0 {
+		if err := local.replay(fsys, dir, ".", scope); err != nil {
+			return local, err
+		}
+	}
+
+	if local.damage != nil {
+		return local, local.damage
+	}
+	return local, nil
+}
+
+// replay sets m to the state at the end of the log in dir/subdir, and records corruption in
+// m.damage. It leaves m unchanged if that directory does not exist.
+func (m *localMetadata) replay(fsys fsx.FS, dir, subdir string, scope replayScope) error {
+	log, err := metalog.OpenLog(fsx.Dir(fsys, dir), subdir, fsx.Join(dir, subdir))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+
+	states := image.States{Log: log}
+	states.Damaged = func(damage *metalog.Damage) {
+		if !damage.Tail {
+			m.damage = damage
+		}
+	}
+	if scope == skipPartitions {
+		states.Skip = metadata.IsValidPartitionRecord
+	}
+	state, err := states.Before(image.End)
+	if err != nil {
+		return err
+	}
+	m.Image = state
+
+	end, err := log.End()
+	if err != nil {
+		return err
+	}
+	m.hasRecords = end.Offset > 0
+	return nil
+}
+
+// metadataVersion returns the level of metadata.version, or 0 if it is not set.
+func (m *localMetadata) metadataVersion() int16 {
+	return m.Features[release.MetadataVersionFeature]
+}
+
+// ReadMetadataVersion returns the level of metadata.version in the metadata log directory
+// dir. It falls back to the level that dir was formatted with, and returns 0 if there is
+// none. After an error, the level reflects only the records that could be read.
+func ReadMetadataVersion(fsys fsx.FS, dir string) (int16, error) {
+	local, err := loadLocalMetadata(fsys, dir, skipPartitions)
+	return local.metadataVersion(), err
+}
+
+// ReadClusterID returns the cluster ID in the node's log directories, or "" if none is
+// formatted. The ID in the metadata log directory takes precedence. isEmpty reports
+// whether the directories hold no data of any cluster, ignoring leftovers of an
+// interrupted format.
+func ReadClusterID(node *config.Node) (clusterID string, isEmpty bool) {
+	hasData := false
+	for _, dir := range metaprops.Load(node.Disk, sortedDirectories(node)) {
+		// A directory that cannot be listed counts as having no partitions.
+		partitions, _ := metalog.Partitions(fsx.Dir(node.Disk, dir.Path))
+		if dir.State != metaprops.Empty || len(partitions) > 0 {
+			hasData = true
+		}
+
+		if dir.State != metaprops.Formatted {
+			continue
+		}
+		if clusterID == "" || dir.Path == node.MetadataLogDir {
+			clusterID = dir.Properties.ClusterID
+		}
+	}
+
+	// An unreadable metadata log may hold records.
+	local, err := loadLocalMetadata(node.Disk, node.MetadataLogDir, skipPartitions)
+	mayHaveRecords := err != nil || local.hasRecords
+	return clusterID, !hasData && !mayHaveRecords
+}
