@@ -42,7 +42,7 @@ type Plan struct {
 
 // Take plans a backup of the metadata log in the directory dir of fsys, and passes the
 // plan to use, which may call [Plan.Write] and [Verify]. Messages refer to the root of fsys
-// as displayRoot.
+// as displayRoot. The files of fsys must implement [io.ReaderAt].
 //
 // If planning or use fails because the node changed its files, Take repeats both. It also
 // retries after finding corruption until the same error occurs twice in a row, because a
@@ -51,16 +51,21 @@ type Plan struct {
 // The error for a corrupt log is a [fault.Findings] error that wraps a *metalog.Damage.
 // Other errors are a [*fault.Error], come from the file system, or were returned by use.
 func Take(fsys fs.FS, dir, displayRoot string, opts Options, use func(*Plan) error) error {
-	err := takeOnce(fsys, dir, displayRoot, opts, use)
-	var previousErr error
-	for attempt := 2; attempt <= maxAttempts && shouldRetry(err, previousErr); attempt++ {
-		if opts.Pause != nil {
+	var err, previousErr error
+	for attempt := 1; attempt <= maxAttempts; attempt++ {
+		if attempt > 1 && opts.Pause != nil {
 			opts.Pause(attempt)
 		}
-		previousErr = err
+
 		err = takeOnce(fsys, dir, displayRoot, opts, use)
+		if !shouldRetry(err, previousErr) {
+			return err
+		}
+		previousErr = err
 	}
 
+	// Every attempt failed. A changedError needs an explanation for the user, whereas the
+	// error for a corrupt log already has one.
 	if change, ok := errors.AsType[changedError](err); ok {
 		return fault.New(fault.Failure,
 			"retry the backup; to check the metadata log, run 'kraftctl inspect verify'",
@@ -104,7 +109,8 @@ func takeOnce(fsys fs.FS, dir, displayRoot string, opts Options, use func(*Plan)
 // replaced, after the plan was created.
 func (p *Plan) Write(w io.Writer, tool string, now time.Time) (archive.Manifest, error) {
 	manifest, err := archive.Write(w, archive.Backup, tool, now, p.Files, p.Details)
-	if pathErr, ok := errors.AsType[*fs.PathError](err); ok && errors.Is(err, io.ErrUnexpectedEOF) {
+	pathErr, isPathErr := errors.AsType[*fs.PathError](err)
+	if isPathErr && errors.Is(err, io.ErrUnexpectedEOF) {
 		// The file is now shorter than it was when the plan was created.
 		displayPath := p.node.log.Path(path.Base(pathErr.Path))
 		return manifest, changedError(displayPath + " was truncated")
@@ -115,11 +121,11 @@ func (p *Plan) Write(w io.Writer, tool string, now time.Time) (archive.Manifest,
 
 	// If the directory was reformatted in the meantime, the files that were written may
 	// belong to different nodes.
-	_, properties, err := p.node.readSmallFile(metaprops.Name)
+	properties, err := p.node.readSmallFile(metaprops.Name)
 	if err != nil {
 		return manifest, err
 	}
-	if !bytes.Equal(properties, p.properties) {
+	if properties == nil || !bytes.Equal(properties.data, p.properties) {
 		displayPath := p.node.displayPath(p.node.sourcePath(metaprops.Name))
 		return manifest, changedError(displayPath + " was replaced")
 	}

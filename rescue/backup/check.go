@@ -42,25 +42,36 @@ func Check(a *archive.Archive) (*Findings, error) {
 	}
 	findings.Logs = len(dirs)
 
-	endOffset := noOffset
+	var logs []checkedLog
 	for _, dir := range dirs {
-		endOffset, err = findings.checkLog(dir.Log)
-		if err != nil {
+		segmentsEnd := findings.checkFiles(dir.Log)
+		logs = append(logs, checkedLog{dir: dir, segmentsEnd: segmentsEnd})
+
+		// The replay would report the problems of single files a second time.
+		if len(findings.Problems) > 0 {
+			continue
+		}
+		if err := findings.checkReplay(dir.Log); err != nil {
 			return findings, err
 		}
 	}
 
-	// A valid backup has exactly one log, so the last end offset is the only one.
 	if a.Manifest.Kind == archive.Backup {
-		findings.checkManifest(&a.Manifest, dirs, endOffset)
+		findings.checkManifest(&a.Manifest, logs)
 	}
 	return findings, nil
 }
 
-// checkLog verifies the files of a log, and replays the log unless a problem is already
-// known. It returns the offset after the last record, or noOffset if there is no segment.
-func (f *Findings) checkLog(log *metalog.Log) (int64, error) {
-	endOffset := noOffset
+// checkedLog is a metadata log whose files have been verified.
+type checkedLog struct {
+	dir         metalog.LogDir
+	segmentsEnd int64 // the offset after the last record, or noOffset if there is no segment
+}
+
+// checkFiles verifies each file of log separately. It returns the offset after the last
+// record in the segments, or noOffset if there is no segment.
+func (f *Findings) checkFiles(log *metalog.Log) int64 {
+	segmentsEnd := noOffset
 	for _, file := range verify.Log(log).Files {
 		for _, problem := range file.Problems {
 			message := fmt.Sprintf("%s: %s", file.Path, problem.Message)
@@ -71,44 +82,43 @@ func (f *Findings) checkLog(log *metalog.Log) (int64, error) {
 			}
 		}
 
-		if file.Summary != nil && file.Kind == metalog.Segment {
-			endOffset = max(endOffset, file.Summary.NextOffset)
-		}
 		if file.Verdict == verify.Unfinished {
 			f.addProblem("%s ends in the middle of a record batch", file.Path)
 		}
+		if file.Kind == metalog.Segment && file.Summary != nil {
+			segmentsEnd = max(segmentsEnd, file.Summary.NextOffset)
+		}
 	}
+	return segmentsEnd
+}
 
-	if len(f.Problems) > 0 {
-		return endOffset, nil
-	}
-
-	// Replaying the log reveals problems that involve several files, such as gaps.
+// checkReplay replays log to find the problems that involve several files, such as gaps.
+func (f *Findings) checkReplay(log *metalog.Log) error {
 	_, err := image.Load(log, image.End, func(damage *metalog.Damage) {
 		f.addProblem("%s", describeDamage(damage))
 	})
-	return endOffset, err
+	return err
 }
 
-// checkManifest compares the details in the manifest of a backup with the log directories
-// in the archive. segmentsEnd is the offset after the last record in the segments, or
-// noOffset if there are no segments.
-func (f *Findings) checkManifest(manifest *archive.Manifest, dirs []metalog.LogDir, segmentsEnd int64) {
+// checkManifest checks that a backup has exactly one log, and that the details in its
+// manifest describe that log.
+func (f *Findings) checkManifest(manifest *archive.Manifest, logs []checkedLog) {
 	details, err := ParseDetails(manifest)
 	if err != nil {
 		f.addProblem("%v", err)
 		return
 	}
-	if len(dirs) != 1 || dirs[0].Log.Dir != metalog.PartitionDir {
+	if len(logs) != 1 || logs[0].dir.Log.Dir != metalog.PartitionDir {
 		f.addProblem("expected exactly one metadata log, in %s", metalog.PartitionDir)
 		return
 	}
 
-	f.checkIdentity(dirs[0], details)
+	log := logs[0]
+	f.checkIdentity(log.dir, details)
 
 	// A backup without segments ends where its snapshot ends.
 	snapshotEnd := metalog.ParseName(details.Snapshot).Offset
-	logEnd := max(segmentsEnd, snapshotEnd)
+	logEnd := max(log.segmentsEnd, snapshotEnd)
 	if logEnd != details.EndOffset {
 		f.addProblem("the log ends at offset %d, but the manifest lists offset %d", logEnd, details.EndOffset)
 	}
@@ -133,12 +143,14 @@ func (f *Findings) addProblem(format string, args ...any) {
 	f.Problems = append(f.Problems, fmt.Sprintf(format, args...))
 }
 
-// isTolerable reports whether a file with a problem of this kind, as reported by package
-// verify, is still as usable as when Kafka wrote it. That is the case for records from a
-// newer Kafka version, names that are not valid text, and irregular elections.
+// isTolerable reports whether a problem that package verify found is an anomaly that Kafka
+// itself can write, so that the file is not corrupt.
 func isTolerable(kind metalog.DamageKind) bool {
 	switch kind {
-	case "unknown-record", "invalid-text", "no-leader-change", "quorum-epoch":
+	case "unknown-record", // a record is from a newer Kafka version
+		"invalid-text",     // a string is not valid UTF-8
+		"no-leader-change", // an epoch has no LeaderChange record
+		"quorum-epoch":     // the epoch in quorum-state is behind the log
 		return true
 	default:
 		return false

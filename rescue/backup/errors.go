@@ -35,12 +35,14 @@ func (e corruptionError) Unwrap() error { return e.damage }
 // corruptLogError returns the error for damage before the end of the log. validEnd is the
 // exclusive end offset of the records that could still be backed up, or noOffset.
 func corruptLogError(damage *metalog.Damage, validEnd int64) error {
-	headline := fmt.Sprintf("the metadata log is corrupt after offset %d", validEnd-1)
-	hint := "back up another node, or pass --until-damage to back up only the valid records"
+	var headline, hint string
 	if validEnd == noOffset {
 		headline = "cannot create a backup because the metadata log is corrupt"
 		hint = "back up another node; to list the problems in this node's metadata log, " +
 			"run 'kraftctl inspect verify' on its log directory"
+	} else {
+		headline = fmt.Sprintf("the metadata log is corrupt after offset %d", validEnd-1)
+		hint = "back up another node, or pass --until-damage to back up only the valid records"
 	}
 
 	return &fault.Error{

@@ -18,16 +18,20 @@ func TestNewestSegmentDeleted(t *testing.T) {
 	fsys[path.Join(dir, index)] = &fstest.MapFile{Mode: 0o644}
 	const want = "segment is missing"
 
-	_, err := takeBackup(t, fsys, dir, backup.Options{})
-	if message := withDetails(err); !strings.Contains(message, want) {
-		t.Errorf("error = %q, want it to contain %q", message, want)
-	}
+	t.Run("default", func(t *testing.T) {
+		_, err := takeBackup(t, fsys, dir, backup.Options{})
+		if message := withDetails(err); !strings.Contains(message, want) {
+			t.Errorf("error = %q, want it to contain %q", message, want)
+		}
+	})
 
-	got, err := takeBackup(t, fsys, dir, backup.Options{UntilDamage: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if warnings := strings.Join(got.details.Warnings, "\n"); !strings.Contains(warnings, want) {
-		t.Errorf("with UntilDamage: warnings = %q, want them to contain %q", warnings, want)
-	}
+	t.Run("UntilDamage", func(t *testing.T) {
+		got, err := takeBackup(t, fsys, dir, backup.Options{UntilDamage: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if warnings := strings.Join(got.details.Warnings, "\n"); !strings.Contains(warnings, want) {
+			t.Errorf("warnings = %q, want them to contain %q", warnings, want)
+		}
+	})
 }

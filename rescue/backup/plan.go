@@ -30,19 +30,10 @@ func newPlan(node *nodeReader, opts Options) (*Plan, error) {
 		return nil, err
 	}
 
-	snapshots, err := openSnapshots(node, opts)
+	log, err := openValidLog(node, opts)
 	if err != nil {
 		return nil, err
 	}
-	segments, err := openSegments(node, snapshots, opts)
-	if err != nil {
-		return nil, err
-	}
-	log, err := trimToValidLog(node, snapshots, segments, opts)
-	if err != nil {
-		return nil, err
-	}
-
 	state, err := log.replay()
 	if err != nil {
 		return nil, err
@@ -52,7 +43,7 @@ func newPlan(node *nodeReader, opts Options) (*Plan, error) {
 	}
 
 	// quorum-state is read after the log, so that it is at least as recent as the log.
-	quorumFiles, staticVoters, err := readQuorumState(node)
+	quorum, err := readQuorumState(node)
 	if err != nil {
 		return nil, err
 	}
@@ -66,8 +57,8 @@ func newPlan(node *nodeReader, opts Options) (*Plan, error) {
 		DirectoryID:     identity.properties.Directory(),
 		MetadataVersion: metadataVersionName(state),
 		KRaftVersion:    state.KRaftVersion,
-		Voters:          listVoters(state, staticVoters),
-		Snapshot:        newestSnapshotName(snapshots),
+		Voters:          listVoters(state, quorum.voters),
+		Snapshot:        newestSnapshotName(log.snapshots),
 		FirstOffset:     log.extent.Start,
 		EndOffset:       log.extent.End,
 		LastEpoch:       log.extent.LastEpoch,
@@ -81,14 +72,28 @@ func newPlan(node *nodeReader, opts Options) (*Plan, error) {
 	}
 
 	files := slices.Concat(
-		archive.Files{identity.file},
+		archive.Files{identity.File},
 		staticFiles,
-		archive.Files{newEpochCheckpoint(log, identity.file.Modified)},
-		quorumFiles,
-		snapshots,
+		archive.Files{newEpochCheckpoint(log, identity.Modified)},
+		quorum.files,
+		log.snapshots,
 		log.segments,
 	)
 	return &Plan{Details: details, Files: files, node: node, properties: identity.data}, nil
+}
+
+// openValidLog opens the snapshots and the segments that opts selects, and returns the part
+// of them from which a node could start.
+func openValidLog(node *nodeReader, opts Options) (*trimmedLog, error) {
+	snapshots, err := openSnapshots(node, opts)
+	if err != nil {
+		return nil, err
+	}
+	segments, err := openSegments(node, snapshots, opts)
+	if err != nil {
+		return nil, err
+	}
+	return trimToValidLog(node, snapshots, segments, opts)
 }
 
 // bundleError returns the error for a log that comes from an incident bundle. secret names
@@ -102,24 +107,23 @@ func bundleError(node *nodeReader, secret string) error {
 
 // nodeIdentity is the meta.properties file of a node.
 type nodeIdentity struct {
-	file       archive.File
-	data       []byte               // the content of file
+	*smallFile
 	properties metaprops.Properties // the parsed content
 }
 
 // readIdentity reads meta.properties, and fails unless the file identifies the node.
 func readIdentity(node *nodeReader) (*nodeIdentity, error) {
-	file, data, err := node.readSmallFile(metaprops.Name)
+	file, err := node.readSmallFile(metaprops.Name)
 	if err != nil {
 		return nil, err
 	}
-	if data == nil {
+	if file == nil {
 		return nil, unusablePathError(node.displayPath(node.dir),
 			"pass a node's log directory, as set in metadata.log.dir or log.dirs",
 			errors.New("cannot identify the node because meta.properties is missing"))
 	}
 
-	properties, err := parseIdentity(data)
+	properties, err := parseIdentity(file.data)
 	if err != nil {
 		displayPath := node.displayPath(node.sourcePath(metaprops.Name))
 		return nil, unusablePathError(displayPath, "run 'kraftctl inspect verify' for details", err)
@@ -129,7 +133,7 @@ func readIdentity(node *nodeReader) (*nodeIdentity, error) {
 	if properties.ClusterID == "" {
 		node.warnf("the cluster ID is unknown; pass --cluster-id to 'kraftctl restore' when you restore this backup")
 	}
-	return &nodeIdentity{file: file, data: data, properties: properties}, nil
+	return &nodeIdentity{smallFile: file, properties: properties}, nil
 }
 
 // parseIdentity parses a meta.properties file that must have a node ID and a cluster ID.
@@ -149,12 +153,12 @@ func parseIdentity(data []byte) (metaprops.Properties, error) {
 func openStaticFiles(node *nodeReader) (archive.Files, error) {
 	var files archive.Files
 	for _, name := range []string{metalog.BootstrapName, topicIDName} {
-		file, err := node.open(name)
-		if isChanged(err) {
-			continue // the file does not exist
-		}
+		file, exists, err := node.openIfExists(name)
 		if err != nil {
 			return nil, err
+		}
+		if !exists {
+			continue
 		}
 
 		problem, isCorrupt, err := node.findCorruption(file)
@@ -212,11 +216,8 @@ func newestSnapshotName(snapshots archive.Files) string {
 func openSegments(node *nodeReader, snapshots archive.Files, opts Options) (archive.Files, error) {
 	names := node.log.Segments
 	if len(snapshots) > 0 && !opts.Whole {
-		// The snapshot covers a segment if it reaches the base offset of the next segment.
 		snapshotEnd := metalog.ParseName(newestSnapshotName(snapshots)).Offset
-		for len(names) > 1 && names[1].Offset <= snapshotEnd {
-			names = names[1:]
-		}
+		names = dropCoveredSegments(names, snapshotEnd)
 	}
 
 	var segments archive.Files
@@ -230,25 +231,42 @@ func openSegments(node *nodeReader, snapshots archive.Files, opts Options) (arch
 	return segments, nil
 }
 
-// readQuorumState returns the quorum-state file and the voters that it lists. If the file
-// is missing or corrupt, it adds a warning and files is empty. Otherwise, files has exactly
-// one element.
-func readQuorumState(node *nodeReader) (files archive.Files, voters []int32, err error) {
-	file, data, err := node.readSmallFile(quorumStateName)
-	if err != nil {
-		return nil, nil, err
+// dropCoveredSegments removes the leading segments whose records are all in a snapshot that
+// ends at snapshotEnd. A segment ends where the next one begins, so the last segment is
+// always kept.
+func dropCoveredSegments(segments []metalog.Name, snapshotEnd int64) []metalog.Name {
+	first := 0
+	for first+1 < len(segments) && segments[first+1].Offset <= snapshotEnd {
+		first++
 	}
-	if data == nil {
+	return segments[first:]
+}
+
+// quorumState is what a backup takes from the quorum-state file. It is the zero value if
+// that file is missing or corrupt.
+type quorumState struct {
+	files  archive.Files // the file itself
+	voters []int32       // the voters of a static quorum
+}
+
+// readQuorumState reads the quorum-state file. A missing or corrupt file causes a warning
+// instead of an error.
+func readQuorumState(node *nodeReader) (quorumState, error) {
+	file, err := node.readSmallFile(quorumStateName)
+	if err != nil {
+		return quorumState{}, err
+	}
+	if file == nil {
 		node.warnf("the quorum-state file is missing")
-		return nil, nil, nil
+		return quorumState{}, nil
 	}
 
-	quorum, err := metalog.ParseQuorum(data)
+	quorum, err := metalog.ParseQuorum(file.data)
 	if err != nil {
 		node.warnf("skipped quorum-state because it is corrupt: %v", err)
-		return nil, quorum.Voters, nil
+		return quorumState{}, nil
 	}
-	return archive.Files{file}, quorum.Voters, nil
+	return quorumState{files: archive.Files{file.File}, voters: quorum.Voters}, nil
 }
 
 // newEpochCheckpoint generates a leader-epoch-checkpoint file for the batches in log. The

@@ -54,7 +54,8 @@ func (r *nodeReader) openLog() error {
 
 	if len(log.Segments) == 0 && len(log.Snapshots) == 0 {
 		// Other files, such as indexes, can show that the segments were deleted.
-		if missing := verify.FindMissingSegments(log, 0); missing != nil {
+		const emptyLogEnd = 0
+		if missing := verify.FindMissingSegments(log, emptyLogEnd); missing != nil {
 			return corruptLogError(missing, noOffset)
 		}
 		return unusablePathError(log.Path(""),
@@ -112,8 +113,22 @@ func (r *nodeReader) open(name string) (archive.File, error) {
 		mode = defaultFileMode // r.fsys can be an archive that does not record modes
 	}
 
-	content := source.Content{R: file.(io.ReaderAt), Size: info.Size(), Modified: info.ModTime()}
+	readerAt := file.(io.ReaderAt) // required of every file in r.fsys
+	content := source.Content{R: readerAt, Size: info.Size(), Modified: info.ModTime()}
 	return archive.File{Name: name, Mode: mode, Content: content}, nil
+}
+
+// openIfExists is like open, but a missing file is not an error. It is for files that were
+// not listed before, whose absence does not mean that the node has deleted them.
+func (r *nodeReader) openIfExists(name string) (file archive.File, exists bool, err error) {
+	file, err = r.open(name)
+	if isChanged(err) {
+		return archive.File{}, false, nil
+	}
+	if err != nil {
+		return archive.File{}, false, err
+	}
+	return file, true, nil
 }
 
 // openError converts a file system error to the error that open returns.
@@ -129,34 +144,39 @@ func (r *nodeReader) openError(sourcePath string, err error) error {
 	}
 }
 
-// readSmallFile reads a file into memory, and returns both the file and its content. If
-// the file does not exist, the content and the error are nil.
-func (r *nodeReader) readSmallFile(name string) (archive.File, []byte, error) {
+// smallFile is a file that has been read into memory.
+type smallFile struct {
+	archive.File
+	data []byte // the content
+}
+
+// readSmallFile reads a file of at most maxSmallFileSize bytes. It returns nil if the file
+// does not exist.
+func (r *nodeReader) readSmallFile(name string) (*smallFile, error) {
 	sourcePath := r.sourcePath(name)
 	if !fs.ValidPath(sourcePath) {
-		return archive.File{}, nil, nil // the log directory is outside r.fsys
+		return nil, nil // the log directory is outside r.fsys
 	}
 
-	file, err := r.open(name)
-	if isChanged(err) {
-		return archive.File{}, nil, nil // the file does not exist
-	}
+	file, exists, err := r.openIfExists(name)
 	if err != nil {
-		return archive.File{}, nil, err
+		return nil, err
+	}
+	if !exists {
+		return nil, nil
 	}
 
 	// Read one byte more than the limit to detect a file that exceeds it.
 	data, err := io.ReadAll(io.NewSectionReader(file.R, 0, maxSmallFileSize+1))
 	if err != nil {
-		return archive.File{}, nil, fmt.Errorf("%s: %w", r.displayPath(sourcePath), err)
+		return nil, fmt.Errorf("%s: %w", r.displayPath(sourcePath), err)
 	}
 	if len(data) > maxSmallFileSize {
-		tooLarge := errors.New("the file is too large to be valid")
-		return archive.File{}, nil, unusablePathError(r.displayPath(sourcePath), "", tooLarge)
+		return nil, unusablePathError(r.displayPath(sourcePath), "", errors.New("the file is too large to be valid"))
 	}
 
 	file.Content = source.Bytes(data, file.Modified)
-	return file, data, nil
+	return &smallFile{File: file, data: data}, nil
 }
 
 // findCorruption verifies an open file. If the file is corrupt, it returns the message of

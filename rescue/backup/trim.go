@@ -20,11 +20,10 @@ import (
 
 // trimmedLog is the part of a metadata log from which a node could start.
 type trimmedLog struct {
-	// extent has the offsets and epochs of the valid part. Its Prefix is nil if the log
-	// has no valid records.
-	extent   *copies.Copy
-	segments archive.Files // the valid byte ranges of the segments
-	cut      *Cut          // the omitted end of the log, or nil
+	extent    *copies.Copy  // the offsets, epochs and byte ranges of the valid part
+	snapshots archive.Files // the valid snapshots, from oldest to newest
+	segments  archive.Files // the valid byte ranges of the segments
+	cut       *Cut          // the omitted end of the log, or nil
 }
 
 // trimToValidLog shortens the segments to the part from which a node could start. It fails
@@ -46,23 +45,36 @@ func trimToValidLog(node *nodeReader, snapshots, segments archive.Files, opts Op
 		return nil, err
 	}
 
-	trimmed := &trimmedLog{extent: extent}
-	if extent.Prefix == nil {
-		return trimmed, nil // no valid records
+	trimmed := &trimmedLog{extent: extent, snapshots: snapshots}
+	if !hasValidRecords(extent) {
+		return trimmed, nil
 	}
 
 	trimmed.segments = trimSegments(segments, extent)
 	omittedBytes := extent.Prefix.Cut
-	switch {
-	case len(trimmed.segments) == 0 && len(segments) > 0:
+	omitsAllSegments := len(segments) > 0 && len(trimmed.segments) == 0
+	if omitsAllSegments {
 		node.warnf("only the snapshot is included, because the log (%d bytes) does not continue from the end of the "+
 			"snapshot at offset %d", omittedBytes, extent.End)
-	case omittedBytes > 0 && damage != nil:
-		trimmed.cut = &Cut{Reason: Damaged, Bytes: omittedBytes, Message: describeDamage(damage)}
-	case omittedBytes > 0:
-		trimmed.cut = &Cut{Reason: Unfinished, Bytes: omittedBytes, Message: "the last batch was still being written"}
+	} else if omittedBytes > 0 {
+		trimmed.cut = newCut(omittedBytes, damage)
 	}
 	return trimmed, nil
+}
+
+// hasValidRecords reports whether extent has records from which a node could start.
+// extent.Prefix may be used only if it does.
+func hasValidRecords(extent *copies.Copy) bool {
+	return extent.Prefix != nil
+}
+
+// newCut describes the omitted end of a log. If damage is nil, the omitted bytes are an
+// incomplete last batch.
+func newCut(omittedBytes int64, damage *metalog.Damage) *Cut {
+	if damage != nil {
+		return &Cut{Reason: Damaged, Bytes: omittedBytes, Message: describeDamage(damage)}
+	}
+	return &Cut{Reason: Unfinished, Bytes: omittedBytes, Message: "the last batch was still being written"}
 }
 
 // openAsLog returns the metadata log that consists of the given open files.
@@ -80,18 +92,19 @@ func findDamage(log *metalog.Log, extent *copies.Copy) *metalog.Damage {
 	if extent.Damage != nil {
 		return extent.Damage
 	}
-	if extent.Prefix == nil {
-		return findLeadingGap(log, 0) // no valid records
+
+	var validEnd int64
+	if hasValidRecords(extent) {
+		validEnd = extent.End
 	}
-	return findLeadingGap(log, extent.End)
+	return findLeadingGap(log, validEnd)
 }
 
 // checkUsable returns an error if opts does not allow a backup of extent, the valid part
 // of a log. damage is the result of findDamage.
 func checkUsable(node *nodeReader, extent *copies.Copy, damage *metalog.Damage, opts Options) error {
-	hasValidRecords := extent.Prefix != nil
 	if damage != nil {
-		if !hasValidRecords {
+		if !hasValidRecords(extent) {
 			return corruptLogError(damage, noOffset)
 		}
 		if !opts.UntilDamage {
@@ -102,7 +115,7 @@ func checkUsable(node *nodeReader, extent *copies.Copy, damage *metalog.Damage, 
 
 	// If the last batch is incomplete, the node was still writing to this segment, so no
 	// later segment can be missing.
-	if hasValidRecords && extent.Prefix.Truncated {
+	if hasValidRecords(extent) && extent.Prefix.Truncated {
 		return nil
 	}
 	return checkMissingSegments(node, extent.End, opts)
@@ -167,9 +180,10 @@ func trimSegments(segments archive.Files, extent *copies.Copy) archive.Files {
 
 // replay returns the cluster metadata at the end of the log.
 func (l *trimmedLog) replay() (*image.Image, error) {
-	// A node that was only formatted has no valid prefix, and nothing that could be corrupt.
+	// A log without valid records passes checkUsable only if it has no damage, as on a node
+	// that was only formatted. Such a log is replayed as it is.
 	log := l.extent.Log
-	if l.extent.Prefix != nil {
+	if hasValidRecords(l.extent) {
 		valid, err := l.extent.ValidLog()
 		if err != nil {
 			return nil, err
@@ -183,10 +197,13 @@ func (l *trimmedLog) replay() (*image.Image, error) {
 			firstDamage = damage
 		}
 	})
+
+	// Damage takes precedence over err, because it determines whether Take retries.
 	switch {
 	case firstDamage == nil:
 		return state, err
 	case firstDamage.Kind == metalog.Undecodable:
+		// The batch is intact but contains a malformed record.
 		return nil, corruptLogError(firstDamage, noOffset)
 	default:
 		// These batches were valid when the log was trimmed, so the node has changed them.
