@@ -18,7 +18,8 @@ import (
 const epochCheckpointName = metalog.PartitionDir + "/leader-epoch-checkpoint"
 
 // continuation holds the records that a restore appends to the log of the backup. They
-// start a new Raft epoch and advance producer IDs, leader epochs and partition epochs.
+// start a new Raft epoch and advance producer IDs, leader epochs and partition epochs, so
+// that the cluster does not reuse the values that it assigned after the backup was taken.
 // The zero value appends nothing.
 type continuation struct {
 	epoch   int32            // the new Raft epoch
@@ -30,7 +31,7 @@ type continuation struct {
 }
 
 // planContinuation returns the continuation of the log in the archive, or the zero value
-// if there is nothing to advance. archiveName is used in error messages.
+// if the log has no metadata or nothing to advance. archiveName is used in error messages.
 func planContinuation(a *archive.Archive, details *backup.Details, archiveName string) (continuation, error) {
 	log, err := metalog.OpenLog(a.FS, metalog.PartitionDir, path.Join(archiveName, metalog.PartitionDir))
 	if err != nil {
@@ -56,7 +57,8 @@ func planContinuation(a *archive.Archive, details *backup.Details, archiveName s
 		return continuation{}, err
 	}
 
-	epochs := append(backupLog.EpochStarts(), metalog.EpochStart{Epoch: tail.Epoch, Offset: tail.Offset})
+	epochs := backupLog.EpochStarts()
+	epochs = append(epochs, metalog.EpochStart{Epoch: tail.Epoch, Offset: tail.Offset})
 	checkpoint := stage.Bytes(epochCheckpointName, stage.Shared, metalog.MarshalEpochs(epochs))
 	return continuation{
 		epoch:       tail.Epoch,
@@ -102,11 +104,17 @@ func (p *Plan) ControllerAddresses() []string { return p.continuation.controller
 // running quorum. The restored log ends in a higher Raft epoch than the original one, so it
 // would win the next election, and the other voters would truncate their newer records.
 func (p *Plan) CheckRunningQuorum(running *quorum.Status) error {
-	isOtherCluster := running.ClusterID != "" && running.ClusterID != p.ClusterID
-	isAlreadyRestored := running.LeaderEpoch >= p.continuation.epoch
-	if isOtherCluster || isAlreadyRestored {
+	// A quorum that does not report its cluster ID is assumed to be the original one.
+	if running.ClusterID != "" && running.ClusterID != p.ClusterID {
 		return nil
 	}
+
+	// The restored log cannot win against a quorum that has reached its epoch, such as
+	// one whose voters were already restored from the same backup.
+	if running.LeaderEpoch >= p.continuation.epoch {
+		return nil
+	}
+
 	return fault.New(fault.Conflict,
 		"to replace one controller, format it with 'kraftctl format' and let it replicate the log from the leader; "+
 			"to roll the whole cluster back to the backup, stop every controller first",

@@ -56,13 +56,13 @@ func planFiles(
 ) ([]plannedFile, error) {
 	var files []plannedFile
 	for _, entry := range a.Manifest.Files {
+		// Plan.Work generates meta.properties, and the generated files are appended below.
 		isReplaced := slices.ContainsFunc(generated, func(file stage.File) bool { return file.Path == entry.Name })
 		if entry.Name == metaprops.Name || isReplaced {
 			continue
 		}
 
-		isMetadataFile := entry.Name == metalog.BootstrapName || path.Dir(entry.Name) == metalog.PartitionDir
-		if !isMetadataFile {
+		if !isMetadataFile(entry.Name) {
 			return nil, usageError("pass an archive created by 'kraftctl backup'",
 				"%s contains the unexpected file %q", archiveName, entry.Name)
 		}
@@ -81,6 +81,12 @@ func planFiles(
 	return files, nil
 }
 
+// isMetadataFile reports whether name is bootstrap.checkpoint or a file directly in the
+// metadata partition. Apart from meta.properties, a backup contains no other files.
+func isMetadataFile(name string) bool {
+	return name == metalog.BootstrapName || path.Dir(name) == metalog.PartitionDir
+}
+
 // describeFiles returns the value of Plan.Files: the planned files, followed by a
 // meta.properties of propertiesSize bytes.
 func describeFiles(planned []plannedFile, propertiesSize int64) []File {
@@ -94,7 +100,8 @@ func describeFiles(planned []plannedFile, propertiesSize int64) []File {
 // stageEntry returns a file that copies an entry of the archive. The file keeps its
 // permissions, except that its owner can always read it.
 func stageEntry(a *archive.Archive, entry archive.Entry) stage.File {
-	// A missing or malformed mode is treated as 0.
+	// The mode is an octal number. A missing or malformed mode is treated as 0, which
+	// leaves the file readable only by its owner.
 	mode, _ := strconv.ParseUint(entry.Mode, 8, 32)
 	return stage.File{
 		Path:   entry.Name,
@@ -105,9 +112,11 @@ func stageEntry(a *archive.Archive, entry archive.Entry) stage.File {
 	}
 }
 
-// Work returns the files and reports to write, and a copy of the plan that describes the
-// completed restore. It generates the directory ID if the plan calls for a new one, and
-// fails only if Options.Rand does.
+// Work returns the files to write, and the report of the completed restore. The report is a
+// copy of p that also has the final directory ID and file sizes; p is not modified.
+//
+// If the plan calls for a new directory ID, each call generates one. Work fails only if it
+// cannot read from Options.Rand.
 func (p *Plan) Work() (stage.Work, *Plan, error) {
 	report := *p
 	report.Restored = true

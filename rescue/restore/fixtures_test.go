@@ -6,6 +6,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/rescue/archive"
 	"github.com/kraftctl/kraftctl/rescue/backup"
 	"github.com/kraftctl/kraftctl/rescue/restore"
@@ -47,8 +49,8 @@ const (
 type backupEditor func(files map[string]string, details *backup.Details)
 
 // node1Backup returns the files and the details of a backup of node 1, one of three
-// voters, after applying change if it is not nil. The log has no metadata, so a restore
-// advances nothing; image_test.go restores real logs.
+// voters, after applying change if it is not nil. The segment and the snapshot hold
+// placeholder text, so a restore appends no records. For valid logs, see image_test.go.
 func node1Backup(dynamic bool, change backupEditor) (map[string]string, *backup.Details) {
 	files := map[string]string{
 		"meta.properties": "#\n#Sat Nov 21 06:01:01 UTC 2026\nnode.id=1\ndirectory.id=" + directoryID1 +
@@ -84,6 +86,34 @@ func node1Backup(dynamic bool, change backupEditor) (map[string]string, *backup.
 	return files, details
 }
 
+// asNode returns a function that sets the node ID and the directory ID in the options.
+func asNode(node int32, directory string) func(*restore.Options) {
+	return func(o *restore.Options) {
+		o.Node = node
+		o.DirectoryID = directory
+	}
+}
+
+// keepFirstVoter is a backupEditor that makes node 1 the only voter.
+func keepFirstVoter(_ map[string]string, details *backup.Details) {
+	details.Voters = details.Voters[:1]
+}
+
+// removeVoters is a backupEditor for a backup that does not list the voters.
+func removeVoters(files map[string]string, details *backup.Details) {
+	details.Voters = nil
+	delete(files, quorumStatePath)
+}
+
+// removeDirectoryID is a backupEditor for a node that has no directory ID.
+func removeDirectoryID(files map[string]string, details *backup.Details) {
+	files[metaprops.Name] = strings.Replace(files[metaprops.Name], "directory.id="+directoryID1+"\n", "", 1)
+	details.DirectoryID = ""
+}
+
+// restoreTime is the time of the test restores.
+var restoreTime = time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
+
 // backupTime is the creation time of the test backups.
 var backupTime = time.Date(2026, 11, 21, 6, 1, 1, 0, time.UTC)
 
@@ -118,7 +148,11 @@ func packArchive(t *testing.T, kind archive.Kind, files map[string]string, detai
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = a.Close() })
+	t.Cleanup(func() {
+		if err := a.Close(); err != nil {
+			t.Error(err)
+		}
+	})
 	return a
 }
 
@@ -145,7 +179,7 @@ func newOptions(change func(*restore.Options)) restore.Options {
 		Node:    restore.SameNode,
 		Release: release.Newest(),
 		Tool:    "kraftctl test",
-		Now:     time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC),
+		Now:     restoreTime,
 		Rand:    new(countingReader),
 	}
 	if change != nil {
@@ -196,10 +230,10 @@ func readTree(t *testing.T, disk fsx.FS, dir string) map[string]string {
 
 // newPlan plans the restore of a backup of node 1. See node1Backup and newOptions for the
 // parameters.
-func newPlan(t *testing.T, dynamic bool, change backupEditor, opts func(*restore.Options)) *restore.Plan {
+func newPlan(t *testing.T, dynamic bool, change backupEditor, changeOpts func(*restore.Options)) *restore.Plan {
 	t.Helper()
 	files, details := node1Backup(dynamic, change)
-	plan, err := restore.NewPlan(packArchive(t, archive.Backup, files, details), newOptions(opts))
+	plan, err := restore.NewPlan(packArchive(t, archive.Backup, files, details), newOptions(changeOpts))
 	if err != nil {
 		t.Fatal(err)
 	}

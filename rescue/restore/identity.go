@@ -40,44 +40,55 @@ func chooseClusterID(details *backup.Details, opts Options) (string, error) {
 		opts.File)
 }
 
-// chooseDirectoryID returns the values of Plan.DirectoryID and Plan.DirectoryChoice for
-// restoring a backup as the node nodeID.
-func chooseDirectoryID(details *backup.Details, nodeID int32, opts Options) (id, choice string, err error) {
+// chosenDirectoryID is the directory ID of the restored node and its origin.
+type chosenDirectoryID struct {
+	id     string // empty for choiceNew and choiceNone
+	choice string // a value of Plan.DirectoryChoice
+}
+
+// chooseDirectoryID returns the directory ID for restoring a backup as the node nodeID.
+func chooseDirectoryID(details *backup.Details, nodeID int32, opts Options) (chosenDirectoryID, error) {
 	requested := opts.DirectoryID
 	if requested == "" {
 		requested = defaultDirectoryID(details, nodeID)
 	}
 
+	// Before Kafka 3.7, meta.properties has no directory ID. The ID of the backup is dropped,
+	// but a request for any other ID cannot be met.
 	if !release.DirectoryIDs.Contains(opts.Release) {
 		if requested != KeepDirectoryID {
-			return "", "", usageError("remove --directory-id, or pass --kafka-version 3.7 or later",
+			return chosenDirectoryID{}, usageError("remove --directory-id, or pass --kafka-version 3.7 or later",
 				"Kafka %s does not support directory IDs in meta.properties", opts.Release)
 		}
-		return "", choiceNone, nil
+		return chosenDirectoryID{choice: choiceNone}, nil
 	}
 
 	switch requested {
 	case NewDirectoryID:
-		return "", choiceNew, nil
-
+		return chosenDirectoryID{choice: choiceNew}, nil
 	case KeepDirectoryID:
-		if details.DirectoryID == "" {
-			return "", choiceNone, nil
-		}
-		if nodeID != details.NodeID {
-			return "", "", duplicateDirectoryIDError(details, nodeID)
-		}
-		return details.DirectoryID, choiceKept, nil
-
-	default: // an explicit ID
-		if err := validateDirectoryID(requested, details, nodeID); err != nil {
-			return "", "", err
-		}
-		if requested == details.DirectoryID {
-			return requested, choiceKept, nil
-		}
-		return requested, choiceGiven, nil
+		return reuseDirectoryID(details, nodeID)
 	}
+
+	if err := validateDirectoryID(requested, details, nodeID); err != nil {
+		return chosenDirectoryID{}, err
+	}
+	if requested == details.DirectoryID {
+		return chosenDirectoryID{id: requested, choice: choiceKept}, nil
+	}
+	return chosenDirectoryID{id: requested, choice: choiceGiven}, nil
+}
+
+// reuseDirectoryID returns the directory ID of the backup, if it has one. Only the node that
+// was backed up can keep that ID.
+func reuseDirectoryID(details *backup.Details, nodeID int32) (chosenDirectoryID, error) {
+	if details.DirectoryID == "" {
+		return chosenDirectoryID{choice: choiceNone}, nil
+	}
+	if nodeID != details.NodeID {
+		return chosenDirectoryID{}, duplicateDirectoryIDError(details, nodeID)
+	}
+	return chosenDirectoryID{id: details.DirectoryID, choice: choiceKept}, nil
 }
 
 // defaultDirectoryID returns the default of Options.DirectoryID for restoring a backup as

@@ -2,12 +2,8 @@ package restore_test
 
 import (
 	"bytes"
-	"fmt"
 	"io/fs"
-	"path"
 	"reflect"
-	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -17,143 +13,18 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/kraft/record"
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/rescue/archive"
 	"github.com/kraftctl/kraftctl/rescue/backup"
 	"github.com/kraftctl/kraftctl/rescue/restore"
 )
 
+// A restore adds these margins to the producer IDs and the epochs in the backup.
 const (
-	logEpoch       = 1     // the Raft epoch of every generated batch
-	batchTimestamp = 1_000 // in milliseconds
-
-	// A restore adds these margins to the counters in the backup.
 	producerIDMargin = 1e12
 	epochMargin      = 1e6
 )
-
-// encodeBatch returns a batch at offset base that contains records, each in version 0.
-func encodeBatch(base int64, records ...metadata.Record) []byte {
-	var all []record.Record
-	for i, r := range records {
-		all = append(all, record.Record{OffsetDelta: int64(i), Value: metadata.AppendFramed(nil, r, 0)})
-	}
-	return record.AppendBatch(nil, record.NewBatch(base, logEpoch, batchTimestamp), all)
-}
-
-// encodeControlBatch returns a control batch at offset base that contains body.
-func encodeControlBatch(base int64, body metadata.Control) []byte {
-	b := record.NewBatch(base, logEpoch, batchTimestamp)
-	b.Attributes |= record.ControlAttributes
-	control := record.Record{
-		Key:   record.ControlKey(body.ControlType()),
-		Value: body.Append(nil, metadata.ControlVersion),
-	}
-	return record.AppendBatch(nil, b, []record.Record{control})
-}
-
-// drawRecord draws a record that changes one of five topics or a broker configuration.
-// position is the index of the record in the log, and varies the record's values.
-func drawRecord(t *rapid.T, position int) metadata.Record {
-	topicNumber := byte(rapid.IntRange(1, 5).Draw(t, "topic"))
-	topicID := metadata.UUID{15: topicNumber}
-
-	kinds := []string{"create topic", "remove topic", "set config", "create partition"}
-	switch rapid.SampledFrom(kinds).Draw(t, "kind") {
-	case "create topic":
-		r := metadata.NewTopicRecord()
-		r.TopicId = topicID
-		r.Name = fmt.Sprintf("topic-%d", topicNumber)
-		return r
-	case "remove topic":
-		r := metadata.NewRemoveTopicRecord()
-		r.TopicId = topicID
-		return r
-	case "set config":
-		const brokerResource = 4
-		r := metadata.NewConfigRecord()
-		r.ResourceType = brokerResource
-		r.ResourceName = "1"
-		r.Name = "log.cleaner.threads"
-		r.Value = metadata.Str(strconv.Itoa(position + 1))
-		return r
-	default: // create partition
-		const partitionsPerTopic = 3
-		r := metadata.NewPartitionRecord()
-		r.TopicId = topicID
-		r.PartitionId = int32(position % partitionsPerTopic)
-		r.Replicas = []int32{1}
-		r.Isr = []int32{1}
-		r.Leader = 1
-		return r
-	}
-}
-
-// drawHistory draws the metadata records of a log. The first one sets metadata.version.
-func drawHistory(t *rapid.T) []metadata.Record {
-	level := metadata.NewFeatureLevelRecord()
-	level.Name = "metadata.version"
-	level.FeatureLevel = 21 // 3.9-IV0
-
-	history := []metadata.Record{level}
-	for i := range rapid.IntRange(0, 20).Draw(t, "records") {
-		history = append(history, drawRecord(t, i))
-	}
-	return history
-}
-
-// encodeBatches returns one batch for each record, starting at offset base.
-func encodeBatches(base int64, records []metadata.Record) []byte {
-	var data []byte
-	for i, r := range records {
-		data = append(data, encodeBatch(base+int64(i), r)...)
-	}
-	return data
-}
-
-// encodeSnapshot returns a snapshot that contains records.
-func encodeSnapshot(records []metadata.Record) []byte {
-	return slices.Concat(
-		encodeControlBatch(0, metadata.NewSnapshotHeaderRecord()),
-		encodeBatch(1, records...),
-		encodeControlBatch(int64(len(records)+1), metadata.NewSnapshotFooterRecord()),
-	)
-}
-
-// drawNode draws the log directory of node 1, which has one or two segments and possibly
-// a snapshot.
-func drawNode(t *rapid.T) fstest.MapFS {
-	history := drawHistory(t)
-	firstSegmentRecords := rapid.IntRange(1, len(history)).Draw(t, "roll")
-	snapshotRecords := rapid.IntRange(0, len(history)).Draw(t, "snapshot")
-
-	// A leader change is at offset 0, so history[i] is at offset i+1.
-	leaderChange := encodeControlBatch(0, metadata.NewLeaderChangeMessage())
-	properties := "#\nnode.id=1\ndirectory.id=" + directoryID1 + "\nversion=1\ncluster.id=" + clusterID + "\n"
-	node := fstest.MapFS{
-		metaprops.Name:  {Data: []byte(properties)},
-		quorumStatePath: {Data: []byte(quorumStateV0)},
-		segmentPath:     {Data: slices.Concat(leaderChange, encodeBatches(1, history[:firstSegmentRecords]))},
-	}
-
-	if firstSegmentRecords < len(history) {
-		baseOffset := int64(firstSegmentRecords + 1)
-		name := path.Join(metalog.PartitionDir, metalog.SegmentName(baseOffset))
-		node[name] = &fstest.MapFile{Data: encodeBatches(baseOffset, history[firstSegmentRecords:])}
-	}
-
-	// A snapshot may be any list of records that leads to the same state, such as the
-	// records of the log itself.
-	if snapshotRecords > 0 {
-		endOffset := int64(snapshotRecords + 1)
-		name := path.Join(metalog.PartitionDir, metalog.SnapshotName(endOffset, logEpoch))
-		node[name] = &fstest.MapFile{Data: encodeSnapshot(history[:snapshotRecords])}
-	}
-	return node
-}
 
 // loadImage returns the metadata at the end of the log in the log directory dir.
 func loadImage(t *rapid.T, dir fs.FS) *image.Image {
@@ -186,11 +57,16 @@ func backUp(t *rapid.T, node fs.FS, tempDir string) *archive.Archive {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = a.Close() })
+	t.Cleanup(func() {
+		if err := a.Close(); err != nil {
+			t.Error(err)
+		}
+	})
 	return a
 }
 
-// restoredDir returns the log directory that a restore creates.
+// restoredDir returns the log directory that a restore creates from an archive. If change is
+// not nil, it modifies the default options.
 func restoredDir(t *testing.T, rt *rapid.T, a *archive.Archive, change func(*restore.Options)) fstest.MapFS {
 	plan, err := restore.NewPlan(a, newOptions(change))
 	if err != nil {
@@ -209,11 +85,12 @@ func restoredDir(t *testing.T, rt *rapid.T, a *archive.Archive, change func(*res
 // TestObserverIsRestoredUnchanged checks that a node that does not vote gets exactly the
 // state of the backup.
 func TestObserverIsRestoredUnchanged(t *testing.T) {
+	const observerID = 9 // the voters are nodes 1, 2 and 3
 	temp := t.TempDir()
 	rapid.Check(t, func(rt *rapid.T) {
 		node := drawNode(rt)
 		before := loadImage(rt, node)
-		observer := restoredDir(t, rt, backUp(rt, node, temp), asNode(9, directoryID3))
+		observer := restoredDir(t, rt, backUp(rt, node, temp), asNode(observerID, directoryID3))
 		after := loadImage(rt, observer)
 
 		if changes := image.Diff(before, after); len(changes) > 0 {
@@ -235,26 +112,31 @@ func TestVotersGetTheSameAdvancedLog(t *testing.T) {
 		voter1 := restoredDir(t, rt, a, nil)
 		voter2 := restoredDir(t, rt, a, func(o *restore.Options) {
 			o.Node = 2
-			o.Now = o.Now.Add(time.Hour)
+			o.Now = o.Now.Add(time.Hour) // the log must not depend on the time of the restore
 		})
-
-		for name, file := range voter1 {
-			if name == metaprops.Name {
-				continue // contains the node ID
-			}
-			if voter2[name] == nil {
-				rt.Fatalf("voter 2 lacks %s, which voter 1 has", name)
-			}
-			if !bytes.Equal(file.Data, voter2[name].Data) {
-				rt.Fatalf("%s differs between voters 1 and 2", name)
-			}
-		}
+		checkSameFiles(rt, voter1, voter2)
 
 		before := loadImage(rt, node)
 		after := loadImage(rt, voter1)
 		checkOnlyCountersAdvanced(rt, before, after)
 		checkNewEpoch(rt, voter1[quorumStatePath].Data, after.Provenance.Epoch)
 	})
+}
+
+// checkSameFiles checks that voter2 has every file of voter1, with the same content except
+// for meta.properties.
+func checkSameFiles(t *rapid.T, voter1, voter2 fstest.MapFS) {
+	for name, file := range voter1 {
+		if name == metaprops.Name {
+			continue // contains the node ID
+		}
+		if voter2[name] == nil {
+			t.Fatalf("voter 2 lacks %s, which voter 1 has", name)
+		}
+		if !bytes.Equal(file.Data, voter2[name].Data) {
+			t.Fatalf("%s differs between voters 1 and 2", name)
+		}
+	}
 }
 
 // checkOnlyCountersAdvanced checks that producer IDs and partition epochs have advanced by
@@ -301,7 +183,6 @@ func checkNewEpoch(t *rapid.T, data []byte, wantEpoch int32) {
 		t.Errorf("quorum-state: epoch = %d, want more than %v", state.LeaderEpoch, epochMargin)
 	}
 
-	const noNode = -1
 	if state.LeaderID != noNode {
 		t.Errorf("quorum-state: leader = %d, want %d", state.LeaderID, noNode)
 	}

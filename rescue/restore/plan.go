@@ -1,15 +1,11 @@
 package restore
 
 import (
-	"errors"
 	"io"
-	"io/fs"
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/rescue/archive"
 	"github.com/kraftctl/kraftctl/rescue/backup"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
@@ -55,15 +51,19 @@ type Plan struct {
 	ClusterID   string `json:"clusterId"`
 	NodeID      int32  `json:"nodeId"`
 	DirectoryID string `json:"directoryId,omitempty"`
-	// DirectoryChoice is the origin of DirectoryID: "kept", "new", "given" or "none".
+	// DirectoryChoice is the origin of DirectoryID: "kept" from the backup, "new" if it is
+	// generated, "given" in Options.DirectoryID, or "none" if there is no ID.
 	DirectoryChoice string `json:"directoryChoice"`
 
 	Role Role `json:"role"`
 	// Advance describes how the restored log advances producer IDs and epochs. It is zero
 	// for a node that cannot be elected leader.
 	Advance recovery.Advance `json:"advance,omitzero"`
-	// QuorumState is the origin of the quorum-state file: "kept", "next epoch",
-	// "new epoch", or "none" if the backup has no such file.
+	// QuorumState is the origin of the quorum-state file:
+	//   - "kept": the file of the backup, unchanged
+	//   - "next epoch": one epoch after the backup, because the node's identity changes
+	//   - "new epoch": the epoch of the records that the restore appends to the log
+	//   - "none": the backup has no such file, and none is written
 	QuorumState string `json:"quorumStateOrigin"`
 
 	Files    []File   `json:"files"` // the files of the directory; meta.properties is last
@@ -71,7 +71,7 @@ type Plan struct {
 	Steps    []Step   `json:"steps"` // what the operator must do after the restore
 
 	opts         Options
-	continuation continuation
+	continuation continuation  // the records that are appended to the log, if any
 	plannedFiles []plannedFile // the content of Files, except for meta.properties
 }
 
@@ -99,7 +99,8 @@ func NewPlan(a *archive.Archive, opts Options) (*Plan, error) {
 	// Only a node that may be elected leader starts a new epoch. Other nodes replicate the
 	// new records from the leader. If they started in the new epoch, they could not follow
 	// a quorum that was never lost.
-	if plan.isVoter() || plan.Role == Unknown {
+	mayBeElected := plan.isVoter() || plan.Role == Unknown
+	if mayBeElected {
 		plan.continuation, err = planContinuation(a, details, opts.File)
 		if err != nil {
 			return nil, err
@@ -117,7 +118,8 @@ func NewPlan(a *archive.Archive, opts Options) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	plan.Files = describeFiles(plan.plannedFiles, 0) // Work generates meta.properties
+	const unknownPropertiesSize = 0 // until Work generates meta.properties
+	plan.Files = describeFiles(plan.plannedFiles, unknownPropertiesSize)
 
 	plan.Warnings = plan.buildWarnings()
 	plan.Steps = plan.buildSteps()
@@ -135,7 +137,7 @@ func planIdentity(manifest *archive.Manifest, details *backup.Details, opts Opti
 	if nodeID == SameNode {
 		nodeID = details.NodeID
 	}
-	directoryID, directoryChoice, err := chooseDirectoryID(details, nodeID, opts)
+	directory, err := chooseDirectoryID(details, nodeID, opts)
 	if err != nil {
 		return nil, err
 	}
@@ -153,63 +155,11 @@ func planIdentity(manifest *archive.Manifest, details *backup.Details, opts Opti
 		},
 		ClusterID:       clusterID,
 		NodeID:          nodeID,
-		DirectoryID:     directoryID,
-		DirectoryChoice: directoryChoice,
-		Role:            determineRole(details, nodeID, directoryID),
+		DirectoryID:     directory.id,
+		DirectoryChoice: directory.choice,
+		Role:            determineRole(details, nodeID, directory.id),
 		opts:            opts,
 	}, nil
-}
-
-// readDetails returns the details of a backup, after checking that the backup can be
-// restored. archiveName is used in error messages.
-func readDetails(a *archive.Archive, archiveName string) (*backup.Details, error) {
-	if a.Manifest.Kind == archive.Bundle {
-		return nil, usageError(
-			"pass an archive created by 'kraftctl backup'; incident bundles can only be read with 'kraftctl inspect'",
-			"cannot restore incident bundle %s: its SCRAM credentials and secret configuration values were replaced "+
-				"with %s", archiveName, release.Redacted)
-	}
-	details, err := backup.ParseDetails(&a.Manifest)
-	if err != nil {
-		return nil, usageError("pass an archive created by 'kraftctl backup'", "%s: %v", archiveName, err)
-	}
-
-	if err := checkMetaProperties(a, details, archiveName); err != nil {
-		return nil, err
-	}
-	return details, nil
-}
-
-// checkMetaProperties checks that the archive has the meta.properties of a KRaft node, with
-// the same node ID and cluster ID as details.
-func checkMetaProperties(a *archive.Archive, details *backup.Details, archiveName string) error {
-	data, err := fs.ReadFile(a.FS, metaprops.Name)
-	if errors.Is(err, fs.ErrNotExist) {
-		return usageError("back up the node's entire log directory, not only "+metalog.PartitionDir,
-			"%s does not contain %s", archiveName, metaprops.Name)
-	}
-	if err != nil {
-		return err
-	}
-	properties, err := metaprops.Parse(data)
-	if err != nil {
-		return usageError("create a new backup of the node's log directory",
-			"%s contains an invalid meta.properties file: %v", archiveName, err)
-	}
-
-	if properties.Version != kraftPropertiesVersion {
-		return usageError(
-			"restore a controller's backup instead; for a broker, run 'kraftctl format' and let it fetch "+
-				"the metadata from the controllers",
-			"cannot restore %s because it is from a broker that was created in ZooKeeper mode (meta.properties "+
-				"version %d)", archiveName, properties.Version)
-	}
-	if details.NodeID != properties.NodeID || details.ClusterID != properties.ClusterID {
-		return usageError("use another copy of the backup",
-			"the manifest of %s lists node %d of cluster %s, but its meta.properties has node %d of cluster %s",
-			archiveName, details.NodeID, details.ClusterID, properties.NodeID, properties.ClusterID)
-	}
-	return nil
 }
 
 // isSameNode reports whether the restored node has the ID of the node that was backed up.

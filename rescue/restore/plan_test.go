@@ -3,11 +3,10 @@ package restore_test
 import (
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
+	"time"
 
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/rescue/backup"
@@ -29,7 +28,7 @@ func checkRestoreKeepsFiles(t *testing.T, dynamic bool) {
 	for name, want := range files {
 		if name == metaprops.Name {
 			// The file is generated again, so its comment has the time of the restore.
-			want = strings.Replace(want, "06:01:01", "12:00:00", 1)
+			want = strings.Replace(want, backupTime.Format(time.TimeOnly), restoreTime.Format(time.TimeOnly), 1)
 		}
 		if content := got["/data/"+name]; content != want {
 			t.Errorf("restored %s = %q, want %q", name, content, want)
@@ -56,6 +55,13 @@ func checkRestoreKeepsFiles(t *testing.T, dynamic bool) {
 	}
 }
 
+func TestPlanHasKeptDirectoryID(t *testing.T) {
+	plan := newPlan(t, dynamicQuorum, nil, nil)
+	if plan.DirectoryID != directoryID1 {
+		t.Errorf("directory ID of the original node = %q, want %q", plan.DirectoryID, directoryID1)
+	}
+}
+
 // anyNewDirectoryID is the expected directory ID if the restore must generate one.
 const anyNewDirectoryID = "new"
 
@@ -79,19 +85,8 @@ func newerMetadataWarning(nodeID int32, otherVoters string) string {
 	return fmt.Sprintf("DO NOT START NODE %d IF ANOTHER VOTER (nodes %s", nodeID, otherVoters)
 }
 
-// asNode returns a function that sets the node ID and the directory ID in the options.
-func asNode(node int32, directory string) func(*restore.Options) {
-	return func(o *restore.Options) {
-		o.Node = node
-		o.DirectoryID = directory
-	}
-}
-
-// keepFirstVoter is a backupEditor that makes node 1 the only voter.
-func keepFirstVoter(_ map[string]string, details *backup.Details) {
-	details.Voters = details.Voters[:1]
-}
-
+// roleTests restore a backup of node 1. Unless a case changes the backup, its voters are
+// nodes 1, 2 and 3, and its log ends at offset 42.
 var roleTests = []roleTest{
 	{
 		name:            "static",
@@ -217,10 +212,8 @@ var roleTests = []roleTest{
 	{
 		name: "backup from an old release",
 		change: func(files map[string]string, details *backup.Details) {
-			files[metaprops.Name] = strings.Replace(files[metaprops.Name], "directory.id="+directoryID1+"\n", "", 1)
-			details.DirectoryID = ""
-			details.Voters = nil
-			delete(files, quorumStatePath)
+			removeDirectoryID(files, details)
+			removeVoters(files, details)
 		},
 		options:         asNode(4, ""),
 		wantNodeID:      4,
@@ -242,7 +235,7 @@ var roleTests = []roleTest{
 	{
 		name: "truncated backup of a broker",
 		change: func(_ map[string]string, details *backup.Details) {
-			details.Voters = details.Voters[1:]
+			details.Voters = details.Voters[1:] // node 1 is not a voter
 			details.Objects.Brokers = 2
 			details.Warnings = []string{"a snapshot was passed over"}
 			details.Cut = &backup.Cut{Reason: backup.Damaged, Bytes: 9, Message: "bad CRC"}
@@ -278,8 +271,8 @@ func TestIdentityRoleAndWarnings(t *testing.T) {
 			checkQuorumState(t, test, files[quorumStatePath], got["/data/"+quorumStatePath])
 
 			checkWarnings(t, specificWarnings(t, plan), test.wantWarnings)
-			if len(plan.Steps) < 3 {
-				t.Errorf("steps = %q, want at least 3", plan.Steps)
+			if len(plan.Steps) < stepCount {
+				t.Errorf("steps = %q, want at least %d", plan.Steps, stepCount)
 			}
 		})
 	}
@@ -299,53 +292,20 @@ func checkIdentity(t *testing.T, test roleTest, restored map[string]string) {
 		t.Errorf("cluster.id = %v, want %v", props.ClusterID, clusterID)
 	}
 
-	id := ""
-	if props.DirectoryID != nil {
-		id = props.DirectoryID.String()
-	}
-	if test.wantDirectoryID == anyNewDirectoryID {
-		if id == "" || id == directoryID1 {
-			t.Errorf("directory.id = %q, want a newly generated ID", id)
+	id := props.Directory()
+	switch {
+	case test.wantDirectoryID != anyNewDirectoryID:
+		if id != test.wantDirectoryID {
+			t.Errorf("directory.id = %q, want %q", id, test.wantDirectoryID)
 		}
-	} else if id != test.wantDirectoryID {
-		t.Errorf("directory.id = %q, want %q", id, test.wantDirectoryID)
+	case id == "":
+		t.Error("directory.id is missing, want a newly generated ID")
+	case id == directoryID1:
+		t.Errorf("directory.id = %q as in the backup, want a newly generated ID", id)
 	}
 	if report := restored["/data.report.json"]; !strings.Contains(report, id) {
 		t.Errorf("JSON report lacks directory ID %s:\n%s", id, report)
 	}
-}
-
-// checkWarnings checks that each warning begins with the corresponding prefix.
-func checkWarnings(t *testing.T, warnings, wantPrefixes []string) {
-	t.Helper()
-	if len(warnings) != len(wantPrefixes) {
-		t.Fatalf("warnings = %q, want prefixes %q", warnings, wantPrefixes)
-	}
-	for i, want := range wantPrefixes {
-		if !strings.HasPrefix(warnings[i], want) {
-			t.Errorf("warning %d = %q, want prefix %q", i, warnings[i], want)
-		}
-	}
-}
-
-// specificWarnings checks that plan has the general warnings about topic data and
-// duplicate node IDs, and returns its other warnings.
-func specificWarnings(t *testing.T, plan *restore.Plan) []string {
-	t.Helper()
-	warnings := plan.Warnings
-	if plan.Role != restore.Observer {
-		if len(warnings) == 0 || !strings.HasPrefix(warnings[0], "USE THIS RESTORE ONLY IF NO BROKER HAS TOPIC DATA") {
-			t.Fatalf("warnings = %q, want the topic data warning first", warnings)
-		}
-		warnings = warnings[1:]
-	}
-
-	duplicateWarning := fmt.Sprintf("Never run two nodes with ID %d in cluster %s", plan.NodeID, clusterID)
-	i := slices.IndexFunc(warnings, func(text string) bool { return strings.HasPrefix(text, duplicateWarning) })
-	if i < 0 {
-		t.Fatalf("warnings = %q, want one that begins with %q", warnings, duplicateWarning)
-	}
-	return slices.Delete(slices.Clone(warnings), i, i+1)
 }
 
 // checkQuorumState checks that quorum-state is either unchanged or in the next epoch
@@ -359,23 +319,9 @@ func checkQuorumState(t *testing.T, test roleTest, before, after string) {
 		return
 	}
 
-	original, err := metalog.ParseQuorum([]byte(before))
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	restored, err := metalog.ParseQuorum([]byte(after))
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	const noNode = -1
-	if restored.LeaderID != noNode {
-		t.Errorf("quorum-state: leader = %d, want %d", restored.LeaderID, noNode)
-	}
-	if restored.VotedID != noNode {
-		t.Errorf("quorum-state: vote = %d, want %d", restored.VotedID, noNode)
-	}
+	original := parseQuorumState(t, before)
+	restored := parseQuorumState(t, after)
+	checkNoLeaderOrVote(t, restored)
 	if restored.LeaderEpoch != original.LeaderEpoch+1 {
 		t.Errorf("quorum-state: epoch = %d, want %d", restored.LeaderEpoch, original.LeaderEpoch+1)
 	}
@@ -384,67 +330,5 @@ func checkQuorumState(t *testing.T, test roleTest, before, after string) {
 	}
 	if len(restored.Voters) != len(original.Voters) {
 		t.Errorf("quorum-state: number of voters = %d, want %d", len(restored.Voters), len(original.Voters))
-	}
-}
-
-func TestStepsRestoreOtherVoters(t *testing.T) {
-	tests := []struct {
-		name    string
-		dynamic bool
-		options func(*restore.Options)
-		want    string
-	}{
-		{
-			name: "static",
-			want: "kraftctl restore node1.tar.zst DIR --as-node 2\nkraftctl restore node1.tar.zst DIR --as-node 3",
-		},
-		{
-			name:    "static as another voter",
-			options: asNode(2, ""),
-			want:    "kraftctl restore node1.tar.zst DIR\nkraftctl restore node1.tar.zst DIR --as-node 3",
-		},
-		{
-			name:    "dynamic",
-			dynamic: true,
-			want: "kraftctl restore node1.tar.zst DIR --as-node 2 --directory-id " + directoryID2 +
-				"\nkraftctl restore node1.tar.zst DIR --as-node 3 --directory-id " + directoryID3,
-		},
-	}
-
-	for _, test := range tests {
-		t.Run(test.name, func(t *testing.T) {
-			plan := newPlan(t, test.dynamic, nil, test.options)
-			last := plan.Steps[len(plan.Steps)-1]
-			if want := "a majority of the 3 voters"; !strings.Contains(last.Text, want) {
-				t.Errorf("last step = %q, want it to contain %q", last.Text, want)
-			}
-			if got := strings.Join(last.Commands, "\n"); got != test.want {
-				t.Errorf("commands of the last step = %q, want %q", got, test.want)
-			}
-		})
-	}
-}
-
-func TestTextOfDryRun(t *testing.T) {
-	plan := newPlan(t, dynamicQuorum, nil, asNode(2, ""))
-	text := plan.Text()
-	wantParts := []string{
-		"Would restore into /data\n\n",
-		"node ID       2 (the backup is from node 1)",
-		"directory ID  will be generated during the restore",
-		"observer, because its directory ID is not the one in the voter set; " +
-			"voters: node 1 (directory ID " + directoryID1 +
-			"), node 2 (directory ID " + directoryID2 + "), node 3 (directory ID " + directoryID3 + ")",
-		"rewritten with the backup's epoch plus one and no leader or vote, because the node's identity changes",
-		"  " + segmentPath + "  ",
-		"generated",
-		"\nwarnings\n",
-		"\nnext steps\n",
-	}
-
-	for _, want := range wantParts {
-		if !strings.Contains(text, want) {
-			t.Errorf("the text lacks %q:\n%s", want, text)
-		}
 	}
 }

@@ -35,10 +35,10 @@ const quorumStateName = metalog.PartitionDir + "/quorum-state"
 
 // Values of Plan.QuorumState.
 const (
-	stateKept      = "kept"
-	stateNextEpoch = "next epoch"
-	stateNewEpoch  = "new epoch"
-	stateNone      = "none"
+	stateKept      = "kept"       // the file of the backup is restored unchanged
+	stateNextEpoch = "next epoch" // the epoch after that of the backup, without a leader or vote
+	stateNewEpoch  = "new epoch"  // the epoch of the appended records, without a leader or vote
+	stateNone      = "none"       // the backup has no quorum-state, and none is written
 )
 
 // noNode is the node ID in quorum-state when there is no leader or no vote.
@@ -115,7 +115,8 @@ func (p *Plan) chooseQuorumState(a *archive.Archive) (origin string, content []b
 		return "", nil, usageError("use another backup", "%s: %s: %v", p.opts.File, quorumStateName, err)
 	}
 
-	// A node must remember its vote, so that it does not vote twice in the same epoch.
+	// A node that stays in the epoch of the backup must remember its vote, so that it does
+	// not vote twice. A former voter has a new directory ID, and so a new identity.
 	keepsIdentity := p.isSameNode() && p.Role != FormerVoter
 	if keepsIdentity && !p.advancesCounters() {
 		return stateKept, nil, nil
@@ -125,8 +126,8 @@ func (p *Plan) chooseQuorumState(a *archive.Archive) (origin string, content []b
 	state.VotedID = noNode
 	state.VotedDirectoryID = clusterid.ID{}
 
-	// A log that advances producer IDs and epochs ends in a new epoch, in which no node has
-	// voted.
+	// The records that advance producer IDs and epochs are in a new Raft epoch, in which no
+	// node has voted.
 	if p.advancesCounters() {
 		state.LeaderEpoch = p.continuation.epoch
 		return stateNewEpoch, state.Marshal(), nil

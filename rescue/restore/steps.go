@@ -35,10 +35,10 @@ func (p *Plan) buildSteps() []Step {
 
 // configureInstruction tells the operator how to configure a node to use the directory dir.
 func configureInstruction(dir string, nodeID int32) string {
-	return fmt.Sprintf("Configure node %[2]d to use the restored directory %[1]q: set node.id=%[3]d, and set "+
+	return fmt.Sprintf("Configure node %d to use the restored directory %q: set node.id=%d, and set "+
 		"metadata.log.dir (or the first entry of log.dirs) to that directory. "+
 		"Make sure that the user who runs Kafka owns the directory.",
-		dir, nodeID, nodeID)
+		nodeID, dir, nodeID)
 }
 
 // buildStartStep returns the step that starts the node, which depends on the node's role.

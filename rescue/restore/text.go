@@ -40,13 +40,15 @@ func (p *Plan) Text() string {
 	plan := text.Escaped(p)
 
 	var buf strings.Builder
-	w := tabwriter.NewWriter(&buf, 0, 0, 2, ' ', 0)
+	const columnGap = 2
+	w := tabwriter.NewWriter(&buf, 0, 0, columnGap, ' ', 0)
 
-	// Except for an observer, the first warning is about topic data (see buildWarnings). It
-	// tells the operator whether to use the restore at all, so it precedes the summary.
+	// The topic data warning, which buildWarnings puts first, tells the operator whether to
+	// use the restore at all. It therefore precedes the summary.
 	warnings := plan.Warnings
-	if plan.Role != Observer {
-		fmt.Fprintf(w, "%s\n\n", warnings[0])
+	if plan.needsTopicDataWarning() {
+		topicDataWarning := warnings[0]
+		fmt.Fprintf(w, "%s\n\n", topicDataWarning)
 		warnings = warnings[1:]
 	}
 
@@ -104,7 +106,7 @@ func (p *Plan) describeDirectoryID() string {
 		return p.DirectoryID + ", as in the backup"
 	case p.DirectoryChoice == choiceNone:
 		return "none; Kafka 3.7 and later generate one on startup"
-	case p.DirectoryID == "":
+	case p.DirectoryID == "": // a new ID, in a plan that has not been carried out
 		return "will be generated during the restore"
 	case original == "":
 		return p.DirectoryID

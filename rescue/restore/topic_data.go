@@ -34,6 +34,12 @@ func (p *Plan) TopicDataError(brokerDirs []string) error {
 	return err
 }
 
+// needsTopicDataWarning reports whether the restored log could replace the metadata of other
+// nodes. The log of an observer never does.
+func (p *Plan) needsTopicDataWarning() bool {
+	return p.Role != Observer
+}
+
 // topicDataWarning returns the warning that a restore is the wrong procedure if any broker
 // has topic data.
 func (p *Plan) topicDataWarning() string {

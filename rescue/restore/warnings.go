@@ -4,90 +4,107 @@ import (
 	"fmt"
 
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/rescue/backup"
 )
 
-// warningList collects the warnings of a plan.
-type warningList []string
+// Warnings whose text does not depend on the plan.
+const (
+	newBackupWarning = "Take a new backup as soon as the cluster is running. " +
+		"If you restore the same backup again after clients have produced records, producer IDs and leader " +
+		"epochs will be reused."
 
-// addf appends a warning that is formatted as by [fmt.Sprintf].
-func (w *warningList) addf(format string, args ...any) {
-	*w = append(*w, fmt.Sprintf(format, args...))
-}
+	emptyReplicasWarning = "A backup does not contain topic data. If the restored node is also a broker, its " +
+		"replicas in this directory start empty. Where that broker was a partition's only in-sync replica, it " +
+		"becomes the leader with an empty log, and the followers delete their records."
 
-// buildWarnings returns the warnings of the plan. Unless the node is an observer, the first
-// one is the topic data warning, which [Plan.Text] prints before everything else.
+	unknownVotersWarning = "The backup does not list the quorum voters. Do not start the restored node if another " +
+		"voter has newer metadata, because the restored log would overwrite that metadata."
+)
+
+// buildWarnings returns the warnings of the plan. The topic data warning, if there is one,
+// must come first, because [Plan.Text] prints it separately.
 func (p *Plan) buildWarnings() []string {
 	details := p.Backup.Details
 
-	var warnings warningList
-
-	// An observer needs no topic data warning, because its log never replaces the metadata
-	// of other nodes.
-	if p.Role != Observer {
+	var warnings []string
+	if p.needsTopicDataWarning() {
 		warnings = append(warnings, p.topicDataWarning())
 	}
 	warnings = append(warnings, p.quorumWarnings()...)
 
 	if p.advancesCounters() {
-		warnings.addf("Take a new backup as soon as the cluster is running. " +
-			"If you restore the same backup again after clients have produced records, producer IDs and leader " +
-			"epochs will be reused.")
+		warnings = append(warnings, newBackupWarning)
 	}
 	warnings = append(warnings, p.Advance.Warnings()...)
 
 	if details.DirectoryID != "" && p.DirectoryChoice == choiceNone {
-		warnings.addf("Directory ID %s is omitted because Kafka %s does not support directory IDs. "+
-			"A later Kafka version will generate a new ID.", details.DirectoryID, p.opts.Release)
+		warnings = append(warnings, p.omittedDirectoryIDWarning())
 	}
 	if details.Objects.Brokers > 0 {
-		warnings.addf("A backup does not contain topic data. If the restored node is also a broker, its replicas in " +
-			"this directory start empty. Where that broker was a partition's only in-sync replica, it becomes the " +
-			"leader with an empty log, and the followers delete their records.")
+		warnings = append(warnings, emptyReplicasWarning)
 	}
-
-	if cut := details.Cut; cut != nil {
-		warnings.addf("The log in the backup has end offset %d. "+
-			"The last %d bytes of the original log were omitted (%s): %s",
-			details.EndOffset, cut.Bytes, cut.Reason, cut.Message)
-	}
-	for _, warning := range details.Warnings {
-		warnings.addf("Warning from when the backup was created: %s", warning)
-	}
-	return warnings
+	return append(warnings, backupWarnings(details)...)
 }
 
 // quorumWarnings returns the warnings about the safety of the quorum. Raft assumes that a
 // voter never forgets the records that it acknowledged and never votes twice in an epoch.
 // Starting a restored node can violate both assumptions.
 func (p *Plan) quorumWarnings() []string {
-	details := p.Backup.Details
 	otherVoters := p.otherVoterIDs()
 
-	var warnings warningList
+	var warnings []string
 	if p.isVoter() && len(otherVoters) > 0 {
 		warnings = append(warnings, p.newerMetadataWarning(otherVoters))
 	}
 	if p.Role == FormerVoter {
 		warnings = append(warnings, p.formerVoterWarning())
 	}
+	warnings = append(warnings, p.duplicateNodeWarning())
+	if p.Role == Observer && !hasDynamicQuorum(p.Backup.Details) {
+		warnings = append(warnings, p.staticObserverWarning(otherVoters))
+	}
+	if p.Role == Unknown {
+		warnings = append(warnings, unknownVotersWarning)
+	}
+	return warnings
+}
 
-	warnings.addf("Never run two nodes with ID %d in cluster %s, because they would corrupt each other's state. "+
+// backupWarnings returns the problems that were recorded when the backup was created.
+func backupWarnings(details *backup.Details) []string {
+	var warnings []string
+	if cut := details.Cut; cut != nil {
+		warnings = append(warnings, fmt.Sprintf("The log in the backup has end offset %d. "+
+			"The last %d bytes of the original log were omitted (%s): %s",
+			details.EndOffset, cut.Bytes, cut.Reason, cut.Message))
+	}
+	for _, warning := range details.Warnings {
+		warnings = append(warnings, "Warning from when the backup was created: "+warning)
+	}
+	return warnings
+}
+
+// omittedDirectoryIDWarning warns that the node loses the directory ID in the backup.
+func (p *Plan) omittedDirectoryIDWarning() string {
+	return fmt.Sprintf("Directory ID %s is omitted because Kafka %s does not support directory IDs. "+
+		"A later Kafka version will generate a new ID.", p.Backup.Details.DirectoryID, p.opts.Release)
+}
+
+// duplicateNodeWarning warns against running the restored node alongside the original.
+func (p *Plan) duplicateNodeWarning() string {
+	return fmt.Sprintf("Never run two nodes with ID %d in cluster %s, because they would corrupt each other's state. "+
 		"To run a clone alongside the original cluster (for example, for staging), restore with a new cluster ID "+
 		"(--cluster-id).",
 		p.NodeID, p.ClusterID)
+}
 
-	if p.Role == Observer && !hasDynamicQuorum(details) {
-		warnings.addf("Node %d is not a voter: controller.quorum.voters lists %s. "+
-			"To make a controller a voter, add it to that list on every node. "+
-			"Do not start a new quorum from the restored directory, because that quorum would reuse producer IDs "+
-			"and leader epochs. To start a new quorum, use 'kraftctl recover --as-node %[1]d'.",
-			p.NodeID, text.Nodes("node", otherVoters))
-	}
-	if p.Role == Unknown {
-		warnings.addf("The backup does not list the quorum voters. Do not start the restored node if another voter " +
-			"has newer metadata, because the restored log would overwrite that metadata.")
-	}
-	return warnings
+// staticObserverWarning warns that the restored node is not among the voters of a static
+// quorum.
+func (p *Plan) staticObserverWarning(voters []int32) string {
+	return fmt.Sprintf("Node %d is not a voter: controller.quorum.voters lists %s. "+
+		"To make a controller a voter, add it to that list on every node. "+
+		"Do not start a new quorum from the restored directory, because that quorum would reuse producer IDs "+
+		"and leader epochs. To start a new quorum, use 'kraftctl recover --as-node %d'.",
+		p.NodeID, text.Nodes("node", voters), p.NodeID)
 }
 
 // newerMetadataWarning warns that the restored voter would erase the newer records of
