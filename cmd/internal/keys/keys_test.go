@@ -47,7 +47,7 @@ var (
 	// possibleKey captures text that can become a key: a struct tag, a string literal, or
 	// a column heading of a command such as "inspect topics", which may contain spaces.
 	// It captures nodeId in `json:"nodeId,omitempty"`, and LEADER EPOCH in "LEADER EPOCH".
-	possibleKey = regexp.MustCompile(`[":]([a-zA-Z0-9 ]+)[",]`)
+	possibleKey = regexp.MustCompile(`[":]([a-zA-Z0-9][a-zA-Z0-9 ]*)[",]`)
 )
 
 func TestTableIsSorted(t *testing.T) {
