@@ -40,9 +40,9 @@ func (c *Cluster) NewestMetadata() *image.Image {
 	return newest.State.Image
 }
 
-// EffectiveConfig returns the configuration that a broker will run with after it has started
-// in a cluster with the given metadata. It performs no I/O.
-func (n *Node) EffectiveConfig(state *image.Image) *config.Effective {
+// ConfigAtStartup returns the configuration that a broker will run with after it has started
+// in a cluster with the given metadata, which must not be nil. It performs no I/O.
+func (n *Node) ConfigAtStartup(state *image.Image) *config.Effective {
 	startup := config.Startup{
 		File:           n.Config.Value.Verdict,
 		Current:        DynamicConfigs(state, n.Settings().NodeID),
@@ -73,12 +73,12 @@ func (n *Node) ConfigInEffect(state *image.Image) *config.Effective {
 		// A running broker may have accepted, step by step, what it would reject at startup.
 		return file.WithDynamic(DynamicConfigs(state, file.Node.NodeID))
 	default:
-		return n.EffectiveConfig(state)
+		return n.ConfigAtStartup(state)
 	}
 }
 
-// openDynamicStores opens the stores of a broker's TLS listeners whose settings the dynamic
-// configs in state change. It returns nil if there are none, or if state is nil.
+// openDynamicStores opens the keystore and truststore of each TLS listener that has a dynamic
+// config in state. It returns nil if there is no such listener, or if state is nil.
 func openDynamicStores(node *Node, state *image.Image) map[string]Fact[Stores] {
 	settings := node.Settings()
 	if state == nil || !settings.IsBroker() {
@@ -97,7 +97,8 @@ func openDynamicStores(node *Node, state *image.Image) map[string]Fact[Stores] {
 		return nil
 	}
 
-	// The copy keeps the certainty of the file, which decides how a missing store is reported.
+	// Replace only the value of the fact. Whether the configuration was observed or assumed
+	// decides how a missing store is reported.
 	effective := node.Config
 	effectiveSettings := node.Config.Value.WithDynamic(dynamic).Node
 	effective.Value = &Config{Verdict: &config.Verdict{Node: effectiveSettings}}

@@ -23,8 +23,11 @@ type Readiness struct {
 	LoginError string `json:"loginError,omitempty"`
 }
 
-// CheckListeners checks the listeners of a node concurrently. It returns an error only if
-// waiting will not help.
+// CheckListeners checks the listeners of a node concurrently, and returns the results in the
+// order of listeners. It returns an error only if waiting will not help.
+//
+// If one role is down and kraftctl cannot use the security settings of another listener, that
+// listener's result is [quorum.Unclear] instead of an error.
 func CheckListeners(connector Connector, listeners []quorum.Listener) ([]quorum.Check, error) {
 	checks := make([]quorum.Check, len(listeners))
 	errs := make([]error, len(listeners))
@@ -49,7 +52,8 @@ func CheckListeners(connector Connector, listeners []quorum.Listener) ([]quorum.
 		if err == nil {
 			continue
 		}
-		if !isAnyRoleDown || !remote.IsUnusable(err) {
+		isTolerable := isAnyRoleDown && remote.IsUnusable(err)
+		if !isTolerable {
 			return nil, err
 		}
 		checks[i].State = quorum.Unclear
@@ -110,7 +114,7 @@ func readReadiness(connector Connector, listeners []quorum.Listener) Fact[Readin
 		return NotKnown[Readiness](queryErrorReason(err))
 	}
 
-	unready := slices.DeleteFunc(checks, func(check quorum.Check) bool { return !isNotReady(check) })
+	unready := slices.DeleteFunc(checks, func(check quorum.Check) bool { return check.State != quorum.NotReady })
 
 	// If every failed check merely ran out of time, the node may well be ready.
 	isConclusive := func(check quorum.Check) bool { return !check.IsLate }
@@ -136,8 +140,9 @@ func acceptsConnections(connector Connector, listener quorum.Listener) bool {
 	return !remote.IsUnreachable(err)
 }
 
-// noteObserver sets IsObserver. An observer counts as ready unless its broker role is not,
-// because the missing vote is a problem of the quorum.
+// noteObserver sets IsObserver for a controller that has caught up with the metadata log but
+// is not a voter. The missing vote is a problem of the quorum, so such a node counts as ready
+// unless it is also a broker that is not ready.
 func (n *surveyedNode) noteObserver(status *quorum.Status) {
 	isThisNode := func(replica quorum.Replica) bool {
 		hasSameDisk := n.member.DirectoryID == "" || replica.DirectoryID == n.member.DirectoryID

@@ -64,7 +64,7 @@ func checkDynamicConfigs(p *pass, n *node) {
 		p.assume(ownCopyIsCurrent)
 	}
 
-	effective := n.facts.EffectiveConfig(p.metadata)
+	effective := n.facts.ConfigAtStartup(p.metadata)
 	if effective.Rejection != nil {
 		p.report(discardedConfigsFinding(n, effective))
 	}

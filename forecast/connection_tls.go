@@ -140,7 +140,7 @@ func replacedStores(cluster *collect.Cluster, broker *collect.Node) map[string]c
 	}
 
 	replaced := map[string]collect.Fact[collect.Stores]{}
-	for key := range broker.EffectiveConfig(metadata).Applied {
+	for key := range broker.ConfigAtStartup(metadata).Applied {
 		listener := config.TLSListenerOf(key)
 		if stores, ok := broker.DynamicStores[listener]; ok {
 			replaced[listener] = stores

@@ -73,9 +73,9 @@ func softenInGroup(nodes []*node, recheck func(release.Release) []*node) {
 	isInDoubt := func(n *node) bool { return n.hasAssumedVersion() && len(n.errors()) > 0 }
 
 	// Softening changes the result of n.errors, so record the errors before it starts.
-	assumedErrors := make([][]*draft, len(nodes))
+	originalErrors := make([][]*draft, len(nodes))
 	for i, n := range nodes {
-		assumedErrors[i] = n.errors()
+		originalErrors[i] = n.errors()
 	}
 
 	for _, version := range slices.Backward(release.All()) {
@@ -86,7 +86,7 @@ func softenInGroup(nodes []*node, recheck func(release.Release) []*node) {
 		alternatives := recheck(version)
 		for i, n := range nodes {
 			if isInDoubt(n) {
-				n.softenErrorsAbsentFrom(alternatives[i], assumedErrors[i])
+				n.softenErrorsAbsentFrom(alternatives[i], originalErrors[i])
 			}
 		}
 	}
@@ -101,7 +101,7 @@ func (c *cluster) recheck(version release.Release, opts Options) []*node {
 	return alternative.nodes
 }
 
-// recheckNodes is like [cluster.recheck], but applies only the rules of scope file. The nodes
+// recheckNodes is like [cluster.recheck], but omits the rules that compare nodes. The nodes
 // must be in the order of their paths.
 func recheckNodes(nodes []*node, version release.Release, opts Options) []*node {
 	sources := make([]Source, len(nodes))
@@ -117,7 +117,9 @@ func recheckNodes(nodes []*node, version release.Release, opts Options) []*node 
 	return alternatives
 }
 
-// hasAssumedVersion reports whether the node's Kafka version is a guess.
+// hasAssumedVersion reports whether the node's Kafka version is a guess: either
+// [Found.AssumeZooKeeperVersion] has selected it, or the node has no version of its own and
+// uses the default one. Call it only if [Options.ReleaseAssumed] marks that default as a guess.
 func (n *node) hasAssumedVersion() bool {
 	if n.src.releaseAssumed {
 		return true
@@ -139,19 +141,19 @@ func (n *node) errors() []*draft {
 }
 
 // softenErrorsAbsentFrom turns into warnings those errors of n that do not occur in
-// alternative, which is the same node in another Kafka version. assumedErrors are all errors
-// that n has in the assumed version.
+// alternative, which is the same node in another Kafka version. originalErrors are all errors
+// that n has in the assumed version. It does nothing if alternative has any other error.
 //
 // If the other version accepts the configuration, it also sets n.versionAssumption, so that
 // the report shows Kafka's rejection as uncertain.
-func (n *node) softenErrorsAbsentFrom(alternative *node, assumedErrors []*draft) {
+func (n *node) softenErrorsAbsentFrom(alternative *node, originalErrors []*draft) {
 	isAmong := func(f *draft, all []*draft) bool {
 		return slices.ContainsFunc(all, func(other *draft) bool { return other.Rule == f.Rule && other.Key == f.Key })
 	}
 
-	// Skip a version in which the node has different errors, because it would fail there too.
+	// Skip a version in which the node has a new error, because the node would fail there too.
 	alternativeErrors := alternative.errors()
-	if slices.ContainsFunc(alternativeErrors, func(f *draft) bool { return !isAmong(f, assumedErrors) }) {
+	if slices.ContainsFunc(alternativeErrors, func(f *draft) bool { return !isAmong(f, originalErrors) }) {
 		return
 	}
 

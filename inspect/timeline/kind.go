@@ -31,18 +31,18 @@ var (
 	ACLAdded              = newKind("acl-added", Info)
 	ACLRemoved            = newKind("acl-removed", Info)
 	QuotaChanged          = newKind("quota-changed", Info)
-	UserChanged           = newKind("user-changed", Info)
-	TokenChanged          = newKind("token-changed", Info)
+	UserChanged           = newKind("user-changed", Info)  // a SCRAM credential
+	TokenChanged          = newKind("token-changed", Info) // a delegation token
 	FeatureChanged        = newKind("feature-changed", Info)
 	VoterAdded            = newKind("voter-added", Info)
 	VoterRemoved          = newKind("voter-removed", Warn)
 	VoterUpdated          = newKind("voter-updated", Info)
-	Migration             = newKind("migration", Info)
+	Migration             = newKind("migration", Info) // a step of a ZooKeeper migration
 	SnapshotTaken         = newKind("snapshot-taken", Info)
 	TransactionAborted    = newKind("transaction-aborted", Warn)
-	HistoryDiverged       = newKind("history-diverged", Bad)
-	TwoLeaders            = newKind("two-leaders", Bad)
-	Damage                = newKind("damage", Bad)
+	HistoryDiverged       = newKind("history-diverged", Bad) // two logs differ at one offset
+	TwoLeaders            = newKind("two-leaders", Bad)      // two controllers led one epoch
+	Damage                = newKind("damage", Bad)           // a corrupt or missing part of a log
 )
 
 // noKind is not the kind of any event. As the only element of [Options.Kinds] it deselects

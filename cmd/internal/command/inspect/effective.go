@@ -81,7 +81,7 @@ func resolveBroker(app *cli.App, path string, version release.Release, state *im
 	node := collect.Collect(request).Nodes[0]
 	noteMissingSnapshot(app, node, parsed.Node.MetadataLogDir)
 
-	effective := node.EffectiveConfig(state)
+	effective := node.ConfigAtStartup(state)
 	if effective.Rejection != nil {
 		fmt.Fprintf(app.Err, "kraftctl: warning: broker %d will discard its dynamic configs: %s\n",
 			parsed.Node.NodeID, text.Escape(effective.Rejection.Reason))
