@@ -105,7 +105,8 @@ func lockoutFinding(
 	f := brokersLockedOut.At(place, "the ACLs deny ClusterAction to %s, which the brokers use", principal)
 	f = f.WithEvidence(fmt.Sprintf("%s is not in super.users on %s", principal, server.Title()))
 	if principal == anonymous {
-		f = f.WithEvidence("a permission for " + anonymous + " also applies to every unauthenticated client")
+		f = f.WithEvidence("every unauthenticated client is also " + anonymous +
+			", so enable authentication between the nodes once the brokers work again")
 	}
 
 	for _, change := range changes {
@@ -118,8 +119,8 @@ func lockoutFinding(
 	advice, commands := restoreClusterActionCommands(principal, metadata)
 	areAllPrintable := !slices.Contains(commands, "")
 	if areAllPrintable {
-		f.Fix = fmt.Sprintf("If no principal can alter ACLs, add %s to super.users on every node and restart the "+
-			"nodes. Otherwise, %s: %s", principal, advice, strings.Join(commands, " && "))
+		f.Fix = fmt.Sprintf("%s (or, if no principal is allowed to alter ACLs, add %s to super.users on every node "+
+			"and restart the nodes): %s", advice, principal, strings.Join(commands, " && "))
 	}
 	return f
 }
@@ -135,7 +136,7 @@ func restoreClusterActionCommands(principal string, metadata *image.Image) (advi
 		}
 	}
 	if len(commands) > 0 {
-		return "remove the DENY rule", commands
+		return "Remove the DENY rule", commands
 	}
 
 	grant := &image.ACL{
@@ -146,7 +147,7 @@ func restoreClusterActionCommands(principal string, metadata *image.Image) (advi
 		Operation:    "CLUSTER_ACTION",
 		Permission:   "ALLOW",
 	}
-	return "grant the permission", []string{aclCommand(connection, grant, "--add")}
+	return "Grant ClusterAction", []string{aclCommand(connection, grant, "--add")}
 }
 
 // deniesClusterAction reports whether acl denies ClusterAction to principal. It ignores a

@@ -91,7 +91,8 @@ func (p *pass) interBrokerFailure(client, server *node) *connectionFailure {
 			return failure
 		}
 		p.skip("the SASL credentials of "+client.Title(),
-			"the credentials in the files do not match, but dynamic configs override them")
+			"a dynamic sasl.jaas.config overrides them; the inter-broker credentials in the brokers' configuration "+
+				"files do not match each other, so correct the files, which Kafka can still use for some connections")
 	}
 	return handshakeFailure(connection)
 }

@@ -138,7 +138,8 @@ func checkReplacedStores(p *pass, n *node, listener string, fact collect.Fact[co
 	dynamic := collect.DynamicConfigs(p.cluster.NewestMetadata(), n.NodeID)
 	origin := "dynamic broker configs override the TLS settings of this listener"
 	if location, ok := dynamic.Broker[listenerPrefix(listener)+keystoreKey]; ok {
-		origin = "a dynamic broker config sets the keystore to " + shownValue(keystoreKey, location)
+		origin = "the certificate is in the keystore " + shownValue(keystoreKey, location) +
+			", which a dynamic broker config sets"
 	}
 	checkValidityPeriod(p, n, listener, fact.Value.Opened, origin)
 	if len(fact.Value.Opened.Own) > 0 {

@@ -91,7 +91,9 @@ func checkDynamicListeners(p *pass, n *node, effective *config.Effective) {
 				"a dynamic config moves listener %s of broker %d from port %d to port %d",
 				dynamicListener.Name, n.NodeID, fileListener.Port, dynamicListener.Port)
 			f.Why = "Clients cannot connect if the broker advertises a port on which it does not listen."
-			f.Fix = "Use the same port in the configuration file and in the dynamic config listeners."
+			f.Fix = fmt.Sprintf(`Change the port of listener %s back to %d in the dynamic config "listeners". `+
+				"To keep port %d instead, set it in listeners and advertised.listeners in the configuration file.",
+				fileListener.Name, fileListener.Port, dynamicListener.Port)
 			p.report(f)
 		}
 	}
@@ -136,8 +138,8 @@ func rejectionFix(n *node, effective *config.Effective) string {
 		return threadCountFix(n, effective)
 	case config.UnknownCordon:
 		// Deleting the broker's last config would bring the cordon back from the snapshot.
-		return fmt.Sprintf("Remove the cordon before you start broker %d: %s --delete-config %s --add-config %s",
-			n.NodeID, alterThroughController(n, rejection.Source), rejection.Key, harmlessSetting(n))
+		return fmt.Sprintf("Remove the cordon before you start broker %d. %s: %s --delete-config %s --add-config %s",
+			n.NodeID, cordonKeyNote, alterThroughController(n, rejection.Source), rejection.Key, harmlessSetting(n))
 	case config.UnusableStore:
 		return fmt.Sprintf("Restore the file, or correct the dynamic config %s of broker %d.", rejection.Key, n.NodeID)
 	default:
@@ -153,8 +155,10 @@ func threadCountFix(n *node, effective *config.Effective) string {
 
 	// A count in the snapshot takes precedence over the file, so editing the file would not help.
 	if effective.Applied[rejection.Key].Source.IsSnapshot() {
-		return fmt.Sprintf("Set a count that broker %d accepts before you start it: %s --add-config %s=%d",
-			n.NodeID, alterThroughController(n, config.FromBroker), rejection.Key, rejection.Nearest)
+		return fmt.Sprintf("Before you start broker %d, set %s to %d, the nearest value that the broker accepts. "+
+			"The broker will then apply its other dynamic configs too: %s --add-config %s=%d",
+			n.NodeID, rejection.Key, rejection.Nearest,
+			alterThroughController(n, config.FromBroker), rejection.Key, rejection.Nearest)
 	}
 
 	line := fmt.Sprintf("%s=%d", rejection.Key, rejection.Wanted)
@@ -181,6 +185,7 @@ func revivedConfigsFinding(n *node, deleted []config.Setting) finding.Finding {
 
 // replaceSnapshotValuesFix returns the advice for values that remain only in a snapshot.
 func replaceSnapshotValuesFix(n *node, source config.Source) string {
-	return fmt.Sprintf("Before you start broker %d, set a harmless config so that Kafka replaces the values from "+
-		"the snapshot: %s --add-config %s", n.NodeID, alterThroughController(n, source), harmlessSetting(n))
+	return fmt.Sprintf("Before you start broker %d, set any dynamic config, which makes the broker reload its dynamic "+
+		"configs and drop the old values from its snapshot. %s: %s --add-config %s",
+		n.NodeID, harmlessKeyNote, alterThroughController(n, source), harmlessSetting(n))
 }

@@ -91,7 +91,8 @@ func missingJAASFinding(n *node, listener, mechanism, key string) finding.Findin
 
 	if !n.hasListenerInFile(listener) {
 		f.Place = n.Place()
-		f = f.WithEvidence("listener " + listener + " comes from a dynamic config in the broker's snapshot")
+		f = f.WithEvidence("listener "+listener+" was added by a dynamic config",
+			"at startup, the broker creates the listener before it loads any dynamic JAAS config")
 		f.Fix = "Set " + key + " in the configuration file, even if a dynamic config sets it too."
 	}
 	return f

@@ -93,13 +93,15 @@ func (p *pass) attributeListener(n *node, f finding.Finding, listener config.End
 	} else {
 		// Only the dynamic config has the listener, so the value in the file removes it.
 		suggestion, _ = n.Text("listeners")
-		f.Fix = fmt.Sprintf("Make %s:%d available, or remove listener %s.", listener.Host, listener.Port, listener.Name)
+		f.Fix = fmt.Sprintf("Make %s:%d available, or remove listener %s by restoring all listeners from the "+
+			"configuration file.", listener.Host, listener.Port, listener.Name)
 	}
 	f = p.attributeToDynamicConfig(n, f, "listeners", suggestion)
 
 	// A node that is needed for the quorum cannot wait for a change of the metadata.
 	if n.IsController() {
-		f = f.WithEvidence("a dynamic config can be changed only while the other controllers have a leader")
+		f = f.WithEvidence("changing a dynamic config requires a quorum leader; " +
+			"run 'kraftctl quorum status' to check that the other controllers have elected one")
 	}
 	return f
 }

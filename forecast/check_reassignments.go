@@ -92,7 +92,7 @@ func checkReassignments(p *pass) {
 		move := moves[id]
 		if after[id] == nil || move.lacksLeaderSize {
 			p.skip(fmt.Sprintf("the progress of the reassignment to broker %d", id),
-				"the brokers did not report the sizes of all moving replicas twice")
+				"kraftctl compares two measurements of the replica sizes, and a broker did not report some sizes")
 			continue
 		}
 

@@ -70,7 +70,7 @@ func unreachableLeaderFinding(
 	}
 
 	f := leaderUnreachable.At(place, "possible cause: other brokers cannot replicate from broker %d", leader)
-	f = f.WithEvidence(fmt.Sprintf("all replicas that are out of sync follow broker %d, and are on %s",
+	f = f.WithEvidence(fmt.Sprintf("broker %d is the leader of every partition with an out-of-sync replica on %s",
 		leader, text.Nodes("broker", followers)))
 	if failure != "" {
 		f = f.WithEvidence("from this machine: " + failure)

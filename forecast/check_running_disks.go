@@ -53,7 +53,8 @@ func replicaMismatchFinding(dir *collect.Directory, mismatch string) finding.Fin
 	if hasDetails {
 		f = f.WithEvidence(details)
 	}
-	f.Fix = "List the affected replicas: kraftctl inspect disks " + text.ShellQuote(dir.Path)
+	f.Fix = "Search the broker's server log for disk errors and for the affected partitions. To compare the whole " +
+		"directory with the cluster metadata, run: kraftctl inspect disks " + text.ShellQuote(dir.Path)
 	return f
 }
 

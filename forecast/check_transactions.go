@@ -192,7 +192,7 @@ func hangingTransactionFinding(
 ) finding.Finding {
 	coordinator := fmt.Sprintf("no transaction coordinator lists producer %d", open.ProducerID)
 	if state != nil {
-		coordinator = fmt.Sprintf("transactional ID %s is in state %s, and does not include this partition",
+		coordinator = fmt.Sprintf("transactional ID %q is in state %s, and does not include this partition",
 			state.ID, state.State)
 	}
 
@@ -213,7 +213,7 @@ func oldTransactionFinding(
 	f := oldTransaction.At(p.placeOfProbe(probe), "a transaction has been open in partition %s for %s",
 		open.TopicPartition(), p.clusterTime().Sub(started).Round(time.Second))
 	f = f.WithEvidence(describeOpenTransaction(open),
-		fmt.Sprintf("transactional ID %s is in state %s", state.ID, state.State),
+		fmt.Sprintf("transactional ID %q is in state %s", state.ID, state.State),
 		"the transaction's timeout expired at "+expiryOf(state).UTC().Format(time.RFC3339),
 		"partitions in the transaction: "+text.JoinFirstTen(slices.Sorted(slices.Values(state.Partitions))))
 
@@ -222,7 +222,7 @@ func oldTransactionFinding(
 		f.Fix = "Check that all partitions in the transaction have a leader and enough in-sync replicas."
 		return f
 	}
-	f.Fix = fmt.Sprintf("The coordinator has not aborted the transaction. Discard the transaction's records: "+
+	f.Fix = fmt.Sprintf("Abort the transaction and discard its records, because the coordinator has not done so: "+
 		"%s forceTerminateTransaction --transactionalId %s", transactionsTool(p), text.ShellQuote(state.ID))
 	return f
 }

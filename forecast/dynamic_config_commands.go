@@ -17,6 +17,13 @@ import (
 // makes Kafka apply a set of configs that is otherwise empty.
 const harmlessKey = "log.cleaner.backoff.ms"
 
+// harmlessKeyNote and cordonKeyNote explain why the command in a fix sets harmlessKey.
+const (
+	harmlessKeyNote = "This command uses the unrelated key " + harmlessKey + " because it is harmless to set"
+	cordonKeyNote   = "This command also sets the harmless key " + harmlessKey +
+		", so that the cordon cannot return from the broker's snapshot"
+)
+
 // harmlessDefault is Kafka's default for harmlessKey.
 const harmlessDefault = "15000"
 

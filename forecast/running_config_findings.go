@@ -34,11 +34,12 @@ func (b runningBroker) rejectionFinding(rejected []mismatch) finding.Finding {
 	alter := alterThroughBroker(b.metadata, b.id, config.FromBroker)
 	if rejection.Kind == config.ThreadCountJump {
 		// A per-broker value hides the rejected one, so the broker applies the rest at once.
-		f.Fix = fmt.Sprintf("Set a count that broker %d accepts, which takes effect without a restart: "+
-			"%s --add-config %s=%d", b.id, alter, rejection.Key, rejection.Nearest)
+		f.Fix = fmt.Sprintf("Set %s to %d, the nearest value that broker %d accepts. The broker then applies its "+
+			"other dynamic configs again, without a restart: %s --add-config %s=%d",
+			rejection.Key, rejection.Nearest, b.id, alter, rejection.Key, rejection.Nearest)
 	} else {
-		f.Fix = fmt.Sprintf("Remove the cordon of broker %d: %s --delete-config %s --add-config %s",
-			b.id, alter, rejection.Key, b.harmlessSetting())
+		f.Fix = fmt.Sprintf("Remove the cordon of broker %d. %s: %s --delete-config %s --add-config %s",
+			b.id, cordonKeyNote, alter, rejection.Key, b.harmlessSetting())
 	}
 	return f.WithEvidence(rejection.Reason).WithEvidence(describeMismatches(rejected)...)
 }
@@ -54,8 +55,9 @@ func (b runningBroker) deletedConfigFinding(deleted []mismatch) finding.Finding 
 	if f.Severity == finding.Error {
 		f.Why = "The deleted values apply to the broker's topics. A short retention deletes records."
 	}
-	f.Fix = fmt.Sprintf("Set a harmless config so that broker %d replaces the deleted values: %s --add-config %s",
-		b.id, alterThroughBroker(b.metadata, b.id, deleted[0].Source), b.harmlessSetting())
+	f.Fix = fmt.Sprintf("Set any dynamic config, which makes broker %d reload its dynamic configs and drop the "+
+		"deleted values. %s: %s --add-config %s",
+		b.id, harmlessKeyNote, alterThroughBroker(b.metadata, b.id, deleted[0].Source), b.harmlessSetting())
 	return f
 }
 
