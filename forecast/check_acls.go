@@ -26,7 +26,7 @@ var brokersLockedOut = finding.Register(finding.Rule{
 var everyoneDenied = finding.Register(finding.Rule{
 	Slug:     "acl-denies-everyone",
 	Severity: finding.Warning,
-	What:     "An ACL denies all principals on all hosts an operation that clients need.",
+	What:     "An ACL denies an operation that clients need. The ACL applies to all principals on all hosts.",
 	Why:      "A DENY rule overrides every ALLOW rule, so only super users can perform the operation.",
 	Fix:      "Remove the ACL with kafka-acls.sh.",
 })

@@ -13,8 +13,8 @@ import (
 var advertisedHostUnknown = finding.Register(finding.Rule{
 	Slug:     "advertised-host-unknown",
 	Severity: finding.Error,
-	What: "A broker advertises a host name that does not resolve on this machine, although the hosts that " +
-		"other brokers advertise for the same listener do.",
+	What: "A broker advertises a host name that does not resolve on the machine that runs kraftctl. The host names " +
+		"that other brokers advertise for the same listener do resolve.",
 	Why: "Clients that cannot resolve the name cannot use the partitions that the broker leads. The name was " +
 		"looked up only on this machine.",
 	Fix: "Correct the host name in advertised.listeners and restart the broker, or add the name to DNS.",

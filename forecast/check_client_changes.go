@@ -15,8 +15,9 @@ import (
 var clientChange = finding.Register(finding.Rule{
 	Slug:     "change-affects-clients",
 	Severity: finding.Info,
-	What: "The cluster has no error, but a change of the last hour can make clients fail and is still in effect. " +
-		"Examples are a DENY rule, a deleted SCRAM credential, a low quota, and compaction of an existing topic.",
+	What: "A change that can make clients fail was made within the last hour and is still in effect. Examples " +
+		"include adding a DENY rule, deleting a SCRAM credential, setting a low quota, and enabling compaction " +
+		"on an existing topic. The change is reported only if kraftctl finds no errors in the cluster.",
 	Why: "The change may be intentional. kraftctl cannot see whether clients are failing.",
 	Fix: "If clients have been failing since the change, revert the change.",
 })

@@ -12,8 +12,9 @@ import (
 var rejectsClients = finding.Register(finding.Rule{
 	Slug:     "config-rejects-clients",
 	Severity: finding.Warning,
-	What: "A running broker has a static limit that rejects Java clients with default settings, such as a " +
-		"group.max.session.timeout.ms below the consumer's default session.timeout.ms.",
+	What: "A limit in a running broker's static configuration rejects Java clients that use their default " +
+		"settings. For example, group.max.session.timeout.ms is lower than the consumer's default " +
+		"session.timeout.ms.",
 	Why: "The cluster looks healthy, but clients fail unless they override the default.",
 	Fix: "Change the limit in the broker's configuration file and restart the broker, or reconfigure the clients.",
 })

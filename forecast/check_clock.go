@@ -10,8 +10,8 @@ import (
 var clockSkew = finding.Register(finding.Rule{
 	Slug:     "clock-skew",
 	Severity: finding.Warning,
-	What: "The clocks of the active controller and of the machine that runs kraftctl differ by more than " +
-		"30 seconds.",
+	What: "The active controller's clock differs by more than 30 seconds from the clock of the machine that runs " +
+		"kraftctl.",
 	Why: "One of the clocks is wrong. On a Kafka node, a wrong clock affects time-based retention and the validity " +
 		"of certificates and tokens.",
 	Fix: "Enable time synchronization on the machine whose clock is wrong: timedatectl set-ntp true",

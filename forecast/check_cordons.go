@@ -15,8 +15,11 @@ import (
 var tooManyCordons = finding.Register(finding.Rule{
 	Slug:     "too-many-cordons",
 	Severity: finding.Error,
-	What: "So many brokers have cordoned all their log directories that too few remain for the default replication " +
-		"factor. The finding is a warning if only an internal topic that does not exist yet is affected.",
+	What: "Too few brokers can receive new replicas to satisfy default.replication.factor. A log directory that is " +
+		"listed in cordoned.log.dirs is cordoned, which means that Kafka places no new replicas in it. A broker " +
+		"cannot receive new replicas if all of its log directories are cordoned. The severity drops to warning " +
+		"if ordinary topics can still be created, but an internal topic such as __consumer_offsets is missing " +
+		"and cannot be created.",
 	Why: "Creating a topic fails with INVALID_REPLICATION_FACTOR if too few brokers can receive new replicas.",
 	Fix: "Remove cordoned.log.dirs from enough brokers, or add more brokers.",
 })

@@ -25,16 +25,19 @@ var dynamicConfigRejected = finding.Register(finding.Rule{
 		"longer in log.dirs, and a keystore that no longer exists.",
 	Why: "The broker keeps serving clients with its previous values, usually those in its configuration file. If " +
 		"the retention was set dynamically, the broker may delete records that it should keep.",
-	Fix: "Correct the rejected value. For a thread count, write the count into the broker's configuration file.",
+	Fix: "Correct the rejected value. If the value is a thread count, set the same count in the broker's " +
+		"configuration file.",
 })
 
 var deletedConfigReturns = finding.Register(finding.Rule{
 	Slug:     "deleted-config-returns",
 	Severity: finding.Error,
-	What: "A broker uses a dynamic config that was deleted. Since Kafka 4.1, a broker loads the dynamic configs in " +
-		"its own metadata snapshot at startup. If the only remaining per-broker or cluster-wide config was deleted " +
-		"after that snapshot, nothing replaces the loaded values.",
-	Why: "The deleted value is in effect again, and Kafka logs no warning. A short retention deletes records.",
+	What: "A broker uses a dynamic config that was deleted. Since Kafka 4.1, a broker first loads dynamic configs " +
+		"from its own metadata snapshot at startup, and then replaces them with the current ones. If all of the " +
+		"broker's own dynamic configs were deleted after the snapshot was taken, Kafka skips the replacement and " +
+		"keeps the old values. The same happens if all cluster-wide dynamic configs were deleted.",
+	Why: "The deleted value is in effect again, and Kafka logs no warning. If the value is a short retention " +
+		"limit, the broker deletes records.",
 	Fix: "Set any dynamic config for the same broker, or for all brokers if the deleted config was cluster-wide. " +
 		"Kafka then discards the stale values that it loaded from the snapshot.",
 })

@@ -19,8 +19,8 @@ import (
 var blockingValue = finding.Register(finding.Rule{
 	Slug:     "value-blocks-clients",
 	Severity: finding.Error,
-	What: "A dynamic configuration or a quota has a value with which clients cannot work, such as " +
-		"message.max.bytes=10. The finding is a warning if some clients may still work.",
+	What: "A dynamic configuration or a quota has a value that prevents clients from working, such as " +
+		"message.max.bytes=10. The severity drops to warning if some clients may still work.",
 	Why: "Kafka accepts the value and the cluster looks healthy, but clients fail, stall or lose records.",
 	Fix: "Restore the previous value, or delete the value with kafka-configs.sh.",
 })

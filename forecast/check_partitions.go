@@ -16,9 +16,10 @@ import (
 var brokerUnregistered = finding.Register(finding.Rule{
 	Slug:     "broker-unregistered",
 	Severity: finding.Error,
-	What:     "A broker was unregistered although it is still running, or although partitions have replicas on it.",
-	Why:      "The broker's replicas stay out of sync, because a broker registers only when it starts.",
-	Fix:      "Restart the broker. If the broker is permanently gone, reassign its partitions to other brokers.",
+	What: "A broker was unregistered from the cluster, but it is still running or still has replicas assigned to " +
+		"it.",
+	Why: "The broker's replicas stay out of sync, because a broker registers only when it starts.",
+	Fix: "Restart the broker. If the broker is permanently gone, reassign its partitions to other brokers.",
 })
 
 var partitionUnavailable = finding.Register(finding.Rule{

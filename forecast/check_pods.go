@@ -27,9 +27,10 @@ var podFailed = finding.Register(finding.Rule{
 var serviceMissing = finding.Register(finding.Rule{
 	Slug:     "service-missing",
 	Severity: finding.Error,
-	What:     "The nodes of a StatefulSet use DNS names under a Kubernetes Service that does not exist.",
-	Why:      "Without the headless Service, the pods have no DNS names, so the nodes cannot connect to each other.",
-	Fix:      "Create the Service with clusterIP: None and publishNotReadyAddresses: true.",
+	What: "The nodes of a StatefulSet use DNS names that require a Kubernetes Service, but that Service does not " +
+		"exist.",
+	Why: "Without the headless Service, the pods have no DNS names, so the nodes cannot connect to each other.",
+	Fix: "Create the Service with clusterIP: None and publishNotReadyAddresses: true.",
 })
 
 var podNotReady = finding.Register(finding.Rule{

@@ -18,8 +18,8 @@ import (
 var suspectChange = finding.Register(finding.Rule{
 	Slug:     "recent-change",
 	Severity: finding.Error,
-	What: "An ACL, a configuration or a credential that brokers depend on was changed shortly before a broker " +
-		"was fenced or left an ISR. The change is still in effect.",
+	What: "Shortly before a broker was fenced or left an ISR, there was a change to an ACL, a configuration or a " +
+		"credential that brokers depend on. The change is still in effect.",
 	Why: "The timing makes the change the most likely cause, but does not prove it.",
 	Fix: "Revert the change, then run 'kraftctl doctor' again.",
 })

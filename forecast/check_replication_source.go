@@ -15,10 +15,10 @@ import (
 var leaderUnreachable = finding.Register(finding.Rule{
 	Slug:     "partition-leader-unreachable",
 	Severity: finding.Error,
-	What: "All out-of-sync replicas have the same leader. That leader's inter-broker listener may be " +
-		"unreachable.",
-	Why: "Followers fetch from the leader's inter-broker listener. A broker that they cannot reach remains the " +
-		"leader as long as it can reach the controllers.",
+	What: "All partitions with out-of-sync replicas are led by the same broker. That broker's inter-broker " +
+		"listener may be unreachable.",
+	Why: "Followers fetch from the leader's inter-broker listener. Even if its followers cannot reach it, a " +
+		"broker remains the leader as long as it can reach the controllers.",
 	Fix: "Check that the other brokers can resolve and connect to the advertised address of the inter-broker " +
 		"listener. Correct the firewall or advertised.listeners.",
 })

@@ -26,7 +26,7 @@ var dynamicConfigIgnored = finding.Register(finding.Rule{
 	Severity: finding.Warning,
 	What: "A running broker does not use a dynamic config that is in the cluster metadata. The value may be " +
 		"invalid for the broker's Kafka version, or the broker may have stopped following the metadata log.",
-	Why: "The broker uses another value than the one that was set.",
+	Why: "The broker runs with a different value from the one that you set.",
 	Fix: "Correct or delete the dynamic config. If the value is valid, look for errors in the broker's server log.",
 })
 

@@ -19,8 +19,8 @@ import (
 
 var topicConfig = newRule(Stops, AnyRole, atEnd, finding.Rule{
 	Slug: "topic-config-invalid",
-	What: "A topic has a config value that the Kafka version that you plan to run rejects. Kafka " +
-		"4.1 raised the minimum of segment.bytes to 1048576.",
+	What: "A topic has a config value that is invalid in the Kafka version you plan to run. Kafka 4.1 raised the " +
+		"minimum value of segment.bytes to 1048576.",
 	Why: "Every broker will exit during startup, even a broker that has no replica of the topic.",
 	Fix: "Raise the value with kafka-configs.sh while the brokers still run the previous Kafka version.",
 })

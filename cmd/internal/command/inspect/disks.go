@@ -35,11 +35,12 @@ Pass a broker's configuration file with -c to inspect all of its log directories
 have the file, pass each log directory as DIR. In both cases, you can inspect several brokers at
 once. The command is read-only, so the brokers can be running.
 
-For brokers on other machines, pass archives from 'kraftctl collect', or ssh://HOST/PATH (see
-'kraftctl help ssh'). Add the controllers in the same way to compare with their metadata.
+For brokers on other machines, DIR can be an archive from 'kraftctl collect', or ssh://HOST/PATH
+(see 'kraftctl help ssh'). To compare those brokers with the controllers' metadata, pass the
+controllers' archives or ssh:// addresses as additional DIR arguments.
 
 The cluster metadata comes from the first of these sources that is available:
-  1. the controller's log directory or the address that you pass with --metadata
+  1. the value of --metadata, which is either a controller's log directory or kafka://HOST:PORT
   2. with -c, the controllers that the configuration file names
   3. the most up-to-date metadata log in the inspected directories, which is stale if the broker
      has been down for a long time

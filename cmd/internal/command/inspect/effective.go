@@ -20,12 +20,29 @@ import (
 const effectiveHelp = `
 
 With --effective FILE, the command instead shows the values that the broker with that configuration
-file will use after its next start. Kafka applies the file, then the dynamic configs in the broker's
-own newest snapshot (Kafka 4.1 and later), and then the current dynamic configs, which are read from
-DIR. Kafka's built-in defaults are omitted. Each row has the keys key, source, state and value:
-  source  file, dynamic-default, dynamic-broker, snapshot-default or snapshot-broker
-  state   active; deleted (active, although it was deleted from the cluster);
-          discarded (the broker will reject the whole set); or ignored (invalid or not dynamic)`
+file will use after its next start. Kafka's built-in defaults are omitted. The broker applies values
+in this order, and later values override earlier ones:
+  1. the configuration file
+  2. the dynamic configs in the broker's newest metadata snapshot (Kafka 4.1 and later), which
+     kraftctl reads on this machine, from the metadata log directory that FILE specifies
+  3. the cluster's current dynamic configs, which kraftctl reads from DIR
+A dynamic config for this broker always overrides a cluster-wide default.
+
+With --effective, each row has these keys:
+  key, source, state, value
+
+The source is one of:
+  file              the configuration file
+  snapshot-default  a cluster-wide default in the broker's snapshot
+  snapshot-broker   a dynamic config for this broker in its snapshot
+  dynamic-default   a cluster-wide default in the current metadata
+  dynamic-broker    a dynamic config for this broker in the current metadata
+
+The state is one of:
+  active     the broker will use the value
+  deleted    the value was deleted from the cluster, but the broker will use it from its snapshot
+  discarded  the broker will not use the value, because it rejects its dynamic configs as a group
+  ignored    the broker will skip only this value, which is invalid or cannot be set dynamically`
 
 // addEffectiveFlag extends inspect configs with --effective. It wraps cmd.RunE, which still
 // runs if the flag is absent.

@@ -76,9 +76,11 @@ With --output commands, the output is a shell script that runs Kafka's tools to 
 in another cluster:
   - The target cluster must have the same broker IDs, unless you pass --replication-factor-only.
   - The script cannot recreate everything, and has comments where something is left out. For
-    example, topic IDs and SCRAM passwords are lost. To preserve them, use 'kraftctl backup'.
+    example, topics get new IDs, and SCRAM users are not created. To preserve topic IDs and SCRAM
+    credentials, use 'kraftctl backup'.
 
-Secrets are omitted unless you pass --show-secrets.
+Secret configuration values and SCRAM keys are omitted unless you pass --show-secrets. SCRAM
+passwords are never exported, even with --show-secrets, because Kafka does not store them.
 
 Exit codes:
   0  the export is complete
