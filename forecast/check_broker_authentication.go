@@ -91,8 +91,8 @@ func (p *pass) interBrokerFailure(client, server *node) *connectionFailure {
 			return failure
 		}
 		p.skip("the SASL credentials of "+client.Title(),
-			"a dynamic sasl.jaas.config overrides them; the inter-broker credentials in the brokers' configuration "+
-				"files do not match each other, so correct the files, which Kafka can still use for some connections")
+			"the inter-broker credentials in the brokers' configuration files do not match each other, "+
+				"but a dynamic sasl.jaas.config overrides them, and kraftctl cannot compare that config")
 	}
 	return handshakeFailure(connection)
 }

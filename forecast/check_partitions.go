@@ -133,9 +133,6 @@ func reportUnavailablePartitions(p *pass, health *brokerHealth) {
 		if command := disks.UncleanElectionCommand(health.metadata); command != "" {
 			f = f.WithEvidence("no replica is known to have all acknowledged records, so Kafka does not elect a leader")
 			f.Fix = "If you accept that acknowledged records may be lost, run an unclean leader election: " + command
-			if slices.ContainsFunc(p.recentChanges(), isMinISRChange) {
-				f = f.WithEvidence("reverting a change of min.insync.replicas does not restore the leaders")
-			}
 		}
 		p.report(f.WithEvidence(listPartitions(offline)))
 	}
@@ -145,11 +142,6 @@ func reportUnavailablePartitions(p *pass, health *brokerHealth) {
 		f.Why = "Writes with acks=all fail with NOT_ENOUGH_REPLICAS."
 		p.report(f.WithEvidence(listPartitions(belowMinISR)))
 	}
-}
-
-// isMinISRChange reports whether a change of min.insync.replicas is still in effect.
-func isMinISRChange(change recentChange) bool {
-	return change.Edit.Key == impact.MinISR && change.mayBeAtFault()
 }
 
 func listPartitions(partitions []impact.Partition) string {

@@ -153,7 +153,7 @@ func (r *Rule) setDescription(comment string) {
 		} else if note, found := strings.CutPrefix(paragraph, "Example: "); found {
 			r.ExampleNote = note
 		} else {
-			r.What = paragraph
+			r.What = strings.TrimSpace(r.What + " " + paragraph)
 		}
 	}
 }
