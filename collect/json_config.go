@@ -95,7 +95,11 @@ func (c *Config) UnmarshalJSON(data []byte) error {
 		options.Lookups[reference] = config.Lookup(lookup)
 	}
 
-	content := append(encoded.Bytes, encoded.Text...) // MarshalJSON sets only one of the two
+	// MarshalJSON sets only one of Bytes and Text.
+	content := encoded.Bytes
+	if encoded.Text != "" {
+		content = []byte(encoded.Text)
+	}
 	*c = *ParseConfig(content, options)
 	return nil
 }

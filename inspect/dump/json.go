@@ -129,8 +129,8 @@ func (c *envelopeCache) update(r *recordView) {
 	c.position = b.Position
 	c.timestamp = timestamp
 
-	before := appendLocation(c.beforeOffset[:0], b.File.Path, b.Position)
-	c.beforeOffset = append(before, `,"offset":`...)
+	c.beforeOffset = appendLocation(c.beforeOffset[:0], b.File.Path, b.Position)
+	c.beforeOffset = append(c.beforeOffset, `,"offset":`...)
 
 	after := appendIntField(c.afterOffset[:0], `,"epoch":`, int64(b.LeaderEpoch))
 	after = c.times.appendField(after, timestamp)

@@ -101,7 +101,7 @@ func findUnknownLoginModule(key, value string) *Problem {
 	}
 	login, err := ParseLogin(value)
 	if err != nil {
-		return nil // there is no module name to check
+		return nil //nolint:nilerr // an invalid value has no module name to check
 	}
 
 	module, isKafkaClass := strings.CutPrefix(login.Module, loginPackage)

@@ -97,12 +97,11 @@ func (c *checker) failAt(key string, pos Position, message, hint string) *Proble
 	return problem
 }
 
-// require reports a problem with key if condition is false. It returns condition.
-func (c *checker) require(condition bool, key, message, hint string) bool {
+// require reports a problem with key if condition is false.
+func (c *checker) require(condition bool, key, message, hint string) {
 	if !condition {
 		c.fail(key, message, hint)
 	}
-	return condition
 }
 
 // requireNoProblem returns true if problem is nil, and otherwise reports it for key.

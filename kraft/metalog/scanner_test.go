@@ -75,13 +75,13 @@ func TestCorruptBaseOffset(t *testing.T) {
 				for b, err := range openSegment(t, data).Batches(0) {
 					result.add(b, err)
 				}
-				result.checkOnlyDamage(t, metalog.BadOffset, baseOffset)
+				_ = result.checkOnlyDamage(t, metalog.BadOffset, baseOffset)
 				result.checkAllOffsets(t)
 			})
 			t.Run(name+" chunks", func(t *testing.T) {
 				var result scanResult
 				readChunkEntries(t, openSegment(t, data), int64(batchesPerChunk*batchSize), result.add)
-				result.checkOnlyDamage(t, metalog.BadOffset, baseOffset)
+				_ = result.checkOnlyDamage(t, metalog.BadOffset, baseOffset)
 				result.checkAllOffsets(t)
 			})
 		}

@@ -62,7 +62,7 @@ func TestFailsWithoutValidSnapshot(t *testing.T) {
 	for _, untilDamage := range []bool{false, true} {
 		t.Run(fmt.Sprintf("UntilDamage=%t", untilDamage), func(t *testing.T) {
 			_, err := takeBackup(t, fsys, dir, backup.Options{UntilDamage: untilDamage})
-			requireDamage(t, err)
+			_ = requireDamage(t, err)
 			if want := "cannot create a backup"; !strings.HasPrefix(err.Error(), want) {
 				t.Errorf("error = %q, want prefix %q", err, want)
 			}

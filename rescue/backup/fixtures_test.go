@@ -92,7 +92,7 @@ func requireDamage(t *testing.T, err error) *metalog.Damage {
 // checkCorruptAfter checks that err reports damage in a log that is valid below end.
 func checkCorruptAfter(t *testing.T, err error, end int64) {
 	t.Helper()
-	requireDamage(t, err)
+	_ = requireDamage(t, err)
 	want := fmt.Sprintf("is corrupt after offset %d", end-1)
 	if !strings.HasSuffix(err.Error(), want) {
 		t.Errorf("error = %q, want suffix %q", err, want)

@@ -131,7 +131,7 @@ func TestNewPlanRejectsBundle(t *testing.T) {
 	bundle := packArchive(t, archive.Bundle, map[string]string{"node-1/meta.properties": ""}, struct{}{})
 
 	_, err := restore.NewPlan(bundle, newOptions(nil))
-	requireFault(t, err)
+	_ = requireFault(t, err)
 	if !strings.Contains(err.Error(), want) {
 		t.Errorf("NewPlan error = %q, want it to contain %q", err, want)
 	}
@@ -171,7 +171,7 @@ func TestNewPlanRejectsUnexpectedFiles(t *testing.T) {
 			files[name] = "x"
 
 			_, err := restore.NewPlan(packArchive(t, archive.Backup, files, details), newOptions(nil))
-			requireFault(t, err)
+			_ = requireFault(t, err)
 			if want := `contains the unexpected file "` + name + `"`; !strings.Contains(err.Error(), want) {
 				t.Errorf("NewPlan error = %q, want it to contain %q", err, want)
 			}

@@ -44,7 +44,8 @@ func (w *SafeWriter) Fd() uintptr {
 func (w *SafeWriter) Write(b []byte) (int, error) {
 	input := b
 	if len(w.pending) > 0 {
-		input = append(w.pending, b...)
+		w.pending = append(w.pending, b...)
+		input = w.pending
 	}
 	output, undecided := w.escape(input)
 	w.pending = bytes.Clone(undecided)
@@ -81,8 +82,9 @@ func (w *SafeWriter) escape(input []byte) (output, undecided []byte) {
 	if copied == 0 {
 		return input[:pos], input[pos:]
 	}
-	w.buf = append(escaped, input[copied:pos]...)
-	return w.buf, input[pos:]
+	escaped = append(escaped, input[copied:pos]...)
+	w.buf = escaped
+	return escaped, input[pos:]
 }
 
 // Close escapes and writes any input that was held back. It does not close Out.

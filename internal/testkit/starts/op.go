@@ -42,9 +42,9 @@ func (o Op) stringAt(index int) string {
 	return s
 }
 
-// intAt returns the element at index, or 0 if it is not a number.
-func (o Op) intAt(index int) int {
-	number, _ := o[index].(float64) // the type of all decoded JSON numbers
+// intOperand returns the operand, or 0 if it is not a number.
+func (o Op) intOperand() int {
+	number, _ := o[opOperand].(float64) // the type of all decoded JSON numbers
 	return int(number)
 }
 
@@ -85,16 +85,16 @@ func (o Op) edit(data []byte) []byte {
 	case "meta":
 		return setProperty(data, o.stringAt(opOperand), o[opValue])
 	case "cut":
-		size := min(o.intAt(opOperand), len(data))
+		size := min(o.intOperand(), len(data))
 		return data[:size]
 	case "zero":
-		position := min(o.intAt(opOperand), len(data))
+		position := min(o.intOperand(), len(data))
 		clear(data[position:])
 		return data
 	case "pad":
-		return append(data, make([]byte, o.intAt(opOperand))...)
+		return append(data, make([]byte, o.intOperand())...)
 	case "flip":
-		if position := o.intAt(opOperand); position < len(data) {
+		if position := o.intOperand(); position < len(data) {
 			data[position] ^= 0xFF
 		}
 		return data
