@@ -126,7 +126,7 @@ func lockoutFinding(
 }
 
 // restoreClusterActionCommands returns the commands that allow principal ClusterAction, and
-// a clause that says what they do. A command is "" if it cannot be printed safely.
+// a clause that describes them. A command is "" if it cannot be printed safely.
 func restoreClusterActionCommands(principal string, metadata *image.Image) (advice string, commands []string) {
 	// Brokers forward ACL requests to the controller, which requires ClusterAction itself.
 	connection := controllerConnection(metadata)

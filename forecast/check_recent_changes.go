@@ -306,8 +306,8 @@ func suspectFinding(found *suspect, source finding.Place) finding.Finding {
 	f := suspectChange.At(source, "possible cause: %s", text.Truncate(summary.Text, maxCauseLength))
 	f = f.WithEvidence(fmt.Sprintf("%s after this change, %s", delay, found.degradation.Text))
 	if acl := found.change.Edit.ACL; found.change.isFirstACL && acl.Permission == "ALLOW" {
-		f = f.WithEvidence("this is the first ACL on the cluster resource, so allow.everyone.if.no.acl.found " +
-			"no longer gives the brokers access to that resource")
+		f = f.WithEvidence("this is the first ACL on the cluster resource; if the brokers relied on " +
+			"allow.everyone.if.no.acl.found, they have lost access to that resource")
 	}
 	f.Changes = []finding.Change{summary}
 	if summary.Revert != "" {

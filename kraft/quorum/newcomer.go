@@ -24,7 +24,7 @@ type Newcomer struct {
 
 // Decision is the result of [Newcomer.Decide].
 type Decision struct {
-	// Found is true if the node founds, that is bootstraps, a new cluster as its first voter.
+	// Found is true if the node bootstraps a new cluster as its first voter.
 	// Otherwise the node joins the cluster once it exists, which is always safe.
 	Found bool
 

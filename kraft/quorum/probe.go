@@ -24,7 +24,7 @@ type Probes struct {
 type EndpointProbe struct {
 	Server string `json:"server"`
 
-	// Error says why the server did not answer. Inconclusive is true if the cause is on
+	// Error is why the server did not answer. Inconclusive is true if the cause is on
 	// this machine: a time limit, a lack of resources or unusable security settings.
 	Error        string `json:"error,omitempty"`
 	Inconclusive bool   `json:"inconclusive,omitempty"`

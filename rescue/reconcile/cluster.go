@@ -58,8 +58,8 @@ func (c *cluster) broker(id int32) *broker {
 	return unknownBroker
 }
 
-// canLeadImmediately reports whether a broker can lead as soon as the metadata log is
-// recovered, because it is registered, is not fenced and keeps running.
+// canLeadImmediately reports whether a broker can be elected leader as soon as the metadata
+// log is recovered, because it is registered, is not fenced and keeps running.
 func (c *cluster) canLeadImmediately(id int32) bool {
 	registration := c.in.Metadata.Brokers[id]
 	if registration == nil || registration.Fenced {

@@ -151,7 +151,7 @@ func (ev *partitionEvidence) elect(next *image.Partition) {
 		}
 
 	case ev.hasELR && len(inSync) > 0:
-		// No broker can lead yet, so the in-sync replicas wait in the ELR. A broker leaves
+		// No leader can be elected yet, so the in-sync replicas wait in the ELR. A broker leaves
 		// the ELR when it registers after an unclean shutdown. If all of them do, Kafka
 		// elects the first entry of LastKnownELR (KIP-966).
 		next.ISR = nil
@@ -163,8 +163,8 @@ func (ev *partitionEvidence) elect(next *image.Partition) {
 	}
 }
 
-// chooseLeader returns the broker that can lead partition as soon as the metadata log is
-// recovered, or [image.NoLeader].
+// chooseLeader returns the broker that can be elected leader of partition as soon as the
+// metadata log is recovered, or [image.NoLeader].
 func (ev *partitionEvidence) chooseLeader(partition image.Partition) int32 {
 	// Elect keeps a leader that is in the ISR, so the brokers that must register again or
 	// have lost their replica are first removed from this copy of the partition.

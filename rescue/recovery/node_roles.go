@@ -18,8 +18,8 @@ func (p *Plan) findNode(id int32) *Node {
 	return &p.Nodes[index]
 }
 
-// isBroker reports whether a node has the broker role, or has replicas that can lead although
-// the metadata does not list that role.
+// isBroker reports whether a node has the broker role, or has replicas that can be elected
+// leader although the metadata does not list that role.
 func (p *Plan) isBroker(node *Node) bool {
 	return slices.Contains(node.Roles, roleBroker) || slices.Contains(p.TopicData.LeadingBrokers, node.ID)
 }

@@ -154,7 +154,7 @@ func (p pod) resolveValueFrom(source *node) (value, whyUnknown string) {
 }
 
 // resolveFieldRef returns the value of a field of the pod. If the field is known only
-// in the running pod, as status.podIP is, whyUnknown says so. The value is then a suffix with
+// in the running pod, as status.podIP is, whyUnknown is set. The value is then a suffix with
 // the pod's name, from which madeUpHost derives a different host name for each pod.
 func (p pod) resolveFieldRef(fieldPath string) (value, whyUnknown string) {
 	switch {
