@@ -2,6 +2,7 @@ package collect
 
 import (
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -87,7 +88,7 @@ func collectNode(nodeRequest NodeRequest, request Request) (*Node, *metalog.Log)
 	} else {
 		// The metadata log is read last, so that the metadata of a running node is not
 		// older than its replicas.
-		node.Directories = collectDirectories(node, request.Kinds, nil)
+		node.Directories = collectDirectories(node, request.Kinds, withoutSkipping)
 		log = collectMetadataLog(node, request)
 	}
 
@@ -104,9 +105,20 @@ func collectNode(nodeRequest NodeRequest, request Request) (*Node, *metalog.Log)
 // [Request.SkipUnchangedReplicas]. It returns the metadata log, or nil if the log was
 // not opened.
 func collectSkippingUnchanged(node *Node, request Request) *metalog.Log {
-	// The metadata decides which replicas are read, so it comes first.
-	log := collectMetadataLog(node, request)
-	node.Directories = collectDirectories(node, request.Kinds, metadataForSkipping(node, request.Time))
+	var log *metalog.Log
+	loadMetadata := sync.OnceValue(func() *brokerMetadata {
+		log = collectMetadataLog(node, request)
+		return metadataForSkipping(node, request.Time)
+	})
+
+	// Replaying the metadata keeps a processor busy, while reading the log directories mostly
+	// waits for the disks. Only a directory that was shut down cleanly waits for the metadata.
+	var dirs []*Directory
+	readTogether(
+		func() { loadMetadata() },
+		func() { dirs = collectDirectories(node, request.Kinds, loadMetadata) },
+	)
+	node.Directories = dirs
 	if log == nil || !node.MetadataLog.Known() {
 		return log
 	}
@@ -120,19 +132,20 @@ func collectSkippingUnchanged(node *Node, request Request) *metalog.Log {
 	return log
 }
 
-// collectDirectories reads a node's log directories in the order of their paths. If
-// inferFrom is not nil, unchanged replicas are inferred from it instead of being read.
-func collectDirectories(node *Node, kinds Kinds, inferFrom *brokerMetadata) []*Directory {
+// collectDirectories reads a node's log directories, and returns them in the order of their
+// paths. Unchanged replicas are inferred from the result of loadMetadata instead of being read.
+func collectDirectories(node *Node, kinds Kinds, loadMetadata metadataLoader) []*Directory {
 	if !kinds.Has(KindDirectories) {
 		return nil
 	}
 
 	settings := node.Settings()
-	var dirs []*Directory
-	for _, path := range slices.Sorted(slices.Values(settings.Directories())) {
-		readReplicas := kinds.Has(KindReplicas) && holdsReplicas(settings, path)
-		dirs = append(dirs, readDirectory(settings.Disk, path, readReplicas, inferFrom))
-	}
+	paths := slices.Sorted(slices.Values(settings.Directories()))
+	dirs := make([]*Directory, len(paths))
+	readInPool(len(paths), maxDirectoryReaders, func(i int) {
+		readReplicas := kinds.Has(KindReplicas) && holdsReplicas(settings, paths[i])
+		dirs[i] = readDirectory(settings.Disk, paths[i], readReplicas, loadMetadata)
+	})
 	return dirs
 }
 

@@ -29,9 +29,19 @@ func forEachProbe[T any](items []T, probe func(T)) {
 	})
 }
 
-// forEachRead calls read with each index below count, in up to maxReaders goroutines. If a
-// call panics, forEachRead panics in the calling goroutine, so that [gather] can recover.
+// forEachRead calls read with each index below count, in up to maxReaders goroutines.
 func forEachRead(count int, read func(i int)) {
+	readInPool(count, min(maxReaders, max(1, count/partitionsPerReader)), read)
+}
+
+// readTogether calls all reads at once, and waits for them to return.
+func readTogether(reads ...func()) {
+	readInPool(len(reads), len(reads), func(i int) { reads[i]() })
+}
+
+// readInPool calls read with each index below count, in readerCount goroutines. If a call
+// panics, readInPool panics in the calling goroutine, so that [gather] can recover.
+func readInPool(count, readerCount int, read func(i int)) {
 	panics := make([]any, count)
 	readProtected := func(i int) {
 		defer func() { panics[i] = recover() }()
@@ -39,7 +49,6 @@ func forEachRead(count int, read func(i int)) {
 	}
 
 	// Each reader claims the next unread index until none is left.
-	readerCount := min(maxReaders, max(1, count/partitionsPerReader))
 	var claimed atomic.Int64
 	var readers sync.WaitGroup
 	for range readerCount {

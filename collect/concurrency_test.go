@@ -1,9 +1,13 @@
 package collect
 
 import (
+	"io"
+	"path/filepath"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 func TestReadersAreConcurrentAndBounded(t *testing.T) {
@@ -25,6 +29,46 @@ func TestReadersAreConcurrentAndBounded(t *testing.T) {
 		synctest.Wait()
 		if got := started.Load(); got != count {
 			t.Errorf("%d reads were made, want %d", got, count)
+		}
+	})
+}
+
+// stalledDisk blocks every attempt to open a segment until resume is closed. It counts those
+// attempts by the directory of the segment.
+type stalledDisk struct {
+	countingDisk
+	resume chan struct{}
+}
+
+func (d *stalledDisk) Open(name string) (io.ReadCloser, error) {
+	if filepath.Ext(name) == segmentExtension {
+		d.count(filepath.Dir(name))
+		<-d.resume
+	}
+	return d.OS.Open(name)
+}
+
+func TestDisksAreReadTogetherAfterCrash(t *testing.T) {
+	broker := writeBroker(t, afterCrash)
+	synctest.Test(t, func(t *testing.T) {
+		disk := &stalledDisk{countingDisk: countingDisk{opened: map[string]int{}}, resume: make(chan struct{})}
+		defer close(disk.resume)
+		go Collect(brokerRequest(t, broker, disk, skipUnchangedReplicas))
+		synctest.Wait()
+
+		metadataLog := filepath.Join(broker.LogDirs[0], metalog.PartitionDir)
+		if disk.opened[metadataLog] == 0 {
+			t.Errorf("no segment of %s is being opened, want one", metadataLog)
+		}
+
+		stalledReplicas := map[string]int{} // by log directory
+		for _, replica := range broker.Replicas {
+			stalledReplicas[filepath.Dir(replica)] += disk.opened[replica]
+		}
+		for _, dir := range broker.LogDirs {
+			if stalledReplicas[dir] == 0 {
+				t.Errorf("no replica in %s is being read, want at least one", dir)
+			}
 		}
 	})
 }

@@ -212,16 +212,25 @@ func (r *contentsReader) checkInactiveFileNames(directory, topic string) error {
 	if err != nil {
 		return r.handleReadError(directory, err)
 	}
-	r.findInvalidNames(directory, topic, entries)
+	r.reportInvalidNames(directory, topic, listInvalidNames(entries))
 	return nil
 }
 
-// findInvalidNames records the files in a partition's directory whose names Kafka cannot parse.
-func (r *contentsReader) findInvalidNames(directory, topic string, entries []fs.DirEntry) {
+// listInvalidNames returns the files in a partition's directory whose names Kafka cannot parse.
+func listInvalidNames(entries []fs.DirEntry) []string {
+	var names []string
 	for _, entry := range entries {
 		if !entry.IsDir() && hasInvalidOffset(entry.Name()) {
-			r.addBadFile(filepath.Join(directory, entry.Name()), topic, InvalidSegmentName, nil)
+			names = append(names, entry.Name())
 		}
+	}
+	return names
+}
+
+// reportInvalidNames records a result of [listInvalidNames] as bad files.
+func (r *contentsReader) reportInvalidNames(directory, topic string, names []string) {
+	for _, name := range names {
+		r.addBadFile(filepath.Join(directory, name), topic, InvalidSegmentName, nil)
 	}
 }
 

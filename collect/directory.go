@@ -103,12 +103,12 @@ const (
 // ReadDirectory returns the facts about a log directory. It sets [Directory.Contents] only
 // if readReplicas is true.
 func ReadDirectory(disk fsx.FS, path string, readReplicas bool) *Directory {
-	return readDirectory(disk, path, readReplicas, nil)
+	return readDirectory(disk, path, readReplicas, withoutSkipping)
 }
 
-// readDirectory implements [ReadDirectory]. If inferFrom is not nil, the replicas that have
-// not changed since a clean shutdown are inferred from it instead of being read.
-func readDirectory(disk fsx.FS, path string, readReplicas bool, inferFrom *brokerMetadata) *Directory {
+// readDirectory implements [ReadDirectory]. The replicas that have not changed since a clean
+// shutdown are inferred from the result of loadMetadata instead of being read.
+func readDirectory(disk fsx.FS, path string, readReplicas bool, loadMetadata metadataLoader) *Directory {
 	dir := &Directory{Path: path, Meta: ReadMeta(disk, path)}
 	dir.readFileSystemFacts(disk)
 
@@ -132,8 +132,11 @@ func readDirectory(disk fsx.FS, path string, readReplicas bool, inferFrom *broke
 				return unreadableContents(path, listErr)
 			}
 			reader := contentsReader{files: files, dir: dir, owners: owners}
-			if inferFrom != nil && inferFrom.isUnchangedSinceShutdown(files, entries) {
-				reader.inferFrom = inferFrom
+			if dir.CleanShutdown {
+				own := loadMetadata()
+				if own != nil && own.isUnchangedSinceShutdown(files, entries) {
+					reader.inferFrom = own
+				}
 			}
 			return reader.read(entries)
 		})

@@ -6,9 +6,13 @@ import (
 )
 
 const (
-	// maxReaders bounds the number of partitions that are read at once. The time goes into
-	// waiting for small reads, of which network volumes and SSDs can serve many in parallel.
+	// maxReaders bounds the number of partitions that are read at once in one log directory.
+	// The time goes into waiting for small reads, of which network volumes and SSDs can serve
+	// many in parallel.
 	maxReaders = 32
+	// maxDirectoryReaders bounds the number of log directories that are read at once. Each
+	// usually has its own disk.
+	maxDirectoryReaders = 4
 	// partitionsPerReader is the number of partitions that justifies one more goroutine.
 	partitionsPerReader = 4
 	// partitionsPerBatch bounds the number of directory listings that are held in memory.

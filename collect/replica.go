@@ -62,6 +62,14 @@ func (r *contentsReader) readReplica(parsed partitionDirectory) (*Replica, []fs.
 		return replica, nil, r.handleReadError(replica.Name, err)
 	}
 
+	// The listing is examined before the next read blocks, while it is still in the CPU cache.
+	segments, misnamed := listSegments(entries)
+	invalidNames := listInvalidNames(entries)
+	replica.HasNoSegment = len(segments) == 0
+	replica.HasNoIndex = !slices.ContainsFunc(entries, func(entry fs.DirEntry) bool {
+		return strings.HasSuffix(entry.Name(), ".index")
+	})
+
 	if err := r.readTopicID(replica); err != nil {
 		return nil, entries, err
 	}
@@ -69,13 +77,8 @@ func (r *contentsReader) readReplica(parsed partitionDirectory) (*Replica, []fs.
 		return nil, entries, err
 	}
 
-	r.findInvalidNames(replica.Name, replica.Topic, entries)
-	segments, misnamed := listSegments(entries)
+	r.reportInvalidNames(replica.Name, replica.Topic, invalidNames)
 	lastCreatedOffset := r.reportMisnamedSegments(replica, segments, misnamed)
-	replica.HasNoSegment = len(segments) == 0
-	replica.HasNoIndex = !slices.ContainsFunc(entries, func(entry fs.DirEntry) bool {
-		return strings.HasSuffix(entry.Name(), ".index")
-	})
 	if err := r.readEnd(replica, segments); err != nil {
 		return nil, entries, err
 	}

@@ -27,6 +27,13 @@ type brokerMetadata struct {
 	now    time.Time // when the metadata was read
 }
 
+// metadataLoader waits for the result of [metadataForSkipping], and returns it. It must be
+// safe for concurrent use.
+type metadataLoader func() *brokerMetadata
+
+// withoutSkipping is the [metadataLoader] that causes all replicas to be read.
+func withoutSkipping() *brokerMetadata { return nil }
+
 // metadataForSkipping returns the metadata from which a broker's unchanged replicas can be
 // inferred, or nil if all of its replicas must be read.
 func metadataForSkipping(node *Node, now time.Time) *brokerMetadata {

@@ -92,20 +92,26 @@ func writeBroker(t *testing.T, crashed bool) *simulate.Broker {
 // collectBroker returns the facts, and the number of files opened in each directory.
 func collectBroker(t *testing.T, broker *simulate.Broker, skipUnchanged bool) (*Node, map[string]int) {
 	t.Helper()
+	disk := &countingDisk{opened: map[string]int{}}
+	cluster := Collect(brokerRequest(t, broker, disk, skipUnchanged))
+	return cluster.Nodes[0], disk.opened
+}
+
+// brokerRequest returns the request for reading a broker's files through disk.
+func brokerRequest(t *testing.T, broker *simulate.Broker, disk fsx.FS, skipUnchanged bool) Request {
+	t.Helper()
 	text, err := os.ReadFile(broker.ConfigFile)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	disk := &countingDisk{opened: map[string]int{}}
 	settings := ParseConfig(text, config.Options{File: broker.ConfigFile, Release: release.Newest(), Disk: disk})
-	cluster := Collect(Request{
+	return Request{
 		Kinds:                 KindDirectories | KindReplicas | KindMetadataLog,
 		Nodes:                 []NodeRequest{{Config: Observe(settings)}},
 		Time:                  time.Now(),
 		SkipUnchangedReplicas: skipUnchanged,
-	})
-	return cluster.Nodes[0], disk.opened
+	}
 }
 
 func allReplicas(node *Node) []*Replica {
