@@ -67,8 +67,8 @@ func (c *surveyedCluster) connectToBroker(connector Connector, target *brokerTar
 			return c.tryServers(connector, target, candidate, servers)
 		}
 	}
-	return fmt.Errorf("no listener of broker %d uses the security protocol of the client settings; "+
-		"pass a broker's address with --command-config", target.NodeID)
+	return fmt.Errorf("broker %d has no listener with the security protocol that kraftctl is using; "+
+		"pass --bootstrap-server with a broker's address and --command-config with its client settings", target.NodeID)
 }
 
 // tryServers selects the first of a broker's listeners that answers.
@@ -108,7 +108,8 @@ func (c *surveyedCluster) verifyBroker(ctx context.Context, conn *remote.Cluster
 	}
 	for _, other := range described.Brokers {
 		if other.NodeID != id && remote.Server(other.Host, other.Port) == server {
-			return fmt.Errorf("broker %d also advertises %s", other.NodeID, server)
+			return fmt.Errorf("%s may lead to the wrong broker, because broker %d advertises the same address",
+				server, other.NodeID)
 		}
 	}
 	return nil

@@ -66,7 +66,8 @@ func (d *Directory) Load() (*Directory, error) {
 	spilled := d.Contents.Value.spilled
 	data := make(varint.Reader, spilled.size)
 	if _, err := spilled.spool.ReadAt(data, spilled.offset); err != nil {
-		return nil, fmt.Errorf("cannot read the replicas of log directory %q from a temporary file: %w", d.Path, err)
+		return nil, fmt.Errorf("cannot read the replica list of log directory %q from a temporary file: %w",
+			d.Path, err)
 	}
 
 	contents := *d.Contents.Value

@@ -25,7 +25,7 @@ func riskOf(change *recentChange, metadata *image.Image) string {
 	case timeline.UserChanged:
 		return riskOfCredentialChange(edit)
 	case timeline.TopicDeleted:
-		return "the topic's records are deleted, and its clients fail or create an empty topic"
+		return "the topic's records are deleted; its clients either fail or automatically recreate it as an empty topic"
 	case timeline.PartitionsAdded:
 		return "producers now map keys to different partitions"
 	case timeline.LeaderUnclean:
@@ -37,7 +37,7 @@ func riskOf(change *recentChange, metadata *image.Image) string {
 	case timeline.BrokerRegistered:
 		losesAddress := hasNewEndpoints(change.Change) && dropsEndpoint(change.Change)
 		if losesAddress && !change.restoresValue {
-			return "clients of the listener fail unless they can connect to the address that the broker now advertises"
+			return "clients fail if they cannot connect to the addresses that the broker now advertises"
 		}
 	case timeline.DirectoryCordoned:
 		return "Kafka cannot create topics if too few brokers have an uncordoned log directory"
@@ -74,7 +74,7 @@ func riskOfACLChange(change *recentChange) string {
 	case isAdded && acl.Permission == "DENY":
 		return "a DENY rule overrides every ALLOW rule for the principal"
 	case change.isFirstACL:
-		return "with the first ACL on a resource, allow.everyone.if.no.acl.found no longer applies to the resource"
+		return "the resource now has its first ACL, so allow.everyone.if.no.acl.found no longer grants access to it"
 	case !isAdded && acl.Permission == "ALLOW":
 		return "the principal loses access unless another ACL allows it"
 	default:
@@ -118,7 +118,7 @@ func riskOfValue(edit timeline.Edit, metadata *image.Image) string {
 	case key == "cleanup.policy" && isCompacted(edit.After):
 		return "brokers reject records without a key, and keep only the last record of each key"
 	case key == "cleanup.policy" && isCompacted(edit.Before):
-		return "brokers now delete records that compaction kept"
+		return "brokers now delete old records by retention, even the last record of a key"
 	case key == "max.connections.per.ip.overrides" && value != "":
 		return limitOf("max.connections").effect
 	case isConnectionSetting(key):
@@ -177,5 +177,5 @@ func riskOfMinISR(edit timeline.Edit, metadata *image.Image) string {
 			return "writes with acks=all fail as soon as one replica is out of sync"
 		}
 	}
-	return "writes with acks=all fail if fewer replicas are in sync"
+	return "writes with acks=all fail if a partition has fewer in-sync replicas than the new value"
 }

@@ -26,9 +26,10 @@ var brokersLockedOut = finding.Register(finding.Rule{
 var everyoneDenied = finding.Register(finding.Rule{
 	Slug:     "acl-denies-everyone",
 	Severity: finding.Warning,
-	What:     "An ACL denies an operation that clients need. The ACL applies to all principals on all hosts.",
-	Why:      "A DENY rule overrides every ALLOW rule, so only super users can perform the operation.",
-	Fix:      "Remove the ACL with kafka-acls.sh.",
+	What: "A DENY ACL for all principals (User:*) on all hosts blocks an operation that clients need, such as " +
+		"reading or writing a topic.",
+	Why: "A DENY rule overrides every ALLOW rule, so only super users can perform the operation.",
+	Fix: "Remove the ACL with kafka-acls.sh.",
 })
 
 func init() {
@@ -102,11 +103,12 @@ func deniedPrincipal(client, server *node, metadata *image.Image) (principal str
 func lockoutFinding(
 	principal string, server *node, place finding.Place, metadata *image.Image, changes []recentChange,
 ) finding.Finding {
-	f := brokersLockedOut.At(place, "the ACLs deny ClusterAction to %s, which the brokers use", principal)
-	f = f.WithEvidence(fmt.Sprintf("%s is not in super.users on %s", principal, server.Title()))
+	f := brokersLockedOut.At(place, "the ACLs deny ClusterAction to the brokers' principal (%s)", principal)
+	f = f.WithEvidence(fmt.Sprintf("the ACLs apply to %s because it is not in super.users on %s",
+		principal, server.Title()))
 	if principal == anonymous {
-		f = f.WithEvidence("every unauthenticated client is also " + anonymous +
-			", so enable authentication between the nodes once the brokers work again")
+		f = f.WithEvidence("the brokers do not authenticate, so any unauthenticated client gets the same permissions",
+			"after you have restored the brokers' access, enable authentication between the nodes")
 	}
 
 	for _, change := range changes {
@@ -119,8 +121,9 @@ func lockoutFinding(
 	advice, commands := restoreClusterActionCommands(principal, metadata)
 	areAllPrintable := !slices.Contains(commands, "")
 	if areAllPrintable {
-		f.Fix = fmt.Sprintf("%s (or, if no principal is allowed to alter ACLs, add %s to super.users on every node "+
-			"and restart the nodes): %s", advice, principal, strings.Join(commands, " && "))
+		f.Fix = fmt.Sprintf("%s with the following command. If no principal is allowed to alter ACLs, add %s to "+
+			"super.users on every node and restart the nodes instead. Command: %s",
+			advice, principal, strings.Join(commands, " && "))
 	}
 	return f
 }
@@ -147,7 +150,7 @@ func restoreClusterActionCommands(principal string, metadata *image.Image) (advi
 		Operation:    "CLUSTER_ACTION",
 		Permission:   "ALLOW",
 	}
-	return "Grant ClusterAction", []string{aclCommand(connection, grant, "--add")}
+	return "Grant ClusterAction to the brokers", []string{aclCommand(connection, grant, "--add")}
 }
 
 // deniesClusterAction reports whether acl denies ClusterAction to principal. It ignores a
@@ -197,7 +200,7 @@ func blocksEveryone(acl *image.ACL) bool {
 // denyAllFinding describes an ACL that blocks everyone, and how to remove it.
 func denyAllFinding(acl *image.ACL, place finding.Place, metadata *image.Image) finding.Finding {
 	const maxNameLength = 40
-	f := everyoneDenied.At(place, "an ACL denies %s on %s %s (%s) to all principals",
+	f := everyoneDenied.At(place, "an ACL denies %s to all principals on %s %q (%s pattern)",
 		acl.Operation, acl.ResourceType, text.Truncate(acl.ResourceName, maxNameLength), acl.PatternType)
 	if command := aclCommand(brokerConnection(metadata), acl, "--remove", "--force"); command != "" {
 		f.Fix = "Remove the ACL: " + command

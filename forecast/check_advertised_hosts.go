@@ -13,10 +13,10 @@ import (
 var advertisedHostUnknown = finding.Register(finding.Rule{
 	Slug:     "advertised-host-unknown",
 	Severity: finding.Error,
-	What: "A broker advertises a host name that does not resolve on the machine that runs kraftctl. The host names " +
-		"that other brokers advertise for the same listener do resolve.",
-	Why: "Clients that cannot resolve the name cannot use the partitions that the broker leads. The name was " +
-		"looked up only on this machine.",
+	What: "A broker advertises a host name that does not resolve on the machine that runs kraftctl. The name is " +
+		"probably wrong, because the names that other brokers advertise for the same listener do resolve.",
+	Why: "Clients that cannot resolve the name cannot use the partitions that the broker leads. kraftctl looked up " +
+		"the name only on the machine where it runs, so clients elsewhere may be unaffected.",
 	Fix: "Correct the host name in advertised.listeners and restart the broker, or add the name to DNS.",
 })
 
@@ -51,14 +51,14 @@ func checkHostsResolve(p *pass) {
 		}
 
 		place := p.advertisedPlace(&collect.AdvertisedBroker{NodeID: host.NodeID, Address: address})
-		f := advertisedHostUnknown.At(place, "possible cause: the host name %s of broker %d does not resolve",
-			host.Host, host.NodeID)
-		f.Fix = fmt.Sprintf("Correct the host of listener %s in advertised.listeners on broker %d and restart the "+
-			"broker. If the name is correct, check that it resolves on the clients' machines.",
+		f := advertisedHostUnknown.At(place,
+			"possible cause: the advertised host name %s of broker %d does not resolve", host.Host, host.NodeID)
+		f.Fix = fmt.Sprintf("Correct the host name of listener %s in advertised.listeners on broker %d and restart "+
+			"the broker. If the name is already correct, check that it resolves on the clients' machines.",
 			host.Listener, host.NodeID)
 		p.report(f.WithEvidence(
 			fmt.Sprintf("listener %s advertises %s, which cannot be resolved on this machine", host.Listener, address),
-			fmt.Sprintf("the same listener has a valid host on %s", text.Nodes("broker", resolving)),
+			fmt.Sprintf("the host name of the same listener does resolve for %s", text.Nodes("broker", resolving)),
 		))
 	}
 }

@@ -247,9 +247,10 @@ func voteAuthorizationFailure(candidate, voter *node) *connectionFailure {
 	return &connectionFailure{
 		cause:  "the controllers are not in super.users",
 		detail: fmt.Sprintf("the authorizer on %s will reject vote requests from %s", voter.Title(), candidate.Title()),
-		why: "Until a leader is elected, StandardAuthorizer accepts only super users. ACLs and " +
-			"allow.everyone.if.no.acl.found have no effect until then.",
-		fix: "Add the principals of all controllers and brokers to super.users on every node. If the principal is " +
-			"User:ANONYMOUS, first enable authentication on the controller listener.",
+		why: "Until a leader is elected, StandardAuthorizer accepts requests only from super users, even if ACLs or " +
+			"allow.everyone.if.no.acl.found would allow them. The controllers therefore reject each other's vote " +
+			"requests.",
+		fix: "Add the principals of all controllers and brokers to super.users on every node. If the nodes " +
+			"connect as User:ANONYMOUS, first enable authentication on the controller listener.",
 	}
 }

@@ -91,8 +91,9 @@ func (p *pass) interBrokerFailure(client, server *node) *connectionFailure {
 			return failure
 		}
 		p.skip("the SASL credentials of "+client.Title(),
-			"the inter-broker credentials in the brokers' configuration files do not match each other, "+
-				"but a dynamic sasl.jaas.config overrides them, and kraftctl cannot compare that config")
+			"kraftctl cannot compare the inter-broker credentials that are set in the dynamic config "+
+				"sasl.jaas.config; they override the credentials in the configuration files, which differ between "+
+				"the brokers")
 	}
 	return handshakeFailure(connection)
 }

@@ -222,7 +222,8 @@ func unusedBrokerFinding(id int32, place finding.Place, metadata *image.Image) f
 	f := brokerDown.At(place, "broker %d is fenced and has no replicas", id)
 	f.NodeID = &id
 	f.Severity = finding.Info
-	f.Why = "No partition is affected. Kafka keeps the registration of a broker that was removed."
+	f.Why = "No partition is affected. A broker that was shut down stays registered, as fenced, until you " +
+		"unregister it."
 	f.Fix = fmt.Sprintf("If broker %d was removed permanently, unregister it: %s", id, unregisterCommand(id, metadata))
 	return f
 }

@@ -129,8 +129,10 @@ func checkReplacedStores(p *pass, n *node, listener string, fact collect.Fact[co
 		f := Certificate.At(keystorePlace(n, listener),
 			"cannot load the dynamically configured keystore or truststore of listener %s", listener)
 		f.Severity = finding.Warning
-		f.Why = "After a restart, the broker will discard its dynamic configs and use the keystore in its file."
-		f.Fix = "Restore the file, or correct the dynamic config of " + n.Title() + "."
+		f.Why = "After a restart, the broker will discard its dynamic configs and use the keystore that is set in " +
+			"its configuration file."
+		f.Fix = "Restore the keystore or truststore file, or correct the listener's dynamic TLS configs on " +
+			n.Title() + "."
 		p.report(f.WithEvidence(failure.Message))
 		return
 	}
@@ -139,7 +141,7 @@ func checkReplacedStores(p *pass, n *node, listener string, fact collect.Fact[co
 	origin := "dynamic broker configs override the TLS settings of this listener"
 	if location, ok := dynamic.Broker[listenerPrefix(listener)+keystoreKey]; ok {
 		origin = "the certificate is in the keystore " + shownValue(keystoreKey, location) +
-			", which a dynamic broker config sets"
+			", which is set by a dynamic broker config"
 	}
 	checkValidityPeriod(p, n, listener, fact.Value.Opened, origin)
 	if len(fact.Value.Opened.Own) > 0 {

@@ -15,9 +15,10 @@ import (
 var clientChange = finding.Register(finding.Rule{
 	Slug:     "change-affects-clients",
 	Severity: finding.Info,
-	What: "A change that can make clients fail was made within the last hour and is still in effect. Examples " +
-		"include adding a DENY rule, deleting a SCRAM credential, setting a low quota, and enabling compaction " +
-		"on an existing topic. The change is reported only if kraftctl finds no errors in the cluster.",
+	What: "A recent change to the cluster may be causing clients to fail. Examples include adding a DENY ACL, " +
+		"deleting a SCRAM credential, setting a low quota, and enabling compaction on an existing topic. The change " +
+		"was made within the last hour and is still in effect. kraftctl reports it only when it finds no errors in " +
+		"the cluster.",
 	Why: "The change may be intentional. kraftctl cannot see whether clients are failing.",
 	Fix: "If clients have been failing since the change, revert the change.",
 })
@@ -64,7 +65,7 @@ func adviceForChange(change recentChange) string {
 	case change.Kind == timeline.BrokerRegistered:
 		return "restore the broker's previous advertised.listeners and restart the broker."
 	case change.Kind == timeline.TopicDeleted:
-		return "create the topic again. Kafka cannot restore the topic's records."
+		return "create the topic again. The new topic will be empty, because Kafka cannot restore deleted records."
 	default:
 		return "revert the change."
 	}

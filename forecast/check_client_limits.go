@@ -12,9 +12,9 @@ import (
 var rejectsClients = finding.Register(finding.Rule{
 	Slug:     "config-rejects-clients",
 	Severity: finding.Warning,
-	What: "A limit in a running broker's static configuration rejects Java clients that use their default " +
-		"settings. For example, group.max.session.timeout.ms is lower than the consumer's default " +
-		"session.timeout.ms.",
+	What: "A running broker rejects Java clients that use their default settings, because of a limit in the " +
+		"broker's configuration file. For example, the broker's group.max.session.timeout.ms is lower than the " +
+		"consumer's default session.timeout.ms.",
 	Why: "The cluster looks healthy, but clients fail unless they override the default.",
 	Fix: "Change the limit in the broker's configuration file and restart the broker, or reconfigure the clients.",
 })
@@ -65,7 +65,7 @@ var clientBounds = []clientBound{
 		brokerKey:     "socket.request.max.bytes",
 		clientKey:     "max.request.size",
 		clientDefault: 1 << 20,
-		effect:        "brokers close the connections of producers that send larger requests",
+		effect:        "brokers close the connection when a producer sends a request above the limit",
 	},
 }
 
@@ -113,8 +113,10 @@ func (b clientBound) rejectionFinding(limit int64, brokers []int32, place findin
 
 	f := rejectsClients.At(place, "%s=%d rejects clients with default settings", b.brokerKey, limit)
 	f.Key = b.brokerKey
-	f.Why = fmt.Sprintf("The default %s is %d, so %s.", b.clientKey, b.clientDefault, b.effect)
-	f.Fix = fmt.Sprintf("Set %s to %s %d on the affected brokers and restart them, or set %s=%d in the clients.",
+	f.Why = fmt.Sprintf("The client setting %s defaults to %d, which is outside this limit. As a result, %s.",
+		b.clientKey, b.clientDefault, b.effect)
+	f.Fix = fmt.Sprintf("Set %s to %s %d on the affected brokers and restart them. "+
+		"Alternatively, set %s=%d in the clients.",
 		b.brokerKey, direction, b.clientDefault, b.clientKey, limit)
 
 	return f.WithEvidence("affected brokers: " + text.JoinFirstTen(text.Strings(brokers)))

@@ -13,7 +13,7 @@ var clockSkew = finding.Register(finding.Rule{
 	What: "The active controller's clock differs by more than 30 seconds from the clock of the machine that runs " +
 		"kraftctl.",
 	Why: "One of the clocks is wrong. On a Kafka node, a wrong clock affects time-based retention and the validity " +
-		"of certificates and tokens.",
+		"of TLS certificates and authentication tokens.",
 	Fix: "Enable time synchronization on the machine whose clock is wrong: timedatectl set-ntp true",
 })
 

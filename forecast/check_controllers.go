@@ -120,13 +120,14 @@ func reportMissingLeader(p *pass, query *collect.QuorumQuery) {
 
 // withAuthorizerCause attributes a missing leader to the authorizers of some controllers.
 func withAuthorizerCause(f finding.Finding, controllers []int32) finding.Finding {
-	f.Why = "Until StandardAuthorizer has loaded the ACLs, it accepts only super users. The controllers " +
-		"reject each other's votes with AuthorizerNotReadyException and cannot elect a leader."
-	f.Fix = "Add the principals of all controllers and brokers to super.users on every node, then start " +
-		"or restart the controllers. If the principal is User:ANONYMOUS, first enable authentication on the " +
-		"controller listener."
-	return f.WithEvidence("possible cause: StandardAuthorizer is enabled, but the controllers are not in " +
-		"super.users on " + text.Nodes("node", controllers))
+	f.Why = "Until a leader is elected, StandardAuthorizer cannot load the ACLs and accepts requests only from " +
+		"super users. The controllers therefore reject each other's vote requests with AuthorizerNotReadyException " +
+		"and cannot elect a leader."
+	f.Fix = "Add the principals of all controllers and brokers to super.users on every node, then start or restart " +
+		"the controllers. If the nodes connect as User:ANONYMOUS, first enable authentication on the controller " +
+		"listener."
+	return f.WithEvidence("possible cause: StandardAuthorizer is enabled, but super.users does not list " +
+		"the controllers' principals on " + text.Nodes("node", controllers))
 }
 
 // startControllersFix returns the advice for a quorum without a leader. down lists the
@@ -168,7 +169,8 @@ func checkQuorumHealth(p *pass) {
 	findings, notChecked := quorum.Assess(leader.Status.Value, leader.Probes, leader.Origin, place, usedNodeSettings)
 
 	if leader.IsForwarded && !p.cluster.Advertised.Known() {
-		p.skip("the advertised addresses", "a port-forward bypasses the DNS names and Services that clients use")
+		p.skip("the advertised addresses", "kraftctl is connected through a port-forward, which bypasses the DNS "+
+			"names and Kubernetes Services that clients use")
 	}
 	for _, skipped := range notChecked {
 		p.skip(skipped.What, skipped.Because)

@@ -15,11 +15,10 @@ import (
 var tooManyCordons = finding.Register(finding.Rule{
 	Slug:     "too-many-cordons",
 	Severity: finding.Error,
-	What: "Too few brokers can receive new replicas to satisfy default.replication.factor. A log directory that is " +
-		"listed in cordoned.log.dirs is cordoned, which means that Kafka places no new replicas in it. A broker " +
-		"cannot receive new replicas if all of its log directories are cordoned. The severity drops to warning " +
-		"if ordinary topics can still be created, but an internal topic such as __consumer_offsets is missing " +
-		"and cannot be created.",
+	What: "Too many brokers are cordoned, so new topics cannot get as many replicas as default.replication.factor " +
+		"requires. A broker is cordoned if cordoned.log.dirs covers all of its log directories. Kafka places no new " +
+		"replicas on such a broker. The finding is only a warning if ordinary topics can still be created. In that " +
+		"case, the cordons block the creation of an internal topic such as __consumer_offsets.",
 	Why: "Creating a topic fails with INVALID_REPLICATION_FACTOR if too few brokers can receive new replicas.",
 	Fix: "Remove cordoned.log.dirs from enough brokers, or add more brokers.",
 })
@@ -61,7 +60,7 @@ func checkCordons(p *pass) {
 	if usable >= demand.required {
 		isDefaultFactorKnown := p.highestFactor(defaultFactorKey) > 0
 		if !isDefaultFactorKnown {
-			p.skip("the effect of the cordoned log directories", "the replication factors of the brokers are unknown")
+			p.skip("the effect of the cordoned log directories", "the brokers' default.replication.factor is unknown")
 		}
 		return
 	}
@@ -88,7 +87,8 @@ func cordonFinding(place finding.Place, cordoned []int32, demand brokerDemand, m
 
 	f.Key = cordonKey
 	f.Fix = adviceForCordons(cordoned, demand.required-usable, metadata)
-	f = f.WithEvidence("all log directories are cordoned on " + text.Nodes("broker", cordoned))
+	f = f.WithEvidence("cordoned.log.dirs blocks new replicas in all log directories of " +
+		text.Nodes("broker", cordoned))
 	return f.WithEvidence(demand.evidence...)
 }
 
@@ -109,14 +109,17 @@ func (p *pass) assessDemand(metadata *image.Image, usable int) brokerDemand {
 	if factor := p.highestFactor(defaultFactorKey); isBlocked(factor) {
 		demand.required = factor
 		demand.blocksDefaultFactor = true
-		demand.evidence = append(demand.evidence, fmt.Sprintf("%s is %d", defaultFactorKey, factor))
+		demand.evidence = append(demand.evidence,
+			fmt.Sprintf("a new topic needs %s by default (%s=%d)",
+				text.Count(factor, "broker"), defaultFactorKey, factor))
 	}
 	for _, topic := range internalTopics {
 		factor := p.highestFactor(topic.factorKey)
 		if isBlocked(factor) && metadata.Topics.ByName(topic.name) == nil {
 			demand.required = max(demand.required, factor)
 			demand.evidence = append(demand.evidence,
-				fmt.Sprintf("%s does not exist yet, and %s is %d", topic.name, topic.factorKey, factor))
+				fmt.Sprintf("%s does not exist yet, and creating it requires %s (%s=%d)",
+					topic.name, text.Count(factor, "broker"), topic.factorKey, factor))
 		}
 	}
 	return demand
@@ -184,5 +187,5 @@ func adviceForCordons(cordoned []int32, missing int, metadata *image.Image) stri
 	if len(commands) < missing {
 		return fmt.Sprintf("Remove %s from the configuration of at least %s, or add more brokers.", cordonKey, brokers)
 	}
-	return fmt.Sprintf("Remove the cordon from at least %s: %s", brokers, strings.Join(commands, " && "))
+	return fmt.Sprintf("Delete cordoned.log.dirs on at least %s: %s", brokers, strings.Join(commands, " && "))
 }

@@ -20,26 +20,29 @@ import (
 var dynamicConfigRejected = finding.Register(finding.Rule{
 	Slug:     "dynamic-config-rejected",
 	Severity: finding.Error,
-	What: "A broker rejects one of its dynamic configs, and therefore discards the others too. Typical causes are a " +
-		"thread count of more than twice the value in the configuration file, a cordoned directory that is no " +
-		"longer in log.dirs, and a keystore that no longer exists.",
-	Why: "The broker keeps serving clients with its previous values, usually those in its configuration file. If " +
-		"the retention was set dynamically, the broker may delete records that it should keep.",
-	Fix: "Correct the rejected value. If the value is a thread count, set the same count in the broker's " +
-		"configuration file.",
+	What: "A broker rejects one of its dynamic configs, and therefore discards its other dynamic configs too. A " +
+		"typical cause is a dynamic thread count, such as num.io.threads, that is more than twice the count in the " +
+		"configuration file. Other causes are a keystore that no longer exists, and a directory that is in " +
+		"cordoned.log.dirs but not in log.dirs.",
+	Why: "The broker keeps serving clients, but with its previous settings, usually those in its configuration " +
+		"file. For example, if a dynamic config extended the retention, the broker may delete records too early.",
+	Fix: "Correct the rejected dynamic config. To keep a rejected thread count, set the same count in the broker's " +
+		"configuration file before you start the broker.",
 })
 
 var deletedConfigReturns = finding.Register(finding.Rule{
 	Slug:     "deleted-config-returns",
 	Severity: finding.Error,
-	What: "A broker uses a dynamic config that was deleted. Since Kafka 4.1, a broker first loads dynamic configs " +
-		"from its own metadata snapshot at startup, and then replaces them with the current ones. If all of the " +
-		"broker's own dynamic configs were deleted after the snapshot was taken, Kafka skips the replacement and " +
-		"keeps the old values. The same happens if all cluster-wide dynamic configs were deleted.",
+	What: "A dynamic config that was deleted takes effect again when a broker restarts. Since Kafka 4.1, a starting " +
+		"broker first loads the dynamic configs from its local metadata snapshot, which can predate the deletion. " +
+		"Normally, the broker then replaces these old values with the current dynamic configs. However, it skips " +
+		"that step if no dynamic config is left, so the old values stay in effect. This happens separately for " +
+		"per-broker configs and for cluster-wide configs.",
 	Why: "The deleted value is in effect again, and Kafka logs no warning. If the value is a short retention " +
 		"limit, the broker deletes records.",
-	Fix: "Set any dynamic config for the same broker, or for all brokers if the deleted config was cluster-wide. " +
-		"Kafka then discards the stale values that it loaded from the snapshot.",
+	Fix: "Set any dynamic config, even an unrelated one, so that the broker replaces the old values from its " +
+		"snapshot. If the deleted config was per-broker, set the new config for the same broker. If it was " +
+		"cluster-wide, set the new config cluster-wide.",
 })
 
 func init() {
@@ -91,11 +94,12 @@ func checkDynamicListeners(p *pass, n *node, effective *config.Effective) {
 				continue
 			}
 			f := overriddenConfiguration.At(n.Place("listeners"),
-				"a dynamic config moves listener %s of broker %d from port %d to port %d",
+				"listener %s of broker %d has port %d in the file, but a dynamic config sets port %d",
 				dynamicListener.Name, n.NodeID, fileListener.Port, dynamicListener.Port)
-			f.Why = "Clients cannot connect if the broker advertises a port on which it does not listen."
-			f.Fix = fmt.Sprintf(`Change the port of listener %s back to %d in the dynamic config "listeners". `+
-				"To keep port %d instead, set it in listeners and advertised.listeners in the configuration file.",
+			f.Why = "The broker listens on the port from the dynamic config. Clients cannot connect if " +
+				"advertised.listeners has a different port."
+			f.Fix = fmt.Sprintf(`Set the port of listener %s to %d in the dynamic config "listeners". `+
+				"Alternatively, set port %d in both listeners and advertised.listeners in the configuration file.",
 				fileListener.Name, fileListener.Port, dynamicListener.Port)
 			p.report(f)
 		}
@@ -111,18 +115,20 @@ func discardedConfigsFinding(n *node, effective *config.Effective) finding.Findi
 
 	// The finding is an error only if a discarded value is the default of a topic config.
 	f.Severity = severityOfSettings(n.version, effective.Lost)
-	f.Why = "The broker will start without these values, and will ignore later changes of its dynamic configs."
+	f.Why = "The broker will start without the listed dynamic configs. It will also ignore later changes to its " +
+		"dynamic configs."
 	if f.Severity == finding.Error {
-		f.Why = "The broker will serve topics with other settings than intended, and may delete records or accept " +
-			"writes with too few replicas."
+		f.Why = "The broker's topics will not have the settings that you configured dynamically. The broker may " +
+			"delete records or accept writes with too few replicas."
 	}
 
 	f = f.WithEvidence(rejection.Reason)
 	if len(effective.Lost) > 0 {
-		f = f.WithEvidence("not applied: " + describeSettings(n.version, effective.Lost))
+		f = f.WithEvidence("dynamic configs that will not be applied: " + describeSettings(n.version, effective.Lost))
 	}
 	if effective.DependsOnOrder {
-		f = f.WithEvidence("some of these values may be applied, depending on the order in which Kafka loads them")
+		f = f.WithEvidence("some of these configs may still be applied, " +
+			"because the order in which Kafka loads them varies")
 	}
 
 	f.Fix = rejectionFix(n, effective)
@@ -141,12 +147,14 @@ func rejectionFix(n *node, effective *config.Effective) string {
 		return threadCountFix(n, effective)
 	case config.UnknownCordon:
 		// Deleting the broker's last config would bring the cordon back from the snapshot.
-		return fmt.Sprintf("Remove the cordon before you start broker %d. %s: %s --delete-config %s --add-config %s",
+		return fmt.Sprintf("Delete the dynamic config cordoned.log.dirs before you start broker %d. %s: %s "+
+			"--delete-config %s --add-config %s",
 			n.NodeID, cordonKeyNote, alterThroughController(n, rejection.Source), rejection.Key, harmlessSetting(n))
 	case config.UnusableStore:
-		return fmt.Sprintf("Restore the file, or correct the dynamic config %s of broker %d.", rejection.Key, n.NodeID)
+		return fmt.Sprintf("Restore the keystore or truststore file, or correct the dynamic config %s of broker %d.",
+			rejection.Key, n.NodeID)
 	default:
-		return fmt.Sprintf("Change the configuration file of broker %d so that it is valid together with the "+
+		return fmt.Sprintf("Change the configuration file of broker %d so that it no longer conflicts with the "+
 			"dynamic configs, or delete the conflicting dynamic config.", n.NodeID)
 	}
 }
@@ -158,14 +166,15 @@ func threadCountFix(n *node, effective *config.Effective) string {
 
 	// A count in the snapshot takes precedence over the file, so editing the file would not help.
 	if effective.Applied[rejection.Key].Source.IsSnapshot() {
-		return fmt.Sprintf("Before you start broker %d, set %s to %d, the nearest value that the broker accepts. "+
-			"The broker will then apply its other dynamic configs too: %s --add-config %s=%d",
+		return fmt.Sprintf("Before you start broker %d, set %s to %d, which is the closest value that the broker "+
+			"accepts. The broker will then apply its other dynamic configs too. Run: %s --add-config %s=%d",
 			n.NodeID, rejection.Key, rejection.Nearest,
 			alterThroughController(n, config.FromBroker), rejection.Key, rejection.Nearest)
 	}
 
 	line := fmt.Sprintf("%s=%d", rejection.Key, rejection.Wanted)
-	return fmt.Sprintf(`Set %s in the configuration file before you start broker %d: printf '\n%s\n' >> %s`,
+	return fmt.Sprintf("Set %s in the configuration file before you start broker %d, so that the file matches the "+
+		`dynamic config: printf '\n%s\n' >> %s`,
 		line, n.NodeID, line, text.ShellQuote(n.File))
 }
 
@@ -175,20 +184,22 @@ func revivedConfigsFinding(n *node, deleted []config.Setting) finding.Finding {
 	first := deleted[0]
 	f := deletedConfigReturns.At(n.Place(), "broker %d will start with the deleted dynamic config %s",
 		n.NodeID, first.Key)
-	f = f.WithEvidence("still in the broker's newest metadata snapshot: " + describeSettings(n.version, deleted))
+	f = f.WithEvidence("at startup, the broker will load these deleted values from its metadata " +
+		"snapshot: " + describeSettings(n.version, deleted))
 	f.Fix = replaceSnapshotValuesFix(n, first.Source)
 
 	f.Severity = severityOfSettings(n.version, deleted)
 	f.Why = "The deleted values will be in effect again."
 	if f.Severity == finding.Error {
-		f.Why = "The deleted values will apply to the broker's topics again. A short retention will delete records."
+		f.Why = "The deleted values will apply to the broker's topics again. If one of them is a short retention " +
+			"limit, the broker will delete records."
 	}
 	return f
 }
 
 // replaceSnapshotValuesFix returns the advice for values that remain only in a snapshot.
 func replaceSnapshotValuesFix(n *node, source config.Source) string {
-	return fmt.Sprintf("Before you start broker %d, set any dynamic config, which makes the broker reload its dynamic "+
-		"configs and drop the old values from its snapshot. %s: %s --add-config %s",
+	return fmt.Sprintf("Before you start broker %d, set any dynamic config. The broker will then replace the old "+
+		"values from its snapshot with the current dynamic configs. %s: %s --add-config %s",
 		n.NodeID, harmlessKeyNote, alterThroughController(n, source), harmlessSetting(n))
 }

@@ -69,7 +69,7 @@ func checkStoredClusterID(p *pass, n *node, dir *collect.Directory) {
 		f.Fix = "Mount the correct disk, or correct --cluster-id or log.dirs. To see the IDs on disk, run: " +
 			"kraftctl info -c " + text.ShellQuote(n.File)
 		if meta.EmptyClusterID {
-			f.Fix = "If the node was formatted without a cluster ID on purpose, pass --cluster-id auto. " + f.Fix
+			f.Fix = "If the node was deliberately formatted with an empty cluster ID, pass --cluster-id auto. " + f.Fix
 		}
 		rejectForeignDirectory(p, n, f, "")
 

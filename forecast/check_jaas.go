@@ -92,7 +92,7 @@ func missingJAASFinding(n *node, listener, mechanism, key string) finding.Findin
 	if !n.hasListenerInFile(listener) {
 		f.Place = n.Place()
 		f = f.WithEvidence("listener "+listener+" was added by a dynamic config",
-			"at startup, the broker creates the listener before it loads any dynamic JAAS config")
+			"a dynamic JAAS config does not help, because a starting broker loads it only after creating the listener")
 		f.Fix = "Set " + key + " in the configuration file, even if a dynamic config sets it too."
 	}
 	return f

@@ -32,8 +32,8 @@ func reportLaggingReplicas(p *pass, health *brokerHealth) {
 		local := p.localNode(id)
 		switch {
 		case mayBeThrottled && !hasOtherCause:
-			f.Why = "A possible cause is a replication throttle that is still set, although no reassignment is " +
-				"in progress."
+			f.Why = "A leftover replication throttle may be slowing down the replicas. The throttle is still set, " +
+				"although no reassignment is in progress."
 			f.Fix = "Remove the replication throttle: " + removeThrottle
 		case rejectedLogin != nil:
 			f.Place = rejectedLogin.Place

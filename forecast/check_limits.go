@@ -19,10 +19,10 @@ import (
 var blockingValue = finding.Register(finding.Rule{
 	Slug:     "value-blocks-clients",
 	Severity: finding.Error,
-	What: "A dynamic configuration or a quota has a value that prevents clients from working, such as " +
-		"message.max.bytes=10. The severity drops to warning if some clients may still work.",
+	What: "A dynamic config or a quota is set so low that clients cannot work normally, such as " +
+		"message.max.bytes=10. The finding is only a warning if some clients may still work.",
 	Why: "Kafka accepts the value and the cluster looks healthy, but clients fail, stall or lose records.",
-	Fix: "Restore the previous value, or delete the value with kafka-configs.sh.",
+	Fix: "Use kafka-configs.sh to restore the previous value, or to delete the config or quota.",
 })
 
 func init() {
@@ -166,12 +166,12 @@ func assessLimit(stored storedValue) *finding.Finding {
 
 	const maxOwnerLength = 60
 	owner := text.Truncate(stored.owner, maxOwnerLength)
-	f := blockingValue.At(finding.Place{}, "%s is %v for %s", stored.key, number, owner)
+	f := blockingValue.At(finding.Place{}, "%s is %v for %s, which is too low", stored.key, number, owner)
 	if number >= thresholds.errorBelow {
 		f.Severity = finding.Warning
 		f.Why = sentenceOf(thresholds.effect) + " The limit is so low that most clients are affected."
 	} else {
-		f.Why = sentenceOf(thresholds.effect) + " The limit is so low that no client can work."
+		f.Why = sentenceOf(thresholds.effect) + " The limit is so low that no client can stay within it."
 	}
 	return &f
 }
@@ -204,7 +204,7 @@ func assessMinISR(stored storedValue, topic *image.Topic) *finding.Finding {
 		if replicas := len(partition.Replicas); float64(replicas) < required {
 			f := blockingValue.At(finding.Place{}, "%s is %v for %s, which has only %s",
 				stored.key, required, stored.owner, text.Count(replicas, "replica"))
-			f.Why = "Brokers before Kafka 3.7 reject all writes with acks=all with NOT_ENOUGH_REPLICAS."
+			f.Why = "Brokers before Kafka 3.7 reject every acks=all write to this topic with NOT_ENOUGH_REPLICAS."
 			return &f
 		}
 	}

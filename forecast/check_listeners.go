@@ -88,20 +88,22 @@ func (p *pass) attributeListener(n *node, f finding.Finding, listener config.End
 	if n.hasListenerInFile(listener.Name) {
 		// The file has the listener at another address, so this address comes from the broker's
 		// snapshot. It applies at the next start even if the dynamic config is changed now.
-		f.Fix = fmt.Sprintf("Make %s:%d available for the next start, and then move listener %s.",
+		f.Fix = fmt.Sprintf("Make sure that the broker can listen on %s:%d for one more start, because it will load "+
+			"that address from its metadata snapshot. After the start, move listener %s to another address.",
 			listener.Host, listener.Port, listener.Name)
 	} else {
 		// Only the dynamic config has the listener, so the value in the file removes it.
 		suggestion, _ = n.Text("listeners")
-		f.Fix = fmt.Sprintf("Make %s:%d available, or remove listener %s by restoring all listeners from the "+
-			"configuration file.", listener.Host, listener.Port, listener.Name)
+		f.Fix = fmt.Sprintf("Make sure that the broker can listen on %s:%d. Alternatively, remove listener %s by "+
+			"setting listeners back to its value in the configuration file.",
+			listener.Host, listener.Port, listener.Name)
 	}
 	f = p.attributeToDynamicConfig(n, f, "listeners", suggestion)
 
 	// A node that is needed for the quorum cannot wait for a change of the metadata.
 	if n.IsController() {
-		f = f.WithEvidence("changing a dynamic config requires a quorum leader; " +
-			"run 'kraftctl quorum status' to check that the other controllers have elected one")
+		f = f.WithEvidence("a dynamic config can be changed only while the quorum has a leader; to check for a " +
+			"leader, run 'kraftctl quorum status'")
 	}
 	return f
 }

@@ -18,7 +18,8 @@ var brokerUnregistered = finding.Register(finding.Rule{
 	Severity: finding.Error,
 	What: "A broker was unregistered from the cluster, but it is still running or still has replicas assigned to " +
 		"it.",
-	Why: "The broker's replicas stay out of sync, because a broker registers only when it starts.",
+	Why: "The replicas of an unregistered broker stay out of sync. " +
+		"The broker does not register again until it restarts.",
 	Fix: "Restart the broker. If the broker is permanently gone, reassign its partitions to other brokers.",
 })
 
@@ -86,8 +87,8 @@ func reportUnregisteredBrokers(p *pass, health *brokerHealth) {
 		f := unregisteredBrokerFinding(p, health, id)
 		f.NodeID = &id
 		if names := health.unavailableReplicas[id]; len(names) > 0 {
-			f = f.WithEvidence(fmt.Sprintf("%s with a replica on broker %d (%s)",
-				text.Count(len(names), "partition"), id, text.JoinFirstTen(names)))
+			f = f.WithEvidence(fmt.Sprintf("broker %d is assigned replicas of %s (%s)",
+				id, text.Count(len(names), "partition"), text.JoinFirstTen(names)))
 		}
 		effects := health.describeAndMarkListed(health.affectedBy(id))
 		p.report(f.WithEvidence(effects...))
@@ -99,8 +100,8 @@ func unregisteredBrokerFinding(p *pass, health *brokerHealth, id int32) finding.
 	place := p.placeOfNode(id, health.source)
 	if p.isRunning(id) {
 		f := brokerUnregistered.At(place, "broker %d is running but is not registered", id)
-		f.Fix = fmt.Sprintf("Restart broker %d, so that it registers again. Its controlled shutdown will hang, "+
-			"because the controller rejects its heartbeats, so you may have to kill the process.", id)
+		f.Fix = fmt.Sprintf("Restart broker %d, so that it registers again. You may have to kill the process: the "+
+			"controlled shutdown will hang, because the controller rejects the broker's heartbeats.", id)
 		return f
 	}
 

@@ -20,15 +20,15 @@ var podFailed = finding.Register(finding.Rule{
 	Severity: finding.Error,
 	What: "A Kubernetes pod cannot be scheduled, or one of its containers cannot be created or has exited. " +
 		"The finding quotes the container's error.",
-	Why: "The node will not run until the cause is fixed.",
-	Fix: "Fix the quoted error. For more details, run 'kubectl describe pod' and 'kubectl logs'.",
+	Why: "The pod's Kafka node will not run until the cause is fixed.",
+	Fix: "Fix the error that the finding quotes. For more details, run 'kubectl describe pod' and 'kubectl logs'.",
 })
 
 var serviceMissing = finding.Register(finding.Rule{
 	Slug:     "service-missing",
 	Severity: finding.Error,
-	What: "The nodes of a StatefulSet use DNS names that require a Kubernetes Service, but that Service does not " +
-		"exist.",
+	What: "The headless Kubernetes Service of a Kafka StatefulSet does not exist. " +
+		"The Kafka nodes are configured with DNS names that this Service provides.",
 	Why: "Without the headless Service, the pods have no DNS names, so the nodes cannot connect to each other.",
 	Fix: "Create the Service with clusterIP: None and publishNotReadyAddresses: true.",
 })
@@ -36,9 +36,10 @@ var serviceMissing = finding.Register(finding.Rule{
 var podNotReady = finding.Register(finding.Rule{
 	Slug:     "pod-not-ready",
 	Severity: finding.Warning,
-	What:     "A Kubernetes pod is missing, starting, terminating, or waiting for other nodes.",
-	Why:      "The node is not serving clients. This is normal during a restart.",
-	Fix:      "Fix any other problems first. If the state persists, run 'kubectl describe pod'.",
+	What:     "A Kubernetes pod is missing, starting, terminating, or waiting for other Kafka nodes.",
+	Why:      "The pod's Kafka node is not serving clients. This is normal during a restart.",
+	Fix: "Fix any other reported problems first. " +
+		"If the pod still does not become ready, run 'kubectl describe pod'.",
 })
 
 // podProblem is a finding without the names of the pods that it applies to.
@@ -127,8 +128,9 @@ func explainPod(pod *collect.Pod) podProblem {
 		return podProblem{
 			rule:    podNotReady,
 			summary: "not created by the StatefulSet",
-			why:     "The StatefulSet has too few replicas, is waiting for another pod, or cannot create pods.",
-			fix:     "See the replica count and the events with: " + pod.DescribeCommand,
+			why: "The StatefulSet may be scaled down, may be waiting for another pod, or may be unable to create " +
+				"pods.",
+			fix: "See the StatefulSet's replica count and the events with: " + pod.DescribeCommand,
 		}
 	case collect.PodTerminating:
 		return podProblem{rule: podNotReady, summary: "terminating", fix: "Wait until the pod has been replaced."}
@@ -162,8 +164,9 @@ func explainSlowStart(pod *collect.Pod) podProblem {
 	return problem
 }
 
-const whyEmptyVolumeWaits = "A node with an empty volume can start only while the controllers have a leader. " +
-	"If a majority of the controllers have lost their volumes, the cluster requires 'kraftctl recover'."
+const whyEmptyVolumeWaits = "A node with an empty volume can start only while the controller quorum has a leader. " +
+	"If a majority of the controllers have lost their volumes, no leader can be elected. " +
+	"In that case, run 'kraftctl recover'."
 
 func firstLogError(pod *collect.Pod) *collect.LogError {
 	if len(pod.Errors.Value) == 0 {

@@ -36,8 +36,8 @@ func checkReadiness(p *pass, n *node) {
 		f = notReady.At(n.Place("sasl.jaas.config", "listeners"),
 			"%s rejects the credentials in its own configuration", n.Title())
 		f = f.WithEvidence(readiness.LoginError)
-		f.Fix = fmt.Sprintf("Make the credentials in sasl.jaas.config or in the JAAS file match a user that the "+
-			"listener of %s accepts.", n.Title())
+		f.Fix = fmt.Sprintf("Correct the credentials in sasl.jaas.config or in the JAAS file. "+
+			"They must belong to a user that the listener of %s accepts.", n.Title())
 	case !readiness.Listening && !n.facts.HasProcess:
 		f = notReady.At(n.Place(), "%s is not running", n.Title())
 		f.Why = "A stopped node cannot serve clients or other nodes."

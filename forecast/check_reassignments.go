@@ -92,7 +92,7 @@ func checkReassignments(p *pass) {
 		move := moves[id]
 		if after[id] == nil || move.lacksLeaderSize {
 			p.skip(fmt.Sprintf("the progress of the reassignment to broker %d", id),
-				"kraftctl compares two measurements of the replica sizes, and a broker did not report some sizes")
+				"a broker did not report the replica sizes that are needed to measure the progress")
 			continue
 		}
 
@@ -224,9 +224,9 @@ func (m *incomingMove) describeRemaining() string {
 
 func stalledMoveFinding(place finding.Place, broker int32, move *incomingMove) finding.Finding {
 	f := stalledReassignment.At(place, "the reassignment to broker %d is possibly stalled", broker)
-	f.Fix = fmt.Sprintf("Run doctor again. If the remaining size is unchanged, check the server log of broker %d "+
-		"for ReplicaFetcher errors.", broker)
-	return f.WithEvidence(move.describeRemaining(), "the new replicas did not grow between two queries")
+	f.Fix = fmt.Sprintf("Run 'kraftctl doctor' again. If the amount left to copy is unchanged, check the server log "+
+		"of broker %d for ReplicaFetcher errors.", broker)
+	return f.WithEvidence(move.describeRemaining(), "the new replicas did not grow between two size measurements")
 }
 
 func throttledMoveFinding(

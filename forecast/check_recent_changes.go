@@ -18,8 +18,8 @@ import (
 var suspectChange = finding.Register(finding.Rule{
 	Slug:     "recent-change",
 	Severity: finding.Error,
-	What: "Shortly before a broker was fenced or left an ISR, there was a change to an ACL, a configuration or a " +
-		"credential that brokers depend on. The change is still in effect.",
+	What: "An ACL, a configuration or a credential that brokers depend on was changed. " +
+		"Shortly afterwards, a broker was fenced or left the ISR of a partition. The change is still in effect.",
 	Why: "The timing makes the change the most likely cause, but does not prove it.",
 	Fix: "Revert the change, then run 'kraftctl doctor' again.",
 })
@@ -306,8 +306,8 @@ func suspectFinding(found *suspect, source finding.Place) finding.Finding {
 	f := suspectChange.At(source, "possible cause: %s", text.Truncate(summary.Text, maxCauseLength))
 	f = f.WithEvidence(fmt.Sprintf("%s after this change, %s", delay, found.degradation.Text))
 	if acl := found.change.Edit.ACL; found.change.isFirstACL && acl.Permission == "ALLOW" {
-		f = f.WithEvidence("this is the first ACL on the cluster resource; if the brokers relied on " +
-			"allow.everyone.if.no.acl.found, they have lost access to that resource")
+		f = f.WithEvidence("the cluster resource had no ACL before this change, so brokers that relied on " +
+			"allow.everyone.if.no.acl.found have lost access to it")
 	}
 	f.Changes = []finding.Change{summary}
 	if summary.Revert != "" {

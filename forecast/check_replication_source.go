@@ -17,10 +17,10 @@ var leaderUnreachable = finding.Register(finding.Rule{
 	Severity: finding.Error,
 	What: "All partitions with out-of-sync replicas are led by the same broker. That broker's inter-broker " +
 		"listener may be unreachable.",
-	Why: "Followers fetch from the leader's inter-broker listener. Even if its followers cannot reach it, a " +
-		"broker remains the leader as long as it can reach the controllers.",
-	Fix: "Check that the other brokers can resolve and connect to the advertised address of the inter-broker " +
-		"listener. Correct the firewall or advertised.listeners.",
+	Why: "Followers fetch from the leader's inter-broker listener. If they cannot connect, they fall out of sync. " +
+		"Kafka does not replace the leader, because the leader can still reach the controllers.",
+	Fix: "Check that the other brokers can resolve and connect to the advertised address of the leader's " +
+		"inter-broker listener. If they cannot, correct the firewall or advertised.listeners.",
 })
 
 // reportUnreachableLeader reports that a partition leader may be unreachable, if all lagging
@@ -70,13 +70,14 @@ func unreachableLeaderFinding(
 	}
 
 	f := leaderUnreachable.At(place, "possible cause: other brokers cannot replicate from broker %d", leader)
-	f = f.WithEvidence(fmt.Sprintf("broker %d is the leader of every partition with an out-of-sync replica on %s",
-		leader, text.Nodes("broker", followers)))
+	f = f.WithEvidence(fmt.Sprintf("all out-of-sync replicas on %s have the same leader, broker %d",
+		text.Nodes("broker", followers), leader))
 	if failure != "" {
 		f = f.WithEvidence("from this machine: " + failure)
 	}
-	f.Fix = fmt.Sprintf("Check that %s can connect to %s of broker %d. Correct the firewall, name resolution, "+
-		"or advertised.listeners on broker %[3]d.", text.Nodes("broker", followers), listener, leader)
+	f.Fix = fmt.Sprintf("Check that %s can connect to %s of broker %d. If the connection fails, correct the "+
+		"firewall, name resolution, or advertised.listeners on broker %[3]d.",
+		text.Nodes("broker", followers), listener, leader)
 	return f
 }
 

@@ -145,7 +145,7 @@ func confirmedMismatches(p *pass, broker runningBroker) []mismatch {
 		isUnconfirmed := func(m mismatch) bool { return m.kind != differsFromSynonym }
 		if look != nil && slices.ContainsFunc(first, isUnconfirmed) {
 			p.skip(fmt.Sprintf("the dynamic configs of broker %d", broker.id),
-				"they differed from the cluster metadata, and a second query to confirm the difference failed")
+				"the broker's values differed from the cluster metadata, but the query to confirm that failed")
 		}
 		return slices.DeleteFunc(first, isUnconfirmed)
 	}

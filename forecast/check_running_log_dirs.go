@@ -147,14 +147,14 @@ func freeSpaceAdvice(metadata *image.Image, broker int32, dir remote.LogDir, lar
 		if topicBytes[replica.Topic] < tenthOfDisk || !canHalveRetention(metadata, replica) {
 			continue
 		}
-		return fmt.Sprintf("Enlarge the disk, or reassign partitions to other brokers. To permanently delete the "+
-			"oldest records of topic %s instead, run: kafka-configs.sh --bootstrap-server %s --alter "+
-			"--entity-type topics --entity-name %s --add-config retention.bytes=%d",
+		return fmt.Sprintf("Enlarge the disk, or reassign partitions to other brokers. Alternatively, reduce the "+
+			"retention of topic %s, which permanently deletes its oldest records: kafka-configs.sh "+
+			"--bootstrap-server %s --alter --entity-type topics --entity-name %s --add-config retention.bytes=%d",
 			replica.Topic, disks.BootstrapServer(metadata, "--command-config"), text.ShellQuote(replica.Topic),
 			replica.Bytes/2)
 	}
-	return fmt.Sprintf("Enlarge the disk, reassign partitions to other brokers, or delete files that are not Kafka's. "+
-		"To see what uses the space, run on broker %d: "+
+	return fmt.Sprintf("Enlarge the disk, reassign partitions to other brokers, or delete files that do not belong "+
+		"to Kafka. To see what uses the space, run on the host of broker %d: "+
 		"du -xk \"$(df --output=target %s | tail -n 1)\" | sort -n | tail",
 		broker, text.ShellQuote(dir.Path))
 }

@@ -136,7 +136,7 @@ func withRenewalFix(
 
 	isRenewed := stored != nil && stored.NotAfter.After(served.NotAfter) && stored.NotAfter.After(p.cluster.Time)
 	if isRenewed {
-		f = f.WithEvidence("the keystore has a certificate that is valid until " +
+		f = f.WithEvidence("the keystore has a renewed certificate that is valid until " +
 			stored.NotAfter.UTC().Format(time.DateOnly) + ", but the node has not loaded it")
 	}
 
@@ -148,8 +148,8 @@ func withRenewalFix(
 	case isRenewed:
 		f.Fix = fmt.Sprintf("Restart %s to load the renewed certificate.", owner)
 	case reload != "":
-		f.Fix = fmt.Sprintf("Make sure that %s on %s has a renewed certificate with the same subject, then reload "+
-			"the keystore: %s", path, owner, reload)
+		f.Fix = fmt.Sprintf("Make sure that the keystore %s on %s contains a renewed certificate. "+
+			"Its subject must match the old certificate's. Then reload the keystore: %s", path, owner, reload)
 	default:
 		f.Fix = fmt.Sprintf("Put a renewed certificate in the listener's keystore, then restart %s.", owner)
 	}

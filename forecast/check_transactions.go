@@ -29,7 +29,8 @@ var oldTransaction = finding.Register(finding.Rule{
 	Severity: finding.Warning,
 	What:     "A transaction is still open although its timeout has expired.",
 	Why:      "Consumers with isolation.level=read_committed cannot read past the start of an open transaction.",
-	Fix:      "Check that the partitions in the transaction are available, or terminate the transaction.",
+	Fix: "Check that every partition in the transaction has a leader and enough in-sync replicas. " +
+		"If the transaction stays open, abort it with 'kafka-transactions.sh forceTerminateTransaction'.",
 })
 
 func init() {
@@ -94,7 +95,7 @@ func confirmTransaction(p *pass, leader int32, open remote.OpenTransaction) tran
 		return first
 	}
 
-	const unconfirmed = "a transaction may be hanging, but a second query did not complete; increase --timeout"
+	const unconfirmed = "a transaction may be hanging, but the query to confirm it did not complete; increase --timeout"
 	look := p.secondLook()
 	if look == nil {
 		return transactionVerdict{doubt: unconfirmed}
@@ -142,8 +143,8 @@ func judgeTransaction(
 	// after maxTransactionTimeout.
 	idle := now.Sub(time.UnixMilli(open.LastTimestamp))
 	if len(metadata.ACLs) > 0 && idle < maxTransactionTimeout {
-		return transactionVerdict{doubt: fmt.Sprintf("no coordinator lists producer %d, but an ACL may hide it; "+
-			"run doctor again in 15 minutes", open.ProducerID)}
+		return transactionVerdict{doubt: fmt.Sprintf("the transaction of producer %d is either hanging or hidden "+
+			"from kraftctl by an ACL; run 'kraftctl doctor' again in 15 minutes to find out", open.ProducerID)}
 	}
 	return transactionVerdict{isHanging: true}
 }
@@ -175,11 +176,12 @@ func doubtAboutCoordinators(probes []*collect.BrokerProbe, metadata *image.Image
 	for partition := range topic.Partitions() {
 		switch probe := findProbe(probes, partition.Leader); {
 		case probe == nil || probe.Failure != nil:
-			return fmt.Sprintf("the leader of __transaction_state-%d could not be queried", partition.ID)
+			return fmt.Sprintf("a transaction coordinator (the leader of __transaction_state-%d) could not be "+
+				"queried", partition.ID)
 		case !probe.Coordinated.Known():
 			return probe.Coordinated.Reason.String()
 		case probe.HidesTransactions:
-			return "kraftctl lacks the Describe permission on all transactional IDs"
+			return "kraftctl needs the Describe permission on all transactional IDs"
 		}
 	}
 	return ""
@@ -190,9 +192,11 @@ func doubtAboutCoordinators(probes []*collect.BrokerProbe, metadata *image.Image
 func hangingTransactionFinding(
 	p *pass, probe *collect.BrokerProbe, open remote.OpenTransaction, state *remote.Transaction,
 ) finding.Finding {
-	coordinator := fmt.Sprintf("no transaction coordinator lists producer %d", open.ProducerID)
+	coordinator := fmt.Sprintf("no transaction coordinator lists producer %d, so no coordinator will end the "+
+		"transaction", open.ProducerID)
 	if state != nil {
-		coordinator = fmt.Sprintf("transactional ID %q is in state %s, and does not include this partition",
+		coordinator = fmt.Sprintf("the coordinator does not list this partition for transactional ID %q (state %s), "+
+			"so the transaction stays open in the partition",
 			state.ID, state.State)
 	}
 
@@ -222,8 +226,9 @@ func oldTransactionFinding(
 		f.Fix = "Check that all partitions in the transaction have a leader and enough in-sync replicas."
 		return f
 	}
-	f.Fix = fmt.Sprintf("Abort the transaction and discard its records, because the coordinator has not done so: "+
-		"%s forceTerminateTransaction --transactionalId %s", transactionsTool(p), text.ShellQuote(state.ID))
+	f.Fix = fmt.Sprintf("The coordinator should have aborted the transaction after its timeout. Abort it manually, "+
+		"which discards its records: %s forceTerminateTransaction --transactionalId %s",
+		transactionsTool(p), text.ShellQuote(state.ID))
 	return f
 }
 

@@ -21,7 +21,7 @@ func runCollected(collected *collect.Cluster) *Report {
 		report.NotChecked = append(report.NotChecked, notChecked...)
 		report.NotChecked = append(report.NotChecked, finding.Skipped{
 			What:    "the certificates of the pods, and the replicas of running brokers",
-			Because: "these checks require running 'kraftctl doctor' inside Kafka's container",
+			Because: "to check them, run 'kraftctl doctor' inside the Kafka container of each pod",
 		})
 		return report
 	}

@@ -19,9 +19,9 @@ const harmlessKey = "log.cleaner.backoff.ms"
 
 // harmlessKeyNote and cordonKeyNote explain why the command in a fix sets harmlessKey.
 const (
-	harmlessKeyNote = "This command uses the unrelated key " + harmlessKey + " because it is harmless to set"
-	cordonKeyNote   = "This command also sets the harmless key " + harmlessKey +
-		", so that the cordon cannot return from the broker's snapshot"
+	harmlessKeyNote = "For example, it is harmless to set " + harmlessKey
+	cordonKeyNote   = "If no dynamic config remains, the broker can reload the cordon from its metadata snapshot. " +
+		"To prevent that, this command also sets the harmless key " + harmlessKey
 )
 
 // harmlessDefault is Kafka's default for harmlessKey.

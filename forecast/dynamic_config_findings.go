@@ -27,7 +27,7 @@ func (p *pass) attributeToDynamicConfig(n *node, f finding.Finding, key, value s
 	if setting.Source.IsClusterWide() {
 		origin = "a cluster-wide dynamic config"
 	}
-	f = f.WithEvidence(fmt.Sprintf("%s=%s comes from %s, which overrides the file",
+	f = f.WithEvidence(fmt.Sprintf("%s=%s comes from %s, which overrides the configuration file",
 		key, shownValue(key, setting.Value), origin))
 
 	// No line of the file is at fault.
@@ -38,7 +38,8 @@ func (p *pass) attributeToDynamicConfig(n *node, f finding.Finding, key, value s
 	if n.facts.Ready {
 		alter = alterThroughBroker(p.metadata, n.NodeID, setting.Source)
 	}
-	f.Fix = fmt.Sprintf("%s To change %s, edit the dynamic config instead of the file: %s --add-config %s",
+	f.Fix = fmt.Sprintf("%s Editing the file has no effect, because %s is set dynamically. "+
+		"Change the dynamic config instead: %s --add-config %s",
 		f.Fix, key, alter, addConfigArgument(key, value))
 	return f
 }

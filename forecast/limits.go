@@ -43,7 +43,7 @@ var limits = []limit{
 		errorBelow:     minBatchSize,
 		warningBelow:   1024,
 		routineMinimum: 1_048_588,
-		effect:         "brokers reject larger record batches with MESSAGE_TOO_LARGE",
+		effect:         "brokers reject record batches above the limit with MESSAGE_TOO_LARGE",
 	},
 	{
 		keys:           []string{"max.connections"},
@@ -57,13 +57,13 @@ var limits = []limit{
 		keys:           []string{"max.connections.per.ip"},
 		warningBelow:   6,
 		routineMinimum: math.MaxInt32,
-		effect:         "brokers close further connections from the same IP address",
+		effect:         "brokers close new connections from an IP address that has reached the limit",
 	},
 	{
 		keys:           []string{"max.connection.creation.rate", "connection_creation_rate"},
 		warningBelow:   1,
 		routineMinimum: 10,
-		effect:         "brokers delay or close new connections above the rate",
+		effect:         "brokers delay or close new connections that arrive faster than the limit allows",
 	},
 	{
 		keys:           []string{"producer_byte_rate", "consumer_byte_rate"},
@@ -75,12 +75,12 @@ var limits = []limit{
 		keys:           []string{"request_percentage"},
 		warningBelow:   0.1,
 		routineMinimum: 5,
-		effect:         "brokers throttle clients that use more than this percentage of one thread",
+		effect:         "brokers throttle clients that use more than this percentage of one broker thread's time",
 	},
 	{
 		keys:         []string{"controller_mutation_rate"},
 		warningBelow: 0.01,
-		effect:       "the controller rejects requests that create or delete partitions at a higher rate",
+		effect:       "the controller rejects requests that create or delete partitions faster than the limit allows",
 	},
 	{
 		keys:         []string{"retention.ms", "log.retention.ms"},
@@ -90,7 +90,8 @@ var limits = []limit{
 	{
 		keys:         []string{"retention.bytes", "log.retention.bytes"},
 		warningBelow: 1024,
-		effect:       "brokers delete the oldest segments of a larger partition, even if no consumer has read them",
+		effect: "brokers delete the oldest records of a partition that exceeds the limit, even if no consumer " +
+			"has read them",
 	},
 	{
 		keys: []string{
@@ -99,11 +100,11 @@ var limits = []limit{
 		},
 		warningBelow:   100,
 		routineMinimum: math.MaxInt64,
-		effect:         "brokers reject records with older timestamps with INVALID_TIMESTAMP",
+		effect:         "brokers reject records whose timestamps are older than the limit allows (INVALID_TIMESTAMP)",
 	},
 	{
 		keys:   []string{"message.timestamp.after.max.ms", "log.message.timestamp.after.max.ms"},
-		effect: "brokers reject records from producers whose clocks are further ahead",
+		effect: "brokers reject records whose timestamps are further in the future than the limit allows",
 	},
 	{
 		keys:   []string{"segment.ms", "log.roll.ms", "segment.bytes", "log.segment.bytes", "segment.index.bytes"},

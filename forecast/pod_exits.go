@@ -35,7 +35,7 @@ func problemFromOutput(pod *collect.Pod) podProblem {
 	case ensureError != nil:
 		problem.evidence = ensureError
 		problem.summary = "'kraftctl ensure' does not allow the node to start"
-		problem.fix = "Follow the quoted advice. The complete message is in: " + pod.LogCommand
+		problem.fix = "Follow the advice in the message above. To read the complete message, run: " + pod.LogCommand
 	case logged != nil && !logged.NonFatal:
 		problem.evidence = []string{logged.Message}
 		problem.why = logged.Cause
@@ -70,19 +70,22 @@ func explainExit(pod *collect.Pod) podProblem {
 	case !pod.HasFSGroup && isDeniedOnClaim(reported, pod.ClaimMounts):
 		problem.summary = "the volume is not writable, and securityContext.fsGroup is missing"
 		problem.why = "A new volume usually belongs to root. Without fsGroup, Kafka's user cannot write to it."
-		problem.fix = "Set securityContext.fsGroup in the pod's spec to the group of Kafka's user, such as 1000. " +
-			"Then delete the failing pods."
+		problem.fix = "Set securityContext.fsGroup in the pod's spec to the group ID of the user that runs Kafka, " +
+			"such as 1000. Then delete the failing pods, so that Kubernetes recreates them."
 
 	case pod.PassedCheck && strings.Contains(reported, "No readable meta.properties"):
 		problem.summary = "Kafka does not see the log directory that the init container formatted"
-		problem.why = "The two containers use different paths, or a VOLUME of Kafka's image hides the claim."
-		problem.fix = "Use the same log.dirs and mounts in both containers. " +
-			"Mount the claim at the path of the image's VOLUME, usually /var/lib/kafka/data, not above it."
+		problem.why = "The init container and the Kafka container may use different paths. " +
+			"Or the Kafka image declares a VOLUME, which is mounted over the data on the persistent volume."
+		problem.fix = "Use the same log.dirs and volumeMounts in the init container and the Kafka container. Mount " +
+			"the persistent volume exactly at the image's VOLUME path (usually /var/lib/kafka/data), not at a parent " +
+			"directory."
 
 	case isWaitingForNodes:
 		problem.rule = podNotReady
 		problem.summary = "'kraftctl ensure' is waiting for other nodes"
-		problem.fix = "Fix the problems of the other pods. Kubernetes will then start this node."
+		problem.fix = "Fix the problems of the other Kafka pods. " +
+			"Kubernetes keeps retrying this pod, so it will then start automatically."
 		if pod.HasEmptyVolume {
 			problem.summary = "the volume is empty, and " + problem.summary
 			problem.why = whyEmptyVolumeWaits

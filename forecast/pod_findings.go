@@ -34,8 +34,8 @@ func warnAboutEphemeralData(findings []finding.Finding, pods []*collect.Pod) {
 	}
 	for i, f := range findings {
 		if slices.Contains(ephemeralDataRules, f.Rule) && strings.HasPrefix(f.File, "k8s://") {
-			findings[i].Fix = "Save the data first, for example by mirroring the topics to another cluster. " +
-				"Any change to the pod template replaces the running pods and deletes their data. " + f.Fix
+			findings[i].Fix = "Any change to the pod template replaces the running pods and deletes their data. " +
+				"Save the data first, for example by mirroring the topics to another cluster. " + f.Fix
 		}
 	}
 }

@@ -17,10 +17,11 @@ import (
 func (b runningBroker) rejectionFinding(rejected []mismatch) finding.Finding {
 	f := dynamicConfigRejected.At(b.place, "broker %d has discarded its dynamic configs", b.id)
 	f.Severity = severityOfSettings(b.version, settingsOf(rejected))
-	f.Why = "The broker is running without these values, and ignores further changes of its dynamic configs."
+	f.Why = "The broker is running without the values listed above. " +
+		"It also ignores further changes to its dynamic configs."
 	if f.Severity == finding.Error {
-		f.Why = "The broker is serving topics with other settings than intended, and may delete records or accept " +
-			"writes with too few replicas."
+		f.Why = "The broker's topics are not using the intended settings. " +
+			"The broker may delete records that it should keep, or accept writes with too few replicas."
 	}
 
 	rejection := config.RejectedChange(b.value, b.received)
@@ -34,8 +35,8 @@ func (b runningBroker) rejectionFinding(rejected []mismatch) finding.Finding {
 	alter := alterThroughBroker(b.metadata, b.id, config.FromBroker)
 	if rejection.Kind == config.ThreadCountJump {
 		// A per-broker value hides the rejected one, so the broker applies the rest at once.
-		f.Fix = fmt.Sprintf("Set %s to %d, the nearest value that broker %d accepts. The broker then applies its "+
-			"other dynamic configs again, without a restart: %s --add-config %s=%d",
+		f.Fix = fmt.Sprintf("Set %s to %d, the nearest value that broker %d accepts. "+
+			"The broker will then apply its other dynamic configs again, without a restart. Run: %s --add-config %s=%d",
 			rejection.Key, rejection.Nearest, b.id, alter, rejection.Key, rejection.Nearest)
 	} else {
 		f.Fix = fmt.Sprintf("Remove the cordon of broker %d. %s: %s --delete-config %s --add-config %s",
@@ -49,14 +50,16 @@ func (b runningBroker) deletedConfigFinding(deleted []mismatch) finding.Finding 
 	settings := settingsOf(deleted)
 	f := deletedConfigReturns.At(b.place, "broker %d is running with the deleted dynamic config %s",
 		b.id, deleted[0].Key)
-	f = f.WithEvidence("in effect, but not in the cluster metadata: " + describeSettings(b.version, settings))
+	f = f.WithEvidence("deleted from the cluster metadata, but in effect on the broker: " +
+		describeSettings(b.version, settings))
 	f.Severity = severityOfSettings(b.version, settings)
-	f.Why = "The deleted values are in effect. Since Kafka 4.1, they can return from a broker's metadata snapshot."
+	f.Why = "Since Kafka 4.1, a broker that restarts can reload deleted dynamic configs from its metadata snapshot."
 	if f.Severity == finding.Error {
-		f.Why = "The deleted values apply to the broker's topics. A short retention deletes records."
+		f.Why = "The deleted values apply to the broker's topics. " +
+			"If one of the values is a short retention limit, the broker deletes records."
 	}
-	f.Fix = fmt.Sprintf("Set any dynamic config, which makes broker %d reload its dynamic configs and drop the "+
-		"deleted values. %s: %s --add-config %s",
+	f.Fix = fmt.Sprintf("Set any dynamic config. Broker %d will then reload its dynamic configs and drop the deleted "+
+		"values. %s: %s --add-config %s",
 		b.id, harmlessKeyNote, alterThroughBroker(b.metadata, b.id, deleted[0].Source), b.harmlessSetting())
 	return f
 }
@@ -101,7 +104,7 @@ func describeMismatches(mismatches []mismatch) []string {
 		if m.running != "" {
 			running = shownValue(m.Key, m.running)
 		}
-		lines = append(lines, fmt.Sprintf("%s should be %s, but the broker has %s",
+		lines = append(lines, fmt.Sprintf("%s is configured as %s, but the running broker has %s",
 			text.Truncate(m.Key, maxShownValue), shownValue(m.Key, m.Value), running))
 	}
 	if len(mismatches) > maxLines {

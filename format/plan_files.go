@@ -94,7 +94,8 @@ func (p *Plan) chooseDirectoryID(
 	if previous != nil {
 		if usedIDs[*previous] {
 			return nil, conflictErrorf(
-				"mount the disks of this node, or move the copied partitions out of the directory",
+				"check that the correct disk is mounted; if the partitions were copied from another log directory, "+
+					"move the copies away",
 				"log directory %s has no meta.properties, and the metadata assigns its partitions to "+
 					"another log directory (ID %s)",
 				dir, previous)

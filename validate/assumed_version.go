@@ -26,7 +26,7 @@ func (f *Found) AssumeZooKeeperVersion() {
 
 	if count > 0 {
 		f.Notes = append(f.Notes, "assuming Kafka 3.9 for "+text.Count(count, "file")+" with zookeeper.connect, "+
-			"because Kafka 4 does not support ZooKeeper (pass --kafka-version to change it)")
+			"because Kafka 4 does not support ZooKeeper; pass --kafka-version to use another version")
 	}
 }
 
@@ -160,7 +160,7 @@ func (n *node) softenErrorsAbsentFrom(alternative *node, originalErrors []*draft
 	assumption := "the node runs Kafka " + n.Release.String()
 	for _, f := range n.errors() {
 		if !isAmong(f, alternativeErrors) {
-			f.warn().evidence("this finding assumes that %s; it is not an error in Kafka %s",
+			f.warn().evidence("this finding assumes that %s; Kafka %s does not have this problem",
 				assumption, alternative.Release)
 		}
 	}

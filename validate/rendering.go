@@ -147,7 +147,7 @@ func (f *finder) listUnrendered(projects []render.Project) {
 
 	fix := "Run: kraftctl validate --render " + strings.Join(text.FormatEach(targets, render.Argument), " ")
 	for _, project := range projects {
-		f.listProject(project, "rendering is not enabled", fix)
+		f.listProject(project, "the manifests must be generated first, which requires --render", fix)
 	}
 }
 
@@ -171,7 +171,7 @@ func (f *finder) renderProject(renderer *Renderer, project render.Project) bool 
 	if len(result.Nodes) == 0 && len(result.LeftOut) == 0 {
 		fix := filekind.Node.Fix
 		if project.Tool == render.Helm {
-			fix = "If a value enables Kafka, pass --values FILE."
+			fix = "If the chart deploys Kafka only with certain Helm values, pass them with --values FILE."
 		}
 		f.listProject(project, "the rendered manifests have no Kafka node that kraftctl can read", fix)
 	}
@@ -193,7 +193,7 @@ func (f *finder) renderProject(renderer *Renderer, project render.Project) bool 
 // listFailedProject lists a project that could not be rendered, with advice on what to do next.
 func (f *finder) listFailedProject(project render.Project, values []string, err error) {
 	command := project.Command(values) + " | kraftctl validate -"
-	next := "if you trust its files, run: " + command
+	next := "if you trust the files, generate the manifests yourself: " + command
 	if problem, ok := errors.AsType[*render.Problem](err); ok && problem.Next != "" {
 		next = problem.Next
 	}

@@ -82,7 +82,7 @@ func softenHardCodedVoter(f *finding.Finding, output *render.Output) {
 	if output.Tool == render.Helm && isVoterError && !usesReleaseName {
 		f.Severity = finding.Warning
 		f.Evidence = append(f.Evidence,
-			`assuming the release name "`+render.ReleaseName+`" and the namespace "default"`)
+			`this finding assumes the Helm release name "`+render.ReleaseName+`" and the namespace "default"`)
 	}
 }
 

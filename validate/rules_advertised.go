@@ -57,9 +57,10 @@ func reportWildcardControllerListener(n *node, r *Rule) {
 		r.at(n, listenersKey, "controller listener %s binds to 0.0.0.0, which Kafka %s.0 rejects",
 			l.Name, n.Release).
 			pointAt(listenerEntry(l.Name)).
-			because("The node will fail to start, because this version advertises the address "+
-				"that the listener binds to ("+defect.Issue+").").
-			advise("Use %s://:%d in listeners, or upgrade to Kafka %s.", l.Name, l.Port, defect.FixedIn())
+			because("The node will fail to start, because a bug in this version ("+defect.Issue+") "+
+				"uses 0.0.0.0 as the advertised address, which is not allowed.").
+			advise("Use %s://:%d (without 0.0.0.0) in listeners, or upgrade to Kafka %s.",
+				l.Name, l.Port, defect.FixedIn())
 	}
 }
 

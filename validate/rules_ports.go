@@ -87,10 +87,12 @@ func reportWrongHostPort(n *node, r *Rule, l hostListener, mapping manifest.Port
 // reportWrongContainerPort reports a listener whose advertised port is published, but leads
 // to another port of the container.
 func reportWrongContainerPort(n *node, r *Rule, l hostListener, mapping manifest.PortMapping) {
-	r.at(n, advertisedKey, "listener %s advertises %s, but its port %d is not published", l.Name, l.advertised, l.Port).
+	r.at(n, advertisedKey, "listener %s advertises %s, but its container port %d is not published",
+		l.Name, l.advertised, l.Port).
 		pointAt(listenerEntry(l.Name)).
 		advise("Publish the port as %d:%d.", l.advertised.Port, l.Port).
-		addRelated(mapping.Place, fmt.Sprintf("port %d of the container is published instead", mapping.Container))
+		addRelated(mapping.Place,
+			fmt.Sprintf("host port %d is forwarded to container port %d instead", mapping.Host, mapping.Container))
 }
 
 // hostPortAdvice returns the fix for a listener that is published on hostPort.
@@ -100,8 +102,8 @@ func hostPortAdvice(n *node, l hostListener, hostPort int) string {
 		return fmt.Sprintf("Publish the port as %d:%d.", l.advertised.Port, l.Port)
 	case l.Name == n.interBroker:
 		// The broker and the tools in its container connect to the advertised port, too.
-		return fmt.Sprintf("Use port %d for %s in both listeners and advertised.listeners, "+
-			"and publish it as %[1]d:%[1]d.", hostPort, l.Name)
+		return fmt.Sprintf("Use port %d for listener %s in both listeners and advertised.listeners, "+
+			"and publish the port as %[1]d:%[1]d.", hostPort, l.Name)
 	default:
 		correct := config.HostPort{Host: l.advertised.Host, Port: hostPort}
 		return fmt.Sprintf("Use %s://%s in advertised.listeners.", l.Name, correct)

@@ -253,7 +253,8 @@ func checkDiskRootAsLogDir(n *node, r *Rule) {
 		}
 		f := r.at(n, n.dataDirsKey(),
 			"log directory %s is the root of a volume and %s contain lost+found", dir, verb)
-		f.pointAt(exactEntry(dir)).advise("Set log.dirs to %s, or mount a subPath.", path.Join(dir, "kraft"))
+		f.pointAt(exactEntry(dir)).
+			advise("Set log.dirs to the subdirectory %s, or mount the volume with a subPath.", path.Join(dir, "kraft"))
 		f.Severity = volume.LostAndFound.Severity()
 	}
 }
@@ -304,7 +305,7 @@ func checkInternalTopicSegmentTooSmall(n *node, r *Rule) {
 			continue
 		}
 
-		f := r.at(n, internal.key, "%s is %d, but a topic needs at least %d", internal.key, size, minimum)
+		f := r.at(n, internal.key, "%s is %d, but the minimum segment size is %d bytes", internal.key, size, minimum)
 		f.Why = "Kafka cannot create the topic " + internal.topic + ", so clients that depend on it will not work."
 		f.advise("Set %s=%d.", internal.key, minimum)
 		f.edit(finding.SetValue, internal.key, strconv.FormatInt(minimum, 10))

@@ -54,7 +54,8 @@ func (n *Next) StopOnImpact() *Next {
 	}
 
 	impact := strings.Join(text.FormatEach(n.Report.lines(), strings.TrimSpace), "; ")
-	reason := fmt.Sprintf("restarting %s %s affect availability, and no remaining node is safer: %s",
+	reason := fmt.Sprintf("restarting %s %s affect availability, and no other node that still needs a restart is "+
+		"safer: %s",
 		text.Nodes("node", n.Nodes), verb, impact)
 	return &Next{Version: jsonVersion, Nodes: []int32{}, Reason: stopPrefix + reason, Report: n.Report}
 }

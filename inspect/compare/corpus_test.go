@@ -95,7 +95,7 @@ func TestVerdictWithDeadVoters(t *testing.T) {
 			t.Error("Verdict.Electable = false, want true")
 		}
 		assertTextContains(t, report,
-			"logs were provided for all voters except node 1.",
+			"logs were provided for all voters except node 1,",
 			"the leader of epoch 5 was node 1, but no provided log contains records from that epoch",
 			"It is safe to start nodes 2 and 3",
 		)

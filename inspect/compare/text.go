@@ -180,8 +180,8 @@ func writeSide(out io.Writer, side Side) {
 func (r *Report) writeStates(out io.Writer) {
 	for _, s := range r.States {
 		if s.SameOffset {
-			fmt.Fprintf(out, "\nThe metadata in %s differs from %s, "+
-				"although both should be identical before offset %d: ", s.Copy, r.Reference, s.Offset)
+			fmt.Fprintf(out, "\nThe metadata in %s should match the metadata in %s before offset %d, "+
+				"but it differs: ", s.Copy, r.Reference, s.Offset)
 		} else {
 			fmt.Fprintf(out, "\nLatest metadata in %s compared with %s: ", s.Copy, r.Reference)
 		}

@@ -66,8 +66,9 @@ func (r *Report) explainVerdict(all []*copies.Copy, a *copies.Assessment) []stri
 
 	running := runningNodes(all)
 	if len(running) > 0 {
-		paragraphs = append(paragraphs, fmt.Sprintf("Kafka was running on %s, so the logs were not captured "+
-			"at the same time and may have grown since.", text.Nodes("node", running)))
+		paragraphs = append(paragraphs, fmt.Sprintf("Kafka was running on %s. The metadata logs were "+
+			"therefore captured at different points in time, and may have more records by now.",
+			text.Nodes("node", running)))
 	}
 	if needsStartAdvice(a, running) {
 		paragraphs = append(paragraphs, a.StartAdvice())

@@ -49,8 +49,9 @@ func (a *Assessment) describeWhyComplete() string {
 		return fmt.Sprintf("No committed records are missing: the metadata logs of all %d voters are complete. "+
 			"This assumes that no log was modified or restored after its node stopped.", voterCount)
 	default:
-		return fmt.Sprintf("No committed records are missing: every committed record is on at least %d of %d "+
-			"voters, and complete metadata logs were provided for all voters except %s. "+
+		return fmt.Sprintf("No committed records are missing. Kafka stores every committed record on at least "+
+			"%d of the %d voters. Complete metadata logs were provided for all voters except %s, "+
+			"so at least one of the provided logs has each committed record. "+
 			"This assumes that no log was modified or restored after its node stopped.",
 			a.Majority, voterCount, text.Nodes("node", a.Missing))
 	}
@@ -196,9 +197,10 @@ func (a *Assessment) describeEpochWithoutRecords() string {
 		return fmt.Sprintf("According to %s, the leader of epoch %d was node %d, but no provided log contains "+
 			"records from that epoch. %s", c.Title(), epoch, c.Quorum.LeaderID, consequence)
 	case witnesses.candidate != nil:
-		return fmt.Sprintf("No provided log contains records from epoch %d, in which %s was a candidate. This "+
-			"alone does not indicate data loss: before Kafka 4.0, a node without a majority starts a new epoch about "+
-			"once per second.", epoch, witnesses.candidate.Title())
+		return fmt.Sprintf("No provided log contains records from epoch %d, in which %s was a candidate "+
+			"for leader. An epoch without records does not by itself indicate data loss. Before Kafka 4.0, a node "+
+			"that cannot win an election starts a new epoch about once per second.",
+			epoch, witnesses.candidate.Title())
 	case witnesses.bystander != nil:
 		return fmt.Sprintf("No provided log contains records from epoch %d, which %s reached without learning who "+
 			"the leader was. %s", epoch, witnesses.bystander.Title(), consequence)

@@ -95,7 +95,7 @@ func (c *Copy) describeTail() string {
 	description := fmt.Sprintf("Kafka cannot read %s between offset %d and offset %d",
 		text.Count(c.Tail.Records, "record"), c.End, c.Tail.Until-1)
 	if len(c.Tail.Topics) > 0 {
-		description += ", which affect " + formatTopics(c.Tail.Topics)
+		description += "; the unreadable records affect " + formatTopics(c.Tail.Topics)
 	}
 	return description
 }
@@ -127,7 +127,7 @@ func (a *Assessment) checkEpochs(c *Copy) {
 func (a *Assessment) checkOrigin(c *Copy) {
 	switch {
 	case c.Backup && c.InUse != "":
-		c.report(Backup, "the node was running, so the metadata log lacks any records written later")
+		c.report(Backup, "the metadata log was read while the node was running, so newer records may be missing")
 		c.addEvidence("stop the node, and read its log directory again")
 	case c.Backup:
 		c.report(Backup, "the metadata log is a backup or an earlier state, so it lacks any records written later")

@@ -64,10 +64,11 @@ func CheckTopicConfigs(state *image.Image, version release.Release, server strin
 	values := text.FormatEach(topics, func(topic string) string {
 		return fmt.Sprintf("topic %s has %s=%s", topic, segmentBytesKey, invalid[topic])
 	})
-	f := TopicConfig.At(finding.Place{}, "Kafka %s requires %s of at least %d, but %s below that",
-		version, segmentBytesKey, minimum, text.CountWithVerb("topic", len(topics)))
+	f := TopicConfig.At(finding.Place{}, "Kafka %s requires %s of at least %d, but the value is lower for %s",
+		version, segmentBytesKey, minimum, text.Count(len(topics), "topic"))
 	f = f.WithEvidence(text.JoinFirstTen(values))
-	f.Fix = "Raise " + segmentBytesKey + " while the brokers run Kafka 4.0 or earlier, then repeat this check: " +
+	f.Fix = "Raise " + segmentBytesKey + " while the brokers still run Kafka 4.0 or earlier, " +
+		"and then repeat this check. To raise the value, run: " +
 		setSegmentBytesCommand(server, topics, minimum)
 
 	logMessage := fmt.Sprintf("Invalid value %s for configuration %s: Value must be at least %d",

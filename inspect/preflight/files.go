@@ -114,7 +114,8 @@ func (c *checker) reportInvalidMetaProperties(f Finding) {
 // the metadata partition was given.
 func (c *checker) reportMissingMetaProperties(path string) {
 	if c.isPartitionDirectory() {
-		f := metaProperties.at("", "meta.properties and bootstrap.checkpoint were not checked; they are outside %s",
+		f := metaProperties.at("",
+			"meta.properties and bootstrap.checkpoint were not checked, because you passed only %s",
 			metalog.PartitionDir)
 		f.Effect = Note
 		f.Evidence = []string{"to check these files too, pass the node's whole log directory"}

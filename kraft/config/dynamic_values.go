@@ -46,7 +46,7 @@ var clusterWideListenerKeys = []string{"max.connections", "max.connection.creati
 //
 // Source: DynamicBrokerConfig.fromPersistentProps.
 func WhyIgnored(version release.Release, setting Setting) string {
-	const perBrokerOnly = "the key can only be set for one broker"
+	const perBrokerOnly = "the key can only be set per broker, not as a cluster-wide default"
 	isClusterWide := setting.Source.IsClusterWide()
 
 	// For a key with a listener prefix, only the scope is checked.
@@ -67,7 +67,7 @@ func WhyIgnored(version release.Release, setting Setting) string {
 	case definition.Mode == release.PerBroker && isClusterWide:
 		return perBrokerOnly
 	case isStoreKey(baseKey):
-		return "the key needs the prefix listener.name.NAME."
+		return "the key must be set for a specific listener, as in listener.name.LISTENER." + baseKey
 	default:
 		return whyInvalid(version, setting.Key, setting.Value)
 	}

@@ -28,7 +28,7 @@ func parseJAASFile(content string) (map[string][]*Login, error) {
 	for p.err == nil && p.tokens.Type != java.EOF {
 		name := p.tokens.Text
 		if _, exists := sections[name]; exists {
-			p.fail("a section name that is not used yet")
+			p.fail("a unique section name, but found a duplicate")
 		}
 		p.tokens.Next()
 		sections[name] = p.parseSection()
@@ -62,7 +62,7 @@ func (p *jaasParser) parseSection() []*Login {
 func (p *jaasParser) parseModule() *Login {
 	login := &Login{Module: p.expectText("a login module or '}'"), Options: map[string]string{}}
 
-	const flags = "required, requisite, sufficient or optional"
+	const flags = "a control flag (required, requisite, sufficient or optional)"
 	if !slices.Contains(controlFlags, strings.ToUpper(p.tokens.Text)) {
 		p.fail(flags)
 	}

@@ -82,7 +82,7 @@ func TestConnectionProperties(t *testing.T) {
 		{
 			name:    "duplicate section",
 			file:    global + global,
-			wantErr: "invalid JAAS file /etc/jaas.conf: line 4: expected a section name that is not used yet",
+			wantErr: "invalid JAAS file /etc/jaas.conf: line 4: expected a unique section name, but found a duplicate",
 		},
 	}
 
@@ -159,10 +159,10 @@ func FuzzJAASFile(f *testing.F) {
 
 // fixedSyntaxError matches all syntax errors of parseJAASFile. Only the line number varies.
 var fixedSyntaxError = regexp.MustCompile(`^line \d+: expected (` +
-	`a section name that is not used yet` +
+	`a unique section name, but found a duplicate` +
 	`|'[{};=]'( after ('}'|the (section|option) name))?` +
 	`|a login module or '}'` +
-	`|required, requisite, sufficient or optional` +
+	`|a control flag \(required, requisite, sufficient or optional\)` +
 	`|an option or ';'` +
 	`|a value in double quotes` +
 	`)$`)

@@ -77,10 +77,11 @@ func threadCountJump(current, wanted valueFunc) *Rejection {
 		if lowest <= to && to <= highest {
 			continue
 		}
+		const limit = "a dynamic change can at most double or halve a thread count"
 		return &Rejection{
 			Kind:    ThreadCountJump,
 			Key:     key,
-			Reason:  fmt.Sprintf("%s cannot change from %d to %d; Kafka at most doubles or halves it", key, from, to),
+			Reason:  fmt.Sprintf("%s cannot change from %d to %d; %s", key, from, to, limit),
 			Wanted:  to,
 			Nearest: min(max(to, lowest), highest),
 		}

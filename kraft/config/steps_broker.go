@@ -188,7 +188,7 @@ func (c *checker) checkAdvertisedHostsAreRoutable() {
 	isExplicit := c.hasAdvertised && slices.Contains(c.Advertised, endpoint)
 	if c.isControllerEndpoint(endpoint) && !isExplicit {
 		c.failAt(listenersKey, endpoint.Pos, message,
-			fmt.Sprintf("use %s://:%d in listeners, or upgrade to Kafka %s",
+			fmt.Sprintf("use %s://:%d (without 0.0.0.0) in listeners, or upgrade to Kafka %s",
 				endpoint.Name, endpoint.Port, release.AdvertisesWildcardController.FixedIn()))
 		return
 	}

@@ -53,7 +53,7 @@ func (o Origin) removableVoters(s *Status) []int32 {
 // from the quorum. It returns "" if there is no reason to remove any voter.
 func (o Origin) LeaveAdvice(s *Status) string {
 	if gone := o.GoneVoters(s); len(gone) > 0 {
-		return fmt.Sprintf("Unless you will scale the StatefulSet up again, remove %s from the quorum: %s",
+		return fmt.Sprintf("If the scale-down of the StatefulSet is permanent, remove %s from the quorum: %s",
 			text.Nodes("voter", gone), o.leaveCommands(gone))
 	}
 

@@ -107,7 +107,8 @@ func parseKDFParameters(der []byte) (kdfParameters, error) {
 		return params, errors.New("the encrypted private key has invalid parameters")
 	}
 	if params.Iterations > maxIterations {
-		return params, fmt.Errorf("a private key with more than %d iterations is %w", maxIterations, ErrUnsupported)
+		return params, fmt.Errorf("the private key is encrypted with more than %d key derivation iterations, "+
+			"which is %w", maxIterations, ErrUnsupported)
 	}
 	return params, nil
 }

@@ -68,7 +68,7 @@ func (s *security) tokenSource(properties, options map[string]string) (tokenFunc
 		// The endpoint's TLS settings are options of the login module, not those of the listener.
 		endpoint.security = &security{read: s.read}
 		if err := endpoint.security.useTLS(options); err != nil {
-			return nil, unusable("sasl.jaas.config", "correct the ssl options of the login module", err)
+			return nil, unusable("sasl.jaas.config", "correct the ssl.* options of OAuthBearerLoginModule", err)
 		}
 	}
 	return endpoint.sharedToken, nil

@@ -136,7 +136,7 @@ func (s Settings) blamePlugin(err error) error {
 			continue
 		}
 		// The cause is not wrapped, so that it does not count as rejected credentials.
-		cause := fmt.Errorf("the plugin %s is %w, and connecting without the plugin failed: %s",
+		cause := fmt.Errorf("the plugin %s is %w by kraftctl, and connecting without the plugin failed: %s",
 			class, ErrUnsupported, err.Error())
 		return s.explainUnusable(unusable(plugin.key, supportedSettingsHint, cause))
 	}

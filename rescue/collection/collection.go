@@ -135,7 +135,8 @@ func readFactsFile(files fs.FS) ([]byte, error) {
 func (c *Collection) Spill(spool *source.Spool) error {
 	for _, dir := range c.Node.Directories {
 		if err := dir.Spill(spool); err != nil {
-			return fmt.Errorf("cannot store the replicas of log directory %q: %w", dir.Path, err)
+			return fmt.Errorf("cannot write the replica list of log directory %q to a temporary file: %w",
+				dir.Path, err)
 		}
 	}
 	return nil

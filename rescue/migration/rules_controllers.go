@@ -206,7 +206,7 @@ func checkEncoderSecret(f *facts) []violation {
 		case !c.isSet(encoderSecretKey):
 			message = fmt.Sprintf("password.encoder.secret is not set on this controller but is set in %s", brokerPlace)
 		case areKnownToDiffer(c.value(encoderSecretKey), broker.value(encoderSecretKey)):
-			message = fmt.Sprintf("password.encoder.secret differs from %s", brokerPlace)
+			message = fmt.Sprintf("password.encoder.secret differs from the broker's value in %s", brokerPlace)
 		default:
 			continue
 		}

@@ -291,6 +291,6 @@ func (c *cluster) twoIDsError(name string, first, second clusterid.ID) error {
 			fmt.Sprintf("topic ID %s is on %s", id, text.Nodes("broker", brokers)))
 	}
 	err.Details = append(err.Details, "The topic was probably deleted and recreated. "+
-		"The file partition.metadata in each directory shows its topic ID.")
+		"To find the topic ID of a partition directory, read the file partition.metadata in that directory.")
 	return err
 }

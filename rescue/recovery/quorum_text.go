@@ -73,8 +73,8 @@ func withStartCaveats(hint string, logs *copies.Assessment) string {
 	}
 	if len(logs.Hold) > 0 {
 		parts = append(parts, fmt.Sprintf(
-			"Start %s only after a leader is elected, because of an incomplete metadata log: %s",
-			text.Nodes("node", logs.Hold), explainIncompleteLog(logs, logs.Hold[0])))
+			"Start %s only after a leader is elected. The metadata log of node %d is incomplete: %s",
+			text.Nodes("node", logs.Hold), logs.Hold[0], explainIncompleteLog(logs, logs.Hold[0])))
 	}
 	return strings.Join(parts, ". ")
 }

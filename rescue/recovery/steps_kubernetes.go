@@ -41,12 +41,13 @@ func listPodSteps(plan *Plan, opts *Options) []Step {
 	if len(mustStop) > 0 {
 		return []Step{
 			newStep("Stop "+text.Nodes("node", mustStop),
-				"The recovered metadata log would lack any records that a running controller writes, and a broker "+
-					"with newer metadata cannot replicate the recovered log. Scaling down does not delete the "+
-					"PersistentVolumeClaims.",
+				"A running controller can write records that would be missing from the recovered metadata log. "+
+					"A broker must also stop if its metadata is newer than the recovered log, because that broker "+
+					"cannot replicate the log. Scaling down does not delete the PersistentVolumeClaims.",
 				localCommands(opts.Pods.StopCommands(mustStop)...)...),
 			newStep("Create the plan again",
-				"The command waits until the pods have stopped. The new plan lists the remaining steps.",
+				"This command waits until the pods have stopped. It then prints a new recovery plan with the "+
+					"remaining steps.",
 				localCommands(planCommand(opts))...),
 		}
 	}
@@ -70,10 +71,10 @@ func listPodSteps(plan *Plan, opts *Options) []Step {
 		}
 	}
 
-	apply := newStep("Write the plan to the volumes",
-		fmt.Sprintf("The command stores the plan next to each node's metadata log directory, and adds the recovered "+
-			"metadata log on node %d. It does not change existing files. "+
-			"If the command is interrupted, run it again.", plan.Seed.NodeID),
+	apply := newStep("Write the recovery plan to the pods' volumes",
+		fmt.Sprintf("This command stores the recovery plan next to each node's metadata log directory. "+
+			"On node %d, it also stores the recovered metadata log. The command does not change existing files, "+
+			"so you can run it again if it is interrupted.", plan.Seed.NodeID),
 		localCommands(applyCommand(plan, opts))...)
 	return append([]Step{apply}, podStartSteps(plan, opts.Pods)...)
 }
@@ -92,8 +93,9 @@ func podStartSteps(plan *Plan, pods Pods) []Step {
 
 	check := "The recovery is complete when the command reports no problems."
 	if plan.Mode == Standalone {
-		check += " The other controllers become voters again if controller.quorum.auto.join.enable is true. " +
-			"Otherwise, add each of them with 'kraftctl quorum join'."
+		check += fmt.Sprintf(" The recovered quorum starts with node %d as its only voter. "+
+			"If controller.quorum.auto.join.enable is true, the other controllers join automatically. "+
+			"Otherwise, add each controller with 'kraftctl quorum join'.", plan.Seed.NodeID)
 	}
 
 	// The pods may already exist, and be held back by their init containers.
@@ -105,8 +107,8 @@ func podStartSteps(plan *Plan, pods Pods) []Step {
 
 	return []Step{
 		newStep(title,
-			fmt.Sprintf("In each pod, 'kraftctl ensure' carries out the plan. It starts node %d first, "+
-				"and makes the other nodes wait for their turn.", plan.Seed.NodeID),
+			fmt.Sprintf("In each pod, 'kraftctl ensure' applies the recovery plan before Kafka starts. "+
+				"Node %d starts first. The other nodes wait, and then start automatically.", plan.Seed.NodeID),
 			localCommands(start...)...),
 		newStep("Check the cluster", check, localCommands(pods.CheckCommand())...),
 	}

@@ -92,14 +92,14 @@ var lossExplanations = map[reconcile.Cause]string{
 		"happens when brokers lose power.",
 	reconcile.OutOfSync: "all in-sync replicas are lost. An out-of-sync replica becomes the leader, and it may lack " +
 		"the latest records.",
-	reconcile.MissingFromTopic: "no surviving broker has a replica, so the partitions will be empty. Other " +
-		"partitions of the same topics survive, so the topics were probably not deleted.",
+	reconcile.MissingFromTopic: "no surviving broker has a replica, so the partitions will be empty. The " +
+		"topics were probably not deleted on purpose, because some of their other partitions still exist.",
 	reconcile.Undecided: "all in-sync replicas are lost. Several out-of-sync replicas survive, and kraftctl needs " +
 		"their disks to choose the best one.",
 	reconcile.RunningBrokerBehind: "a running broker lacks acknowledged records that a stopped broker has, but it " +
 		"can still become the leader. To prevent this loss, stop all brokers and create the plan again.",
-	reconcile.LeftISRAtShutdown: "the new leader was in sync until its broker began to shut down. " +
-		"Records that were written to the lost brokers after that shutdown are missing.",
+	reconcile.LeftISRAtShutdown: "the replica that becomes the leader was in sync only until its broker began to " +
+		"shut down. Any records produced after that time were stored only on the lost brokers, and are missing.",
 	reconcile.NotOnAnyDisk: "no surviving broker has a replica, so the partitions will be empty. This is harmless if " +
 		"the topics were deleted after the end of the source log.",
 	reconcile.NewerOnLostDisks: "a replica was lost. If the surviving replicas fell out of sync after the end of the " +

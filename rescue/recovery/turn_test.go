@@ -298,7 +298,7 @@ func TestUnmountedDiskIsRejected(t *testing.T) {
 	machine.AllDirsEmpty = true
 
 	_, err := p.Turn(machine, nil, seedNotStarted)
-	checkErrorContains(t, "Turn", err, "/data is empty, but the recovery plan expects node 1 to have its data")
+	checkErrorContains(t, "Turn", err, "/data is empty, but the recovery plan expects data from node 1 there")
 }
 
 // TestBlankMetadataDiskGetsSeedOnce uses a surviving node that has lost its metadata

@@ -33,7 +33,7 @@ func (s *situation) explainRefusal(step *nextStep) error {
 	case DiskNotMounted:
 		return conflictError(fmt.Sprintf("mount the node's disks; if they are permanently lost, create a new "+
 			"plan with node %d added to --dead", node.NodeID),
-			"directory %s is empty, but the recovery plan expects node %d to have its data; "+
+			"directory %s is empty, but the recovery plan expects data from node %d there; "+
 				"starting the broker with an empty disk could cause Kafka to delete topic records",
 			node.MetadataLogDir, node.NodeID)
 

@@ -102,8 +102,9 @@ func (p *Plan) duplicateNodeWarning() string {
 func (p *Plan) staticObserverWarning(voters []int32) string {
 	return fmt.Sprintf("Node %d is not a voter: controller.quorum.voters lists %s. "+
 		"To make a controller a voter, add it to that list on every node. "+
-		"Do not start a new quorum from the restored directory, because that quorum would reuse producer IDs "+
-		"and leader epochs. To start a new quorum, use 'kraftctl recover --as-node %d'.",
+		"If you need a new quorum instead, create it with 'kraftctl recover --as-node %d'. "+
+		"Do not use the restored directory for a new quorum, because Kafka would reuse producer IDs "+
+		"and leader epochs.",
 		p.NodeID, text.Nodes("node", voters), p.NodeID)
 }
 

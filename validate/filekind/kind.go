@@ -35,12 +35,12 @@ const (
 var (
 	Properties = &Kind{
 		Noun:   "properties file",
-		Reason: "the node settings are embedded in another configuration",
+		Reason: "the Kafka settings are embedded in another program's configuration",
 		Fix:    fixGeneric,
 	}
 	YAML = &Kind{
 		Noun:   "YAML file",
-		Reason: "no supported Compose service or Kubernetes workload uses the settings",
+		Reason: "the Kafka settings are not part of a supported Compose service or Kubernetes workload",
 		Fix:    fixGeneric,
 	}
 	JSON = &Kind{
@@ -59,7 +59,7 @@ var (
 	Build      = &Kind{Noun: "build script", Reason: unsupportedFormat, Fix: fixGeneric}
 	Dockerfile = &Kind{
 		Noun:   "Dockerfile",
-		Reason: "the configuration is complete only in a container",
+		Reason: "the final configuration is known only when the container runs",
 		Fix:    fixContainer,
 	}
 	Terraform = &Kind{Noun: "Terraform or HCL file", Reason: unsupportedFormat, Fix: fixGeneric}
@@ -84,17 +84,17 @@ var (
 
 	Env = &Kind{
 		Noun:   "environment file",
-		Reason: "no checked container loads the variables",
-		Fix:    "Also pass the Compose file that lists the file under env_file.",
+		Reason: "none of the containers that kraftctl checked loads these variables",
+		Fix:    "Also pass the Compose file whose env_file refers to this environment file.",
 	}
 	Config = &Kind{
 		Noun:   "configuration file",
 		Reason: "the file name does not end in .properties",
-		Fix:    "If Kafka reads the file unchanged, run 'kraftctl validate FILE'.",
+		Fix:    "If the file is a Kafka properties file that is used as is, run 'kraftctl validate FILE'.",
 	}
 	Template = &Kind{
 		Noun:   "template",
-		Reason: "the values are filled in later",
+		Reason: "placeholders have not been replaced with values yet",
 		Fix:    "Render the template and pass the result to 'kraftctl validate -'.",
 	}
 	HelmValues = &Kind{
@@ -105,7 +105,7 @@ var (
 	}
 	Operator = &Kind{
 		Noun:   "operator manifest",
-		Reason: "an operator generates the configuration",
+		Reason: "a Kubernetes operator generates the configuration",
 		Fix:    "Copy server.properties from a running pod and pass it to 'kraftctl validate'.",
 	}
 

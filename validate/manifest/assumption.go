@@ -26,6 +26,6 @@ func (c *container) assumeFamily() {
 		image = "the container's image"
 	}
 	c.Assumptions = append(c.Assumptions, Assumption{
-		Text: image + " uses its variables exactly as " + c.family.names[0] + " does",
+		Text: image + " handles environment variables exactly as " + c.family.names[0] + " does",
 	})
 }

@@ -164,7 +164,7 @@ func (d *dockerRun) applyOption(name, value string) {
 	case "--env-file":
 		d.addEnvFile(value)
 	case "--env-host":
-		d.whyEnvIncomplete = "the container inherits the variables of the host"
+		d.whyEnvIncomplete = "the container inherits the host's environment variables, which are unknown"
 	case "-v", "--volume":
 		d.addMount(parseVolumeOption(value))
 	case "--mount":
@@ -296,7 +296,7 @@ func (d *dockerRun) addEnvFile(name string) {
 // addMount records a volume or bind mount. The source is empty for an anonymous volume.
 func (d *dockerRun) addMount(source, target string) {
 	if !shell.IsKnown(target) {
-		d.whyEnvIncomplete = "the target of a volume is known only when the script or CI job runs"
+		d.whyEnvIncomplete = "the mount path of a volume is known only when the script or CI job runs"
 		return
 	}
 	m := mount{source: source, target: target, place: d.placeOfWord(source + ":" + target)}

@@ -33,7 +33,7 @@ func (r *Result) reportDuplicateKeys(o *overlays) {
 	isManifest := slices.ContainsFunc(r.parsed.docs, func(doc *node) bool { return doc.get("apiVersion") != nil })
 	if isManifest && !o.includesFile(r.File) {
 		firstNode.Assumptions = append(firstNode.Assumptions, Assumption{
-			Text: "a tool that rejects duplicate keys, such as Kustomize, reads the manifest",
+			Text: "you deploy the manifest with a tool that rejects duplicate keys, such as Kustomize",
 			Only: []string{YAMLKeyRepeated},
 		})
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // checkGeneratedFile is the next step for a node whose start script cannot be followed.
-const checkGeneratedFile = "copy the properties file from the running container and validate that file"
+const checkGeneratedFile = "copy the properties file from the running container and pass it to 'kraftctl validate'"
 
 // imageScripts are the directories of the images' start scripts.
 var imageScripts = []string{"/etc/confluent/docker/", "/etc/kafka/docker/", "/opt/bitnami/scripts/"}

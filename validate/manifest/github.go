@@ -91,7 +91,7 @@ func (w *workspace) githubContainer(entry field) container {
 	}
 
 	if isScalar := definition.text("env") != ""; isScalar {
-		run.whyEnvIncomplete = "env is an expression"
+		run.whyEnvIncomplete = "env is a GitHub Actions expression, whose value is known only when the job runs"
 	}
 	for _, v := range definition.pairs("env") {
 		run.env.set(newSetting(v.key.value, withoutExpressions(v.value.value), v.key.Place))
@@ -154,7 +154,7 @@ func (w *workspace) readGitHubSteps(r *Result, job string, steps []*node, env ma
 			w.readDockerRuns(r, script)
 		case roleVariable().MatchString(commands):
 			r.leaveOut(fmt.Sprintf("the step on line %d", step.Line),
-				"the step does not start Kafka with docker run in a POSIX shell")
+				"kraftctl can check only steps that start Kafka with 'docker run' in a POSIX shell")
 		}
 	}
 }

@@ -77,7 +77,7 @@ func newGitLabJob(doc *node, name string, definition *node) gitlabJob {
 	}
 	job.extend(doc, definition, 0)
 	if definition.get("inherit") != nil {
-		job.whyEnvIncomplete = "the job uses inherit"
+		job.whyEnvIncomplete = "the job uses the keyword 'inherit', so kraftctl cannot determine its variables"
 	}
 	return job
 }

@@ -133,9 +133,10 @@ func localTarget(program, command string) (config.HostPort, bool) {
 // reportHealthBinding reports that command connects to the loopback address target, but
 // the listener on that port binds only to the container's network address.
 func (c *container) reportHealthBinding(command string, target config.HostPort, listener config.Endpoint) {
-	message := fmt.Sprintf("the healthcheck connects to %s, but listener %s binds only to %s",
+	message := fmt.Sprintf("the healthcheck connects to %s, but listener %s binds only to host %s",
 		target, listener.Name, listener.Host)
-	fix := fmt.Sprintf("Use %s://:%d in listeners, or connect to %s in the health check.",
+	fix := fmt.Sprintf("Use %s://:%d in listeners to bind to all interfaces, "+
+		"or connect to %s in the health check.",
 		listener.Name, target.Port, listener.HostPort)
 	fault := c.healthFault(message, fix)
 
@@ -163,7 +164,8 @@ func (c *container) checkHealthPort(port int) {
 		return
 	}
 	c.addHealthFault(fmt.Sprintf("the healthcheck connects to port %d, which has no listener", port),
-		"Use a port from listeners in the health check. Published ports exist only on the host.")
+		"Use a port from listeners in the health check. "+
+			"The check runs inside the container, so it cannot use a port that is published on the host.")
 }
 
 // mayOpenOtherPort reports whether the container may open a port that is not a listener.
@@ -194,10 +196,11 @@ func (c *container) checkHealthRedirect(node *config.Node, listener config.Endpo
 		if slices.ContainsFunc(node.Listeners, func(l config.Endpoint) bool { return l.Port == advertised.Port }) {
 			continue
 		}
-		message := fmt.Sprintf("the health check is sent to listener %s at %s, but nothing listens there",
+		message := fmt.Sprintf("the health check cannot reach %[2]s, which listener %[1]s advertises",
 			advertised.Name, advertised.HostPort)
 		c.addHealthFault(message,
-			"Connect to a listener that advertises the name and port of the container in the health check.")
+			"In the health check, connect to a listener that advertises the container's own name and port. "+
+				"The check runs inside the container, where nothing listens on the port that is advertised now.")
 	}
 }
 

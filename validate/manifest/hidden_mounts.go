@@ -64,7 +64,8 @@ func (c *container) isMountHidden(dir string) bool {
 // hiddenMountFault describes the hidden mount of dir and its consequence.
 func (c *container) hiddenMountFault(dir, consequence string) finding.Finding {
 	// A manifest does not show which runtime the nodes use, so the fault is only a warning.
-	const assumption = "This assumes that the container runtime mounts image volumes, as containerd does by default."
+	const assumption = "This finding assumes that the container runtime creates a temporary volume " +
+		"for each VOLUME in the image, as containerd does by default."
 
 	m := c.mountOf(dir)
 	imageVolume := c.anonymousVolumeBetween(m.target, dir)
@@ -77,7 +78,8 @@ func (c *container) hiddenMountFault(dir, consequence string) finding.Finding {
 		Place:   m.place,
 		Message: fmt.Sprintf("the image's VOLUME %s hides the volume that is mounted at %s", imageVolume, m.target),
 		Why:     consequence + " " + assumption,
-		Fix: fmt.Sprintf("Mount the volume at %s with subPath: %s. Copy the data of running pods first.",
+		Fix: fmt.Sprintf("If the pods are running, back up their data first. "+
+			"Then mount your volume at %s with 'subPath: %s'.",
 			imageVolume, subPath),
 	}
 }

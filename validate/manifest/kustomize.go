@@ -176,7 +176,7 @@ func (r *Result) leaveOutPatch() {
 		File:    r.File,
 		What:    "the Kustomize patch",
 		Because: "a patch is not a complete resource",
-		Fix:     "Pass --render and the directory of the overlay to check the result.",
+		Fix:     "To check the patched resources, run 'kraftctl validate --render' on the overlay's directory.",
 	})
 }
 
@@ -212,7 +212,7 @@ func assumeUnpatched(n *Node, r *Result, builds []build) (Assumption, bool) {
 		changes = append(changes, relevant...)
 	}
 	return Assumption{
-		Text: "the changes that " + deployingBuilds[0].file + " applies do not fix the problem",
+		Text: "the changes made by " + deployingBuilds[0].file + " do not fix the problem",
 		Only: affectedNames(changes),
 	}, true
 }

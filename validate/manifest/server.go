@@ -41,7 +41,7 @@ func parseServerArguments(args []string) (serverArguments, error) {
 		override, remaining, ok := cutOverride(options)
 		key, _, _ := strings.Cut(override, "=")
 		if !ok || !shell.IsKnown(key) {
-			return parsed, errors.New("kafka-server-start has an argument that is unknown or is not an --override")
+			return parsed, errors.New("an argument of kafka-server-start cannot be determined or is not an --override")
 		}
 		parsed.overrides = append(parsed.overrides, override)
 		options = remaining
@@ -106,7 +106,7 @@ func (w *workspace) tryAddServer(r *Result, c container, cmd *command) bool {
 func (w *workspace) configureFromCall(c *container, cmd *command, call serverCall) (settings, error) {
 	switch {
 	case call.content == shell.Computed:
-		return nil, fmt.Errorf("the content of the file %s that is passed to kafka-server-start is unknown",
+		return nil, fmt.Errorf("kafka-server-start reads the file %s, whose content is unknown",
 			showPath(call.args.file))
 	case c.isTooOld:
 		return nil, fmt.Errorf("%s is older than Kafka %s, the first version with production-ready KRaft",
@@ -121,7 +121,8 @@ func (w *workspace) configureFromCall(c *container, cmd *command, call serverCal
 	}
 	mayBeEdited := runsUnknownProgram(call.start) || len(cmd.initEffects) > 0
 	if mayBeEdited && !hasNodeID(c.Text) {
-		return nil, errors.New("the file has no node.id, so a program in the container probably completes it")
+		return nil, errors.New("the properties file has no node.id, " +
+			"so a program in the container probably adds more settings")
 	}
 	return unknownProps, nil
 }
@@ -160,7 +161,7 @@ func (c *container) whyServerUnchecked(err error, effects [][]string) string {
 		return reason // the generated file could not be checked either
 	}
 	if program := lastUnknownProgram(effects); program != nil {
-		reason += " (" + programOf(program) + " cannot be followed)"
+		reason += " (kraftctl cannot analyze " + programOf(program) + ")"
 	}
 	return reason + "; " + checkGeneratedFile
 }

@@ -123,7 +123,7 @@ func unknownSettings(properties []byte, reasons map[int]string) (settings, error
 		marker := TemplateMarker(entry.Value)
 		isProviderReference := marker == "${" && hasProviders
 		if marker != "" && !isProviderReference && !release.Sensitive(entry.Key) {
-			reason := "the value is a template that contains " + marker
+			reason := "the value contains the template syntax " + marker
 			unknownProps = append(unknownProps, setting{name: entry.Key, whyUnknown: reason})
 		}
 	}

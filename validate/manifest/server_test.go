@@ -133,12 +133,12 @@ func TestServerStartNotChecked(t *testing.T) {
 		{
 			name:     "missing file",
 			script:   "kafka-server-start.sh /config/missing",
-			wantNote: "content of the file",
+			wantNote: "kafka-server-start reads the file",
 		},
 		{
 			name:     "unknown argument",
 			script:   "kafka-server-start.sh /config/kafka.conf $MORE",
-			wantNote: "argument that is unknown",
+			wantNote: "an argument of kafka-server-start cannot be determined",
 		},
 		{
 			name:     "unknown roles",

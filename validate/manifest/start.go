@@ -77,9 +77,9 @@ func (cmd *command) whyStartNotFound() string {
 		return cmd.err.Error()
 	}
 	if program := lastUnknownProgram(cmd.effects); program != nil {
-		return "it runs " + programOf(program) + ", which cannot be followed"
+		return "it runs " + programOf(program) + ", which kraftctl cannot analyze"
 	}
-	return "it cannot be followed to the start of Kafka"
+	return "kraftctl cannot determine how the command starts Kafka"
 }
 
 // applyEnvironment replaces the container's variables with those that Kafka is started with.

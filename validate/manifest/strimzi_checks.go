@@ -33,7 +33,7 @@ func (res resource) addClusterWithoutControllers(pool resource) {
 		Rule:     StrimziNoController,
 		Key:      "roles",
 		Place:    pool.at("spec", "roles"),
-		Message:  "no KafkaNodePool of " + n.Name + " has the controller role and at least 1 replica",
+		Message:  "no KafkaNodePool of " + n.Name + " has both the controller role and at least 1 replica",
 		Evidence: []string{"this finding assumes that the given files contain all node pools of the cluster"},
 	})
 	res.checkStrimziCluster(&n)

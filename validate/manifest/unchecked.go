@@ -192,7 +192,7 @@ func (c *container) whyUnchecked() string {
 	case len(c.words()) > 0:
 		return "the configuration depends on the container's command"
 	case imageFamily == nil && c.Image == "":
-		return "the configuration depends on an image that the file does not name"
+		return "the configuration depends on the container's image, which the file does not specify"
 	case imageFamily == nil:
 		return "kraftctl does not know how image " + c.Image + " configures Kafka"
 	}

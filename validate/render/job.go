@@ -124,7 +124,7 @@ func (c *collector) addChart(dir string, roots []string) error {
 	for _, entry := range entries {
 		c.entries++
 		if c.entries > maxFiles {
-			return fmt.Errorf("it has more than %d files", maxFiles)
+			return fmt.Errorf("the chart has more than %d files", maxFiles)
 		}
 		if err := c.addChartEntry(dir, entry.Name(), roots); err != nil {
 			return err
@@ -166,7 +166,7 @@ func (c *collector) add(name string, roots []string) ([]byte, error) {
 	}
 	c.size += len(data)
 	if c.size > maxBytes {
-		return nil, fmt.Errorf("its files are larger than %d MiB", maxBytes>>20)
+		return nil, fmt.Errorf("the total size of the files exceeds %d MiB", maxBytes>>20)
 	}
 
 	file := File{Name: name, Data: data}
@@ -227,7 +227,7 @@ func (c *collector) checkWithin(name string, roots []string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%s leads to a file outside %s", name, roots[0])
+	return fmt.Errorf("%s resolves to a file outside %s", name, roots[0])
 }
 
 // templatePosition captures the template that an error message of Helm names, as in
@@ -240,7 +240,7 @@ func (j *Job) Failure(stderr []byte) *Problem {
 	switch {
 	case j.hasDependencies && bytes.Contains(stderr, []byte("missing in charts/ directory")):
 		return &Problem{
-			Reason: "its dependencies are missing, and kraftctl does not download them",
+			Reason: "the chart's dependencies are missing, and kraftctl does not download them",
 			Next:   "first run: helm dependency update " + Argument(j.Dir()),
 		}
 	case j.Tool == Helm && bytes.Contains(stderr, []byte("unknown flag: --skip-schema-validation")):
@@ -254,7 +254,7 @@ func (j *Job) Failure(stderr []byte) *Problem {
 			reason += " in " + file.Name
 		}
 	}
-	return &Problem{Reason: reason + "; its message is hidden because it may contain secrets"}
+	return &Problem{Reason: reason + "; the error message is hidden because it may contain secrets"}
 }
 
 // findFile returns the source file with the given name.

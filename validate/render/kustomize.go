@@ -48,7 +48,7 @@ func (o *overlay) load(file string) {
 		return
 	}
 	if len(o.files) > maxFiles {
-		o.refuse("it has more than %d files", maxFiles)
+		o.refuse("the overlay has more than %d files", maxFiles)
 		return
 	}
 	dir := path.Dir(file)

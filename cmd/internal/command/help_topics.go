@@ -34,13 +34,17 @@ When kraftctl is run under the name of a Kafka tool, such as kafka-storage, it u
 const environmentHelp = `kraftctl reads these environment variables.
 
 Kafka installation:
-  KRAFTCTL_KAFKA_VERSION  Kafka version that you run. Overrides .kraftctl.yaml. --kafka-version overrides both.
+  KRAFTCTL_KAFKA_VERSION  Kafka version that you run. Overrides the version in .kraftctl.yaml.
+                          The --kafka-version flag overrides this variable.
   KAFKA_HOME              Kafka installation directory. Used to detect the Kafka version and find Kafka's scripts.
   PATH                    Searched for kafka-server-start.sh if KAFKA_HOME does not identify an installation.
-  KAFKA_OPTS              JVM options of the node. -Djava.security.auth.login.config names its JAAS file.
+  KAFKA_OPTS              JVM options of the node. Used to find the node's JAAS file
+                          (-Djava.security.auth.login.config).
 
 Starting a node:
-  KRAFTCTL_ALLOW          Comma-separated tokens that override a refusal by 'kraftctl ensure'. Adds to --allow.
+  KRAFTCTL_ALLOW          Comma-separated override tokens, in addition to those in --allow. When
+                          'kraftctl ensure' refuses to start a node, it prints the token that
+                          overrides the refusal, if there is one.
 
 Other hosts:
   KRAFTCTL_REMOTE_COMMAND Command that starts kraftctl on ssh:// hosts. --remote-command overrides it.
@@ -94,21 +98,27 @@ address in place of a log directory or a cluster address:
   k8s://NAMESPACE/NAME       a StatefulSet, a pod, or a Strimzi cluster
   k8s://NAMESPACE/pod/NAME   the volumes of one pod
 
-kraftctl runs your kubectl. 'kraftctl doctor' reads the specification, state, logs and volumes of each
-pod. 'recover', 'preflight' and 'inspect compare', 'verify', 'ls', 'disks' and 'bundle' read the
-volumes of all pods.
+kraftctl accesses Kubernetes by running your kubectl. What it reads depends on the command:
+  - 'doctor' reads the specification, state, logs and volumes of each pod. If Kafka is running in any
+    pod, 'doctor' also queries the running cluster.
+  - 'recover' and 'preflight' read the volumes of all pods. So do the 'inspect' subcommands compare,
+    verify, ls, disks and bundle.
+  - All other commands query the running cluster, as they do for kafka://HOST:PORT.
 
-The other commands query the running cluster, as they do for kafka://HOST:PORT, and so does 'doctor' if
-Kafka is running in any pod. kraftctl opens a port-forward to each pod that it needs, reopens it when
-the pod is replaced, and closes it on exit. If the controller listener requires TLS or SASL, as it does
-with Strimzi, pass --command-config. A port-forward cannot reach a listener that is bound only to the
-pod's IP address or host name.
+To query the running cluster, kraftctl opens a port-forward to each pod that it needs. Port-forwards
+are reopened when a pod is replaced, and closed on exit. If the controller listener requires TLS or
+SASL, as it does with Strimzi, pass --command-config. A port-forward cannot reach a listener that is
+bound only to the pod's IP address or host name.
 
-To read a volume, kraftctl uses a running container of the pod that has kraftctl. If there is none, it
-adds an ephemeral container to the pod, or creates a temporary pod if the claim is not in use. It
-lists these changes first and asks for confirmation. Volumes are mounted read-only, except by
-'kraftctl recover --apply'. Temporary pods are deleted afterward. An ephemeral container exits after a
-few minutes, but Kubernetes lists it until the pod is deleted.
+To read a pod's volume, kraftctl must run in a container that mounts the volume:
+  - If a running container of the pod has the kraftctl binary, kraftctl uses that container.
+  - Otherwise, kraftctl adds an ephemeral container to the pod. The container exits after a few
+    minutes, but Kubernetes lists it until the pod is deleted.
+  - If the PersistentVolumeClaim is not in use, kraftctl creates a temporary pod instead, and deletes
+    that pod afterward.
+
+kraftctl asks for confirmation before it adds a container or a pod. Volumes are mounted read-only,
+except by 'kraftctl recover --apply'.
 
 Flags:
   --context, --kubeconfig    Select the Kubernetes cluster, as in kubectl.

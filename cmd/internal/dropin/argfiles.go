@@ -31,7 +31,7 @@ func expandArgFiles(args []string, readFile func(name string) ([]byte, error)) (
 		}
 		expansions++
 		if expansions > maxArgFiles {
-			return nil, fmt.Errorf("%s: too many files of arguments; does it name itself?", arg)
+			return nil, fmt.Errorf("%s: too many @FILE arguments; check whether a file includes itself", arg)
 		}
 
 		// The lines are examined next, because they may name further files.

@@ -62,7 +62,7 @@ func validateNames(namespace, name string) error {
 		return errors.New("both a namespace and a name are required")
 	}
 	if strings.Contains(name, "/") {
-		return errors.New("it has too many parts")
+		return errors.New(`the address has too many "/" separators`)
 	}
 	if !objectName().MatchString(namespace) || !objectName().MatchString(name) {
 		return errors.New(`the namespace and the name must consist of lowercase letters, digits, "-" and "."`)

@@ -125,7 +125,7 @@ func (m *Member) deriveConfig(configMaps []*configMap) (*collect.Config, error) 
 	}
 	for _, key := range essentialSettings {
 		if slices.Contains(unknownKeys, key) {
-			return nil, errors.New("the value of " + key + " is known only inside the container")
+			return nil, errors.New("the value of " + key + " cannot be determined from outside the container")
 		}
 	}
 	if parsed.Node.NodeID < 0 || len(parsed.Node.Roles.Names()) == 0 {

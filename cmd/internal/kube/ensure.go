@@ -61,8 +61,8 @@ func (m *Member) LocatePlan(metadataLogDir string) (PlanLocation, error) {
 
 	parent, isOnVolume := m.locate(ensure, path.Dir(logDir))
 	if !isOnVolume || parent.volume != location.volume {
-		return PlanLocation{}, fmt.Errorf("the plan must be stored next to log directory %s, "+
-			"but the parent directory is not on the same volume in container %s", logDir, ensure.Name)
+		return PlanLocation{}, fmt.Errorf("the parent of log directory %s is not on the same volume in container %s "+
+			"(the recovery plan must be stored in that parent directory)", logDir, ensure.Name)
 	}
 	return PlanLocation{LogDirectory: logDir, parent: parent}, nil
 }

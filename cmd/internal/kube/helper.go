@@ -208,12 +208,12 @@ func (m *Member) checkHelperCanStart() error {
 	// An ephemeral container shares all volumes of its pod, but a temporary pod can mount
 	// only claims that are bound.
 	if unbound := m.unboundClaims(); len(unbound) > 0 {
-		return fmt.Errorf("pod %s has no volume, because claim %s does not exist or is not bound",
+		return fmt.Errorf("pod %s has no volume, because PersistentVolumeClaim %s does not exist or is not bound",
 			m.Name(), text.And(unbound))
 	}
 	for _, mount := range mounts {
 		if !m.pod.isClaim(mount) {
-			return fmt.Errorf("pod %s is not running, and its data is not on a claim", m.Name())
+			return fmt.Errorf("pod %s is not running, and its data is not on a PersistentVolumeClaim", m.Name())
 		}
 	}
 	return nil
@@ -282,8 +282,8 @@ func (c *Client) awaitHelper(ctx context.Context, target Address, h *helper, tim
 // explainHelperFailure examines a helper that has not started after the duration waited. It
 // returns why the helper will never start, or nil if it is worth waiting longer.
 func explainHelperFailure(p *pod, h *helper, waited, timeout time.Duration) error {
-	const passImage = "pass a kraftctl image that the cluster can pull, " +
-		"of the same version as this kraftctl, with --image"
+	const passImage = "pass --image with a kraftctl image that the cluster can pull; " +
+		"the image must have the same version as your local kraftctl"
 	state := p.statusOf(h.Name).State
 	scheduled := p.condition("PodScheduled")
 
@@ -299,7 +299,7 @@ func explainHelperFailure(p *pod, h *helper, waited, timeout time.Duration) erro
 	case scheduled.Status == "False" && waited >= schedulingTimeout:
 		return fmt.Errorf("the temporary pod %s cannot be scheduled: %s", p.Metadata.Name, scheduled.Message)
 	case waited >= timeout:
-		return fault.New(fault.Failure, "look for volumes that fail to attach with 'kubectl get events'",
+		return fault.New(fault.Failure, "run 'kubectl get events', and look for volumes that failed to attach",
 			"container %s of pod %s did not start within %s", h.Name, p.Metadata.Name, timeout)
 	default:
 		return nil

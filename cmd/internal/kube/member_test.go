@@ -126,14 +126,14 @@ func TestLocatePlan(t *testing.T) {
 			ensureMount: "mountPath: /data",
 			kafkaMount:  "mountPath: /data",
 			logDir:      "/data",
-			wantError:   "the parent directory is not on the same volume",
+			wantError:   "is not on the same volume in container",
 		},
 		{
 			name:        "ensure cannot see above the subPath",
 			ensureMount: "mountPath: /data, subPath: log",
 			kafkaMount:  "mountPath: /data, subPath: log",
 			logDir:      "/data",
-			wantError:   "the parent directory is not on the same volume",
+			wantError:   "is not on the same volume in container",
 		},
 		{
 			name:        "log directory outside of the volume",

@@ -103,7 +103,7 @@ func isReachableOnLoopback(host string) bool {
 }
 
 // resolveHint is the advice for an address that no port-forward can reach.
-const resolveHint = "map the address to one that this machine can reach, with --resolve HOST:PORT=ADDRESS:PORT"
+const resolveHint = "pass --resolve HOST:PORT=ADDRESS:PORT, where ADDRESS:PORT is reachable from this machine"
 
 // Dialer returns a function that connects to the pods through the port-forwards of f.
 func (w *Workload) Dialer(f *Forwarder) remote.DialFunc {
@@ -111,7 +111,7 @@ func (w *Workload) Dialer(f *Forwarder) remote.DialFunc {
 		target, ok := w.route(server)
 		if !ok {
 			return nil, tunnelFailure(resolveHint,
-				"no pod in namespace %s is known to have this address", w.Address.Namespace)
+				"cannot find a pod with this address in namespace %s", w.Address.Namespace)
 		}
 		return f.dial(ctx, target, func(err error) error { return w.qualifyRefusal(target, err) })
 	}

@@ -77,7 +77,7 @@ func (s *Session) Run(ctx context.Context, tasks []*Task) error {
 	changes := sliceutil.Map(helperTasks, func(task *Task) string { return task.Member.DescribeHelper() })
 	if !s.Confirm(changes) {
 		for _, task := range helperTasks {
-			task.Err = fault.New(fault.Usage, "to allow that, pass "+ConsentFlag,
+			task.Err = fault.New(fault.Usage, "to allow this change to the Kubernetes cluster, pass "+ConsentFlag,
 				"to access the volumes of %s, kraftctl must %s", task.Member.Name(), task.Member.DescribeHelper())
 		}
 		return nil
@@ -143,7 +143,8 @@ func (s *Session) runAt(ctx context.Context, at site, task *Task) error {
 	args = append(args, call.args...)
 	err = s.Client.stream(execCtx, task.Member.Address.Namespace, args, call.stdin, call.stdout)
 	if err != nil && errors.Is(execCtx.Err(), context.DeadlineExceeded) {
-		return fault.New(fault.Failure, "check the pod for a volume that hangs, or increase --remote-timeout",
+		return fault.New(fault.Failure,
+			"check whether a volume of the pod is unresponsive, or increase --remote-timeout",
 			"kraftctl did not finish in pod %s within %s", at.pod, s.Timeout)
 	}
 	return err
@@ -162,7 +163,7 @@ func (s *Session) checkHelper(member *Member) error {
 
 	// There is no default image, because whoever controlled its name could read the volumes.
 	if s.imageFor(member) == "" {
-		return fault.New(fault.Usage, "pass a kraftctl image that the cluster can pull with --image",
+		return fault.New(fault.Usage, "pass --image with a kraftctl image that the cluster can pull",
 			"cannot access the volumes of %s, because the pod has no kraftctl container", member.Name())
 	}
 	return nil

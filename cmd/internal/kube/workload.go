@@ -113,7 +113,8 @@ func (c *Client) findStatefulSet(ctx context.Context, address Address) (*Workloa
 		return nil, err
 	}
 	if len(members) == 0 {
-		return nil, fault.New(fault.Usage, "", "StatefulSet %s has no pods and no claims", address.Name)
+		return nil, fault.New(fault.Usage, "",
+			"StatefulSet %s has no pods and no PersistentVolumeClaims", address.Name)
 	}
 	return &Workload{Kind: StatefulSet, Members: members, set: set}, nil
 }

@@ -25,7 +25,7 @@ func (t *textReport) writeNoNodeFound(report *validate.Report) {
 	if report.FailOnUnchecked {
 		t.b.WriteString(Incomplete(report))
 	} else {
-		t.b.WriteString("To make such a run fail, pass --fail-on-unchecked.\n")
+		t.b.WriteString("To fail the run when no node is checked, pass --fail-on-unchecked.\n")
 	}
 }
 

@@ -22,7 +22,7 @@ const Timeout = time.Minute
 // maxOutput limits each of standard output and standard error, in bytes.
 const maxOutput = 32 << 20
 
-var errTooMuchOutput = fmt.Errorf("printed more than %d MiB", maxOutput>>20)
+var errTooMuchOutput = fmt.Errorf("its output exceeded %d MiB", maxOutput>>20)
 
 // Run renders a job and returns the manifests. Errors never contain the tool's output.
 func Run(ctx context.Context, job *render.Job, timeout time.Duration) ([]byte, error) {
@@ -62,7 +62,7 @@ func (c command) run(ctx context.Context, job *render.Job, timeout time.Duration
 	// cancellation records which of the two has happened.
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	ctx, stop := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("did not finish within %s", timeout))
+	ctx, stop := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("it did not finish within %s", timeout))
 	defer stop()
 
 	stdout := &boundedBuffer{cancel: cancel}
@@ -87,8 +87,8 @@ func (c command) run(ctx context.Context, job *render.Job, timeout time.Duration
 	case job.Restricted && errors.Is(err, os.ErrPermission):
 		// The unprivileged user that confine has selected cannot execute the program.
 		return nil, &render.Problem{
-			Reason: "other users can write to its files, and " + c.program +
-				" cannot be run without root's permissions",
+			Reason: "other users can write to the files, so kraftctl ran " + c.program +
+				" as an unprivileged user, and permission was denied",
 			Next: "run kraftctl as the owner of the files",
 		}
 	case err != nil:

@@ -71,7 +71,8 @@ func TestTimeoutKillsChildren(t *testing.T) {
 
 func TestOutputIsBounded(t *testing.T) {
 	installTool(t, "helm", "cat /dev/zero")
-	if _, err := Run(t.Context(), chartJob(), Timeout); err == nil || !strings.Contains(err.Error(), "more than") {
+	_, err := Run(t.Context(), chartJob(), Timeout)
+	if err == nil || !strings.Contains(err.Error(), "output exceeded 32 MiB") {
 		t.Errorf("got error %v, want an error about the size", err)
 	}
 }

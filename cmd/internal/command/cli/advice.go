@@ -78,7 +78,7 @@ func (app *App) suggestVolume(address string, err error) error {
 	if controllers := workload.ControllerListeners(); len(controllers) > 0 {
 		member = controllers[0].Member
 	}
-	hint := fmt.Sprintf("to read a pod's volume instead, pass %s; to find the cause, run 'kraftctl doctor %s'",
+	hint := fmt.Sprintf("to read a pod's volume instead, pass %s; to diagnose the cluster, run 'kraftctl doctor %s'",
 		member.Address, app.Arguments(address))
 	return &ExitError{Code: ExitFailure, Err: err, Hint: hint}
 }

@@ -24,7 +24,7 @@ func RejectVolumeAddress(argument string) error {
 	}
 	return UsageError(
 		fmt.Errorf("%s refers to the volumes of a pod, but this command requires a running cluster", argument),
-		"use "+strings.Replace(argument, "/pod/", "/", 1)+" to connect to the pod")
+		"to connect to Kafka in that pod, omit pod/ from the address: "+strings.Replace(argument, "/pod/", "/", 1))
 }
 
 // ClusterOptions returns the connection options for the cluster at address. For a k8s://
@@ -67,8 +67,8 @@ func (app *App) BrokerOptions(address string) (remote.Options, error) {
 			return app.ForwardTo(workload, remote.Broker, []string{listener.Server})
 		}
 	}
-	return remote.Options{}, fault.New(fault.Failure, "pass a broker's server.properties instead",
-		"%s has no running broker whose listeners are known", address)
+	return remote.Options{}, fault.New(fault.Failure, "pass a broker's server.properties file instead of this address",
+		"cannot find a running broker with a known listener address in %s", address)
 }
 
 // RefreshCluster reads the pods of a k8s:// address again. It does nothing for other addresses.

@@ -29,8 +29,7 @@ func (app *App) RegisterRemote(flags *pflag.FlagSet) {
 	flags.StringVar(&f.config, "command-config", "",
 		"client properties `file` with the TLS and SASL settings, as in Kafka's tools")
 	flags.StringArrayVar(&f.resolve, "resolve", nil,
-		"replace an advertised address with one that this machine can reach, as `HOST:PORT=ADDRESS:PORT` "+
-			"(repeatable)")
+		"map an advertised HOST:PORT to a reachable ADDRESS:PORT, written as `HOST:PORT=ADDRESS:PORT` (repeatable)")
 	flags.DurationVar(&f.timeout, "timeout", remote.DefaultTimeout,
 		"maximum time to wait for a connection or a response")
 }

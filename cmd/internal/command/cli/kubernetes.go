@@ -122,13 +122,14 @@ func (app *App) dropEmptyPods(addresses, optionalPods []string) ([]string, error
 	var kept []string
 	for _, address := range addresses {
 		if slices.Contains(optionalPods, address) && app.IsEmptyPod(address) {
-			app.Warn(errors.New(address+" has no formatted volume"), "Continuing without this node.")
+			app.Warn(errors.New(address+" has no volume with a formatted log directory"),
+				"Continuing without this pod.")
 			continue
 		}
 		kept = append(kept, address)
 	}
 	if len(kept) == 0 {
-		return nil, UsageError(errors.New("none of the pods has a formatted volume"),
+		return nil, UsageError(errors.New("none of the pods has a volume with a formatted log directory"),
 			"run 'kraftctl doctor' with the same address to find out why")
 	}
 	return kept, nil

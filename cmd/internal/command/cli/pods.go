@@ -26,9 +26,9 @@ import (
 // registerHelpers adds the flags for reading the volumes of pods.
 func (app *App) registerHelpers(flags *pflag.FlagSet) {
 	flags.StringVar(&app.kubernetes.image, "image", "",
-		"kraftctl `image` with which to access the volumes of pods (default: the pod's kraftctl image)")
+		"container `image` that runs kraftctl to access pod volumes (default: the pod's kraftctl image)")
 	flags.BoolVar(&app.kubernetes.allowHelpers, strings.TrimPrefix(kube.ConsentFlag, "--"), false,
-		"add ephemeral containers and temporary pods to access volumes, without asking")
+		"do not ask before adding an ephemeral container or a temporary pod to access a pod's volumes")
 }
 
 // LimitHelperStart sets how long to wait for a helper container, for a command that is still
@@ -60,7 +60,7 @@ func (app *App) RunOnVolumes(tasks []*kube.Task) error {
 	}
 	if err := session.Run(ctx, tasks); err != nil {
 		// Errors of the tasks are in Task.Err. Run fails only if it cannot delete a temporary pod.
-		app.Warn(err, "The pod will exit by itself, but remain listed until you delete it.")
+		app.Warn(err, "The temporary pod will exit by itself, but Kubernetes will list it until you delete it.")
 	}
 	if ctx.Err() != nil {
 		return fault.New(fault.Failure, "", "interrupted while accessing the volumes of the pods")
@@ -76,7 +76,7 @@ func (app *App) confirmHelpers(interrupted <-chan struct{}, changes []string) bo
 		return false
 	}
 
-	fmt.Fprintln(app.Err, "kraftctl: note: to access the volumes, kraftctl will change the Kubernetes cluster:")
+	fmt.Fprintln(app.Err, "kraftctl: note: to access the pods' volumes, kraftctl will make these Kubernetes changes:")
 	for _, change := range changes {
 		fmt.Fprintf(app.Err, "  - %s\n", text.Escape(change))
 	}
@@ -93,8 +93,8 @@ func (app *App) promptForHelpers(interrupted <-chan struct{}) bool {
 	defer resume()
 
 	// The prompt has no line break, so it must bypass the writer that wraps complete lines.
-	fmt.Fprint(app.rawErr, "Temporary pods are deleted afterward. An ephemeral container exits by itself, "+
-		"but stays listed in its pod.\nContinue? [y/N] ")
+	fmt.Fprint(app.rawErr, "kraftctl deletes its temporary pods afterward.\n"+
+		"An ephemeral container exits by itself, but stays listed until its pod is deleted.\nContinue? [y/N] ")
 	answers := make(chan string, 1)
 	go func() {
 		line, _ := bufio.NewReader(app.In).ReadString('\n') // the end of the input means no

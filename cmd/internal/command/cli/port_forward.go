@@ -19,7 +19,7 @@ func (app *App) ForwardTo(workload *kube.Workload, role remote.Role, servers []s
 	if workload.Members[0].IsStrimzi() && !hasClientFile {
 		return remote.Options{}, UsageError(
 			errors.New("the internal listeners of a Strimzi cluster require TLS with a client certificate"),
-			"pass --command-config with a keystore and a truststore that the cluster accepts")
+			"pass --command-config with a client properties file that sets a keystore and truststore for this cluster")
 	}
 
 	state := app.kubernetes
@@ -60,7 +60,7 @@ func (app *App) ForwardToBrokers(workload *kube.Workload, limit int) map[int32]s
 func (app *App) noteAssumedPort(workload *kube.Workload) {
 	for _, listener := range workload.ControllerListeners() {
 		if listener.Assumption != "" {
-			fmt.Fprintf(app.Err, "kraftctl: note: the listeners of pod %s are not known; assuming that %s\n",
+			fmt.Fprintf(app.Err, "kraftctl: note: cannot determine the listeners of pod %s; assuming that %s\n",
 				listener.Member.Name(), text.Escape(listener.Assumption))
 			return
 		}

@@ -29,7 +29,7 @@ func formatHistory(history *forecast.RecentChanges, printed []finding.Finding, h
 	if history.Since != "" {
 		b.WriteString(" since " + history.Since)
 	}
-	b.WriteString(" (newest first, broker registrations last):\n")
+	b.WriteString(" (newest first; broker registrations are at the end):\n")
 
 	for _, change := range text.Escaped(listed) {
 		fmt.Fprintf(&b, "  %s %s\n", change.Time, change.Text)
@@ -46,7 +46,7 @@ func formatHistory(history *forecast.RecentChanges, printed []finding.Finding, h
 	}
 	hasRisk := slices.ContainsFunc(listed, func(change finding.Change) bool { return change.Risk != "" })
 	if hasRisk && !hasSuspect {
-		b.WriteString("If clients are failing, start with the newest change that has a possible effect.\n")
+		b.WriteString("If clients are failing, first check the newest change marked \"possible effect\".\n")
 	}
 	return b.String()
 }

@@ -49,31 +49,33 @@ Pass any combination of these arguments. The more you pass, the more doctor can 
 Without arguments, doctor looks for a running Kafka process on this machine. If there is none, it
 looks for a configuration file in the standard locations.
 
-If Kafka is started with --override and is not running, pass the same settings with --set.
+doctor cannot see the --override options of a stopped node. If you start Kafka with --override,
+pass the same settings with --set.
 
 doctor checks for:
   - configuration errors, and configuration files that were edited after the broker started
-  - dynamic configs that a broker has discarded, and deleted ones that are still in effect
+  - dynamic configs that a broker has discarded, or still uses although they were deleted
   - problems that would prevent a node from starting
   - replicas on disk that do not match the cluster metadata
   - nodes that are not ready, and problems with the controller quorum or partition availability
-  - brokers with a disk that is nearly full or offline, hanging or old transactions, and
-    reassignments that make no progress
+  - broker disks that are nearly full or offline
+  - hanging or old transactions, and reassignments that make no progress
   - expired certificates that a listener still serves, and clock skew on the active controller
-  - dynamic configurations, quotas and ACLs with which clients or brokers cannot work
-  - limits of running brokers that reject clients with default settings
+  - dynamic configurations, quotas and ACLs that prevent clients or brokers from working
+  - broker limits that would reject a client that uses default settings
   - cordoned log directories that leave too few brokers for new topics
   - known error messages in server logs
 
-doctor also lists the changes of the last day from the metadata log, such as ACLs, configurations
-and quotas, with the commands that revert them. A change that directly precedes a symptom is
-reported as a possible cause. If there is no error, so is the newest change of the last hour
-that can make clients fail; that finding does not affect the exit code.
+doctor also lists the last day's metadata changes, such as changes to ACLs, configurations and
+quotas, with the commands that revert them. It reports a change as a possible cause in two cases:
+  - The change was made directly before a problem began.
+  - doctor found no error, but a change in the last hour could make clients fail. Only the newest
+    such change is reported, and it does not affect the exit code.
 
 Exit codes:
   0  no problems were found
   1  problems were found
-  2  invalid arguments, or no node or controller could be queried`,
+  2  invalid arguments, or no broker or controller could be queried`,
 		Example: `  kraftctl doctor
   kraftctl doctor /etc/kafka/server.properties
   kraftctl doctor configs/ kafka://broker1:9092
@@ -171,8 +173,8 @@ func reportDiagnosis(app *cli.App, diagnosis *forecast.Diagnosis) error {
 	case diagnosis.Unqueried:
 		return &cli.ExitError{
 			Code: cli.ExitUsage,
-			Err:  errors.New("cannot tell whether the cluster works, because no node or controller could be queried"),
-			Hint: `resolve the reasons under "not checked", then run the command again`,
+			Err:  errors.New("cannot tell whether the cluster works, because no broker or controller could be queried"),
+			Hint: `fix the causes that the report lists under "not checked", then run the command again`,
 		}
 	default:
 		return nil

@@ -78,7 +78,7 @@ func (w *workloadInfo) add(app *cli.App, workload *kube.Workload) {
 	case isStrimzi:
 		w.unusable = append(w.unusable, collect.UnusableInput{Name: name, Reason: collect.Reason{
 			Cause:   collect.NotAvailable,
-			Message: "the Strimzi operator generates it",
+			Message: "the Strimzi operator generates the configuration",
 			Hint:    "pass the Kafka and KafkaNodePool resources to 'kraftctl validate'",
 		}})
 	case manifestsErr != nil:

@@ -81,9 +81,9 @@ func formatSummary(diagnosis *forecast.Diagnosis) string {
 
 	switch {
 	case diagnosis.SuspectsChange() && problems == 0:
-		summary += ", but a recent change can make clients fail"
+		summary += ", but a recent change to the cluster could make clients fail"
 	case diagnosis.SuspectsChange():
-		summary += "; a recent change can also make clients fail"
+		summary += "; in addition, a recent change to the cluster could make clients fail"
 	}
 
 	checked := sliceutil.Map(diagnosis.Checked, func(area forecast.Area) string { return string(area) })

@@ -60,7 +60,7 @@ func (f *dumpFlags) register(app *cli.App, cmd *cobra.Command) {
 	flags.StringVar(&f.Filter.User, "user", "", "show only records for this `user`")
 	flags.StringVar(&f.grep, "grep", "", "show only records whose output line matches this `regexp` (RE2 syntax)")
 	flags.StringVar(&f.jq, "jq", "",
-		"apply this jq `expression` to each record; with text output, it only selects which records to print")
+		"apply this jq `expression` to each record; with text output, the expression acts only as a filter")
 
 	flags.Int64VarP(&f.Limit, "limit", "n", 0, "maximum `number` of records to print")
 	flags.BoolVar(&f.Reverse, "reverse", false, "print the newest record first")

@@ -19,14 +19,15 @@ import (
 // effectiveHelp is appended to the help of inspect configs.
 const effectiveHelp = `
 
-With --effective FILE, the command instead shows the values that the broker with that configuration
-file will use after its next start. Kafka's built-in defaults are omitted. The broker applies values
-in this order, and later values override earlier ones:
+To see the values that one broker will use after its next start, pass --effective FILE. FILE is that
+broker's configuration file. Kafka's built-in defaults are not shown. The broker applies values in
+this order, and later values override earlier ones:
   1. the configuration file
-  2. the dynamic configs in the broker's newest metadata snapshot (Kafka 4.1 and later), which
-     kraftctl reads on this machine, from the metadata log directory that FILE specifies
+  2. the dynamic configs in the broker's newest metadata snapshot (Kafka 4.1 and later)
   3. the cluster's current dynamic configs, which kraftctl reads from DIR
 A dynamic config for this broker always overrides a cluster-wide default.
+
+kraftctl looks for the broker's snapshot on this machine, in the metadata log directory set in FILE.
 
 With --effective, each row has these keys:
   key, source, state, value
@@ -40,8 +41,8 @@ The source is one of:
 
 The state is one of:
   active     the broker will use the value
-  deleted    the value was deleted from the cluster, but the broker will use it from its snapshot
-  discarded  the broker will not use the value, because it rejects its dynamic configs as a group
+  deleted    the broker will use the value from its snapshot, although the config has been deleted
+  discarded  the broker will not use the value, because it rejects a whole set of dynamic configs
   ignored    the broker will skip only this value, which is invalid or cannot be set dynamically`
 
 // addEffectiveFlag extends inspect configs with --effective. It wraps cmd.RunE, which still
@@ -49,7 +50,7 @@ The state is one of:
 func addEffectiveFlag(app *cli.App, cmd *cobra.Command, flags *viewFlags) {
 	var file string
 	cmd.Flags().StringVar(&file, "effective", "",
-		"show the effective values of the broker with this configuration `file`, and their sources")
+		"show the values that a broker will use after its next start; pass its configuration `file`")
 	cmd.MarkFlagsMutuallyExclusive("effective", "topic")
 	cmd.Long += effectiveHelp
 	cmd.Example += "\n  kraftctl inspect configs kafka://controller1:9093 --effective server.properties 'log.*'"
@@ -82,7 +83,8 @@ func resolveBroker(app *cli.App, path string, version release.Release, state *im
 	parsed := file.Parse(version, nil)
 	if parsed.Refusal != nil {
 		return nil, cli.UsageError(fmt.Errorf("%s is invalid for Kafka %s: %w", path, version, parsed.Refusal),
-			"run kraftctl validate "+text.ShellQuote(path)+", or pass --kafka-version")
+			"for details, run kraftctl validate "+text.ShellQuote(path)+
+				"; if the broker runs another Kafka version, pass --kafka-version")
 	}
 	if !parsed.Node.IsBroker() {
 		return nil, cli.UsageError(errors.New(path+" is not the configuration of a broker"),
@@ -112,10 +114,11 @@ func noteMissingSnapshot(app *cli.App, broker *collect.Node, dir string) {
 	log := broker.MetadataLog
 	switch {
 	case !log.Known():
-		fmt.Fprintf(app.Err, "kraftctl: warning: values from the broker's snapshot are not shown: %s\n",
+		fmt.Fprintf(app.Err, "kraftctl: warning: cannot show values from the broker's metadata snapshot: %s\n",
 			text.Escape(log.Reason.String()))
 	case log.Value.EndOffset == 0:
-		fmt.Fprintf(app.Err, "kraftctl: note: %s has no metadata log, so the broker is assumed to have no snapshot\n",
+		fmt.Fprintf(app.Err,
+			"kraftctl: note: %s has no metadata log; assuming that the broker loads no configs from a snapshot\n",
 			text.Escape(dir))
 	}
 }

@@ -31,9 +31,9 @@ PATH names the resource, in one of these forms:
   broker/ID     controller/ID                voter/ID
   acl/ID        user/NAME                    quota/ENTITY        token/ID
 
-The history of a topic includes its partitions. For a partition, you can write just orders-0,
-unless a topic has that exact name. PATH can also be a path that 'kraftctl inspect state' accepts,
-such as /topics/byName/orders/0.
+The history of a topic includes its partitions. You can shorten partition/orders-0 to orders-0, but
+a topic named orders-0 takes precedence. PATH can also be a path that 'kraftctl inspect state'
+accepts, such as /topics/byName/orders/0.
 
 Secrets are masked unless you pass --show-secrets. The exit code is 1 if no changes are found.`,
 		Example: `  kraftctl inspect history /var/lib/kafka partition/orders-0

@@ -42,12 +42,12 @@ With --down, the command reports:
   - which partitions would go offline, reject writes with acks=all, or have only one in-sync replica
 
 With --rolling, the command prints the restart order that has the least impact, and what to wait for
-between restarts. Add --parallel to restart a rack's brokers together where that does not affect
-availability.
+between restarts. With --parallel, the brokers of a rack share one step if restarting them together
+does not affect availability.
 
-DIR is a node's log directory, or a running cluster as kafka://HOST:PORT or k8s://NAMESPACE/NAME. The
-active controller has the most recent metadata. The prediction holds only for the current state, so
-run the command again before you stop each node.
+DIR is a node's log directory, or a running cluster as kafka://HOST:PORT or k8s://NAMESPACE/NAME. If
+you pass a directory, prefer the active controller's, which has the most recent metadata. The
+prediction holds only for the current state, so run the command again before you stop each node.
 
 CONFIG is a broker's server.properties, which you can also pass with --config. The command needs it
 for static settings such as min.insync.replicas, which may not be in the metadata log. Without

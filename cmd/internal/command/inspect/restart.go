@@ -36,13 +36,19 @@ Each run checks the running cluster. The command does not print a node while any
   - A replica is out of sync, or a reassignment is still copying a replica.
   - The active controller is still loading metadata.
 
-Otherwise, it prints the node whose restart has the least impact, and leaves the active controller
-for last. If every remaining restart would affect availability, the command still prints a node.
-With --stop-on-impact, it prints no node and exits with code 1 instead, even with --wait. A restart
-affects availability if a partition would go offline, reject writes with acks=all or risk losing
-records, or if the controller quorum would lose its majority.
+Otherwise, the command prints the node whose restart has the least impact, and leaves the active
+controller for last.
 
-A voter that was removed by a scale-down counts as down until you run 'kraftctl quorum leave'.
+A restart affects availability in these cases:
+  - A partition would go offline, reject writes with acks=all, or risk losing records.
+  - The controller quorum would lose its majority.
+
+By default, the command prints a node even if every remaining restart would affect availability. To
+stop in that case, pass --stop-on-impact. The command then prints no node and exits with code 1,
+without waiting.
+
+If a Kubernetes scale-down has removed a controller's pod, that controller counts as down. To
+continue, remove the controller from the voters with 'kraftctl quorum leave'.
 
 On every run, set --from (or its alias --since) to the time when the rolling restart began. A node
 counts as restarted if it has registered with the active controller since that time. Controllers
@@ -74,7 +80,7 @@ Exit codes:
 		"`time` when the rolling restart began: an RFC 3339 time, or an age such as 15m (default: now)")
 	flags.DurationVar(&opts.wait, "wait", 0, "how long to wait until a node can be restarted (default: check once)")
 	flags.BoolVar(&opts.stopOnImpact, "stop-on-impact", false,
-		"exit with code 1 if the next restart would block writes or cost the quorum its majority")
+		"print no node and exit with code 1 if every remaining restart would affect availability")
 	flags.BoolVar(&opts.racks, "rack", false, "print several brokers of one rack, to be restarted together")
 	flags.StringVarP(&opts.config, "config", "c", "", brokerConfigUsage)
 	app.RegisterRemote(flags)

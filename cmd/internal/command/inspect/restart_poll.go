@@ -237,7 +237,7 @@ func (r *rollingRestart) adviseOnVoters(next *impact.Next, status *quorum.Status
 	}
 
 	if gone := origin.GoneVoters(status); len(gone) > 0 {
-		advice = fmt.Sprintf("A scale-down has removed %s. %s", text.Nodes("node", gone), advice)
+		advice = fmt.Sprintf("A StatefulSet scale-down has removed %s. %s", text.Nodes("node", gone), advice)
 		r.scaleDownAdvice = advice
 	}
 	next.Reason += ". " + advice

@@ -71,18 +71,20 @@ PATH is a file, a directory, a glob pattern, or - for standard input. These inpu
   - Kubernetes manifests, Strimzi resources, and the output of 'kubectl get -o yaml'
   - Helm charts and Kustomize overlays, if you pass --render
 
---render runs your helm or kustomize (or kubectl) program, without plugins or downloads. Findings
-point to the values file, template, base or patch. Pass a chart's values files with --values.
+With --render, the command runs your helm, kustomize or kubectl program to generate the manifests,
+and then checks them. No plugins are run and nothing is downloaded. Findings point to the source
+file: a values file, template, base or patch. Pass a chart's values files with --values.
 
-Other files that configure a KRaft node, such as templates, Dockerfiles and Terraform files, are
-listed as not checked, with the reason and the next step. They do not change the exit code unless
-you pass --fail-on-unchecked.
+The command cannot check other files that configure a KRaft node, such as templates, Dockerfiles and
+Terraform files. The report lists each such file as not checked, with the reason and the next step.
+To exit with code 1 in that case, pass --fail-on-unchecked.
 
-Start scripts of containers are read but never run. If a script computes a value that is known only
-in the running container, that key is reported as not checked.
+The command reads the start scripts of containers, but never runs them. If a script computes a
+setting at run time, the report lists that setting as not checked.
 
-A finding that rests on an assumption, such as how an unknown image reads its variables, is a
-warning that states the assumption.
+Sometimes the command has to make an assumption, for example about how an unknown container image
+reads its environment variables. A finding that depends on an assumption is reported as a warning,
+and states the assumption.
 
 The command works out which nodes belong to the same cluster, and shows the grouping in its report.
 To treat all nodes as one cluster, pass --cluster.
@@ -103,8 +105,8 @@ pass --baseline FILE on later runs.
 
 Exit codes:
   0  no finding has the --fail-level severity or higher (by default, no errors were found)
-  1  at least one finding has the --fail-level severity or higher, or --fail-on-unchecked is set
-     and a node was not checked or no node was found
+  1  at least one finding has the --fail-level severity or higher. With --fail-on-unchecked, the
+     code is also 1 if a node was not checked, or if no node was found.
   2  the arguments are invalid, or a file that you passed cannot be read`,
 		Example: `  kraftctl validate .
   kraftctl validate /etc/kafka/server.properties

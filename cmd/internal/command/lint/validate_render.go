@@ -25,9 +25,9 @@ type renderOptions struct {
 // register defines the flags on cmd.
 func (o *renderOptions) register(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&o.enabled, "render", false,
-		"run helm and kustomize to check the charts and overlays under PATH")
+		"also check Helm charts and Kustomize overlays, by running helm or kustomize on them")
 	cmd.Flags().StringArrayVar(&o.values, "values", nil,
-		"render Helm charts with this values `file` (repeatable; requires --render)")
+		"values `file` to pass to helm (repeatable; requires --render)")
 }
 
 // newRenderer validates the flags and returns the renderer, or nil if --render is not set.

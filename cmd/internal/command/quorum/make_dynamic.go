@@ -39,7 +39,8 @@ Requirements:
   - All controllers run Kafka 4.1 or later. The command refuses to run on Kafka 3.9 and 4.0, because
     those versions report success without converting the quorum.
   - All controllers still have controller.quorum.voters set.
-  - You have the Alter permission on the cluster, and DescribeConfigs to check node configurations.
+  - You have the Alter permission on the cluster. To check the nodes' configurations, you also need
+    DescribeConfigs.
 
 After the conversion, the command lists the nodes that you must reconfigure and restart, in order.
 Run the command again at any time to see the remaining steps. To include the brokers in the list,

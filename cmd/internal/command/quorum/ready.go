@@ -44,13 +44,16 @@ Select the node in one of these ways:
                      one pod, or every pod of a StatefulSet or Strimzi cluster (see 'kraftctl help
                      kubernetes')
 
-If the node ID in meta.properties differs from the one in FILE, for example because Kafka is started
-with --override node.id, the command uses the ID in meta.properties and prints a note.
+If meta.properties and FILE have different node IDs, the command uses the ID in meta.properties and
+prints a note. The IDs can differ if you start Kafka with --override node.id.
 
-If FILE has no SASL credentials, the command reads the JAAS file that the node's process or
-KAFKA_OPTS names. To use other credentials, pass --command-config, or --broker-command-config and
---controller-command-config if the listeners differ. A node that refuses connections is reported as
-not ready even if kraftctl does not support its security settings.
+If FILE has no SASL credentials, the command reads them from the node's JAAS file. It finds that file
+through the running Kafka process or KAFKA_OPTS. To use other credentials, pass --command-config.
+If the broker and controller listeners need different settings, pass --broker-command-config
+and --controller-command-config.
+
+A node that refuses connections is reported as not ready, even if kraftctl does not support the
+node's security settings.
 
 Use this command as a startup or readiness probe, never as a liveness probe. A controller is not
 ready while it waits for other controllers, and restarting it only delays the election.
@@ -176,7 +179,7 @@ func listenersOfPods(
 
 	for _, member := range workload.Members {
 		if !member.Config.Known() {
-			unchecked = append(unchecked, uncheckedBroker(member, "its roles and listeners are not known"))
+			unchecked = append(unchecked, uncheckedBroker(member, "kraftctl cannot determine its roles and listeners"))
 		}
 	}
 	return listeners, unchecked

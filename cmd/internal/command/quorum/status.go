@@ -49,12 +49,13 @@ func newStatus(app *cli.App) *cobra.Command {
 such as a lagging voter, a controller whose directory ID differs from its voter entry, or a second
 cluster with the same cluster ID.
 
-Pass a node's configuration file with -c, or the address of any broker or controller. The choice
-affects how the command reports a controller that it cannot reach:
-  - With -c, the command reports the unreachable controller as a problem.
-  - With an address, your machine may simply have no access to that controller, so the command
-    relies on the leader. If the leader reports that the controller has caught up, the controller is
-    listed as "not checked" and does not count as a problem. Otherwise, it counts as a problem.
+Pass a node's configuration file with -c, or the address of any broker or controller.
+
+How the command reports a controller that it cannot reach depends on what you pass:
+  -c FILE     The controller always counts as a problem.
+  an address  The controller counts as a problem unless the leader reports that it has caught up.
+              A controller that has caught up is listed as "not checked", because your machine may
+              simply have no access to it.
 
 For a cluster on Kubernetes, pass k8s://NAMESPACE/NAME (see 'kraftctl help kubernetes').
 

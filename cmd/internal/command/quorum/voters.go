@@ -87,10 +87,10 @@ Select the controller in one of two ways:
     ID with --node.
 
 When to stop the controller depends on its controller.quorum.auto.join.enable setting:
-  - If it is false (the default), remove the controller first and stop it afterward. Stopping it
-    first could cost the quorum its majority, and then the voters cannot be changed.
-  - If it is true, stop the controller first and then remove it with --node. Otherwise, the
-    controller would add itself as a voter again.
+  false (default)  Remove the controller first, and stop it afterward. If you stop it first, the
+                   quorum could lose its majority, and you could no longer change the voters.
+  true             Stop the controller first, and then remove it with --node. A running controller
+                   would add itself as a voter again.
 
 Requires Kafka 3.9 or later, a dynamic quorum (kraft.version 1) and the Alter permission on the
 cluster.

@@ -43,7 +43,7 @@ func NewAgent(app *cli.App) *cobra.Command {
 	var requireStopped bool
 	receive := &cobra.Command{
 		Use:   "receive LOG_DIR",
-		Short: "Store the recovery files on standard input next to a log directory",
+		Short: "Read recovery files from standard input and store them next to a log directory",
 		Args:  cobra.ExactArgs(1),
 		RunE:  func(_ *cobra.Command, args []string) error { return receivePlan(app, args[0], requireStopped) },
 	}
@@ -51,7 +51,7 @@ func NewAgent(app *cli.App) *cobra.Command {
 
 	cmd := &cobra.Command{
 		Use:    kube.AgentCommand,
-		Short:  "Access a pod's volumes on behalf of a k8s:// address",
+		Short:  "Internal commands that kraftctl runs inside a pod to access its volumes",
 		Hidden: true,
 		Args:   cobra.ArbitraryArgs,
 		RunE:   cli.RunGroup,

@@ -45,9 +45,9 @@ node can keep running, because its files are not locked or modified.
 Pass one of these sources:
   DIR                a node's metadata log directory (metadata.log.dir, or else the first entry of
                      log.dirs), or any directory or archive that contains exactly one metadata log
-  kafka://HOST:PORT  a controller of a running cluster; the metadata is fetched over the network
-                     from the quorum leader. This requires the ClusterAction permission, and also
-                     Alter and Describe to include the cluster ID and the voters.
+  kafka://HOST:PORT  a controller of a running cluster. The metadata is fetched from the quorum
+                     leader, which requires the ClusterAction permission. To include the cluster ID
+                     and the voters, you also need the Alter and Describe permissions.
   k8s://NAMESPACE/NAME
                      a running cluster on Kubernetes (see 'kraftctl help kubernetes')
 

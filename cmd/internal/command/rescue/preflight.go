@@ -44,12 +44,12 @@ the network. It reports:
   - which nodes will start, which will exit (with Kafka's error), and which will wait indefinitely
   - which controller can be elected leader
   - which topics and records would be lost
-  - which dynamic configs a broker would discard, and which deleted ones it would use again
+  - which dynamic configs a broker would discard, and which deleted configs would take effect again
 
 Before an upgrade or downgrade, pass a log directory as DIR and the target version
 as --kafka-version. The node can keep running. The command reports:
   - whether the target version can load the metadata in DIR
-  - if not, the records or feature levels that are the cause, Kafka's error, and the fix
+  - which records or feature levels prevent loading, with Kafka's error and the fix
   - which topics have a config value that the target version rejects
   - which feature levels you can upgrade afterward, and whether you can downgrade them again
 

@@ -46,11 +46,11 @@ recover, because a second quorum would cause a split brain.
 
 Arguments:
   LOG     one node's metadata log: a log directory, an archive of one, or a 'kraftctl backup' file.
-          If it has no meta.properties, put the node ID in front, as in 3=PATH.
-          A 'kraftctl collect' file or ssh://HOST/PATH also supplies the node's replicas; see
-          'kraftctl help ssh'.
+          If LOG has no meta.properties, put the node ID in front, as in 3=PATH.
+          LOG can also be a 'kraftctl collect' file or ssh://HOST/PATH (see 'kraftctl help ssh').
+          Both also describe the partition replicas on the node's disks.
   CONFIG  a node's server.properties, from which the plan takes paths and addresses
-  SEED    the new log directory that step 2 creates. It contains the recovered metadata log.
+  SEED    a new log directory that contains the recovered metadata log. Step 2 below creates it.
 
 A recovery has three steps:
   1. Create the plan. Pass every metadata log that you have and the disks of all surviving brokers,
@@ -63,24 +63,29 @@ A recovery has three steps:
 List lost brokers in --dead, not only lost controllers. Otherwise, a broker that rejoins with an
 empty disk can become a partition's leader, which deletes that partition's data.
 
-Pass each log directory of a surviving broker with --broker-dir. A LOG directory that contains
-partitions counts too, but a backup does not. The plan uses these disks in two ways:
-  - Of the replicas on stopped brokers, only the most up-to-date ones can become leader.
-  - Topics and partitions that the metadata lacks are added to it, with their topic IDs.
-If a node lost only its metadata disk, list it in --dead and pass its remaining directories.
+Pass each log directory of a surviving broker with --broker-dir. You can omit a directory that you
+already passed as LOG. A 'kraftctl backup' file has no partitions, so it cannot replace a broker's
+directories. The plan uses the brokers' disks in two ways:
+  - Among the replicas on stopped brokers, only the most up-to-date replicas can become leader.
+  - Topics and partitions that are on disk but missing from the metadata are added to the metadata,
+    with their topic IDs.
 
-The plan rates the loss of metadata changes and the loss of topic records separately, each as none,
-possible or certain. Two flags accept a risk. They do not change the plan, but --apply refuses to
-run without the ones that the plan needs:
+If a node lost only its metadata disk, list the node in --dead and pass its remaining directories.
+
+The plan rates two kinds of loss: metadata changes and topic records. Each rating is none, possible
+or certain.
+
+If the plan has one of the following risks, --apply runs only if you accept that risk with its flag.
+These flags do not change the plan.
   --accept-data-loss      topic records will be lost, or a replica that is behind can become leader
-  --allow-unseen-brokers  the disks of a surviving broker were not passed
+  --allow-unseen-brokers  you did not pass the disks of a surviving broker
 
 For a dynamic quorum, pass --force-standalone to make the first recovered controller the only voter.
 A static quorum keeps its voters.
 
-If no metadata log and no backup survives, pass --without-metadata, the log directories of all
-surviving brokers, and the controllers' configuration files. All topics on those disks are recovered,
-but users, ACLs, quotas and topic settings are lost.
+If all metadata logs and backups are lost, pass --without-metadata. Also pass the log directories of
+all surviving brokers, and the controllers' configuration files. All topics on those disks are
+recovered, but users, ACLs, quotas and topic settings are lost.
 
 The command has two other uses:
   - To change the controller addresses of a dynamic quorum, pass --set-endpoint.
@@ -165,7 +170,7 @@ func (o *recoverOptions) register(app *cli.App, cmd *cobra.Command) {
 	f.StringArrayVar(&o.brokers, "broker-dir", nil,
 		"surviving log `directory` of a broker, whose replicas the plan takes into account (repeatable)")
 	f.Int32SliceVar(&o.AbandonedEpochs, "abandon-epoch", nil,
-		"discard an earlier recovery and its metadata; pass the `epoch` that recover reports (repeatable)")
+		"discard an earlier recovery's metadata; pass the new `epoch` from its plan's Result line (repeatable)")
 
 	f.StringVar(&o.out, "out", recovery.DefaultOut, "`directory` to create for the recovered metadata log")
 	f.StringVar(&o.apply, "apply", "", "apply the reviewed plan; pass the `HASH` that was printed with the plan")
@@ -246,7 +251,7 @@ func (o *recoverOptions) planForPods(app *cli.App, pods podNodes) error {
 		if o.apply != "" {
 			return err
 		}
-		app.Warn(err, "The plan only shows what a recovery would do.")
+		app.Warn(err, "The recovery plan is only a preview. You cannot run it with --apply.")
 		return nil
 	}
 	o.Pods = pods

@@ -61,8 +61,8 @@ func (o *recoverOptions) openPods(app *cli.App, args []string) (podNodes, []stri
 		switch {
 		case node.isEmpty:
 			if !isDead {
-				app.Warn(errors.New(address+" has no formatted volume"),
-					"If its data is lost, add its node ID to --dead.")
+				app.Warn(errors.New(address+" has no volume with a formatted log directory"),
+					"If this pod's data is permanently lost, add its node ID to --dead.")
 			}
 		case readErr != nil && !isDead:
 			failures = append(failures, readErr)

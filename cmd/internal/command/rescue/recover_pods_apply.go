@@ -34,7 +34,7 @@ func (o *recoverOptions) applyToPods(app *cli.App, nodes podNodes, plan *recover
 
 	seed, others, skipped := nodes.planDeliveries(plan)
 	for _, warning := range skipped {
-		app.Warn(warning, "The broker's disks will not be checked against the plan when it starts.")
+		app.Warn(warning, "When this broker starts, kraftctl will not check that its disks match the recovery plan.")
 	}
 
 	// The seed node comes last. Until it has the recovered log, the plan only keeps the other
@@ -68,7 +68,8 @@ func (nodes podNodes) planDeliveries(plan *recovery.Plan) (seed delivery, others
 
 		location, err := node.LocatePlan(node.logDir)
 		if err != nil {
-			skipped = append(skipped, fmt.Errorf("pod %s will not receive the plan: %w", node.Name(), err))
+			skipped = append(skipped,
+				fmt.Errorf("cannot store the recovery plan on the volume of pod %s: %w", node.Name(), err))
 			continue
 		}
 
@@ -112,12 +113,12 @@ func deliver(app *cli.App, deliveries []delivery) (received []string, err error)
 		case d.Err == nil:
 			received = append(received, name)
 		case d.isRequired:
-			return nil, fmt.Errorf("cannot write the plan to the volume of %s, so do not start the pods yet: %w",
+			return nil, fmt.Errorf("do not start the pods yet: cannot write the recovery plan to the volume of %s: %w",
 				name, d.Err)
 		default:
-			app.Warn(fmt.Errorf("cannot write the plan to the volume of %s: %w", name, d.Err),
-				"If this node is in --dead, delete its claim before you start the pods. "+
-					"With its old metadata log, a controller could form a second quorum.")
+			app.Warn(fmt.Errorf("cannot write the recovery plan to the volume of %s: %w", name, d.Err),
+				"If you listed this node in --dead, delete its PersistentVolumeClaim before you start the pods. "+
+					"Otherwise, a controller could start with its old metadata log and form a second quorum.")
 		}
 	}
 	return received, nil

@@ -21,7 +21,7 @@ func (nodes podNodes) checkCanApply() error {
 			"run the command without --apply to see the plan, or diagnose the cluster with 'kraftctl doctor'",
 			"cannot apply a recovery plan to a Strimzi cluster, because its pods do not run 'kraftctl ensure'")
 	case !nodes.areWholeStatefulSets():
-		return fault.New(fault.Usage, "pass the address of the StatefulSet, so that every node receives the plan",
+		return fault.New(fault.Usage, "pass the k8s:// address of the StatefulSet instead of individual pods",
 			"cannot apply a recovery plan to individual pods")
 	default:
 		return nil
@@ -40,8 +40,8 @@ func (nodes podNodes) FindObstacle(plan *recovery.Plan) *fault.Error {
 	required := append([]int32{plan.Seed.NodeID}, plan.Quorum.Surviving...)
 	for _, id := range required {
 		if nodes.find(id) == nil {
-			return fault.New(fault.Usage, "also pass the address of that node's StatefulSet",
-				"controller %d needs the plan, but is not one of the pods", id)
+			return fault.New(fault.Usage, "also pass the k8s:// address of that controller's StatefulSet",
+				"controller %d is needed for the recovery, but you did not pass its pod", id)
 		}
 	}
 
@@ -55,9 +55,9 @@ func (nodes podNodes) FindObstacle(plan *recovery.Plan) *fault.Error {
 		}
 		if _, err := node.LocatePlan(node.logDir); err != nil {
 			return fault.New(fault.Conflict,
-				"add an init container that mounts the whole claim and runs 'kraftctl ensure', as in "+
-					"deploy/kubernetes/kafka.yaml, while the StatefulSet has no replicas",
-				"pod %s cannot carry out a plan, because %w", node.Name(), err)
+				"keep the StatefulSet at 0 replicas and add an init container that runs 'kraftctl ensure'. "+
+					"Mount the whole data volume in that container, as in deploy/kubernetes/kafka.yaml",
+				"pod %s cannot run the recovery steps, because %w", node.Name(), err)
 		}
 	}
 	return nodes.findBootstrapRisk(plan)
@@ -86,12 +86,13 @@ func (nodes podNodes) findBootstrapRisk(plan *recovery.Plan) *fault.Error {
 			continue
 		}
 
-		hint := "set --first-deployment-until in the arguments of 'kraftctl ensure' to a time in the past"
+		hint := "prevent a new cluster by setting --first-deployment-until to a past time " +
+			"in the pods' 'kraftctl ensure' command"
 		if command := node.deadline.ExpireCommand; command != "" {
-			hint = "move the deadline for the first deployment to the past: " + command
+			hint = "prevent a new cluster by setting --first-deployment-until to a past time: " + command
 		}
 		return fault.New(fault.Conflict, hint,
-			"controller %d has no claim to store the plan on, and could bootstrap a second cluster", id)
+			"controller %d has no volume to store the plan on, so it could bootstrap a second cluster", id)
 	}
 	return nil
 }
@@ -112,6 +113,7 @@ func (nodes podNodes) explainUndeclaredLosses(refusal error, dead []int32) error
 	allDead := slices.Concat(dead, lost)
 	slices.Sort(allDead)
 	flagValue := strings.Join(text.Strings(allDead), ",")
-	return fault.New(fault.Usage, "restore the original volumes if you can; otherwise, pass --dead "+flagValue,
-		"the data of %s is missing, but --dead does not include it", text.Nodes("controller", lost))
+	return fault.New(fault.Usage,
+		"restore the original volumes if you can; if the data is permanently lost, pass --dead "+flagValue,
+		"found no Kafka data for %s, which you did not list in --dead", text.Nodes("controller", lost))
 }

@@ -118,10 +118,10 @@ func addCollectedInventory(app *cli.App, inventories []reconcile.Inventory, targ
 
 	for _, dir := range collected.Directories {
 		if isInventoried(inventories, dir) {
-			duplicate := fmt.Errorf("log directory %q of broker %d is contained in two arguments",
+			duplicate := fmt.Errorf("log directory %q of broker %d was passed twice, in two different arguments",
 				dir.Path, *dir.Meta.Value.NodeID)
-			app.Warn(duplicate, "Ignoring its replicas in "+target.Src.DisplayPath+
-				", because the other argument has a newer state of it.")
+			app.Warn(duplicate, "Ignoring the copy in "+target.Src.DisplayPath+
+				", because the copy in the other argument is newer.")
 			continue
 		}
 		inventories = reconcile.AddDirectory(inventories, dir, node.Running)

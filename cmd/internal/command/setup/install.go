@@ -22,11 +22,12 @@ func NewInstall(app *cli.App) *cobra.Command {
 		Short: "Copy the kraftctl binary to a directory, such as a shared volume",
 		Long: `Copy the running kraftctl binary to DIR/kraftctl. The directory must exist.
 
-The kraftctl image has no shell and no cp. Run this command in an init container to copy kraftctl to a
-volume that Kafka's container also mounts. A readiness probe can then run 'kraftctl ready'.
+Use this command in place of cp, because the kraftctl container image has no shell and no cp. Run it
+in an init container to copy kraftctl to a volume that Kafka's container also mounts. Kafka's
+readiness probe can then run 'kraftctl ready'.
 
-An existing DIR/kraftctl is replaced atomically, unless it is already identical. You can therefore run
-the command at every start.`,
+The command is safe to run at every start. An identical DIR/kraftctl is left as it is, and a
+different file is replaced atomically.`,
 		Example: `  kraftctl install /opt/kraftctl`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
