@@ -30,11 +30,12 @@ func NewReport(files ...*File) *Report {
 	}
 }
 
-// Add appends the files and startup forecasts of other to r.
+// Add appends the files, startup forecasts and replays of other to r.
 func (r *Report) Add(other *Report) {
 	r.Valid = r.Valid && other.Valid
 	r.Files = append(r.Files, other.Files...)
 	r.StartUps = append(r.StartUps, other.StartUps...)
+	r.Replays = append(r.Replays, other.Replays...)
 }
 
 // Text formats the report for a terminal: the files with their problems and notes, the

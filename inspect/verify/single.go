@@ -54,6 +54,9 @@ func singleRecordFile(fsys fs.FS, name, displayPath string) (*Report, error) {
 // the report.
 func (v *verifier) checkSingleIndex(name metalog.Name) error {
 	indexes := v.openIndexes(name.Base)
+	if len(indexes) == 0 {
+		return &fs.PathError{Op: "open", Path: v.log.Path(name.Base), Err: fs.ErrNotExist}
+	}
 
 	segmentName := strings.TrimSuffix(name.Base, path.Ext(name.Base)) + ".log"
 	f, err := v.log.Open(metalog.ParseName(segmentName))

@@ -1,6 +1,7 @@
 package verify_test
 
 import (
+	"errors"
 	"io/fs"
 	"maps"
 	"path"
@@ -65,8 +66,10 @@ func TestSingleFile(t *testing.T) {
 	})
 
 	t.Run("missing file", func(t *testing.T) {
-		if _, err := verify.SingleFile(original, "nothing.log", "x"); err == nil {
-			t.Error("SingleFile(nothing.log) succeeded, want an error")
+		for _, name := range []string{"nothing.log", "00000000000000000777.index"} {
+			if _, err := verify.SingleFile(original, name, name); !errors.Is(err, fs.ErrNotExist) {
+				t.Errorf("SingleFile(%s) returned error %v, want %v", name, err, fs.ErrNotExist)
+			}
 		}
 	})
 }
