@@ -61,6 +61,14 @@ type Place struct {
 	Length int `json:"-"`
 }
 
+// equal reports whether two places are the same. Unlike ==, it compares offsets by value.
+func (p Place) equal(other Place) bool {
+	if p.Offset != nil && other.Offset != nil && *p.Offset == *other.Offset {
+		other.Offset = p.Offset
+	}
+	return p == other
+}
+
 // String returns "offset N" for a record, "FILE:LINE" for a position, and otherwise the
 // name of the file.
 func (p Place) String() string {
@@ -166,7 +174,7 @@ func (f Finding) WithEvidence(lines ...string) Finding {
 // Duplicates reports whether two findings describe the same fault at the same place.
 func (f Finding) Duplicates(other Finding) bool {
 	return f.Rule == other.Rule &&
-		f.Place == other.Place &&
+		f.Place.equal(other.Place) &&
 		f.MessageWithEvidence() == other.MessageWithEvidence()
 }
 
