@@ -63,7 +63,10 @@ func (s *Source) Path(name string) string {
 	}
 
 	// FS is rooted at the parent of the directory that DisplayPath names.
-	if relative, ok := strings.CutPrefix(name, s.Dir); ok {
+	if name == s.Dir {
+		return Join(displayPath)
+	}
+	if relative, ok := strings.CutPrefix(name, s.Dir+"/"); ok {
 		return Join(displayPath, relative)
 	}
 	return Join(displayPath, "..", name)

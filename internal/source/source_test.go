@@ -14,6 +14,20 @@ import (
 	"github.com/kraftctl/kraftctl/internal/source"
 )
 
+func TestPathInsideAndOutsideDir(t *testing.T) {
+	s := &source.Source{Dir: "orders-1", DisplayPath: "/data/orders-1"}
+	for name, want := range map[string]string{
+		"orders-1":        "/data/orders-1",
+		"orders-1/0.log":  "/data/orders-1/0.log",
+		"orders-10/0.log": "/data/orders-10/0.log",
+		"meta.properties": "/data/meta.properties",
+	} {
+		if got := s.Path(name); got != want {
+			t.Errorf("Path(%q) = %q, want %q", name, got, want)
+		}
+	}
+}
+
 func TestArchives(t *testing.T) {
 	archives := map[string][]byte{
 		"a.tar":        tarball(t, ""),
