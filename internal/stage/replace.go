@@ -13,7 +13,7 @@ import (
 // Replace atomically changes the content of a file from before to after, preserving its
 // owner, group and permissions. If the current content differs from before, Replace fails
 // and changes nothing. path must be a regular file, not a symbolic link.
-func Replace(fsys fsx.FS, path string, before, after []byte) (err error) {
+func Replace(fsys fsx.FS, path string, before, after []byte) error {
 	info, err := fsys.Lstat(path)
 	if err != nil {
 		return WrapError("access", err)
@@ -29,8 +29,10 @@ func Replace(fsys fsx.FS, path string, before, after []byte) (err error) {
 	if err != nil {
 		return err
 	}
+	isRenamed := false
 	defer func() {
-		if err != nil {
+		// After the rename, the temporary name may belong to another process.
+		if !isRenamed {
 			_ = RemoveIfExists(fsys, part) // The next run replaces a leftover file.
 		}
 		_ = draft.Close() // The content was already synced.
@@ -59,6 +61,8 @@ func Replace(fsys fsx.FS, path string, before, after []byte) (err error) {
 	if err := rename(fsys.Rename, part, path); err != nil {
 		return err
 	}
+	isRenamed = true
+
 	checkErr := checkSameFile(draft, path)
 	syncErr := syncDirs(fsys, fsx.Parent(path))
 	return errors.Join(checkErr, syncErr)
