@@ -121,10 +121,9 @@ func nodesToRestart(ctx context.Context, c *remote.Cluster, s *Status) []int32 {
 
 	var outdated []int32
 	for _, voter := range voters {
-		for _, server := range voter.Servers() {
-			if mayHaveStaticVoters(ctx, c, server, voter.ID) {
-				outdated = append(outdated, voter.ID)
-			}
+		isOutdated := func(server string) bool { return mayHaveStaticVoters(ctx, c, server, voter.ID) }
+		if slices.ContainsFunc(voter.Servers(), isOutdated) {
+			outdated = append(outdated, voter.ID)
 		}
 	}
 	for _, broker := range queryNonVoters(ctx, c, s, remote.Broker) {

@@ -210,6 +210,10 @@ func (v *View) addFirstSegment(resp *kmsg.FetchResponseTopicPartition, end int64
 func (v *View) findOldestSnapshot(logStartOffset int64) (logPosition, error) {
 	var fetchErr error
 	epoch := sort.Search(int(v.leader.epoch), func(candidate int) bool {
+		if fetchErr != nil {
+			return true // Each further request could wait for another timeout.
+		}
+
 		from := logPosition{offset: offsetPastEnd, epoch: int32(candidate)} //nolint:gosec // below the leader's epoch
 		resp, err := v.leader.fetch(from, smallFetchBytes)
 		if err != nil {
