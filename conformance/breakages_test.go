@@ -180,11 +180,11 @@ var breakages = []breakage{
 // corruptPartitionMetadata stops broker 13 and overwrites one of its partition.metadata files.
 func corruptPartitionMetadata(t *testing.T, c *breakageCluster) {
 	client := connect(t, c.node(11).address())
-	createTopic(t, client, "spoiled", 3)
-	produce(t, client, "spoiled", "one")
+	createTopic(t, client, "invoices", 3)
+	produce(t, client, "invoices", "one")
 	waitForReplicas(t, client)
 	c.send(t, "stop 13")
-	mustWriteFile(t, filepath.Join(c.node(13).logDir, "spoiled-0", "partition.metadata"), "garbage", 0o644)
+	mustWriteFile(t, filepath.Join(c.node(13).logDir, "invoices-0", "partition.metadata"), "garbage", 0o644)
 }
 
 // restartAfterFailedStart waits until broker 13 has failed to start, and then restarts it

@@ -120,10 +120,10 @@ func checkRecovery(t *testing.T, rt *rapid.T, quorum *raft.Quorum) outcome {
 
 // checkRefusal fails if recover refuses for a reason that contradicts compare, whose result
 // is either report or compareErr. If compare advises starting the voters, recover must not
-// advise against that. Otherwise, recover must not refuse because of a split brain.
+// advise against that. Otherwise, recover must not claim that starting them is enough.
 func checkRefusal(rt *rapid.T, refusal error, report *compare.Report, compareErr error) {
 	compareAdvisesStart := compareErr == nil && len(report.Verdict.Start) > 0
-	forbiddenReason := "would cause a split brain"
+	forbiddenReason := "recovery is not needed"
 	if compareAdvisesStart {
 		forbiddenReason = "do not start them"
 	}

@@ -138,7 +138,7 @@ func (q *Quorum) DamageDisks(t *rapid.T, maxFaults int) {
 		rollBackToo // makes a rollback twice as likely as each other fault
 	)
 
-	for range rapid.IntRange(0, maxFaults).Draw(t, "spoiled") {
+	for range rapid.IntRange(0, maxFaults).Draw(t, "fault count") {
 		id := q.drawNode(t, "node")
 		node := q.Nodes[id]
 		switch rapid.IntRange(replaceDisk, rollBackToo).Draw(t, "how") {
