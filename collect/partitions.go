@@ -22,7 +22,7 @@ const (
 // partitionResult is what was found in the directory of one active replica.
 type partitionResult struct {
 	replica  *Replica
-	listing  []fs.DirEntry // nil if the directory could not be listed
+	listing  []fs.DirEntry // for the ownership scan; nil if that is done or the listing failed
 	badFiles []BadFile
 	err      error // set if kraftctl cannot read a file that Kafka may be able to read
 }
@@ -41,11 +41,12 @@ func (r *contentsReader) readActiveReplicas(partitions []partitionDirectory) []p
 
 		// A separate reader keeps the bad files of different partitions from interleaving.
 		reader := contentsReader{files: r.files, dir: r.dir}
-		result.replica, result.listing, result.err = reader.readReplica(partitions[i])
+		var listing []fs.DirEntry
+		result.replica, listing, result.err = reader.readReplica(partitions[i])
 		result.badFiles = reader.contents.BadFiles
 		if needsOwners {
 			// The ownership scan is sequential, so its stat calls are made here, in parallel.
-			result.listing = cacheAllInfo(result.listing)
+			result.listing = cacheAllInfo(listing)
 		}
 	})
 	return results

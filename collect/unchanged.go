@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -25,6 +26,20 @@ type brokerMetadata struct {
 	nodeID int32
 	state  *image.Image
 	now    time.Time // when the metadata was read
+}
+
+// WasShutDownCleanly reports whether every log directory that holds a node's replicas has
+// the file that a broker writes at a clean shutdown.
+func WasShutDownCleanly(settings *config.Node) bool {
+	for _, path := range settings.Directories() {
+		if !holdsReplicas(settings, path) {
+			continue
+		}
+		if _, err := settings.Disk.Stat(fsx.Join(path, cleanShutdownFile)); err != nil {
+			return false
+		}
+	}
+	return true
 }
 
 // metadataLoader waits for the result of [metadataForSkipping], and returns it. It must be

@@ -148,6 +148,22 @@ func TestFilesOpenedPerPartition(t *testing.T) {
 	}
 }
 
+func TestWasShutDownCleanly(t *testing.T) {
+	broker := writeBroker(t, afterCleanShutdown)
+	node, _ := collectBroker(t, broker, skipUnchangedReplicas)
+	if !WasShutDownCleanly(node.Settings()) {
+		t.Error("WasShutDownCleanly() = false after a clean shutdown, want true")
+	}
+
+	marker := filepath.Join(broker.LogDirs[1], cleanShutdownFile)
+	if err := os.Remove(marker); err != nil {
+		t.Fatal(err)
+	}
+	if WasShutDownCleanly(node.Settings()) {
+		t.Errorf("WasShutDownCleanly() = true without %s, want false", marker)
+	}
+}
+
 func TestSkippedReplicasMatchTheDisk(t *testing.T) {
 	broker := writeBroker(t, afterCleanShutdown)
 	complete, _ := collectBroker(t, broker, readAllReplicas)

@@ -106,6 +106,12 @@ func rolesOfBroker(settings *config.Node) string {
 
 // collect reads the node's disks, and returns a partial cluster that has only this node.
 func (n *ensuredNode) collect(app *cli.App, skipUnchangedReplicas bool) *collect.Cluster {
+	readsAllReplicas := !skipUnchangedReplicas || !collect.WasShutDownCleanly(n.config.Node)
+	if readsAllReplicas {
+		stop := app.OverlapDiskReads()
+		defer stop()
+	}
+
 	cluster := collect.Collect(collect.Request{
 		Kinds:   forecast.Needs(forecast.Ensure),
 		Time:    app.Now(),
