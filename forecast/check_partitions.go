@@ -128,14 +128,7 @@ func reportUnavailablePartitions(p *pass, health *brokerHealth) {
 	}
 
 	if len(offline) > 0 {
-		f := partitionUnavailable.At(health.source, "no leader for %s", text.Count(len(offline), "partition"))
-		f.Why = "Clients cannot read from or write to a partition without a leader."
-		f.Fix = "Start or repair the brokers that had the last in-sync replicas."
-		if command := disks.UncleanElectionCommand(health.metadata); command != "" {
-			f = f.WithEvidence("no replica is known to have all acknowledged records, so Kafka does not elect a leader")
-			f.Fix = "If you accept that acknowledged records may be lost, run an unclean leader election: " + command
-		}
-		p.report(f.WithEvidence(listPartitions(offline)))
+		p.report(offlinePartitionsFinding(health, offline))
 	}
 	if len(belowMinISR) > 0 {
 		f := partitionUnavailable.At(health.source, "too few in-sync replicas for %s",
@@ -143,6 +136,33 @@ func reportUnavailablePartitions(p *pass, health *brokerHealth) {
 		f.Why = "Writes with acks=all fail with NOT_ENOUGH_REPLICAS."
 		p.report(f.WithEvidence(listPartitions(belowMinISR)))
 	}
+}
+
+// offlinePartitionsFinding reports partitions without a leader. It recommends an unclean
+// election only for those that starting a broker cannot bring back.
+func offlinePartitionsFinding(health *brokerHealth, offline []impact.Partition) finding.Finding {
+	const startBrokers = "Start or repair the brokers that had the last in-sync replicas."
+	electionCommand := disks.UncleanElectionCommand(health.metadata)
+	hasCleanCandidate := func(listed impact.Partition) bool {
+		partition, _ := health.metadata.Topics.ByName(listed.Topic).Partition(listed.Partition)
+		return len(partition.Candidates()) > 0
+	}
+
+	f := partitionUnavailable.At(health.source, "no leader for %s", text.Count(len(offline), "partition"))
+	f.Why = "Clients cannot read from or write to a partition without a leader."
+	switch {
+	case electionCommand == "":
+		f.Fix = startBrokers
+	case slices.ContainsFunc(offline, hasCleanCandidate):
+		f = f.WithEvidence("some partitions have no replica that is known to have all acknowledged records")
+		f.Fix = startBrokers + " Some partitions will stay offline even then. If you accept that they " +
+			"may lose acknowledged records, run an unclean leader election for them: " + electionCommand
+	default:
+		f = f.WithEvidence("no replica is known to have all acknowledged records, so Kafka does not elect a leader")
+		f.Fix = "If you accept that acknowledged records may be lost, run an unclean leader election: " +
+			electionCommand
+	}
+	return f.WithEvidence(listPartitions(offline))
 }
 
 func listPartitions(partitions []impact.Partition) string {
