@@ -16,7 +16,7 @@ var notAuthorized = finding.Register(finding.Rule{
 	What: "A controller's authorizer denies requests from other nodes, because their principal is not in " +
 		"super.users and no ACL grants it ClusterAction.",
 	Why: "A denied controller cannot take part in elections, and a denied broker exits or never becomes ready.",
-	Fix: "Add the nodes' principals to super.users on every node. If the principal is User:ANONYMOUS, first " +
+	Fix: "Add the nodes' principals to super.users on every node. If the nodes connect as User:ANONYMOUS, first " +
 		"enable authentication on the controller listener (SASL, or SSL with ssl.client.auth=required).",
 })
 

@@ -23,7 +23,8 @@ var dynamicConfigRejected = finding.Register(finding.Rule{
 	What: "A broker rejects one of its dynamic configs, and therefore discards its other dynamic configs too. A " +
 		"typical cause is a dynamic thread count, such as num.io.threads, that is more than twice the count in the " +
 		"configuration file. Other causes are a keystore that no longer exists, and a directory that is in " +
-		"cordoned.log.dirs but not in log.dirs.",
+		"cordoned.log.dirs but not in log.dirs. The finding is an error if a discarded config is a default for " +
+		"topics, such as log.retention.ms. Otherwise, it is a warning.",
 	Why: "The broker keeps serving clients, but with its previous settings, usually those in its configuration " +
 		"file. For example, if a dynamic config extended the retention, the broker may delete records too early.",
 	Fix: "Correct the rejected dynamic config. To keep a rejected thread count, set the same count in the broker's " +

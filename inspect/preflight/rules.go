@@ -41,7 +41,8 @@ var VotersChanged = finding.Register(finding.Rule{
 	Slug:     "voters-changed",
 	Severity: finding.Warning,
 	What: "In a static quorum, controller.quorum.voters differs from the voters recorded on disk. Kafka 3.7 " +
-		"and earlier fails to start; later versions do not check.",
+		"and earlier fails to start; later versions do not check. The finding is an error if the change can " +
+		"cause a second quorum, an election of an empty log, or a failure of other nodes.",
 	Why: "New voters with empty disks can elect a leader among themselves, and the cluster then loses all of " +
 		"its metadata.",
 	Fix: "To add voters safely, keep the existing voters running with their old configuration. " +

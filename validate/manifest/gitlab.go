@@ -86,8 +86,11 @@ func newGitLabJob(doc *node, name string, definition *node) gitlabJob {
 // layers. The depth counts the extends that led to definition.
 func (j *gitlabJob) extend(doc, definition *node, depth int) {
 	const maxLayers = 100
-	exceedsLimits := depth > maxDepth || len(j.layers) > maxLayers // as circular extends do
-	if definition == nil || exceedsLimits {
+	if depth > maxDepth || len(j.layers) > maxLayers {
+		j.whyEnvIncomplete = "the job's 'extends' keywords are circular or too deeply nested"
+		return
+	}
+	if definition == nil {
 		j.whyEnvIncomplete = "the job extends a job that is not defined in this file"
 		return
 	}

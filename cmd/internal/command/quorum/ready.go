@@ -55,8 +55,9 @@ and --controller-command-config.
 A node that refuses connections is reported as not ready, even if kraftctl does not support the
 node's security settings.
 
-Use this command as a startup or readiness probe, never as a liveness probe. A controller is not
-ready while it waits for other controllers, and restarting it only delays the election.
+Use this command as a readiness probe. Never use it as a liveness probe, or as a startup probe on a
+controller. A controller is not ready while it waits for other controllers, and restarting it only
+delays the election.
 
 If kraftctl lacks an ACL permission for one of the checks, it skips that check and reports the
 omission. The node can still count as ready.

@@ -171,6 +171,7 @@ func (o *recoverOptions) register(app *cli.App, cmd *cobra.Command) {
 		"surviving log `directory` of a broker, whose replicas the plan takes into account (repeatable)")
 	f.Int32SliceVar(&o.AbandonedEpochs, "abandon-epoch", nil,
 		"discard an earlier recovery's metadata; pass the new `epoch` from its plan's Result line (repeatable)")
+	f.Lookup("abandon-epoch").DefValue = "" // otherwise the help shows "(default [])"
 
 	f.StringVar(&o.out, "out", recovery.DefaultOut, "`directory` to create for the recovered metadata log")
 	f.StringVar(&o.apply, "apply", "", "apply the reviewed plan; pass the `HASH` that was printed with the plan")

@@ -56,6 +56,9 @@ Otherwise, the node starts as an observer.
 To create a clone (for example, for staging), pass --cluster-id and --set-endpoint. Without these
 flags, the clone would join the original cluster with a duplicate node ID.
 
+A backup that was taken over the network may lack the cluster ID. For such a backup, --cluster-id
+supplies the ID of the original cluster, and does not create a clone.
+
 If the command is interrupted, run it again to finish.
 
 Exit codes:
