@@ -17,6 +17,8 @@ type brokerAccess struct {
 // findBrokerAccess chooses the settings for connecting to remote brokers. It prefers those
 // with which a broker has answered, and falls back to those with which the active
 // controller has answered.
+//
+// The result has no Resolve mapping, which redirects connections to a local node.
 func (s *Survey) findBrokerAccess(c *surveyedCluster, connector Connector) brokerAccess {
 	if bootstrap, found := c.findBootstrapBroker(connector); found {
 		access := brokerAccess{options: bootstrap.options, addresses: map[int32]string{}}
@@ -36,23 +38,34 @@ func (s *Survey) findBrokerAccess(c *surveyedCluster, connector Connector) broke
 	return access
 }
 
-// connectToBroker sets the connection and the address of a target. It calls access only
+// connectToBroker sets the connection and the address of a target. It calls findAccess only
 // if the target is not a ready local broker.
-func (c *surveyedCluster) connectToBroker(connector Connector, target *brokerTarget, access func() brokerAccess) error {
+func (c *surveyedCluster) connectToBroker(
+	connector Connector, target *brokerTarget, findAccess func() brokerAccess,
+) error {
 	if node := c.localNode(target.NodeID); node != nil && node.isReadyBroker() {
 		options := node.brokerOptions()
 		return c.tryServers(connector, target, options, options.Servers[:1])
 	}
 
-	options := access().options
-	if address := access().addresses[target.NodeID]; address != "" {
-		return c.tryServers(connector, target, options, []string{address})
+	access := findAccess()
+	if address := access.addresses[target.NodeID]; address != "" {
+		return c.tryServers(connector, target, access.options, []string{address})
 	}
+	return c.tryRegisteredListeners(connector, target, access.options)
+}
 
+// tryRegisteredListeners connects to one of the listeners that a broker has registered in
+// the cluster metadata. It uses those with the security protocol of options, or else those
+// without security.
+func (c *surveyedCluster) tryRegisteredListeners(
+	connector Connector, target *brokerTarget, options remote.Options,
+) error {
 	// A controller's own settings may not fit any listener of the broker, but a listener
 	// without security needs none.
 	unsecured := remote.Options{Servers: options.Servers, Role: remote.Broker, Dial: options.Dial}
 	for _, candidate := range []remote.Options{options, unsecured} {
+		// Connect does not use the network. It only determines the protocol here.
 		conn, err := connector.Connect(candidate)
 		if err != nil {
 			return err
@@ -71,7 +84,8 @@ func (c *surveyedCluster) connectToBroker(connector Connector, target *brokerTar
 		"pass --bootstrap-server with a broker's address and --command-config with its client settings", target.NodeID)
 }
 
-// tryServers selects the first of a broker's listeners that answers.
+// tryServers sets the connection and the address of a target to the first of servers that
+// answers as that broker.
 func (c *surveyedCluster) tryServers(
 	connector Connector, target *brokerTarget, options remote.Options, servers []string,
 ) error {
@@ -84,12 +98,13 @@ func (c *surveyedCluster) tryServers(
 	answers := remote.First(context.Background(), servers, func(ctx context.Context, server string) (string, error) {
 		return server, c.verifyBroker(ctx, conn, server, target.NodeID)
 	})
-	if err := answers[0].Err; err != nil {
+	answer := answers[0] // the only success, or else the failure of the first server
+	if answer.Err != nil {
 		_ = conn.Close() // the error of the query is more useful
-		return err
+		return answer.Err
 	}
 	target.conn = conn
-	target.Address = answers[0].Value
+	target.Address = answer.Value
 	return nil
 }
 

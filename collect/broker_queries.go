@@ -13,8 +13,9 @@ import (
 
 // These limits bound the queries to one broker. What exceeds them is not checked.
 const (
-	maxSizedReplicas      = 2500 // reassigned replicas whose sizes are requested
-	maxUnstablePartitions = 50   // partitions whose open transactions are requested
+	maxSizedReplicas         = 2500 // reassigned replicas whose sizes are requested
+	maxSizedReplicasWhenFull = 5000 // all replicas whose sizes are requested if a disk is nearly full
+	maxUnstablePartitions    = 50   // partitions whose open transactions are requested
 )
 
 // recentWrite is how recently a producer must have written for its open transaction to count
@@ -23,8 +24,8 @@ const recentWrite = 5 * time.Second
 
 // IsNearlyFull reports whether at least 95% of the disk of a log directory is in use.
 func IsNearlyFull(dir remote.LogDir) bool {
-	const minFreePercent = 5
-	return dir.TotalBytes > 0 && dir.FreeBytes <= dir.TotalBytes/(100/minFreePercent)
+	fivePercent := dir.TotalBytes / 20
+	return dir.TotalBytes > 0 && dir.FreeBytes <= fivePercent
 }
 
 // queryLogDirs sets [BrokerProbe.LogDirs].
@@ -48,7 +49,7 @@ func (t *brokerTarget) queryLogDirs(metadata *image.Image) {
 			partitions = append(partitions, remote.TopicPartition{Topic: topic.Name, Partition: partition.ID})
 		}
 	}
-	partitions = partitions[:min(2*maxSizedReplicas, len(partitions))]
+	partitions = partitions[:min(maxSizedReplicasWhenFull, len(partitions))]
 	if detailed, err := t.conn.LogDirs(context.Background(), t.Address, partitions); err == nil {
 		t.LogDirs = Observe(detailed)
 	}
@@ -69,7 +70,8 @@ func (t *brokerTarget) queryOpenTransactions(limit int, now time.Time) {
 		t.TransactionsFailure = limitReason(limit, "partitions on each broker of this cluster")
 	}
 
-	// After an error, the partial results are still used.
+	// An open transaction keeps a partition's last stable offset behind its end, and gaps has
+	// that distance. After an error, the partial results are still used.
 	gaps, err := t.conn.UnstableOffsets(ctx, t.Address, t.led)
 	if err != nil {
 		t.TransactionsFailure = new(queryErrorReason(err))

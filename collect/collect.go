@@ -105,6 +105,7 @@ func collectNode(nodeRequest NodeRequest, request Request) (*Node, *metalog.Log)
 // [Request.SkipUnchangedReplicas]. It returns the metadata log, or nil if the log was
 // not opened.
 func collectSkippingUnchanged(node *Node, request Request) *metalog.Log {
+	// The first call of loadMetadata sets log and node.MetadataLog. Concurrent calls wait for it.
 	var log *metalog.Log
 	loadMetadata := sync.OnceValue(func() *brokerMetadata {
 		log = collectMetadataLog(node, request)
@@ -113,6 +114,8 @@ func collectSkippingUnchanged(node *Node, request Request) *metalog.Log {
 
 	// Replaying the metadata keeps a processor busy, while reading the log directories mostly
 	// waits for the disks. Only a directory that was shut down cleanly waits for the metadata.
+	//
+	// loadMetadata reads node.Directories, so that field is set only after both reads end.
 	var dirs []*Directory
 	readTogether(
 		func() { loadMetadata() },
@@ -151,11 +154,12 @@ func collectDirectories(node *Node, kinds Kinds, loadMetadata metadataLoader) []
 
 // collectMetadataLog sets node.MetadataLog. It returns the log, or nil if the log was
 // not opened.
-func collectMetadataLog(node *Node, request Request) (log *metalog.Log) {
+func collectMetadataLog(node *Node, request Request) *metalog.Log {
 	if !request.Kinds.Has(KindMetadataLog) || node.Ready {
 		return nil
 	}
 
+	var log *metalog.Log
 	node.MetadataLog = gather(func() (*MetadataLog, error) {
 		opened, err := openMetadataLog(node)
 		if err != nil {

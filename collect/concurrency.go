@@ -31,7 +31,8 @@ func forEachProbe[T any](items []T, probe func(T)) {
 
 // forEachRead calls read with each index below count, in up to maxReaders goroutines.
 func forEachRead(count int, read func(i int)) {
-	readInPool(count, min(maxReaders, max(1, count/partitionsPerReader)), read)
+	usefulReaders := max(1, count/partitionsPerReader)
+	readInPool(count, min(usefulReaders, maxReaders), read)
 }
 
 // readTogether calls all reads at once, and waits for them to return.

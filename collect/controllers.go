@@ -138,9 +138,11 @@ func (c *Cluster) QueryOtherControllers(connector Connector) {
 	if live.Known() {
 		c.probeAddedListeners()
 	}
+
+	// These failures are kraftctl's own, so the other controllers may well be running.
 	switch live.Reason.Cause {
 	case ClientSettings, LocalError, InternalError:
-		c.Partial = true // the other controllers may well be running
+		c.Partial = true
 	}
 }
 
@@ -161,15 +163,16 @@ func isLocalDynamicQuorum(settings *config.Node, live Fact[*Metadata], localIDs 
 // HasAllControllers reports whether the nodes include every controller that their
 // configurations refer to. It is false if there is no controller among them.
 func (c *Cluster) HasAllControllers() bool {
-	local := c.controllerIDs()
+	localIDs := c.controllerIDs()
 	for _, node := range c.Nodes {
 		settings := node.Settings()
-		hasUnknownServers := len(settings.Voters) == 0 && len(settings.BootstrapServers) > len(local)
-		if hasUnknownServers || !containsAll(local, settings.VoterIDs()) {
+		// Bootstrap servers have no IDs, so only their number can be compared.
+		hasUnknownServers := len(settings.Voters) == 0 && len(settings.BootstrapServers) > len(localIDs)
+		if hasUnknownServers || !containsAll(localIDs, settings.VoterIDs()) {
 			return false
 		}
 	}
-	return len(local) > 0
+	return len(localIDs) > 0
 }
 
 // controllerIDs returns the set of the IDs of the nodes that are controllers.

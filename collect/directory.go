@@ -132,11 +132,14 @@ func readDirectory(disk fsx.FS, path string, readReplicas bool, loadMetadata met
 				return unreadableContents(path, listErr)
 			}
 			reader := contentsReader{files: files, dir: dir, owners: owners}
-			if dir.CleanShutdown {
-				own := loadMetadata()
-				if own != nil && own.isUnchangedSinceShutdown(files, entries) {
-					reader.inferFrom = own
-				}
+
+			// After a crash, every replica is read, so there is no need to wait for the metadata.
+			if !dir.CleanShutdown {
+				return reader.read(entries)
+			}
+			metadata := loadMetadata()
+			if metadata != nil && metadata.isUnchangedSinceShutdown(files, entries) {
+				reader.inferFrom = metadata
 			}
 			return reader.read(entries)
 		})

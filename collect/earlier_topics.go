@@ -34,7 +34,11 @@ func findEarlierTopics(controller *Node, log *metalog.Log, peers []*Node) map[in
 		if _, isLoaded := topicsByOffset[offset]; isLoaded {
 			continue
 		}
-		if offset >= controllerLog.EndOffset || len(peerLog.State.TopicsMissingFrom(controllerLog.State)) == 0 {
+		if offset >= controllerLog.EndOffset {
+			continue
+		}
+		hasExtraTopics := len(peerLog.State.TopicsMissingFrom(controllerLog.State)) > 0
+		if !hasExtraTopics {
 			continue
 		}
 

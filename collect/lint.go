@@ -58,10 +58,11 @@ func (s *Survey) linterInput() *validate.Found {
 	input := *targets.lintSources
 	input.Sources = slices.Clone(input.Sources)
 
-	// Only a directory or a manifest can be expected to describe a whole cluster.
-	// The workloads of a live cluster may be only some of those that form the Kafka cluster.
-	hasOnlyPartialSources := input.Partial && len(targets.Configs) == 0
-	input.Partial = len(targets.lintPaths) == 0 || hasOnlyPartialSources
+	// Only the directories and manifests in lintPaths can be expected to describe a whole
+	// cluster. The workloads read from Kubernetes may be only some of those that form it.
+	hasLintPaths := len(targets.lintPaths) > 0
+	hasOnlyPartialSources := targets.lintSources.Partial && len(targets.Configs) == 0
+	input.Partial = !hasLintPaths || hasOnlyPartialSources
 
 	for _, file := range s.request.Configs {
 		path := file.Options.File
@@ -96,9 +97,10 @@ type linterDisk struct {
 // ReadConfig reads a node's meta.properties through the node's own disk, which caches the
 // file. It reads any other file from the operating system.
 func (d linterDisk) ReadConfig(name string) ([]byte, fsx.Authority, error) {
+	isMetaFileOf := func(dir string) bool { return metaprops.FileIn(dir) == name }
 	for _, node := range d.nodes {
 		settings := node.settings()
-		if slices.ContainsFunc(settings.Directories(), func(dir string) bool { return metaprops.FileIn(dir) == name }) {
+		if slices.ContainsFunc(settings.Directories(), isMetaFileOf) {
 			data, err := settings.Disk.ReadFile(name)
 			return data, fsx.Authority{}, err
 		}

@@ -94,7 +94,7 @@ func openMetadataLog(node *Node) (*metalog.Log, error) {
 // noEpoch is the [MetadataLog.EndEpoch] of a log without batches.
 const noEpoch = -1
 
-// verifyOnlyIfCorrupt is the default for the last argument of [readMetadataLog].
+// verifyOnlyIfCorrupt is a value for the verifyAllSegments argument of [readMetadataLog].
 const verifyOnlyIfCorrupt = false
 
 // readMetadataLog loads a log as the node will at startup. A nil log counts as empty. Unless
@@ -119,13 +119,13 @@ func readMetadataLog(node *Node, log *metalog.Log, verifyAllSegments bool) (*Met
 	if quorumErr == nil {
 		result.QuorumState = &quorumState
 	}
-	hasBadQuorumFile := quorumErr != nil && !errors.Is(quorumErr, fs.ErrNotExist)
-	smallFilesAreValid := !hasBadQuorumFile && hasValidSmallFiles(log)
+	isQuorumFileValid := quorumErr == nil || errors.Is(quorumErr, fs.ErrNotExist)
+	areSmallFilesValid := isQuorumFileValid && hasValidTopicIDAndEpochs(log)
 
 	// Verifying a log reads all of its segments. That is avoided if the files that Kafka
 	// loads are intact.
 	isLoaded := false
-	if smallFilesAreValid && !verifyAllSegments {
+	if areSmallFilesValid && !verifyAllSegments {
 		isLoaded = result.loadIntact(node, log)
 	}
 	if !isLoaded {
@@ -155,9 +155,9 @@ func findForeignFiles(log *metalog.Log) []string {
 	return paths
 }
 
-// hasValidSmallFiles reports whether partition.metadata and leader-epoch-checkpoint are
-// valid or absent. A power failure can leave them empty or filled with zeros.
-func hasValidSmallFiles(log *metalog.Log) bool {
+// hasValidTopicIDAndEpochs reports whether partition.metadata and leader-epoch-checkpoint
+// are valid or absent. A power failure can leave them empty or filled with zeros.
+func hasValidTopicIDAndEpochs(log *metalog.Log) bool {
 	topicID, err := log.ReadFile(topicIDFile)
 	if err == nil {
 		_, err = metalog.ParsePartitionMetadata(topicID)
@@ -190,12 +190,14 @@ func lastEpochStart(log *metalog.Log) int64 {
 // loadIntact sets State and the load problems without verifying the log. It returns false
 // and changes nothing if loading the log reveals corruption or fails.
 func (l *MetadataLog) loadIntact(node *Node, log *metalog.Log) bool {
-	report, state, err := preflight.CheckAndLoad(log, preflightOptions(node, &verify.Report{Valid: true}))
+	assumedValid := &verify.Report{Valid: true}
+	report, state, err := preflight.CheckAndLoad(log, preflightOptions(node, assumedValid))
 	if err != nil {
 		return false
 	}
 	if state == nil {
-		// A record is corrupt, or the check began at another file than image.Load does.
+		// The check yields no state if a record is corrupt or missing, or if the check and
+		// image.Load start from different files. Loading the log again shows any corruption.
 		isCorrupt := false
 		state, err = image.Load(log, image.End, func(*metalog.Damage) { isCorrupt = true })
 		if err != nil || isCorrupt {

@@ -22,7 +22,7 @@ const (
 // partitionResult is what was found in the directory of one active replica.
 type partitionResult struct {
 	replica  *Replica
-	listing  []fs.DirEntry // for the ownership scan; nil if that is done or the listing failed
+	listing  []fs.DirEntry // nil if the ownership scan is done, or if the listing failed
 	badFiles []BadFile
 	err      error // set if kraftctl cannot read a file that Kafka may be able to read
 }
@@ -37,16 +37,14 @@ func (r *contentsReader) readActiveReplicas(partitions []partitionDirectory) []p
 		if !partitions[i].isActive() {
 			return
 		}
-		result := &results[i]
 
 		// A separate reader keeps the bad files of different partitions from interleaving.
 		reader := contentsReader{files: r.files, dir: r.dir}
-		var listing []fs.DirEntry
-		result.replica, listing, result.err = reader.readReplica(partitions[i])
-		result.badFiles = reader.contents.BadFiles
+		replica, listing, err := reader.readReplica(partitions[i])
+		results[i] = partitionResult{replica: replica, badFiles: reader.contents.BadFiles, err: err}
 		if needsOwners {
 			// The ownership scan is sequential, so its stat calls are made here, in parallel.
-			result.listing = cacheAllInfo(listing)
+			results[i].listing = cacheAllInfo(listing)
 		}
 	})
 	return results

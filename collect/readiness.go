@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
@@ -91,7 +92,7 @@ func (n *surveyedNode) queryReadiness(connector Connector, now func() time.Time)
 		}
 
 		n.Readiness = latest
-		readiness := n.Readiness.Value
+		readiness := latest.Value // not listening if the fact is unknown
 		if !readiness.Listening || readiness.LoginError != "" {
 			return // waiting will not help
 		}
@@ -114,7 +115,7 @@ func readReadiness(connector Connector, listeners []quorum.Listener) Fact[Readin
 		return NotKnown[Readiness](queryErrorReason(err))
 	}
 
-	unready := slices.DeleteFunc(checks, func(check quorum.Check) bool { return check.State != quorum.NotReady })
+	unready := sliceutil.Filter(checks, isNotReady)
 
 	// If every failed check merely ran out of time, the node may well be ready.
 	isConclusive := func(check quorum.Check) bool { return !check.IsLate }

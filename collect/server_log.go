@@ -114,13 +114,15 @@ const nodeIDGroup = 1
 // nodeID returns the ID of the node that wrote a log. It returns false if the log has no
 // node ID, or combines the output of several nodes.
 func (l *logFile) nodeID() (string, bool) {
+	const allMatches = -1
+
 	tail, _ := l.read() // a read error is reported with the errors of the log
-	matches := loggedNodeID().FindAllStringSubmatch(tail, -1)
+	matches := loggedNodeID().FindAllStringSubmatch(tail, allMatches)
 
 	// A node that repeats an error in a loop can fill the tail with lines that have no ID.
 	if len(matches) == 0 && l.disk != nil {
 		head, _ := readHead(l.disk, l.path) // without it, the log merely stays unattributed
-		matches = loggedNodeID().FindAllStringSubmatch(head, -1)
+		matches = loggedNodeID().FindAllStringSubmatch(head, allMatches)
 	}
 
 	id := ""
@@ -209,21 +211,21 @@ func (s *Survey) findErrors(log *logFile) Fact[[]LogError] {
 func findLogErrors(log string, nodes []*config.Node) []LogError {
 	// A controller that has no metadata yet logs errors about kraftctl's own requests. The
 	// client ID excludes those errors.
-	blames, _ := explain.ReadLog(log, remote.ClientID)
+	loggedErrors, _ := explain.ReadLog(log, remote.ClientID)
 
 	var fatal, nonFatal []LogError
-	for _, blame := range blames {
+	for _, logged := range loggedErrors {
 		entry := LogError{
-			Source:   blame.Source,
-			Message:  redact(blame.Quote, nodes),
-			Harmless: blame.Harmless,
-			NonFatal: !blame.Fatal,
+			Source:   logged.Source,
+			Message:  redact(logged.Quote, nodes),
+			Harmless: logged.Harmless,
+			NonFatal: !logged.Fatal,
 		}
-		if blame.Known != nil {
-			entry.Cause = blame.Known.Cause
-			entry.Fix = blame.Known.Fix
+		if logged.Known != nil {
+			entry.Cause = logged.Known.Cause
+			entry.Fix = logged.Known.Fix
 		}
-		if blame.Fatal {
+		if logged.Fatal {
 			fatal = append(fatal, entry)
 		} else {
 			nonFatal = append(nonFatal, entry)

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
@@ -73,7 +74,7 @@ type Survey struct {
 type surveyedCluster struct {
 	name     string
 	nodes    []*surveyedNode // the cluster's nodes on this machine
-	routes   []*route
+	routes   []*route        // the ways to reach the controllers
 	metadata Fact[*Metadata] // from the active controller; set by Survey.contact
 	facts    *Cluster        // the result; set by Survey.examine
 }
@@ -247,19 +248,20 @@ func (s *Survey) groupNodes(lint *validate.Report) []*surveyedCluster {
 	var clusters []*surveyedCluster
 	for _, node := range s.nodes {
 		name := clusterOfFile[node.settings().File]
-		index := slices.IndexFunc(clusters, func(c *surveyedCluster) bool { return c.name == name })
-		if index < 0 {
-			index = len(clusters)
-			clusters = append(clusters, &surveyedCluster{name: name})
+		cluster, found := sliceutil.Find(clusters, func(c *surveyedCluster) bool { return c.name == name })
+		if !found {
+			cluster = &surveyedCluster{name: name}
+			clusters = append(clusters, cluster)
 		}
-		clusters[index].nodes = append(clusters[index].nodes, node)
-		clusters[index].addRoute(node.settings())
+		cluster.nodes = append(cluster.nodes, node)
+		cluster.addRoute(node.settings())
 	}
 	return clusters
 }
 
 // contact determines which nodes are ready and which controller is the leader, and
-// fetches the cluster metadata.
+// fetches the cluster metadata. firstRound serves all queries but the last, and must leave
+// time for it.
 func (s *Survey) contact(c *surveyedCluster, firstRound Connector) {
 	var group sync.WaitGroup
 	group.Go(func() { forEachQuery(c.routes, func(r *route) { r.queryStatus(firstRound, s.request.Now) }) })
@@ -284,15 +286,17 @@ func (s *Survey) contact(c *surveyedCluster, firstRound Connector) {
 func mergeAddresses(clusters []*surveyedCluster) []*surveyedCluster {
 	var merged []*surveyedCluster
 	for _, c := range clusters {
+		// A cluster without local nodes stands for an address.
 		id := c.clusterID()
-		index := slices.IndexFunc(merged, func(other *surveyedCluster) bool { return other.clusterID() == id })
 		isIdentifiedAddress := len(c.nodes) == 0 && id != ""
-		if !isIdentifiedAddress || index < 0 {
+		target, isKnownCluster := sliceutil.Find(merged, func(other *surveyedCluster) bool {
+			return other.clusterID() == id
+		})
+		if !isIdentifiedAddress || !isKnownCluster {
 			merged = append(merged, c)
 			continue
 		}
 
-		target := merged[index]
 		target.routes = append(target.routes, c.routes...)
 		if !target.metadata.Known() {
 			target.metadata = c.metadata

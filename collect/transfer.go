@@ -46,6 +46,7 @@ func (c *Config) StorageSettings() *Config {
 			continue
 		}
 
+		// Blank lines take the place of everything that was left out.
 		for ; line < entry.KeyPos.Line; line++ {
 			text.WriteString("\n")
 		}
@@ -77,7 +78,7 @@ func (n *Node) CheckInventory() error {
 	}
 
 	for _, dir := range n.Directories {
-		if id := dir.Meta.Value.NodeID; id != nil && dir.Meta.Value.State != Formatted {
+		if meta := dir.Meta.Value; meta.NodeID != nil && meta.State != Formatted {
 			return fmt.Errorf("log directory %q has a node ID but is not formatted", dir.Path)
 		}
 		if !dir.Contents.Known() {
@@ -136,8 +137,8 @@ func (n *Node) StoredNodeID() int32 {
 // none if the node is only a controller.
 func (n *Node) BrokerDirectories() []*Directory {
 	if !n.MayHaveOtherDirectories {
-		return slices.DeleteFunc(slices.Clone(n.Directories), func(dir *Directory) bool {
-			return !holdsReplicas(n.Settings(), dir.Path)
+		return sliceutil.Filter(n.Directories, func(dir *Directory) bool {
+			return holdsReplicas(n.Settings(), dir.Path)
 		})
 	}
 
@@ -145,7 +146,7 @@ func (n *Node) BrokerDirectories() []*Directory {
 	if !slices.ContainsFunc(n.Directories, func(dir *Directory) bool { return dir.UsedByBroker }) {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(n.Directories), func(dir *Directory) bool {
+	return sliceutil.Reject(n.Directories, func(dir *Directory) bool {
 		return dir.HasMetadataLog && !dir.UsedByBroker // a separate metadata.log.dir
 	})
 }
@@ -211,7 +212,8 @@ func mergeTransferred(transferred []TransferredNode) ([]*Node, map[*Node]Fact[*m
 // isSameNode reports whether two nodes are formatted with the same node ID and cluster ID.
 func (n *Node) isSameNode(other *Node) bool {
 	id := n.StoredNodeID()
-	return id >= 0 && id == other.StoredNodeID() && n.ClusterID() == other.ClusterID()
+	hasID := id >= 0
+	return hasID && id == other.StoredNodeID() && n.ClusterID() == other.ClusterID()
 }
 
 // merge adds what another collection of the same node has found.

@@ -200,6 +200,7 @@ func inferableFields(r *Replica) Replica {
 }
 
 func TestChangeAfterShutdownIsExamined(t *testing.T) {
+	// marker returns the path of the clean shutdown file in the log directory of a replica.
 	marker := func(replica string) string { return filepath.Join(filepath.Dir(replica), cleanShutdownFile) }
 
 	// Each change receives the path of a replica's directory.
@@ -281,8 +282,8 @@ func TestLastInSyncReplicaIsAlwaysRead(t *testing.T) {
 		{name: "only ISR member", isr: []int32{0}, wantRead: true},
 		{name: "only ISR member, with an ELR", isr: []int32{0}, elr: []int32{1}, wantRead: true},
 		{name: "ELR member, empty ISR", elr: []int32{0, 1}, wantRead: true},
-		{name: "one of two ISR members", isr: []int32{0, 1}},
-		{name: "out of sync", isr: []int32{1}},
+		{name: "one of two ISR members", isr: []int32{0, 1}, wantRead: false},
+		{name: "out of sync", isr: []int32{1}, wantRead: false},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -297,14 +298,23 @@ func TestLastInSyncReplicaIsAlwaysRead(t *testing.T) {
 // stateWithISR returns metadata in which brokers 0 and 1 host the replica's partition.
 func stateWithISR(t *testing.T, replica *Replica, isr, elr []int32) *image.Image {
 	t.Helper()
-	const partitionRecordVersion = 2 // the first version with an ELR
+	const (
+		topicRecordVersion     = 0
+		partitionRecordVersion = 2 // the first version with an ELR
+	)
+	topic := &metadata.TopicRecord{Name: replica.Topic, TopicId: replica.TopicID}
+	partition := &metadata.PartitionRecord{
+		TopicId:                replica.TopicID,
+		PartitionId:            replica.Partition,
+		Replicas:               []int32{0, 1},
+		Leader:                 image.NoLeader,
+		Isr:                    isr,
+		EligibleLeaderReplicas: elr,
+	}
 	var batches metalog.BatchBuilder
 	batches.Values(0,
-		metadata.AppendFramed(nil, &metadata.TopicRecord{Name: replica.Topic, TopicId: replica.TopicID}, 0),
-		metadata.AppendFramed(nil, &metadata.PartitionRecord{
-			TopicId: replica.TopicID, PartitionId: replica.Partition, Replicas: []int32{0, 1}, Leader: image.NoLeader,
-			Isr: isr, EligibleLeaderReplicas: elr,
-		}, partitionRecordVersion))
+		metadata.AppendFramed(nil, topic, topicRecordVersion),
+		metadata.AppendFramed(nil, partition, partitionRecordVersion))
 
 	files := fstest.MapFS{"log/00000000000000000000.log": {Data: batches.Data}}
 	log, err := metalog.OpenLog(files, "log", "log")

@@ -84,15 +84,18 @@ func findLastValidBatch(files fs.FS, name string) (last *metalog.OffsetAndEpoch,
 	}
 	defer segment.Close()
 
-	var end metalog.OffsetAndEpoch
+	var end metalog.OffsetAndEpoch // declared outside the loop to avoid an allocation per batch
 	for batch, err := range segment.Batches(0) {
 		damage, isDamage := errors.AsType[*metalog.Damage](err)
-		switch {
-		case isDamage && damage.Truncates() && !isLegacyMessage(segment, damage.Position):
-			return last, true, nil
-		case err != nil && !isDamage:
+		if err != nil && !isDamage {
 			return nil, false, err
-		case batch.Data != nil:
+		}
+		if isDamage && damage.Truncates() && !isLegacyMessage(segment, damage.Position) {
+			return last, true, nil
+		}
+
+		// Kafka continues after any other damage, which may come without a batch.
+		if batch.Data != nil {
 			end = metalog.OffsetAndEpoch{Offset: batch.NextOffset(), Epoch: batch.LeaderEpoch}
 			last = &end
 		}
