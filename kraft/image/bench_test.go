@@ -56,19 +56,19 @@ func numberedID(n int) metadata.UUID {
 	return id
 }
 
-// spreadPartition returns the record that creates partition p of topic number t. It has
-// three replicas, each in the only log directory of its broker.
-func spreadPartition(t, p int) *metadata.PartitionRecord {
+// spreadPartition returns the record that creates a partition of the topic
+// numberedID(topic). It has three replicas, each in the only log directory of its broker.
+func spreadPartition(topic, partitionID int) *metadata.PartitionRecord {
 	// The multipliers vary the replica sets between partitions.
 	replicas := []int32{
-		int32((t + p) % brokerCount),
-		int32((t + 3*p + 1) % brokerCount),
-		int32((7*t + p + 2) % brokerCount),
+		int32((topic + partitionID) % brokerCount),
+		int32((topic + 3*partitionID + 1) % brokerCount),
+		int32((7*topic + partitionID + 2) % brokerCount),
 	}
 
 	rec := metadata.NewPartitionRecord()
-	rec.PartitionId = int32(p)
-	rec.TopicId = numberedID(t)
+	rec.PartitionId = int32(partitionID)
+	rec.TopicId = numberedID(topic)
 	rec.Replicas = replicas
 	rec.Isr = replicas
 	rec.Leader = replicas[0]
@@ -84,14 +84,20 @@ func spreadPartition(t, p int) *metadata.PartitionRecord {
 // returns its directory.
 func writeLargeLog(tb testing.TB, topics, partitionsPerTopic int) string {
 	tb.Helper()
-	const versionWithDirectories = 1
+	const metadataVersionLevel = 25
+
+	// The versions in which records are encoded.
+	const (
+		firstVersion           = 0
+		versionWithDirectories = 1
+	)
 
 	w := &logWriter{}
-	w.add(&metadata.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: 25}, 0)
-	for t := range topics {
-		w.add(&metadata.TopicRecord{Name: "topic-" + strconv.Itoa(t), TopicId: numberedID(t)}, 0)
-		for p := range partitionsPerTopic {
-			w.add(spreadPartition(t, p), versionWithDirectories)
+	w.add(&metadata.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: metadataVersionLevel}, firstVersion)
+	for topic := range topics {
+		w.add(&metadata.TopicRecord{Name: "topic-" + strconv.Itoa(topic), TopicId: numberedID(topic)}, firstVersion)
+		for partitionID := range partitionsPerTopic {
+			w.add(spreadPartition(topic, partitionID), versionWithDirectories)
 		}
 	}
 	w.flush()

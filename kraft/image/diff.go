@@ -71,32 +71,35 @@ func Changes(a, b *Image) iter.Seq[Change] {
 	}
 }
 
+// unknownQuorumValue is the value of a field of /quorum that an image does not know.
+const unknownQuorumValue int64 = -1
+
 // diffQuorum compares /quorum, ignoring values that are unknown in either image.
 func diffQuorum(a, b *Image, emit func(Change)) {
-	const unknown = -1
-
 	oldFields := a.quorumFields()
 	newFields := b.quorumFields()
-	hasLeaderEpoch := a.Leader.Epoch > unknown || b.Leader.Epoch > unknown
-	for i := range oldFields {
-		from := &oldFields[i]
-		to := &newFields[i]
 
-		// An image that was loaded from a snapshot has no leader, but its provenance has
-		// an epoch that can be compared with the leader epoch of the other image.
-		if from.Name == "epoch" && hasLeaderEpoch {
-			from.Value = int64(max(a.Leader.Epoch, a.Provenance.Epoch))
-			to.Value = int64(max(b.Leader.Epoch, b.Provenance.Epoch))
-		}
-
-		// Make the values equal, so that diffFields does not report them.
-		if from.Value == int64(unknown) || to.Value == int64(unknown) {
-			from.Value = to.Value
-		}
+	// An image that was loaded from a snapshot has no leader, but its provenance has an
+	// epoch that can be compared with the leader epoch of the other image.
+	if a.Leader.Epoch >= 0 || b.Leader.Epoch >= 0 {
+		setEpochField(oldFields, max(a.Leader.Epoch, a.Provenance.Epoch))
+		setEpochField(newFields, max(b.Leader.Epoch, b.Provenance.Epoch))
 	}
 
-	if fields := diffFields(oldFields, newFields); len(fields) > 0 {
+	fields := slices.DeleteFunc(diffFields(oldFields, newFields), func(f FieldChange) bool {
+		return f.Old == unknownQuorumValue || f.New == unknownQuorumValue
+	})
+	if len(fields) > 0 {
 		emit(Change{Path: "/quorum", Operation: Changed, Fields: fields})
+	}
+}
+
+// setEpochField replaces the epoch in the fields of /quorum.
+func setEpochField(fields []Field, epoch int32) {
+	for i := range fields {
+		if fields[i].Name == "epoch" {
+			fields[i].Value = int64(epoch)
+		}
 	}
 }
 

@@ -15,20 +15,34 @@ import (
 // partitionsPerTopic is small, so that random records often refer to the same partition.
 const partitionsPerTopic = 4
 
+// Each log in this file is written by one node, in a single leader epoch.
+const (
+	logNodeID = 1
+	logEpoch  = 1
+)
+
 // randomRecord returns a record about one of two topics. It often contradicts the state.
 func randomRecord(r *rand.Rand, inTransaction bool) metadata.Record {
 	topicNumber := byte(1 + r.IntN(2))
-	topic := metadata.UUID{0: 9, 15: topicNumber}
+	topic := metadata.UUID{0: 9, 15: topicNumber} // the first byte is arbitrary
 
-	// The 12 values of roll weight the record types, so that half of them are partitions.
-	switch roll := r.IntN(12); roll {
-	case 0, 1:
+	// The width of each range is the relative frequency of its record type.
+	const (
+		topicLimit     = 2
+		partitionLimit = topicLimit + 6
+		changeLimit    = partitionLimit + 1
+		removalLimit   = changeLimit + 1
+		commitLimit    = removalLimit + 1
+		abortLimit     = commitLimit + 1
+	)
+	switch roll := r.IntN(abortLimit); {
+	case roll < topicLimit:
 		return &metadata.TopicRecord{Name: fmt.Sprint("t", topicNumber), TopicId: topic}
-	case 2, 3, 4, 5, 6, 7:
+	case roll < partitionLimit:
 		number := r.Int32N(partitionsPerTopic)
 		leader := 1 + r.Int32N(2)
 		return partitionRecord(topic, number, leader)
-	case 8:
+	case roll < changeLimit:
 		return &metadata.PartitionChangeRecord{
 			TopicId:             topic,
 			PartitionId:         r.Int32N(partitionsPerTopic),
@@ -36,18 +50,16 @@ func randomRecord(r *rand.Rand, inTransaction bool) metadata.Record {
 			Isr:                 []int32{2},
 			LeaderRecoveryState: -1, // unchanged
 		}
-	case 9:
+	case roll < removalLimit:
 		if oneIn(r, 3) {
 			return &metadata.RemoveTopicRecord{TopicId: topic}
 		}
 		return &metadata.NoOpRecord{}
+	case !inTransaction: // there is no transaction to commit or abort
+		return &metadata.BeginTransactionRecord{}
+	case roll < commitLimit:
+		return &metadata.EndTransactionRecord{}
 	default:
-		if !inTransaction {
-			return &metadata.BeginTransactionRecord{}
-		}
-		if roll == 10 {
-			return &metadata.EndTransactionRecord{}
-		}
 		return &metadata.AbortTransactionRecord{}
 	}
 }
@@ -65,14 +77,12 @@ func partitionRecord(topic metadata.UUID, number, leader int32) metadata.Record 
 // randomLog returns a node with a short log, which may be damaged, and its log end offset.
 func randomLog(r *rand.Rand) (*lab.Node, int64) {
 	const (
-		nodeID          = 1
-		epoch           = 1
 		maxBatches      = 8
 		maxBatchRecords = 5
 	)
 
-	node := lab.NewNode(nodeID).Elect(epoch, nodeID, nodeID)
-	endOffset := int64(1) // after the LeaderChange record
+	node := lab.NewNode(logNodeID).Elect(logEpoch, logNodeID, logNodeID) // the only voter is the leader
+	endOffset := int64(1)                                                // after the LeaderChange record
 	var history []metadata.Record
 	inTransaction := false
 	for range 1 + r.IntN(maxBatches) {
@@ -87,13 +97,13 @@ func randomLog(r *rand.Rand) (*lab.Node, int64) {
 			}
 			batch = append(batch, rec)
 		}
-		node.Append(epoch, batch...)
+		node.Append(logEpoch, batch...)
 		history = append(history, batch...)
 		endOffset += int64(len(batch))
 
 		// Any records that lead to the same state can serve as a snapshot.
 		if !inTransaction && oneIn(r, 6) {
-			node.SnapshotOf(history, endOffset, epoch)
+			node.SnapshotOf(history, endOffset, logEpoch)
 		}
 	}
 
@@ -139,37 +149,58 @@ func TestOptimizedReplayEqualsPlainReplay(t *testing.T) {
 		// Load the states at three random offsets and at the end, in increasing order.
 		ends := []int64{1 + r.Int64N(logEnd), 1 + r.Int64N(logEnd), 1 + r.Int64N(logEnd), image.End}
 		slices.Sort(ends)
-		states := image.States{Log: log}
-		var images []*image.Image
-		for _, end := range ends {
-			img, err := states.Before(end)
-			if err != nil {
-				t.Fatalf("seed %d: Before(%d): %v", seed, end, err)
-			}
-			images = append(images, img)
-		}
+		checkStates(t, fmt.Sprintf("seed %d: States", seed), log, ends)
 
-		// Loading a later state must not have changed an earlier one.
-		for i, end := range ends {
-			checkEqualsPlainReplay(t, fmt.Sprintf("seed %d: States", seed), images[i], log, end)
-		}
-
-		b := image.NewBuilder(image.Options{})
-		span := metalog.Span{From: metalog.End, To: metalog.End, AsKafka: true, LeaveEncoded: b.IsRepeatedPartition}
-		for step, err := range log.Replay(span) {
-			if err == nil {
-				b.Step(step)
-			}
-		}
-		checkEqualsPlainReplay(t, fmt.Sprintf("seed %d: IsRepeatedPartition", seed), b.Image(), log, image.End)
+		got := replayWithoutDecodingRepeats(log)
+		checkEqualsPlainReplay(t, fmt.Sprintf("seed %d: IsRepeatedPartition", seed), got, log, image.End)
 	}
 }
 
-func TestIsRepeatedPartitionDoesNotChangeTheImage(t *testing.T) {
-	topic := metadata.UUID{0: 9}
-	node := lab.NewNode(1).Append(1, &metadata.TopicRecord{Name: "t", TopicId: topic}, partitionRecord(topic, 0, 1))
+// checkStates loads the state before each offset in ends from one States value, and
+// compares it with a plain replay.
+func checkStates(t *testing.T, label string, log *metalog.Log, ends []int64) {
+	t.Helper()
+	states := image.States{Log: log}
+	var images []*image.Image
+	for _, end := range ends {
+		img, err := states.Before(end)
+		if err != nil {
+			t.Fatalf("%s: Before(%d): %v", label, end, err)
+		}
+		images = append(images, img)
+	}
+
+	// Compare only now, because loading a later state must not change an earlier one.
+	for i, end := range ends {
+		checkEqualsPlainReplay(t, label, images[i], log, end)
+	}
+}
+
+// replayWithoutDecodingRepeats replays log to its end, and skips damage. The records that
+// Builder.IsRepeatedPartition selects are applied in their encoded form.
+func replayWithoutDecodingRepeats(log *metalog.Log) *image.Image {
 	b := image.NewBuilder(image.Options{})
-	for r, err := range node.Log(t).Records(metalog.Span{To: metalog.End, LeaveEncoded: b.IsRepeatedPartition}) {
+	span := metalog.Span{From: metalog.End, To: metalog.End, AsKafka: true, LeaveEncoded: b.IsRepeatedPartition}
+	for step, err := range log.Replay(span) {
+		if err == nil {
+			b.Step(step)
+		}
+	}
+	return b.Image()
+}
+
+func TestIsRepeatedPartitionDoesNotChangeTheImage(t *testing.T) {
+	const (
+		leader        = 1
+		recordVersion = 0 // the version that lab.Node writes
+	)
+	topic := metadata.UUID{0: 9}
+	node := lab.NewNode(logNodeID)
+	node.Append(logEpoch, &metadata.TopicRecord{Name: "t", TopicId: topic}, partitionRecord(topic, 0, leader))
+
+	b := image.NewBuilder(image.Options{})
+	span := metalog.Span{To: metalog.End, LeaveEncoded: b.IsRepeatedPartition}
+	for r, err := range node.Log(t).Records(span) {
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -177,7 +208,7 @@ func TestIsRepeatedPartitionDoesNotChangeTheImage(t *testing.T) {
 	}
 
 	// Partition 1 differs from partition 0 only in its number.
-	encoded := metadata.AppendFramed(nil, partitionRecord(topic, 1, 1), 0)
+	encoded := metadata.AppendFramed(nil, partitionRecord(topic, 1, leader), recordVersion)
 	if !b.IsRepeatedPartition(encoded) {
 		t.Error("IsRepeatedPartition(partition 1) = false, want true")
 	}
@@ -189,8 +220,9 @@ func TestIsRepeatedPartitionDoesNotChangeTheImage(t *testing.T) {
 // TestStatesContinueWhereTheLogEnded requests a state beyond the end of the log, and checks
 // that the next state includes the records that were appended before that offset.
 func TestStatesContinueWhereTheLogEnded(t *testing.T) {
+	const leader = 1
 	topic := metadata.UUID{0: 9}
-	node := lab.NewNode(1).Append(1, &metadata.TopicRecord{Name: "t", TopicId: topic})
+	node := lab.NewNode(logNodeID).Append(logEpoch, &metadata.TopicRecord{Name: "t", TopicId: topic})
 	states := image.States{Log: node.Log(t)}
 	if _, err := states.Before(3); err != nil {
 		t.Fatal(err)
@@ -198,7 +230,7 @@ func TestStatesContinueWhereTheLogEnded(t *testing.T) {
 
 	// The topic is at offset 0, so the partitions get offsets 1 to 4.
 	for number := range int32(4) {
-		node.Append(1, partitionRecord(topic, number, 1))
+		node.Append(logEpoch, partitionRecord(topic, number, leader))
 	}
 	states.Log = node.Log(t)
 	img, err := states.Before(4)

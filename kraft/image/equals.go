@@ -27,7 +27,7 @@ func (img *Image) Equals(log *metalog.Log, end int64) (bool, error) {
 
 	// The topics are equal, so exclude them from the diff. Equal configurations are
 	// excluded too, because every topic may have some and maps are faster to compare.
-	trimmed := *img
+	trimmed := *img // a shallow copy, so that img is not modified
 	trimmed.Topics = other.Topics
 	if maps.EqualFunc(trimmed.Configs, other.Configs, maps.Equal) {
 		trimmed.Configs = nil
@@ -65,7 +65,8 @@ var leavesTopicsUnchanged = metadata.SkipAllExcept(
 )
 
 // match reports whether an encoded record creates a topic or partition exactly as it is
-// in m.topics. Any other record that affects topics sets m.mismatch.
+// in m.topics, and counts the topic and partition records. Any other record that affects
+// topics sets m.mismatch.
 func (m *topicMatcher) match(value []byte) bool {
 	if m.mismatch || leavesTopicsUnchanged(value) {
 		return false
@@ -79,23 +80,35 @@ func (m *topicMatcher) match(value []byte) bool {
 	}
 
 	// Most records differ from an earlier one only in their IDs, and need no decoding.
-	if state, ok := m.matched.Get(value); ok && want != nil && *want == state {
+	state, isCached := m.matched.Get(value)
+	if isCached && want != nil && *want == state {
 		return true
 	}
 
-	matches := false
-	rec, _, _ := m.decoder.Decode(value) //nolint:errcheck // rec is nil on error, which is a mismatch
+	m.mismatch = !m.decodeAndMatch(value, want)
+	return !m.mismatch
+}
+
+// decodeAndMatch is the slow path of match. If value is a partition record, want is the
+// partition with the same IDs in m.topics, or nil.
+func (m *topicMatcher) decodeAndMatch(value []byte, want *partition) bool {
+	rec, _, err := m.decoder.Decode(value)
+	if err != nil {
+		return false
+	}
+
 	switch r := rec.(type) {
 	case *metadata.TopicRecord:
 		m.topicCount++
 		topic := m.topics.ByID(r.TopicId)
-		matches = topic != nil && topic.Name == r.Name
+		return topic != nil && topic.Name == r.Name
 	case *metadata.PartitionRecord:
-		matches = want != nil && *want == m.topics.lists.fromRecord(r)
-		if matches {
-			m.matched.Put(value, func() partition { return *want })
+		if want == nil || *want != m.topics.lists.fromRecord(r) {
+			return false
 		}
+		m.matched.Put(value, func() partition { return *want })
+		return true
+	default:
+		return false
 	}
-	m.mismatch = !matches
-	return matches
 }

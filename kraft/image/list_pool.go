@@ -18,13 +18,14 @@ type partition struct {
 	recovery                   int8
 }
 
-// listPool stores one copy of every list that the partitions of an image have used.
+// listPool stores one copy of every list that the partitions of an image have used. Each
+// list is identified by a number, so equal lists have equal numbers.
 type listPool struct {
 	ids  listTable[int32]         // lists of broker IDs
 	dirs listTable[metadata.UUID] // lists of directory IDs
 
-	// rare groups the four lists that are usually empty. Each entry has four numbers in
-	// ids, indexed by removing, adding, elr and lastKnownELR.
+	// rare holds each distinct combination of [rareLists]. An entry has the numbers that
+	// the four lists have in ids.
 	rare listTable[uint32]
 
 	// arena is the block from which grow allocates partitions.
@@ -35,7 +36,11 @@ type listPool struct {
 	unsettled atomic.Pointer[[][]unsettledPartition]
 }
 
-// The indexes into an entry of listPool.rare.
+// rareLists holds the four lists of broker IDs that are empty in most partitions: two for
+// a reassignment, and two for the eligible leader replicas (ELR).
+type rareLists [rareListCount][]int32
+
+// The indexes into [rareLists] and into an entry of listPool.rare.
 const (
 	removing = iota
 	adding
@@ -50,23 +55,25 @@ const (
 func (l *listPool) grow(list []partition) []partition {
 	const arenaSize = 1024
 
-	n := len(list)
-	if n < cap(list) {
+	if len(list) < cap(list) {
 		return append(list, partition{})
 	}
-	if n == 0 && len(l.arena) == cap(l.arena) {
+
+	// Only a new list starts a new arena. An existing one would have to be copied.
+	if len(list) == 0 && len(l.arena) == cap(l.arena) {
 		l.arena = make([]partition, 0, arenaSize)
 	}
 
 	// The list can take the next element of the arena if it ends where the arena ends.
-	end := len(l.arena)
-	if end == cap(l.arena) || !isSuffix(list, l.arena) {
+	canGrowInArena := len(l.arena) < cap(l.arena) && isSuffix(list, l.arena)
+	if !canGrowInArena {
 		return append(list, partition{})
 	}
+	start := len(l.arena) - len(list)
+	l.arena = l.arena[:len(l.arena)+1]
 
 	// Limit the capacity, so that an append cannot overwrite another topic's partitions.
-	l.arena = l.arena[:end+1]
-	return l.arena[end-n : end+1 : end+1]
+	return slices.Clip(l.arena[start:])
 }
 
 // isSuffix reports whether list is empty or occupies the last elements of arena.
@@ -91,6 +98,7 @@ func (l *listPool) view(id int32, p *partition) (v Partition) {
 		Directories: l.dirs.list(p.dirs),
 	}
 	if p.dirs == emptyList {
+		// Each replica has the zero ID, which means that its directory is unassigned.
 		v.Directories = make([]metadata.UUID, len(v.Replicas))
 	}
 	if p.rare != emptyList {
@@ -132,6 +140,12 @@ func (l *listPool) fromRecord(r *metadata.PartitionRecord) partition {
 	if !slices.Equal(r.Isr, r.Replicas) {
 		isr = l.ids.intern(r.Isr)
 	}
+	rare := rareLists{
+		removing:     r.RemovingReplicas,
+		adding:       r.AddingReplicas,
+		elr:          r.EligibleLeaderReplicas,
+		lastKnownELR: r.LastKnownElr,
+	}
 	return partition{
 		leader:      r.Leader,
 		leaderEpoch: r.LeaderEpoch,
@@ -140,8 +154,7 @@ func (l *listPool) fromRecord(r *metadata.PartitionRecord) partition {
 		replicas:    replicas,
 		isr:         isr,
 		dirs:        l.internDirectories(r.Directories),
-		rare: l.internRare(emptyList,
-			r.RemovingReplicas, r.AddingReplicas, r.EligibleLeaderReplicas, r.LastKnownElr),
+		rare:        l.internRare(emptyList, &rare),
 	}
 }
 
@@ -151,7 +164,9 @@ func (l *listPool) adopt(p *partition, from *listPool) {
 	p.replicas = l.ids.intern(v.Replicas)
 	p.isr = l.ids.intern(v.ISR)
 	p.dirs = l.internDirectories(v.Directories)
-	p.rare = l.internRare(emptyList, v.Removing, v.Adding, v.ELR, v.LastKnownELR)
+
+	rare := rareLists{removing: v.Removing, adding: v.Adding, elr: v.ELR, lastKnownELR: v.LastKnownELR}
+	p.rare = l.internRare(emptyList, &rare)
 }
 
 // internDirectories returns the number of a list of directories, or emptyList if all are
@@ -167,12 +182,11 @@ func allUnassigned(ids []metadata.UUID) bool {
 	return !slices.ContainsFunc(ids, func(id metadata.UUID) bool { return id != metadata.UUID{} })
 }
 
-// internRare returns the number of the entry of l.rare that results from applying changed
-// to the entry old. The changed lists are in index order, and a nil list keeps its old
-// value.
-func (l *listPool) internRare(old uint32, changed ...[]int32) uint32 {
+// internRare starts from the entry of l.rare with the number old, replaces the lists that
+// are not nil in changed, and returns the number of the resulting entry.
+func (l *listPool) internRare(old uint32, changed *rareLists) uint32 {
 	isNotEmpty := func(list []int32) bool { return len(list) > 0 }
-	if old == emptyList && !slices.ContainsFunc(changed, isNotEmpty) {
+	if old == emptyList && !slices.ContainsFunc(changed[:], isNotEmpty) {
 		return emptyList
 	}
 

@@ -40,8 +40,8 @@ func (s *States) Before(end int64) (*Image, error) {
 	s.previous = nil
 	s.nextOffset = end
 
-	// An optimistic replay starts with new builders, which would lack the pending records
-	// of an open transaction.
+	// Try the fast way first, which assumes that the log is valid. It starts with new
+	// builders, which would lack the pending records of an open transaction.
 	if !b.inTransaction {
 		ok, err := s.loadOptimistically(b, span)
 		if err != nil {
@@ -56,16 +56,7 @@ func (s *States) Before(end int64) (*Image, error) {
 		}
 	}
 
-	// Fall back to a sequential replay, which reports every fault in log order.
-	r, err := s.Log.Read(span)
-	if err != nil {
-		return nil, err
-	}
-	defer r.Close()
-
-	// The caller may still hold the previous image, so replay into a copy.
-	b.img = b.img.clone(keepAllPartitions)
-	img, err := b.load(r.Records(s.Skip, nil), end)
+	img, err := s.loadSequentially(b, span)
 	if err != nil {
 		return nil, err
 	}
@@ -94,10 +85,11 @@ func (s *States) loadOptimistically(b *Builder, span metalog.Span) (bool, error)
 	}
 	defer r.Close()
 
-	// A share is one of the builders that replay in parallel.
-	shares := make([]share, 1)
+	// A share is one of the builders that replay in parallel. Parallel shares have their
+	// own skip functions, so a replay with s.Skip needs a single share.
+	shareCount := 1
 	if s.Skip == nil && r.IsLong() {
-		shares = make([]share, min(runtime.GOMAXPROCS(0), maxShares))
+		shareCount = min(runtime.GOMAXPROCS(0), maxShares)
 
 		// A running node may keep appending, but all shares must stop at the same offset.
 		logEnd, err := s.Log.End()
@@ -107,7 +99,21 @@ func (s *States) loadOptimistically(b *Builder, span metalog.Span) (bool, error)
 		r.Until(logEnd.Offset)
 	}
 
-	return b.replayInShares(r, shares, s.Skip), nil
+	return b.replayInShares(r, make([]share, shareCount), s.Skip), nil
+}
+
+// loadSequentially replays span into b one record at a time, and reports every fault in
+// log order.
+func (s *States) loadSequentially(b *Builder, span metalog.Span) (*Image, error) {
+	r, err := s.Log.Read(span)
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+
+	// The caller of Before may still hold the previous image, so replay into a copy.
+	b.img = b.img.clone(keepAllPartitions)
+	return b.load(r.Records(s.Skip, nil), span.To)
 }
 
 // Load returns the state of a log before an offset; see [States.Before]. If damaged is
@@ -133,7 +139,7 @@ func (b *Builder) load(records iter.Seq2[*metalog.Record, error], end int64) (*I
 			continue
 		}
 		if b.failed {
-			break
+			break // an optimistic replay found a fault, and its result will be discarded
 		}
 		if r.Offset >= end && !r.InSnapshot() {
 			break

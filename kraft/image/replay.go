@@ -63,14 +63,14 @@ func (b *Builder) Step(s *metalog.Step) {
 	b.current = s.Record
 	switch r := s.Record.Record.(type) {
 	case nil:
-		// The record was left encoded, or is a control record.
+		// There is no decoded metadata record: it was left encoded, or s is a control record.
 		if s.Encoded {
 			b.replayRepeatedPartition(s.Value)
-		} else {
-			b.replayControl(s.Control)
-			if b.inSnapshot() {
-				return // the control records of a snapshot do not advance the provenance
-			}
+			break
+		}
+		b.replayControl(s.Control)
+		if b.inSnapshot() {
+			return // the control records of a snapshot do not advance the provenance
 		}
 	case *metadata.BeginTransactionRecord:
 		// A misplaced marker, such as a nested begin, is skipped and reported below.
@@ -90,6 +90,8 @@ func (b *Builder) Step(s *metalog.Step) {
 	// The image does not advance until an open transaction ends.
 	if !b.inTransaction {
 		b.img.Provenance = Provenance{Offset: s.Offset, Epoch: s.Epoch, Timestamp: s.Timestamp}
+
+		// The state in a snapshot dates from the last log record that the snapshot covers.
 		if b.snapshotTime != nil && b.inSnapshot() {
 			b.img.Provenance.Timestamp = *b.snapshotTime
 		}

@@ -300,19 +300,23 @@ func TestTransactionAppliesOnlyWhenEnded(t *testing.T) {
 		9: removeFoo,
 	}
 
-	checkState := func(t *testing.T, img *image.Image, wantTopics int, wantOffset int64) {
+	type state struct {
+		topics     int
+		lastOffset int64
+	}
+	checkState := func(t *testing.T, img *image.Image, want state) {
 		t.Helper()
-		if got := img.Topics.Len(); got != wantTopics {
-			t.Errorf("got %d topics, want %d", got, wantTopics)
+		if got := img.Topics.Len(); got != want.topics {
+			t.Errorf("got %d topics, want %d", got, want.topics)
 		}
-		if got := img.Provenance.Offset; got != wantOffset {
-			t.Errorf("Provenance.Offset = %d, want %d", got, wantOffset)
+		if got := img.Provenance.Offset; got != want.lastOffset {
+			t.Errorf("Provenance.Offset = %d, want %d", got, want.lastOffset)
 		}
 	}
 
 	t.Run("open", func(t *testing.T) {
 		builder := replay(records[:4]...)
-		checkState(t, builder.Image(), 0, 0)
+		checkState(t, builder.Image(), state{topics: 0, lastOffset: 0})
 		if start, open := builder.InTransaction(); !open || start != 1 {
 			t.Errorf("InTransaction() = %d, %t; want 1, true", start, open)
 		}
@@ -320,20 +324,20 @@ func TestTransactionAppliesOnlyWhenEnded(t *testing.T) {
 
 	t.Run("ended", func(t *testing.T) {
 		img := replay(records[:5]...).Image()
-		checkState(t, img, 1, 4)
+		checkState(t, img, state{topics: 1, lastOffset: 4})
 		if got := img.Topics.ByName("foo").Len(); got != 1 {
 			t.Errorf("got %d partitions, want 1", got)
 		}
 	})
 
 	t.Run("aborted", func(t *testing.T) {
-		checkState(t, replay(records[:8]...).Image(), 1, 7)
+		checkState(t, replay(records[:8]...).Image(), state{topics: 1, lastOffset: 7})
 	})
 
 	t.Run("unfinished", func(t *testing.T) {
 		builder := replay(records...)
 		builder.Finish()
-		checkState(t, builder.Image(), 1, 7)
+		checkState(t, builder.Image(), state{topics: 1, lastOffset: 7})
 
 		if len(builder.problems) != 1 {
 			t.Fatalf("problems = %+v, want exactly one", builder.problems)
@@ -348,24 +352,35 @@ func TestTransactionAppliesOnlyWhenEnded(t *testing.T) {
 	})
 }
 
-// TestPartitionChanges applies an election, a reassignment and a ClearElrRecord. Each one
-// increments the partition epoch, and only the election increments the leader epoch.
-func TestPartitionChanges(t *testing.T) {
-	builder := replay(foo, partition(fooID, 0, 1, 2, 3),
-		change(fooID, 0, func(r *metadata.PartitionChangeRecord) {
-			r.Isr = []int32{2}
-			r.Leader = 2
-			r.EligibleLeaderReplicas = []int32{1, 3}
-		}),
-		change(fooID, 0, func(r *metadata.PartitionChangeRecord) {
-			r.Replicas = []int32{1, 2, 3, 4}
-			r.AddingReplicas = []int32{4}
-		}))
+// replayElectionAndReassignment creates partition foo-0 on brokers 1 to 3, elects broker 2
+// as the only in-sync replica, and starts adding a replica on broker 4.
+func replayElectionAndReassignment() *testBuilder {
+	election := change(fooID, 0, func(r *metadata.PartitionChangeRecord) {
+		r.Isr = []int32{2}
+		r.Leader = 2
+		r.EligibleLeaderReplicas = []int32{1, 3}
+	})
+	reassignment := change(fooID, 0, func(r *metadata.PartitionChangeRecord) {
+		r.Replicas = []int32{1, 2, 3, 4}
+		r.AddingReplicas = []int32{4}
+	})
+	return replay(foo, partition(fooID, 0, 1, 2, 3), election, reassignment)
+}
 
-	got, ok := builder.Image().Topics.ByName("foo").Partition(0)
+// firstPartitionOfFoo returns partition foo-0, which must exist.
+func firstPartitionOfFoo(t *testing.T, img *image.Image) image.Partition {
+	t.Helper()
+	p, ok := img.Topics.ByName(foo.Name).Partition(0)
 	if !ok {
 		t.Fatalf("Partition(0) of topic %s was not found", foo.Name)
 	}
+	return p
+}
+
+// TestPartitionChanges applies an election and a reassignment. Each one increments the
+// partition epoch, and only the election increments the leader epoch.
+func TestPartitionChanges(t *testing.T) {
+	got := firstPartitionOfFoo(t, replayElectionAndReassignment().Image())
 	if got.Leader != 2 {
 		t.Errorf("Leader = %v, want 2", got.Leader)
 	}
@@ -394,17 +409,20 @@ func TestPartitionChanges(t *testing.T) {
 	if len(got.Directories) != 4 {
 		t.Errorf("Directories = %v, want one for each of the 4 replicas", got.Directories)
 	}
+}
 
+// TestClearELR checks that a ClearElrRecord empties the ELR and increments the partition
+// epoch, which is 2 after the election and the reassignment.
+func TestClearELR(t *testing.T) {
+	builder := replayElectionAndReassignment()
 	builder.apply(&metadata.ClearElrRecord{})
-	got, ok = builder.Image().Topics.ByName("foo").Partition(0)
-	if !ok {
-		t.Fatalf("after ClearElr: Partition(0) of topic %s was not found", foo.Name)
-	}
+
+	got := firstPartitionOfFoo(t, builder.Image())
 	if len(got.ELR) != 0 {
-		t.Errorf("after ClearElr: ELR = %v, want none", got.ELR)
+		t.Errorf("ELR = %v, want none", got.ELR)
 	}
 	if got.Epoch != 3 {
-		t.Errorf("after ClearElr: Epoch = %d, want 3", got.Epoch)
+		t.Errorf("Epoch = %d, want 3", got.Epoch)
 	}
 	if len(builder.problems) != 0 {
 		t.Errorf("problems = %v, want none", builder.problems)
@@ -451,7 +469,7 @@ func TestBrokerLifecycle(t *testing.T) {
 	builder := replay(r)
 	b := builder.Image().Brokers[1] // later records modify b in place
 	if b.State() != "fenced" {
-		t.Errorf("State() = %v, want fenced", b.State())
+		t.Errorf("after registering: State() = %q, want fenced", b.State())
 	}
 	// Directories are sorted as signed numbers.
 	if want := []metadata.UUID{negativeID, positiveID}; !slices.Equal(b.Directories, want) {
@@ -460,18 +478,18 @@ func TestBrokerLifecycle(t *testing.T) {
 
 	builder.apply(&metadata.UnfenceBrokerRecord{Id: 1, Epoch: 5})
 	if b.State() != "active" {
-		t.Errorf("State() = %q, want active", b.State())
+		t.Errorf("after unfencing: State() = %q, want active", b.State())
 	}
 
 	builder.apply(&metadata.BrokerRegistrationChangeRecord{
 		BrokerId:             1,
 		BrokerEpoch:          5,
-		InControlledShutdown: 1,
+		InControlledShutdown: 1, // 1 sets the flag, and 0 leaves it unchanged
 		LogDirs:              []metadata.UUID{uuid(4)},
 		CordonedLogDirs:      []metadata.UUID{},
 	})
 	if b.State() != "shutting-down" {
-		t.Errorf("State() = %v, want shutting-down", b.State())
+		t.Errorf("after the registration change: State() = %q, want shutting-down", b.State())
 	}
 	if len(b.Directories) != 1 {
 		t.Errorf("Directories = %v, want one", b.Directories)
@@ -540,19 +558,23 @@ func TestFeatureLevels(t *testing.T) {
 		FeatureLevel: release.Newest().LatestMetadataVersion().Level,
 	}
 
-	builder := newTestBuilder(image.Options{Release: release.V3_3}).apply(latest)
-	if len(builder.problems) != 1 {
-		t.Errorf("Kafka 3.3: problems = %v, want one", builder.problems)
-	}
-	if got := builder.Image().Features; len(got) != 1 {
-		t.Errorf("Kafka 3.3: features = %v, want one", got)
-	}
+	t.Run("unsupported in Kafka 3.3", func(t *testing.T) {
+		builder := newTestBuilder(image.Options{Release: release.V3_3}).apply(latest)
+		if len(builder.problems) != 1 {
+			t.Errorf("problems = %v, want one", builder.problems)
+		}
+		if got := builder.Image().Features; len(got) != 1 {
+			t.Errorf("features = %v, want one", got)
+		}
+	})
 
-	builder = replay(latest, &metadata.FeatureLevelRecord{Name: "group.version", FeatureLevel: 1})
-	if len(builder.problems) != 0 {
-		t.Errorf("problems = %v, want none", builder.problems)
-	}
-	if got := builder.Image().Features; len(got) != 2 {
-		t.Errorf("newest Kafka version: features = %v, want two", got)
-	}
+	t.Run("supported in the newest Kafka version", func(t *testing.T) {
+		builder := replay(latest, &metadata.FeatureLevelRecord{Name: "group.version", FeatureLevel: 1})
+		if len(builder.problems) != 0 {
+			t.Errorf("problems = %v, want none", builder.problems)
+		}
+		if got := builder.Image().Features; len(got) != 2 {
+			t.Errorf("features = %v, want two", got)
+		}
+	})
 }

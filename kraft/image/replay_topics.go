@@ -82,6 +82,8 @@ func (b *Builder) replayPartition(r *metadata.PartitionRecord) {
 	p := topic.put(r.PartitionId)
 	*p = topic.lists.fromRecord(r)
 	b.checkLeader(topic, r.PartitionId, p)
+
+	// Remember the state, so that records that repeat it need no decoding.
 	b.partitionCache.Put(b.current.Value, func() partition { return *p })
 }
 
@@ -166,7 +168,12 @@ func (l *listPool) merge(p *partition, r *metadata.PartitionChangeRecord) {
 	changesRareLists := r.RemovingReplicas != nil || r.AddingReplicas != nil ||
 		r.EligibleLeaderReplicas != nil || r.LastKnownElr != nil
 	if changesRareLists {
-		p.rare = l.internRare(p.rare, r.RemovingReplicas, r.AddingReplicas, r.EligibleLeaderReplicas, r.LastKnownElr)
+		p.rare = l.internRare(p.rare, &rareLists{
+			removing:     r.RemovingReplicas,
+			adding:       r.AddingReplicas,
+			elr:          r.EligibleLeaderReplicas,
+			lastKnownELR: r.LastKnownElr,
+		})
 	}
 
 	if r.Leader != noLeaderChange {
@@ -202,10 +209,12 @@ func (b *Builder) clearELR(r *metadata.ClearElrRecord) {
 // that change get a new epoch.
 func (t *Topic) clearELR() {
 	t.lists.forgetUnsettled()
+
+	// The removing and adding replicas are nil here, so internRare keeps them.
+	cleared := rareLists{elr: {}, lastKnownELR: {}}
 	for _, id := range t.IDs() {
 		p := t.find(id)
-		// A nil list stays as it is, so this keeps the removing and adding replicas.
-		rare := t.lists.internRare(p.rare, nil, nil, []int32{}, []int32{})
+		rare := t.lists.internRare(p.rare, &cleared)
 		if rare != p.rare {
 			p.rare = rare
 			p.epoch++

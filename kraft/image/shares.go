@@ -16,7 +16,8 @@ import (
 // would gain little.
 const maxShares = 8
 
-// bucketCount is the number of groups into which topics are divided by their IDs.
+// bucketCount is the number of groups into which topics are divided by their IDs. A
+// bucket number is one byte.
 const bucketCount = 256
 
 // share is one of the builders of a parallel replay.
@@ -30,9 +31,10 @@ type share struct {
 	tail *metalog.Damage // an incomplete write at the end of the log, if any
 }
 
-// owns reports whether the share owns a topic. Topic IDs are random, so two of their bytes
-// spread the topics evenly over the buckets.
+// owns reports whether the share owns a topic.
 func (s *share) owns(topic metadata.UUID) bool {
+	// Topic IDs are random, so combining the last byte of each 64-bit half spreads the
+	// topics evenly over the buckets.
 	bucket := int(topic[7] ^ topic[15])
 	return bucket >= s.firstBucket && bucket < s.endBucket
 }
@@ -79,17 +81,18 @@ func (s *share) begin(b *Builder) {
 	}
 	s.opts.Damaged = func(d *metalog.Damage) {
 		s.tail = d
-		if !d.Tail {
+		if !d.Tail { // only an incomplete write at the end of the log is tolerated
 			s.failed = true
 		}
 	}
 
 	// The first share starts with the whole state, and the others with only the topics.
+	// Each share gets only the partitions that it owns.
 	if s.index == 0 {
-		*s.img = *b.img
+		s.img = b.img.clone(s.owns)
+	} else {
+		s.img.Topics = b.img.Topics.clone(s.owns)
 	}
-	s.img.Topics = b.img.Topics
-	s.img = s.img.clone(s.owns)
 }
 
 // replayInShares replays r with one goroutine per share. The skip function is used only
@@ -117,17 +120,10 @@ func (b *Builder) replayInShares(r *metalog.Reader, shares []share, skip func([]
 	}
 	wg.Wait()
 
-	// A running node may have replaced records during the replay, so check that all
-	// shares saw the same log.
-	merged := shares[0].img
-	for i := range shares {
-		s := &shares[i]
-		diverged := s.img.Provenance != merged.Provenance || s.img.Topics.created != merged.Topics.created
-		if s.failed || s.inTransaction || diverged {
-			return false
-		}
+	if !canMerge(shares) {
+		return false
 	}
-
+	merged := shares[0].img
 	for i := 1; i < len(shares); i++ {
 		merged.Topics.takePartitions(&shares[i])
 	}
@@ -136,6 +132,22 @@ func (b *Builder) replayInShares(r *metalog.Reader, shares []share, skip func([]
 	// An incomplete write at the end does not fail the replay, but must still be reported.
 	if tail := shares[0].tail; tail != nil && b.opts.Damaged != nil {
 		b.opts.Damaged(tail)
+	}
+	return true
+}
+
+// canMerge reports whether all shares ended without a fault, outside a transaction, and
+// after reading the same log. A running node may have replaced records during the replay.
+func canMerge(shares []share) bool {
+	first := shares[0].img
+	for i := range shares {
+		s := &shares[i]
+		if s.failed || s.inTransaction {
+			return false
+		}
+		if s.img.Provenance != first.Provenance || s.img.Topics.created != first.Topics.created {
+			return false
+		}
 	}
 	return true
 }
