@@ -99,27 +99,49 @@ func checkContains(t *testing.T, what, got string, wants ...string) {
 	}
 }
 
-// TestAddRelease follows steps 1 to 3 of docs/contributing/new-release.md for the release
-// after the newest.
-func TestAddRelease(t *testing.T) {
-	const releaseFile = "../../../../kraft/release/release.go"
+// declareNextRelease adds the release after the newest to release.go, without a commit. It
+// returns the name of that release and of its constant, such as "4.5" and "V4_5".
+func (r *overlayRepo) declareNextRelease() (name, constant string) {
+	r.t.Helper()
 	var major, minor int
 	if _, err := fmt.Sscanf(release.Newest().String(), "%d.%d", &major, &minor); err != nil {
-		t.Fatal(err)
+		r.t.Fatal(err)
 	}
+	name = fmt.Sprintf("%d.%d", major, minor+1)
+	constant = fmt.Sprintf("V%d_%d", major, minor+1)
 
-	next := fmt.Sprintf("%d.%d", major, minor+1)
-	nextConstant := fmt.Sprintf("V%d_%d", major, minor+1)
+	// A release has a constant, such as V4_4, and a table row, such as V4_4: {"4.4", ...}.
+	// The columns are the name, a version and the commit of that version.
+	newestConstantPattern := `\t` + releaseConstant(release.Newest())
+	newestRowPattern := newestConstantPattern + `: +\{.*`
+	row := fmt.Sprintf(`%s: {"%s", "%s.0", ""},`, constant, name, name)
+
+	const releaseFile = "../../../../kraft/release/release.go"
+	source := readFile(r.t, releaseFile)
+	source = insertAfter(r.t, source, newestConstantPattern, "\t"+constant)
+	source = insertAfter(r.t, source, newestRowPattern, row)
+	r.replace(releaseFile, source)
+	return name, constant
+}
+
+// checkKeepsCommittedRows checks that table has the row of every key in the committed table.
+func checkKeepsCommittedRows(t *testing.T, table string) {
+	t.Helper()
+	for line := range strings.Lines(readFile(t, tableFile)) {
+		isRow := strings.HasPrefix(line, "\t{Name: ")
+		if isRow && !strings.Contains(table, line) {
+			t.Errorf("the row of an older release was lost: %s", line)
+		}
+	}
+}
+
+// TestAddRelease follows steps 1 to 3 of docs/contributing/new-release.md for the release
+// after the newest. Each step depends on the previous one.
+func TestAddRelease(t *testing.T) {
 	repo := &overlayRepo{t: t, replaced: map[string]string{}}
 
-	// Step 1: add the constant and its row. The commit is not known yet.
-	newestConstantPattern := `\t` + releaseConstant(release.Newest())
-	newestRowPattern := newestConstantPattern + `: +\{.*` // such as V4_4: {"4.4", ...},
-	nextRow := fmt.Sprintf(`%s: {"%s", "%s.0", ""},`, nextConstant, next, next)
-	source := readFile(t, releaseFile)
-	source = insertAfter(t, source, newestConstantPattern, "\t"+nextConstant)
-	source = insertAfter(t, source, newestRowPattern, nextRow)
-	repo.replace(releaseFile, source)
+	// Step 1 is done by hand, before the commit of the release is known.
+	next, nextConstant := repo.declareNextRelease()
 
 	// Step 2: the generator adds the keys and reports what the other tables lack.
 	input := fmt.Sprintf(`{"version": "%s.0", "commit": "0123456789abcdef", "facts": ["feature new.version 1"],
@@ -128,11 +150,7 @@ func TestAddRelease(t *testing.T) {
 	checkContains(t, "the report", report, "missing: commit 0123456789abcdef\n", "missing: feature new.version 1\n")
 	newKeyRow := fmt.Sprintf(`{Name: "new.key", Range: Range{%s, %[1]s}, Type: TypeInt`, nextConstant)
 	checkContains(t, "the table", table, newKeyRow)
-	for line := range strings.Lines(readFile(t, tableFile)) {
-		if strings.HasPrefix(line, "\t{Name: ") && !strings.Contains(table, line) {
-			t.Errorf("the row of an older release was lost: %s", line)
-		}
-	}
+	checkKeepsCommittedRows(t, table)
 
 	// Step 2 is repeated, so the generated table must compile and reproduce itself.
 	repo.replace(tableFile, table)
@@ -141,7 +159,8 @@ func TestAddRelease(t *testing.T) {
 	}
 
 	// Step 3: TestNewestRelease lists what is left to update, which no longer includes the keys.
-	out, err := repo.runGo("", "test", "-vet=off", "-run", "^TestNewestRelease$", ".")
+	const noInput = ""
+	out, err := repo.runGo(noInput, "test", "-vet=off", "-run", "^TestNewestRelease$", ".")
 	if err == nil {
 		t.Errorf("TestNewestRelease passed, want it to fail:\n%s", out)
 	}
