@@ -66,6 +66,7 @@ func buildArchive(version string, binaries []string) ([]byte, error) {
 	var image layout
 	var manifests []object
 	for _, arg := range binaries {
+		// Without "=", path is empty and ReadFile fails.
 		arch, path, _ := strings.Cut(arg, "=")
 		binary, err := os.ReadFile(path)
 		if err != nil {
