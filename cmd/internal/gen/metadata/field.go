@@ -82,7 +82,7 @@ func (f *field) IsArray() bool { return strings.HasPrefix(f.Type, "[]") }
 // GoType returns the field's type in Go.
 func (f *field) GoType() string { return f.kind().goType }
 
-// Remark returns the comment at the end of a field's line.
+// Remark returns the comment that follows the field in the generated struct, or "".
 func (f *field) Remark() string {
 	var notes []string
 	if f.Since > 0 {
@@ -140,14 +140,15 @@ func (f *field) Append() string { return f.expr(f.kind().append) }
 // JSON returns the expression that appends the field to dst as JSON.
 func (f *field) JSON() string { return f.expr(f.kind().json) }
 
-// Part returns the metadata.part that describes the field's encoding, or "" if there is none.
+// Part returns a Go expression of the type metadata.part, which describes the field's encoding
+// for validation. It returns "" if that type cannot describe the encoding.
 func (f *field) Part() string { return f.kind().part }
 
-// expr expands one of the format strings of a [kind] for this field. The generated methods
-// call their receiver x.
-func (f *field) expr(layout string) string {
-	// Most layouts use only some of the arguments. These verbs have precision 0, so they print
+// expr expands one of the format strings of a [kind] for this field. For example,
+// "%[1]s != %[3]s" becomes "x.Leader != -2", where x is the receiver of a generated method.
+func (f *field) expr(format string) string {
+	// Most formats use only some of the arguments. These verbs have precision 0, so they print
 	// nothing, but they keep fmt from reporting the other arguments as extra.
 	const useAllArguments = "%.0[1]s%.0[2]s%.0[3]s"
-	return fmt.Sprintf(layout+useAllArguments, "x."+f.Name, f.JSONName(), f.Zero())
+	return fmt.Sprintf(format+useAllArguments, "x."+f.Name, f.JSONName(), f.Zero())
 }

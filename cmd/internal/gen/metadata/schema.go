@@ -118,7 +118,8 @@ func (s *schema) Secrets() []string {
 	return names
 }
 
-// HasShape reports whether metadata.IsCertainlyValid can validate the record without decoding it.
+// HasShape reports whether the encoding of every field has a description (see [field.Part]),
+// so that metadata.IsCertainlyValid can validate the record without decoding it.
 func (s *schema) HasShape() bool {
 	return !slices.ContainsFunc(s.Fields, func(f *field) bool { return f.Part() == "" })
 }
@@ -132,15 +133,20 @@ type object struct {
 
 // Objects returns the type of the record, followed by each distinct nested structure.
 func (s *schema) Objects() []object {
-	return s.appendStructures([]object{{Name: s.Name, About: s.About, Fields: s.Fields}}, s.Fields)
+	record := object{Name: s.Name, About: s.About, Fields: s.Fields}
+	return s.appendStructures([]object{record}, s.Fields)
 }
 
 // appendStructures appends the structures in fields that are not yet in objects.
 func (s *schema) appendStructures(objects []object, fields []*field) []object {
 	for _, f := range fields {
+		if !f.isStruct() {
+			continue
+		}
+
 		name := f.structName()
 		isListed := slices.ContainsFunc(objects, func(o object) bool { return o.Name == name })
-		if f.isStruct() && !isListed {
+		if !isListed {
 			objects = append(objects, object{
 				Name:    name,
 				About:   "one element of " + f.Name + " in " + s.Name,
