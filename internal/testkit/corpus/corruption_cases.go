@@ -18,6 +18,10 @@ const (
 
 	// intactEndOffset is the log end offset.
 	intactEndOffset = 11836
+
+	// The number of topics at the end of the log, and in the newest snapshot.
+	allTopics      = 27
+	snapshotTopics = 26
 )
 
 // Relative positions in a file, for editBatchAt.
@@ -36,7 +40,21 @@ const (
 	snapshotHeader  = 2
 )
 
+// Batches of the active segment, for editBatchFromEnd.
+const (
+	lastBatch   = 0
+	recentBatch = 3 // not covered by the newest snapshot
+)
+
 const pageSize = 4096
+
+// Edits that flip one bit in a big-endian int32 of the batch header, which the CRC does not
+// cover.
+var (
+	raiseLeaderEpoch = flipBits(leaderEpochField+2, 1) // adds 256
+	raiseLength      = flipBits(lengthField+1, 1)      // adds 64 KiB
+	setLengthSignBit = flipBits(lengthField, 0x80)
+)
 
 // Edits that flip one bit at an arbitrary position in the records, so that the CRC is wrong.
 var (
@@ -52,23 +70,23 @@ func flipBaseOffsetBit(bit int) batchEdit {
 }
 
 // Corruptions lists the corruptions that were tried, and how Kafka reacted to each.
-// Starts, EndOffset and Topics were observed on a real controller. The log has 27 topics,
-// of which 26 are in the newest snapshot. Sizes and batch numbers without a name are
-// arbitrary, but the observations hold only for these values.
+// Starts, EndOffset and Topics were observed on a real controller. An EndOffset below
+// intactEndOffset means that the controller started without the end of its log. Sizes and
+// batch numbers without a name are arbitrary, but the observations hold only for these values.
 var Corruptions = []Corruption{
 	{
 		Name:   "nothing",
-		Starts: true, EndOffset: intactEndOffset, Topics: 27,
+		Starts: true, EndOffset: intactEndOffset, Topics: allTopics,
 		corrupt: func(logDir) {},
 	},
 	{
 		Name:   "CRC in an old segment",
-		Starts: true, EndOffset: newestSnapshot, Topics: 26,
+		Starts: true, EndOffset: newestSnapshot, Topics: snapshotTopics,
 		corrupt: func(d logDir) { d.editBatchAt(segmentName(oldSegment), middle, breakSegmentCRC) },
 	},
 	{
 		Name:   "CRC after the newest snapshot",
-		Starts: true, EndOffset: 11771, Topics: 27,
+		Starts: true, EndOffset: 11771, Topics: allTopics,
 		corrupt: func(d logDir) {
 			d.editBatchAt(segmentName(activeSegment), afterNewestSnapshot, breakSegmentCRC)
 		},
@@ -98,17 +116,17 @@ var Corruptions = []Corruption{
 	},
 	{
 		Name:   "magic 3 in an old segment",
-		Starts: true, EndOffset: intactEndOffset, Topics: 27,
+		Starts: true, EndOffset: intactEndOffset, Topics: allTopics,
 		corrupt: func(d logDir) { d.editBatchAt(segmentName(oldSegment), middle, setBytes(magicField, 3)) },
 	},
 	{
 		Name:   "batch missing in an old segment",
-		Starts: true, EndOffset: intactEndOffset, Topics: 27,
+		Starts: true, EndOffset: intactEndOffset, Topics: allTopics,
 		corrupt: func(d logDir) { d.editBatchAt(segmentName(oldSegment), middle, deleteBatch) },
 	},
 	{
 		Name:   "batches missing after the newest snapshot",
-		Starts: true, EndOffset: intactEndOffset, Topics: 27,
+		Starts: true, EndOffset: intactEndOffset, Topics: allTopics,
 		corrupt: func(d logDir) {
 			d.editBatchFromEnd(segmentName(activeSegment), 5, deleteBatch)
 			d.editBatchFromEnd(segmentName(activeSegment), 4, deleteBatch)
@@ -116,12 +134,12 @@ var Corruptions = []Corruption{
 	},
 	{
 		Name:   "segment missing",
-		Starts: true, EndOffset: intactEndOffset, Topics: 27,
+		Starts: true, EndOffset: intactEndOffset, Topics: allTopics,
 		corrupt: func(d logDir) { d.removeSegment(otherOldSegment) },
 	},
 	{
 		Name:   "frame version 9 in an old segment",
-		Starts: true, EndOffset: intactEndOffset, Topics: 27,
+		Starts: true, EndOffset: intactEndOffset, Topics: allTopics,
 		corrupt: func(d logDir) {
 			d.editBatchAt(segmentName(oldSegment), middle, setValueByte(frameVersionField, 9))
 		},
@@ -135,24 +153,24 @@ var Corruptions = []Corruption{
 	},
 	{
 		Name:   "leader epoch back",
-		Starts: true, EndOffset: intactEndOffset, Topics: 27,
+		Starts: true, EndOffset: intactEndOffset, Topics: allTopics,
 		corrupt: func(d logDir) {
 			d.editBatchAt(segmentName(activeSegment), middle, setBytes(leaderEpochField, 0, 0, 0, 0))
 		},
 	},
 	{
 		Name:   "zeros at the end",
-		Starts: true, EndOffset: intactEndOffset, Topics: 27,
+		Starts: true, EndOffset: intactEndOffset, Topics: allTopics,
 		corrupt: func(d logDir) { d.appendZeros(segmentName(activeSegment), pageSize) },
 	},
 	{
 		Name:   "length leads to a later batch",
-		Starts: true, EndOffset: newestSnapshot, Topics: 26,
+		Starts: true, EndOffset: newestSnapshot, Topics: snapshotTopics,
 		corrupt: func(d logDir) { d.editBatchFromEnd(segmentName(activeSegment), 7, coverNextTwoBatches) },
 	},
 	{
 		Name:   "footer of the newest snapshot missing",
-		Starts: true, EndOffset: intactEndOffset, Topics: 27,
+		Starts: true, EndOffset: intactEndOffset, Topics: allTopics,
 		corrupt: func(d logDir) { d.editBatchFromEnd(snapshotName(newestSnapshot), snapshotFooter, deleteBatch) },
 	},
 	{
@@ -162,7 +180,7 @@ var Corruptions = []Corruption{
 	},
 	{
 		Name:   "CRC in an old snapshot",
-		Starts: true, EndOffset: intactEndOffset, Topics: 27,
+		Starts: true, EndOffset: intactEndOffset, Topics: allTopics,
 		corrupt: func(d logDir) { d.editBatchAt(snapshotName(oldSnapshot), beforeMiddle, breakSnapshotCRC) },
 	},
 	{
@@ -182,17 +200,17 @@ var Corruptions = []Corruption{
 	},
 	{
 		Name:   "index garbage",
-		Starts: true, EndOffset: intactEndOffset, Topics: 27,
+		Starts: true, EndOffset: intactEndOffset, Topics: allTopics,
 		corrupt: func(d logDir) { d.write("00000000000000003757.index", bytes.Repeat([]byte{0xff}, 96)) },
 	},
 	{
 		Name:   "batch twice in the active segment",
-		Starts: true, EndOffset: intactEndOffset, Topics: 27,
+		Starts: true, EndOffset: intactEndOffset, Topics: allTopics,
 		corrupt: func(d logDir) { d.editBatchAt(segmentName(activeSegment), middle, duplicateBatch) },
 	},
 	{
 		Name:   "base offset off by one in an old segment",
-		Starts: true, EndOffset: intactEndOffset, Topics: 27,
+		Starts: true, EndOffset: intactEndOffset, Topics: allTopics,
 		corrupt: func(d logDir) { d.editBatchAt(segmentName(oldSegment), middle, flipBaseOffsetBit(0)) },
 	},
 	{
@@ -202,28 +220,28 @@ var Corruptions = []Corruption{
 	},
 	{
 		Name:   "base offset off by one after the newest snapshot",
-		Starts: true, EndOffset: intactEndOffset, Topics: 27,
+		Starts: true, EndOffset: intactEndOffset, Topics: allTopics,
 		corrupt: func(d logDir) {
-			d.editBatchFromEnd(segmentName(activeSegment), 3, flipBaseOffsetBit(0))
+			d.editBatchFromEnd(segmentName(activeSegment), recentBatch, flipBaseOffsetBit(0))
 		},
 	},
 	{
 		Name:   "base offset of the last batch",
-		Starts: true, EndOffset: intactEndOffset + 1<<16, Topics: 27,
+		Starts: true, EndOffset: intactEndOffset + 1<<16, Topics: allTopics,
 		corrupt: func(d logDir) {
-			d.editBatchFromEnd(segmentName(activeSegment), 0, flipBaseOffsetBit(16))
+			d.editBatchFromEnd(segmentName(activeSegment), lastBatch, flipBaseOffsetBit(16))
 		},
 	},
 	{
 		Name:   "base offset of the last batch beyond all",
-		Starts: true, EndOffset: intactEndOffset + 1<<61, Topics: 27,
+		Starts: true, EndOffset: intactEndOffset + 1<<61, Topics: allTopics,
 		corrupt: func(d logDir) {
-			d.editBatchFromEnd(segmentName(activeSegment), 0, flipBaseOffsetBit(61))
+			d.editBatchFromEnd(segmentName(activeSegment), lastBatch, flipBaseOffsetBit(61))
 		},
 	},
 	{
 		Name:   "page of another segment in the active one",
-		Starts: true, EndOffset: 11700, Topics: 27,
+		Starts: true, EndOffset: 11700, Topics: allTopics,
 		corrupt: func(d logDir) {
 			data := d.read(segmentName(activeSegment))
 			foreignPage := d.read(segmentName(firstSegment))[2*pageSize : 3*pageSize]
@@ -233,7 +251,7 @@ var Corruptions = []Corruption{
 	},
 	{
 		Name:   "garbage just before the end of the newest snapshot",
-		Starts: true, EndOffset: newestSnapshot, Topics: 26,
+		Starts: true, EndOffset: newestSnapshot, Topics: snapshotTopics,
 		corrupt: func(d logDir) {
 			data := d.read(segmentName(activeSegment))
 			batches := findBatches(data)
@@ -244,42 +262,46 @@ var Corruptions = []Corruption{
 	},
 	{
 		Name:   "leader epoch ahead",
-		Starts: true, EndOffset: intactEndOffset, Topics: 27,
-		corrupt: func(d logDir) { d.editBatchAt(segmentName(oldSegment), middle, flipBits(leaderEpochField+2, 1)) },
+		Starts: true, EndOffset: intactEndOffset, Topics: allTopics,
+		corrupt: func(d logDir) { d.editBatchAt(segmentName(oldSegment), middle, raiseLeaderEpoch) },
 	},
 	{
 		Name:   "length negative",
-		Starts: true, EndOffset: newestSnapshot, Topics: 26,
-		corrupt: func(d logDir) { d.editBatchAt(segmentName(otherOldSegment), middle, flipBits(lengthField, 0x80)) },
+		Starts: true, EndOffset: newestSnapshot, Topics: snapshotTopics,
+		corrupt: func(d logDir) { d.editBatchAt(segmentName(otherOldSegment), middle, setLengthSignBit) },
 	},
 	{
 		Name:   "length past the end",
-		Starts: true, EndOffset: newestSnapshot, Topics: 26,
-		corrupt: func(d logDir) { d.editBatchAt(segmentName(otherOldSegment), middle, flipBits(lengthField+1, 1)) },
+		Starts: true, EndOffset: newestSnapshot, Topics: snapshotTopics,
+		corrupt: func(d logDir) { d.editBatchAt(segmentName(otherOldSegment), middle, raiseLength) },
 	},
 	{
-		Name:    "magic 3 after the newest snapshot",
-		Starts:  false,
-		corrupt: func(d logDir) { d.editBatchFromEnd(segmentName(activeSegment), 3, setBytes(magicField, 3)) },
+		Name:   "magic 3 after the newest snapshot",
+		Starts: false,
+		corrupt: func(d logDir) {
+			d.editBatchFromEnd(segmentName(activeSegment), recentBatch, setBytes(magicField, 3))
+		},
 	},
 	{
 		Name:   "magic 0 in an old segment",
-		Starts: true, EndOffset: newestSnapshot, Topics: 26,
+		Starts: true, EndOffset: newestSnapshot, Topics: snapshotTopics,
 		corrupt: func(d logDir) { d.editBatchAt(segmentName(oldSegment), middle, setBytes(magicField, 0)) },
 	},
 	{
 		Name:   "magic 1 after the newest snapshot",
-		Starts: true, EndOffset: 11770, Topics: 27,
-		corrupt: func(d logDir) { d.editBatchFromEnd(segmentName(activeSegment), 3, setBytes(magicField, 1)) },
+		Starts: true, EndOffset: 11770, Topics: allTopics,
+		corrupt: func(d logDir) {
+			d.editBatchFromEnd(segmentName(activeSegment), recentBatch, setBytes(magicField, 1))
+		},
 	},
 	{
 		Name:   "last batch cut off",
-		Starts: true, EndOffset: intactEndOffset - 1, Topics: 27,
+		Starts: true, EndOffset: intactEndOffset - 1, Topics: allTopics,
 		corrupt: func(d logDir) { d.truncateBy(segmentName(activeSegment), 20) },
 	},
 	{
 		Name:   "old segment cut off",
-		Starts: true, EndOffset: newestSnapshot, Topics: 26,
+		Starts: true, EndOffset: newestSnapshot, Topics: snapshotTopics,
 		corrupt: func(d logDir) { d.truncateBy(segmentName(otherOldSegment), 20) },
 	},
 	{
@@ -298,37 +320,37 @@ var Corruptions = []Corruption{
 	},
 	{
 		Name:   "batch twice after the newest snapshot",
-		Starts: true, EndOffset: intactEndOffset, Topics: 27,
+		Starts: true, EndOffset: intactEndOffset, Topics: allTopics,
 		corrupt: func(d logDir) { d.editBatchAt(segmentName(activeSegment), afterNewestSnapshot, duplicateBatch) },
 	},
 	{
 		Name:   "active segment missing",
-		Starts: true, EndOffset: newestSnapshot, Topics: 26,
+		Starts: true, EndOffset: newestSnapshot, Topics: snapshotTopics,
 		corrupt: func(d logDir) { d.removeSegment(activeSegment) },
 	},
 	{
 		Name:   "active segment empty",
-		Starts: true, EndOffset: newestSnapshot, Topics: 26,
+		Starts: true, EndOffset: newestSnapshot, Topics: snapshotTopics,
 		corrupt: func(d logDir) { d.write(segmentName(activeSegment), nil) },
 	},
 	{
 		Name:   "first segment missing",
-		Starts: true, EndOffset: intactEndOffset, Topics: 27,
+		Starts: true, EndOffset: intactEndOffset, Topics: allTopics,
 		corrupt: func(d logDir) { d.removeSegment(firstSegment) },
 	},
 	{
 		Name:   "all segments missing",
-		Starts: true, EndOffset: newestSnapshot, Topics: 26,
+		Starts: true, EndOffset: newestSnapshot, Topics: snapshotTopics,
 		corrupt: func(d logDir) { d.removeSegments() },
 	},
 	{
 		Name:   "all snapshots missing",
-		Starts: true, EndOffset: intactEndOffset, Topics: 27,
+		Starts: true, EndOffset: intactEndOffset, Topics: allTopics,
 		corrupt: func(d logDir) { d.removeSnapshots() },
 	},
 	{
 		Name:   "batch missing in an old segment without snapshots",
-		Starts: true, EndOffset: intactEndOffset, Topics: 27,
+		Starts: true, EndOffset: intactEndOffset, Topics: allTopics,
 		corrupt: func(d logDir) {
 			d.removeSnapshots()
 			d.editBatchAt(segmentName(oldSegment), middle, deleteBatch)
@@ -346,19 +368,19 @@ var Corruptions = []Corruption{
 	},
 	{
 		Name:   "newest snapshot missing",
-		Starts: true, EndOffset: intactEndOffset, Topics: 27,
+		Starts: true, EndOffset: intactEndOffset, Topics: allTopics,
 		corrupt: func(d logDir) { d.remove(snapshotName(newestSnapshot)) },
 	},
 	{
 		Name:   "newest snapshot of a later epoch",
-		Starts: true, EndOffset: newestSnapshot, Topics: 26,
+		Starts: true, EndOffset: newestSnapshot, Topics: snapshotTopics,
 		corrupt: func(d logDir) {
 			d.write("00000000000000011636-0000000002.checkpoint", d.read(snapshotName(newestSnapshot)))
 		},
 	},
 	{
 		Name:   "newest snapshot ahead of the log",
-		Starts: true, EndOffset: 20000, Topics: 26,
+		Starts: true, EndOffset: 20000, Topics: snapshotTopics,
 		corrupt: func(d logDir) { d.write(snapshotName(20000), d.read(snapshotName(newestSnapshot))) },
 	},
 	{
@@ -368,7 +390,7 @@ var Corruptions = []Corruption{
 	},
 	{
 		Name:   "quorum-state missing",
-		Starts: true, EndOffset: intactEndOffset, Topics: 27,
+		Starts: true, EndOffset: intactEndOffset, Topics: allTopics,
 		corrupt: func(d logDir) { d.remove("quorum-state") },
 	},
 	{
@@ -385,23 +407,23 @@ var Corruptions = []Corruption{
 	},
 	{
 		Name:   "leader-epoch-checkpoint empty",
-		Starts: true, EndOffset: intactEndOffset, Topics: 27,
+		Starts: true, EndOffset: intactEndOffset, Topics: allTopics,
 		corrupt: func(d logDir) { d.write("leader-epoch-checkpoint", nil) },
 	},
 	{
 		Name:   "leader-epoch-checkpoint missing",
-		Starts: true, EndOffset: intactEndOffset, Topics: 27,
+		Starts: true, EndOffset: intactEndOffset, Topics: allTopics,
 		corrupt: func(d logDir) { d.remove("leader-epoch-checkpoint") },
 	},
 	{
 		Name:   "leader-epoch-checkpoint of a later epoch",
-		Starts: true, EndOffset: intactEndOffset, Topics: 27,
+		Starts: true, EndOffset: intactEndOffset, Topics: allTopics,
 		// Format version 0 with two entries: epoch 1 from offset 0, and epoch 7 from offset 5000.
 		corrupt: func(d logDir) { d.write("leader-epoch-checkpoint", []byte("0\n2\n1 0\n7 5000\n")) },
 	},
 	{
 		Name:   "producer state garbage",
-		Starts: true, EndOffset: intactEndOffset, Topics: 27,
+		Starts: true, EndOffset: intactEndOffset, Topics: allTopics,
 		corrupt: func(d logDir) { d.write("00000000000000011277.snapshot", []byte("garbage")) },
 	},
 }
