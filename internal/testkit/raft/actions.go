@@ -8,6 +8,15 @@ import (
 	"pgregory.net/rapid"
 )
 
+// Upper limits of the random choices.
+const (
+	maxEntriesPerFetch     = 3 // in a fetch that is a step of its own
+	maxEntriesPerTermFetch = 9 // in the only fetch that a node makes in runTerm
+	maxRecordsPerTerm      = 2
+	maxTermsBeforeRollback = 4
+	maxTermsAfterRollback  = 2
+)
+
 // Run performs between 1 and maxSteps random protocol steps. No node loses data.
 func (q *Quorum) Run(t *rapid.T, maxSteps int) {
 	for range rapid.IntRange(1, maxSteps).Draw(t, "steps") {
@@ -65,7 +74,7 @@ func (q *Quorum) runRestart(t *rapid.T) {
 func (q *Quorum) runFetch(t *rapid.T) {
 	follower := q.drawNode(t, "follower")
 	leader := q.drawNode(t, "leader")
-	maxEntries := rapid.IntRange(1, 3).Draw(t, "entries")
+	maxEntries := rapid.IntRange(1, maxEntriesPerFetch).Draw(t, "entries")
 	q.fetch(follower, leader, maxEntries)
 }
 
@@ -92,12 +101,12 @@ func (q *Quorum) runTerm(t *rapid.T) {
 		node.backups = append(node.backups, Node{Epoch: node.Epoch, Voted: node.Voted, Log: node.Log})
 	}
 
-	for range rapid.IntRange(0, 2).Draw(t, "records") {
+	for range rapid.IntRange(0, maxRecordsPerTerm).Draw(t, "records") {
 		q.appendEntry(leaderID, Entry{})
 	}
 	for id := range q.Nodes {
 		if reachable[id] {
-			maxEntries := rapid.IntRange(1, 9).Draw(t, "entries")
+			maxEntries := rapid.IntRange(1, maxEntriesPerTermFetch).Draw(t, "entries")
 			q.fetch(id, leaderID, maxEntries)
 		}
 		q.commit(t)
@@ -107,14 +116,15 @@ func (q *Quorum) runTerm(t *rapid.T) {
 // RollBackDisk runs a few terms, rolls the disk of one node back to an earlier state, and runs
 // up to two more terms.
 func (q *Quorum) RollBackDisk(t *rapid.T) {
-	for range rapid.IntRange(1, 4).Draw(t, "terms before") {
+	for range rapid.IntRange(1, maxTermsBeforeRollback).Draw(t, "terms before") {
 		q.runTerm(t)
 	}
 
 	id := q.drawNode(t, "put back")
 	node := q.Nodes[id]
 	if len(node.backups) > 0 {
-		backup := node.backups[rapid.IntRange(0, len(node.backups)-1).Draw(t, "saved")]
+		index := rapid.IntRange(0, len(node.backups)-1).Draw(t, "saved")
+		backup := node.backups[index]
 		node.Epoch = backup.Epoch
 		node.Voted = backup.Voted
 		node.Log = backup.Log
@@ -122,26 +132,33 @@ func (q *Quorum) RollBackDisk(t *rapid.T) {
 		q.LostData = q.LostData.with(id)
 	}
 
-	for range rapid.IntRange(0, 2).Draw(t, "terms after") {
+	for range rapid.IntRange(0, maxTermsAfterRollback).Draw(t, "terms after") {
 		q.runTerm(t)
 	}
 }
 
+// diskFault is a way in which a node loses data.
+type diskFault int
+
+const (
+	replaceDisk diskFault = iota
+	truncateLog
+	eraseVote
+	rollBack
+)
+
+// weightedFaults lists the faults from which DamageDisks draws. A rollback is twice as
+// likely as each other fault.
+var weightedFaults = []diskFault{replaceDisk, truncateLog, eraseVote, rollBack, rollBack}
+
 // DamageDisks causes up to maxFaults disk faults. Each fault replaces a disk with an empty one,
 // truncates a log, erases a vote, or rolls a disk back as [Quorum.RollBackDisk] does.
 func (q *Quorum) DamageDisks(t *rapid.T, maxFaults int) {
-	const (
-		replaceDisk = iota
-		truncateLog
-		eraseVote
-		rollBack
-		rollBackToo // makes a rollback twice as likely as each other fault
-	)
-
 	for range rapid.IntRange(0, maxFaults).Draw(t, "fault count") {
 		id := q.drawNode(t, "node")
 		node := q.Nodes[id]
-		switch rapid.IntRange(replaceDisk, rollBackToo).Draw(t, "how") {
+		index := rapid.IntRange(0, len(weightedFaults)-1).Draw(t, "how")
+		switch weightedFaults[index] {
 		case replaceDisk:
 			*node = Node{Voted: noNode, leader: noNode, Replaced: true}
 		case truncateLog:
@@ -151,7 +168,7 @@ func (q *Quorum) DamageDisks(t *rapid.T, maxFaults int) {
 			// Without its saved state, the node knows only the epochs in its log.
 			node.Epoch = max(0, lastEpoch(node.Log))
 			node.Voted = noNode
-		case rollBack, rollBackToo:
+		case rollBack:
 			// RollBackDisk draws its own node and adds that node to LostData.
 			q.RollBackDisk(t)
 			continue

@@ -21,6 +21,9 @@ const (
 	metadataVersion = 25
 	// replacedDiskShift is added to a node ID to derive the directory ID of its new disk.
 	replacedDiskShift = 50
+
+	damageOneIn   = 5 // one set of disks in this many has a damaged log
+	snapshotOneIn = 3 // one disk in this many can have a snapshot
 )
 
 // Disk is the log directory of one node.
@@ -32,10 +35,11 @@ type Disk struct {
 }
 
 // Disks returns the log directories of all nodes, or of a random subset if all is false.
-// Some have a snapshot, and one call in five damages the log of one node.
+// Some have a snapshot, and at most one has a damaged log. Random choices are drawn from t,
+// and a failure to open a log is reported to tb.
 func (q *Quorum) Disks(t *rapid.T, tb testing.TB, all bool) []Disk {
 	damagedID := noNode
-	if drawOneIn(t, 5, "damage") {
+	if drawOneIn(t, damageOneIn, "damage") {
 		damagedID = q.drawNode(t, "damaged")
 	}
 
@@ -65,7 +69,7 @@ func drawOneIn(t *rapid.T, n int, label string) bool {
 // DrawSnapshotOffset draws the end offset of a snapshot that node id could have taken, or 0
 // for no snapshot. A snapshot covers only committed entries.
 func (q *Quorum) DrawSnapshotOffset(t *rapid.T, id int) int {
-	if !drawOneIn(t, 3, "has snapshot") {
+	if !drawOneIn(t, snapshotOneIn, "has snapshot") {
 		return 0
 	}
 	return rapid.IntRange(0, q.committedLength(q.Nodes[id].Log)).Draw(t, "snapshot")
@@ -108,6 +112,8 @@ func (q *Quorum) quorumState(node *Node) string {
 
 // appendLog appends a batch to dir for each entry of log from startOffset on.
 func (q *Quorum) appendLog(dir *lab.Node, log []Entry, startOffset int) {
+	// The loop also visits the entries before startOffset, because the timestamps of a term
+	// depend on where the term starts.
 	epochStart := 0
 	for offset, entry := range log {
 		if entry.Epoch != log[epochStart].Epoch {
@@ -146,9 +152,11 @@ func termDelayMillis(log []Entry) int64 {
 // topicRecord returns the record that represents an ordinary entry: the creation of a
 // topic whose name and ID are unique to the entry.
 func (e Entry) topicRecord(offset int) metadata.Record {
+	// Adding 1 keeps the ID from being all zeros.
+	id := clusterid.ID{byte(offset) + 1, byte(e.Epoch), byte(e.Leader)}
 	return &metadata.TopicRecord{
 		Name:    fmt.Sprintf("t%d-%d-%d", offset, e.Epoch, e.Leader),
-		TopicId: clusterid.ID{byte(offset) + 1, byte(e.Epoch), byte(e.Leader)},
+		TopicId: id,
 	}
 }
 
@@ -177,8 +185,10 @@ func (q *Quorum) snapshotControls(log []Entry) []metadata.Control {
 
 // directoryID returns an arbitrary directory ID that is unique to nodeID.
 func directoryID(nodeID int32) clusterid.ID {
-	// Only the last byte varies. The constants have no meaning.
-	return clusterid.ID{0: 7, 15: byte(nodeID) + 100}
+	// All IDs derive from this arbitrary one, and differ only in the last byte.
+	id := clusterid.ID{7, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 100}
+	id[len(id)-1] += byte(nodeID)
+	return id
 }
 
 func votersRecord(voters Set) *metadata.VotersRecord {
