@@ -1,7 +1,6 @@
 package simulate
 
 import (
-	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -55,8 +54,12 @@ func WriteBroker(out string, opts BrokerOptions) (*Broker, error) {
 
 	result := &Broker{
 		ConfigFile: filepath.Join(root, "server.properties"),
-		ClusterID:  cmp.Or(opts.ClusterID, c.randomUUID().String()),
+		ClusterID:  c.randomUUID().String(),
 	}
+	if opts.ClusterID != "" {
+		result.ClusterID = opts.ClusterID
+	}
+
 	for disk := range c.brokers[writtenBrokerID].disks {
 		replicas, err := c.writeDisk(logDir(disk), disk, result.ClusterID, opts)
 		if err != nil {
@@ -91,10 +94,12 @@ func (c *cluster) writeDisk(dir string, disk int, clusterID string, opts BrokerO
 	var replicas, checkpointLines []string
 	for _, t := range c.topics {
 		for number, p := range t.partitions {
-			isOnDisk := slices.Contains(p.replicas[:], writtenBrokerID) && p.disk%len(b.disks) == disk
-			if !isOnDisk {
+			isAssigned := slices.Contains(p.replicas[:], writtenBrokerID)
+			replicaDisk := p.disk % len(b.disks)
+			if !isAssigned || replicaDisk != disk {
 				continue
 			}
+
 			replica := filepath.Join(dir, fmt.Sprintf("%s-%d", t.name, number))
 			if err := writeReplica(replica, t.id, opts.Segments); err != nil {
 				return nil, err

@@ -101,15 +101,23 @@ func (c *Controllers) newServer(isBroker bool) Server {
 		server[int16(kmsg.BrokerHeartbeat)] = c.brokerHeartbeat
 	}
 
-	// This comes last, because the response lists the handlers that were added above.
+	// ApiVersions comes last, because its response lists the handlers that were added above.
+	versions := c.apiVersions(server)
+	server[int16(kmsg.ApiVersions)] = func(kmsg.Request) kmsg.Response { return versions }
+	return server
+}
+
+// apiVersions returns a response that advertises the handlers of server and the supported
+// metadata.version.
+func (c *Controllers) apiVersions(server Server) *kmsg.ApiVersionsResponse {
 	feature := kmsg.NewApiVersionsResponseSupportedFeature()
 	feature.Name = "metadata.version"
 	feature.MaxVersion = c.MaxMetadataVersion
-	versions := server.apiVersions()
-	versions.FinalizedFeaturesEpoch = leaderEndOffset
-	versions.SupportedFeatures = append(versions.SupportedFeatures, feature)
-	server[int16(kmsg.ApiVersions)] = func(kmsg.Request) kmsg.Response { return versions }
-	return server
+
+	resp := server.apiVersions()
+	resp.FinalizedFeaturesEpoch = leaderEndOffset
+	resp.SupportedFeatures = append(resp.SupportedFeatures, feature)
+	return resp
 }
 
 // leaderTime returns the time by the leader's clock, in milliseconds. It is the real time,
@@ -178,7 +186,8 @@ func replicaStates(replicas []Replica) []kmsg.DescribeQuorumResponseTopicPartiti
 		state.ReplicaID = replica.ID
 		state.ReplicaDirectoryID = replica.DirectoryID
 		state.LogEndOffset = unknownOffset
-		if hasFetched := replica.Lag >= 0; hasFetched {
+		hasFetched := replica.Lag >= 0
+		if hasFetched {
 			state.LastFetchTimestamp = now
 			state.LastCaughtUpTimestamp = now - replica.Lag
 			state.LogEndOffset = leaderEndOffset - replica.Lag
@@ -199,6 +208,7 @@ func (c *Controllers) brokerHeartbeat(kmsg.Request) kmsg.Response {
 }
 
 // describeCluster lists the voters or the brokers, depending on the requested endpoint type.
+// A list of voters names the first voter as the controller, whatever c.Leader is.
 func (c *Controllers) describeCluster(req kmsg.Request) kmsg.Response {
 	resp := kmsg.NewPtrDescribeClusterResponse()
 	resp.ClusterID = c.ClusterID
@@ -226,7 +236,7 @@ func (c *Controllers) describeCluster(req kmsg.Request) kmsg.Response {
 }
 
 // isStatic reports whether the voters are fixed by the configuration, in which case they
-// have no directory IDs.
+// have no directory IDs. There must be at least one voter.
 func (c *Controllers) isStatic() bool {
 	return c.Voters[0].DirectoryID == [16]byte{}
 }

@@ -43,6 +43,9 @@ const (
 	eventsPerElection = 20000
 	// maxEventGapMillis bounds the time between two events.
 	maxEventGapMillis = 900
+
+	customRetentionOneIn = 3 // one new topic in this many sets retention.ms
+	quotaRemovalOneIn    = 8 // one quota change in this many is a removal
 )
 
 // Codes of Kafka's enumerations, as they appear in metadata records.
@@ -53,7 +56,8 @@ const (
 	aclResourceTopic   = 2
 	aclPatternLiteral  = 3
 	aclPatternPrefixed = 4
-	aclOperationRead   = 3 // WRITE is the next code
+	aclOperationRead   = 3
+	aclOperationWrite  = 4
 	aclPermissionAllow = 3
 
 	scramSHA256 = 1
@@ -71,6 +75,7 @@ func (c *cluster) step() {
 		return
 	}
 
+	// Each event is chosen with a probability that is proportional to its weight.
 	remaining := c.random.IntN(totalWeight)
 	for _, event := range events {
 		remaining -= event.weight
@@ -107,7 +112,7 @@ func (c *cluster) createTopicUpTo(maxPartitions int) {
 		configs: latestRecords{},
 	}
 	c.add(&metadata.TopicRecord{Name: t.name, TopicId: t.id})
-	if c.oneIn(3) {
+	if c.oneIn(customRetentionOneIn) {
 		c.setTopicConfig(&t, "retention.ms", "604800000") // 7 days
 	}
 
@@ -243,7 +248,7 @@ func (c *cluster) moveLeaderships(t *topic, oldLeader int32) {
 		if leader == oldLeader {
 			leader = p.replicas[0]
 		}
-		p.isr = append(p.isr[:0], leader)
+		p.isr = append(p.isr[:0], leader) // the ISR shrinks to the new leader
 		c.addPartitionChange(t, index, leader)
 	}
 }
@@ -259,8 +264,9 @@ func (c *cluster) alterConfig() {
 		return
 	}
 
+	sizes := [...]int{64 << 10, 128 << 10, 256 << 10, 512 << 10, 1 << 20, 2 << 20}
 	t := c.randomTopic()
-	maxMessageBytes := 1 << (16 + c.random.IntN(6)) // 64 KiB to 2 MiB
+	maxMessageBytes := sizes[c.random.IntN(len(sizes))]
 	c.setTopicConfig(t, "max.message.bytes", strconv.Itoa(maxMessageBytes))
 }
 
@@ -273,7 +279,7 @@ func (c *cluster) setTopicConfig(t *topic, name, value string) {
 	})
 }
 
-// alterQuota sets the quota of a random user or, one time in eight, removes it.
+// alterQuota sets the quota of a random user or, occasionally, removes it.
 func (c *cluster) alterQuota() {
 	const maxByteRate = 16 << 20
 
@@ -282,7 +288,7 @@ func (c *cluster) alterQuota() {
 		Entity: []metadata.QuotaEntity{{EntityType: "user", EntityName: metadata.Str(user)}},
 		Key:    "producer_byte_rate",
 		Value:  float64(c.random.IntN(maxByteRate)),
-		Remove: c.oneIn(8),
+		Remove: c.oneIn(quotaRemovalOneIn),
 	}
 
 	key := "quota " + user
@@ -362,5 +368,6 @@ func (c *cluster) randomUser() string {
 }
 
 func (c *cluster) randomReadOrWrite() int8 {
-	return int8(aclOperationRead + c.random.IntN(2))
+	operations := [...]int8{aclOperationRead, aclOperationWrite}
+	return operations[c.random.IntN(len(operations))]
 }

@@ -59,16 +59,26 @@ func (c garbledConn) Write(response []byte) (int, error) {
 
 // corruptByte flips a bit in one byte of body, or replaces the byte with a boundary value.
 func (c garbledConn) corruptByte(body []byte) {
-	// Prefer the start of the body, which holds fields rather than opaque record data.
-	// The byte lies in a window at the start, whose size is doubled a random number of times.
-	const (
-		minWindow   = 60
-		windowSizes = 10
-	)
-	window := minWindow << c.random.IntN(windowSizes)
-	position := c.random.IntN(min(len(body), window))
+	const bitsPerByte = 8
 
-	flipped := body[position] ^ (1 << c.random.IntN(8))
+	position := c.randomPosition(len(body))
+	bit := c.random.IntN(bitsPerByte)
+	flipped := body[position] ^ (1 << bit)
+
+	// The boundary values are 0, 1, and the extremes of a signed and an unsigned byte.
 	replacements := []byte{flipped, 0, 1, 0x7f, 0x80, 0xff}
 	body[position] = replacements[c.random.IntN(len(replacements))]
+}
+
+// randomPosition returns a position in a body of the given length. It prefers the start of
+// the body, which holds fields rather than opaque record data.
+func (c garbledConn) randomPosition(length int) int {
+	// The position lies in the first 60, 120, 240, ... or 30720 bytes.
+	const (
+		minWindow    = 60
+		maxDoublings = 9
+	)
+	doublings := c.random.IntN(maxDoublings + 1)
+	window := minWindow << doublings
+	return c.random.IntN(min(length, window))
 }

@@ -69,7 +69,8 @@ func batchLies(offset int64) map[string]Lie {
 
 	return map[string]Lie{
 		"512 bytes are zero": onBatch(offset, func(batch []byte) {
-			clear(batch[:min(512, len(batch))])
+			const sectorSize = 512
+			clear(batch[:min(sectorSize, len(batch))])
 		}),
 		"negative batch length": onBatch(offset, func(batch []byte) {
 			batch[lengthPosition] ^= signBit
@@ -86,7 +87,7 @@ func batchLies(offset int64) map[string]Lie {
 			batch[len(batch)-1] ^= 1
 		}),
 		"offsets jump back": onBatch(offset, func(batch []byte) {
-			const baseOffset = 1
+			const baseOffset = 1 // near the start of the log
 			binary.BigEndian.PutUint64(batch, baseOffset)
 		}),
 	}
@@ -100,9 +101,11 @@ func snapshotLies() map[string]Lie {
 		}),
 		"endless snapshot": onFetchSnapshot(func(p *kmsg.FetchSnapshotResponseTopicPartition) {
 			p.Size = math.MaxInt64
-			p.Bytes = make([]byte, 8<<20)
+			const chunkSize = 8 << 20
+			p.Bytes = make([]byte, chunkSize)
 		}),
 		"growing snapshot": onFetchSnapshot(func(p *kmsg.FetchSnapshotResponseTopicPartition) {
+			// Each chunk reports a larger size than the one before, and none the true size.
 			p.Size += p.Position + 1
 		}),
 		"snapshot of zeros": onFetchSnapshot(func(p *kmsg.FetchSnapshotResponseTopicPartition) {

@@ -82,6 +82,7 @@ func TestSnapshotsMatchLog(t *testing.T) {
 		t.Fatalf("second snapshot = %+v, want it compared with the log", second)
 	}
 
+	// Topics are created and deleted at random, so the 5000 partitions are only approximate.
 	if got := state.Topics.Partitions(); got < 4000 || got > 6000 {
 		t.Errorf("got %d partitions, want 4000 to 6000", got)
 	}
@@ -162,8 +163,11 @@ func TestRecordsReferToExistingTopics(t *testing.T) {
 			}
 		}
 	}
-	if len(topics) < 100 {
-		t.Errorf("%d topics remain, want at least 100", len(topics))
+
+	// The checks above prove little unless the log has many topics.
+	const minTopics = 100
+	if len(topics) < minTopics {
+		t.Errorf("%d topics remain, want at least %d", len(topics), minTopics)
 	}
 }
 

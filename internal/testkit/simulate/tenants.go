@@ -18,45 +18,59 @@ type Tenants struct {
 // bootstrapTenants bootstraps a large cluster and creates the topics and ACLs of its
 // tenants. The records are discarded, because a snapshot replaces them.
 func (c *cluster) bootstrapTenants(brokerCount int, tenants Tenants) {
-	const (
-		maxPartitions     = 3
-		millisPerHour     = 3_600_000
-		maxRetentionHours = 7 * 24
-		aclsPerPrincipal  = 10
-	)
-	cleanupPolicies := []string{"delete", "compact", "compact,delete"}
-
 	c.log.discard = true
 	c.maxTopics = math.MaxInt
 	c.bootstrap(brokerCount, largeClusterDisks)
-
-	for range tenants.Topics {
-		c.createTopicUpTo(maxPartitions)
-		t := &c.topics[len(c.topics)-1]
-		retentionHours := 1 + c.random.IntN(maxRetentionHours)
-		cleanupPolicy := cleanupPolicies[c.random.IntN(len(cleanupPolicies))]
-		c.setTopicConfig(t, "retention.ms", strconv.Itoa(retentionHours*millisPerHour))
-		c.setTopicConfig(t, "cleanup.policy", cleanupPolicy)
-		c.setTopicConfig(t, "min.insync.replicas", "2")
-		c.flush()
-	}
-
-	for range tenants.ACLs {
-		acl := &metadata.AccessControlEntryRecord{
-			Id:             c.randomUUID(),
-			ResourceType:   aclResourceTopic,
-			ResourceName:   c.randomTopic().name,
-			PatternType:    aclPatternLiteral,
-			Principal:      fmt.Sprintf("User:tenant-%05d", c.random.IntN(tenants.ACLs)/aclsPerPrincipal),
-			Host:           "*",
-			Operation:      c.randomReadOrWrite(),
-			PermissionType: aclPermissionAllow,
-		}
-		c.addLatest(c.settings, "acl "+acl.Id.String(), acl)
-		c.flush()
-	}
+	c.createTenantTopics(tenants.Topics)
+	c.createTenantACLs(tenants.ACLs)
 
 	// From here on, the number of topics stays about the same.
 	c.log.discard = false
 	c.maxTopics = len(c.topics)
+}
+
+// createTenantTopics creates count small topics with random configurations.
+func (c *cluster) createTenantTopics(count int) {
+	const (
+		maxPartitions     = 3
+		millisPerHour     = 3_600_000
+		maxRetentionHours = 7 * 24
+	)
+	cleanupPolicies := []string{"delete", "compact", "compact,delete"}
+
+	for range count {
+		c.createTopicUpTo(maxPartitions)
+		created := &c.topics[len(c.topics)-1]
+
+		retentionHours := 1 + c.random.IntN(maxRetentionHours)
+		cleanupPolicy := cleanupPolicies[c.random.IntN(len(cleanupPolicies))]
+		c.setTopicConfig(created, "retention.ms", strconv.Itoa(retentionHours*millisPerHour))
+		c.setTopicConfig(created, "cleanup.policy", cleanupPolicy)
+		c.setTopicConfig(created, "min.insync.replicas", "2")
+		c.flush()
+	}
+}
+
+// createTenantACLs creates count ACLs. Each gives a random tenant access to a random topic.
+func (c *cluster) createTenantACLs(count int) {
+	const aclsPerTenant = 10 // on average
+
+	for range count {
+		id := c.randomUUID()
+		topicName := c.randomTopic().name
+		tenant := c.random.IntN(count) / aclsPerTenant
+		operation := c.randomReadOrWrite()
+
+		c.addLatest(c.settings, "acl "+id.String(), &metadata.AccessControlEntryRecord{
+			Id:             id,
+			ResourceType:   aclResourceTopic,
+			ResourceName:   topicName,
+			PatternType:    aclPatternLiteral,
+			Principal:      fmt.Sprintf("User:tenant-%05d", tenant),
+			Host:           "*",
+			Operation:      operation,
+			PermissionType: aclPermissionAllow,
+		})
+		c.flush()
+	}
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // TestWideCluster checks the share of under-replicated partitions in a cluster with many
-// brokers and small topics. It uses the options of the biglog example with 300 brokers,
+// brokers and small topics. It imitates "biglog --size 16MiB --topics 200000 --brokers 300",
 // but scales down both the log and the topics, which keeps that share about the same.
 func TestWideCluster(t *testing.T) {
 	const (
@@ -37,8 +37,11 @@ func TestWideCluster(t *testing.T) {
 			underReplicated++
 		}
 	}
+
+	// The simulation shrinks the ISRs of random partitions, so the share is not exact.
+	const minPercent, maxPercent = 20, 40
 	percent := 100 * underReplicated / state.Topics.Partitions()
-	if percent < 20 || percent > 40 {
-		t.Errorf("%d%% of the partitions are under-replicated, want 20 to 40%%", percent)
+	if percent < minPercent || percent > maxPercent {
+		t.Errorf("%d%% of the partitions are under-replicated, want %d to %d%%", percent, minPercent, maxPercent)
 	}
 }

@@ -64,28 +64,34 @@ func runCluster(out string, opts Options) (*cluster, error) {
 	}
 
 	c := newCluster(log, opts)
-
-	// The records of the initial topics are not in the log, so they need a snapshot.
-	needsSnapshots := len(c.topics) > 0
-	var snapshotCount int64
-	for log.err == nil && log.totalSize < opts.Size {
-		// One snapshot is due at the start of the log, and one in the middle.
-		nextSnapshotAt := snapshotCount * opts.Size / 2
-		if needsSnapshots && log.totalSize >= nextSnapshotAt {
-			log.err = c.writeSnapshot()
-			snapshotCount++
-		}
-		c.step()
-	}
-	log.closeSegment()
-
-	if log.err != nil {
-		return nil, log.err
+	if err := c.runUntilSize(opts.Size); err != nil {
+		return nil, err
 	}
 	if log.singleSegment != "" {
 		return c, nil
 	}
 	return c, c.writeNodeFiles(out)
+}
+
+// runUntilSize applies random events until the log has at least size bytes, and then closes
+// the active segment.
+func (c *cluster) runUntilSize(size int64) error {
+	// The records of the initial topics are not in the log, so such a log needs a snapshot at
+	// its start. It gets a second snapshot in the middle.
+	var snapshotsDue []int64 // log sizes in bytes
+	if len(c.topics) > 0 {
+		snapshotsDue = []int64{0, size / 2}
+	}
+
+	for c.log.err == nil && c.log.totalSize < size {
+		if len(snapshotsDue) > 0 && c.log.totalSize >= snapshotsDue[0] {
+			c.log.err = c.writeSnapshot()
+			snapshotsDue = snapshotsDue[1:]
+		}
+		c.step()
+	}
+	c.log.closeSegment()
+	return c.log.err
 }
 
 // newCluster returns a bootstrapped cluster that appends to log.
@@ -117,7 +123,7 @@ func (c *cluster) writeNodeFiles(logDir string) error {
 	properties := fmt.Appendf(nil, "version=1\nnode.id=101\ncluster.id=%s\ndirectory.id=%s", clusterID, directoryID)
 	propertiesErr := os.WriteFile(filepath.Join(logDir, "meta.properties"), properties, 0o600)
 
-	// The node follows the first controller, and has not voted in the current epoch.
+	// Node 101, the second controller, follows the first and has not voted in this epoch.
 	const noVote = -1
 	quorum := metalog.Quorum{DataVersion: 1, LeaderID: firstControllerID, LeaderEpoch: c.log.Epoch, VotedID: noVote}
 	partitionErr := writeFiles(c.log.dir, map[string][]byte{
