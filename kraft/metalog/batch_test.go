@@ -32,8 +32,10 @@ func TestValidCorpus(t *testing.T) {
 				path, len(joined), len(files[path].Data))
 		}
 	}
-	if count < 1000 {
-		t.Errorf("the corpus has %d batches, want at least 1000", count)
+
+	const minBatches = 1000 // guards against a corpus that failed to load
+	if count < minBatches {
+		t.Errorf("the corpus has %d batches, want at least %d", count, minBatches)
 	}
 }
 
@@ -62,9 +64,15 @@ func TestDamagedCorpus(t *testing.T) {
 // TestTailOnlyInActiveSegment verifies that an unfinished batch is marked as Tail
 // only in an active segment.
 func TestTailOnlyInActiveSegment(t *testing.T) {
-	const nextOffset = 6
-	complete := encodeBatches(3, 2)
-	next := encodeBatch(nextOffset, 1, 4)
+	const (
+		batchCount   = 3
+		batchRecords = 2
+		nextOffset   = batchCount * batchRecords
+		nextRecords  = 4
+		epoch        = 1
+	)
+	complete := encodeBatches(batchCount, batchRecords)
+	next := encodeBatch(nextOffset, epoch, nextRecords)
 
 	tests := []struct {
 		name string
@@ -109,10 +117,12 @@ func TestTailOnlyInActiveSegment(t *testing.T) {
 // TestSegmentMustStartAtNamedOffset verifies that a segment must start at the offset in its name.
 func TestSegmentMustStartAtNamedOffset(t *testing.T) {
 	const (
-		name       = "00000000000000000005.log"
-		baseOffset = 7
+		name        = "00000000000000000005.log"
+		baseOffset  = 7
+		epoch       = 1
+		recordCount = 1
 	)
-	f := openFile(t, fstest.MapFS{name: {Data: encodeBatch(baseOffset, 1, 1)}}, name)
+	f := openFile(t, fstest.MapFS{name: {Data: encodeBatch(baseOffset, epoch, recordCount)}}, name)
 
 	got := describeFile(t, f)
 	if len(got) != 2 {
@@ -134,6 +144,8 @@ func TestResyncAnywhere(t *testing.T) {
 	)
 	valid := encodeBatches(batchCount, batchRecords)
 	batchSize := len(valid) / batchCount
+
+	// describeFile prints a batch as "POSITION+SIZE batch FIRST to LAST epoch EPOCH".
 	wantLast := fmt.Sprintf("%d+%d batch %d to %d",
 		lastBatch*batchSize, batchSize, lastBatch*batchRecords, batchCount*batchRecords-1)
 
@@ -153,7 +165,8 @@ func TestResyncAnywhere(t *testing.T) {
 	}
 }
 
-// hasDamage reports whether a result of describeFile includes a damaged region.
+// hasDamage reports whether a result of describeFile includes a damaged region. Only
+// the lines for damage have a tail field.
 func hasDamage(lines []string) bool {
 	return slices.ContainsFunc(lines, func(l string) bool { return strings.Contains(l, " tail=") })
 }

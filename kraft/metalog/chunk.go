@@ -74,16 +74,17 @@ func (r *ChunkReader) Next() (*Chunk, error) {
 	var fr frame
 	chunkStart := s.pos
 	for s.pos-chunkStart < s.readSize {
-		// Lowering s.end makes later calls stop at the same position, until More raises it.
-		hasFrame := s.advance(&fr)
-		reachedUntil := fr.isBatch && fr.pos >= r.Until
-		if !hasFrame || reachedUntil {
-			s.end = s.pos
+		if !s.advance(&fr) {
+			r.stopAt(s.pos)
 			break
 		}
-		if r.Follow && fr.damage != nil && fr.damage.Tail {
-			s.pos = fr.pos // Rewind, to read the unfinished write again after More.
-			s.end = fr.pos
+		if fr.isBatch && fr.pos >= r.Until {
+			r.stopAt(s.pos)
+			break
+		}
+		isUnfinishedWrite := fr.damage != nil && fr.damage.Tail
+		if r.Follow && isUnfinishedWrite {
+			r.stopAt(fr.pos) // Rewind, to read the unfinished write again after More.
 			break
 		}
 
@@ -101,6 +102,13 @@ func (r *ChunkReader) Next() (*Chunk, error) {
 	return c, nil
 }
 
+// stopAt moves the reader to the byte position pos and keeps it from reading further until
+// [ChunkReader.More] is called.
+func (r *ChunkReader) stopAt(pos int64) {
+	r.scanner.pos = pos
+	r.scanner.end = pos
+}
+
 // More reports whether the file has grown, in which case Next may return more chunks. If
 // the node has truncated the file to follow a new leader, reading resumes at the new end.
 func (r *ChunkReader) More() (bool, error) {
@@ -109,14 +117,13 @@ func (r *ChunkReader) More() (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if size < s.pos {
+	if wasTruncated := size < s.pos; wasTruncated {
 		s.pos = size
-		s.seq = sequence{}
+		s.seq = sequence{} // The next offset and epoch are no longer known.
 	}
 
-	// Discard the buffer, which may end with a partial write.
-	s.buf = s.buf[:0]
-	s.bufPos = 0
+	// The buffer may end with a partial write.
+	s.discardBuffer()
 
 	// A batch can remain unfinished, so unread bytes alone do not indicate progress.
 	hasGrown := size > s.pos && size != r.lastSize

@@ -12,7 +12,8 @@ type recordDecoder struct {
 	decoder metadata.Decoder
 	current Record // reused for every record that is yielded
 
-	// If endOffset is positive, only offsets in [fromOffset, endOffset) are yielded.
+	// The offsets [fromOffset, endOffset) are yielded. If endOffset is not positive, as in the
+	// zero value, all offsets are yielded.
 	fromOffset, endOffset int64
 
 	skip         func(value []byte) bool // see [Span.Skip]
@@ -54,7 +55,7 @@ func (d *recordDecoder) yieldBatch(b *Batch, err error) bool {
 		return false // An I/O error ends the iteration.
 	}
 	if damage.Kind == BadCRC || b.Data == nil {
-		return true
+		return true // There are no records, or they cannot be trusted.
 	}
 	return d.yieldRecords(b)
 }
@@ -75,15 +76,18 @@ func (d *recordDecoder) lastIncludedOffset(b *Batch) int64 {
 	return min(b.LastOffset(), d.endOffset-1)
 }
 
+// skips reports whether the caller has asked to omit the metadata record with this value.
+func (d *recordDecoder) skips(value []byte) bool { return d.skip != nil && d.skip(value) }
+
 // yieldRecords decodes and yields the records of a valid batch.
 //
-// Its loop runs once for every record of a log. The steps are written inline to avoid
-// further function calls.
+// Its loop runs once for every record of a log, so the helpers that it calls must stay small
+// enough to be inlined.
 func (d *recordDecoder) yieldRecords(b *Batch) bool {
 	r := &d.current
 	*r = Record{File: b.File, Position: b.Position, Epoch: b.LeaderEpoch}
-	inSnapshot := b.File.Name.Kind == Snapshot
 	isMetadata := !b.Control()
+	offersEncoded := isMetadata && d.leaveEncoded != nil
 	lastOffset := d.lastIncludedOffset(b)
 
 	var count int64
@@ -96,30 +100,22 @@ func (d *recordDecoder) yieldRecords(b *Batch) bool {
 			continue
 		}
 
-		// The last record is yielded even if it is skipped, so that the caller knows how far
-		// the log was read.
-		skipped := d.skip != nil && isMetadata && d.skip(rec.Value)
+		// The last record is yielded even if it is skipped, but without its content, so that
+		// the caller knows how far the log was read.
+		skipped := isMetadata && d.skips(rec.Value)
 		if skipped && offset != lastOffset {
 			continue
 		}
 
-		r.Offset = offset
-		r.Timestamp = b.Timestamp(rec)
-		if inSnapshot {
-			// A snapshot numbers its records from 0, independently of the log.
-			r.Offset = b.File.Name.Offset - 1
-			r.Epoch = b.File.Name.Epoch
-		}
-
-		r.Value = nil
-		r.Encoded = false
-		if d.leaveEncoded != nil && isMetadata && !skipped {
+		r.reset(offset, b.Timestamp(rec))
+		if offersEncoded && !skipped {
 			r.Value = rec.Value
 			r.Encoded = d.leaveEncoded(rec.Value)
 		}
 
 		var damage error
 		if skipped || r.Encoded {
+			// Remove the content of the previous record, which Decode would overwrite.
 			r.Record = nil
 			r.Control = nil
 		} else if err := r.Decode(&d.decoder, b, rec); err != nil {

@@ -117,13 +117,17 @@ func (f *File) CheckFooter() (*Damage, error) {
 	}
 
 	// Scan the end of the file. Only the last batch or damaged region determines the result.
+	var endsWithError, hasFooter bool
 	s := f.scanAfterSeek(f.SeekBack(size, record.HeaderSize))
-	lacksFooter := true
 	for b, err := range s.batches {
-		lacksFooter = err == nil && !endsWithFooter(&b)
+		endsWithError = err != nil
+		hasFooter = err == nil && endsWithFooter(&b)
 	}
-	if !lacksFooter {
+	if s.err != nil {
 		return nil, s.err
+	}
+	if hasFooter || endsWithError {
+		return nil, nil
 	}
 
 	return &Damage{

@@ -105,7 +105,10 @@ func (f *File) SameLog(other *File) bool {
 		return false
 	}
 	bothSegments := f.Name.Kind == Segment && other.Name.Kind == Segment
-	return bothSegments && f.log.Path("") == other.log.Path("")
+
+	// A log can be listed more than once, so the directories are compared and not the pointers.
+	const directoryItself = ""
+	return bothSegments && f.log.Path(directoryItself) == other.log.Path(directoryItself)
 }
 
 // Size returns the current size of the file in bytes.

@@ -141,22 +141,23 @@ func compareNames(a, b Name) int {
 // Reopen returns a fresh listing of the same directory.
 func (l *Log) Reopen() (*Log, error) { return OpenLog(l.fsys, l.Dir, l.displayPath) }
 
-// Path returns the name that messages use for a file in the log's directory.
-func (l *Log) Path(base string) string { return source.Join(l.displayPath, base) }
+// Path returns the name that messages use for a file, given its path relative to the log's
+// directory.
+func (l *Log) Path(relPath string) string { return source.Join(l.displayPath, relPath) }
 
 // Open opens a file of the log, such as a segment or an index.
 func (l *Log) Open(name Name) (*File, error) {
-	base := name.Base
+	relPath := name.Base
 	if name == l.Bootstrap {
-		base = l.bootstrapPath
+		relPath = l.bootstrapPath
 	}
-	f, err := OpenFile(l.fsys, path.Join(l.Dir, base), l.Path(base))
+	f, err := OpenFile(l.fsys, path.Join(l.Dir, relPath), l.Path(relPath))
 	if err != nil {
 		return nil, err
 	}
 
-	// The state files distinguish a node's directory from a collection of segments, to
-	// which no process appends.
+	// A node may be appending to its last segment. A directory without the node's state files
+	// is only a collection of copied segments, so none of them is active.
 	isLastSegment := len(l.Segments) > 0 && name == l.Segments[len(l.Segments)-1]
 	if isLastSegment {
 		f.Active = l.hasFile(QuorumState) || l.hasFile(EpochCheckpoint)
@@ -167,26 +168,29 @@ func (l *Log) Open(name Name) (*File, error) {
 
 // ReadFile returns the content of a small file. The path is relative to the log's directory
 // and may begin with "../".
-func (l *Log) ReadFile(base string) ([]byte, error) {
-	name := path.Join(l.Dir, base)
+func (l *Log) ReadFile(relPath string) ([]byte, error) {
+	name := path.Join(l.Dir, relPath)
+	displayPath := l.Path(relPath)
 	if !fs.ValidPath(name) {
 		// The directory is the root of its file system, so its parent is not accessible.
-		return nil, &fs.PathError{Op: "open", Path: l.Path(base), Err: fs.ErrNotExist}
+		return nil, &fs.PathError{Op: "open", Path: displayPath, Err: fs.ErrNotExist}
 	}
-	if err := checkRegularFile(l.fsys, name, l.Path(base), maxStateFileSize); err != nil {
+	if err := checkRegularFile(l.fsys, name, displayPath, maxStateFileSize); err != nil {
 		return nil, err
 	}
 
 	f, err := l.fsys.Open(name)
 	if err != nil {
-		return nil, withDisplayPath(err, l.Path(base))
+		return nil, withDisplayPath(err, displayPath)
 	}
 	defer f.Close()
-	return fsx.ReadAll(f, l.Path(base))
+	return fsx.ReadAll(f, displayPath)
 }
 
 // Stat describes a file, given its path relative to the log's directory.
-func (l *Log) Stat(base string) (fs.FileInfo, error) { return fs.Stat(l.fsys, path.Join(l.Dir, base)) }
+func (l *Log) Stat(relPath string) (fs.FileInfo, error) {
+	return fs.Stat(l.fsys, path.Join(l.Dir, relPath))
+}
 
 // SnapshotBefore returns the newest snapshot whose end offset is at most end, and reports
 // whether there is one.

@@ -54,7 +54,7 @@ func TestLogBatchesSpansSegments(t *testing.T) {
 		next := max(from, log.Segments[0].Offset)
 		for b, err := range log.Batches(from) {
 			if err != nil {
-				t.Fatal(err)
+				t.Fatalf("Batches(%d): %v", from, err)
 			}
 			if b.LastOffset() < from {
 				t.Fatalf("Batches(%d) yielded a batch that ends at offset %d, want at least %d",
@@ -78,7 +78,7 @@ func TestRecordsStartAtNewestSnapshot(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "snapshots")
 	log := openLog(t, files, snapshotsLogDir)
 
-	const minTopics = 100
+	const minTopics = 100 // every state of this log has at least this many topics
 
 	tests := []struct {
 		until           int64
@@ -161,6 +161,10 @@ func TestRecordsWithoutSnapshot(t *testing.T) {
 // TestDamageBetweenSegments verifies that offsets and epochs are checked between segments.
 func TestDamageBetweenSegments(t *testing.T) {
 	// The first segment has the offsets 0 to 9 in epoch 1.
+	const (
+		firstBatches = 5
+		batchRecords = 2
+	)
 	tests := map[string]struct {
 		secondOffset int64
 		secondEpoch  int32
@@ -176,8 +180,8 @@ func TestDamageBetweenSegments(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			secondName := metalog.SegmentName(test.secondOffset)
 			files := fstest.MapFS{
-				segmentName: {Data: encodeBatches(5, 2)},
-				secondName:  {Data: encodeBatch(test.secondOffset, test.secondEpoch, 2)},
+				segmentName: {Data: encodeBatches(firstBatches, batchRecords)},
+				secondName:  {Data: encodeBatch(test.secondOffset, test.secondEpoch, batchRecords)},
 			}
 			log := openLog(t, files, ".")
 
@@ -198,15 +202,21 @@ func TestDamageBetweenSegments(t *testing.T) {
 // after them.
 func TestDamagedRecords(t *testing.T) {
 	files := corpus.Load(t, corpusDir, "damage")
+
 	// Each directory holds the same segment with one fault. A record with a bad frame
-	// version is still yielded, together with its error, and counts as read.
+	// version is still yielded, together with its error, and counts as read. The other
+	// faults affect a whole batch.
+	const (
+		segmentRecords = 186
+		batchRecords   = 4
+	)
 	tests := []struct {
 		dir         string
 		wantRecords int
 	}{
-		{dir: "23-bitflip-crc", wantRecords: 182},
-		{dir: "32-bad-frame-version-recrc", wantRecords: 186},
-		{dir: "33-record-length-garbage-recrc", wantRecords: 182},
+		{dir: "23-bitflip-crc", wantRecords: segmentRecords - batchRecords},
+		{dir: "32-bad-frame-version-recrc", wantRecords: segmentRecords},
+		{dir: "33-record-length-garbage-recrc", wantRecords: segmentRecords - batchRecords},
 	}
 
 	for _, test := range tests {

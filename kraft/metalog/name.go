@@ -119,31 +119,48 @@ func ParseName(file string) Name {
 	}
 
 	// The name of a snapshot is OFFSET-EPOCH. The other names consist of the offset alone.
-	offsetText := strings.TrimSuffix(plainName, extension)
+	stem := strings.TrimSuffix(plainName, extension)
+	var offset int64
 	epoch := int32(noEpoch)
 	if kind == Snapshot {
-		var epochText string
-		offsetText, epochText, _ = strings.Cut(offsetText, "-")
-
-		// Kafka appends digits to the epoch to make the name of a partial snapshot unique.
-		if partial && len(epochText) > epochDigits {
-			epochText = epochText[:epochDigits]
-		}
-		parsed, err := strconv.ParseUint(epochText, 10, epochBits)
-		if err != nil {
-			return name
-		}
-		epoch = int32(parsed)
+		offset, epoch, ok = parseSnapshotStem(stem, partial)
+	} else {
+		offset, ok = parseOffset(stem)
 	}
-
-	offset, err := strconv.ParseUint(offsetText, 10, offsetBits)
-	if err != nil {
+	if !ok {
 		return name
 	}
+
 	name.Kind = kind
-	name.Offset = int64(offset)
+	name.Offset = offset
 	name.Epoch = epoch
 	return name
+}
+
+// parseSnapshotStem parses the OFFSET-EPOCH part of a snapshot's name, and reports whether it
+// is valid. The argument partial indicates that the name ends in .part.
+func parseSnapshotStem(stem string, partial bool) (offset int64, epoch int32, ok bool) {
+	offsetText, epochText, _ := strings.Cut(stem, "-")
+	offset, ok = parseOffset(offsetText)
+	if !ok {
+		return 0, 0, false
+	}
+
+	// Kafka appends digits to the epoch to make the name of a partial snapshot unique.
+	if partial && len(epochText) > epochDigits {
+		epochText = epochText[:epochDigits]
+	}
+	parsedEpoch, err := strconv.ParseUint(epochText, 10, epochBits)
+	if err != nil {
+		return 0, 0, false
+	}
+	return offset, int32(parsedEpoch), true
+}
+
+// parseOffset parses the offset in a file name, and reports whether it is valid.
+func parseOffset(digits string) (offset int64, ok bool) {
+	parsed, err := strconv.ParseUint(digits, 10, offsetBits)
+	return int64(parsed), err == nil
 }
 
 // SegmentName returns the file name of the segment with the given base offset.

@@ -34,6 +34,22 @@ type Record struct {
 // InSnapshot reports whether the record was read from a snapshot.
 func (r *Record) InSnapshot() bool { return r.File.Name.Kind != Segment }
 
+// reset prepares r for the next record of the same batch, which has the given offset in
+// r.File. It leaves the fields that [Record.Decode] sets unchanged.
+func (r *Record) reset(offset, timestamp int64) {
+	r.Offset = offset
+	r.Timestamp = timestamp
+	r.Value = nil
+	r.Encoded = false
+
+	// A snapshot numbers its records from 0, independently of the log. Its name holds the
+	// log offset after its last record.
+	if name := &r.File.Name; name.Kind == Snapshot {
+		r.Offset = name.Offset - 1
+		r.Epoch = name.Epoch
+	}
+}
+
 // Decode decodes rec, a record of the batch b, into r.Record and r.Version or into
 // r.Control. The result aliases the memory of dec.
 func (r *Record) Decode(dec *metadata.Decoder, b *Batch, rec *record.Record) (err error) {

@@ -48,13 +48,13 @@ func (l *Log) Replay(span Span) iter.Seq2[*Step, error] {
 		var transactions Transactions
 		apply := func(step *Step) bool { return yield(step, nil) }
 		for r, err := range l.Records(span) {
-			var more bool
 			if err != nil {
-				more = yield(&Step{Record: r}, err)
-			} else {
-				more = transactions.Take(r, apply)
+				if !yield(&Step{Record: r}, err) {
+					return
+				}
+				continue
 			}
-			if !more {
+			if !transactions.Take(r, apply) {
 				return
 			}
 		}
@@ -65,9 +65,12 @@ func (l *Log) Replay(span Span) iter.Seq2[*Step, error] {
 type Reader struct {
 	log   *Log
 	span  Span
-	base  Base    // where the replay starts
-	names []Name  // snapshots and segments to read, in order
-	files []*File // open files for a prefix of names; a running node deletes these first
+	base  Base   // where the replay starts
+	names []Name // snapshots and segments to read, in order
+
+	// files holds the first of the named files. They are opened in advance, because a running
+	// node deletes its oldest files.
+	files []*File
 }
 
 // Read opens the files of a span. If a running node has deleted one of them, Read lists the
@@ -149,45 +152,36 @@ func (r *Reader) Close() {
 // IsLong reports whether the span is large enough to benefit from concurrent iterations. It
 // is always false for files that are not on a local disk.
 func (r *Reader) IsLong() bool {
-	var netSize int64
+	var segmentBytes, snapshotBytes int64
 	for _, f := range r.files {
 		size, err := f.Size()
-		_, isLocal := f.file.(*os.File)
-		if !isLocal || err != nil {
+		if err != nil {
+			return false
+		}
+		if _, isLocal := f.file.(*os.File); !isLocal {
 			return false
 		}
 
-		// Every iteration reads the snapshot, so its size counts against concurrency.
 		if f.Name.Kind == Segment {
-			netSize += size
+			segmentBytes += size
 		} else {
-			netSize -= size
+			snapshotBytes += size
 		}
 	}
-	return netSize >= longLogSize
+
+	// Every iteration reads the snapshot, so its size counts against concurrency.
+	return segmentBytes-snapshotBytes >= longLogSize
 }
 
 // Records iterates over the records as [Log.Records] does. The arguments replace
 // [Span.Skip] and [Span.LeaveEncoded], so that concurrent iterations can each have their own.
 func (r *Reader) Records(skip, leaveEncoded func(value []byte) bool) iter.Seq2[*Record, error] {
 	return func(yield func(*Record, error) bool) {
-		// Each damaged snapshot is reported together with the base that replaces it.
-		for _, d := range r.base.Skipped {
-			skipped := *d
-			skipped.Err = fmt.Errorf("%w; loading the metadata from %v instead", d.Err, r.base)
-			if !yield(&Record{}, &skipped) {
-				return
-			}
+		if !r.yieldSkippedSnapshots(yield) {
+			return
 		}
 
-		it := &iteration{
-			Reader:        r,
-			recordDecoder: recordDecoder{skip: skip, leaveEncoded: leaveEncoded, yield: yield},
-			expectedStart: r.base.Offset,
-		}
-		if r.base.Unknown {
-			it.expectedStart = 0 // No snapshot covers the offsets before the log.
-		}
+		it := r.newIteration(recordDecoder{skip: skip, leaveEncoded: leaveEncoded, yield: yield})
 		for i := range r.names {
 			if !it.readFile(i) {
 				return
@@ -199,6 +193,19 @@ func (r *Reader) Records(skip, leaveEncoded func(value []byte) bool) iter.Seq2[*
 			yield(&Record{}, gap)
 		}
 	}
+}
+
+// yieldSkippedSnapshots yields the damage of each snapshot that was skipped, naming the base
+// that replaces it. It returns false if the iteration must stop.
+func (r *Reader) yieldSkippedSnapshots(yield func(*Record, error) bool) bool {
+	for _, d := range r.base.Skipped {
+		damage := *d
+		damage.Err = fmt.Errorf("%w; loading the metadata from %v instead", d.Err, r.base)
+		if !yield(&Record{}, &damage) {
+			return false
+		}
+	}
+	return true
 }
 
 // trailingGap returns a [Gap] if reading ended at the offset end, before the end of the
@@ -213,90 +220,4 @@ func (r *Reader) trailingGap(end int64) *Damage {
 		}
 	}
 	return nil
-}
-
-// iteration is the state of one call to [Reader.Records]. Its methods return false if the
-// iteration must stop.
-type iteration struct {
-	*Reader
-	recordDecoder
-	seq sequence // where the previous segment ended
-
-	// expectedStart is the highest valid base offset of the first batch from a segment. It
-	// is End once that batch has been seen.
-	expectedStart int64
-}
-
-// awaitsFirstBatch reports whether no batch from a segment has been seen yet.
-func (it *iteration) awaitsFirstBatch() bool { return it.expectedStart != End }
-
-// readFile yields the records of the reader's i-th file, opening it if necessary.
-func (it *iteration) readFile(i int) bool {
-	if i < len(it.files) {
-		return it.readOpenFile(it.files[i])
-	}
-
-	f, err := it.log.Open(it.names[i])
-	if errors.Is(err, fs.ErrNotExist) {
-		return true // The gap is reported with the next file.
-	}
-	if err != nil {
-		return it.yieldBatch(&Batch{}, err)
-	}
-	defer f.Close()
-	return it.readOpenFile(f)
-}
-
-// readOpenFile yields the records of f that belong to the span.
-func (it *iteration) readOpenFile(f *File) bool {
-	if f.Name.Kind != Segment {
-		return it.yieldFile(f, 0)
-	}
-
-	it.fromOffset = it.base.Offset
-	it.endOffset = it.span.To
-	return f.yieldBatchesFrom(it.fromOffset, &it.seq, func(b Batch, err error) bool {
-		if b.Data == nil {
-			if it.awaitsFirstBatch() && isIgnorableAtStart(err, it.fromOffset) {
-				return true
-			}
-			return it.yieldBatch(&b, err)
-		}
-
-		if b.BaseOffset >= it.endOffset {
-			return false
-		}
-		if it.awaitsFirstBatch() {
-			gap := it.leadingGap(&b)
-			it.expectedStart = End
-			if gap != nil && !it.yield(&Record{File: b.File}, gap) {
-				return false
-			}
-		}
-		return it.yieldBatch(&b, err)
-	})
-}
-
-// leadingGap returns a [Gap] if b, the first batch from a segment, starts later than expected.
-func (it *iteration) leadingGap(b *Batch) *Damage {
-	if b.BaseOffset <= it.expectedStart {
-		return nil
-	}
-
-	gap := newGap(b.File.Path, b.Position, it.expectedStart, b.BaseOffset-1)
-	if it.log.Segments[0].Offset == b.BaseOffset {
-		gap.Err = fmt.Errorf("the log starts at offset %d, but no snapshot covers the earlier offsets", b.BaseOffset)
-	}
-	return gap
-}
-
-// isIgnorableAtStart reports whether an error before the first batch need not be reported:
-// it is damage that ends before the offset from, or a gap, which leadingGap detects.
-func isIgnorableAtStart(err error, from int64) bool {
-	d, ok := err.(*Damage) //nolint:errorlint // the iterators do not wrap damage
-	if !ok {
-		return false
-	}
-	endsBeforeFrom := d.LastOffset >= 0 && d.LastOffset < from
-	return d.Kind == Gap || endsBeforeFrom
 }

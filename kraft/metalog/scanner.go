@@ -9,11 +9,13 @@ import (
 
 // scanner returns the frames of one file in order. In addition to the checks of the framer,
 // it verifies that offsets are contiguous and that epochs do not decrease.
+//
+// Any read may fail. The first I/O error is stored in the err field of the embedded window.
 type scanner struct {
 	framer
-	pos     int64 // position of the next frame
-	seq     sequence
-	pending frame // out-of-sequence batch that is returned after its damage
+	pos     int64    // byte position of the next frame
+	seq     sequence // offset and epoch that the next batch must continue
+	pending frame    // if isBatch is set, an out-of-sequence batch whose damage was just returned
 }
 
 // newScanner returns a scanner from pos to the current end of the file that reads readSize
@@ -62,23 +64,22 @@ func (s *scanner) advance(fr *frame) bool {
 		s.annotateDamage(fr.damage)
 		return s.err == nil
 	}
-	if s.repairBaseOffset(fr) {
-		return s.err == nil
-	}
-
-	damage := s.seq.advance(s.file.Path, fr.extent, fr.pos)
-	if damage == nil {
-		return s.err == nil
-	}
-
-	// Gaps are normal in a topic, which may be compacted. Other damage gets a frame of its
-	// own, and the next call returns the batch.
-	isCompactionGap := damage.Kind == Gap && s.file.IsTopic
-	if !isCompactionGap {
-		s.pending = *fr
-		*fr = frame{pos: fr.pos, damage: damage}
+	if repaired := s.repairBaseOffset(fr); !repaired {
+		if damage := s.seq.advance(s.file.Path, fr.extent, fr.pos); damage != nil {
+			s.insertDamage(fr, damage)
+		}
 	}
 	return s.err == nil
+}
+
+// insertDamage replaces the out-of-sequence batch in fr with a frame for its damage. The next
+// call to advance returns the batch.
+func (s *scanner) insertDamage(fr *frame, damage *Damage) {
+	if damage.Kind == Gap && s.file.IsTopic {
+		return // Gaps are normal in a topic, which may be compacted.
+	}
+	s.pending = *fr
+	*fr = frame{pos: fr.pos, damage: damage}
 }
 
 // repairBaseOffset detects a corrupt base offset, which the CRC does not cover. If the
@@ -145,14 +146,15 @@ func (s *scanner) isUnfinishedWrite(d *Damage) bool {
 		return d.Kind == ZeroTail
 	}
 
-	// A partial batch must have the expected base offset, if both offsets are known. The
-	// base offset is the field before the length.
+	// A partial batch must have the expected base offset, if both offsets are known.
+	const baseOffsetSize = 8 // The base offset is the first field of a header.
 	header := s.peekHeader(d.Position)
-	hasBaseOffset := len(header) >= lengthPos
+	hasBaseOffset := len(header) >= baseOffsetSize
 	if !hasBaseOffset || !s.seq.started {
 		return true
 	}
-	return int64(binary.BigEndian.Uint64(header)) == s.seq.nextOffset
+	baseOffset := int64(binary.BigEndian.Uint64(header))
+	return baseOffset == s.seq.nextOffset
 }
 
 // batches yields the remaining batches and damage as described for [File.Batches]. An I/O

@@ -23,7 +23,9 @@ func TestCorruptLength(t *testing.T) {
 	valid := encodeBatches(scanBatches, scanBatchRecords)
 	batchSize := len(valid) / scanBatches
 
-	for _, corrupt := range []int{0, 17, scanBatches - 2} {
+	// Corrupt the first batch, one in the middle, and the last one that has a successor.
+	corruptBatches := []int{0, 17, scanBatches - 2}
+	for _, corrupt := range corruptBatches {
 		for spanned := 1; corrupt+spanned < scanBatches; spanned++ {
 			t.Run(fmt.Sprintf("batch %d spans %d others", corrupt, spanned), func(t *testing.T) {
 				data := slices.Clone(valid)
@@ -61,8 +63,12 @@ func TestCorruptBaseOffset(t *testing.T) {
 	valid := encodeBatches(scanBatches, scanBatchRecords)
 	batchSize := len(valid) / scanBatches
 
-	for _, corrupt := range []int{0, 1, 20, scanBatches - 2} {
-		for _, bit := range []int{0, 7, 33, 56} {
+	// The last batch is left out, because the repair relies on the header of the next batch.
+	corruptBatches := []int{0, 1, 20, scanBatches - 2}
+	flippedBits := []int{0, 7, 33, 56} // from small errors to huge ones
+
+	for _, corrupt := range corruptBatches {
+		for _, bit := range flippedBits {
 			// The base offset is the first field of a batch.
 			baseOffset := int64(corrupt * scanBatchRecords)
 			flipped := uint64(baseOffset) ^ (1 << bit)

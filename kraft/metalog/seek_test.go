@@ -59,7 +59,7 @@ func TestSeekOffset(t *testing.T) {
 		random[i] = byte(rnd.Uint32())
 	}
 
-	tests := map[string][]byte{
+	indexes := map[string][]byte{
 		"valid":        valid,
 		"none":         nil,
 		"preallocated": slices.Concat(valid, make([]byte, 4096)),
@@ -72,7 +72,7 @@ func TestSeekOffset(t *testing.T) {
 	// middle, around the end, and far beyond the end.
 	offsets := []int64{0, 1, 2, 3, 119, 120, 122, 29999, 30000, 45677, 59998, 59999, 60000, 1 << 40}
 
-	for name, index := range tests {
+	for name, index := range indexes {
 		t.Run(name, func(t *testing.T) {
 			files := fstest.MapFS{segmentName: {Data: data}}
 			if index != nil {
@@ -128,8 +128,8 @@ func TestSeekDamaged(t *testing.T) {
 func TestSeekWithZeroedHeader(t *testing.T) {
 	const batchCount = 400
 	valid := encodeBatches(batchCount, recordsPerBatch)
-	size := len(valid) / batchCount
-	for batchPos := size; batchPos < len(valid); batchPos += size {
+	batchSize := len(valid) / batchCount
+	for batchPos := batchSize; batchPos < len(valid); batchPos += batchSize {
 		data := slices.Clone(valid)
 		clear(data[batchPos : batchPos+8])     // base offset
 		clear(data[batchPos+12 : batchPos+16]) // leader epoch
@@ -140,8 +140,8 @@ func TestSeekWithZeroedHeader(t *testing.T) {
 		if err != nil {
 			t.Fatalf("zeroed header at byte %d: SeekOffset(4): %v", batchPos, err)
 		}
-		if byOffset > int64(size) {
-			t.Errorf("zeroed header at byte %d: SeekOffset(4) = %d, want at most %d", batchPos, byOffset, size)
+		if byOffset > int64(batchSize) {
+			t.Errorf("zeroed header at byte %d: SeekOffset(4) = %d, want at most %d", batchPos, byOffset, batchSize)
 		}
 
 		byEpoch, err := f.SeekEpoch(1)
@@ -176,6 +176,10 @@ func TestSeekTime(t *testing.T) {
 		"swapped halves": {index: slices.Concat(timeIndex[middle:], timeIndex[:middle])},
 	}
 
+	// The targets are batches at the start, after the first index entry, in the middle and at
+	// the end.
+	targetBatches := []int64{0, 1, indexInterval + 1, 12345, seekBatches - 1}
+
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			files := fstest.MapFS{segmentName: {Data: data}}
@@ -184,7 +188,7 @@ func TestSeekTime(t *testing.T) {
 			}
 
 			f := openFile(t, files, segmentName)
-			for _, i := range []int64{0, 1, indexInterval + 1, 12345, seekBatches - 1} {
+			for _, i := range targetBatches {
 				pos, err := f.SeekTime(firstTimestamp + recordsPerBatch*i)
 				if err != nil {
 					t.Fatalf("SeekTime(batch %d): %v", i, err)

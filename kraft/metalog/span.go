@@ -79,9 +79,13 @@ func (e *UnknownError) Error() string {
 		"because older log segments and snapshots no longer exist", e.Log, e.Before)
 }
 
-// Start returns the base for replaying a span. In order of preference, that is the newest
-// valid snapshot at or before span.From that the log continues, the start of a complete
-// log, or the oldest valid later snapshot. Start returns only I/O errors.
+// Start returns the base for replaying a span. In order of preference, the base is:
+//
+//  1. the newest valid snapshot at or before span.From that leaves no gap before the segments
+//  2. the first segment, if the log is complete from its beginning
+//  3. the oldest valid snapshot after span.From
+//
+// Start returns only I/O errors.
 func (l *Log) Start(span Span) (Base, error) {
 	switch {
 	case span.Known:
@@ -111,12 +115,17 @@ func (l *Log) startAtBestCandidate(span Span) (Base, error) {
 		}
 
 		damage, err := l.checkSnapshot(candidate, span)
-		if damage == nil {
-			base := snapshotBase(candidate)
-			base.Skipped = skipped
-			return base, err
+		if err != nil {
+			return Base{}, err
 		}
-		skipped = append(skipped, damage)
+		if damage != nil {
+			skipped = append(skipped, damage)
+			continue
+		}
+
+		base := snapshotBase(candidate)
+		base.Skipped = skipped
+		return base, nil
 	}
 	return l.fallbackBase(span.From, skipped), nil
 }
@@ -189,12 +198,13 @@ func (l *Log) checkSnapshot(snapshot Name, span Span) (*Damage, error) {
 	}
 	defer f.Close()
 
-	// Records that are certainly valid need not be decoded.
 	var firstErr error
 	stopAtFirstError := func(_ *Record, err error) bool {
 		firstErr = err
 		return err == nil
 	}
+
+	// Records that are certainly valid need not be decoded.
 	decoder := recordDecoder{skip: metadata.IsCertainlyValid, yield: stopAtFirstError}
 	decoder.yieldFile(f, 0)
 

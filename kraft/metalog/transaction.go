@@ -30,37 +30,20 @@ type Transactions struct {
 // Take consumes the next record in log order and calls apply for each record that takes
 // effect as a result. It stops and returns false if apply returns false.
 func (t *Transactions) Take(r *Record, apply func(*Step) bool) bool {
-	step := &t.step
-	*step = Step{Record: r, Committed: r.Offset}
+	t.step = Step{Record: r, Committed: r.Offset}
 
 	switch r.Record.(type) {
 	case *metadata.BeginTransactionRecord:
-		if t.open {
-			step.Misplaced = fmt.Errorf(
-				"unexpected BeginTransaction inside the transaction that began at offset %d", t.beginOffset)
-			break
-		}
-		t.open = true
-		t.beginOffset = r.Offset
+		t.step.Misplaced = t.begin(r.Offset)
 
 	case *metadata.EndTransactionRecord:
-		if !t.open {
-			step.Misplaced = errors.New("EndTransaction without a preceding BeginTransaction")
-			break
+		if t.open {
+			return t.commit(r, apply)
 		}
-		if !t.commit(r.Offset, apply) {
-			return false
-		}
-		*step = Step{Record: r, Committed: r.Offset} // commit has overwritten the step.
+		t.step.Misplaced = errors.New("EndTransaction without a preceding BeginTransaction")
 
 	case *metadata.AbortTransactionRecord:
-		if !t.open {
-			step.Misplaced = errors.New("AbortTransaction without a preceding BeginTransaction")
-			break
-		}
-		step.Dropped = len(t.buffered)
-		t.open = false
-		t.buffered = nil
+		t.step.Dropped, t.step.Misplaced = t.abort()
 
 	default:
 		// Control records and skipped records are not part of a transaction.
@@ -70,22 +53,47 @@ func (t *Transactions) Take(r *Record, apply func(*Step) bool) bool {
 			return true
 		}
 	}
-	return apply(step)
+	return apply(&t.step)
 }
 
-// commit closes the transaction that ends at endOffset and applies its records.
-func (t *Transactions) commit(endOffset int64, apply func(*Step) bool) bool {
+// begin opens a transaction at offset. It returns an error if one is already open.
+func (t *Transactions) begin(offset int64) error {
+	if t.open {
+		return fmt.Errorf("unexpected BeginTransaction inside the transaction that began at offset %d", t.beginOffset)
+	}
+	t.open = true
+	t.beginOffset = offset
+	return nil
+}
+
+// abort closes the open transaction and returns the number of records that it discards. It
+// returns an error if no transaction is open.
+func (t *Transactions) abort() (dropped int, err error) {
+	if !t.open {
+		return 0, errors.New("AbortTransaction without a preceding BeginTransaction")
+	}
+	dropped = len(t.buffered)
+	t.open = false
+	t.buffered = nil
+	return dropped, nil
+}
+
+// commit closes the open transaction. It applies the buffered records and then end, the
+// EndTransaction record. It stops and returns false if apply returns false.
+func (t *Transactions) commit(end *Record, apply func(*Step) bool) bool {
 	records := t.buffered
 	t.open = false
 	t.buffered = nil
 
 	for i := range records {
-		t.step = Step{Record: &records[i], Committed: endOffset}
+		t.step = Step{Record: &records[i], Committed: end.Offset}
 		if !apply(&t.step) {
 			return false
 		}
 	}
-	return true
+
+	t.step = Step{Record: end, Committed: end.Offset}
+	return apply(&t.step)
 }
 
 // detach returns a decoded copy of a metadata record that does not alias the reader's memory.

@@ -69,6 +69,12 @@ func (w *window) view(pos, n int64) []byte {
 	return w.buf
 }
 
+// discardBuffer makes the next access read from the file again.
+func (w *window) discardBuffer() {
+	w.buf = w.buf[:0]
+	w.bufPos = 0
+}
+
 // isBuffered reports whether the n bytes at pos are in the buffer.
 func (w *window) isBuffered(pos, n int64) bool {
 	start := pos - w.bufPos

@@ -28,10 +28,12 @@ func Work[W Worker](workers []W, next func() (*Chunk, error)) error {
 	}
 	wg.Wait()
 
-	if err := <-queue.lastDone; !errors.Is(err, errDone) {
-		return err
+	// Each task passes on the outcome of its predecessor, so the last one has the first error.
+	err := <-queue.lastDone
+	if errors.Is(err, errDone) {
+		return nil
 	}
-	return nil
+	return err
 }
 
 // errDone stops the workers when no error has occurred.
@@ -95,6 +97,7 @@ func (q *chunkQueue) run(worker Worker) {
 			return
 		}
 
+		// If Deliver fails but returns true, the next task receives the error and stops.
 		more, err := worker.Deliver()
 		if !more && err == nil {
 			err = errDone

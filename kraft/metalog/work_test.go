@@ -14,8 +14,9 @@ type deliveryRecorder struct {
 	limit  int   // if positive, stop after this many deliveries
 	failAt int64 // if positive, fail for chunks at or after this byte position
 
-	active    atomic.Int32 // number of running deliveries
-	positions []int64      // byte position of each delivered chunk
+	active     atomic.Int32 // number of running deliveries
+	overlapped atomic.Bool  // two deliveries ran at the same time
+	positions  []int64      // byte position of each delivered chunk
 }
 
 // positionWorker is a Worker that delivers the byte position of each chunk.
@@ -24,6 +25,7 @@ type positionWorker struct {
 	position int64 // position of the current chunk
 }
 
+// errTest is the error that the tests inject.
 var errTest = errors.New("test")
 
 func (w *positionWorker) Work(c *metalog.Chunk) error {
@@ -36,7 +38,12 @@ func (w *positionWorker) Work(c *metalog.Chunk) error {
 	}
 
 	// Sleep for different times, so that the workers finish out of order.
-	time.Sleep(time.Duration(w.position%7) * 100 * time.Microsecond)
+	const (
+		delaySteps = 7
+		delayStep  = 100 * time.Microsecond
+	)
+	time.Sleep(time.Duration(w.position%delaySteps) * delayStep)
+
 	if failAt := w.recorder.failAt; failAt > 0 && w.position >= failAt {
 		return errTest
 	}
@@ -48,15 +55,17 @@ func (w *positionWorker) Deliver() (bool, error) {
 	running := r.active.Add(1)
 	defer r.active.Add(-1)
 	if running != 1 {
-		panic("two deliveries at once")
+		r.overlapped.Store(true)
 	}
 
 	r.positions = append(r.positions, w.position)
-	return r.limit == 0 || len(r.positions) < r.limit, nil
+	reachedLimit := r.limit > 0 && len(r.positions) >= r.limit
+	return !reachedLimit, nil
 }
 
 // run processes the chunks from next with workerCount workers and returns the error of
-// [metalog.Work]. It fails the test unless the chunks are delivered in file order.
+// [metalog.Work]. It fails the test unless the chunks are delivered one at a time and in
+// file order.
 func (r *deliveryRecorder) run(t *testing.T, workerCount int, next func() (*metalog.Chunk, error)) error {
 	t.Helper()
 	workers := make([]*positionWorker, workerCount)
@@ -65,6 +74,9 @@ func (r *deliveryRecorder) run(t *testing.T, workerCount int, next func() (*meta
 	}
 
 	err := metalog.Work(workers, next)
+	if r.overlapped.Load() {
+		t.Fatal("two deliveries ran at the same time, want one at a time")
+	}
 	for i := 1; i < len(r.positions); i++ {
 		if r.positions[i] <= r.positions[i-1] {
 			t.Fatalf("got the chunk at byte %d after the chunk at byte %d, want file order",
@@ -88,6 +100,7 @@ func newSmallChunks(t *testing.T) *metalog.ChunkReader {
 	return newChunkReader(t, openSegment(t, encodeBatches(batchCount, batchRecords)), chunkSize)
 }
 
+// defaultWorkers is enough workers for chunks to finish out of order.
 const defaultWorkers = 5
 
 func TestWorkDeliversAllChunks(t *testing.T) {

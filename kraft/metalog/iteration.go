@@ -1,0 +1,119 @@
+package metalog
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+)
+
+// iteration is the state of one call to [Reader.Records], which reads a snapshot and the
+// segments after it. Its read and yield methods return false if the iteration must stop.
+type iteration struct {
+	reader  *Reader
+	decoder recordDecoder
+	seq     sequence // where the previous segment ended
+
+	awaitsFirstBatch bool  // no batch from a segment has been seen yet
+	expectedStart    int64 // highest base offset of that batch that leaves no gap
+}
+
+// newIteration returns an iteration over the files of r that passes their batches to decoder.
+func (r *Reader) newIteration(decoder recordDecoder) *iteration {
+	expectedStart := r.base.Offset
+	if r.base.Unknown {
+		expectedStart = 0 // No snapshot covers the offsets before the log.
+	}
+	return &iteration{
+		reader:           r,
+		decoder:          decoder,
+		awaitsFirstBatch: expectedStart != End, // No batch can start at End.
+		expectedStart:    expectedStart,
+	}
+}
+
+// readFile yields the records of the reader's i-th file, opening it if necessary.
+func (it *iteration) readFile(i int) bool {
+	r := it.reader
+	if i < len(r.files) {
+		return it.readOpenFile(r.files[i])
+	}
+
+	f, err := r.log.Open(r.names[i])
+	if errors.Is(err, fs.ErrNotExist) {
+		return true // A running node has deleted the file. The gap is reported with the next one.
+	}
+	if err != nil {
+		return it.decoder.yieldBatch(&Batch{}, err)
+	}
+	defer f.Close()
+	return it.readOpenFile(f)
+}
+
+// readOpenFile yields all records of a snapshot, or the records of a segment that belong to
+// the reader's span.
+func (it *iteration) readOpenFile(f *File) bool {
+	d := &it.decoder
+	if f.Name.Kind != Segment {
+		return d.yieldFile(f, 0)
+	}
+
+	// The offsets are limited only now, because a snapshot numbers its records independently
+	// of the log. All snapshots are read before the first segment.
+	d.fromOffset = it.reader.base.Offset
+	d.endOffset = it.reader.span.To
+
+	return f.yieldBatchesFrom(d.fromOffset, &it.seq, func(b Batch, err error) bool {
+		isPastSpan := b.Data != nil && b.BaseOffset >= d.endOffset
+		if isPastSpan {
+			return false
+		}
+		if it.awaitsFirstBatch {
+			return it.yieldAtStart(&b, err)
+		}
+		return d.yieldBatch(&b, err)
+	})
+}
+
+// yieldAtStart handles the first batch from a segment, and any error that precedes it. If
+// offsets are missing before the batch, it yields that gap first.
+func (it *iteration) yieldAtStart(b *Batch, err error) bool {
+	d := &it.decoder
+	if b.Data == nil {
+		if isIgnorableAtStart(err, d.fromOffset) {
+			return true
+		}
+		return d.yieldBatch(b, err)
+	}
+
+	it.awaitsFirstBatch = false
+	if gap := it.leadingGap(b); gap != nil {
+		if !d.yield(&Record{File: b.File}, gap) {
+			return false
+		}
+	}
+	return d.yieldBatch(b, err)
+}
+
+// leadingGap returns a [Gap] if b, the first batch from a segment, starts later than expected.
+func (it *iteration) leadingGap(b *Batch) *Damage {
+	if b.BaseOffset <= it.expectedStart {
+		return nil
+	}
+
+	gap := newGap(b.File.Path, b.Position, it.expectedStart, b.BaseOffset-1)
+	if logStart := it.reader.log.Segments[0].Offset; b.BaseOffset == logStart {
+		gap.Err = fmt.Errorf("the log starts at offset %d, but no snapshot covers the earlier offsets", logStart)
+	}
+	return gap
+}
+
+// isIgnorableAtStart reports whether an error before the first batch need not be reported:
+// it is damage that ends before the offset from, or a gap, which leadingGap detects.
+func isIgnorableAtStart(err error, from int64) bool {
+	d, ok := err.(*Damage) //nolint:errorlint // the iterators do not wrap damage
+	if !ok {
+		return false
+	}
+	endsBeforeFrom := d.LastOffset >= 0 && d.LastOffset < from
+	return d.Kind == Gap || endsBeforeFrom
+}
