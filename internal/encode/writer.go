@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"io"
-	"reflect"
 	"strconv"
 	"strings"
 )
@@ -62,30 +61,25 @@ func (w *writer) writeJSON(value any, depth int) {
 	case Members:
 		w.writeObject(v, depth)
 	case Items:
-		w.buf = append(w.buf, '[')
-		v(func(item any) {
-			w.beginElement(depth)
-			w.writeJSON(item, depth+indentWidth)
-		})
-		w.closeBracket(']', depth)
-	case *[]int32:
+		w.writeList(v, depth)
+	case *[]int32: // must not be nil
 		w.writeNumbers(*v, depth)
 	case []int32:
 		w.writeNumbers(v, depth)
 	case *[]string:
-		if v == nil {
-			w.writeStrings(nil, depth)
-		} else {
-			w.writeStrings(*v, depth)
-		}
+		w.writeOptionalStrings(v, depth)
 	case []string:
 		w.writeStrings(v, depth)
 	case *int32:
 		w.writeOptionalNumber(v)
 	case *string:
 		w.writeOptionalString(v)
-	case int, int32, int64:
-		w.buf = strconv.AppendInt(w.buf, reflect.ValueOf(v).Int(), 10)
+	case int:
+		w.writeNumber(int64(v))
+	case int32:
+		w.writeNumber(int64(v))
+	case int64:
+		w.writeNumber(v)
 	case string:
 		w.writeString(v)
 	default:
@@ -119,9 +113,23 @@ func (w *writer) writeMember(key string, value any) {
 	w.writeJSON(value, w.memberDepth+indentWidth)
 }
 
+// writeList writes a JSON list.
+func (w *writer) writeList(items Items, depth int) {
+	w.buf = append(w.buf, '[')
+	items(func(item any) {
+		w.beginElement(depth)
+		w.writeJSON(item, depth+indentWidth)
+	})
+	w.closeBracket(']', depth)
+}
+
+func (w *writer) writeNull() { w.buf = append(w.buf, "null"...) }
+
+func (w *writer) writeNumber(n int64) { w.buf = strconv.AppendInt(w.buf, n, 10) }
+
 func (w *writer) writeOptionalNumber(n *int32) {
 	if n == nil {
-		w.buf = append(w.buf, "null"...)
+		w.writeNull()
 		return
 	}
 	w.buf = strconv.AppendInt(w.buf, int64(*n), 10)
@@ -129,10 +137,18 @@ func (w *writer) writeOptionalNumber(n *int32) {
 
 func (w *writer) writeOptionalString(s *string) {
 	if s == nil {
-		w.buf = append(w.buf, "null"...)
+		w.writeNull()
 		return
 	}
 	w.writeString(*s)
+}
+
+func (w *writer) writeOptionalStrings(list *[]string, depth int) {
+	if list == nil {
+		w.writeNull()
+		return
+	}
+	w.writeStrings(*list, depth)
 }
 
 // writeNumbers writes a list of numbers. Unlike encoding/json, it writes nil as [].
@@ -140,7 +156,7 @@ func (w *writer) writeNumbers(list []int32, depth int) {
 	w.buf = append(w.buf, '[')
 	for _, n := range list {
 		w.beginElement(depth)
-		w.buf = strconv.AppendInt(w.buf, int64(n), 10)
+		w.writeNumber(int64(n))
 	}
 	w.closeBracket(']', depth)
 }
@@ -148,7 +164,7 @@ func (w *writer) writeNumbers(list []int32, depth int) {
 // writeStrings writes a list of strings, or null if list is nil.
 func (w *writer) writeStrings(list []string, depth int) {
 	if list == nil {
-		w.buf = append(w.buf, "null"...)
+		w.writeNull()
 		return
 	}
 
@@ -166,6 +182,7 @@ func (w *writer) beginElement(depth int) {
 		w.buf = append(w.buf, ',')
 	}
 	if w.indented {
+		// Compact output is not flushed here, because it may still be converted to YAML.
 		w.flushIfFull()
 		w.buf = appendNewline(w.buf, depth+indentWidth)
 	}
@@ -180,6 +197,7 @@ func (w *writer) closeBracket(bracket byte, depth int) {
 }
 
 // endsWithOpeningBracket reports whether the innermost open object or list is still empty.
+// The buffer must not be empty, so every flush within a value is followed by a write.
 func (w *writer) endsWithOpeningBracket() bool {
 	last := w.buf[len(w.buf)-1]
 	return last == '{' || last == '['
