@@ -66,6 +66,7 @@ func escape(text string, escaping Escaping) string {
 
 // The lengths of escape sequences, in bytes.
 const (
+	backslashLength     = 1 // all that is consumed of a malformed escape
 	shortEscapeLength   = 2 // a backslash and one character, such as \n
 	unicodeEscapeLength = 6 // \uXXXX
 )
@@ -107,25 +108,27 @@ func nextUnit(text []byte) (unit uint16, length int, ok bool) {
 	}
 
 	if len(text) < unicodeEscapeLength {
-		return 0, 1, false
+		return 0, backslashLength, false
 	}
-	hexDigits := string(text[shortEscapeLength:unicodeEscapeLength])
+	hexDigits := string(text[len(`\u`):unicodeEscapeLength])
 	code, err := strconv.ParseUint(hexDigits, 16, 16)
 	if err != nil {
-		return 0, 1, false
+		return 0, backslashLength, false
 	}
 	return uint16(code), unicodeEscapeLength, true
 }
 
 // unescapeChar returns the character that a backslash followed by c stands for.
 func unescapeChar(c byte) byte {
-	// Each of the letters stands for the control character at the same index.
-	const (
-		letters      = "tnrf"
-		controlChars = "\t\n\r\f"
-	)
-	if i := strings.IndexByte(letters, c); i >= 0 {
-		return controlChars[i]
+	switch c {
+	case 't':
+		return '\t'
+	case 'n':
+		return '\n'
+	case 'r':
+		return '\r'
+	case 'f':
+		return '\f'
 	}
 	return c
 }

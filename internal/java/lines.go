@@ -11,9 +11,12 @@ type Line struct {
 	Text []byte // the line without its terminator
 	End  []byte // the terminator: LF, CR or CR LF, or empty at the end of the file
 
-	Comment   bool // Java ignores the line: it is a comment, blank, or a lone backslash
-	Continued bool // the line continues the previous line
-	Continues bool // the next line continues this line
+	// Comment is set if Java ignores the line: it is a comment, blank, or a lone backslash.
+	Comment bool
+	// Continued is set on every line of an entry except the first.
+	Continued bool
+	// Continues is set if the line ends with a backslash that joins the next line to it.
+	Continues bool
 
 	First int    // the number of the entry's first line, starting at 1
 	Key   string // the entry's key, not unescaped, because Kafka's keys need no escapes
@@ -32,6 +35,7 @@ func Lines(data []byte) []Line {
 
 		// A lone backslash joins nothing to the next line, so it is ignored. The exception
 		// is at the end of the file, where Java reads it as an entry with an empty key.
+		// At most one byte may follow in that case, so a final CR LF does not qualify.
 		isAtEndOfFile := end+1 >= len(data)
 		isIgnoredBackslash := string(content) == `\` && !isAtEndOfFile
 
@@ -46,15 +50,19 @@ func Lines(data []byte) []Line {
 		default:
 			line.Key = string(content[:keyEnd(content)])
 		}
-
-		// Pairs of backslashes are literal, so only an odd number escapes the line break.
-		trailingBackslashes := len(line.Text) - len(bytes.TrimRight(line.Text, `\`))
-		line.Continues = !line.Comment && trailingBackslashes%2 == 1
+		line.Continues = !line.Comment && escapesLineBreak(line.Text)
 
 		lines = append(lines, line)
 		data = data[next:]
 	}
 	return lines
+}
+
+// escapesLineBreak reports whether text ends with an odd number of backslashes. Each pair
+// stands for a literal backslash, so only an unpaired one escapes the line break.
+func escapesLineBreak(text []byte) bool {
+	trailingBackslashes := len(text) - len(bytes.TrimRight(text, `\`))
+	return trailingBackslashes%2 == 1
 }
 
 // isBlankOrComment reports whether a line, without its indentation, is empty or a comment.
@@ -133,10 +141,11 @@ func (lines logicalLine) text() []byte {
 
 // position returns the position in the file of a byte offset in lines.text().
 func (lines logicalLine) position(offset int) Position {
-	// Find the physical line, and make offset relative to its content.
+	// Find the physical line, and the offset relative to its content.
 	i := 0
-	for i < len(lines)-1 && offset >= len(lines[i].content()) {
-		offset -= len(lines[i].content())
+	offsetInLine := offset
+	for i < len(lines)-1 && offsetInLine >= len(lines[i].content()) {
+		offsetInLine -= len(lines[i].content())
 		i++
 	}
 
@@ -144,7 +153,7 @@ func (lines logicalLine) position(offset int) Position {
 	text := lines[i].Text
 	indent := len(text) - len(bytes.TrimLeft(text, blanks))
 	column := 1
-	for _, b := range text[:indent+offset] {
+	for _, b := range text[:indent+offsetInLine] {
 		if utf8.RuneStart(b) {
 			column++
 		}

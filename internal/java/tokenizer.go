@@ -1,19 +1,16 @@
 package java
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
 	"unicode/utf8"
-
-	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // Tokenizer splits text as java.io.StreamTokenizer does with the settings that Kafka
 // uses for sasl.jaas.config: it skips // and /* */ comments, and words may contain -, _
 // and $.
 type Tokenizer struct {
-	pattern *regexp.Regexp
+	symbols string // the punctuation characters that count as letters
 	input   string // the whole input
 	unread  string // the input after the last token
 
@@ -32,15 +29,15 @@ const (
 )
 
 // NewTokenizer returns a Tokenizer for the value of sasl.jaas.config.
-func NewTokenizer(s string) *Tokenizer { return newTokenizer(s, configPattern()) }
+func NewTokenizer(s string) *Tokenizer { return newTokenizer(s, `_$`) }
 
 // NewFileTokenizer is like NewTokenizer, but for a JAAS file, in which words can also
 // contain *.
-func NewFileTokenizer(s string) *Tokenizer { return newTokenizer(s, filePattern()) }
+func NewFileTokenizer(s string) *Tokenizer { return newTokenizer(s, `_$*`) }
 
-func newTokenizer(s string, pattern *regexp.Regexp) *Tokenizer {
+func newTokenizer(s, symbols string) *Tokenizer {
 	valid := string([]rune(s)) // replaces invalid UTF-8 with U+FFFD
-	return &Tokenizer{pattern: pattern, input: valid, unread: valid}
+	return &Tokenizer{symbols: symbols, input: valid, unread: valid}
 }
 
 // Line returns the number of the line on which the last token ends, starting at 1.
@@ -51,101 +48,150 @@ func (t *Tokenizer) Line() int {
 
 // HasText reports whether the last token is a word or a quoted string. For any other token,
 // including a number, StreamTokenizer.sval is null.
-func (t *Tokenizer) HasText() bool { return t.Type == Word || t.Type == '"' || t.Type == '\'' }
-
-// These patterns match the next token of sasl.jaas.config and of a JAAS file.
-var (
-	configPattern = text.LazyRegexp(tokenPattern(`_$`))
-	filePattern   = text.LazyRegexp(tokenPattern(`_$*`))
-)
-
-// The capturing groups of tokenPattern.
-const (
-	numberGroup = iota + 1
-	wordGroup
-	doubleQuotedGroup
-	singleQuotedGroup
-	characterGroup
-)
-
-// tokenPattern returns a regular expression that skips white space and comments and then
-// matches one token or the end of the input. The symbols count as letters.
-func tokenPattern(symbols string) string {
-	const (
-		// Three things are skipped: white space, block comments, and line comments. A block
-		// comment that is not closed ends with the input. A single slash is enough to start a
-		// line comment, and Java consumes the next character before it looks for the line's end.
-		skipped = `(?:[\x00- ]+|/\*.*?(?:\*/|\z)|/.?[^\n\r]*)*`
-
-		// Examples of numbers are 12, -1.5, .5 and a lone period.
-		number = `(-?(?:\d+\.?\d*|\.\d*))`
-
-		// A backslash escapes the next character. A string without a closing quotation mark
-		// ends with its line. The groups exclude the quotation marks.
-		doubleQuoted = `"((?:\\.|[^"\n\r\\])*\\?)"?`
-		singleQuoted = `'((?:\\.|[^'\n\r\\])*\\?)'?`
-	)
-
-	// A word starts with a letter, and may also contain digits, periods and hyphens.
-	letters := `A-Za-z\x{A0}-\x{10FFFF}` + symbols
-	word := `([` + letters + `][` + letters + `\d.-]*)`
-
-	// The alternatives are in the order of the capturing groups above. The last two match
-	// any other character and the end of the input.
-	return `(?s)^` + skipped + `(?:` + number + `|` + word + `|` + doubleQuoted + `|` + singleQuoted + `|(.)|\z)`
-}
+func (t *Tokenizer) HasText() bool { return t.Type == Word || isQuote(t.Type) }
 
 // Next advances to the next token and returns its type.
 func (t *Tokenizer) Next() rune {
-	// The pattern matches any input. Group n spans bounds[2*n] to bounds[2*n+1], and group 0
-	// is the whole match.
-	bounds := t.pattern.FindStringSubmatchIndex(t.unread)
-	matched := func(group int) bool { return bounds[2*group] >= 0 }
-	textOf := func(group int) string { return t.unread[bounds[2*group]:bounds[2*group+1]] }
-
+	t.skipSpaceAndComments()
 	t.Text = ""
-	switch {
-	case matched(numberGroup):
-		t.Type = Number
-	case matched(wordGroup):
-		t.Type = Word
-		t.Text = textOf(wordGroup)
-	case matched(doubleQuotedGroup):
-		t.Type = '"'
-		t.Text = unescapeQuoted(textOf(doubleQuotedGroup))
-	case matched(singleQuotedGroup):
-		t.Type = '\''
-		t.Text = unescapeQuoted(textOf(singleQuotedGroup))
-	case matched(characterGroup):
-		t.Type, _ = utf8.DecodeRuneInString(textOf(characterGroup))
-	default:
-		t.Type = EOF
-	}
 
-	t.unread = t.unread[bounds[1]:]
+	switch first := t.peek(); {
+	case first == EOF:
+		t.Type = EOF
+	case startsWithNumber(t.unread):
+		t.Type = Number
+		t.skipNumber()
+	case t.isLetter(first):
+		t.Type = Word
+		t.Text = t.readWhile(t.isWordChar)
+	case isQuote(first):
+		t.Type = first
+		t.Text = t.readQuoted()
+	default:
+		t.Type = t.readChar()
+	}
 	return t.Type
 }
 
-// escapePattern matches a backslash followed by an octal number up to 377, by any other
-// character, or by the end of the input.
-var escapePattern = text.LazyRegexp(`(?s)\\(?:[0-3][0-7]{0,2}|[4-7][0-7]?|.|\z)`)
+// skipSpaceAndComments consumes everything before the next token.
+func (t *Tokenizer) skipSpaceAndComments() {
+	for {
+		t.unread = strings.TrimLeftFunc(t.unread, func(r rune) bool { return r <= ' ' })
+		if t.peek() != '/' {
+			return
+		}
+		t.readChar()
 
-// namedEscapes maps the text after a backslash to the character that it stands for.
-var namedEscapes = map[string]string{
-	"a": "\a", "b": "\b", "f": "\f", "n": "\n", "r": "\r", "t": "\t", "v": "\v",
-	"": "\uFFFF", // at the end of the input, Java casts -1 to a char
+		// Java consumes the character after the slash in any case. Unless that character is
+		// an asterisk, a line comment starts, even without a second slash.
+		if second := t.readChar(); second == '*' {
+			// A block comment that is not closed ends with the input.
+			_, t.unread, _ = strings.Cut(t.unread, "*/")
+		} else {
+			t.readWhile(func(r rune) bool { return !endsLine(r) })
+		}
+	}
 }
 
-// unescapeQuoted replaces the escapes in the content of a quoted string.
-func unescapeQuoted(s string) string {
-	return escapePattern().ReplaceAllStringFunc(s, func(escape string) string {
-		afterBackslash := escape[1:]
-		if code, err := strconv.ParseUint(afterBackslash, 8, 8); err == nil {
-			return string(rune(code))
-		}
-		if char, ok := namedEscapes[afterBackslash]; ok {
-			return char
-		}
-		return afterBackslash
-	})
+// startsWithNumber reports whether s starts with a number, such as 12, -1.5, .5 or a lone
+// period.
+func startsWithNumber(s string) bool {
+	first, _ := utf8.DecodeRuneInString(strings.TrimPrefix(s, "-"))
+	return isDigit(first) || first == '.'
 }
+
+// skipNumber consumes an optional minus sign and then digits with at most one period.
+func (t *Tokenizer) skipNumber() {
+	t.unread = strings.TrimPrefix(t.unread, "-")
+	t.readWhile(isDigit)
+	t.unread = strings.TrimPrefix(t.unread, ".")
+	t.readWhile(isDigit)
+}
+
+// readQuoted consumes a quoted string and returns its unescaped content. A string without a
+// closing quotation mark ends with its line.
+func (t *Tokenizer) readQuoted() string {
+	quote := t.readChar()
+
+	var content strings.Builder
+	for !endsLine(t.peek()) {
+		switch r := t.readChar(); r {
+		case quote:
+			return content.String()
+		case '\\':
+			content.WriteRune(t.readEscape())
+		default:
+			content.WriteRune(r)
+		}
+	}
+	return content.String()
+}
+
+// namedEscapes maps the character after a backslash to the character that it stands for.
+var namedEscapes = map[rune]rune{
+	'a': '\a', 'b': '\b', 'f': '\f', 'n': '\n', 'r': '\r', 't': '\t', 'v': '\v',
+	EOF: '\uFFFF', // at the end of the input, Java casts -1 to a char
+}
+
+// readEscape consumes the part of an escape sequence after the backslash, and returns the
+// character that the sequence stands for.
+func (t *Tokenizer) readEscape() rune {
+	// An octal escape takes as many digits as fit in a byte, so the largest is \377.
+	const maxOctalDigits = 3
+	for n := min(maxOctalDigits, len(t.unread)); n > 0; n-- {
+		if code, err := strconv.ParseUint(t.unread[:n], 8, 8); err == nil {
+			t.unread = t.unread[n:]
+			return rune(code)
+		}
+	}
+
+	r := t.readChar()
+	if unescaped, ok := namedEscapes[r]; ok {
+		return unescaped
+	}
+	return r
+}
+
+// peek returns the next character, or EOF, without consuming it.
+func (t *Tokenizer) peek() rune {
+	if t.unread == "" {
+		return EOF
+	}
+	r, _ := utf8.DecodeRuneInString(t.unread)
+	return r
+}
+
+// readChar consumes and returns the next character, or returns EOF.
+func (t *Tokenizer) readChar() rune {
+	r := t.peek()
+	if r != EOF {
+		t.unread = t.unread[utf8.RuneLen(r):]
+	}
+	return r
+}
+
+// readWhile consumes and returns the longest prefix whose characters all satisfy accept.
+func (t *Tokenizer) readWhile(accept func(rune) bool) string {
+	before := t.unread
+	t.unread = strings.TrimLeftFunc(before, accept)
+	return before[:len(before)-len(t.unread)]
+}
+
+// isLetter reports whether r can start a word. Java treats all characters from U+00A0 on as
+// letters.
+func (t *Tokenizer) isLetter(r rune) bool {
+	isLower := 'a' <= r && r <= 'z'
+	isUpper := 'A' <= r && r <= 'Z'
+	return isLower || isUpper || r >= '\u00A0' || strings.ContainsRune(t.symbols, r)
+}
+
+// isWordChar reports whether r can continue a word.
+func (t *Tokenizer) isWordChar(r rune) bool {
+	return t.isLetter(r) || isDigit(r) || r == '.' || r == '-'
+}
+
+func isDigit(r rune) bool { return '0' <= r && r <= '9' }
+
+func isQuote(r rune) bool { return r == '"' || r == '\'' }
+
+func endsLine(r rune) bool { return r == '\n' || r == '\r' || r == EOF }
