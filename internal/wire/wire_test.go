@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"math"
 	"reflect"
 	"slices"
@@ -33,50 +32,53 @@ func checkFullyRead(t *rapid.T, r *wire.Reader, input []byte) {
 	}
 }
 
-// TestPrimitives round-trips every fixed-size type and varint.
-func TestPrimitives(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		i8 := rapid.Int8().Draw(t, "i8")
-		i16 := rapid.Int16().Draw(t, "i16")
-		u16 := rapid.Uint16().Draw(t, "u16")
-		i32 := rapid.Int32().Draw(t, "i32")
-		u32 := rapid.Uint32().Draw(t, "u32")
-		i64 := rapid.Int64().Draw(t, "i64")
-		f64 := rapid.Float64().Draw(t, "f64")
-		flag := rapid.Bool().Draw(t, "bool")
-		id := uuid(rapid.SliceOfN(rapid.Byte(), 16, 16).Draw(t, "uuid"))
+// checkRoundTrip verifies that read returns any generated value that appendValue has encoded,
+// and consumes exactly its encoding.
+func checkRoundTrip[T comparable](
+	t *testing.T, name string, values *rapid.Generator[T],
+	appendValue func([]byte, T) []byte, read func(*wire.Reader) T,
+) {
+	t.Helper()
+	t.Run(name, rapid.MakeCheck(func(t *rapid.T) {
+		want := values.Draw(t, "value")
+		encoded := appendValue(nil, want)
 
-		b := wire.AppendInt8(nil, i8)
-		b = wire.AppendInt16(b, i16)
-		b = wire.AppendUint16(b, u16)
-		b = wire.AppendInt32(b, i32)
-		b = binary.BigEndian.AppendUint32(b, u32)
-		b = wire.AppendInt64(b, i64)
-		b = wire.AppendFloat64(b, f64)
-		b = wire.AppendBool(b, flag)
-		b = wire.AppendUUID(b, id)
-		b = wire.AppendUvarint(b, u32)
-		b = binary.AppendVarint(b, int64(i32))
-		b = binary.AppendVarint(b, i64)
-
-		r := wire.NewReader(b)
-		got := []any{
-			r.Int8(), r.Int16(), r.Uint16(), r.Int32(), r.Uint32(), r.Int64(),
-			r.Float64(), r.Bool(), uuid(r.UUID()), r.Uvarint(), r.Varint(), r.Varlong(),
+		// A second copy shows that the value can also be read in the middle of the input.
+		input := appendValue(slices.Clone(encoded), want)
+		r := wire.NewReader(input)
+		for range 2 {
+			if got := read(&r); got != want {
+				t.Fatalf("value read from %x = %v, want %v", encoded, got, want)
+			}
 		}
-		want := []any{
-			i8, i16, u16, i32, u32, i64,
-			f64, flag, id, u32, i32, i64,
-		}
-		if fmt.Sprint(got) != fmt.Sprint(want) {
-			t.Fatalf("values read from %x = %v, want %v", b, got, want)
-		}
-		checkFullyRead(t, &r, b)
-	})
+		checkFullyRead(t, &r, input)
+	}))
 }
 
-// TestCompact round-trips every length-prefixed type, reusing the reader.
-func TestCompact(t *testing.T) {
+func TestFixedSizeValuesRoundTrip(t *testing.T) {
+	checkRoundTrip(t, "Bool", rapid.Bool(), wire.AppendBool, (*wire.Reader).Bool)
+	checkRoundTrip(t, "Int8", rapid.Int8(), wire.AppendInt8, (*wire.Reader).Int8)
+	checkRoundTrip(t, "Int16", rapid.Int16(), wire.AppendInt16, (*wire.Reader).Int16)
+	checkRoundTrip(t, "Uint16", rapid.Uint16(), wire.AppendUint16, (*wire.Reader).Uint16)
+	checkRoundTrip(t, "Int32", rapid.Int32(), wire.AppendInt32, (*wire.Reader).Int32)
+	checkRoundTrip(t, "Uint32", rapid.Uint32(), binary.BigEndian.AppendUint32, (*wire.Reader).Uint32)
+	checkRoundTrip(t, "Int64", rapid.Int64(), wire.AppendInt64, (*wire.Reader).Int64)
+	checkRoundTrip(t, "UUID", rapid.Make[[16]byte](), wire.AppendUUID, (*wire.Reader).UUID)
+
+	// Compare the bits of floats, because == cannot distinguish 0 from -0.
+	appendBits := func(dst []byte, bits uint64) []byte { return wire.AppendFloat64(dst, math.Float64frombits(bits)) }
+	readBits := func(r *wire.Reader) uint64 { return math.Float64bits(r.Float64()) }
+	checkRoundTrip(t, "Float64", rapid.Map(rapid.Float64(), math.Float64bits), appendBits, readBits)
+}
+
+func TestVarintsRoundTrip(t *testing.T) {
+	appendVarint32 := func(dst []byte, v int32) []byte { return binary.AppendVarint(dst, int64(v)) }
+	checkRoundTrip(t, "Uvarint", rapid.Uint32(), wire.AppendUvarint, (*wire.Reader).Uvarint)
+	checkRoundTrip(t, "Varint", rapid.Int32(), appendVarint32, (*wire.Reader).Varint)
+	checkRoundTrip(t, "Varlong", rapid.Int64(), binary.AppendVarint, (*wire.Reader).Varlong)
+}
+
+func TestCompactValuesRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := rapid.String().Draw(t, "text")
 		raw := rapid.SliceOf(rapid.Byte()).Draw(t, "raw")
@@ -87,8 +89,8 @@ func TestCompact(t *testing.T) {
 		}
 
 		ints := rapid.SliceOf(rapid.Int32()).Draw(t, "ints")
-		texts := rapid.SliceOf(rapid.StringN(0, 9, -1)).Draw(t, "texts")
-		ids := make([]uuid, rapid.IntRange(0, 5).Draw(t, "ids"))
+		texts := rapid.SliceOf(rapid.String()).Draw(t, "texts")
+		ids := rapid.SliceOf(rapid.Make[uuid]()).Draw(t, "ids")
 
 		b := wire.AppendString(nil, text)
 		b = wire.AppendNullString(b, nullable, valid)
@@ -97,8 +99,10 @@ func TestCompact(t *testing.T) {
 		b = wire.AppendArray(b, texts, wire.AppendString)
 		b = wire.AppendArray(b, ids, wire.AppendUUID)
 
+		// Read the input several times, because Reset reuses the memory of earlier arrays.
+		const passes = 3
 		r := wire.NewReader(nil)
-		for range 3 {
+		for range passes {
 			r.Reset(b)
 			if got := r.CompactString("text"); got != text {
 				t.Fatalf("CompactString = %q, want %q", got, text)
@@ -124,6 +128,7 @@ func TestCompact(t *testing.T) {
 }
 
 func TestNullDiffersFromEmpty(t *testing.T) {
+	// Each input has three length prefixes: for a string, an int32 array and a UUID array.
 	tests := []struct {
 		name     string
 		input    []byte
@@ -177,8 +182,11 @@ func checkReadsZeroValues(t *testing.T, r *wire.Reader) {
 	}
 }
 
-func TestFailures(t *testing.T) {
-	overlongStringPrefix := string(wire.AppendCount(nil, math.MaxInt16+1))
+// lengthPrefix returns the prefix of a compact value with n bytes or elements.
+func lengthPrefix(n int) string { return string(wire.AppendCount(nil, n)) }
+
+func TestReaderKeepsFirstError(t *testing.T) {
+	overlongStringPrefix := lengthPrefix(math.MaxInt16 + 1)
 	tests := map[string]struct {
 		in      string
 		read    func(*wire.Reader)
@@ -251,7 +259,7 @@ func TestFailures(t *testing.T) {
 		},
 
 		"truncated string": {
-			in:      "\x05abc",
+			in:      lengthPrefix(4) + "abc",
 			read:    func(r *wire.Reader) { r.CompactString("name") },
 			wantErr: "byte 1 (field name): needs 4 bytes, only 3",
 		},
@@ -266,22 +274,22 @@ func TestFailures(t *testing.T) {
 			wantErr: "(field rack): string of",
 		},
 		"huge array count": {
-			in:      "\xff\xff\xff\xff\x07",
+			in:      lengthPrefix(math.MaxInt32 - 1),
 			read:    func(r *wire.Reader) { r.Int32s("isr") },
 			wantErr: "collection of 2147483646 elements, but only 0",
 		},
 		"nullable array count exceeds the input": {
-			in:      "\x7f",
+			in:      lengthPrefix(126),
 			read:    func(r *wire.Reader) { wire.NullUUIDs[uuid](r, "dirs") },
 			wantErr: "(field dirs): collection of",
 		},
 		"truncated int32 array": {
-			in:      "\x03abcdefg",
+			in:      lengthPrefix(2) + "abcdefg",
 			read:    func(r *wire.Reader) { r.Int32s("isr") },
 			wantErr: "needs 8 bytes, only 7",
 		},
 		"truncated UUID array": {
-			in:      "\x02abcdefg",
+			in:      lengthPrefix(1) + "abcdefg",
 			read:    func(r *wire.Reader) { wire.UUIDs[uuid](r, "dirs") },
 			wantErr: "needs 16 bytes, only 7",
 		},
@@ -377,12 +385,14 @@ func TestInsertSize(t *testing.T) {
 	}
 }
 
-func TestExtend(t *testing.T) {
-	s := wire.Extend([][]int(nil))
-	s[0] = append(s[0], 1, 2, 3)
-	s = wire.Extend(s[:0])
-	if cap(s[0]) < 3 {
-		t.Errorf("capacity of the reused element = %d, want at least 3", cap(s[0]))
+func TestExtendReusesElement(t *testing.T) {
+	element := []int{1, 2, 3}
+	lists := wire.Extend([][]int(nil))
+	lists[0] = element
+
+	reused := wire.Extend(lists[:0])
+	if got := cap(reused[0]); got < len(element) {
+		t.Errorf("capacity of the reused element = %d, want at least %d", got, len(element))
 	}
 }
 
