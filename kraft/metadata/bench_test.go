@@ -30,6 +30,9 @@ func corpusValues(tb testing.TB) (values [][]byte, size int) {
 			values = append(values, value)
 			size += len(value)
 		}
+		if err := it.Err(); err != nil {
+			tb.Fatalf("reading the batch at offset %d of %s: %v", batch.BaseOffset, segment, err)
+		}
 	}
 	return values, size
 }
@@ -38,7 +41,9 @@ func corpusValues(tb testing.TB) (values [][]byte, size int) {
 // without allocating.
 func TestNoAllocations(t *testing.T) {
 	values, _ := corpusValues(t)
-	filler := newRandomFiller(3, 4)
+
+	// Add a random record of every type and version, because a real log has only some.
+	filler := newRandomFiller(3, 4) // arbitrary fixed seeds
 	for _, typ := range metadata.Types() {
 		if typ.Name == "ClientQuotaRecord" {
 			continue // formatting extreme doubles allocates
@@ -54,7 +59,7 @@ func TestNoAllocations(t *testing.T) {
 		for _, value := range values {
 			rec, version, err := d.Decode(value)
 			if err != nil {
-				t.Fatal(err)
+				t.Fatalf("Decode(%x): %v", value, err)
 			}
 			buf = metadata.AppendDump(buf[:0], rec, version)
 			buf = metadata.AppendFramed(buf[:0], rec, version)
@@ -77,13 +82,13 @@ func TestNoAllocationsControl(t *testing.T) {
 	run := func() {
 		body, err := d.DecodeControl(voters.ControlType(), value)
 		if err != nil {
-			t.Fatal(err)
+			t.Fatalf("DecodeControl(%x): %v", value, err)
 		}
 		buf = body.AppendJSON(buf[:0], metadata.ControlVersion)
 	}
 	run() // let the decoder and the buffer grow
 	if n := testing.AllocsPerRun(10, run); n != 0 {
-		t.Errorf("got %v allocations, want 0", n)
+		t.Errorf("got %v allocations for a VotersRecord, want 0", n)
 	}
 }
 

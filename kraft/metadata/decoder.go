@@ -15,7 +15,7 @@ type Decoder struct {
 	// kafka-dump-log does, instead of returning [Unknown].
 	AnyVersion bool
 
-	rd wire.Reader
+	rd wire.Reader // reads the value that is being decoded
 
 	// One reusable value for each type.
 	records        [len(types)]Record
@@ -44,9 +44,10 @@ func (d *Decoder) Decode(value []byte) (Record, int16, error) {
 		return nil, 0, err
 	}
 
-	// Errors are only possible for a key in types, because Unknown accepts any bytes.
 	rec, schemaVersion := d.prepareRecord(key, version)
 	rec.decode(&d.rd, schemaVersion)
+
+	// Unknown consumes any bytes without an error, so key is a valid index in both cases.
 	if err := d.rd.Err(); err != nil {
 		return nil, version, fmt.Errorf("%s version %d: %w", types[key].Name, version, err)
 	}
@@ -60,7 +61,8 @@ func (d *Decoder) Decode(value []byte) (Record, int16, error) {
 // readHeader reads the frame version, the API key and the version.
 func (d *Decoder) readHeader() (key, version int16, err error) {
 	// Fast path: in all existing releases, each of the three varints takes one byte.
-	if header := d.rd.Peek(); len(header) >= headerSize && header[frameVersionOffset] == frameVersion {
+	header := d.rd.Peek()
+	if len(header) >= headerSize && header[frameVersionOffset] == frameVersion {
 		keyByte := header[apiKeyOffset]
 		versionByte := header[versionOffset]
 		if keyByte < continuationBit && versionByte < continuationBit {

@@ -39,12 +39,12 @@ func TestRoundTripAll(t *testing.T) {
 				t.Fatalf("%s decoder: Decode(%x): type = %d, want %d", name, value, got.APIKey(), typ.APIKey)
 			}
 			if again := metadata.AppendFramed(nil, got, version); string(again) != string(value) {
-				t.Fatalf("%s %s version %d:\n got %x\nwant %x", name, typ.Name, version, again, value)
+				t.Fatalf("%s decoder: %s version %d:\n got %x\nwant %x", name, typ.Name, version, again, value)
 			}
 
 			// Older versions lack some fields, so only the highest preserves the whole record.
 			if version == typ.Highest() && !equivalent(reflect.ValueOf(rec), reflect.ValueOf(got)) {
-				t.Fatalf("%s %s:\n got %+v\nwant %+v", name, typ.Name, got, rec)
+				t.Fatalf("%s decoder: decoded %s:\n got %+v\nwant %+v", name, typ.Name, got, rec)
 			}
 		}
 	})
@@ -84,26 +84,36 @@ func equivalent(a, b reflect.Value) bool {
 // TestControlRoundTrip checks that random control records survive decoding and encoding,
 // and that truncated ones are rejected.
 func TestControlRoundTrip(t *testing.T) {
+	const recordsPerType uint64 = 50
 	for _, typ := range metadata.ControlTypes() {
-		for seed := range uint64(50) {
-			body := typ.New()
-			newRandomFiller(seed, 1).fill(reflect.ValueOf(body).Elem())
-			value := body.Append(nil, metadata.ControlVersion)
-			got, err := metadata.DecodeControl(typ.Number, value)
-			if err != nil {
-				t.Fatalf("DecodeControl(%s, %x): %v", typ.Name, value, err)
+		t.Run(typ.Name, func(t *testing.T) {
+			for seed := range recordsPerType {
+				body := typ.New()
+				newRandomFiller(seed, 1).fill(reflect.ValueOf(body).Elem())
+				checkControlRoundTrip(t, typ.Number, body.Append(nil, metadata.ControlVersion))
 			}
-			if got.ControlType() != typ.Number {
-				t.Fatalf("%s: ControlType() = %d, want %d", typ.Name, got.ControlType(), typ.Number)
-			}
-			if again := got.Append(nil, metadata.ControlVersion); string(again) != string(value) {
-				t.Fatalf("%s:\n got %x\nwant %x", typ.Name, again, value)
-			}
-			for cut := range value {
-				if _, err := metadata.DecodeControl(typ.Number, value[:cut]); err == nil {
-					t.Errorf("DecodeControl(%s) accepted %d of %d bytes, want an error", typ.Name, cut, len(value))
-				}
-			}
+		})
+	}
+}
+
+// checkControlRoundTrip verifies that decoding and encoding reproduces value, and that no
+// shorter prefix of value can be decoded.
+func checkControlRoundTrip(t *testing.T, controlType int16, value []byte) {
+	t.Helper()
+	body, err := metadata.DecodeControl(controlType, value)
+	if err != nil {
+		t.Fatalf("DecodeControl(%x): %v", value, err)
+	}
+	if got := body.ControlType(); got != controlType {
+		t.Fatalf("DecodeControl(%x): ControlType() = %d, want %d", value, got, controlType)
+	}
+	if got := body.Append(nil, metadata.ControlVersion); string(got) != string(value) {
+		t.Fatalf("encoding after a round trip = %x, want %x", got, value)
+	}
+
+	for size := range len(value) {
+		if _, err := metadata.DecodeControl(controlType, value[:size]); err == nil {
+			t.Errorf("DecodeControl accepted the first %d bytes of %x, want an error", size, value)
 		}
 	}
 }
@@ -111,12 +121,12 @@ func TestControlRoundTrip(t *testing.T) {
 func TestUnknownRecordsArePreserved(t *testing.T) {
 	tests := map[string]struct{ value, wantString, wantJSON string }{
 		"unknown type": {
-			value:      "\x01\x7e\x03body",
+			value:      "\x01\x7e\x03" + "body", // frame version 1, API key 126, version 3
 			wantString: "unknown record type 126 version 3 (4 bytes)",
 			wantJSON:   `{"type":"UNKNOWN_126","version":3,"data":{"raw":"Ym9keQ=="}}`,
 		},
 		"unknown version": {
-			value:      "\x01\x02\x01body",
+			value:      "\x01\x02\x01" + "body", // frame version 1, API key 2, version 1
 			wantString: "TopicRecord of unknown version 1 (4 bytes)",
 			wantJSON:   `{"type":"TOPIC_RECORD","version":1,"data":{"raw":"Ym9keQ=="}}`,
 		},
@@ -165,7 +175,20 @@ func TestUnknownControlRecordIsPreserved(t *testing.T) {
 }
 
 func TestDecodeErrors(t *testing.T) {
-	// Each value starts with the frame version (1), the API key and the version.
+	// A header consists of the frame version (1), the API key and the version (0).
+	const (
+		topicHeader        = "\x01\x02\x00"
+		clientQuotaHeader  = "\x01\x0e\x00"
+		brokerChangeHeader = "\x01\x11\x00"
+		noOpHeader         = "\x01\x14\x00"
+	)
+	const (
+		null   = "\x00"             // the length prefix of a null string
+		noTags = "\x00"             // the number of tagged fields
+		tag1   = "\x01\x01\x01\x01" // one tagged field with number 1, size 1 and value 1
+	)
+	brokerIDAndEpoch := strings.Repeat("\x00", 4+8) // an int32 and an int64
+
 	tests := map[string]struct {
 		value, wantErr string
 		isHeaderError  bool
@@ -195,27 +218,27 @@ func TestDecodeErrors(t *testing.T) {
 			wantErr: "byte 2: version 32768 of the record is larger than 32767",
 		},
 		"null name": {
-			value:   "\x01\x02\x00\x00",
+			value:   topicHeader + null,
 			wantErr: "TopicRecord version 0: byte 3 (field name): null, where null is not allowed",
 		},
 		"long name": {
-			value:   "\x01\x02\x00\x81\x80\x02",
+			value:   topicHeader + "\x81\x80\x02", // the length prefix for 32768 bytes
 			wantErr: "byte 3 (field name): string of 32768 bytes, at most 32767",
 		},
 		"truncated topic ID": {
-			value:   "\x01\x02\x00\x02ab",
+			value:   topicHeader + "\x02a" + "b", // the name "a", and one byte of the ID
 			wantErr: "byte 5: needs 16 bytes, only 1 are left",
 		},
 		"trailing bytes": {
-			value:   "\x01\x14\x00\x00xyz",
+			value:   noOpHeader + noTags + "xyz",
 			wantErr: "byte 4: 3 bytes are left after NoOpRecord version 0",
 		},
 		"array count exceeds the input": {
-			value:   "\x01\x0e\x00\x7f",
+			value:   clientQuotaHeader + "\x7f", // the length prefix for 126 elements
 			wantErr: "byte 3 (field entity): collection of 126 elements, but only 0 bytes are left",
 		},
 		"tagged field of a later version": {
-			value:   "\x01\x11\x00" + strings.Repeat("\x00", 12) + "\x01\x01\x01\x01",
+			value:   brokerChangeHeader + brokerIDAndEpoch + tag1,
 			wantErr: "byte 18 (field inControlledShutdown): tagged field 1 does not exist in version 0",
 		},
 	}
@@ -313,8 +336,9 @@ func TestHighestIn(t *testing.T) {
 	}
 }
 
-// TestDefaults checks default values that the schemas specify.
-func TestDefaults(t *testing.T) {
+// TestPartitionChangeDefaults checks the default values that the schema specifies, and that
+// the JSON omits tagged fields with those values.
+func TestPartitionChangeDefaults(t *testing.T) {
 	change := metadata.NewPartitionChangeRecord()
 	if change.Leader != -2 {
 		t.Errorf("Leader = %v, want -2", change.Leader)
@@ -326,12 +350,16 @@ func TestDefaults(t *testing.T) {
 		t.Errorf("Isr = %v, want nil", change.Isr)
 	}
 
-	json := string(metadata.AppendDump(nil, change, 2))
+	const version = 2
+	json := string(metadata.AppendDump(nil, change, version))
 	const want = `{"type":"PARTITION_CHANGE_RECORD","version":2,"data":` +
 		`{"partitionId":-1,"topicId":"AAAAAAAAAAAAAAAAAAAAAA"}}`
 	if json != want {
 		t.Errorf("AppendDump() = %s, want %s", json, want)
 	}
+}
+
+func TestRegisteredBrokerIsFencedByDefault(t *testing.T) {
 	if !metadata.NewRegisterBrokerRecord().Fenced {
 		t.Error("NewRegisterBrokerRecord().Fenced = false, want true")
 	}

@@ -1,7 +1,6 @@
 package metadata_test
 
 import (
-	"io/fs"
 	"path"
 	"strconv"
 	"strings"
@@ -24,12 +23,12 @@ func TestGoldenJSON(t *testing.T) {
 
 		// Skip dumps without records, and dumps of files that are not in the corpus.
 		wantByOffset, logPath := parseDump(file.Data)
-		log, err := fs.ReadFile(files, logPath)
-		if err != nil || len(wantByOffset) == 0 {
+		logFile, isInCorpus := files[logPath]
+		if !isInCorpus || len(wantByOffset) == 0 {
 			continue
 		}
 
-		gotByOffset := dumpLog(t, log)
+		gotByOffset := dumpLog(t, logFile.Data)
 		for offset, want := range wantByOffset {
 			if got := gotByOffset[offset]; got != want {
 				t.Fatalf("%s, offset %d:\n got %s\nwant %s", name, offset, got, want)
@@ -47,6 +46,7 @@ func TestGoldenJSON(t *testing.T) {
 }
 
 // isDumpFile reports whether a corpus file is output of kafka-dump-log with JSON payloads.
+// The corpus keeps the output of Kafka's tools in directories named "oracle".
 func isDumpFile(name string) bool {
 	dir, base := path.Split(name)
 	if path.Base(dir) != "oracle" {
@@ -89,12 +89,12 @@ func parseRecordLine(line string) (offset int64, payload string, ok bool) {
 
 	// A control record has the name of its type in place of "payload:".
 	_, content, ok := strings.Cut(fields, "headerKeys: [] ")
-	isError := strings.HasPrefix(strings.TrimPrefix(content, "payload: "), "Error")
-	if !ok || isError {
+	if !ok {
 		return 0, "", false
 	}
+	kafkaFailed := strings.HasPrefix(strings.TrimPrefix(content, "payload: "), "Error")
 	start := strings.IndexByte(content, '{')
-	if start < 0 {
+	if kafkaFailed || start < 0 {
 		return 0, "", false
 	}
 	return offset, content[start:], true
@@ -121,6 +121,9 @@ func dumpLog(t *testing.T, log []byte) map[int64]string {
 				t.Fatalf("decoding the record at offset %d: %v", offset, err)
 			}
 			byOffset[offset] = string(payload)
+		}
+		if err := it.Err(); err != nil {
+			t.Fatalf("reading the batch at offset %d: %v", batch.BaseOffset, err)
 		}
 	}
 	return byOffset

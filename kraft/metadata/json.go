@@ -76,34 +76,40 @@ func appendDouble(dst []byte, v float64) []byte {
 // replacement is U+FFFD, which stands for malformed UTF-8.
 const replacement = "\uFFFD"
 
-// escapes maps the characters that Jackson escapes with a backslash and one letter to
+// shortEscapes maps the characters that Jackson escapes with a backslash and one letter to
 // that letter. Other control characters become \u00XX.
-var escapes = [256]byte{'"': '"', '\\': '\\', '\b': 'b', '\t': 't', '\n': 'n', '\f': 'f', '\r': 'r'}
+var shortEscapes = [256]byte{'"': '"', '\\': '\\', '\b': 'b', '\t': 't', '\n': 'n', '\f': 'f', '\r': 'r'}
 
 // AppendJSONString appends s as a JSON string, as Jackson prints it for Kafka. Only
 // quotes, backslashes and control characters are escaped. Malformed UTF-8 is replaced as
 // in [AppendText].
 func AppendJSONString(dst []byte, s string) []byte {
-	const escape = true
 	dst = append(dst, '"')
-	dst = appendDecoded(dst, s, escape)
+	dst = appendValidUTF8(dst, s, jsonEscapes)
 	return append(dst, '"')
 }
 
 // AppendText appends s, replacing malformed UTF-8 with U+FFFD exactly as Java's decoder does.
 func AppendText(dst []byte, s string) []byte {
-	const escape = false
-	return appendDecoded(dst, s, escape)
+	return appendValidUTF8(dst, s, noEscapes)
 }
 
-// appendDecoded implements [AppendText] and, if escape is set, adds JSON escapes.
-func appendDecoded(dst []byte, s string, escape bool) []byte {
+// An escapeMode selects whether appendValidUTF8 escapes characters.
+type escapeMode bool
+
+const (
+	noEscapes   escapeMode = false
+	jsonEscapes escapeMode = true
+)
+
+// appendValidUTF8 implements [AppendText] and the unquoted part of [AppendJSONString].
+func appendValidUTF8(dst []byte, s string, mode escapeMode) []byte {
 	// The bytes in s[start:i] need no change. They are appended at once when the run ends.
 	start := 0
 	for i := 0; i < len(s); {
 		c := s[i]
 		if c < utf8.RuneSelf {
-			if needsEscape(c) && escape {
+			if needsEscape(c) && mode == jsonEscapes {
 				dst = append(dst, s[start:i]...)
 				dst = appendEscape(dst, c)
 				start = i + 1
@@ -113,7 +119,8 @@ func appendDecoded(dst []byte, s string, escape bool) []byte {
 		}
 
 		r, size := utf8.DecodeRuneInString(s[i:])
-		if isMalformed := r == utf8.RuneError && size == 1; isMalformed {
+		isMalformed := r == utf8.RuneError && size == 1
+		if isMalformed {
 			size = malformedLength(s[i:])
 			dst = append(dst, s[start:i]...)
 			dst = append(dst, replacement...)
@@ -129,8 +136,8 @@ func needsEscape(c byte) bool { return c < ' ' || c == '"' || c == '\\' }
 
 // appendEscape appends the JSON escape sequence of the ASCII character c.
 func appendEscape(dst []byte, c byte) []byte {
-	if e := escapes[c]; e != 0 {
-		return append(dst, '\\', e)
+	if letter := shortEscapes[c]; letter != 0 {
+		return append(dst, '\\', letter)
 	}
 	const hex = "0123456789ABCDEF"
 	return append(dst, '\\', 'u', '0', '0', hex[c>>4], hex[c&0xF])
@@ -151,7 +158,8 @@ func malformedLength(s string) int {
 	}
 
 	for n := 1; n < len(s); n++ {
-		// FullRuneInString is false only for an incomplete prefix of a valid character.
+		// Stop if byte n does not continue a valid character. FullRuneInString is false only
+		// for a prefix that could still become one.
 		prefix := s[:n+1]
 		if utf8.FullRuneInString(prefix) && !utf8.ValidString(prefix) {
 			return n

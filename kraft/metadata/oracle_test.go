@@ -25,6 +25,7 @@ const rejected = "Error"
 // oracle) for random records of every type and version, some of them damaged. Each line of
 // the file has a record value in hex, a tab, and Kafka's output.
 func TestKafkaOracle(t *testing.T) {
+	// With -write-cases, also produce the input for a new recording.
 	if *writeCases != "" {
 		if err := os.WriteFile(*writeCases, generateCases(), 0o644); err != nil {
 			t.Fatal(err)
@@ -63,7 +64,8 @@ func dumpLikeOracle(dec *metadata.Decoder, value []byte) string {
 		return rejected
 	}
 	// The oracle runs Kafka 4.4, which rejects record types that were removed.
-	if typ, ok := metadata.TypeOf(rec.APIKey()); !ok || typ.Until < release.V4_4 {
+	typ, isKnown := metadata.TypeOf(rec.APIKey())
+	if !isKnown || typ.Until < release.V4_4 {
 		return rejected
 	}
 	return string(metadata.AppendDump(nil, rec, version))
@@ -72,15 +74,18 @@ func dumpLikeOracle(dec *metadata.Decoder, value []byte) string {
 // generateCases returns random records of every type and version in hex, one per line. A
 // third of them are damaged.
 func generateCases() []byte {
-	const casesPerVersion = 40
-	filler := newRandomFiller(1, 2)
+	const (
+		casesPerVersion = 40
+		damageInterval  = 3
+	)
+	filler := newRandomFiller(1, 2) // arbitrary fixed seeds
 	var out bytes.Buffer
 	for _, typ := range metadata.Types() {
 		firstUnknownVersion := typ.Highest() + 1
 		for version := int16(0); version <= firstUnknownVersion; version++ {
 			for i := range casesPerVersion {
 				value := metadata.AppendFramed(nil, filler.record(&typ), version)
-				if i%3 == 2 {
+				if (i+1)%damageInterval == 0 {
 					value = filler.damage(value)
 				}
 				fmt.Fprintf(&out, "%x\n", value)
@@ -92,14 +97,15 @@ func generateCases() []byte {
 
 // damage truncates value, extends it, or overwrites a few of its bytes in place.
 func (f randomFiller) damage(value []byte) []byte {
-	switch f.IntN(4) {
-	case 0:
+	const maxOverwrittenBytes = 3
+	switch {
+	case f.oneIn(4):
 		return value[:f.IntN(len(value))]
-	case 1:
+	case f.oneIn(3):
 		return append(value, f.bytes()...)
 	}
 
-	for range 1 + f.IntN(3) {
+	for range 1 + f.IntN(maxOverwrittenBytes) {
 		value[f.IntN(len(value))] = byte(f.Uint32())
 	}
 	return value

@@ -16,8 +16,8 @@ func newRandomFiller(seed1, seed2 uint64) randomFiller {
 	return randomFiller{Rand: rand.New(rand.NewPCG(seed1, seed2))}
 }
 
-// texts are strings that are hard to print or to decode.
-var texts = []string{
+// trickyStrings are strings that are hard to print or to decode.
+var trickyStrings = []string{
 	// Valid UTF-8, including characters that JSON escapes.
 	"", "foo", "__consumer_offsets", "naïve", "日本語", "😀", "a\"b\\c/d", "\x00\x01\b\t\n\f\r\x1f\x7f", "\u2028\u0085",
 	// Invalid bytes, truncated characters, surrogates and overlong encodings.
@@ -29,8 +29,8 @@ var texts = []string{
 	"\uFFFD",
 }
 
-// doubles are values at the edges of how Java prints them.
-var doubles = []float64{
+// trickyDoubles are values at the edges of how Java prints them.
+var trickyDoubles = []float64{
 	0, math.Copysign(0, -1), 1, 7, -2.5, 0.1, 0.001, 0.0009999, 1e-5, 9999999, 1e7,
 	12345678.9, 1.5e300, math.Inf(1), math.Inf(-1),
 	math.NaN(), 1048576, 100, 1.0 / 3, 5e-324, math.MaxFloat64,
@@ -57,7 +57,7 @@ func (f randomFiller) fill(v reflect.Value) {
 		}
 	case *[]metadata.Tag:
 		const unknownTagNumber = 100 // higher than any tag in the schemas
-		if hasUnknownTag := f.IntN(10) >= 7; hasUnknownTag {
+		if f.oneIn(3) {
 			*x = append(*x, metadata.Tag{Number: unknownTagNumber, Data: f.bytes()})
 		}
 	case *[]byte:
@@ -79,7 +79,7 @@ func (f randomFiller) fillKind(v reflect.Value) {
 	case reflect.Uint16:
 		v.SetUint(uint64(uint16(f.Uint32())))
 	case reflect.Float64:
-		v.SetFloat(doubles[f.IntN(len(doubles))])
+		v.SetFloat(trickyDoubles[f.IntN(len(trickyDoubles))])
 	case reflect.String:
 		v.SetString(f.text())
 	case reflect.Slice:
@@ -87,7 +87,8 @@ func (f randomFiller) fillKind(v reflect.Value) {
 			return
 		}
 
-		n := f.IntN(4)
+		const maxLength = 3
+		n := f.IntN(maxLength + 1)
 		v.Set(reflect.MakeSlice(v.Type(), n, n))
 		for i := range n {
 			f.fill(v.Index(i))
@@ -107,14 +108,14 @@ func (f randomFiller) oneIn(n int) bool { return f.IntN(n) == 0 }
 func (f randomFiller) integer(maxBits int) int64 {
 	value := int64(f.Uint64())
 	bits := maxBits - f.IntN(maxBits)
-	return value >> (64 - bits)
+	return value >> (64 - bits) // the arithmetic shift keeps the sign
 }
 
-// text returns the concatenation of one to three elements of texts.
+// text returns the concatenation of one to three elements of trickyStrings.
 func (f randomFiller) text() string {
 	s := ""
 	for range f.IntN(3) + 1 {
-		s += texts[f.IntN(len(texts))]
+		s += trickyStrings[f.IntN(len(trickyStrings))]
 	}
 	return s
 }
