@@ -23,17 +23,28 @@ const (
 	countAt       = 57 // int32
 )
 
-// int32LowByte is the position of the least significant byte within a big-endian int32.
-const int32LowByte = 3
+// Positions of the least significant byte within big-endian integers.
+const (
+	int16LowByte = 1
+	int32LowByte = 3
+)
 
 // errorContains reports whether err is not nil and its message contains text.
 func errorContains(err error, text string) bool {
 	return err != nil && strings.Contains(err.Error(), text)
 }
 
+// The header fields of sampleBatch.
+const (
+	sampleBaseOffset  = 18
+	sampleLeaderEpoch = 4
+	sampleTimestamp   = 1700000000000
+)
+
 // sampleBatch returns a valid batch of two records, the second with a key and a header.
 func sampleBatch() []byte {
-	return record.AppendBatch(nil, record.NewBatch(18, 4, 1700000000000), []record.Record{
+	header := record.NewBatch(sampleBaseOffset, sampleLeaderEpoch, sampleTimestamp)
+	return record.AppendBatch(nil, header, []record.Record{
 		{Value: []byte("first")},
 		{
 			OffsetDelta:    1,
@@ -52,14 +63,14 @@ func TestNewBatch(t *testing.T) {
 	}
 
 	want := record.Batch{
-		BaseOffset:      18,
+		BaseOffset:      sampleBaseOffset,
 		Length:          int32(len(data) - leaderEpochAt),
-		LeaderEpoch:     4,
+		LeaderEpoch:     sampleLeaderEpoch,
 		Magic:           2,
-		CRC:             b.CRC,
+		CRC:             b.CRC, // verified by the CRC tests
 		LastOffsetDelta: 1,
-		BaseTimestamp:   1700000000000,
-		MaxTimestamp:    1700000000000,
+		BaseTimestamp:   sampleTimestamp,
+		MaxTimestamp:    sampleTimestamp,
 		ProducerID:      -1,
 		ProducerEpoch:   -1,
 		BaseSequence:    -1,
@@ -96,11 +107,11 @@ func TestAllAttributesSet(t *testing.T) {
 		t.Errorf("LogAppendTime() = false for %+v, want true", b)
 	}
 
-	if horizon, ok := b.DeleteHorizon(); !ok || horizon != 7 {
-		t.Errorf("DeleteHorizon() = %d, %t; want 7, true", horizon, ok)
+	if horizon, ok := b.DeleteHorizon(); !ok || horizon != b.BaseTimestamp {
+		t.Errorf("DeleteHorizon() = %d, %t; want %d, true", horizon, ok, b.BaseTimestamp)
 	}
-	if got := b.Timestamp(&record.Record{TimestampDelta: 5}); got != 9 {
-		t.Errorf("Timestamp with log append time = %d, want 9", got)
+	if got := b.Timestamp(&record.Record{TimestampDelta: 5}); got != b.MaxTimestamp {
+		t.Errorf("Timestamp with log append time = %d, want %d", got, b.MaxTimestamp)
 	}
 	if b.Compression().Known() {
 		t.Errorf("Compression().Known() = true for %+v, want false", b)
@@ -144,21 +155,21 @@ func TestParseDamage(t *testing.T) {
 			},
 		},
 
-		"length 48": {
+		"length below the header size": {
 			wantErr: []string{"below the minimum", "byte 8: batch length 48"},
 			damage: func(b []byte) []byte {
 				b[lengthAt+int32LowByte] = 48
 				return b
 			},
 		},
-		"length -1": {
+		"negative length": {
 			wantErr: []string{"below the minimum", "length -1"},
 			damage: func(b []byte) []byte {
 				binary.BigEndian.PutUint32(b[lengthAt:], math.MaxUint32)
 				return b
 			},
 		},
-		"length 2^31": {
+		"largest length": {
 			wantErr: []string{"batch is truncated", "expected 2147483659 bytes"},
 			damage: func(b []byte) []byte {
 				binary.BigEndian.PutUint32(b[lengthAt:], math.MaxInt32)
@@ -229,11 +240,12 @@ func TestIteratorDamage(t *testing.T) {
 	// Positions in the first record of sampleBatch.
 	const (
 		recordAt      = record.HeaderSize
-		valueLengthAt = recordAt + 5
+		valueLengthAt = recordAt + 5 // after the length, attributes, two deltas and key length
 		headerCountAt = valueLengthAt + 1 + len("first")
 	)
 	// The batch ends with the header h=v, whose key and value each have a one-byte length.
 	const lastHeaderSize = 4
+	const undefinedCodec record.Compression = 7
 
 	tests := map[string]struct {
 		wantErr string
@@ -263,25 +275,25 @@ func TestIteratorDamage(t *testing.T) {
 			wantErr: "lengths do not match the record size",
 			damage:  func(b []byte) { b[valueLengthAt] = zigzag60 },
 		},
-		"varint endless": {
+		"endless varint": {
 			wantErr: "lengths do not match the record size",
 			damage:  func(b []byte) { copy(b[recordAt:], "\xff\xff\xff\xff\xff\xff") },
 		},
-		"headers -1": {
+		"negative header count": {
 			wantErr: "invalid header count",
 			damage:  func(b []byte) { b[headerCountAt] = zigzagMinus1 },
 		},
-		"headers 60": {
+		"header count too large": {
 			wantErr: "invalid header count",
 			damage:  func(b []byte) { b[headerCountAt] = zigzag60 },
 		},
-		"header key -1": {
+		"null header key": {
 			wantErr: "invalid header key length",
 			damage:  func(b []byte) { b[len(b)-lastHeaderSize] = zigzagMinus1 },
 		},
-		"codec 7": {
+		"unknown codec": {
 			wantErr: "unknown compression codec",
-			damage:  func(b []byte) { b[attributesAt+1] = 7 },
+			damage:  func(b []byte) { b[attributesAt+int16LowByte] = byte(undefinedCodec) },
 		},
 	}
 
@@ -325,34 +337,36 @@ func TestControlKey(t *testing.T) {
 	}
 }
 
-// TestRoundTrip encodes random batches with every codec and reads them again.
-func TestRoundTrip(t *testing.T) {
-	bytesOrNil := rapid.Custom(func(t *rapid.T) []byte {
-		if rapid.Bool().Draw(t, "null") {
-			return nil
-		}
-		return rapid.SliceOfN(rapid.Byte(), 0, 200).Draw(t, "bytes")
-	})
+// drawRecords returns random records with consecutive offsets.
+func drawRecords(t *rapid.T) []record.Record {
+	bytesOrNil := rapid.OneOf(rapid.Just[[]byte](nil), rapid.SliceOfN(rapid.Byte(), 0, 200))
 	header := rapid.Custom(func(t *rapid.T) record.Header {
 		return record.Header{Key: rapid.String().Draw(t, "key"), Value: bytesOrNil.Draw(t, "value")}
 	})
+
+	records := make([]record.Record, rapid.IntRange(0, 20).Draw(t, "records"))
+	for i := range records {
+		records[i] = record.Record{
+			Attributes:     rapid.Int8().Draw(t, "attributes"),
+			OffsetDelta:    int64(i),
+			TimestampDelta: rapid.Int64().Draw(t, "delta"),
+			Key:            bytesOrNil.Draw(t, "key"),
+			Value:          bytesOrNil.Draw(t, "value"),
+			Headers:        rapid.SliceOfN(header, 0, 3).Draw(t, "headers"),
+		}
+	}
+	return records
+}
+
+// TestRoundTrip encodes random batches with every codec and reads them again.
+func TestRoundTrip(t *testing.T) {
 	allCodecs := append([]record.Compression{record.Uncompressed}, codecs...)
 
 	rapid.Check(t, func(t *rapid.T) {
 		offset := rapid.Int64().Draw(t, "offset")
 		b := record.NewBatch(offset, rapid.Int32().Draw(t, "epoch"), rapid.Int64().Draw(t, "time"))
 		b.Attributes = int16(rapid.SampledFrom(allCodecs).Draw(t, "codec"))
-		var records []record.Record
-		for i := range rapid.IntRange(0, 20).Draw(t, "records") {
-			records = append(records, record.Record{
-				Attributes:     rapid.Int8().Draw(t, "attributes"),
-				OffsetDelta:    int64(i),
-				TimestampDelta: rapid.Int64().Draw(t, "delta"),
-				Key:            bytesOrNil.Draw(t, "key"),
-				Value:          bytesOrNil.Draw(t, "value"),
-				Headers:        rapid.SliceOfN(header, 0, 3).Draw(t, "headers"),
-			})
-		}
+		records := drawRecords(t)
 
 		// Surround the batch with other bytes, which AppendBatch and Parse must ignore.
 		prefix := []byte("before")
@@ -372,7 +386,7 @@ func TestRoundTrip(t *testing.T) {
 		it.Start(&batch, parsed)
 		for i := range records {
 			if !it.Next() {
-				t.Fatalf("record %d: %v", i, it.Err())
+				t.Fatalf("Next() = false at record %d of %d: %v", i, len(records), it.Err())
 			}
 			want := formatRecord(&records[i])
 			if got := formatRecord(it.Record()); got != want {

@@ -110,6 +110,7 @@ func (d *Decompressor) decompress(c Compression, src []byte, limit int) error {
 		_, err = d.out.ReadFrom(io.LimitReader(r, int64(limit)+1))
 	}
 
+	// The zstd decoder enforces its own memory limit, and may stop before d.out is full.
 	zstdOverLimit := errors.Is(err, zstd.ErrDecoderSizeExceeded) || errors.Is(err, zstd.ErrWindowSizeExceeded)
 	if d.out.Len() > limit || zstdOverLimit {
 		return errLimit
@@ -129,8 +130,14 @@ func (d *Decompressor) streamReader(c Compression, limit int) (io.Reader, error)
 		}
 		d.lz4.Reset(&d.in)
 		return d.lz4, nil
+	default:
+		return d.zstdReader(limit)
 	}
+}
 
+// zstdReader returns the reused zstd decoder, which reads from d.in. The limit of the first
+// call determines how much memory the decoder may use.
+func (d *Decompressor) zstdReader(limit int) (io.Reader, error) {
 	if d.zstd == nil {
 		decoder, err := zstd.NewReader(nil,
 			zstd.WithDecoderConcurrency(1),

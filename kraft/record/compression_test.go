@@ -35,12 +35,14 @@ func TestDecompressionLimit(t *testing.T) {
 			if _, err := d.Decompress(c, bomb); !errorContains(err, want) {
 				t.Errorf("Decompress of %d bytes: error = %v, want %q", len(bomb), err, want)
 			}
-			small, err := d.Decompress(c, compressRecord(c, []byte("afterwards")))
+
+			value := []byte("afterwards")
+			got, err := d.Decompress(c, compressRecord(c, value))
 			if err != nil {
 				t.Fatalf("Decompress after the failure: %v", err)
 			}
-			if !bytes.Contains(small, []byte("afterwards")) {
-				t.Errorf("Decompress after the failure = %q, want the original value", small)
+			if !bytes.Contains(got, value) {
+				t.Errorf("Decompress after the failure = %q, want a record with %q", got, value)
 			}
 		})
 	}
@@ -49,8 +51,12 @@ func TestDecompressionLimit(t *testing.T) {
 // TestSnappyRejectsFalseSize verifies that a block with an impossible size is rejected.
 func TestSnappyRejectsFalseSize(t *testing.T) {
 	// A block starts with its decompressed size. This one has only a one-byte literal.
-	block := binary.AppendUvarint(nil, 60<<20)
-	block = append(block, 0, 'x')
+	const (
+		claimedSize    = 60 << 20 // below record.DefaultLimit
+		oneByteLiteral = 0        // the tag of a snappy element
+	)
+	block := binary.AppendUvarint(nil, claimedSize)
+	block = append(block, oneByteLiteral, 'x')
 
 	var d record.Decompressor
 	if _, err := d.Decompress(record.Snappy, block); !errorContains(err, "cannot decompress") {
@@ -106,22 +112,29 @@ func TestRecordsRejectsTruncatedHeader(t *testing.T) {
 	}
 }
 
-func TestDecompressRejectsInvalidData(t *testing.T) {
+// TestDecompressYieldsNothingForInvalidData allows an empty result in place of an error,
+// because a decoder may treat a very short input as an empty stream.
+func TestDecompressYieldsNothingForInvalidData(t *testing.T) {
 	invalidInputs := []string{"", "x", "not compressed at all, and long enough for every header"}
 	for _, c := range codecs {
 		t.Run(c.String(), func(t *testing.T) {
 			var d record.Decompressor
 			for _, src := range invalidInputs {
-				if src == "" && c == record.Zstd {
-					continue // Empty input is valid zstd with no frames.
-				}
 				got, err := d.Decompress(c, []byte(src))
 				if len(got) != 0 && !errorContains(err, "cannot decompress") {
 					t.Errorf("Decompress(%q) = %q, %v; want an error or no data", src, got, err)
 				}
 			}
+		})
+	}
+}
 
-			valid := compressRecord(c, bytes.Repeat([]byte("abc"), 1000))
+func TestDecompressRejectsTruncatedData(t *testing.T) {
+	value := bytes.Repeat([]byte("abc"), 1000)
+	for _, c := range codecs {
+		t.Run(c.String(), func(t *testing.T) {
+			var d record.Decompressor
+			valid := compressRecord(c, value)
 			if _, err := d.Decompress(c, valid[:len(valid)/2]); !errorContains(err, "cannot decompress") {
 				t.Errorf("Decompress of half the data: error = %v, want a decompression error", err)
 			}
