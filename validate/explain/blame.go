@@ -14,12 +14,13 @@ type Blame struct {
 	Source string
 	// Quote quotes the logged line and its exception.
 	Quote string
-	// Known explains the entry. It is nil if the catalog does not have the message.
+	// Known is the message of the catalog that explains the entry, or nil if there is none.
 	Known *Message
 
 	// Fatal is true if the log shows that the error stopped the node.
 	Fatal bool
-	// Harmless is true if only the log level suggests a problem.
+	// Harmless is true if the entry may not be a problem at all: it is not in the catalog,
+	// has no exception, and did not stop the node.
 	Harmless bool
 
 	entry entry // the entry that Quote is taken from
@@ -85,7 +86,7 @@ const (
 // blameRun returns the best explanation in the entries since a node's last start.
 // It returns false if the entries show no problem.
 func blameRun(entries []entry) (Blame, bool) {
-	// The errors of a requested shutdown explain nothing.
+	// Errors that occur after a signal to stop did not cause the shutdown.
 	if i := slices.IndexFunc(entries, lineContains(shutdownRequested)); i >= 0 {
 		entries = entries[:i]
 	}
@@ -147,6 +148,9 @@ func blameMissingLeader(entries []entry) (Blame, bool) {
 
 // findFatalEntry returns the index of the entry that began the node's exit, or -1. The
 // shutdown often fails too, so the last fatal entry can be a mere consequence.
+//
+// The last fatal entry must be within maxShutdownSeconds of the end of the log. An earlier
+// one belongs to the same exit if it is within recentSeconds of the next fatal entry.
 func findFatalEntry(entries []entry) int {
 	first := -1
 	later := entries[len(entries)-1] // the end of the log, then the earliest fatal entry so far
@@ -174,14 +178,17 @@ func blameFatal(fatal entry, earlier []entry) Blame {
 	var suspects []entry
 	switch {
 	case dirFailureExit().MatchString(fatal.line):
+		// The storage error can precede the exit by up to log.dir.failure.timeout.ms.
 		isStorageError := func(e entry) bool { return e.matches(storageError()) }
 		suspects = sliceutil.Filter(errorsBefore(fatal, earlier, recentSeconds), isStorageError)
 		if len(suspects) == 0 {
 			suspects = errorsBefore(fatal, earlier, immediateSeconds)
 		}
 	case strings.Contains(fatal.line, notRegistered) || fatal.hidesCause():
+		// The node may have waited for a timeout after the error.
 		suspects = errorsBefore(fatal, earlier, recentSeconds)
 	case ownRelevance == wrapperOnly:
+		// The entry gives no reason, so an error just before it is the likely cause.
 		suspects = errorsBefore(fatal, earlier, immediateSeconds)
 	}
 
@@ -233,22 +240,34 @@ func (e entry) hidesCause() bool {
 func withoutSurvivedErrors(entries []entry) []entry {
 	last := entries[len(entries)-1]
 
-	var current []entry
-	var isOld, hasControllerMovedOn bool
-	for _, e := range slices.Backward(entries) {
-		// The loop runs backward, so once a flag is set, it applies to all earlier entries.
-		isOld = isOld || e.secondsUntil(last) > recentSeconds || strings.Contains(e.line, serverStarted)
-		isStaleControllerEntry := hasControllerMovedOn && strings.Contains(e.line, "[QuorumController ")
-		isObsolete := isOld || isStaleControllerEntry
+	// Of the entries that are old or precede the end of the startup, only lasting errors count.
+	recentStart := indexAfterLast(entries, func(e entry) bool {
+		return e.secondsUntil(last) > recentSeconds || strings.Contains(e.line, serverStarted)
+	})
+	current := sliceutil.Filter(entries[:recentStart], entry.isLasting)
+
+	// The controller's entries are also obsolete if they precede a change of its situation.
+	recent := entries[recentStart:]
+	afterChange := indexAfterLast(recent, func(e entry) bool { return controllerMovedOn().MatchString(e.line) })
+	for i, e := range recent {
+		precedesChange := i+1 < afterChange
+		isObsolete := precedesChange && strings.Contains(e.line, "[QuorumController ")
 		if !isObsolete || e.isLasting() {
 			current = append(current, e)
 		}
-		if !isOld && !hasControllerMovedOn {
-			hasControllerMovedOn = controllerMovedOn().MatchString(e.line)
+	}
+	return current
+}
+
+// indexAfterLast returns the index that follows the last matching entry, or 0 if no entry
+// matches.
+func indexAfterLast(entries []entry, matches func(entry) bool) int {
+	for i, e := range slices.Backward(entries) {
+		if matches(e) {
+			return i + 1
 		}
 	}
-	slices.Reverse(current)
-	return current
+	return 0
 }
 
 // isLasting reports whether an entry is an error from which Kafka does not recover by itself.
@@ -260,22 +279,11 @@ func (e entry) isLasting() bool {
 }
 
 // blameLatest returns the most relevant entry in the last burst of entries that have at
-// least minLevel. A pause of more than recentSeconds separates two bursts. Among equally
-// relevant entries it picks the earliest, which usually caused the others. It returns
-// false if no entry in the burst reaches minRelevance.
+// least minLevel. Among equally relevant entries it picks the earliest, which usually caused
+// the others. It returns false if no entry in the burst reaches minRelevance.
 func blameLatest(entries []entry, minLevel level, minRelevance relevance) (found Blame, ok bool) {
 	best := minRelevance
-	var next *entry // the entry that follows e in the burst
-
-	for i, e := range slices.Backward(entries) {
-		if e.level < minLevel {
-			continue
-		}
-		if next != nil && e.secondsUntil(*next) > recentSeconds {
-			break
-		}
-		next = &entries[i]
-
+	for _, e := range lastBurst(entries, minLevel) {
 		blame, rank := e.blame()
 		if rank >= best {
 			found = blame
@@ -284,4 +292,20 @@ func blameLatest(entries []entry, minLevel level, minRelevance relevance) (found
 		}
 	}
 	return found, ok
+}
+
+// lastBurst returns the final entries that have at least minLevel, back to the last pause
+// of more than recentSeconds between two such entries. The newest entry comes first.
+func lastBurst(entries []entry, minLevel level) []entry {
+	var burst []entry
+	for _, e := range slices.Backward(entries) {
+		if e.level < minLevel {
+			continue
+		}
+		if len(burst) > 0 && e.secondsUntil(burst[len(burst)-1]) > recentSeconds {
+			break
+		}
+		burst = append(burst, e)
+	}
+	return burst
 }

@@ -81,6 +81,7 @@ func TestRecordedFatalErrors(t *testing.T) {
 }
 
 func TestRecordedSurvivedErrors(t *testing.T) {
+	// The node in this log starts, has heartbeats time out, and then resigns as the leader.
 	lostQuorum := readRecordedLog(t, "lost-quorum-4.3.1")
 	_, afterStart, _ := strings.Cut(lostQuorum, "Kafka Server started")
 	beforeResignation, _, _ := strings.Cut(lostQuorum, "Completed transition to ResignedState")
@@ -101,22 +102,26 @@ func TestRecordedSurvivedErrors(t *testing.T) {
 }
 
 func TestBlameSelectsEntry(t *testing.T) {
+	// at returns a log entry with a timestamp.
 	at := func(clock, message string) string { return "[2026-03-02 " + clock + ",000] " + message + "\n" }
+
+	// The messages from which the logs are assembled.
 	const (
-		up     = "INFO [KafkaRaftServer nodeId=1] Kafka Server started"
-		idle   = "INFO Rolled new log segment"
-		denied = "ERROR Error for partition a-0 at offset 3\n" +
+		started      = "INFO [KafkaRaftServer nodeId=1] Kafka Server started"
+		routineInfo  = "INFO Rolled new log segment"
+		accessDenied = "ERROR Error for partition a-0 at offset 3\n" +
 			"a.TopicAuthorizationException: Topic authorization failed."
-		notActive = "ERROR Unexpected error handling request\n" +
+		noController = "ERROR Unexpected error handling request\n" +
 			"a.NotControllerException: No controller appears to be active."
 		diskFull = "ERROR Error while appending records to a-0 in dir /d\n" +
 			"java.io.IOException: No space left on device"
-		noDirs  = "ERROR Shutdown broker because all log dirs in /d have failed"
-		unknown = "ERROR Fatal error during broker startup. Prepare to shutdown\n" +
+		allDirsFailed = "ERROR Shutdown broker because all log dirs in /d have failed"
+		unknownFatal  = "ERROR Fatal error during broker startup. Prepare to shutdown\n" +
 			"a.OuterException: x\nCaused by: a.Boom: y"
-		rejected  = "INFO Unable to register broker 1 because the controller returned error INCONSISTENT_CLUSTER_ID"
-		gaveUp    = "ERROR Shutting down because we were unable to register with the controller quorum."
-		outOfHeap = "ERROR unhandled exception caught in InterBrokerSendThread\n" +
+		wrongClusterID = "INFO Unable to register broker 1 because the controller returned error " +
+			"INCONSISTENT_CLUSTER_ID"
+		registrationFatal = "ERROR Shutting down because we were unable to register with the controller quorum."
+		outOfHeap         = "ERROR unhandled exception caught in InterBrokerSendThread\n" +
 			"java.lang.OutOfMemoryError: Java heap space"
 		threadExit = "ERROR Stopped due to fatal error with exit code 1\n" +
 			"org.apache.kafka.common.internals.FatalExitError"
@@ -131,19 +136,19 @@ func TestBlameSelectsEntry(t *testing.T) {
 	}{
 		{
 			name:      "full disk",
-			log:       at("10:00:00", denied) + at("10:00:46", diskFull) + at("10:00:46", noDirs),
+			log:       at("10:00:00", accessDenied) + at("10:00:46", diskFull) + at("10:00:46", allDirsFailed),
 			wantQuote: "No space left",
 			wantFatal: true,
 		},
 		{
 			name:      "unknown fatal error",
-			log:       at("10:00:00", notActive) + at("10:00:00", denied) + at("10:00:01", unknown),
+			log:       at("10:00:00", noController) + at("10:00:00", accessDenied) + at("10:00:01", unknownFatal),
 			wantQuote: "Boom: y",
 			wantFatal: true,
 		},
 		{
 			name:      "rejected registration",
-			log:       at("10:00:00", rejected) + at("10:00:20", gaveUp),
+			log:       at("10:00:00", wrongClusterID) + at("10:00:20", registrationFatal),
 			wantQuote: "INCONSISTENT_CLUSTER_ID",
 			wantFatal: true,
 		},
@@ -155,31 +160,31 @@ func TestBlameSelectsEntry(t *testing.T) {
 		},
 		{
 			name:      "restart without INFO",
-			log:       at("09:00:00", noDirs) + at("10:00:00", unknown),
+			log:       at("09:00:00", allDirsFailed) + at("10:00:00", unknownFatal),
 			wantQuote: "Boom: y",
 			wantFatal: true,
 		},
 		{
 			name: "error during shutdown",
-			log:  at("10:00:00", up) + at("10:00:01", sigterm) + at("10:00:02", unknown),
+			log:  at("10:00:00", started) + at("10:00:01", sigterm) + at("10:00:02", unknownFatal),
 		},
 		{
 			name:      "current error",
-			log:       at("10:00:00", up) + at("10:05:00", denied) + at("10:05:20", idle),
+			log:       at("10:00:00", started) + at("10:05:00", accessDenied) + at("10:05:20", routineInfo),
 			wantQuote: "authorization",
 		},
 		{
 			name: "old error",
-			log:  at("10:00:00", up) + at("10:01:00", denied) + at("10:05:00", idle),
+			log:  at("10:00:00", started) + at("10:01:00", accessDenied) + at("10:05:00", routineInfo),
 		},
 		{
 			name:      "old failed disk",
-			log:       at("10:00:00", up) + at("10:01:00", diskFull) + at("11:00:00", idle),
+			log:       at("10:00:00", started) + at("10:01:00", diskFull) + at("11:00:00", routineInfo),
 			wantQuote: "No space left",
 		},
 		{
 			name:      "start script",
-			log:       at("10:00:00", unknown) + "===> User\n/configure: line 18: !1: unbound variable\n",
+			log:       at("10:00:00", unknownFatal) + "===> User\n/configure: line 18: !1: unbound variable\n",
 			wantQuote: "!1",
 			wantFatal: true,
 		},
@@ -202,88 +207,5 @@ func TestBlameSelectsEntry(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			checkBlame(t, test.log, test.wantQuote, test.wantFatal)
 		})
-	}
-}
-
-func TestAdviceFitsTheDetails(t *testing.T) {
-	const heartbeat = "Broker 1 sent a heartbeat request but received error "
-
-	tests := []struct {
-		message  string
-		want     string // a phrase that the advice must contain
-		unwanted string // a phrase from the advice for a similar message
-	}{
-		{
-			message:  heartbeat + "BROKER_ID_NOT_REGISTERED.",
-			want:     "no registration",
-			unwanted: "cannot reach",
-		},
-		{
-			message:  heartbeat + "STALE_BROKER_EPOCH.",
-			want:     "same node.id",
-			unwanted: "cannot reach",
-		},
-		{
-			message:  heartbeat + "CLUSTER_AUTHORIZATION_FAILED.",
-			want:     "super.users",
-			unwanted: "cannot reach",
-		},
-		{
-			message:  heartbeat + "REQUEST_TIMED_OUT.",
-			want:     "cannot reach",
-			unwanted: "no registration",
-		},
-		{
-			message:  "RegistrationResponseHandler: controller returned error UNSUPPORTED_VERSION",
-			want:     "feature level",
-			unwanted: "cannot connect",
-		},
-		{
-			message:  "Invalid value 0 for configuration num.io.threads: Value must be at least 1",
-			want:     "minimum",
-			unwanted: "segment.bytes",
-		},
-		{
-			message:  "Invalid value 9 for configuration log.segment.bytes: Value must be at least 1048576",
-			want:     "Kafka 4.0",
-			unwanted: "metadata.",
-		},
-		{
-			message:  "Invalid value x for configuration num.io.threads: Not a number of type INT",
-			want:     "number",
-			unwanted: "node.id",
-		},
-		{
-			message:  "port is deprecated. Please use KAFKA_ADVERTISED_LISTENERS instead.",
-			want:     "enableServiceLinks",
-			unwanted: "KAFKA_HOST",
-		},
-		{
-			message:  "advertised.port is deprecated. Please use KAFKA_ADVERTISED_LISTENERS instead.",
-			want:     "ADVERTISED_PORT",
-			unwanted: "Service",
-		},
-		{
-			message:  "Command [/usr/local/bin/dub ensure CLUSTER_ID] FAILED !",
-			want:     "random-uuid",
-			unwanted: "named in the message",
-		},
-		{
-			message:  "/etc/kafka/docker/configure: line 18: !1: unbound variable",
-			want:     "KAFKA_OPTS",
-			unwanted: "named in the message",
-		},
-	}
-	for _, test := range tests {
-		var advice string
-		for _, found := range explain.Explain(test.message) {
-			advice += found.Cause + " " + found.Fix + " "
-		}
-		if !strings.Contains(advice, test.want) {
-			t.Errorf("Explain(%q) advises %q, want it to contain %q", test.message, advice, test.want)
-		}
-		if strings.Contains(advice, test.unwanted) {
-			t.Errorf("Explain(%q) advises %q, want it not to contain %q", test.message, advice, test.unwanted)
-		}
 	}
 }

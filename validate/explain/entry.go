@@ -80,18 +80,28 @@ var (
 		`(\t|Exception in thread "[^"]*" )?[a-z]\w*(\.[\w$]+)*\.[A-Z][\w$]*(Exception|Error|Fault|Throwable)\b)`)
 
 	// externalError matches a fatal error that Kafka's launcher, the JVM or the kernel prints.
-	externalError = text.LazyRegexp(`^(Error: |Error occurred during initialization of VM|` +
-		`Unrecognized (VM )?option|# There is insufficient memory |# A fatal error has been detected by the Java|` +
-		`Terminating due to java|(Memory cgroup o|O)ut of memory: Killed process \d+ \(java\)|` +
-		`.{0,80}killed by the OOM killer|` +
-		`\[\d+\.\d+s\]\[error\]|Classpath is empty|.{0,80}\bjava: (command )?not found|Command \[.* FAILED|` +
+	externalError = text.LazyRegexp(`^(` +
+		// The JVM cannot start, crashes or runs out of memory.
+		`Error: |Error occurred during initialization of VM|Unrecognized (VM )?option|` +
+		`# There is insufficient memory |# A fatal error has been detected by the Java|Terminating due to java|` +
+		// The kernel kills the JVM.
+		`(Memory cgroup o|O)ut of memory: Killed process \d+ \(java\)|.{0,80}killed by the OOM killer|` +
+		// The JVM logs an error, as in "[0.002s][error][logging] ...".
+		`\[\d+\.\d+s\]\[error\]|` +
+		// A script cannot run Java or another command.
+		`Classpath is empty|.{0,80}\bjava: (command )?not found|Command \[.* FAILED|` +
+		// The heap size is invalid, or an agent fails.
 		`Invalid (initial|maximum) heap size|Error opening zip file or JAR|FATAL ERROR in native method)`)
 
 	// scriptError matches a line with which the start script of an image exits.
-	scriptError = text.LazyRegexp(`^(.{0,40} ERROR ==> |\S+: line \d+: |\w+ environment variable not set|` +
-		`/\S* file (not writable|does not exist)|[\w.]+ is deprecated\. Please use KAFKA_ADVERTISED_LISTENERS|` +
-		`KAFKA_\w+ is not supported on a KRaft|error in executing the command: |` +
-		`(mkdir|cp|mv|sed|touch): .*: (Permission denied|Read-only file system))`)
+	scriptError = text.LazyRegexp(`^(` +
+		`.{0,40} ERROR ==> |` + // "kafka 05:36:36.38 ERROR ==> ..." in Bitnami's image
+		`\S+: line \d+: |` + // "/configure: line 18: ..." from Bash
+		// The script rejects the container's variables or files.
+		`\w+ environment variable not set|/\S* file (not writable|does not exist)|` +
+		`[\w.]+ is deprecated\. Please use KAFKA_ADVERTISED_LISTENERS|KAFKA_\w+ is not supported on a KRaft|` +
+		// A command in the script fails.
+		`error in executing the command: |(mkdir|cp|mv|sed|touch): .*: (Permission denied|Read-only file system))`)
 
 	// timeOfDay captures the hours, minutes and seconds in "20:08:49" or "2026-03-02T20:08:49".
 	timeOfDay = text.LazyRegexp(`(?:\b|T)(\d\d):(\d\d):(\d\d)\b`)
@@ -103,7 +113,7 @@ func parseEntry(line string) (e entry, beginsEntry bool) {
 	e = entry{level: levelError, second: unknownTime, line: line}
 	switch {
 	case strings.HasPrefix(line, "\tat "):
-		return e, false
+		return e, false // a stack frame
 	case exceptionLine().MatchString(line):
 		// Only an uncaught exception begins an entry. Others belong to the preceding message.
 		e.isFatal = strings.HasPrefix(line, `Exception in thread "main"`)

@@ -24,8 +24,8 @@ type match struct {
 }
 
 // Explain returns the known messages that occur in text, such as a few lines of a log, with the
-// most specific first. It omits a message that overlaps a more specific one, and omits wrappers
-// if another message gives the reason.
+// most specific first. It omits a message that overlaps a more specific one, and omits those that
+// only report a failure ([Message.Wrapper]) if another message gives the reason.
 //
 // If text contains no complete message, Explain returns the messages that contain text, provided
 // that text has at least 20 bytes. The caller must not modify the messages.
@@ -43,6 +43,8 @@ func Explain(text string) []*Message {
 	if len(reasons) > 0 {
 		return reasons
 	}
+
+	// Only wrappers were found, so the text's own exception has to serve as the reason.
 	return []*Message{found[0].withLastException(text)}
 }
 
@@ -57,6 +59,8 @@ func findMatches(text string) []match {
 	messages := Messages()
 	for i := range messages {
 		message := &messages[i]
+
+		// Looking up one word is much faster than searching for the literals.
 		if message.keyword != "" && !words[message.keyword] {
 			continue
 		}
@@ -104,18 +108,30 @@ func preferDecisiveCodes(matches []match, isMultiline bool) []match {
 		trailingWildcardLength = maxDistanceInMultilineText
 	}
 
-	return sliceutil.Reject(matches, func(outer match) bool {
-		end := outer.end
-		if strings.HasSuffix(outer.message.Text, wildcard) {
-			end += trailingWildcardLength
-		}
-		return slices.ContainsFunc(matches, func(code match) bool {
-			isInside := code.message.isDecisive && outer.start < code.start && code.start < end
-
-			// A template that spells out the code is already specific to that code.
-			return isInside && !strings.Contains(normalize(outer.message.Text), normalize(code.message.Text))
-		})
+	return sliceutil.Reject(matches, func(m match) bool {
+		return m.containsDecisiveCode(matches, trailingWildcardLength)
 	})
+}
+
+// containsDecisiveCode reports whether one of the candidates is a decisive error code in a
+// variable part of m. A wildcard at the end of m covers trailingWildcardLength bytes.
+func (m match) containsDecisiveCode(candidates []match, trailingWildcardLength int) bool {
+	end := m.end
+	if strings.HasSuffix(m.message.Text, wildcard) {
+		end += trailingWildcardLength
+	}
+
+	for _, code := range candidates {
+		isInside := m.start < code.start && code.start < end
+		if !isInside || !code.message.isDecisive {
+			continue
+		}
+		// A template that spells out the code is already specific to that code.
+		if !strings.Contains(normalize(m.message.Text), normalize(code.message.Text)) {
+			return true
+		}
+	}
+	return false
 }
 
 // mostSpecificMessages sorts the matches by specificity, and returns the messages of those that
@@ -133,7 +149,7 @@ func mostSpecificMessages(matches []match) []*Message {
 	return messages
 }
 
-// messagesContaining returns the messages of which a normalized fragment is a part. It returns nil
+// messagesContaining returns the messages whose text contains a normalized fragment. It returns nil
 // for a fragment that is too short to identify a message.
 func messagesContaining(fragment string) []*Message {
 	const minLength = 20

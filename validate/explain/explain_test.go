@@ -105,6 +105,90 @@ func TestExplainPastedLines(t *testing.T) {
 	}
 }
 
+// Messages that differ only in a detail, such as an error code, must get different advice.
+func TestAdviceFitsTheDetails(t *testing.T) {
+	const heartbeat = "Broker 1 sent a heartbeat request but received error "
+
+	tests := []struct {
+		message  string
+		want     string // a phrase that the advice must contain
+		unwanted string // a phrase from the advice for a similar message
+	}{
+		{
+			message:  heartbeat + "BROKER_ID_NOT_REGISTERED.",
+			want:     "no registration",
+			unwanted: "cannot reach",
+		},
+		{
+			message:  heartbeat + "STALE_BROKER_EPOCH.",
+			want:     "same node.id",
+			unwanted: "cannot reach",
+		},
+		{
+			message:  heartbeat + "CLUSTER_AUTHORIZATION_FAILED.",
+			want:     "super.users",
+			unwanted: "cannot reach",
+		},
+		{
+			message:  heartbeat + "REQUEST_TIMED_OUT.",
+			want:     "cannot reach",
+			unwanted: "no registration",
+		},
+		{
+			message:  "RegistrationResponseHandler: controller returned error UNSUPPORTED_VERSION",
+			want:     "feature level",
+			unwanted: "cannot connect",
+		},
+		{
+			message:  "Invalid value 0 for configuration num.io.threads: Value must be at least 1",
+			want:     "minimum",
+			unwanted: "segment.bytes",
+		},
+		{
+			message:  "Invalid value 9 for configuration log.segment.bytes: Value must be at least 1048576",
+			want:     "Kafka 4.0",
+			unwanted: "metadata.",
+		},
+		{
+			message:  "Invalid value x for configuration num.io.threads: Not a number of type INT",
+			want:     "number",
+			unwanted: "node.id",
+		},
+		{
+			message:  "port is deprecated. Please use KAFKA_ADVERTISED_LISTENERS instead.",
+			want:     "enableServiceLinks",
+			unwanted: "KAFKA_HOST",
+		},
+		{
+			message:  "advertised.port is deprecated. Please use KAFKA_ADVERTISED_LISTENERS instead.",
+			want:     "ADVERTISED_PORT",
+			unwanted: "Service",
+		},
+		{
+			message:  "Command [/usr/local/bin/dub ensure CLUSTER_ID] FAILED !",
+			want:     "random-uuid",
+			unwanted: "named in the message",
+		},
+		{
+			message:  "/etc/kafka/docker/configure: line 18: !1: unbound variable",
+			want:     "KAFKA_OPTS",
+			unwanted: "named in the message",
+		},
+	}
+	for _, test := range tests {
+		var advice string
+		for _, found := range explain.Explain(test.message) {
+			advice += found.Cause + " " + found.Fix + " "
+		}
+		if !strings.Contains(advice, test.want) {
+			t.Errorf("Explain(%q) advises %q, want it to contain %q", test.message, advice, test.want)
+		}
+		if strings.Contains(advice, test.unwanted) {
+			t.Errorf("Explain(%q) advises %q, want it not to contain %q", test.message, advice, test.unwanted)
+		}
+	}
+}
+
 func TestExplainIgnoresUnrelatedText(t *testing.T) {
 	texts := []string{"", "   ", "hello", "the quick brown fox jumps over the lazy dog", strings.Repeat("*", 50)}
 	for _, text := range texts {

@@ -22,37 +22,47 @@ const (
 	lasting                      // an explained error from which Kafka does not recover
 )
 
-// transientAdvice begins the fix of a message that every healthy cluster logs at times.
-const transientAdvice = "No action is needed if the message stops on its own"
+// isTransient reports whether healthy clusters log the message at times. In the catalog,
+// the fix of each such message begins with the same sentence.
+func (m *Message) isTransient() bool {
+	return strings.HasPrefix(m.Fix, "No action is needed if the message stops on its own")
+}
 
-// blame returns the explanation of an entry and its relevance.
+// blame returns the explanation of an entry and its relevance. It adjusts the relevance
+// that the catalog lookup gives according to the effect that the entry has on the node.
 func (e entry) blame() (Blame, relevance) {
-	blame, rank := e.explain()
+	blame, rank := e.lookUp()
 	blame.entry = e
 
 	isKnown := blame.Known != nil
-	if isKnown && strings.HasPrefix(blame.Known.Fix, transientAdvice) {
+	isSurvivedError := rank == explained && !e.isFatal
+	switch {
+	case isKnown && blame.Known.isTransient():
 		return blame, transient
-	}
-	if rank == explained && !e.isFatal {
-		if e.isLasting() || e.blocksElection() {
-			return blame, lasting
-		}
-	}
-	isUnknownRequestError := !isKnown && requestError().MatchString(e.line)
-	if isUnknownRequestError || invalidRequest().MatchString(e.line) {
+	case isSurvivedError && e.impairsNode():
+		return blame, lasting
+	case invalidRequest().MatchString(e.line):
 		return blame, oneRequest
+	case !isKnown && requestError().MatchString(e.line):
+		// A known error keeps its rank, because the catalog has advice for it.
+		return blame, oneRequest
+	default:
+		return blame, rank
 	}
-	return blame, rank
 }
 
-// explain looks up an entry in the catalog. It prefers the deepest known exception to the
+// impairsNode reports whether a node that survives the entry's error still does not work.
+func (e entry) impairsNode() bool {
+	return e.isLasting() || e.blocksElection()
+}
+
+// lookUp finds an entry in the catalog. It prefers the deepest known exception to the
 // logged line. The quote always ends with the deepest exception, even if that is unknown.
-func (e entry) explain() (Blame, relevance) {
+func (e entry) lookUp() (Blame, relevance) {
 	lineMessages := Explain(e.line)
 	isWrapper := len(lineMessages) > 0 && lineMessages[0].Wrapper
 
-	// The line of a wrapper adds nothing to its exception.
+	// A line that only reports a failure adds nothing to its exception, so it is not quoted.
 	line := e.line
 	if isWrapper && len(e.exceptions) > 0 {
 		line = ""
@@ -65,6 +75,7 @@ func (e entry) explain() (Blame, relevance) {
 		}
 	}
 
+	// No exception is known, so the line is the only possible explanation.
 	switch {
 	case len(lineMessages) > 0 && !isWrapper:
 		return Blame{Quote: joinQuotes(line, deepest), Known: lineMessages[0]}, explained

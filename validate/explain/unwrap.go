@@ -12,18 +12,19 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// The prefixes that log collectors add to each line. Group 1 is the name of the node, if any.
+// The prefixes with which log collectors name the node on each line. Group 1 is the name.
 var (
 	composePrefix = text.LazyRegexp(`^([\w.-]+)\s*\| `)             // "kafka-1  | "
 	kubectlPrefix = text.LazyRegexp(`^\[pod/([^/\]]+)/[^\]]+\] `)   // "[pod/kafka-0/kafka] "
 	sternPrefix   = text.LazyRegexp(`^([\w-]+-\d+) (?:› )?[\w-]+ `) // "kafka-0 › broker "
 
-	// Group 1 is empty, because a timestamp does not name a node.
-	timestampPrefix = text.LazyRegexp(`^()(?:` +
-		`\d{4}-\d\d-\d\dT\S+ std(?:out|err) [FP] |` + // a container log file on a Kubernetes node
-		`\d{4}-\d\d-\d\dT[\d:.]+Z |` + // docker and kubectl with --timestamps
-		`(?:\w{3} [ \d]\d [\d:]{8}|\d{4}-\d\d-\d\dT\S+) \S+ [^\s:]+: )`) // syslog and journald
 )
+
+// timestampPrefix matches the timestamps that log collectors add to each line.
+var timestampPrefix = text.LazyRegexp(`^(?:` +
+	`\d{4}-\d\d-\d\dT\S+ std(?:out|err) [FP] |` + // a container log file on a Kubernetes node
+	`\d{4}-\d\d-\d\dT[\d:.]+Z |` + // docker and kubectl with --timestamps
+	`(?:\w{3} [ \d]\d [\d:]{8}|\d{4}-\d\d-\d\dT\S+) \S+ [^\s:]+: )`) // syslog and journald
 
 // ansiEscape matches a terminal control sequence, such as a change of color.
 var ansiEscape = text.LazyRegexp(`\x1b\[[0-9;]*[A-Za-z]`)
@@ -38,18 +39,30 @@ func unwrapLine(line string) (source, content string) {
 	line = ansiEscape().ReplaceAllString(line, "")
 
 	// The timestamp can precede or follow the name.
-	prefixes := []func() *regexp.Regexp{timestampPrefix, composePrefix, kubectlPrefix, sternPrefix, timestampPrefix}
-	for _, prefix := range prefixes {
-		groups := prefix().FindStringSubmatch(line)
+	source, content = cutNodeName(trimTimestamp(line))
+	return source, trimTimestamp(content)
+}
+
+// trimTimestamp removes the timestamp that a log collector added to the start of a line.
+func trimTimestamp(line string) string {
+	return strings.TrimPrefix(line, timestampPrefix().FindString(line))
+}
+
+// cutNodeName removes the prefixes that name a node, and returns the first of their names.
+// The name is empty if the line has no such prefix.
+func cutNodeName(line string) (name, content string) {
+	content = line
+	for _, prefix := range []*regexp.Regexp{composePrefix(), kubectlPrefix(), sternPrefix()} {
+		groups := prefix.FindStringSubmatch(content)
 		if groups == nil {
 			continue
 		}
-		if source == "" {
-			source = groups[1]
+		if name == "" {
+			name = groups[1]
 		}
-		line = line[len(groups[0]):]
+		content = strings.TrimPrefix(content, groups[0])
 	}
-	return source, line
+	return name, content
 }
 
 // jsonObject is a decoded log entry, or an exception within one.
