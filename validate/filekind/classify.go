@@ -18,7 +18,10 @@ const (
 	keyPattern = `(process[._-]?roles|controller[._-]?quorum[._-]?(voters|bootstrap[._-]?servers))`
 
 	// valuePattern matches what follows a key that is being set, unlike one in a sentence.
-	valuePattern = `(["'\\\]]*\s*([:=]|$)|["']\s*[,}]|\s+(["'${]|broker|controller|\d+@)|>(broker|controller))`
+	valuePattern = `(["'\\\]]*\s*([:=]|$)` + // key=, "key":, ["key"] = or the end of the line
+		`|["']\s*[,}]` + // "key", "value"
+		`|\s+(["'${]|broker|controller|\d+@)` + // ENV key value
+		`|>(broker|controller))` // <key>broker</key>
 
 	// formatPattern matches a command that formats the storage of a node.
 	formatPattern = `kafka-storage(\.sh|\.bat)?["',\s]+(format|\\$)`
@@ -31,8 +34,11 @@ var (
 	// setsKey matches a line that sets a KRaft key, formats or starts a node, or enables
 	// KRaft mode in a chart, an Ansible role or a NixOS module.
 	setsKey = text.LazyRegexp(keyPattern + valuePattern + `|` + formatPattern + `|` + resourcePattern +
-		`|kafka-server-start.*(kraft|--override)|(enable|use)[._-]?kraft\b|kraft[._-]?(enabled?|mode)["']?\s*[:=]` +
-		`|services\.apache-kafka\b|^kafka_controller:|^\[kafka_controller\]`)
+		`|kafka-server-start.*(kraft|--override)` + // kafka-server-start.sh config/kraft/server.properties
+		`|(enable|use)[._-]?kraft\b` + // kafka_enable_kraft
+		`|kraft[._-]?(enabled?|mode)["']?\s*[:=]` + // kraft.enabled=true
+		`|services\.apache-kafka\b` + // the NixOS module
+		`|^kafka_controller:|^\[kafka_controller\]`) // a group in an Ansible inventory
 
 	// codeSetsKey is the stricter form of setsKey for source code. Programs also read and
 	// test these keys, so a property counts only if it has a literal value.
@@ -69,7 +75,10 @@ const maxLine = 16 << 10
 // has "kafka" in its path.
 var fileWords = []string{"kafka", "quorum", "process.roles", "kraft", "\ncontroller:"}
 
-// Classifier classifies files. It reuses a buffer, so it is not safe for concurrent use.
+// Classifier classifies files by their content. Regular expressions are slow, so it applies
+// each pattern only to text that contains a word that the pattern requires.
+//
+// A Classifier reuses a buffer, so it is not safe for concurrent use.
 // The zero value is ready to use.
 type Classifier struct {
 	lower []byte // the content of the current file in lower case
@@ -98,6 +107,8 @@ func (c *Classifier) Classify(name string, content []byte) *Kind {
 		}
 		return classifyYAML(lowerName, c.lower)
 	case Template:
+		// A template may take all its settings from elsewhere. Without an operator's
+		// resource or a Kafka image, it is checked like any other file below.
 		if hasLine(c.lower, operatorKind()) || hasLine(c.lower, kafkaImage()) {
 			return Template
 		}
@@ -119,12 +130,13 @@ func (c *Classifier) Classify(name string, content []byte) *Kind {
 // classifySource classifies program source code. lower is its content in lower case.
 func classifySource(lower []byte) *Kind {
 	hasSetting := hasLine(lower, codeSetsKey())
-	if contains(lower, "testcontainers") {
-		if hasSetting || hasLine(lower, startsTestcontainer()) {
-			return Testcontainers
-		}
-	}
-	if hasSetting {
+	usesTestcontainers := contains(lower, "testcontainers")
+	switch {
+	case usesTestcontainers && hasSetting:
+		return Testcontainers
+	case usesTestcontainers && hasLine(lower, startsTestcontainer()):
+		return Testcontainers
+	case hasSetting:
 		return Source
 	}
 	return nil
@@ -145,9 +157,9 @@ func classifyYAML(name string, lower []byte) *Kind {
 		return Operator
 	}
 
+	// Helm values are recognized by their path, unless the file is a Kubernetes resource.
 	isResource := bytes.HasPrefix(lower, []byte("apiversion:")) || contains(lower, "\napiversion:")
-	hasValuesName := strings.Contains(path.Base(name), "values") || path.Base(path.Dir(name)) == "values"
-	isValues := hasValuesName && !isResource
+	isValues := isValuesPath(name) && !isResource
 	hasSubchartValues := isValues && contains(lower, "kafka:") && chartSection().Match(lower)
 	if hasSubchartValues || installsKafkaChart(lower) {
 		return HelmValues
@@ -162,12 +174,22 @@ func classifyYAML(name string, lower []byte) *Kind {
 	switch {
 	case isValues:
 		return HelmValues
-	case ansiblePath().MatchString(name) || contains(lower, "- hosts:") || contains(lower, "ansible.builtin"):
+	case isAnsible(name, lower):
 		return Ansible
 	case isTemplate && isResource:
 		return Template
 	}
 	return YAML
+}
+
+// isValuesPath reports whether a lower-case path is typical of a Helm values file.
+func isValuesPath(name string) bool {
+	return strings.Contains(path.Base(name), "values") || path.Base(path.Dir(name)) == "values"
+}
+
+// isAnsible reports whether a YAML file has the path or the keys of an Ansible file.
+func isAnsible(name string, lower []byte) bool {
+	return ansiblePath().MatchString(name) || contains(lower, "- hosts:") || contains(lower, "ansible.builtin")
 }
 
 // setsKeyWords are a quick filter that rejects the many files of Kafka clients. Every
