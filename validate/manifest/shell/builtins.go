@@ -18,11 +18,13 @@ func (in *interpreter) builtin(name string, args []string) (result status, ok bo
 			in.exit()
 		}
 	case "exit":
-		// After a failure the container is not expected to start Kafka, so that path is dropped.
+		// After a failure the container is not expected to start Kafka, so that path ends
+		// without saving its state.
 		if len(args) == 0 || args[0] == "0" {
 			in.exit()
+		} else {
+			in.ended = true
 		}
-		in.ended = true
 	case "source", ".":
 		return in.source(args), true
 	case "eval":
@@ -35,7 +37,8 @@ func (in *interpreter) builtin(name string, args []string) (result status, ok bo
 		in.forgetNamedVariables(operands(args))
 		return eitherStatus, true
 	case "cd":
-		in.dir = in.absolute(strings.Join(operands(args), ""))
+		target := strings.Join(operands(args), "") // the only operand, or "" if there is none
+		in.dir = in.absolute(target)
 	case "set":
 		in.setOptions(args)
 	case "shift":
@@ -55,7 +58,7 @@ func (in *interpreter) eval(text string) status {
 	if IsKnown(text) {
 		return in.script(text)
 	}
-	in.exportField(Computed)
+	in.exportField(Computed) // stands for a variable with an unknown name
 	return success
 }
 

@@ -48,6 +48,8 @@ func (in *interpreter) call(args []string) status {
 	if result, ok := in.utility(path.Base(args[0]), args[1:]); ok {
 		return result
 	}
+
+	// A script is found only by its path, because the PATH of the image is unknown.
 	if strings.Contains(args[0], "/") && isShellScript(in.read(args[0])) {
 		return in.childShell(in.read(args[0]), args[1:])
 	}
@@ -83,7 +85,7 @@ func isShellScript(content string) bool {
 func (in *interpreter) childShell(text string, params []string) status {
 	return in.subshell(func() status {
 		for name, v := range in.variables {
-			if !v.exported && name != "HOSTNAME" {
+			if !v.exported && name != "HOSTNAME" { // the container runtime exports HOSTNAME
 				in.variables[name] = variable{}
 			}
 		}
@@ -101,6 +103,8 @@ func (in *interpreter) unknownProgram(args []string) status {
 	in.print(Computed + "\n")
 
 	name := path.Base(args[0])
+
+	// These tools are known not to modify the configuration files that they are given.
 	onlyReadsArguments := name == "kraftctl" || strings.HasPrefix(name, "kafka-storage")
 	if onlyReadsArguments {
 		return eitherStatus

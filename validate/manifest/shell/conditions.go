@@ -62,9 +62,9 @@ func (in *interpreter) binaryTest(test *syntax.BinaryTest) status {
 func (in *interpreter) match(value string, word *syntax.Word) status {
 	glob := in.expandWord(word, expand.Pattern)
 	if glob == "*" {
-		return success
+		return success // even an unknown value matches
 	}
-	if !IsKnown(value + glob) {
+	if !IsKnown(value) || !IsKnown(glob) {
 		return eitherStatus
 	}
 	if !in.spend(len(glob) * (len(value) + workPerStep)) {
@@ -87,21 +87,10 @@ func (in *interpreter) matchRegexp(value string, word *syntax.Word) status {
 	const groupsVariable = "BASH_REMATCH"
 	in.assign(groupsVariable, Computed) // remains if the match cannot be determined
 
-	expression := ""
-	for _, part := range word.Parts {
-		switch part := part.(type) {
-		case *syntax.Lit:
-			expression += part.Value
-		case *syntax.ParamExp:
-			expression += in.literal(&syntax.Word{Parts: []syntax.WordPart{part}})
-		default:
-			return eitherStatus
-		}
-		if len(expression) > maxPattern {
-			return eitherStatus
-		}
+	expression, ok := in.expandRegexp(word)
+	if !ok {
+		return eitherStatus
 	}
-
 	compiled := in.compile(expression, extendedRegexp)
 	if compiled == nil || !IsKnown(value) {
 		return eitherStatus
@@ -109,17 +98,45 @@ func (in *interpreter) matchRegexp(value string, word *syntax.Word) status {
 	if !in.spend(len(value) * len(expression)) {
 		return eitherStatus
 	}
-	match := compiled.FindStringSubmatch(value)
-	in.assignArray(groupsVariable, match)
-	return statusOf(match != nil)
+
+	groups := compiled.FindStringSubmatch(value)
+	in.assignArray(groupsVariable, groups)
+	return statusOf(groups != nil)
 }
 
-// test interprets the test command.
+// expandRegexp expands the variables in the right operand of =~. It returns false if the
+// result is too long, or if the word has other parts, such as quoted text.
+func (in *interpreter) expandRegexp(word *syntax.Word) (expression string, ok bool) {
+	for _, part := range word.Parts {
+		switch part := part.(type) {
+		case *syntax.Lit:
+			expression += part.Value
+		case *syntax.ParamExp:
+			expression += in.literal(&syntax.Word{Parts: []syntax.WordPart{part}})
+		default:
+			return "", false
+		}
+		if len(expression) > maxPattern {
+			return "", false
+		}
+	}
+	return expression, true
+}
+
+// The number of arguments in the expressions of the test command.
+const (
+	unaryTestArgs  = 2 // OPERATOR OPERAND
+	binaryTestArgs = 3 // LEFT OPERATOR RIGHT
+)
+
+// test interprets the test command. It decides the unary tests that need the container's
+// files or have a partly unknown operand, and leaves all others to evaluateTest.
 func (in *interpreter) test(args []string) status {
-	if len(args) == 3 && args[0] == "!" {
+	isNegatedUnary := len(args) == 1+unaryTestArgs && args[0] == "!"
+	if isNegatedUnary {
 		return in.test(args[1:]).negate()
 	}
-	if len(args) != 2 {
+	if len(args) != unaryTestArgs {
 		return evaluateTest(args)
 	}
 
@@ -140,19 +157,21 @@ func (in *interpreter) test(args []string) status {
 	return evaluateTest(args)
 }
 
-// evaluateTest interprets the string and number comparisons of the test command.
+// evaluateTest interprets the string and number comparisons of the test command. The
+// status is unknown unless all arguments are known.
 func evaluateTest(args []string) status {
-	const maxNegatedArgs = 4 // "! LEFT OPERATOR RIGHT"
-	switch {
-	case !IsKnown(strings.Join(args, "")):
+	if len(args) < unaryTestArgs || !IsKnown(strings.Join(args, "")) {
 		return eitherStatus
-	case len(args) > 1 && len(args) <= maxNegatedArgs && args[0] == "!":
+	}
+
+	switch {
+	case args[0] == "!" && len(args) <= 1+binaryTestArgs:
 		return evaluateTest(args[1:]).negate()
-	case len(args) == 2 && args[0] == "-z":
+	case args[0] == "-z" && len(args) == unaryTestArgs:
 		return statusOf(args[1] == "")
-	case len(args) == 2 && args[0] == "-n":
+	case args[0] == "-n" && len(args) == unaryTestArgs:
 		return statusOf(args[1] != "")
-	case len(args) == 3:
+	case len(args) == binaryTestArgs:
 		return compare(args[0], args[1], args[2])
 	}
 	return eitherStatus

@@ -44,12 +44,15 @@ func parseGrepOptions(args []string) (options grepOptions, ok bool) {
 
 // grep returns the output and the exit status of grep.
 func (in *interpreter) grep(args []string) (output string, result status) {
-	output = Computed + "\n"
-	result = eitherStatus
 	options, ok := parseGrepOptions(args)
 	if ok {
 		output, result = in.search(options)
+	} else {
+		output = Computed + "\n"
+		result = eitherStatus
 	}
+
+	// With -q, grep prints nothing, even if the other options are not supported.
 	if options.quiet {
 		return "", result
 	}
@@ -83,13 +86,17 @@ func (o grepOptions) outputFor(line string, matches [][]int) string {
 		return Computed + "\n"
 	}
 	if !o.onlyMatches {
-		hasMatch := len(matches) > 0
-		if hasMatch == o.inverts {
+		isSelected := len(matches) > 0
+		if o.inverts {
+			isSelected = !isSelected
+		}
+		if !isSelected {
 			return ""
 		}
 		return line + "\n"
 	}
 
+	// With -o, each match is printed on its own line.
 	if !IsKnown(line) {
 		return Computed + "\n"
 	}

@@ -17,7 +17,8 @@ const maxIterations = 128
 // whether it reached the end of the loop. If not, the caller must account for an unknown
 // number of further iterations.
 func (in *interpreter) unroll(clause syntax.Node, condition func() status, body func()) bool {
-	if in.calls(clause, "break", "continue", "return") {
+	// Jumps are not followed, so the iterations of a loop with a jump are unknown.
+	if in.containsCall(clause, "break", "continue", "return") {
 		return false
 	}
 	startsBefore := len(in.starts)
@@ -26,7 +27,9 @@ func (in *interpreter) unroll(clause syntax.Node, condition func() status, body 
 			return result == failure
 		}
 		body()
-		if in.ended || len(in.starts) > startsBefore {
+
+		startedTarget := len(in.starts) > startsBefore
+		if in.ended || startedTarget {
 			return true
 		}
 	}
@@ -88,7 +91,7 @@ func (in *interpreter) forClause(clause *syntax.ForClause) status {
 	}
 	itemText := strings.Join(items, " ")
 	hasGlob := strings.ContainsAny(itemText, "*?[")
-	if !IsKnown(itemText) || hasGlob || in.calls(clause, "break", "continue") {
+	if !IsKnown(itemText) || hasGlob || in.containsCall(clause, "break", "continue") {
 		in.assign(loop.Name.Value, Computed)
 		return in.repeat(clause.Do)
 	}
@@ -104,6 +107,8 @@ func (in *interpreter) forClause(clause *syntax.ForClause) status {
 func (in *interpreter) repeat(body []*syntax.Stmt) status {
 	startsBefore := len(in.starts)
 	in.maybe(body)
+
+	// If the body starts the target program, a second pass would record that start again.
 	if len(in.starts) == startsBefore {
 		in.maybe(body)
 	}

@@ -60,6 +60,21 @@ func patternCost(expression string) int {
 // translateRegexp converts a POSIX regular expression to Go's syntax. It returns false if
 // the expression is malformed or has no equivalent.
 func translateRegexp(expression string, dialect regexpSyntax) (translated string, ok bool) {
+	var result strings.Builder
+	for remaining := expression; remaining != ""; {
+		token, length, ok := translateToken(remaining, dialect)
+		if !ok {
+			return "", false
+		}
+		result.WriteString(token)
+		remaining = remaining[length:]
+	}
+	return result.String(), true
+}
+
+// translateToken converts the bracket expression, escape sequence or single byte at the
+// start of text to Go's syntax. length is the number of bytes of text that it consumed.
+func translateToken(text string, dialect regexpSyntax) (translated string, length int, ok bool) {
 	const (
 		// In a basic expression, these are operators only if they are escaped. In an extended
 		// expression and in Go, it is the other way round.
@@ -68,43 +83,38 @@ func translateRegexp(expression string, dialect regexpSyntax) (translated string
 		unsupportedEscapes = "<>d0123456789"
 	)
 	isBasic := dialect == basicRegexp
-	isInverted := func(char string) bool { return isBasic && strings.Contains(invertedOperators, char) }
+	char := text[:1]
+	following := text[1:]
 
-	var result strings.Builder
-	for i := 0; i < len(expression); i++ {
-		char := expression[i : i+1]
-		following := expression[i+1:]
-		switch {
-		case char == "[":
-			length, closed := bracketLength(expression[i:])
-			if !closed {
-				return "", false
-			}
-			// In POSIX, a backslash is literal within brackets.
-			result.WriteString(strings.ReplaceAll(expression[i:i+length], `\`, `\\`))
-			i += length - 1
-		case char == `\`:
-			if following == "" {
-				return "", false
-			}
-			escaped := following[:1]
-			if strings.ContainsAny(escaped, unsupportedEscapes) {
-				return "", false
-			}
-			if !isInverted(escaped) {
-				result.WriteString(`\`)
-			}
-			result.WriteString(escaped)
-			i++
-		case isInverted(char):
-			result.WriteString(`\` + char)
-		case isBasic && isLiteralDollar(char, following):
-			result.WriteString(`\` + char)
-		default:
-			result.WriteString(char)
+	switch {
+	case char == "[":
+		length, ok = bracketLength(text)
+		if !ok {
+			return "", 0, false
 		}
+		// In POSIX, a backslash is literal within brackets.
+		return strings.ReplaceAll(text[:length], `\`, `\\`), length, true
+
+	case char == `\`:
+		if following == "" || strings.Contains(unsupportedEscapes, following[:1]) {
+			return "", 0, false
+		}
+		escaped := following[:1]
+		sequence := char + escaped
+		if isBasic && strings.Contains(invertedOperators, escaped) {
+			return escaped, len(sequence), true
+		}
+		return sequence, len(sequence), true
+
+	case isBasic && strings.Contains(invertedOperators, char):
+		return `\` + char, len(char), true
+
+	case isBasic && isLiteralDollar(char, following):
+		return `\` + char, len(char), true
+
+	default:
+		return char, len(char), true
 	}
-	return result.String(), true
 }
 
 // isLiteralDollar reports whether char is a dollar sign that a basic regular expression
@@ -123,11 +133,15 @@ func bracketLength(text string) (length int, closed bool) {
 		firstMember = len("[^")
 	}
 	for i := firstMember; i < len(text); i++ {
-		if strings.HasPrefix(text[i:], "[:") {
-			// Skip a class such as [:digit:], or only the "[:" if the class does not end.
-			i += max(strings.Index(text[i:], ":]"), 0) + 1
-		} else if text[i] == ']' && i > firstMember {
+		if text[i] == ']' && i > firstMember {
 			return i + 1, true
+		}
+
+		// The "]" of a class such as [:digit:] does not close the expression.
+		if strings.HasPrefix(text[i:], "[:") {
+			if lastColon := strings.Index(text[i:], ":]"); lastColon >= 0 {
+				i += lastColon + 1
+			}
 		}
 	}
 	return 0, false

@@ -3,22 +3,9 @@ package shell
 // This file emulates the s and d commands of sed.
 
 import (
-	"regexp"
 	"slices"
 	"strings"
-	"unicode"
 )
-
-// sedCommand is an s or d command with an optional /address/.
-type sedCommand struct {
-	address *regexp.Regexp // nil if the command applies to every line
-	deletes bool           // true for d, which does not use the fields below
-
-	pattern     *regexp.Regexp
-	replacement string // a template for [regexp.Regexp.ExpandString]
-	global      bool   // the flag g
-	prints      bool   // the flag p
-}
 
 // sedOptions is the command line of sed.
 type sedOptions struct {
@@ -39,17 +26,11 @@ func parseSedOptions(args []string) (options sedOptions, ok bool) {
 		case arg == "--in-place":
 			options.inPlace = true
 		default:
-			// Whatever follows i is the suffix of a backup file.
-			letters, _, inPlace := strings.Cut(arg[1:], "i")
-			if strings.Trim(letters, "nrEe") != "" {
+			wantsScript, supported := options.addShortOptions(arg[1:])
+			if !supported {
 				return options, false
 			}
-			options.inPlace = options.inPlace || inPlace
-			options.quiet = options.quiet || strings.Contains(letters, "n")
-			if strings.ContainsAny(letters, "rE") {
-				options.dialect = extendedRegexp
-			}
-			if strings.HasSuffix(letters, "e") && i+1 < len(args) {
+			if wantsScript && i+1 < len(args) {
 				i++
 				options.scripts = append(options.scripts, args[i])
 			}
@@ -62,6 +43,30 @@ func parseSedOptions(args []string) (options sedOptions, ok bool) {
 		options.files = options.files[1:]
 	}
 	return options, len(options.scripts) > 0
+}
+
+// addShortOptions applies a group of option letters, such as "nEe" or "i.bak". wantsScript is
+// true if the group ends in e, so that the next argument is a script.
+func (o *sedOptions) addShortOptions(group string) (wantsScript, supported bool) {
+	// Whatever follows i is the suffix of a backup file.
+	letters, _, hasInPlace := strings.Cut(group, "i")
+	if hasInPlace {
+		o.inPlace = true
+	}
+
+	for _, letter := range letters {
+		switch letter {
+		case 'n':
+			o.quiet = true
+		case 'r', 'E':
+			o.dialect = extendedRegexp
+		case 'e':
+			// The caller reads the script.
+		default:
+			return false, false
+		}
+	}
+	return strings.HasSuffix(letters, "e"), true
 }
 
 // sed interprets a call of sed. It returns false if the call must be treated like an
@@ -80,8 +85,8 @@ func (in *interpreter) sed(args []string) bool {
 		return true
 	}
 
-	// An edit of an unknown file is left to be recorded in [Start.Effects], because the user
-	// of this package may know that file of the image.
+	// If a file is unknown, sed counts as an unknown program and appears in [Start.Effects].
+	// The caller of Interpret may know that file of the image, and can then apply the edit.
 	if slices.ContainsFunc(options.files, func(name string) bool { return in.read(name) == Computed }) {
 		return false
 	}
@@ -90,100 +95,6 @@ func (in *interpreter) sed(args []string) bool {
 		in.writeFile(name, edited)
 	}
 	return true
-}
-
-// parseSed parses a sed script. It returns false for commands other than s and d.
-func (in *interpreter) parseSed(script string, dialect regexpSyntax) (commands []sedCommand, ok bool) {
-	for {
-		script = strings.TrimLeft(script, "; \t\n")
-		if script == "" {
-			return commands, true
-		}
-
-		var command sedCommand
-		if script[0] == '/' {
-			address, rest, closed := cutDelimited(script[1:], '/')
-			command.address = in.compile(address, dialect)
-			if !closed || command.address == nil {
-				return nil, false
-			}
-			script = strings.TrimLeft(rest, " ")
-		}
-
-		switch {
-		case strings.HasPrefix(script, "d"):
-			command.deletes = true
-			script = script[1:]
-		case len(script) > 2 && script[0] == 's':
-			script, ok = in.parseSubstitution(&command, script[1:], dialect)
-			if !ok {
-				return nil, false
-			}
-		default:
-			return nil, false
-		}
-		commands = append(commands, command)
-	}
-}
-
-// parseSubstitution parses the /PATTERN/REPLACEMENT/FLAGS of an s command into c. The first
-// byte of text is the delimiter. It returns the text after the command, and whether the
-// command is supported.
-func (in *interpreter) parseSubstitution(c *sedCommand, text string, dialect regexpSyntax) (after string, ok bool) {
-	delimiter := text[0]
-	// If the pattern is not closed, afterPattern is empty and the next cut fails too.
-	expression, afterPattern, _ := cutDelimited(text[1:], delimiter)
-	replacement, afterReplacement, closed := cutDelimited(afterPattern, delimiter)
-	after = strings.TrimLeft(afterReplacement, "gp")
-	flags := strings.TrimSuffix(afterReplacement, after)
-
-	template, supported := translateReplacement(replacement)
-	c.pattern = in.compile(expression, dialect)
-	c.replacement = template
-	c.global = strings.Contains(flags, "g")
-	c.prints = strings.Contains(flags, "p")
-	return after, closed && supported && c.pattern != nil
-}
-
-// cutDelimited cuts text at the first delimiter that is not escaped.
-func cutDelimited(text string, delimiter byte) (before, after string, found bool) {
-	for i := 0; i < len(text); i++ {
-		switch text[i] {
-		case '\\':
-			i++
-		case delimiter:
-			return text[:i], text[i+1:], true
-		}
-	}
-	return "", "", false
-}
-
-// translateReplacement converts the replacement of an s command to a template for
-// [regexp.Regexp.ExpandString].
-func translateReplacement(replacement string) (template string, ok bool) {
-	var result strings.Builder
-	escaped := false
-	for _, r := range replacement {
-		switch {
-		case r == '\\' && !escaped:
-			escaped = true
-			continue
-		case r == '$':
-			result.WriteString("$$")
-		case r == '&' && !escaped:
-			result.WriteString("${0}")
-		case escaped && r >= '0' && r <= '9':
-			result.WriteString("${" + string(r) + "}")
-		case escaped && r == 'n':
-			result.WriteByte('\n')
-		case escaped && r <= unicode.MaxASCII && unicode.IsLetter(r):
-			return "", false // an escape such as \U, which converts to upper case
-		default:
-			result.WriteRune(r)
-		}
-		escaped = false
-	}
-	return result.String(), true
 }
 
 // edit applies sed commands to a text. It assumes that no pattern matches inside the unknown
@@ -207,13 +118,8 @@ func (in *interpreter) edit(text string, commands []sedCommand, quiet bool) stri
 	return result.String()
 }
 
-// hasKnownKey reports whether a line is known up to its first equals sign, or entirely.
-func hasKnownKey(line string) bool {
-	key, _, _ := strings.Cut(line, "=")
-	return IsKnown(key)
-}
-
-// editLine returns what sed prints for one line.
+// editLine returns what sed prints for one line: a copy for each substitution with the flag
+// p, followed by the final line unless it is deleted or quiet is true.
 func (in *interpreter) editLine(line string, commands []sedCommand, quiet bool) string {
 	printed := ""
 	for _, command := range commands {
@@ -225,7 +131,10 @@ func (in *interpreter) editLine(line string, commands []sedCommand, quiet bool) 
 		}
 		var replaced bool
 		line, replaced = in.replace(line, command)
-		if replaced && command.prints && in.spend(len(printed)+len(line)) {
+		if !replaced || !command.prints {
+			continue
+		}
+		if in.spend(len(printed) + len(line)) {
 			printed += line + "\n"
 		}
 	}
@@ -235,7 +144,8 @@ func (in *interpreter) editLine(line string, commands []sedCommand, quiet bool) 
 	return printed + line + "\n"
 }
 
-// replace applies an s command to a line.
+// replace applies an s command to a line, and reports whether the pattern matched. If the
+// work limit is reached during the replacement, the result is unknown.
 func (in *interpreter) replace(line string, command sedCommand) (result string, replaced bool) {
 	limit := 1
 	if command.global {

@@ -4,9 +4,6 @@ package shell
 // paths are interpreted and their states are merged.
 
 import (
-	"maps"
-	"slices"
-
 	"mvdan.cc/sh/v3/syntax"
 )
 
@@ -157,15 +154,21 @@ func (in *interpreter) binaryCommand(command *syntax.BinaryCmd) status {
 		return in.andThen(command.X, right)
 	case syntax.OrStmt:
 		return in.branch(in.statement(command.X), succeed, right)
-	default: // a pipe, whose commands each run in a subshell
-		output := in.capture(func() {
-			in.subshell(func() status { return in.statement(command.X) })
-		})
-		outerStdin := in.stdin
-		defer func() { in.stdin = outerStdin }()
-		in.stdin = output
-		return in.subshell(right)
+	default:
+		return in.pipe(command.X, command.Y)
 	}
+}
+
+// pipe interprets "producer | consumer". Each side runs in a subshell.
+func (in *interpreter) pipe(producer, consumer *syntax.Stmt) status {
+	output := in.capture(func() {
+		in.subshell(func() status { return in.statement(producer) })
+	})
+
+	outerStdin := in.stdin
+	defer func() { in.stdin = outerStdin }()
+	in.stdin = output
+	return in.subshell(func() status { return in.statement(consumer) })
 }
 
 // andThen interprets "first && next". It treats "a && b && c" as "a && { b && c; }", so that
@@ -200,15 +203,7 @@ func (in *interpreter) caseClause(value string, items []*syntax.CaseItem) status
 	item := items[0]
 	laterItems := items[1:]
 
-	// One certain match is sufficient. Otherwise, one unknown match makes the result unknown.
-	matches := failure
-	for _, word := range item.Patterns {
-		result := in.match(value, word)
-		if result != failure && matches != success {
-			matches = result
-		}
-	}
-
+	matches := in.matchAny(value, item.Patterns)
 	body := func() status {
 		result := in.statements(item.Stmts)
 		if item.Op != syntax.Break { // ;& and ;;& continue with later items
@@ -221,59 +216,15 @@ func (in *interpreter) caseClause(value string, items []*syntax.CaseItem) status
 	return in.branch(matches, body, func() status { return in.caseClause(value, laterItems) })
 }
 
-// calls reports whether node contains a call of one of the named commands.
-func (in *interpreter) calls(node syntax.Node, names ...string) bool {
-	found := false
-	syntax.Walk(node, func(child syntax.Node) bool {
-		if call, ok := child.(*syntax.CallExpr); ok && len(call.Args) > 0 {
-			found = found || slices.Contains(names, call.Args[0].Lit())
+// matchAny succeeds if value certainly matches one of the patterns, and fails if it certainly
+// matches none. It expands all patterns, even after a match.
+func (in *interpreter) matchAny(value string, patterns []*syntax.Word) status {
+	overall := failure
+	for _, word := range patterns {
+		result := in.match(value, word)
+		if result != failure && overall != success {
+			overall = result
 		}
-		return in.spend(1)
-	})
-	return found
-}
-
-// callFunction interprets a function body, and then restores the caller's parameters and
-// the variables that were declared local.
-func (in *interpreter) callFunction(body *syntax.Stmt, args []string) status {
-	callerParams := in.params
-	callerShadowed := in.shadowed
-	in.params = args
-	in.shadowed = map[string]variable{}
-	defer func() {
-		maps.Copy(in.variables, in.shadowed)
-		in.params = callerParams
-		in.shadowed = callerShadowed
-	}()
-
-	// Any statement may be skipped by an earlier return.
-	if block, ok := body.Cmd.(*syntax.Block); ok && in.calls(body, "return") {
-		return in.redirect(body.Redirs, func() status { return in.maybe(block.Stmts) })
 	}
-	return in.statement(body)
-}
-
-// simpleCommand interprets assignments, followed by an optional command.
-func (in *interpreter) simpleCommand(call *syntax.CallExpr) status {
-	args := in.fields(call.Args)
-	in.line = int(call.Pos().Line()) //nolint:gosec // bounded by maxScript
-	if len(args) == 0 {
-		return in.assignments(call.Assigns)
-	}
-
-	// Assignments before a command apply only to that command, so they are undone on return.
-	for _, assignment := range call.Assigns {
-		name := assignment.Name.Value
-		previous, existed := in.variables[name]
-		defer func() {
-			if existed {
-				in.variables[name] = previous
-			} else {
-				delete(in.variables, name)
-			}
-		}()
-		in.assignment(assignment)
-		in.export(name)
-	}
-	return in.call(args)
+	return overall
 }

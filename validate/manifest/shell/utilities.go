@@ -6,8 +6,6 @@ import (
 	"path"
 	"slices"
 	"strings"
-
-	"mvdan.cc/sh/v3/expand"
 )
 
 // utility interprets the programs whose behavior is known. ok is false for any other
@@ -21,7 +19,7 @@ func (in *interpreter) utility(name string, args []string) (result status, ok bo
 	case "gosu", "su-exec":
 		return in.call(dropFirst(args, 1)), true // the first argument is the user
 	case "tini", "dumb-init", "nohup", "__cacert_entrypoint.sh":
-		return in.call(dropLeadingOptions(args)), true
+		return in.call(dropLeadingOptions(args)), true // these only run their arguments
 	case "test":
 		return in.test(args), true
 	case "[":
@@ -38,7 +36,7 @@ func (in *interpreter) utility(name string, args []string) (result status, ok bo
 		in.cat(args)
 	case "tee":
 		in.tee(args)
-	case "cp", "mv":
+	case "cp", "mv": // the source of mv is not removed
 		return success, in.copyFiles(operands(args))
 	case "sed":
 		return success, in.sed(args)
@@ -50,6 +48,7 @@ func (in *interpreter) utility(name string, args []string) (result status, ok bo
 		// These are assumed to succeed and do not change the content of files.
 	case "grep", "ls", "date", "id", "cut", "tr", "rev", "head", "tail", "wc", "seq", "expr", "nc", "getent",
 		"nslookup", "basename", "dirname", "printenv", "uname", "stat", "ping", "diff", "whoami", "pwd":
+		// These only read and print, so they change no files even if their output is unknown.
 		return in.filter(name, args), true
 	default:
 		return eitherStatus, false
@@ -72,30 +71,39 @@ func (in *interpreter) hostname(args []string) string {
 
 // shell interprets "sh -c SCRIPT" and "sh FILE". ok is false if there is neither.
 func (in *interpreter) shell(args []string) (result status, ok bool) {
-	isInline := false // whether the option -c is present
-	for len(args) > 0 && strings.HasPrefix(args[0], "-") {
-		option := args[0]
-		args = args[1:]
+	isInline, command := parseShellOptions(args)
+	switch {
+	case len(command) == 0:
+		return eitherStatus, false
+	case isInline:
+		params := dropFirst(command, 2) // the script and $0 precede the parameters
+		return in.childShell(command[0], params), true
+	case in.container.IsTarget(command) || in.read(command[0]) == Computed:
+		// The target program and unknown scripts are treated as if they were run directly.
+		return in.call(command), true
+	default:
+		return in.childShell(in.read(command[0]), command[1:]), true
+	}
+}
+
+// parseShellOptions reports whether the arguments of a shell include the option -c, and
+// returns the arguments that follow the options.
+func parseShellOptions(args []string) (isInline bool, remaining []string) {
+	remaining = args
+	for len(remaining) > 0 && strings.HasPrefix(remaining[0], "-") {
+		option := remaining[0]
+		remaining = remaining[1:]
 		if strings.HasPrefix(option, "--") {
 			continue
 		}
-		isInline = isInline || strings.Contains(option, "c")
-		if strings.Contains(option, "o") && len(args) > 0 { // as in -o pipefail
-			args = args[1:]
+		if strings.Contains(option, "c") {
+			isInline = true
+		}
+		if strings.Contains(option, "o") {
+			remaining = dropFirst(remaining, 1) // the value, as in -o pipefail
 		}
 	}
-
-	switch {
-	case len(args) == 0:
-		return eitherStatus, false
-	case isInline:
-		params := dropFirst(args, 2) // the script and $0 precede the parameters
-		return in.childShell(args[0], params), true
-	case !in.container.IsTarget(args) && in.read(args[0]) != Computed:
-		return in.childShell(in.read(args[0]), args[1:]), true
-	default:
-		return in.call(args), true
-	}
+	return isInline, remaining
 }
 
 // env interprets "env [-u NAME] [NAME=VALUE]... [COMMAND]".
@@ -162,66 +170,4 @@ func (in *interpreter) copyFiles(paths []string) bool {
 		in.writeFile(path.Join(target, path.Base(source)), content)
 	}
 	return true
-}
-
-// echo returns the output of the echo command.
-func echo(args []string) string {
-	end := "\n"
-	interpretsEscapes := false
-	for len(args) > 0 && slices.Contains([]string{"-n", "-e", "-ne", "-en"}, args[0]) {
-		if strings.Contains(args[0], "n") {
-			end = ""
-		}
-		interpretsEscapes = interpretsEscapes || strings.Contains(args[0], "e")
-		args = args[1:]
-	}
-
-	text := strings.Join(args, " ")
-	if !interpretsEscapes {
-		// Without -e, dash interprets \n but bash does not, and sh may be either.
-		if strings.Contains(text, `\n`) {
-			return Computed + end
-		}
-		return text + end
-	}
-	unescaped, _, err := expand.Format(nil, "%b", []string{text})
-	if err != nil {
-		return Computed + end
-	}
-	return unescaped + end
-}
-
-// printf interprets the printf command. For an unsupported format, the output is unknown.
-func (in *interpreter) printf(args []string) {
-	// "printf -v NAME" assigns its output to a variable.
-	if len(args) > 1 && args[0] == "-v" {
-		in.assign(args[1], Computed)
-		return
-	}
-	if len(args) == 0 || !isSimpleFormat(args[0]) {
-		in.print(Computed)
-		return
-	}
-
-	// With %s, a placeholder is printed instead of being converted to 0.
-	format := strings.ReplaceAll(args[0], "%d", "%s")
-	values := args[1:]
-
-	// The format is repeated until all values are used.
-	for in.spend(len(format)) {
-		text, used, err := expand.Format(nil, format, values)
-		if err != nil {
-			text = Computed
-		}
-		in.print(text)
-		if used == 0 || used >= len(values) {
-			return
-		}
-		values = values[used:]
-	}
-}
-
-// isSimpleFormat reports whether a format contains only %s and %d, without a width.
-func isSimpleFormat(format string) bool {
-	return strings.Count(format, "%") == strings.Count(format, "%s")+strings.Count(format, "%d")
 }
