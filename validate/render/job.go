@@ -2,21 +2,13 @@ package render
 
 import (
 	"bytes"
-	"fmt"
 	"path"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
-)
-
-// Limits on the input of one project.
-const (
-	maxFiles = 10_000
-	maxBytes = 64 << 20
 )
 
 // A Disk is a file system with owners and symbolic links, such as fsx.OS.
@@ -43,7 +35,9 @@ type Job struct {
 	Restricted bool
 }
 
-// CopyPath returns the relative path that a source file has in the copy of a project.
+// CopyPath returns the relative path that a source file has in the private copy of a project
+// on which the tool runs. It is the absolute path without its root, so that relative
+// references between files remain valid.
 func CopyPath(name string) string {
 	absolute := absolutePath(name)
 	return filepath.Join(".", absolute[len(filepath.VolumeName(absolute)):])
@@ -86,148 +80,6 @@ func Prepare(disk Disk, project Project, values, roots []string) (*Job, error) {
 		}
 	}
 	return job, nil
-}
-
-// A collector reads the files of one project.
-type collector struct {
-	disk    Disk
-	files   []File
-	writers []fsx.Authority // the users other than root who can write to the files
-	entries int             // the directory entries visited so far
-	size    int             // the bytes read so far
-}
-
-// newJob returns a job with the files that were added so far.
-func (c *collector) newJob(project Project) *Job {
-	return &Job{Project: project, Files: c.files, Restricted: len(c.writers) > 0}
-}
-
-// addOverlay reads a kustomization file and all files that it refers to.
-func (c *collector) addOverlay(file string) *Problem {
-	// Kustomize's own rule is that a file must be in or below its kustomization's directory.
-	read := func(dir, name string) ([]byte, error) { return c.add(name, []string{dir}) }
-	include := func(dir, name string) error {
-		_, err := read(dir, name)
-		return err
-	}
-	o := &overlay{fsys: c.disk, read: read, include: include, seen: map[string]bool{}}
-	o.load(file)
-	return o.problem
-}
-
-// addChart reads the files in dir recursively.
-func (c *collector) addChart(dir string, roots []string) error {
-	entries, err := c.disk.ReadDir(dir)
-	if err != nil {
-		return err
-	}
-	for _, entry := range entries {
-		c.entries++
-		if c.entries > maxFiles {
-			return fmt.Errorf("the chart has more than %d files", maxFiles)
-		}
-		if err := c.addChartEntry(dir, entry.Name(), roots); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// addChartEntry reads one file or subdirectory of dir. It skips hidden directories and
-// node_modules.
-func (c *collector) addChartEntry(dir, base string, roots []string) error {
-	name := path.Join(dir, base)
-	info, err := c.disk.Stat(name)
-	if err != nil {
-		return err
-	}
-	if !info.IsDir() {
-		_, err := c.add(name, roots)
-		return err
-	}
-
-	if strings.HasPrefix(base, ".") || base == "node_modules" {
-		return nil
-	}
-	if err := c.checkWithin(name, roots); err != nil {
-		return err
-	}
-	return c.addChart(name, roots)
-}
-
-// add reads a file, which must be within one of roots.
-func (c *collector) add(name string, roots []string) ([]byte, error) {
-	if err := c.checkWithin(name, roots); err != nil {
-		return nil, err
-	}
-	data, fileWriter, err := c.disk.ReadConfig(name)
-	if err != nil {
-		return nil, err
-	}
-	c.size += len(data)
-	if c.size > maxBytes {
-		return nil, fmt.Errorf("the total size of the files exceeds %d MiB", maxBytes>>20)
-	}
-
-	file := File{Name: name, Data: data}
-	if err := c.checkWriters(file, fileWriter); err != nil {
-		return nil, err
-	}
-	c.files = append(c.files, file)
-	return data, nil
-}
-
-// checkWriters keeps root from reading a file on behalf of a user who can write to the
-// project but cannot read that file. The known writers must be able to read the new file.
-// If fileWriter is a new writer, it is recorded and must be able to read the earlier files.
-func (c *collector) checkWriters(file File, fileWriter fsx.Authority) error {
-	for _, writer := range c.writers {
-		isSoleWriter := writer == fileWriter && !fileWriter.Shared()
-		if isSoleWriter {
-			continue
-		}
-		data, err := writer.ReadFile(file.Name)
-		if err != nil {
-			return err
-		}
-		if !bytes.Equal(data, file.Data) {
-			return fmt.Errorf("%s changed while it was being read", file.Name)
-		}
-	}
-
-	if !fileWriter.Restricted() || slices.Contains(c.writers, fileWriter) {
-		return nil
-	}
-	c.writers = append(c.writers, fileWriter)
-	return c.checkReadableBy(fileWriter)
-}
-
-// checkReadableBy returns an error unless a writer can read all files that were added so far.
-func (c *collector) checkReadableBy(writer fsx.Authority) error {
-	for _, file := range c.files {
-		if _, err := writer.ReadFile(file.Name); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// checkWithin returns an error unless name is within one of roots after resolving links.
-func (c *collector) checkWithin(name string, roots []string) error {
-	target, err := c.disk.EvalSymlinks(absolutePath(name))
-	if err != nil {
-		return err
-	}
-	for _, root := range roots {
-		realRoot, err := c.disk.EvalSymlinks(absolutePath(root))
-		if err != nil {
-			continue // a root that cannot be resolved permits nothing
-		}
-		if relative, err := filepath.Rel(realRoot, target); err == nil && filepath.IsLocal(relative) {
-			return nil
-		}
-	}
-	return fmt.Errorf("%s resolves to a file outside %s", name, roots[0])
 }
 
 // templatePosition captures the template that an error message of Helm names, as in

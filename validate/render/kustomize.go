@@ -27,9 +27,9 @@ func isRemoteKafka(reference string) bool {
 // An overlay is a kustomization together with its bases.
 type overlay struct {
 	fsys fsx.FS
-	// read reads a file that the kustomization in dir refers to.
+	// read returns the content of the kustomization file name, which is in dir.
 	read func(dir, name string) ([]byte, error)
-	// include is called for each such file that is not a kustomization.
+	// include is called for each resource or patch that the kustomization in dir refers to.
 	include func(dir, name string) error
 
 	files            []string        // in order of precedence: patches come before their bases
@@ -64,14 +64,22 @@ func (o *overlay) load(file string) {
 		o.refuse("%s is not valid YAML", file)
 		return
 	}
+
+	// Loading continues after an unsafe field, because discovery needs the other files.
 	if k.unsafeField != "" {
 		o.refuse("%s uses the field %q, which may run plugins or download files", file,
 			text.Truncate(k.unsafeField, maxQuotedFieldLength))
 	}
 
-	o.hasRemoteKafka = o.hasRemoteKafka || k.hasKafkaChart || slices.ContainsFunc(k.Resources, isRemoteKafka)
-	o.usesHelm = o.usesHelm || k.usesHelm
-	o.changesResources = o.changesResources || k.changesResources
+	if k.hasKafkaChart || slices.ContainsFunc(k.Resources, isRemoteKafka) {
+		o.hasRemoteKafka = true
+	}
+	if k.usesHelm {
+		o.usesHelm = true
+	}
+	if k.changesResources {
+		o.changesResources = true
+	}
 	if isTopLevel := len(o.files) == 1; isTopLevel {
 		o.isComponent = k.isComponent
 	}
@@ -155,45 +163,71 @@ func (o *overlay) refuse(format string, args ...any) {
 // discoverOverlays returns the top-level kustomizations that deploy Kafka.
 // names must be sorted.
 func discoverOverlays(fsys fsx.FS, names []string) []Project {
-	read := func(_, name string) ([]byte, error) { return fsys.ReadFile(name) }
-	ignore := func(_, _ string) error { return nil }
-
-	var overlays []*overlay
+	overlays := loadOverlays(fsys, names)
 	usedBy := map[string][]*overlay{} // the overlays that refer to each file
-	for _, name := range names {
-		if !slices.Contains(KustomizationNames, path.Base(name)) {
-			continue
-		}
-		o := &overlay{fsys: fsys, read: read, include: ignore, seen: map[string]bool{}}
-		o.load(path.Clean(name))
-		overlays = append(overlays, o)
-		for _, file := range o.files[1:] {
+	for _, o := range overlays {
+		for _, file := range o.files[1:] { // all files except the overlay's root
 			usedBy[file] = append(usedBy[file], o)
 		}
 	}
 
-	isUnlisted := func(name string) bool {
-		_, found := slices.BinarySearch(names, name)
-		return !found
-	}
 	var projects []Project
 	for _, o := range overlays {
-		// Kustomizations that refer to each other are kept, so that the failure is reported.
-		isBase := slices.ContainsFunc(usedBy[o.root()], func(user *overlay) bool { return !o.seen[user.root()] })
-		if isBase || o.isComponent {
+		if o.isComponent || o.isBaseOfAny(usedBy[o.root()]) {
 			continue
 		}
 		if !o.hasRemoteKafka && !anyDeploysKafka(fsys, o.files) {
 			continue
 		}
-
 		projects = append(projects, Project{
 			Tool:     Kustomize,
 			File:     o.root(),
 			Members:  o.files,
+			Plain:    o.onlyLists(names),
 			usesHelm: o.usesHelm,
-			Plain:    !o.changesResources && o.problem == nil && !slices.ContainsFunc(o.files, isUnlisted),
 		})
 	}
 	return projects
+}
+
+// loadOverlays loads each kustomization file among names as an overlay. It reads only
+// kustomization files, and not the resources and patches that they refer to.
+func loadOverlays(fsys fsx.FS, names []string) []*overlay {
+	read := func(_, name string) ([]byte, error) { return fsys.ReadFile(name) }
+	ignore := func(_, _ string) error { return nil }
+
+	var overlays []*overlay
+	for _, name := range names {
+		if slices.Contains(KustomizationNames, path.Base(name)) {
+			o := &overlay{fsys: fsys, read: read, include: ignore, seen: map[string]bool{}}
+			o.load(path.Clean(name))
+			overlays = append(overlays, o)
+		}
+	}
+	return overlays
+}
+
+// isBaseOfAny reports whether o is a base of one of the overlays that refer to it. Overlays
+// that refer to each other do not count as bases, so that their failure is reported.
+func (o *overlay) isBaseOfAny(referrers []*overlay) bool {
+	for _, referrer := range referrers {
+		if isCycle := o.seen[referrer.root()]; !isCycle {
+			return true
+		}
+	}
+	return false
+}
+
+// onlyLists reports whether the overlay is valid and does nothing but list files that are
+// among sortedNames.
+func (o *overlay) onlyLists(sortedNames []string) bool {
+	if o.changesResources || o.problem != nil {
+		return false
+	}
+	for _, file := range o.files {
+		if _, found := slices.BinarySearch(sortedNames, file); !found {
+			return false
+		}
+	}
+	return true
 }

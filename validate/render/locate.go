@@ -22,12 +22,14 @@ func (o *Output) Locate(rendered finding.Place) (source finding.Place, producer 
 	}
 	wanted := o.settings[rendered.Line-1]
 
-	producer = o.File
-	searches := o.overlaySearches(wanted)
+	var searches []search
 	if o.Tool == Helm {
 		template := o.templateOf(rendered.Line)
 		producer = template.Name
 		searches = o.chartSearches(wanted, template)
+	} else {
+		producer = o.File
+		searches = o.overlaySearches(wanted)
 	}
 	if wanted.key == "" {
 		return finding.Place{File: producer}, producer
@@ -153,6 +155,8 @@ func (o *Output) chartSearches(wanted setting, template File) []search {
 		{files: []File{template}, matches: isEqual, showsLine: true},
 		{files: values, matches: isEqual, showsLine: true},
 		{files: values, matches: isSimilar, showsLine: true},
+
+		// These can match a line of another setting, so the line is not quoted.
 		{files: overrides, matches: isDistinctive},
 		{files: []File{template}, matches: hasKey},
 	}

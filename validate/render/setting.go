@@ -9,7 +9,10 @@ import (
 
 // settingLine captures the key and the value of a line of YAML, properties or shell,
 // such as "- name: A", "log.dirs=/data" or "export A=1".
-var settingLine = text.LazyRegexp(`^[\s-]*(?:export |echo )?["']?([A-Za-z_][\w.-]*)["']?\s*(?::\s|:$|=)\s*(.*)$`)
+var settingLine = text.LazyRegexp(`^[\s-]*(?:export |echo )?` + // indentation, list marker or command
+	`["']?([A-Za-z_][\w.-]*)["']?` + // the key, which may be quoted
+	`\s*(?::\s|:$|=)\s*` + // the separator
+	`(.*)$`) // the value
 
 // A setting is a line of the form "key: value" or "key=value". Lines are compared instead
 // of YAML nodes, because templates and embedded properties files are not YAML.
@@ -22,10 +25,10 @@ type setting struct {
 
 // readSettings returns a setting for each line. Its key is empty if the line has none.
 func readSettings(lines []string) []setting {
-	settings := make([]setting, len(lines))
+	settings := make([]setting, 0, len(lines))
 	start := 0
 	for _, end := range documentEnds(lines) {
-		readDocumentSettings(settings[start:end], lines[start:end], start)
+		settings = append(settings, readDocumentSettings(lines[start:end], start)...)
 		start = end
 	}
 	return settings
@@ -42,9 +45,10 @@ func documentEnds(lines []string) []int {
 	return append(ends, len(lines))
 }
 
-// readDocumentSettings stores the setting of each line of one document in settings.
+// readDocumentSettings returns a setting for each line of one document.
 // offset is the index of the document's first line in its file.
-func readDocumentSettings(settings []setting, lines []string, offset int) {
+func readDocumentSettings(lines []string, offset int) []setting {
+	settings := make([]setting, len(lines))
 	var kind, name string
 	inMetadata := false
 	previousKey := "" // the key of the previous line, as written
@@ -68,7 +72,8 @@ func readDocumentSettings(settings []setting, lines []string, offset int) {
 		case inMetadata && key == "name" && name == "":
 			name = value
 		case key == "value" && previousKey == "name":
-			// The two lines of an environment variable are one setting.
+			// "- name: KEY" followed by "value: VALUE" is one environment variable, so both
+			// lines get the setting KEY=VALUE.
 			settings[i].key = normalizeKey(settings[i-1].value)
 			settings[i-1] = settings[i]
 		}
@@ -80,6 +85,7 @@ func readDocumentSettings(settings []setting, lines []string, offset int) {
 		settings[i].kind = kind
 		settings[i].name = name
 	}
+	return settings
 }
 
 // withoutComment removes a trailing comment and trailing spaces from line.
