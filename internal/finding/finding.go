@@ -88,7 +88,8 @@ type Related struct {
 	Message string `json:"message"`
 }
 
-// Change is a recent change to a cluster, according to its metadata log.
+// Change is a recent change to a cluster, according to its metadata log. A [Finding] lists
+// the changes that concern it, so that the operator can see what may have caused it.
 type Change struct {
 	Time   string `json:"time"` // in RFC 3339 format
 	Offset int64  `json:"offset"`
@@ -184,10 +185,13 @@ type Skipped struct {
 	What    string `json:"what"`           // the item that was not checked
 	Because string `json:"because"`        // the reason
 
-	// Kind is set if a whole node is affected. It is "node" or a kind of file, such as "shell script".
+	// Kind names what was skipped if that leaves a whole node unchecked. It is either "node"
+	// or the type of a file that configures nodes, such as "shell script". It is empty if
+	// only a part of a node was skipped.
 	Kind string `json:"kind,omitempty"`
-	Fix  string `json:"fix,omitempty"` // the next step, as a sentence
+
+	Fix string `json:"fix,omitempty"` // the next step, as a sentence
 }
 
-// IsNode reports whether a whole node, or a file that configures nodes, was not checked.
+// IsNode reports whether s leaves a whole node unchecked; see [Skipped.Kind].
 func (s Skipped) IsNode() bool { return s.Kind != "" }
