@@ -4,15 +4,15 @@
 package text
 
 import (
-	"fmt"
-	"io"
 	"strconv"
 	"strings"
-	"text/tabwriter"
 )
 
 // Count returns n followed by noun in the singular or plural, such as "1 batch", "2
 // batches" or "3 directories".
+//
+// The plural rules cover only the nouns that kraftctl counts: a final "y" becomes "ies", a
+// final "ch" becomes "ches", and any other noun gets an "s".
 func Count[N int | int64](n N, noun string) string {
 	if n == 1 {
 		return "1 " + noun
@@ -29,94 +29,12 @@ func Count[N int | int64](n N, noun string) string {
 	return strconv.FormatInt(int64(n), 10) + " " + noun
 }
 
-// And joins items as "a", "a and b" or "a, b and c". It returns "none" for an empty
-// list.
-func And(list []string) string { return joinWith(list, "and") }
-
-// Or joins items as "a", "a or b" or "a, b or c". It returns "none" for an empty list.
-func Or(list []string) string { return joinWith(list, "or") }
-
-func joinWith(list []string, conjunction string) string {
-	switch n := len(list); n {
-	case 0:
-		return "none"
-	case 1:
-		return list[0]
-	default:
-		return strings.Join(list[:n-1], ", ") + " " + conjunction + " " + list[n-1]
-	}
-}
-
-// JoinFirstTen joins the first ten items and counts the rest, as in "a, b and 7 more".
-func JoinFirstTen(list []string) string {
-	sample := Sample{first: list[:min(len(list), sampleSize)], count: len(list)}
-	return sample.String()
-}
-
-// sampleSize is the number of items that [JoinFirstTen] and [Sample] print.
-const sampleSize = 10
-
-// Sample builds the same text as [JoinFirstTen] one item at a time. It stores only the
-// first ten items and counts the rest. The zero value is an empty list.
-type Sample struct {
-	first []string // the items that are printed
-	count int      // the number of all items
-}
-
-// Add appends the item that format returns. It calls format only if the item will be printed.
-func (s *Sample) Add(format func() string) {
-	if s.count < sampleSize {
-		s.first = append(s.first, format())
-	}
-	s.count++
-}
-
-// Len returns the number of items that were added.
-func (s *Sample) Len() int { return s.count }
-
-// String joins the first ten items and counts the rest.
-func (s *Sample) String() string {
-	if omitted := s.count - len(s.first); omitted > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(s.first, ", "), omitted)
-	}
-	return strings.Join(s.first, ", ")
-}
-
 // CountWithVerb is like [Count], but adds a verb: "1 partition is", "2 partitions are".
 func CountWithVerb(noun string, n int) string {
 	if n == 1 {
 		return Count(n, noun) + " is"
 	}
 	return Count(n, noun) + " are"
-}
-
-// IDs joins node IDs with [And], as in "1, 2 and 3".
-func IDs(list []int32) string { return And(Strings(list)) }
-
-// IDList formats node IDs as a bracketed list, such as "[1,2,3]", so that readers cannot
-// mistake an ID for a count.
-func IDList(ids []int32) string { return "[" + strings.Join(Strings(ids), ",") + "]" }
-
-// Strings formats each item of list with [fmt.Sprint].
-func Strings[T any](list []T) []string {
-	return FormatEach(list, func(v T) string { return fmt.Sprint(v) })
-}
-
-// FormatEach returns the result of format for each item of list. The result is never nil.
-func FormatEach[T any](list []T, format func(T) string) []string {
-	texts := make([]string, len(list))
-	for i, item := range list {
-		texts[i] = format(item)
-	}
-	return texts
-}
-
-// Nodes returns noun followed by the IDs, such as "node 1" or "nodes 1 and 2".
-func Nodes(noun string, list []int32) string {
-	if len(list) != 1 {
-		noun += "s"
-	}
-	return noun + " " + IDs(list)
 }
 
 // Truncate returns the first limit characters of s followed by an ellipsis, or s itself if
@@ -126,26 +44,4 @@ func Truncate(s string, limit int) string {
 		return string(runes[:limit]) + "…"
 	}
 	return s
-}
-
-// Table writes title, the headings if there are any, and one row for each item of list.
-// Tabs in the headings and rows separate columns, which Table aligns. It writes nothing
-// for an empty list.
-//
-// Write errors are ignored, so out should record them.
-func Table[T any](out io.Writer, title, headings string, list []T, formatRow func(T) string) {
-	if len(list) == 0 {
-		return
-	}
-
-	const padding = 2
-	fmt.Fprint(out, title)
-	w := tabwriter.NewWriter(out, 0, 0, padding, ' ', 0)
-	if headings != "" {
-		fmt.Fprintln(w, headings)
-	}
-	for _, item := range list {
-		fmt.Fprintln(w, formatRow(item))
-	}
-	_ = w.Flush()
 }
