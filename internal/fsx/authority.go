@@ -2,7 +2,6 @@ package fsx
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -67,23 +66,32 @@ func (a Authority) Disk() (OS, error) {
 // reads only what all of the configuration's writers can read, and otherwise returns an
 // error that wraps ErrSharedConfig.
 func (a Authority) ReadFile(name string) ([]byte, error) {
-	if !a.shared {
-		disk, err := a.Disk()
-		if err != nil {
-			return nil, err
-		}
-		return disk.ReadFile(name)
+	if a.shared {
+		return readAsGroup(a.group, name)
 	}
+	disk, err := a.Disk()
+	if err != nil {
+		return nil, err
+	}
+	return disk.ReadFile(name)
+}
 
-	// Read as a user who has only the group's permissions. If root cannot switch to that
-	// user, the file is treated as unreadable.
-	if disk, err := As(User{UID: nobodyID, GID: a.group}); err == nil {
-		data, err := disk.ReadFile(name)
-		if !errors.Is(err, fs.ErrPermission) {
-			return data, err
-		}
+// readAsGroup reads a file as a user who has only the permissions of the group gid.
+func readAsGroup(gid int, name string) ([]byte, error) {
+	disk, err := As(User{UID: nobodyID, GID: gid})
+	if err != nil {
+		// Root cannot switch to that user, so the file is treated as unreadable.
+		return nil, sharedConfigError(name)
 	}
-	return nil, fault.New(fault.Usage, SharedConfigHint, "cannot read %s: %w", name, ErrSharedConfig)
+	data, err := disk.ReadFile(name)
+	if errors.Is(err, fs.ErrPermission) {
+		return nil, sharedConfigError(name)
+	}
+	return data, err
+}
+
+func sharedConfigError(name string) error {
+	return fault.New(fault.Usage, SharedConfigHint, "cannot read %s: %w", name, ErrSharedConfig)
 }
 
 // ReadConfig reads a regular file and returns the authority for its references. The
@@ -135,74 +143,36 @@ func readConfig(file *os.File, opener OS, name string) ([]byte, Authority, error
 	return data, authority, err
 }
 
-// authorityOf returns the authority of an open file. The opener has another user's
-// permissions if the path led through a symbolic link of that user.
+// authorityOf returns the authority of a file that was opened through opener.
 func authorityOf(file *os.File, info fs.FileInfo, opener OS) Authority {
+	owner, hasOwner := OwnerOf(info)
+	if os.Geteuid() != rootID || !hasOwner {
+		return Authority{}
+	}
+
+	// The opener acts for another user if the path led through a symbolic link of that user.
+	if opener.worker != nil {
+		return Authority{owner: opener.worker.user.UID, reason: "controls the path to the configuration file"}
+	}
+	if owner != rootID {
+		return Authority{owner: owner, reason: "owns the configuration file"}
+	}
+
+	// Root owns the file, so the authority depends on who else can write it.
 	const (
 		groupWrite = 0o020
 		otherWrite = 0o002
 	)
-
-	owner, hasOwner := OwnerOf(info)
-	mode := info.Mode()
-	switch {
-	case os.Geteuid() != rootID || !hasOwner:
+	groupCanWrite := info.Mode()&groupWrite != 0
+	anyoneCanWrite := info.Mode()&otherWrite != 0
+	if !groupCanWrite && !anyoneCanWrite {
 		return Authority{}
-	case opener.worker != nil:
-		return Authority{owner: opener.worker.user.UID, reason: "controls the path to the configuration file"}
-	case owner != rootID:
-		return Authority{owner: owner, reason: "owns the configuration file"}
-	case mode&(groupWrite|otherWrite) == 0:
-		return Authority{} // only root can write the file
-	case mode&otherWrite != 0 || hasACL(file):
-		// With an access control list, the group bits are the mask for the named users
-		// and groups, which need not belong to the file's group.
+	}
+
+	// With an access control list, the group bits are the mask for the named users and
+	// groups, which need not belong to the file's group.
+	if anyoneCanWrite || hasACL(file) {
 		return Authority{shared: true, group: nobodyID}
 	}
 	return Authority{shared: true, group: GroupOf(info)}
-}
-
-// OpenStream opens a pipe or a device that the user specified, such as the shell's
-// <(command), and waits for a pipe's writer. Root does not accept a stream of another
-// user, who could block it indefinitely.
-func OpenStream(name string) (*os.File, error) {
-	file, _, err := openFileOrStream(name)
-	return file, err
-}
-
-// openFileOrStream implements [OpenStream]. It also returns the file system whose
-// permissions were used.
-func openFileOrStream(name string) (*os.File, OS, error) {
-	file, opener, err := OS{}.openAs(name, os.O_RDONLY|noWait, 0)
-	if err != nil {
-		return nil, opener, err
-	}
-	if err := prepareStream(file, name); err != nil {
-		_ = file.Close() // nothing was read
-		return nil, opener, err
-	}
-	notifyRead(name)
-	return file, opener, nil
-}
-
-// prepareStream checks the owner of a pipe or device and waits until it can be read. It
-// does nothing for other files.
-func prepareStream(file *os.File, name string) error {
-	info, err := file.Stat()
-	if err != nil {
-		return err
-	}
-	if info.Mode().IsRegular() || info.IsDir() {
-		return nil
-	}
-
-	owner, hasOwner := OwnerOf(info)
-	isOwnedByUser := hasOwner && owner != rootID
-	if isOwnedByUser && os.Geteuid() == rootID {
-		return notRegular(name, info)
-	}
-	if err := awaitInput(file); err != nil {
-		return fmt.Errorf("cannot wait for input from %s: %w", name, err)
-	}
-	return nil
 }

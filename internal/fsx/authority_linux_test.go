@@ -3,6 +3,7 @@ package fsx_test
 import (
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"syscall"
 	"testing"
 
@@ -31,37 +32,44 @@ func TestReadConfigWaitsForTheWriterOfANamedPipe(t *testing.T) {
 
 // While a file is replaced concurrently, its content is always paired with its own authority.
 func TestReplacedConfigKeepsItsAuthorityAsRoot(t *testing.T) {
+	const (
+		rootContent = "root"
+		userContent = "user"
+	)
 	_, userDir, _ := setUpAsRoot(t)
 	name := userDir + "/server.properties"
 	rootFile := userDir + "/root"
 	userFile := userDir + "/user"
 	userPipe := userDir + "/pipe"
-	must(t, os.WriteFile(rootFile, []byte("root"), 0o644))
-	must(t, os.WriteFile(userFile, []byte("user"), 0o644))
+	must(t, os.WriteFile(rootFile, []byte(rootContent), 0o644))
+	must(t, os.WriteFile(userFile, []byte(userContent), 0o644))
 	must(t, os.Chown(userFile, otherUID, otherUID))
 	must(t, syscall.Mkfifo(userPipe, 0o600))
 	must(t, os.Chown(userPipe, otherUID, otherUID))
 	must(t, os.Link(userFile, name))
 
-	replaced := make(chan error, 1)
-	go func() { replaced <- replaceRepeatedly(name, rootFile, userPipe, userFile) }()
+	var finished atomic.Bool
+	replaceErr := make(chan error, 1)
+	go func() {
+		defer finished.Store(true)
+		replaceErr <- replaceRepeatedly(name, rootFile, userPipe, userFile)
+	}()
 
-	for {
-		// Reading fails while name is the pipe, which root refuses to open.
-		if data, authority, err := fsx.ReadConfigOrStream(name); err == nil {
-			want := string(data) == "user"
-			if got := authority.Restricted(); got != want {
-				t.Errorf("read %q with Restricted() = %t; want %t", data, got, want)
-			}
+	checkRead := func() {
+		data, authority, err := fsx.ReadConfigOrStream(name)
+		if err != nil {
+			return // name is currently the pipe, which root refuses to open
 		}
-
-		select {
-		case err := <-replaced:
-			must(t, err)
-			return
-		default:
+		want := string(data) == userContent
+		if got := authority.Restricted(); got != want {
+			t.Errorf("read %q with Restricted() = %t; want %t", data, got, want)
 		}
 	}
+	for !finished.Load() {
+		checkRead()
+	}
+	must(t, <-replaceErr)
+	checkRead()
 }
 
 // replaceRepeatedly atomically replaces name with a hard link to each of files in turn.

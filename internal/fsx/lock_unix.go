@@ -101,7 +101,8 @@ func (d draft) Own(like fs.FileInfo) error {
 // Has implements [Draft].
 func (d draft) Has(name string) (bool, error) { return refersTo(os.Lstat, name, d.File) }
 
-// flock opens a file and locks it exclusively, without waiting.
+// flock opens a file and locks it exclusively, without waiting. If the file system does not
+// support locks, flock succeeds and the file is not locked.
 func (o OS) flock(name string, flag int, perm fs.FileMode) (*os.File, error) {
 	for range lockAttempts {
 		file, err := o.open(name, flag, perm)
@@ -122,14 +123,21 @@ func (o OS) flock(name string, flag int, perm fs.FileMode) (*os.File, error) {
 		if same {
 			return file, nil
 		}
-		wasReplaced := err == nil
-		canRecreate := flag&os.O_CREATE != 0 && errors.Is(err, fs.ErrNotExist)
-		shouldRetry := wasReplaced || canRecreate
-		if closeErr := file.Close(); closeErr != nil || !shouldRetry {
+		closeErr := file.Close()
+		if closeErr != nil || !canReopen(err, flag) {
 			return nil, errors.Join(err, closeErr)
 		}
 	}
 	return nil, &LockedError{Path: name}
+}
+
+// canReopen reports whether a name that no longer refers to the opened file can be opened
+// again with flag. statErr is the error from looking up the name.
+func canReopen(statErr error, flag int) bool {
+	if errors.Is(statErr, fs.ErrNotExist) {
+		return flag&os.O_CREATE != 0
+	}
+	return statErr == nil // another file has the name now
 }
 
 // refersTo reports whether name, as resolved by stat, is the open file.
@@ -157,14 +165,11 @@ func (o OS) LockNode(dir string) (io.Closer, error) {
 	}
 
 	// Test the lock first, because only F_GETLK reports the process that holds it.
-	lock := syscall.Flock_t{Type: syscall.F_WRLCK, Whence: io.SeekStart}
-	err = syscall.FcntlFlock(file.Fd(), syscall.F_GETLK, &lock)
-	if err == nil && lock.Type != syscall.F_UNLCK {
-		pid := max(int(lock.Pid), 0) // the kernel reports -1 if no single process owns the lock
+	if pid, isHeld := recordLockHolder(file); isHeld {
 		return nil, errors.Join(&HeldError{Path: dir, PID: pid}, file.Close())
 	}
 
-	lock = syscall.Flock_t{Type: syscall.F_WRLCK, Whence: io.SeekStart}
+	lock := wholeFileLock()
 	err = syscall.FcntlFlock(file.Fd(), setRecordLock, &lock)
 	if errors.Is(err, syscall.EAGAIN) || errors.Is(err, syscall.EACCES) {
 		return nil, errors.Join(&HeldError{Path: dir}, file.Close())
@@ -173,6 +178,22 @@ func (o OS) LockNode(dir string) (io.Closer, error) {
 	// Any other error means that the file cannot be locked, for example because it is
 	// read-only. The test above found no running node, so the caller may proceed.
 	return file, nil
+}
+
+// wholeFileLock describes an exclusive record lock on an entire file.
+func wholeFileLock() syscall.Flock_t {
+	return syscall.Flock_t{Type: syscall.F_WRLCK, Whence: io.SeekStart}
+}
+
+// recordLockHolder reports whether a record lock on file is known to be held, and by which
+// process. pid is 0 if the process is unknown.
+func recordLockHolder(file *os.File) (pid int, isHeld bool) {
+	lock := wholeFileLock()
+	err := syscall.FcntlFlock(file.Fd(), syscall.F_GETLK, &lock)
+	if err != nil || lock.Type == syscall.F_UNLCK {
+		return 0, false
+	}
+	return max(int(lock.Pid), 0), true // the kernel reports -1 if no single process owns the lock
 }
 
 // openNodeLock opens Kafka's lock file for writing if possible, and otherwise for reading.

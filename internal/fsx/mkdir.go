@@ -7,13 +7,18 @@ import (
 )
 
 // MkdirAll creates the directory name with the permissions perm, and any missing parents with
-// 0o777, both before the umask. It returns the directories that it created, outermost first,
-// even on error.
+// [fs.ModePerm], both before the umask. It returns the directories that it created, outermost
+// first, even on error.
 func MkdirAll(fsys FS, name string, perm fs.FileMode) ([]string, error) {
-	if exists, err := dirExists(fsys, name); exists || err != nil {
+	exists, err := dirExists(fsys, name)
+	if err != nil {
 		return nil, err
 	}
-	created, err := MkdirAll(fsys, Parent(name), 0o777)
+	if exists {
+		return nil, nil
+	}
+
+	created, err := MkdirAll(fsys, Parent(name), fs.ModePerm)
 	if err != nil {
 		return created, err
 	}
@@ -21,7 +26,7 @@ func MkdirAll(fsys FS, name string, perm fs.FileMode) ([]string, error) {
 	if err := fsys.Mkdir(name, perm); err != nil {
 		// Another process may have created the directory in the meantime. If the check
 		// fails too, the error of Mkdir is the more relevant one.
-		if exists, _ := dirExists(fsys, name); exists {
+		if existsNow, _ := dirExists(fsys, name); existsNow {
 			return created, nil
 		}
 		return created, err

@@ -77,8 +77,8 @@ func (m Mounted) Writable(name string) error {
 	return err
 }
 
-// SpaceOf is [Space] for a directory of fsys.
-func SpaceOf(fsys FS, dir string) (free, all uint64, err error) {
+// SpaceOf is like [Space], but first translates dir if fsys is a [Mounted].
+func SpaceOf(fsys FS, dir string) (free, total uint64, err error) {
 	if mounted, ok := fsys.(Mounted); ok {
 		dir = mounted.Actual(dir)
 	}

@@ -14,24 +14,22 @@ const setRecordLock = syscall.F_SETLK
 // searchOnly is the flag for opening a directory only to resolve names in it.
 const searchOnly = unix.O_RDONLY
 
-// readLink returns the target and the owner of the symbolic link entry in the directory dir.
-// The target is empty if entry is not a link.
-func readLink(dir int, entry string) (target string, uid int, err error) {
+// readLink examines entry in the directory dir, which may be a symbolic link.
+func readLink(dir int, entry string) (linkInfo, error) {
 	var stat unix.Stat_t
-	err = unix.Fstatat(dir, entry, &stat, unix.AT_SYMLINK_NOFOLLOW)
-	if err != nil {
-		return "", 0, err
+	if err := unix.Fstatat(dir, entry, &stat, unix.AT_SYMLINK_NOFOLLOW); err != nil {
+		return linkInfo{}, err
 	}
 	if stat.Mode&unix.S_IFMT != unix.S_IFLNK {
-		return "", 0, nil
+		return linkInfo{kind: notLink}, nil
 	}
 
 	buffer := make([]byte, unix.PathMax)
 	n, err := unix.Readlinkat(dir, entry, buffer)
 	if err != nil {
-		return "", 0, err
+		return linkInfo{}, err
 	}
-	return string(buffer[:n]), int(stat.Uid), nil
+	return newLinkInfo(string(buffer[:n]), int(stat.Uid)), nil
 }
 
 // openDirect always reports false, because macOS has no openat2(2).

@@ -88,6 +88,8 @@ func (o OS) RenameNew(from, to string) error {
 	}
 
 	// The kernel or the file system lacks the atomic operation, so check the target first.
+	// This is only a best effort: a file that appears after the check is overwritten. A
+	// target that cannot be examined is assumed to exist.
 	if _, err := o.Lstat(to); errors.Is(err, fs.ErrNotExist) {
 		return o.Rename(from, to)
 	}
@@ -120,63 +122,4 @@ func (o OS) SyncDir(name string) error {
 		err = nil // some network and FUSE file systems have no sync for directories
 	}
 	return errors.Join(err, dir.Close())
-}
-
-const (
-	// noFollow rejects a final symbolic link, so that whoever can create one cannot redirect a write.
-	noFollow = syscall.O_NOFOLLOW
-
-	// noWait opens a named pipe without waiting for a writer.
-	noWait = syscall.O_NONBLOCK
-)
-
-// OwnerOf returns the user ID of a file's owner. ok is false if info does not have one.
-func OwnerOf(info fs.FileInfo) (uid int, ok bool) {
-	stat, ok := info.Sys().(*syscall.Stat_t)
-	if !ok {
-		return 0, false
-	}
-	return int(stat.Uid), true
-}
-
-// GroupOf returns the ID of a file's group, or -1 if info does not have one.
-func GroupOf(info fs.FileInfo) int {
-	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
-		return int(stat.Gid)
-	}
-	return -1
-}
-
-// Space returns the bytes that are available to unprivileged users on the file system that
-// contains dir, and the total size of that file system.
-func Space(dir string) (free, all uint64, err error) {
-	var stat unix.Statfs_t
-	if err := unix.Statfs(dir, &stat); err != nil {
-		return 0, 0, err
-	}
-	blockSize := uint64(stat.Bsize) //nolint:unconvert // its type differs between systems
-	return stat.Bavail * blockSize, stat.Blocks * blockSize, nil
-}
-
-// hasACL reports whether an open file has a POSIX access control list.
-func hasACL(file *os.File) bool {
-	_, err := unix.Fgetxattr(int(file.Fd()), "system.posix_acl_access", nil)
-	return err == nil
-}
-
-// awaitInput waits until a stream that was opened with noWait has data or has ended. A
-// named pipe would otherwise appear empty until its writer has opened it.
-func awaitInput(file *os.File) error {
-	const noTimeout = -1
-
-	fd := int(file.Fd())
-	for {
-		_, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, noTimeout)
-		if err == nil {
-			return unix.SetNonblock(fd, false)
-		}
-		if !errors.Is(err, unix.EINTR) {
-			return err
-		}
-	}
 }

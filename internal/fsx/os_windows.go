@@ -12,6 +12,13 @@ import (
 	"golang.org/x/sys/windows"
 )
 
+// These open flags are not needed on Windows, where creating a symbolic link requires a
+// privilege and directories cannot contain pipes.
+const (
+	noFollow = 0
+	noWait   = 0
+)
+
 // Rename implements [FS].
 func (OS) Rename(from, to string) error { return os.Rename(from, to) }
 
@@ -75,13 +82,6 @@ func (draft) Own(fs.FileInfo) error { return nil }
 // Has always reports true. Windows relies on access control lists to protect the directory.
 func (draft) Has(string) (bool, error) { return true, nil }
 
-// These open flags are not needed on Windows, where creating a symbolic link requires a
-// privilege and directories cannot contain pipes.
-const (
-	noFollow = 0
-	noWait   = 0
-)
-
 // openAs opens a file, always with the permissions of o.
 func (o OS) openAs(name string, flag int, perm fs.FileMode) (*os.File, OS, error) {
 	file, err := os.OpenFile(name, flag, perm)
@@ -107,14 +107,7 @@ func (OS) LockNode(dir string) (io.Closer, error) {
 		return nil, err
 	}
 
-	const flags = windows.LOCKFILE_EXCLUSIVE_LOCK | windows.LOCKFILE_FAIL_IMMEDIATELY
-
-	// Java locks Long.MAX_VALUE bytes. Windows takes that length as two 32-bit halves.
-	const (
-		lengthLow  = math.MaxUint32
-		lengthHigh = math.MaxInt32
-	)
-	err = windows.LockFileEx(windows.Handle(file.Fd()), flags, 0, lengthLow, lengthHigh, new(windows.Overlapped))
+	err = lockWholeFile(file)
 	if errors.Is(err, windows.ERROR_LOCK_VIOLATION) {
 		return nil, errors.Join(&HeldError{Path: dir}, file.Close())
 	}
@@ -124,6 +117,20 @@ func (OS) LockNode(dir string) (io.Closer, error) {
 	return file, nil
 }
 
+// lockWholeFile locks file exclusively, without waiting.
+func lockWholeFile(file *os.File) error {
+	const (
+		flags    = windows.LOCKFILE_EXCLUSIVE_LOCK | windows.LOCKFILE_FAIL_IMMEDIATELY
+		reserved = 0
+
+		// Java locks Long.MAX_VALUE bytes. Windows takes that length as two 32-bit halves.
+		lengthLow  = math.MaxUint32
+		lengthHigh = math.MaxInt32
+	)
+	var start windows.Overlapped // the locked range starts at offset 0
+	return windows.LockFileEx(windows.Handle(file.Fd()), flags, reserved, lengthLow, lengthHigh, &start)
+}
+
 // OwnerOf always reports false, because Windows has no numeric user IDs.
 func OwnerOf(fs.FileInfo) (uid int, ok bool) { return 0, false }
 
@@ -131,7 +138,7 @@ func OwnerOf(fs.FileInfo) (uid int, ok bool) { return 0, false }
 func GroupOf(fs.FileInfo) int { return -1 }
 
 // Space is not supported on Windows.
-func Space(string) (free, all uint64, err error) { return 0, 0, errors.ErrUnsupported }
+func Space(string) (free, total uint64, err error) { return 0, 0, errors.ErrUnsupported }
 
 // hasACL reports false: Windows has no POSIX access control lists.
 func hasACL(*os.File) bool { return false }

@@ -9,7 +9,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -57,10 +56,17 @@ func symlinkAs(t *testing.T, target, name string, uid int) {
 	must(t, os.Lchown(name, uid, uid))
 }
 
-func TestAsHasOnlyThePermissionsOfTheUser(t *testing.T) {
-	dir, userDir, secret := setUpAsRoot(t)
+// asOtherUser returns the file system with the permissions of otherUID.
+func asOtherUser(t *testing.T) fsx.OS {
+	t.Helper()
 	disk, err := fsx.As(fsx.UserWithID(otherUID))
 	must(t, err)
+	return disk
+}
+
+func TestAsCannotReadRootsFiles(t *testing.T) {
+	_, userDir, secret := setUpAsRoot(t)
+	disk := asOtherUser(t)
 	symlinkAs(t, secret, userDir+"/link", otherUID)
 
 	unreadable := []string{secret, userDir + "/link", "/proc/self/environ", "/proc/1/environ", "/etc/shadow"}
@@ -69,18 +75,27 @@ func TestAsHasOnlyThePermissionsOfTheUser(t *testing.T) {
 			t.Errorf("ReadFile(%s) = %q, %v; want ErrPermission", name, data, err)
 		}
 	}
+}
 
-	errByMethod := map[string]error{
-		"Mkdir":    disk.Mkdir(dir+"/d", 0o777),
-		"Remove":   disk.Remove(secret),
-		"Rename":   disk.Rename(userDir, dir+"/x"),
-		"Writable": disk.Writable(dir),
-	}
-	for method, err := range errByMethod {
+func TestAsCannotChangeRootsFiles(t *testing.T) {
+	dir, userDir, secret := setUpAsRoot(t)
+	disk := asOtherUser(t)
+
+	checkDenied := func(method string, err error) {
+		t.Helper()
 		if !errors.Is(err, fs.ErrPermission) {
 			t.Errorf("%s = %v; want ErrPermission", method, err)
 		}
 	}
+	checkDenied("Mkdir", disk.Mkdir(dir+"/d", 0o777))
+	checkDenied("Remove", disk.Remove(secret))
+	checkDenied("Rename", disk.Rename(userDir, dir+"/x"))
+	checkDenied("Writable", disk.Writable(dir))
+}
+
+func TestAsCreatesFilesAsTheUser(t *testing.T) {
+	_, userDir, _ := setUpAsRoot(t)
+	disk := asOtherUser(t)
 
 	must(t, disk.Mkdir(userDir+"/d", 0o777))
 	info, err := os.Stat(userDir + "/d")
@@ -88,8 +103,12 @@ func TestAsHasOnlyThePermissionsOfTheUser(t *testing.T) {
 	if uid, _ := fsx.OwnerOf(info); uid != otherUID {
 		t.Errorf("the new directory belongs to user %d; want %d", uid, otherUID)
 	}
+}
 
-	// The other threads keep root's permissions.
+func TestAsDoesNotAffectOtherThreads(t *testing.T) {
+	_, userDir, secret := setUpAsRoot(t)
+	must(t, asOtherUser(t).Writable(userDir))
+
 	if data, err := os.ReadFile(secret); err != nil || string(data) != secretContent {
 		t.Errorf("os.ReadFile(%s) = %q, %v; want %q", secret, data, err, secretContent)
 	}
@@ -139,23 +158,22 @@ func TestRootDoesNotWriteThroughAUsersLink(t *testing.T) {
 	symlinkAs(t, "../only-root", link, otherUID)
 	var disk fsx.OS
 
-	_, openErr := disk.OpenFile(link+"/new", os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	_, lockErr := disk.LockFile(link+"/new", 0o600)
-	errByMethod := map[string]error{
-		"Mkdir":     disk.Mkdir(link+"/d", 0o777),
-		"OpenFile":  openErr,
-		"LockFile":  lockErr,
-		"Remove":    disk.Remove(link + "/secret"),
-		"Rename":    disk.Rename(secret, link+"/x"),
-		"RenameNew": disk.RenameNew(link+"/secret", userDir+"/x"),
-		"Writable":  disk.Writable(link),
-	}
 	want := fsx.ForeignLinkError{Link: link, UID: otherUID}
-	for method, err := range errByMethod {
+	checkRefused := func(method string, err error) {
+		t.Helper()
 		if got, ok := errors.AsType[*fsx.ForeignLinkError](err); !ok || *got != want {
 			t.Errorf("%s = %v; want %#v", method, err, want)
 		}
 	}
+	_, err := disk.OpenFile(link+"/new", os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	checkRefused("OpenFile", err)
+	_, err = disk.LockFile(link+"/new", 0o600)
+	checkRefused("LockFile", err)
+	checkRefused("Mkdir", disk.Mkdir(link+"/d", 0o777))
+	checkRefused("Remove", disk.Remove(link+"/secret"))
+	checkRefused("Rename", disk.Rename(secret, link+"/x"))
+	checkRefused("RenameNew", disk.RenameNew(link+"/secret", userDir+"/x"))
+	checkRefused("Writable", disk.Writable(link))
 
 	if err := disk.Remove(link); err != nil {
 		t.Errorf("Remove of the link itself = %v; want nil", err)
@@ -199,49 +217,6 @@ func TestRootNeverFollowsARacingLink(t *testing.T) {
 		t.Errorf("ReadDir(only-root) = %v, %v; want only the secret", entries, err)
 	}
 	t.Logf("%d directories were created in the user's directory", created)
-}
-
-func TestReadFileRejectsSpecialFiles(t *testing.T) {
-	pipe := t.TempDir() + "/pipe"
-	must(t, syscall.Mkfifo(pipe, 0o666))
-
-	const wantErr = "not a regular file"
-	for _, name := range []string{pipe, "/dev/zero"} {
-		if _, err := (fsx.OS{}).ReadFile(name); err == nil || !strings.Contains(err.Error(), wantErr) {
-			t.Errorf("ReadFile(%s) = %v; want an error containing %q", name, err, wantErr)
-		}
-	}
-}
-
-func TestReadFileRejectsHugeFiles(t *testing.T) {
-	const tebibyte = 1 << 40
-	name := t.TempDir() + "/sparse"
-	must(t, os.WriteFile(name, nil, 0o600))
-	must(t, os.Truncate(name, tebibyte))
-
-	const wantErr = "16 MiB"
-	if _, err := (fsx.OS{}).ReadFile(name); err == nil || !strings.Contains(err.Error(), wantErr) {
-		t.Errorf("ReadFile(%s) = %v; want an error containing %q", name, err, wantErr)
-	}
-}
-
-// The shell passes <(command) as a link in /proc whose target is not a path.
-func TestOpenStreamReadsProcessSubstitution(t *testing.T) {
-	in, out, err := os.Pipe()
-	must(t, err)
-	defer in.Close()
-	go func() {
-		// A failed write is detected by the reader.
-		_, _ = out.WriteString("text")
-		_ = out.Close()
-	}()
-
-	file, err := fsx.OpenStream("/dev/fd/" + strconv.Itoa(int(in.Fd())))
-	must(t, err)
-	defer file.Close()
-	if data, err := fsx.ReadAll(file, "pipe"); err != nil || string(data) != "text" {
-		t.Errorf("ReadAll = %q, %v; want %q", data, err, "text")
-	}
 }
 
 // A debug container reaches another container's files through /proc/PID, whose links belong

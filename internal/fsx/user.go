@@ -98,13 +98,16 @@ func (u User) CanAccess(info fs.FileInfo, write bool) bool {
 	return granted&needed == needed
 }
 
-// denied attributes a permission error to u. It returns other errors unchanged.
-func (u User) denied(err error) error {
+// wrapPermissionError wraps a permission error in a [*DeniedError] that names u. It returns
+// other errors unchanged.
+func (u User) wrapPermissionError(err error) error {
 	if !errors.Is(err, fs.ErrPermission) {
 		return err
 	}
+
+	// Callers look for a PathError, so keep it outermost and wrap only its cause.
 	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
-		return &fs.PathError{Op: pathErr.Op, Path: pathErr.Path, Err: u.denied(pathErr.Err)}
+		return &fs.PathError{Op: pathErr.Op, Path: pathErr.Path, Err: u.wrapPermissionError(pathErr.Err)}
 	}
 	return &DeniedError{User: u, Err: err}
 }

@@ -5,7 +5,6 @@ package fsx
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"strings"
 
@@ -41,15 +40,36 @@ const (
 	followLastLink
 )
 
-const (
-	// maxLinks is the number of symbolic links that Linux follows in one path.
-	maxLinks = 40
+// maxLinks is the number of symbolic links that Linux follows in one path.
+const maxLinks = 40
 
-	// procLink stands for the target of a link in /proc. Only the kernel can follow such a
-	// link, because its target need not have a path. An open pipe is an example. The NUL
-	// byte ensures that no ordinary link has this target.
-	procLink = "\x00proc"
+// linkKind determines how a directory entry is followed.
+type linkKind int
+
+const (
+	notLink linkKind = iota
+	ordinaryLink
+
+	// procLink is a link in /proc. Only the kernel can follow such a link, because its
+	// target need not have a path. An open pipe is an example.
+	procLink
 )
+
+// linkInfo describes a directory entry that may be a symbolic link.
+type linkInfo struct {
+	kind   linkKind
+	target string // set only for an ordinaryLink
+	uid    int    // the owner; set only for an ordinaryLink
+}
+
+// newLinkInfo describes a symbolic link outside /proc. A link with an empty target cannot be
+// followed, so it is treated like any other file.
+func newLinkInfo(target string, uid int) linkInfo {
+	if target == "" {
+		return linkInfo{kind: notLink}
+	}
+	return linkInfo{kind: ordinaryLink, target: target, uid: uid}
+}
 
 // isRoot reports whether o has root's permissions.
 func (o OS) isRoot() bool {
@@ -103,17 +123,17 @@ func (w *pathWalker) walk(mode lastLinkMode) (string, error) {
 		if mode == keepLastLink {
 			return entry, nil
 		}
-		target, err := w.readRootLink(entry)
+		link, err := w.readRootLink(entry)
 		switch {
 		case err != nil:
 			return "", err
-		case target == "": // not a link
+		case link.kind == notLink:
 			return entry, nil
-		case target == procLink:
+		case link.kind == procLink:
 			w.openFlags = 0 // let the kernel follow the link
 			return entry, nil
 		}
-		if err := w.followLink(target, rest); err != nil {
+		if err := w.followLink(link.target, rest); err != nil {
 			return "", err
 		}
 	}
@@ -147,16 +167,16 @@ func (w *pathWalker) traverse(entry, rest string) error {
 		return err
 	}
 
-	target, err := w.readRootLink(entry)
+	link, err := w.readRootLink(entry)
 	switch {
 	case err != nil:
 		return err
-	case target == "": // neither a directory nor a link
+	case link.kind == notLink: // neither a directory nor a link
 		return unix.ENOTDIR
-	case target == procLink:
+	case link.kind == procLink:
 		return w.descend(entry, rest, 0) // let the kernel follow the link
 	default:
-		return w.followLink(target, rest)
+		return w.followLink(link.target, rest)
 	}
 }
 
@@ -170,14 +190,16 @@ func (w *pathWalker) followLink(target, rest string) error {
 	return nil
 }
 
-// readRootLink returns the target of entry, or "" if entry is not a symbolic link. It fails
-// if the link does not belong to root.
-func (w *pathWalker) readRootLink(entry string) (string, error) {
-	target, uid, err := readLink(w.dir, entry)
-	if target != "" && uid != rootID {
-		return "", &ForeignLinkError{Link: Join(w.resolved, entry), UID: uid}
+// readRootLink examines entry, and fails if it is an ordinary link that root does not own.
+func (w *pathWalker) readRootLink(entry string) (linkInfo, error) {
+	link, err := readLink(w.dir, entry)
+	if err != nil {
+		return linkInfo{}, err
 	}
-	return target, err
+	if link.kind == ordinaryLink && link.uid != rootID {
+		return linkInfo{}, &ForeignLinkError{Link: Join(w.resolved, entry), UID: link.uid}
+	}
+	return link, nil
 }
 
 // descend enters the subdirectory entry, after which rest remains to be resolved.
@@ -204,51 +226,5 @@ func (w *pathWalker) enter(entry string, flags int) error {
 func (w *pathWalker) close() {
 	if w.dir != unix.AT_FDCWD {
 		_ = unix.Close(w.dir) // nothing was written
-	}
-}
-
-// openAs opens a file, and returns the file system whose permissions were used. If root meets
-// another user's link, it continues as that user, unless flag has O_WRONLY or O_CREATE.
-func (o OS) openAs(name string, flag int, perm fs.FileMode) (*os.File, OS, error) {
-	// Most paths have no links, and need not be walked.
-	if o.isRoot() {
-		if fd, ok := openDirect(name, flag, perm); ok {
-			return os.NewFile(uintptr(fd), name), o, nil
-		}
-	}
-
-	mode := followLastLink
-	if flag&(noFollow|os.O_EXCL) != 0 {
-		mode = keepLastLink
-	}
-	var fd int
-	err := o.worker.do(func() error {
-		return o.withParent(name, mode, func(dir int, entry string, openFlags int) (err error) {
-			fd, err = openAt(dir, entry, flag|openFlags, perm)
-			return err
-		})
-	})
-	if err == nil {
-		return os.NewFile(uintptr(fd), name), o, nil
-	}
-
-	// If root cannot switch to the link's owner, the error about the link is returned.
-	linkErr, isForeignLink := errors.AsType[*ForeignLinkError](err)
-	if isForeignLink && flag&(os.O_WRONLY|os.O_CREATE) == 0 {
-		owner, switchErr := As(UserWithID(linkErr.UID).WithReason("owns a symbolic link in the path"))
-		if switchErr == nil {
-			return owner.openAs(name, flag, perm)
-		}
-	}
-	return nil, o, &fs.PathError{Op: "open", Path: name, Err: err}
-}
-
-// openAt calls openat(2), and retries if a signal interrupts it.
-func openAt(dir int, entry string, flag int, perm fs.FileMode) (int, error) {
-	for {
-		fd, err := unix.Openat(dir, entry, flag|unix.O_CLOEXEC, uint32(perm.Perm()))
-		if !errors.Is(err, unix.EINTR) {
-			return fd, err
-		}
 	}
 }

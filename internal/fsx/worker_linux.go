@@ -73,7 +73,8 @@ func (w *worker) beginJob() {
 	defer w.mu.Unlock()
 
 	w.pending++
-	if w.pending <= w.threads || w.threads >= maxWorkerThreads {
+	hasIdleThread := w.pending <= w.threads
+	if hasIdleThread || w.threads >= maxWorkerThreads {
 		return
 	}
 	if err := w.startThread(); err == nil {
@@ -91,16 +92,34 @@ func (w *worker) endJob() {
 // applyToThread gives the calling thread the file system permissions of u, and drops all of
 // its capabilities.
 func (u User) applyToThread() error {
+	if err := u.setThreadGroups(); err != nil {
+		return err
+	}
+	if err := u.setThreadFileIDs(); err != nil {
+		return err
+	}
+
+	// This step is last, because the others need CAP_SETGID and CAP_SETUID.
+	return dropThreadCapabilities()
+}
+
+// setThreadGroups replaces the supplementary groups of the calling thread with the groups of u.
+func (u User) setThreadGroups() error {
 	groups := []uint32{uint32(u.GID)}
 	for _, gid := range u.Groups {
 		groups = append(groups, uint32(gid))
 	}
+
 	// syscall.Setgroups would change all threads of the process.
 	_, _, errno := unix.RawSyscall(unix.SYS_SETGROUPS, uintptr(len(groups)), uintptr(unsafe.Pointer(&groups[0])), 0)
 	if errno != 0 {
 		return fmt.Errorf("setgroups: %w", errno)
 	}
+	return nil
+}
 
+// setThreadFileIDs sets the user and the group as which the calling thread accesses files.
+func (u User) setThreadFileIDs() error {
 	// setfsgid and setfsuid do not report failure, so the IDs are read back. An invalid ID
 	// changes nothing and returns the current one.
 	const invalidID = -1
@@ -111,7 +130,11 @@ func (u User) applyToThread() error {
 	if uid != u.UID || gid != u.GID {
 		return errors.New("the process is not allowed to change its user ID")
 	}
+	return nil
+}
 
+// dropThreadCapabilities permanently removes all capabilities of the calling thread.
+func dropThreadCapabilities() error {
 	var noCapabilities [2]unix.CapUserData // version 3 has two words of capabilities
 	header := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
 	if err := unix.Capset(&header, &noCapabilities[0]); err != nil {
@@ -130,5 +153,5 @@ func (w *worker) do(job func() error) error {
 
 	done := make(chan error)
 	w.jobs <- func() { done <- job() }
-	return w.user.denied(<-done)
+	return w.user.wrapPermissionError(<-done)
 }

@@ -1,0 +1,53 @@
+package fsx
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+)
+
+// MaxRead is the size limit of [OS.ReadFile] and [ReadAll] in bytes. It is far above the size
+// of any configuration file.
+const MaxRead = 16 << 20
+
+// ReadFile implements [FS]. The restrictions of [OS.Open] and [MaxRead] apply.
+func (o OS) ReadFile(name string) ([]byte, error) {
+	opened, err := o.openRegular(name)
+	if err != nil {
+		return nil, err
+	}
+	defer opened.file.Close()
+	return readSized(opened.file, opened.info.Size(), name)
+}
+
+// readSized reads a file whose expected size is known. If the size is correct, a single
+// read is enough, which matters for the thousands of small files of a broker.
+func readSized(in io.Reader, size int64, name string) ([]byte, error) {
+	if size <= 0 || size > MaxRead {
+		return ReadAll(in, name) // files in /proc have content, but no size
+	}
+
+	// The extra byte reveals a file that has grown.
+	data := make([]byte, size+1)
+	n, err := in.Read(data)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return nil, err
+	}
+	if int64(n) == size {
+		return data[:n], nil
+	}
+	return ReadAll(io.MultiReader(bytes.NewReader(data[:n]), in), name)
+}
+
+// ReadAll reads in to its end, and fails if it has more than [MaxRead] bytes. name is used
+// in the error.
+func ReadAll(in io.Reader, name string) ([]byte, error) {
+	data, err := io.ReadAll(io.LimitReader(in, MaxRead+1))
+	if err == nil && len(data) > MaxRead {
+		cause := fmt.Errorf("the file exceeds the size limit of %d MiB", MaxRead>>20)
+		err = &fs.PathError{Op: "read", Path: name, Err: cause}
+	}
+	return data, err
+}
