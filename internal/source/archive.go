@@ -1,169 +1,20 @@
 package source
 
-// This file detects compression and archive formats, and lists the files of archives.
+// This file lists and opens the files of tar and zip archives.
 
 import (
 	"archive/tar"
 	"archive/zip"
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
 	"math"
 	"strings"
 	"sync"
-
-	"github.com/klauspost/compress/gzip"
-	"github.com/klauspost/compress/zstd"
 )
 
-const (
-	// maxZstdWindow is the largest zstd window in bytes, as in the zstd command's default.
-	maxZstdWindow = 128 << 20
-
-	// maxKafkaFileSize is the size in bytes of the largest file that Kafka writes.
-	maxKafkaFileSize = math.MaxInt32
-)
-
-// format is the encoding of a file.
-type format int
-
-const (
-	formatPlain format = iota
-	formatGzip
-	formatZstd
-	formatZip
-	formatTar
-)
-
-// isCompressed reports whether f is a compressed stream, as opposed to a file or an archive.
-func (f format) isCompressed() bool { return f == formatGzip || f == formatZstd }
-
-// The magic bytes that identify each format. All but tarMagic are at the start of the file.
-const (
-	gzipMagic = "\x1f\x8b\x08"
-	zstdMagic = "\x28\xb5\x2f\xfd"
-	zipMagic  = "PK\x03\x04"
-	tarMagic  = "ustar"
-
-	tarMagicOffset = 257
-	tarMagicEnd    = tarMagicOffset + len(tarMagic)
-)
-
-// detectFormat identifies content by its magic bytes.
-func detectFormat(content Content) (format, error) {
-	head := make([]byte, tarMagicEnd)
-	n, err := content.Reader().ReadAt(head, 0)
-	if err != nil && !errors.Is(err, io.EOF) {
-		return formatPlain, err
-	}
-
-	head = head[:n]
-	switch {
-	case bytes.HasPrefix(head, []byte(gzipMagic)):
-		return formatGzip, nil
-	case bytes.HasPrefix(head, []byte(zstdMagic)):
-		return formatZstd, nil
-	case bytes.HasPrefix(head, []byte(zipMagic)):
-		return formatZip, nil
-	case n == tarMagicEnd && bytes.HasSuffix(head, []byte(tarMagic)):
-		return formatTar, nil
-	}
-	return formatPlain, nil
-}
-
-// openContent opens an archive or a single file with the given name. Either may be
-// compressed once.
-func (s *Source) openContent(content Content, name string) error {
-	detected, err := detectFormat(content)
-	if err != nil {
-		return err
-	}
-	if !detected.isCompressed() {
-		return s.openUncompressed(detected, content, name)
-	}
-
-	inner, extension, err := s.decompress(detected, content)
-	if err != nil {
-		return err
-	}
-	s.FS = nil // A compressed local file cannot be read in place.
-
-	innerFormat, err := detectFormat(inner)
-	if err != nil {
-		return err
-	}
-	if innerFormat.isCompressed() {
-		return s.compressedTwiceError(innerFormat, inner)
-	}
-	return s.openUncompressed(innerFormat, inner, strings.TrimSuffix(name, extension))
-}
-
-// openUncompressed opens a zip archive, a tar archive or a plain file.
-func (s *Source) openUncompressed(f format, content Content, name string) error {
-	switch f {
-	case formatZip:
-		return s.openZip(content)
-	case formatTar:
-		return s.openTar(content)
-	default:
-		return s.openPlain(content, name)
-	}
-}
-
-// decompress unpacks gzip or zstd content into a spool. It also returns the file name
-// extension of the format.
-func (s *Source) decompress(f format, content Content) (inner Content, extension string, err error) {
-	r, extension, err := newDecompressor(f, content)
-	if err != nil {
-		return Content{}, "", fmt.Errorf("%s: %w", s.DisplayPath, err)
-	}
-	inner, err = s.copyToSpool(r)
-	_ = r.Close() // Read errors were already returned by the copy.
-	if err != nil {
-		return Content{}, "", err
-	}
-	inner.Modified = content.Modified
-	return inner, extension, nil
-}
-
-// compressedTwiceError returns the error for content that is still compressed after it was
-// decompressed once. If its header is invalid, that error is returned instead.
-func (s *Source) compressedTwiceError(f format, content Content) error {
-	r, _, err := newDecompressor(f, content)
-	if err != nil {
-		return fmt.Errorf("%s: %w", s.DisplayPath, err)
-	}
-	_ = r.Close() // Only the header was needed.
-	return fmt.Errorf("%s is compressed twice; decompress it once and try again", s.DisplayPath)
-}
-
-// newDecompressor returns a reader for gzip or zstd content, and the file name extension of
-// that format.
-func newDecompressor(f format, content Content) (r io.ReadCloser, extension string, err error) {
-	if f == formatGzip {
-		r, err = gzip.NewReader(content.Reader())
-		return r, ".gz", err
-	}
-
-	decoder, err := zstd.NewReader(content.Reader(),
-		zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxZstdWindow))
-	if err != nil {
-		return nil, "", err
-	}
-	return decoder.IOReadCloser(), ".zst", nil
-}
-
-// openPlain makes the source a single file, unless it already refers to a local file.
-func (s *Source) openPlain(content Content, name string) error {
-	if s.FS != nil {
-		return nil // The local file is read in place.
-	}
-	files := newTree()
-	s.FS = files
-	s.Name = name
-	return files.add(name, content, nil)
-}
+// maxKafkaFileSize is the size in bytes of the largest file that Kafka writes.
+const maxKafkaFileSize = math.MaxInt32
 
 // initArchive makes the source an empty archive and returns the tree for its files.
 func (s *Source) initArchive() tree {
@@ -201,20 +52,32 @@ func (s *Source) openTar(archive Content) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", s.DisplayPath, err)
 		}
-		content := Content{
-			R:        io.NewSectionReader(archive.R, start, header.Size),
-			Size:     header.Size,
-			Modified: header.ModTime,
-		}
-
-		var open func() (Content, error)
-		if isSparse(header) {
-			open = sync.OnceValues(func() (Content, error) { return s.unpackTarEntry(archive, number) })
-		}
-		if err := files.add(header.Name, content, open); err != nil {
+		entry := tarEntry{header: header, number: number, start: start}
+		if err := s.addTarEntry(files, archive, entry); err != nil {
 			return fmt.Errorf("%s: %w", s.DisplayPath, err)
 		}
 	}
+}
+
+// tarEntry locates a file in a tar archive.
+type tarEntry struct {
+	header *tar.Header
+	number int   // counted from 1
+	start  int64 // the position of the file's data in the archive
+}
+
+// addTarEntry adds a file of archive to files.
+func (s *Source) addTarEntry(files tree, archive Content, entry tarEntry) error {
+	content := Content{
+		R:        io.NewSectionReader(archive.R, entry.start, entry.header.Size),
+		Size:     entry.header.Size,
+		Modified: entry.header.ModTime,
+	}
+	if !isSparse(entry.header) {
+		return files.add(entry.header.Name, content)
+	}
+	unpack := sync.OnceValues(func() (Content, error) { return s.unpackTarEntry(archive, entry.number) })
+	return files.addLazy(entry.header.Name, content, unpack)
 }
 
 // unpackTarEntry copies the entry with the given number, counted from 1, into a spool.
@@ -262,7 +125,7 @@ func (s *Source) openZip(archive Content) error {
 		}
 		content := Content{Size: int64(entry.UncompressedSize64), Modified: entry.Modified}
 		open := sync.OnceValues(func() (Content, error) { return s.openZipEntry(archive, entry) })
-		if err := files.add(entry.Name, content, open); err != nil {
+		if err := files.addLazy(entry.Name, content, open); err != nil {
 			return fmt.Errorf("%s: %w", s.DisplayPath, err)
 		}
 	}
@@ -274,7 +137,10 @@ func (s *Source) openZipEntry(archive Content, entry *zip.File) (Content, error)
 	if entry.Method == zip.Store {
 		size := int64(entry.UncompressedSize64)
 		start, err := entry.DataOffset()
-		return Content{R: io.NewSectionReader(archive.R, start, size), Size: size}, err
+		if err != nil {
+			return Content{}, err
+		}
+		return Content{R: io.NewSectionReader(archive.R, start, size), Size: size}, nil
 	}
 
 	r, err := entry.Open()

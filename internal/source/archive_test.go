@@ -10,9 +10,9 @@ import (
 	"github.com/kraftctl/kraftctl/internal/source"
 )
 
-// sealedZstdArchive returns a tar.zst archive that ends with a skippable frame, as
-// kraftctl's own archives do.
-func sealedZstdArchive(t *testing.T) []byte {
+// zstdArchiveWithTrailer returns a tar.zst archive that ends with a skippable frame,
+// as kraftctl's own archives do.
+func zstdArchiveWithTrailer(t *testing.T) []byte {
 	t.Helper()
 	const (
 		skippableMagic = "\x5b\x2a\x4d\x18"
@@ -23,7 +23,7 @@ func sealedZstdArchive(t *testing.T) []byte {
 }
 
 func TestZstdArchiveIsDetectedUnderAnyName(t *testing.T) {
-	data := sealedZstdArchive(t)
+	data := zstdArchiveWithTrailer(t)
 	for _, name := range []string{"a.tar.zst", "b.tzst", "no extension"} {
 		t.Run(name, func(t *testing.T) {
 			checkArchive(t, writeTempFile(t, name, data), nil)
@@ -38,7 +38,9 @@ func TestZstdSingleFile(t *testing.T) {
 }
 
 func TestZstdErrors(t *testing.T) {
-	archive := sealedZstdArchive(t)
+	const maxUnpacked = 1000
+	archive := zstdArchiveWithTrailer(t)
+	oversized := make([]byte, 1000*maxUnpacked)
 	tests := []struct {
 		name    string
 		data    []byte
@@ -46,13 +48,13 @@ func TestZstdErrors(t *testing.T) {
 	}{
 		{name: "first half", data: archive[:len(archive)/2], wantErr: "the archive is truncated"},
 		{name: "gzip inside", data: zstdCompressed(t, gzipped(t, []byte("x"))), wantErr: "compressed twice"},
-		{name: "too large", data: zstdCompressed(t, make([]byte, 1<<20)), wantErr: "exceeds the limit of 1000"},
+		{name: "too large", data: zstdCompressed(t, oversized), wantErr: "exceeds the limit of 1000"},
 		{name: "trailing garbage", data: append(zstdCompressed(t, []byte("x")), "rubbish"...), wantErr: "magic"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			path := writeTempFile(t, "x", test.data)
-			checkOpenFails(t, path, source.Options{MaxUnpacked: 1000}, test.wantErr)
+			checkOpenFails(t, path, source.Options{MaxUnpacked: maxUnpacked}, test.wantErr)
 		})
 	}
 }
@@ -110,7 +112,8 @@ func TestOpenPathWithoutValidArchive(t *testing.T) {
 	plain := writeTempFile(t, "plain", []byte("hello"))
 	compressed := writeTempFile(t, "x.gz", gzipped(t, []byte("hello")))
 	missing := filepath.Join(t.TempDir(), "none.tar")
-	truncated := writeTempFile(t, "torn.tar.zst", zstdCompressed(t, tarball(t, ""))[:100])
+	archive := zstdCompressed(t, tarball(t, ""))
+	truncated := writeTempFile(t, "torn.tar.zst", archive[:len(archive)/2])
 
 	tests := []struct{ name, path, wantErr string }{
 		{name: "below a plain file", path: plain + "/x", wantErr: "not a directory"},
@@ -130,26 +133,31 @@ func TestOpenPathWithoutValidArchive(t *testing.T) {
 // Source.Root has all files of an archive, even if only a subdirectory was opened.
 func TestRootIsEntireArchive(t *testing.T) {
 	archivePath := writeTempFile(t, "a.tar.zst", zstdCompressed(t, tarball(t, "")))
-	for _, path := range []string{archivePath, archivePath + "/node1"} {
-		s := openSource(t, path, source.Options{})
-		if s.Root == nil {
-			t.Fatalf("Open(%s): Root = nil, want the archive", path)
-		}
-		if _, err := fs.Stat(s.Root, "node1"); err != nil {
-			t.Errorf("Open(%s): Stat(Root, node1) = %v, want nil", path, err)
-		}
+	paths := map[string]string{"archive": archivePath, "subdirectory": archivePath + "/node1"}
+	for name, path := range paths {
+		t.Run(name, func(t *testing.T) {
+			s := openSource(t, path, source.Options{})
+			if s.Root == nil {
+				t.Fatalf("Open(%s): Root = nil, want the archive", path)
+			}
+			if _, err := fs.Stat(s.Root, "node1"); err != nil {
+				t.Errorf("Open(%s): Stat(Root, node1) = %v, want nil", path, err)
+			}
+		})
 	}
 }
 
 func TestRootIsNilOutsideAnArchive(t *testing.T) {
-	paths := []string{
-		t.TempDir(),
-		writeTempFile(t, "x.zst", zstdCompressed(t, []byte("hello"))),
-		writeTempFile(t, "x", []byte("hello")),
+	paths := map[string]string{
+		"directory":       t.TempDir(),
+		"compressed file": writeTempFile(t, "x.zst", zstdCompressed(t, []byte("hello"))),
+		"plain file":      writeTempFile(t, "x", []byte("hello")),
 	}
-	for _, path := range paths {
-		if s := openSource(t, path, source.Options{}); s.Root != nil {
-			t.Errorf("Open(%s): Root = %v, want nil", path, s.Root)
-		}
+	for name, path := range paths {
+		t.Run(name, func(t *testing.T) {
+			if s := openSource(t, path, source.Options{}); s.Root != nil {
+				t.Errorf("Open(%s): Root = %v, want nil", path, s.Root)
+			}
+		})
 	}
 }

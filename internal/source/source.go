@@ -16,12 +16,14 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 )
 
 // Stdin is the path that means standard input.
 const Stdin = "-"
+
+// stdinName is the name of standard input in messages, and the file name of any stream.
+const stdinName = "stdin"
 
 // defaultMaxUnpacked is the default of [Options.MaxUnpacked] in bytes.
 const defaultMaxUnpacked = 256 << 30
@@ -33,9 +35,10 @@ type Options struct {
 	MaxUnpacked int64     // maximum total size of unpacked data in bytes; 0 means 256 GiB
 	MaxEntries  int       // maximum number of entries in a tar archive; 0 means no limit
 
-	// Part is the base name of a directory that cannot be used without the files next to
-	// it. If the path to open ends in Part, [Source.FS] is rooted at the parent directory,
-	// and [Source.Dir] is Part.
+	// Part is the base name of a directory that is only a part of the input, because the
+	// files next to it are needed too. If the path to open ends in Part, [Source.FS] is
+	// rooted at the parent directory, and [Source.Dir] is Part. For example, with the Part
+	// "log", opening /data/log gives access to all of /data.
 	Part string
 }
 
@@ -52,7 +55,8 @@ type Source struct {
 	unpackBudget int64 // number of bytes that may still be unpacked
 }
 
-// Path returns the name that messages use for a file in FS.
+// Path converts name, a path in s.FS, to the path that messages show. The result is based
+// on s.DisplayPath, such as "backup.tar/node-1/meta.properties".
 func (s *Source) Path(name string) string {
 	displayPath := filepath.ToSlash(s.DisplayPath)
 	if s.Dir == "." {
@@ -91,7 +95,7 @@ func FromFS(fsys fs.FS, displayPath string, closer io.Closer) *Source {
 // backup.tar.gz/node-1.
 func Open(name string, opts Options) (*Source, error) {
 	if name == Stdin {
-		return Read(opts.Stdin, "stdin", opts)
+		return Read(opts.Stdin, stdinName, opts)
 	}
 	return newSource(name, opts, func(s *Source) error { return s.open(name) })
 }
@@ -104,7 +108,7 @@ func Read(r io.Reader, displayPath string, opts Options) (*Source, error) {
 // ReadSpool opens the content of a spool, which must stay open as long as the source.
 func ReadSpool(spool *Spool, displayPath string, opts Options) (*Source, error) {
 	return newSource(displayPath, opts, func(s *Source) error {
-		return s.openContent(Content{R: spool, Size: spool.Size()}, "stdin")
+		return s.openContent(Content{R: spool, Size: spool.Size()}, stdinName)
 	})
 }
 
@@ -171,11 +175,20 @@ func (s *Source) openRegularFile(name string, info fs.FileInfo) error {
 	}
 	s.closers = append(s.closers, f)
 
-	// These values are replaced if the file turns out to be compressed or an archive.
+	reader := f.(io.ReaderAt) // All files of package fsx support random access.
+	content := Content{R: reader, Size: info.Size(), Modified: info.ModTime()}
+	detected, err := detectFormat(content)
+	if err != nil {
+		return err
+	}
+	if detected != formatPlain {
+		return s.openDetected(detected, content, info.Name())
+	}
+
+	// A plain file is read in place, through its directory.
 	s.FS = fsx.Dir(fsx.OS{}, filepath.Dir(name))
 	s.Name = info.Name()
-	reader := f.(io.ReaderAt) // All files of package fsx support random access.
-	return s.openContent(Content{R: reader, Size: info.Size(), Modified: info.ModTime()}, info.Name())
+	return nil
 }
 
 // openDir opens a local directory, or its parent if its name is [Options.Part].
@@ -197,7 +210,7 @@ func (s *Source) openStream(r io.Reader) error {
 	}
 	if f, ok := r.(*os.File); ok {
 		if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
-			return s.openContent(Content{R: f, Size: info.Size(), Modified: info.ModTime()}, "stdin")
+			return s.openContent(Content{R: f, Size: info.Size(), Modified: info.ModTime()}, stdinName)
 		}
 	}
 
@@ -205,7 +218,7 @@ func (s *Source) openStream(r io.Reader) error {
 	if err != nil {
 		return err
 	}
-	return s.openContent(content, "stdin")
+	return s.openContent(content, stdinName)
 }
 
 // openInArchive opens a path that leads into an archive. If the path does not contain an
@@ -256,36 +269,4 @@ func splitAtFile(name string) (file, inner string) {
 		}
 	}
 	return "", ""
-}
-
-// copyToSpool copies a stream into a spool that is released when the source is closed.
-func (s *Source) copyToSpool(r io.Reader) (Content, error) {
-	spool := NewSpool(s.opts.TempDir)
-	s.closers = append(s.closers, spool)
-
-	// The extra byte reveals a stream that exceeds the budget.
-	n, err := io.Copy(spool, io.LimitReader(r, s.unpackBudget+1))
-	if err != nil {
-		return Content{}, s.unpackError(err)
-	}
-	s.unpackBudget -= n
-	if s.unpackBudget < 0 {
-		return Content{}, fmt.Errorf("%s: the uncompressed size exceeds the limit of %d bytes",
-			s.DisplayPath, s.opts.MaxUnpacked)
-	}
-	return Content{R: spool, Size: n}, nil
-}
-
-// unpackError turns an error from unpacking into a message with a hint for the user.
-func (s *Source) unpackError(err error) error {
-	if spoolErr, ok := errors.AsType[*SpoolError](err); ok {
-		return fault.New(fault.Failure, spoolErr.Hint(), "cannot unpack %s: %w", s.DisplayPath, err)
-	}
-	if errors.Is(err, io.ErrUnexpectedEOF) {
-		return fault.New(fault.Usage,
-			"copy the archive from its source again; the previous copy may have been interrupted",
-			"%s: the archive is truncated and cannot be unpacked", s.DisplayPath)
-	}
-	return fault.New(fault.Usage, "copy the archive from its source again",
-		"%s: the archive is corrupt and cannot be unpacked: %w", s.DisplayPath, err)
 }

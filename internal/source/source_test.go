@@ -16,12 +16,13 @@ import (
 
 func TestPathInsideAndOutsideDir(t *testing.T) {
 	s := &source.Source{Dir: "orders-1", DisplayPath: "/data/orders-1"}
-	for name, want := range map[string]string{
+	wantPaths := map[string]string{
 		"orders-1":        "/data/orders-1",
 		"orders-1/0.log":  "/data/orders-1/0.log",
 		"orders-10/0.log": "/data/orders-10/0.log",
 		"meta.properties": "/data/meta.properties",
-	} {
+	}
+	for name, want := range wantPaths {
 		if got := s.Path(name); got != want {
 			t.Errorf("Path(%q) = %q, want %q", name, got, want)
 		}
@@ -94,7 +95,9 @@ func TestOpenMissingFile(t *testing.T) {
 	checkOpenFails(t, filepath.Join(t.TempDir(), "none"), source.Options{}, "no such file")
 }
 
-func TestOpenInvalidFile(t *testing.T) {
+// escapingTarball returns a tar archive with an entry outside its root.
+func escapingTarball(t *testing.T) []byte {
+	t.Helper()
 	var escaping bytes.Buffer
 	w := tar.NewWriter(&escaping)
 	if err := w.WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: "../../x", Mode: 0o644}); err != nil {
@@ -103,24 +106,35 @@ func TestOpenInvalidFile(t *testing.T) {
 	if err := w.Close(); err != nil {
 		t.Fatal(err)
 	}
+	return escaping.Bytes()
+}
+
+func TestOpenInvalidFile(t *testing.T) {
+	const maxUnpacked = 1000
+	oversized := make([]byte, 1000*maxUnpacked)
 
 	// The truncated files keep their magic bytes, so their format is still detected.
+	const (
+		gzipCut = 15   // after the header of 10 bytes
+		tarCut  = 1000 // within the second block of 512 bytes
+		zipCut  = 300  // before the end of the central directory
+	)
 	tests := []struct {
 		name    string
 		data    []byte
 		wantErr string
 	}{
-		{name: "escaping.tar", data: escaping.Bytes(), wantErr: "invalid path"},
-		{name: "bomb.gz", data: gzipped(t, make([]byte, 1<<20)), wantErr: "exceeds the limit of 1000 bytes"},
+		{name: "escaping.tar", data: escapingTarball(t), wantErr: "invalid path"},
+		{name: "bomb.gz", data: gzipped(t, oversized), wantErr: "exceeds the limit of 1000 bytes"},
 		{name: "twice.gz", data: gzipped(t, gzipped(t, []byte("x"))), wantErr: "compressed twice"},
-		{name: "truncated.gz", data: gzipped(t, []byte("x"))[:15], wantErr: "the archive is truncated"},
-		{name: "truncated.tar", data: tarball(t, "")[:1000], wantErr: "the archive is truncated"},
-		{name: "truncated.zip", data: zipped(t, zip.Deflate)[:300], wantErr: "not a valid zip"},
+		{name: "truncated.gz", data: gzipped(t, []byte("x"))[:gzipCut], wantErr: "the archive is truncated"},
+		{name: "truncated.tar", data: tarball(t, "")[:tarCut], wantErr: "the archive is truncated"},
+		{name: "truncated.zip", data: zipped(t, zip.Deflate)[:zipCut], wantErr: "not a valid zip"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			path := writeTempFile(t, test.name, test.data)
-			checkOpenFails(t, path, source.Options{MaxUnpacked: 1000}, test.wantErr)
+			checkOpenFails(t, path, source.Options{MaxUnpacked: maxUnpacked}, test.wantErr)
 		})
 	}
 }
@@ -164,12 +178,16 @@ func TestFiles(t *testing.T) {
 	}
 }
 
-// TestSparse reads an archive created by "tar --sparse -c small huge z | gzip". The file
-// "small" has 2 MiB of zeros with "end" in the middle, "huge" has 200 GiB of zeros, and "z"
-// is an ordinary file.
-func TestSparse(t *testing.T) {
-	s := openSource(t, "testdata/sparse.tar.gz", source.Options{TempDir: t.TempDir()})
+// openSparseArchive opens an archive created by "tar --sparse -c small huge z | gzip". The
+// file "small" has 2 MiB of zeros with "end" in the middle, "huge" has 200 GiB of zeros, and
+// "z" is an ordinary file.
+func openSparseArchive(t *testing.T) *source.Source {
+	t.Helper()
+	return openSource(t, "testdata/sparse.tar.gz", source.Options{TempDir: t.TempDir()})
+}
 
+func TestSparseFileIsExpanded(t *testing.T) {
+	s := openSparseArchive(t)
 	wantSmall := make([]byte, 2<<20)
 	copy(wantSmall[len(wantSmall)/2:], "end")
 	small, err := fs.ReadFile(s.FS, "small")
@@ -180,11 +198,17 @@ func TestSparse(t *testing.T) {
 		t.Errorf("small has %d bytes with %.40q between zeros, want 2 MiB with %q at 1 MiB",
 			len(small), bytes.Trim(small, "\x00"), "end")
 	}
+}
 
+func TestFileAfterSparseFiles(t *testing.T) {
+	s := openSparseArchive(t)
 	if got, err := fs.ReadFile(s.FS, "z"); err != nil || string(got) != "after" {
 		t.Errorf("ReadFile(z) = %q, %v; want %q", got, err, "after")
 	}
+}
 
+func TestHugeSparseFileIsRejected(t *testing.T) {
+	s := openSparseArchive(t)
 	const wantErr = "is too large for a Kafka file"
 	if _, err := s.FS.Open("huge"); err == nil || !strings.Contains(err.Error(), wantErr) {
 		t.Errorf("Open(huge): error = %v, want one containing %q", err, wantErr)

@@ -68,39 +68,6 @@ func NewSpool(dir string) *Spool {
 	return &Spool{dir: dir, pages: map[int64]*[pageSize]byte{}}
 }
 
-// SpoolError reports that data neither fits in memory nor can be written to a temporary file.
-type SpoolError struct {
-	dir string // empty for the system's temporary directory
-	err error
-}
-
-func (e *SpoolError) Error() string {
-	// The random name of the file would only distract from the directory.
-	cause := e.err
-	if pathErr, ok := errors.AsType[*fs.PathError](cause); ok {
-		cause = pathErr.Err
-	}
-
-	where := e.dir
-	if where == "" {
-		where = "TMPDIR (" + os.TempDir() + ")"
-	}
-	return fmt.Sprintf("the data is too large for memory, and writing a temporary file in %s failed: %v", where, cause)
-}
-
-func (e *SpoolError) Unwrap() error { return e.err }
-
-// Hint returns what the user can do about the error.
-func (e *SpoolError) Hint() string {
-	if e.dir != "" {
-		return "make sure that " + e.dir + " is writable and has enough free space for the uncompressed metadata log"
-	}
-	return "set TMPDIR to a writable directory with enough free space for the uncompressed metadata log"
-}
-
-// As converts the error to a [fault.Error].
-func (e *SpoolError) As(target any) bool { return fault.As(target, fault.Failure, e, e.Hint()) }
-
 // Size returns the number of bytes in the spool.
 func (s *Spool) Size() int64 {
 	s.mu.RLock()
@@ -129,8 +96,11 @@ func (s *Spool) store(data []byte) error {
 		return nil // ReadAt returns zeros for any range that was not written.
 	}
 
+	// Moving to a file is tried only once. If it fails, the data stays in memory, and the
+	// error is reported only when the hard limit is reached.
 	memoryNeeded := spooledMemory.Load() + int64(len(data))
-	if s.file == nil && s.fileErr == nil && memoryNeeded > softMemoryLimit {
+	hasTriedFile := s.file != nil || s.fileErr != nil
+	if !hasTriedFile && memoryNeeded > softMemoryLimit {
 		s.fileErr = s.moveToFile()
 	}
 
@@ -209,18 +179,24 @@ func (s *Spool) ReadAt(into []byte, position int64) (int, error) {
 	available := into[:min(int64(len(into)), bytesLeft)]
 	if s.file == nil {
 		s.readMemory(available, position)
-	} else {
-		n, err := s.file.ReadAt(available, position)
-		if err != nil && !errors.Is(err, io.EOF) {
-			return n, err
-		}
-		clear(available[n:]) // Trailing zeros were never written to the file.
+	} else if n, err := s.readFile(available, position); err != nil {
+		return n, err
 	}
 
 	if len(available) < len(into) {
 		return len(available), io.EOF
 	}
 	return len(available), nil
+}
+
+// readFile fills into from the temporary file, starting at position.
+func (s *Spool) readFile(into []byte, position int64) (int, error) {
+	n, err := s.file.ReadAt(into, position)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return n, err
+	}
+	clear(into[n:]) // Trailing zeros were never written to the file.
+	return len(into), nil
 }
 
 // readMemory fills into from the pages, starting at position.
@@ -270,3 +246,36 @@ func (s *Spool) releaseFile() error {
 	s.file = nil
 	return err
 }
+
+// SpoolError reports that data neither fits in memory nor can be written to a temporary file.
+type SpoolError struct {
+	dir string // empty for the system's temporary directory
+	err error
+}
+
+func (e *SpoolError) Error() string {
+	// The random name of the file would only distract from the directory.
+	cause := e.err
+	if pathErr, ok := errors.AsType[*fs.PathError](cause); ok {
+		cause = pathErr.Err
+	}
+
+	where := e.dir
+	if where == "" {
+		where = "TMPDIR (" + os.TempDir() + ")"
+	}
+	return fmt.Sprintf("the data is too large for memory, and writing a temporary file in %s failed: %v", where, cause)
+}
+
+func (e *SpoolError) Unwrap() error { return e.err }
+
+// Hint returns what the user can do about the error.
+func (e *SpoolError) Hint() string {
+	if e.dir != "" {
+		return "make sure that " + e.dir + " is writable and has enough free space for the uncompressed metadata log"
+	}
+	return "set TMPDIR to a writable directory with enough free space for the uncompressed metadata log"
+}
+
+// As converts the error to a [fault.Error].
+func (e *SpoolError) As(target any) bool { return fault.As(target, fault.Failure, e, e.Hint()) }

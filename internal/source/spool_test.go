@@ -12,6 +12,9 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fault"
 )
 
+// garbage returns size bytes, none of which is zero.
+func garbage(size int) []byte { return bytes.Repeat([]byte{0xff}, size) }
+
 // fillSpool writes at least size bytes to spool and returns them. Blocks of data alternate
 // with blocks of zeros, and the last block contains only zeros.
 func fillSpool(t *testing.T, spool *Spool, size int) []byte {
@@ -25,7 +28,8 @@ func fillSpool(t *testing.T, spool *Spool, size int) []byte {
 
 	var written []byte
 	for i := 0; len(written) < size; i++ {
-		dataBlock := bytes.Repeat([]byte{byte(i), 1, 2}, patternRepeats)
+		pattern := []byte{byte(i), 1, 2} // differs between blocks, and is never all zeros
+		dataBlock := bytes.Repeat(pattern, patternRepeats)
 		zeroBlock := make([]byte, zeroBlockSize)
 		for _, block := range [][]byte{dataBlock, zeroBlock} {
 			if n, err := spool.Write(block); err != nil || n != len(block) {
@@ -56,7 +60,7 @@ func TestSpoolReturnsWhatWasWritten(t *testing.T) {
 			defer spool.Close()
 
 			// Data that was discarded must not show through the blocks of zeros.
-			if _, err := spool.Write(bytes.Repeat([]byte{0xff}, test.size)); err != nil {
+			if _, err := spool.Write(garbage(test.size)); err != nil {
 				t.Fatal(err)
 			}
 			if err := spool.Reset(); err != nil {
@@ -66,7 +70,7 @@ func TestSpoolReturnsWhatWasWritten(t *testing.T) {
 			want := fillSpool(t, spool, test.size)
 
 			// The buffer has no zeros to begin with, and its extra byte provokes io.EOF.
-			got := bytes.Repeat([]byte{0xff}, len(want)+1)
+			got := garbage(len(want) + 1)
 			n, err := spool.ReadAt(got, 0)
 			if !errors.Is(err, io.EOF) {
 				t.Errorf("ReadAt: error = %v, want io.EOF", err)
@@ -95,6 +99,23 @@ func TestSpoolsShareTheMemoryLimit(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = Read(bytes.NewReader(data), "second", Options{})
+	checkTempDirError(t, err)
+
+	if err := first.Close(); err != nil {
+		t.Fatal(err)
+	}
+	third, err := Read(bytes.NewReader(data), "third", Options{})
+	if err != nil {
+		t.Fatalf("reading after the first source was closed returned %v, want no error", err)
+	}
+	if err := third.Close(); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// checkTempDirError verifies that err is a failure that advises the user to set TMPDIR.
+func checkTempDirError(t *testing.T, err error) {
+	t.Helper()
 	problem, ok := errors.AsType[*fault.Error](err)
 	if !ok {
 		t.Fatalf("reading beyond the limit returned %v, want a *fault.Error", err)
@@ -107,16 +128,5 @@ func TestSpoolsShareTheMemoryLimit(t *testing.T) {
 	}
 	if want := "set TMPDIR"; !strings.Contains(problem.Hint, want) {
 		t.Errorf("Hint = %q, want it to contain %q", problem.Hint, want)
-	}
-
-	if err := first.Close(); err != nil {
-		t.Fatal(err)
-	}
-	third, err := Read(bytes.NewReader(data), "third", Options{})
-	if err != nil {
-		t.Fatalf("reading after the first source was closed returned %v, want no error", err)
-	}
-	if err := third.Close(); err != nil {
-		t.Fatal(err)
 	}
 }

@@ -1,7 +1,6 @@
 package source
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"io"
@@ -42,9 +41,19 @@ func (n *node) Mode() fs.FileMode {
 func newTree() tree { return tree{".": {name: ".", isDir: true}} }
 
 // add adds a file and its parent directories. As in a tar archive, a later file replaces an
-// earlier one with the same name. If open is not nil, it supplies the bytes when the file
-// is opened.
-func (t tree) add(name string, content Content, open func() (Content, error)) error {
+// earlier one with the same name.
+func (t tree) add(name string, content Content) error {
+	return t.addNode(name, node{content: content})
+}
+
+// addLazy is like add, but content provides only the size and the time for listings. The
+// bytes come from open, which is called when the file is opened.
+func (t tree) addLazy(name string, content Content, open func() (Content, error)) error {
+	return t.addNode(name, node{content: content, open: open})
+}
+
+// addNode names n and stores it at the cleaned path name.
+func (t tree) addNode(name string, n node) error {
 	// Archives can contain absolute paths and Windows separators.
 	slashed := strings.ReplaceAll(name, `\`, "/")
 	filePath := path.Clean(strings.TrimLeft(slashed, "/"))
@@ -52,7 +61,7 @@ func (t tree) add(name string, content Content, open func() (Content, error)) er
 		return fmt.Errorf("invalid path %q in archive", name)
 	}
 
-	n := node{name: path.Base(filePath), content: content, open: open}
+	n.name = path.Base(filePath)
 	if existing := t[filePath]; existing != nil {
 		*existing = n // The parent's entry keeps pointing to the same node.
 		return nil
@@ -87,9 +96,17 @@ func (t tree) Open(name string) (fs.File, error) {
 	}
 	if n.IsDir() {
 		entries, err := t.ReadDir(name)
-		return &treeDir{node: n, entries: entries}, err
+		if err != nil {
+			return nil, err
+		}
+		return &treeDir{node: n, entries: entries}, nil
 	}
+	return n.openFile(name)
+}
 
+// openFile opens n, which is a regular file with the path name. If only [Content.Grow]
+// fails, it returns the open file as well as the error.
+func (n *node) openFile(name string) (fs.File, error) {
 	f := &treeFile{node: *n}
 	if n.open != nil {
 		opened, err := n.open()
@@ -185,35 +202,4 @@ func (d *treeDir) ReadDir(n int) ([]fs.DirEntry, error) {
 	next := d.entries[:n]
 	d.entries = d.entries[n:]
 	return next, nil
-}
-
-// Content is the content of a file, with random access.
-type Content struct {
-	R        io.ReaderAt // holds the bytes, starting at position 0
-	Size     int64
-	Modified time.Time
-
-	// Grow fetches newly available data and returns the new size. It is called when the file
-	// is opened and by every Stat of the open file. It is nil if the content is fixed.
-	Grow func() (int64, error)
-}
-
-// Bytes returns the content of a file that is held in memory.
-func Bytes(data []byte, modified time.Time) Content {
-	return Content{R: bytes.NewReader(data), Size: int64(len(data)), Modified: modified}
-}
-
-// Reader returns a new reader of the bytes.
-func (c Content) Reader() *io.SectionReader { return io.NewSectionReader(c.R, 0, c.Size) }
-
-// Files returns a file system that contains only the given files, keyed by path. It panics if
-// a path is invalid. Closing a file does not close its underlying reader.
-func Files(files map[string]Content) fs.FS {
-	t := newTree()
-	for name, c := range files {
-		if err := t.add(name, c, nil); err != nil {
-			panic(err)
-		}
-	}
-	return t
 }
