@@ -15,6 +15,8 @@ import (
 )
 
 // This file implements the first pass of Make, which examines a directory without writing.
+// The "marker" is the temporary name of the directory's last file. If it exists, an earlier
+// run was interrupted, and this run resumes the work.
 
 // lostAndFound is the directory that mkfs creates in the root of a file system.
 const lostAndFound = "lost+found"
@@ -31,7 +33,8 @@ func Check(fsys fsx.FS, work Work) error {
 // check verifies that the files and the reports can be created.
 func (t *dirTxn) check() error {
 	if err := t.checkDir(); err != nil {
-		return withOwnerHint(err, t.Dir)
+		setOwnerHint(err, t.Dir)
+		return err
 	}
 
 	for _, report := range t.Reports {
@@ -65,7 +68,10 @@ func (t *dirTxn) checkDir() error {
 }
 
 // lockAndExamine locks the existing directory and verifies that no file is in the way. It
-// does nothing if this transaction already holds the locks.
+// does nothing if this transaction already holds the locks. After an error, it holds none.
+//
+// If another run has locked the directory, lockAndExamine also clears the undo log, so that
+// a rollback does not remove a directory that is in use.
 func (t *dirTxn) lockAndExamine() error {
 	if len(t.locks) > 0 {
 		return nil
@@ -74,21 +80,21 @@ func (t *dirTxn) lockAndExamine() error {
 		return WrapError("write to the directory", err)
 	}
 
-	err := t.locks.acquire(t.fsys, t.Dir)
-	if _, isLocked := errors.AsType[*fsx.LockedError](err); isLocked {
-		// Another run is using the directory, so a rollback must not remove it.
-		t.undoLog = nil
-	}
-	if err == nil {
-		err = t.examine()
-	}
-	if err != nil {
+	if err := t.locks.acquire(t.fsys, t.Dir); err != nil {
+		if _, isLocked := errors.AsType[*fsx.LockedError](err); isLocked {
+			t.undoLog = nil
+		}
 		t.locks.release()
+		return err
 	}
-	return err
+	if err := t.examine(); err != nil {
+		t.locks.release()
+		return err
+	}
+	return nil
 }
 
-// examine detects an interrupted run and returns an error if a file is in the way.
+// examine sets t.resumed if the marker exists, and returns an error if a file is in the way.
 func (t *dirTxn) examine() error {
 	_, err := t.fsys.Lstat(t.marker)
 	t.resumed = err == nil

@@ -68,7 +68,7 @@ func hasPartFile(fsys fsx.FS, path string) bool {
 // NewFile returns a [*fsx.LockedError] while another process is creating the same path. It
 // returns [ErrExists] if PATH or a report exists, or if the temporary file is a link or
 // belongs to another user.
-func NewFile(ctx context.Context, fsys fsx.FS, r Result) (err error) {
+func NewFile(ctx context.Context, fsys fsx.FS, r Result) error {
 	if err := checkDestination(fsys, r.Path, noOverwrite); err != nil {
 		return err
 	}
@@ -79,42 +79,45 @@ func NewFile(ctx context.Context, fsys fsx.FS, r Result) (err error) {
 	if err != nil {
 		return err
 	}
+	defer func() { _ = draft.Close() }() // The content is either synced or removed.
 
-	// After an error, remove the new files while the draft is still locked.
-	created := []string{part}
-	defer func() {
-		if err != nil {
-			removeInReverse(fsys, created)
-		}
-		_ = draft.Close() // The content was already synced.
-	}()
-
-	// Another run may have finished before the lock was acquired.
-	if err := checkFree(fsys, r.Path, noOverwrite); err != nil {
-		return err
-	}
-	if err := r.writeDraft(ctx, fsys, part, draft); err != nil {
-		return NothingWritten(err)
-	}
-
-	reportPaths, err := r.writeReports(ctx, fsys, isResumed)
-	created = append(created, reportPaths...)
+	reportPaths, err := r.writeAndRename(ctx, fsys, draft, isResumed)
 	if err != nil {
+		// The draft is still locked, so no other run can be using these files.
+		removeInReverse(fsys, append([]string{part}, reportPaths...))
 		return err
 	}
 
-	if err := checkInterrupted(ctx, r.Path); err != nil {
-		return err
-	}
-	if err := rename(fsys.RenameNew, part, r.Path); err != nil {
-		return err
-	}
-	created = nil // The file is complete, so it is kept even if the sync fails.
-
+	// The file is complete, so it is kept even if the remaining steps fail.
 	if err := checkSameFile(draft, r.Path); err != nil {
 		return err
 	}
 	return syncDirs(fsys, fsx.Parent(r.Path))
+}
+
+// writeAndRename fills draft, which is the locked temporary file, writes the reports, and
+// renames draft to r.Path. It returns the paths of the reports that it created, even after
+// an error.
+func (r *Result) writeAndRename(
+	ctx context.Context, fsys fsx.FS, draft fsx.Draft, overwriteReports bool,
+) (reportPaths []string, err error) {
+	// Another run may have finished before the lock was acquired.
+	if err := checkFree(fsys, r.Path, noOverwrite); err != nil {
+		return nil, err
+	}
+	part := r.Path + partSuffix
+	if err := r.writeDraft(ctx, fsys, part, draft); err != nil {
+		return nil, NothingWritten(err)
+	}
+
+	reportPaths, err = r.writeReports(ctx, fsys, overwriteReports)
+	if err != nil {
+		return reportPaths, err
+	}
+	if err := checkInterrupted(ctx, r.Path); err != nil {
+		return reportPaths, err
+	}
+	return reportPaths, rename(fsys.RenameNew, part, r.Path)
 }
 
 // removeInReverse removes paths from last to first and stops at the first error. The

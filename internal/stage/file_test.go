@@ -101,31 +101,41 @@ func TestNewFileSurvivesPowerFailures(t *testing.T) {
 }
 
 func TestNewFileCleansUpAfterAnError(t *testing.T) {
-	for _, keepsFailing := range []bool{false, true} {
-		// Fail each operation in turn, until NewFile finishes before it reaches that operation.
-		for operation := 1; ; operation++ {
-			disk := newDisk(t, withoutArchive)
-			fault := &crash.Fault{Errno: syscall.ENOSPC, At: operation, Persistent: keepsFailing}
-			disk.Fault = fault
-			err := createArchive(t.Context(), disk)
-			disk.Fault = nil
+	t.Run("one operation fails", func(t *testing.T) {
+		checkNewFileCleansUp(t, crash.Fault{Errno: syscall.ENOSPC})
+	})
+	t.Run("the disk keeps failing", func(t *testing.T) {
+		checkNewFileCleansUp(t, crash.Fault{Errno: syscall.ENOSPC, Persistent: true})
+	})
+}
 
-			failed, wasReached := fault.Failed()
-			if !wasReached {
-				break
-			}
-			situation := fmt.Sprintf("%s %s failed (persistent: %t)", failed.Name, failed.Path, keepsFailing)
-			if err != nil && !describesFailure(err, syscall.ENOSPC, failed) {
-				t.Errorf("%s: got error %q, want it to have the path and ENOSPC", situation, err)
-			}
+// checkNewFileCleansUp injects the fault that template describes at each operation in turn,
+// until NewFile finishes before it reaches that operation.
+func checkNewFileCleansUp(t *testing.T, template crash.Fault) {
+	t.Helper()
+	for operation := 1; ; operation++ {
+		disk := newDisk(t, withoutArchive)
+		injected := template
+		injected.At = operation
+		disk.Fault = &injected
+		err := createArchive(t.Context(), disk)
+		disk.Fault = nil
 
-			// A disk that keeps failing also prevents the cleanup.
-			_, hasArchive := readTree(t, disk, "/")[archivePath]
-			if !hasArchive && !keepsFailing {
-				checkDisk(t, disk, situation, withoutArchive)
-			}
-			requireArchiveIsAtomic(t, disk, situation)
+		failed, wasReached := injected.Failed()
+		if !wasReached {
+			break
 		}
+		situation := fmt.Sprintf("%s %s failed", failed.Name, failed.Path)
+		if err != nil && !describesFailure(err, syscall.ENOSPC, failed) {
+			t.Errorf("%s: got error %q, want it to have the path and ENOSPC", situation, err)
+		}
+
+		// A disk that keeps failing also prevents the cleanup.
+		_, hasArchive := readTree(t, disk, "/")[archivePath]
+		if !hasArchive && !template.Persistent {
+			checkDisk(t, disk, situation, withoutArchive)
+		}
+		requireArchiveIsAtomic(t, disk, situation)
 	}
 }
 

@@ -42,10 +42,7 @@ func checkFree(fsys fsx.FS, path string, overwrite bool) error {
 func checkCreatable(fsys fsx.FS, dir string) error {
 	for {
 		err := fsys.Writable(dir)
-
-		// "x/.." cannot be resolved while x is missing, so it has no usable parent.
-		hasParent := dir != fsx.Parent(dir) && !strings.HasSuffix(dir, "..")
-		if !errors.Is(err, fs.ErrNotExist) || !hasParent {
+		if !errors.Is(err, fs.ErrNotExist) || !hasUsableParent(dir) {
 			return WrapError("write to the directory", err)
 		}
 
@@ -57,7 +54,14 @@ func checkCreatable(fsys fsx.FS, dir string) error {
 	}
 }
 
-// openDraft opens and locks the temporary file part.
+// hasUsableParent reports whether the missing directory dir could be created in a parent.
+// A path such as "x/.." cannot even be resolved while x is missing.
+func hasUsableParent(dir string) bool {
+	return dir != fsx.Parent(dir) && !strings.HasSuffix(dir, "..")
+}
+
+// openDraft creates and locks the temporary file part. Such a file is called a draft until
+// it is renamed to its final name.
 func openDraft(fsys fsx.FS, part string, mode fs.FileMode) (fsx.Draft, error) {
 	draft, err := fsys.LockFile(part, mode)
 	if errors.Is(err, fs.ErrExist) {
@@ -129,13 +133,17 @@ type dirLocks []io.Closer
 
 // acquire locks dir. The caller must call release even after an error.
 func (l *dirLocks) acquire(fsys fsx.FS, dir string) error {
-	for _, lockFunc := range []func(string) (io.Closer, error){fsys.LockDir, fsys.LockNode} {
-		lock, err := lockFunc(dir)
-		if err != nil {
-			return WrapError("lock", err)
-		}
-		*l = append(*l, lock)
+	kraftctlLock, err := fsys.LockDir(dir)
+	if err != nil {
+		return WrapError("lock", err)
 	}
+	*l = append(*l, kraftctlLock)
+
+	kafkaLock, err := fsys.LockNode(dir)
+	if err != nil {
+		return WrapError("lock", err)
+	}
+	*l = append(*l, kafkaLock)
 	return nil
 }
 

@@ -140,15 +140,10 @@ func checkOneWinner(t *testing.T, dirs, outcomes []string) {
 	}
 }
 
-func TestMakeAppliesTheUmask(t *testing.T) {
-	useDefaultUmask(t)
-	root := t.TempDir()
-	work := formatDirs([]string{root + "/new/d1", root + "/d2"}, "a")
-	if err := stage.Make(t.Context(), fsx.OS{}, work...); err != nil {
-		t.Fatal(err)
-	}
-
-	got := map[string]fs.FileMode{}
+// modesBelow returns the modes of all files and directories below root, by relative path.
+func modesBelow(t *testing.T, root string) map[string]fs.FileMode {
+	t.Helper()
+	modes := map[string]fs.FileMode{}
 	err := fs.WalkDir(os.DirFS(root), ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || name == "." {
 			return err
@@ -157,10 +152,20 @@ func TestMakeAppliesTheUmask(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		got[name] = info.Mode()
+		modes[name] = info.Mode()
 		return nil
 	})
 	if err != nil {
+		t.Fatal(err)
+	}
+	return modes
+}
+
+func TestMakeAppliesTheUmask(t *testing.T) {
+	useDefaultUmask(t)
+	root := t.TempDir()
+	work := formatDirs([]string{root + "/new/d1", root + "/d2"}, "a")
+	if err := stage.Make(t.Context(), fsx.OS{}, work...); err != nil {
 		t.Fatal(err)
 	}
 
@@ -176,38 +181,60 @@ func TestMakeAppliesTheUmask(t *testing.T) {
 		"d2/bootstrap.checkpoint":     0o644,
 		"d2/meta.properties":          0o644,
 	}
-	if !maps.Equal(got, want) {
+	if got := modesBelow(t, root); !maps.Equal(got, want) {
 		t.Errorf("modes = %v, want %v", got, want)
 	}
 }
 
 func TestOnlyOneConcurrentMakeSucceeds(t *testing.T) {
-	const (
-		rounds = 24
-		runs   = 6
-	)
-	for round := range rounds {
-		// Alternate between two missing directories and one existing directory.
-		root := t.TempDir()
-		dirs := []string{root + "/a/d1", root + "/a/d2"}
-		if round%2 == 0 {
-			dirs = dirs[:1]
-			if err := os.MkdirAll(dirs[0], 0o777); err != nil {
-				t.Fatal(err)
-			}
+	const rounds = 12
+	t.Run("one existing directory", func(t *testing.T) {
+		for range rounds {
+			dirs := []string{t.TempDir()}
+			checkOneWinner(t, dirs, formatConcurrently(t, dirs))
 		}
+	})
+	t.Run("two missing directories", func(t *testing.T) {
+		for range rounds {
+			root := t.TempDir()
+			dirs := []string{root + "/a/d1", root + "/a/d2"}
+			checkOneWinner(t, dirs, formatConcurrently(t, dirs))
+		}
+	})
+}
 
-		var group sync.WaitGroup
-		outcomes := make([]string, runs)
-		for run := range runs {
-			group.Go(func() {
-				err := stage.Make(t.Context(), fsx.OS{}, formatDirs(dirs, strconv.Itoa(run))...)
-				outcomes[run] = describeOutcome(err)
-			})
-		}
-		group.Wait()
-		checkOneWinner(t, dirs, outcomes)
+// formatConcurrently formats dirs in several goroutines at once, and returns their outcomes.
+func formatConcurrently(t *testing.T, dirs []string) []string {
+	const runs = 6
+	var group sync.WaitGroup
+	outcomes := make([]string, runs)
+	for run := range runs {
+		group.Go(func() {
+			err := stage.Make(t.Context(), fsx.OS{}, formatDirs(dirs, strconv.Itoa(run))...)
+			outcomes[run] = describeOutcome(err)
+		})
 	}
+	group.Wait()
+	return outcomes
+}
+
+// formatProcess is a child process that formats directories once stdin is closed.
+type formatProcess struct {
+	cmd     *exec.Cmd
+	stdin   io.Closer
+	outcome bytes.Buffer // the child's standard output
+}
+
+func startFormatProcess(t *testing.T, dirs []string, tag string) *formatProcess {
+	t.Helper()
+	dirList := strings.Join(dirs, string(filepath.ListSeparator))
+	cmd, stdin := newChild(t, formatDirsEnv+"="+dirList, formatTagEnv+"="+tag)
+	process := &formatProcess{cmd: cmd, stdin: stdin}
+	cmd.Stdout = &process.outcome
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	return process
 }
 
 func TestOnlyOneConcurrentProcessSucceeds(t *testing.T) {
@@ -217,32 +244,24 @@ func TestOnlyOneConcurrentProcessSucceeds(t *testing.T) {
 	)
 	for range rounds {
 		dirs := []string{t.TempDir() + "/a/d1", t.TempDir() + "/b/d2"}
-		dirList := strings.Join(dirs, string(filepath.ListSeparator))
-
-		var outputs [processes]bytes.Buffer
-		var children [processes]*exec.Cmd
-		var stdins [processes]io.Closer
-		for i := range processes {
-			children[i], stdins[i] = newChild(t, formatDirsEnv+"="+dirList, formatTagEnv+"="+strconv.Itoa(i))
-			children[i].Stdout = &outputs[i]
-			if err := children[i].Start(); err != nil {
-				t.Fatal(err)
-			}
+		var children []*formatProcess
+		for run := range processes {
+			children = append(children, startFormatProcess(t, dirs, strconv.Itoa(run)))
 		}
 
 		// Release all children at once, so that they compete.
-		for _, stdin := range stdins {
-			if err := stdin.Close(); err != nil {
+		for _, child := range children {
+			if err := child.stdin.Close(); err != nil {
 				t.Fatal(err)
 			}
 		}
 
 		var outcomes []string
-		for i, child := range children {
-			if err := child.Wait(); err != nil {
+		for _, child := range children {
+			if err := child.cmd.Wait(); err != nil {
 				t.Fatal(err)
 			}
-			outcomes = append(outcomes, outputs[i].String())
+			outcomes = append(outcomes, child.outcome.String())
 		}
 		checkOneWinner(t, dirs, outcomes)
 	}

@@ -16,13 +16,13 @@ import (
 
 const rootUID = 0
 
-// withOwnerHint adds advice to a permission error that concerns the directory dir. The
-// advice is always about dir itself. The path in the error may be a parent such as
-// /var/lib, whose owner must not change. The hint is set in err itself, which is returned.
-func withOwnerHint(err error, dir string) error {
+// setOwnerHint sets the hint of err if it is a permission error that a new owner of dir would
+// fix. The advice is always about dir itself. The path in the error may be a parent such as
+// /var/lib, whose owner must not change.
+func setOwnerHint(err error, dir string) {
 	failure, ok := errors.AsType[*fault.Error](err)
 	if !ok || !errors.Is(err, fs.ErrPermission) {
-		return err
+		return
 	}
 
 	user := fsx.User{UID: os.Geteuid(), GID: os.Getegid()}
@@ -31,12 +31,11 @@ func withOwnerHint(err error, dir string) error {
 	}
 	// Root needs no advice. On Windows, which has no user IDs, the ID is negative.
 	if user.UID == rootUID || user.UID < 0 {
-		return err
+		return
 	}
 	if hint := ownerHint(dir, user); hint != "" {
 		failure.Hint = hint
 	}
-	return err
 }
 
 // ownerHint returns advice for making user the owner of dir, or "" if that would not help.
@@ -71,11 +70,7 @@ var systemDirectories = []string{
 // isDedicated reports whether dir is a log directory or an unused directory, so that
 // changing its owner does not expose the files of other programs.
 func isDedicated(dir string) bool {
-	path, err := filepath.Abs(dir)
-	if err == nil {
-		path, err = filepath.EvalSymlinks(path)
-	}
-	if err != nil || slices.Contains(systemDirectories, path) {
+	if mayBeSystemDirectory(dir) {
 		return false
 	}
 
@@ -92,4 +87,14 @@ func isDedicated(dir string) bool {
 		}
 	}
 	return !hasOtherFiles
+}
+
+// mayBeSystemDirectory reports whether dir is one of systemDirectories or cannot be resolved.
+func mayBeSystemDirectory(dir string) bool {
+	absolute, err := filepath.Abs(dir)
+	if err != nil {
+		return true
+	}
+	resolved, err := filepath.EvalSymlinks(absolute)
+	return err != nil || slices.Contains(systemDirectories, resolved)
 }

@@ -20,11 +20,16 @@ const (
 //
 // An existing file is replaced by a rename, so a process that is running it is not affected.
 // Anything at path that is not a regular file, such as a symbolic link, is an error.
+// If a step after the rename fails, InstallProgram returns the error and changed is true.
 func InstallProgram(
 	ctx context.Context, fsys fsx.FS, path string, open func() (io.ReadCloser, error),
 ) (changed bool, err error) {
-	if installed, err := isInstalled(fsys, path, open); installed || err != nil {
+	installed, err := isInstalled(fsys, path, open)
+	if err != nil {
 		return false, err
+	}
+	if installed {
+		return false, nil
 	}
 
 	part := path + partSuffix
@@ -34,14 +39,7 @@ func InstallProgram(
 	}
 	defer func() { _ = draft.Close() }() // the content was synced
 
-	err = writeAndSync(ctx, part, draft, func(out io.Writer) error {
-		_, _, err := Copy(out, open)
-		return err
-	})
-	if err == nil {
-		err = rename(fsys.Rename, part, path)
-	}
-	if err != nil {
+	if err := copyAndRename(ctx, fsys, draft, path, open); err != nil {
 		_ = RemoveIfExists(fsys, part) // the next run replaces a leftover file
 		return false, err
 	}
@@ -49,6 +47,22 @@ func InstallProgram(
 	checkErr := checkSameFile(draft, path)
 	syncErr := syncDirs(fsys, fsx.Parent(path))
 	return true, errors.Join(checkErr, syncErr)
+}
+
+// copyAndRename writes the content that open returns to draft, which is the temporary file
+// for path, and renames draft to path.
+func copyAndRename(
+	ctx context.Context, fsys fsx.FS, draft fsx.Draft, path string, open func() (io.ReadCloser, error),
+) error {
+	part := path + partSuffix
+	err := writeAndSync(ctx, part, draft, func(out io.Writer) error {
+		_, _, err := Copy(out, open)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return rename(fsys.Rename, part, path)
 }
 
 // isInstalled reports whether path is an executable file with the content that open returns.
@@ -70,5 +84,8 @@ func isInstalled(fsys fsx.FS, path string, open func() (io.ReadCloser, error)) (
 		return false, WrapError("read", err)
 	}
 	_, gotSum, err := Copy(io.Discard, func() (io.ReadCloser, error) { return fsys.Open(path) })
-	return gotSum == wantSum, WrapError("read", err)
+	if err != nil {
+		return false, WrapError("read", err)
+	}
+	return gotSum == wantSum, nil
 }

@@ -2,6 +2,7 @@ package stage_test
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -14,58 +15,74 @@ import (
 	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 )
 
+// The file that TestReplaceIsAtomic replaces.
+const (
+	configPath = "/server.properties"
+	configMode = 0o640
+	oldConfig  = "a=1\n"
+	newConfig  = "a=2\n"
+)
+
 // Whichever operation fails, the file keeps its mode and has either the old or the new content,
 // and no temporary file remains.
 func TestReplaceIsAtomic(t *testing.T) {
-	const (
-		name       = "/server.properties"
-		mode       = 0o640
-		oldContent = "a=1\n"
-		newContent = "a=2\n"
-	)
 	for operation := 1; ; operation++ {
-		disk := crash.New()
-		file, err := disk.OpenFile(name, os.O_WRONLY|os.O_CREATE, mode)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, err := file.Write([]byte(oldContent)); err != nil {
-			t.Fatal(err)
-		}
-
-		fault := &crash.Fault{Errno: syscall.EIO, At: operation}
-		disk.Fault = fault
-		replaceErr := stage.Replace(disk, name, []byte(oldContent), []byte(newContent))
+		disk := newConfigDisk(t)
+		injected := &crash.Fault{Errno: syscall.EIO, At: operation}
+		disk.Fault = injected
+		err := stage.Replace(disk, configPath, []byte(oldConfig), []byte(newConfig))
 		disk.Fault = nil
 
-		failed, wasReached := fault.Failed()
-		if wasReached != (replaceErr != nil) {
-			t.Errorf("fault at %v: Replace() = %v, want an error: %t", failed, replaceErr, wasReached)
-		}
-
-		tree := readTree(t, disk, "/")
-		if len(tree) != 1 {
-			t.Errorf("fault at %v: the disk contains %q, want only %s", failed, tree, name)
-		}
-		wantContents := []string{newContent}
-		if replaceErr != nil {
-			wantContents = append(wantContents, oldContent)
-		}
-		if got := tree[name]; !slices.Contains(wantContents, got) {
-			t.Errorf("fault at %v: content = %q, want one of %q", failed, got, wantContents)
-		}
-
-		info, err := disk.Stat(name)
-		if err != nil {
-			t.Fatalf("fault at %v: %v", failed, err)
-		}
-		if got := info.Mode().Perm(); got != mode {
-			t.Errorf("fault at %v: mode = %o, want %o", failed, got, mode)
-		}
-
+		failed, wasReached := injected.Failed()
 		if !wasReached {
-			return // every operation has failed once
+			// Every operation has failed once.
+			if err != nil {
+				t.Errorf("without a fault: Replace() = %v, want nil", err)
+			}
+			checkConfig(t, disk, "without a fault", newConfig)
+			return
 		}
+
+		situation := fmt.Sprintf("fault at %v", failed)
+		if err == nil {
+			t.Errorf("%s: Replace() = nil, want an error", situation)
+		}
+		checkConfig(t, disk, situation, oldConfig, newConfig)
+	}
+}
+
+// newConfigDisk returns a disk on which configPath contains oldConfig.
+func newConfigDisk(t *testing.T) *crash.Disk {
+	t.Helper()
+	disk := crash.New()
+	file, err := disk.OpenFile(configPath, os.O_WRONLY|os.O_CREATE, configMode)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := file.Write([]byte(oldConfig)); err != nil {
+		t.Fatal(err)
+	}
+	return disk
+}
+
+// checkConfig verifies that configPath is the only file, and that it has its original mode and
+// one of wantContents.
+func checkConfig(t *testing.T, disk fsx.FS, situation string, wantContents ...string) {
+	t.Helper()
+	tree := readTree(t, disk, "/")
+	if len(tree) != 1 {
+		t.Errorf("%s: the disk contains %q, want only %s", situation, tree, configPath)
+	}
+	if got := tree[configPath]; !slices.Contains(wantContents, got) {
+		t.Errorf("%s: content = %q, want one of %q", situation, got, wantContents)
+	}
+
+	info, err := disk.Stat(configPath)
+	if err != nil {
+		t.Fatalf("%s: %v", situation, err)
+	}
+	if got := info.Mode().Perm(); got != configMode {
+		t.Errorf("%s: mode = %o, want %o", situation, got, configMode)
 	}
 }
 

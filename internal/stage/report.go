@@ -21,13 +21,17 @@ func ReportPaths(prefix string) []string {
 }
 
 // Reports returns the two forms of a report: PREFIX.report.txt holds text, and
-// PREFIX.report.json holds value as indented JSON. An [encode.Members] value is evaluated
-// again when the report is written, and must not change.
+// PREFIX.report.json holds value as indented JSON.
+//
+// If value is an [encode.Members] function, it is called twice: now, to compute the size
+// and the checksum, and again when the report is written. It must produce the same members
+// both times.
 func Reports(prefix, text string, value any) []File {
 	textReport := Bytes(prefix+textReportSuffix, Shared, []byte(text))
 	jsonReport := File{Path: prefix + JSONReportSuffix, Mode: Shared, Open: jsonOpener(value)}
 
-	// Encode the value once to measure it. An error recurs when the report is written.
+	// Encode the value once to get its size and checksum. An error can be ignored here,
+	// because writing the report encodes the value again and returns the same error.
 	jsonReport.Size, jsonReport.SHA256, _ = Copy(io.Discard, jsonReport.Open) //nolint:errcheck // see above
 	return []File{textReport, jsonReport}
 }

@@ -77,22 +77,28 @@ func (f *File) create(ctx context.Context, fsys fsx.FS, tempPath, finalPath stri
 	}
 
 	err = writeAndSync(ctx, tempPath, file, func(out io.Writer) error {
-		size, sum, err := Copy(out, f.Open)
-		if err != nil {
-			return err
-		}
-		if size != f.Size || sum != f.SHA256 {
-			return fmt.Errorf("file %s was not written because the data to copy into it no longer has the expected "+
-				"size or checksum; stop any process that modifies the source files, then run the command again",
-				finalPath)
-		}
-		return nil
+		return f.copyVerified(out, finalPath)
 	})
 	closeErr := file.Close()
 	if err != nil {
 		return err
 	}
 	return WrapError("close", closeErr)
+}
+
+// copyVerified copies the content of f to out, and fails if its size or checksum is not as
+// expected. finalPath is used only in the error.
+func (f *File) copyVerified(out io.Writer, finalPath string) error {
+	size, sum, err := Copy(out, f.Open)
+	if err != nil {
+		return err
+	}
+	if size != f.Size || sum != f.SHA256 {
+		return fmt.Errorf("file %s was not written because the data to copy into it no longer has the expected "+
+			"size or checksum; stop any process that modifies the source files, then run the command again",
+			finalPath)
+	}
+	return nil
 }
 
 // existsAt reports whether path is a regular file with the content of f.

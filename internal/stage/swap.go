@@ -43,24 +43,15 @@ func (s *Swap) Run(ctx context.Context, fsys fsx.FS) error {
 		return err
 	}
 
-	isGuardHeld := s.exists(fsys, s.Held)
-	isInstalled := s.hasNewFiles(fsys, s.Name)
-	hasGuard := s.exists(fsys, s.Guard)
-	switch {
-	case isGuardHeld && hasGuard:
-		return s.reformattedError()
-	case !isGuardHeld && !hasGuard:
-		return operationError("find", s.path(s.Guard), fs.ErrNotExist)
-	case isInstalled && !isGuardHeld:
+	state, err := s.examine(fsys)
+	if err != nil {
+		return err
+	}
+	if state.isInstalled && !state.isGuardHeld {
 		return nil // An earlier run completed the swap.
-	case !isInstalled && s.exists(fsys, s.Name) && s.exists(fsys, s.Before):
-		return existsError(s.path(s.Before))
 	}
 
-	// The guard is renamed only after Next was synced, so Next is known to be durable only
-	// if the guard is held.
-	isNextDurable := !isInstalled && isGuardHeld && s.hasNewFiles(fsys, s.Next)
-	if !isInstalled && !isNextDurable {
+	if s.needsPrepare(fsys, state) {
 		if err := s.prepare(ctx, fsys); err != nil {
 			return err
 		}
@@ -68,8 +59,48 @@ func (s *Swap) Run(ctx context.Context, fsys fsx.FS) error {
 	if err := checkInterrupted(ctx, s.path(s.Name)); err != nil {
 		return err
 	}
+	return s.finishRenames(fsys, state)
+}
 
-	return s.finishRenames(fsys, isGuardHeld, isInstalled)
+// swapState describes how far an earlier run has come.
+type swapState struct {
+	isGuardHeld bool // Guard has been renamed to Held
+	isInstalled bool // Name already contains the new files
+}
+
+// examine returns the state of the swap, or an error if the swap cannot continue from it.
+func (s *Swap) examine(fsys fsx.FS) (swapState, error) {
+	state := swapState{
+		isGuardHeld: s.exists(fsys, s.Held),
+		isInstalled: s.hasNewFiles(fsys, s.Name),
+	}
+
+	// The guard file must have exactly one of its two names.
+	hasGuard := s.exists(fsys, s.Guard)
+	if hasGuard && state.isGuardHeld {
+		return swapState{}, s.reformattedError()
+	}
+	if !hasGuard && !state.isGuardHeld {
+		return swapState{}, operationError("find", s.path(s.Guard), fs.ErrNotExist)
+	}
+
+	mustMoveOldDir := !state.isInstalled && s.exists(fsys, s.Name)
+	if mustMoveOldDir && s.exists(fsys, s.Before) {
+		return swapState{}, existsError(s.path(s.Before))
+	}
+	return state, nil
+}
+
+// needsPrepare reports whether the new files still have to be written to Next.
+func (s *Swap) needsPrepare(fsys fsx.FS, state swapState) bool {
+	if state.isInstalled {
+		return false
+	}
+
+	// The guard is renamed only after Next was synced, so Next is known to be durable only
+	// if the guard is held.
+	isNextDurable := state.isGuardHeld && s.hasNewFiles(fsys, s.Next)
+	return !isNextDurable
 }
 
 // reformattedError returns the error for a directory that has both Guard and Held, because
@@ -81,26 +112,26 @@ func (s *Swap) reformattedError() error {
 }
 
 // finishRenames performs steps 2 to 5 of the swap, except those that an interrupted run has
-// completed. isInstalled means that Name already contains the new files.
-func (s *Swap) finishRenames(fsys fsx.FS, isGuardHeld, isInstalled bool) error {
-	renames := []struct {
-		from, to string
-		pending  bool
-	}{
-		{from: s.Guard, to: s.Held, pending: !isGuardHeld},
-		{from: s.Name, to: s.Before, pending: !isInstalled && s.exists(fsys, s.Name)},
-		{from: s.Next, to: s.Name, pending: !isInstalled},
-		{from: s.Held, to: s.Guard, pending: true},
-	}
-	for _, step := range renames {
-		if !step.pending {
-			continue
-		}
-		if err := s.move(fsys, step.from, step.to); err != nil {
+// completed.
+func (s *Swap) finishRenames(fsys fsx.FS, state swapState) error {
+	mustMoveOldDir := !state.isInstalled && s.exists(fsys, s.Name)
+
+	if !state.isGuardHeld {
+		if err := s.move(fsys, s.Guard, s.Held); err != nil {
 			return err
 		}
 	}
-	return nil
+	if mustMoveOldDir {
+		if err := s.move(fsys, s.Name, s.Before); err != nil {
+			return err
+		}
+	}
+	if !state.isInstalled {
+		if err := s.move(fsys, s.Next, s.Name); err != nil {
+			return err
+		}
+	}
+	return s.move(fsys, s.Held, s.Guard)
 }
 
 // MoveOldAside renames the old directory to s.Before without installing a new one. It returns

@@ -91,76 +91,91 @@ func requireSwapCompletes(t *testing.T, disk fsx.FS, original fileTree, situatio
 	}
 }
 
-// The power fails after each operation of the swap, and again after each operation of the retry.
+// swapSimulation runs a swap and checks the states that power failures could leave.
+type swapSimulation struct {
+	original fileTree // the content of /data/log before the swap
+	states   int      // the number of states checked so far; also seeds the sampling
+}
+
+// run performs the swap, and retries it after a power failure at each moment.
+func (s *swapSimulation) run(t *testing.T) {
+	const statesPerFailure = 9
+	disk := newSwapDisk(t, s.original)
+	disk.After = func(done crash.Operation) {
+		for state := range disk.States(statesPerFailure, uint64(s.states)) {
+			s.checkState(t, state, done)
+			s.retry(t, state)
+		}
+	}
+	requireSwapCompletes(t, disk, s.original, "first run")
+}
+
+// retry completes an interrupted swap, and checks a second power failure at each moment.
+func (s *swapSimulation) retry(t *testing.T, disk *crash.Disk) {
+	const statesPerFailure = 1
+	disk.After = func(done crash.Operation) {
+		for state := range disk.States(statesPerFailure, uint64(s.states)) {
+			s.checkState(t, state, done)
+		}
+	}
+	requireSwapCompletes(t, disk, s.original, "retry")
+}
+
+func (s *swapSimulation) checkState(t *testing.T, state *crash.Disk, last crash.Operation) {
+	t.Helper()
+	s.states++
+	checkSwapIsSafe(t, state, s.original, fmt.Sprintf("power failure after %v", last))
+}
+
 func TestSwapSurvivesPowerFailures(t *testing.T) {
-	const (
-		firstFailureStates  = 9   // the sample size for each moment of the first run
-		secondFailureStates = 1   // the sample size for each moment of a retry
-		minStates           = 500 // fewer states would mean that the simulation is broken
-	)
+	const minStates = 500 // fewer states would mean that the simulation is broken
 	originals := map[string]fileTree{"with an old log": oldLog, "without an old log": nil}
 	for name, original := range originals {
 		t.Run(name, func(t *testing.T) {
-			states := 0 // the number of states checked so far; also seeds the sampling
-			checkState := func(state *crash.Disk, last crash.Operation) {
-				states++
-				checkSwapIsSafe(t, state, original, fmt.Sprintf("power failure after %v", last))
-			}
-			retryWithPowerFailures := func(disk *crash.Disk) {
-				disk.After = func(done crash.Operation) {
-					for state := range disk.States(secondFailureStates, uint64(states)) {
-						checkState(state, done)
-					}
-				}
-				requireSwapCompletes(t, disk, original, "retry")
-			}
-
-			disk := newSwapDisk(t, original)
-			disk.After = func(done crash.Operation) {
-				for state := range disk.States(firstFailureStates, uint64(states)) {
-					checkState(state, done)
-					retryWithPowerFailures(state)
-				}
-			}
-			requireSwapCompletes(t, disk, original, "first run")
-
-			if states < minStates {
-				t.Errorf("checked %d states, want at least %d", states, minStates)
+			simulation := swapSimulation{original: original}
+			simulation.run(t)
+			if simulation.states < minStates {
+				t.Errorf("checked %d states, want at least %d", simulation.states, minStates)
 			}
 		})
 	}
 }
 
 func TestSwapSurvivesAFullDisk(t *testing.T) {
-	for _, keepsFailing := range []bool{false, true} {
-		// Fail each operation in turn, until the swap finishes before it reaches that operation.
-		for operation := 1; ; operation++ {
-			disk := newSwapDisk(t, oldLog)
-			diskFull := &crash.Fault{
-				Errno:             syscall.ENOSPC,
-				At:                operation,
-				Persistent:        keepsFailing,
-				SameOperationOnly: true,
-			}
-			disk.Fault = diskFull
-			err := newSwap().Run(t.Context(), disk)
-			disk.Fault = nil
+	t.Run("one operation fails", func(t *testing.T) {
+		checkSwapOnFullDisk(t, crash.Fault{Errno: syscall.ENOSPC, SameOperationOnly: true})
+	})
+	t.Run("the disk keeps failing", func(t *testing.T) {
+		checkSwapOnFullDisk(t, crash.Fault{Errno: syscall.ENOSPC, SameOperationOnly: true, Persistent: true})
+	})
+}
 
-			failed, wasReached := diskFull.Failed()
-			situation := fmt.Sprintf("%v failed (persistent: %t)", failed, keepsFailing)
-			if isComplete := checkSwapIsSafe(t, disk, oldLog, situation); err == nil && !isComplete {
-				t.Errorf("%s: Run() = nil for an incomplete swap, want an error", situation)
-			}
+// checkSwapOnFullDisk injects the fault that template describes at each operation in turn,
+// until the swap finishes before it reaches that operation.
+func checkSwapOnFullDisk(t *testing.T, template crash.Fault) {
+	t.Helper()
+	for operation := 1; ; operation++ {
+		disk := newSwapDisk(t, oldLog)
+		diskFull := template
+		diskFull.At = operation
+		disk.Fault = &diskFull
+		err := newSwap().Run(t.Context(), disk)
+		disk.Fault = nil
 
-			// A partial copy would keep the disk full.
-			if partial := readTree(t, disk, "/data/log.next"); failed.Name == "write" && len(partial) > 0 {
-				t.Errorf("%s: log.next contains %v, want nothing", situation, partial)
-			}
+		failed, wasReached := diskFull.Failed()
+		situation := fmt.Sprintf("%v failed", failed)
+		if isComplete := checkSwapIsSafe(t, disk, oldLog, situation); err == nil && !isComplete {
+			t.Errorf("%s: Run() = nil for an incomplete swap, want an error", situation)
+		}
 
-			requireSwapCompletes(t, disk, oldLog, situation+", then a retry")
-			if !wasReached {
-				break
-			}
+		// A partial copy would keep the disk full.
+		if partial := readTree(t, disk, "/data/log.next"); failed.Name == "write" && len(partial) > 0 {
+			t.Errorf("%s: log.next contains %v, want nothing", situation, partial)
+		}
+
+		requireSwapCompletes(t, disk, oldLog, situation+", then a retry")
+		if !wasReached {
+			break
 		}
 	}
 }
