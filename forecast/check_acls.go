@@ -107,8 +107,8 @@ func lockoutFinding(
 	f = f.WithEvidence(fmt.Sprintf("the ACLs apply to %s because it is not in super.users on %s",
 		principal, server.Title()))
 	if principal == anonymous {
-		f = f.WithEvidence("the brokers do not authenticate, so any unauthenticated client gets the same permissions",
-			"after you have restored the brokers' access, enable authentication between the nodes")
+		f = f.WithEvidence("the brokers do not authenticate, so every unauthenticated client also gets any " +
+			"permission that you give them")
 	}
 
 	for _, change := range changes {
@@ -121,9 +121,12 @@ func lockoutFinding(
 	advice, commands := restoreClusterActionCommands(principal, metadata)
 	areAllPrintable := !slices.Contains(commands, "")
 	if areAllPrintable {
-		f.Fix = fmt.Sprintf("%s with the following command. If no principal is allowed to alter ACLs, add %s to "+
-			"super.users on every node and restart the nodes instead. Command: %s",
-			advice, principal, strings.Join(commands, " && "))
+		f.Fix = fmt.Sprintf("If no principal is allowed to alter ACLs, add %s to super.users on every node and "+
+			"restart the nodes. Otherwise, %s: %s",
+			principal, advice, strings.Join(commands, " && "))
+	}
+	if principal == anonymous {
+		f.Fix = "Restore the brokers' access now, and enable authentication between the nodes later. " + f.Fix
 	}
 	return f
 }
@@ -139,7 +142,7 @@ func restoreClusterActionCommands(principal string, metadata *image.Image) (advi
 		}
 	}
 	if len(commands) > 0 {
-		return "Remove the DENY rule", commands
+		return "remove the DENY rule", commands
 	}
 
 	grant := &image.ACL{
@@ -150,7 +153,7 @@ func restoreClusterActionCommands(principal string, metadata *image.Image) (advi
 		Operation:    "CLUSTER_ACTION",
 		Permission:   "ALLOW",
 	}
-	return "Grant ClusterAction to the brokers", []string{aclCommand(connection, grant, "--add")}
+	return "grant ClusterAction to the brokers", []string{aclCommand(connection, grant, "--add")}
 }
 
 // deniesClusterAction reports whether acl denies ClusterAction to principal. It ignores a

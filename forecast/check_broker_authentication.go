@@ -91,9 +91,9 @@ func (p *pass) interBrokerFailure(client, server *node) *connectionFailure {
 			return failure
 		}
 		p.skip("the SASL credentials of "+client.Title(),
-			"kraftctl cannot compare the inter-broker credentials that are set in the dynamic config "+
-				"sasl.jaas.config; they override the credentials in the configuration files, which differ between "+
-				"the brokers")
+			"the inter-broker credentials in the configuration files do not match, but a dynamic sasl.jaas.config "+
+				"may override them. kraftctl cannot check dynamic credentials, so look for authentication errors "+
+				"in the brokers' server logs")
 	}
 	return handshakeFailure(connection)
 }

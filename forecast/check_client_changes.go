@@ -48,7 +48,8 @@ func reportClientChange(p *pass, source finding.Place) {
 		return
 	}
 
-	f := clientChange.At(source, "possible cause: %s", text.Truncate(summary.Text, maxCauseLength))
+	const maxTextLength = 74 // keeps the headline within 100 characters
+	f := clientChange.At(source, "%s (may cause client errors)", text.Truncate(summary.Text, maxTextLength))
 	f.Changes = []finding.Change{summary}
 	f.Why = sentenceOf(summary.Risk) + " " + clientChange.Why
 	f.Fix = "If clients have been failing since the change, " + adviceForChange(change)

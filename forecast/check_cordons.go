@@ -15,10 +15,10 @@ import (
 var tooManyCordons = finding.Register(finding.Rule{
 	Slug:     "too-many-cordons",
 	Severity: finding.Error,
-	What: "Too many brokers are cordoned, so new topics cannot get as many replicas as default.replication.factor " +
-		"requires. A broker is cordoned if cordoned.log.dirs covers all of its log directories. Kafka places no new " +
-		"replicas on such a broker. The finding is only a warning if ordinary topics can still be created. In that " +
-		"case, the cordons block the creation of an internal topic such as __consumer_offsets.",
+	What: "Too many brokers are cordoned, so a new topic cannot get enough replicas. A broker is cordoned if " +
+		"cordoned.log.dirs covers all of its log directories. Kafka places no new replicas on such a broker. The " +
+		"finding is an error if topics with default.replication.factor cannot be created. It is a warning if the " +
+		"cordons block only an internal topic with a higher replication factor, such as __consumer_offsets.",
 	Why: "Creating a topic fails with INVALID_REPLICATION_FACTOR if too few brokers can receive new replicas.",
 	Fix: "Remove cordoned.log.dirs from enough brokers, or add more brokers.",
 })
@@ -111,7 +111,7 @@ func (p *pass) assessDemand(metadata *image.Image, usable int) brokerDemand {
 		demand.blocksDefaultFactor = true
 		demand.evidence = append(demand.evidence,
 			fmt.Sprintf("a new topic needs %s by default (%s=%d)",
-				text.Count(factor, "broker"), defaultFactorKey, factor))
+				text.Count(factor, "uncordoned broker"), defaultFactorKey, factor))
 	}
 	for _, topic := range internalTopics {
 		factor := p.highestFactor(topic.factorKey)
@@ -119,7 +119,7 @@ func (p *pass) assessDemand(metadata *image.Image, usable int) brokerDemand {
 			demand.required = max(demand.required, factor)
 			demand.evidence = append(demand.evidence,
 				fmt.Sprintf("%s does not exist yet, and creating it requires %s (%s=%d)",
-					topic.name, text.Count(factor, "broker"), topic.factorKey, factor))
+					topic.name, text.Count(factor, "uncordoned broker"), topic.factorKey, factor))
 		}
 	}
 	return demand

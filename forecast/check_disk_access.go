@@ -14,7 +14,7 @@ var DiskFull = finding.Register(finding.Rule{
 	Slug:     "disk-full",
 	Severity: finding.Error,
 	What: "The disk that holds a log directory is almost full. For a running broker, this means that the broker " +
-		"reports at least 95% of the disk as used; the finding is only a warning below 97%. When kraftctl reads " +
+		"reports at least 95% of the disk as used (a warning), or at least 97% (an error). When kraftctl reads " +
 		"the disk directly, it means that less than 1% and less than 1 GiB is free.",
 	Why: "Kafka takes a log directory offline when a write fails, and shuts down if no log directory is left.",
 	Fix: "Free up disk space or reduce retention, then restart the node.",

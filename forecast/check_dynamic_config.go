@@ -20,15 +20,16 @@ import (
 var dynamicConfigRejected = finding.Register(finding.Rule{
 	Slug:     "dynamic-config-rejected",
 	Severity: finding.Error,
-	What: "A broker rejects one of its dynamic configs, and therefore discards its other dynamic configs too. A " +
-		"typical cause is a dynamic thread count, such as num.io.threads, that is more than twice the count in the " +
+	What: "A broker rejects one of its dynamic configs, and therefore discards its other dynamic configs too. " +
+		"This can happen when the broker starts, even if Kafka accepted the value when you set it. A typical cause " +
+		"is a dynamic thread count, such as num.io.threads, that is more than twice the count in the " +
 		"configuration file. Other causes are a keystore that no longer exists, and a directory that is in " +
 		"cordoned.log.dirs but not in log.dirs. The finding is an error if a discarded config is a default for " +
 		"topics, such as log.retention.ms. Otherwise, it is a warning.",
-	Why: "The broker keeps serving clients, but with its previous settings, usually those in its configuration " +
+	Why: "The broker serves clients without the discarded configs, usually with the values in its configuration " +
 		"file. For example, if a dynamic config extended the retention, the broker may delete records too early.",
-	Fix: "Correct the rejected dynamic config. To keep a rejected thread count, set the same count in the broker's " +
-		"configuration file before you start the broker.",
+	Fix: "Correct the rejected dynamic config. To make the broker accept a thread count, set the same count in " +
+		"its configuration file before its next start.",
 })
 
 var deletedConfigReturns = finding.Register(finding.Rule{
@@ -36,14 +37,14 @@ var deletedConfigReturns = finding.Register(finding.Rule{
 	Severity: finding.Error,
 	What: "A dynamic config that was deleted takes effect again when a broker restarts. Since Kafka 4.1, a starting " +
 		"broker first loads the dynamic configs from its local metadata snapshot, which can predate the deletion. " +
-		"Normally, the broker then replaces these old values with the current dynamic configs. However, it skips " +
-		"that step if no dynamic config is left, so the old values stay in effect. This happens separately for " +
-		"per-broker configs and for cluster-wide configs.",
+		"Normally, the broker then replaces these old values with the current dynamic configs. However, if you " +
+		"deleted the broker's last per-broker config, the old per-broker values stay in effect. Likewise, if you " +
+		"deleted the last cluster-wide config, the old cluster-wide values stay in effect.",
 	Why: "The deleted value is in effect again, and Kafka logs no warning. If the value is a short retention " +
 		"limit, the broker deletes records.",
-	Fix: "Set any dynamic config, even an unrelated one, so that the broker replaces the old values from its " +
-		"snapshot. If the deleted config was per-broker, set the new config for the same broker. If it was " +
-		"cluster-wide, set the new config cluster-wide.",
+	Fix: "Add an unrelated dynamic config, such as log.cleaner.backoff.ms, and leave it set. The broker then " +
+		"drops the deleted values. If the deleted config was per-broker, add the new config for the same broker. " +
+		"If it was cluster-wide, add the new config cluster-wide.",
 })
 
 func init() {
@@ -99,9 +100,11 @@ func checkDynamicListeners(p *pass, n *node, effective *config.Effective) {
 				dynamicListener.Name, n.NodeID, fileListener.Port, dynamicListener.Port)
 			f.Why = "The broker listens on the port from the dynamic config. Clients cannot connect if " +
 				"advertised.listeners has a different port."
-			f.Fix = fmt.Sprintf(`Set the port of listener %s to %d in the dynamic config "listeners". `+
-				"Alternatively, set port %d in both listeners and advertised.listeners in the configuration file.",
-				fileListener.Name, fileListener.Port, dynamicListener.Port)
+			f.Fix = fmt.Sprintf(`To use port %d, change the dynamic config "listeners" with kafka-configs.sh. `+
+				"To use port %d, set that port in both listeners and advertised.listeners in the configuration file.",
+				fileListener.Port, dynamicListener.Port)
+			f = f.WithEvidence(fmt.Sprintf("the broker listens on port %d, but advertises the port from the file",
+				dynamicListener.Port))
 			p.report(f)
 		}
 	}
@@ -123,6 +126,11 @@ func discardedConfigsFinding(n *node, effective *config.Effective) finding.Findi
 			"delete records or accept writes with too few replicas."
 	}
 
+	_, startsWithDynamicValue := effective.Applied[rejection.Key]
+	if rejection.Kind == config.ThreadCountJump && !startsWithDynamicValue {
+		f = f.WithEvidence(fmt.Sprintf("the broker starts with the thread count in its configuration file (or the "+
+			"default), and then loads the dynamic config %s=%d", rejection.Key, rejection.Wanted))
+	}
 	f = f.WithEvidence(rejection.Reason)
 	if len(effective.Lost) > 0 {
 		f = f.WithEvidence("dynamic configs that will not be applied: " + describeSettings(n.version, effective.Lost))
@@ -200,7 +208,8 @@ func revivedConfigsFinding(n *node, deleted []config.Setting) finding.Finding {
 
 // replaceSnapshotValuesFix returns the advice for values that remain only in a snapshot.
 func replaceSnapshotValuesFix(n *node, source config.Source) string {
-	return fmt.Sprintf("Before you start broker %d, set any dynamic config. The broker will then replace the old "+
-		"values from its snapshot with the current dynamic configs. %s: %s --add-config %s",
+	return fmt.Sprintf("Before you start broker %d, add an unrelated dynamic config and leave it set. The broker "+
+		"will still load the old values, but will drop them during startup, when it reads the new config. "+
+		"%s: %s --add-config %s",
 		n.NodeID, harmlessKeyNote, alterThroughController(n, source), harmlessSetting(n))
 }

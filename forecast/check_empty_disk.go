@@ -3,6 +3,7 @@ package forecast
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -139,7 +140,10 @@ func emptyDiskFinding(n *node, reason collect.Reason) finding.Finding {
 		}
 	case collect.ClientSettings:
 		f.Message = "cannot check whether it is safe to start " + n.Title() + " with an empty disk"
-		f.Fix = "To connect with other client settings, pass --command-config FILE."
+		f.Fix = "Correct the error above, so that kraftctl can connect to the controllers."
+		if !strings.Contains(reason.Hint, "--command-config") {
+			f.Fix += " To connect with other client settings, pass --command-config FILE."
+		}
 		if reason.Hint != "" {
 			f = f.WithEvidence(reason.Hint)
 		}

@@ -66,11 +66,12 @@ func checkStoredClusterID(p *pass, n *node, dir *collect.Directory) {
 		f = f.WithEvidence(fmt.Sprintf("the directory has cluster ID %s, but --cluster-id is %s",
 			metaprops.ShowClusterID(meta.ClusterID), expected))
 		f.Why = "The node would not join the intended cluster."
-		f.Fix = "Mount the correct disk, or correct --cluster-id or log.dirs. To see the IDs on disk, run: " +
-			"kraftctl info -c " + text.ShellQuote(n.File)
+		f.Fix = "Mount the correct disk, or correct --cluster-id or log.dirs."
 		if meta.EmptyClusterID {
-			f.Fix = "If the node was deliberately formatted with an empty cluster ID, pass --cluster-id auto. " + f.Fix
+			f.Fix += " If the node was deliberately formatted with an empty cluster ID, pass --cluster-id auto " +
+				"to keep that ID."
 		}
+		f.Fix += " To see the IDs on disk, run: kraftctl info -c " + text.ShellQuote(n.File)
 		rejectForeignDirectory(p, n, f, "")
 
 	case expected == "" && meta.ClusterID != n.facts.ClusterID():

@@ -94,8 +94,8 @@ func (p *pass) attributeListener(n *node, f finding.Finding, listener config.End
 	} else {
 		// Only the dynamic config has the listener, so the value in the file removes it.
 		suggestion, _ = n.Text("listeners")
-		f.Fix = fmt.Sprintf("Make sure that the broker can listen on %s:%d. Alternatively, remove listener %s by "+
-			"setting listeners back to its value in the configuration file.",
+		f = f.WithEvidence("the configuration file has listeners=" + shownValue("listeners", suggestion))
+		f.Fix = fmt.Sprintf("Make sure that the broker can listen on %s:%d, or remove listener %s.",
 			listener.Host, listener.Port, listener.Name)
 	}
 	f = p.attributeToDynamicConfig(n, f, "listeners", suggestion)

@@ -143,26 +143,46 @@ func reportUnavailablePartitions(p *pass, health *brokerHealth) {
 func offlinePartitionsFinding(health *brokerHealth, offline []impact.Partition) finding.Finding {
 	const startBrokers = "Start or repair the brokers that had the last in-sync replicas."
 	electionCommand := disks.UncleanElectionCommand(health.metadata)
-	hasCleanCandidate := func(listed impact.Partition) bool {
+
+	var withCandidates, withoutCandidates []string
+	var candidates []int32
+	for _, listed := range offline {
+		name := fmt.Sprintf("%s-%d", listed.Topic, listed.Partition)
 		partition, _ := health.metadata.Topics.ByName(listed.Topic).Partition(listed.Partition)
-		return len(partition.Candidates()) > 0
+		if brokers := partition.Candidates(); len(brokers) > 0 {
+			withCandidates = append(withCandidates, name)
+			candidates = append(candidates, brokers...)
+		} else {
+			withoutCandidates = append(withoutCandidates, name)
+		}
 	}
+	slices.Sort(candidates)
+	candidates = slices.Compact(candidates)
 
 	f := partitionUnavailable.At(health.source, "no leader for %s", text.Count(len(offline), "partition"))
 	f.Why = "Clients cannot read from or write to a partition without a leader."
+	f = f.WithEvidence(listPartitions(offline))
+	if len(withCandidates) > 0 {
+		f = f.WithEvidence(fmt.Sprintf("the last in-sync replicas of %s were on %s",
+			text.JoinFirstTen(withCandidates), text.Nodes("broker", candidates)))
+	}
+
 	switch {
 	case electionCommand == "":
 		f.Fix = startBrokers
-	case slices.ContainsFunc(offline, hasCleanCandidate):
-		f = f.WithEvidence("some partitions have no replica that is known to have all acknowledged records")
-		f.Fix = startBrokers + " Some partitions will stay offline even then. If you accept that they " +
-			"may lose acknowledged records, run an unclean leader election for them: " + electionCommand
+	case len(withCandidates) > 0:
+		if len(withoutCandidates) > 0 {
+			f = f.WithEvidence("no replica of " + text.JoinFirstTen(withoutCandidates) +
+				" is known to have all acknowledged records")
+		}
+		f.Fix = startBrokers + " The partitions in the following command need an unclean leader election. " +
+			"If you accept that they may lose acknowledged records, run: " + electionCommand
 	default:
 		f = f.WithEvidence("no replica is known to have all acknowledged records, so Kafka does not elect a leader")
-		f.Fix = "If you accept that acknowledged records may be lost, run an unclean leader election: " +
-			electionCommand
+		f.Fix = "Only an unclean leader election can restore a leader. " +
+			"If you accept that acknowledged records may be lost, run: " + electionCommand
 	}
-	return f.WithEvidence(listPartitions(offline))
+	return f
 }
 
 func listPartitions(partitions []impact.Partition) string {

@@ -127,7 +127,7 @@ func explainPod(pod *collect.Pod) podProblem {
 	case collect.PodAbsent:
 		return podProblem{
 			rule:    podNotReady,
-			summary: "not created by the StatefulSet",
+			summary: "not found",
 			why: "The StatefulSet may be scaled down, may be waiting for another pod, or may be unable to create " +
 				"pods.",
 			fix: "See the StatefulSet's replica count and the events with: " + pod.DescribeCommand,

@@ -20,7 +20,8 @@ var suspectChange = finding.Register(finding.Rule{
 	Severity: finding.Error,
 	What: "An ACL, a configuration or a credential that brokers depend on was changed. " +
 		"Shortly afterwards, a broker was fenced or left the ISR of a partition. The change is still in effect.",
-	Why: "The timing makes the change the most likely cause, but does not prove it.",
+	Why: "The change may prevent the broker from replicating or from reaching the controllers. The timing " +
+		"suggests this, but does not prove it.",
 	Fix: "Revert the change, then run 'kraftctl doctor' again.",
 })
 

@@ -27,9 +27,16 @@ type brokerSkips map[int32]*collect.Reason
 // record lists the brokers as a single skipped check with the reason of the first broker,
 // because a large cluster often has the same problem on every broker.
 func (s brokerSkips) record(p *pass, subject string) {
-	if ids := slices.Sorted(maps.Keys(s)); len(ids) > 0 {
-		p.skip(subject+" of "+text.Nodes("broker", ids), s[ids[0]].String())
+	ids := slices.Sorted(maps.Keys(s))
+	if len(ids) == 0 {
+		return
 	}
+
+	reason := s[ids[0]].String()
+	if slices.ContainsFunc(ids, func(id int32) bool { return s[id].String() != reason }) {
+		reason += fmt.Sprintf(" (each of these brokers had an error; only broker %d's error is shown)", ids[0])
+	}
+	p.skip(subject+" of "+text.Nodes("broker", ids), reason)
 }
 
 // placeOfProbe returns where a finding about a queried broker belongs: the broker's

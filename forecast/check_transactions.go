@@ -218,7 +218,8 @@ func oldTransactionFinding(
 		open.TopicPartition(), p.clusterTime().Sub(started).Round(time.Second))
 	f = f.WithEvidence(describeOpenTransaction(open),
 		fmt.Sprintf("transactional ID %q is in state %s", state.ID, state.State),
-		"the transaction's timeout expired at "+expiryOf(state).UTC().Format(time.RFC3339),
+		fmt.Sprintf("the transaction's timeout expired %s ago, but the coordinator has not ended the transaction",
+			p.clusterTime().Sub(expiryOf(state)).Round(time.Second)),
 		"partitions in the transaction: "+text.JoinFirstTen(slices.Sorted(slices.Values(state.Partitions))))
 
 	// The coordinator has already decided such a transaction, and only has to write the markers.
@@ -226,8 +227,8 @@ func oldTransactionFinding(
 		f.Fix = "Check that all partitions in the transaction have a leader and enough in-sync replicas."
 		return f
 	}
-	f.Fix = fmt.Sprintf("The coordinator should have aborted the transaction after its timeout. Abort it manually, "+
-		"which discards its records: %s forceTerminateTransaction --transactionalId %s",
+	f.Fix = fmt.Sprintf("Abort the transaction, which discards its records: "+
+		"%s forceTerminateTransaction --transactionalId %s",
 		transactionsTool(p), text.ShellQuote(state.ID))
 	return f
 }

@@ -19,7 +19,7 @@ const harmlessKey = "log.cleaner.backoff.ms"
 
 // harmlessKeyNote and cordonKeyNote explain why the command in a fix sets harmlessKey.
 const (
-	harmlessKeyNote = "For example, it is harmless to set " + harmlessKey
+	harmlessKeyNote = "This command adds " + harmlessKey + " with its usual value"
 	cordonKeyNote   = "If no dynamic config remains, the broker can reload the cordon from its metadata snapshot. " +
 		"To prevent that, this command also sets the harmless key " + harmlessKey
 )

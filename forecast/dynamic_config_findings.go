@@ -38,8 +38,7 @@ func (p *pass) attributeToDynamicConfig(n *node, f finding.Finding, key, value s
 	if n.facts.Ready {
 		alter = alterThroughBroker(p.metadata, n.NodeID, setting.Source)
 	}
-	f.Fix = fmt.Sprintf("%s Editing the file has no effect, because %s is set dynamically. "+
-		"Change the dynamic config instead: %s --add-config %s",
+	f.Fix = fmt.Sprintf("%s To change %s, update the dynamic config, not the file: %s --add-config %s",
 		f.Fix, key, alter, addConfigArgument(key, value))
 	return f
 }

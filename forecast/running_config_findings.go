@@ -36,8 +36,10 @@ func (b runningBroker) rejectionFinding(rejected []mismatch) finding.Finding {
 	if rejection.Kind == config.ThreadCountJump {
 		// A per-broker value hides the rejected one, so the broker applies the rest at once.
 		f.Fix = fmt.Sprintf("Set %s to %d, the nearest value that broker %d accepts. "+
-			"The broker will then apply its other dynamic configs again, without a restart. Run: %s --add-config %s=%d",
-			rejection.Key, rejection.Nearest, b.id, alter, rejection.Key, rejection.Nearest)
+			"The broker will then apply its other dynamic configs again, without a restart. "+
+			"You can continue to %d in further steps; put the final value in the configuration file too. "+
+			"To set %[2]d, run: %[5]s --add-config %[1]s=%[2]d",
+			rejection.Key, rejection.Nearest, b.id, rejection.Wanted, alter)
 	} else {
 		f.Fix = fmt.Sprintf("Remove the cordon of broker %d. %s: %s --delete-config %s --add-config %s",
 			b.id, cordonKeyNote, alter, rejection.Key, b.harmlessSetting())
@@ -58,8 +60,8 @@ func (b runningBroker) deletedConfigFinding(deleted []mismatch) finding.Finding 
 		f.Why = "The deleted values apply to the broker's topics. " +
 			"If one of the values is a short retention limit, the broker deletes records."
 	}
-	f.Fix = fmt.Sprintf("Set any dynamic config. Broker %d will then reload its dynamic configs and drop the deleted "+
-		"values. %s: %s --add-config %s",
+	f.Fix = fmt.Sprintf("Add an unrelated dynamic config and leave it set. This makes broker %d reload its dynamic "+
+		"configs and drop the deleted values. %s: %s --add-config %s",
 		b.id, harmlessKeyNote, alterThroughBroker(b.metadata, b.id, deleted[0].Source), b.harmlessSetting())
 	return f
 }
@@ -104,7 +106,7 @@ func describeMismatches(mismatches []mismatch) []string {
 		if m.running != "" {
 			running = shownValue(m.Key, m.running)
 		}
-		lines = append(lines, fmt.Sprintf("%s is configured as %s, but the running broker has %s",
+		lines = append(lines, fmt.Sprintf("not applied: %s=%s (the running broker has %s)",
 			text.Truncate(m.Key, maxShownValue), shownValue(m.Key, m.Value), running))
 	}
 	if len(mismatches) > maxLines {

@@ -203,7 +203,7 @@ func (f *Found) addSkipped(result manifest.Result) {
 
 	f.NotChecked = append(f.NotChecked, result.Unknown...)
 	for _, note := range result.Notes {
-		f.Notes = append(f.Notes, result.File+": "+note)
+		f.Notes = append(f.Notes, displayName(result.File)+": "+note)
 	}
 }
 

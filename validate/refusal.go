@@ -50,7 +50,7 @@ func (n *node) reportRefusals() {
 
 		f := rule.at(n, problem.Key, "%s", problem.Message)
 		if isLater {
-			f.evidence("Kafka reports one error at a time, so it shows a different error for this node first")
+			f.evidence("Kafka will log this error only after you fix another error in the same configuration")
 		}
 		explainRefusal(f, problem)
 		refineRefusalPlace(f, n, problem)

@@ -51,7 +51,7 @@ func (f *finder) listUnchecked(files []*inputFile) {
 		case file.kind != nil:
 			f.unchecked = append(f.unchecked, uncheckedFile(file.name, file.kind, ""))
 		case file.named:
-			f.Notes = append(f.Notes, "found no Kafka node in "+file.name)
+			f.Notes = append(f.Notes, "found no Kafka node in "+displayName(file.name))
 		}
 	}
 
@@ -90,7 +90,7 @@ func summarizeFiles(files []finding.Skipped) []string {
 			list := firstFew(names, maxListedFileReasons)
 			lines = append(lines, fmt.Sprintf("%s: %s. %s", subject, list, first.Fix))
 		} else {
-			names := text.FormatEach(group, func(s finding.Skipped) string { return s.File })
+			names := text.FormatEach(group, func(s finding.Skipped) string { return displayName(s.File) })
 			list := firstFew(names, maxListedFiles)
 			lines = append(lines, fmt.Sprintf("%s: %s (%s). %s", subject, list, first.Because, first.Fix))
 		}
@@ -121,10 +121,18 @@ func summarizeNodes(skipped []finding.Skipped) []string {
 		for _, sameFile := range byFile {
 			names := text.FormatEach(sameFile, func(s finding.Skipped) string { return s.What })
 			lines = append(lines, fmt.Sprintf("%s: %s %s not checked: %s",
-				sameFile[0].File, firstFew(names, maxListedNodes), wasOrWere(len(names)), explanation))
+				displayName(sameFile[0].File), firstFew(names, maxListedNodes), wasOrWere(len(names)), explanation))
 		}
 	}
 	return lines
+}
+
+// displayName returns the name of an input file for use in a note.
+func displayName(file string) string {
+	if file == Stdin {
+		return "standard input"
+	}
+	return file
 }
 
 func wasOrWere(count int) string {

@@ -125,7 +125,7 @@ func checkRefusal(rt *rapid.T, refusal error, report *compare.Report, compareErr
 	compareAdvisesStart := compareErr == nil && len(report.Verdict.Start) > 0
 	forbiddenReason := "recovery is not needed"
 	if compareAdvisesStart {
-		forbiddenReason = "do not start them"
+		forbiddenReason = "do not start node"
 	}
 	if strings.Contains(refusal.Error(), forbiddenReason) {
 		rt.Fatalf("recover fails with %q, which contradicts compare: %+v", refusal, report)

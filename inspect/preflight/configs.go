@@ -19,10 +19,11 @@ import (
 
 var topicConfig = newRule(Stops, AnyRole, atEnd, finding.Rule{
 	Slug: "topic-config-invalid",
-	What: "A topic has a config value that is invalid in the Kafka version you plan to run. Kafka 4.1 raised the " +
-		"minimum value of segment.bytes to 1048576.",
-	Why: "Every broker will exit during startup, even a broker that has no replica of the topic.",
-	Fix: "Raise the value with kafka-configs.sh while the brokers still run the previous Kafka version.",
+	What: "A topic's segment.bytes is too low for the Kafka version that you plan to run. Kafka 4.1 raised the " +
+		"minimum to 1048576.",
+	Why: "On Kafka 4.1 or later, every broker will exit during startup, even if it has no replica of the topic.",
+	Fix: "Raise segment.bytes with kafka-configs.sh before you upgrade. If the brokers are already upgraded, " +
+		"first roll them back to their previous Kafka version.",
 })
 
 // TopicConfig is the rule of [CheckTopicConfigs].
@@ -66,10 +67,10 @@ func CheckTopicConfigs(state *image.Image, version release.Release, server strin
 	})
 	f := TopicConfig.At(finding.Place{}, "Kafka %s requires %s of at least %d, but the value is lower for %s",
 		version, segmentBytesKey, minimum, text.Count(len(topics), "topic"))
-	f = f.WithEvidence(text.JoinFirstTen(values))
-	f.Fix = "Raise " + segmentBytesKey + " while the brokers still run Kafka 4.0 or earlier, " +
-		"and then repeat this check. To raise the value, run: " +
-		setSegmentBytesCommand(server, topics, minimum)
+	f = f.WithEvidence(text.JoinFirstTen(values), "this minimum was introduced in Kafka 4.1")
+	f.Fix = "Raise " + segmentBytesKey + " before you upgrade, and then repeat this check. " +
+		"If the brokers are already upgraded, first roll them back to their previous Kafka version. " +
+		"To raise the value, run: " + setSegmentBytesCommand(server, topics, minimum)
 
 	logMessage := fmt.Sprintf("Invalid value %s for configuration %s: Value must be at least %d",
 		firstValue, segmentBytesKey, minimum)

@@ -20,7 +20,7 @@ type User struct {
 	Groups   []int // the supplementary groups
 
 	// Reason explains in errors why root acts as this user. It completes the phrase
-	// "that user, who ...", as in "owns the configuration file".
+	// "user 1000, who ...", as in "owns the configuration file".
 	Reason string
 }
 
@@ -120,11 +120,11 @@ type DeniedError struct {
 }
 
 func (e *DeniedError) Error() string {
-	who := "that user"
+	who := e.User.String()
 	if e.User.Reason != "" {
 		who += ", who " + e.User.Reason
 	}
-	return fmt.Sprintf("%v for %s (when run as root, kraftctl uses the permissions of %s)", e.Err, e.User, who)
+	return fmt.Sprintf("%v for %s (kraftctl runs as root, but uses the permissions of %s)", e.Err, e.User, who)
 }
 
 func (e *DeniedError) hint() string {

@@ -53,6 +53,9 @@ func integerHint(def *release.ConfigKey, value string) string {
 	if isNodeID && looksLikePodName(value) {
 		return "set " + def.Name + " to a number; in a StatefulSet, use the pod label apps.kubernetes.io/pod-index"
 	}
+	if isNodeID {
+		return "set " + def.Name + " to the node's numeric ID, such as 1"
+	}
 
 	return fmt.Sprintf("set %s to a %d-bit integer, without a unit", def.Name, integerBits[def.Type])
 }

@@ -125,7 +125,7 @@ func (jvm JVM) addLogin(properties map[string]string, sectionNames ...string) (o
 	for key, value := range login.Options {
 		expanded, err := jvm.expand(value)
 		if err != nil {
-			return "", fault.New(fault.Usage, "", "%s: %w", origin, err)
+			return "", fault.New(fault.Usage, unresolvedPropertyHint, "%s: %w", origin, err)
 		}
 		login.Options[key] = expanded
 	}
@@ -139,7 +139,7 @@ func (jvm JVM) jaasFilePath() (string, error) {
 	// The value starts with = in the form -Dname==FILE, which replaces the JVM's default files.
 	path, err := jvm.expand(strings.TrimPrefix(jvm.Properties[JAASFileProperty], "="))
 	if err != nil {
-		return "", fault.New(fault.Usage, "", "%s: %w", JAASFileProperty, err)
+		return "", fault.New(fault.Usage, unresolvedPropertyHint, "%s: %w", JAASFileProperty, err)
 	}
 
 	location, err := url.Parse(path)
@@ -175,6 +175,11 @@ var propertyReference = text.LazyRegexp(`(?s)` +
 	`\$\{\{.*?(?:\}\}|\z)` + // ${{text}}, or an unclosed ${{text, which is left unchanged
 	`|\$\{[^}]*\}`) // ${user.home}, which is replaced
 
+// unresolvedPropertyHint is the advice for an error of [JVM.expand]. KAFKA_OPTS is ignored if
+// the node is running, or if root reads another user's configuration.
+const unresolvedPropertyHint = "if Kafka is not running, add -DNAME=VALUE to KAFKA_OPTS and run kraftctl as " +
+	"the owner of the configuration file"
+
 // expand replaces references to system properties (sun.security.util.PropertyExpander). The
 // error does not name the reference, which may be part of a password.
 func (jvm JVM) expand(value string) (string, error) {
@@ -189,7 +194,7 @@ func (jvm JVM) expand(value string) (string, error) {
 		name := strings.TrimSuffix(strings.TrimPrefix(reference, "${"), "}")
 		replacement, ok := jvm.Properties[name]
 		if !ok {
-			err = errors.New("a value refers to a Java system property that is not set with -D")
+			err = errors.New("cannot resolve a ${NAME} reference to a Java system property")
 		}
 		return replacement
 	})

@@ -71,8 +71,8 @@ func TestConnectionProperties(t *testing.T) {
 		{
 			name: "unknown system property",
 			file: section("KafkaServer", module("${secret}")),
-			wantErr: "section KafkaServer of JAAS file /etc/jaas.conf: a value refers to a Java system property " +
-				"that is not set with -D",
+			wantErr: "section KafkaServer of JAAS file /etc/jaas.conf: cannot resolve a ${NAME} reference " +
+				"to a Java system property",
 		},
 		{
 			name:    "misplaced quotation mark",

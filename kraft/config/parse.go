@@ -88,11 +88,17 @@ func (c *checker) parseKey(def *release.ConfigKey) bool {
 	return true
 }
 
+// valueAdvice completes the phrase "set KEY" for required keys.
+var valueAdvice = map[string]string{
+	rolesKey:           ` to "broker", "controller" or "broker,controller"`,
+	controllerNamesKey: " to the name of the controllers' listener, such as CONTROLLER",
+}
+
 // failMissing reports that a required key is not set.
 func (c *checker) failMissing(key string) {
 	problem := c.fail(key,
 		fmt.Sprintf("Missing required configuration %q which has no default value.", key),
-		fmt.Sprintf("add %s=VALUE; Kafka %s will not start without it", key, c.Release))
+		fmt.Sprintf("set %s%s; Kafka %s will not start without this setting", key, valueAdvice[key], c.Release))
 
 	switch key {
 	case rolesKey:
@@ -108,8 +114,8 @@ func (c *checker) failWrongType(def *release.ConfigKey, value, reason string) {
 
 	// Kafka copies node.id to broker.id and may report the key that is not in the file.
 	if problem.Key != def.Name {
-		problem.Hint = strings.ReplaceAll(problem.Hint, def.Name, problem.Key) +
-			" (Kafka's message uses the synonym " + def.Name + ")"
+		hint := strings.ReplaceAll(problem.Hint, def.Name, problem.Key)
+		problem.Hint = strings.Replace(hint, problem.Key, problem.Key+" (which Kafka calls "+def.Name+")", 1)
 	}
 }
 

@@ -77,11 +77,12 @@ func threadCountJump(current, wanted valueFunc) *Rejection {
 		if lowest <= to && to <= highest {
 			continue
 		}
-		const limit = "a dynamic change can at most double or halve a thread count"
+		reason := fmt.Sprintf("applying the dynamic configs would change %s from %d to %d, "+
+			"but a dynamic change can at most double or halve a thread count", key, from, to)
 		return &Rejection{
 			Kind:    ThreadCountJump,
 			Key:     key,
-			Reason:  fmt.Sprintf("%s cannot change from %d to %d; %s", key, from, to, limit),
+			Reason:  reason,
 			Wanted:  to,
 			Nearest: min(max(to, lowest), highest),
 		}

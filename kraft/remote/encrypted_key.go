@@ -88,8 +88,9 @@ func (k *encryptedKey) decrypt(password string) (any, error) {
 }
 
 func unsupportedAlgorithm(algorithm pkix.AlgorithmIdentifier) error {
-	return fmt.Errorf("the private key is encrypted with algorithm %s, which is %w (convert the key with "+
-		"'openssl pkcs8 -topk8 -v1 PBE-SHA1-3DES -in FILE')", algorithm.Algorithm, ErrUnsupported)
+	return fmt.Errorf("the private key is encrypted with an algorithm (OID %s) that is %w by kraftctl. "+
+		"Kafka may still be able to read the key. To use the key with kraftctl, convert a copy with "+
+		"'openssl pkcs8 -topk8 -v1 PBE-SHA1-3DES -in FILE'", algorithm.Algorithm, ErrUnsupported)
 }
 
 // kdfParameters are the parameters of a key derivation function. PBKDF2 has all fields, and
@@ -108,7 +109,7 @@ func parseKDFParameters(der []byte) (kdfParameters, error) {
 	}
 	if params.Iterations > maxIterations {
 		return params, fmt.Errorf("the private key is encrypted with more than %d key derivation iterations, "+
-			"which is %w", maxIterations, ErrUnsupported)
+			"which is %w by kraftctl", maxIterations, ErrUnsupported)
 	}
 	return params, nil
 }

@@ -59,8 +59,8 @@ func decodePEM(pem []byte, pattern *regexp.Regexp) ([][]byte, error) {
 
 // ErrDependsOnJava is returned by [OpenStores] for a key that kraftctl can use, but that
 // Kafka fails to load on older Java versions such as 17.
-var ErrDependsOnJava = errors.New("the private key is encrypted with PBES2, which Kafka can read only on recent " +
-	"Java versions")
+var ErrDependsOnJava = errors.New("the private key is encrypted with PBES2, which Java 25 can read but Java 17 " +
+	"cannot. kraftctl does not check which Java version the node uses, so check the version yourself")
 
 // hasPBES2Key reports whether s is a PEM store whose first key is encrypted with PBES2.
 func (s *store) hasPBES2Key() bool {

@@ -44,7 +44,7 @@ func (e *TunnelError) Unwrap() error {
 // explain returns the reason as a failure to dial server, so that [IsUnreachable] and
 // [IsLocal] can classify it. It keeps the kind, details and hint of the reason.
 func (e *TunnelError) explain(server string) *fault.Error {
-	outcome := " was not contacted: "
+	outcome := " could not be contacted: "
 	if e.ServerIsDown {
 		outcome = " is unreachable: "
 	}

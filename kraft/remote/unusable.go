@@ -136,9 +136,13 @@ func (s Settings) blamePlugin(err error) error {
 			continue
 		}
 		// The cause is not wrapped, so that it does not count as rejected credentials.
-		cause := fmt.Errorf("the plugin %s is %w by kraftctl, and connecting without the plugin failed: %s",
-			class, ErrUnsupported, err.Error())
-		return s.explainUnusable(unusable(plugin.key, supportedSettingsHint, cause))
+		cause := fmt.Errorf("the plugin %s is %w by kraftctl", class, ErrUnsupported)
+		return s.explainUnusable(&fault.Error{
+			Code:    fault.Usage,
+			Err:     &settingError{key: plugin.key, err: cause},
+			Details: []string{"kraftctl tried to connect without the plugin, but failed: " + err.Error()},
+			Hint:    "pass --command-config FILE with client settings that work without a plugin",
+		})
 	}
 	return err
 }

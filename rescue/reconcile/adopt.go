@@ -275,22 +275,22 @@ func (c *cluster) mayHaveReplicas(topic *image.Topic) bool {
 // found.
 func (c *cluster) twoIDsError(name string, first, second clusterid.ID) error {
 	err := fault.New(fault.Conflict,
-		"keep the directories of one topic ID, move the others out of the log directories, and create the plan again",
+		"choose the topic ID to keep, move the partition directories with the other ID out of the log directories, "+
+			"and create the plan again. Each partition directory has its topic ID in the file partition.metadata",
 		"cannot recover topic %s because it exists with two topic IDs", name)
 
 	for _, id := range []clusterid.ID{first, second} {
 		brokers := c.brokersOfTopic(id)
 		if len(brokers) == 0 {
-			err.Details = append(err.Details,
-				fmt.Sprintf("topic ID %s is in the metadata, and may be on a disk that was not examined", id))
-			err.Hint = "stop all brokers and pass the disks of all of them, " +
-				"so that kraftctl can see which topic still exists"
+			err.Details = append(err.Details, fmt.Sprintf(
+				"the metadata log has topic ID %s, whose replicas may be on a disk that was not examined", id))
+			err.Hint = "stop all brokers and pass the log directories of every broker, " +
+				"so that kraftctl can check whether both topic IDs still have replicas"
 			continue
 		}
 		err.Details = append(err.Details,
-			fmt.Sprintf("topic ID %s is on %s", id, text.Nodes("broker", brokers)))
+			fmt.Sprintf("replicas with topic ID %s are on %s", id, text.Nodes("broker", brokers)))
 	}
-	err.Details = append(err.Details, "The topic was probably deleted and recreated. "+
-		"To find the topic ID of a partition directory, read the file partition.metadata in that directory.")
+	err.Details = append(err.Details, "The topic was probably deleted and recreated.")
 	return err
 }

@@ -13,6 +13,8 @@ import (
 func refuseSurvivingMajority(logs *copies.Assessment, isStatic bool) error {
 	survived := fmt.Sprintf("%d of %d voters (%s) survived",
 		len(logs.Surviving), len(logs.Voters), text.Nodes("node", logs.Surviving))
+	doNotStart := fmt.Sprintf("do not start %s (%d of %d voters)",
+		text.Nodes("node", logs.Surviving), len(logs.Surviving), len(logs.Voters))
 	const advice = "keep all nodes stopped and compare their metadata logs with 'kraftctl inspect compare'; then " +
 		"select one log with --copy NODE and list all other voters in --dead"
 
@@ -22,19 +24,24 @@ func refuseSurvivingMajority(logs *copies.Assessment, isStatic bool) error {
 	switch {
 	case logs.Conflict != nil:
 		return withDetails(
-			conflictError(advice, "%s, but do not start them because their metadata logs have diverged", survived),
+			conflictError(advice, "%s, because their metadata logs have diverged", doNotStart),
 			"More than one of the diverged logs may contain committed records.", logs.Conflict.Proofs[0])
 	case !canStartAny && len(logs.Hold) == 0:
 		return conflictError(advice, "%s. %s", survived, logs.StartAdvice())
 	case !canStartAny:
 		hint := fmt.Sprintf("run the command again with --dead %s, and pass the log directories of all controllers "+
-			"and brokers; kraftctl still reads the logs of nodes in --dead", joinIDs(union(logs.Dead, logs.Hold)))
-		return withDetails(
-			conflictError(hint, "%s, but do not start them because committed records could be lost", survived),
-			"The survivors could elect a leader that lacks committed records, and the followers would then delete "+
+			"and brokers", joinIDs(union(logs.Dead, logs.Hold)))
+		details := []string{
+			"These voters could elect a leader that lacks committed records, and the followers would then delete " +
 				"those records.",
-			fmt.Sprintf("The metadata log of node %d is incomplete: %s",
-				logs.Hold[0], explainIncompleteLog(logs, logs.Hold[0])))
+		}
+		for _, voter := range logs.Hold {
+			details = append(details,
+				fmt.Sprintf("The metadata log of node %d is incomplete: %s", voter, explainIncompleteLog(logs, voter)))
+		}
+		details = append(details,
+			"Treat each voter with an incomplete log as lost, and add it to --dead. kraftctl will still read its log.")
+		return withDetails(conflictError(hint, "%s, because committed records could be lost", doNotStart), details...)
 	}
 	return refuseUnneededRecovery(logs, isStatic, survived)
 }

@@ -147,7 +147,8 @@ func (c *container) reportUnknownStartScript(r *Result, cmd *command) {
 		return
 	}
 	if c.isRunning {
-		r.leaveOut(c.Name, "the container uses an unknown start script")
+		script := strings.TrimSpace("start script " + cmd.unknownStartScript()) // the name may be empty
+		r.leaveOut(c.Name, "kraftctl cannot read the container's %s; %s", script, checkGeneratedFile)
 	} else if script := cmd.unknownStartScript(); script != "" {
 		r.leaveOut(c.Name, "the start script %s is not in the given files; %s", script, checkGeneratedFile)
 	}

@@ -76,10 +76,15 @@ func (c *container) hiddenMountFault(dir, consequence string) finding.Finding {
 		Rule:    DataNotOnVolume,
 		Key:     "log.dirs",
 		Place:   m.place,
-		Message: fmt.Sprintf("the image's VOLUME %s hides the volume that is mounted at %s", imageVolume, m.target),
+		Message: describeHiddenMount(imageVolume, m.target),
 		Why:     consequence + " " + assumption,
-		Fix: fmt.Sprintf("If the pods are running, back up their data first. "+
-			"Then mount your volume at %s with 'subPath: %s'.",
+		Fix: fmt.Sprintf("Mount your volume at %s, with 'subPath: %s' to keep the volume's directory layout. "+
+			"This change recreates running pods, so back up their data first and restore it afterward.",
 			imageVolume, subPath),
 	}
+}
+
+// describeHiddenMount returns the headline for a mount at target that imageVolume hides.
+func describeHiddenMount(imageVolume, target string) string {
+	return "data is written to the image's VOLUME " + imageVolume + ", not to your volume at " + target
 }

@@ -39,5 +39,5 @@ func TestDockerInspectWithUnknownStartScript(t *testing.T) {
 		"Name": "/k",
 		"Config": {"Image": "apache/kafka:4.1.0", "Cmd": ["/start.sh"], "Env": ["KAFKA_PROCESS_ROLES=broker"]}
 	}]`)
-	checkNoNode(t, result, "uses an unknown start script")
+	checkNoNode(t, result, "cannot read the container's start script")
 }

@@ -212,7 +212,8 @@ func assumeUnpatched(n *Node, r *Result, builds []build) (Assumption, bool) {
 		changes = append(changes, relevant...)
 	}
 	return Assumption{
-		Text: "the changes made by " + deployingBuilds[0].file + " do not fix the problem",
+		Text: "the overlay " + deployingBuilds[0].file + " does not fix the problem; " +
+			"to check the result of the overlay, pass --render",
 		Only: affectedNames(changes),
 	}, true
 }

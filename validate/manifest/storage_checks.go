@@ -81,7 +81,7 @@ func (f *family) isDataMount(m mount) bool {
 func (c *container) reportUnusedVolume(m mount, logDir string) {
 	if anonymous := c.anonymousVolumeBetween(m.target, logDir); anonymous != "" {
 		c.addFault(DataNotOnVolume, "log.dirs", m.place,
-			"the image's anonymous volume at "+anonymous+" hides the volume at "+m.target,
+			describeHiddenMount(anonymous, m.target),
 			"Mount the volume at "+anonymous+" so that it holds log.dirs.")
 		return
 	}

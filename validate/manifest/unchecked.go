@@ -190,7 +190,7 @@ func (c *container) whyUnchecked() string {
 	case c.whyEnvIncomplete != "":
 		return c.whyEnvIncomplete
 	case len(c.words()) > 0:
-		return "the configuration depends on the container's command"
+		return "kraftctl cannot tell how the container's custom command configures Kafka; " + checkGeneratedFile
 	case imageFamily == nil && c.Image == "":
 		return "the configuration depends on the container's image, which the file does not specify"
 	case imageFamily == nil:

@@ -91,9 +91,9 @@ func argumentCountError(args []string, isAccepted func(candidate []string) bool)
 
 func formatRequiredArguments(n int) string {
 	if n == 1 {
-		return "1 required argument"
+		return "1 required positional argument"
 	}
-	return strconv.Itoa(n) + " required arguments"
+	return strconv.Itoa(n) + " required positional arguments"
 }
 
 // printError writes err to standard error. err must contain a [cli.ExitError], as

@@ -102,30 +102,34 @@ func isReachableOnLoopback(host string) bool {
 	return host == "" || host == "localhost" || ip.IsUnspecified() || ip.IsLoopback()
 }
 
-// resolveHint is the advice for an address that no port-forward can reach.
-const resolveHint = "pass --resolve HOST:PORT=ADDRESS:PORT, where ADDRESS:PORT is reachable from this machine"
+// resolveHint returns the advice for a server that no port-forward can reach.
+func resolveHint(server string) string {
+	return "pass --resolve " + server + "=ADDRESS:PORT, where ADDRESS:PORT is an address of that listener " +
+		"that this machine can reach"
+}
 
 // Dialer returns a function that connects to the pods through the port-forwards of f.
 func (w *Workload) Dialer(f *Forwarder) remote.DialFunc {
 	return func(ctx context.Context, server string) (net.Conn, error) {
 		target, ok := w.route(server)
 		if !ok {
-			return nil, tunnelFailure(resolveHint,
+			return nil, tunnelFailure(resolveHint(server),
 				"cannot find a pod with this address in namespace %s", w.Address.Namespace)
 		}
-		return f.dial(ctx, target, func(err error) error { return w.qualifyRefusal(target, err) })
+		return f.dial(ctx, target, func(err error) error { return w.qualifyRefusal(server, target, err) })
 	}
 }
 
 // qualifyRefusal turns an error that reports target as down into an error of the tunnel if
 // the node may in fact be running. It returns all other errors unchanged.
-func (w *Workload) qualifyRefusal(target podPort, err error) error {
+func (w *Workload) qualifyRefusal(server string, target podPort, err error) error {
 	failure, ok := errors.AsType[*remote.TunnelError](err)
 	if !ok || !failure.ServerIsDown {
 		return err
 	}
 	if doubt := w.explainFalseRefusal(target); doubt != "" {
-		return tunnelFailure(resolveHint, "%s, but %s", failure.Error(), doubt)
+		return tunnelFailure(resolveHint(server),
+			"%s. The node may still be running, because %s", failure.Error(), doubt)
 	}
 	return err
 }

@@ -163,8 +163,10 @@ func (s *Session) checkHelper(member *Member) error {
 
 	// There is no default image, because whoever controlled its name could read the volumes.
 	if s.imageFor(member) == "" {
-		return fault.New(fault.Usage, "pass --image with a kraftctl image that the cluster can pull",
-			"cannot access the volumes of %s, because the pod has no kraftctl container", member.Name())
+		return fault.New(fault.Usage,
+			"pass --image with a kraftctl image that the cluster can pull. With your consent, kraftctl will use "+
+				"that image to "+member.DescribeHelper(),
+			"cannot access the volumes of %s without a container image of kraftctl", member.Name())
 	}
 	return nil
 }

@@ -131,10 +131,10 @@ func (t *textReport) writeFinding(f finding.Finding, otherPositions []string) {
 		t.printf("  also found in %d other places, including %s\n", count, examples)
 	}
 	for _, change := range f.Changes {
-		t.printf("  %s %s %s\n", t.dim("recent change:"), plain(change.Time), plain(change.Text))
+		t.printf("  %s %s %s\n", t.dim("possibly related change:"), plain(change.Time), plain(change.Text))
 		isPartOfFix := strings.Contains(f.Fix, change.Revert)
 		if change.Revert != "" && !isPartOfFix {
-			t.printf("    %s %s\n", t.dim("revert:"), plain(change.Revert))
+			t.printf("    %s %s\n", t.dim("if that change was a mistake, revert it:"), plain(change.Revert))
 		}
 	}
 

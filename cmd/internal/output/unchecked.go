@@ -94,10 +94,14 @@ func uncheckedFindings(report *validate.Report) []finding.Finding {
 	}
 
 	if len(report.Files) == 0 && len(report.Findings) == 0 {
+		reason := "no node configuration was found in the given paths"
+		if len(report.NotChecked) > 0 {
+			reason = "see the other messages for what was skipped"
+		}
 		all = append(all, finding.Finding{
 			Rule:     validate.NotCheckedRule,
 			Severity: noNodeSeverity(report),
-			Message:  "this run did not check any Kafka node",
+			Message:  "this run did not check any Kafka node; " + reason,
 			Place:    finding.Place{File: "."},
 		})
 	}

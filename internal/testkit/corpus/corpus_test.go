@@ -23,8 +23,8 @@ func TestLoad(t *testing.T) {
 		t.Errorf("Load(upgrade) returned %d segments and snapshots, want at least %d", recordFiles, stages)
 	}
 
-	if _, err := fs.Sub(files, "upgrade"); err != nil {
-		t.Errorf("fs.Sub(upgrade) failed: %v", err)
+	if _, err := fs.ReadDir(files, "upgrade"); err != nil {
+		t.Errorf("fs.ReadDir(upgrade) failed: %v", err)
 	}
 }
 

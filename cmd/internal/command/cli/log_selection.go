@@ -41,10 +41,10 @@ func (s LogSelection) excludes(log *metalog.Log) bool {
 // notFoundError returns the usage error for a path in which s selects no log.
 func (s LogSelection) notFoundError(path string) error {
 	if s == AllLogDirs {
-		return UsageError(fmt.Errorf("%s: no Kafka log directory found", path), pathHint)
+		return UsageError(fmt.Errorf("no Kafka log directory found in %q", path), pathHint)
 	}
 
 	const hint = "specify the node's metadata.log.dir (by default the first entry of log.dirs), its " +
 		metalog.PartitionDir + " directory, or a file in that directory"
-	return UsageError(fmt.Errorf("%s: no metadata log or snapshot found", path), hint)
+	return UsageError(fmt.Errorf("no metadata log or snapshot found in %q", path), hint)
 }

@@ -63,7 +63,9 @@ func (app *App) RunOnVolumes(tasks []*kube.Task) error {
 		app.Warn(err, "The temporary pod will exit by itself, but Kubernetes will list it until you delete it.")
 	}
 	if ctx.Err() != nil {
-		return fault.New(fault.Failure, "", "interrupted while accessing the volumes of the pods")
+		return fault.New(fault.Failure,
+			"run the command again. kraftctl has deleted its temporary pods, unless a warning above says otherwise",
+			"interrupted while accessing the volumes of the pods")
 	}
 	return nil
 }

@@ -54,7 +54,8 @@ pass the same settings with --set.
 
 doctor checks for:
   - configuration errors, and configuration files that were edited after the broker started
-  - dynamic configs that a broker has discarded, or still uses although they were deleted
+  - dynamic configs that a broker has rejected
+  - deleted dynamic configs that a broker still uses
   - problems that would prevent a node from starting
   - replicas on disk that do not match the cluster metadata
   - nodes that are not ready, and problems with the controller quorum or partition availability
@@ -67,10 +68,10 @@ doctor checks for:
   - known error messages in server logs
 
 doctor also lists the last day's metadata changes, such as changes to ACLs, configurations and
-quotas, with the commands that revert them. It reports a change as a possible cause in two cases:
-  - The change was made directly before a problem began.
-  - doctor found no error, but a change in the last hour could make clients fail. Only the newest
-    such change is reported, and it does not affect the exit code.
+quotas, with the commands that revert them. In addition, it highlights these possible causes:
+  - a change that was made directly before a problem began
+  - if no problem is rated as an error, the newest change in the last hour that could make clients
+    fail (this does not affect the exit code)
 
 Exit codes:
   0  no problems were found

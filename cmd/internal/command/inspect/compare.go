@@ -25,8 +25,10 @@ Pass one log directory per node, or an archive that contains the directories of 
 directory has no meta.properties file, put its node ID in front, as in 3=DIR. If any voters are
 permanently lost, list them in --dead.
 
-A record batch counts as committed only if a majority of the voters has it. For an accurate result,
-stop the nodes first or copy all directories at the same time.
+Pass the logs of as many voters as you can. With too few logs, kraftctl cannot rule out that the
+other voters committed more records, and reports that committed records may be missing.
+
+For an accurate result, stop the nodes first or copy all directories at the same time.
 
 Exit codes:
   0  the logs have not diverged, and no committed records are missing; some logs may lag behind

@@ -66,7 +66,8 @@ func (f *dumpFlags) register(app *cli.App, cmd *cobra.Command) {
 	flags.BoolVar(&f.Reverse, "reverse", false, "print the newest record first")
 	flags.BoolVarP(&f.follow, "follow", "f", false, "keep printing new records as they are appended")
 	flags.BoolVar(&f.uncommitted, "uncommitted", false,
-		"also print records that are not committed yet, and mark them (running clusters only)")
+		"for a running cluster, also print and mark uncommitted records (files are always printed with their "+
+			"uncommitted records, unmarked)")
 }
 
 // complete validates the parsed flags, and fills in the options that derive from them.

@@ -20,14 +20,15 @@ import (
 const effectiveHelp = `
 
 To see the values that one broker will use after its next start, pass --effective FILE. FILE is that
-broker's configuration file. Kafka's built-in defaults are not shown. The broker applies values in
-this order, and later values override earlier ones:
-  1. the configuration file
-  2. the dynamic configs in the broker's newest metadata snapshot (Kafka 4.1 and later)
-  3. the cluster's current dynamic configs, which kraftctl reads from DIR
-A dynamic config for this broker always overrides a cluster-wide default.
+broker's configuration file. Kafka's built-in defaults are not shown. For each key, the broker uses
+the first of these values that is set:
+  1. a dynamic config for this broker
+  2. a dynamic cluster-wide default
+  3. the value in the configuration file
 
-kraftctl looks for the broker's snapshot on this machine, in the metadata log directory set in FILE.
+Since Kafka 4.1, a starting broker loads the dynamic configs from its newest metadata snapshot, and
+then normally replaces them with the current ones. kraftctl reads the current ones from DIR. It
+looks for the broker's snapshot on this machine, in the metadata log directory set in FILE.
 
 With --effective, each row has these keys:
   key, source, state, value
@@ -42,7 +43,8 @@ The source is one of:
 The state is one of:
   active     the broker will use the value
   deleted    the broker will use the value from its snapshot, although the config has been deleted
-  discarded  the broker will not use the value, because it rejects a whole set of dynamic configs
+  discarded  the broker will not use the value, because it rejects one dynamic config and drops the
+             others with it; a warning names the rejected config
   ignored    the broker will skip only this value, which is invalid or cannot be set dynamically`
 
 // addEffectiveFlag extends inspect configs with --effective. It wraps cmd.RunE, which still

@@ -31,6 +31,10 @@ PATH names the resource, in one of these forms:
   broker/ID     controller/ID                voter/ID
   acl/ID        user/NAME                    quota/ENTITY        token/ID
 
+Examples of configuration and quota paths, with quotes for the shell:
+  config/topic/orders    config/broker/1    'config/broker/<default>'
+  'quota/user(alice)'    'quota/client-id(app)_user(alice)'
+
 The history of a topic includes its partitions. You can shorten partition/orders-0 to orders-0, but
 a topic named orders-0 takes precedence. PATH can also be a path that 'kraftctl inspect state'
 accepts, such as /topics/byName/orders/0.

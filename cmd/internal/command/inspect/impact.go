@@ -16,8 +16,8 @@ import (
 )
 
 // brokerConfigUsage is the help of --config in inspect impact and restart.
-const brokerConfigUsage = "read static broker settings from this `source`: a server.properties file, " +
-	"or a running broker as kafka://HOST:PORT or k8s://NAMESPACE/NAME"
+const brokerConfigUsage = "read static broker settings, such as min.insync.replicas, from this `source`: " +
+	"a server.properties file, or a running broker as kafka://HOST:PORT or k8s://NAMESPACE/NAME"
 
 // impactFlags holds the flags of inspect impact.
 type impactFlags struct {
@@ -42,8 +42,8 @@ With --down, the command reports:
   - which partitions would go offline, reject writes with acks=all, or have only one in-sync replica
 
 With --rolling, the command prints the restart order that has the least impact, and what to wait for
-between restarts. With --parallel, the brokers of a rack share one step if restarting them together
-does not affect availability.
+between restarts. With --parallel, the order lists the brokers of a rack together, unless restarting
+them at the same time would affect availability more than restarting one node.
 
 DIR is a node's log directory, or a running cluster as kafka://HOST:PORT or k8s://NAMESPACE/NAME. If
 you pass a directory, prefer the active controller's, which has the most recent metadata. The

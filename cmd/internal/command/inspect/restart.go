@@ -39,20 +39,24 @@ Each run checks the running cluster. The command does not print a node while any
 Otherwise, the command prints the node whose restart has the least impact, and leaves the active
 controller for last.
 
-A restart affects availability in these cases:
+A restart has an impact if it affects availability in one of these ways:
   - A partition would go offline, reject writes with acks=all, or risk losing records.
   - The controller quorum would lose its majority.
 
-By default, the command prints a node even if every remaining restart would affect availability. To
-stop in that case, pass --stop-on-impact. The command then prints no node and exits with code 1,
-without waiting.
+By default, the command prints a node even if every remaining restart has an impact. To stop in that
+case, pass --stop-on-impact. The command then prints no node and exits with code 1, without waiting.
+
+If the brokers set min.insync.replicas in server.properties, pass that file with -c. Otherwise, the
+command may assume Kafka's default and underestimate the impact.
 
 If a Kubernetes scale-down has removed a controller's pod, that controller counts as down. To
 continue, remove the controller from the voters with 'kraftctl quorum leave'.
 
-On every run, set --from (or its alias --since) to the time when the rolling restart began. A node
-counts as restarted if it has registered with the active controller since that time. Controllers
-register only if metadata.version is 3.7 or later.
+Note the time when the rolling restart begins, and pass that same time as --from on every run. A
+node counts as restarted if it has registered with the active controller since that time.
+
+The loop requires metadata.version 3.7 or later if you have dedicated controllers. With an older
+version, their restarts cannot be detected, so the command prints those controllers again and again.
 
 The command reads the metadata log from the controllers, which requires the ClusterAction permission
 on the cluster.
@@ -77,7 +81,8 @@ Exit codes:
 	flags := cmd.Flags()
 	flags.BoolVar(&opts.next, "next", false, "print the next node to restart (required)")
 	flags.StringVar(&opts.since, "since", "",
-		"`time` when the rolling restart began: an RFC 3339 time, or an age such as 15m (default: now)")
+		"`time` when the rolling restart began: an RFC 3339 time, or an age such as 15m (if omitted, earlier "+
+			"restarts are not counted)")
 	flags.DurationVar(&opts.wait, "wait", 0, "how long to wait until a node can be restarted (default: check once)")
 	flags.BoolVar(&opts.stopOnImpact, "stop-on-impact", false,
 		"print no node and exit with code 1 if every remaining restart would affect availability")

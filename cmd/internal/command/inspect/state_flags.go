@@ -38,7 +38,8 @@ func (f *stateFlags) registerAt(cmd *cobra.Command) {
 // registerVersionAndSecrets adds --kafka-version and --show-secrets to cmd.
 func (f *stateFlags) registerVersionAndSecrets(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.kafkaVersion, "kafka-version", "",
-		"Kafka `version` that should support the cluster's feature levels (default: auto-detect, or else the latest)")
+		"Kafka `version` that you run; used only to report feature levels that it does not support "+
+			"(default: auto-detect, or else the latest)")
 	cmd.Flags().BoolVar(&f.showSecrets, "show-secrets", false, "print secrets instead of masking them")
 }
 

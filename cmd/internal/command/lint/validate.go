@@ -75,9 +75,9 @@ With --render, the command runs your helm, kustomize or kubectl program to gener
 and then checks them. No plugins are run and nothing is downloaded. Findings point to the source
 file: a values file, template, base or patch. Pass a chart's values files with --values.
 
-The command cannot check other files that configure a KRaft node, such as templates, Dockerfiles and
-Terraform files. The report lists each such file as not checked, with the reason and the next step.
-To exit with code 1 in that case, pass --fail-on-unchecked.
+The command cannot check other files that configure a KRaft node, such as non-Helm templates,
+Dockerfiles and Terraform files. The report lists each such file as not checked, with the reason and
+the next step. To exit with code 1 in that case, pass --fail-on-unchecked.
 
 The command reads the start scripts of containers, but never runs them. If a script computes a
 setting at run time, the report lists that setting as not checked.

@@ -39,12 +39,12 @@ Requirements:
   - All controllers run Kafka 4.1 or later. The command refuses to run on Kafka 3.9 and 4.0, because
     those versions report success without converting the quorum.
   - All controllers still have controller.quorum.voters set.
-  - You have the Alter permission on the cluster. To check the nodes' configurations, you also need
-    DescribeConfigs.
+  - You have the Alter permission on the cluster.
 
 After the conversion, the command lists the nodes that you must reconfigure and restart, in order.
 Run the command again at any time to see the remaining steps. To include the brokers in the list,
-connect through a broker's address.
+connect through a broker's address. Without the DescribeConfigs permission, the list also includes
+nodes that you have already reconfigured.
 
 Exit codes:
   0  the quorum was converted, or was already dynamic

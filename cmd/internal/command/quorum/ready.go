@@ -52,15 +52,13 @@ through the running Kafka process or KAFKA_OPTS. To use other credentials, pass 
 If the broker and controller listeners need different settings, pass --broker-command-config
 and --controller-command-config.
 
-A node that refuses connections is reported as not ready, even if kraftctl does not support the
-node's security settings.
+Use this command as a readiness probe. Do not use it for these probes:
+  - A liveness probe on any node. If the quorum loses its majority, every node would be restarted.
+  - A startup probe on a controller. A controller is not ready while it waits for other controllers,
+    and restarting it only delays the election.
 
-Use this command as a readiness probe. Never use it as a liveness probe, or as a startup probe on a
-controller. A controller is not ready while it waits for other controllers, and restarting it only
-delays the election.
-
-If kraftctl lacks an ACL permission for one of the checks, it skips that check and reports the
-omission. The node can still count as ready.
+kraftctl needs the Describe permission on the cluster. Without that permission, a broker that
+responds is reported as "unclear" (exit code 0), and a controller causes exit code 2.
 
 Exit codes:
   0  the node is ready

@@ -53,9 +53,9 @@ Pass a node's configuration file with -c, or the address of any broker or contro
 
 How the command reports a controller that it cannot reach depends on what you pass:
   -c FILE     The controller always counts as a problem.
-  an address  The controller counts as a problem unless the leader reports that it has caught up.
-              A controller that has caught up is listed as "not checked", because your machine may
-              simply have no access to it.
+  an address  If the leader reports the unreachable controller as caught up, the controller is only
+              listed as "not checked", because your machine may simply have no access to it.
+              Otherwise, the controller counts as a problem.
 
 For a cluster on Kubernetes, pass k8s://NAMESPACE/NAME (see 'kraftctl help kubernetes').
 

@@ -28,7 +28,8 @@ The command waits until the controller has caught up with the leader, and then a
 controller is already a voter, nothing changes.
 
 After a disk replacement, the quorum still lists the controller with its old directory ID. The
-command removes that old entry first. This requires the other voters to form a majority.
+command removes that old entry first. For this step, the quorum must have a leader, and a majority
+of the remaining voters must be running and caught up.
 
 Requires Kafka 3.9 or later, a dynamic quorum (kraft.version 1) and the Alter permission on the
 cluster.
@@ -37,7 +38,7 @@ Exit codes:
   0  the controller was added, or was already a voter
   1  the command timed out; run it again
   2  invalid arguments or configuration
-  3  the controller belongs to a different cluster, or the other voters do not form a majority`,
+  3  the controller belongs to a different cluster, or too few of the other voters are caught up`,
 		Example: `  kraftctl quorum join -c /etc/kafka/server.properties
   kraftctl quorum join -c server.properties --output json | jq .changed`,
 		RunE: func(*cobra.Command, []string) error { return f.run(app, f.join) },
@@ -89,8 +90,9 @@ Select the controller in one of two ways:
 When to stop the controller depends on its controller.quorum.auto.join.enable setting:
   false (default)  Remove the controller first, and stop it afterward. If you stop it first, the
                    quorum could lose its majority, and you could no longer change the voters.
-  true             Stop the controller first, and then remove it with --node. A running controller
-                   would add itself as a voter again.
+  true             A running controller would add itself as a voter again, so you must stop it
+                   first. Before you do, check with 'kraftctl quorum status' that the quorum can
+                   tolerate one more failure. Then pass a running node's address and --node.
 
 Requires Kafka 3.9 or later, a dynamic quorum (kraft.version 1) and the Alter permission on the
 cluster.

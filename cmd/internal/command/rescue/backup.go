@@ -46,15 +46,15 @@ Pass one of these sources:
   DIR                a node's metadata log directory (metadata.log.dir, or else the first entry of
                      log.dirs), or any directory or archive that contains exactly one metadata log
   kafka://HOST:PORT  a controller of a running cluster. The metadata is fetched from the quorum
-                     leader, which requires the ClusterAction permission. To include the cluster ID
-                     and the voters, you also need the Alter and Describe permissions.
+                     leader, which requires the ClusterAction permission on the cluster. Kafka also
+                     requires Alter to read the cluster ID, and Describe to read the voters. Without
+                     those two permissions, you must supply the missing IDs when you restore.
   k8s://NAMESPACE/NAME
                      a running cluster on Kubernetes (see 'kraftctl help kubernetes')
 
 A backup of DIR contains the latest valid snapshot, all later log segments, quorum-state,
 meta.properties and bootstrap.checkpoint. Backups never contain topic records or configuration
 files. To be sure that the backup has every committed metadata record, back up the quorum leader.
-The newest records in a backup may be uncommitted.
 
 Protect the archive like a password file, because it contains SCRAM credentials and sensitive
 configuration values. It is created with mode 0600.

@@ -27,14 +27,17 @@ type bundleFlags struct {
 const bundleLong = `Create an incident bundle: one archive with the metadata and configuration files of several nodes,
 with secrets redacted. Use it to share data with someone who is investigating an incident.
 
+DIR is a node's log directory, and CONFIG is a node's configuration file. Your original files are
+not modified.
+
 Every inspect command can read a bundle. To select one node, extend the bundle's path, as in
 incident.tar.zst/node-1. The bundle also includes the output of the inspect commands verify,
 timeline and compare.
 
 SCRAM keys, secret configuration values and passwords are replaced with "(redacted)". Offsets,
 epochs and timestamps are preserved. Data that cannot be checked for secrets, such as corrupt
-batches and unknown records, is overwritten. As a final check, the command scans the whole bundle
-to make sure that none of the redacted secrets remains in it.
+batches and unknown records, is overwritten in the bundle. As a final check, the command scans the
+whole bundle to make sure that none of the redacted secrets remains in it.
 
 Configuration keys that no Kafka version defines are treated as secret, because they may hold a
 plugin's password. Pass --keep-unknown-configs to keep their values. Private keys, keystores and

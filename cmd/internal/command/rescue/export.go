@@ -74,6 +74,8 @@ as 'orders-*'.
 
 With --output commands, the output is a shell script that runs Kafka's tools to create the objects
 in another cluster:
+  - In this command, --bootstrap-server and --kafka-version describe that target cluster, not the
+    cluster that you export from.
   - The target cluster must have the same broker IDs, unless you pass --replication-factor-only.
   - The script cannot recreate everything, and has comments where something is left out. For
     example, topics get new IDs, and SCRAM users are not created. To preserve topic IDs and SCRAM
@@ -127,9 +129,9 @@ func (f *exportFlags) register(cmd *cobra.Command) {
 	flags.StringVar(&f.out, "out", "", "write to this new `file` instead of standard output")
 	flags.StringVar(&f.at, "at", "", inspect.AtUsage)
 	flags.StringVar(&f.kafkaVersion, "kafka-version", "",
-		"Kafka `version` of the target cluster (default: auto-detect, or else the latest)")
+		"Kafka `version` of the target cluster (default: the version on this machine, or else the latest)")
 	flags.StringVar(&f.Bootstrap, "bootstrap-server", "",
-		"broker `HOST:PORT` that the generated script connects to (default: $BOOTSTRAP_SERVER)")
+		"`HOST:PORT` of a broker in the target cluster (default: the script reads $BOOTSTRAP_SERVER when it runs)")
 	flags.BoolVar(&f.FactorOnly, "replication-factor-only", false,
 		"make the script set only the replication factor, so that the target cluster assigns the replicas")
 	flags.BoolVar(&f.IncludeInternal, "include-internal", false, "make the script also create internal topics")

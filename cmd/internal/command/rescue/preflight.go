@@ -44,7 +44,8 @@ the network. It reports:
   - which nodes will start, which will exit (with Kafka's error), and which will wait indefinitely
   - which controller can be elected leader
   - which topics and records would be lost
-  - which dynamic configs a broker would discard, and which deleted configs would take effect again
+  - which dynamic configs a broker would reject
+  - which deleted dynamic configs a broker would load again from an old metadata snapshot
 
 Before an upgrade or downgrade, pass a log directory as DIR and the target version
 as --kafka-version. The node can keep running. The command reports:
@@ -55,8 +56,9 @@ as --kafka-version. The node can keep running. The command reports:
 
 DIR can also be a parent of several log directories, an archive, ssh://HOST/PATH for a node on
 another host (see 'kraftctl help ssh'), or kafka://HOST:PORT for a running cluster.
-If you pass both DIR and -c, the configuration file is also checked against the target
-version.
+
+If you pass both DIR and -c, the command runs the upgrade check instead of the start simulation. It
+then also checks the configuration file against the target version.
 
 To check DIR against every supported Kafka version, pass --kafka-version all. The command also does
 this if you omit --kafka-version and no Kafka installation is detected.

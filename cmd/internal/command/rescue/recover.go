@@ -48,7 +48,7 @@ Arguments:
   LOG     one node's metadata log: a log directory, an archive of one, or a 'kraftctl backup' file.
           If LOG has no meta.properties, put the node ID in front, as in 3=PATH.
           LOG can also be a 'kraftctl collect' file or ssh://HOST/PATH (see 'kraftctl help ssh').
-          Both also describe the partition replicas on the node's disks.
+          These two forms include the node's partition replicas, so they replace --broker-dir.
   CONFIG  a node's server.properties, from which the plan takes paths and addresses
   SEED    a new log directory that contains the recovered metadata log. Step 2 below creates it.
 
@@ -66,22 +66,27 @@ empty disk can become a partition's leader, which deletes that partition's data.
 Pass each log directory of a surviving broker with --broker-dir. You can omit a directory that you
 already passed as LOG. A 'kraftctl backup' file has no partitions, so it cannot replace a broker's
 directories. The plan uses the brokers' disks in two ways:
-  - Among the replicas on stopped brokers, only the most up-to-date replicas can become leader.
+  - If a broker is stopped, its outdated replicas are removed from the ISR, so that they do not
+    become leader. If a broker is running, its replicas stay in the ISR.
   - Topics and partitions that are on disk but missing from the metadata are added to the metadata,
     with their topic IDs.
 
-If a node lost only its metadata disk, list the node in --dead and pass its remaining directories.
+If a node lost only one of its disks, pass its remaining directories, and add an ID to --dead:
+  - for the metadata disk of a combined broker and controller, the node ID
+  - for a disk with topic data, that disk's directory ID (a warning in the plan shows it)
 
 The plan rates two kinds of loss: metadata changes and topic records. Each rating is none, possible
 or certain.
 
 If the plan has one of the following risks, --apply runs only if you accept that risk with its flag.
-These flags do not change the plan.
-  --accept-data-loss      topic records will be lost, or a replica that is behind can become leader
+The --apply command that the plan prints includes the flags that you need.
+  --accept-data-loss      topic records will certainly or probably be lost, for example because an
+                          out-of-sync replica will become leader
   --allow-unseen-brokers  you did not pass the disks of a surviving broker
 
-For a dynamic quorum, pass --force-standalone to make the first recovered controller the only voter.
-A static quorum keeps its voters.
+To recover a dynamic quorum, you must pass --force-standalone. One controller (see --as-node) then
+becomes the only voter, and the other controllers can rejoin later. A static quorum keeps its list
+of voters, and regains its majority when you replace the lost controllers.
 
 If all metadata logs and backups are lost, pass --without-metadata. Also pass the log directories of
 all surviving brokers, and the controllers' configuration files. All topics on those disks are
@@ -100,7 +105,8 @@ Exit codes for steps 1 and 2:
 
 Exit codes for step 3 (--continue):
   0  the command succeeded; follow the printed instructions
-  1  this node cannot proceed yet, or the final check of the end offsets did not pass
+  1  this node cannot proceed yet, or the final check for lost topic records did not pass; the
+     output shows which
   3  the command refused to change this node, for example because its disks contradict the plan
   4  the command failed; run it again`,
 		Example: `  # Controllers 2 and 3 of a dynamic quorum are lost. Plan, apply, then continue on each node.
@@ -150,18 +156,18 @@ Exit codes for step 3 (--continue):
 func (o *recoverOptions) register(app *cli.App, cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringSliceVar(&o.dead, "dead", nil,
-		"`IDs` of permanently lost controllers and brokers, such as 2,3; for a single lost disk, pass its "+
-			"directory ID")
+		"`IDs` of permanently lost controllers and brokers, such as 2,3; if a broker lost only one data disk, "+
+			"pass that disk's directory ID")
 	f.BoolVar(&o.consent.DataLoss, "accept-data-loss", false, "apply a plan that loses topic records, or is likely to")
 	f.BoolVar(&o.consent.UnseenBrokers, "allow-unseen-brokers", false,
 		"apply a plan that was created without the disks of some surviving brokers")
 	f.BoolVar(&o.Standalone, "force-standalone", false,
-		"make the first recovered controller the only voter (dynamic quorum only)")
+		"make one controller the only voter (required to recover a dynamic quorum)")
 	cli.RegisterClusterID(cmd, &o.ClusterID)
 	f.StringArrayVar(&o.endpoints, "set-endpoint", nil,
 		"set a voter's new address, as `ID=LISTENER://host:port` (repeatable)")
 	f.StringVar(&o.From, "copy", "",
-		"recover from this metadata `log`, given as a path or node ID (default: the most up-to-date log)")
+		"which copy of the metadata `log` to recover from, as a path or node ID (default: the most up-to-date copy)")
 	cli.RegisterNodeID(f, &o.Node, "as-node",
 		"node `ID` of the controller to recover first (default: the surviving voter with the most up-to-date "+
 			"metadata log)")
@@ -170,7 +176,8 @@ func (o *recoverOptions) register(app *cli.App, cmd *cobra.Command) {
 	f.StringArrayVar(&o.brokers, "broker-dir", nil,
 		"surviving log `directory` of a broker, whose replicas the plan takes into account (repeatable)")
 	f.Int32SliceVar(&o.AbandonedEpochs, "abandon-epoch", nil,
-		"discard an earlier recovery's metadata; pass the new `epoch` from its plan's Result line (repeatable)")
+		"to restart a recovery, ignore the metadata that the earlier attempt wrote; pass the `epoch` from the Result "+
+			"line of the earlier plan (repeatable)")
 	f.Lookup("abandon-epoch").DefValue = "" // otherwise the help shows "(default [])"
 
 	f.StringVar(&o.out, "out", recovery.DefaultOut, "`directory` to create for the recovered metadata log")

@@ -104,7 +104,7 @@ func (n *podNode) isUnsafeWithout(plan *recovery.Plan) bool {
 func deliver(app *cli.App, deliveries []delivery) (received []string, err error) {
 	tasks := sliceutil.Map(deliveries, func(d delivery) *kube.Task { return d.Task })
 	if err := app.RunOnVolumes(tasks); err != nil {
-		return nil, err
+		return nil, fmt.Errorf("do not start the pods yet, because some may lack the recovery plan: %w", err)
 	}
 
 	for _, d := range deliveries {

@@ -18,8 +18,8 @@ func (nodes podNodes) checkCanApply() error {
 	switch {
 	case slices.ContainsFunc(nodes, func(n *podNode) bool { return n.IsStrimzi() }):
 		return fault.New(fault.Usage,
-			"run the command without --apply to see the plan, or diagnose the cluster with 'kraftctl doctor'",
-			"cannot apply a recovery plan to a Strimzi cluster, because its pods do not run 'kraftctl ensure'")
+			"you can still view the plan by omitting --apply, or diagnose the cluster with 'kraftctl doctor'",
+			"cannot apply a recovery plan to a Strimzi cluster: kraftctl does not support recovery on Strimzi")
 	case !nodes.areWholeStatefulSets():
 		return fault.New(fault.Usage, "pass the k8s:// address of the StatefulSet instead of individual pods",
 			"cannot apply a recovery plan to individual pods")
@@ -114,6 +114,7 @@ func (nodes podNodes) explainUndeclaredLosses(refusal error, dead []int32) error
 	slices.Sort(allDead)
 	flagValue := strings.Join(text.Strings(allDead), ",")
 	return fault.New(fault.Usage,
-		"restore the original volumes if you can; if the data is permanently lost, pass --dead "+flagValue,
+		"restore the original volumes if you can. If the data is permanently lost, also list "+
+			text.Nodes("controller", lost)+" as dead: pass --dead "+flagValue,
 		"found no Kafka data for %s, which you did not list in --dead", text.Nodes("controller", lost))
 }

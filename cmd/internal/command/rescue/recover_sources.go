@@ -118,10 +118,9 @@ func addCollectedInventory(app *cli.App, inventories []reconcile.Inventory, targ
 
 	for _, dir := range collected.Directories {
 		if isInventoried(inventories, dir) {
-			duplicate := fmt.Errorf("log directory %q of broker %d was passed twice, in two different arguments",
+			duplicate := fmt.Errorf("the arguments contain two copies of log directory %q of broker %d",
 				dir.Path, *dir.Meta.Value.NodeID)
-			app.Warn(duplicate, "Ignoring the copy in "+target.Src.DisplayPath+
-				", because the copy in the other argument is newer.")
+			app.Warn(duplicate, "Ignoring the copy in "+target.Src.DisplayPath+" and using the more recent copy.")
 			continue
 		}
 		inventories = reconcile.AddDirectory(inventories, dir, node.Running)

@@ -41,23 +41,23 @@ Before you restore:
   - If a majority of the voters survives, do not restore. Format the node and let it replicate
     from the leader. A restored voter starts a new Raft epoch, so its log would overwrite the logs
     of the surviving voters.
-  - If you pass --broker-dir, or if DIR contains partitions, restore writes nothing and prints the
-    'kraftctl recover' command to run instead.
   - Use the same backup for every voter.
 
-Restoring a voter advances producer IDs, leader epochs and partition epochs, so that values already
-stored on the brokers' disks are not reused.
+Restoring a voter advances producer IDs, leader epochs and partition epochs, so that the cluster
+does not reuse values that it assigned after the backup was taken.
 
 By default, DIR is restored for the node that was backed up and keeps its directory ID. With
---as-node, DIR is restored for another node and gets a new directory ID. A dynamic quorum identifies
-voters by node ID and directory ID, so also pass the voter's original ID with --directory-id.
-Otherwise, the node starts as an observer.
+--as-node, DIR is restored for another node and gets a new directory ID.
+
+In a dynamic quorum, a node with a new directory ID starts as an observer. To restore another voter,
+pass its node ID with --as-node and its original directory ID with --directory-id. When you restore
+the first voter, the output shows these flags for the other voters.
 
 To create a clone (for example, for staging), pass --cluster-id and --set-endpoint. Without these
 flags, the clone would join the original cluster with a duplicate node ID.
 
-A backup that was taken over the network may lack the cluster ID. For such a backup, --cluster-id
-supplies the ID of the original cluster, and does not create a clone.
+A backup that was taken over the network may lack the cluster ID. In that case, restore fails and
+asks you to pass the original cluster's ID with --cluster-id. It cannot clone such a backup.
 
 If the command is interrupted, run it again to finish.
 
@@ -95,7 +95,8 @@ func NewRestore(app *cli.App) *cobra.Command {
 		"directory `ID` for DIR: a UUID, \"new\", or \"keep\" for the ID in the backup (default: \"keep\" for the "+
 			"node that was backed up, otherwise \"new\")")
 	f.StringArrayVar(&flags.brokers, "broker-dir", nil,
-		"log `directory` of a surviving broker; prints the 'kraftctl recover' command to use instead (repeatable)")
+		"instead of restoring, print the 'kraftctl recover' command that uses this log `directory` of a surviving "+
+			"broker (repeatable)")
 	cli.RegisterClusterID(cmd, &flags.ClusterID)
 	f.StringArrayVar(&flags.endpoints, "set-endpoint", nil,
 		"controller address of the clone, as `ID=LISTENER://host:port` (requires --cluster-id)")

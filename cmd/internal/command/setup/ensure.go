@@ -69,7 +69,7 @@ The first voter bootstraps the cluster, and the other controllers join it.
 
 Exit codes:
   0  Kafka can be started; there may be warnings
-  1  other nodes must start first; run the command again later
+  1  the node must wait, for example for other nodes to start; run the command again later
   2  invalid arguments or security settings
   3  the node must not start, and nothing was changed
   4  a local error occurred, or writing was interrupted; run the command again to finish`
@@ -289,7 +289,7 @@ func (o *ensureOptions) awaitDecision(
 			return report, decision
 		}
 		if isFirstQuery && o.wait > 0 {
-			noteWaiting(app, o.wait, decision.Blockers[0].Message)
+			noteWaiting(app, o.wait, settings.Title(), decision.Blockers[0].Message)
 		}
 		time.Sleep(queryInterval)
 	}
@@ -303,8 +303,9 @@ func waitingMayHelp(decision forecast.Decision) bool {
 
 // noteWaiting prints why the command has started to wait. Without this note, a container's log
 // would stay empty for the duration of --wait.
-func noteWaiting(app *cli.App, wait time.Duration, reason string) {
-	fmt.Fprintf(app.Err, "kraftctl: note: waiting up to %s for other nodes (%s)\n", wait, text.Escape(reason))
+func noteWaiting(app *cli.App, wait time.Duration, nodeTitle, reason string) {
+	fmt.Fprintf(app.Err, "kraftctl: note: waiting up to %s until it is safe to start %s. Reason: %s\n",
+		wait, nodeTitle, text.Escape(reason))
 }
 
 // allowedTokens returns the override tokens from --allow and the environment.

@@ -136,7 +136,7 @@ func (o *ensureOptions) decideBootstrap(
 			return decision, err
 		}
 		if isFirstQuery {
-			noteWaiting(app, o.wait, err.Error())
+			noteWaiting(app, o.wait, node.Title(), err.Error())
 		}
 		time.Sleep(queryInterval)
 	}
