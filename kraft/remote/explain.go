@@ -46,6 +46,10 @@ func (c *Cluster) explain(ctx context.Context, server string, err error) error {
 // connected without that plugin.
 func (c *Cluster) explainOpen(ctx context.Context, server string, err error) error {
 	explained := c.explain(ctx, server, err)
+
+	// Network failures have the kind fault.Failure. Opening a connection yields a usage error
+	// in two cases: the handshake (TLS, API versions, SASL) shows that the settings do not
+	// suit the server, or the settings are unusable, so that no handshake was attempted.
 	handshakeFailed := fault.KindOf(explained) == fault.Usage && !IsUnusable(explained)
 	if handshakeFailed {
 		return c.securityFor(server).settings.blamePlugin(explained)
@@ -92,9 +96,11 @@ func splitStage(err error) (stage, error) {
 	return stageOpen, err
 }
 
-// serverFailure returns an error whose message starts with the name of the server.
+// serverFailure returns an error whose message starts with the name of the server and
+// continues with format and args. hint tells the user what to do next, and may be empty.
 func serverFailure(server, hint, format string, args ...any) *fault.Error {
-	return fault.New(fault.Failure, hint, server+" "+format, args...)
+	// server must not be part of the format: an IPv6 address with a zone contains a %.
+	return fault.New(fault.Failure, hint, "%s %w", server, fmt.Errorf(format, args...))
 }
 
 // explainTimeout returns the error for a server that made no progress within timeout.
