@@ -20,6 +20,9 @@ var chunkPool = sync.Pool{New: func() any { return new(Chunk) }}
 
 // Entries calls visit for each entry in order until visit returns false. CRCs are verified
 // here and not by the reader, so that the work is spread over the goroutines.
+//
+// visit must not retain e, which is overwritten for the next entry, or the bytes of its
+// batch, which belong to the chunk.
 func (c *Chunk) Entries(visit func(e *Entry) bool) error {
 	var entry Entry
 	for i := range c.frames {
@@ -34,11 +37,19 @@ func (c *Chunk) Entries(visit func(e *Entry) bool) error {
 	return nil
 }
 
-// Backward is like [Chunk.Entries], but visits the entries from last to first. It reverses
-// the chunk in place, so the order stays reversed for later calls.
+// Backward is like [Chunk.Entries], but visits the entries from last to first.
 func (c *Chunk) Backward(visit func(e *Entry) bool) error {
-	slices.Reverse(c.frames)
-	return c.Entries(visit)
+	var entry Entry
+	for i := len(c.frames) - 1; i >= 0; i-- {
+		fr := &c.frames[i]
+		if err := entry.load(c.File, fr, c.data[fr.chunkPos:]); err != nil {
+			return err
+		}
+		if !visit(&entry) {
+			break
+		}
+	}
+	return nil
 }
 
 // ChunkReader splits a file into chunks.

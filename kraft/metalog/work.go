@@ -7,7 +7,9 @@ import (
 
 // Worker processes one chunk at a time.
 type Worker interface {
-	// Work processes a chunk. It runs concurrently with the other workers.
+	// Work processes a chunk. It runs concurrently with the other workers. It must not
+	// retain c or the bytes of its entries, not even for Deliver: the chunk's memory is
+	// reused as soon as Work returns.
 	Work(c *Chunk) error
 
 	// Deliver emits the result of the last call to Work. Calls are serialized across all
@@ -97,13 +99,15 @@ func (q *chunkQueue) run(worker Worker) {
 			return
 		}
 
-		// If Deliver fails but returns true, the next task receives the error and stops.
 		more, err := worker.Deliver()
-		if !more && err == nil {
-			err = errDone
-		}
-		t.done <- err
-		if !more {
+		switch {
+		case more:
+			t.done <- err // An error stops the later tasks, including this worker's next one.
+		case err != nil:
+			t.done <- err
+			return
+		default:
+			t.done <- errDone // The worker wants no more chunks.
 			return
 		}
 	}
