@@ -32,7 +32,7 @@ func (p *Plan) InstallSeed(ctx context.Context, machine *Machine, seedDir string
 
 	dir := machine.Node.MetadataLogDir
 	switch machine.Disk {
-	case Blank:
+	case UnformattedEmpty:
 		// There is no log to replace.
 		return stage.Make(ctx, machine.FS, stage.Work{Dir: dir, Files: files})
 	case Unformatted:

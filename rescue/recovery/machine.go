@@ -19,6 +19,9 @@ import (
 
 // Machine is what the disks of a node show about its progress in a recovery, whose goal is
 // that all nodes follow the seed (the recovered metadata log).
+//
+// If Disk is [Unfinished], the directories are not read: LogEnd, DirectoryID, LogDirs,
+// IsSuperseded and AllDirsEmpty keep their zero values.
 type Machine struct {
 	Node *config.Node
 	FS   fsx.FS // the file system, with the permissions of the node's user
@@ -45,12 +48,18 @@ type Machine struct {
 type Disk string
 
 const (
-	Blank       Disk = "blank"       // no metadata log and no meta.properties
-	Unformatted Disk = "unformatted" // a metadata log, but no readable meta.properties
-	Unfinished  Disk = "unfinished"  // the log is being replaced, so the node cannot start
-	Empty       Disk = "empty"       // meta.properties, but no metadata log
-	Before      Disk = "before"      // the log is from before the recovery
-	Recovered   Disk = "recovered"   // the log contains the seed, or is being fetched from the new leader
+	// UnformattedEmpty means that there is no metadata log and no readable meta.properties.
+	UnformattedEmpty Disk = "blank"
+	// Unformatted means that there is a metadata log, but no readable meta.properties.
+	Unformatted Disk = "unformatted"
+	// Unfinished means that the log is being replaced, so the node cannot start.
+	Unfinished Disk = "unfinished"
+	// FormattedEmpty means that meta.properties exists, but the log is missing or empty.
+	FormattedEmpty Disk = "empty"
+	// PreRecovery means that the log is from before this recovery.
+	PreRecovery Disk = "before"
+	// Recovered means that the log contains the seed, or is being fetched from the new leader.
+	Recovered Disk = "recovered"
 )
 
 // ReadMachine examines the directories of a node. It returns an error if they belong to
@@ -119,10 +128,10 @@ func (p *Plan) readMetadataDirectory(machine *Machine) error {
 	hasNoLog := errors.Is(err, fs.ErrNotExist)
 	switch {
 	case hasNoLog && isFormatted:
-		machine.Disk = Empty
+		machine.Disk = FormattedEmpty
 		return nil
 	case hasNoLog:
-		machine.Disk = Blank
+		machine.Disk = UnformattedEmpty
 		machine.AllDirsEmpty = !slices.ContainsFunc(dirs, machine.hasEntries)
 		return nil
 	case err != nil:
@@ -174,8 +183,8 @@ func (p *Plan) isSuperseded(machine *Machine) bool {
 		return false
 	}
 
-	// A log in the seed's epoch counts as Before only if it is the seed of another plan.
-	hasOtherSeed := machine.Disk == Before && machine.LogEnd.Epoch == p.Seed.Epoch
+	// A log in the seed's epoch counts as PreRecovery only if it is the seed of another plan.
+	hasOtherSeed := machine.Disk == PreRecovery && machine.LogEnd.Epoch == p.Seed.Epoch
 	return hasOtherSeed && p.wasInstalled(machine)
 }
 
@@ -193,13 +202,13 @@ func refuseSupersededPlan(node *config.Node) error {
 		node.MetadataLogDir)
 }
 
-// classifyLog returns the state of a formatted directory that has a metadata log: Empty,
-// Before or Recovered. It returns an error if the log belongs to another recovery that has
-// already elected a leader.
+// classifyLog returns the state of a formatted directory that has a metadata log:
+// FormattedEmpty, PreRecovery or Recovered. It returns an error if the log belongs to
+// another recovery that has already elected a leader.
 func (p *Plan) classifyLog(machine *Machine, log *metalog.Log) (Disk, error) {
 	switch {
 	case machine.LogEnd.Offset == 0:
-		return Empty, nil
+		return FormattedEmpty, nil
 	case machine.Node.NodeID == p.Seed.NodeID:
 		return p.classifySeedNodeLog(machine, log)
 	default:
@@ -219,7 +228,7 @@ func (p *Plan) classifyFollowerLog(log *metalog.Log, end metalog.OffsetAndEpoch)
 
 	// Learning the new epoch does not remove the records of an abandoned recovery.
 	if epoch < p.Seed.Epoch || p.isAbandoned(end.Epoch) {
-		return Before
+		return PreRecovery
 	}
 	return Recovered
 }
@@ -229,7 +238,7 @@ func (p *Plan) classifySeedNodeLog(machine *Machine, log *metalog.Log) (Disk, er
 	node := machine.Node
 	end := machine.LogEnd
 	if end.Epoch < p.Seed.Epoch {
-		return Before, nil
+		return PreRecovery, nil
 	}
 
 	isOwnSeed, err := p.continuesSeed(log)
@@ -241,7 +250,7 @@ func (p *Plan) classifySeedNodeLog(machine *Machine, log *metalog.Log) (Disk, er
 		return Recovered, nil
 	case end.Epoch == p.Seed.Epoch:
 		// The seed of another plan has not been started, so it can still be replaced.
-		return Before, nil
+		return PreRecovery, nil
 	case p.wasInstalled(machine):
 		return "", refuseSupersededPlan(node)
 	default:
@@ -256,24 +265,32 @@ func (p *Plan) classifySeedNodeLog(machine *Machine, log *metalog.Log) (Disk, er
 // log, or starts after them. The epoch is not enough, because two seeds of the same logs
 // have the same epoch.
 func (p *Plan) continuesSeed(log *metalog.Log) (bool, error) {
-	const noBatches = 0 // the checksum before the first batch
-
+	// The seed keeps the source log up to the offset Loss.Kept and appends its batches there.
 	firstAppended := p.Loss.Kept
-	sum := uint32(noBatches)
+
+	var sum uint32
+	foundBatch := false
 	for batch, err := range log.Batches(firstAppended) {
 		if err != nil {
 			return false, err
 		}
-		if sum == noBatches && batch.BaseOffset > firstAppended {
+		if !foundBatch && batch.BaseOffset > firstAppended {
 			return true, nil // a snapshot has replaced the start of the appended batches
 		}
 
+		foundBatch = true
 		sum = addCRC(sum, &batch.Batch)
 		if batch.NextOffset() >= p.Seed.EndOffset {
 			break
 		}
 	}
-	return sum == p.Seed.CRC || sum == noBatches, nil
+
+	// Without a batch to compare, as when a snapshot has replaced them all, nothing
+	// contradicts the seed. The callers rule out an older log by its epoch.
+	if !foundBatch {
+		return true, nil
+	}
+	return sum == p.Seed.CRC, nil
 }
 
 // addCRC folds the CRC of batch into the order-sensitive checksum sum.

@@ -467,7 +467,7 @@ func (m *model) perform(task Task, c *controller, state *Machine) (isPerformed b
 		m.appendControl(set)
 	case Start:
 		c.disk.Fault = nil
-		if state.Disk == Blank {
+		if state.Disk == UnformattedEmpty {
 			const replacementOffset = 50 // keeps the new directory ID apart from those of all nodes
 			c.directory = directoryOf(c.id + replacementOffset)
 			c.write("/data/"+metaprops.Name, newNode(c.id).files[metaprops.Name].Data)

@@ -368,14 +368,14 @@ func (s *situation) isSeedNode() bool {
 // metadata log, because it could vote for another stale controller and form a second
 // quorum. If only the addresses change, all voters keep their logs and votes.
 func (s *situation) hasStaleLog() bool {
-	hasOldLog := s.machine.Node.IsController() && s.machine.Disk == Before
+	hasOldLog := s.machine.Node.IsController() && s.machine.Disk == PreRecovery
 	return hasOldLog && s.plan.Mode != Endpoints
 }
 
 // hasAbandonedLog reports whether the machine has the log of a recovery that this plan
 // replaces.
 func (s *situation) hasAbandonedLog() bool {
-	return s.machine.Disk == Before && s.plan.isAbandoned(s.machine.LogEnd.Epoch)
+	return s.machine.Disk == PreRecovery && s.plan.isAbandoned(s.machine.LogEnd.Epoch)
 }
 
 // isFollowingLeader reports whether a running node uses the leader's log, or is about to.
@@ -383,7 +383,7 @@ func (s *situation) isFollowingLeader() bool {
 	if s.cluster == nil {
 		return false
 	}
-	isStaleController := s.machine.Node.IsController() && s.machine.Disk == Before
+	isStaleController := s.machine.Node.IsController() && s.machine.Disk == PreRecovery
 	return !isStaleController || s.hasRejoined(s.node)
 }
 

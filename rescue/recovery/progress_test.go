@@ -16,26 +16,26 @@ func TestPreventRepeat(t *testing.T) {
 	}{
 		{
 			name:    "seed had no effect",
-			taken:   takenStep{task: PlaceSeed, disk: Before},
-			next:    takenStep{task: PlaceSeed, disk: Before},
+			taken:   takenStep{task: PlaceSeed, disk: PreRecovery},
+			next:    takenStep{task: PlaceSeed, disk: PreRecovery},
 			wantErr: true,
 		},
 		{
 			name:    "old log is still there",
-			taken:   takenStep{task: SetAside, disk: Before},
-			next:    takenStep{task: SetAside, disk: Before},
+			taken:   takenStep{task: SetAside, disk: PreRecovery},
+			next:    takenStep{task: SetAside, disk: PreRecovery},
 			wantErr: true,
 		},
 		{
 			name:  "same task after a change",
 			taken: takenStep{task: PlaceSeed, disk: Unfinished},
-			next:  takenStep{task: PlaceSeed, disk: Before},
+			next:  takenStep{task: PlaceSeed, disk: PreRecovery},
 			want:  PlaceSeed,
 		},
 		{
 			name:  "another task",
-			taken: takenStep{task: PlaceSeed, disk: Before},
-			next:  takenStep{task: SetAside, disk: Before},
+			taken: takenStep{task: PlaceSeed, disk: PreRecovery},
+			next:  takenStep{task: SetAside, disk: PreRecovery},
 			want:  SetAside,
 		},
 		{

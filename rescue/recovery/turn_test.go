@@ -112,20 +112,20 @@ func TestEmptyBrokerWaitsForOthers(t *testing.T) {
 	}{
 		{
 			name:       "broker 4 has its data",
-			machine:    newTestMachine(t, "4", roleBroker, Before, kafkaStopped),
+			machine:    newTestMachine(t, "4", roleBroker, PreRecovery, kafkaStopped),
 			wantTask:   Start,
 			wantReason: ReadyToStart,
 		},
 		{
 			name:       "broker 5 has an empty disk",
-			machine:    newTestMachine(t, "5", roleBroker, Blank, kafkaStopped),
+			machine:    newTestMachine(t, "5", roleBroker, UnformattedEmpty, kafkaStopped),
 			wantTask:   Wait,
 			wantReason: OtherBrokersFirst,
 			wantOthers: []int32{4, 6},
 		},
 		{
 			name:       "broker 6 has its data",
-			machine:    newTestMachine(t, "6", roleBroker, Before, kafkaStopped),
+			machine:    newTestMachine(t, "6", roleBroker, PreRecovery, kafkaStopped),
 			wantTask:   Start,
 			wantReason: ReadyToStart,
 		},
@@ -181,7 +181,7 @@ func TestEmptyBrokerWaitsForRegistrations(t *testing.T) {
 	p := mustPlan(t, Options{Dead: []int32{2, 3, 5}, Node: defaultSeedNode}, log)
 	cluster := clusterLedBy(t, p, 1, []int32{1, 2, 3}, []int32{4, 6})
 	cluster.LeaderAge = time.Second
-	emptyBroker := newTestMachine(t, "5", roleBroker, Blank, kafkaStopped)
+	emptyBroker := newTestMachine(t, "5", roleBroker, UnformattedEmpty, kafkaStopped)
 
 	if turn := mustTurn(t, p, emptyBroker, cluster); turn.Task != Wait {
 		t.Errorf("before the registrations: task = %s, want %s", turn.Task, Wait)
@@ -268,7 +268,7 @@ func TestSeedOfAnotherPlanIsRejected(t *testing.T) {
 	leader.elect(first.Seed.Epoch+1, 1, 1, 2, 3)
 	leaderLog := leader.open(t) // also adds the segment to leader.files
 
-	machine := newTestMachine(t, "1", roleController, Before, kafkaStopped)
+	machine := newTestMachine(t, "1", roleController, PreRecovery, kafkaStopped)
 	machine.Node.MetadataLogDir = t.TempDir()
 	if err := os.CopyFS(machine.Node.MetadataLogDir, leader.files); err != nil {
 		t.Fatal(err)
@@ -294,7 +294,7 @@ func TestSeedOfAnotherPlanIsRejected(t *testing.T) {
 // TestUnmountedDiskIsRejected uses a surviving node whose log directory is empty.
 func TestUnmountedDiskIsRejected(t *testing.T) {
 	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, staticQuorumOfThree()[0])
-	machine := newTestMachine(t, "1", "broker,controller", Blank, kafkaStopped)
+	machine := newTestMachine(t, "1", "broker,controller", UnformattedEmpty, kafkaStopped)
 	machine.AllDirsEmpty = true
 
 	_, err := p.Turn(machine, nil, seedNotStarted)
@@ -305,7 +305,7 @@ func TestUnmountedDiskIsRejected(t *testing.T) {
 // directory, but has another disk. It gets the seed unless the seed has already run.
 func TestBlankMetadataDiskGetsSeedOnce(t *testing.T) {
 	p := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, staticQuorumOfThree()[0])
-	machine := newTestMachine(t, "1", "broker,controller", Blank, kafkaStopped)
+	machine := newTestMachine(t, "1", "broker,controller", UnformattedEmpty, kafkaStopped)
 
 	if turn := mustTurn(t, p, machine, nil); turn.Task != PlaceSeed {
 		t.Errorf("task = %s, want %s", turn.Task, PlaceSeed)
@@ -376,7 +376,7 @@ func TestRemovedVoterRejoinsOnlyAfterRecovery(t *testing.T) {
 // the voter in the seed.
 func TestWrongDirectoryIDIsRejected(t *testing.T) {
 	p := mustPlan(t, Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode}, dynamicQuorumOfThree()[0])
-	machine := newTestMachine(t, "1", roleController, Empty, kafkaStopped)
+	machine := newTestMachine(t, "1", roleController, FormattedEmpty, kafkaStopped)
 	machine.DirectoryID = p.Seed.DirectoryID
 	if turn := mustTurn(t, p, machine, nil); turn.Task != PlaceSeed {
 		t.Errorf("task = %s, want %s", turn.Task, PlaceSeed)
@@ -408,7 +408,7 @@ func TestOutdatedBootstrapServers(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			machine := newTestMachine(t, "2", roleController, Before, kafkaStopped)
+			machine := newTestMachine(t, "2", roleController, PreRecovery, kafkaStopped)
 			machine.Node.BootstrapServers = []string{test.server}
 
 			turn := mustTurn(t, p, machine, nil)

@@ -39,7 +39,7 @@ func (s *situation) explainRefusal(step *nextStep) error {
 
 	case WrongDirectoryID:
 		hint := "if the log directory contains no other data, empty it and run the same command again"
-		if s.machine.Disk == Before {
+		if s.machine.Disk == PreRecovery {
 			hint = s.plan.replanHint(s.machine)
 		}
 		return conflictError(hint,
