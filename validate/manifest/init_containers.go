@@ -10,7 +10,8 @@ import (
 	"strings"
 )
 
-// maxInitContainers limits how many init containers of a pod are interpreted.
+// maxInitContainers is the most init containers that a pod may have for them to be
+// interpreted.
 const maxInitContainers = 20
 
 // volumeFile identifies a file independently of where a container mounts its volume.
@@ -24,6 +25,10 @@ func (c *container) volumeFileAt(name string) volumeFile {
 }
 
 // runInitContainers sets cmd.prepared to the files that the init containers leave in volumes.
+//
+// If the pod has more than maxInitContainers, none is interpreted and nothing is reported:
+// cmd.prepared is empty, as if they wrote no files. Interpreting only the first ones could
+// yield files that a later one changes.
 func (c *container) runInitContainers(r *Result, cmd *command) {
 	cmd.prepared = map[volumeFile]string{}
 	specs := c.pod.spec.list("initContainers")
@@ -70,12 +75,17 @@ func (cmd *command) applyInitContainer(r *Result, initContainer *container) {
 // tryAddPrepared adds the node of a container whose image reads a server.properties that an
 // init container has written, or the reason why the node cannot be checked. It adds nothing
 // and returns false if there is no such file, or if the file is probably incomplete.
+//
+// c is a copy, so the caller's container does not get the text of a rejected file. cmd is
+// shared, and keeps what readPreparedConfig records in it even if the result is false.
 func (w *workspace) tryAddPrepared(r *Result, c container, cmd *command) bool {
 	content, found := c.readPreparedConfig(r, cmd)
 	if !found {
 		return false
 	}
 
+	// encode adds the values that are unknown to cmd.unknowns, where writeServerConfig looks
+	// them up.
 	var overrides []string
 	if c.family.appendsVariables {
 		for _, property := range c.family.translate(c.env, c.imagePlace) {
@@ -83,10 +93,14 @@ func (w *workspace) tryAddPrepared(r *Result, c container, cmd *command) bool {
 		}
 	}
 
-	// An unknown script that an init container sources may add to the file.
+	// If an init container loads an unknown script with "source", that script may have added
+	// settings that are missing from content. readPreparedConfig has set cmd.initEffects.
 	if slices.ContainsFunc(cmd.initEffects, sourcesScript) {
 		return false
 	}
+
+	// writeServerConfig sets c.Text to content and overrides. The node ID can come from either,
+	// so it is checked only afterwards.
 	unknownProps, err := w.writeServerConfig(&c, cmd, content, overrides)
 	if err != nil {
 		r.leaveOut(c.Name, "%s; %s", err, checkGeneratedFile)
@@ -105,7 +119,11 @@ func (w *workspace) tryAddPrepared(r *Result, c container, cmd *command) bool {
 
 // readPreparedConfig returns the KRaft configuration that the init containers leave where
 // the image's start script reads it.
+//
+// Reading the file can run [container.runInitContainers], which sets cmd.prepared and adds to
+// cmd.sources and cmd.initEffects. Those changes remain even if found is false.
 func (c *container) readPreparedConfig(r *Result, cmd *command) (content string, found bool) {
+	// These cases are rejected before the file is read, so they leave r and cmd unchanged.
 	configMount := c.configMount()
 	_, isBitnamiChart := c.pod.bitnamiFirstNodeID() // tryAddFromConfigMap handles that chart
 	hasOwnCommand := len(c.words()) > 0
@@ -119,10 +137,16 @@ func (c *container) readPreparedConfig(r *Result, cmd *command) (content string,
 	}
 	content, _ = c.readFile(r, cmd, name) // a missing file is empty, and has no roles
 
-	// readFile interprets the init containers only if no ConfigMap provides the file.
-	// Confluent's images generate their configuration from the variables alone.
+	// cmd.prepared is nil until a read needs the init containers, which is not the case if a
+	// ConfigMap provides the file. It can therefore be tested only after readFile.
 	ranInitContainers := cmd.prepared != nil
-	if !ranInitContainers || c.family.isConfluent {
+	if !ranInitContainers {
+		return "", false
+	}
+
+	// Confluent's images generate their configuration from the variables alone. Rejecting them
+	// earlier would skip the changes that readFile makes to cmd, which the caller goes on to use.
+	if c.family.isConfluent {
 		return "", false
 	}
 	return content, strings.Contains(content, "process.roles")
