@@ -27,7 +27,11 @@ func (t *Targets) CloseWithScope(f *metalog.File) {
 }
 
 // OpenAll opens each target that is a single file, and the files that names selects from
-// each log.
+// each log. It skips local files that were deleted after they were listed, as a running
+// node may do at any time.
+//
+// The caller need not close the files. They are closed at the end of the [App.Scope], even
+// if OpenAll returns an error.
 func (t *Targets) OpenAll(names func(*metalog.Log) []metalog.Name) ([]*metalog.File, error) {
 	var files []*metalog.File
 	for f, err := range t.Files(names, nil) {
@@ -40,8 +44,11 @@ func (t *Targets) OpenAll(names func(*metalog.Log) []metalog.Name) ([]*metalog.F
 }
 
 // Files is like [Targets.OpenAll], but opens each file only when the iteration reaches it.
+// It also skips deleted files, and the files stay open until the end of the [App.Scope].
+//
 // If part is not nil, only that part of a running cluster's log is fetched, and
-// part.Backward reverses the order of all files.
+// part.Backward reverses the order of all files. The fetched pieces are in memory and need
+// not be closed.
 func (t *Targets) Files(names func(*metalog.Log) []metalog.Name, part *remote.Part) iter.Seq2[*metalog.File, error] {
 	var sequences []fileSeq
 	for _, target := range t.List {
