@@ -121,9 +121,9 @@ func lockoutFinding(
 	advice, commands := restoreClusterActionCommands(principal, metadata)
 	areAllPrintable := !slices.Contains(commands, "")
 	if areAllPrintable {
-		f.Fix = fmt.Sprintf("If no principal is allowed to alter ACLs, add %s to super.users on every node and "+
-			"restart the nodes. Otherwise, %s: %s",
-			principal, advice, strings.Join(commands, " && "))
+		f.Fix = fmt.Sprintf("Use the command below to %s. If none of your principals is allowed to alter ACLs, "+
+			"add %s to super.users on every node instead, and restart the nodes. Command: %s",
+			advice, principal, strings.Join(commands, " && "))
 	}
 	if principal == anonymous {
 		f.Fix = "Restore the brokers' access now, and enable authentication between the nodes later. " + f.Fix

@@ -131,7 +131,7 @@ func checkReplacedStores(p *pass, n *node, listener string, fact collect.Fact[co
 		f.Severity = finding.Warning
 		f.Why = "After a restart, the broker will discard its dynamic configs and use the keystore that is set in " +
 			"its configuration file."
-		f.Fix = "Restore the keystore or truststore file, or correct the listener's dynamic TLS configs on " +
+		f.Fix = "Restore the file that cannot be loaded, or correct the listener's dynamic TLS configs on " +
 			n.Title() + "."
 		p.report(f.WithEvidence(failure.Message))
 		return

@@ -118,7 +118,7 @@ func (p *pass) assessDemand(metadata *image.Image, usable int) brokerDemand {
 		if isBlocked(factor) && metadata.Topics.ByName(topic.name) == nil {
 			demand.required = max(demand.required, factor)
 			demand.evidence = append(demand.evidence,
-				fmt.Sprintf("%s does not exist yet, and creating it requires %s (%s=%d)",
+				fmt.Sprintf("creating %s needs %s (%s=%d)",
 					topic.name, text.Count(factor, "uncordoned broker"), topic.factorKey, factor))
 		}
 	}
@@ -187,5 +187,5 @@ func adviceForCordons(cordoned []int32, missing int, metadata *image.Image) stri
 	if len(commands) < missing {
 		return fmt.Sprintf("Remove %s from the configuration of at least %s, or add more brokers.", cordonKey, brokers)
 	}
-	return fmt.Sprintf("Delete cordoned.log.dirs on at least %s: %s", brokers, strings.Join(commands, " && "))
+	return fmt.Sprintf("Uncordon at least %s by deleting %s: %s", brokers, cordonKey, strings.Join(commands, " && "))
 }

@@ -21,30 +21,29 @@ var dynamicConfigRejected = finding.Register(finding.Rule{
 	Slug:     "dynamic-config-rejected",
 	Severity: finding.Error,
 	What: "A broker rejects one of its dynamic configs, and therefore discards its other dynamic configs too. " +
-		"This can happen when the broker starts, even if Kafka accepted the value when you set it. A typical cause " +
-		"is a dynamic thread count, such as num.io.threads, that is more than twice the count in the " +
-		"configuration file. Other causes are a keystore that no longer exists, and a directory that is in " +
-		"cordoned.log.dirs but not in log.dirs. The finding is an error if a discarded config is a default for " +
-		"topics, such as log.retention.ms. Otherwise, it is a warning.",
+		"This can happen at startup, even if Kafka accepted the value when you set it. Typical causes are a thread " +
+		"count that is more than twice the count in the configuration file, a missing keystore, and a cordoned " +
+		"directory that is not in log.dirs. The finding is an error if a discarded config affects topics, as " +
+		"log.retention.ms does. Otherwise, it is a warning.",
 	Why: "The broker serves clients without the discarded configs, usually with the values in its configuration " +
 		"file. For example, if a dynamic config extended the retention, the broker may delete records too early.",
-	Fix: "Correct the rejected dynamic config. To make the broker accept a thread count, set the same count in " +
-		"its configuration file before its next start.",
+	Fix: "Correct the rejected dynamic config. For a thread count on a stopped broker, you can usually set the same " +
+		"count in the configuration file instead. On a running broker, change the count in steps that at most " +
+		"double or halve it. The discarded configs then apply again without a restart.",
 })
 
 var deletedConfigReturns = finding.Register(finding.Rule{
 	Slug:     "deleted-config-returns",
 	Severity: finding.Error,
-	What: "A dynamic config that was deleted takes effect again when a broker restarts. Since Kafka 4.1, a starting " +
-		"broker first loads the dynamic configs from its local metadata snapshot, which can predate the deletion. " +
-		"Normally, the broker then replaces these old values with the current dynamic configs. However, if you " +
-		"deleted the broker's last per-broker config, the old per-broker values stay in effect. Likewise, if you " +
-		"deleted the last cluster-wide config, the old cluster-wide values stay in effect.",
+	What: "A deleted dynamic config takes effect again when a broker restarts. Since Kafka 4.1, a starting broker " +
+		"loads dynamic configs from its local metadata snapshot, which can predate the deletion. A deleted " +
+		"per-broker config stays in effect if the broker has no other per-broker config. A deleted cluster-wide " +
+		"config stays in effect if there is no other cluster-wide config.",
 	Why: "The deleted value is in effect again, and Kafka logs no warning. If the value is a short retention " +
 		"limit, the broker deletes records.",
-	Fix: "Add an unrelated dynamic config, such as log.cleaner.backoff.ms, and leave it set. The broker then " +
-		"drops the deleted values. If the deleted config was per-broker, add the new config for the same broker. " +
-		"If it was cluster-wide, add the new config cluster-wide.",
+	Fix: "Add a harmless dynamic config with the same scope as the deleted config: for the same broker, or " +
+		"cluster-wide. For example, add log.cleaner.backoff.ms=15000, which is Kafka's default. Leave the new " +
+		"config set, or the deleted value can return at the next restart.",
 })
 
 func init() {
@@ -103,8 +102,8 @@ func checkDynamicListeners(p *pass, n *node, effective *config.Effective) {
 			f.Fix = fmt.Sprintf(`To use port %d, change the dynamic config "listeners" with kafka-configs.sh. `+
 				"To use port %d, set that port in both listeners and advertised.listeners in the configuration file.",
 				fileListener.Port, dynamicListener.Port)
-			f = f.WithEvidence(fmt.Sprintf("the broker listens on port %d, but advertises the port from the file",
-				dynamicListener.Port))
+			f = f.WithEvidence(fmt.Sprintf("the broker listens on port %d, but tells clients to connect to the port "+
+				"in the file", dynamicListener.Port))
 			p.report(f)
 		}
 	}
@@ -160,7 +159,7 @@ func rejectionFix(n *node, effective *config.Effective) string {
 			"--delete-config %s --add-config %s",
 			n.NodeID, cordonKeyNote, alterThroughController(n, rejection.Source), rejection.Key, harmlessSetting(n))
 	case config.UnusableStore:
-		return fmt.Sprintf("Restore the keystore or truststore file, or correct the dynamic config %s of broker %d.",
+		return fmt.Sprintf("Restore the file that cannot be loaded, or correct the dynamic config %s of broker %d.",
 			rejection.Key, n.NodeID)
 	default:
 		return fmt.Sprintf("Change the configuration file of broker %d so that it no longer conflicts with the "+
@@ -208,8 +207,8 @@ func revivedConfigsFinding(n *node, deleted []config.Setting) finding.Finding {
 
 // replaceSnapshotValuesFix returns the advice for values that remain only in a snapshot.
 func replaceSnapshotValuesFix(n *node, source config.Source) string {
-	return fmt.Sprintf("Before you start broker %d, add an unrelated dynamic config and leave it set. The broker "+
-		"will still load the old values, but will drop them during startup, when it reads the new config. "+
-		"%s: %s --add-config %s",
-		n.NodeID, harmlessKeyNote, alterThroughController(n, source), harmlessSetting(n))
+	return fmt.Sprintf("During startup, broker %d drops the old values from its snapshot only if another %s "+
+		"dynamic config is set. Before you start the broker, add this harmless config and leave it set: "+
+		"%s --add-config %s",
+		n.NodeID, scopeOf(source), alterThroughController(n, source), harmlessSetting(n))
 }

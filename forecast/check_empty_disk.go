@@ -140,7 +140,8 @@ func emptyDiskFinding(n *node, reason collect.Reason) finding.Finding {
 		}
 	case collect.ClientSettings:
 		f.Message = "cannot check whether it is safe to start " + n.Title() + " with an empty disk"
-		f.Fix = "Correct the error above, so that kraftctl can connect to the controllers."
+		f.Fix = "Correct the security settings with which kraftctl connects to the controllers. " +
+			"By default, kraftctl takes them from the node's configuration."
 		if !strings.Contains(reason.Hint, "--command-config") {
 			f.Fix += " To connect with other client settings, pass --command-config FILE."
 		}

@@ -68,6 +68,7 @@ func checkStoredClusterID(p *pass, n *node, dir *collect.Directory) {
 		f.Why = "The node would not join the intended cluster."
 		f.Fix = "Mount the correct disk, or correct --cluster-id or log.dirs."
 		if meta.EmptyClusterID {
+			f.Message = "the log directory has an empty cluster ID"
 			f.Fix += " If the node was deliberately formatted with an empty cluster ID, pass --cluster-id auto " +
 				"to keep that ID."
 		}

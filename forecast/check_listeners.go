@@ -95,7 +95,8 @@ func (p *pass) attributeListener(n *node, f finding.Finding, listener config.End
 		// Only the dynamic config has the listener, so the value in the file removes it.
 		suggestion, _ = n.Text("listeners")
 		f = f.WithEvidence("the configuration file has listeners=" + shownValue("listeners", suggestion))
-		f.Fix = fmt.Sprintf("Make sure that the broker can listen on %s:%d, or remove listener %s.",
+		f.Fix = fmt.Sprintf("Make sure that the broker can listen on %s:%d, or remove listener %s by copying the "+
+			"file's listeners to the dynamic config.",
 			listener.Host, listener.Port, listener.Name)
 	}
 	f = p.attributeToDynamicConfig(n, f, "listeners", suggestion)

@@ -141,23 +141,8 @@ func reportUnavailablePartitions(p *pass, health *brokerHealth) {
 // offlinePartitionsFinding reports partitions without a leader. It recommends an unclean
 // election only for those that starting a broker cannot bring back.
 func offlinePartitionsFinding(health *brokerHealth, offline []impact.Partition) finding.Finding {
-	const startBrokers = "Start or repair the brokers that had the last in-sync replicas."
 	electionCommand := disks.UncleanElectionCommand(health.metadata)
-
-	var withCandidates, withoutCandidates []string
-	var candidates []int32
-	for _, listed := range offline {
-		name := fmt.Sprintf("%s-%d", listed.Topic, listed.Partition)
-		partition, _ := health.metadata.Topics.ByName(listed.Topic).Partition(listed.Partition)
-		if brokers := partition.Candidates(); len(brokers) > 0 {
-			withCandidates = append(withCandidates, name)
-			candidates = append(candidates, brokers...)
-		} else {
-			withoutCandidates = append(withoutCandidates, name)
-		}
-	}
-	slices.Sort(candidates)
-	candidates = slices.Compact(candidates)
+	withCandidates, withoutCandidates, candidates := splitByCandidates(health.metadata, offline)
 
 	f := partitionUnavailable.At(health.source, "no leader for %s", text.Count(len(offline), "partition"))
 	f.Why = "Clients cannot read from or write to a partition without a leader."
@@ -169,20 +154,40 @@ func offlinePartitionsFinding(health *brokerHealth, offline []impact.Partition) 
 
 	switch {
 	case electionCommand == "":
-		f.Fix = startBrokers
+		f.Fix = "Start or repair the brokers that had the last in-sync replicas."
 	case len(withCandidates) > 0:
+		// The command also covers the partitions that other findings have listed.
+		others := "other partitions"
 		if len(withoutCandidates) > 0 {
-			f = f.WithEvidence("no replica of " + text.JoinFirstTen(withoutCandidates) +
-				" is known to have all acknowledged records")
+			others = text.JoinFirstTen(withoutCandidates)
+			f = f.WithEvidence("no replica of " + others + " is known to have all acknowledged records")
 		}
-		f.Fix = startBrokers + " The partitions in the following command need an unclean leader election. " +
-			"If you accept that they may lose acknowledged records, run: " + electionCommand
+		f.Fix = fmt.Sprintf("For %s, start or repair %s. For %s, only an unclean leader election can restore a "+
+			"leader. If you accept that the partitions in this command may lose acknowledged records, run: %s",
+			text.JoinFirstTen(withCandidates), text.Nodes("broker", candidates), others, electionCommand)
 	default:
 		f = f.WithEvidence("no replica is known to have all acknowledged records, so Kafka does not elect a leader")
 		f.Fix = "Only an unclean leader election can restore a leader. " +
 			"If you accept that acknowledged records may be lost, run: " + electionCommand
 	}
 	return f
+}
+
+// splitByCandidates returns the names of the partitions with and without a replica that Kafka
+// can elect cleanly, and the sorted IDs of the brokers that have those replicas.
+func splitByCandidates(metadata *image.Image, offline []impact.Partition) (with, without []string, candidates []int32) {
+	for _, listed := range offline {
+		name := fmt.Sprintf("%s-%d", listed.Topic, listed.Partition)
+		partition, _ := metadata.Topics.ByName(listed.Topic).Partition(listed.Partition)
+		if brokers := partition.Candidates(); len(brokers) > 0 {
+			with = append(with, name)
+			candidates = append(candidates, brokers...)
+		} else {
+			without = append(without, name)
+		}
+	}
+	slices.Sort(candidates)
+	return with, without, slices.Compact(candidates)
 }
 
 func listPartitions(partitions []impact.Partition) string {

@@ -69,8 +69,8 @@ func unreachableLeaderFinding(
 		listener = fmt.Sprintf("inter-broker listener %s (%s)", endpoint.Name, address)
 	}
 
-	f := leaderUnreachable.At(place, "possible cause: other brokers cannot replicate from broker %d", leader)
-	f = f.WithEvidence(fmt.Sprintf("all out-of-sync replicas on %s have the same leader, broker %d",
+	f := leaderUnreachable.At(place, "other brokers may be unable to replicate from broker %d", leader)
+	f = f.WithEvidence(fmt.Sprintf("on %s, only partitions led by broker %d are out of sync",
 		text.Nodes("broker", followers), leader))
 	if failure != "" {
 		f = f.WithEvidence("from this machine: " + failure)

@@ -20,8 +20,8 @@ func runCollected(collected *collect.Cluster) *Report {
 		report.Findings = slices.Concat(report.Findings, findings, checkLostVolumes(collected))
 		report.NotChecked = append(report.NotChecked, notChecked...)
 		report.NotChecked = append(report.NotChecked, finding.Skipped{
-			What:    "the certificates of the pods, and the replicas of running brokers",
-			Because: "to check them, run 'kraftctl doctor' inside the Kafka container of each pod",
+			What:    "the certificates of the pods, and the partition replicas of running brokers",
+			Because: "these checks work only inside a pod; run 'kraftctl doctor' in each pod's Kafka container",
 		})
 		return report
 	}

@@ -17,12 +17,9 @@ import (
 // makes Kafka apply a set of configs that is otherwise empty.
 const harmlessKey = "log.cleaner.backoff.ms"
 
-// harmlessKeyNote and cordonKeyNote explain why the command in a fix sets harmlessKey.
-const (
-	harmlessKeyNote = "This command adds " + harmlessKey + " with its usual value"
-	cordonKeyNote   = "If no dynamic config remains, the broker can reload the cordon from its metadata snapshot. " +
-		"To prevent that, this command also sets the harmless key " + harmlessKey
-)
+// cordonKeyNote explains why the command that removes a cordon sets harmlessKey.
+const cordonKeyNote = "If no dynamic config remains, the broker can reload the cordon from its metadata snapshot. " +
+	"To prevent that, this command also sets the harmless key " + harmlessKey
 
 // harmlessDefault is Kafka's default for harmlessKey.
 const harmlessDefault = "15000"

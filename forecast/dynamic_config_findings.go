@@ -27,8 +27,8 @@ func (p *pass) attributeToDynamicConfig(n *node, f finding.Finding, key, value s
 	if setting.Source.IsClusterWide() {
 		origin = "a cluster-wide dynamic config"
 	}
-	f = f.WithEvidence(fmt.Sprintf("%s=%s comes from %s, which overrides the configuration file",
-		key, shownValue(key, setting.Value), origin))
+	f = f.WithEvidence(fmt.Sprintf("%s overrides the configuration file with %s=%s",
+		origin, key, shownValue(key, setting.Value)))
 
 	// No line of the file is at fault.
 	f.Place = n.Place()
@@ -41,6 +41,14 @@ func (p *pass) attributeToDynamicConfig(n *node, f finding.Finding, key, value s
 	f.Fix = fmt.Sprintf("%s To change %s, update the dynamic config, not the file: %s --add-config %s",
 		f.Fix, key, alter, addConfigArgument(key, value))
 	return f
+}
+
+// scopeOf returns the adjective for the dynamic configs of a source.
+func scopeOf(source config.Source) string {
+	if source.IsClusterWide() {
+		return "cluster-wide"
+	}
+	return "per-broker"
 }
 
 // assumeCurrentConfigs downgrades the check's remaining errors to warnings if a key may be

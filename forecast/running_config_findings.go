@@ -35,10 +35,10 @@ func (b runningBroker) rejectionFinding(rejected []mismatch) finding.Finding {
 	alter := alterThroughBroker(b.metadata, b.id, config.FromBroker)
 	if rejection.Kind == config.ThreadCountJump {
 		// A per-broker value hides the rejected one, so the broker applies the rest at once.
-		f.Fix = fmt.Sprintf("Set %s to %d, the nearest value that broker %d accepts. "+
-			"The broker will then apply its other dynamic configs again, without a restart. "+
-			"You can continue to %d in further steps; put the final value in the configuration file too. "+
-			"To set %[2]d, run: %[5]s --add-config %[1]s=%[2]d",
+		f.Fix = fmt.Sprintf("Change the dynamic config %s in steps, starting with %d. "+
+			"After the first step, broker %d will apply its other dynamic configs again, without a restart. "+
+			"When you reach %d, put that value in the configuration file too. "+
+			"For the first step, run: %[5]s --add-config %[1]s=%[2]d",
 			rejection.Key, rejection.Nearest, b.id, rejection.Wanted, alter)
 	} else {
 		f.Fix = fmt.Sprintf("Remove the cordon of broker %d. %s: %s --delete-config %s --add-config %s",
@@ -60,9 +60,9 @@ func (b runningBroker) deletedConfigFinding(deleted []mismatch) finding.Finding 
 		f.Why = "The deleted values apply to the broker's topics. " +
 			"If one of the values is a short retention limit, the broker deletes records."
 	}
-	f.Fix = fmt.Sprintf("Add an unrelated dynamic config and leave it set. This makes broker %d reload its dynamic "+
-		"configs and drop the deleted values. %s: %s --add-config %s",
-		b.id, harmlessKeyNote, alterThroughBroker(b.metadata, b.id, deleted[0].Source), b.harmlessSetting())
+	f.Fix = fmt.Sprintf("Broker %d will drop the deleted values when another %s dynamic config is set. "+
+		"Add this harmless config and leave it set, so that the values do not return at a restart: %s --add-config %s",
+		b.id, scopeOf(deleted[0].Source), alterThroughBroker(b.metadata, b.id, deleted[0].Source), b.harmlessSetting())
 	return f
 }
 

@@ -50,7 +50,7 @@ func (n *node) reportRefusals() {
 
 		f := rule.at(n, problem.Key, "%s", problem.Message)
 		if isLater {
-			f.evidence("Kafka will log this error only after you fix another error in the same configuration")
+			f.evidence("Kafka stops at another error in this configuration, so its log will not show this error yet")
 		}
 		explainRefusal(f, problem)
 		refineRefusalPlace(f, n, problem)

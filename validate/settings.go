@@ -88,7 +88,7 @@ func ParseSettings(data []byte) (*Settings, error) {
 
 	// An empty file yields io.EOF, and is valid.
 	if err := decoder.Decode(&settings); err != nil && !errors.Is(err, io.EOF) {
-		const hint = "kraftctl read this file as its own YAML settings file, in which the valid keys are " +
+		const hint = "a kraftctl settings file must be YAML, and its valid keys are " +
 			"kafka-version, profile, fail-on-unchecked, severities and ignore"
 		return nil, fault.New(fault.Usage, hint, "%s", settingsProblem(err))
 	}

@@ -180,7 +180,7 @@ func testUnpullableImage(t *testing.T, ns *namespace) {
 	if got.code == 0 {
 		t.Errorf("%s\nwant a failure", got)
 	}
-	for _, want := range []string{"cannot pull image", "--image"} {
+	for _, want := range []string{"cannot pull the kraftctl image", "--image"} {
 		if !strings.Contains(got.stderr, want) {
 			t.Errorf("%s\nwant an error that contains %q", got, want)
 		}

@@ -38,13 +38,13 @@ func (c *Copy) describeLostProgress(proof progressProof, source *Copy) (evidence
 	hasOlderEpoch := c.Quorum != nil && c.CurrentEpoch() < proof.epoch
 	switch {
 	case hasOlderEpoch && source.confirmsEpoch(proof.epoch):
-		return fmt.Sprintf("offset %d in the log of %s shows that node %d had reached epoch %d, but the provided "+
-			"directory has only reached epoch %d",
-			proof.offset, source.Title(), c.NodeID, proof.epoch, c.CurrentEpoch()), true
+		return fmt.Sprintf("the log of %s shows that node %d had reached epoch %d, but the directory of node %d "+
+			"is still at epoch %d",
+			source.Title(), c.NodeID, proof.epoch, c.NodeID, c.CurrentEpoch()), true
 	case proof.readOffset >= c.latestEnd:
 		return fmt.Sprintf("offset %d in the log of %s shows that node %d had read up to offset %d, but the "+
-			"provided log ends before offset %d",
-			proof.offset, source.Title(), c.NodeID, proof.readOffset, c.latestEnd), true
+			"log of node %d now ends before offset %d",
+			proof.offset, source.Title(), c.NodeID, proof.readOffset, c.NodeID, c.latestEnd), true
 	default:
 		return "", false
 	}
@@ -119,13 +119,13 @@ func (c *Copy) checkLostVotes(votes []vote) {
 	case lost != nil:
 		c.report(Outdated, "node %d has lost the record of its vote in epoch %d because its disk is stale or was "+
 			"rolled back", c.NodeID, lost.minEpoch)
-		c.addEvidence("offset %d in the log of %s records the vote, but the provided directory has only reached "+
-			"epoch %d", lost.offset, lost.source.Title(), c.CurrentEpoch())
+		c.addEvidence("the log of %s records the vote at offset %d; the directory of node %d is still at epoch %d",
+			lost.source.Title(), lost.offset, c.NodeID, c.CurrentEpoch())
 	case possiblyLost != nil:
 		c.report(Outdated, "node %d may have lost the record of a vote", c.NodeID)
 		c.addEvidence("offset %d in the log of %s records a vote in an epoch that is corrupt or later than that "+
-			"node's quorum-state, but the provided directory has only reached epoch %d",
-			possiblyLost.offset, possiblyLost.source.Title(), c.CurrentEpoch())
+			"node's quorum-state, and the directory of node %d is still at epoch %d",
+			possiblyLost.offset, possiblyLost.source.Title(), c.NodeID, c.CurrentEpoch())
 	}
 }
 

@@ -22,8 +22,8 @@ var topicConfig = newRule(Stops, AnyRole, atEnd, finding.Rule{
 	What: "A topic's segment.bytes is too low for the Kafka version that you plan to run. Kafka 4.1 raised the " +
 		"minimum to 1048576.",
 	Why: "On Kafka 4.1 or later, every broker will exit during startup, even if it has no replica of the topic.",
-	Fix: "Raise segment.bytes with kafka-configs.sh before you upgrade. If the brokers are already upgraded, " +
-		"first roll them back to their previous Kafka version.",
+	Fix: "Raise segment.bytes with kafka-configs.sh before you upgrade. If the brokers are already upgraded, they " +
+		"cannot start, so roll them back to their previous Kafka version first.",
 })
 
 // TopicConfig is the rule of [CheckTopicConfigs].
@@ -67,10 +67,10 @@ func CheckTopicConfigs(state *image.Image, version release.Release, server strin
 	})
 	f := TopicConfig.At(finding.Place{}, "Kafka %s requires %s of at least %d, but the value is lower for %s",
 		version, segmentBytesKey, minimum, text.Count(len(topics), "topic"))
-	f = f.WithEvidence(text.JoinFirstTen(values), "this minimum was introduced in Kafka 4.1")
-	f.Fix = "Raise " + segmentBytesKey + " before you upgrade, and then repeat this check. " +
-		"If the brokers are already upgraded, first roll them back to their previous Kafka version. " +
-		"To raise the value, run: " + setSegmentBytesCommand(server, topics, minimum)
+	f = f.WithEvidence(text.JoinFirstTen(values))
+	f.Fix = "If the brokers are already upgraded, they cannot start, so roll them back first. " +
+		"Raise " + segmentBytesKey + " with this command, and repeat this check before you upgrade: " +
+		setSegmentBytesCommand(server, topics, minimum)
 
 	logMessage := fmt.Sprintf("Invalid value %s for configuration %s: Value must be at least %d",
 		firstValue, segmentBytesKey, minimum)

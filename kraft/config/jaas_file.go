@@ -175,10 +175,9 @@ var propertyReference = text.LazyRegexp(`(?s)` +
 	`\$\{\{.*?(?:\}\}|\z)` + // ${{text}}, or an unclosed ${{text, which is left unchanged
 	`|\$\{[^}]*\}`) // ${user.home}, which is replaced
 
-// unresolvedPropertyHint is the advice for an error of [JVM.expand]. KAFKA_OPTS is ignored if
-// the node is running, or if root reads another user's configuration.
-const unresolvedPropertyHint = "if Kafka is not running, add -DNAME=VALUE to KAFKA_OPTS and run kraftctl as " +
-	"the owner of the configuration file"
+// unresolvedPropertyHint is the advice for an error of [JVM.expand]. It does not suggest KAFKA_OPTS,
+// which is ignored if the node is running, or if root reads another user's configuration.
+const unresolvedPropertyHint = "put the credentials in a client properties file and pass --command-config FILE"
 
 // expand replaces references to system properties (sun.security.util.PropertyExpander). The
 // error does not name the reference, which may be part of a password.
@@ -194,7 +193,7 @@ func (jvm JVM) expand(value string) (string, error) {
 		name := strings.TrimSuffix(strings.TrimPrefix(reference, "${"), "}")
 		replacement, ok := jvm.Properties[name]
 		if !ok {
-			err = errors.New("cannot resolve a ${NAME} reference to a Java system property")
+			err = errors.New("cannot resolve a ${...} reference to a Java system property")
 		}
 		return replacement
 	})

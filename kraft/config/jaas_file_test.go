@@ -71,7 +71,7 @@ func TestConnectionProperties(t *testing.T) {
 		{
 			name: "unknown system property",
 			file: section("KafkaServer", module("${secret}")),
-			wantErr: "section KafkaServer of JAAS file /etc/jaas.conf: cannot resolve a ${NAME} reference " +
+			wantErr: "section KafkaServer of JAAS file /etc/jaas.conf: cannot resolve a ${...} reference " +
 				"to a Java system property",
 		},
 		{

@@ -115,7 +115,7 @@ func (c *checker) failWrongType(def *release.ConfigKey, value, reason string) {
 	// Kafka copies node.id to broker.id and may report the key that is not in the file.
 	if problem.Key != def.Name {
 		hint := strings.ReplaceAll(problem.Hint, def.Name, problem.Key)
-		problem.Hint = strings.Replace(hint, problem.Key, problem.Key+" (which Kafka calls "+def.Name+")", 1)
+		problem.Hint = hint + " (Kafka copies this setting to " + def.Name + ")"
 	}
 }
 

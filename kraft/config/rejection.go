@@ -139,7 +139,7 @@ func unusableStore(settings map[string]Setting, unusable map[string]string) *Rej
 		// Name the keystore's location if it is set, because it is the most useful key to
 		// show. Otherwise, name the first setting.
 		if rejection == nil || strings.HasSuffix(setting.Key, ".keystore.location") {
-			reason := fmt.Sprintf("the keystore or truststore of listener %s cannot be loaded (%s)", listener, cause)
+			reason := fmt.Sprintf("the TLS configuration of listener %s cannot be loaded (%s)", listener, cause)
 			rejection = &Rejection{Kind: UnusableStore, Key: setting.Key, Reason: reason}
 		}
 	}

@@ -32,7 +32,7 @@ func TestEncryptedKeys(t *testing.T) {
 		{name: "no password", keyFile: "aes256", wantErr: "ssl.key.password is not set"},
 		{
 			name: "unsupported algorithm", keyFile: "scrypt", password: password,
-			wantErr: "algorithm 1.3.6.1.4.1.11591.4.11, which is not supported",
+			wantErr: "algorithm (OID 1.3.6.1.4.1.11591.4.11) that is not supported",
 		},
 	}
 	for _, test := range tests {

@@ -283,13 +283,13 @@ func (c *cluster) twoIDsError(name string, first, second clusterid.ID) error {
 		brokers := c.brokersOfTopic(id)
 		if len(brokers) == 0 {
 			err.Details = append(err.Details, fmt.Sprintf(
-				"the metadata log has topic ID %s, whose replicas may be on a disk that was not examined", id))
-			err.Hint = "stop all brokers and pass the log directories of every broker, " +
-				"so that kraftctl can check whether both topic IDs still have replicas"
+				"topic ID %s is in the metadata log, and may have replicas on a disk that you did not pass", id))
+			err.Hint = "stop all brokers, and run the command again with the log directories of every broker. " +
+				"If both topic IDs have replicas, you will have to choose the ID to keep"
 			continue
 		}
 		err.Details = append(err.Details,
-			fmt.Sprintf("replicas with topic ID %s are on %s", id, text.Nodes("broker", brokers)))
+			fmt.Sprintf("topic ID %s has replicas on %s", id, text.Nodes("broker", brokers)))
 	}
 	err.Details = append(err.Details, "The topic was probably deleted and recreated.")
 	return err

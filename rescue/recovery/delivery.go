@@ -78,7 +78,8 @@ func Receive(ctx context.Context, disk fsx.FS, dir string, r io.Reader) error {
 		case errors.Is(err, io.EOF) && endsWithPlan:
 			return nil
 		case errors.Is(err, io.EOF):
-			return errors.New("the transfer ended before the recovery plan was received")
+			return errors.New("the upload to the pod ended early, so the recovery plan was not stored; " +
+				"it is safe to run the command again")
 		case err != nil:
 			return fmt.Errorf("cannot receive the recovery files: %w", err)
 		}

@@ -15,8 +15,9 @@ func refuseSurvivingMajority(logs *copies.Assessment, isStatic bool) error {
 		len(logs.Surviving), len(logs.Voters), text.Nodes("node", logs.Surviving))
 	doNotStart := fmt.Sprintf("do not start %s (%d of %d voters)",
 		text.Nodes("node", logs.Surviving), len(logs.Surviving), len(logs.Voters))
-	const advice = "keep all nodes stopped and compare their metadata logs with 'kraftctl inspect compare'; then " +
-		"select one log with --copy NODE and list all other voters in --dead"
+	const advice = "keep all nodes stopped, and compare their metadata logs with 'kraftctl inspect compare'. " +
+		"Then run 'kraftctl recover' again with --copy NODE, where NODE is the node whose log you want to keep. " +
+		"List all other voters in --dead, even healthy ones"
 
 	// logs.Start are the voters that can start safely, and logs.Hold are those that must wait
 	// because their metadata logs are incomplete.
@@ -39,8 +40,9 @@ func refuseSurvivingMajority(logs *copies.Assessment, isStatic bool) error {
 			details = append(details,
 				fmt.Sprintf("The metadata log of node %d is incomplete: %s", voter, explainIncompleteLog(logs, voter)))
 		}
-		details = append(details,
-			"Treat each voter with an incomplete log as lost, and add it to --dead. kraftctl will still read its log.")
+		details = append(details, fmt.Sprintf("Recover the quorum instead, with %s added to your --dead list. "+
+			"A voter in --dead does not count toward the majority, but kraftctl still reads its log.",
+			text.Nodes("node", logs.Hold)))
 		return withDetails(conflictError(hint, "%s, because committed records could be lost", doNotStart), details...)
 	}
 	return refuseUnneededRecovery(logs, isStatic, survived)

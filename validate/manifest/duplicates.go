@@ -14,7 +14,7 @@ func duplicateKeyFault(key, first *node) finding.Finding {
 		Rule:    YAMLKeyRepeated,
 		Key:     key.value,
 		Place:   key.Place,
-		Message: fmt.Sprintf("duplicate YAML key %s (first defined on line %d)", key.value, first.Line),
+		Message: fmt.Sprintf("duplicate YAML key %q (first defined on line %d)", key.value, first.Line),
 	}
 }
 

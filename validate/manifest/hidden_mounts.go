@@ -18,7 +18,7 @@ import (
 func (c *container) findHiddenMount() (fault finding.Finding, found bool) {
 	const (
 		dataIsLost   = "Kafka's data is lost whenever the container is recreated."
-		formatIsLost = "The init container formats a temporary directory, so Kafka will not find meta.properties."
+		formatIsLost = "the init container formats a temporary directory, so Kafka will not find meta.properties."
 	)
 	for _, dir := range slices.Sorted(maps.Keys(c.Storage)) {
 		if c.isMountHidden(dir) {
@@ -64,8 +64,8 @@ func (c *container) isMountHidden(dir string) bool {
 // hiddenMountFault describes the hidden mount of dir and its consequence.
 func (c *container) hiddenMountFault(dir, consequence string) finding.Finding {
 	// A manifest does not show which runtime the nodes use, so the fault is only a warning.
-	const assumption = "This finding assumes that the container runtime creates a temporary volume " +
-		"for each VOLUME in the image, as containerd does by default."
+	const assumption = "By default, containerd mounts a temporary volume at each VOLUME, on top of your volume. " +
+		"If your container runtime does the same, "
 
 	m := c.mountOf(dir)
 	imageVolume := c.anonymousVolumeBetween(m.target, dir)
@@ -77,8 +77,8 @@ func (c *container) hiddenMountFault(dir, consequence string) finding.Finding {
 		Key:     "log.dirs",
 		Place:   m.place,
 		Message: describeHiddenMount(imageVolume, m.target),
-		Why:     consequence + " " + assumption,
-		Fix: fmt.Sprintf("Mount your volume at %s, with 'subPath: %s' to keep the volume's directory layout. "+
+		Why:     assumption + consequence,
+		Fix: fmt.Sprintf("Mount your volume at %s, with 'subPath: %s'. "+
 			"This change recreates running pods, so back up their data first and restore it afterward.",
 			imageVolume, subPath),
 	}

@@ -109,8 +109,8 @@ func (w *workspace) configureFromCall(c *container, cmd *command, call serverCal
 		return nil, fmt.Errorf("kafka-server-start reads the file %s, whose content is unknown",
 			showPath(call.args.file))
 	case c.isTooOld:
-		return nil, fmt.Errorf("%s is older than Kafka %s, the first version with production-ready KRaft",
-			c.Image, release.Oldest())
+		return nil, fmt.Errorf("%s is older than Kafka %s, the first version with production-ready KRaft; %s",
+			c.Image, release.Oldest(), tooOldToCheck)
 	case call.argsErr != nil:
 		return nil, call.argsErr
 	}
@@ -161,7 +161,7 @@ func (c *container) whyServerUnchecked(err error, effects [][]string) string {
 		return reason // the generated file could not be checked either
 	}
 	if program := lastUnknownProgram(effects); program != nil {
-		reason += " (kraftctl cannot analyze " + programOf(program) + ")"
+		reason += " (kraftctl cannot analyze " + programOf(program) + ", which runs before Kafka starts)"
 	}
 	return reason + "; " + checkGeneratedFile
 }

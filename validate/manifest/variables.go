@@ -83,6 +83,9 @@ func (c *container) whyNoProperties(commandChange string) string {
 	return ""
 }
 
+// tooOldToCheck replaces the usual advice to pass the node's configuration file.
+const tooOldToCheck = "kraftctl does not support older versions"
+
 // whyConfigUnknown returns why props may differ from the configuration that the node runs
 // with, or "" if they are reliable.
 func (c *container) whyConfigUnknown(props settings, commandChange string) string {
@@ -92,10 +95,10 @@ func (c *container) whyConfigUnknown(props settings, commandChange string) strin
 
 	switch {
 	case c.isTooOld && props.has("process.roles"):
-		return fmt.Sprintf("%s is older than Kafka %s, the first version with production-ready KRaft",
-			c.Image, release.Oldest())
+		return fmt.Sprintf("%s is older than Kafka %s, the first version with production-ready KRaft; %s",
+			c.Image, release.Oldest(), tooOldToCheck)
 	case c.isTooOld:
-		return fmt.Sprintf("%s is older than Kafka %s and uses ZooKeeper", c.Image, release.Oldest())
+		return fmt.Sprintf("%s is older than Kafka %s and uses ZooKeeper; %s", c.Image, release.Oldest(), tooOldToCheck)
 	case commandChange != "":
 		return "the container's command modifies the configuration (" + commandChange + "); " + checkGeneratedFile
 	case c.whyEnvIncomplete != "":

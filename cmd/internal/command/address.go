@@ -75,7 +75,7 @@ func newAddressNormalizer(cmd *cobra.Command) *addressNormalizer {
 	// export has its own --bootstrap-server, for the commands that it generates.
 	if cmd.Flag("bootstrap-server") == nil {
 		cmd.Flags().StringVar(&n.servers, "bootstrap-server", "",
-			"connect to a running cluster at `HOST:PORT` (alias of --bootstrap-controller)")
+			"connect to a controller or broker at `HOST:PORT` (alias of --bootstrap-controller)")
 		cmd.MarkFlagsMutuallyExclusive("bootstrap-controller", "bootstrap-server")
 	}
 	return n

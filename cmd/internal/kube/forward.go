@@ -254,6 +254,10 @@ func (f *Forwarder) explainExit(target podPort, stderr string, wasListening bool
 		return failure
 	default:
 		message, hint, kind := reported.explain()
+		if hint == "" {
+			hint = "test the port-forward without kraftctl: " + f.client.ShellCommand(target.namespace,
+				"port-forward", "pod/"+target.pod, ":"+strconv.Itoa(target.port))
+		}
 		reason := fault.New(kind, hint, "cannot open a port-forward to pod %s: %s", target.pod, message)
 		return &remote.TunnelError{Reason: reason}
 	}

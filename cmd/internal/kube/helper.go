@@ -290,7 +290,7 @@ func explainHelperFailure(p *pod, h *helper, waited, timeout time.Duration) erro
 	switch {
 	case state.cannotPullImage():
 		return fault.New(fault.Failure, passImage,
-			"Kubernetes cannot pull image %s (%s)", h.Image, state.Waiting.Reason)
+			"Kubernetes cannot pull the kraftctl image %s (%s)", h.Image, state.Waiting.Reason)
 	case state.Terminated != nil:
 		return fault.New(fault.Failure, passImage, "image %s cannot run 'kraftctl %s' (exit code %d)",
 			h.Image, AgentCommand, state.Terminated.ExitCode)

@@ -145,7 +145,7 @@ func (w *Workload) explainFalseRefusal(target podPort) string {
 	if settings := member.settings(); settings != nil {
 		for _, bound := range settings.Listeners {
 			if bound.Port == target.port && !isReachableOnLoopback(bound.Host) {
-				return "a port-forward cannot reach a listener that is bound only to " + bound.Host
+				return "its configuration binds the listener to " + bound.Host + ", which a port-forward cannot reach"
 			}
 		}
 		return ""

@@ -78,7 +78,7 @@ func (s *Session) Run(ctx context.Context, tasks []*Task) error {
 	if !s.Confirm(changes) {
 		for _, task := range helperTasks {
 			task.Err = fault.New(fault.Usage, "to allow this change to the Kubernetes cluster, pass "+ConsentFlag,
-				"to access the volumes of %s, kraftctl must %s", task.Member.Name(), task.Member.DescribeHelper())
+				"cannot access %s without your consent to %s", task.Member.Name(), task.Member.DescribeHelper())
 		}
 		return nil
 	}
@@ -163,9 +163,7 @@ func (s *Session) checkHelper(member *Member) error {
 
 	// There is no default image, because whoever controlled its name could read the volumes.
 	if s.imageFor(member) == "" {
-		return fault.New(fault.Usage,
-			"pass --image with a kraftctl image that the cluster can pull. With your consent, kraftctl will use "+
-				"that image to "+member.DescribeHelper(),
+		return fault.New(fault.Usage, "pass --image with a kraftctl image that the cluster can pull",
 			"cannot access the volumes of %s without a container image of kraftctl", member.Name())
 	}
 	return nil

@@ -134,7 +134,7 @@ func (t *textReport) writeFinding(f finding.Finding, otherPositions []string) {
 		t.printf("  %s %s %s\n", t.dim("possibly related change:"), plain(change.Time), plain(change.Text))
 		isPartOfFix := strings.Contains(f.Fix, change.Revert)
 		if change.Revert != "" && !isPartOfFix {
-			t.printf("    %s %s\n", t.dim("if that change was a mistake, revert it:"), plain(change.Revert))
+			t.printf("    %s %s\n", t.dim("revert that change only if it was a mistake:"), plain(change.Revert))
 		}
 	}
 

@@ -28,8 +28,8 @@ func RegisterRange(app *App, cmd *cobra.Command, r *metalog.Range) {
 
 	add("from", "start at this `position`: an offset, an RFC 3339 time, or an age (15m is 15 minutes ago)", setStart)
 	add("to", "stop after this `position`: an offset, an RFC 3339 time, or an age (15m is 15 minutes ago)", setEnd)
-	add("at", "show only what was written at this `position`: an offset, or the one-second interval that starts at "+
-		"an RFC 3339 time or an age", narrowTo)
+	add("at", "show only what was written at this `position`: an offset, an RFC 3339 time, or an age such as 15m "+
+		"(a time or an age selects one second of the log)", narrowTo)
 }
 
 // setStart makes r start at p.

@@ -48,7 +48,7 @@ func (app *App) RegisterVerbose(root *cobra.Command) {
 	var enabled bool
 	for _, cmd := range append(descendants(root), root) {
 		cmd.Flags().BoolVar(&enabled, "verbose", false,
-			"log file reads, network connections and the detected Kafka version to stderr")
+			"print the files read, the network connections and the detected Kafka version to stderr")
 	}
 
 	root.PersistentPreRun = func(*cobra.Command, []string) {

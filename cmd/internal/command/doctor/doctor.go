@@ -68,10 +68,9 @@ doctor checks for:
   - known error messages in server logs
 
 doctor also lists the last day's metadata changes, such as changes to ACLs, configurations and
-quotas, with the commands that revert them. In addition, it highlights these possible causes:
-  - a change that was made directly before a problem began
-  - if no problem is rated as an error, the newest change in the last hour that could make clients
-    fail (this does not affect the exit code)
+quotas, with the commands that revert them. It highlights a change that was made directly before a
+problem began. If doctor finds no errors, it also highlights the latest change that could make
+clients fail, if there was one in the last hour.
 
 Exit codes:
   0  no problems were found

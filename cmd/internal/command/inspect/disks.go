@@ -36,14 +36,14 @@ have the file, pass each log directory as DIR. You can inspect several brokers a
 cannot combine -c and DIR. The command is read-only, so the brokers can be running.
 
 For brokers on other machines, DIR can be an archive from 'kraftctl collect', or ssh://HOST/PATH
-(see 'kraftctl help ssh'). To compare those brokers with the controllers' metadata, pass the
-controllers' archives or ssh:// addresses as additional DIR arguments.
+(see 'kraftctl help ssh').
 
 The cluster metadata comes from the first of these sources that is available:
   1. --metadata (a controller's log directory or kafka://HOST:PORT), or --bootstrap-controller
   2. with -c, the controllers that the configuration file names
-  3. the most up-to-date metadata log of the nodes that you passed, including any controllers. A
-     broker's own metadata log is stale if the broker has been down for a long time.
+  3. the most up-to-date metadata log of the nodes that you passed. A broker's own metadata log is
+     stale if the broker has been down for a long time. If you pass archives or ssh:// addresses,
+     you can include those of the controllers.
 
 The exit code is 1 if a problem was found, or if the disks differ from the metadata.`,
 		Example: `  kraftctl inspect disks -c /etc/kafka/server.properties

@@ -66,8 +66,8 @@ func (f *dumpFlags) register(app *cli.App, cmd *cobra.Command) {
 	flags.BoolVar(&f.Reverse, "reverse", false, "print the newest record first")
 	flags.BoolVarP(&f.follow, "follow", "f", false, "keep printing new records as they are appended")
 	flags.BoolVar(&f.uncommitted, "uncommitted", false,
-		"for a running cluster, also print and mark uncommitted records (files are always printed with their "+
-			"uncommitted records, unmarked)")
+		"also print a running cluster's uncommitted records, and mark them (output from files always includes "+
+			"uncommitted records)")
 }
 
 // complete validates the parsed flags, and fills in the options that derive from them.

@@ -26,9 +26,8 @@ the first of these values that is set:
   2. a dynamic cluster-wide default
   3. the value in the configuration file
 
-Since Kafka 4.1, a starting broker loads the dynamic configs from its newest metadata snapshot, and
-then normally replaces them with the current ones. kraftctl reads the current ones from DIR. It
-looks for the broker's snapshot on this machine, in the metadata log directory set in FILE.
+Since Kafka 4.1, a restart can bring back a deleted dynamic config from the broker's metadata
+snapshot. To see such values, run the command on the broker's host, where it can read the snapshot.
 
 With --effective, each row has these keys:
   key, source, state, value
@@ -42,7 +41,8 @@ The source is one of:
 
 The state is one of:
   active     the broker will use the value
-  deleted    the broker will use the value from its snapshot, although the config has been deleted
+  deleted    the config was deleted, but the broker will use the old value from its snapshot; for
+             the fix, run 'kraftctl explain deleted-config-returns'
   discarded  the broker will not use the value, because it rejects one dynamic config and drops the
              others with it; a warning names the rejected config
   ignored    the broker will skip only this value, which is invalid or cannot be set dynamically`

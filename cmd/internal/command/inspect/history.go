@@ -42,7 +42,7 @@ accepts, such as /topics/byName/orders/0.
 Secrets are masked unless you pass --show-secrets. The exit code is 1 if no changes are found.`,
 		Example: `  kraftctl inspect history /var/lib/kafka partition/orders-0
   kraftctl inspect history /var/lib/kafka broker/3 --from 1d
-  kraftctl inspect history backup.tar.gz /configs/topic/orders --output jsonl`,
+  kraftctl inspect history backup.tar.gz config/topic/orders --output jsonl`,
 		Args:              cobra.MinimumNArgs(2),
 		ValidArgsFunction: completeFromState(app, completeStatePath),
 		RunE: func(_ *cobra.Command, args []string) error {

@@ -42,8 +42,8 @@ With --down, the command reports:
   - which partitions would go offline, reject writes with acks=all, or have only one in-sync replica
 
 With --rolling, the command prints the restart order that has the least impact, and what to wait for
-between restarts. With --parallel, the order lists the brokers of a rack together, unless restarting
-them at the same time would affect availability more than restarting one node.
+between restarts. With --parallel, one step restarts all brokers of a rack at the same time. If that
+step would affect availability and a single node is safer, the step restarts only that node.
 
 DIR is a node's log directory, or a running cluster as kafka://HOST:PORT or k8s://NAMESPACE/NAME. If
 you pass a directory, prefer the active controller's, which has the most recent metadata. The

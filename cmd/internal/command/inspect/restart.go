@@ -81,8 +81,7 @@ Exit codes:
 	flags := cmd.Flags()
 	flags.BoolVar(&opts.next, "next", false, "print the next node to restart (required)")
 	flags.StringVar(&opts.since, "since", "",
-		"`time` when the rolling restart began: an RFC 3339 time, or an age such as 15m (if omitted, earlier "+
-			"restarts are not counted)")
+		"`time` when the rolling restart began, such as 2026-01-31T12:00:00Z; pass the same time on every run")
 	flags.DurationVar(&opts.wait, "wait", 0, "how long to wait until a node can be restarted (default: check once)")
 	flags.BoolVar(&opts.stopOnImpact, "stop-on-impact", false,
 		"print no node and exit with code 1 if every remaining restart would affect availability")

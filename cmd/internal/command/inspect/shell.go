@@ -24,8 +24,8 @@ func newInspectShell(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "shell DIR|FILE [COMMAND [ARGUMENT...]]",
 		Short: "Browse the cluster metadata in an interactive shell",
-		Long: `Browse the cluster metadata as if it were a file system. Pass a node's log directory (DIR) or a
-metadata snapshot (FILE).
+		Long: `Browse the cluster metadata as if it were a file system. Pass a node's log directory (DIR), a
+metadata snapshot (FILE) or a running cluster (kafka://HOST:PORT).
 
 The shell supports the commands of kafka-metadata-shell.sh (ls, cd, cat, tree, find, pwd, help,
 history and exit) and adds these:

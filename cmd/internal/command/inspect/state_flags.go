@@ -38,7 +38,7 @@ func (f *stateFlags) registerAt(cmd *cobra.Command) {
 // registerVersionAndSecrets adds --kafka-version and --show-secrets to cmd.
 func (f *stateFlags) registerVersionAndSecrets(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.kafkaVersion, "kafka-version", "",
-		"Kafka `version` that you run; used only to report feature levels that it does not support "+
+		"Kafka `version` that you run; used only to report feature levels that this version lacks "+
 			"(default: auto-detect, or else the latest)")
 	cmd.Flags().BoolVar(&f.showSecrets, "show-secrets", false, "print secrets instead of masking them")
 }

@@ -57,11 +57,12 @@ Use this command as a readiness probe. Do not use it for these probes:
   - A startup probe on a controller. A controller is not ready while it waits for other controllers,
     and restarting it only delays the election.
 
-kraftctl needs the Describe permission on the cluster. Without that permission, a broker that
-responds is reported as "unclear" (exit code 0), and a controller causes exit code 2.
+kraftctl needs the Describe permission on the cluster. Without that permission:
+  - A broker that has not caught up can pass the check, with the state "unclear".
+  - Checking a controller fails with exit code 2.
 
 Exit codes:
-  0  the node is ready
+  0  the node is ready, or its state is "unclear"
   1  the node is not ready
   2  invalid arguments, configuration or security settings`,
 		Example: `  kraftctl ready -c /etc/kafka/server.properties

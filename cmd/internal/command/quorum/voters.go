@@ -90,9 +90,12 @@ Select the controller in one of two ways:
 When to stop the controller depends on its controller.quorum.auto.join.enable setting:
   false (default)  Remove the controller first, and stop it afterward. If you stop it first, the
                    quorum could lose its majority, and you could no longer change the voters.
-  true             A running controller would add itself as a voter again, so you must stop it
-                   first. Before you do, check with 'kraftctl quorum status' that the quorum can
-                   tolerate one more failure. Then pass a running node's address and --node.
+  true             A running controller would add itself as a voter again, so follow these steps:
+                   1. Check with 'kraftctl quorum status' that the quorum can tolerate one more
+                      failure.
+                   2. Stop the controller.
+                   3. Run this command with the address of a running node, and pass the stopped
+                      controller's ID as --node.
 
 Requires Kafka 3.9 or later, a dynamic quorum (kraft.version 1) and the Alter permission on the
 cluster.

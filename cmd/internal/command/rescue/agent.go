@@ -64,7 +64,7 @@ func NewAgent(app *cli.App) *cobra.Command {
 func idleFor(duration string) error {
 	lifetime, err := time.ParseDuration(duration)
 	if err != nil {
-		return cli.UsageError(err, "pass a duration such as 10m")
+		return cli.UsageError(fmt.Errorf("invalid duration %q", duration), "pass a duration such as 10m")
 	}
 
 	ctx, stop := cli.Interruptible()

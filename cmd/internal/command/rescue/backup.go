@@ -46,9 +46,8 @@ Pass one of these sources:
   DIR                a node's metadata log directory (metadata.log.dir, or else the first entry of
                      log.dirs), or any directory or archive that contains exactly one metadata log
   kafka://HOST:PORT  a controller of a running cluster. The metadata is fetched from the quorum
-                     leader, which requires the ClusterAction permission on the cluster. Kafka also
-                     requires Alter to read the cluster ID, and Describe to read the voters. Without
-                     those two permissions, you must supply the missing IDs when you restore.
+                     leader. A complete backup requires the ClusterAction, Describe and Alter
+                     permissions on the cluster. (Alter is needed only to read the cluster ID.)
   k8s://NAMESPACE/NAME
                      a running cluster on Kubernetes (see 'kraftctl help kubernetes')
 

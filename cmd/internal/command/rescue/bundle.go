@@ -36,8 +36,11 @@ timeline and compare.
 
 SCRAM keys, secret configuration values and passwords are replaced with "(redacted)". Offsets,
 epochs and timestamps are preserved. Data that cannot be checked for secrets, such as corrupt
-batches and unknown records, is overwritten in the bundle. As a final check, the command scans the
-whole bundle to make sure that none of the redacted secrets remains in it.
+batches and unknown records, is overwritten in the bundle.
+
+Finally, the command searches the whole bundle for the secrets that it redacted, and fails if it
+finds a match. If the match is a coincidence and does not reveal the secret, pass --accept-hits. The
+matching text then stays readable in the bundle.
 
 Configuration keys that no Kafka version defines are treated as secret, because they may hold a
 plugin's password. Pass --keep-unknown-configs to keep their values. Private keys, keystores and
@@ -47,7 +50,7 @@ Exit codes (nothing is written unless the exit code is 0):
   0  the bundle was written, or the dry run succeeded
   2  invalid arguments
   3  the bundle or a report already exists
-  4  reading or writing failed, or the scan found an unredacted secret`
+  4  reading or writing failed, or the bundle would contain text that matches a secret`
 
 // NewInspectBundle returns the inspect bundle command.
 func NewInspectBundle(app *cli.App) *cobra.Command {
@@ -74,7 +77,8 @@ func NewInspectBundle(app *cli.App) *cobra.Command {
 		"write a summary to `PREFIX`.report.txt and PREFIX.report.json (default: the --out path without .tar.zst)")
 	f.BoolVar(&flags.KeepUnknownConfigs, "keep-unknown-configs", false,
 		"keep the values of unknown configuration keys unless they look like secrets")
-	f.BoolVar(&flags.AcceptHits, "accept-hits", false, "write the bundle even if the final scan finds a secret in it")
+	f.BoolVar(&flags.AcceptHits, "accept-hits", false,
+		"write the bundle even if it contains text that matches a secret; use only if the match is a coincidence")
 	app.RegisterOutput(cmd)
 	_ = cmd.MarkFlagRequired("out") // fails only for an undefined flag
 	return cmd

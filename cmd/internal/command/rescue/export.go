@@ -73,9 +73,9 @@ TOPIC limits the export to matching topics. Pass a topic name, a topic ID or a g
 as 'orders-*'.
 
 With --output commands, the output is a shell script that runs Kafka's tools to create the objects
-in another cluster:
-  - In this command, --bootstrap-server and --kafka-version describe that target cluster, not the
-    cluster that you export from.
+in another cluster, the target cluster:
+  - Pass the target cluster's address to kraftctl export as --bootstrap-server, and its version
+    as --kafka-version. The cluster that you export from is always DIR.
   - The target cluster must have the same broker IDs, unless you pass --replication-factor-only.
   - The script cannot recreate everything, and has comments where something is left out. For
     example, topics get new IDs, and SCRAM users are not created. To preserve topic IDs and SCRAM
@@ -131,7 +131,8 @@ func (f *exportFlags) register(cmd *cobra.Command) {
 	flags.StringVar(&f.kafkaVersion, "kafka-version", "",
 		"Kafka `version` of the target cluster (default: the version on this machine, or else the latest)")
 	flags.StringVar(&f.Bootstrap, "bootstrap-server", "",
-		"`HOST:PORT` of a broker in the target cluster (default: the script reads $BOOTSTRAP_SERVER when it runs)")
+		"make the script connect to the broker at `HOST:PORT`; requires --output commands (default: the script "+
+			"reads $BOOTSTRAP_SERVER when it runs)")
 	flags.BoolVar(&f.FactorOnly, "replication-factor-only", false,
 		"make the script set only the replication factor, so that the target cluster assigns the replicas")
 	flags.BoolVar(&f.IncludeInternal, "include-internal", false, "make the script also create internal topics")

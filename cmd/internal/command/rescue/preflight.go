@@ -34,7 +34,7 @@ type preflightOptions struct {
 func NewPreflight(app *cli.App) *cobra.Command {
 	var opts preflightOptions
 	cmd := &cobra.Command{
-		Use:   "preflight -c FILE... | DIR... [--kafka-version VERSION]",
+		Use:   "preflight -c FILE... | DIR... [-c FILE] [--kafka-version VERSION]",
 		Short: "Check whether nodes will start, or whether an upgrade or downgrade will work",
 		Long: `Predict what will happen when Kafka starts, without starting it. The command has two modes.
 
@@ -57,8 +57,8 @@ as --kafka-version. The node can keep running. The command reports:
 DIR can also be a parent of several log directories, an archive, ssh://HOST/PATH for a node on
 another host (see 'kraftctl help ssh'), or kafka://HOST:PORT for a running cluster.
 
-If you pass both DIR and -c, the command runs the upgrade check instead of the start simulation. It
-then also checks the configuration file against the target version.
+To also check a node's configuration file against the target version, pass -c in addition to DIR.
+The command does not simulate a start in that case.
 
 To check DIR against every supported Kafka version, pass --kafka-version all. The command also does
 this if you omit --kafka-version and no Kafka installation is detected.

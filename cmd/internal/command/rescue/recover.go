@@ -48,7 +48,6 @@ Arguments:
   LOG     one node's metadata log: a log directory, an archive of one, or a 'kraftctl backup' file.
           If LOG has no meta.properties, put the node ID in front, as in 3=PATH.
           LOG can also be a 'kraftctl collect' file or ssh://HOST/PATH (see 'kraftctl help ssh').
-          These two forms include the node's partition replicas, so they replace --broker-dir.
   CONFIG  a node's server.properties, from which the plan takes paths and addresses
   SEED    a new log directory that contains the recovered metadata log. Step 2 below creates it.
 
@@ -58,30 +57,38 @@ A recovery has three steps:
   2. Review the plan, starting with its Summary line. Then run the --apply command that it prints.
      This step creates SEED at the --out path. Your original metadata logs are not modified.
   3. On each node in turn, run 'kraftctl recover --continue SEED -c server.properties' and follow
-     its instructions. Each change is atomic, and the node's old metadata log is kept.
+     its instructions. Each change is atomic, and the node's old metadata log is kept. At the end,
+     the command checks whether topic records were lost.
 
 List lost brokers in --dead, not only lost controllers. Otherwise, a broker that rejoins with an
 empty disk can become a partition's leader, which deletes that partition's data.
 
 Pass each log directory of a surviving broker with --broker-dir. You can omit a directory that you
-already passed as LOG. A 'kraftctl backup' file has no partitions, so it cannot replace a broker's
-directories. The plan uses the brokers' disks in two ways:
-  - If a broker is stopped, its outdated replicas are removed from the ISR, so that they do not
-    become leader. If a broker is running, its replicas stay in the ISR.
+already passed as LOG, and a broker that you passed as a 'kraftctl collect' file or ssh:// address.
+A 'kraftctl backup' file has no partitions, so it cannot replace a broker's directories. The plan
+uses the brokers' disks in two ways:
+  - Outdated replicas on stopped brokers are removed from the ISR, so that they do not become leader.
   - Topics and partitions that are on disk but missing from the metadata are added to the metadata,
     with their topic IDs.
 
-If a node lost only one of its disks, pass its remaining directories, and add an ID to --dead:
-  - for the metadata disk of a combined broker and controller, the node ID
-  - for a disk with topic data, that disk's directory ID (a warning in the plan shows it)
+Normally, leave broker-only nodes running, so that their partitions stay available. Stop all brokers
+before step 1 in any of these cases:
+  - A broker lost power.
+  - Your most recent metadata log comes from a backup, or lacks the cluster's last changes.
+
+If a node lost only one of its disks, pass its remaining directories with --broker-dir. The replicas
+in those directories count as surviving. What to list in --dead depends on the lost disk:
+  - For a disk with topic data, list the disk's directory ID. A warning in the plan shows that ID.
+  - For the metadata disk of a combined broker and controller, list the node ID. Only the controller
+    then counts as lost.
 
 The plan rates two kinds of loss: metadata changes and topic records. Each rating is none, possible
 or certain.
 
 If the plan has one of the following risks, --apply runs only if you accept that risk with its flag.
 The --apply command that the plan prints includes the flags that you need.
-  --accept-data-loss      topic records will certainly or probably be lost, for example because an
-                          out-of-sync replica will become leader
+  --accept-data-loss      the loss of topic records is rated certain. Some possible losses also need
+                          this flag, such as when an out-of-sync replica will become leader.
   --allow-unseen-brokers  you did not pass the disks of a surviving broker
 
 To recover a dynamic quorum, you must pass --force-standalone. One controller (see --as-node) then
@@ -105,7 +112,7 @@ Exit codes for steps 1 and 2:
 
 Exit codes for step 3 (--continue):
   0  the command succeeded; follow the printed instructions
-  1  this node cannot proceed yet, or the final check for lost topic records did not pass; the
+  1  this node must wait, topic records were lost, or the check for lost records could not run; the
      output shows which
   3  the command refused to change this node, for example because its disks contradict the plan
   4  the command failed; run it again`,
@@ -176,8 +183,8 @@ func (o *recoverOptions) register(app *cli.App, cmd *cobra.Command) {
 	f.StringArrayVar(&o.brokers, "broker-dir", nil,
 		"surviving log `directory` of a broker, whose replicas the plan takes into account (repeatable)")
 	f.Int32SliceVar(&o.AbandonedEpochs, "abandon-epoch", nil,
-		"to restart a recovery, ignore the metadata that the earlier attempt wrote; pass the `epoch` from the Result "+
-			"line of the earlier plan (repeatable)")
+		"create a new plan that replaces an unfinished recovery; pass the `epoch` from the Result line of the old "+
+			"plan (repeatable)")
 	f.Lookup("abandon-epoch").DefValue = "" // otherwise the help shows "(default [])"
 
 	f.StringVar(&o.out, "out", recovery.DefaultOut, "`directory` to create for the recovered metadata log")

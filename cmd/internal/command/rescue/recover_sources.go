@@ -120,7 +120,8 @@ func addCollectedInventory(app *cli.App, inventories []reconcile.Inventory, targ
 		if isInventoried(inventories, dir) {
 			duplicate := fmt.Errorf("the arguments contain two copies of log directory %q of broker %d",
 				dir.Path, *dir.Meta.Value.NodeID)
-			app.Warn(duplicate, "Ignoring the copy in "+target.Src.DisplayPath+" and using the more recent copy.")
+			app.Warn(duplicate,
+				"Ignoring the copy in "+target.Src.DisplayPath+", because another argument has a more recent copy.")
 			continue
 		}
 		inventories = reconcile.AddDirectory(inventories, dir, node.Running)

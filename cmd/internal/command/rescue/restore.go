@@ -30,14 +30,16 @@ type restoreFlags struct {
 }
 
 // restoreLong is the help text of restore.
-const restoreLong = `Restore a node's metadata from a backup, for a cluster that has no topic data left or for a clone.
-If any broker's disk survives, use 'kraftctl recover FILE --broker-dir DIR' instead, which combines
-the backup with the brokers' data. With the backup alone, Kafka could delete newer topic records.
+const restoreLong = `Restore a node's metadata from a backup. Use this command to clone a cluster, or to rebuild a
+cluster that has lost all of its topic data.
 
 FILE is the backup archive, or - for standard input. DIR is the log directory to create, and must be
 empty or not exist.
 
-Before you restore:
+Before you rebuild a cluster:
+  - If any broker's disk survives, use 'kraftctl recover FILE --broker-dir DIR' instead, which
+    combines the backup with the brokers' data. With the backup alone, Kafka could delete newer
+    topic records.
   - If a majority of the voters survives, do not restore. Format the node and let it replicate
     from the leader. A restored voter starts a new Raft epoch, so its log would overwrite the logs
     of the surviving voters.
@@ -53,11 +55,12 @@ In a dynamic quorum, a node with a new directory ID starts as an observer. To re
 pass its node ID with --as-node and its original directory ID with --directory-id. When you restore
 the first voter, the output shows these flags for the other voters.
 
-To create a clone (for example, for staging), pass --cluster-id and --set-endpoint. Without these
-flags, the clone would join the original cluster with a duplicate node ID.
+To create a clone (for example, for staging), pass --set-endpoint, and a new ID as --cluster-id.
+Without these flags, the clone would join the original cluster with a duplicate node ID.
 
-A backup that was taken over the network may lack the cluster ID. In that case, restore fails and
-asks you to pass the original cluster's ID with --cluster-id. It cannot clone such a backup.
+A backup that was taken over the network may lack the cluster ID. For such a backup, --cluster-id
+only supplies the missing ID and never creates a clone. Pass the original cluster's ID. With any other
+ID, the restored node would not belong to the original cluster.
 
 If the command is interrupted, run it again to finish.
 
@@ -76,7 +79,7 @@ func NewRestore(app *cli.App) *cobra.Command {
 		Long:  restoreLong,
 		Example: `  kraftctl restore node1.tar.zst /var/lib/kafka/metadata --dry-run
   kraftctl restore node1.tar.zst /var/lib/kafka/metadata --digest 5f0c...
-  kraftctl restore node1.tar.zst /var/lib/kafka/metadata --as-node 2
+  kraftctl restore node1.tar.zst /var/lib/kafka/metadata --as-node 2  # static quorum
   kraftctl restore node1.tar.zst staging --cluster-id "$(kraftctl random-uuid)" ` +
 			`--set-endpoint 1=CONTROLLER://staging:9093`,
 		Args: cobra.ExactArgs(2),
@@ -95,9 +98,11 @@ func NewRestore(app *cli.App) *cobra.Command {
 		"directory `ID` for DIR: a UUID, \"new\", or \"keep\" for the ID in the backup (default: \"keep\" for the "+
 			"node that was backed up, otherwise \"new\")")
 	f.StringArrayVar(&flags.brokers, "broker-dir", nil,
-		"instead of restoring, print the 'kraftctl recover' command that uses this log `directory` of a surviving "+
-			"broker (repeatable)")
+		"log `directory` of a surviving broker; restore then writes nothing, and prints the 'kraftctl recover' "+
+			"command to run instead (repeatable)")
 	cli.RegisterClusterID(cmd, &flags.ClusterID)
+	f.Lookup("cluster-id").Usage = "new cluster `ID` for a clone; for a backup that lacks the cluster ID, pass the " +
+		"original ID instead"
 	f.StringArrayVar(&flags.endpoints, "set-endpoint", nil,
 		"controller address of the clone, as `ID=LISTENER://host:port` (requires --cluster-id)")
 	cli.RegisterDigest(cmd, &flags.digest)

@@ -43,7 +43,8 @@ type ResumeRecovery func(*Start) (Recovery, error)
 const ensureHelp = `Format a node's log directories if they are not formatted yet, and check that starting Kafka will
 not destroy data. Run this command before every start of Kafka, for example in an init container.
 
-Formatted directories are never changed. A missing or empty meta.properties is recreated.
+Formatted directories are never changed. If a directory has data but has lost its meta.properties,
+ensure recreates that file and keeps the data.
 
 If Kafka will merely fail to start or become ready, ensure prints a warning and exits with code 0.
 It blocks the start only in these cases:
@@ -52,12 +53,13 @@ It blocks the start only in these cases:
   - The broker would discard topic records that may exist nowhere else.
   - A disk is empty, and the controllers cannot confirm that the node's data is not needed.
   - The node would bootstrap a second cluster, or elect a leader with an empty metadata log.
-  - A check for these cases failed, and the node's directories cannot be verified.
+  - One of these checks could not run, for example because of a read error. An ordinary restart is
+    still allowed (see 'kraftctl explain check-failed').
   - A recovery plan from 'kraftctl recover' requires other nodes to start first.
 
 To start the node anyway, pass the token from the error message to --allow. A token applies to one
-finding on one node, and expires at the end of the next day (UTC). The first and the last case
-cannot be overridden.
+finding on one node, and expires at the end of the next day (UTC). There is no token for a log
+directory of another cluster or node, or for the start order of a recovery plan.
 
 In production, always pass --first-deployment-until with a time shortly after your first deployment.
 Before that time, ensure assumes that a cluster whose controllers are all unreachable is new. After
@@ -304,8 +306,9 @@ func waitingMayHelp(decision forecast.Decision) bool {
 // noteWaiting prints why the command has started to wait. Without this note, a container's log
 // would stay empty for the duration of --wait.
 func noteWaiting(app *cli.App, wait time.Duration, nodeTitle, reason string) {
-	fmt.Fprintf(app.Err, "kraftctl: note: waiting up to %s until it is safe to start %s. Reason: %s\n",
-		wait, nodeTitle, text.Escape(reason))
+	fmt.Fprintf(app.Err, "kraftctl: note: %s must wait: %s\n"+
+		"  kraftctl is waiting up to %s for this problem to clear, and will fail if it remains.\n",
+		nodeTitle, text.Escape(reason), wait)
 }
 
 // allowedTokens returns the override tokens from --allow and the environment.

@@ -112,12 +112,13 @@ func (n *ensuredNode) collect(app *cli.App, skipUnchangedReplicas bool) *collect
 		defer stop()
 	}
 
+	const assumption = "kraftctl sees all of Kafka's settings, including --override and environment variables"
 	cluster := collect.Collect(collect.Request{
 		Kinds:   forecast.Needs(forecast.Ensure),
 		Time:    app.Now(),
 		Version: n.version,
 		Nodes: []collect.NodeRequest{{
-			Config:       collect.Assume(n.config, "Kafka is started without other overrides or environment variables"),
+			Config:       collect.Assume(n.config, assumption),
 			UsesJAASFile: app.UsesJAASFile(),
 			ClassPath:    app.ClassPath(n.config.Node.File, n.version.Value),
 		}},
