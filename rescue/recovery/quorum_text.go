@@ -40,7 +40,7 @@ func refuseSurvivingMajority(logs *copies.Assessment, isStatic bool) error {
 			details = append(details,
 				fmt.Sprintf("The metadata log of node %d is incomplete: %s", voter, explainIncompleteLog(logs, voter)))
 		}
-		details = append(details, fmt.Sprintf("Recover the quorum instead, with %s added to your --dead list. "+
+		details = append(details, fmt.Sprintf("To recover safely, also list %s in --dead. "+
 			"A voter in --dead does not count toward the majority, but kraftctl still reads its log.",
 			text.Nodes("node", logs.Hold)))
 		return withDetails(conflictError(hint, "%s, because committed records could be lost", doNotStart), details...)

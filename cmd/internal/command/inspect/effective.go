@@ -33,19 +33,19 @@ With --effective, each row has these keys:
   key, source, state, value
 
 The source is one of:
+  dynamic-broker    a dynamic config for this broker
+  dynamic-default   a dynamic cluster-wide default
   file              the configuration file
-  snapshot-default  a cluster-wide default in the broker's snapshot
-  snapshot-broker   a dynamic config for this broker in its snapshot
-  dynamic-default   a cluster-wide default in the current metadata
-  dynamic-broker    a dynamic config for this broker in the current metadata
+  snapshot-broker   like dynamic-broker, but the value comes from the broker's snapshot
+  snapshot-default  like dynamic-default, but the value comes from the broker's snapshot
 
 The state is one of:
   active     the broker will use the value
   deleted    the config was deleted, but the broker will use the old value from its snapshot; for
              the fix, run 'kraftctl explain deleted-config-returns'
-  discarded  the broker will not use the value, because it rejects one dynamic config and drops the
-             others with it; a warning names the rejected config
-  ignored    the broker will skip only this value, which is invalid or cannot be set dynamically`
+  ignored    the broker will skip this value, which is invalid or cannot be set dynamically
+  discarded  one bad dynamic config will make the broker drop a whole group of dynamic configs,
+             including this one; a warning names the bad config`
 
 // addEffectiveFlag extends inspect configs with --effective. It wraps cmd.RunE, which still
 // runs if the flag is absent.

@@ -63,24 +63,21 @@ A recovery has three steps:
 List lost brokers in --dead, not only lost controllers. Otherwise, a broker that rejoins with an
 empty disk can become a partition's leader, which deletes that partition's data.
 
-Pass each log directory of a surviving broker with --broker-dir. You can omit a directory that you
-already passed as LOG, and a broker that you passed as a 'kraftctl collect' file or ssh:// address.
-A 'kraftctl backup' file has no partitions, so it cannot replace a broker's directories. The plan
-uses the brokers' disks in two ways:
+Pass each log directory of a surviving broker with --broker-dir, unless a LOG argument already
+includes that directory. A 'kraftctl backup' file has no partitions, so it never replaces
+--broker-dir. The plan uses the brokers' disks in two ways:
   - Outdated replicas on stopped brokers are removed from the ISR, so that they do not become leader.
   - Topics and partitions that are on disk but missing from the metadata are added to the metadata,
     with their topic IDs.
 
 Normally, leave broker-only nodes running, so that their partitions stay available. Stop all brokers
-before step 1 in any of these cases:
+and then create the plan in any of these cases:
   - A broker lost power.
-  - Your most recent metadata log comes from a backup, or lacks the cluster's last changes.
+  - Your most recent metadata log comes from a backup, or you know that it is outdated.
+  - A first plan reports "RECENT METADATA CHANGES ARE LOST".
 
-If a node lost only one of its disks, pass its remaining directories with --broker-dir. The replicas
-in those directories count as surviving. What to list in --dead depends on the lost disk:
-  - For a disk with topic data, list the disk's directory ID. A warning in the plan shows that ID.
-  - For the metadata disk of a combined broker and controller, list the node ID. Only the controller
-    then counts as lost.
+If a node lost only some of its disks, follow docs/runbooks/recovery-cases.md in the kraftctl
+repository.
 
 The plan rates two kinds of loss: metadata changes and topic records. Each rating is none, possible
 or certain.
@@ -100,7 +97,8 @@ all surviving brokers, and the controllers' configuration files. All topics on t
 recovered, but users, ACLs, quotas and topic settings are lost.
 
 The command has two other uses:
-  - To change the controller addresses of a dynamic quorum, pass --set-endpoint.
+  - To change the controller addresses of a dynamic quorum, stop all controllers and follow the same
+    three steps. Pass --set-endpoint instead of --dead and --force-standalone.
   - To clone a cluster, for example for staging, pass --cluster-id and --set-endpoint.
 
 Exit codes for steps 1 and 2:
