@@ -6,7 +6,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// listJSON is the JSON report of inspect ls. docs/inspect-ls.md describes its stable format.
+// listJSON is the JSON report of inspect ls. Its format is stable.
 type listJSON struct {
 	Version int        `json:"version"`
 	Files   []fileJSON `json:"files"`
