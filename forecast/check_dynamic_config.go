@@ -36,9 +36,9 @@ var deletedConfigReturns = finding.Register(finding.Rule{
 	Slug:     "deleted-config-returns",
 	Severity: finding.Error,
 	What: "A deleted dynamic config takes effect again when a broker restarts. Since Kafka 4.1, a starting broker " +
-		"loads dynamic configs from its local metadata snapshot, which can predate the deletion. A deleted " +
-		"per-broker config stays in effect if the broker has no other per-broker config. A deleted cluster-wide " +
-		"config stays in effect if there is no other cluster-wide config.",
+		"loads dynamic configs from its local metadata snapshot, which can predate the deletion. The broker " +
+		"then replaces those values with the current dynamic configs, but skips that step if none are left. " +
+		"Per-broker configs and cluster-wide configs are counted separately.",
 	Why: "The deleted value is in effect again, and Kafka logs no warning. If the value is a short retention " +
 		"limit, the broker deletes records.",
 	Fix: "Add a harmless dynamic config with the same scope as the deleted config: for the same broker, or " +
@@ -207,8 +207,7 @@ func revivedConfigsFinding(n *node, deleted []config.Setting) finding.Finding {
 
 // replaceSnapshotValuesFix returns the advice for values that remain only in a snapshot.
 func replaceSnapshotValuesFix(n *node, source config.Source) string {
-	return fmt.Sprintf("During startup, broker %d drops the old values from its snapshot only if another %s "+
-		"dynamic config is set. Before you start the broker, add this harmless config and leave it set: "+
-		"%s --add-config %s",
+	return fmt.Sprintf("Before you start broker %d, add a harmless dynamic config and leave it set. As long as a %s "+
+		"dynamic config exists, Kafka replaces the old values from the snapshot. Run: %s --add-config %s",
 		n.NodeID, scopeOf(source), alterThroughController(n, source), harmlessSetting(n))
 }

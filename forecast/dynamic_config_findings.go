@@ -38,7 +38,7 @@ func (p *pass) attributeToDynamicConfig(n *node, f finding.Finding, key, value s
 	if n.facts.Ready {
 		alter = alterThroughBroker(p.metadata, n.NodeID, setting.Source)
 	}
-	f.Fix = fmt.Sprintf("%s To change %s, update the dynamic config, not the file: %s --add-config %s",
+	f.Fix = fmt.Sprintf("%s This command updates the dynamic config %s: %s --add-config %s",
 		f.Fix, key, alter, addConfigArgument(key, value))
 	return f
 }

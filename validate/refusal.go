@@ -50,7 +50,7 @@ func (n *node) reportRefusals() {
 
 		f := rule.at(n, problem.Key, "%s", problem.Message)
 		if isLater {
-			f.evidence("Kafka stops at another error in this configuration, so its log will not show this error yet")
+			f.evidence("Kafka logs only the first error in a configuration, so you may not find this one in its log")
 		}
 		explainRefusal(f, problem)
 		refineRefusalPlace(f, n, problem)

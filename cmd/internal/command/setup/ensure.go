@@ -43,8 +43,8 @@ type ResumeRecovery func(*Start) (Recovery, error)
 const ensureHelp = `Format a node's log directories if they are not formatted yet, and check that starting Kafka will
 not destroy data. Run this command before every start of Kafka, for example in an init container.
 
-Formatted directories are never changed. If a directory has data but has lost its meta.properties,
-ensure recreates that file and keeps the data.
+A directory that has a meta.properties file is never changed. If a directory has data but has lost
+that file, ensure recreates the file and keeps the data.
 
 If Kafka will merely fail to start or become ready, ensure prints a warning and exits with code 0.
 It blocks the start only in these cases:
@@ -53,18 +53,18 @@ It blocks the start only in these cases:
   - The broker would discard topic records that may exist nowhere else.
   - A disk is empty, and the controllers cannot confirm that the node's data is not needed.
   - The node would bootstrap a second cluster, or elect a leader with an empty metadata log.
-  - One of these checks could not run, for example because of a read error. An ordinary restart is
-    still allowed (see 'kraftctl explain check-failed').
+  - One of these checks could not run, and the node has an unformatted or unreadable directory, no
+    metadata log, or a recovery plan.
   - A recovery plan from 'kraftctl recover' requires other nodes to start first.
 
 To start the node anyway, pass the token from the error message to --allow. A token applies to one
 finding on one node, and expires at the end of the next day (UTC). There is no token for a log
 directory of another cluster or node, or for the start order of a recovery plan.
 
-In production, always pass --first-deployment-until with a time shortly after your first deployment.
-Before that time, ensure assumes that a cluster whose controllers are all unreachable is new. After
-that time, it assumes an outage, and a node with an empty disk waits for the cluster. A node that
-still has its data does not wait.
+If a node has an empty disk and no controller is reachable, ensure normally assumes that the cluster
+is new. To make the node wait for the cluster instead, set a deadline with --first-deployment-until.
+Choose a fixed time shortly after your first deployment. After the deadline, ensure no longer assumes
+a new cluster. Always set this deadline in production.
 
 To set up a dynamic quorum, pass the same --quorum auto and --first-voter flags on every controller.
 The first voter bootstraps the cluster, and the other controllers join it.
