@@ -107,8 +107,8 @@ func lockoutFinding(
 	f = f.WithEvidence(fmt.Sprintf("the ACLs apply to %s because it is not in super.users on %s",
 		principal, server.Title()))
 	if principal == anonymous {
-		f = f.WithEvidence("the brokers do not authenticate, so every unauthenticated client also gets any " +
-			"permission that you give them")
+		f = f.WithEvidence("the brokers share this principal with all unauthenticated clients, " +
+			"so enable authentication between the nodes once they work again")
 	}
 
 	for _, change := range changes {
@@ -121,12 +121,9 @@ func lockoutFinding(
 	advice, commands := restoreClusterActionCommands(principal, metadata)
 	areAllPrintable := !slices.Contains(commands, "")
 	if areAllPrintable {
-		f.Fix = fmt.Sprintf("Use the command below to %s. If none of your principals is allowed to alter ACLs, "+
-			"add %s to super.users on every node instead, and restart the nodes. Command: %s",
-			advice, principal, strings.Join(commands, " && "))
-	}
-	if principal == anonymous {
-		f.Fix = "Restore the brokers' access now, and enable authentication between the nodes later. " + f.Fix
+		f = f.WithEvidence(fmt.Sprintf("the fix needs a user who may alter ACLs; if you have none, "+
+			"add %s to super.users on every node and restart the nodes", principal))
+		f.Fix = fmt.Sprintf("Run this command to %s: %s", advice, strings.Join(commands, " && "))
 	}
 	return f
 }

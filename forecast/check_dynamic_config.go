@@ -27,9 +27,8 @@ var dynamicConfigRejected = finding.Register(finding.Rule{
 		"log.retention.ms does. Otherwise, it is a warning.",
 	Why: "The broker serves clients without the discarded configs, usually with the values in its configuration " +
 		"file. For example, if a dynamic config extended the retention, the broker may delete records too early.",
-	Fix: "Correct the rejected dynamic config. For a thread count on a stopped broker, you can usually set the same " +
-		"count in the configuration file instead. On a running broker, change the count in steps that at most " +
-		"double or halve it. The discarded configs then apply again without a restart.",
+	Fix: "Correct or delete the rejected dynamic config; the finding shows how. The broker then applies its " +
+		"other dynamic configs again.",
 })
 
 var deletedConfigReturns = finding.Register(finding.Rule{
@@ -207,7 +206,7 @@ func revivedConfigsFinding(n *node, deleted []config.Setting) finding.Finding {
 
 // replaceSnapshotValuesFix returns the advice for values that remain only in a snapshot.
 func replaceSnapshotValuesFix(n *node, source config.Source) string {
-	return fmt.Sprintf("Before you start broker %d, add a harmless dynamic config and leave it set. As long as a %s "+
-		"dynamic config exists, Kafka replaces the old values from the snapshot. Run: %s --add-config %s",
+	return fmt.Sprintf("Before you start broker %d, add a harmless dynamic config and leave it set. The deleted "+
+		"values return only if there is no other %s dynamic config. Run: %s --add-config %s",
 		n.NodeID, scopeOf(source), alterThroughController(n, source), harmlessSetting(n))
 }

@@ -34,7 +34,7 @@ func (s brokerSkips) record(p *pass, subject string) {
 
 	reason := s[ids[0]].String()
 	if slices.ContainsFunc(ids, func(id int32) bool { return s[id].String() != reason }) {
-		reason += fmt.Sprintf(" (error of broker %d; other errors are not shown)", ids[0])
+		reason = fmt.Sprintf("all of them failed; for example, for broker %d, %s", ids[0], reason)
 	}
 	p.skip(subject+" of "+text.Nodes("broker", ids), reason)
 }

@@ -94,7 +94,7 @@ func (p *pass) assume(assumption string) {
 func (p *pass) report(f finding.Finding) {
 	if p.assumption != "" {
 		f.Severity = min(f.Severity, finding.Warning)
-		f = f.WithEvidence("assuming that " + p.assumption)
+		f = f.WithEvidence("this finding assumes that " + p.assumption)
 	}
 	if !slices.ContainsFunc(p.findings, f.Duplicates) {
 		p.findings = append(p.findings, f)

@@ -123,7 +123,7 @@ func limitToEnsure(cluster *collect.Cluster) {
 
 	first := cluster.Nodes[0]
 	first.Config = collect.Assume(first.Config.Value,
-		"Kafka is started without other overrides or environment variables")
+		"kraftctl sees all of Kafka's settings, including --override and environment variables")
 	if version := cluster.Version; version.Certainty == collect.Observed {
 		cluster.Version = collect.Assume(version.Value, "the node runs Kafka "+version.Value.String())
 	}

@@ -160,7 +160,8 @@ func (n *node) softenErrorsAbsentFrom(alternative *node, originalErrors []*draft
 	assumption := "the node runs Kafka " + n.Release.String()
 	for _, f := range n.errors() {
 		if !isAmong(f, alternativeErrors) {
-			f.warn().evidence("this finding assumes that %s; Kafka %s does not have this problem",
+			f.warn().evidence("this finding assumes that %s, and does not apply to Kafka %s; "+
+				"to check your version, pass --kafka-version",
 				assumption, alternative.Release)
 		}
 	}

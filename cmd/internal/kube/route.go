@@ -129,7 +129,7 @@ func (w *Workload) qualifyRefusal(server string, target podPort, err error) erro
 	}
 	if doubt := w.explainFalseRefusal(target); doubt != "" {
 		return tunnelFailure(resolveHint(server),
-			"%s. The node may still be running, because %s", failure.Error(), doubt)
+			"%s. This does not prove that the node is down: %s", failure.Error(), doubt)
 	}
 	return err
 }

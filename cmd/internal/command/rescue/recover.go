@@ -63,15 +63,15 @@ A recovery has three steps:
 List lost brokers in --dead, not only lost controllers. Otherwise, a broker that rejoins with an
 empty disk can become a partition's leader, which deletes that partition's data.
 
-Pass each log directory of a surviving broker with --broker-dir, unless a LOG argument already
-includes that directory. A 'kraftctl backup' file has no partitions, so it never replaces
---broker-dir. The plan uses the brokers' disks in two ways:
+Pass each log directory of a surviving broker with --broker-dir. If you pass a broker's log directory
+as LOG, its partitions are read too, so you need not pass it twice. The plan uses the brokers' disks
+in two ways:
   - Outdated replicas on stopped brokers are removed from the ISR, so that they do not become leader.
   - Topics and partitions that are on disk but missing from the metadata are added to the metadata,
     with their topic IDs.
 
-Normally, leave broker-only nodes running, so that their partitions stay available. Stop all brokers
-and then create the plan in any of these cases:
+Normally, leave broker-only nodes running, so that their partitions stay available. However, in the
+following cases, stop all brokers before you create the plan:
   - A broker lost power.
   - Your most recent metadata log comes from a backup, or you know that it is outdated.
   - A first plan reports "RECENT METADATA CHANGES ARE LOST".

@@ -58,9 +58,8 @@ the first voter, the output shows these flags for the other voters.
 To create a clone (for example, for staging), pass --set-endpoint, and a new ID as --cluster-id.
 Without these flags, the clone would join the original cluster with a duplicate node ID.
 
-A backup that was taken over the network may lack the cluster ID. For such a backup, --cluster-id
-only supplies the missing ID and never creates a clone. Pass the original cluster's ID. With any other
-ID, the restored node would not belong to the original cluster.
+If restore reports that the backup has no cluster ID, pass the original cluster's ID as --cluster-id.
+You cannot create a clone from such a backup.
 
 If the command is interrupted, run it again to finish.
 

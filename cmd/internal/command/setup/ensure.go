@@ -306,8 +306,8 @@ func waitingMayHelp(decision forecast.Decision) bool {
 // noteWaiting prints why the command has started to wait. Without this note, a container's log
 // would stay empty for the duration of --wait.
 func noteWaiting(app *cli.App, wait time.Duration, nodeTitle, reason string) {
-	fmt.Fprintf(app.Err, "kraftctl: note: %s must wait: %s\n"+
-		"  kraftctl is waiting up to %s for this problem to clear, and will fail if it remains.\n",
+	fmt.Fprintf(app.Err, "kraftctl: note: %s cannot start yet: %s\n"+
+		"  Waiting up to %s. If the problem remains, kraftctl will print the details and the fix.\n",
 		nodeTitle, text.Escape(reason), wait)
 }
 
