@@ -107,8 +107,8 @@ func lockoutFinding(
 	f = f.WithEvidence(fmt.Sprintf("the ACLs apply to %s because it is not in super.users on %s",
 		principal, server.Title()))
 	if principal == anonymous {
-		f = f.WithEvidence("the brokers share this principal with all unauthenticated clients, " +
-			"so enable authentication between the nodes once they work again")
+		f = f.WithEvidence("every unauthenticated client is also " + anonymous +
+			", and gets the same permissions as the brokers")
 	}
 
 	for _, change := range changes {
@@ -121,9 +121,8 @@ func lockoutFinding(
 	advice, commands := restoreClusterActionCommands(principal, metadata)
 	areAllPrintable := !slices.Contains(commands, "")
 	if areAllPrintable {
-		f = f.WithEvidence(fmt.Sprintf("the fix needs a user who may alter ACLs; if you have none, "+
-			"add %s to super.users on every node and restart the nodes", principal))
-		f.Fix = fmt.Sprintf("Run this command to %s: %s", advice, strings.Join(commands, " && "))
+		f.Fix = fmt.Sprintf("Either add %s to super.users and restart every node, or %s: %s",
+			principal, advice, strings.Join(commands, " && "))
 	}
 	return f
 }

@@ -206,7 +206,7 @@ func revivedConfigsFinding(n *node, deleted []config.Setting) finding.Finding {
 
 // replaceSnapshotValuesFix returns the advice for values that remain only in a snapshot.
 func replaceSnapshotValuesFix(n *node, source config.Source) string {
-	return fmt.Sprintf("Before you start broker %d, add a harmless dynamic config and leave it set. The deleted "+
-		"values return only if there is no other %s dynamic config. Run: %s --add-config %s",
-		n.NodeID, scopeOf(source), alterThroughController(n, source), harmlessSetting(n))
+	return fmt.Sprintf("Any %s dynamic config prevents this, even an unrelated one. As a workaround, "+
+		"set a harmless config before you start broker %d, and leave it set: %s --add-config %s",
+		scopeOf(source), n.NodeID, alterThroughController(n, source), harmlessSetting(n))
 }

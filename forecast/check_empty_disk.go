@@ -140,14 +140,8 @@ func emptyDiskFinding(n *node, reason collect.Reason) finding.Finding {
 		}
 	case collect.ClientSettings:
 		f.Message = "cannot check whether it is safe to start " + n.Title() + " with an empty disk"
-		f.Fix = "Correct the security settings with which kraftctl connects to the controllers. " +
-			"By default, kraftctl takes them from the node's configuration."
-		if !strings.Contains(reason.Hint, "--command-config") {
-			f.Fix += " To connect with other client settings, pass --command-config FILE."
-		}
-		if reason.Hint != "" {
-			f = f.WithEvidence(reason.Hint)
-		}
+		f.Evidence = slices.Insert(f.Evidence, 0, "kraftctl itself cannot connect to the controllers")
+		f.Fix = clientSettingsFix(reason.Hint)
 	case collect.LocalError, collect.InternalError:
 		f.Message = "cannot check whether it is safe to start " + n.Title() + " with an empty disk"
 		f.Fix = cmp.Or(reason.Hint, "Fix the error on this machine, then run this command again.")
@@ -193,4 +187,19 @@ func (n *node) hasNeverRunOnDisks() bool {
 		return !n.metadataDirectory().UsedByBroker
 	}
 	return !slices.ContainsFunc(n.dataDirectories(), func(dir *collect.Directory) bool { return dir.UsedByBroker })
+}
+
+// clientSettingsFix returns the advice for security settings with which kraftctl cannot
+// connect. hint is the advice of the connection error, and may be empty.
+func clientSettingsFix(hint string) string {
+	const otherSettings = "To connect with other client settings, pass --command-config FILE."
+	if hint == "" {
+		return "Correct the security settings in the node's configuration. " + otherSettings
+	}
+
+	fix := sentenceOf(hint)
+	if !strings.Contains(hint, "--command-config") {
+		fix += " " + otherSettings
+	}
+	return fix
 }

@@ -40,9 +40,8 @@ func refuseSurvivingMajority(logs *copies.Assessment, isStatic bool) error {
 			details = append(details,
 				fmt.Sprintf("The metadata log of node %d is incomplete: %s", voter, explainIncompleteLog(logs, voter)))
 		}
-		details = append(details, fmt.Sprintf("To recover safely, also list %s in --dead. "+
-			"A voter in --dead does not count toward the majority, but kraftctl still reads its log.",
-			text.Nodes("node", logs.Hold)))
+		details = append(details, "Treat a voter with an incomplete log as lost. "+
+			"kraftctl will still use the records that its log has.")
 		return withDetails(conflictError(hint, "%s, because committed records could be lost", doNotStart), details...)
 	}
 	return refuseUnneededRecovery(logs, isStatic, survived)

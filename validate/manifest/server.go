@@ -161,7 +161,7 @@ func (c *container) whyServerUnchecked(err error, effects [][]string) string {
 		return reason // the generated file could not be checked either
 	}
 	if program := lastUnknownProgram(effects); program != nil {
-		reason += " (kraftctl cannot analyze " + programOf(program) + ", which runs before Kafka starts)"
+		reason += " (the start command first runs " + programOf(program) + ", which may write the configuration)"
 	}
 	return reason + "; " + checkGeneratedFile
 }

@@ -48,15 +48,13 @@ Before you rebuild a cluster:
 Restoring a voter advances producer IDs, leader epochs and partition epochs, so that the cluster
 does not reuse values that it assigned after the backup was taken.
 
-By default, DIR is restored for the node that was backed up and keeps its directory ID. With
---as-node, DIR is restored for another node and gets a new directory ID.
+By default, DIR is restored for the node that was backed up. To restore another node, pass its ID
+with --as-node. For a voter of a dynamic quorum, also pass its original directory ID with
+--directory-id; otherwise, the node starts as an observer. When you restore the first voter, the
+output shows these flags for the other voters.
 
-In a dynamic quorum, a node with a new directory ID starts as an observer. To restore another voter,
-pass its node ID with --as-node and its original directory ID with --directory-id. When you restore
-the first voter, the output shows these flags for the other voters.
-
-To create a clone (for example, for staging), pass --set-endpoint, and a new ID as --cluster-id.
-Without these flags, the clone would join the original cluster with a duplicate node ID.
+To create a clone (for example, for staging), pass a new ID as --cluster-id, and the clone's address
+as --set-endpoint. The clone has one controller, and the original cluster can keep running.
 
 If restore reports that the backup has no cluster ID, pass the original cluster's ID as --cluster-id.
 You cannot create a clone from such a backup.

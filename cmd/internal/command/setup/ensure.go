@@ -53,18 +53,17 @@ It blocks the start only in these cases:
   - The broker would discard topic records that may exist nowhere else.
   - A disk is empty, and the controllers cannot confirm that the node's data is not needed.
   - The node would bootstrap a second cluster, or elect a leader with an empty metadata log.
-  - One of these checks could not run, and the node has an unformatted or unreadable directory, no
-    metadata log, or a recovery plan.
   - A recovery plan from 'kraftctl recover' requires other nodes to start first.
+  - ensure cannot rule out these cases because of an error (see 'kraftctl explain check-failed').
 
 To start the node anyway, pass the token from the error message to --allow. A token applies to one
 finding on one node, and expires at the end of the next day (UTC). There is no token for a log
 directory of another cluster or node, or for the start order of a recovery plan.
 
-If a node has an empty disk and no controller is reachable, ensure normally assumes that the cluster
-is new. To make the node wait for the cluster instead, set a deadline with --first-deployment-until.
-Choose a fixed time shortly after your first deployment. After the deadline, ensure no longer assumes
-a new cluster. Always set this deadline in production.
+In production, always set --first-deployment-until to a fixed time shortly after your first
+deployment. That time decides what happens if a node has an empty disk and no controller is reachable:
+  - Before that time, or without the flag, ensure assumes a new cluster and formats the disk.
+  - After that time, ensure assumes an outage and makes the node wait for the cluster.
 
 To set up a dynamic quorum, pass the same --quorum auto and --first-voter flags on every controller.
 The first voter bootstraps the cluster, and the other controllers join it.
