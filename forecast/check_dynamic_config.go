@@ -23,8 +23,7 @@ var dynamicConfigRejected = finding.Register(finding.Rule{
 	What: "A broker rejects one of its dynamic configs, and therefore discards its other dynamic configs too. " +
 		"This can happen at startup, even if Kafka accepted the value when you set it. Typical causes are a thread " +
 		"count that is more than twice the count in the configuration file, a missing keystore, and a cordoned " +
-		"directory that is not in log.dirs. The finding is an error if a discarded config affects topics, as " +
-		"log.retention.ms does. Otherwise, it is a warning.",
+		"directory that is not in log.dirs.",
 	Why: "The broker serves clients without the discarded configs, usually with the values in its configuration " +
 		"file. For example, if a dynamic config extended the retention, the broker may delete records too early.",
 	Fix: "Correct or delete the rejected dynamic config; the finding shows how. The broker then applies its " +

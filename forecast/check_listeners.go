@@ -94,9 +94,9 @@ func (p *pass) attributeListener(n *node, f finding.Finding, listener config.End
 	} else {
 		// Only the dynamic config has the listener, so the value in the file removes it.
 		suggestion, _ = n.Text("listeners")
-		f = f.WithEvidence("listener " + listener.Name + " is not in the configuration file")
+		f = f.WithEvidence("the configuration file has listeners=" + shownValue("listeners", suggestion))
 		f.Fix = fmt.Sprintf("Make sure that the broker can listen on %s:%d. If you do not need listener %s, "+
-			"restore the listeners of the configuration file instead.",
+			"go back to the listeners in the configuration file.",
 			listener.Host, listener.Port, listener.Name)
 	}
 	f = p.attributeToDynamicConfig(n, f, "listeners", suggestion)

@@ -38,8 +38,7 @@ func (p *pass) attributeToDynamicConfig(n *node, f finding.Finding, key, value s
 	if n.facts.Ready {
 		alter = alterThroughBroker(p.metadata, n.NodeID, setting.Source)
 	}
-	f.Fix = fmt.Sprintf("%s This command updates the dynamic config %s: %s --add-config %s",
-		f.Fix, key, alter, addConfigArgument(key, value))
+	f.Fix = fmt.Sprintf("%s Run: %s --add-config %s", f.Fix, alter, addConfigArgument(key, value))
 	return f
 }
 

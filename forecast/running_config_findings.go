@@ -60,9 +60,9 @@ func (b runningBroker) deletedConfigFinding(deleted []mismatch) finding.Finding 
 		f.Why = "The deleted values apply to the broker's topics. " +
 			"If one of the values is a short retention limit, the broker deletes records."
 	}
-	f.Fix = fmt.Sprintf("Broker %d will drop the deleted values when another %s dynamic config is set. "+
-		"Add this harmless config and leave it set, so that the values do not return at a restart: %s --add-config %s",
-		b.id, scopeOf(deleted[0].Source), alterThroughBroker(b.metadata, b.id, deleted[0].Source), b.harmlessSetting())
+	f.Fix = fmt.Sprintf("Any %s dynamic config makes broker %d drop the deleted values, even an unrelated one. "+
+		"As a workaround, set a harmless config and leave it set: %s --add-config %s",
+		scopeOf(deleted[0].Source), b.id, alterThroughBroker(b.metadata, b.id, deleted[0].Source), b.harmlessSetting())
 	return f
 }
 

@@ -40,8 +40,8 @@ func refuseSurvivingMajority(logs *copies.Assessment, isStatic bool) error {
 			details = append(details,
 				fmt.Sprintf("The metadata log of node %d is incomplete: %s", voter, explainIncompleteLog(logs, voter)))
 		}
-		details = append(details, "Treat a voter with an incomplete log as lost. "+
-			"kraftctl will still use the records that its log has.")
+		details = append(details, fmt.Sprintf("Add %s to the nodes that you list in --dead. "+
+			"The recovery still uses the valid records in the logs of those nodes.", text.Nodes("node", logs.Hold)))
 		return withDetails(conflictError(hint, "%s, because committed records could be lost", doNotStart), details...)
 	}
 	return refuseUnneededRecovery(logs, isStatic, survived)

@@ -36,15 +36,12 @@ Each run checks the running cluster. The command does not print a node while any
   - A replica is out of sync, or a reassignment is still copying a replica.
   - The active controller is still loading metadata.
 
-Otherwise, the command prints the node whose restart has the least impact, and leaves the active
-controller for last.
+Otherwise, the command prints the safest node to restart, and leaves the active controller for last.
 
-A restart has an impact if it affects availability in one of these ways:
+Even the safest restart can have an impact, for example on a topic with only one replica:
   - A partition would go offline, reject writes with acks=all, or risk losing records.
   - The controller quorum would lose its majority.
-
-By default, the command prints a node even if every remaining restart has an impact. To stop in that
-case, pass --stop-on-impact. The command then prints no node and exits with code 1, without waiting.
+By default, the command still prints the node. With --stop-on-impact, it exits with code 1 instead.
 
 If the brokers set min.insync.replicas in server.properties, pass that file with -c. Otherwise, the
 command may assume Kafka's default and underestimate the impact.
