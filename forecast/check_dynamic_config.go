@@ -33,10 +33,10 @@ var dynamicConfigRejected = finding.Register(finding.Rule{
 var deletedConfigReturns = finding.Register(finding.Rule{
 	Slug:     "deleted-config-returns",
 	Severity: finding.Error,
-	What: "A deleted dynamic config takes effect again when a broker restarts. Since Kafka 4.1, a starting broker " +
-		"loads dynamic configs from its local metadata snapshot, which can predate the deletion. The broker " +
-		"then replaces those values with the current dynamic configs, but skips that step if none are left. " +
-		"Per-broker configs and cluster-wide configs are counted separately.",
+	What: "A deleted dynamic config can take effect again when a broker restarts. Since Kafka 4.1, a starting broker " +
+		"loads dynamic configs from its local metadata snapshot, which can predate the deletion. The old " +
+		"values stay in effect if you deleted all of the broker's own dynamic configs, or all cluster-wide " +
+		"dynamic configs.",
 	Why: "The deleted value is in effect again, and Kafka logs no warning. If the value is a short retention " +
 		"limit, the broker deletes records.",
 	Fix: "Add a harmless dynamic config with the same scope as the deleted config: for the same broker, or " +

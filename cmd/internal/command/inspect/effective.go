@@ -44,8 +44,8 @@ The state is one of:
   deleted    the config was deleted, but the broker will use the old value from its snapshot; for
              the fix, run 'kraftctl explain deleted-config-returns'
   ignored    the broker will skip this value, which is invalid or cannot be set dynamically
-  discarded  one bad dynamic config will make the broker drop a whole group of dynamic configs,
-             including this one; a warning names the bad config`
+  discarded  one bad dynamic config will make the broker drop several dynamic configs, including
+             this one; a warning names the bad config`
 
 // addEffectiveFlag extends inspect configs with --effective. It wraps cmd.RunE, which still
 // runs if the flag is absent.

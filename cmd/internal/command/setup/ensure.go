@@ -51,7 +51,7 @@ It blocks the start only in these cases:
   - A log directory belongs to another cluster or node.
   - The broker is the last in-sync replica of a partition but has lost the records.
   - The broker would discard topic records that may exist nowhere else.
-  - A disk is empty, and the controllers are unavailable (see --first-deployment-until below).
+  - A disk is empty while an existing cluster is down (see --first-deployment-until below).
   - The node would bootstrap a second cluster, or elect a leader with an empty metadata log.
   - A recovery plan from 'kraftctl recover' requires other nodes to start first.
   - ensure cannot rule out these cases because of an error (see 'kraftctl explain check-failed').
