@@ -63,7 +63,7 @@ func TestDoctorOnBrokenDeployments(t *testing.T) {
 		{
 			name: "hidden claim",
 			edit: edit{from: "mountPath: /var/lib/kafka/data\n", to: "mountPath: /var/lib/kafka\n"},
-			want: `(?s): error: .*hides the (claim|volume)`,
+			want: `(?s): error: .*not to your volume at /var/lib/kafka`,
 		},
 		{
 			name: "invalid value in the file",

@@ -207,7 +207,7 @@ func TestEnsureExplainsItself(t *testing.T) {
 		ns.expireDeadline(t)
 
 		ns.apply(t, singleNode, edit{from: "--wait=2m", to: "--wait=5s"})
-		ns.awaitDescription(t, "Exit Code:    1", "waiting up to 5s")
+		ns.awaitDescription(t, "Exit Code:    1", "Waiting up to 5s")
 	})
 }
 
