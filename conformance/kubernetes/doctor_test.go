@@ -63,7 +63,7 @@ func TestDoctorOnBrokenDeployments(t *testing.T) {
 		{
 			name: "hidden claim",
 			edit: edit{from: "mountPath: /var/lib/kafka/data\n", to: "mountPath: /var/lib/kafka\n"},
-			want: `(?s): error: .*not to your volume at /var/lib/kafka`,
+			want: `(?s): error: .*Kafka does not see the log directory.*image declares a VOLUME`,
 		},
 		{
 			name: "invalid value in the file",
