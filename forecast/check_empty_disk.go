@@ -194,7 +194,7 @@ func (n *node) hasNeverRunOnDisks() bool {
 func clientSettingsFix(hint string) string {
 	const otherSettings = "To connect with other client settings, pass --command-config FILE."
 	if hint == "" {
-		return "Correct the security settings in the node's configuration. " + otherSettings
+		return "Correct the security settings that kraftctl uses to connect. " + otherSettings
 	}
 
 	fix := sentenceOf(hint)

@@ -34,7 +34,7 @@ func (s brokerSkips) record(p *pass, subject string) {
 
 	reason := s[ids[0]].String()
 	if slices.ContainsFunc(ids, func(id int32) bool { return s[id].String() != reason }) {
-		reason = fmt.Sprintf("all of them failed; for example, for broker %d, %s", ids[0], reason)
+		reason = fmt.Sprintf("the reasons differ between the brokers; for broker %d, %s", ids[0], reason)
 	}
 	p.skip(subject+" of "+text.Nodes("broker", ids), reason)
 }

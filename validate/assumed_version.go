@@ -160,8 +160,8 @@ func (n *node) softenErrorsAbsentFrom(alternative *node, originalErrors []*draft
 	assumption := "the node runs Kafka " + n.Release.String()
 	for _, f := range n.errors() {
 		if !isAmong(f, alternativeErrors) {
-			f.warn().evidence("this finding assumes that %s, and does not apply to Kafka %s; "+
-				"to check your version, pass --kafka-version",
+			f.warn().evidence("this finding assumes that %s, and is not an error in Kafka %s; "+
+				"to specify your version, pass --kafka-version",
 				assumption, alternative.Release)
 		}
 	}

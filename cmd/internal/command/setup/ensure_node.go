@@ -106,8 +106,9 @@ func rolesOfBroker(settings *config.Node) string {
 
 // collect reads the node's disks, and returns a partial cluster that has only this node.
 func (n *ensuredNode) collect(app *cli.App, skipUnchangedReplicas bool) *collect.Cluster {
-	readsAllReplicas := !skipUnchangedReplicas || !collect.WasShutDownCleanly(n.config.Node)
-	if readsAllReplicas {
+	// This estimate affects only the speed. Collect decides which replicas are read.
+	expectsManyReads := !skipUnchangedReplicas || !collect.WasShutDownCleanly(n.config.Node)
+	if expectsManyReads {
 		stop := app.OverlapDiskReads()
 		defer stop()
 	}
