@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/forecast/impact"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -239,14 +240,9 @@ func (p *pass) suspectFor(broker int32) *suspect {
 // findSuspect returns the change that most likely caused the last degradation of a broker,
 // or nil. changes are sorted newest first, and degradations oldest first.
 func findSuspect(broker int32, changes []recentChange, degradations []timeline.Change) *suspect {
-	// sliceutil.Filter would first copy all degradations, which is too slow for each of
-	// several hundred brokers.
-	var brokerDegradations []*timeline.Change
-	for i := range degradations {
-		if slices.Contains(degradations[i].Nodes, broker) {
-			brokerDegradations = append(brokerDegradations, &degradations[i])
-		}
-	}
+	brokerDegradations := sliceutil.Filter(degradations, func(degradation timeline.Change) bool {
+		return slices.Contains(degradation.Nodes, broker)
+	})
 	if len(brokerDegradations) == 0 {
 		return nil
 	}
@@ -260,11 +256,11 @@ func findSuspect(broker int32, changes []recentChange, degradations []timeline.C
 
 		// A fenced broker has stopped its heartbeats, and usually it has simply died. Of
 		// all changes, only a loss of permissions stops them while the broker is running.
-		wasFenced := slices.ContainsFunc(brokerDegradations, func(degradation *timeline.Change) bool {
+		wasFenced := slices.ContainsFunc(brokerDegradations, func(degradation timeline.Change) bool {
 			return degradation.Kind == timeline.BrokerFenced && degradation.Offset > change.Offset
 		})
 		if !wasFenced || change.Edit.ACL != nil {
-			return &suspect{change: change, degradation: *last}
+			return &suspect{change: change, degradation: last}
 		}
 	}
 	return nil

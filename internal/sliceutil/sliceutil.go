@@ -11,13 +11,19 @@ import (
 // Filter returns a new slice with the items for which keep returns true.
 // The result is nil only if items is nil.
 func Filter[T any](items []T, keep func(T) bool) []T {
-	return Reject(items, func(item T) bool { return !keep(item) })
+	kept := items[:0:0] // without capacity, so that append does not overwrite items
+	for _, item := range items {
+		if keep(item) {
+			kept = append(kept, item)
+		}
+	}
+	return kept
 }
 
 // Reject returns a new slice without the items for which drop returns true.
 // The result is nil only if items is nil.
 func Reject[T any](items []T, drop func(T) bool) []T {
-	return slices.DeleteFunc(slices.Clone(items), drop)
+	return Filter(items, func(item T) bool { return !drop(item) })
 }
 
 // Find returns the first item for which matches returns true, and whether there is one.
