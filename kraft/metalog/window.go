@@ -7,8 +7,11 @@ import (
 )
 
 // defaultReadSize is the number of bytes that a sequential scan reads at a time. Larger
-// reads are not faster.
-const defaultReadSize = 1 << 20
+// reads are slower, because they evict the caller's data from the CPU cache.
+const defaultReadSize = 256 << 10
+
+// largeBufferStep is the number of bytes to which the size of a large buffer is rounded up.
+const largeBufferStep = 1 << 20
 
 // window provides access to parts of a file through a reusable buffer.
 //
@@ -54,8 +57,8 @@ func (w *window) view(pos, n int64) []byte {
 		// new allocation for each of them.
 		capacity := size
 		if size > defaultReadSize {
-			blocks := (size + defaultReadSize - 1) / defaultReadSize
-			capacity = blocks * defaultReadSize
+			steps := (size + largeBufferStep - 1) / largeBufferStep
+			capacity = steps * largeBufferStep
 		}
 		w.buf = make([]byte, capacity)
 	}
