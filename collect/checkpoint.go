@@ -36,7 +36,7 @@ func (r *contentsReader) readCheckpoints() error {
 		}
 	}
 
-	checkpoints := map[string]Checkpoint{}
+	checkpoints := make(map[string]Checkpoint, len(offsetsByFile[recoveryPointFile]))
 	for partition, offset := range offsetsByFile[recoveryPointFile] {
 		checkpoints[partition] = Checkpoint{RecoveryPoint: offset}
 	}

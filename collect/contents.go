@@ -124,7 +124,7 @@ func (r *contentsReader) read(entries []fs.DirEntry) (*Contents, error) {
 // listPartitions returns the partition directories that Kafka loads, and records the
 // subdirectories that are not partitions.
 func (r *contentsReader) listPartitions(entries []fs.DirEntry) []partitionDirectory {
-	var partitions []partitionDirectory
+	partitions := make([]partitionDirectory, 0, len(entries))
 	for _, entry := range entries {
 		name := entry.Name()
 		isReserved := name == metalog.PartitionDir || name == remoteIndexCache

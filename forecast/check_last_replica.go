@@ -93,8 +93,10 @@ func (p *pass) partitionsByRisk(n *node) map[leadershipRisk][]string {
 		if !slices.Contains(partition.Candidates(), n.NodeID) {
 			continue
 		}
-		if _, isPresent := n.replicas()[partitionName(topic, &partition)]; isPresent && lacksTopicData {
-			continue
+		if lacksTopicData {
+			if _, isPresent := n.replicas()[partitionName(topic, &partition)]; isPresent {
+				continue
+			}
 		}
 		if risk := p.leadershipRiskOf(n, topic, &partition); risk != noRisk {
 			partitions[risk] = append(partitions[risk], partitionName(topic, &partition))

@@ -54,7 +54,7 @@ func ParsePartitionOffsets(data []byte) (map[string]int64, error) {
 		return nil, err
 	}
 
-	offsets := map[string]int64{}
+	offsets := make(map[string]int64, len(entries))
 	for _, entry := range entries {
 		offsets[entry.topic+"-"+strconv.Itoa(int(entry.number))] = entry.offset
 	}
