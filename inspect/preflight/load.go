@@ -50,8 +50,13 @@ func (c *checker) spanToScan() metalog.Span {
 	}
 
 	// The builder needs every record, so partition records cannot be skipped.
-	span.LeaveEncoded = func(value []byte) bool {
-		return c.loaded.isSupportedPartition(value) && c.builder.IsRepeatedPartition(value)
+	span.Consume = func(r *metalog.Record, value []byte) bool {
+		if !c.loaded.isSupportedPartition(value) || !c.builder.Consume(r, value) {
+			return false
+		}
+		c.loaded.advanceTo(r)
+		c.loaded.records++
+		return true
 	}
 	return span
 }

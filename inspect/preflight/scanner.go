@@ -121,15 +121,11 @@ func (s *scanner) scanRecord(r *metalog.Record) {
 	if r.Control != nil {
 		s.checkControlRecord(r)
 	}
-	isMetadataRecord := r.Record != nil || r.Encoded
-	if !isMetadataRecord {
-		return
+	if r.Record == nil {
+		return // r is a control record, or was skipped
 	}
 
 	s.records++
-	if s.isSupportedPartition(r.Value) {
-		return // there is nothing else to check
-	}
 	if isDecodable := s.checkDecodable(r); !isDecodable {
 		return
 	}

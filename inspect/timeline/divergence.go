@@ -144,11 +144,14 @@ func newSplitBrainEvent(base, branch Term) *Event {
 }
 
 // trackSharedRecord updates [History.Left], the time of the last shared record, in each
-// history that diverges after step. step must be a record of the main history.
-func (t *Timeline) trackSharedRecord(step *metalog.Step) {
+// history that diverges after r, which is a record of p.
+func (t *Timeline) trackSharedRecord(p *part, r *metalog.Record) {
+	if p.history != mainHistory || r.InSnapshot() {
+		return
+	}
 	for i := mainHistory + 1; i < len(t.Histories); i++ {
-		if history := &t.Histories[i]; step.Offset < history.Offset {
-			history.Left = step.Timestamp
+		if history := &t.Histories[i]; r.Offset < history.Offset {
+			history.Left = r.Timestamp
 		}
 	}
 }

@@ -93,7 +93,7 @@ func (o *observer) observe(step *metalog.Step, isSelected bool) {
 	decoded := step.Record.Record
 	switch r := decoded.(type) {
 	case nil:
-		o.observeUndecoded()
+		o.observeControl()
 	case *metadata.PartitionRecord:
 		o.observePartition(r.TopicId, r.PartitionId)
 	case *metadata.PartitionChangeRecord:
@@ -116,17 +116,6 @@ func (o *observer) observe(step *metalog.Step, isSelected bool) {
 		o.attachEdit(func() Edit { return editOf(r, o.state()) })
 		o.apply()
 	}
-}
-
-// observeUndecoded handles a step without a decoded metadata record. It is either a
-// PartitionRecord that was left encoded for speed, or a control record.
-func (o *observer) observeUndecoded() {
-	topicID, partitionID, isPartition := metadata.PartitionOf(o.step.Value)
-	if o.step.Encoded && isPartition {
-		o.observePartition(topicID, partitionID)
-		return
-	}
-	o.observeControl()
 }
 
 // observeACL applies and reports a new ACL.

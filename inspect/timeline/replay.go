@@ -48,7 +48,15 @@ func (t *Timeline) replaySpan(p *part, builder *image.Builder) metalog.Span {
 		span.Skip = metadata.IsValidPartitionRecord
 	}
 	if !t.needsSnapshotRecords() {
-		span.LeaveEncoded = builder.IsRepeatedPartition
+		firstSelected := max(p.from, t.opts.From)
+		span.Consume = func(r *metalog.Record, value []byte) bool {
+			mayCauseEvent := !r.InSnapshot() && r.Offset >= firstSelected
+			if mayCauseEvent || !builder.Consume(r, value) {
+				return false
+			}
+			t.trackSharedRecord(p, r)
+			return true
+		}
 	}
 	return span
 }
@@ -83,9 +91,7 @@ func (t *Timeline) readPart(p *part, yield func(*Event) bool) (wantsMore bool, e
 		if isSelected {
 			o.trackTerm(p.history)
 		}
-		if p.history == mainHistory && !step.InSnapshot() {
-			t.trackSharedRecord(step)
-		}
+		t.trackSharedRecord(p, step.Record)
 	}
 	o.releaseAll()
 

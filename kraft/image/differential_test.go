@@ -30,31 +30,26 @@ func randomRecord(r *rand.Rand, inTransaction bool) metadata.Record {
 	const (
 		topicLimit     = 2
 		partitionLimit = topicLimit + 6
-		changeLimit    = partitionLimit + 1
+		changeLimit    = partitionLimit + 5
 		removalLimit   = changeLimit + 1
-		commitLimit    = removalLimit + 1
+		clearLimit     = removalLimit + 1
+		commitLimit    = clearLimit + 1
 		abortLimit     = commitLimit + 1
 	)
 	switch roll := r.IntN(abortLimit); {
 	case roll < topicLimit:
 		return &metadata.TopicRecord{Name: fmt.Sprint("t", topicNumber), TopicId: topic}
 	case roll < partitionLimit:
-		number := r.Int32N(partitionsPerTopic)
-		leader := 1 + r.Int32N(2)
-		return partitionRecord(topic, number, leader)
+		return randomPartition(r, topic)
 	case roll < changeLimit:
-		return &metadata.PartitionChangeRecord{
-			TopicId:             topic,
-			PartitionId:         r.Int32N(partitionsPerTopic),
-			Leader:              2,
-			Isr:                 []int32{2},
-			LeaderRecoveryState: -1, // unchanged
-		}
+		return randomChange(r, topic)
 	case roll < removalLimit:
 		if oneIn(r, 3) {
 			return &metadata.RemoveTopicRecord{TopicId: topic}
 		}
 		return &metadata.NoOpRecord{}
+	case roll < clearLimit:
+		return &metadata.ClearElrRecord{}
 	case !inTransaction: // there is no transaction to commit or abort
 		return &metadata.BeginTransactionRecord{}
 	case roll < commitLimit:
@@ -64,13 +59,69 @@ func randomRecord(r *rand.Rand, inTransaction bool) metadata.Record {
 	}
 }
 
+// randomPartition returns a PartitionRecord, which is sometimes invalid.
+func randomPartition(r *rand.Rand, topic metadata.UUID) *metadata.PartitionRecord {
+	number := r.Int32N(partitionsPerTopic)
+	leader := 1 + r.Int32N(2)
+	partition := partitionRecord(topic, number, leader)
+
+	switch r.IntN(10) {
+	case 0:
+		partition.LeaderRecoveryState = 7
+	case 1:
+		partition.Directories = []metadata.UUID{{0: 1}} // for only one of the two replicas
+	}
+	return partition
+}
+
+// randomChange returns one of a few changes, so that a log often repeats them. Some are invalid.
+func randomChange(r *rand.Rand, topic metadata.UUID) *metadata.PartitionChangeRecord {
+	change := metadata.NewPartitionChangeRecord()
+	change.TopicId = topic
+	change.PartitionId = r.Int32N(partitionsPerTopic)
+
+	switch r.IntN(8) {
+	case 0:
+		change.Leader = 3 // not a replica, unless the replicas have been changed
+	case 1:
+		change.Replicas = []int32{2, 3}
+		change.AddingReplicas = []int32{3}
+	case 2:
+		change.Isr = []int32{}
+		change.EligibleLeaderReplicas = []int32{1}
+	case 3:
+		change.LeaderRecoveryState = 7 // invalid
+	case 4:
+		change.Directories = []metadata.UUID{{0: 1}, {0: 2}}
+	case 5:
+		change.Replicas = []int32{1, 2}
+		change.Directories = []metadata.UUID{{0: 1}} // invalid, because a directory is missing
+	default:
+		change.Leader = 2
+		change.Isr = []int32{2}
+	}
+	return change
+}
+
 // oneIn returns true with a probability of 1/n.
 func oneIn(r *rand.Rand, n int) bool { return r.IntN(n) == 0 }
 
 // partitionRecord returns a partition whose replicas, brokers 1 and 2, are both in sync.
-func partitionRecord(topic metadata.UUID, number, leader int32) metadata.Record {
+func partitionRecord(topic metadata.UUID, number, leader int32) *metadata.PartitionRecord {
 	return &metadata.PartitionRecord{
 		TopicId: topic, PartitionId: number, Replicas: []int32{1, 2}, Isr: []int32{1, 2}, Leader: leader,
+	}
+}
+
+// isInTransactionAfter reports whether a transaction is open after rec.
+func isInTransactionAfter(rec metadata.Record, wasInTransaction bool) bool {
+	switch rec.(type) {
+	case *metadata.BeginTransactionRecord:
+		return true
+	case *metadata.EndTransactionRecord, *metadata.AbortTransactionRecord:
+		return false
+	default:
+		return wasInTransaction
 	}
 }
 
@@ -89,12 +140,7 @@ func randomLog(r *rand.Rand) (*lab.Node, int64) {
 		var batch []metadata.Record
 		for range 1 + r.IntN(maxBatchRecords) {
 			rec := randomRecord(r, inTransaction)
-			switch rec.(type) {
-			case *metadata.BeginTransactionRecord:
-				inTransaction = true
-			case *metadata.EndTransactionRecord, *metadata.AbortTransactionRecord:
-				inTransaction = false
-			}
+			inTransaction = isInTransactionAfter(rec, inTransaction)
 			batch = append(batch, rec)
 		}
 		node.Append(logEpoch, batch...)
@@ -139,7 +185,7 @@ func checkEqualsPlainReplay(t *testing.T, label string, got *image.Image, log *m
 }
 
 // TestOptimizedReplayEqualsPlainReplay checks on random logs that the shortcuts of States
-// and Builder.IsRepeatedPartition do not change the resulting image.
+// do not change the resulting image.
 func TestOptimizedReplayEqualsPlainReplay(t *testing.T) {
 	for seed := range uint64(1000) {
 		r := rand.New(rand.NewPCG(seed, 1))
@@ -150,9 +196,6 @@ func TestOptimizedReplayEqualsPlainReplay(t *testing.T) {
 		ends := []int64{1 + r.Int64N(logEnd), 1 + r.Int64N(logEnd), 1 + r.Int64N(logEnd), image.End}
 		slices.Sort(ends)
 		checkStates(t, fmt.Sprintf("seed %d: States", seed), log, ends)
-
-		got := replayWithoutDecodingRepeats(log)
-		checkEqualsPlainReplay(t, fmt.Sprintf("seed %d: IsRepeatedPartition", seed), got, log, image.End)
 	}
 }
 
@@ -173,47 +216,6 @@ func checkStates(t *testing.T, label string, log *metalog.Log, ends []int64) {
 	// Compare only now, because loading a later state must not change an earlier one.
 	for i, end := range ends {
 		checkEqualsPlainReplay(t, label, images[i], log, end)
-	}
-}
-
-// replayWithoutDecodingRepeats replays log to its end, and skips damage. The records that
-// Builder.IsRepeatedPartition selects are applied in their encoded form.
-func replayWithoutDecodingRepeats(log *metalog.Log) *image.Image {
-	b := image.NewBuilder(image.Options{})
-	span := metalog.Span{From: metalog.End, To: metalog.End, AsKafka: true, LeaveEncoded: b.IsRepeatedPartition}
-	for step, err := range log.Replay(span) {
-		if err == nil {
-			b.Step(step)
-		}
-	}
-	return b.Image()
-}
-
-func TestIsRepeatedPartitionDoesNotChangeTheImage(t *testing.T) {
-	const (
-		leader        = 1
-		recordVersion = 0 // the version that lab.Node writes
-	)
-	topic := metadata.UUID{0: 9}
-	node := lab.NewNode(logNodeID)
-	node.Append(logEpoch, &metadata.TopicRecord{Name: "t", TopicId: topic}, partitionRecord(topic, 0, leader))
-
-	b := image.NewBuilder(image.Options{})
-	span := metalog.Span{To: metalog.End, LeaveEncoded: b.IsRepeatedPartition}
-	for r, err := range node.Log(t).Records(span) {
-		if err != nil {
-			t.Fatal(err)
-		}
-		b.Apply(r)
-	}
-
-	// Partition 1 differs from partition 0 only in its number.
-	encoded := metadata.AppendFramed(nil, partitionRecord(topic, 1, leader), recordVersion)
-	if !b.IsRepeatedPartition(encoded) {
-		t.Error("IsRepeatedPartition(partition 1) = false, want true")
-	}
-	if got := b.Image().Topics.Partitions(); got != 1 {
-		t.Errorf("got %d partitions, want 1", got)
 	}
 }
 

@@ -12,8 +12,8 @@ import (
 )
 
 // FuzzReplay checks that any sequence of records yields an image that can be traversed
-// and compared. The input is a sequence of encoded records, each preceded by a 16-bit
-// length.
+// and compared, and that Builder.Consume yields the same image. The input is a sequence of
+// encoded records, each preceded by a 16-bit length.
 func FuzzReplay(f *testing.F) {
 	for _, seed := range seedsFromRealLog(f) {
 		f.Add(seed)
@@ -29,13 +29,24 @@ func FuzzReplay(f *testing.F) {
 		}
 
 		b := image.NewBuilder(opts)
+		consuming := image.NewBuilder(opts)
 		for i, value := range splitRecords(data) {
-			rec, version, err := dec.Decode(value)
+			offset := int64(i)
+			record := &metalog.Record{Offset: offset, Epoch: 1, Timestamp: offset}
+			isConsumed := consuming.Consume(record, value)
+
+			var err error
+			record.Record, record.Version, err = dec.Decode(value)
 			if err != nil {
+				if isConsumed {
+					t.Fatalf("Consume(%x) = true, want false because of %v", value, err)
+				}
 				continue // only decoded records reach the builder
 			}
-			offset := int64(i)
-			b.Apply(&metalog.Record{Offset: offset, Epoch: 1, Timestamp: offset, Record: rec, Version: version})
+			b.Apply(record)
+			if !isConsumed {
+				consuming.Apply(record)
+			}
 		}
 		b.Finish()
 
@@ -43,8 +54,8 @@ func FuzzReplay(f *testing.F) {
 		if len(leavesOf("/", img.Root())) == 0 {
 			t.Error("the image has no leaves, want at least one")
 		}
-		if changes := image.Diff(img, img); len(changes) != 0 {
-			t.Errorf("Diff of the image with itself = %+v, want no changes", changes)
+		if changes := image.Diff(img, consuming.Image()); len(changes) != 0 {
+			t.Errorf("Diff of the images without and with Consume = %+v, want no changes", changes)
 		}
 
 		// The comparison with an empty image must not panic.

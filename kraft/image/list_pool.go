@@ -154,7 +154,7 @@ func (l *listPool) fromRecord(r *metadata.PartitionRecord) partition {
 		replicas:    replicas,
 		isr:         isr,
 		dirs:        l.internDirectories(r.Directories),
-		rare:        l.internRare(emptyList, &rare),
+		rare:        l.internRare(&rare),
 	}
 }
 
@@ -166,7 +166,7 @@ func (l *listPool) adopt(p *partition, from *listPool) {
 	p.dirs = l.internDirectories(v.Directories)
 
 	rare := rareLists{removing: v.Removing, adding: v.Adding, elr: v.ELR, lastKnownELR: v.LastKnownELR}
-	p.rare = l.internRare(emptyList, &rare)
+	p.rare = l.internRare(&rare)
 }
 
 // internDirectories returns the number of a list of directories, or emptyList if all are
@@ -182,24 +182,19 @@ func allUnassigned(ids []metadata.UUID) bool {
 	return !slices.ContainsFunc(ids, func(id metadata.UUID) bool { return id != metadata.UUID{} })
 }
 
-// internRare starts from the entry of l.rare with the number old, replaces the lists that
-// are not nil in changed, and returns the number of the resulting entry.
-func (l *listPool) internRare(old uint32, changed *rareLists) uint32 {
-	isNotEmpty := func(list []int32) bool { return len(list) > 0 }
-	if old == emptyList && !slices.ContainsFunc(changed[:], isNotEmpty) {
+// internRare returns the number of the entry of l.rare that holds lists.
+func (l *listPool) internRare(lists *rareLists) uint32 {
+	var numbers [rareListCount]uint32
+	for i, list := range lists {
+		numbers[i] = l.ids.intern(list)
+	}
+	return l.internRareNumbers(numbers)
+}
+
+// internRareNumbers is like internRare, for lists that are given by their numbers in l.ids.
+func (l *listPool) internRareNumbers(numbers [rareListCount]uint32) uint32 {
+	if numbers == [rareListCount]uint32{} {
 		return emptyList
 	}
-
-	var rare [rareListCount]uint32
-	copy(rare[:], l.rare.list(old))
-	for i, list := range changed {
-		if list != nil {
-			rare[i] = l.ids.intern(list)
-		}
-	}
-
-	if rare == [rareListCount]uint32{} {
-		return emptyList
-	}
-	return l.rare.intern(rare[:])
+	return l.rare.intern(numbers[:])
 }

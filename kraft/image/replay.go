@@ -31,9 +31,11 @@ type Builder struct {
 	failed       bool              // stops a parallel replay at the first fault; see [share]
 	interned     map[string]string // see [Builder.intern]
 
-	// partitionCache holds the states that earlier PartitionRecords produced; see
-	// [Builder.IsRepeatedPartition].
+	// The state of [Builder.Consume]. The caches hold the stored form of earlier records.
+	decoder        metadata.Decoder
 	partitionCache metadata.PartitionCache[partition]
+	changeCache    metadata.PartitionCache[*partitionChange]
+	pending        []pendingChange
 }
 
 // NewBuilder returns a builder that starts with an empty image.
@@ -41,8 +43,12 @@ func NewBuilder(opts Options) *Builder {
 	return &Builder{opts: opts, img: New(), interned: map[string]string{}}
 }
 
-// Image returns the current state. Later records modify the returned image.
-func (b *Builder) Image() *Image { return b.img }
+// Image returns the current state. Later records modify the returned image, although those
+// passed to [Builder.Consume] may do so only at the next call to Image.
+func (b *Builder) Image() *Image {
+	b.applyPendingChanges()
+	return b.img
+}
 
 // InTransaction returns the offset at which the open transaction began, and whether one
 // is open.
@@ -63,11 +69,7 @@ func (b *Builder) Step(s *metalog.Step) {
 	b.current = s.Record
 	switch r := s.Record.Record.(type) {
 	case nil:
-		// There is no decoded metadata record: it was left encoded, or s is a control record.
-		if s.Encoded {
-			b.replayRepeatedPartition(s.Value)
-			break
-		}
+		// There is no metadata record: it was skipped, or s is a control record.
 		b.replayControl(s.Control)
 		if b.inSnapshot() {
 			return // the control records of a snapshot do not advance the provenance
@@ -89,20 +91,28 @@ func (b *Builder) Step(s *metalog.Step) {
 
 	// The image does not advance until an open transaction ends.
 	if !b.inTransaction {
-		b.img.Provenance = Provenance{Offset: s.Offset, Epoch: s.Epoch, Timestamp: s.Timestamp}
+		b.advanceProvenance()
+	}
+}
 
-		// The state in a snapshot dates from the last log record that the snapshot covers.
-		if b.snapshotTime != nil && b.inSnapshot() {
-			b.img.Provenance.Timestamp = *b.snapshotTime
-		}
+// advanceProvenance notes that the image includes the current record.
+func (b *Builder) advanceProvenance() {
+	r := b.current
+	b.img.Provenance = Provenance{Offset: r.Offset, Epoch: r.Epoch, Timestamp: r.Timestamp}
+
+	// The state in a snapshot dates from the last log record that the snapshot covers.
+	if b.snapshotTime != nil && b.inSnapshot() {
+		b.img.Provenance.Timestamp = *b.snapshotTime
 	}
 }
 
 // inSnapshot reports whether the record that is being applied was read from a snapshot.
 func (b *Builder) inSnapshot() bool { return b.current.File != nil && b.current.InSnapshot() }
 
-// Finish reports a transaction that is still open. Call it after the last record.
+// Finish reports the remaining problems, such as a transaction that is still open. Call it
+// after the last record.
 func (b *Builder) Finish() {
+	b.applyPendingChanges()
 	if b.inTransaction {
 		// Problems take their offset from the current record.
 		b.current = &metalog.Record{Offset: b.transactionStart}

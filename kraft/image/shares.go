@@ -112,7 +112,7 @@ func (b *Builder) replayInShares(r *metalog.Reader, shares []share, skip func([]
 		}
 		wg.Go(func() {
 			s.begin(b)
-			records := r.Records(shareSkip, s.IsRepeatedPartition)
+			records := r.Records(shareSkip, s.Consume)
 			if _, err := s.load(records, End); err != nil {
 				s.failed = true
 			}

@@ -14,8 +14,9 @@ import (
 type Topics struct {
 	byID    map[metadata.UUID]*Topic
 	byName  map[string]*Topic
-	created int       // the number of topics ever added
-	lists   *listPool // the replica and directory lists of all partitions
+	index   topicIndex // a faster way to most entries of byID
+	created int        // the number of topics ever added
+	lists   *listPool  // the replica and directory lists of all partitions
 
 	// free holds the partition slices of removed topics for reuse. If topics are created
 	// and deleted often, that memory is still in the CPU cache.
@@ -50,6 +51,7 @@ func (t *Topics) clone(keepPartitions func(topic metadata.UUID) bool) Topics {
 
 	return Topics{
 		byID:    byID,
+		index:   newTopicIndex(maps.Values(byID), len(byID)),
 		byName:  cloneEach(t.byName, func(topic *Topic) *Topic { return byID[topic.ID] }),
 		created: t.created,
 		lists:   pool,
@@ -61,7 +63,12 @@ func (t *Topics) clone(keepPartitions func(topic metadata.UUID) bool) Topics {
 func (t *Topics) Len() int { return len(t.byID) }
 
 // ByID returns the topic with an ID, or nil.
-func (t *Topics) ByID(id metadata.UUID) *Topic { return t.byID[id] }
+func (t *Topics) ByID(id metadata.UUID) *Topic {
+	if topic := t.index.find(id); topic != nil {
+		return topic
+	}
+	return t.byID[id]
+}
 
 // ByName returns the topic with a name, or nil.
 func (t *Topics) ByName(name string) *Topic { return t.byName[name] }
@@ -132,6 +139,11 @@ func (t *Topics) add(id metadata.UUID, name string) {
 	}
 	t.byID[id] = topic
 	t.byName[name] = topic
+
+	if len(t.index) < slotsPerTopic*len(t.byID) {
+		t.index = newTopicIndex(maps.Values(t.byID), len(t.byID))
+	}
+	t.index.add(topic)
 }
 
 // Put adds a topic to an image that is not being built from records. No other topic may
@@ -166,6 +178,7 @@ func (t *Topics) remove(topic *Topic) {
 	t.lists.forgetUnsettled()
 	t.sorted.Store(nil)
 	delete(t.byID, topic.ID)
+	t.index.remove(topic.ID)
 	if t.byName[topic.Name] == topic {
 		delete(t.byName, topic.Name)
 	}

@@ -159,7 +159,8 @@ func TestUnsettledSearchesOnlyAfterAChange(t *testing.T) {
 	check("clearing the ELR", "b-0 []")
 
 	topicA := state.Topics.ByName("a")
-	topicA.lists.merge(topicA.find(0), &metadata.PartitionChangeRecord{Leader: noLeaderChange, Isr: []int32{1}})
+	shrink := topicA.lists.changeFromRecord(&metadata.PartitionChangeRecord{Leader: noLeaderChange, Isr: []int32{1}})
+	topicA.lists.merge(topicA.find(0), &shrink)
 	check("shrinking the ISR", "a-0 []", "b-0 []")
 
 	topicA.put(1).leader = NoLeader

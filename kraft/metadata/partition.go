@@ -34,6 +34,10 @@ func PartitionOf(value []byte) (topic UUID, partition int32, ok bool) {
 	return UUID(value[topicIDOffset:]), int32(binary.BigEndian.Uint32(value[partitionIDOffset:])), true
 }
 
+// IsPartitionChange reports whether value, which [PartitionOf] must accept, is a
+// PartitionChangeRecord rather than a PartitionRecord.
+func IsPartitionChange(value []byte) bool { return value[apiKeyOffset] == partitionChangeKey }
+
 // IsValidPartitionRecord reports whether value is certain to be a valid partition record.
 func IsValidPartitionRecord(value []byte) bool {
 	_, _, ok := PartitionOf(value)

@@ -16,9 +16,9 @@ type recordDecoder struct {
 	// zero value, all offsets are yielded.
 	fromOffset, endOffset int64
 
-	skip         func(value []byte) bool // see [Span.Skip]
-	leaveEncoded func(value []byte) bool // see [Span.LeaveEncoded]
-	yield        func(*Record, error) bool
+	skip    func(value []byte) bool // see [Span.Skip]
+	consume Consumer                // see [Span.Consume]
+	yield   func(*Record, error) bool
 }
 
 // yieldFile yields the records of f from the byte position pos, followed by damage if f is
@@ -87,7 +87,7 @@ func (d *recordDecoder) yieldRecords(b *Batch) bool {
 	r := &d.current
 	*r = Record{File: b.File, Position: b.Position, Epoch: b.LeaderEpoch}
 	isMetadata := !b.Control()
-	offersEncoded := isMetadata && d.leaveEncoded != nil
+	hasConsumer := isMetadata && d.consume != nil
 	lastOffset := d.lastIncludedOffset(b)
 
 	var count int64
@@ -108,18 +108,15 @@ func (d *recordDecoder) yieldRecords(b *Batch) bool {
 		}
 
 		r.reset(offset, b.Timestamp(rec))
-		if offersEncoded && !skipped {
-			r.Value = rec.Value
-			r.Encoded = d.leaveEncoded(rec.Value)
+		if hasConsumer && !skipped && d.consume(r, rec.Value) {
+			continue
 		}
 
 		var damage error
-		if skipped || r.Encoded {
-			// Remove the content of the previous record, which Decode would overwrite.
-			r.Record = nil
-			r.Control = nil
-		} else if err := r.Decode(&d.decoder, b, rec); err != nil {
-			damage = b.Undecodable(offset, offset, err)
+		if !skipped {
+			if err := r.Decode(&d.decoder, b, rec); err != nil {
+				damage = b.Undecodable(offset, offset, err)
+			}
 		}
 		if !d.yield(r, damage) {
 			return false

@@ -23,24 +23,18 @@ type Record struct {
 	Record  metadata.Record  // nil for a control record
 	Version int16            // version of Record
 	Control metadata.Control // nil for a metadata record
-
-	// Value is the encoded metadata record. It is set only if the span has a
-	// [Span.LeaveEncoded] function.
-	Value []byte
-	// Encoded reports that [Span.LeaveEncoded] selected the record. Record is then nil.
-	Encoded bool
 }
 
 // InSnapshot reports whether the record was read from a snapshot.
 func (r *Record) InSnapshot() bool { return r.File.Name.Kind != Segment }
 
 // reset prepares r for the next record of the same batch, which has the given offset in
-// r.File. It leaves the fields that [Record.Decode] sets unchanged.
+// r.File.
 func (r *Record) reset(offset, timestamp int64) {
 	r.Offset = offset
 	r.Timestamp = timestamp
-	r.Value = nil
-	r.Encoded = false
+	r.Record = nil
+	r.Control = nil
 
 	// A snapshot numbers its records from 0, independently of the log. Its name holds the
 	// log offset after its last record.

@@ -37,7 +37,7 @@ func (l *Log) Records(span Span) iter.Seq2[*Record, error] {
 			return
 		}
 		defer r.Close()
-		r.Records(span.Skip, span.LeaveEncoded)(yield)
+		r.Records(span.Skip, span.Consume)(yield)
 	}
 }
 
@@ -174,14 +174,14 @@ func (r *Reader) IsLong() bool {
 }
 
 // Records iterates over the records as [Log.Records] does. The arguments replace
-// [Span.Skip] and [Span.LeaveEncoded], so that concurrent iterations can each have their own.
-func (r *Reader) Records(skip, leaveEncoded func(value []byte) bool) iter.Seq2[*Record, error] {
+// [Span.Skip] and [Span.Consume], so that concurrent iterations can each have their own.
+func (r *Reader) Records(skip func(value []byte) bool, consume Consumer) iter.Seq2[*Record, error] {
 	return func(yield func(*Record, error) bool) {
 		if !r.yieldSkippedSnapshots(yield) {
 			return
 		}
 
-		it := r.newIteration(recordDecoder{skip: skip, leaveEncoded: leaveEncoded, yield: yield})
+		it := r.newIteration(recordDecoder{skip: skip, consume: consume, yield: yield})
 		for i := range r.names {
 			if !it.readFile(i) {
 				return

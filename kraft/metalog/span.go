@@ -34,11 +34,18 @@ type Span struct {
 	// record of a batch is still yielded with only its offset and timestamp, so that the
 	// caller knows how far the log was read.
 	Skip func(value []byte) bool
-	// LeaveEncoded selects metadata records that are yielded without being decoded; see
-	// [Record.Encoded]. It must select only values that are known to be valid, and it must
-	// not have side effects. If it is nil, all records are decoded.
-	LeaveEncoded func(value []byte) bool
+	// Consume may take metadata records before they are decoded. It may be nil.
+	Consume Consumer
 }
+
+// Consumer is offered the metadata records that are not skipped, in log order, after all earlier
+// records have been yielded. value is the encoded record, and r has only its location, epoch
+// and timestamp. Both are valid only during the call.
+//
+// If it returns true, the record is neither decoded nor yielded. It must return false for a
+// value that cannot be decoded, so that the damage is reported. It is offered the records of a
+// transaction when they are read, although they may never take effect.
+type Consumer func(r *Record, value []byte) bool
 
 // Until returns the shortest span that produces the state before offset.
 func Until(offset int64) Span { return Span{From: offset, To: offset} }

@@ -3,7 +3,6 @@ package metalog
 import (
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
@@ -47,8 +46,7 @@ func (t *Transactions) Take(r *Record, apply func(*Step) bool) bool {
 
 	default:
 		// Control records and skipped records are not part of a transaction.
-		isMetadata := r.Record != nil || r.Encoded
-		if t.open && isMetadata {
+		if t.open && r.Record != nil {
 			t.buffered = append(t.buffered, r.detach())
 			return true
 		}
@@ -99,16 +97,9 @@ func (t *Transactions) commit(end *Record, apply func(*Step) bool) bool {
 // detach returns a decoded copy of a metadata record that does not alias the reader's memory.
 func (r *Record) detach() Record {
 	// Decoding a private copy of the encoded value produces a deep copy of the record.
-	var value []byte
-	if r.Encoded {
-		value = slices.Clone(r.Value)
-	} else {
-		value = metadata.AppendFramed(nil, r.Record, r.Version)
-	}
+	value := metadata.AppendFramed(nil, r.Record, r.Version)
 
 	detached := *r
-	detached.Value = nil
-	detached.Encoded = false
 	detached.Record, detached.Version, _ = metadata.Decode(value) //nolint:errcheck // the value is known to be valid
 	return detached
 }

@@ -32,10 +32,14 @@ func replay(log *metalog.Log) (*replayed, error) {
 	result := &replayed{openTransaction: -1, lastToLeaveISR: map[reconcile.PartitionID]int32{}}
 	builder := image.NewBuilder(image.Options{})
 	span := metalog.Span{
-		From:         metalog.End,
-		To:           metalog.End,
-		AsKafka:      true,
-		LeaveEncoded: builder.IsRepeatedPartition,
+		From:    metalog.End,
+		To:      metalog.End,
+		AsKafka: true,
+		Consume: func(r *metalog.Record, value []byte) bool {
+			// While a broker is stopping, the loop below must see each change of an ISR.
+			mayBeDeparture := len(result.stoppingBrokers) > 0 && !r.InSnapshot()
+			return !mayBeDeparture && builder.Consume(r, value)
+		},
 	}
 
 	for step, err := range log.Replay(span) {

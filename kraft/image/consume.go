@@ -1,0 +1,139 @@
+package image
+
+import (
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// This file is a fast path for PartitionRecords and PartitionChangeRecords, which make up
+// nearly all of a log. It saves time in two ways:
+//
+//   - Most records differ from an earlier one only in their topic ID and partition number.
+//     Such a record is not decoded again.
+//   - Successive changes concern unrelated partitions, so applying them consists mostly of
+//     waiting for memory. They are applied in groups, which lets the processor overlap the waits.
+
+// maxPendingChanges is the size of a full group of changes. Larger groups are not faster.
+const maxPendingChanges = 64
+
+// pendingChange is a valid change that has not been applied to its partition yet.
+type pendingChange struct {
+	topicID metadata.UUID
+	number  int32
+	change  *partitionChange
+
+	// [Builder.applyPendingChanges] sets the remaining fields.
+	topic  *Topic     // nil if the topic does not exist
+	target *partition // nil if the partition does not exist
+
+	// prefetched is never read. Copying a field of target to it loads target into the CPU cache.
+	prefetched int32
+}
+
+// Consume is a [metalog.Consumer] that applies partition records much faster than
+// [Builder.Step]. It returns false for all other records, and for the partition records that are
+// invalid or belong to a transaction. The caller must pass those to Step or Apply as usual.
+//
+// The resulting image is the same as without Consume, and has the same problems. However, a
+// problem of a PartitionChangeRecord can be reported late, with the offset of a later record.
+func (b *Builder) Consume(r *metalog.Record, value []byte) bool {
+	topicID, number, isPartitionRecord := metadata.PartitionOf(value)
+	if !isPartitionRecord || b.inTransaction {
+		return false
+	}
+
+	b.current = r
+	var isConsumed bool
+	if metadata.IsPartitionChange(value) {
+		isConsumed = b.consumeChange(topicID, number, value)
+	} else {
+		isConsumed = b.consumeNewPartition(topicID, number, value)
+	}
+	if isConsumed {
+		b.advanceProvenance()
+	}
+	return isConsumed
+}
+
+// consumeNewPartition applies an encoded PartitionRecord, if it is valid and creates a partition
+// in an existing topic.
+func (b *Builder) consumeNewPartition(topicID metadata.UUID, number int32, value []byte) bool {
+	b.applyPendingChanges()
+	topic := b.img.Topics.ByID(topicID)
+	if topic == nil || topic.find(number) != nil {
+		return false
+	}
+
+	state, isCached := b.partitionCache.Get(value)
+	if !isCached {
+		r, ok := decodeAs[*metadata.PartitionRecord](&b.decoder, value)
+		if !ok || !directoriesMatchReplicas(r.Directories, r.Replicas) || !isRecoveryState(r.LeaderRecoveryState) {
+			return false
+		}
+		state = topic.lists.fromRecord(r)
+		b.partitionCache.Put(value, func() partition { return state })
+	}
+
+	p := topic.put(number)
+	*p = state
+	b.checkLeader(topic, number, p)
+	return true
+}
+
+// consumeChange adds an encoded PartitionChangeRecord to the pending changes, if it is valid.
+func (b *Builder) consumeChange(topicID metadata.UUID, number int32, value []byte) bool {
+	change, isCached := b.changeCache.Get(value)
+	if !isCached {
+		r, ok := decodeAs[*metadata.PartitionChangeRecord](&b.decoder, value)
+		if !ok || !hasValidDirectoryChange(r) || !hasValidRecoveryChange(r) {
+			return false
+		}
+		change = new(b.img.Topics.lists.changeFromRecord(r))
+		b.changeCache.Put(value, func() *partitionChange { return change })
+	}
+
+	b.pending = append(b.pending, pendingChange{topicID: topicID, number: number, change: change})
+	if len(b.pending) == maxPendingChanges {
+		b.applyPendingChanges()
+	}
+	return true
+}
+
+// decodeAs decodes value, and reports whether it is a valid record of type R.
+func decodeAs[R metadata.Record](decoder *metadata.Decoder, value []byte) (R, bool) {
+	decoded, _, err := decoder.Decode(value)
+	r, hasType := decoded.(R)
+	return r, err == nil && hasType
+}
+
+// applyPendingChanges applies the pending changes in log order. It must be called before
+// anything else reads or changes a partition, or adds or removes a topic.
+func (b *Builder) applyPendingChanges() {
+	pending := b.pending
+	if len(pending) == 0 {
+		return
+	}
+	b.pending = pending[:0]
+
+	// Each loop loads the memory that the next one needs. The processor overlaps the loads
+	// of a short loop, whereas it would wait for each of them in a single long loop.
+	for i := range pending {
+		pending[i].topic = b.img.Topics.ByID(pending[i].topicID)
+	}
+	for i := range pending {
+		pending[i].target = pending[i].topic.find(pending[i].number)
+	}
+	for i := range pending {
+		if c := &pending[i]; c.target != nil {
+			c.prefetched = c.target.epoch
+		}
+	}
+	for i := range pending {
+		c := &pending[i]
+		if c.target == nil {
+			b.reportUnknownPartition(c.topic, c.topicID, c.number)
+			continue
+		}
+		b.changePartition(c.topic, c.number, c.target, c.change)
+	}
+}

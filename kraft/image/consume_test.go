@@ -1,0 +1,177 @@
+package image_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// recordingBuilder is a builder that keeps the messages of its problems.
+type recordingBuilder struct {
+	*image.Builder
+	problems []string
+}
+
+func newRecordingBuilder() *recordingBuilder {
+	b := &recordingBuilder{}
+	b.Builder = image.NewBuilder(image.Options{
+		OnProblem: func(p image.Problem) { b.problems = append(b.problems, p.Message) },
+	})
+	return b
+}
+
+// applyAll applies the valid records of log that consume does not take, and returns their number.
+func (b *recordingBuilder) applyAll(log *metalog.Log, consume metalog.Consumer) int {
+	count := 0
+	for r, err := range log.Records(metalog.Span{To: metalog.End, AsKafka: true, Consume: consume}) {
+		if err == nil {
+			b.Apply(r)
+			count++
+		}
+	}
+	return count
+}
+
+// checkSameResult finishes both builders, and stops the test unless they have the same image
+// and the same problems in any order.
+func checkSameResult(t *testing.T, label string, got, want *recordingBuilder) {
+	t.Helper()
+	got.Finish()
+	want.Finish()
+
+	slices.Sort(got.problems)
+	slices.Sort(want.problems)
+	if !slices.Equal(got.problems, want.problems) {
+		t.Fatalf("%s: problems = %q, want %q", label, got.problems, want.problems)
+	}
+	checkSameImage(t, label, got.Image(), want.Image())
+}
+
+// checkSameImage stops the test unless got equals want.
+func checkSameImage(t *testing.T, label string, got, want *image.Image) {
+	t.Helper()
+	if changes := image.Diff(want, got); len(changes) > 0 {
+		t.Fatalf("%s: got %d differences, want none; first: %+v", label, len(changes), changes[0])
+	}
+	if got.Provenance != want.Provenance {
+		t.Fatalf("%s: provenance = %+v, want %+v", label, got.Provenance, want.Provenance)
+	}
+}
+
+func TestConsumeEqualsApplyOnDamagedLogs(t *testing.T) {
+	for seed := range uint64(1000) {
+		node, _ := randomLog(rand.New(rand.NewPCG(seed, 2)))
+		log := node.Log(t)
+
+		want := newRecordingBuilder()
+		want.applyAll(log, nil)
+		got := newRecordingBuilder()
+		got.applyAll(log, got.Consume)
+		checkSameResult(t, fmt.Sprint("seed ", seed), got, want)
+	}
+}
+
+// TestConsumeEqualsApplyOnRandomRecords encodes records at their highest versions, which have
+// the directories and the eligible leader replicas. It also reads the image between records.
+func TestConsumeEqualsApplyOnRandomRecords(t *testing.T) {
+	for seed := range uint64(1000) {
+		r := rand.New(rand.NewPCG(seed, 3))
+		want := newRecordingBuilder()
+		got := newRecordingBuilder()
+
+		inTransaction := false
+		for offset := range int64(100) {
+			rec := randomRecord(r, inTransaction)
+			inTransaction = isInTransactionAfter(rec, inTransaction)
+			recordType, _ := metadata.TypeOf(rec.APIKey())
+			version := recordType.Highest()
+
+			record := &metalog.Record{Offset: offset, Record: rec, Version: version}
+			want.Apply(record)
+			if !got.Consume(&metalog.Record{Offset: offset}, metadata.AppendFramed(nil, rec, version)) {
+				got.Apply(record)
+			}
+
+			if oneIn(r, 20) {
+				checkSameImage(t, fmt.Sprintf("seed %d, offset %d", seed, offset), got.Image(), want.Image())
+			}
+		}
+		checkSameResult(t, fmt.Sprint("seed ", seed), got, want)
+	}
+}
+
+// TestConsumeTakesMostRecordsOfABusyCluster uses a log that is long enough to fill groups of
+// pending changes.
+func TestConsumeTakesMostRecordsOfABusyCluster(t *testing.T) {
+	dir := t.TempDir()
+	opts := simulate.Options{Size: 1 << 20, SegmentSize: 1 << 30, Seed: 1, Partitions: 2000}
+	if err := simulate.Write(dir, opts); err != nil {
+		t.Fatal(err)
+	}
+	log, err := metalog.OpenLog(os.DirFS(dir), metalog.PartitionDir, dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	want := newRecordingBuilder()
+	total := want.applyAll(log, nil)
+	got := newRecordingBuilder()
+	remaining := got.applyAll(log, got.Consume)
+
+	checkSameResult(t, "generated log", got, want)
+	if remaining > total/3 {
+		t.Errorf("Consume left %d of %d records, want at most a third", remaining, total)
+	}
+}
+
+func TestConsumeLeavesUndecodableRecords(t *testing.T) {
+	const recordVersion = 0
+	topic := metadata.UUID{0: 9}
+	b := image.NewBuilder(image.Options{})
+	b.Apply(&metalog.Record{Record: &metadata.TopicRecord{Name: "t", TopicId: topic}})
+
+	change := metadata.NewPartitionChangeRecord()
+	change.TopicId = topic
+	for _, record := range []metadata.Record{partitionRecord(topic, 0, 1), change} {
+		value := metadata.AppendFramed(nil, record, recordVersion)
+		if b.Consume(&metalog.Record{}, value[:len(value)-1]) {
+			t.Errorf("Consume(truncated %T) = true, want false", record)
+		}
+		if !b.Consume(&metalog.Record{}, value) {
+			t.Errorf("Consume(valid %T) = false, want true", record)
+		}
+	}
+}
+
+// TestConsumeDoesNotAllocateForRepeatedChanges guards both the cache of changes and the limit on
+// the number of pending changes.
+func TestConsumeDoesNotAllocateForRepeatedChanges(t *testing.T) {
+	const recordVersion = 0
+	topic := metadata.UUID{0: 9}
+	b := image.NewBuilder(image.Options{})
+	b.Apply(&metalog.Record{Record: &metadata.TopicRecord{Name: "t", TopicId: topic}})
+	b.Apply(&metalog.Record{Record: partitionRecord(topic, 0, 1)})
+
+	change := metadata.NewPartitionChangeRecord()
+	change.TopicId = topic
+	change.PartitionId = 0
+	change.Isr = []int32{1}
+	value := metadata.AppendFramed(nil, change, recordVersion)
+
+	record := &metalog.Record{}
+	allocations := testing.AllocsPerRun(1, func() {
+		for range 10_000 {
+			b.Consume(record, value)
+		}
+	})
+	if allocations > 0 {
+		t.Errorf("10,000 repeated changes made %v allocations, want 0", allocations)
+	}
+}
