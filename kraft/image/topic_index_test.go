@@ -1,6 +1,7 @@
 package image
 
 import (
+	"encoding/binary"
 	"math/rand/v2"
 	"strconv"
 	"testing"
@@ -42,12 +43,12 @@ func TestByIDAgreesWithTheMap(t *testing.T) {
 
 func TestMostTopicsWithRandomIDsAreInTheIndex(t *testing.T) {
 	const topicCount = 1000
-	random := rand.NewChaCha8([32]byte{})
+	r := rand.New(rand.NewPCG(1, 1))
 
 	topics := newTopics()
 	for i := range topicCount {
 		var id metadata.UUID
-		random.Read(id[:])
+		binary.BigEndian.PutUint64(id[8:], r.Uint64())
 		topics.add(id, strconv.Itoa(i))
 	}
 
