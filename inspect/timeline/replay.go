@@ -47,11 +47,16 @@ func (t *Timeline) replaySpan(p *part, builder *image.Builder) metalog.Span {
 	if !needsPartitions {
 		span.Skip = metadata.IsValidPartitionRecord
 	}
+
+	// An observer that needs the records of the snapshot also needs all later records.
 	if !t.needsSnapshotRecords() {
 		firstSelected := max(p.from, t.opts.From)
 		span.Consume = func(r *metalog.Record, value []byte) bool {
-			mayCauseEvent := !r.InSnapshot() && r.Offset >= firstSelected
-			if mayCauseEvent || !builder.Consume(r, value) {
+			// The observer needs even the PartitionRecords before the selected range, to tell
+			// the remaining partitions of a new topic from added partitions.
+			isEarlierChange := r.Offset < firstSelected && metadata.IsPartitionChange(value)
+			needsObserver := !r.InSnapshot() && !isEarlierChange
+			if needsObserver || !builder.Consume(r, value) {
 				return false
 			}
 			t.trackSharedRecord(p, r)

@@ -34,9 +34,11 @@ func PartitionOf(value []byte) (topic UUID, partition int32, ok bool) {
 	return UUID(value[topicIDOffset:]), int32(binary.BigEndian.Uint32(value[partitionIDOffset:])), true
 }
 
-// IsPartitionChange reports whether value, which [PartitionOf] must accept, is a
-// PartitionChangeRecord rather than a PartitionRecord.
-func IsPartitionChange(value []byte) bool { return value[apiKeyOffset] == partitionChangeKey }
+// IsPartitionChange reports whether the header of an encoded record has the type
+// PartitionChangeRecord. It does not validate the record.
+func IsPartitionChange(value []byte) bool {
+	return len(value) >= headerSize && value[apiKeyOffset] == partitionChangeKey
+}
 
 // IsValidPartitionRecord reports whether value is certain to be a valid partition record.
 func IsValidPartitionRecord(value []byte) bool {

@@ -37,8 +37,8 @@ func replay(log *metalog.Log) (*replayed, error) {
 		AsKafka: true,
 		Consume: func(r *metalog.Record, value []byte) bool {
 			// While a broker is stopping, the loop below must see each change of an ISR.
-			mayBeDeparture := len(result.stoppingBrokers) > 0 && !r.InSnapshot()
-			return !mayBeDeparture && builder.Consume(r, value)
+			needsInspection := len(result.stoppingBrokers) > 0 && metadata.IsPartitionChange(value)
+			return !needsInspection && builder.Consume(r, value)
 		},
 	}
 
