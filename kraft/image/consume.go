@@ -26,16 +26,18 @@ type pendingChange struct {
 	topic  *Topic     // nil if the topic does not exist
 	target *partition // nil if the partition does not exist
 
-	// prefetched is never read. Copying a field of target to it loads target into the CPU cache.
+	// prefetched is never read. Assigning to it loads the partition into the CPU cache.
 	prefetched int32
 }
 
 // Consume is a [metalog.Consumer] that applies partition records much faster than
-// [Builder.Step]. It returns false for all other records, and for the partition records that are
-// invalid or belong to a transaction. The caller must pass those to Step or Apply as usual.
+// [Builder.Step]. It returns false for other record types, for records in a transaction, and for
+// unusual partition records, such as one that is malformed or replaces an existing partition.
+// The caller must pass those records to Step or Apply.
 //
 // The resulting image is the same as without Consume, and has the same problems. However, a
-// problem of a PartitionChangeRecord can be reported late, with the offset of a later record.
+// problem of a PartitionChangeRecord can be reported out of order, with the offset of a later
+// record.
 func (b *Builder) Consume(r *metalog.Record, value []byte) bool {
 	topicID, number, isPartitionRecord := metadata.PartitionOf(value)
 	if !isPartitionRecord || b.inTransaction {
@@ -67,7 +69,7 @@ func (b *Builder) consumeNewPartition(topicID metadata.UUID, number int32, value
 	state, isCached := b.partitionCache.Get(value)
 	if !isCached {
 		r, ok := decodeAs[*metadata.PartitionRecord](&b.decoder, value)
-		if !ok || !directoriesMatchReplicas(r.Directories, r.Replicas) || !isRecoveryState(r.LeaderRecoveryState) {
+		if !ok || !directoriesMatchReplicas(r.Directories, r.Replicas) || !isValidRecoveryState(r.LeaderRecoveryState) {
 			return false
 		}
 		state = topic.lists.fromRecord(r)

@@ -8,7 +8,7 @@ import (
 
 // This file replays PartitionChangeRecords.
 
-// The values with which the fields of a change keep the current state of the partition.
+// These values mean that a change leaves a field of the partition unchanged.
 const (
 	noLeaderChange   = -2             // as in PartitionChangeRecord
 	noRecoveryChange = -1             // as in PartitionChangeRecord
@@ -24,8 +24,8 @@ type partitionChange struct {
 	recovery            int8
 }
 
-// keepsRareLists is the value of partitionChange.rare in most changes.
-var keepsRareLists = [rareListCount]uint32{noListChange, noListChange, noListChange, noListChange}
+// noRareListChange is the value of partitionChange.rare that leaves all four lists unchanged.
+var noRareListChange = [rareListCount]uint32{noListChange, noListChange, noListChange, noListChange}
 
 // replayPartitionChange validates r and merges it into an existing partition.
 func (b *Builder) replayPartitionChange(r *metadata.PartitionChangeRecord) {
@@ -51,7 +51,7 @@ func hasValidDirectoryChange(r *metadata.PartitionChangeRecord) bool {
 }
 
 func hasValidRecoveryChange(r *metadata.PartitionChangeRecord) bool {
-	return r.LeaderRecoveryState == noRecoveryChange || isRecoveryState(r.LeaderRecoveryState)
+	return r.LeaderRecoveryState == noRecoveryChange || isValidRecoveryState(r.LeaderRecoveryState)
 }
 
 // changePartition applies a valid change to p, which is the partition of topic with the given number.
@@ -115,7 +115,7 @@ func (l *listPool) merge(p *partition, change *partitionChange) {
 	if change.dirs != noListChange {
 		p.dirs = change.dirs
 	}
-	if change.rare != keepsRareLists {
+	if change.rare != noRareListChange {
 		p.rare = l.mergeRare(p.rare, change.rare)
 	}
 
@@ -129,12 +129,12 @@ func (l *listPool) merge(p *partition, change *partitionChange) {
 	p.epoch++
 }
 
-// mergeRare starts from the entry of l.rare with the number old, replaces the lists that
-// changed has, and returns the number of the resulting entry.
-func (l *listPool) mergeRare(old uint32, changed [rareListCount]uint32) uint32 {
+// mergeRare applies updates to the entry of l.rare with the number old, and returns the number
+// of the resulting entry.
+func (l *listPool) mergeRare(old uint32, updates [rareListCount]uint32) uint32 {
 	var rare [rareListCount]uint32
 	copy(rare[:], l.rare.list(old))
-	for i, list := range changed {
+	for i, list := range updates {
 		if list != noListChange {
 			rare[i] = list
 		}

@@ -66,7 +66,7 @@ func (b *Builder) replayPartition(r *metadata.PartitionRecord) {
 		b.reportBadDirectories(topic, r.PartitionId, len(r.Directories), len(r.Replicas))
 		return
 	}
-	if !isRecoveryState(r.LeaderRecoveryState) {
+	if !isValidRecoveryState(r.LeaderRecoveryState) {
 		b.reportBadRecoveryState(topic, r.PartitionId, r.LeaderRecoveryState)
 		return
 	}
@@ -110,7 +110,7 @@ func (b *Builder) clearELR(r *metadata.ClearElrRecord) {
 func (t *Topic) clearELR() {
 	t.lists.forgetUnsettled()
 
-	cleared := keepsRareLists
+	cleared := noRareListChange
 	cleared[elr] = emptyList
 	cleared[lastKnownELR] = emptyList
 	for _, id := range t.IDs() {
@@ -123,8 +123,8 @@ func (t *Topic) clearELR() {
 	}
 }
 
-// isRecoveryState reports whether state is a valid leader recovery state.
-func isRecoveryState(state int8) bool { return state == Recovered || state == Recovering }
+// isValidRecoveryState reports whether state is a valid leader recovery state.
+func isValidRecoveryState(state int8) bool { return state == Recovered || state == Recovering }
 
 func (b *Builder) reportBadRecoveryState(topic *Topic, id int32, state int8) {
 	b.reportSkipped(BadRecoveryState, topic.path(id),

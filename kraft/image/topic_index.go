@@ -12,7 +12,7 @@ import (
 //
 // Each ID belongs in one slot, and a slot holds only one topic. The topics without a slot must
 // be looked up in a map, so IDs that are crafted to collide cost no more than that lookup.
-// The length is zero or a power of 2.
+// The number of slots is zero or a power of 2.
 type topicIndex []*Topic
 
 // slotsPerTopic is the least number of slots that a topicIndex has for each topic. With random

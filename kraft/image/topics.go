@@ -14,7 +14,7 @@ import (
 type Topics struct {
 	byID    map[metadata.UUID]*Topic
 	byName  map[string]*Topic
-	index   topicIndex // a faster way to most entries of byID
+	index   topicIndex // a lookup cache for byID
 	created int        // the number of topics ever added
 	lists   *listPool  // the replica and directory lists of all partitions
 
