@@ -168,7 +168,7 @@ func offlinePartitionsFinding(health *brokerHealth, offline []impact.Partition) 
 	default:
 		f = f.WithEvidence("no replica is known to have all acknowledged records, so Kafka does not elect a leader")
 		f.Fix = "Only an unclean leader election can restore a leader. " +
-			"If you accept that acknowledged records may be lost, run: " + electionCommand
+			"If you accept that the partitions in this command may lose acknowledged records, run: " + electionCommand
 	}
 	return f
 }
