@@ -13,7 +13,7 @@ import (
 //   - Successive changes concern unrelated partitions, so applying them consists mostly of
 //     waiting for memory. They are applied in groups, which lets the processor overlap the waits.
 
-// maxPendingChanges is the size of a full group of changes. Larger groups are not faster.
+// maxPendingChanges is the size of a full group of changes. The value has not been tuned.
 const maxPendingChanges = 64
 
 // pendingChange is a valid change that has not been applied to its partition yet.
@@ -26,7 +26,8 @@ type pendingChange struct {
 	topic  *Topic     // nil if the topic does not exist
 	target *partition // nil if the partition does not exist
 
-	// prefetched is never read. Assigning to it loads the partition into the CPU cache.
+	// prefetched is never read. It exists so that the compiler keeps the read of target.epoch
+	// that brings the partition into the CPU cache.
 	prefetched int32
 }
 

@@ -51,17 +51,9 @@ func checkSameResult(t *testing.T, label string, got, want *recordingBuilder) {
 	if !slices.Equal(got.problems, want.problems) {
 		t.Fatalf("%s: problems = %q, want %q", label, got.problems, want.problems)
 	}
-	checkSameImage(t, label, got.Image(), want.Image())
-}
-
-// checkSameImage stops the test unless got equals want.
-func checkSameImage(t *testing.T, label string, got, want *image.Image) {
-	t.Helper()
-	if changes := image.Diff(want, got); len(changes) > 0 {
-		t.Fatalf("%s: got %d differences, want none; first: %+v", label, len(changes), changes[0])
-	}
-	if got.Provenance != want.Provenance {
-		t.Fatalf("%s: provenance = %+v, want %+v", label, got.Provenance, want.Provenance)
+	checkSameState(t, label, got.Image(), want.Image())
+	if t.Failed() {
+		t.FailNow() // one seed is enough to reproduce a failure
 	}
 }
 
@@ -100,7 +92,7 @@ func TestConsumeEqualsApplyOnRandomRecords(t *testing.T) {
 			}
 
 			if oneIn(r, 20) {
-				checkSameImage(t, fmt.Sprintf("seed %d, offset %d", seed, offset), got.Image(), want.Image())
+				checkSameState(t, fmt.Sprintf("seed %d, offset %d", seed, offset), got.Image(), want.Image())
 			}
 		}
 		checkSameResult(t, fmt.Sprint("seed ", seed), got, want)

@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// defaultReadSize is the number of bytes that a sequential scan reads at a time. Larger
-// reads are slower, because they evict the caller's data from the CPU cache.
+// defaultReadSize is the number of bytes that a sequential scan reads at a time. Replay
+// measured slower with 1 MiB, probably because that buffer evicts the image from the CPU cache.
 const defaultReadSize = 256 << 10
 
 // largeBufferStep is the number of bytes to which the size of a large buffer is rounded up.
