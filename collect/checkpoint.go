@@ -21,8 +21,9 @@ const (
 )
 
 // readCheckpoints reads the checkpoint files at the top of the log directory, and sets
-// [Contents.Checkpoints]. Only two of the files provide offsets for a [Checkpoint]; the
-// others are parsed to detect corruption.
+// [Contents.Checkpoints]. Only two of the files provide offsets for a [Checkpoint].
+// The log start offsets identify tiered partitions, and the cleaner's file is parsed only to
+// detect corruption.
 func (r *contentsReader) readCheckpoints() error {
 	offsetsByFile := map[string]map[string]int64{}
 	for _, name := range []string{recoveryPointFile, highWatermarkFile, logStartFile, cleanerFile} {
@@ -33,6 +34,9 @@ func (r *contentsReader) readCheckpoints() error {
 		offsetsByFile[name], err = metalog.ParsePartitionOffsets(data)
 		if err != nil {
 			r.addBadFile(name, "", CorruptCheckpoint, err)
+		}
+		if name == logStartFile && len(data) > 0 {
+			r.logStartOffsets = offsetsByFile[name]
 		}
 	}
 

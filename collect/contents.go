@@ -28,6 +28,8 @@ type Contents struct {
 
 	BadFiles []BadFile `json:"badFiles,omitempty"`
 
+	Tiering Tiering `json:"tiering,omitzero"`
+
 	// spilled is set if Replicas and Checkpoints are not in memory; see [Directory.Spill].
 	spilled *spilledReplicas
 
@@ -97,6 +99,10 @@ type contentsReader struct {
 	// read. It is nil if all replicas must be read.
 	inferFrom *brokerMetadata
 
+	// logStartOffsets is the content of log-start-offset-checkpoint, by TOPIC-PARTITION. It is
+	// nil if that file is missing, empty or corrupt.
+	logStartOffsets map[string]int64
+
 	contents Contents
 }
 
@@ -118,6 +124,9 @@ func (r *contentsReader) read(entries []fs.DirEntry) (*Contents, error) {
 	}
 
 	slices.SortFunc(r.contents.Replicas, func(a, b *Replica) int { return strings.Compare(a.Name, b.Name) })
+	for _, replica := range r.contents.Replicas {
+		r.noteTiering(replica)
+	}
 	return &r.contents, nil
 }
 
@@ -127,8 +136,11 @@ func (r *contentsReader) listPartitions(entries []fs.DirEntry) []partitionDirect
 	partitions := make([]partitionDirectory, 0, len(entries))
 	for _, entry := range entries {
 		name := entry.Name()
-		isReserved := name == metalog.PartitionDir || name == remoteIndexCache
-		if isReserved || !isDirectory(r.files, entry) {
+		if name == remoteIndexCache {
+			r.contents.Tiering.HasIndexCache = true
+			continue
+		}
+		if name == metalog.PartitionDir || !isDirectory(r.files, entry) {
 			continue
 		}
 

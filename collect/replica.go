@@ -22,6 +22,9 @@ type Replica struct {
 	// TopicID is read from partition.metadata. It is zero if that file is missing or corrupt.
 	TopicID clusterid.ID `json:"topicId,omitzero"`
 
+	// FirstSegmentOffset is the base offset of the first segment on the disk. The log start
+	// offset can be higher, or lower if the partition has remote data.
+	FirstSegmentOffset int64 `json:"firstSegmentOffset,omitempty"`
 	// EndOffset is the offset of the next record that the broker would append.
 	EndOffset int64 `json:"endOffset,omitempty"`
 	// TrailingGap is the number of offsets between the last record batch and EndOffset. It
@@ -66,6 +69,9 @@ func (r *contentsReader) readReplica(parsed partitionDirectory) (*Replica, []fs.
 	segments, misnamed := listSegments(entries)
 	invalidNames := listInvalidNames(entries)
 	replica.HasNoSegment = len(segments) == 0
+	if len(segments) > 0 {
+		replica.FirstSegmentOffset = segments[0].Offset
+	}
 	replica.HasNoIndex = !slices.ContainsFunc(entries, func(entry fs.DirEntry) bool {
 		return strings.HasSuffix(entry.Name(), ".index")
 	})

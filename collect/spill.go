@@ -101,6 +101,7 @@ func encodeReplica(w *varint.Writer, replica *Replica) {
 	w.Text(replica.Topic)
 	w.Int32(replica.Partition)
 	*w = append(*w, replica.TopicID[:]...)
+	w.Int(replica.FirstSegmentOffset)
 	w.Int(replica.EndOffset)
 	w.Int(replica.TrailingGap)
 	w.Int32(replica.LastBatchEpoch)
@@ -119,15 +120,16 @@ func encodeReplica(w *varint.Writer, replica *Replica) {
 // in order, so they must not be rearranged.
 func decodeReplica(r *varint.Reader) *Replica {
 	replica := &Replica{
-		Name:             r.Text(),
-		Topic:            r.Text(),
-		Partition:        r.Int32(),
-		TopicID:          clusterid.ID(r.Bytes(len(clusterid.Zero))),
-		EndOffset:        r.Int(),
-		TrailingGap:      r.Int(),
-		LastBatchEpoch:   r.Int32(),
-		LatestEpoch:      r.Int32(),
-		UntrimmedSegment: r.Text(),
+		Name:               r.Text(),
+		Topic:              r.Text(),
+		Partition:          r.Int32(),
+		TopicID:            clusterid.ID(r.Bytes(len(clusterid.Zero))),
+		FirstSegmentOffset: r.Int(),
+		EndOffset:          r.Int(),
+		TrailingGap:        r.Int(),
+		LastBatchEpoch:     r.Int32(),
+		LatestEpoch:        r.Int32(),
+		UntrimmedSegment:   r.Text(),
 	}
 	r.Flags(&replica.HasRecords, &replica.HasNoSegment, &replica.HasNoIndex)
 

@@ -182,6 +182,11 @@ func (m *brokerMetadata) inferReplica(parsed partitionDirectory, checkpoints map
 		return nil
 	}
 
+	// The remote segments of a tiered partition depend on each replica's leader epochs.
+	if HasRemoteStorageEnabled(m.state, topic.Name) {
+		return nil
+	}
+
 	// The cluster may depend on this replica unless another broker is in the ISR.
 	// Eligible leader replicas do not count. Kafka prefers this broker to them if it is the
 	// last one in the ISR, and may elect it first if the ISR is empty.

@@ -59,6 +59,10 @@ func Write(w io.Writer, request Request) (*Collection, error) {
 		}
 	}
 
+	for _, dir := range node.Directories {
+		dir.ReadSegmentCatalogs(request.Disk)
+	}
+
 	collection := &Collection{Time: request.Time.UTC(), Version: request.Version, Node: node}
 	facts, err := collection.encodeFacts()
 	if err != nil {

@@ -3,6 +3,8 @@ package reconcile
 import (
 	"maps"
 	"slices"
+
+	"github.com/kraftctl/kraftctl/collect"
 )
 
 // elrFeature enables eligible leader replicas (KIP-966).
@@ -14,6 +16,8 @@ type cluster struct {
 	brokers map[int32]*broker // by broker ID
 	index   *replicaIndex     // the replicas that were found on the disks
 	hasELR  bool              // eligible leader replicas are enabled
+
+	remote *collect.RemoteStorage // which partitions have records in remote storage
 
 	// hasSeenAllBrokers is true if every broker that may have been running is dead or has
 	// a complete inventory.
@@ -34,6 +38,7 @@ func newCluster(in *Input) (*cluster, error) {
 		brokers: describeBrokers(in),
 		index:   index,
 		hasELR:  in.Metadata.Features[elrFeature] > 0,
+		remote:  newRemoteStorage(in, index.directories),
 	}
 
 	// The assignments are not decided yet, so only the registrations are considered.

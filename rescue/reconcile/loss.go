@@ -35,6 +35,16 @@ const (
 	// lacked committed records that a stopped broker has.
 	RunningBrokerBehind Cause = "running-broker-behind"
 
+	// RemoteDataDeleted means that a tiered partition starts again at offset 0, after which
+	// Kafka deletes its remote segments (observed on 4.3.1).
+	RemoteDataDeleted Cause = "remote-data-deleted"
+	// RemoteDataUnlisted means that the surviving replicas of __remote_log_metadata do not list
+	// remote segments that a partition needs.
+	RemoteDataUnlisted Cause = "remote-data-unlisted"
+	// OnlyInRemoteStorage means that a partition has remote segments, but is neither in the
+	// metadata nor on a disk. It is not recovered.
+	OnlyInRemoteStorage Cause = "only-in-remote-storage"
+
 	// LeftISRAtShutdown means that the new leader was in sync until its broker was stopped.
 	LeftISRAtShutdown Cause = "left-isr-at-shutdown"
 	// NotOnAnyDisk means that no replica was found, but the topic may have been deleted
@@ -56,6 +66,7 @@ const (
 // Causes lists all causes, the most serious first.
 var Causes = []Cause{
 	NoReplica, Diverged, CommittedRecordsMissing, OutOfSync, MissingFromTopic, Undecided, RunningBrokerBehind,
+	RemoteDataDeleted, RemoteDataUnlisted, OnlyInRemoteStorage,
 	LeftISRAtShutdown, NotOnAnyDisk, NewerOnLostDisks, NotExamined, UnknownHistory, SetAside,
 }
 
@@ -73,7 +84,7 @@ func (c Cause) Level() Level {
 // the case if the loss is certain or likely, as when the new leader was not in sync.
 func (c Cause) RequiresConsent() bool {
 	switch c {
-	case OutOfSync, MissingFromTopic, RunningBrokerBehind:
+	case OutOfSync, MissingFromTopic, RunningBrokerBehind, RemoteDataDeleted, RemoteDataUnlisted:
 		return true
 	default:
 		return c.Level() == Certain

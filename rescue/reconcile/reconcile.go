@@ -11,8 +11,10 @@ type Result struct {
 	// Adoptions are the topics and partitions that are on the disks but not in the
 	// metadata, sorted by topic name.
 	Adoptions []Adoption
-	// Losses are in the order of [Causes]. Apart from [SetAside], each partition is
-	// listed under at most one cause.
+	// TieredTopics are sorted by name.
+	TieredTopics []TieredTopic
+	// Losses are in the order of [Causes]. Apart from [SetAside] and the causes that concern
+	// remote data, each partition is listed under at most one cause.
 	Losses []Loss
 
 	// ShrunkCount is the number of partitions in which a replica is no longer eligible to
@@ -56,7 +58,7 @@ func Reconcile(in *Input) (*Result, error) {
 		return nil, err
 	}
 
-	result := &Result{cluster: c, adopted: adopted}
+	result := &Result{cluster: c, adopted: adopted, TieredTopics: c.findTieredTopics(adopted)}
 	for _, topic := range adopted {
 		result.Adoptions = append(result.Adoptions, topic.Adoption)
 	}
@@ -91,8 +93,16 @@ func (r *Result) summarize(setAside []string) {
 		if partition.Loss != "" {
 			addLoss(losses, partition.Loss, partition.Name())
 		}
+		if r.isTiered(topic) {
+			if cause := ev.remoteLoss(&decided.partition); cause != "" {
+				addLoss(losses, cause, partition.Name())
+			}
+		}
 	}
 
+	for _, name := range r.partitionsOnlyInRemoteStorage() {
+		addLoss(losses, OnlyInRemoteStorage, name)
+	}
 	for _, name := range setAside {
 		addLoss(losses, SetAside, name)
 	}
@@ -115,8 +125,8 @@ func addLoss(losses map[Cause]*Loss, cause Cause, partition string) {
 	losses[cause].Add(partition)
 }
 
-// TopicRecords returns the records that create the adopted topics. They must precede the
-// records of the partitions.
+// TopicRecords returns the records that create the adopted topics and enable tiered storage.
+// They must precede the records of the partitions.
 func (r *Result) TopicRecords() []metadata.Record {
 	var records []metadata.Record
 	for _, topic := range r.adopted {
@@ -138,7 +148,7 @@ func (r *Result) TopicRecords() []metadata.Record {
 			})
 		}
 	}
-	return records
+	return append(records, r.tieringRecords()...)
 }
 
 // TopicIDs maps the name of each topic, including the adopted ones, to its ID.

@@ -1,6 +1,11 @@
 package reconcile
 
-import "strconv"
+import (
+	"strconv"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/kraft/coordinator"
+)
 
 // The topics that Kafka creates for its coordinators.
 const (
@@ -11,7 +16,12 @@ const (
 
 // IsInternalTopic reports whether Kafka itself creates and configures a topic.
 func IsInternalTopic(name string) bool {
-	return name == consumerOffsetsTopic || name == transactionStateTopic || name == shareGroupStateTopic
+	switch name {
+	case consumerOffsetsTopic, transactionStateTopic, shareGroupStateTopic, coordinator.RemoteLogTopic:
+		return true
+	default:
+		return false
+	}
 }
 
 // adoptedConfigs returns the configuration of a topic that was found on the disks but is
@@ -51,6 +61,16 @@ func adoptedConfigs(topic *Adoption) map[string]string {
 			"min.insync.replicas": minISR,
 			"retention.ms":        unlimited,
 			"segment.bytes":       segmentBytes,
+		}
+	case coordinator.RemoteLogTopic:
+		// These are the settings of Kafka 4.3, and retention.bytes. Kafka would lose track of
+		// remote segments if the brokers' log.retention.bytes applied to this topic.
+		return map[string]string{
+			"cleanup.policy":         "delete",
+			"min.insync.replicas":    minISR,
+			collect.RemoteStorageKey: "false",
+			"retention.bytes":        unlimited,
+			"retention.ms":           unlimited,
 		}
 	default:
 		return map[string]string{"cleanup.policy": "delete", "retention.bytes": unlimited, "retention.ms": unlimited}

@@ -31,6 +31,7 @@ func Text(plan *Plan) string {
 	}
 	w.writeMetadataLoss(p)
 	w.writeAdoptions(p.TopicData.Adoptions)
+	w.writeTieredStorage(p)
 	w.writeTopicRecords(p)
 	w.writeList("Warnings", p.Warnings)
 	w.writeProcedure(p)

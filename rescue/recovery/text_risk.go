@@ -33,6 +33,8 @@ func summarizeRecordRisk(p *Plan) string {
 	case required.UnseenBrokers:
 		return fmt.Sprintf("TOPIC RECORDS ARE NOT VERIFIED without the disks of %s.",
 			text.Nodes("broker", data.UnseenBrokers))
+	case len(data.tieredTopicNames(reconcile.TieringUnknown)) > 0:
+		return `RECORDS IN REMOTE STORAGE MAY BE LOST; see the section "Tiered storage".`
 	case data.RecordLoss == reconcile.Possible:
 		return "The surviving topic records are kept, but others may be missing."
 	default:
@@ -89,6 +91,9 @@ func describeRecordLoss(data *TopicData) string {
 	}
 	if len(parts) > 0 {
 		return strings.Join(parts, ", ")
+	}
+	if unknown := data.tieredTopicNames(reconcile.TieringUnknown); len(unknown) > 0 {
+		return "possible in the remote storage of " + text.Count(len(unknown), "topic")
 	}
 	if len(data.UnseenBrokers) > 0 {
 		return "none, if the disks that were not examined are intact"

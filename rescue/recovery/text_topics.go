@@ -98,6 +98,15 @@ var lossExplanations = map[reconcile.Cause]string{
 		"their disks to choose the best one.",
 	reconcile.RunningBrokerBehind: "a running broker lacks acknowledged records that a stopped broker has, but it " +
 		"can still become the leader. To prevent this loss, stop all brokers and create the plan again.",
+	reconcile.RemoteDataDeleted: "no replica of these tiered partitions has any records. Kafka will start them " +
+		"again at offset 0 and DELETE THEIR SEGMENTS IN REMOTE STORAGE. To keep those segments, copy them before " +
+		"you start the brokers.",
+	reconcile.RemoteDataUnlisted: "the older records are only in remote storage, but the surviving replicas of " +
+		"__remote_log_metadata do not list their segments. Kafka cannot read those records, unless the brokers use " +
+		"another remote.log.metadata.manager.class.name.",
+	reconcile.OnlyInRemoteStorage: "__remote_log_metadata lists segments in remote storage, but none of the given " +
+		"directories has a replica. The recovery does not create these partitions, so Kafka cannot read the " +
+		"segments. This is harmless if the topics were deleted.",
 	reconcile.LeftISRAtShutdown: "the replica that becomes the leader was in sync only until its broker began to " +
 		"shut down. Any records produced after that time were stored only on the lost brokers, and are missing.",
 	reconcile.NotOnAnyDisk: "no surviving broker has a replica, so the partitions will be empty. This is harmless if " +

@@ -17,6 +17,8 @@ type TopicData struct {
 	Losses    []reconcile.Loss     `json:"recordLosses,omitempty"`
 	Adoptions []reconcile.Adoption `json:"adoptions,omitempty"` // topics added from the brokers' disks
 
+	TieredTopics []reconcile.TieredTopic `json:"tieredTopics,omitempty"`
+
 	// OutdatedCount is the number of partitions that have a later leader epoch on disk than
 	// in the source log.
 	OutdatedCount int `json:"outdatedPartitionCount,omitempty"`
@@ -68,6 +70,7 @@ func describeTopicData(result *reconcile.Result, inventories []reconcile.Invento
 		RecordLoss:     reconcile.LevelOf(result.Losses),
 		Losses:         result.Losses,
 		Adoptions:      result.Adoptions,
+		TieredTopics:   result.TieredTopics,
 		OutdatedCount:  result.OutdatedCount,
 		UnseenBrokers:  result.UnseenBrokers,
 		LeadingBrokers: result.LeadingBrokers,

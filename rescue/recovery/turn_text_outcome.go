@@ -115,6 +115,12 @@ func (p *Plan) remainingWork() []string {
 			text.Count(len(unconfigured), "topic"), strings.Join(unconfigured, ", "))
 	}
 
+	if restored := data.tieredTopicNames(reconcile.TieringRestored); len(restored) > 0 {
+		paragraphs.addf("The recovery enabled tiered storage for %s: %s. Set local.retention.ms or "+
+			"local.retention.bytes again, and keep remote.storage.enable=true.",
+			text.Count(len(restored), "topic"), text.JoinFirstTen(restored))
+	}
+
 	if entities := p.Replicas.Unclean; len(entities) > 0 {
 		paragraphs.addf("Unclean leader election is still disabled. To enable it again, run: %s",
 			enableUncleanCommand(entities))

@@ -40,6 +40,7 @@ func listWarnings(e *evidence, plan *Plan, existing nodeFiles) []string {
 		endpointWarnings(e.opts.Endpoints, plan.Mode, e.state),
 		plan.Advance.Warnings(),
 		replicaWarnings(plan),
+		tieredStorageWarnings(&plan.TopicData, e.opts.Configs),
 	)...)
 	if e.openTransaction >= 0 {
 		warnings.addf("The metadata transaction that begins at offset %d is incomplete, so the recovery aborts it. "+

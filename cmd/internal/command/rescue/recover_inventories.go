@@ -88,6 +88,7 @@ func readBrokerDirectory(path string, isRunning bool) *collect.Directory {
 	if !isRunning {
 		dir.ValidateUnflushed(fsx.OS{})
 	}
+	dir.ReadSegmentCatalogs(fsx.OS{})
 	return dir
 }
 

@@ -1,0 +1,154 @@
+// This file reads what one log directory shows about tiered storage. See remote_data.go
+// for the conclusions.
+
+package collect
+
+import (
+	"errors"
+	"io/fs"
+	"path"
+
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/coordinator"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/record"
+)
+
+// Tiering is the evidence of tiered storage in a log directory. It is not affected by
+// [Directory.Spill]. Use [RemoteStorage] to interpret it.
+type Tiering struct {
+	// HasIndexCache is true if the directory contains remote-log-index-cache, which a broker
+	// with tiered storage creates in its first log directory.
+	HasIndexCache bool `json:"hasIndexCache,omitempty"`
+
+	// UnclassifiedTopics is set if the directory has no usable log-start-offset-checkpoint. It
+	// has the IDs of the topics whose first segments were either deleted or tiered.
+	UnclassifiedTopics []clusterid.ID `json:"unclassifiedTopics,omitempty"`
+
+	// Replicas are those that log-start-offset-checkpoint lists as only tiered ones are.
+	Replicas []TieredReplica `json:"replicas,omitempty"`
+
+	// Catalogs has one entry for each replica of __remote_log_metadata.
+	Catalogs []SegmentCatalog `json:"catalogs,omitempty"`
+}
+
+// TieredReplica is a replica whose checkpointed log start offset is not above the base offset
+// of its first segment. Kafka lists an ordinary partition only if the offset is above that
+// base offset (LogManager.checkpointLogStartOffsetsInDir; seen on 4.3.1 and 4.4.0).
+type TieredReplica struct {
+	TopicID            clusterid.ID `json:"topicId"`
+	Partition          int32        `json:"partition"`
+	LogStartOffset     int64        `json:"logStartOffset,omitempty"`
+	FirstSegmentOffset int64        `json:"firstSegmentOffset,omitempty"`
+}
+
+// SegmentCatalog is one replica of a partition of __remote_log_metadata. The partitions that
+// it describes can be on any broker.
+type SegmentCatalog struct {
+	Directory string `json:"directory"` // the name of the replica's directory
+	Partition int32  `json:"partition"`
+	EndOffset int64  `json:"endOffset,omitempty"`
+
+	// IsComplete is true if [Directory.ReadSegmentCatalogs] has read and decoded every
+	// record. Otherwise, Partitions may lack some entries.
+	IsComplete bool `json:"isComplete,omitempty"`
+	// Partitions are those that have segments in remote storage.
+	Partitions []coordinator.RemotePartition `json:"partitions,omitempty"`
+}
+
+// noteTiering adds the evidence of a replica that has already been read. It performs no I/O.
+func (r *contentsReader) noteTiering(replica *Replica) {
+	tiering := &r.contents.Tiering
+	if replica.Topic == coordinator.RemoteLogTopic {
+		catalog := SegmentCatalog{Directory: replica.Name, Partition: replica.Partition, EndOffset: replica.EndOffset}
+		tiering.Catalogs = append(tiering.Catalogs, catalog)
+		return
+	}
+
+	if r.logStartOffsets == nil && replica.FirstSegmentOffset > 0 {
+		// The replicas are sorted by name, so those of one topic are usually adjacent.
+		count := len(tiering.UnclassifiedTopics)
+		if count == 0 || tiering.UnclassifiedTopics[count-1] != replica.TopicID {
+			tiering.UnclassifiedTopics = append(tiering.UnclassifiedTopics, replica.TopicID)
+		}
+	}
+	logStart, isListed := r.logStartOffsets[replica.Name]
+	if isListed && logStart <= replica.FirstSegmentOffset {
+		tiering.Replicas = append(tiering.Replicas, TieredReplica{
+			TopicID:            replica.TopicID,
+			Partition:          replica.Partition,
+			LogStartOffset:     logStart,
+			FirstSegmentOffset: replica.FirstSegmentOffset,
+		})
+	}
+}
+
+// ReadSegmentCatalogs reads the directory's replicas of __remote_log_metadata, if it has any.
+// [ReadDirectory] only lists them, because that topic is never truncated and can be large.
+// Call this method if the cluster metadata may be missing or outdated.
+func (d *Directory) ReadSegmentCatalogs(disk fsx.FS) {
+	if !d.Contents.Known() {
+		return
+	}
+
+	files := fsx.Dir(disk, d.Path)
+	catalogs := d.Contents.Value.Tiering.Catalogs
+	forEachRead(len(catalogs), func(i int) {
+		segments := coordinator.NewRemoteSegments()
+		replayed := gather(func() (struct{}, error) {
+			return struct{}{}, replayCatalog(files, catalogs[i].Directory, segments)
+		})
+		catalogs[i].IsComplete = replayed.Known()
+		catalogs[i].Partitions = segments.Partitions()
+	})
+}
+
+// errCatalogTruncated reports that the first records of a catalog no longer exist.
+var errCatalogTruncated = errors.New("the log does not begin at offset 0")
+
+// replayCatalog replays the log in a replica's directory. It continues after a failure, and
+// returns an error if any record may have been missed.
+func replayCatalog(files fs.FS, directory string, segments *coordinator.RemoteSegments) error {
+	entries, failure := fs.ReadDir(files, directory)
+	names, _ := listSegments(entries) // ReadDirectory has reported the misnamed files
+	if len(names) == 0 || names[0].Offset > 0 {
+		failure = errCatalogTruncated
+	}
+
+	for _, name := range names {
+		if err := replayCatalogFile(files, path.Join(directory, name.Base), segments); err != nil {
+			failure = err
+		}
+	}
+	return failure
+}
+
+// replayCatalogFile is like [replayCatalog] for one segment file.
+func replayCatalogFile(files fs.FS, name string, segments *coordinator.RemoteSegments) error {
+	file, err := metalog.OpenTopicSegment(files, name, name)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+
+	var failure error
+	var records record.Iterator
+	for batch, err := range file.Batches(0) {
+		if err != nil {
+			failure = err
+			continue
+		}
+
+		records.Start(&batch.Batch, batch.Data)
+		for records.Next() {
+			if err := segments.Replay(records.Record().Value); err != nil {
+				failure = err
+			}
+		}
+		if err := records.Err(); err != nil {
+			failure = err
+		}
+	}
+	return failure
+}

@@ -1,0 +1,209 @@
+// This file protects the records that are in remote storage (KIP-405).
+//
+// If a broker loads a tiered partition without remote.storage.enable=true, the log start
+// offset moves to the first local segment. Enabling the setting afterwards makes Kafka delete
+// the remote segments below that offset (observed on 4.3.1 and 4.4.0). The setting must
+// therefore be in the recovered metadata before any broker starts.
+
+package reconcile
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+)
+
+// TieredTopic is a topic that has, or may have, records in remote storage.
+type TieredTopic struct {
+	Topic string        `json:"topic"`
+	State TieringChange `json:"state"`
+
+	// Assumption completes the sentence "This assumes that ...", or says why the state is
+	// [TieringUnknown]. It is empty if remote data was observed.
+	Assumption string `json:"assumption,omitempty"`
+
+	// FormerPolicy is the topic's cleanup.policy in the metadata, if the recovery replaces it
+	// with "delete". Kafka ignores the remote data of a compacted topic.
+	FormerPolicy string `json:"formerCleanupPolicy,omitempty"`
+
+	keepsPolicy bool // the topic already has a cleanup.policy that allows tiered storage
+}
+
+// TieringChange is what the recovery does about a topic's remote.storage.enable.
+type TieringChange string
+
+// The values of [TieredTopic.State].
+const (
+	TieringKept     TieringChange = "kept"     // the metadata already enables tiered storage
+	TieringRestored TieringChange = "restored" // the recovery enables it
+	TieringUnknown  TieringChange = "unknown"  // the disks do not show whether it was enabled
+)
+
+const cleanupPolicyKey = "cleanup.policy"
+
+// newRemoteStorage indexes the evidence of remote data on the disks that are not dead.
+func newRemoteStorage(in *Input, examined []examinedDirectory) *collect.RemoteStorage {
+	dirs := make([]*collect.Directory, len(examined))
+	for i := range examined {
+		dirs[i] = examined[i].Directory
+	}
+	return collect.NewRemoteStorage(in.Metadata, dirs)
+}
+
+// HasRemoteData returns whether a partition has records in remote storage.
+func (r *Result) HasRemoteData(id PartitionID) collect.Fact[bool] {
+	return r.cluster.remote.HasData(id.Topic, id.Number)
+}
+
+// findTieredTopics returns the value of [Result.TieredTopics].
+func (c *cluster) findTieredTopics(adopted []adoptedTopic) []TieredTopic {
+	var tiered []TieredTopic
+	add := func(name string, id clusterid.ID, partitionCount int) {
+		if topic, isTiered := c.decideTiering(name, id, partitionCount); isTiered {
+			tiered = append(tiered, topic)
+		}
+	}
+
+	isAdopted := map[string]bool{}
+	for _, topic := range adopted {
+		isAdopted[topic.Topic] = true
+		add(topic.Topic, topic.id, topic.Count)
+	}
+	for id := range c.in.Metadata.Topics.IDs() {
+		if topic := c.in.Metadata.Topics.ByID(id); !isAdopted[topic.Name] {
+			add(topic.Name, id, topic.Len())
+		}
+	}
+
+	slices.SortFunc(tiered, func(a, b TieredTopic) int { return cmp.Compare(a.Topic, b.Topic) })
+	return tiered
+}
+
+// decideTiering decides the setting of one topic. It returns false for an ordinary topic.
+func (c *cluster) decideTiering(name string, id clusterid.ID, partitionCount int) (TieredTopic, bool) {
+	// The settings in the metadata do not apply to a topic that has only the same name.
+	isInMetadata := c.in.Metadata.Topics.ByID(id) != nil
+	if isInMetadata && collect.HasRemoteStorageEnabled(c.in.Metadata, name) {
+		return TieredTopic{Topic: name, State: TieringKept}, true
+	}
+
+	// Complete metadata lacks the setting only if it was disabled on purpose.
+	if c.in.MetadataIsComplete || !c.remote.HasDiskEvidence() || IsInternalTopic(name) {
+		return TieredTopic{}, false
+	}
+
+	hasData := c.topicHasRemoteData(id, partitionCount)
+	if !hasData.Known() {
+		return TieredTopic{Topic: name, State: TieringUnknown, Assumption: hasData.Reason.Message}, true
+	}
+	if !hasData.Value {
+		return TieredTopic{}, false
+	}
+
+	topic := TieredTopic{Topic: name, State: TieringRestored, Assumption: hasData.Reason.Message}
+	policy, hasPolicy := c.in.Metadata.Configs[image.Resource{Type: image.TopicConfig, Name: name}][cleanupPolicyKey]
+	switch {
+	case !isInMetadata:
+		topic.keepsPolicy = true // see adoptedConfigs
+	case !strings.Contains(policy, "compact"):
+		topic.keepsPolicy = hasPolicy // the brokers' default could be compaction
+	case hasData.Certainty == collect.Observed:
+		// Kafka refuses to tier a compacted topic, so the policy changed after the log ended.
+		topic.FormerPolicy = policy
+	default:
+		// An assumption does not justify turning off compaction.
+		topic.State = TieringUnknown
+		topic.Assumption = "the topic is compacted in the source log, but log-start-offset-checkpoint lists it"
+	}
+	return topic, true
+}
+
+// topicHasRemoteData returns the strongest evidence for remote data in any partition of a
+// topic. If there is none, the result is unknown if it is unknown for any partition.
+func (c *cluster) topicHasRemoteData(id clusterid.ID, partitionCount int) collect.Fact[bool] {
+	result := collect.Observe(false)
+	for number := range int32(partitionCount) { //nolint:gosec // partition numbers are int32
+		hasData := c.remote.HasData(id, number)
+		switch {
+		case hasData.Value && hasData.Certainty == collect.Observed:
+			return hasData
+		case hasData.Value, !hasData.Known() && !result.Value:
+			result = hasData
+		}
+	}
+	return result
+}
+
+// tieringRecords returns the records that enable tiered storage again.
+func (r *Result) tieringRecords() []metadata.Record {
+	var records []metadata.Record
+	set := func(topic, key, value string) {
+		records = append(records, &metadata.ConfigRecord{
+			ResourceType: image.TopicConfig,
+			ResourceName: topic,
+			Name:         key,
+			Value:        metadata.Str(value),
+		})
+	}
+
+	for _, topic := range r.TieredTopics {
+		if topic.State != TieringRestored {
+			continue
+		}
+		if !topic.keepsPolicy {
+			set(topic.Topic, cleanupPolicyKey, "delete")
+		}
+		set(topic.Topic, collect.RemoteStorageKey, "true")
+	}
+	return records
+}
+
+// isTiered reports whether a topic has remote.storage.enable=true in the recovered metadata.
+func (r *Result) isTiered(name string) bool {
+	byName := func(topic TieredTopic, name string) int { return cmp.Compare(topic.Topic, name) }
+	index, exists := slices.BinarySearchFunc(r.TieredTopics, name, byName)
+	return exists && r.TieredTopics[index].State != TieringUnknown
+}
+
+// remoteLoss returns why a partition of a tiered topic loses its records in remote storage,
+// or the empty Cause. next is the new state of the partition.
+func (ev *partitionEvidence) remoteLoss(next *image.Partition) Cause {
+	hasRemoteData := ev.remote.HasData(ev.id.Topic, ev.id.Number)
+	if !hasRemoteData.Value {
+		return ""
+	}
+
+	// A replica that was found empty may be that of a topic to which nothing was produced.
+	isGone := len(ev.replicas) == 0 || hasRemoteData.Certainty == collect.Observed
+	if isGone && !ev.hasData() && !ev.anyInState(next.Replicas, replicaUnexamined) {
+		return RemoteDataDeleted
+	}
+	if ev.hasSeenAllBrokers && ev.remote.HasUnlistedData(ev.id.Topic, ev.id.Number) {
+		return RemoteDataUnlisted
+	}
+	return ""
+}
+
+// partitionsOnlyInRemoteStorage returns the names of the partitions that have remote
+// segments, but do not exist after the recovery.
+func (r *Result) partitionsOnlyInRemoteStorage() []string {
+	in := r.cluster.in
+	if in.MetadataIsComplete {
+		return nil // their topics were deleted
+	}
+
+	var names []string
+	for _, listed := range r.cluster.remote.ListedPartitions() {
+		topicID, _, exists := r.initialState(listed.Topic, listed.Partition)
+		isRecovered := exists && topicID == listed.TopicID
+		if !isRecovered && !in.DeletedTopics[listed.TopicID] && isValidTopicName(listed.Topic) {
+			names = append(names, partitionName(listed.Topic, listed.Partition))
+		}
+	}
+	return names
+}

@@ -1,0 +1,129 @@
+package recovery
+
+// This file writes what a plan says about tiered storage. Package reconcile makes the
+// decisions.
+
+import (
+	"slices"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/coordinator"
+	"github.com/kraftctl/kraftctl/rescue/reconcile"
+)
+
+// tieredTopicNames returns the names of the tiered topics that are in one of the states.
+func (d *TopicData) tieredTopicNames(states ...reconcile.TieringChange) []string {
+	var names []string
+	for _, topic := range d.TieredTopics {
+		if slices.Contains(states, topic.State) {
+			names = append(names, topic.Topic)
+		}
+	}
+	return names
+}
+
+// writeTieredStorage writes the section on tiered topics, if there are any.
+func (w *planWriter) writeTieredStorage(p *Plan) {
+	data := &p.TopicData
+	if len(data.TieredTopics) == 0 {
+		return
+	}
+	w.section("Tiered storage")
+
+	if kept := data.tieredTopicNames(reconcile.TieringKept); len(kept) > 0 {
+		w.item("The source log already has %s=true for %s: %s.",
+			collect.RemoteStorageKey, text.Count(len(kept), "topic"), text.JoinFirstTen(kept))
+	}
+	if restored := data.tieredTopicNames(reconcile.TieringRestored); len(restored) > 0 {
+		w.item("The recovery sets %s=true for %s that the brokers' disks show to be tiered: %s. Without that "+
+			"setting, Kafka would discard the records in remote storage. The brokers' disks will grow until you "+
+			"set local.retention.ms or local.retention.bytes again.",
+			collect.RemoteStorageKey, text.Count(len(restored), "topic"), text.JoinFirstTen(restored))
+	}
+	w.writeTieringDoubts(data.TieredTopics)
+
+	w.item("Every broker and controller must start with %s=true, and every broker with its previous remote.log.*, "+
+		"rsm.config.* and rlmm.config.* settings. A broker without them discards the records in remote storage. "+
+		"A controller without that setting rejects changes to tiered topics.", collect.RemoteStorageSystemKey)
+
+	for _, adoption := range data.Adoptions {
+		if adoption.Topic == coordinator.RemoteLogTopic {
+			w.item("%s is recovered with %s. The brokers will exit unless that number equals "+
+				"rlmm.config.remote.log.metadata.topic.num.partitions (50 by default). If the number is too low, "+
+				"pass the missing log directories and create the plan again.",
+				adoption.Topic, text.Count(adoption.Count, "partition"))
+		}
+	}
+}
+
+// writeTieringDoubts writes one item for each assumption, open question or changed policy.
+func (w *planWriter) writeTieringDoubts(topics []reconcile.TieredTopic) {
+	// Topics that differ only in their names share an item.
+	var groups []reconcile.TieredTopic
+	names := map[reconcile.TieredTopic][]string{}
+	for _, topic := range topics {
+		group := reconcile.TieredTopic{
+			State:        topic.State,
+			Assumption:   topic.Assumption,
+			FormerPolicy: topic.FormerPolicy,
+		}
+		if names[group] == nil {
+			groups = append(groups, group)
+		}
+		names[group] = append(names[group], topic.Topic)
+	}
+
+	for _, group := range groups {
+		list := text.JoinFirstTen(names[group])
+		switch {
+		case group.State == reconcile.TieringUnknown:
+			w.item("kraftctl cannot tell whether these topics have records in remote storage, because %s: %s. "+
+				"For each topic that was tiered, run this command after the controllers start and BEFORE ANY BROKER "+
+				"STARTS, because Kafka deletes the remote records if you run it later: kafka-configs.sh "+
+				"--bootstrap-controller HOST:PORT --alter --add-config cleanup.policy=delete,%s=true --topic TOPIC",
+				group.Assumption, list, collect.RemoteStorageKey)
+		case group.FormerPolicy != "":
+			w.item("The recovery changes cleanup.policy from %s to delete for these topics, because a compacted "+
+				"topic cannot be tiered: %s.", group.FormerPolicy, list)
+		case group.Assumption != "":
+			w.item("No remote segment was found for these topics: %s. The plan assumes that %s.",
+				list, group.Assumption)
+		}
+	}
+}
+
+// tieredStorageWarnings returns a warning for each kind of node whose configuration was passed
+// and lacks tiered storage, if the recovered metadata has tiered topics.
+func tieredStorageWarnings(data *TopicData, configs map[int32]config.Node) sentences {
+	if len(data.tieredTopicNames(reconcile.TieringKept, reconcile.TieringRestored)) == 0 {
+		return nil
+	}
+
+	var brokers, controllers []int32
+	for _, id := range sliceutil.SortedKeys(configs) {
+		node := configs[id]
+		switch {
+		case node.File == "" || node.Bool(collect.RemoteStorageSystemKey):
+			// A node without a file is only assumed to exist; see withAssumedBrokers.
+		case node.IsBroker():
+			brokers = append(brokers, id)
+		default:
+			controllers = append(controllers, id)
+		}
+	}
+
+	var warnings sentences
+	if len(brokers) > 0 {
+		warnings.addf("%s is not true in the configuration of %s. Restore the tiered storage settings before you "+
+			"start any broker, or Kafka will delete records in remote storage.",
+			collect.RemoteStorageSystemKey, text.Nodes("broker", brokers))
+	}
+	if len(controllers) > 0 {
+		warnings.addf("Add %s=true to the configuration of %s. Otherwise, Kafka will reject every change to the "+
+			"settings of a tiered topic.", collect.RemoteStorageSystemKey, text.Nodes("controller", controllers))
+	}
+	return warnings
+}
