@@ -18,7 +18,8 @@ func newSpillExample(path string) *Directory {
 		Replicas: []*Replica{
 			{
 				Name: path + "-7", Topic: path, Partition: 7, TopicID: clusterid.ID{0: 1, 15: 2},
-				EndOffset: math.MaxInt64, TrailingGap: 3, HasRecords: true, HasNoSegment: true, HasNoIndex: true,
+				EndOffset: math.MaxInt64, FirstSegmentOffset: 40,
+				TrailingGap: 3, HasRecords: true, HasNoSegment: true, HasNoIndex: true,
 				LastBatchEpoch: -1, LatestEpoch: math.MaxInt32, UntrimmedSegment: "00000000000000000005",
 				Epochs: []metalog.EpochStart{{Epoch: 1, Offset: 5}, {Epoch: 4, Offset: 9}},
 			},
