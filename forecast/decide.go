@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
@@ -29,6 +30,9 @@ type Policy struct {
 	Allow []string `json:"allow,omitempty"`
 	// HasRecoveryPlan is true if a recovery plan is present on the node.
 	HasRecoveryPlan bool `json:"hasRecoveryPlan,omitempty"`
+	// AcceptedLosses are the partitions, as TOPIC-PARTITION, whose loss of records the operator
+	// has accepted by applying a recovery plan.
+	AcceptedLosses []string `json:"acceptedLosses,omitempty"`
 }
 
 // Decision is the result of [DecideStart].
@@ -73,6 +77,10 @@ func DecideStart(cluster *collect.Cluster, report *Report, policy Policy) Decisi
 			decision.Blockers = append(decision.Blockers, Blocker{Hazard: hazard})
 		case isOverridden(cluster, hazard, policy.Allow):
 			decision.Warnings = append(decision.Warnings, asWarning(hazard.WithEvidence("overridden by --allow")))
+		case isAcceptedLoss(hazard, policy.AcceptedLosses):
+			accepted := asWarning(hazard.Finding)
+			accepted.Fix = "No action is needed, because you accepted this loss when you applied the recovery plan."
+			decision.Warnings = append(decision.Warnings, accepted)
 		default:
 			token := overrideToken(cluster, hazard, cluster.Time)
 			decision.Blockers = append(decision.Blockers, Blocker{Hazard: hazard, Token: token})
@@ -159,6 +167,20 @@ func hasVerifiedDisks(cluster *collect.Cluster, n *collect.Node) bool {
 	}
 	metadataDir := n.Directory(settings.MetadataLogDir)
 	return metadataDir != nil && metadataDir.HasMetadataLog
+}
+
+// isAcceptedLoss reports whether a hazard is only that the broker would lead some of the
+// accepted partitions without their records.
+func isAcceptedLoss(hazard Hazard, accepted []string) bool {
+	if hazard.Rule != disks.LastReplica.Slug || len(hazard.Affected) == 0 {
+		return false
+	}
+
+	sorted := slices.Sorted(slices.Values(accepted))
+	return !slices.ContainsFunc(hazard.Affected, func(partition string) bool {
+		_, isAccepted := slices.BinarySearch(sorted, partition)
+		return !isAccepted
+	})
 }
 
 // isOverridden reports whether the operator has passed a token that was issued for the

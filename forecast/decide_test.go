@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
@@ -60,6 +61,34 @@ func TestDecideStart(t *testing.T) {
 		{name: "hazard", report: stray, want: Refuse, wantTokens: 1},
 		{name: "waiting prevents formatting", report: waiting, change: planFormatting, want: Wait, wantTokens: 1},
 		{name: "refusal outranks waiting", report: both, want: Refuse, wantTokens: 2},
+	})
+}
+
+func TestDecideStartWithAcceptedLosses(t *testing.T) {
+	accepted := Policy{HasRecoveryPlan: true, AcceptedLosses: []string{"orders-1", "orders-0"}}
+
+	runDecisionTests(t, []decisionTest{
+		{
+			name:         "all partitions are accepted",
+			report:       hazardReport(disks.LastReplica, FixOrOverride, "orders-0", "orders-1"),
+			policy:       accepted,
+			want:         Start,
+			wantWarnings: 1,
+		},
+		{
+			name:       "one partition is not accepted",
+			report:     hazardReport(disks.LastReplica, FixOrOverride, "orders-0", "orders-2"),
+			policy:     accepted,
+			want:       Refuse,
+			wantTokens: 1,
+		},
+		{
+			name:       "another kind of loss",
+			report:     hazardReport(strayReplica, FixOrOverride, "orders-0"),
+			policy:     accepted,
+			want:       Refuse,
+			wantTokens: 1,
+		},
 	})
 }
 

@@ -1,8 +1,12 @@
 package recovery
 
-import "github.com/kraftctl/kraftctl/internal/text"
+import (
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/rescue/reconcile"
+)
 
-// Consent holds the risks that the operator has accepted. It does not affect the plan.
+// Consent holds the risks that the operator has accepted. It affects only the steps of a
+// plan, and not its decisions or its hash.
 type Consent struct {
 	DataLoss      bool // --accept-data-loss
 	UnseenBrokers bool // --allow-unseen-brokers
@@ -57,10 +61,31 @@ func (p *Plan) CheckApplicable(hash string, given Consent) error {
 		return conflictError("review the section \"Topic records\" of the plan; to proceed, add --accept-data-loss",
 			"the recovery can lose topic records; nothing was written")
 	case required.UnseenBrokers && !given.UnseenBrokers:
-		return conflictError("pass these disks and create a new plan, or add --allow-unseen-brokers to "+
-			"proceed without them",
+		return conflictError("create a new plan with the disks of these brokers, as the plan's steps describe; "+
+			"if you cannot read the disks and accept that their topic records may be deleted, add "+
+			"--allow-unseen-brokers",
 			"the plan was created without the disks of %s; nothing was written",
 			text.Nodes("broker", p.TopicData.UnseenBrokers))
 	}
 	return nil
+}
+
+// AcceptedLosses returns the partitions, as TOPIC-PARTITION, whose leaders lack records
+// according to the plan. The operator accepted those losses by applying the plan, so they must
+// not keep the broker from starting. cluster is nil if there is no leader or it was not queried.
+//
+// The result is empty once the broker has joined the recovered cluster, because a plan that
+// is left on the node must not excuse a later loss.
+func (p *Plan) AcceptedLosses(machine *Machine, cluster *Cluster) []string {
+	if p.hasFollowedSeed(machine, cluster) {
+		return nil
+	}
+
+	var partitions []string
+	for _, loss := range p.TopicData.Losses {
+		if loss.Cause.RequiresConsent() || loss.Cause == reconcile.NotOnAnyDisk {
+			partitions = append(partitions, loss.Partitions...)
+		}
+	}
+	return partitions
 }

@@ -8,7 +8,8 @@
 // After that, the nodes are brought back one step at a time. [Plan.ReadMachine] reads the state of
 // a [Machine], and [Plan.ReadCluster] reads the state of the [Cluster] from its leader. From these,
 // [Plan.Turn] derives the next step, which is carried out by [Plan.InstallSeed], by
-// [Plan.SetAsideLog] or by the operator. Progress is not stored anywhere.
+// [Plan.SetAsideLog] or by the operator. Progress is not stored, except that
+// [Plan.MarkSeedUsed] keeps the seed from being installed twice.
 // docs/contributing/recovery-design.md explains the steps and their order.
 //
 // # Why returning nodes can safely follow the seed

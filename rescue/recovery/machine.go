@@ -39,6 +39,9 @@ type Machine struct {
 
 	// IsSuperseded is true if the plan's seed was installed, and another plan has replaced it.
 	IsSuperseded bool
+	// IsSeedUsed is true if the plan's seed was installed before, on this disk or another one.
+	// [Plan.ReadMachine] leaves it to the caller, which knows the seed's path; see [IsSeedUsed].
+	IsSeedUsed bool
 
 	Running      bool // a process has locked one of the directories
 	AllDirsEmpty bool // no directory has any files, as when the disks are not mounted

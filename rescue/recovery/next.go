@@ -120,7 +120,13 @@ func (s *situation) decideSeedInstallation() nextStep {
 	directoryID := s.machine.DirectoryID
 	isOtherDirectory := directoryID != "" && directoryID != s.plan.Seed.DirectoryID
 
+	// The node has lost the seed since it was installed. Like any other controller that has
+	// lost its log, it can rejoin as soon as the other voters have elected a leader.
+	hasLostSeed := s.machine.IsSeedUsed && s.machine.Disk != Unfinished
+
 	switch {
+	case hasLostSeed && !s.machine.Running:
+		return nextStep{task: Wait, reason: SeedAlreadyUsed}
 	case isDynamic && isOtherDirectory:
 		return nextStep{task: refuseNode, reason: WrongDirectoryID}
 	case s.machine.Running:

@@ -178,6 +178,7 @@ type Options struct {
 	Inventories []reconcile.Inventory // the contents of the surviving brokers' disks
 	Out         string                // the directory to create; DefaultOut if empty
 	Command     string                // the command line that requested the plan, for the steps; optional
+	Consent     Consent               // the risks that the operator has accepted, for the steps
 
 	// Pods is not nil if the plan will be delivered to Kubernetes pods instead of being
 	// written to Out.

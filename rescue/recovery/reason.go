@@ -21,6 +21,7 @@ const (
 // The reasons that apply before a node has joined the recovered cluster.
 const (
 	SeedNotInstalled       Reason = "recovered-log-not-installed" // the recovered log must be installed here
+	SeedAlreadyUsed        Reason = "recovered-log-already-used"  // the recovered log must not be installed again
 	StaleMetadataLog       Reason = "stale-metadata-log"          // a controller still has its old log
 	AbandonedMetadataLog   Reason = "abandoned-metadata-log"      // the log is from an abandoned recovery
 	UncleanElectionEnabled Reason = "unclean-election-enabled"    // an empty replica could become leader

@@ -56,7 +56,7 @@ func listSteps(plan *Plan, opts *Options) []Step {
 		return steps
 	}
 
-	steps := []Step{keepStoppedStep(plan), applyStep(plan, opts)}
+	steps := append(unseenBrokerSteps(plan, opts), keepStoppedStep(plan), applyStep(plan, opts))
 	if plan.Mode == Endpoints {
 		steps = append(steps, updateAddressesStep(plan))
 	}
@@ -86,13 +86,64 @@ func replanSteps(plan *Plan, opts *Options) []Step {
 			"Compare the diverged logs with 'kraftctl inspect compare', and replace NODE with the node whose log you "+
 				"want to keep.", Command{Node: seedNode, Line: planCommand(opts) + " --copy NODE"})}
 	case undecided != nil:
-		return []Step{newStep("Create the plan again with the brokers' disks",
-			fmt.Sprintf("kraftctl must compare the surviving replicas of %s before it can choose a leader. "+
-				"Stop %s. %s If one of these brokers is permanently lost, add it to --dead instead.",
-				text.Count(undecided.Count, "partition"), text.Nodes("broker", plan.TopicData.UnseenBrokers),
-				howToPassDisks))}
+		reason := fmt.Sprintf("kraftctl must compare the surviving replicas of %s before it can choose a leader. "+
+			"Stop %s first.", text.Count(undecided.Count, "partition"),
+			text.Nodes("broker", plan.TopicData.UnseenBrokers))
+		return collectDisksSteps(plan, opts, reason, "The new plan lists the remaining steps.")
 	}
 	return nil
+}
+
+// unseenBrokerSteps returns the steps that lead to a plan with the disks of all surviving
+// brokers. It returns nil if the plan has them, or if the operator has accepted their absence.
+func unseenBrokerSteps(plan *Plan, opts *Options) []Step {
+	if !plan.RequiredConsent().UnseenBrokers || opts.Consent.UnseenBrokers {
+		return nil
+	}
+	return collectDisksSteps(plan, opts,
+		"Without these disks, a replica that lacks topic records could become the leader, and the other replicas "+
+			"would delete those records. If a broker lost power, or the source log is outdated, stop all brokers first.",
+		"Then follow the steps of the new plan instead of the steps below. Only if you cannot read these disks, "+
+			"and accept that their topic records may be deleted, add --allow-unseen-brokers to the command in this "+
+			"plan that applies it.")
+}
+
+// collectDisksSteps returns the steps that add the disks of the unseen brokers to the plan.
+// reason explains why the disks are needed, and next what follows the new plan.
+func collectDisksSteps(plan *Plan, opts *Options, reason, next string) []Step {
+	unseen := plan.TopicData.UnseenBrokers
+	brokers := text.Nodes("broker", unseen)
+	const ifLost = "If a broker is permanently lost, add it to --dead instead."
+
+	if opts.Pods != nil {
+		const how = "Add the k8s:// address of the brokers' StatefulSet to the 'kraftctl recover' command."
+		detail := strings.Join([]string{reason, how, ifLost, next}, " ")
+		return []Step{newStep("Create the plan again with the disks of "+brokers, detail)}
+	}
+
+	var collect []Command
+	replan := planCommand(opts)
+	for _, id := range unseen {
+		archive := fmt.Sprintf("broker%d.tar.zst", id)
+		file := configFileOf(&Node{ID: id, Roles: rolesInPlan(plan, id)}, opts.Configs)
+		line := fmt.Sprintf("kraftctl collect -c %s --out %s", text.ShellQuote(file), archive)
+		collect = append(collect, Command{Node: id, Line: line})
+		replan += " " + archive
+	}
+	return []Step{
+		newStep("Collect the disks of "+brokers, reason+" "+ifLost, collect...),
+		newStep("Create the plan again",
+			"Copy the archives to the directory in which you created this plan, and run the command below there. "+next,
+			Command{Node: anyMachine, Line: replan}),
+	}
+}
+
+// rolesInPlan returns the roles of a broker, which the plan's list of nodes may lack.
+func rolesInPlan(plan *Plan, brokerID int32) []string {
+	if node := plan.findNode(brokerID); node != nil {
+		return node.Roles
+	}
+	return []string{roleBroker}
 }
 
 // keepStoppedStep returns the step that lists the nodes to stop and to keep stopped.
@@ -125,10 +176,14 @@ func keepStoppedStep(plan *Plan) Step {
 	return newStep("Keep the controllers stopped", detail, killCommands(ahead)...)
 }
 
-// applyCommand returns the command that applies the plan, including the flags for the
-// required consent.
+// applyCommand returns the command that applies the plan.
 func applyCommand(plan *Plan, opts *Options) string {
-	words := slices.Concat([]string{planCommand(opts)}, plan.RequiredConsent().Flags(), []string{"--apply", plan.Hash})
+	// The plan describes the records that --accept-data-loss gives up. It cannot describe what
+	// is on disks that it has not seen, so pasting the command must not accept that risk.
+	consent := plan.RequiredConsent()
+	consent.UnseenBrokers = consent.UnseenBrokers && opts.Consent.UnseenBrokers
+
+	words := slices.Concat([]string{planCommand(opts)}, consent.Flags(), []string{"--apply", plan.Hash})
 	return strings.Join(words, " ")
 }
 

@@ -76,7 +76,7 @@ func listPodSteps(plan *Plan, opts *Options) []Step {
 			"On node %d, it also stores the recovered metadata log. The command does not change existing files, "+
 			"so you can run it again if it is interrupted.", plan.Seed.NodeID),
 		localCommands(applyCommand(plan, opts))...)
-	return append([]Step{apply}, podStartSteps(plan, opts.Pods)...)
+	return slices.Concat(unseenBrokerSteps(plan, opts), []Step{apply}, podStartSteps(plan, opts.Pods))
 }
 
 // podStartSteps returns the steps that follow --apply.

@@ -194,7 +194,7 @@ func writeSteps(w io.Writer, steps []Step) {
 			case strings.Contains(command.Line, "ssh://"):
 				// The nodes themselves may not be able to connect to each other.
 				fmt.Fprintln(w, "      # on the machine where you created this plan")
-			case command.Node != previousNode:
+			case command.Node != previousNode && command.Node != anyMachine:
 				fmt.Fprintf(w, "      # on node %d\n", command.Node)
 			}
 			previousNode = command.Node

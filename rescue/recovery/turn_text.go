@@ -65,6 +65,12 @@ func (s *situation) explain(step *nextStep) []string {
 		return slices.Concat(s.explainOutcome(step), s.plan.remainingWork())
 	case SeedNotInstalled, StaleMetadataLog, AbandonedMetadataLog:
 		return []string{explainLogReplacement(step)}
+	case SeedAlreadyUsed:
+		return []string{fmt.Sprintf("The recovered metadata log was already installed once, but log directory %s "+
+			"no longer contains it. Installing it again could stop the whole cluster. If the other controllers "+
+			"have their metadata logs, start them so that they elect a leader. If they cannot form a majority, "+
+			"create a new plan with 'kraftctl recover' from the current metadata logs of all nodes.",
+			s.machine.Node.MetadataLogDir)}
 	case UncleanElectionEnabled, OtherVotersFirst, OtherBrokersFirst, WouldErasePartitions, LeaderJustElected:
 		return []string{s.explainDelay(step)}
 	case ReadyToStart:

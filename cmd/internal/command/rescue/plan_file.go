@@ -10,7 +10,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 
@@ -94,8 +93,8 @@ func planHint(err error) string {
 // directory, and the path of that plan's seed. The plan is nil if there is none. An empty
 // clusterID matches every cluster.
 //
-// A file that may be a plan but cannot be used is an error. The plan may declare the node
-// dead, and dead controllers that start with their old logs can form a second quorum.
+// A trusted file that may be a plan but cannot be used is an error. The plan may declare the
+// node dead, and dead controllers that start with their old logs can form a second quorum.
 func findPlan(app *cli.App, node *config.Node, clusterID string) (latest *recovery.Plan, latestSeed string, err error) {
 	var files []string
 	for _, dir := range planDirectories(node) {
@@ -107,6 +106,14 @@ func findPlan(app *cli.App, node *config.Node, clusterID string) (latest *recove
 	}
 
 	for _, file := range files {
+		if untrusted := checkPlanOwner(file, node.MetadataLogDir); untrusted != nil {
+			if isMisownedPlan(file, node, clusterID) {
+				return nil, "", untrusted
+			}
+			app.Warn(untrusted, "The file is not used as a recovery plan.")
+			continue
+		}
+
 		plan, seed, err := readPlanFile(file)
 		mustBePlan := filepath.Base(file) == defaultPlanName
 		if errors.Is(err, recovery.ErrNotPlan) && !mustBePlan {
@@ -117,9 +124,6 @@ func findPlan(app *cli.App, node *config.Node, clusterID string) (latest *recove
 		}
 		if !planAppliesTo(plan, node, clusterID) {
 			continue
-		}
-		if err := checkPlanOwner(file, node.MetadataLogDir); err != nil {
-			return nil, "", err
 		}
 
 		// Each recovery starts a higher Raft epoch than the ones before it.
@@ -199,39 +203,4 @@ func listReports(app *cli.App, disk fsx.FS, dir string) ([]string, error) {
 		}
 	}
 	return files, nil
-}
-
-// checkPlanOwner returns an error unless file belongs to root, the current user or the
-// owner of logDir. A plan replaces the node's metadata log, and the directory that holds the
-// plan may be writable by everyone, as /tmp is.
-func checkPlanOwner(file, logDir string) error {
-	// On platforms without user IDs, OwnerOf returns 0, so every file is trusted.
-	trusted := []int{rootUID, os.Geteuid()}
-	if info, err := os.Stat(logDir); err == nil {
-		uid, _ := fsx.OwnerOf(info)
-		trusted = append(trusted, uid)
-	}
-
-	// If the file is a symbolic link, the owners of the target and of the link both
-	// control the content.
-	checks := []struct {
-		stat  func(string) (fs.FileInfo, error)
-		chown string // the command that changes the owner that stat reports
-	}{
-		{stat: os.Stat, chown: "chown"},
-		{stat: os.Lstat, chown: "chown -h"},
-	}
-	for _, check := range checks {
-		info, err := check.stat(file)
-		if err != nil {
-			return fmt.Errorf("cannot check the owner of the recovery plan: %w", err)
-		}
-		if uid, _ := fsx.OwnerOf(info); !slices.Contains(trusted, uid) {
-			hint := fmt.Sprintf(
-				"move the file to another directory if the plan is not yours; otherwise run as root: %s %d %s",
-				check.chown, os.Geteuid(), text.ShellQuote(file))
-			return fault.New(fault.Conflict, hint, "the recovery plan %s is owned by untrusted user %d", file, uid)
-		}
-	}
-	return nil
 }

@@ -22,8 +22,7 @@ type recoverOptions struct {
 	endpoints []string
 	configs   []string
 
-	brokers []string         // the values of --broker-dir
-	consent recovery.Consent // the risks that the operator has accepted
+	brokers []string // the values of --broker-dir
 	rebuild rebuildFlags
 	apply   string // the hash of the plan to apply; empty to only print the plan
 
@@ -31,6 +30,7 @@ type recoverOptions struct {
 	continueFrom string // the seed directory or its plan file
 	wait         time.Duration
 	dryRun       bool
+	allow        []string // override tokens for the checks that precede a start
 }
 
 // NewRecover returns the recover command.
@@ -83,7 +83,8 @@ The plan rates two kinds of loss: metadata changes and topic records. Each ratin
 or certain.
 
 If the plan has one of the following risks, --apply runs only if you accept that risk with its flag.
-The --apply command that the plan prints includes the flags that you need.
+The --apply command that the plan prints includes --accept-data-loss if you need it. It includes
+--allow-unseen-brokers only if you passed that flag when you created the plan.
   --accept-data-loss      the loss of topic records is rated certain. Some possible losses also need
                           this flag, such as when an out-of-sync replica will become leader.
   --allow-unseen-brokers  you did not pass the disks of a surviving broker
@@ -163,8 +164,8 @@ func (o *recoverOptions) register(app *cli.App, cmd *cobra.Command) {
 	f.StringSliceVar(&o.dead, "dead", nil,
 		"`IDs` of permanently lost controllers and brokers, such as 2,3; if a broker lost only one data disk, "+
 			"pass that disk's directory ID")
-	f.BoolVar(&o.consent.DataLoss, "accept-data-loss", false, "apply a plan that loses topic records, or is likely to")
-	f.BoolVar(&o.consent.UnseenBrokers, "allow-unseen-brokers", false,
+	f.BoolVar(&o.Consent.DataLoss, "accept-data-loss", false, "apply a plan that loses topic records, or is likely to")
+	f.BoolVar(&o.Consent.UnseenBrokers, "allow-unseen-brokers", false,
 		"apply a plan that was created without the disks of some surviving brokers")
 	f.BoolVar(&o.Standalone, "force-standalone", false,
 		"make one controller the only voter (required to recover a dynamic quorum)")
@@ -194,6 +195,8 @@ func (o *recoverOptions) register(app *cli.App, cmd *cobra.Command) {
 		"run this node's next recovery step; pass the `SEED` directory that --apply created, or SEED.report.json")
 	f.DurationVar(&o.wait, "wait", 0, "maximum time that --continue waits for elections and replication")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show the next step of --continue without changing anything")
+	f.StringSliceVar(&o.allow, "allow", nil,
+		"with --continue, start the node despite the finding that this `token` identifies (repeatable)")
 
 	o.rebuild.register(cmd)
 	app.RegisterRemote(f)
@@ -203,6 +206,7 @@ func (o *recoverOptions) register(app *cli.App, cmd *cobra.Command) {
 	cmd.MarkFlagsMutuallyExclusive("continue", "apply")
 	cmd.MarkFlagsMutuallyExclusive("continue", "dead")
 	cmd.MarkFlagsMutuallyExclusive("apply", "dry-run")
+	cmd.MarkFlagsMutuallyExclusive("allow", "dead")
 }
 
 // runRecover creates a recovery plan. It prints the plan, or applies it if --apply is set.

@@ -17,7 +17,7 @@ import (
 // createSeed writes the recovered metadata log to --out, provided that --apply matches the
 // plan's hash and the operator has accepted the plan's risks.
 func (o *recoverOptions) createSeed(app *cli.App, plan *recovery.Plan) error {
-	if err := plan.CheckApplicable(o.apply, o.consent); err != nil {
+	if err := plan.CheckApplicable(o.apply, o.Consent); err != nil {
 		return err
 	}
 

@@ -38,6 +38,7 @@ type nodeRecovery struct {
 
 	wait   time.Duration // how long to wait for elections and replication
 	dryRun bool
+	allow  []string // the override tokens for ensure
 
 	// disk is the file system on which the steps are performed. If the command runs as root,
 	// the new files belong to the user ID in owner. Otherwise, or if that user is unknown,
@@ -47,6 +48,8 @@ type nodeRecovery struct {
 
 	// done describes the steps that this run has performed.
 	done []string
+	// acceptedLosses is the result of [recovery.Plan.AcceptedLosses] for the last step.
+	acceptedLosses []string
 
 	// The last answer of the controllers. It is reused while answerIsCurrent is true, because
 	// querying lost controllers takes a long time.
@@ -93,15 +96,6 @@ func (o *recoverOptions) newNodeRecovery(app *cli.App) (*nodeRecovery, error) {
 	}
 	file := o.configs[0]
 
-	plan, seedDir, err := readPlanFile(o.continueFrom)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, cli.UsageError(err, "pass the --out directory of 'kraftctl recover --apply', or the "+
-			stage.JSONReportSuffix+" file next to that directory, to --continue")
-	}
-	if err != nil {
-		return nil, cli.UsageError(err, planHint(err))
-	}
-
 	verdict, err := readNodeConfig(app, file)
 	if err != nil {
 		return nil, cli.UsageError(err, "")
@@ -110,6 +104,19 @@ func (o *recoverOptions) newNodeRecovery(app *cli.App) (*nodeRecovery, error) {
 		err := fmt.Errorf("%s: Kafka will fail to start with this configuration: %s",
 			cli.FormatPosition(file, refusal.Pos.Line), refusal.Message)
 		return nil, cli.UsageError(err, "")
+	}
+
+	planFile, _ := locatePlan(o.continueFrom)
+	if untrusted := checkPlanOwner(planFile, verdict.Node.MetadataLogDir); untrusted != nil {
+		return nil, untrusted
+	}
+	plan, seedDir, err := readPlanFile(o.continueFrom)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, cli.UsageError(err, "pass the --out directory of 'kraftctl recover --apply', or the "+
+			stage.JSONReportSuffix+" file next to that directory, to --continue")
+	}
+	if err != nil {
+		return nil, cli.UsageError(err, planHint(err))
 	}
 
 	disk, owner, err := diskForNewFiles(verdict.Node)
@@ -124,6 +131,7 @@ func (o *recoverOptions) newNodeRecovery(app *cli.App) (*nodeRecovery, error) {
 		node:       verdict.Node,
 		wait:       o.wait,
 		dryRun:     o.dryRun,
+		allow:      o.allow,
 		disk:       disk,
 		owner:      owner,
 	}, nil
@@ -157,6 +165,9 @@ func (r *nodeRecovery) runSteps() (*recovery.Turn, error) {
 		started := r.app.Now()
 		machine, proposed, err := r.nextTurn()
 		if err != nil {
+			return nil, err
+		}
+		if err := r.recordSeedUse(machine); err != nil {
 			return nil, err
 		}
 
@@ -221,9 +232,37 @@ func (r *nodeRecovery) nextTurn() (*recovery.Machine, *recovery.Turn, error) {
 	if len(r.done) > 0 {
 		machine.IsSuperseded = false
 	}
+	machine.IsSeedUsed = recovery.IsSeedUsed(fsx.OS{}, r.seedDir)
+	r.acceptedLosses = r.plan.AcceptedLosses(machine, r.cluster)
 
 	turn, err := r.plan.Turn(machine, r.cluster, r.seedIsRunning)
 	return machine, turn, err
+}
+
+// recordSeedUse marks the seed as used if the node has it. This is separate from the
+// installation, so that the next run completes it after a crash between the two.
+func (r *nodeRecovery) recordSeedUse(machine *recovery.Machine) error {
+	hasSeed := r.node.NodeID == r.plan.Seed.NodeID && machine.Disk == recovery.Recovered
+	if !hasSeed || r.dryRun {
+		return nil
+	}
+
+	ctx, stop := cli.Interruptible()
+	defer stop()
+	err := r.plan.MarkSeedUsed(ctx, fsx.OS{}, r.seedDir)
+	if err == nil {
+		return nil
+	}
+
+	err = fmt.Errorf("cannot mark the recovered metadata log in %s as installed: %w", r.seedDir, err)
+	hint := "make the directory writable or delete it, so that the log cannot be installed a second time"
+
+	// Once the node has taken part in an election, this is an ordinary restart.
+	if machine.LogEnd.Epoch > r.plan.Seed.Epoch {
+		r.app.Warn(err, "To fix this, "+hint+".")
+		return nil
+	}
+	return &cli.ExitError{Code: cli.ExitFailure, Err: err, Hint: hint}
 }
 
 // perform carries out a task that changes the node, and records it in r.done.
@@ -296,7 +335,7 @@ func (r *nodeRecovery) runEnsure(hasLeader bool) error {
 
 	// The steps of the recovery are done, so ensure is only told their outcome.
 	reportOutcome := func(*setup.Start) (setup.Recovery, error) {
-		return setup.Recovery{HasPlan: true, StartsFirst: !hasLeader}, nil
+		return setup.Recovery{HasPlan: true, StartsFirst: !hasLeader, AcceptedLosses: r.acceptedLosses}, nil
 	}
 	cmd := setup.NewEnsure(&quiet, reportOutcome)
 	cmd.SilenceErrors = true
@@ -341,6 +380,9 @@ func (r *nodeRecovery) ensureArguments(hasLeader bool) ([]string, error) {
 	}
 	if r.owner != "" {
 		args = append(args, "--owner", r.owner)
+	}
+	for _, token := range r.allow {
+		args = append(args, "--allow", token)
 	}
 	return args, nil
 }

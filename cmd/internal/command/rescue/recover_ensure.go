@@ -63,7 +63,11 @@ func resumeRecovery(app *cli.App, start *setup.Start) (setup.Recovery, error) {
 	if err != nil {
 		return setup.Recovery{}, err
 	}
-	return setup.Recovery{HasPlan: plan.HasNode(r.node.NodeID), StartsFirst: startsFirst}, nil
+	return setup.Recovery{
+		HasPlan:        plan.HasNode(r.node.NodeID),
+		StartsFirst:    startsFirst,
+		AcceptedLosses: r.acceptedLosses,
+	}, nil
 }
 
 // prepareStart performs the steps that precede the start of the node, and returns an error
@@ -84,7 +88,11 @@ func (r *nodeRecovery) prepareStart() (startsFirst bool, err error) {
 		return false, nil
 	case machine.Disk == recovery.Recovered || !r.plan.HasNode(r.node.NodeID):
 		// The node has no steps to take, but its disks can still contradict the plan.
-		return false, r.plan.CheckDisks(machine)
+		if err := r.plan.CheckDisks(machine); err != nil {
+			return false, err
+		}
+		r.acceptedLosses = r.plan.AcceptedLosses(machine, nil)
+		return false, r.recordSeedUse(machine)
 	}
 
 	// The completed steps are reported even if a later one has failed.

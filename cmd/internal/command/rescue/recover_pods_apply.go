@@ -28,7 +28,7 @@ func (o *recoverOptions) applyToPods(app *cli.App, nodes podNodes, plan *recover
 		return fault.New(obstacle.Code, obstacle.Hint,
 			"cannot apply the recovery plan: %s; nothing was written", obstacle.Error())
 	}
-	if err := plan.CheckApplicable(o.apply, o.consent); err != nil {
+	if err := plan.CheckApplicable(o.apply, o.Consent); err != nil {
 		return err
 	}
 

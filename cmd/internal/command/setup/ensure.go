@@ -34,6 +34,9 @@ type Recovery struct {
 
 	// StartsFirst is true if the plan requires the node to start before the quorum has a leader.
 	StartsFirst bool
+
+	// AcceptedLosses is the value for [forecast.Policy.AcceptedLosses].
+	AcceptedLosses []string
 }
 
 // ResumeRecovery runs a node's steps of a recovery that is in progress. It returns an error
@@ -220,7 +223,12 @@ func (o *ensureOptions) ensure(app *cli.App, cmd *cobra.Command, node *ensuredNo
 		return refuseConflicts(app, cluster, formatting.assessment)
 	}
 
-	policy := forecast.Policy{Strict: o.strict, Allow: o.allowedTokens(app), HasRecoveryPlan: recovery.HasPlan}
+	policy := forecast.Policy{
+		Strict:          o.strict,
+		Allow:           o.allowedTokens(app),
+		HasRecoveryPlan: recovery.HasPlan,
+		AcceptedLosses:  recovery.AcceptedLosses,
+	}
 	report, decision := o.awaitDecision(app, cluster, policy)
 	printDiagnosis(app, decision, report.NotChecked)
 	return o.applyDecision(app, cluster, formatting, decision, report.NotChecked)

@@ -1,0 +1,71 @@
+// This file decides whose recovery plans are trusted. A plan replaces a node's metadata log,
+// and the directory that holds the plan may be writable by everyone, as /tmp is.
+
+package rescue
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+)
+
+// checkPlanOwner returns a conflict if file belongs to a user other than root, the current
+// user and the owner of logDir. It must be called before the file is parsed. A file that
+// cannot be examined passes, because it cannot be read either.
+func checkPlanOwner(file, logDir string) *fault.Error {
+	// On platforms without user IDs, OwnerOf returns 0, so every file is trusted.
+	trusted := []int{rootUID, os.Geteuid()}
+	if info, err := os.Stat(logDir); err == nil {
+		uid, _ := fsx.OwnerOf(info)
+		trusted = append(trusted, uid)
+	}
+
+	// If the file is a symbolic link, the owners of the target and of the link both
+	// control the content.
+	checks := []struct {
+		stat  func(string) (fs.FileInfo, error)
+		chown string // the command that changes the owner that stat reports
+	}{
+		{stat: os.Stat, chown: "chown"},
+		{stat: os.Lstat, chown: "chown -h"},
+	}
+	for _, check := range checks {
+		info, err := check.stat(file)
+		if err != nil {
+			continue
+		}
+		if uid, _ := fsx.OwnerOf(info); !slices.Contains(trusted, uid) {
+			return &fault.Error{
+				Code: fault.Conflict,
+				Err:  fmt.Errorf("%s is owned by untrusted user %d", file, uid),
+				Hint: fmt.Sprintf("if the file is your recovery plan, run as root: %s %d %s",
+					check.chown, os.Geteuid(), text.ShellQuote(file)),
+			}
+		}
+	}
+	return nil
+}
+
+// isMisownedPlan reports whether a file of an untrusted user is likely to be the operator's
+// plan for node, copied with the wrong owner. Ignoring that plan could start a controller
+// that the plan declares dead.
+//
+// Any local user can create a file in a world-writable directory, so such a file is not even
+// read. Otherwise, that user could keep the node from starting.
+func isMisownedPlan(file string, node *config.Node, clusterID string) bool {
+	const writableByOthers = 0o002
+	dir, err := os.Stat(filepath.Dir(file))
+	if err != nil || dir.Mode().Perm()&writableByOthers != 0 {
+		return false
+	}
+
+	plan, _, err := readPlanFile(file)
+	return err == nil && planAppliesTo(plan, node, clusterID)
+}

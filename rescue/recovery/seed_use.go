@@ -1,0 +1,50 @@
+package recovery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/stage"
+)
+
+// A seed (a recovered metadata log) must be installed only once. A node that starts from it
+// again elects itself in a Raft epoch that the cluster has already used, and the other nodes
+// stop with a fatal error (observed on 4.3.1).
+//
+// The node's disk cannot prove that the seed was used, because that disk may have been
+// replaced or rolled back. The proof is therefore a file in the seed's own directory, which
+// exists for as long as the seed does.
+
+// usedMarker is the name of the file that marks a seed's directory as used.
+const usedMarker = "already-installed.txt"
+
+// IsSeedUsed reports whether the seed in seedDir has been installed. It returns false if the
+// directory cannot be read, in which case the seed cannot be installed either.
+func IsSeedUsed(disk fsx.FS, seedDir string) bool {
+	_, err := disk.Lstat(fsx.Join(seedDir, usedMarker))
+	return err == nil
+}
+
+// MarkSeedUsed durably records that the seed in seedDir has been installed. It does nothing
+// if that is already recorded, or if the directory does not exist.
+func (p *Plan) MarkSeedUsed(ctx context.Context, disk fsx.FS, seedDir string) error {
+	if _, err := disk.Stat(seedDir); errors.Is(err, fs.ErrNotExist) || IsSeedUsed(disk, seedDir) {
+		return nil
+	}
+
+	write := func(w io.Writer) error {
+		_, err := fmt.Fprintf(w, "This recovered metadata log was installed on node %d.\n"+
+			"Do not remove this file: installing the log a second time can stop the whole cluster.\n"+
+			"You can delete this directory when the recovery is complete.\n", p.Seed.NodeID)
+		return err
+	}
+	marker := stage.Result{Path: fsx.Join(seedDir, usedMarker), Mode: stage.Shared, Write: write}
+	if err := stage.NewFile(ctx, disk, marker); err != nil && !errors.Is(err, stage.ErrExists) {
+		return err
+	}
+	return nil
+}
