@@ -30,6 +30,10 @@ type Contents struct {
 
 	Tiering Tiering `json:"tiering,omitzero"`
 
+	// HighestProducerID is the highest producer ID that the replicas remember, or 0. Only
+	// [Directory.ExamineStopped] determines it completely.
+	HighestProducerID int64 `json:"highestProducerId,omitempty"`
+
 	// spilled is set if Replicas and Checkpoints are not in memory; see [Directory.Spill].
 	spilled *spilledReplicas
 

@@ -43,6 +43,12 @@ type Replica struct {
 	// Epochs is the content of leader-epoch-checkpoint, in ascending order.
 	Epochs []metalog.EpochStart `json:"epochs,omitempty"`
 
+	// Bytes is the total size of the segments, and OldestTime is the timestamp of the first
+	// batch in Unix milliseconds. Only [Directory.ExamineStopped] sets them. If Bytes is 0
+	// although the replica has records, both are unknown.
+	Bytes      int64 `json:"size,omitempty"`
+	OldestTime int64 `json:"oldestMs,omitempty"`
+
 	// UntrimmedSegment is the name, without its extension, of the last segment if its
 	// time index ends in zeros although the broker was shut down cleanly.
 	UntrimmedSegment string `json:"untrimmedSegment,omitempty"`

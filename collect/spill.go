@@ -108,6 +108,8 @@ func encodeReplica(w *varint.Writer, replica *Replica) {
 	w.Int32(replica.LatestEpoch)
 	w.Text(replica.UntrimmedSegment)
 	w.Flags(replica.HasRecords, replica.HasNoSegment, replica.HasNoIndex)
+	w.Int(replica.Bytes)
+	w.Int(replica.OldestTime)
 
 	w.Int(int64(len(replica.Epochs)))
 	for _, start := range replica.Epochs {
@@ -132,6 +134,8 @@ func decodeReplica(r *varint.Reader) *Replica {
 		UntrimmedSegment:   r.Text(),
 	}
 	r.Flags(&replica.HasRecords, &replica.HasNoSegment, &replica.HasNoIndex)
+	replica.Bytes = r.Int()
+	replica.OldestTime = r.Int()
 
 	if count := r.Int(); count > 0 {
 		replica.Epochs = make([]metalog.EpochStart, count)

@@ -21,6 +21,7 @@ func newSpillExample(path string) *Directory {
 				EndOffset: math.MaxInt64, FirstSegmentOffset: 40,
 				TrailingGap: 3, HasRecords: true, HasNoSegment: true, HasNoIndex: true,
 				LastBatchEpoch: -1, LatestEpoch: math.MaxInt32, UntrimmedSegment: "00000000000000000005",
+				Bytes: 1 << 40, OldestTime: 1795000000000,
 				Epochs: []metalog.EpochStart{{Epoch: 1, Offset: 5}, {Epoch: 4, Offset: 9}},
 			},
 			{Name: "t-0", Topic: "t"},

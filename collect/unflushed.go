@@ -13,20 +13,14 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// ValidateUnflushed corrects the end of each replica to where it will be after Kafka's log
-// recovery. The broker must be stopped. Nothing is read if it was shut down cleanly.
+// ValidateUnflushed corrects the end of each selected replica to where it will be after
+// Kafka's log recovery. The broker must be stopped. Nothing is read if it was shut down cleanly.
 //
 // [ReadDirectory] reads only the end of each log. After an unclean shutdown, however, Kafka
 // validates the segment that contains the recovery point and all later segments, and truncates
 // the log at the first invalid batch (LogLoader.recoverLog). This method reads the same
 // segments, one batch at a time, so it can take as long as the broker's own log recovery.
-func (d *Directory) ValidateUnflushed(disk fsx.FS) {
-	d.ValidateUnflushedFunc(disk, func(*Replica) bool { return true })
-}
-
-// ValidateUnflushedFunc is like [Directory.ValidateUnflushed], but reads only the replicas for
-// which isSelected returns true.
-func (d *Directory) ValidateUnflushedFunc(disk fsx.FS, isSelected func(*Replica) bool) {
+func (d *Directory) ValidateUnflushed(disk fsx.FS, isSelected func(*Replica) bool) {
 	if d.CleanShutdown || !d.Contents.Known() {
 		return
 	}
@@ -64,7 +58,7 @@ func (r *contentsReader) validateUnflushed(replica *Replica) error {
 		}
 
 		name := path.Join(replica.Name, segment.Base)
-		last, isTruncated, err := findLastValidBatch(r.files, name)
+		last, isTruncated, err := r.findLastValidBatch(name)
 		if err != nil {
 			return r.handleReadError(name, err)
 		}
@@ -76,9 +70,10 @@ func (r *contentsReader) validateUnflushed(replica *Replica) error {
 }
 
 // findLastValidBatch returns the end of the last batch that Kafka's log recovery keeps in a
-// segment, or nil if it keeps none. isTruncated is true if invalid data follows.
-func findLastValidBatch(files fs.FS, name string) (last *metalog.OffsetAndEpoch, isTruncated bool, err error) {
-	segment, err := metalog.OpenTopicSegment(files, name, name)
+// segment, or nil if it keeps none. isTruncated is true if invalid data follows. It also
+// notes the producer IDs of the batches, which no producer snapshot may cover yet.
+func (r *contentsReader) findLastValidBatch(name string) (last *metalog.OffsetAndEpoch, isTruncated bool, err error) {
+	segment, err := metalog.OpenTopicSegment(r.files, name, name)
 	if err != nil {
 		return nil, false, err
 	}
@@ -98,6 +93,7 @@ func findLastValidBatch(files fs.FS, name string) (last *metalog.OffsetAndEpoch,
 		if batch.Data != nil {
 			end = metalog.OffsetAndEpoch{Offset: batch.NextOffset(), Epoch: batch.LeaderEpoch}
 			last = &end
+			r.contents.HighestProducerID = max(r.contents.HighestProducerID, batch.ProducerID)
 		}
 	}
 	return last, false, nil

@@ -113,7 +113,7 @@ func TestValidateUnflushed(t *testing.T) {
 
 			disk := newTestDisk(files)
 			dir := ReadDirectory(disk, "/data", withReplicas)
-			dir.ValidateUnflushed(disk)
+			dir.ExamineStopped(disk)
 
 			got := dir.Contents.Value.Replicas[0]
 			if got.EndOffset != test.wantEnd {

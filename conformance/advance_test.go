@@ -114,7 +114,7 @@ func (r *rescue) recoverFromBackup(t *testing.T, archive string) {
 	if r.usesDynamicQuorum() {
 		args = append(args, "--force-standalone")
 	}
-	plan := r.requestPlan(t, args)
+	plan := r.requestPlan(t, append(args, allowUnseenBrokers))
 	mustRequireConsent(t, plan, allowUnseenBrokers)
 	r.carryOut(t, plan)
 }

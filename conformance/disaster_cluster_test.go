@@ -40,6 +40,8 @@ var disasterSettings = map[string]string{
 	"auto.create.topics.enable":                     "false",
 	"replica.fetch.backoff.ms":                      "200",
 	"replica.high.watermark.checkpoint.interval.ms": "1000",
+	"log.initial.task.delay.ms":                     "1000",
+	"log.retention.check.interval.ms":               "1000",
 	"authorizer.class.name":                         "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
 	"super.users":                                   "User:ANONYMOUS",
 }
@@ -396,8 +398,11 @@ func (c *disasterCluster) mustHaveFullISRs(t *testing.T) {
 // expected number of replicas, all of them in sync.
 func checkFullISRs(topic kadm.TopicDetail) error {
 	want := replicationFactor
-	if topic.Topic == unreplicatedTopic {
+	switch topic.Topic {
+	case unreplicatedTopic:
 		want = 1
+	case twoReplicaTopic:
+		want = 2
 	}
 	for _, p := range topic.Partitions {
 		hasFullISR := len(p.Replicas) == want && len(p.ISR) == want

@@ -26,6 +26,8 @@ const (
 
 	// unreplicatedTopic has only one replica of each partition.
 	unreplicatedTopic = "unreplicated"
+	// twoReplicaTopic has one partition with two replicas.
+	twoReplicaTopic = "pair"
 )
 
 // createUserWithACL creates lateUser and allows the user to read lateTopic.
@@ -72,16 +74,16 @@ func createUnreplicatedTopic(t *testing.T, c *disasterCluster, brokers ...int32)
 	for _, broker := range brokers {
 		assignment = append(assignment, []int32{broker})
 	}
+	c.createAssignedTopic(t, unreplicatedTopic, map[string]string{"min.insync.replicas": "1"}, assignment...)
+}
 
-	request := newCreateTopicRequest(unreplicatedTopic, map[string]string{"min.insync.replicas": "1"}, assignment...)
-	response, err := request.RequestWith(requestContext(t), c.client(t))
-	if err == nil {
-		err = kerr.ErrorForCode(response.Topics[0].ErrorCode)
-	}
-	if err != nil {
-		t.Fatalf("create topic %s: %v", unreplicatedTopic, err)
-	}
-	c.expectPartitions(t, unreplicatedTopic, int32(len(brokers)))
+// createAssignedTopic creates a topic with one partition for each list of replicas.
+func (c *disasterCluster) createAssignedTopic(
+	t *testing.T, topic string, configs map[string]string, assignment ...[]int32,
+) {
+	t.Helper()
+	createAssignedTopic(t, c.client(t), topic, configs, assignment...)
+	c.expectPartitions(t, topic, int32(len(assignment)))
 }
 
 // truncateSegments simulates a lost page cache. It keeps the given percentage of each segment

@@ -39,6 +39,9 @@ var disasters = []struct {
 	{name: "decommissioned broker", layout: layout{roles: threeCombinedNodes}, run: loseNodesAfterDecommissioning},
 	{name: "first disks", layout: layout{roles: threeCombinedNodes, twoDisks: []int{2, 3}}, run: loseFirstDisks},
 	{name: "no metadata", layout: layout{roles: dedicatedNodes}, run: loseEveryMetadataLog},
+	{name: "same backup twice", layout: layout{roles: dedicatedNodes}, run: useBackupTwice, defaultVersion: "4.3.1"},
+	{name: "accepted loss", layout: layout{roles: dedicatedNodes}, run: loseEveryReplica},
+	{name: "leftover seed", layout: layout{roles: dedicatedNodes}, run: replaceDiskOfSeedNode},
 }
 
 // TestDisasters recovers from each disaster with the commands that kraftctl prints, and checks
@@ -119,7 +122,7 @@ func loseAllButStaleController(t *testing.T, c *disasterCluster) {
 	c.hosts[2].proc.kill()
 	c.destroyFirstDisks(t, 2, 3)
 
-	planWithoutBrokers := c.plan(t, c.nodes[1].logDir, "--dead", "2,3")
+	planWithoutBrokers := c.plan(t, c.nodes[1].logDir, "--dead", "2,3", allowUnseenBrokers)
 	mustRequireConsent(t, planWithoutBrokers, allowUnseenBrokers)
 	c.mustRefuseWithout(t, planWithoutBrokers, allowUnseenBrokers)
 
@@ -164,7 +167,7 @@ func replanAfterElection(t *testing.T, c *disasterCluster) {
 	c.cutPower()
 	c.destroyFirstDisks(t, 2, 3)
 
-	firstPlan := c.plan(t, c.nodes[1].logDir, "--dead", "2,3")
+	firstPlan := c.plan(t, c.nodes[1].logDir, "--dead", "2,3", allowUnseenBrokers)
 	c.prepare(t, firstPlan)
 	eventually(t, "the first recovery elects a leader", func() error {
 		c.runContinue(t, c.continueCommand(1, firstPlan.Out))

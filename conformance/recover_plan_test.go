@@ -84,6 +84,25 @@ func (r *rescue) carryOut(t *testing.T, plan recoveryPlan) {
 	r.continueUntilFinished(t, continueCommands)
 }
 
+// lacksBrokers reports whether the plan begins with the commands that collect brokers' disks.
+func (p recoveryPlan) lacksBrokers() bool {
+	return strings.HasPrefix(p.Steps[0].Title, "Collect the disks")
+}
+
+// collectBrokers follows the first two steps of a plan that lacks the disks of some brokers,
+// and returns the new plan.
+func (r *rescue) collectBrokers(t *testing.T, plan recoveryPlan) recoveryPlan {
+	t.Helper()
+	if !plan.lacksBrokers() {
+		t.Fatalf("the first step of the plan is %q, want one that collects disks", plan.Steps[0].Title)
+	}
+	for _, command := range plan.Steps[0].Commands {
+		r.run(t, command)
+	}
+	args := strings.TrimPrefix(plan.Steps[1].Commands[0].Line, "kraftctl recover ")
+	return r.requestPlan(t, strings.Fields(args))
+}
+
 // continueUntilFinished runs the nodes' "recover --continue" commands in turn.
 func (r *rescue) continueUntilFinished(t *testing.T, commands []nodeCommand) {
 	t.Helper()
@@ -161,6 +180,9 @@ func fillDisk(t *testing.T, path string) {
 // it returns.
 func (r *rescue) prepare(t *testing.T, plan recoveryPlan) (continueCommands []nodeCommand) {
 	t.Helper()
+	if plan.lacksBrokers() {
+		t.Fatalf("the plan lacks the disks of some brokers: %s", plan.Steps[0].Title)
+	}
 	for _, step := range plan.Steps {
 		t.Logf("STEP %s. %s", step.Title, step.Text)
 		for _, command := range step.Commands {

@@ -19,8 +19,11 @@ func (p TopicPartition) String() string {
 	return fmt.Sprintf("%s-%d", p.Topic, p.Partition)
 }
 
-// latestTimestamp selects the end of the log in a ListOffsets request.
-const latestTimestamp = -1
+// The timestamps that select the ends of a log in a ListOffsets request.
+const (
+	latestTimestamp   = -1
+	earliestTimestamp = -2
+)
 
 // LogEndOffsets asks a broker for the log end offsets of partitions that it leads. It returns
 // the offsets that the broker reported, and the first error among the other partitions.
@@ -30,9 +33,24 @@ const latestTimestamp = -1
 func (c *Cluster) LogEndOffsets(
 	ctx context.Context, server string, replicaID int32, partitions []TopicPartition,
 ) (map[TopicPartition]int64, error) {
+	return c.listOffsets(ctx, server, replicaID, partitions, latestTimestamp)
+}
+
+// LogStartOffsets is like [Cluster.LogEndOffsets] for the first offsets of the partitions. The
+// log of a tiered partition starts in remote storage.
+func (c *Cluster) LogStartOffsets(
+	ctx context.Context, server string, replicaID int32, partitions []TopicPartition,
+) (map[TopicPartition]int64, error) {
+	return c.listOffsets(ctx, server, replicaID, partitions, earliestTimestamp)
+}
+
+// listOffsets sends one ListOffsets request for the given timestamp.
+func (c *Cluster) listOffsets(
+	ctx context.Context, server string, replicaID int32, partitions []TopicPartition, timestamp int64,
+) (map[TopicPartition]int64, error) {
 	request := kmsg.NewPtrListOffsetsRequest()
 	request.ReplicaID = replicaID
-	request.Topics = latestOffsetQueries(partitions)
+	request.Topics = offsetQueries(partitions, timestamp)
 
 	response, err := request.RequestWith(ctx, c.At(server))
 	if err != nil {
@@ -60,8 +78,8 @@ func (c *Cluster) LogEndOffsets(
 	return offsets, nil
 }
 
-// latestOffsetQueries groups partitions by topic for a ListOffsets request, preserving their order.
-func latestOffsetQueries(partitions []TopicPartition) []kmsg.ListOffsetsRequestTopic {
+// offsetQueries groups partitions by topic for a ListOffsets request, preserving their order.
+func offsetQueries(partitions []TopicPartition, timestamp int64) []kmsg.ListOffsetsRequestTopic {
 	var topics []kmsg.ListOffsetsRequestTopic
 	topicIndex := map[string]int{}
 	for _, partition := range partitions {
@@ -74,7 +92,7 @@ func latestOffsetQueries(partitions []TopicPartition) []kmsg.ListOffsetsRequestT
 
 		query := kmsg.NewListOffsetsRequestTopicPartition()
 		query.Partition = partition.Partition
-		query.Timestamp = latestTimestamp
+		query.Timestamp = timestamp
 		topics[index].Partitions = append(topics[index].Partitions, query)
 	}
 	return topics

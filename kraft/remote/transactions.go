@@ -65,7 +65,7 @@ func (c *Cluster) latestOffsets(
 ) (listedOffsets, error) {
 	request := kmsg.NewPtrListOffsetsRequest()
 	request.IsolationLevel = isolation
-	request.Topics = latestOffsetQueries(partitions)
+	request.Topics = offsetQueries(partitions, latestTimestamp)
 	response, err := request.RequestWith(ctx, c.At(server))
 	if err != nil {
 		return listedOffsets{}, err

@@ -107,11 +107,11 @@ func checkSameNode(first, other *collect.Directory, otherName string) error {
 		first.Path, otherName, *firstMeta.NodeID, firstMeta.ClusterID, *otherMeta.NodeID, otherMeta.ClusterID)
 }
 
-// validateUnflushed lowers the end offset of each replica of a stopped node to exclude the
-// invalid batches that Kafka will truncate when it recovers from an unclean shutdown.
-func validateUnflushed(disk fsx.FS, node *collect.Node) error {
+// examineStopped adds the facts that can be read only while a node is stopped, such as the end
+// offsets after Kafka's log recovery.
+func examineStopped(disk fsx.FS, node *collect.Node) error {
 	for _, dir := range node.Directories {
-		dir.ValidateUnflushed(disk)
+		dir.ExamineStopped(disk)
 		if err := checkReadable(dir); err != nil {
 			return err
 		}

@@ -54,7 +54,7 @@ func Write(w io.Writer, request Request) (*Collection, error) {
 	}
 	node.Running = wasRunning
 	if !wasRunning {
-		if err := validateUnflushed(request.Disk, node); err != nil {
+		if err := examineStopped(request.Disk, node); err != nil {
 			return nil, err
 		}
 	}

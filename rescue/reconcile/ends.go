@@ -19,6 +19,15 @@ func (e Ends) Find(topic string, number int32) (PartitionEnd, bool) {
 	return e[topic][index], true
 }
 
+// RaiseStart makes the start offset of a partition at least offset. It ignores a partition
+// whose end is not known.
+func (e Ends) RaiseStart(topic string, number int32, offset int64) {
+	if index, exists := searchEnds(e[topic], number); exists {
+		end := &e[topic][index]
+		end.startOffset = max(end.startOffset, offset)
+	}
+}
+
 // searchEnds returns the position of a partition in a sorted list, or where it would be
 // inserted.
 func searchEnds(ends []PartitionEnd, number int32) (index int, exists bool) {
@@ -90,6 +99,7 @@ func (b *endsBuilder) add(partition *Partition, end Position, partitionCount int
 		number:      partition.ID,
 		leaderEpoch: end.LeaderEpoch,
 		endOffset:   end.EndOffset,
+		startOffset: noStartOffset,
 		leaders:     b.intern(partition.Candidates()),
 	}
 

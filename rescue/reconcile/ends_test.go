@@ -43,7 +43,7 @@ func TestPartitionEndRejectsInvalidText(t *testing.T) {
 	tests := map[string]string{
 		"empty":              "",
 		"too few fields":     "0:1:2",
-		"too many fields":    "0:1:2:3:4",
+		"too many fields":    "0:1:2:3:4:5",
 		"invalid partition":  "x:1:2:3",
 		"missing end offset": "0::2:3",
 		"epoch out of range": "0:1:5000000000:3",

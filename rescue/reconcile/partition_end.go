@@ -13,13 +13,23 @@ const typicalTextSize = 48
 
 // PartitionEnd is the end of a partition's best (most up-to-date) replica, and the brokers
 // that can become the partition's leader. Its text form is
-// PARTITION:END_OFFSET:LEADER_EPOCH:BROKERS, such as "0:500:3:4,5".
+// PARTITION:END_OFFSET:LEADER_EPOCH:BROKERS[:START_OFFSET], such as "0:500:3:4,5".
 type PartitionEnd struct {
-	// The fields are ordered to need 24 bytes, because a plan can have millions of these.
+	// The fields are ordered to need 32 bytes, because a plan can have millions of these.
 	number      int32
 	leaderEpoch int32
 	endOffset   int64
+	startOffset int64    // noStartOffset unless [Ends.RaiseStart] has set it
 	leaders     *[]int32 // shared by the partitions that have the same list
+}
+
+// noStartOffset is lower than any offset.
+const noStartOffset = -1
+
+// StartOffset returns the highest log start offset of the partition's replicas, if the
+// recovery must verify it.
+func (e PartitionEnd) StartOffset() (offset int64, isExpected bool) {
+	return e.startOffset, e.startOffset != noStartOffset
 }
 
 // Position returns the end of the best replica.
@@ -42,7 +52,11 @@ func (e PartitionEnd) MarshalText() ([]byte, error) {
 		text = strconv.AppendInt(text, number, 10)
 		text = append(text, ':')
 	}
-	return appendIDs(text, e.PossibleLeaders()), nil
+	text = appendIDs(text, e.PossibleLeaders())
+	if start, isExpected := e.StartOffset(); isExpected {
+		text = strconv.AppendInt(append(text, ':'), start, 10)
+	}
+	return text, nil
 }
 
 // appendIDs appends the comma-separated IDs to text.
@@ -63,12 +77,16 @@ func (e *PartitionEnd) UnmarshalText(text []byte) error {
 		endOffsetField
 		leaderEpochField
 		leadersField
+		startOffsetField // optional
 		fieldCount
 	)
-	const expected = "PARTITION:END_OFFSET:LEADER_EPOCH:BROKERS"
+	const expected = "PARTITION:END_OFFSET:LEADER_EPOCH:BROKERS[:START_OFFSET]"
 	invalid := func() error { return fmt.Errorf("invalid partition end %.100q: expected %s", text, expected) }
 
 	fields := strings.Split(string(text), ":")
+	if len(fields) == startOffsetField {
+		fields = append(fields, strconv.Itoa(noStartOffset))
+	}
 	if len(fields) != fieldCount {
 		return invalid()
 	}
@@ -77,11 +95,18 @@ func (e *PartitionEnd) UnmarshalText(text []byte) error {
 	endOffset, offsetErr := strconv.ParseInt(fields[endOffsetField], 10, 64)
 	leaderEpoch, epochErr := strconv.ParseInt(fields[leaderEpochField], 10, 32)
 	leaders, leadersErr := parseIDs(fields[leadersField])
-	if errors.Join(numberErr, offsetErr, epochErr, leadersErr) != nil {
+	startOffset, startErr := strconv.ParseInt(fields[startOffsetField], 10, 64)
+	if errors.Join(numberErr, offsetErr, epochErr, leadersErr, startErr) != nil {
 		return invalid()
 	}
 
-	*e = PartitionEnd{number: int32(number), endOffset: endOffset, leaderEpoch: int32(leaderEpoch), leaders: &leaders}
+	*e = PartitionEnd{
+		number:      int32(number),
+		leaderEpoch: int32(leaderEpoch),
+		endOffset:   endOffset,
+		startOffset: startOffset,
+		leaders:     &leaders,
+	}
 	return nil
 }
 

@@ -95,6 +95,16 @@ func planAdvance(state *image.Image, partitions iter.Seq[reconcile.Partition], l
 	return advance
 }
 
+// skipProducerID makes sure that the advance leads past used, an ID that is on a broker's
+// disk, and past all other IDs that the same recovery can have assigned.
+func (a *Advance) skipProducerID(used int64) {
+	// Only the multiple of the margin counts, so an ID from before the first recovery has no effect.
+	rangeStart := used - used%producerIDMargin
+	if rangeStart > 0 && *a != (Advance{}) {
+		a.NextProducerID = max(a.NextProducerID, addMargin(rangeStart, producerIDMargin, math.MaxInt64))
+	}
+}
+
 // nextProducerID returns the first producer ID that state has not assigned. It is 0
 // before the first ProducerIdsRecord.
 func nextProducerID(state *image.Image) int64 {

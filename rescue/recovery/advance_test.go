@@ -18,6 +18,14 @@ var ordersID = metadata.UUID{0: 1, 15: 1}
 // voterWithTopic returns voter 1 of a static quorum of three, with the topic "orders".
 func voterWithTopic(records ...metadata.Record) *node {
 	n := newNode(1).elect(1, 1, 1, 2, 3).add(1, &metadata.TopicRecord{Name: "orders", TopicId: ordersID})
+
+	// Unlimited retention keeps the recovery from adding records that suspend it.
+	n.add(1, &metadata.ConfigRecord{
+		ResourceType: image.TopicConfig,
+		ResourceName: "orders",
+		Name:         retentionMsKey,
+		Value:        metadata.Str(unlimitedRetention),
+	})
 	for _, r := range records {
 		n.addLatestVersion(1, r)
 	}

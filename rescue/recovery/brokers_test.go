@@ -27,6 +27,7 @@ func collectDirectory(t *testing.T, path string, files fstest.MapFS) *collect.Di
 
 	const withReplicas = true
 	dir := collect.ReadDirectory(fsx.OS{}, root, withReplicas)
+	dir.ExamineStopped(fsx.OS{})
 	dir.Path = path
 	return dir
 }

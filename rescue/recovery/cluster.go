@@ -26,8 +26,8 @@ type Cluster struct {
 	// the time of the election is unknown.
 	LeaderAge time.Duration
 
-	// EndOffsets is nil until the task [CheckOffsets] has been performed.
-	EndOffsets *EndOffsets
+	// Offsets is nil until the task [CheckOffsets] has been performed.
+	Offsets *ReportedOffsets
 }
 
 // ReadCluster reads the log of the quorum leader. It returns an error if that log does not

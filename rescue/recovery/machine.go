@@ -316,7 +316,7 @@ func (p *Plan) readLogDirs(machine *Machine) ([]*collect.Directory, error) {
 	for _, name := range machine.Node.LogDirs {
 		const withReplicas = true
 		dir := collect.ReadDirectory(machine.FS, name, withReplicas)
-		dir.ValidateUnflushedFunc(machine.FS, seemsLonger)
+		dir.ValidateUnflushed(machine.FS, seemsLonger)
 		switch {
 		case dir.Contents.Known():
 			dirs = append(dirs, dir)

@@ -36,6 +36,8 @@ var updateTurns = flag.Bool("update-turns", false, "rewrite the expected results
 //	brokers IDS registered|old|fenced     "old" is unfenced since before the recovery
 //	partition PARTITION TOPIC REPLICAS ISR   the first in-sync replica is the leader
 //	offsets [PARTITION=END]...            what the partition leaders reported
+//	starts [PARTITION=START]...           the start offsets that they reported; follows offsets
+//	setting TOPIC KEY VALUE               a topic setting in the leader's metadata
 //
 // Lists of IDs are separated by commas, and "-" is the empty list.
 func TestTurnScenarios(t *testing.T) {
@@ -134,6 +136,16 @@ func (s *turnScenario) addFact(keyword string, args []string) {
 		s.addPartition(args)
 	case "offsets":
 		s.addOffsets(args)
+	case "starts":
+		s.cluster.Offsets.Starts = s.offsetsByPartition(args)
+	case "setting":
+		setting := &metadata.ConfigRecord{
+			ResourceType: image.TopicConfig,
+			ResourceName: args[0],
+			Name:         args[1],
+			Value:        metadata.Str(args[2]),
+		}
+		s.state.Apply(&metalog.Record{Record: setting})
 	default:
 		s.t.Fatalf("unknown fact %q", keyword)
 	}
@@ -225,11 +237,17 @@ func (s *turnScenario) addPartition(args []string) {
 
 // addOffsets applies "offsets [PARTITION=END]...". The queries of all other partitions fail.
 func (s *turnScenario) addOffsets(args []string) {
-	s.cluster.EndOffsets = &EndOffsets{ByPartition: map[string]int64{}, Failure: "connection refused"}
+	s.cluster.Offsets = &ReportedOffsets{Ends: s.offsetsByPartition(args), Failure: "connection refused"}
+}
+
+// offsetsByPartition parses arguments of the form PARTITION=OFFSET.
+func (s *turnScenario) offsetsByPartition(args []string) map[string]int64 {
+	offsets := map[string]int64{}
 	for _, arg := range args {
 		name, offset, _ := strings.Cut(arg, "=")
-		s.cluster.EndOffsets.ByPartition[name] = int64(s.number(offset))
+		offsets[name] = int64(s.number(offset))
 	}
+	return offsets
 }
 
 // number parses a decimal number.

@@ -37,7 +37,7 @@ func (s *situation) verifyWithout(followers []int32) nextStep {
 	return proceed
 }
 
-// verifyOffsets compares the partitions' end offsets with those on the surviving disks.
+// verifyOffsets compares the partitions' start and end offsets with those on the surviving disks.
 func (s *situation) verifyOffsets() nextStep {
 	queries := s.plan.OffsetQueries(s.cluster)
 	switch {
@@ -46,21 +46,23 @@ func (s *situation) verifyOffsets() nextStep {
 	case !s.machine.Node.IsBroker():
 		// A controller's configuration has no credentials for the brokers' listeners, so
 		// report every partition as unchecked, and send the operator to a broker.
-		unchecked := s.plan.compareOffsets(queries, &EndOffsets{})
+		unchecked := s.plan.compareOffsets(queries, &ReportedOffsets{})
 		return nextStep{
 			task:    Continue,
 			reason:  OffsetsNeedBroker,
 			nodes:   []int32{queries[0].Leader},
 			offsets: unchecked,
 		}
-	case s.cluster.EndOffsets == nil:
+	case s.cluster.Offsets == nil:
 		return nextStep{task: CheckOffsets, reason: OffsetsNotQueried}
 	}
 
-	check := s.plan.compareOffsets(queries, s.cluster.EndOffsets)
+	check := s.plan.compareOffsets(queries, s.cluster.Offsets)
 	switch {
 	case len(check.short) > 0:
 		return nextStep{task: RecordsMissing, reason: OffsetsBelowPlan, offsets: check}
+	case len(check.trimmed) > 0:
+		return nextStep{task: RecordsMissing, reason: StartsAbovePlan, offsets: check}
 	case len(check.unchecked) > 0:
 		return nextStep{task: Unverified, reason: OffsetQueryFailed, offsets: check}
 	default:

@@ -1,9 +1,11 @@
 package recovery
 
-// EndOffsets holds the log end offsets that the partition leaders reported.
-type EndOffsets struct {
-	// ByPartition is keyed by TOPIC-PARTITION. It lacks the partitions whose query failed.
-	ByPartition map[string]int64
+// ReportedOffsets holds the log start offsets and log end offsets that the partition leaders
+// reported.
+type ReportedOffsets struct {
+	// Starts and Ends are keyed by TOPIC-PARTITION. They lack the partitions whose query failed.
+	Starts map[string]int64
+	Ends   map[string]int64
 	// Failure is the first error of a query, or empty.
 	Failure string
 }
@@ -13,6 +15,8 @@ type OffsetQuery struct {
 	Topic     string
 	Partition int32
 	Leader    int32 // the broker to query
+	// NeedsStart is true if the start offset must be checked as well.
+	NeedsStart bool
 }
 
 // Name returns TOPIC-PARTITION.
@@ -27,12 +31,25 @@ func (p *Plan) OffsetQueries(cluster *Cluster) []OffsetQuery {
 		return nil
 	}
 
+	// Once the operator has set a topic's retention again, its records are meant to expire.
+	isResumed := map[string]bool{}
+	for _, topic := range p.Retention.topics() {
+		isResumed[topic] = !hasUnlimitedRetention(cluster.State, topic)
+	}
+
 	var queries []OffsetQuery
 	for topic, partition := range cluster.State.Topics.All() {
-		_, isExpected := p.TopicData.Ends.Find(topic.Name, partition.ID)
-		if isExpected && !p.hasOtherID(topic.Name, topic.ID) {
-			queries = append(queries, OffsetQuery{Topic: topic.Name, Partition: partition.ID, Leader: partition.Leader})
+		end, isExpected := p.TopicData.Ends.Find(topic.Name, partition.ID)
+		if !isExpected || p.hasOtherID(topic.Name, topic.ID) {
+			continue
 		}
+		_, hasStart := end.StartOffset()
+		queries = append(queries, OffsetQuery{
+			Topic:      topic.Name,
+			Partition:  partition.ID,
+			Leader:     partition.Leader,
+			NeedsStart: hasStart && !isResumed[topic.Name],
+		})
 	}
 	return queries
 }
@@ -44,30 +61,48 @@ type ShortPartition struct {
 	Expected  int64  `json:"expectedEndOffset"`
 }
 
-// offsetCheck is the result of comparing the leaders' end offsets with the plan.
+// TrimmedPartition is a partition that starts after the offset at which it started on the
+// surviving disks.
+type TrimmedPartition struct {
+	Partition   string `json:"topicPartition"`
+	FirstOffset int64  `json:"firstOffset"`
+	Expected    int64  `json:"expectedFirstOffset"`
+}
+
+// offsetCheck is the result of comparing the leaders' offsets with the plan.
 type offsetCheck struct {
-	passedCount int // partitions that have reached the expected offset
+	passedCount int // partitions that have the expected offsets
+	startCount  int // those of them whose start offset was compared too
 	short       []ShortPartition
+	trimmed     []TrimmedPartition
 	unchecked   []string // partitions whose query failed, as TOPIC-PARTITION
 }
 
-// compareOffsets compares the end offsets that the partition leaders reported with those
-// that the plan found on the brokers' disks.
-func (p *Plan) compareOffsets(queries []OffsetQuery, reported *EndOffsets) offsetCheck {
+// compareOffsets compares the offsets that the partition leaders reported with those that the
+// plan found on the brokers' disks.
+func (p *Plan) compareOffsets(queries []OffsetQuery, reported *ReportedOffsets) offsetCheck {
 	var check offsetCheck
 	for _, query := range queries {
 		name := query.Name()
-		end, _ := p.TopicData.Ends.Find(query.Topic, query.Partition) // every query has an entry
-		expected := end.Position().EndOffset
+		planned, _ := p.TopicData.Ends.Find(query.Topic, query.Partition) // every query has an entry
+		expectedEnd := planned.Position().EndOffset
+		expectedStart, _ := planned.StartOffset()
 
-		actual, isReported := reported.ByPartition[name]
+		end, hasEnd := reported.Ends[name]
+		start, hasStart := reported.Starts[name]
 		switch {
-		case !isReported:
+		case hasEnd && end < expectedEnd:
+			check.short = append(check.short, ShortPartition{Partition: name, EndOffset: end, Expected: expectedEnd})
+		case !hasEnd || query.NeedsStart && !hasStart:
 			check.unchecked = append(check.unchecked, name)
-		case actual < expected:
-			check.short = append(check.short, ShortPartition{Partition: name, EndOffset: actual, Expected: expected})
+		case !query.NeedsStart:
+			check.passedCount++
+		case start > expectedStart:
+			trimmed := TrimmedPartition{Partition: name, FirstOffset: start, Expected: expectedStart}
+			check.trimmed = append(check.trimmed, trimmed)
 		default:
 			check.passedCount++
+			check.startCount++
 		}
 	}
 	return check

@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/forecast/disks"
@@ -55,6 +56,7 @@ type Plan struct {
 
 	Replicas  Replicas           `json:"replicaLosses"` // the effect of lost replicas
 	TopicData TopicData          `json:"topicData,omitzero"`
+	Retention Retention          `json:"retention,omitzero"`
 	Rebuild   *Rebuild           `json:"withoutMetadata,omitzero"` // nil if a metadata log survived
 	Files     []stage.File       `json:"files"`                    // the files of the seed
 	Brokers   []disks.Comparison `json:"brokers"`                  // one per examined log directory
@@ -179,6 +181,9 @@ type Options struct {
 	Out         string                // the directory to create; DefaultOut if empty
 	Command     string                // the command line that requested the plan, for the steps; optional
 	Consent     Consent               // the risks that the operator has accepted, for the steps
+
+	// Now determines which records the recovered retention would delete.
+	Now time.Time
 
 	// Pods is not nil if the plan will be delivered to Kubernetes pods instead of being
 	// written to Out.

@@ -2,15 +2,20 @@ package recovery
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"flag"
 	"fmt"
+	"hash/crc32"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"testing/fstest"
+	"time"
 
 	"github.com/rogpeppe/go-internal/txtar"
 
@@ -18,6 +23,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -44,6 +50,13 @@ var updatePlans = flag.Bool("update-plans", false, "rewrite the expected results
 //	replica orders-0 [id=A] log=0:100,3:150 [hw=120] [expired=500] [no-epochs]
 //	                             a partition directory on the preceding disk; log lists
 //	                             EPOCH:END_OFFSET, and expired is the start of an empty log
+//	config 11 KEY=VALUE...       the configuration file of a broker
+//	metadata-of 11               the broker's metadata log is passed, and equals the source log
+//	age 48                       the age of all records in hours; adds retention to the result
+//	counters                     adds the Raft epoch and the next producer ID to the result
+//
+// The words of a "broker" or "topic" line whose key contains a dot are dynamic settings. With
+// producer=ID, a replica has a producer snapshot.
 func TestPlanScenarios(t *testing.T) {
 	paths, err := filepath.Glob("testdata/plans/*.txtar")
 	if err != nil {
@@ -158,6 +171,9 @@ type planScenario struct {
 	opts       Options
 	disks      []*planDisk
 	lastTopic  clusterid.ID // the topic to which "partition" lines refer
+
+	brokerLogs    []int32 // the brokers whose metadata logs are passed
+	showsCounters bool
 }
 
 // add applies one line of an input. See TestPlanScenarios for the syntax.
@@ -167,11 +183,21 @@ func (s *planScenario) add(keyword string, line planLine) {
 		s.isComplete = true
 	case "elr":
 		s.log.add(1, &metadata.FeatureLevelRecord{Name: "eligible.leader.replicas.version", FeatureLevel: 1})
+	case "metadata-of":
+		s.brokerLogs = append(s.brokerLogs, line.parse(line.subject))
+	case "counters":
+		s.showsCounters = true
+	case "age":
+		s.opts.Now = time.UnixMilli(labTime).Add(time.Duration(line.parse(line.subject)) * time.Hour)
+	case "config":
+		s.addConfigFile(line)
 	case "broker":
 		s.addBroker(line)
+		s.addSettings(image.BrokerConfig, line)
 	case "topic":
 		s.lastTopic = line.topicID()
 		s.log.add(1, &metadata.TopicRecord{Name: line.subject, TopicId: s.lastTopic})
+		s.addSettings(image.TopicConfig, line)
 		if line.has("deleted") {
 			s.log.add(1, &metadata.RemoveTopicRecord{TopicId: s.lastTopic})
 		}
@@ -191,6 +217,52 @@ func (s *planScenario) add(keyword string, line planLine) {
 	default:
 		line.t.Fatalf("unknown keyword %q", keyword)
 	}
+}
+
+// addSettings adds the dynamic settings of a topic or a broker.
+func (s *planScenario) addSettings(resourceType int8, line planLine) {
+	for _, key := range slices.Sorted(maps.Keys(line.values)) {
+		if strings.Contains(key, ".") {
+			s.log.add(1, &metadata.ConfigRecord{
+				ResourceType: resourceType,
+				ResourceName: line.subject,
+				Name:         key,
+				Value:        metadata.Str(line.values[key]),
+			})
+		}
+	}
+}
+
+// addConfigFile passes the configuration file of a broker.
+func (s *planScenario) addConfigFile(line planLine) {
+	text := "process.roles=broker\nnode.id=" + line.subject +
+		"\ncontroller.listener.names=C\ncontroller.quorum.voters=1@c1:9093\n"
+	for key, value := range line.values {
+		text += key + "=" + value + "\n"
+	}
+	verdict := config.Check([]byte(text), config.Options{File: "broker.properties", Release: release.Newest()})
+	if verdict.Refusal != nil {
+		line.t.Fatal(verdict.Refusal.Message)
+	}
+	s.opts.Configs = map[int32]config.Node{verdict.Node.NodeID: *verdict.Node}
+}
+
+// producerSnapshot returns an OFFSET.snapshot file with one producer.
+func producerSnapshot(t *testing.T, producerID string) *fstest.MapFile {
+	id, err := strconv.ParseInt(producerID, 10, 64)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	const version, entryCount = 1, 1
+	body := binary.BigEndian.AppendUint32(nil, entryCount)
+	body, err = binary.Append(body, binary.BigEndian, metalog.ProducerStateEntry{ProducerID: id})
+	if err != nil {
+		t.Fatal(err)
+	}
+	header := binary.BigEndian.AppendUint16(nil, version)
+	header = binary.BigEndian.AppendUint32(header, crc32.Checksum(body, crc32.MakeTable(crc32.Castagnoli)))
+	return &fstest.MapFile{Data: append(header, body...)}
 }
 
 // addBroker registers a broker.
@@ -244,6 +316,9 @@ func (d *planDisk) addReplica(line planLine) {
 		dash := strings.LastIndex(name, "-")
 		d.highWatermarks = append(d.highWatermarks,
 			fmt.Sprintf("%s %s %d\n", name[:dash], name[dash+1:], line.number("hw")))
+	}
+	if line.has("producer") {
+		d.files[name+"/00000000000000000001.snapshot"] = producerSnapshot(line.t, line.values["producer"])
 	}
 	if line.has("expired") {
 		d.files[name+"/"+metalog.SegmentName(int64(line.number("expired")))] = &fstest.MapFile{}
@@ -302,6 +377,9 @@ func runPlanScenario(t *testing.T, input string) string {
 	if s.isComplete {
 		logs = append(logs, s.log.clone(2).setQuorumState(1, 1, noNode, 1, 2, 3))
 	}
+	for _, id := range s.brokerLogs {
+		logs = append(logs, s.log.clone(id).setQuorumState(1, 1, noNode, 1, 2, 3))
+	}
 	plan, err := NewPlan(copiesOf(t, logs...), s.opts)
 
 	// The result must be the same if the inventories are not in memory.
@@ -322,7 +400,37 @@ func runPlanScenario(t *testing.T, input string) string {
 		t.Fatal(err)
 	}
 	checkReport(t, plan)
-	return summarizePlan(plan, loadImage(t, seedLog(t, plan)))
+	state := loadImage(t, seedLog(t, plan))
+	switch {
+	case s.showsCounters:
+		return fmt.Sprintf("Raft epoch: %d\nnext producer ID: %d\n", plan.Seed.Epoch, nextProducerID(state))
+	case !s.opts.Now.IsZero():
+		return summarizeRetention(plan, state)
+	default:
+		return summarizePlan(plan, state)
+	}
+}
+
+// summarizeRetention returns the result of a scenario about retention. state is the end of
+// the recovered log.
+func summarizeRetention(plan *Plan, state *image.Image) string {
+	var out strings.Builder
+	for _, group := range plan.Retention.Suspended {
+		fmt.Fprintf(&out, "suspended %v: %s\n", group.Topics, group.Reason)
+	}
+	if brokers := plan.Retention.UnconfiguredBrokers; len(brokers) > 0 {
+		fmt.Fprintf(&out, "assumed Kafka's default on %v\n", brokers)
+	}
+	for topic, partition := range state.Topics.All() {
+		fmt.Fprintf(&out, "%s: %v", topic.Name, topicConfigs(state, topic.Name))
+		if end, exists := plan.TopicData.Ends.Find(topic.Name, partition.ID); exists {
+			if start, isExpected := end.StartOffset(); isExpected {
+				fmt.Fprintf(&out, ", must start at %d", start)
+			}
+		}
+		out.WriteString("\n")
+	}
+	return out.String()
 }
 
 // spillInventories moves the replica lists to a temporary file, as is done for large clusters.

@@ -104,7 +104,7 @@ func TestSeedOfRealClusters(t *testing.T) {
 				t.Errorf("the seed does not verify: %+v", report)
 			}
 			for _, c := range image.Diff(loadImage(t, logs[0]), loadImage(t, seed)) {
-				if !slices.Contains(test.mayDiffer, c.Path) && !isAdvance(c) {
+				if !slices.Contains(test.mayDiffer, c.Path) && !isAdvance(c) && !isSuspension(p, c.Path) {
 					t.Errorf("the seed's state differs at %s", c.Path)
 				}
 			}
@@ -509,4 +509,11 @@ func checkSeedComplete(t *testing.T, disk *crash.Disk, p *Plan) {
 			t.Fatalf("%s has %d bytes, want %d", f.Path, len(data), f.Size)
 		}
 	}
+}
+
+// isSuspension reports whether path is a retention setting that the plan lists as suspended.
+func isSuspension(p *Plan, path string) bool {
+	return slices.ContainsFunc(p.Retention.topics(), func(topic string) bool {
+		return strings.HasPrefix(path, "/configs/topic/"+topic+"/retention.")
+	})
 }

@@ -37,6 +37,8 @@ type decisions struct {
 	loss        Loss
 	reconciled  *reconcile.Result  // the new state of the partitions
 	comparisons []disks.Comparison // the brokers' log directories, compared with that state
+	mayBeStale  bool               // the brokers may have used metadata that the source log lacks
+	retention   Retention
 	existing    nodeFiles
 	recovered   *recoveredLog
 	logFiles    []stage.File // the snapshots and segments of the seed
@@ -59,6 +61,11 @@ func NewPlan(logs []*copies.Copy, opts Options) (*Plan, error) {
 		return nil, err
 	}
 	plan := assemblePlan(e, decided)
+	if decided.mayBeStale {
+		if err := expectStartOffsets(e, &plan.TopicData); err != nil {
+			return nil, err
+		}
+	}
 
 	// The steps quote the hash, so they are the only part that is added after it.
 	plan.Hash, err = plan.computeHash()
@@ -108,11 +115,21 @@ func decideRecovery(e *evidence) (*decisions, error) {
 		return nil, err
 	}
 
+	// A clone has no topic records that an outdated setting could delete.
+	mayBeStale := !e.opts.isClone() && metadataLossLevel(reconciled, &loss) != reconcile.None
+	var retention Retention
+	if mayBeStale {
+		retention, err = planRetention(e, reconciled)
+		if err != nil {
+			return nil, err
+		}
+	}
+
 	existing, err := readNodeFiles(e.source, quorum, e.opts.isClone())
 	if err != nil {
 		return nil, err
 	}
-	recovered, err := buildRecoveredLog(e, quorum, reconciled, existing)
+	recovered, err := buildRecoveredLog(e, quorum, reconciled, &retention, existing)
 	if err != nil {
 		return nil, err
 	}
@@ -131,6 +148,8 @@ func decideRecovery(e *evidence) (*decisions, error) {
 		loss:        loss,
 		reconciled:  reconciled,
 		comparisons: comparisons,
+		mayBeStale:  mayBeStale,
+		retention:   retention,
 		existing:    existing,
 		recovered:   recovered,
 		logFiles:    logFiles,
@@ -174,6 +193,7 @@ func assemblePlan(e *evidence, d *decisions) *Plan {
 		Seed:        d.recovered.seed,
 		Advance:     d.recovered.tail.Advance,
 		Replicas:    describeReplicas(d.reconciled, e.state, opts),
+		Retention:   d.retention,
 		Files:       slices.Concat(d.logFiles, d.recovered.smallFiles),
 		Brokers:     d.comparisons,
 		Nodes:       listNodes(e, d.quorum, d.reconciled.AssignedBrokers, d.comparisons),

@@ -56,6 +56,7 @@ const (
 	OffsetsNeedBroker  Reason = "offsets-need-broker"  // only a broker can query the end offsets
 	OffsetQueryFailed  Reason = "offset-query-failed"  // some end offsets could not be queried
 	OffsetsBelowPlan   Reason = "offsets-below-plan"   // some partitions end earlier than planned
+	StartsAbovePlan    Reason = "starts-above-plan"    // some partitions start later than planned
 	OnlyFollowersLeft  Reason = "only-followers-left"  // the missing brokers have only follower replicas
 	RecoveryIsVerified Reason = "verified"             // all checks have passed
 )

@@ -8,10 +8,10 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
 // This file generates the metadata log that a recovery starts from if none survived.
@@ -24,31 +24,7 @@ const (
 	// rebuiltProducerIDs is the lowest producer ID of a rebuilt cluster. It is above every
 	// producer ID of a cluster that has never lost all of its metadata.
 	rebuiltProducerIDs = rebuiltProducerIDMargins * producerIDMargin
-
-	// epochStepsPerRecovery is the most that one recovery advances the Raft epoch, in units
-	// of epochStep.
-	epochStepsPerRecovery = 2
-
-	// maxCountedRecoveries keeps the estimated Raft epoch from overflowing an int32.
-	maxCountedRecoveries = 500
 )
-
-// countEarlierRecoveries estimates how often the cluster has been recovered. Every recovery
-// adds epochMargin to all partition leader epochs, which brokers store on disk, so the
-// highest stored epoch reveals the number.
-func countEarlierRecoveries(inventories []reconcile.Inventory) (int32, error) {
-	highest := int32(0)
-	for _, dir := range directoriesOf(inventories) {
-		loaded, err := dir.Load()
-		if err != nil {
-			return 0, err
-		}
-		for _, replica := range loaded.Contents.Value.Replicas {
-			highest = max(highest, replica.LatestEpoch, replica.LastBatchEpoch)
-		}
-	}
-	return highest / epochMargin, nil
-}
 
 // generatedTime is the timestamp of all generated records. It is fixed, because --apply must
 // compute the same plan hash later.
@@ -59,19 +35,19 @@ const generatedTime = 0
 func emptyClusterLog(
 	quorum *lostQuorum, features map[string]int16, unusable []*copies.Copy, opts *Options,
 ) (*copies.Copy, error) {
-	recoveries, err := countEarlierRecoveries(opts.Inventories)
+	earlier, err := findEarlierRecoveries(&image.Image{}, opts.Inventories)
 	if err != nil {
 		return nil, err
 	}
 
-	epoch, err := firstRebuiltEpoch(recoveries, unusable, opts)
+	epoch, err := firstRebuiltEpoch(earlier, unusable, opts)
 	if err != nil {
 		return nil, err
 	}
 
 	batches := metalog.BatchBuilder{Epoch: epoch}
 	batches.Control(generatedTime, initialControlRecords(quorum)...)
-	batches.Values(generatedTime, initialMetadataRecords(features, recoveries)...)
+	batches.Values(generatedTime, initialMetadataRecords(features, earlier.count)...)
 
 	files := source.Files(map[string]source.Content{
 		metadataFolder + metalog.SegmentName(0): source.Bytes(batches.Data, time.Time{}),
@@ -91,9 +67,8 @@ func emptyClusterLog(
 
 // firstRebuiltEpoch returns the Raft epoch of the generated log. It is later than any epoch
 // in a lost log, so that a node that still has part of such a log truncates all of it.
-func firstRebuiltEpoch(recoveries int32, unusable []*copies.Copy, opts *Options) (int32, error) {
-	estimated := epochStepsPerRecovery * epochStep * min(recoveries, maxCountedRecoveries)
-	latest := max(estimated, opts.latestAbandonedEpoch())
+func firstRebuiltEpoch(earlier earlierRecoveries, unusable []*copies.Copy, opts *Options) (int32, error) {
+	latest := max(earlier.latestRaftEpoch(0), opts.latestAbandonedEpoch())
 	for _, log := range unusable {
 		latest = max(latest, log.CurrentEpoch())
 	}

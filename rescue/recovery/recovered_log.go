@@ -46,9 +46,13 @@ type recoveredLog struct {
 // source log (the tail) elect the seed node in a new epoch, replace the voters of a dynamic
 // quorum, and give the partitions the state in reconciled.
 func buildRecoveredLog(
-	e *evidence, quorum newQuorum, reconciled *reconcile.Result, existing nodeFiles,
+	e *evidence, quorum newQuorum, reconciled *reconcile.Result, retention *Retention, existing nodeFiles,
 ) (*recoveredLog, error) {
-	epoch, err := nextSeedEpoch(max(e.logs.CurrentEpoch(), e.source.LastEpoch, e.opts.latestAbandonedEpoch()))
+	earlier, err := findEarlierRecoveries(e.state, e.opts.Inventories)
+	if err != nil {
+		return nil, err
+	}
+	epoch, err := chooseSeedEpoch(e, earlier)
 	if err != nil {
 		return nil, err
 	}
@@ -70,6 +74,7 @@ func buildRecoveredLog(
 	// A clone has no brokers whose data could be ahead of its metadata.
 	if !e.opts.isClone() {
 		tail.Advance = planAdvance(e.state, reconciled.Partitions(), e.source.LastEpoch, epoch)
+		tail.Advance.skipProducerID(earlier.highestProducerID)
 	}
 
 	log := &recoveredLog{seed: seed, tail: tail}
@@ -79,6 +84,7 @@ func buildRecoveredLog(
 		tail.changes = append(tail.changes, records...)
 		log.uncleanDisabled = entities
 	}
+	tail.changes = append(tail.changes, retention.records()...)
 
 	log.smallFiles = slices.Concat(
 		raftStateFiles(e.source, epoch, quorum.mode),
@@ -86,6 +92,17 @@ func buildRecoveredLog(
 		[]stage.File{stage.Bytes(metaprops.Name, stage.Secret, properties)},
 	)
 	return log, nil
+}
+
+// chooseSeedEpoch returns a Raft epoch for the seed that no node can have used.
+func chooseSeedEpoch(e *evidence, earlier earlierRecoveries) (int32, error) {
+	latest := max(e.logs.CurrentEpoch(), e.source.LastEpoch, e.opts.latestAbandonedEpoch())
+
+	// The epoch of a generated log already accounts for the earlier recoveries.
+	if e.opts.rebuild == nil {
+		latest = max(latest, earlier.latestRaftEpoch(e.source.LastEpoch))
+	}
+	return nextSeedEpoch(latest)
 }
 
 // describeSeed returns the identity and the voters of a seed that starts in epoch, and the

@@ -98,6 +98,10 @@ func podStartSteps(plan *Plan, pods Pods) []Step {
 			"Otherwise, add each controller with 'kraftctl quorum join'.", plan.Seed.NodeID)
 	}
 
+	if len(plan.Retention.Suspended) > 0 {
+		check += ` Finally, set the retention of the topics in the section "Retention" again.`
+	}
+
 	// The pods may already exist, and be held back by their init containers.
 	title := "Start the pods"
 	start := pods.StartCommands(needed)

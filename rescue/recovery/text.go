@@ -33,6 +33,7 @@ func Text(plan *Plan) string {
 	w.writeAdoptions(p.TopicData.Adoptions)
 	w.writeTieredStorage(p)
 	w.writeTopicRecords(p)
+	w.writeRetention(&p.Retention)
 	w.writeList("Warnings", p.Warnings)
 	w.writeProcedure(p)
 	fmt.Fprintf(w, "\nPlan %s\n", p.Hash)

@@ -17,7 +17,7 @@ const (
 	PlaceSeed    Task = "place-seed"    // install the seed (the recovered metadata log)
 	SetAside     Task = "set-aside"     // rename the old metadata log
 	Join         Task = "join"          // add the controller as a voter
-	CheckOffsets Task = "check-offsets" // fill in Cluster.EndOffsets
+	CheckOffsets Task = "check-offsets" // fill in Cluster.Offsets
 )
 
 // The tasks of the operator.
@@ -33,7 +33,7 @@ const (
 const (
 	Finished       Task = "finished"        // all checks have passed
 	Unverified     Task = "unverified"      // some end offsets could not be queried
-	RecordsMissing Task = "records-missing" // a partition ends earlier than a surviving disk did
+	RecordsMissing Task = "records-missing" // a partition lacks records that a surviving disk had
 )
 
 // blockingTasks are the tasks for which [Turn.Continue] is false.
@@ -74,6 +74,8 @@ type Turn struct {
 	Behind []string `json:"underReplicatedPartitions"`
 	// Short lists the partitions that end earlier than they did on the surviving disks.
 	Short []ShortPartition `json:"shortPartitions,omitempty"`
+	// Trimmed lists the partitions that start later than they did on the surviving disks.
+	Trimmed []TrimmedPartition `json:"trimmedPartitions,omitempty"`
 }
 
 // ChangesNode reports whether kraftctl performs the task, and changes something by doing so.
@@ -111,6 +113,7 @@ func (p *Plan) Turn(machine *Machine, cluster *Cluster, seedIsRunning bool) (*Tu
 		Offline:    append([]string{}, s.health.offline...),
 		Behind:     append([]string{}, s.health.outOfSync...),
 		Short:      step.offsets.short,
+		Trimmed:    step.offsets.trimmed,
 	}
 	if cluster != nil {
 		turn.Leader = cluster.LeaderID

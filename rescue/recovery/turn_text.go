@@ -61,8 +61,8 @@ func (s *situation) explain(step *nextStep) []string {
 	switch step.reason {
 	case NoQuorumLeader:
 		return s.explainMissingLeader()
-	case OffsetsNeedBroker, OffsetQueryFailed, OffsetsBelowPlan, OnlyFollowersLeft, RecoveryIsVerified:
-		return slices.Concat(s.explainOutcome(step), s.plan.remainingWork())
+	case OffsetsNeedBroker, OffsetQueryFailed, OffsetsBelowPlan, StartsAbovePlan, OnlyFollowersLeft, RecoveryIsVerified:
+		return slices.Concat(s.explainOutcome(step), s.plan.remainingWork(s.cluster.State))
 	case SeedNotInstalled, StaleMetadataLog, AbandonedMetadataLog:
 		return []string{explainLogReplacement(step)}
 	case SeedAlreadyUsed:

@@ -2,9 +2,11 @@ package recovery
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
@@ -21,6 +23,8 @@ func (s *situation) explainOutcome(step *nextStep) []string {
 	switch step.reason {
 	case OffsetsBelowPlan:
 		return explainShortPartitions(step.offsets.short)
+	case StartsAbovePlan:
+		return explainTrimmedPartitions(step.offsets.trimmed)
 	case OnlyFollowersLeft:
 		brokers := text.Nodes("broker", step.nodes)
 		return []string{
@@ -43,48 +47,76 @@ func (s *situation) explainOutcome(step *nextStep) []string {
 // explainOffsets describes the result of checking the end offsets of the partitions.
 func (s *situation) explainOffsets(check *offsetCheck) string {
 	unchecked := text.Count(len(check.unchecked), "partition")
+	starts := ""
+	if check.startCount > 0 {
+		starts = fmt.Sprintf(" The start offset was checked too in %s, and has not moved.",
+			text.Count(check.startCount, "partition"))
+	}
 
 	switch {
 	case len(check.unchecked) > 0 && !s.machine.Node.IsBroker():
 		return fmt.Sprintf("The end offsets of %s were NOT checked, because node %d is not a broker. "+
 			"To check that no topic records were lost, run this command on a broker.", unchecked, s.node.ID)
 	case len(check.unchecked) > 0:
-		return fmt.Sprintf("The end offsets of %s were NOT checked (%s). The query failed: %s. "+
+		return fmt.Sprintf("The offsets of %s were NOT checked (%s). The query failed: %s. "+
 			"To check that no topic records were lost, run this command again, or compare the output of "+
 			"kafka-get-offsets.sh with \"partitionEnds\" in the plan's JSON report.",
-			unchecked, text.JoinFirstTen(check.unchecked), s.cluster.EndOffsets.Failure)
+			unchecked, text.JoinFirstTen(check.unchecked), s.cluster.Offsets.Failure)
 	case check.passedCount == 0:
 		return "The end offsets were not checked, because the plan has no end offsets to compare them with."
 	case check.passedCount < s.health.count:
 		return fmt.Sprintf("The plan recorded the end offsets of %d of %s from the disks of stopped brokers. "+
 			"None of those partitions ends at a lower offset now.",
-			check.passedCount, text.Count(s.health.count, "partition"))
+			check.passedCount, text.Count(s.health.count, "partition")) + starts
 	default:
-		return "No partition ends at a lower offset than it did on the surviving disks."
+		return "No partition ends at a lower offset than it did on the surviving disks." + starts
 	}
 }
 
 // explainShortPartitions returns the lines that list the partitions that have lost
 // records.
 func explainShortPartitions(short []ShortPartition) []string {
+	headline := fmt.Sprintf("TOPIC RECORDS WERE LOST: %s now shorter than on the surviving disks.",
+		text.CountWithVerb("partition", len(short)))
+	partitions := listFirstTen(short, func(p ShortPartition) string {
+		return fmt.Sprintf("%s: end offset %d, expected at least %d", p.Partition, p.EndOffset, p.Expected)
+	})
+	const fix = "Stop the producers of these partitions. A broker that has not been started since the " +
+		"disaster may still have the records, so back up its log directories before you start it."
+	return slices.Concat([]string{headline}, partitions, []string{fix})
+}
+
+// explainTrimmedPartitions returns the lines that list the partitions whose oldest records
+// were deleted.
+func explainTrimmedPartitions(trimmed []TrimmedPartition) []string {
+	headline := fmt.Sprintf("TOPIC RECORDS WERE DELETED from the start of %s since the plan was created.",
+		text.Count(len(trimmed), "partition"))
+	partitions := listFirstTen(trimmed, func(p TrimmedPartition) string {
+		return fmt.Sprintf("%s: start offset %d, expected at most %d", p.Partition, p.FirstOffset, p.Expected)
+	})
+	const fix = "Check the retention settings of these topics now, because the recovered settings may be outdated. " +
+		"If the settings are correct, or a client deleted the records on purpose, no action is needed."
+	return slices.Concat([]string{headline}, partitions, []string{fix})
+}
+
+// listFirstTen returns an indented line for each of the first ten items, and one that counts
+// the others.
+func listFirstTen[T any](items []T, describe func(T) string) []string {
 	const maxListed = 10
 
-	lines := []string{fmt.Sprintf("TOPIC RECORDS WERE LOST: %s now shorter than on the surviving disks.",
-		text.CountWithVerb("partition", len(short)))}
-	for _, partition := range short[:min(maxListed, len(short))] {
-		lines = append(lines, fmt.Sprintf("  %s: end offset %d, expected at least %d",
-			partition.Partition, partition.EndOffset, partition.Expected))
+	var lines []string
+	for _, item := range items[:min(maxListed, len(items))] {
+		lines = append(lines, "  "+describe(item))
 	}
-	if more := len(short) - maxListed; more > 0 {
+	if more := len(items) - maxListed; more > 0 {
 		lines = append(lines, fmt.Sprintf("  ... and %d more; use --output json to list all", more))
 	}
-	return append(lines, "Stop the producers of these partitions. A broker that has not been started since the "+
-		"disaster may still have the records, so back up its log directories before you start it.")
+	return lines
 }
 
 // remainingWork repeats the losses that the plan announced, and the settings that the
-// operator has to restore.
-func (p *Plan) remainingWork() []string {
+// operator has to restore. state is the metadata of the recovered cluster.
+func (p *Plan) remainingWork(state *image.Image) []string {
 	data := &p.TopicData
 	var paragraphs sentences
 
@@ -119,6 +151,11 @@ func (p *Plan) remainingWork() []string {
 		paragraphs.addf("The recovery enabled tiered storage for %s: %s. Set local.retention.ms or "+
 			"local.retention.bytes again, and keep remote.storage.enable=true.",
 			text.Count(len(restored), "topic"), text.JoinFirstTen(restored))
+	}
+
+	if topics := p.Retention.stillSuspended(state); len(topics) > 0 {
+		paragraphs.addf("Retention is still suspended for %s, so the brokers' disks will grow: %s. To resume it, %s",
+			text.Count(len(topics), "topic"), text.JoinFirstTen(topics), howToResumeRetention(topics[0]))
 	}
 
 	if entities := p.Replicas.Unclean; len(entities) > 0 {

@@ -181,7 +181,7 @@ func (r *nodeRecovery) runSteps() (*recovery.Turn, error) {
 		switch {
 		case turn.Task == recovery.CheckOffsets:
 			// The next iteration compares the offsets with the plan.
-			r.cluster.EndOffsets, err = r.queryEndOffsets()
+			r.cluster.Offsets, err = r.queryOffsets()
 			if err != nil {
 				return nil, err
 			}

@@ -50,6 +50,7 @@ func (o *recoverOptions) prepare(app *cli.App) error {
 		return err
 	}
 	o.Out = o.out
+	o.Now = app.Now()
 	return nil
 }
 

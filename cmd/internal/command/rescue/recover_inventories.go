@@ -86,7 +86,7 @@ func readBrokerDirectory(path string, isRunning bool) *collect.Directory {
 	const withReplicas = true
 	dir := collect.ReadDirectory(fsx.OS{}, filepath.ToSlash(path), withReplicas)
 	if !isRunning {
-		dir.ValidateUnflushed(fsx.OS{})
+		dir.ExamineStopped(fsx.OS{})
 	}
 	dir.ReadSegmentCatalogs(fsx.OS{})
 	return dir

@@ -4,6 +4,7 @@
 package rescue
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -65,44 +66,40 @@ func anyHasReachedEpoch(ctx context.Context, controllers *remote.Cluster, epoch 
 	return false, nil
 }
 
-// queryEndOffsets asks the partition leaders for the end offsets that the plan has to check.
-// A failed query is part of the result. The error is set only if the command is interrupted.
-func (r *nodeRecovery) queryEndOffsets() (*recovery.EndOffsets, error) {
-	byLeader := map[int32][]remote.TopicPartition{}
+// queryOffsets asks the partition leaders for the offsets that the plan has to check. A failed
+// query is part of the result. The error is set only if the command is interrupted.
+func (r *nodeRecovery) queryOffsets() (*recovery.ReportedOffsets, error) {
+	byLeader := map[int32][]recovery.OffsetQuery{}
 	for _, query := range r.plan.OffsetQueries(r.cluster) {
-		partition := remote.TopicPartition{Topic: query.Topic, Partition: query.Partition}
-		byLeader[query.Leader] = append(byLeader[query.Leader], partition)
+		byLeader[query.Leader] = append(byLeader[query.Leader], query)
 	}
 
 	ctx, stop := cli.Interruptible()
 	defer stop()
 
-	result := &recovery.EndOffsets{ByPartition: map[string]int64{}}
+	result := &recovery.ReportedOffsets{Starts: map[string]int64{}, Ends: map[string]int64{}}
 	for _, leader := range sliceutil.SortedKeys(byLeader) {
-		offsets, err := r.queryLeader(ctx, r.cluster.State.Brokers[leader], byLeader[leader])
+		err := r.queryLeader(ctx, r.cluster.State.Brokers[leader], byLeader[leader], result)
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
 		if err != nil && result.Failure == "" { // only the first failure is reported
 			result.Failure = err.Error()
 		}
-		for partition, offset := range offsets {
-			result.ByPartition[fmt.Sprintf("%s-%d", partition.Topic, partition.Partition)] = offset
-		}
 	}
 	return result, nil
 }
 
-// queryLeader returns the end offsets of partitions, which broker leads. It connects as this
+// queryLeader adds the offsets of partitions that broker leads to result. It connects as this
 // node would, on the inter-broker listener.
 func (r *nodeRecovery) queryLeader(
-	ctx context.Context, broker *image.Broker, partitions []remote.TopicPartition,
-) (map[remote.TopicPartition]int64, error) {
+	ctx context.Context, broker *image.Broker, queries []recovery.OffsetQuery, result *recovery.ReportedOffsets,
+) error {
 	listener := r.node.InterBrokerListenerName
 	isInterBroker := func(endpoint image.Endpoint) bool { return strings.EqualFold(endpoint.Name, listener) }
 	endpoint, found := sliceutil.Find(broker.Endpoints, isInterBroker)
 	if !found {
-		return nil, fmt.Errorf("broker %d has no listener named %s", broker.ID, listener)
+		return fmt.Errorf("broker %d has no listener named %s", broker.ID, listener)
 	}
 	server := remote.Server(endpoint.Host, endpoint.Port)
 
@@ -110,9 +107,30 @@ func (r *nodeRecovery) queryLeader(
 	options.UseListener(r.node, listener)
 	client, err := r.app.Connect(options)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer client.Close()
 
-	return client.LogEndOffsets(ctx, server, r.node.NodeID, partitions)
+	var needEnd, needStart []remote.TopicPartition
+	for _, query := range queries {
+		partition := remote.TopicPartition{Topic: query.Topic, Partition: query.Partition}
+		needEnd = append(needEnd, partition)
+		if query.NeedsStart {
+			needStart = append(needStart, partition)
+		}
+	}
+
+	ends, err := client.LogEndOffsets(ctx, server, r.node.NodeID, needEnd)
+	for partition, offset := range ends {
+		result.Ends[partition.String()] = offset
+	}
+	if len(needStart) == 0 {
+		return err
+	}
+
+	starts, startErr := client.LogStartOffsets(ctx, server, r.node.NodeID, needStart)
+	for partition, offset := range starts {
+		result.Starts[partition.String()] = offset
+	}
+	return cmp.Or(err, startErr)
 }

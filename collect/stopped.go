@@ -1,0 +1,128 @@
+// This file reads the facts about a stopped broker's log directory that only a recovery
+// needs. They require several reads for each replica, so [ReadDirectory] omits them.
+
+package collect
+
+import (
+	"io"
+	"io/fs"
+	"path"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/record"
+)
+
+// ExamineStopped completes the facts about the directory of a stopped broker. It validates
+// the unflushed segments (see [Directory.ValidateUnflushed]), and sets [Replica.Bytes],
+// [Replica.OldestTime] and [Contents.HighestProducerID].
+func (d *Directory) ExamineStopped(disk fsx.FS) {
+	d.ValidateUnflushed(disk, func(*Replica) bool { return true })
+	if !d.Contents.Known() {
+		return
+	}
+
+	files := fsx.Dir(disk, d.Path)
+	contents := d.Contents.Value
+	producerIDs := make([]int64, len(contents.Replicas))
+	forEachRead(len(contents.Replicas), func(i int) {
+		replica := contents.Replicas[i]
+
+		// ReadDirectory has reported a directory that cannot be listed.
+		entries, _ := fs.ReadDir(files, replica.Name)
+		measureReplica(files, replica, entries)
+		producerIDs[i] = highestSnapshotProducerID(files, replica.Name, entries)
+	})
+	contents.HighestProducerID = slices.Max(append(producerIDs, contents.HighestProducerID))
+}
+
+// measureReplica sets the size and the age of a replica whose directory has the given entries.
+// Both remain zero, which means unknown, if a segment cannot be read.
+func measureReplica(files fs.FS, replica *Replica, entries []fs.DirEntry) {
+	var size, oldest int64
+	segments, _ := listSegments(entries) // ReadDirectory has reported the misnamed files
+	for _, segment := range segments {
+		name := path.Join(replica.Name, segment.Base)
+		info, err := fs.Stat(files, name)
+		if err != nil {
+			return
+		}
+
+		isFirstWithRecords := size == 0 && info.Size() > 0
+		if isFirstWithRecords {
+			oldest, err = firstBatchTime(files, name, info)
+			if err != nil {
+				return
+			}
+		}
+		size += info.Size()
+	}
+
+	replica.Bytes = size
+	replica.OldestTime = oldest
+}
+
+// firstBatchTime returns the timestamp of a segment's first batch, in Unix milliseconds. If
+// the batch has none, it returns the file's modification time, which Kafka's retention uses
+// in that case (LogSegment.largestTimestamp).
+func firstBatchTime(files fs.FS, name string, info fs.FileInfo) (int64, error) {
+	segment, err := metalog.OpenTopicSegment(files, name, name)
+	if err != nil {
+		return 0, err
+	}
+	defer segment.Close()
+
+	data := make([]byte, record.HeaderSize)
+	if _, err := io.ReadFull(io.NewSectionReader(segment, 0, record.HeaderSize), data); err != nil {
+		return 0, err
+	}
+	header, err := record.ParseHeader(data)
+	if err != nil {
+		return 0, err
+	}
+
+	const firstBatchMagic = 2 // earlier formats have single messages with another layout
+	if header.Magic < firstBatchMagic || header.MaxTimestamp < 0 {
+		return info.ModTime().UnixMilli(), nil
+	}
+	return header.MaxTimestamp, nil
+}
+
+// highestSnapshotProducerID returns the highest producer ID in the latest valid producer
+// snapshot of a replica, or 0 if there is none. Kafka writes such a snapshot whenever it rolls
+// a segment or shuts down cleanly.
+func highestSnapshotProducerID(files fs.FS, directory string, entries []fs.DirEntry) int64 {
+	for _, entry := range slices.Backward(entries) {
+		if metalog.ParseName(entry.Name()).Kind != metalog.ProducerState {
+			continue
+		}
+
+		// Like Kafka, fall back to an earlier snapshot if this one is corrupt.
+		producers, err := readProducerSnapshot(files, path.Join(directory, entry.Name()))
+		if err != nil {
+			continue
+		}
+		highest := int64(0)
+		for _, producer := range producers {
+			highest = max(highest, producer.ProducerID)
+		}
+		return highest
+	}
+	return 0
+}
+
+// readProducerSnapshot parses an OFFSET.snapshot file of up to [fsx.MaxRead] bytes.
+func readProducerSnapshot(files fs.FS, name string) ([]metalog.ProducerStateEntry, error) {
+	file, err := files.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+
+	data, err := fsx.ReadAll(file, name)
+	if err != nil {
+		return nil, err
+	}
+	return metalog.ParseProducerState(data)
+}

@@ -1,0 +1,207 @@
+//go:build conformance
+
+package conformance
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// This file contains the scenarios of TestDisasters in which something from the past must
+// not take effect again: an old setting, a counter, or a recovered metadata log (a seed).
+
+const (
+	// auditTopic has a retention of one day in the backup, and of 30 days afterwards.
+	auditTopic = "audit"
+
+	oneDay     = "86400000"
+	thirtyDays = "2592000000"
+)
+
+// useBackupTwice loses every metadata log twice, and recovers from the same backup each time.
+// The backup has a shorter retention than the age of the surviving records. The operator
+// passes no disks at first, and follows the commands that collect them.
+func useBackupTwice(t *testing.T, c *disasterCluster) {
+	c.createAssignedTopic(t, auditTopic, map[string]string{"retention.ms": oneDay}, []int32{4, 5, 6})
+	archive := backUp(t, c.nodes[1])
+	setRetention(t, c, auditTopic, thirtyDays)
+	produceOldRecords(t, c, auditTopic, 1000)
+
+	loseAllMetadataLogs := func() {
+		c.mustHaveFullISRs(t)
+		c.cutPower()
+		c.destroyFirstDisks(t, 1, 2, 3)
+		c.destroyMetadataLogs(t, 4, 5, 6)
+	}
+	args := []string{archive, "--dead", "1,2,3", "--as-node", "1"}
+
+	loseAllMetadataLogs()
+	withoutDisks := c.plan(t, args...)
+	mustNotRequireConsent(t, withoutDisks)
+	c.mustRefuseWithout(t, withoutDisks, allowUnseenBrokers)
+	c.carryOut(t, c.collectBrokers(t, withoutDisks))
+
+	// These producers get IDs from the first recovery. The second one must not reuse them.
+	c.mustWork(t)
+
+	loseAllMetadataLogs()
+	args = append(args, "--out", "second-seed")
+	plan := c.plan(t, append(args, c.brokerDirs(4, 5, 6)...)...)
+	mustNotRequireConsent(t, plan)
+	c.carryOut(t, plan)
+
+	waitForRetentionCheck(t, c)
+	resumeRetentionAsPrinted(t, c, plan)
+}
+
+// setRetention sets retention.ms, and waits until every broker has the new value.
+func setRetention(t *testing.T, c *disasterCluster, topic, milliseconds string) {
+	t.Helper()
+	change := []kadm.AlterConfig{{Name: "retention.ms", Value: &milliseconds}}
+	if _, err := c.admin(t).AlterTopicConfigs(requestContext(t), change, topic); err != nil {
+		t.Fatalf("set the retention of %s: %v", topic, err)
+	}
+	mustHaveRetention(t, c, topic, milliseconds)
+}
+
+// mustHaveRetention waits until a topic has the given retention.ms.
+func mustHaveRetention(t *testing.T, c *disasterCluster, topic, want string) {
+	t.Helper()
+	admin := c.admin(t)
+	eventually(t, "topic "+topic+" has retention.ms="+want, func() error {
+		described, err := admin.DescribeTopicConfigs(requestContext(t), topic)
+		if err != nil {
+			return err
+		}
+		for _, config := range described[0].Configs {
+			if config.Key == "retention.ms" && config.MaybeValue() == want {
+				return nil
+			}
+		}
+		return errors.New("the topic has another value")
+	})
+}
+
+// produceOldRecords writes count records from two days ago to each partition of a topic.
+func produceOldRecords(t *testing.T, c *disasterCluster, topic string, count int) {
+	t.Helper()
+	client := c.client(t, kgo.WithHooks(backdate{by: 48 * time.Hour}))
+	defer client.Close()
+	c.produceWith(t, client, topic, count)
+}
+
+// backdate is a hook of a producer that moves the timestamps of its records into the past.
+type backdate struct{ by time.Duration }
+
+// OnProduceRecordBuffered implements [kgo.HookProduceRecordBuffered].
+func (b backdate) OnProduceRecordBuffered(record *kgo.Record) {
+	record.Timestamp = time.Now().Add(-b.by)
+}
+
+// waitForRetentionCheck waits until every broker has deleted expired records of a new topic.
+// That proves that the brokers have had the opportunity to delete the recovered records.
+func waitForRetentionCheck(t *testing.T, c *disasterCluster) {
+	t.Helper()
+	const topic = "expiring"
+	c.createAssignedTopic(t, topic, map[string]string{"retention.ms": oneDay},
+		[]int32{4, 5, 6}, []int32{5, 6, 4}, []int32{6, 4, 5})
+	produceOldRecords(t, c, topic, 1)
+	delete(c.written, topic)
+
+	admin := c.admin(t)
+	eventually(t, "retention deletes the records of "+topic, func() error {
+		starts, err := admin.ListStartOffsets(requestContext(t), topic)
+		for partition, start := range starts[topic] {
+			if start.Offset <= 0 {
+				return fmt.Errorf("partition %d starts at offset %d", partition, start.Offset)
+			}
+		}
+		return err
+	})
+}
+
+// resumeRetentionAsPrinted checks the final message of a recovery that has suspended the
+// retention of auditTopic, and runs the command in it with the topic's real retention.
+func resumeRetentionAsPrinted(t *testing.T, c *disasterCluster, plan recoveryPlan) {
+	t.Helper()
+	var output []byte
+	eventually(t, "kraftctl has verified the start offsets", func() error {
+		output, _ = c.sh(t, c.continueCommand(4, plan.Out))
+		if !strings.Contains(string(output), "The start offset was checked too") {
+			return errors.New("the start offsets were not verified")
+		}
+		return nil
+	})
+
+	printed := regexp.MustCompile(`kafka-configs\.sh (.* --topic audit .*BYTES)`).FindSubmatch(output)
+	if printed == nil {
+		t.Fatalf("the final message has no command that sets the retention of %s:\n%s", auditTopic, output)
+	}
+	placeholders := strings.NewReplacer(
+		"HOST:PORT", loopback(c.nodes[4].brokerPort), "MILLISECONDS", thirtyDays, "BYTES", "-1")
+	args := strings.Fields(placeholders.Replace(string(printed[1])))
+	if got := c.kafka.tool(t, "kafka.admin.ConfigCommand", args...); got.code != 0 {
+		t.Fatalf("kafka-configs.sh %v: %v", args, got)
+	}
+	mustHaveRetention(t, c, auditTopic, thirtyDays)
+}
+
+// loseEveryReplica destroys both replicas of a partition. The operator accepts that loss when
+// applying the plan, so --continue must let the replacement brokers start.
+func loseEveryReplica(t *testing.T, c *disasterCluster) {
+	c.createAssignedTopic(t, twoReplicaTopic, nil, []int32{5, 6})
+	c.produce(t, twoReplicaTopic, 100)
+	c.mustHaveFullISRs(t)
+
+	c.cutPower()
+	c.destroyFirstDisks(t, 2, 3, 5, 6)
+	c.written[twoReplicaTopic] = map[int32][]string{0: {}}
+
+	plan := c.plan(t, c.nodes[1].logDir, "--dead", "2,3,5,6", "--broker-dir", c.nodes[4].logDir)
+	mustRequireConsent(t, plan, acceptDataLoss)
+	c.carryOut(t, plan)
+	c.produce(t, twoReplicaTopic, 100)
+}
+
+// replaceDiskOfSeedNode leaves the seed next to the log directory after a recovery. Later, the
+// whole cluster stops, and the seed node is the first to start, with a new disk.
+func replaceDiskOfSeedNode(t *testing.T, c *disasterCluster) {
+	seedNode := c.nodes[1]
+	c.cutPower()
+	c.destroyFirstDisks(t, 2, 3)
+	args := []string{seedNode.logDir, "--dead", "2,3", "--out", filepath.Join(seedNode.dir, "seed")}
+	plan := c.plan(t, append(args, c.brokerDirs(4, 5, 6)...)...)
+	c.carryOut(t, plan)
+	c.createTopic(t, lateTopic, 2)
+	c.produce(t, lateTopic, 300)
+
+	c.cutPower()
+	c.destroyFirstDisks(t, 1)
+	if c.tryStartPod(t, 1) || exists(filepath.Join(seedNode.logDir, metalog.PartitionDir)) {
+		t.Fatal("ensure has installed the seed a second time")
+	}
+
+	// As ensure advises, the operator starts the other controllers first.
+	for id := 2; id <= 6; id++ {
+		c.run(t, nodeCommand{Node: id, Line: "kafka-server-start.sh -daemon " + c.nodes[id].conf})
+	}
+	eventually(t, "ensure lets node 1 start", func() error {
+		if !c.tryStartPod(t, 1) {
+			return errors.New("ensure holds the node back")
+		}
+		return nil
+	})
+
+	// A dynamic quorum must replace the voter's directory ID, which --continue does.
+	c.continueUntilFinished(t, []nodeCommand{c.continueCommand(1, plan.Out), c.continueCommand(4, plan.Out)})
+}

@@ -1,0 +1,260 @@
+package recovery
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/rescue/reconcile"
+)
+
+// A stale metadata log can bring back a retention setting that has since been raised. Kafka
+// then deletes the surviving records at its first retention check (observed on 4.3.1). This
+// file decides for which topics the recovery therefore makes the retention unlimited, until
+// the operator has confirmed the settings.
+
+// retentionHorizon is how long after the plan no surviving record may expire. It gives the
+// operator time to review the settings of the topics that keep their retention.
+const retentionHorizon = 24 * time.Hour
+
+// Retention describes how a recovery protects topic records from outdated retention settings.
+// It is zero if the source log has every committed change.
+type Retention struct {
+	// Suspended are the topics whose retention the recovery makes unlimited.
+	Suspended []SuspendedTopics `json:"suspended,omitempty"`
+
+	// UnconfiguredBrokers are the brokers whose configuration file was not passed, although
+	// it sets the retention of a topic that is not suspended. Kafka's defaults were assumed.
+	UnconfiguredBrokers []int32 `json:"unconfiguredNodeIds,omitempty"`
+}
+
+// SuspendedTopics are topics with the same settings, whose retention is suspended for the
+// same reason.
+type SuspendedTopics struct {
+	Topics []string         `json:"topics"` // sorted
+	Reason SuspensionReason `json:"reason"`
+
+	// Milliseconds and Bytes are the topics' retention.ms and retention.bytes in the source
+	// log. A value is empty if the topics used the brokers' default.
+	Milliseconds string `json:"retentionMs,omitempty"`
+	Bytes        string `json:"retentionBytes,omitempty"`
+}
+
+// SuspensionReason is why the retention of a topic is suspended.
+type SuspensionReason string
+
+// The reasons to suspend retention.
+const (
+	RecordsExpire  SuspensionReason = "records-expire"  // Kafka would delete records within a day
+	HasRemoteData  SuspensionReason = "has-remote-data" // the age of the remote records is unknown
+	ReplicaUnknown SuspensionReason = "replica-unknown" // the age of a replica's records is unknown
+)
+
+// retentionPlanner collects the topics whose retention must be suspended.
+type retentionPlanner struct {
+	*evidence
+	reasons map[string]SuspensionReason // by topic name
+	// assumedDefaults maps a topic to the brokers on which its retention is only assumed.
+	assumedDefaults map[string][]int32
+}
+
+// planRetention decides which topics of a possibly stale source log lose their retention.
+// The error comes from [collect.Directory.Load].
+func planRetention(e *evidence, reconciled *reconcile.Result) (Retention, error) {
+	p := &retentionPlanner{
+		evidence:        e,
+		reasons:         map[string]SuspensionReason{},
+		assumedDefaults: map[string][]int32{},
+	}
+
+	unexamined := slices.Clone(reconciled.UnseenBrokers)
+	for _, inventory := range e.opts.Inventories {
+		switch {
+		case !inventory.Running:
+			if err := p.checkStoppedBroker(&inventory); err != nil {
+				return Retention{}, err
+			}
+		case !runsWithSourceSettings(e, inventory.BrokerID):
+			// The replicas of a running broker change, so a plan must not depend on them.
+			unexamined = append(unexamined, inventory.BrokerID)
+		}
+	}
+	p.checkUnexaminedBrokers(unexamined)
+	p.checkTieredTopics(reconciled.TieredTopics)
+
+	// A topic that is replaced by one from the brokers' disks gets unlimited retention anyway.
+	for _, adoption := range reconciled.Adoptions {
+		if adoption.ReplacesID != "" {
+			delete(p.reasons, adoption.Topic)
+			delete(p.assumedDefaults, adoption.Topic)
+		}
+	}
+	return p.result(), nil
+}
+
+// runsWithSourceSettings reports whether the metadata log of a running broker was compared,
+// and has no records that the source log lacks. Such a broker already enforces the retention
+// in the source log, so the recovery changes nothing about what it deletes.
+func runsWithSourceSettings(e *evidence, brokerID int32) bool {
+	wasCompared := slices.ContainsFunc(e.logs.Ranked, func(log *copies.Copy) bool {
+		return log.NodeID == brokerID && isUsableLog(log)
+	})
+	return wasCompared && !isAheadOfSource(e, brokerID)
+}
+
+// checkStoppedBroker finds the topics from which a broker would delete records.
+func (p *retentionPlanner) checkStoppedBroker(inventory *reconcile.Inventory) error {
+	// The time is rounded up, so that --apply computes the same plan as the review did.
+	deadline := p.opts.Now.Truncate(time.Hour).Add(time.Hour + retentionHorizon)
+	defaults := p.retentionDefaults(inventory.BrokerID)
+
+	for _, dir := range inventory.Directories {
+		loaded, err := dir.Load()
+		if err != nil {
+			return err
+		}
+		for _, replica := range loaded.Contents.Value.Replicas {
+			topic := p.state.Topics.ByID(replica.TopicID)
+			if topic == nil || !replica.HasRecords {
+				continue
+			}
+
+			policy := defaults.withTopicConfigs(topicConfigs(p.state, topic.Name))
+			if reason, mustSuspend := checkReplicaRetention(replica, policy, deadline); mustSuspend {
+				p.suspend(topic.Name, reason)
+			} else if policy.isAssumed {
+				p.assumedDefaults[topic.Name] = union(p.assumedDefaults[topic.Name], []int32{inventory.BrokerID})
+			}
+		}
+	}
+	return nil
+}
+
+// checkReplicaRetention reports whether policy may delete records of a replica by deadline.
+// Kafka deletes only whole segments, so it may do so somewhat later.
+func checkReplicaRetention(
+	replica *collect.Replica, policy retentionPolicy, deadline time.Time,
+) (reason SuspensionReason, mustSuspend bool) {
+	if !policy.isLimited() {
+		return "", false
+	}
+	if replica.Bytes == 0 {
+		return ReplicaUnknown, true
+	}
+
+	isTooOld := policy.milliseconds >= 0 && deadline.UnixMilli()-replica.OldestTime > policy.milliseconds
+	isTooLarge := policy.bytes >= 0 && replica.Bytes > policy.bytes
+	return RecordsExpire, isTooOld || isTooLarge
+}
+
+// checkUnexaminedBrokers finds the topics with a limited retention on any of the brokers.
+func (p *retentionPlanner) checkUnexaminedBrokers(brokerIDs []int32) {
+	for _, id := range brokerIDs {
+		defaults := p.retentionDefaults(id)
+		isOnBroker := func(placement *image.Partition) bool { return slices.Contains(placement.Replicas, id) }
+
+		var previous *image.Topic // the partitions of a topic are consecutive
+		for topic := range p.state.Topics.WithPlacement(isOnBroker) {
+			if topic != previous && defaults.withTopicConfigs(topicConfigs(p.state, topic.Name)).isLimited() {
+				p.suspend(topic.Name, ReplicaUnknown)
+			}
+			previous = topic
+		}
+	}
+}
+
+// checkTieredTopics finds the tiered topics in the source log whose retention may be limited.
+func (p *retentionPlanner) checkTieredTopics(tiered []reconcile.TieredTopic) {
+	for _, topic := range tiered {
+		if p.state.Topics.ByName(topic.Topic) != nil && !hasUnlimitedRetention(p.state, topic.Topic) {
+			p.suspend(topic.Topic, HasRemoteData)
+		}
+	}
+}
+
+// suspend adds a topic. A deletion that is certain takes precedence over other reasons.
+func (p *retentionPlanner) suspend(topic string, reason SuspensionReason) {
+	if p.reasons[topic] != RecordsExpire {
+		p.reasons[topic] = reason
+	}
+}
+
+// result groups the suspended topics, in the order of the first topic of each group.
+func (p *retentionPlanner) result() Retention {
+	type groupKey struct {
+		reason              SuspensionReason
+		milliseconds, bytes string
+	}
+
+	var retention Retention
+	groupIndex := map[groupKey]int{}
+	for _, topic := range slices.Sorted(maps.Keys(p.reasons)) {
+		configs := topicConfigs(p.state, topic)
+		key := groupKey{
+			reason:       p.reasons[topic],
+			milliseconds: configs[retentionMsKey],
+			bytes:        configs[retentionBytesKey],
+		}
+
+		index, exists := groupIndex[key]
+		if !exists {
+			index = len(retention.Suspended)
+			groupIndex[key] = index
+			group := SuspendedTopics{Reason: key.reason, Milliseconds: key.milliseconds, Bytes: key.bytes}
+			retention.Suspended = append(retention.Suspended, group)
+		}
+		retention.Suspended[index].Topics = append(retention.Suspended[index].Topics, topic)
+	}
+
+	for topic, brokerIDs := range p.assumedDefaults {
+		if _, isSuspended := p.reasons[topic]; !isSuspended {
+			retention.UnconfiguredBrokers = union(retention.UnconfiguredBrokers, brokerIDs)
+		}
+	}
+	return retention
+}
+
+// topics returns the names of all suspended topics, sorted.
+func (r *Retention) topics() []string {
+	var topics []string
+	for _, group := range r.Suspended {
+		topics = append(topics, group.Topics...)
+	}
+	slices.Sort(topics)
+	return topics
+}
+
+// stillSuspended returns the suspended topics whose retention is unlimited in state, sorted.
+// The operator has resumed the retention of the others, or has deleted them.
+func (r *Retention) stillSuspended(state *image.Image) []string {
+	return sliceutil.Filter(r.topics(), func(topic string) bool { return hasUnlimitedRetention(state, topic) })
+}
+
+// hasUnlimitedRetention reports whether a topic overrides both limits with -1.
+func hasUnlimitedRetention(state *image.Image, topic string) bool {
+	configs := topicConfigs(state, topic)
+	return configs[retentionMsKey] == unlimitedRetention && configs[retentionBytesKey] == unlimitedRetention
+}
+
+// records returns the framed metadata records that suspend the retention. Both keys are set,
+// because a default in a broker's configuration file may be unknown.
+func (r *Retention) records() [][]byte {
+	var records [][]byte
+	for _, topic := range r.topics() {
+		for _, key := range []string{retentionBytesKey, retentionMsKey} {
+			change := &metadata.ConfigRecord{
+				ResourceType: image.TopicConfig,
+				ResourceName: topic,
+				Name:         key,
+				Value:        metadata.Str(unlimitedRetention),
+			}
+			records = append(records, metadata.AppendFramed(nil, change, 0))
+		}
+	}
+	return records
+}

@@ -1,0 +1,112 @@
+package recovery
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+// This file determines the retention that a broker applies to a topic. In order of
+// precedence, a value comes from the topic, the broker's dynamic configuration, the dynamic
+// defaults of the cluster, or the broker's configuration file.
+
+// The topic settings that determine retention. The brokers' defaults have the prefix "log.".
+const (
+	cleanupPolicyKey  = "cleanup.policy"
+	retentionMsKey    = "retention.ms"
+	retentionBytesKey = "retention.bytes"
+
+	unlimitedRetention = "-1"
+)
+
+// retentionPolicy holds the settings by which Kafka deletes old segments.
+type retentionPolicy struct {
+	deletes bool // cleanup.policy includes "delete"
+	// milliseconds and bytes are negative if they are unlimited.
+	milliseconds int64
+	bytes        int64
+
+	// isAssumed is true if milliseconds is Kafka's default, because the broker's configuration
+	// file is unknown.
+	isAssumed bool
+}
+
+// isLimited reports whether the policy ever deletes records.
+func (p retentionPolicy) isLimited() bool {
+	return p.deletes && (p.milliseconds >= 0 || p.bytes >= 0)
+}
+
+// withTopicConfigs returns the policy of a topic that has the given overrides.
+func (p retentionPolicy) withTopicConfigs(configs map[string]string) retentionPolicy {
+	p = p.with(configs, "")
+	p.isAssumed = p.isAssumed && p.deletes
+	return p
+}
+
+// with returns the policy after applying the settings whose keys begin with prefix.
+func (p retentionPolicy) with(configs map[string]string, prefix string) retentionPolicy {
+	if policy, isSet := configs[prefix+cleanupPolicyKey]; isSet {
+		p.deletes = strings.Contains(policy, "delete")
+	}
+	if milliseconds, isSet := integerConfig(configs, prefix+retentionMsKey); isSet {
+		p.milliseconds = milliseconds
+		p.isAssumed = false
+	}
+	if bytes, isSet := integerConfig(configs, prefix+retentionBytesKey); isSet {
+		p.bytes = bytes
+	}
+	return p
+}
+
+// integerConfig returns the value of key, if it is set to an integer.
+func integerConfig(configs map[string]string, key string) (value int64, isSet bool) {
+	text, exists := configs[key]
+	if !exists {
+		return 0, false
+	}
+	value, err := strconv.ParseInt(strings.TrimSpace(text), 10, 64)
+	return value, err == nil
+}
+
+// retentionDefaults returns the policy that a broker applies to topics without overrides.
+func (e *evidence) retentionDefaults(brokerID int32) retentionPolicy {
+	const kafkaDefault = 7 * 24 * time.Hour
+	policy := retentionPolicy{deletes: true, milliseconds: kafkaDefault.Milliseconds(), bytes: -1, isAssumed: true}
+	if node, isPassed := e.opts.Configs[brokerID]; isPassed && node.File != "" {
+		policy = staticRetention(&node)
+	}
+
+	const clusterWide = "" // the resource name of the defaults for all brokers
+	for _, name := range []string{clusterWide, strconv.Itoa(int(brokerID))} {
+		policy = policy.with(e.state.Configs[image.Resource{Type: image.BrokerConfig, Name: name}], "log.")
+	}
+	return policy
+}
+
+// staticRetention returns the policy in a broker's configuration file
+// (KafkaConfig.logRetentionTimeMillis).
+func staticRetention(node *config.Node) retentionPolicy {
+	cleanup, _ := node.Text("log." + cleanupPolicyKey)
+	policy := retentionPolicy{deletes: strings.Contains(cleanup, "delete"), bytes: -1}
+	if bytes, isValid := node.Int("log." + retentionBytesKey); isValid {
+		policy.bytes = bytes
+	}
+
+	if milliseconds, isSet := node.Int("log." + retentionMsKey); isSet {
+		policy.milliseconds = milliseconds
+	} else if minutes, isSet := node.Int("log.retention.minutes"); isSet {
+		policy.milliseconds = minutes * time.Minute.Milliseconds()
+	} else {
+		hours, _ := node.Int("log.retention.hours") // this key has a default
+		policy.milliseconds = hours * time.Hour.Milliseconds()
+	}
+	return policy
+}
+
+// topicConfigs returns the overrides of a topic. The map must not be modified.
+func topicConfigs(state *image.Image, topic string) map[string]string {
+	return state.Configs[image.Resource{Type: image.TopicConfig, Name: topic}]
+}

@@ -1,0 +1,69 @@
+package recovery
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// suspensionReasons describes the effect that the settings in the source log would have.
+var suspensionReasons = map[SuspensionReason]string{
+	RecordsExpire:  "would delete surviving records within a day",
+	HasRemoteData:  "could delete records in remote storage",
+	ReplicaUnknown: "could delete records on a disk that was not examined",
+}
+
+// maxListedSuspensions bounds the table of suspended topics. The JSON report lists all of them.
+const maxListedSuspensions = 50
+
+// writeRetention writes the section on the topics whose retention is suspended, and on what
+// was assumed about the others.
+func (w *planWriter) writeRetention(retention *Retention) {
+	if len(retention.Suspended) == 0 && len(retention.UnconfiguredBrokers) == 0 {
+		return
+	}
+	w.section("Retention")
+
+	if topics := retention.topics(); len(topics) > 0 {
+		w.writeSuspensions(retention.Suspended, len(topics))
+		w.item("The retention settings in the source log may be outdated, so the recovery sets %s and %s to -1 "+
+			"(unlimited) for %s. The brokers' disks will grow until you set the retention again.",
+			retentionMsKey, retentionBytesKey, text.Count(len(topics), "topic"))
+		w.item("After the recovery, %s", howToResumeRetention(topics[0]))
+	}
+	if brokers := retention.UnconfiguredBrokers; len(brokers) > 0 {
+		w.item("For topics that do not set %s, kraftctl assumed Kafka's default of 7 days on %s. If a broker has "+
+			"a shorter default or sets log.retention.bytes, pass its configuration file and create the plan again.",
+			retentionMsKey, text.Nodes("broker", brokers))
+	}
+}
+
+// writeSuspensions writes the table of the suspended topics, of which there are count.
+func (w *planWriter) writeSuspensions(groups []SuspendedTopics, count int) {
+	const inherited = "broker default"
+	fmt.Fprintln(w, "  TOPIC\tRETENTION.MS IN SOURCE LOG\tRETENTION.BYTES IN SOURCE LOG\tEFFECT OF THESE SETTINGS")
+
+	listed := 0
+	for _, group := range groups {
+		for _, topic := range group.Topics[:min(len(group.Topics), maxListedSuspensions-listed)] {
+			fmt.Fprintf(w, "  %s\t%s\t%s\t%s\n", topic, cmp.Or(group.Milliseconds, inherited),
+				cmp.Or(group.Bytes, inherited), suspensionReasons[group.Reason])
+			listed++
+		}
+	}
+	if more := count - listed; more > 0 {
+		fmt.Fprintf(w, "  ... and %d more; use --output json to list all\n", more)
+	}
+}
+
+// howToResumeRetention returns a clause that explains how to end the suspension, with topic
+// as the example. The command deliberately lacks the values from the source log, because
+// pasting those could delete the records.
+func howToResumeRetention(topic string) string {
+	return fmt.Sprintf("find out which retention each topic had just before the failure, because Kafka deletes "+
+		"older records as soon as you set it. Then run this command for each topic: "+
+		"kafka-configs.sh --bootstrap-server HOST:PORT --alter --topic %s --add-config %s=MILLISECONDS,%s=BYTES "+
+		"(or pass --delete-config %[2]s,%[3]s to use the brokers' defaults)",
+		text.ShellQuote(topic), retentionMsKey, retentionBytesKey)
+}
