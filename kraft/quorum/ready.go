@@ -7,9 +7,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
@@ -107,6 +109,19 @@ func checkBroker(ctx context.Context, c *remote.Cluster, server string, self Mem
 		self.ID = brokerIDAt(cluster.Brokers, server)
 	}
 
+	// The list has only the unfenced brokers.
+	isUnfenced := func(id int32) bool {
+		return slices.ContainsFunc(cluster.Brokers, func(broker kmsg.DescribeClusterResponseBroker) bool {
+			return broker.NodeID == id
+		})
+	}
+	if self.ID >= 0 && !isUnfenced(self.ID) {
+		return newCheck(NotReady, "broker %d is fenced", self.ID), nil
+	}
+	if len(cluster.Brokers) == 0 {
+		return newCheck(NotReady, "the broker is fenced"), nil
+	}
+
 	// The broker forwards this request to the leader.
 	status, err := queryStatus(ctx, c, server)
 	switch {
@@ -118,19 +133,55 @@ func checkBroker(ctx context.Context, c *remote.Cluster, server string, self Mem
 		check := newCheck(NotReady, "the broker responds, but no quorum leader responded through it")
 		return check, nil //nolint:nilerr // the failure is the result of the check
 	case self.ID < 0:
-		return newCheck(Unclear, "the broker responds and reaches the quorum leader, but its ID is "+
-			"unknown because no broker advertises %s", server), nil
+		return checkUnlistedBroker(ctx, c, server, possiblyFenced(status, isUnfenced)), nil
 	}
 
 	// A broker is an observer, unless it is also a controller.
-	check := checkReplication(status, slices.Concat(status.Observers, status.Voters), self)
-	isUnfenced := slices.ContainsFunc(cluster.Brokers, func(broker kmsg.DescribeClusterResponseBroker) bool {
-		return broker.NodeID == self.ID
-	})
-	if check.State == Ready && !isUnfenced {
-		return newCheck(NotReady, "broker %d is fenced", self.ID), nil
+	return checkReplication(status, slices.Concat(status.Observers, status.Voters), self), nil
+}
+
+// possiblyFenced returns the nodes that replicate the metadata log and may be fenced brokers.
+// The voters count only if one of them is known to be a broker too.
+func possiblyFenced(status *Status, isUnfenced func(id int32) bool) []Replica {
+	isListed := func(replica Replica) bool { return isUnfenced(replica.ID) }
+	nodes := status.Observers
+	if slices.ContainsFunc(status.Voters, isListed) {
+		nodes = slices.Concat(nodes, status.Voters)
 	}
-	return check, nil
+	return sliceutil.Reject(nodes, isListed)
+}
+
+// checkUnlistedBroker checks a broker whose address no unfenced broker advertises. Either the
+// broker has another name, such as localhost, or it is one of suspects and thus fenced.
+func checkUnlistedBroker(ctx context.Context, c *remote.Cluster, server string, suspects []Replica) Check {
+	unidentified := newCheck(Unclear, "the broker responds and reaches the quorum leader, but its ID is "+
+		"unknown because no broker advertises %s", server)
+	if len(suspects) == 0 {
+		return unidentified
+	}
+
+	// A broker describes only its own configuration, and rejects other IDs as invalid. It logs
+	// each rejection, so only the suspects are tried.
+	var ids, running []int32
+	for _, suspect := range suspects {
+		ids = append(ids, suspect.ID)
+		if !suspect.hasStopped() {
+			running = append(running, suspect.ID)
+		}
+	}
+	configs, err := c.BrokerConfigs(ctx, server, ids, "node.id")
+	switch id := configs["node.id"].Value; {
+	case id != nil:
+		return newCheck(NotReady, "broker %s is fenced", *id)
+	case errors.Is(err, kerr.InvalidRequest) || len(running) == 0:
+		return unidentified
+	}
+
+	check := newCheck(NotReady, "the broker may be fenced: no unfenced broker advertises %s, and the broker "+
+		"could be %s", server, text.Nodes("node", running))
+	check.Hint = "pass the broker's advertised address or its configuration file, or grant the DescribeConfigs " +
+		"permission on the cluster"
+	return check
 }
 
 // unknownID is the ID of a node that is known only by its address.

@@ -35,6 +35,13 @@ func TestCheckListener(t *testing.T) {
 		Leader: 1, Voters: threeVoters, Observers: observers, Brokers: []int32{12},
 	}
 
+	// brokerNextToFenced returns a broker of a cluster in which broker 11 is fenced.
+	brokerNextToFenced := func(id int32) *simulate.Controllers {
+		server := *onlyBroker12Unfenced
+		server.BrokerID = id
+		return &server
+	}
+
 	member := func(id int32, disk byte) quorum.Member {
 		return quorum.Member{ID: id, DirectoryID: clusterid.ID(diskID(disk)).String()}
 	}
@@ -146,11 +153,55 @@ func TestCheckListener(t *testing.T) {
 			wantReason: "lacks the Describe permission",
 		},
 		{
-			name:       "broker by address",
-			server:     broker,
+			name:       "fenced broker that denies access",
+			server:     &simulate.Controllers{Denied: true, Brokers: []int32{12}},
+			self:       member(11, 'k'),
+			want:       quorum.NotReady,
+			wantReason: "broker 11 is fenced",
+		},
+		{
+			name: "broker by address",
+			server: &simulate.Controllers{
+				Leader: 1, Voters: threeVoters, Observers: observers[1:], Brokers: []int32{11, 12},
+			},
 			self:       unknown,
 			want:       quorum.Unclear,
 			wantReason: "its ID is unknown because no broker",
+		},
+		{
+			name:       "fenced broker by address",
+			server:     brokerNextToFenced(11),
+			self:       unknown,
+			want:       quorum.NotReady,
+			wantReason: "broker 11 is fenced",
+		},
+		{
+			name:       "only broker by address, fenced",
+			server:     &simulate.Controllers{Leader: 1, Voters: threeVoters, Brokers: []int32{}},
+			self:       unknown,
+			want:       quorum.NotReady,
+			wantReason: "the broker is fenced",
+		},
+		{
+			name:       "fenced voter by address",
+			server:     &simulate.Controllers{Leader: 1, Voters: threeVoters, Brokers: []int32{1, 3}, BrokerID: 2},
+			self:       unknown,
+			want:       quorum.NotReady,
+			wantReason: "broker 2 is fenced",
+		},
+		{
+			name:       "broker by address while another is fenced",
+			server:     brokerNextToFenced(12),
+			self:       unknown,
+			want:       quorum.Unclear,
+			wantReason: "its ID is unknown because no broker",
+		},
+		{
+			name:       "broker by address that does not describe itself",
+			server:     onlyBroker12Unfenced,
+			self:       unknown,
+			want:       quorum.NotReady,
+			wantReason: "the broker may be fenced",
 		},
 	}
 

@@ -3,6 +3,7 @@ package simulate
 import (
 	"net"
 	"slices"
+	"strconv"
 	"testing"
 	"time"
 
@@ -47,6 +48,9 @@ type Controllers struct {
 	// Brokers are the IDs of the unfenced brokers. If it is nil, [Controllers.Serve]
 	// imitates a controller listener, and otherwise a broker listener.
 	Brokers []int32
+	// BrokerID is the ID under which a broker listener describes its configuration. If it is 0,
+	// DescribeConfigs requests are rejected as unauthorized.
+	BrokerID int32
 	// MaxMetadataVersion is the highest metadata.version that the server supports, or 0 if unspecified.
 	MaxMetadataVersion int16
 	// Silent drops DescribeQuorum requests, like a broker with no leader to forward them to.
@@ -97,6 +101,7 @@ func (c *Controllers) newServer(isBroker bool) Server {
 	// to be advertised, so its handler closes the connection.
 	if isBroker {
 		server[int16(kmsg.Metadata)] = func(kmsg.Request) kmsg.Response { return nil }
+		server[int16(kmsg.DescribeConfigs)] = c.describeNodeID
 	} else {
 		server[int16(kmsg.BrokerHeartbeat)] = c.brokerHeartbeat
 	}
@@ -231,6 +236,28 @@ func (c *Controllers) describeCluster(req kmsg.Request) kmsg.Response {
 	}
 	if len(c.Voters) > 0 {
 		resp.ControllerID = c.Voters[0].ID
+	}
+	return resp
+}
+
+// describeNodeID answers a DescribeConfigs request with node.id. Like a real broker, it rejects
+// the IDs of other brokers as invalid.
+func (c *Controllers) describeNodeID(req kmsg.Request) kmsg.Response {
+	resp := kmsg.NewPtrDescribeConfigsResponse()
+	for _, requested := range req.(*kmsg.DescribeConfigsRequest).Resources {
+		resource := kmsg.NewDescribeConfigsResponseResource()
+		switch {
+		case c.BrokerID == 0:
+			resource.ErrorCode = kerr.ClusterAuthorizationFailed.Code
+		case requested.ResourceName != strconv.Itoa(int(c.BrokerID)):
+			resource.ErrorCode = kerr.InvalidRequest.Code
+		default:
+			entry := kmsg.NewDescribeConfigsResponseResourceConfig()
+			entry.Name = "node.id"
+			entry.Value = &requested.ResourceName
+			resource.Configs = append(resource.Configs, entry)
+		}
+		resp.Resources = append(resp.Resources, resource)
 	}
 	return resp
 }

@@ -73,14 +73,43 @@ func (o *ConfigOptions) Node(app *App, version release.Release) (*config.Node, e
 		if format.DependsOnKey(reference.Key) {
 			return nil, o.UnresolvedError(reference)
 		}
-		fmt.Fprintf(app.Err, "kraftctl: warning: %v (this command does not need the value)\n",
-			o.describeUnresolved(reference))
+		o.warnUnresolved(app, reference)
 	}
 
 	if verdict.Refusal != nil {
 		return nil, rejectedConfigError(o.File, version, verdict)
 	}
 	return verdict.Node, nil
+}
+
+// RunningNode is like [ConfigOptions.Node] for a command that only connects to running nodes.
+// The file may have been edited since they started, so an invalid setting is only a warning as
+// long as isUsable accepts the settings that could be read.
+func (o *ConfigOptions) RunningNode(
+	app *App, version release.Release, isUsable func(*config.Node) bool,
+) (*config.Node, error) {
+	file, overrides, err := o.Read(app)
+	if err != nil {
+		return nil, err
+	}
+
+	verdict := file.Check(version, overrides...)
+	if !isUsable(verdict.Node) {
+		return o.Node(app, version)
+	}
+	for _, reference := range verdict.Unresolved {
+		o.warnUnresolved(app, reference)
+	}
+	if verdict.Refusal != nil {
+		app.Warn(rejectedConfigError(o.File, version, verdict), "The node will not start again with this file.")
+	}
+	return verdict.Node, nil
+}
+
+// warnUnresolved reports an unresolved reference that does not keep the command from running.
+func (o *ConfigOptions) warnUnresolved(app *App, reference config.Unresolved) {
+	fmt.Fprintf(app.Err, "kraftctl: warning: %v (this command does not need the value)\n",
+		o.describeUnresolved(reference))
 }
 
 // UseStoredNodeID overrides the node ID in the configuration file with the one in

@@ -27,7 +27,7 @@ type readyJSON struct {
 
 // NewReady returns the ready command.
 func NewReady(app *cli.App) *cobra.Command {
-	t := &target{usesStoredNodeID: true}
+	t := &target{usesStoredNodeID: true, isUsable: hasListenerForEachRole}
 	var wait time.Duration
 	cmd := &cobra.Command{
 		Use:   "ready -c FILE | kafka://HOST:PORT | k8s://NAMESPACE/NAME",
@@ -43,6 +43,13 @@ Select the node in one of these ways:
   k8s://NAMESPACE/NAME
                      one pod, or every pod of a StatefulSet or Strimzi cluster (see 'kraftctl help
                      kubernetes')
+
+The command needs only the roles, listeners, controller addresses and credentials in FILE. Any other
+invalid setting causes a warning, so that a typo does not make a running node unready.
+
+If no unfenced broker advertises HOST:PORT, the state is "unclear" unless the broker is fenced. To
+find that out, kraftctl needs the DescribeConfigs permission on the cluster. Without that permission,
+such a broker is not ready while any running broker is fenced.
 
 If meta.properties and FILE have different node IDs, the command uses the ID in meta.properties and
 prints a note. The IDs can differ if you start Kafka with --override node.id.
@@ -64,7 +71,7 @@ kraftctl needs the Describe permission on the cluster. Without that permission:
 Exit codes:
   0  the node is ready, or its state is "unclear"
   1  the node is not ready
-  2  invalid arguments, configuration or security settings`,
+  2  invalid arguments, listeners or security settings`,
 		Example: `  kraftctl ready -c /etc/kafka/server.properties
   kraftctl ready -c server.properties --wait 60s
   kraftctl ready kafka://localhost:9092 --output json`,
@@ -73,6 +80,14 @@ Exit codes:
 	t.register(app, cmd)
 	cmd.Flags().DurationVar(&wait, "wait", 0, "how long to wait for the node to become ready (default: check once)")
 	return cmd
+}
+
+// hasListenerForEachRole reports whether a configuration shows where each role of the node can be
+// checked. With a misspelled role, the node would pass without a check of that role.
+func hasListenerForEachRole(node *config.Node) bool {
+	roles := slices.Compact(slices.Sorted(slices.Values(node.List("process.roles"))))
+	listeners, err := quorum.Listeners(node)
+	return err == nil && len(roles) > 0 && len(listeners) == len(roles)
 }
 
 // runReady checks the target until it is ready or wait has elapsed, and prints the last result.

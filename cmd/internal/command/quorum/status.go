@@ -18,6 +18,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/kube"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
@@ -41,7 +42,7 @@ type statusJSON struct {
 
 // newStatus returns the quorum status command.
 func newStatus(app *cli.App) *cobra.Command {
-	t := &target{}
+	t := &target{isUsable: namesControllers}
 	cmd := &cobra.Command{
 		Use:   "status -c FILE | kafka://HOST:PORT[,HOST:PORT] | k8s://NAMESPACE/NAME",
 		Short: "Show the quorum leader, replication lag and fault tolerance",
@@ -76,6 +77,11 @@ Exit codes:
 	}
 	t.register(app, cmd, outputOpenMetrics)
 	return cmd
+}
+
+// namesControllers reports whether a configuration shows how to connect to the controllers.
+func namesControllers(node *config.Node) bool {
+	return len(quorum.ControllerOptions(node).Servers) > 0
 }
 
 // runStatus queries the quorum, checks it for problems, and prints the report.

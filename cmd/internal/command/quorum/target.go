@@ -19,6 +19,10 @@ type target struct {
 
 	// usesStoredNodeID makes the node ID in meta.properties overrule the configuration file.
 	usesStoredNodeID bool
+
+	// isUsable reports whether a configuration has what the command needs, even if Kafka would
+	// reject it. If isUsable is nil, the configuration must be valid.
+	isUsable func(*config.Node) bool
 }
 
 // register adds the flags that select the target and configure the connection. outputs
@@ -50,6 +54,10 @@ func (t *target) read(app *cli.App) (*config.Node, remote.Options, error) {
 		if err := t.UseStoredNodeID(app, version); err != nil {
 			return nil, remote.Options{}, err
 		}
+	}
+	if t.isUsable != nil {
+		node, err := t.RunningNode(app, version, t.isUsable)
+		return node, remote.Options{}, err
 	}
 	node, err := t.Node(app, version)
 	return node, remote.Options{}, err
