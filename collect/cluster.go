@@ -31,6 +31,10 @@ type Cluster struct {
 	// LiveMetadata is the cluster metadata according to the active controller.
 	LiveMetadata Fact[*Metadata] `json:"liveMetadata,omitzero"`
 
+	// ReportedClusterIDs has an entry for each controller that reported its cluster ID; see
+	// [QueryClusterIDs].
+	ReportedClusterIDs Fact[[]ReportedClusterID] `json:"reportedClusterIds,omitzero"`
+
 	// LogComparison compares the metadata logs of the nodes. Its value is nil if fewer
 	// than two nodes have a metadata log.
 	LogComparison Fact[*LogComparison] `json:"logComparison,omitzero"`

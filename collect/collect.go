@@ -19,8 +19,8 @@ type Request struct {
 	// LiveMetadata is copied to [Cluster.LiveMetadata], if the caller has already fetched it.
 	LiveMetadata Fact[*Metadata]
 
-	// VerifyAllSegments reads every file of each metadata log. Otherwise, only the part
-	// that Kafka loads at startup is read, unless that part turns out to be corrupt.
+	// VerifyAllSegments decodes every file of each metadata log. Otherwise, only what Kafka
+	// checks or loads at startup is read, unless that turns out to be corrupt.
 	VerifyAllSegments bool
 
 	// SkipUnchangedReplicas avoids reading the replicas of a stopped broker that have not

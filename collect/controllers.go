@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -112,6 +113,44 @@ func classifyQueryError(err error) Cause {
 	default:
 		return NoAnswer
 	}
+}
+
+// ReportedClusterID is the cluster ID according to one controller.
+type ReportedClusterID struct {
+	Server    string `json:"server"` // HOST:PORT, which several controllers can share
+	ClusterID string `json:"clusterId"`
+}
+
+// clusterIDTimeout limits [QueryClusterIDs], which delays a start that is probably routine.
+const clusterIDTimeout = 2 * time.Second
+
+// QueryClusterIDs returns [Cluster.ReportedClusterIDs] for the controllers in a node's
+// configuration. The fact is unknown if no controller reports an ID promptly. A controller
+// reports none before Kafka 3.7, or until it has followed a leader.
+func QueryClusterIDs(connector Connector, settings *config.Node) Fact[[]ReportedClusterID] {
+	cluster, err := connector.Connect(quorum.ControllerOptions(settings))
+	if err != nil {
+		return NotKnown[[]ReportedClusterID](queryErrorReason(err))
+	}
+	defer cluster.Close()
+
+	ctx, cancel := context.WithTimeout(context.Background(), clusterIDTimeout)
+	defer cancel()
+
+	var ids []ReportedClusterID
+	reason := Reason{Cause: Unreachable, Message: "no controller reported a cluster ID"}
+	for _, peer := range quorum.Peers(ctx, cluster) {
+		if remote.IsClientError(peer.Err) {
+			reason = queryErrorReason(peer.Err)
+		}
+		if peer.ClusterID != "" {
+			ids = append(ids, ReportedClusterID{Server: peer.Server, ClusterID: peer.ClusterID})
+		}
+	}
+	if len(ids) == 0 {
+		return NotKnown[[]ReportedClusterID](reason)
+	}
+	return Observe(ids)
 }
 
 // QueryOtherControllers sets LiveMetadata and Partial if the quorum has voters that are not

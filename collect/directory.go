@@ -29,6 +29,9 @@ type Directory struct {
 	// UsedByBroker is true if the directory contains partitions or the checkpoint files
 	// that a broker creates at startup. It is false for a new disk.
 	UsedByBroker bool `json:"usedByBroker,omitempty"`
+	// LockedSinceFormatting is true if the directory has a .lock file that is newer than its
+	// meta.properties. Kafka creates that file at startup, and leaves it behind if it is killed.
+	LockedSinceFormatting bool `json:"lockedSinceFormatting,omitempty"`
 	// CleanShutdown is true if the broker flushed all of its logs before it stopped.
 	CleanShutdown bool `json:"cleanShutdown,omitempty"`
 
@@ -169,6 +172,9 @@ func (d *Directory) summarize(files fs.FS, entries []fs.DirEntry) {
 			d.CleanShutdown = true
 		case recoveryPointFile, highWatermarkFile:
 			d.UsedByBroker = true
+		case fsx.NodeLockName:
+			// An older lock file is left over from "rm -r DIR/*", which skips hidden files.
+			d.LockedSinceFormatting = isNewer(files, name, metaprops.Name)
 		case lostAndFound:
 			// A new file system has this directory, so it does not count as data.
 		default:
@@ -177,6 +183,16 @@ func (d *Directory) summarize(files fs.FS, entries []fs.DirEntry) {
 			}
 		}
 	}
+}
+
+// isNewer reports whether both files exist, and name was modified later than other.
+func isNewer(files fs.FS, name, other string) bool {
+	info, err := fs.Stat(files, name)
+	if err != nil {
+		return false
+	}
+	otherInfo, err := fs.Stat(files, other)
+	return err == nil && info.ModTime().After(otherInfo.ModTime())
 }
 
 // noteSubdirectory sets the facts that follow from the existence of a subdirectory.

@@ -49,6 +49,13 @@ type MetadataLog struct {
 	// Corruption lists the corrupt files that do not keep the node from starting.
 	Corruption []finding.Finding `json:"corruption,omitempty"`
 
+	// Discarded is set if the node will delete valid records because of an older corrupt batch.
+	Discarded *DiscardedLog `json:"discarded,omitempty"`
+
+	// EarlierRecords is set if the log has no records, although its other files show that it
+	// once had some. It is a clause that names the evidence.
+	EarlierRecords string `json:"earlierRecords,omitempty"`
+
 	// DeletedTopics are the topics that the log shows to have been deleted. The list is
 	// limited to topics that still have a replica in one of the node's log directories.
 	DeletedTopics []clusterid.ID `json:"deletedTopics,omitempty"`
@@ -98,7 +105,7 @@ const noEpoch = -1
 const verifyOnlyIfCorrupt = false
 
 // readMetadataLog loads a log as the node will at startup. A nil log counts as empty. Unless
-// verifyAllSegments is true, it verifies the whole log only if loading reveals corruption.
+// verifyAllSegments is true, it verifies the whole log only if there is a sign of damage.
 func readMetadataLog(node *Node, log *metalog.Log, verifyAllSegments bool) (*MetadataLog, error) {
 	if log == nil {
 		return &MetadataLog{EndEpoch: noEpoch, State: &Metadata{image.New()}}, nil
@@ -109,10 +116,12 @@ func readMetadataLog(node *Node, log *metalog.Log, verifyAllSegments bool) (*Met
 		return nil, err
 	}
 	result := &MetadataLog{
-		EndOffset:      end.Offset,
-		EndEpoch:       end.Epoch,
-		ForeignFiles:   findForeignFiles(log),
-		LastEpochStart: lastEpochStart(log),
+		EndOffset:    end.Offset,
+		EndEpoch:     end.Epoch,
+		ForeignFiles: findForeignFiles(log),
+	}
+	if epoch, ok := lastEpoch(log); ok {
+		result.LastEpochStart = epoch.Offset
 	}
 
 	quorumState, quorumErr := log.Quorum()
@@ -122,10 +131,10 @@ func readMetadataLog(node *Node, log *metalog.Log, verifyAllSegments bool) (*Met
 	isQuorumFileValid := quorumErr == nil || errors.Is(quorumErr, fs.ErrNotExist)
 	areSmallFilesValid := isQuorumFileValid && hasValidTopicIDAndEpochs(log)
 
-	// Verifying a log reads all of its segments. That is avoided if the files that Kafka
-	// loads are intact.
+	// Verifying a log decodes all of its segments and snapshots. That is avoided if the files
+	// that Kafka reads at startup are intact.
 	isLoaded := false
-	if areSmallFilesValid && !verifyAllSegments {
+	if areSmallFilesValid && !verifyAllSegments && !hasHiddenDamage(log, end.Offset) {
 		isLoaded = result.loadIntact(node, log)
 	}
 	if !isLoaded {
@@ -134,6 +143,9 @@ func readMetadataLog(node *Node, log *metalog.Log, verifyAllSegments bool) (*Met
 		}
 	}
 
+	if result.EndOffset == 0 {
+		result.EarlierRecords = describeEarlierRecords(log)
+	}
 	if err := result.addDeletedTopics(log, node.Directories); err != nil {
 		return nil, err
 	}
@@ -173,18 +185,18 @@ func hasValidTopicIDAndEpochs(log *metalog.Log) bool {
 	return err == nil || errors.Is(err, fs.ErrNotExist)
 }
 
-// lastEpochStart returns [MetadataLog.LastEpochStart], or 0 if leader-epoch-checkpoint is
+// lastEpoch returns the last entry of leader-epoch-checkpoint. It returns false if the file is
 // missing, empty or corrupt.
-func lastEpochStart(log *metalog.Log) int64 {
+func lastEpoch(log *metalog.Log) (metalog.EpochStart, bool) {
 	data, err := log.ReadFile(leaderEpochFile)
 	if err != nil {
-		return 0
+		return metalog.EpochStart{}, false
 	}
 	epochs, err := metalog.ParseEpochs(data)
 	if err != nil || len(epochs) == 0 {
-		return 0
+		return metalog.EpochStart{}, false
 	}
-	return epochs[len(epochs)-1].Offset
+	return epochs[len(epochs)-1], true
 }
 
 // loadIntact sets State and the load problems without verifying the log. It returns false
@@ -229,6 +241,7 @@ func (l *MetadataLog) verifyAndLoad(node *Node, log *metalog.Log) error {
 	}
 	l.State = &Metadata{state}
 	l.EndOffset = startup.End
+	l.Discarded = findDiscardedLog(log, startup)
 
 	corruptionIsFatal := startup.Failure != ""
 	l.addLoadProblems(node, report, corruptionIsFatal)

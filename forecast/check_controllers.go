@@ -214,11 +214,7 @@ func checkClusterIDOfLeader(p *pass, n *node) {
 		return
 	}
 
-	f := OtherCluster.At(finding.Place{File: n.MetadataLogDir},
-		"%s has cluster ID %s, but its controllers have %s", n.Title(), own, expected)
-	f.Fix = fmt.Sprintf("Mount the correct disk on %s, or point the node at the controllers of its own cluster.",
-		n.Title())
-	p.report(f)
+	p.report(otherClusterThanControllers(n, own, expected))
 }
 
 // checkLeaderMetadata reports why the metadata log could not be fetched from the active

@@ -7,19 +7,26 @@ import (
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
 var emptyDisk = finding.Register(finding.Rule{
 	Slug:     "empty-disk",
 	Severity: finding.Error,
-	What: "A node has an empty disk that may replace a lost one, and no active controller is available to confirm " +
-		"that the node can safely start without its data.",
+	What: "A node has an empty disk that may replace a lost one, or a controller has lost its metadata log. No " +
+		"active controller is available to confirm that the node can safely start without its data.",
 	Why: "A broker with an empty disk can become a partition's leader, and the other replicas then delete their " +
 		"records. A controller with an empty disk can help to elect a leader that lacks committed metadata.",
-	Fix: "Start the nodes that still have their data, then run 'kraftctl ensure' again.",
+	Fix: "Start the nodes that still have their data, then run 'kraftctl ensure' again. " + lostMajorityFix,
 })
+
+// lostMajorityFix covers the case in which waiting never ends. One node cannot see how many
+// controllers have lost their logs.
+const lostMajorityFix = "If at least half of the controllers have lost their metadata logs, no leader can be " +
+	"elected; recover the quorum with 'kraftctl recover' (see 'kraftctl recover --help')."
 
 func init() {
 	register(check{
@@ -47,12 +54,11 @@ func checkEmptyDisk(p *pass, n *node) {
 	if live.Known() || intent.StartsRecovery || isOwnQuorum {
 		return
 	}
-	if !n.mayHaveLostDisk() {
-		return
-	}
 
-	// A dedicated controller waits only if the cluster is known to exist already.
-	if !n.IsBroker() && !p.cluster.IsDeployed() {
+	// A dedicated controller with an empty disk waits only if the cluster is known to exist.
+	hasEmptyDisk := n.mayHaveLostDisk() && (n.IsBroker() || p.cluster.IsDeployed())
+	lostLog := n.evidenceOfLostLog()
+	if !hasEmptyDisk && lostLog == "" {
 		return
 	}
 
@@ -62,8 +68,8 @@ func checkEmptyDisk(p *pass, n *node) {
 		return // the caller will query the controllers and run the checks again
 	}
 
-	if p.mustWaitForCluster(n, cause) {
-		p.hazard(Hazard{Finding: emptyDiskFinding(n, live.Reason), Remedy: WaitOrOverride, Cause: cause})
+	if lostLog != "" || p.mustWaitForCluster(n, cause) {
+		p.hazard(p.emptyDiskHazard(n, live.Reason))
 		return
 	}
 
@@ -76,6 +82,47 @@ func checkEmptyDisk(p *pass, n *node) {
 	case intent.FirstDeploymentUntil.IsZero() || live.Reason.HasUnusableSettings:
 		p.skip(subject, "no active controller was found ("+live.Reason.Message+"), which is normal for a new cluster. "+
 			"If this is an existing cluster, first start the nodes that still have their data")
+	}
+}
+
+// AwaitCluster returns the decision for the only node in cluster if it cannot be formatted until
+// a controller reports the cluster, because the cluster ID or the voters are not known before
+// then. For the same reason, there is no override. reason is why no controller has done so.
+func AwaitCluster(cluster *collect.Cluster, reason collect.Reason) Decision {
+	p := newPass(cluster)
+	n := p.nodes[0]
+	hazard := p.emptyDiskHazard(n, reason)
+	if n.hasMetadataRecords() {
+		hazard.Message = n.Title() + " has lost its meta.properties and must wait until the cluster is running"
+		hazard.Why = "kraftctl needs the cluster ID to recreate meta.properties."
+	}
+	if reason.Hint != "" {
+		hazard.Fix += " " + sentenceOf(reason.Hint)
+	}
+	return Decision{Action: Wait, Blockers: []Blocker{{Hazard: hazard}}}
+}
+
+// evidenceOfLostLog returns a clause that shows that a controller has lost its metadata log
+// since an earlier run. It returns "" if the controller has its log, if this may be its first
+// start after formatting, or if it cannot take part in an election with other voters.
+func (n *node) evidenceOfLostLog() string {
+	hasEmptyLog := n.facts.MetadataLog.Known() && !n.hasMetadataRecords()
+	if !n.IsController() || !hasEmptyLog || n.exits() || len(n.voterIDs()) == 1 {
+		return ""
+	}
+
+	// A broker creates its checkpoint files before the first election, but no replicas. Kafka
+	// creates the directory of the metadata log before any other file.
+	dir := n.metadataDirectory()
+	switch earlierLeader := n.evidenceOfEarlierLeader(); {
+	case earlierLeader != "":
+		return earlierLeader
+	case len(n.replicas()) > 0:
+		return "the node has " + text.Count(len(n.replicas()), "replica") + " from an earlier run"
+	case !dir.HasMetadataLog && (dir.LockedSinceFormatting || dir.UsedByBroker):
+		return "Kafka has run on " + dir.Path + " before, but " + metalog.PartitionDir + " is missing"
+	default:
+		return ""
 	}
 }
 
@@ -119,34 +166,62 @@ func (p *pass) mustWaitForCluster(n *node, cause collect.Cause) bool {
 	return controllersExist && !isFirstDeployment
 }
 
-// emptyDiskFinding explains why a node with an empty disk must wait. reason is why the
-// cluster metadata is unavailable.
-func emptyDiskFinding(n *node, reason collect.Reason) finding.Finding {
+// emptyDiskHazard explains why a node with an empty disk or without its metadata log must wait.
+// reason is why the cluster metadata is unavailable.
+func (p *pass) emptyDiskHazard(n *node, reason collect.Reason) Hazard {
 	f := emptyDisk.At(finding.Place{File: n.File},
 		"%s has an empty disk and must wait until the cluster is running", n.Title())
+	state := "an empty disk"
+	lostLog := n.evidenceOfLostLog()
+	if lostLog != "" {
+		state = "an empty metadata log"
+		f.Message = n.Title() + " has lost its metadata log and must wait until the quorum has a leader"
+		f = f.WithEvidence(lostLog)
+	}
 	f = f.WithEvidence(reason.Message).WithEvidence(reason.Details...)
+
 	f.Why = "A broker with an empty disk can become a partition's leader, " +
 		"and the other replicas then delete their records."
-	if !n.IsBroker() {
-		f.Why = "A controller with an empty disk can help to elect a leader that lacks committed metadata."
+	if !n.IsBroker() || lostLog != "" {
+		f.Why = "A controller with an empty metadata log can help to elect a leader that lacks committed metadata."
 	}
-	f.Fix = "Start the nodes that still have their data, then run this command again."
 
 	switch reason.Cause {
-	case collect.Unreachable:
-		f.Fix += " If this is a new cluster, set --first-deployment-until to a time in the near future."
-		if reason.HasUnusableSettings {
-			f.Fix += " To connect with other client settings, pass --command-config FILE."
-		}
 	case collect.ClientSettings:
-		f.Message = "cannot check whether it is safe to start " + n.Title() + " with an empty disk"
+		f.Message = "cannot check whether it is safe to start " + n.Title() + " with " + state
 		f.Evidence = slices.Insert(f.Evidence, 0, "kraftctl itself cannot connect to the controllers")
 		f.Fix = clientSettingsFix(reason.Hint)
 	case collect.LocalError, collect.InternalError:
-		f.Message = "cannot check whether it is safe to start " + n.Title() + " with an empty disk"
+		f.Message = "cannot check whether it is safe to start " + n.Title() + " with " + state
 		f.Fix = cmp.Or(reason.Hint, "Fix the error on this machine, then run this command again.")
+	default:
+		f.Fix = p.waitForClusterFix(reason, lostLog != "")
 	}
-	return f
+
+	hazard := Hazard{Finding: f, Remedy: WaitOrOverride, Cause: reason.Cause}
+	if lostLog != "" {
+		hazard.Affected = []string{lostLog} // a later loss has other evidence, and needs a new token
+	}
+	return hazard
+}
+
+// waitForClusterFix returns the advice for a node that waits for a quorum leader. hasRunBefore
+// is true if the node's own disk shows that the cluster exists.
+func (p *pass) waitForClusterFix(reason collect.Reason, hasRunBefore bool) string {
+	mayBeNew := reason.Cause == collect.Unreachable && !hasRunBefore
+	isFirstDeployment := !p.cluster.Intent.FirstDeploymentUntil.IsZero() && !p.cluster.IsDeployed()
+
+	fix := "Start the nodes that still have their data, then run this command again. " + lostMajorityFix
+	switch {
+	case mayBeNew && isFirstDeployment:
+		fix = "Start the controller that bootstraps the cluster, then run this command again."
+	case mayBeNew:
+		fix += " If this is a new cluster, set --first-deployment-until to a time in the near future."
+	}
+	if reason.HasUnusableSettings {
+		fix += " To connect with other client settings, pass --command-config FILE."
+	}
+	return fix
 }
 
 // hasAllData reports whether the node has its metadata log and, according to that log,

@@ -45,11 +45,9 @@ func checkEmptyLogElection(p *pass, n *node) {
 	mayBeLateFirstStart := n.IsBroker() && !n.metadataDirectory().WillBeFormatted
 
 	// The empty log is a hazard only if there is evidence that the cluster already exists.
-	state := n.log.QuorumState
-	switch {
-	case remembersLeader(state):
-		f = f.WithEvidence(fmt.Sprintf("the quorum-state file shows that the cluster already had a leader in epoch %d",
-			state.LeaderEpoch))
+	switch earlierLeader := n.evidenceOfEarlierLeader(); {
+	case earlierLeader != "":
+		f = f.WithEvidence(earlierLeader)
 
 	case p.cluster.IsDeployed() && !mayBeLateFirstStart:
 		f = f.WithEvidence(fmt.Sprintf(
@@ -63,11 +61,26 @@ func checkEmptyLogElection(p *pass, n *node) {
 	p.hazard(Hazard{Finding: f})
 }
 
+// evidenceOfEarlierLeader returns a clause that shows that the quorum had a leader although the
+// node's metadata log is empty, or "" if the files of the log do not show that. The epoch alone
+// proves nothing, because candidates raise it before the first election.
+func (n *node) evidenceOfEarlierLeader() string {
+	if state := n.log.QuorumState; remembersLeader(state) {
+		return fmt.Sprintf("the quorum-state file shows that the cluster already had a leader in epoch %d",
+			state.LeaderEpoch)
+	}
+	return n.log.EarlierRecords
+}
+
 // warnAboutEmptyController covers a formatted controller that is one of several. Its empty log
-// is harmless unless other voters have lost their logs too, which one node cannot see.
+// may be that of a first start, and is otherwise harmless unless other voters have lost their
+// logs too, which one node cannot see.
 func warnAboutEmptyController(p *pass, n *node) {
-	if !p.cluster.IsDeployed() || n.metadataDirectory().WillBeFormatted {
+	if n.metadataDirectory().WillBeFormatted {
 		return // see checkEmptyDisk
+	}
+	if !p.cluster.IsDeployed() || n.evidenceOfLostLog() != "" {
+		return // a new cluster, or a case for checkEmptyDisk
 	}
 	f := StaleLeader.At(finding.Place{File: n.MetadataLogDir}, "%s will start with an empty metadata log", n.Title())
 	f.Severity = finding.Warning

@@ -2,6 +2,7 @@ package forecast
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
@@ -32,6 +33,14 @@ func init() {
 		findsHazards:  true,
 		includeFailed: true,
 		eachNode:      checkDirectoryOwners,
+	})
+	register(check{
+		subject:       "the cluster ID",
+		stage:         stageIdentity,
+		commands:      Ensure,
+		findsHazards:  true,
+		includeFailed: true,
+		eachNode:      checkReportedClusterIDs,
 	})
 	register(check{
 		subject:  "the log directories",
@@ -83,6 +92,39 @@ func checkStoredClusterID(p *pass, n *node, dir *collect.Directory) {
 		rejectForeignDirectory(p, n, f, fmt.Sprintf("Invalid cluster.id in: %s. Expected %s, but read %s",
 			file, n.facts.ClusterID(), meta.ClusterID))
 	}
+}
+
+// checkReportedClusterIDs compares the cluster ID on a node's disk with those of its controllers.
+// One controller that agrees is enough, because the others may have the wrong disks themselves.
+// So may all that responded, which is why the hazard can be overridden.
+func checkReportedClusterIDs(p *pass, n *node) {
+	reported := p.cluster.ReportedClusterIDs
+	if !reported.Known() {
+		if reported.Reason.Cause != collect.NotCollected {
+			p.skip("whether "+n.Title()+" belongs to the same cluster as its controllers", reported.Reason.String())
+		}
+		return
+	}
+
+	own := n.facts.ClusterID()
+	if slices.ContainsFunc(reported.Value, func(r collect.ReportedClusterID) bool { return r.ClusterID == own }) {
+		return
+	}
+	f := otherClusterThanControllers(n, own, reported.Value[0].ClusterID)
+	for _, r := range reported.Value {
+		f = f.WithEvidence(fmt.Sprintf("controller %s belongs to cluster %s", r.Server, r.ClusterID))
+	}
+	p.hazard(Hazard{Finding: f})
+}
+
+// otherClusterThanControllers describes a node whose disk has the cluster ID own, while its
+// controllers have expected.
+func otherClusterThanControllers(n *node, own, expected string) finding.Finding {
+	f := OtherCluster.At(finding.Place{File: n.MetadataLogDir},
+		"%s has cluster ID %s, but its controllers have %s", n.Title(), own, expected)
+	f.Fix = fmt.Sprintf("Mount the correct disk on %s, or point the node at the controllers of its own cluster.",
+		n.Title())
+	return f
 }
 
 // checkStoredNodeID compares a directory's node ID with node.id.

@@ -98,7 +98,12 @@ func (p *pass) partitionsByRisk(n *node) map[leadershipRisk][]string {
 				continue
 			}
 		}
-		if risk := p.leadershipRiskOf(n, topic, &partition); risk != noRisk {
+
+		risk := p.leadershipRiskOf(n, topic, &partition)
+		if risk == onlyReplica && n.mayHaveOnUnmountedDisk(topic, &partition, p.metadata) {
+			continue // the records may not be lost; see checkUnmountedDisk
+		}
+		if risk != noRisk {
 			partitions[risk] = append(partitions[risk], partitionName(topic, &partition))
 		}
 	}

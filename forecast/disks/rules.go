@@ -18,10 +18,11 @@ var LastReplica = finding.Register(finding.Rule{
 	Slug:     "last-replica",
 	Severity: finding.Error,
 	What: "A broker is the last in-sync replica of a partition, but its disk no longer has the partition's " +
-		"records, for example because the disk failed or was replaced.",
+		"records, for example because the disk failed, was replaced or is not mounted.",
 	Why: "Kafka elects the last in-sync replica as leader even when its log is empty. The other replicas then " +
 		"truncate their logs to match, and the records are permanently lost.",
-	Fix: "Do not start the broker until another replica has been elected leader.",
+	Fix: "Check that the disk is mounted. If the disk is lost, do not start the broker until another replica has " +
+		"been elected leader.",
 })
 
 // UntrimmedIndex is the rule for a time index that makes retention delete recent records.

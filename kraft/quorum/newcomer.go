@@ -116,8 +116,7 @@ func missingClusterIDError(evidence clusterEvidence) error {
 	case evidence.peerErr != nil:
 		return evidence.peerErr
 	default:
-		return fault.New(fault.Findings,
-			"start the other controllers, or pass the cluster ID with --cluster-id",
+		return fault.New(fault.Findings, "if you know the cluster ID, you can pass it with --cluster-id",
 			"no controller has reported the cluster ID yet")
 	}
 }
@@ -129,9 +128,7 @@ func (n *Newcomer) checkMayBootstrap(evidence clusterEvidence) error {
 		return evidence.peerErr
 	}
 	if !n.Now.Before(n.Until) {
-		return fault.New(fault.Findings,
-			"start the other controllers; if this is a new cluster, set --first-deployment-until to a time in "+
-				"the near future",
+		return fault.New(fault.Findings, "",
 			"no controller reports an existing cluster, but bootstrapping is only allowed before "+
 				"--first-deployment-until")
 	}

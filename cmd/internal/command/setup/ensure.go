@@ -54,14 +54,20 @@ It blocks the start only in these cases:
   - A log directory belongs to another cluster or node.
   - The broker is the last in-sync replica of a partition but has lost the records.
   - The broker would discard topic records that may exist nowhere else.
+  - A log directory is empty, and the disk with a partition's only replica is missing.
   - A disk is empty while an existing cluster is down (see --first-deployment-until below).
+  - A controller has lost its metadata log, and the quorum has no leader.
+  - The only voter would discard metadata records because of a corrupt older segment.
   - The node would bootstrap a second cluster, or elect a leader with an empty metadata log.
   - A recovery plan from 'kraftctl recover' requires other nodes to start first.
   - ensure cannot rule out these cases because of an error (see 'kraftctl explain check-failed').
 
 To start the node anyway, pass the token from the error message to --allow. A token applies to one
 finding on one node, and expires at the end of the next day (UTC). There is no token for a log
-directory of another cluster or node, or for the start order of a recovery plan.
+directory that contradicts --cluster-id or node.id, or for the start order of a recovery plan.
+
+With --cluster-id auto, ensure compares the cluster ID on disk with that of the controllers that
+respond within 2 seconds.
 
 In production, always set --first-deployment-until to a fixed time shortly after your first
 deployment. That time decides what happens if a node has an empty disk and no controller is reachable:
@@ -214,8 +220,13 @@ func (o *ensureOptions) ensure(app *cli.App, cmd *cobra.Command, node *ensuredNo
 		FirstDeploymentUntil: o.until,
 		StartsRecovery:       recovery.StartsFirst,
 	}
+	o.askForClusterID(app, cluster)
 
 	formatting, err := o.planIfNeeded(app, cmd, node, cluster)
+	if waiting, mustWait := errors.AsType[*waitError](err); mustWait {
+		printDiagnosis(app, waiting.decision, nil)
+		return o.applyDecision(app, cluster, formatting, waiting.decision, nil)
+	}
 	if err != nil {
 		return err
 	}
@@ -279,14 +290,24 @@ func (o *ensureOptions) awaitDecision(
 	// metadata needs all of them.
 	cluster.Nodes[0].ReadSkippedReplicas()
 
-	settings := cluster.Nodes[0].Settings()
+	decision := o.repeatWhileWaiting(app, cluster, func() forecast.Decision {
+		cluster.LiveMetadata = collect.QueryControllers(app, cluster.Nodes[0].Settings())
+		report = forecast.Run(cluster, forecast.Ensure)
+		return forecast.DecideStart(cluster, report, policy)
+	})
+	return report, decision
+}
+
+// repeatWhileWaiting calls decide, which queries the controllers, until waiting cannot help or
+// --wait has elapsed. It returns the last decision.
+func (o *ensureOptions) repeatWhileWaiting(
+	app *cli.App, cluster *collect.Cluster, decide func() forecast.Decision,
+) forecast.Decision {
 	started := app.Now()
 	for isFirstQuery := true; ; isFirstQuery = false {
-		cluster.LiveMetadata = collect.QueryControllers(app, settings)
-		report = forecast.Run(cluster, forecast.Ensure)
-		decision := forecast.DecideStart(cluster, report, policy)
+		decision := decide()
 		if !waitingMayHelp(decision) {
-			return report, decision
+			return decision
 		}
 
 		// Even without --wait, running controllers get the time to fence the stopped broker.
@@ -295,10 +316,10 @@ func (o *ensureOptions) awaitDecision(
 			timeout = fencingTimeout
 		}
 		if app.Now().Sub(started) >= timeout {
-			return report, decision
+			return decision
 		}
 		if isFirstQuery && o.wait > 0 {
-			noteWaiting(app, o.wait, settings.Title(), decision.Blockers[0].Message)
+			noteWaiting(app, o.wait, cluster.Nodes[0].Settings().Title(), decision.Blockers[0].Message)
 		}
 		time.Sleep(queryInterval)
 	}

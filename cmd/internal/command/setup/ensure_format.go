@@ -70,7 +70,7 @@ func (o *ensureOptions) planFormatting(
 
 	var explanation string
 	if o.usesAuto() {
-		explanation, err = o.resolveAuto(app, &req)
+		explanation, err = o.resolveAuto(app, cluster, &req)
 		if err != nil {
 			return plannedFormatting{}, err
 		}

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
+	"slices"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
@@ -69,8 +71,11 @@ func (o *ensureOptions) checkAutoFlags(node *config.Node, joinsQuorum bool) erro
 }
 
 // resolveAuto replaces "auto" in a request: it sets the cluster ID, and whether the node
-// bootstraps a new cluster or joins one. It returns a sentence that explains the choice.
-func (o *ensureOptions) resolveAuto(app *cli.App, req *format.Request) (explanation string, err error) {
+// bootstraps a new cluster or joins one. It returns a sentence that explains the choice, or a
+// [*waitError] if the choice depends on controllers that are not running.
+func (o *ensureOptions) resolveAuto(
+	app *cli.App, cluster *collect.Cluster, req *format.Request,
+) (explanation string, err error) {
 	node := req.Node
 	if err := o.checkAutoFlags(node, req.NoInitialControllers); err != nil {
 		return "", err
@@ -81,7 +86,7 @@ func (o *ensureOptions) resolveAuto(app *cli.App, req *format.Request) (explanat
 	if o.req.ClusterID != auto {
 		newcomer.ClusterID = o.req.ClusterID
 	}
-	decision, err := o.decideBootstrap(app, node, newcomer)
+	decision, err := o.decideBootstrap(app, cluster, node, newcomer)
 	if err != nil {
 		return "", err
 	}
@@ -109,7 +114,7 @@ func (o *ensureOptions) resolveAuto(app *cli.App, req *format.Request) (explanat
 // decideBootstrap queries the other controllers if the decision depends on them. It repeats
 // the query for the duration of --wait as long as waiting may help.
 func (o *ensureOptions) decideBootstrap(
-	app *cli.App, node *config.Node, newcomer quorum.Newcomer,
+	app *cli.App, cluster *collect.Cluster, node *config.Node, newcomer quorum.Newcomer,
 ) (quorum.Decision, error) {
 	// Joining is always safe, so the peers are queried only if the node might bootstrap
 	// (that is, Found is true), or cannot decide without them.
@@ -118,26 +123,47 @@ func (o *ensureOptions) decideBootstrap(
 		return withoutPeers, nil
 	}
 
-	cluster, err := app.Connect(quorum.ControllerOptions(node))
+	controllers, err := app.Connect(quorum.ControllerOptions(node))
 	if err != nil {
 		return quorum.Decision{}, err
 	}
-	defer cluster.Close()
+	defer controllers.Close()
 
-	deadline := app.Now().Add(o.wait)
-	for isFirstQuery := true; ; isFirstQuery = false {
-		peers := quorum.Peers(context.Background(), cluster)
+	var choice quorum.Decision
+	decision := o.repeatWhileWaiting(app, cluster, func() forecast.Decision {
+		peers := quorum.Peers(context.Background(), controllers)
 		newcomer.Now = app.Now()
-		decision, err := newcomer.Decide(peers)
+		choice, err = newcomer.Decide(peers)
 
 		// Decide uses the exit code for findings to report that other nodes must start first.
-		mustWait := cli.ExitCode(err) == int(cli.ExitFindings)
-		if !mustWait || !newcomer.Now.Before(deadline) {
-			return decision, err
+		if cli.ExitCode(err) != int(cli.ExitFindings) {
+			return forecast.Decision{Action: forecast.Format}
 		}
-		if isFirstQuery {
-			noteWaiting(app, o.wait, node.Title(), err.Error())
+		cause := collect.Unreachable
+		if slices.ContainsFunc(peers, func(peer quorum.Peer) bool { return peer.Err != nil }) {
+			cause = collect.NoAnswer
 		}
-		time.Sleep(queryInterval)
+		cluster.Time = newcomer.Now
+		return forecast.AwaitCluster(cluster, collect.ReasonOf(cause, err))
+	})
+	if decision.Action == forecast.Wait {
+		return quorum.Decision{}, &waitError{decision: decision}
+	}
+	return choice, err
+}
+
+// waitError reports that formatting cannot be planned until other nodes are running.
+type waitError struct {
+	decision forecast.Decision // its action is [forecast.Wait]
+}
+
+func (e *waitError) Error() string { return e.decision.Blockers[0].Message }
+
+// askForClusterID sets cluster.ReportedClusterIDs if --cluster-id is "auto" and the ID therefore
+// comes from the node's disk, which may be the wrong one.
+func (o *ensureOptions) askForClusterID(app *cli.App, cluster *collect.Cluster) {
+	node := cluster.Nodes[0]
+	if o.req.ClusterID == auto && node.ClusterID() != "" && !quorum.IsOnlyController(node.Settings()) {
+		cluster.ReportedClusterIDs = collect.QueryClusterIDs(app, node.Settings())
 	}
 }

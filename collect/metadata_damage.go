@@ -1,0 +1,103 @@
+// This file finds the damage of a metadata log that loading its newest snapshot and the later
+// records does not reveal.
+
+package collect
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/kraftctl/kraftctl/inspect/verify"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// DiscardedLog describes the records after the newest snapshot that a node will delete at
+// startup because an older batch is corrupt.
+//
+// Kafka checks the CRCs of all segments at every start. It truncates the log at the first
+// corrupt batch, and then resumes after the snapshot (seen on 4.3.1).
+type DiscardedLog struct {
+	CorruptSegment string `json:"file"`
+	Records        int64  `json:"lostRecordCount"`
+
+	// RedundantSegments are the paths of the segments up to CorruptSegment, oldest first, if the
+	// snapshot covers all of them. Otherwise, the list is empty.
+	RedundantSegments []string `json:"redundantSegments,omitempty"`
+}
+
+// findCorruptionBeforeSnapshot returns the index in log.Segments of the first segment that
+// Kafka will truncate before the end of the newest snapshot.
+func findCorruptionBeforeSnapshot(log *metalog.Log) (index int, found bool) {
+	snapshot, ok := log.SnapshotBefore(metalog.End)
+	if !ok {
+		return 0, false
+	}
+	for i, segment := range log.Segments {
+		if segment.Offset < snapshot.Offset && isCorruptBefore(log, segment, snapshot.Offset) {
+			return i, true
+		}
+	}
+	return 0, false
+}
+
+// isCorruptBefore reports whether Kafka will truncate a segment before the offset end. A
+// segment that cannot be read does not count, because a running node may have deleted it.
+func isCorruptBefore(log *metalog.Log, segment metalog.Name, end int64) bool {
+	file, err := log.Open(segment)
+	if err != nil {
+		return false
+	}
+	defer func() { _ = file.Close() }() // the file was only read
+
+	for batch, err := range file.Batches(0) {
+		if damage, ok := errors.AsType[*metalog.Damage](err); ok && damage.Truncates() {
+			return true
+		}
+		if err == nil && batch.NextOffset() >= end {
+			return false
+		}
+	}
+	return false
+}
+
+// findDiscardedLog returns [MetadataLog.Discarded]. startup is the prediction for log.
+func findDiscardedLog(log *metalog.Log, startup *verify.StartUp) *DiscardedLog {
+	if startup.LostRecords == 0 {
+		return nil
+	}
+	index, found := findCorruptionBeforeSnapshot(log)
+	if !found {
+		return nil
+	}
+
+	discarded := &DiscardedLog{CorruptSegment: log.Path(log.Segments[index].Base), Records: startup.LostRecords}
+	next := index + 1
+	if next < len(log.Segments) && log.Segments[next].Offset <= startup.End {
+		for _, segment := range log.Segments[:next] {
+			discarded.RedundantSegments = append(discarded.RedundantSegments, log.Path(segment.Base))
+		}
+	}
+	return discarded
+}
+
+// hasHiddenDamage reports whether a log has a corrupt batch before its newest snapshot, or has
+// lost its newest segments. end is the offset after its last record.
+func hasHiddenDamage(log *metalog.Log, end int64) bool {
+	_, isCorrupt := findCorruptionBeforeSnapshot(log)
+	return isCorrupt || verify.FindMissingSegments(log, end) != nil
+}
+
+// describeEarlierRecords returns [MetadataLog.EarlierRecords] for a log without records.
+// An empty segment does not count, because a node that stops before the first election leaves one.
+func describeEarlierRecords(log *metalog.Log) string {
+	if epoch, ok := lastEpoch(log); ok {
+		return fmt.Sprintf("leader-epoch-checkpoint shows that the metadata log had records of epoch %d", epoch.Epoch)
+	}
+	for _, name := range log.Files {
+		// Kafka names a producer snapshot after the end offset of the log.
+		if name.Kind == metalog.ProducerState && name.Offset > 0 {
+			return fmt.Sprintf("%s shows that the metadata log reached offset %d", name.Base, name.Offset-1)
+		}
+	}
+	return ""
+}
