@@ -22,6 +22,8 @@ type LogComparison struct {
 	// SafeVoters are the voters that can elect a leader without losing a committed
 	// record. The list is empty if there are too few of them to form a majority.
 	SafeVoters []int32 `json:"safeVoters,omitempty"`
+	// DependsOnUnread is true if SafeVoters is empty only because some logs were not read.
+	DependsOnUnread bool `json:"dependsOnUnread,omitempty"`
 	// UnsafeVoters are the voters that must not start before a leader has been elected.
 	UnsafeVoters []int32 `json:"unsafeVoters,omitempty"`
 	// HasIncompleteVoter is true if one of UnsafeVoters has lost records that it had
@@ -80,6 +82,7 @@ func newLogComparison(assessment *copies.Assessment) *LogComparison {
 		Voters:             assessment.Voters,
 		DynamicQuorum:      assessment.HasDynamicQuorum,
 		SafeVoters:         assessment.Start,
+		DependsOnUnread:    assessment.StartDependsOnUnread(),
 		UnsafeVoters:       assessment.Hold,
 		HasIncompleteVoter: hasIncompleteVoter(assessment),
 		Advice:             assessment.StartAdvice(),

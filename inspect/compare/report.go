@@ -26,6 +26,10 @@ type Options struct {
 	Dead        []int32 // voters that will not vote again
 	ShowSecrets bool    // show secrets in batches and states instead of masking them
 	NoStates    bool    // skip the comparison of states
+
+	// Local lists the copies that are directories on this machine. Only their paths can be
+	// used in commands.
+	Local []*copies.Copy
 }
 
 // reportVersion is the value of [Report.Version].
@@ -56,6 +60,7 @@ type Report struct {
 	Verdict   Verdict            `json:"assessment"`
 
 	hasCorruptSnapshot bool // whether a corrupt snapshot keeps a voter from starting
+	hasOutsider        bool // whether a node cannot join the running quorum with its log
 }
 
 // A Relation describes how a copy compares with the reference.
@@ -120,7 +125,7 @@ type QuorumState struct {
 
 // Agree reports whether the comparison found no problem: every copy is empty or a prefix of
 // the reference, the states at the common end are equal, no committed record can be
-// missing, and no corrupt snapshot keeps a node from starting.
+// missing, and no node needs a repair before it starts.
 func (r *Report) Agree() bool {
 	for _, c := range r.Copies {
 		if !c.Relation.isPrefix() {
@@ -129,7 +134,7 @@ func (r *Report) Agree() bool {
 	}
 
 	statesDiffer := slices.ContainsFunc(r.States, func(s StateDifference) bool { return s.SameOffset })
-	return r.Verdict.Complete && !r.hasCorruptSnapshot && !statesDiffer
+	return r.Verdict.Complete && !r.hasCorruptSnapshot && !r.hasOutsider && !statesDiffer
 }
 
 // ErrNotVoter is returned if [Options.Dead] lists a node that is not a voter.
@@ -164,6 +169,16 @@ func Copies(all []*copies.Copy, opts Options) (*Report, error) {
 	}
 
 	r.Verdict = r.verdict(all, assessment)
+	if quorum := assessment.RunningQuorum(); quorum != nil {
+		outsiders, err := assessment.Outsiders(quorum)
+		if err != nil {
+			return nil, err
+		}
+		if len(outsiders) > 0 {
+			r.Verdict.adviseOnOutsiders(quorum, outsiders, opts)
+			r.hasOutsider = true
+		}
+	}
 	return r, nil
 }
 

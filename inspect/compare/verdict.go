@@ -22,8 +22,10 @@ type Verdict struct {
 	// Missing lists the voters without a complete copy.
 	Missing []int32 `json:"missingNodeIds"`
 	// Start lists the surviving voters that can start now without losing a committed record.
+	// It never includes a voter whose log was not read.
 	Start []int32 `json:"startNodeIds"`
-	// Hold lists the surviving voters that must not start before those in Start.
+	// Hold lists the surviving voters that must not start before those in Start, or the
+	// nodes that must not join a running quorum with their logs.
 	Hold []int32 `json:"holdNodeIds"`
 	// Words explains the verdict in short paragraphs.
 	Words []string `json:"explanation"`

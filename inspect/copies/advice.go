@@ -5,7 +5,6 @@ package copies
 import (
 	"fmt"
 
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -28,6 +27,9 @@ func (a *Assessment) StartAdvice() string {
 			len(a.Surviving), text.Count(voterCount, "voter"), a.Majority)
 	case len(a.Start) > 0:
 		return a.describeSafeStart()
+	case a.StartDependsOnUnread():
+		return fmt.Sprintf("Do not start %s yet: a safe election requires %s. %s",
+			survivors, text.Count(a.Majority, "complete log"), a.UnreadAdvice())
 	case completeSurvivorCount >= a.Majority:
 		// Enough logs are complete, so only a rolled-back node can have left a.Start empty.
 		return fmt.Sprintf("Do not start %s: %s. The elected leader could lack committed "+
@@ -58,14 +60,20 @@ func (a *Assessment) describeSafeStart() string {
 			"committed record.", nodes)
 	}
 
-	if unchecked := sliceutil.Reject(a.Start, a.HasCopyOf); len(unchecked) > 0 {
-		advice += fmt.Sprintf(" This advice assumes a complete metadata log on %s, which kraftctl could not check "+
-			"because no log was provided.", text.Nodes("node", unchecked))
+	if len(a.Unread) > 0 {
+		advice += " " + a.UnreadAdvice()
 	}
 	for _, instruction := range a.CorruptSnapshotAdvice() {
 		advice += " " + instruction
 	}
 	return advice
+}
+
+// UnreadAdvice warns against starting the voters in a.Unread, which must not be empty.
+func (a *Assessment) UnreadAdvice() string {
+	return fmt.Sprintf("No metadata log was read from %s. Before you start %[1]s, run the command again with the "+
+		"log directories of all surviving voters, because a node deletes the metadata records that the leader lacks.",
+		text.Nodes("node", a.Unread))
 }
 
 // CorruptSnapshotAdvice returns an instruction for each voter in a.Start whose newest

@@ -42,10 +42,13 @@ type Assessment struct {
 	CompleteWithoutDead bool
 
 	// Start lists the surviving voters that can be started now to elect a leader without
-	// losing a committed record. It is empty if there are too few of them.
+	// losing a committed record. It is empty if there are too few of them. It never includes
+	// a voter whose log was not read.
 	Start []int32
 	// Hold lists the surviving voters that must not start before those in Start.
 	Hold []int32
+	// Unread lists the surviving voters without a copy. It is unknown whether they can start.
+	Unread []int32
 
 	agreements map[copyPair]Agreement // cached results of Agree
 }
@@ -103,6 +106,7 @@ func Assess(copies []*Copy, dead []int32) (*Assessment, error) {
 	a.Complete = a.bestHasAllCommitted()
 	missingOrDead := sortedSet(slices.Concat(a.Missing, a.Dead))
 	a.CompleteWithoutDead = a.Complete && !a.canCommitAlone(missingOrDead, a.Voters)
+	a.Unread = sliceutil.Reject(a.Surviving, a.HasCopyOf)
 	a.Start, a.Hold = a.planStart()
 	return a, nil
 }

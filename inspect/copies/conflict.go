@@ -111,6 +111,14 @@ func (a *Assessment) describeContradiction(newer, older *Copy) string {
 		return fmt.Sprintf("The log of %s is committed up to offset %d (%s), but the leader of the later epoch %d "+
 			"did not have all of those records.", older.Title(), committed.Certain-1, committed.Why, newer.LastEpoch)
 	}
+
+	// Kafka unfences a broker only after its registration is committed, and a quorum never
+	// replaces the first record of a log that has committed records.
+	hasCommitted := slices.ContainsFunc(older.progress, func(p progressProof) bool { return p.readOffset >= 0 })
+	if agreement.At == 0 && hasCommitted {
+		return fmt.Sprintf("The logs of %s and %s have no record in common, although the log of %[2]s has committed "+
+			"records. One of the logs was started on an empty disk.", newer.Title(), older.Title())
+	}
 	return ""
 }
 

@@ -32,6 +32,9 @@ type Copy struct {
 	Backup bool
 	// InUse describes the process that holds the directory, if any. The caller sets it.
 	InUse string
+	// CaughtUpVoters lists the voters that the node, as the running leader, reports as caught
+	// up. The caller sets it for a log that it has fetched from the leader.
+	CaughtUpVoters []int32
 
 	// Run is the valid part of the log: the most recent sequence of undamaged batches that
 	// a node could start from or, if there is none, the last such sequence.

@@ -1,5 +1,7 @@
 package copies
 
+import "github.com/kraftctl/kraftctl/internal/sliceutil"
+
 // A Chance indicates whether a voter can become the active controller.
 type Chance string
 
@@ -85,15 +87,16 @@ func chanceOf(c Candidate, majority int) Chance {
 }
 
 // planStart returns the surviving voters that can be started now, and those that must
-// wait. A majority with complete logs elects a leader that has every committed record. A
-// voter without a copy is assumed to have a complete log. start is nil if those voters are
-// not a majority, or if there may be a split brain.
+// wait. A majority with complete logs elects a leader that has every committed record. start
+// is nil if those voters are not a majority, or if there may be a split brain.
+//
+// A voter without a copy is in neither list. Its log may be empty, or may be the last one
+// with the cluster's metadata, which the voter would truncate to follow the other voters.
 func (a *Assessment) planStart() (start, hold []int32) {
 	byVoter := a.voterCopies()
-	for _, id := range a.Surviving {
+	for _, id := range sliceutil.Filter(a.Surviving, a.HasCopyOf) {
 		c := byVoter[id]
-		isKnownComplete := c != nil && c.IsComplete() && c.survivesStartup()
-		if isKnownComplete || !a.HasCopyOf(id) {
+		if c != nil && c.IsComplete() && c.survivesStartup() {
 			start = append(start, id)
 		} else {
 			hold = append(hold, id)
@@ -104,6 +107,13 @@ func (a *Assessment) planStart() (start, hold []int32) {
 		return nil, hold
 	}
 	return start, hold
+}
+
+// StartDependsOnUnread reports whether a.Start is empty only because the logs of the voters
+// in a.Unread were not read.
+func (a *Assessment) StartDependsOnUnread() bool {
+	mayBeComplete := len(a.Surviving) - len(a.Hold)
+	return len(a.Start) == 0 && mayBeComplete >= a.Majority && !a.mayHaveSplitBrain()
 }
 
 // survivesStartup reports whether Kafka keeps all valid batches of c when the node starts.

@@ -137,11 +137,11 @@ func (a *Assessment) describeLostTails() []string {
 		line := fmt.Sprintf("Records are lost: %s had records up to offset %d, but the most recent usable metadata "+
 			"log ends at offset %d.", c.Title(), tail.Until-1, bestEnd-1)
 		if len(tail.Created) > 0 {
-			line += fmt.Sprintf(" The lost records include the creation of %s.", formatTopics(tail.Created))
+			line += fmt.Sprintf(" The lost records include the creation of %s.", FormatTopics(tail.Created))
 		}
 		if len(tail.Topics) > 0 {
 			line += fmt.Sprintf(" Some lost records can still be decoded, and they affect %s. To list those records, "+
-				"run 'kraftctl inspect dump --from %d'.", formatTopics(tail.Topics), bestEnd)
+				"run 'kraftctl inspect dump --from %d'.", FormatTopics(tail.Topics), bestEnd)
 		}
 		lines = append(lines, line)
 	}
@@ -248,8 +248,8 @@ func FormatOffsets(start, end int64) string {
 	return fmt.Sprintf("%d-%d", start, end-1)
 }
 
-// formatTopics returns "topic a" or "topics" followed by an abbreviated list.
-func formatTopics(names []string) string {
+// FormatTopics returns "topic a" or "topics" followed by an abbreviated list.
+func FormatTopics(names []string) string {
 	if len(names) == 1 {
 		return "topic " + names[0]
 	}

@@ -95,7 +95,7 @@ func (c *Copy) describeTail() string {
 	description := fmt.Sprintf("Kafka cannot read %s between offset %d and offset %d",
 		text.Count(c.Tail.Records, "record"), c.End, c.Tail.Until-1)
 	if len(c.Tail.Topics) > 0 {
-		description += "; the unreadable records affect " + formatTopics(c.Tail.Topics)
+		description += "; the unreadable records affect " + FormatTopics(c.Tail.Topics)
 	}
 	return description
 }

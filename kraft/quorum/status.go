@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
@@ -126,17 +127,21 @@ func (s *Status) IsDynamic() bool {
 	return len(s.Voters) > 0 && s.Voters[0].DirectoryID != ""
 }
 
+// VoterIDs returns the node IDs of the voters, in ascending order.
+func (s *Status) VoterIDs() []int32 {
+	return sliceutil.Map(s.Voters, func(voter Replica) int32 { return voter.ID })
+}
+
+// CaughtUpVoterIDs returns the node IDs of the voters that are caught up, including the leader.
+func (s *Status) CaughtUpVoterIDs() []int32 {
+	return sliceutil.Filter(s.VoterIDs(), func(id int32) bool { return s.Voter(id).IsCaughtUp() })
+}
+
 // SpareVoters returns how many more voters can fail without the quorum losing its majority. It
 // returns -1 if the voters that are caught up are not a majority.
 func (s *Status) SpareVoters() int {
-	caughtUp := 0
-	for _, voter := range s.Voters {
-		if voter.IsCaughtUp() {
-			caughtUp++
-		}
-	}
 	majority := len(s.Voters)/2 + 1
-	return max(-1, caughtUp-majority)
+	return max(-1, len(s.CaughtUpVoterIDs())-majority)
 }
 
 // anyDirectory makes findReplica compare only the node ID.

@@ -43,7 +43,7 @@ func (r *Request) logDirectories() []string {
 // Write collects a node and writes the archive to w. The node may be running. After an
 // error, whatever was written must be discarded.
 func Write(w io.Writer, request Request) (*Collection, error) {
-	wasRunning, err := isRunning(request.Disk, request.logDirectories())
+	wasRunning, err := IsRunning(request.Disk, request.logDirectories())
 	if err != nil {
 		return nil, err
 	}
@@ -114,7 +114,7 @@ func writeArchive(w io.Writer, request Request, logFiles archive.Files, facts []
 // checkNotStarted returns an error if the node was stopped when the collection began and is
 // running now. A recovery relies on the logs of a stopped node being final.
 func checkNotStarted(request Request, wasRunning bool) error {
-	isRunningNow, err := isRunning(request.Disk, request.logDirectories())
+	isRunningNow, err := IsRunning(request.Disk, request.logDirectories())
 	if err != nil {
 		return err
 	}
@@ -124,9 +124,9 @@ func checkNotStarted(request Request, wasRunning bool) error {
 	return nil
 }
 
-// isRunning reports whether another process holds the lock of one of the log directories.
+// IsRunning reports whether another process holds the lock of one of the log directories.
 // It tries each lock and releases it at once, because Kafka fails to start without it.
-func isRunning(disk fsx.FS, dirs []string) (bool, error) {
+func IsRunning(disk fsx.FS, dirs []string) (bool, error) {
 	for _, dir := range dirs {
 		lock, err := disk.LockNode(dir)
 		_, isHeld := errors.AsType[*fsx.HeldError](err)

@@ -27,6 +27,13 @@ func refuseSurvivingMajority(logs *copies.Assessment, isStatic bool) error {
 		return withDetails(
 			conflictError(advice, "%s, because their metadata logs have diverged", doNotStart),
 			"More than one of the diverged logs may contain committed records.", logs.Conflict.Proofs[0])
+	case logs.StartDependsOnUnread() && len(logs.Dead) > 0:
+		return withDetails(
+			conflictError("run the command again with the log directories of all surviving voters",
+				"cannot tell whether a recovery is needed: %s, which is a majority", survived),
+			logs.StartAdvice())
+	case logs.StartDependsOnUnread():
+		return refuseUnneededRecovery(logs, isStatic, survived)
 	case !canStartAny && len(logs.Hold) == 0:
 		return conflictError(advice, "%s. %s", survived, logs.StartAdvice())
 	case !canStartAny:
@@ -73,7 +80,7 @@ func refuseUnneededRecovery(logs *copies.Assessment, isStatic bool, survived str
 }
 
 // withStartCaveats returns hint, followed by what the operator must know before starting
-// voters that have a corrupt snapshot or an incomplete log.
+// voters that have a corrupt snapshot, an incomplete log, or a log that was not read.
 func withStartCaveats(hint string, logs *copies.Assessment) string {
 	parts := []string{hint}
 	for _, sentence := range logs.CorruptSnapshotAdvice() {
@@ -83,6 +90,9 @@ func withStartCaveats(hint string, logs *copies.Assessment) string {
 		parts = append(parts, fmt.Sprintf(
 			"Start %s only after a leader is elected. The metadata log of node %d is incomplete: %s",
 			text.Nodes("node", logs.Hold), logs.Hold[0], explainIncompleteLog(logs, logs.Hold[0])))
+	}
+	if len(logs.Unread) > 0 {
+		parts = append(parts, strings.TrimSuffix(logs.UnreadAdvice(), "."))
 	}
 	return strings.Join(parts, ". ")
 }

@@ -19,6 +19,7 @@ var nonReportPaths = []string{
 	"cmd/internal/output/ci.go",
 	"collect/",
 	"forecast/decide.go",
+	"inspect/copies/inclusion.go",
 	"inspect/preflight/quorum.go",
 	"inspect/timeline/edit.go",
 	"inspect/timeline/health.go",

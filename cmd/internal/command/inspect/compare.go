@@ -1,12 +1,18 @@
 package inspect
 
 import (
+	"context"
 	"errors"
+	"os"
 
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/compare"
+	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/rescue/collection"
 )
 
 // newInspectCompare returns the "inspect compare" command.
@@ -26,9 +32,12 @@ directory has no meta.properties file, put its node ID in front, as in 3=DIR. If
 permanently lost, list them in --dead.
 
 Pass the logs of as many voters as you can. With too few logs, kraftctl cannot rule out that the
-other voters committed more records, and reports that committed records may be missing.
+other voters committed more records, and reports that committed records may be missing. It never
+reports that a node is safe to start unless it has read that node's log.
 
-For an accurate result, stop the nodes first or copy all directories at the same time.
+For an accurate result, stop the nodes first or copy all directories at the same time. If a majority
+of the voters is still running, leave it running, and pass kafka://HOST:PORT together with the
+directory of the stopped node. The report then shows whether the leader has that node's history.
 
 Exit codes:
   0  the logs have not diverged, and no committed records are missing; some logs may lag behind
@@ -67,16 +76,12 @@ func runCompare(app *cli.App, args []string, opts compare.Options) error {
 		return err
 	}
 
-	// ReadCopies treats the log of a running voter as a backup. For a comparison, a log that
-	// has just been read from its host is recent enough.
 	for i, group := range groupByTarget(targets, logCopies) {
-		target := targets.List[i]
-		isCurrent := !target.Earlier && cli.IsHost(target.Src.DisplayPath)
-		if !isCurrent {
-			continue
-		}
 		for _, c := range group {
-			c.Backup = false
+			markIfRunning(app, c, paths[i], targets.List[i])
+			if isLocalDirectory(c, targets.List[i]) {
+				opts.Local = append(opts.Local, c)
+			}
 		}
 	}
 
@@ -86,4 +91,49 @@ func runCompare(app *cli.App, args []string, opts compare.Options) error {
 	}
 	err = app.Print(report, cli.Text(report.Text()))
 	return cli.Verdict(err, report.Agree())
+}
+
+// markIfRunning records in c whether its node is running. c was read from target, which is
+// the argument path. A node whose state cannot be determined does not count as running.
+func markIfRunning(app *cli.App, c *copies.Copy, path string, target cli.Target) {
+	switch {
+	case target.Earlier:
+		// An earlier state of the log says nothing about the present.
+	case cli.IsCluster(path):
+		c.InUse = inUseByNode
+		c.CaughtUpVoters = queryCaughtUpVoters(app, path, c.NodeID)
+	case cli.IsHost(target.Src.DisplayPath):
+		// ReadCopies treats the log of a running voter as a backup. For a comparison, a log
+		// that has just been read from its host is recent enough.
+		c.Backup = false
+	case isLocalDirectory(c, target):
+		if isRunning, err := collection.IsRunning(fsx.OS{}, []string{c.Name}); err == nil && isRunning {
+			c.InUse = inUseByNode
+		}
+	}
+}
+
+// isLocalDirectory reports whether c is the current log in a directory on this machine.
+func isLocalDirectory(c *copies.Copy, target cli.Target) bool {
+	if target.Earlier || target.Collection != nil {
+		return false
+	}
+	info, err := os.Stat(c.Log.Path(""))
+	return err == nil && info.IsDir()
+}
+
+// queryCaughtUpVoters returns the voters that are caught up with the leader at address. It
+// returns nil if the query fails, or if leaderID is no longer the leader.
+func queryCaughtUpVoters(app *cli.App, address string, leaderID int32) []int32 {
+	conn, err := app.ConnectTo(address)
+	if err != nil {
+		return nil
+	}
+	defer conn.Close() //nolint:errcheck // the connection was only used for queries
+
+	status, err := quorum.Describe(context.Background(), conn, conn.Servers()...)
+	if err != nil || status.LeaderID != leaderID {
+		return nil
+	}
+	return status.CaughtUpVoterIDs()
 }

@@ -18,6 +18,9 @@ import (
 // This file reads the arguments of commands that compare nodes. Every node has its own copy
 // of the cluster's metadata log, which a [copies.Copy] summarizes.
 
+// inUseByNode is the value of [copies.Copy.InUse] if the process is unknown.
+const inUseByNode = "by a running node"
+
 // nodeDirPattern matches ID=DIR, such as 3=/var/lib/kafka. The ID has at most nine digits,
 // so it fits in an int32.
 var nodeDirPattern = text.LazyRegexp(`^\d{1,9}=.+$`)
@@ -70,7 +73,7 @@ func markIfOutdated(c *copies.Copy, target cli.Target) {
 	// The collected log of a stopped node is final. A running voter may have acknowledged
 	// more records since, so its log proves no more than a backup.
 	if target.Collection != nil && target.Collection.Node.Running {
-		c.InUse = "by a running node"
+		c.InUse = inUseByNode
 		if slices.Contains(c.Voters, c.NodeID) {
 			c.Backup = true
 		}
