@@ -3,7 +3,10 @@ package collect
 import (
 	"context"
 	"fmt"
+	"sync"
 
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
@@ -12,6 +15,60 @@ type brokerAccess struct {
 	options remote.Options
 	// addresses maps a broker ID to the address of a listener that accepts options.
 	addresses map[int32]string
+}
+
+// BrokerQuery identifies the brokers of a running cluster for [QueryBrokerValues].
+type BrokerQuery struct {
+	State *image.Image
+	// Controllers and Status are the options with which the quorum was reached, and its answer.
+	Controllers remote.Options
+	Status      *quorum.Status
+	// Forwarded has the address of each broker to which a port-forward is open. If it is not
+	// nil, the other brokers are not queried.
+	Forwarded map[int32]string
+}
+
+// QueryBrokerValues returns the effective values of some configuration keys on the unfenced
+// brokers, by node ID. It returns an error only if there are brokers and none has answered.
+func QueryBrokerValues(connector Connector, query BrokerQuery, keys ...string) (map[int32]map[string]string, error) {
+	leader := &route{options: query.Controllers, QuorumQuery: &QuorumQuery{Status: Observe(query.Status)}}
+	c := &surveyedCluster{routes: []*route{leader}, metadata: Observe(&Metadata{query.State})}
+	access := brokerAccess{options: query.Controllers, addresses: query.Forwarded}
+	access.options.Role = remote.Broker
+
+	isReachable := func(id int32) bool { return query.Forwarded == nil || query.Forwarded[id] != "" }
+	targets, _ := splitAtLimit(c.brokerTargets(isReachable), maxProbedBrokers)
+
+	var mutex sync.Mutex
+	var lastErr error
+	values := map[int32]map[string]string{}
+	forEachProbe(targets, func(target *brokerTarget) {
+		var configs map[string]remote.BrokerConfig
+		err := c.connectToBroker(connector, target, func() brokerAccess { return access })
+		if err == nil {
+			defer target.conn.Close()
+			ids := []int32{target.NodeID}
+			configs, err = target.conn.BrokerConfigs(context.Background(), target.Address, ids, keys...)
+		}
+
+		mutex.Lock()
+		defer mutex.Unlock()
+		if err != nil {
+			lastErr = err
+			return
+		}
+		values[target.NodeID] = map[string]string{}
+		for key, config := range configs {
+			if config.Value != nil {
+				values[target.NodeID][key] = *config.Value
+			}
+		}
+	})
+
+	if len(values) == 0 {
+		return nil, lastErr
+	}
+	return values, nil
 }
 
 // findBrokerAccess chooses the settings for connecting to remote brokers. It prefers those

@@ -115,7 +115,7 @@ func testThrottledReassignment(t *testing.T, first *node, nodes []*node) {
 func testRestartWithImpact(t *testing.T, first, second *node) {
 	createTopicOn(t, second, "single", nil)
 	r := runCommand(t, first.dir, kraftctl(t),
-		"restart", "--next", "--stop-on-impact", "--wait", "1m", controllersURL(first))
+		"restart", "--next", "--wait", "1m", controllersURL(first))
 	if r.code != exitProblem || !strings.Contains(r.stderr, "would affect availability") {
 		t.Errorf("restart --next must stop because of the impact, got %v", r)
 	}

@@ -342,3 +342,53 @@ func countDistinctRecords(t *testing.T, seeds []string, topic string, enough int
 	}
 	return len(seen)
 }
+
+// TestRestartNextStops checks the reasons for which "restart --next" prints no node: a
+// min.insync.replicas that only the brokers' files set, and a dedicated controller whose
+// restart leaves no record. It then finishes the rolling restart with the printed flags.
+func TestRestartNextStops(t *testing.T) {
+	beginParallel(t)
+	k := fetchKafka(t, "3.7.2")
+	controller := newNode(t, k, 1, "controller")
+	brokers := newNodes(t, k, "broker", 11, 12)
+	for _, n := range brokers {
+		n.set("min.insync.replicas", "2")
+	}
+	nodes := append([]*node{controller}, brokers...)
+	staticQuorum(t, nodes...)
+	for _, n := range nodes {
+		n.format(t, "--release-version", "3.6")
+	}
+	h := newHost(t, k)
+	h.start(t, nodes...)
+	for _, n := range brokers {
+		waitForBroker(t, n)
+	}
+	createAssignedTopic(t, connect(t, brokers[0].address()), "orders", nil, brokerNodeIDs(nodes))
+
+	started := time.Now().UTC().Format(time.RFC3339Nano)
+	next := func(flags ...string) commandResult {
+		args := []string{"restart", "--next", controllersURL(controller), "--from", started, "--wait", "2m"}
+		got := runCommand(t, "", kraftctl(t), append(args, flags...)...)
+		t.Log(got)
+		return got
+	}
+	mustStop := func(got commandResult, reason string) {
+		if got.code != exitProblem || got.stdout != "" || !strings.Contains(got.stderr, reason) {
+			t.Fatalf("restart --next must stop with %q, got %v", reason, got)
+		}
+	}
+	mustStop(next(), "pass --skip 1 ")
+	mustStop(next("--skip", "1"), "min.insync.replicas is 2")
+
+	for _, n := range brokers {
+		if got := next("--skip", "1", "--allow-impact"); got.stdout != fmt.Sprintln(n.id) {
+			t.Fatalf("want node %d, got %v", n.id, got)
+		}
+		h.send(t, fmt.Sprintf("stop %d", n.id))
+		h.start(t, n)
+	}
+	if got := next("--skip", "1"); got.code != exitOK || got.stdout != "" {
+		t.Errorf("the rolling restart must be complete, got %v", got)
+	}
+}

@@ -1,6 +1,7 @@
 package impact
 
 import (
+	"cmp"
 	"strconv"
 
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -18,6 +19,24 @@ const (
 type nodeConfig struct {
 	key  string
 	node int32
+}
+
+// LacksMinISR reports whether [MinISR] may come from a broker's server.properties, because the
+// cluster has topics and no cluster-wide dynamic value.
+func (c *Cluster) LacksMinISR() bool {
+	if _, isSet := c.State.Configs[image.Resource{Type: image.BrokerConfig}][MinISR]; isSet {
+		return false
+	}
+	for range c.State.Topics.IDs() {
+		return true
+	}
+	return false
+}
+
+// ConfirmDefaultMinISR records that the brokers use Kafka's default for [MinISR], unless
+// c.Defaults has another value. c.Defaults must not be nil.
+func (c *Cluster) ConfirmDefaultMinISR() {
+	c.Defaults[MinISR] = cmp.Or(c.Defaults[MinISR], defaultMinISR)
 }
 
 // minISR returns the number of in-sync replicas that the partition's leader requires for
@@ -59,14 +78,17 @@ func (s *scenario) topicConfig(topic, key, kafkaDefault string, node int32) stri
 }
 
 // brokerConfig returns the first value of key among the node's dynamic configs, the
-// cluster-wide dynamic configs and [Cluster.Defaults]. If there is none, it returns
-// kafkaDefault and records the assumption for [Report.Assumed].
+// cluster-wide dynamic configs, [Cluster.BrokerValues] and [Cluster.Defaults]. If there is
+// none, it returns kafkaDefault and records the assumption for [Report.Assumed].
 func (s *scenario) brokerConfig(key, kafkaDefault string, node int32) string {
 	const clusterWide = "" // the resource name of the defaults for all brokers
 	for _, name := range []string{strconv.Itoa(int(node)), clusterWide} {
 		if value, ok := s.cluster.State.Configs[image.Resource{Type: image.BrokerConfig, Name: name}][key]; ok {
 			return value
 		}
+	}
+	if value, ok := s.cluster.BrokerValues[node][key]; ok {
+		return value
 	}
 	if value, ok := s.cluster.Defaults[key]; ok {
 		return value

@@ -7,7 +7,9 @@
 package impact
 
 import (
+	"maps"
 	"slices"
+	"strconv"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -49,6 +51,9 @@ type Cluster struct {
 	// Defaults holds the values of [MinISR] and [Unclean] from the brokers'
 	// server.properties, which are not part of the metadata.
 	Defaults map[string]string
+	// BrokerValues holds the values that running brokers have reported for the same configs,
+	// by node ID. They take precedence over Defaults.
+	BrokerValues map[int32]map[string]string
 	// Silent lists nodes that are not fetching from the active controller. They count as
 	// down, regardless of State.
 	Silent []int32
@@ -73,6 +78,19 @@ func (c *Cluster) Configure(node *config.Node) {
 	for _, key := range []string{MinISR, Unclean} {
 		if value, ok := node.ExplicitValue(key); ok {
 			c.Defaults[key] = value
+		}
+	}
+}
+
+// UseBrokerValues sets c.BrokerValues. For the brokers that are not in values, it assumes the
+// highest [MinISR] that any broker has reported. c.Defaults must not be nil.
+func (c *Cluster) UseBrokerValues(values map[int32]map[string]string) {
+	c.BrokerValues = values
+	highest := 0
+	for _, configs := range values {
+		if minISR, err := strconv.Atoi(configs[MinISR]); err == nil && minISR > highest {
+			highest = minISR
+			maps.Copy(c.Defaults, configs)
 		}
 	}
 }
@@ -123,6 +141,9 @@ type Report struct {
 
 // Loss reports whether the outage affects availability or can lose records.
 func (r *Report) Loss() bool { return !r.losses().isZero() }
+
+// AssumesMinISR reports whether the prediction rests on Kafka's default for [MinISR].
+func (r *Report) AssumesMinISR() bool { return slices.Contains(r.Assumed, MinISR+"="+defaultMinISR) }
 
 // PredictOutage predicts the outage of the nodes in down.
 func (c *Cluster) PredictOutage(down []int32) *Report {

@@ -5,8 +5,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // Next is the decision about which nodes of a rolling restart may restart now. Its
@@ -49,6 +51,10 @@ func (n *Next) StopOnImpact() *Next {
 		verb = "would"
 	case n.Report.Quorum == nil:
 		verb = "could" // the voters are unknown, so the quorum may lose its majority
+	case n.Report.AssumesMinISR():
+		reason := fmt.Sprintf("restarting %s could block writes, because the brokers' %s is unknown",
+			text.Nodes("node", n.Nodes), MinISR)
+		return &Next{Version: jsonVersion, Nodes: []int32{}, Reason: stopPrefix + reason, Report: n.Report}
 	default:
 		return n
 	}
@@ -60,9 +66,30 @@ func (n *Next) StopOnImpact() *Next {
 	return &Next{Version: jsonVersion, Nodes: []int32{}, Reason: stopPrefix + reason, Report: n.Report}
 }
 
-// IsStopped reports whether [Next.StopOnImpact] has rejected the step. Waiting does not help then.
+// IsStopped reports whether n allows no restart for a reason that waiting does not resolve.
 func (n *Next) IsStopped() bool {
-	return len(n.Nodes) == 0 && n.Report != nil
+	return strings.HasPrefix(n.Reason, stopPrefix)
+}
+
+// StopIfUntracked returns a decision to stop if a rolling restart could never finish, because
+// the restart of a node that is not in skipped cannot be detected. Otherwise, it returns nil.
+//
+// A dedicated controller leaves no record of its start before metadata.version 3.7-IV0 (KIP-919).
+func (c *Cluster) StopIfUntracked(skipped []int32) *Next {
+	if c.State.Features[release.MetadataVersionFeature] >= release.LevelControllers {
+		return nil
+	}
+	dedicated := sliceutil.Filter(c.voters(), func(id int32) bool { return c.State.Brokers[id] == nil })
+	untracked := sliceutil.Reject(dedicated, func(id int32) bool { return slices.Contains(skipped, id) })
+	if len(untracked) == 0 {
+		return nil
+	}
+
+	reason := fmt.Sprintf("a restart of %s cannot be detected, because controllers do not register before "+
+		"metadata.version 3.7-IV0. Restart each dedicated controller yourself, and wait until 'kraftctl quorum "+
+		"status' succeeds before you restart the next. Then pass --skip %s to restart the other nodes",
+		text.Nodes("controller", untracked), strings.Join(text.Strings(dedicated), ","))
+	return &Next{Version: jsonVersion, Nodes: []int32{}, Reason: stopPrefix + reason}
 }
 
 // Next returns the step of a rolling restart that the current state allows: one node or,

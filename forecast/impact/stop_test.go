@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/forecast/impact"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 func TestStopOnImpact(t *testing.T) {
@@ -72,5 +73,66 @@ func TestNextWaitsForReassignment(t *testing.T) {
 	}
 	if next.IsStopped() {
 		t.Error("IsStopped() = true, want false because waiting resolves a reassignment")
+	}
+}
+
+func TestStopUsesMinISROfBrokers(t *testing.T) {
+	brokers := []int32{11, 12, 13}
+	minISR := func(value string) map[string]string { return map[string]string{impact.MinISR: value} }
+	tests := []struct {
+		name   string
+		values map[int32]map[string]string
+		want   string // a part of the sentence
+	}{
+		{name: "no broker has answered", want: "min.insync.replicas is unknown"},
+		{name: "writes continue", values: map[int32]map[string]string{11: minISR("2")}, want: "restart node 11"},
+		{name: "writes are blocked", values: map[int32]map[string]string{11: minISR("3")}, want: "reject writes"},
+		{
+			name:   "the highest value stands in for a silent broker",
+			values: map[int32]map[string]string{98: minISR("1"), 99: minISR("3")},
+			want:   "reject writes",
+		},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			c := newCluster(newPartition(brokers, brokers), nil)
+			c.Voters = []int32{1, 2, 3}
+			c.Defaults = map[string]string{}
+			c.UseBrokerValues(test.values)
+
+			next := c.Next(map[int32]bool{1: true, 2: true, 3: true}, singleNodes).StopOnImpact()
+			if got := next.Sentence(); !strings.Contains(got, test.want) {
+				t.Errorf("Sentence() = %q, want it to contain %q", got, test.want)
+			}
+		})
+	}
+}
+
+func TestStopIfUntracked(t *testing.T) {
+	const level36 = 14
+	brokers := []int32{11, 12, 13}
+	tests := []struct {
+		name            string
+		level           int16
+		voters, skipped []int32
+		wantStop        bool
+	}{
+		{name: "dedicated controllers", level: level36, voters: []int32{1, 2, 3}, wantStop: true},
+		{name: "one is skipped", level: level36, voters: []int32{1, 2, 3}, skipped: []int32{1}, wantStop: true},
+		{name: "all are skipped", level: level36, voters: []int32{1, 2, 3}, skipped: []int32{1, 2, 3}},
+		{name: "combined nodes", level: level36, voters: brokers},
+		{name: "controllers register", level: release.LevelControllers, voters: []int32{1, 2, 3}},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			c := newCluster(newPartition(brokers, brokers), nil)
+			c.Voters = test.voters
+			c.State.Features[release.MetadataVersionFeature] = test.level
+
+			stop := c.StopIfUntracked(test.skipped)
+			if isStopped := stop != nil && stop.IsStopped(); isStopped != test.wantStop {
+				t.Errorf("StopIfUntracked(%v) = %+v, want a stop: %t", test.skipped, stop, test.wantStop)
+			}
+		})
 	}
 }

@@ -102,8 +102,13 @@ func runImpact(app *cli.App, args []string, flags *impactFlags) error {
 		}
 		if cli.IsCluster(path) {
 			// The prediction is still useful without the live status.
-			if _, err := addLiveStatus(app, path, cluster); err != nil {
+			live, err := addLiveStatus(app, path, cluster)
+			if err != nil {
 				loader.Report("note: cannot check whether all nodes are running: %v", err)
+			} else if brokerConfig == "" && cluster.LacksMinISR() {
+				// If no broker answers, the report states the assumed default.
+				values, _ := queryBrokerValues(app, path, img, live.quorum)
+				cluster.UseBrokerValues(values)
 			}
 		}
 

@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/cmd/internal/kube"
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast/impact"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -62,6 +64,29 @@ func configureFromBroker(app *cli.App, cluster *impact.Cluster, address string) 
 	return nil
 }
 
+// queryBrokerValues asks the brokers of the cluster at address for the settings that determine
+// the impact of a restart. The result is an argument for [impact.Cluster.UseBrokerValues].
+func queryBrokerValues(
+	app *cli.App, address string, state *image.Image, status *quorum.Status,
+) (map[int32]map[string]string, error) {
+	options, err := app.ClusterOptions(address)
+	if err != nil {
+		return nil, err
+	}
+	query := collect.BrokerQuery{State: state, Controllers: options, Status: status}
+	if kube.IsAddress(address) {
+		workload, err := app.FindWorkload(address)
+		if err != nil {
+			return nil, err
+		}
+		// If the brokers belong to another workload, their own addresses are the only way.
+		if forwarded := app.ForwardToBrokers(workload, collect.MaxForwardedServers); len(forwarded) > 0 {
+			query.Forwarded = forwarded
+		}
+	}
+	return collect.QueryBrokerValues(app, query, impact.MinISR, impact.Unclean)
+}
+
 // configureFromFile sets the defaults of cluster to the settings in a server.properties file.
 func configureFromFile(app *cli.App, cluster *impact.Cluster, name string) error {
 	file, err := app.ReadConfig(name)
@@ -81,6 +106,11 @@ func configureFromFile(app *cli.App, cluster *impact.Cluster, name string) error
 		return cli.UsageError(fmt.Errorf("%s: %w", name, problem), problem.Hint)
 	}
 	cluster.Configure(verdict.Node)
+
+	// A broker's file that does not set the key confirms Kafka's default.
+	if verdict.Node.IsBroker() {
+		cluster.ConfirmDefaultMinISR()
+	}
 	return nil
 }
 
@@ -117,9 +147,7 @@ func addLiveStatus(app *cli.App, address string, cluster *impact.Cluster) (liveS
 func applyQuorumStatus(cluster *impact.Cluster, status *quorum.Status) {
 	// The LeaderChange record that lists static voters may no longer be in the log.
 	if len(cluster.Voters) == 0 {
-		for _, voter := range status.Voters {
-			cluster.Voters = append(cluster.Voters, voter.ID)
-		}
+		cluster.Voters = status.VoterIDs()
 	}
 
 	for _, node := range cluster.Nodes() {

@@ -12,12 +12,13 @@ import (
 
 // restartFlags holds the flags of the restart command.
 type restartFlags struct {
-	next         bool          // print the next node; the only mode, and thus required
-	since        string        // --from: when the rolling restart began; empty means the current time
-	config       string        // the file or address with the brokers' static settings
-	racks        bool          // select several brokers of one rack at a time
-	stopOnImpact bool          // select no node whose restart would affect availability
-	wait         time.Duration // how long to keep polling
+	next        bool          // print the next node; the only mode, and thus required
+	since       string        // --from: when the rolling restart began; empty means the current time
+	config      string        // the file or address with the brokers' static settings
+	racks       bool          // select several brokers of one rack at a time
+	allowImpact bool          // select a node even if its restart would affect availability
+	skip        []int32       // the nodes that need no restart
+	wait        time.Duration // how long to keep polling
 }
 
 // NewRestart returns the restart command.
@@ -41,10 +42,11 @@ Otherwise, the command prints the safest node to restart, and leaves the active 
 Even the safest restart can have an impact, for example on a topic with only one replica:
   - A partition would go offline, reject writes with acks=all, or risk losing records.
   - The controller quorum would lose its majority.
-By default, the command still prints the node. With --stop-on-impact, it exits with code 1 instead.
+The command then prints no node and exits with code 1. To accept the impact, pass --allow-impact.
 
-If the brokers set min.insync.replicas in server.properties, pass that file with -c. Otherwise, the
-command may assume Kafka's default and underestimate the impact.
+The command asks the brokers for min.insync.replicas, which requires the DescribeConfigs permission
+on the cluster. If no broker answers, it stops in the same way. Pass a broker's server.properties
+with -c in that case.
 
 If a Kubernetes scale-down has removed a controller's pod, that controller counts as down. To
 continue, remove the controller from the voters with 'kraftctl quorum leave'.
@@ -52,15 +54,15 @@ continue, remove the controller from the voters with 'kraftctl quorum leave'.
 Note the time when the rolling restart begins, and pass that same time as --from on every run. A
 node counts as restarted if it has registered with the active controller since that time.
 
-The loop requires metadata.version 3.7 or later if you have dedicated controllers. With an older
-version, their restarts cannot be detected, so the command prints those controllers again and again.
+Before metadata.version 3.7, the restart of a dedicated controller cannot be detected, so the command
+exits with code 1. Restart those controllers yourself, and then list them in --skip.
 
 The command reads the metadata log from the controllers, which requires the ClusterAction permission
 on the cluster.
 
 Exit codes:
   0  a node ID was printed, or all nodes have been restarted (standard output is then empty)
-  1  no node can be restarted yet, or --stop-on-impact has stopped the rolling restart
+  1  no node can be restarted yet, or the rolling restart cannot continue safely
   2  invalid arguments or security settings`,
 		Example: `  started=$(date -u +%FT%TZ)
   while :; do
@@ -80,8 +82,10 @@ Exit codes:
 	flags.StringVar(&opts.since, "since", "",
 		"`time` when the rolling restart began, such as 2026-01-31T12:00:00Z; pass the same time on every run")
 	flags.DurationVar(&opts.wait, "wait", 0, "how long to wait until a node can be restarted (default: check once)")
-	flags.BoolVar(&opts.stopOnImpact, "stop-on-impact", false,
-		"print no node and exit with code 1 if every remaining restart would affect availability")
+	flags.BoolVar(&opts.allowImpact, "allow-impact", false,
+		"print the next node even if its restart would block writes or cost the quorum its majority")
+	flags.Int32SliceVar(&opts.skip, "skip", nil, "node `IDs` that need no restart, such as 1,2,3")
+	flags.Lookup("skip").DefValue = "" // otherwise the help shows "(default [])"
 	flags.BoolVar(&opts.racks, "rack", false, "print several brokers of one rack, to be restarted together")
 	flags.StringVarP(&opts.config, "config", "c", "", brokerConfigUsage)
 	app.RegisterRemote(flags)

@@ -39,6 +39,11 @@ type rollingRestart struct {
 	previous []int32        // the nodes that the previous poll selected
 	polls    int            // the number of successful polls
 
+	// brokerValues are the settings that the brokers have reported. If none has answered yet,
+	// it is nil, and brokerErr is the last failure.
+	brokerValues map[int32]map[string]string
+	brokerErr    error
+
 	// needsRefresh is true if the pods of a k8s:// address must be read again before the next
 	// poll, because the last poll has failed or selected no node.
 	needsRefresh bool
@@ -60,8 +65,8 @@ func (r *rollingRestart) run() error {
 			// The quorum may be briefly unreachable while a controller restarts.
 			next = impact.Wait(err.Error())
 		}
-		if r.stopOnImpact {
-			next = next.StopOnImpact()
+		if !r.allowImpact {
+			next = r.stopOnImpact(next)
 		}
 
 		isReady := next.Done || len(next.Nodes) > 0
@@ -80,6 +85,24 @@ func (r *rollingRestart) run() error {
 		}
 		time.Sleep(pollInterval)
 	}
+}
+
+// stopOnImpact returns next unless its restart may affect availability. Otherwise, it returns
+// the decision to stop, with the ways to continue.
+func (r *rollingRestart) stopOnImpact(next *impact.Next) *impact.Next {
+	stopped := next.StopOnImpact()
+	if stopped == next {
+		return next
+	}
+
+	if next.Report.AssumesMinISR() && !next.Report.Loss() {
+		if r.brokerErr != nil {
+			stopped.Reason += fmt.Sprintf(" (%v)", r.brokerErr)
+		}
+		stopped.Reason += ". Pass a broker's server.properties or address with -c"
+	}
+	stopped.Reason += fmt.Sprintf(". To restart %s anyway, pass --allow-impact", text.Nodes("node", next.Nodes))
+	return stopped
 }
 
 // pollUntilConfirmed polls the cluster until a poll fails, selects no node, or selects nodes
@@ -181,7 +204,20 @@ func (r *rollingRestart) evaluate(loader *StateLoader, img *image.Image) (*impac
 		return nil, err
 	}
 
+	// Without a start time, no progress is tracked.
+	if stop := cluster.StopIfUntracked(r.skip); stop != nil && r.since != "" {
+		return stop, nil
+	}
+
+	// The brokers are not queried while there is a reason to wait, such as a stopped broker.
 	next := r.selectNext(cluster)
+	if len(next.Nodes) > 0 && r.config == "" && cluster.LacksMinISR() {
+		if r.brokerValues == nil {
+			r.brokerValues, r.brokerErr = queryBrokerValues(r.app, r.address, img, live.quorum)
+		}
+		cluster.UseBrokerValues(r.brokerValues)
+		next = r.selectNext(cluster)
+	}
 	r.adviseOnVoters(next, live.quorum)
 	if !live.isServing {
 		next = impact.Wait(fmt.Sprintf("the active controller (node %d) is still loading metadata", img.Leader.ID))
@@ -210,6 +246,9 @@ func (r *rollingRestart) selectNext(cluster *impact.Cluster) *impact.Next {
 	registered := map[int32]bool{}
 	if r.initial != nil {
 		registered = impact.Restarted(r.initial, cluster.State)
+	}
+	for _, id := range r.skip {
+		registered[id] = true
 	}
 	restarted := maps.Clone(registered)
 	maps.Copy(restarted, r.down)
