@@ -18,7 +18,7 @@ const maxLocalLag = 2
 func (s *Survey) readRecentChanges(c *surveyedCluster) Fact[*timeline.Recent] {
 	local := c.facts.NodeWithNewestLog()
 	leader := c.leaderRoute()
-	canFetch := c.metadata.Known() && leader != nil && s.request.ReadClusterLog != nil
+	canFetch := c.metadata.Known() && leader != nil
 
 	if local != nil {
 		end := local.MetadataLog.Value.State.Provenance
@@ -32,7 +32,7 @@ func (s *Survey) readRecentChanges(c *surveyedCluster) Fact[*timeline.Recent] {
 	}
 
 	var recent *timeline.Recent
-	err := s.request.ReadClusterLog(leader.options, func(log *metalog.Log) (err error) {
+	err := s.request.Connector.ReadClusterLog(leader.options, func(log *metalog.Log) (err error) {
 		recent, err = timeline.ReadRecent(log, c.metadata.Value.Provenance)
 		return err
 	})

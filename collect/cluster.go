@@ -116,6 +116,10 @@ type Node struct {
 
 	MetadataLog Fact[*MetadataLog] `json:"metadataLog,omitzero"`
 
+	// LeaderComparison is collected only if [Node.HasChangedVoters] is true, and an active
+	// controller has answered.
+	LeaderComparison Fact[LeaderComparison] `json:"leaderComparison,omitzero"`
+
 	// Stores has an entry for each listener that uses TLS, keyed by the listener's name
 	// in upper case.
 	Stores map[string]Fact[Stores] `json:"stores,omitempty"`

@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
@@ -21,6 +22,8 @@ type Connector interface {
 	Connect(remote.Options) (*remote.Cluster, error)
 	// ClusterState fetches the metadata log from the active controller and replays it.
 	ClusterState(remote.Options) (*image.Image, error)
+	// ReadClusterLog passes the metadata log of the active controller to read.
+	ReadClusterLog(controllers remote.Options, read func(*metalog.Log) error) error
 	// AllUnreachable reports whether none of the servers accepts connections. It works
 	// even if the security settings are unusable.
 	AllUnreachable(servers []string) bool
@@ -176,6 +179,7 @@ func (c *Cluster) QueryOtherControllers(connector Connector) {
 	c.LiveMetadata = live
 	if live.Known() {
 		c.probeAddedListeners()
+		c.CompareWithLeader(connector)
 	}
 
 	// These failures are kraftctl's own, so the other controllers may well be running.

@@ -109,9 +109,9 @@ func quorumErrorReason(err error) Reason {
 }
 
 // probe queries the individual servers of a route whose Status is known. It sets Probes if
-// this is the route to the leader, and BrokerListeners if the servers are from a
+// this is the route to the cluster's leader, and BrokerListeners if the servers are from a
 // configuration file.
-func (r *route) probe(connector Connector, isLeaderRoute bool) {
+func (r *route) probe(connector Connector, cluster *surveyedCluster) {
 	if !r.Status.Known() {
 		return
 	}
@@ -124,8 +124,13 @@ func (r *route) probe(connector Connector, isLeaderRoute bool) {
 	defer conn.Close()
 
 	ctx := context.Background()
-	if isLeaderRoute {
-		r.Probes = quorum.Probe(ctx, conn, r.Status.Value)
+	if r == cluster.leaderRoute() {
+		// The other routes may lead to a second leader.
+		var otherServers []string
+		for _, other := range cluster.routes {
+			otherServers = append(otherServers, other.options.Servers...)
+		}
+		r.Probes = quorum.Probe(ctx, conn, r.Status.Value, otherServers...)
 	}
 	if len(r.ConfigFiles) > 0 {
 		r.BrokerListeners = findBrokerListeners(ctx, conn, r.options.Servers)

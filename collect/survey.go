@@ -45,8 +45,6 @@ type SurveyRequest struct {
 	ForwardedBrokers map[string]map[int32]string
 	// OpenLogs opens the metadata logs in log directories and archives.
 	OpenLogs func(paths []string) ([]*metalog.Log, error)
-	// ReadClusterLog passes the metadata log of a running cluster to read. It may be nil.
-	ReadClusterLog func(controllers remote.Options, read func(*metalog.Log) error) error
 }
 
 // ConfigFile is the configuration file of a node on this machine.

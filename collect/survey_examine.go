@@ -20,7 +20,7 @@ func (s *Survey) examine(c *surveyedCluster) {
 
 	var group sync.WaitGroup
 	group.Go(func() {
-		forEachQuery(c.routes, func(r *route) { r.probe(connector, r == c.leaderRoute()) })
+		forEachQuery(c.routes, func(r *route) { r.probe(connector, c) })
 	})
 	group.Go(func() { forEachQuery(c.nodes, s.examineNode) })
 	if c.metadata.Known() {
@@ -34,8 +34,10 @@ func (s *Survey) examine(c *surveyedCluster) {
 	// files and the recent changes are read without waiting for them.
 	c.facts = s.collectFiles(c)
 	c.facts.Recent = s.readRecentChanges(c)
+	c.facts.CompareWithLeader(connector)
 	group.Wait()
 
+	c.facts.SplitBrain = c.compareLeaders(connector)
 	c.facts.Advertised = advertised
 	c.facts.AdvertisedHosts = advertisedHosts
 	c.facts.BrokerProbes = brokerProbes

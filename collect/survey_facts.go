@@ -22,6 +22,9 @@ type ClusterSurvey struct {
 	// the nodes, and for each address of the cluster that the user passed.
 	Quorums []*QuorumQuery `json:"quorums,omitempty"`
 
+	// SplitBrain is collected only if two leaders have answered.
+	SplitBrain Fact[SplitBrain] `json:"splitBrain,omitzero"`
+
 	Advertised Fact[Advertised] `json:"advertised,omitzero"`
 
 	// AdvertisedHosts has an entry for each listener of each broker that is not fenced.

@@ -22,6 +22,12 @@ type timedConnector struct {
 	Connector
 	until   time.Time         // the deadline of all requests
 	resolve map[string]string // replacement addresses, as with --resolve
+	onRead  func()            // called instead of reading the metadata log
+}
+
+func (c timedConnector) ReadClusterLog(remote.Options, func(*metalog.Log) error) error {
+	c.onRead()
+	return io.EOF
 }
 
 func (c timedConnector) Connect(options remote.Options) (*remote.Cluster, error) {
@@ -72,16 +78,12 @@ func TestSilentServerDoesNotDelayOthers(t *testing.T) {
 	go answerAsBroker(listener)
 	healthy := listener.Addr().String()
 
-	connector := timedConnector{until: time.Now().Add(2 * time.Second)}
 	var readAt time.Time
+	connector := timedConnector{until: time.Now().Add(2 * time.Second), onRead: func() { readAt = time.Now() }}
 	survey := &Survey{request: SurveyRequest{
 		Now:       time.Now,
 		Connector: connector,
 		HalfTime:  func() Connector { return connector },
-		ReadClusterLog: func(remote.Options, func(*metalog.Log) error) error {
-			readAt = time.Now()
-			return io.EOF
-		},
 	}}
 	query := &QuorumQuery{ConfigFiles: []string{"a.properties"}, Status: Observe(&quorum.Status{Answered: healthy})}
 	survey.examine(&surveyedCluster{

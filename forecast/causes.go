@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast/disks"
+	"github.com/kraftctl/kraftctl/inspect/preflight"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
@@ -23,7 +24,8 @@ var (
 	// a rule comes before the rules whose problems it can cause. The rules in neither list
 	// concern configurations and starts, and are sorted between the two lists.
 	rootCauseRules = []*finding.Rule{
-		serviceMissing, disks.LastReplica, DiskFull, FileOwner, OtherCluster, StaleLeader, damagedLeader,
+		quorum.TwoLeaders, serviceMissing, disks.LastReplica, DiskFull, FileOwner, OtherCluster,
+		preflight.VotersChanged, StaleLeader, damagedLeader,
 		brokersLockedOut, blockingValue, rejectsClients, tooManyCordons, clientChange,
 	}
 	symptomRules = slices.Concat(
@@ -190,6 +192,13 @@ func (a causeAnalysis) errorLeadsTo(cause, f finding.Finding) bool {
 	case hasRule(cause, disks.LastReplica) && a.areOnSameNode(cause, f):
 		// Fixing the node's other problems first would let it start and erase records.
 		return true
+	case hasRule(cause, quorum.TwoLeaders):
+		// Each leader considers the other side's brokers to be down. Correcting the voters on
+		// one side without the advice of cause could lose the wrong side's metadata.
+		isEffect := hasRule(f, brokerDown, replicasNotInSync, partitionUnavailable, notReady, nodeLog, tooFewBrokers)
+		return inSameCluster && (isEffect || f.Key == votersKey)
+	case hasRule(cause, preflight.VotersChanged) && hasRule(f, StaleLeader):
+		return inSameCluster
 	case hasRule(cause, brokersLockedOut):
 		isEffect := hasRule(f, notAuthorized, nodeLog, notReady, brokerDown, replicasNotInSync, partitionUnavailable)
 		return isEffect && inSameCluster

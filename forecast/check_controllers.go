@@ -176,6 +176,9 @@ func checkQuorumHealth(p *pass) {
 		p.skip(skipped.What, skipped.Because)
 	}
 	for _, f := range findings {
+		if hasRule(f, quorum.TwoLeaders) {
+			f = p.withSplitBrainAdvice(f)
+		}
 		p.report(p.attributeToLocalNode(f))
 	}
 }

@@ -2,6 +2,7 @@ package forecast
 
 import (
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/inspect/preflight"
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
@@ -44,8 +45,13 @@ func checkMetadataLogIsSupported(p *pass, n *node) {
 			continue
 		}
 
-		// A version that was pinned in a manifest is easily forgotten during an upgrade.
 		f := failure.Finding
+		if hasRule(f, preflight.VotersChanged) && n.facts.HasChangedVoters() {
+			p.requestLiveMetadata()
+			f = p.withVoterAdvice(f, n)
+		}
+
+		// A version that was pinned in a manifest is easily forgotten during an upgrade.
 		if p.cluster.Version.Certainty == collect.Assumed {
 			f.Fix = "If the assumed Kafka version is wrong, set --kafka-version " +
 				"and ignore the following advice. " + f.Fix

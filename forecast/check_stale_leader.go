@@ -52,6 +52,10 @@ func checkElectedLog(p *pass) {
 			f := StaleLeader.At(finding.Place{File: c.MetadataLogDir},
 				"%s could be elected leader with a metadata log that is missing %s",
 				c.Title(), text.Count(len(topics), "topic"))
+			isAddedVoter := other.facts.HasChangedVoters() && !slices.Contains(other.facts.RecordedVoters(), c.NodeID)
+			if isAddedVoter && other.IsController() {
+				f.Fix = fmt.Sprintf("Do not start %s yet. %s", c.Title(), changedVotersFinding(p, other).Fix)
+			}
 			p.report(f.WithEvidence(
 				fmt.Sprintf("the metadata log of %s ends at offset %d", c.Title(), c.log.EndOffset),
 				fmt.Sprintf("missing topics that %s has: %s", other.Title(), text.JoinFirstTen(topics))))
@@ -107,8 +111,8 @@ func unsafeElection(comparison *collect.LogComparison) *finding.Finding {
 	switch {
 	case comparison.Diverged:
 		// Only the operator can choose between the logs.
-	case len(comparison.SafeVoters) > 0:
-		f.Severity = finding.Warning // the right order of starts avoids the loss
+	case len(comparison.SafeVoters) > 0 || comparison.DependsOnUnread:
+		f.Severity = finding.Warning // the right order of starts may avoid the loss
 	case !isMajority(remaining, len(comparison.Voters)):
 		recovery := quorumRecovery{
 			sources:           comparison.Paths,

@@ -19,29 +19,53 @@ func init() {
 		findsHazards: true,
 		eachNode:     checkStaticVoters,
 	})
+	register(check{
+		subject:      "the metadata log",
+		stage:        stageJoin,
+		needs:        collect.KindMetadataLog,
+		findsHazards: true,
+		eachNode:     checkLeaderHasHistory,
+	})
 }
 
 // checkStaticVoters compares controller.quorum.voters with the voters that a controller last
 // ran with. Kafka 3.7 and earlier exits if they differ, which checkMetadataLogIsSupported
 // reports. Later versions do not compare them.
 func checkStaticVoters(p *pass, n *node) {
-	state := n.log.QuorumState
-	configured := n.voterIDs()
-	isStaticController := n.IsController() && !n.hasDynamicQuorum()
-	hasRecordedVoters := state != nil && len(state.Voters) > 0
-	if !isStaticController || !hasRecordedVoters || len(configured) == 0 {
-		return
+	if n.IsController() && n.facts.HasChangedVoters() {
+		reportChangedVoters(p, n, changedVotersFinding(p, n), n.VoterIDs(), n.facts.RecordedVoters())
 	}
-	recorded := slices.Sorted(slices.Values(state.Voters))
-	if slices.Equal(configured, recorded) {
+}
+
+// checkLeaderHasHistory finds a controller that is about to follow new voters whose leader
+// lacks its history. Kafka 3.8 and later then truncates the controller's metadata log.
+func checkLeaderHasHistory(p *pass, n *node) {
+	isAffected := n.IsController() && n.facts.HasChangedVoters() && !p.cluster.Intent.StartsRecovery
+	if !isAffected || !p.cluster.LiveMetadata.Known() {
 		return
 	}
 
-	const key = "controller.quorum.voters"
-	f := preflight.VotersChanged.At(n.Place(key), "%s lists voters %s, but the quorum-state of %s has %s",
-		key, text.IDList(configured), n.Title(), text.IDList(recorded))
-	f.Key = key
-	reportChangedVoters(p, n, f, configured, recorded)
+	comparison := n.facts.LeaderComparison
+	switch {
+	case !comparison.Known():
+		if comparison.Reason.Cause != collect.NotCollected {
+			p.skip("whether the quorum leader has the metadata of "+n.Title(), comparison.Reason.String())
+		}
+	case comparison.Value.LacksHistory():
+		f := changedVotersFinding(p, n)
+		f.Severity = finding.Error
+		p.hazard(Hazard{Finding: f, Affected: text.Strings(n.VoterIDs())})
+	case !comparison.Value.HasHistory():
+		p.report(changedVotersFinding(p, n))
+	}
+}
+
+// changedVotersFinding describes a node for which HasChangedVoters is true.
+func changedVotersFinding(p *pass, n *node) finding.Finding {
+	f := preflight.VotersChanged.At(n.Place(votersKey), "%s lists voters %s, but the quorum-state of %s has %s",
+		votersKey, text.IDList(n.VoterIDs()), n.Title(), text.IDList(n.facts.RecordedVoters()))
+	f.Key = votersKey
+	return p.withVoterAdvice(f, n)
 }
 
 // reportChangedVoters reports f with the worst consequence of changing the voters from

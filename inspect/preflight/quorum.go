@@ -90,7 +90,9 @@ func (c *checker) checkStaticVoters(path string) {
 	f := votersRefused.at(path, "the file lists voters %s, but controller.quorum.voters has %s",
 		text.IDList(recorded), text.IDList(configured))
 	f.Evidence = []string{"Kafka 3.7 and earlier requires the two lists to match"}
-	f.Fix = fmt.Sprintf("Change controller.quorum.voters back so that it lists voters %s.", text.IDList(recorded))
+	f.Fix = fmt.Sprintf("Do not change controller.quorum.voters or quorum-state yet, because the safe fix depends "+
+		"on the other controllers. To query them and get the fix, run 'kraftctl doctor %s --kafka-version %s' on "+
+		"the node's host.", text.ShellQuote(c.node.File), c.rel)
 	f.Log = []string{"is different from the voter set read from the state file"}
 	c.addFindings(f)
 }

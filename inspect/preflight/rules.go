@@ -45,9 +45,9 @@ var VotersChanged = finding.Register(finding.Rule{
 		"cause a second quorum, an election of an empty log, or a failure of other nodes.",
 	Why: "New voters with empty disks can elect a leader among themselves, and the cluster then loses all of " +
 		"its metadata.",
-	Fix: "To add voters safely, keep the existing voters running with their old configuration. " +
-		"Start the new voters, wait until " +
-		"'kraftctl quorum status' shows no lag, then restart the existing voters with the new configuration.",
+	Fix: "Run 'kraftctl doctor' with the node's configuration file and --kafka-version. The safe fix depends on " +
+		"whether a new voter is already the leader, and on whether that leader has this node's metadata. " +
+		"Restoring the old voters can create a second leader, and removing quorum-state can lose every topic.",
 })
 
 // ConfigRefused and MetaProperties are the rules for a rejected configuration and for an

@@ -1,6 +1,7 @@
 package quorum
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -16,6 +17,11 @@ import (
 // that node. If it is false, an endpoint may be unreachable from this machine only, or may
 // require other credentials. Such an endpoint is a finding only if its voter is lagging.
 func Assess(s *Status, probes Probes, origin Origin, place Place, asNode bool) ([]Finding, []Skipped) {
+	// With two leaders, the advice for lagging or unreachable voters could do harm.
+	if rival := probes.Rival(s); rival != nil {
+		return []Finding{twoLeadersFinding(s, rival, place)}, []Skipped{}
+	}
+
 	findings := assessVoters(s, origin, place)
 	findings = append(findings, assessNonVoters(s, probes.NonVoters, place)...)
 
@@ -33,6 +39,20 @@ func Assess(s *Status, probes Probes, origin Origin, place Place, asNode bool) (
 		findings = append(findings, aboutNode(s.LeaderID, f))
 	}
 	return findings, skipped
+}
+
+// twoLeadersFinding describes two quorums of one cluster.
+func twoLeadersFinding(first, second *Status, place Place) Finding {
+	if first.LeaderID > second.LeaderID {
+		first, second = second, first
+	}
+	f := TwoLeaders.At(place, "the cluster has two quorum leaders, nodes %d and %d (split brain)",
+		first.LeaderID, second.LeaderID)
+	for _, s := range []*Status{first, second} {
+		f = f.WithEvidence(fmt.Sprintf("node %d leads epoch %d with voters %s, according to %s",
+			s.LeaderID, s.LeaderEpoch, text.IDList(s.VoterIDs()), s.Answered))
+	}
+	return f
 }
 
 // assessVoters returns a finding for each voter whose Kubernetes pod a scale-down has removed,
@@ -100,7 +120,7 @@ func assessEndpoints(s *Status, probes []EndpointProbe, place Place, asNode bool
 	var findings []Finding
 	serversByProblem := map[string][]string{}
 	for _, probe := range probes {
-		isHealthy := probe.Error == "" && probe.OtherLeaderID == nil
+		isHealthy := probe.Error == "" && probe.Other == nil
 		if isHealthy {
 			continue
 		}
@@ -131,7 +151,7 @@ func endpointFinding(probe EndpointProbe, place Place) Finding {
 		return ruleUnreachable.At(place, "%s", probe.Error)
 	}
 	return SecondCluster.At(place, "%s belongs to a second cluster, whose quorum leader is node %d",
-		probe.Server, *probe.OtherLeaderID)
+		probe.Server, probe.Other.LeaderID)
 }
 
 // provesProblem reports whether the failure of a probe affects the nodes of the cluster, and
@@ -144,10 +164,8 @@ func provesProblem(s *Status, probe EndpointProbe, asNode bool) bool {
 		return asNode || s.hasLaggingVoterAt(probe.Server)
 	}
 
-	// The probe has reached a second cluster. From this machine, the address may lead to an
-	// unrelated one, unless the cluster IDs match.
-	hasSameClusterID := probe.OtherClusterID != "" && probe.OtherClusterID == s.ClusterID
-	return asNode || hasSameClusterID
+	// The probe has reached another cluster, to which the address may lead only on this machine.
+	return asNode
 }
 
 // hasLaggingVoterAt reports whether server is an endpoint of a voter that is not caught up.

@@ -87,3 +87,32 @@ func TestAssessControllerThatIsNotAVoter(t *testing.T) {
 		})
 	}
 }
+
+// A former sole voter leads next to the voters that were added. The result must not depend on
+// which leader answers first.
+func TestAssessTwoLeaders(t *testing.T) {
+	const clusterID = "XcZZOzUqS4yHOjhMQB6JLQ"
+	sole := &simulate.Controllers{ClusterID: clusterID, Leader: 1, Voters: []simulate.Replica{{ID: 1}}}
+	grown := &simulate.Controllers{
+		ClusterID: clusterID,
+		Leader:    3,
+		Voters:    []simulate.Replica{{ID: 1, Lag: -1}, {ID: 2}, {ID: 3}},
+	}
+	soleServer := sole.Serve(t)
+	grownServer := grown.Serve(t)
+
+	for _, servers := range [][]string{{soleServer, grownServer}, {grownServer, soleServer}} {
+		cluster := connect(t, servers[0])
+		status, err := quorum.Describe(t.Context(), cluster, servers[0])
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		const asNode = false
+		probes := quorum.Probe(t.Context(), cluster, status, servers[1])
+		findings, _ := quorum.Assess(status, probes, quorum.Origin{}, quorum.Place{}, asNode)
+		if len(findings) != 1 || findings[0].Rule != quorum.TwoLeaders.Slug {
+			t.Errorf("with leader %d: findings = %v, want only %s", status.LeaderID, findings, quorum.TwoLeaders.Slug)
+		}
+	}
+}

@@ -84,10 +84,22 @@ var (
 		Why: "Nodes that bootstrap from that address will join the wrong cluster or fail to join.",
 		Fix: "Correct the controller addresses in the configuration files.",
 	})
+
+	// TwoLeaders is the rule for a cluster in which two quorums are running.
+	TwoLeaders = finding.Register(finding.Rule{
+		Slug:     "two-leaders",
+		Severity: finding.Error,
+		What: "Two controllers of one cluster are both quorum leaders, each with its own voters (split brain). " +
+			"This can happen after you change controller.quorum.voters or format a controller with --standalone.",
+		Why: "Each leader accepts metadata changes that the other leader does not see. The changes on one side " +
+			"will be lost, including the topics that were created there.",
+		Fix: "Stop creating topics and changing configurations, and do not restart any node yet. Run 'kraftctl " +
+			"doctor' with the addresses of both leaders. It compares their metadata logs and prints the next step.",
+	})
 )
 
 // Rules lists the rules whose findings [Assess] returns.
 var Rules = []*finding.Rule{
 	ruleOtherDisk, ruleNeverVotes, ruleLagging, ruleLoading, ruleNoSpare,
-	ruleUnreachable, SecondCluster,
+	ruleUnreachable, SecondCluster, TwoLeaders,
 }

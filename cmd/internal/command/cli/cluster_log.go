@@ -29,16 +29,26 @@ func OpenCluster(app *App, options remote.Options) (*metalog.Log, error) {
 	return target.Logs[0], nil
 }
 
-// FetchState fetches the current metadata of a running cluster, and closes the connections.
-func FetchState(app *App, controllers remote.Options) (*image.Image, error) {
+// ReadClusterLog passes the metadata log of a running cluster's leader to read, and then closes
+// the connections. It implements [collect.Connector].
+func (app *App) ReadClusterLog(controllers remote.Options, read func(*metalog.Log) error) error {
 	scope, end := app.Scope()
 	defer end()
 
 	log, err := OpenCluster(scope, controllers)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return image.Load(log, image.End, nil)
+	return read(log)
+}
+
+// FetchState fetches the current metadata of a running cluster, and closes the connections.
+func FetchState(app *App, controllers remote.Options) (state *image.Image, err error) {
+	err = app.ReadClusterLog(controllers, func(log *metalog.Log) (err error) {
+		state, err = image.Load(log, image.End, nil)
+		return err
+	})
+	return state, err
 }
 
 // openClusterAddress opens the metadata log of the running cluster at address.

@@ -11,7 +11,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
@@ -79,15 +78,6 @@ func newBaseRequest(app *cli.App) collect.SurveyRequest {
 		OpenLogs: func(paths []string) ([]*metalog.Log, error) {
 			_, logs, err := cli.OpenLogs(app, paths, cli.AllLogDirs)
 			return logs, err
-		},
-		ReadClusterLog: func(controllers remote.Options, read func(*metalog.Log) error) error {
-			scoped, end := app.Scope()
-			defer end()
-			log, err := cli.OpenCluster(scoped, controllers)
-			if err != nil {
-				return err
-			}
-			return read(log)
 		},
 	}
 }

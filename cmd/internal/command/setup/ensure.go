@@ -292,6 +292,7 @@ func (o *ensureOptions) awaitDecision(
 
 	decision := o.repeatWhileWaiting(app, cluster, func() forecast.Decision {
 		cluster.LiveMetadata = collect.QueryControllers(app, cluster.Nodes[0].Settings())
+		cluster.CompareWithLeader(app)
 		report = forecast.Run(cluster, forecast.Ensure)
 		return forecast.DecideStart(cluster, report, policy)
 	})

@@ -54,7 +54,7 @@ var reporters = []struct {
 		commands: "`kraftctl quorum status` and `kraftctl doctor`, when they check a running cluster",
 		rules: []string{
 			"controller-never-votes", "controller-unreachable", "leader-loading", "no-spare-voter", "second-cluster",
-			"voter-behind", "voter-other-disk",
+			"two-leaders", "voter-behind", "voter-other-disk",
 		},
 	},
 	{

@@ -1,0 +1,351 @@
+//go:build conformance
+
+package conformance
+
+import (
+	"encoding/json"
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+)
+
+// growthRecords is the number of records in the topic that must survive.
+const growthRecords = 10
+
+// A growingQuorum is a static quorum whose only voter, node 1, is being joined by nodes 2 and 3.
+type growingQuorum struct {
+	host  *jvmHost
+	nodes []*node
+	first *node
+	added []*node
+
+	oldVoters, newVoters string // values of controller.quorum.voters
+}
+
+// TestAddStaticVoters brings a quorum into each state that can arise while it grows from one
+// voter to three, and follows the advice of doctor. The cluster must end with one leader
+// and all records.
+func TestAddStaticVoters(t *testing.T) {
+	tests := []struct {
+		name          string
+		run           func(*growingQuorum, *testing.T)
+		fullSuiteOnly bool
+	}{
+		{name: "new voters never ran", run: (*growingQuorum).fixUnstartedChange, fullSuiteOnly: true},
+		{name: "leader has the records", run: (*growingQuorum).fixCaughtUpLeader},
+		{name: "leader lacks the records", run: (*growingQuorum).fixEmptyLeader, fullSuiteOnly: true},
+		{name: "two leaders", run: (*growingQuorum).fixTwoLeaders, fullSuiteOnly: true},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			if test.fullSuiteOnly {
+				requireFullSuite(t)
+			}
+			beginParallel(t)
+			q := startGrowingQuorum(t)
+			test.run(q, t)
+			q.checkResult(t)
+		})
+	}
+}
+
+// startGrowingQuorum starts node 1 as the only voter and writes the records. It formats the
+// other nodes with the new voters.
+func startGrowingQuorum(t *testing.T) *growingQuorum {
+	t.Helper()
+	k := fetchKafka(t, "3.7.2")
+	nodes := newNodes(t, k, combinedRoles, 1, 2, 3)
+	q := &growingQuorum{host: newHost(t, k), nodes: nodes, first: nodes[0], added: nodes[1:]}
+	staticQuorum(t, nodes...)
+	q.newVoters = q.first.property("controller.quorum.voters")
+	q.oldVoters, _, _ = strings.Cut(q.newVoters, ",")
+	q.setVoters(t, q.oldVoters)
+	for _, n := range nodes {
+		n.format(t)
+	}
+
+	q.start(t, q.first)
+	writeOrders(t, q.first, 1)
+	return q
+}
+
+// writeOrders creates the topic "orders" on the given brokers, and writes growthRecords records.
+func writeOrders(t *testing.T, broker *node, replicas ...int32) {
+	t.Helper()
+	client := connect(t, broker.address())
+	createAssignedTopic(t, client, "orders", nil, replicas)
+	for i := range growthRecords {
+		produce(t, client, "orders", fmt.Sprint(i))
+	}
+}
+
+// setVoters changes the voters in the configuration of node 1.
+func (q *growingQuorum) setVoters(t *testing.T, voters string) {
+	t.Helper()
+	q.first.set("controller.quorum.voters", voters)
+	q.first.writeConf(t)
+}
+
+// start starts nodes together, and waits for their brokers.
+func (q *growingQuorum) start(t *testing.T, nodes ...*node) {
+	t.Helper()
+	q.host.start(t, nodes...)
+	for _, n := range nodes {
+		waitForBroker(t, n)
+	}
+}
+
+func (q *growingQuorum) stop(t *testing.T, nodes ...*node) {
+	t.Helper()
+	for _, n := range nodes {
+		q.host.send(t, fmt.Sprintf("stop %d", n.id))
+	}
+}
+
+// awaitFix waits until the first finding of doctor for nodes has the rule and a fix that
+// contains want, and returns that fix.
+func (q *growingQuorum) awaitFix(t *testing.T, nodes []*node, rule, want string) string {
+	t.Helper()
+	var fix string
+	eventually(t, fmt.Sprintf("doctor reports %s with the fix %q", rule, want), func() error {
+		report := runDoctor(t, nodes, "--kafka-version", "3.7")
+		if len(report.Findings) == 0 {
+			return fmt.Errorf("doctor: %s", noFindings)
+		}
+		f := report.Findings[0]
+		if f.Rule != rule || f.Severity != "error" || !strings.Contains(f.Fix, want) {
+			return fmt.Errorf("the first finding is %+v", f)
+		}
+		fix = f.Fix
+		return nil
+	})
+	return fix
+}
+
+// printedMove matches an mv command whose target is a path or a new temporary directory.
+var printedMove = regexp.MustCompile(`\bmv /\S+ (?:/\S+|"\$\(mktemp [^)]*\)")`)
+
+// runPrintedMoves runs the mv commands in advice, and fails unless there are count of them.
+func runPrintedMoves(t *testing.T, advice string, count int) {
+	t.Helper()
+	commands := printedMove.FindAllString(advice, -1)
+	if len(commands) != count {
+		t.Fatalf("found %d mv commands, want %d in: %s", len(commands), count, advice)
+	}
+	for _, command := range commands {
+		runCommand(t, "", "env", "TMPDIR="+t.TempDir(), "sh", "-c", command).mustSucceed(t, command)
+	}
+}
+
+// handOver starts the new voters one at a time while node 1 leads, then stops node 1 and gives
+// it the new voters. These are the printed steps for adding voters.
+func (q *growingQuorum) handOver(t *testing.T) {
+	t.Helper()
+	for _, n := range q.added {
+		q.start(t, n)
+		eventually(t, fmt.Sprintf("node %d has no lag", n.id), func() error {
+			status := queryQuorumStatus(t, "-c", q.first.conf)
+			if !slices.Contains(status.Observers, replicaLag{NodeID: n.id}) {
+				return fmt.Errorf("the status is %+v", status)
+			}
+			return nil
+		})
+	}
+	q.stop(t, q.first)
+	q.setVoters(t, q.newVoters)
+}
+
+// fixCaughtUpLeader lets the new voters take over, and follows the fix for node 1. The fix
+// moves the whole log if node 1 wrote records during its shutdown that no voter has fetched.
+func (q *growingQuorum) fixCaughtUpLeader(t *testing.T) {
+	q.handOver(t)
+	fix := q.awaitFix(t, q.nodes[:1], "voters-changed", "Keep the new controller.quorum.voters. Move")
+
+	// The other commands must give the same advice.
+	for _, args := range [][]string{{"preflight"}, {"ensure", "-t", "auto"}} {
+		got := runCommand(t, "", kraftctl(t), append(args, "-c", q.first.conf, "--kafka-version", "3.7")...)
+		if !strings.Contains(got.stdout+got.stderr, fix) {
+			t.Errorf("%s does not print the fix %q: %v", args[0], fix, got)
+		}
+	}
+
+	runPrintedMoves(t, fix, 1)
+	q.start(t, q.first)
+}
+
+// fixUnstartedChange gives node 1 the new voters before they have run.
+func (q *growingQuorum) fixUnstartedChange(t *testing.T) {
+	q.stop(t, q.first)
+	q.setVoters(t, q.newVoters)
+	q.awaitFix(t, q.nodes[:1], "voters-changed", "check whether nodes 2 and 3 have ever run")
+	q.awaitFix(t, q.nodes, "voters-changed", "To undo the change, set controller.quorum.voters on node 1 to the old")
+
+	q.setVoters(t, q.oldVoters)
+	q.start(t, q.first)
+	q.fixCaughtUpLeader(t)
+}
+
+// fixEmptyLeader lets the new voters elect a leader without the records of node 1.
+func (q *growingQuorum) fixEmptyLeader(t *testing.T) {
+	q.stop(t, q.first)
+	q.setVoters(t, q.newVoters)
+	q.start(t, q.added...)
+	createAssignedTopic(t, connect(t, q.added[0].address()), "scratch", nil, []int32{2, 3})
+
+	advice := compareAdvice(t, q.first.logDir, controllersURL(q.added...))
+	if !strings.Contains(advice, "Do not start node 1") || printedMove.MatchString(advice) {
+		t.Errorf("inspect compare must keep node 1 stopped, got: %s", advice)
+	}
+
+	q.awaitFix(t, q.nodes[:1], "voters-changed", "keep its quorum-state. Stop nodes 2 and 3")
+	fix := q.awaitFix(t, q.nodes, "voters-changed", "including topic scratch")
+
+	// The JVM is killed, because the last voter would have no quorum for its controlled shutdown.
+	q.host.proc.kill()
+	q.host = newHost(t, q.first.kafka)
+	runPrintedMoves(t, fix, len(q.added))
+
+	q.setVoters(t, q.oldVoters)
+	q.start(t, q.first)
+	q.fixCaughtUpLeader(t)
+}
+
+// fixTwoLeaders restores the old voters on node 1 after the new voters have taken over.
+func (q *growingQuorum) fixTwoLeaders(t *testing.T) {
+	q.handOver(t)
+	q.awaitFix(t, q.nodes[:1], "voters-changed", "Keep the new controller.quorum.voters")
+	q.setVoters(t, q.oldVoters)
+	q.start(t, q.first)
+	createAssignedTopic(t, connect(t, q.first.address()), "scratch", nil, []int32{1})
+
+	for _, nodes := range [][]*node{q.nodes[1:2], q.nodes} {
+		q.awaitFix(t, nodes, "two-leaders", "including topic scratch")
+	}
+	fix := q.awaitFix(t, q.nodes[:1], "two-leaders", "Set controller.quorum.voters on node 1 to voters [1,2,3]")
+
+	q.stop(t, q.first)
+	q.setVoters(t, q.newVoters)
+	runPrintedMoves(t, fix, 1)
+	q.start(t, q.first)
+}
+
+// checkResult checks that all nodes follow one leader, and that no record was lost.
+func (q *growingQuorum) checkResult(t *testing.T) {
+	t.Helper()
+	checkOneLeader(t, q.nodes)
+	checkOrders(t, q.first)
+
+	topics, err := kadm.NewClient(connect(t, q.first.address())).ListTopics(requestContext(t))
+	if err != nil || !slices.Equal(topics.Names(), []string{"orders"}) {
+		t.Errorf("the topics are %v (error: %v), want only orders", topics.Names(), err)
+	}
+}
+
+// checkOneLeader waits until every node reports the same leader, and three voters without lag.
+func checkOneLeader(t *testing.T, nodes []*node) {
+	t.Helper()
+	eventually(t, "all nodes follow one leader", func() error {
+		leaders := map[int]bool{}
+		for _, n := range nodes {
+			status := queryQuorumStatus(t, "kafka://"+n.address())
+			if len(status.Voters) != 3 || len(status.Findings) > 0 {
+				return fmt.Errorf("node %d reports %+v", n.id, status)
+			}
+			leaders[status.LeaderID] = true
+		}
+		if len(leaders) != 1 {
+			return fmt.Errorf("the leaders are %v", leaders)
+		}
+		return nil
+	})
+}
+
+// checkOrders checks that all records of writeOrders can be read.
+func checkOrders(t *testing.T, broker *node) {
+	t.Helper()
+	if got := countDistinctRecords(t, []string{broker.address()}, "orders", growthRecords); got != growthRecords {
+		t.Errorf("read %d records, want %d", got, growthRecords)
+	}
+}
+
+// replicaLag is a voter or observer in the output of "kraftctl quorum status".
+type replicaLag struct{ NodeID, Lag int }
+
+// printedQuorum is the output of "kraftctl quorum status".
+type printedQuorum struct {
+	LeaderID          int
+	Voters, Observers []replicaLag
+	Findings          []doctorFinding
+}
+
+// queryQuorumStatus runs "kraftctl quorum status". The result is empty if no leader answers.
+func queryQuorumStatus(t *testing.T, args ...string) printedQuorum {
+	t.Helper()
+	got := runCommand(t, "", kraftctl(t), append([]string{"quorum", "status", "--output", "json"}, args...)...)
+	var status printedQuorum
+	_ = json.Unmarshal([]byte(got.stdout), &status) // there is no output after an error
+	return status
+}
+
+// compareAdvice returns the conclusion of "kraftctl inspect compare", which must find a problem.
+func compareAdvice(t *testing.T, args ...string) string {
+	t.Helper()
+	args = append([]string{"inspect", "compare"}, args...)
+	t.Log(runCommand(t, "", kraftctl(t), args...))
+
+	got := runCommand(t, "", kraftctl(t), append(args, "--output", "json")...)
+	var report struct {
+		Assessment struct{ Explanation []string }
+	}
+	if err := json.Unmarshal([]byte(got.stdout), &report); err != nil || got.code != exitProblem {
+		t.Fatalf("want a report and exit code %d, got %v", exitProblem, got)
+	}
+	return strings.Join(report.Assessment.Explanation, "\n")
+}
+
+// TestCompareWithRunningMajority corrupts the metadata log of one of three voters, and follows
+// the advice of "inspect compare" while the other voters keep running.
+func TestCompareWithRunningMajority(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	k := fetchKafka(t, "4.3.1")
+	nodes := newNodes(t, k, combinedRoles, 1, 2, 3)
+	dynamicQuorum(t, nodes...)
+	nodes[0].format(t, "--standalone")
+	for _, n := range nodes[1:] {
+		n.format(t, "--no-initial-controllers")
+	}
+	h := newHost(t, k)
+	h.start(t, nodes...)
+	for _, n := range nodes {
+		waitForBroker(t, n)
+		n.mustQuery(t, exitOK, "quorum", "join")
+	}
+	bad := nodes[2]
+	writeOrders(t, bad, int32(bad.id))
+	h.send(t, fmt.Sprintf("stop %d", bad.id))
+
+	segment := filepath.Join(bad.logDir, "__cluster_metadata-0", "00000000000000000000.log")
+	data := []byte(mustReadFile(t, segment))
+	data[strings.Index(string(data), "orders")] ^= 1
+	mustWriteFile(t, segment, string(data), 0o644)
+
+	if advice := compareAdvice(t, bad.logDir, nodes[1].logDir); !strings.Contains(advice, "was not read") {
+		t.Errorf("without the leader's log, node 3 must stay stopped, got: %s", advice)
+	}
+	fromDisks := compareAdvice(t, bad.logDir, nodes[0].logDir, nodes[1].logDir)
+	if !printedMove.MatchString(fromDisks) {
+		t.Errorf("the directories of the running voters must be enough, got: %s", fromDisks)
+	}
+	runPrintedMoves(t, compareAdvice(t, bad.logDir, controllersURL(nodes[0])), 1)
+
+	h.start(t, bad)
+	waitForBroker(t, bad)
+	checkOneLeader(t, nodes)
+	checkOrders(t, bad)
+}
