@@ -4,13 +4,13 @@ import (
 	"bytes"
 	"errors"
 	"io/fs"
-	"path/filepath"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
 )
 
-// This file controls what a configuration can make the linter read.
+// This file controls what a configuration can make the linter read as root. The limits that
+// apply to every user are those of the file system; see [Confine].
 //
 // If root checks a Compose file that another user can write, that user must not be able to
 // pull root's variables or private files into the report. The fsx.Authority of a file
@@ -39,11 +39,6 @@ func (f *finder) lookupEnv(name string) (string, bool) {
 // readReferenced reads a file that a Compose file refers to. It adds the file's authority to
 // the restrictions, and marks the file as covered.
 func (f *finder) readReferenced(name string) ([]byte, error) {
-	mayLeaveRoots := f.env != nil // see the env parameter of Find
-	if !mayLeaveRoots && !f.isWithinRoots(name) {
-		return nil, errors.New("the file is outside the given paths; pass --resolve to read it")
-	}
-
 	text, fileAuthority, err := readFile(f.fsys, nil, name)
 	if err != nil {
 		return nil, err
@@ -76,13 +71,9 @@ func (f *finder) readReferenced(name string) ([]byte, error) {
 const missingDirOwner = -1
 
 // owner returns the user ID of the owner of a directory that a Compose file mounts, or
-// missingDirOwner. ok is false if the directory is outside the roots, if its owner cannot
-// be determined, or if any user can write to it.
+// missingDirOwner. ok is false if its owner cannot be determined, or if any user can write
+// to it.
 func (f *finder) owner(dir string) (uid int, ok bool) {
-	if !f.isWithinRoots(dir) {
-		return 0, false
-	}
-
 	info, err := f.fsys.Stat(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return missingDirOwner, true
@@ -96,27 +87,4 @@ func (f *finder) owner(dir string) (uid int, ok bool) {
 		return 0, false
 	}
 	return fsx.OwnerOf(info)
-}
-
-// isWithinRoots reports whether a file is below one of the roots, after resolving links.
-func (f *finder) isWithinRoots(name string) bool {
-	return slices.ContainsFunc(f.roots, func(root string) bool {
-		relative, err := filepath.Rel(f.resolveLinks(root), f.resolveLinks(name))
-		return err == nil && filepath.IsLocal(relative)
-	})
-}
-
-// resolveLinks returns name with its symbolic links resolved. It returns name unchanged if
-// that fails, or if the file system has no links.
-func (f *finder) resolveLinks(name string) string {
-	resolver, ok := f.fsys.(interface{ EvalSymlinks(string) (string, error) })
-	if !ok {
-		return name
-	}
-
-	resolved, err := resolver.EvalSymlinks(name)
-	if err != nil {
-		return name
-	}
-	return resolved
 }

@@ -37,16 +37,17 @@ const Stdin = "-"
 // Every file that configures a node yields a Source or an entry in NotChecked. A named file
 // that cannot be read becomes a Source with Err. Find itself fails only for an invalid path.
 //
-// env looks up the variables that Compose files refer to. If env is nil, only files below the
-// paths are read, so that a configuration cannot reveal what else is on this machine.
-func Find(fsys fsx.FS, env func(string) (string, bool), stdin io.Reader, paths []string) (*Found, error) {
+// env looks up the variables that Compose files refer to. For files that are not trusted, env
+// must be nil and fsys must be the result of [Confine], so that a configuration cannot reveal
+// what else is on this machine.
+func Find(fsys fsx.Reader, env func(string) (string, bool), stdin io.Reader, paths []string) (*Found, error) {
 	return FindAndRender(fsys, env, stdin, paths, nil)
 }
 
 // FindAndRender is like Find, but also renders Helm charts and Kustomize overlays, unless
 // renderer is nil.
 func FindAndRender(
-	fsys fsx.FS, env func(string) (string, bool), stdin io.Reader, paths []string, renderer *Renderer,
+	fsys fsx.Reader, env func(string) (string, bool), stdin io.Reader, paths []string, renderer *Renderer,
 ) (*Found, error) {
 	f := &finder{
 		fsys:     fsys,
@@ -86,7 +87,7 @@ func FindAndRender(
 // finder holds the state of one call to [FindAndRender].
 type finder struct {
 	Found
-	fsys fsx.FS
+	fsys fsx.Reader
 	env  func(string) (string, bool) // may be nil; see [Find]
 
 	roots      []string              // the directories among the paths, and those of the named files
@@ -144,8 +145,14 @@ func (f *finder) addPropertiesAndErrors(files []*inputFile) {
 
 // addUnreadable reports a file that could not be read. The file becomes a source with an
 // error if the user named it, or if it is a configuration without read permission, which
-// may be the one that matters. Any other file is only listed as not checked.
+// may be the one that matters. Any other file is only listed as not checked, and so is
+// every link that leads outside the paths.
 func (f *finder) addUnreadable(file *inputFile) {
+	if errors.Is(file.err, fsx.ErrOutside) {
+		f.unchecked = append(f.unchecked, uncheckedFile(file.name, filekind.Outside, ""))
+		return
+	}
+
 	err := withoutPath(file.err)
 	isDeniedConfig := file.format != noReader && errors.Is(file.err, fs.ErrPermission)
 	if file.named || isDeniedConfig {

@@ -53,7 +53,9 @@ func nearestSource(file string, isSource map[string]bool) string {
 // directory, its file belongs to the node with the matching ID, or else is skipped.
 //
 // rel and reading have the same meaning as [Options.Release] and [Options.Reading].
-func ReadMetasOnDisk(fsys fsx.FS, found *Found, rel release.Release, reading func(path string) config.Options) []Meta {
+func ReadMetasOnDisk(
+	fsys fsx.Reader, found *Found, rel release.Release, reading func(path string) config.Options,
+) []Meta {
 	nodesByDir := groupByLocalDir(readNodes(found.Sources, Options{Release: rel, Reading: reading}))
 
 	// Errors from Stat are ignored below, because os.SameFile matches nothing with a nil FileInfo.

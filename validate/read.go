@@ -14,7 +14,7 @@ var errNotText = errors.New("not a text file")
 // readFile reads a text file, and returns errNotText for a binary one. If name is [Stdin]
 // and stdin is not nil, the text comes from stdin. authority identifies the users who can
 // write to the file; it is the zero value on a file system without owners.
-func readFile(fsys fsx.FS, stdin io.Reader, name string) (text []byte, authority fsx.Authority, err error) {
+func readFile(fsys fsx.Reader, stdin io.Reader, name string) (text []byte, authority fsx.Authority, err error) {
 	disk, hasOwners := fsys.(configReader)
 	switch {
 	case name == Stdin && stdin != nil:

@@ -26,9 +26,9 @@ type Renderer struct {
 	Run func(*render.Job) ([]byte, error)
 }
 
-// render runs the tool of a project. roots are the directories that the user named.
-func (r *Renderer) render(project render.Project, roots []string) (*render.Output, error) {
-	job, err := render.Prepare(r.Disk, project, r.Values, roots)
+// render runs the tool of a project.
+func (r *Renderer) render(project render.Project) (*render.Output, error) {
+	job, err := render.Prepare(r.Disk, project, r.Values)
 	if err != nil {
 		return nil, err
 	}
@@ -154,7 +154,7 @@ func (f *finder) listUnrendered(projects []render.Project) {
 // renderProject adds the nodes of a project, and reports whether it could be rendered. A
 // project that fails to render or has no nodes is listed as not checked.
 func (f *finder) renderProject(renderer *Renderer, project render.Project) bool {
-	output, err := renderer.render(project, f.roots)
+	output, err := renderer.render(project)
 	if err != nil {
 		f.listFailedProject(project, renderer.Values, err)
 		return false

@@ -49,7 +49,7 @@ const (
 )
 
 // scanAll returns the relevant files among the candidates, in no particular order.
-func scanAll(fsys fsx.FS, candidates []string) []*inputFile {
+func scanAll(fsys fsx.Reader, candidates []string) []*inputFile {
 	// Each worker has its own scanner, and claims the next candidate until none is left.
 	var claimed atomic.Int64
 	files := make([]*inputFile, len(candidates))
@@ -69,7 +69,7 @@ func scanAll(fsys fsx.FS, candidates []string) []*inputFile {
 // scanner searches one file after another. Nearly all files of a repository are unrelated to
 // Kafka, so it reuses its buffers.
 type scanner struct {
-	fsys       fsx.FS
+	fsys       fsx.Reader
 	small      [64 << 10]byte // holds nearly all files
 	buffer     bytes.Buffer   // holds the others
 	classifier filekind.Classifier
@@ -87,7 +87,9 @@ func (s *scanner) scan(name string) *inputFile {
 	content, err := s.peek(name, limit)
 	if err != nil && !isConfigName {
 		// Executables, sockets and dangling links are normal among files of other kinds.
-		if errors.Is(err, fs.ErrPermission) {
+		// So are links to directories elsewhere, which rarely have an extension.
+		isOutsideFile := errors.Is(err, fsx.ErrOutside) && path.Ext(name) != ""
+		if isOutsideFile || errors.Is(err, fs.ErrPermission) {
 			return &inputFile{name: name, err: err}
 		}
 		return nil
@@ -194,7 +196,7 @@ func (s *scanner) peekBuffered(name string, limit int64) ([]byte, error) {
 
 // readNamed reads a file that the user named, or standard input, and sets its kind and format.
 // A file of no recognizable kind is read as a properties file, whatever its name.
-func readNamed(fsys fsx.FS, stdin io.Reader, file *inputFile) {
+func readNamed(fsys fsx.Reader, stdin io.Reader, file *inputFile) {
 	if file.err != nil {
 		return
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/validate/filekind"
 )
 
@@ -54,6 +55,9 @@ func (f *finder) glob(pattern string) error {
 	}
 
 	entries, err := f.fsys.ReadDir(dir)
+	if errors.Is(err, fsx.ErrOutside) {
+		return fmt.Errorf("no files match %s", pattern) // Confine allows the directory if it exists
+	}
 	if err != nil {
 		return err
 	}
@@ -69,7 +73,10 @@ func (f *finder) glob(pattern string) error {
 		}
 
 		matched = true
-		if err := f.addPath(filepath.Join(dir, entry.Name())); err != nil {
+		name := filepath.Join(dir, entry.Name())
+		if _, err := f.fsys.Stat(name); err != nil {
+			f.addNamed(name, err) // the name must not be expanded again
+		} else if err := f.addPath(name); err != nil {
 			return err
 		}
 	}

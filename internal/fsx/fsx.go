@@ -8,17 +8,10 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fault"
 )
 
-// FS is a writable file system.
-//
-// As in package os, an error is a [*fs.PathError] or an [*os.LinkError] that wraps an errno
-// and contains the paths that the caller passed. Paths are not cleaned, because x/../d does
-// not exist if x is missing.
-type FS interface {
+// Reader is a read-only file system. The notes on errors and paths in [FS] apply.
+type Reader interface {
 	// Stat describes a file, following symbolic links.
 	Stat(name string) (fs.FileInfo, error)
-
-	// Lstat describes a file without following a final symbolic link.
-	Lstat(name string) (fs.FileInfo, error)
 
 	// ReadFile returns the content of a small file.
 	ReadFile(name string) ([]byte, error)
@@ -28,6 +21,18 @@ type FS interface {
 
 	// ReadDir returns the entries of a directory, sorted by name.
 	ReadDir(name string) ([]fs.DirEntry, error)
+}
+
+// FS is a writable file system.
+//
+// As in package os, an error is a [*fs.PathError] or an [*os.LinkError] that wraps an errno
+// and contains the paths that the caller passed. Paths are not cleaned, because x/../d does
+// not exist if x is missing.
+type FS interface {
+	Reader
+
+	// Lstat describes a file without following a final symbolic link.
+	Lstat(name string) (fs.FileInfo, error)
 
 	// Writable returns nil if the permissions allow creating files in the directory name.
 	// It does not write anything.

@@ -36,3 +36,12 @@ func (o OS) TryReadSmall(name string, buffer []byte) (content []byte, ok bool) {
 	}
 	return buffer[:n], true
 }
+
+// TryReadSmall is like [OS.TryReadSmall]. That method rejects symbolic links, so a lexical
+// check of the name is sufficient.
+func (c *Confined) TryReadSmall(name string, buffer []byte) (content []byte, ok bool) {
+	if _, _, ok := c.locate(c.absolute(name)); !ok {
+		return nil, false
+	}
+	return OS{}.TryReadSmall(name, buffer)
+}

@@ -112,6 +112,11 @@ var (
 	// The reason for these kinds is the error of the individual file.
 	InvalidYAML = &Kind{Noun: "invalid YAML file", Fix: "Correct the YAML."}
 	Unreadable  = &Kind{Noun: "unreadable file", Fix: "Make the file readable, or remove it."}
+	Outside     = &Kind{
+		Noun:   "symbolic link",
+		Reason: "the target is outside the given paths or in .git, or cannot be resolved",
+		Fix:    "If you trust the link, also pass the directory of its target, or pass --resolve.",
+	}
 
 	// Node is not a file, but one node in a file that was read. Its reason varies.
 	Node = &Kind{Noun: "node", Fix: fixGeneric}

@@ -1,14 +1,14 @@
 package render
 
-// This file reads the files of a project into memory. The project is not trusted, so the
-// files must stay within given directories and size limits. If kraftctl runs as root, each
-// user who can write to the project must also be able to read all of its files.
+// This file reads the files of a project into memory. The project is not trusted, so its
+// size is limited, and the Disk determines which files it may use. If kraftctl runs as root,
+// each user who can write to the project must also be able to read all of its files.
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -38,7 +38,12 @@ func (c *collector) newJob(project Project) *Job {
 // addOverlay reads a kustomization file and all files that it refers to.
 func (c *collector) addOverlay(file string) *Problem {
 	// Kustomize's own rule is that a file must be in or below its kustomization's directory.
-	read := func(dir, name string) ([]byte, error) { return c.add(name, []string{dir}) }
+	read := func(dir, name string) ([]byte, error) {
+		if !fsx.Within(absolutePath(name), absolutePath(dir)) {
+			return nil, fmt.Errorf("%s is outside %s", name, dir)
+		}
+		return c.add(name)
+	}
 	include := func(dir, name string) error {
 		_, err := read(dir, name)
 		return err
@@ -49,7 +54,7 @@ func (c *collector) addOverlay(file string) *Problem {
 }
 
 // addChart reads the files in dir recursively.
-func (c *collector) addChart(dir string, roots []string) error {
+func (c *collector) addChart(dir string) error {
 	entries, err := c.disk.ReadDir(dir)
 	if err != nil {
 		return err
@@ -59,7 +64,7 @@ func (c *collector) addChart(dir string, roots []string) error {
 		if c.entries > maxFiles {
 			return fmt.Errorf("the chart has more than %d files", maxFiles)
 		}
-		if err := c.addChartEntry(dir, entry.Name(), roots); err != nil {
+		if err := c.addChartEntry(dir, entry.Name()); err != nil {
 			return err
 		}
 	}
@@ -68,31 +73,29 @@ func (c *collector) addChart(dir string, roots []string) error {
 
 // addChartEntry reads one file or subdirectory of dir. It skips hidden directories and
 // node_modules.
-func (c *collector) addChartEntry(dir, base string, roots []string) error {
+func (c *collector) addChartEntry(dir, base string) error {
 	name := path.Join(dir, base)
+	isSkippedName := strings.HasPrefix(base, ".") || base == "node_modules"
 	info, err := c.disk.Stat(name)
+	if isSkippedName && errors.Is(err, fsx.ErrOutside) {
+		return nil // such as .git
+	}
 	if err != nil {
 		return err
 	}
 	if !info.IsDir() {
-		_, err := c.add(name, roots)
+		_, err := c.add(name)
 		return err
 	}
 
-	if strings.HasPrefix(base, ".") || base == "node_modules" {
+	if isSkippedName {
 		return nil
 	}
-	if err := c.checkWithin(name, roots); err != nil {
-		return err
-	}
-	return c.addChart(name, roots)
+	return c.addChart(name)
 }
 
-// add reads a file, which must be within one of roots.
-func (c *collector) add(name string, roots []string) ([]byte, error) {
-	if err := c.checkWithin(name, roots); err != nil {
-		return nil, err
-	}
+// add reads a file.
+func (c *collector) add(name string) ([]byte, error) {
 	data, fileWriter, err := c.disk.ReadConfig(name)
 	if err != nil {
 		return nil, err
@@ -144,22 +147,4 @@ func (c *collector) checkReadableBy(writer fsx.Authority) error {
 		}
 	}
 	return nil
-}
-
-// checkWithin returns an error unless name is within one of roots after resolving links.
-func (c *collector) checkWithin(name string, roots []string) error {
-	target, err := c.disk.EvalSymlinks(absolutePath(name))
-	if err != nil {
-		return err
-	}
-	for _, root := range roots {
-		realRoot, err := c.disk.EvalSymlinks(absolutePath(root))
-		if err != nil {
-			continue // a root that cannot be resolved permits nothing
-		}
-		if relative, err := filepath.Rel(realRoot, target); err == nil && filepath.IsLocal(relative) {
-			return nil
-		}
-	}
-	return fmt.Errorf("%s resolves to a file outside %s", name, roots[0])
 }

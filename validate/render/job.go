@@ -4,19 +4,17 @@ import (
 	"bytes"
 	"path"
 	"path/filepath"
-	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// A Disk is a file system with owners and symbolic links, such as fsx.OS.
+// A Disk is a file system with owners, such as fsx.OS or fsx.Confined.
 type Disk interface {
-	fsx.FS
+	fsx.Reader
 	// ReadConfig returns the content of a file and the authority of whoever can write it.
 	ReadConfig(name string) ([]byte, fsx.Authority, error)
-	EvalSymlinks(name string) (string, error)
 }
 
 // A File is a source file and its content.
@@ -53,19 +51,20 @@ func absolutePath(name string) string {
 }
 
 // Prepare reads the files of a project. For a chart, values are the paths of the user's
-// values files, and symbolic links must stay within the chart or one of roots.
-// The error is a *Problem if the project cannot be rendered safely.
-func Prepare(disk Disk, project Project, values, roots []string) (*Job, error) {
+// values files. The error is a *Problem if the project cannot be rendered safely.
+func Prepare(disk Disk, project Project, values []string) (*Job, error) {
 	c := &collector{disk: disk}
 	if project.Tool == Kustomize {
+		if confined, ok := disk.(*fsx.Confined); ok {
+			c.disk = confined.WithRepositories() // see discoverOverlays
+		}
 		if problem := c.addOverlay(project.File); problem != nil {
 			return nil, problem
 		}
 		return c.newJob(project), nil
 	}
 
-	allowedRoots := append(slices.Clone(roots), project.Dir())
-	if err := c.addChart(project.Dir(), allowedRoots); err != nil {
+	if err := c.addChart(project.Dir()); err != nil {
 		return nil, &Problem{Reason: err.Error()}
 	}
 	job := c.newJob(project)

@@ -1,6 +1,7 @@
 package render
 
 import (
+	"errors"
 	"fmt"
 	"path"
 	"path/filepath"
@@ -26,7 +27,7 @@ func isRemoteKafka(reference string) bool {
 
 // An overlay is a kustomization together with its bases.
 type overlay struct {
-	fsys fsx.FS
+	fsys fsx.Reader
 	// read returns the content of the kustomization file name, which is in dir.
 	read func(dir, name string) ([]byte, error)
 	// include is called for each resource or patch that the kustomization in dir refers to.
@@ -40,6 +41,7 @@ type overlay struct {
 
 	usesHelm       bool // some kustomization has helmCharts
 	hasRemoteKafka bool // a remote base or chart is named after Kafka
+	hasOutsideFile bool // a file that may deploy Kafka cannot be read; see fsx.ErrOutside
 }
 
 // load adds a kustomization file and everything that it refers to.
@@ -110,6 +112,11 @@ func (o *overlay) follow(file, reference string) {
 	}
 	name := path.Join(dir, reference)
 	info, err := o.fsys.Stat(name)
+	if errors.Is(err, fsx.ErrOutside) {
+		o.hasOutsideFile = true
+		o.refuse("%s refers to a file outside the repository and the given paths", file)
+		return
+	}
 	if err != nil {
 		o.refuse("%s refers to a file that is missing or unreadable", file)
 		return
@@ -162,7 +169,12 @@ func (o *overlay) refuse(format string, args ...any) {
 
 // discoverOverlays returns the top-level kustomizations that deploy Kafka.
 // names must be sorted.
-func discoverOverlays(fsys fsx.FS, names []string) []Project {
+func discoverOverlays(fsys fsx.Reader, names []string) []Project {
+	// The bases of an overlay are usually next to it, and not below it.
+	if confined, ok := fsys.(*fsx.Confined); ok {
+		fsys = confined.WithRepositories()
+	}
+
 	overlays := loadOverlays(fsys, names)
 	usedBy := map[string][]*overlay{} // the overlays that refer to each file
 	for _, o := range overlays {
@@ -176,7 +188,7 @@ func discoverOverlays(fsys fsx.FS, names []string) []Project {
 		if o.isComponent || o.isBaseOfAny(usedBy[o.root()]) {
 			continue
 		}
-		if !o.hasRemoteKafka && !anyDeploysKafka(fsys, o.files) {
+		if !o.hasRemoteKafka && !o.hasOutsideFile && !anyDeploysKafka(fsys, o.files) {
 			continue
 		}
 		projects = append(projects, Project{
@@ -192,7 +204,7 @@ func discoverOverlays(fsys fsx.FS, names []string) []Project {
 
 // loadOverlays loads each kustomization file among names as an overlay. It reads only
 // kustomization files, and not the resources and patches that they refer to.
-func loadOverlays(fsys fsx.FS, names []string) []*overlay {
+func loadOverlays(fsys fsx.Reader, names []string) []*overlay {
 	read := func(_, name string) ([]byte, error) { return fsys.ReadFile(name) }
 	ignore := func(_, _ string) error { return nil }
 

@@ -109,7 +109,7 @@ var kafkaChartName = text.LazyRegexp(`^(cp-|apache-|bitnami-)?kafka(-kraft|-clus
 
 // Discover returns the projects that deploy Kafka, given the sorted names of the YAML files
 // under the user's paths. Subcharts and bases are members of the projects that use them.
-func Discover(fsys fsx.FS, names []string) []Project {
+func Discover(fsys fsx.Reader, names []string) []Project {
 	charts := discoverCharts(fsys, names)
 	return append(charts, discoverOverlays(fsys, names)...)
 }
@@ -132,7 +132,7 @@ func (c chartMetadata) isOrIncludesKafka() bool {
 }
 
 // discoverCharts returns the top-level Helm charts that deploy Kafka.
-func discoverCharts(fsys fsx.FS, names []string) []Project {
+func discoverCharts(fsys fsx.Reader, names []string) []Project {
 	members := map[string][]string{} // by chart directory
 	for _, name := range names {
 		if path.Base(name) == chartFile {
@@ -169,7 +169,7 @@ func discoverCharts(fsys fsx.FS, names []string) []Project {
 
 // readChartMetadata returns the metadata of the chart in dir. It ignores unreadable and
 // invalid files, because Helm reports those when it renders the chart.
-func readChartMetadata(fsys fsx.FS, dir string) chartMetadata {
+func readChartMetadata(fsys fsx.Reader, dir string) chartMetadata {
 	var chart chartMetadata
 	// Charts with apiVersion v1 list their dependencies in requirements.yaml.
 	for _, name := range []string{chartFile, "requirements.yaml"} {
@@ -217,7 +217,7 @@ func isChartInput(entry, name string) bool {
 
 // anyDeploysKafka reports whether one of the files deploys a Kafka node.
 // Unreadable files are skipped.
-func anyDeploysKafka(fsys fsx.FS, names []string) bool {
+func anyDeploysKafka(fsys fsx.Reader, names []string) bool {
 	return slices.ContainsFunc(names, func(name string) bool {
 		data, err := fsys.ReadFile(name)
 		return err == nil && deploysNode().Match(data)

@@ -131,7 +131,7 @@ func TestPrepareRefusesUnsafeOverlays(t *testing.T) {
 			})
 			project := Project{Tool: Kustomize, File: "prod/kustomization.yaml"}
 
-			_, err := Prepare(fsx.OS{}, project, nil, []string{"."})
+			_, err := Prepare(fsx.OS{}, project, nil)
 			if err == nil || !strings.Contains(err.Error(), test.wantErr) {
 				t.Errorf("Prepare with base %q: error = %v, want it to contain %q", test.base, err, test.wantErr)
 			}
@@ -146,10 +146,18 @@ func TestPrepareConfinesChart(t *testing.T) {
 	}
 	project := Project{Tool: Helm, File: "chart/Chart.yaml"}
 
-	if _, err := Prepare(fsx.OS{}, project, nil, []string{"chart"}); err == nil {
+	confinedTo := func(dir string) Disk {
+		disk := fsx.NewConfined()
+		if err := disk.AllowDir(dir); err != nil {
+			t.Fatal(err)
+		}
+		return disk
+	}
+
+	if _, err := Prepare(confinedTo("chart"), project, nil); err == nil {
 		t.Error("Prepare succeeded with a link that leaves the allowed paths, want an error")
 	}
-	if _, err := Prepare(fsx.OS{}, project, nil, []string{"."}); err != nil {
+	if _, err := Prepare(confinedTo("."), project, nil); err != nil {
 		t.Errorf("Prepare with a link within the allowed paths: error = %v, want none", err)
 	}
 }

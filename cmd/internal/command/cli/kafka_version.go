@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
+	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 )
@@ -22,7 +23,7 @@ func RegisterKafkaVersion(cmd *cobra.Command, into *string) {
 // DetectKafkaVersion detects the Kafka version from sources, the environment, and the
 // kraftctl settings file in the working directory.
 func (app *App) DetectKafkaVersion(sources whichkafka.Sources) (whichkafka.Result, error) {
-	settings, err := LoadSettings("")
+	settings, err := LoadSettings(fsx.OS{}, "")
 	if err != nil {
 		return whichkafka.Result{}, err
 	}

@@ -12,7 +12,7 @@ import (
 
 // LoadSettings reads the kraftctl settings file called name, which must exist. If name is
 // empty, it reads the file in the working directory, and returns nil if there is none.
-func LoadSettings(name string) (*validate.Settings, error) {
+func LoadSettings(fsys fsx.Reader, name string) (*validate.Settings, error) {
 	isOptional := name == ""
 	if isOptional {
 		name = validate.SettingsName
@@ -23,7 +23,7 @@ func LoadSettings(name string) (*validate.Settings, error) {
 		return nil, nil
 	}
 
-	text, err := fsx.OS{}.ReadFile(name)
+	text, err := fsys.ReadFile(name)
 	if isOptional && errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}

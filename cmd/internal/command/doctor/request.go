@@ -40,7 +40,7 @@ func (o *options) newRequest(
 	}
 
 	const defaultSettingsFile = "" // .kraftctl.yaml, if it exists
-	settings, err := cli.LoadSettings(defaultSettingsFile)
+	settings, err := cli.LoadSettings(fsx.OS{}, defaultSettingsFile)
 	if err != nil {
 		return collect.SurveyRequest{}, err
 	}

@@ -15,7 +15,6 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/validate"
 )
@@ -89,7 +88,8 @@ and states the assumption.
 The command works out which nodes belong to the same cluster, and shows the grouping in its report.
 To treat all nodes as one cluster, pass --cluster.
 
-By default, only the files under PATH are read. If the configurations refer to environment
+By default, only the files under PATH are read, except for those in .git. A symbolic link that leads
+elsewhere is listed as not checked. If you trust the configurations, and they refer to environment
 variables, config providers or other local files, pass --resolve to read those too.
 
 If you start Kafka with --override, pass the same settings with --set. They apply to every
@@ -192,7 +192,11 @@ func runValidate(app *cli.App, o *validateOptions, isFlagSet func(name string) b
 	var failLevel finding.Severity
 	_ = failLevel.UnmarshalText([]byte(o.failLevel)) // the flag accepts only valid severities
 
-	found, err := o.findSources(app, paths)
+	files, err := o.filesUnder(paths, o.rendering.values...)
+	if err != nil {
+		return err
+	}
+	found, err := o.findSources(app, files, paths)
 	if err != nil {
 		return err
 	}
@@ -203,16 +207,16 @@ func runValidate(app *cli.App, o *validateOptions, isFlagSet func(name string) b
 
 	report := o.checkSources(found, detected)
 	if o.writeBaseline {
-		return writeBaseline(app, o.baseline, report)
+		return writeBaseline(app, o, report)
 	}
 	if o.baseline != "" {
-		if err := applyBaseline(app, o.baseline, report); err != nil {
+		if err := applyBaseline(app, o, report); err != nil {
 			return err
 		}
 	}
 
 	if o.fix {
-		report, err = fixFiles(app, o, found.Sources, report)
+		report, err = fixFiles(app, o, files, found.Sources, report)
 	} else {
 		err = printReport(app, report, failLevel)
 	}
@@ -236,18 +240,18 @@ func (o *validateOptions) checkSources(found *validate.Found, detected whichkafk
 }
 
 // findSources reads the configurations under paths, and renders templates if requested.
-func (o *validateOptions) findSources(app *cli.App, paths []string) (*validate.Found, error) {
+func (o *validateOptions) findSources(app *cli.App, files fileSystem, paths []string) (*validate.Found, error) {
 	// Without --resolve, the linter has no access to the environment.
 	lookupEnv := app.LookupEnv
 	if !o.resolve {
 		lookupEnv = nil
 	}
-	renderer, err := o.rendering.newRenderer()
+	renderer, err := o.rendering.newRenderer(files)
 	if err != nil {
 		return nil, err
 	}
 
-	found, err := validate.FindAndRender(fsx.OS{}, lookupEnv, app.In, paths, renderer)
+	found, err := validate.FindAndRender(files, lookupEnv, app.In, paths, renderer)
 	if o.rendering.interrupted { // takes precedence over any error that the interrupt caused
 		return nil, errors.New("rendering was interrupted")
 	}

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"path/filepath"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -18,9 +19,19 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// applyBaseline suppresses the findings of report that the named baseline file accepts.
-func applyBaseline(app *cli.App, name string, report *validate.Report) error {
+// applyBaseline suppresses the findings of report that the baseline file accepts.
+func applyBaseline(app *cli.App, o *validateOptions, report *validate.Report) error {
 	const hint = "create a baseline with --write-baseline"
+	name := o.baseline
+	files, err := o.filesUnder(nil, name)
+	if err != nil {
+		return err
+	}
+
+	// The baseline can be a pipe, which only app can read.
+	if _, err := files.Stat(name); errors.Is(err, fsx.ErrOutside) {
+		return cli.UsageError(cli.FlagFileError("read", "--baseline", name, err), "")
+	}
 	data, err := app.ReadFile(name)
 	if err != nil {
 		return cli.UsageError(cli.FlagFileError("read", "--baseline", name, err), hint)
@@ -40,12 +51,18 @@ func applyBaseline(app *cli.App, name string, report *validate.Report) error {
 	return nil
 }
 
-// writeBaseline records the findings of report in the named file, and prints their number.
-func writeBaseline(app *cli.App, name string, report *validate.Report) error {
+// writeBaseline records the findings of report in the baseline file, and prints their number.
+func writeBaseline(app *cli.App, o *validateOptions, report *validate.Report) error {
+	name := o.baseline
+	files, err := o.filesUnder([]string{filepath.Dir(name)})
+	if err != nil {
+		return err
+	}
+
 	ctx, stop := cli.Interruptible()
 	defer stop()
 
-	err := saveBaseline(ctx, name, report.Baseline())
+	err = saveBaseline(ctx, files, name, report.Baseline())
 	if errors.Is(err, errNotBaseline) {
 		return fault.New(fault.Conflict,
 			"set --baseline to a new file name, or to a file that --write-baseline created",
@@ -65,9 +82,10 @@ var errNotBaseline = errors.New("not a baseline")
 
 // saveBaseline writes content to the named file. It replaces an existing file only if that
 // file is a baseline, so that a mistyped name cannot destroy other data.
-func saveBaseline(ctx context.Context, name string, content []byte) error {
-	path, existing, err := readResolved(name)
-	if errors.Is(err, fs.ErrNotExist) {
+func saveBaseline(ctx context.Context, files fileSystem, name string, content []byte) error {
+	path, existing, err := readResolved(files, name)
+	_, dirErr := files.Stat(filepath.Dir(name))
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(dirErr, fs.ErrNotExist) {
 		return createFile(ctx, name, content)
 	}
 	if err != nil {
@@ -81,12 +99,12 @@ func saveBaseline(ctx context.Context, name string, content []byte) error {
 }
 
 // readResolved follows any symbolic links in name, and returns the file's path and content.
-func readResolved(name string) (path string, content []byte, err error) {
-	path, err = fsx.OS{}.Resolve(name)
+func readResolved(files fileSystem, name string) (path string, content []byte, err error) {
+	path, err = files.Resolve(name)
 	if err != nil {
 		return "", nil, err
 	}
-	content, err = fsx.OS{}.ReadFile(path)
+	content, err = files.ReadFile(path)
 	return path, content, err
 }
 

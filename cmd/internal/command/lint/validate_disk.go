@@ -20,6 +20,7 @@ type diskChecker struct {
 	detected  whichkafka.Result // the Kafka version that was detected for the whole run
 	overrides []config.Property // the values of --set
 	metas     []validate.Meta   // the meta.properties files that were found
+	resolve   bool              // the value of --resolve
 }
 
 // check predicts the start of one cluster from the log directories on this machine. It
@@ -96,6 +97,9 @@ func (c *diskChecker) readFiles(sources []*validate.Source) (files []*cli.Config
 		if err != nil {
 			skipped = append(skipped, skippedStorage(source.Path, err.Error()))
 			continue
+		}
+		if !c.resolve {
+			file.DisableProviders()
 		}
 		files = append(files, file)
 	}

@@ -21,7 +21,7 @@ import (
 // fixFiles prints the automatic fixes as a diff, and applies them if --write is set. It
 // returns a report of the findings that remain in the files.
 func fixFiles(
-	app *cli.App, o *validateOptions, sources []validate.Source, report *validate.Report,
+	app *cli.App, o *validateOptions, files fileSystem, sources []validate.Source, report *validate.Report,
 ) (*validate.Report, error) {
 	fixes := validate.Fixes(sources, report.Findings)
 
@@ -36,7 +36,7 @@ func fixFiles(
 	remaining := report
 	summary := describeFixable(fixable, len(report.Findings), len(fixes))
 	if o.write {
-		if err := writeFixes(fixes); err != nil {
+		if err := writeFixes(files, fixes); err != nil {
 			return nil, err
 		}
 		remaining = recheck(sources, o.Options, report)
@@ -86,14 +86,18 @@ func describeFixable(fixable, total, files int) string {
 
 // writeFixes writes the fixed files. It also updates the text of the sources that the fixes
 // point to, so that the sources can be checked again.
-func writeFixes(fixes []validate.Fix) error {
+func writeFixes(files fileSystem, fixes []validate.Fix) error {
 	for written, fix := range fixes {
 		if fix.Path == validate.Stdin {
 			return cli.UsageError(errors.New("cannot apply fixes to standard input"),
 				"omit --write, or pass the path of the file")
 		}
-		if err := writeFix(fix); err != nil {
-			hint := text.Count(written, "file") + " already fixed; resolve the error and run the command again"
+		if err := writeFix(files, fix); err != nil {
+			next := "resolve the error and run the command again"
+			if errors.Is(err, fsx.ErrOutside) {
+				next = "if you trust the symbolic link, pass its target instead"
+			}
+			hint := text.Count(written, "file") + " already fixed; " + next
 			return fault.New(fault.Failure, hint, "cannot fix %s: %w", fix.Path, err)
 		}
 		source := fix.Source
@@ -103,8 +107,8 @@ func writeFixes(fixes []validate.Fix) error {
 }
 
 // writeFix replaces one file. If the path is a symbolic link, it replaces the link's target.
-func writeFix(fix validate.Fix) error {
-	path, err := fsx.OS{}.Resolve(fix.Path)
+func writeFix(files fileSystem, fix validate.Fix) error {
+	path, err := files.Resolve(fix.Path)
 	if err != nil {
 		return err
 	}

@@ -21,7 +21,7 @@ import (
 func (o *validateOptions) configureLinter(
 	app *cli.App, isFlagSet func(string) bool, found *validate.Found, paths []string,
 ) (whichkafka.Result, error) {
-	settings, err := cli.LoadSettings(o.settingsFile)
+	settings, err := o.loadSettings(found)
 	if err != nil {
 		return whichkafka.Result{}, err
 	}
@@ -59,7 +59,7 @@ func (o *validateOptions) configureLinter(
 	}
 	if o.disk {
 		o.Metas = append(o.Metas, validate.ReadMetasOnDisk(fsx.OS{}, found, detected.Release, o.Reading)...)
-		checker := &diskChecker{app: app, detected: detected, overrides: overrides, metas: o.Metas}
+		checker := &diskChecker{app: app, detected: detected, overrides: overrides, metas: o.Metas, resolve: o.resolve}
 		o.Forecast = checker.check
 	}
 	return detected, nil

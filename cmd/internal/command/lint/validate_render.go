@@ -8,7 +8,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/renderer"
-	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/validate"
 	"github.com/kraftctl/kraftctl/validate/render"
 )
@@ -31,7 +30,7 @@ func (o *renderOptions) register(cmd *cobra.Command) {
 }
 
 // newRenderer validates the flags and returns the renderer, or nil if --render is not set.
-func (o *renderOptions) newRenderer() (*validate.Renderer, error) {
+func (o *renderOptions) newRenderer(files fileSystem) (*validate.Renderer, error) {
 	if !o.enabled {
 		if len(o.values) > 0 {
 			return nil, cli.UsageError(errors.New("--values requires --render"), "")
@@ -41,11 +40,11 @@ func (o *renderOptions) newRenderer() (*validate.Renderer, error) {
 
 	// Report an unreadable values file as a usage error, before any chart is rendered.
 	for _, name := range o.values {
-		if _, err := (fsx.OS{}).ReadFile(name); err != nil {
+		if _, err := files.ReadFile(name); err != nil {
 			return nil, cli.UsageError(cli.FlagFileError("read", "--values", name, err), "")
 		}
 	}
-	return &validate.Renderer{Disk: fsx.OS{}, Values: o.values, Run: o.run}, nil
+	return &validate.Renderer{Disk: files, Values: o.values, Run: o.run}, nil
 }
 
 // run runs helm or kustomize for one job and returns the manifests. After an interrupt, it
