@@ -79,10 +79,9 @@ func (p *Pod) SetLog(log string, settings *config.Node) {
 	}
 	p.Errors = gather(func() ([]LogError, error) { return findLogErrors(log, nodes), nil })
 
-	// Lines are redacted before they are shortened, so that no part of a secret remains.
-	for _, line := range lastNonBlankLines(log, maxLines) {
-		redacted := redact(line, nodes)
-		shortened := redacted[:min(len(redacted), maxLineBytes)]
+	// The log is redacted before it is cut, because a secret can span lines.
+	for _, line := range lastNonBlankLines(redact(log, nodes), maxLines) {
+		shortened := line[:min(len(line), maxLineBytes)]
 		p.LastOutput = append(p.LastOutput, strings.ToValidUTF8(shortened, ""))
 	}
 }

@@ -243,12 +243,20 @@ func redact(message string, nodes []*config.Node) string {
 	// Shorter values are likely to occur by chance.
 	const minSecretLength = 6
 
+	var secrets []string
 	for _, node := range nodes {
 		for _, entry := range node.Props.EffectiveEntries() {
 			value, ok := node.Text(entry.Key)
-			if ok && len(value) >= minSecretLength && release.Sensitive(entry.Key) {
-				message = strings.ReplaceAll(message, value, release.Redacted)
+			if ok && release.Sensitive(entry.Key) {
+				secrets = append(secrets, value)
 			}
+			secrets = append(secrets, release.FindSecrets(value)...)
+		}
+	}
+
+	for _, secret := range secrets {
+		if len(secret) >= minSecretLength {
+			message = strings.ReplaceAll(message, secret, release.Redacted)
 		}
 	}
 	return release.HideSecrets(message)

@@ -193,6 +193,7 @@ func (p *pass) buildReport() *Report {
 	if leader := p.election.leader; leader != nil {
 		report.Leader = &Leader{NodeID: leader.NodeID, EndOffset: leader.log.EndOffset}
 	}
+	report.maskResolvedValues(p.cluster)
 	return report
 }
 

@@ -101,7 +101,8 @@ func (f *draft) advise(format string, args ...any) *draft {
 // edit attaches an automatic fix. It does nothing if the source is not a properties file,
 // or if the edit would reveal a secret.
 func (f *draft) edit(kind, key, replacement string) {
-	revealsSecret := kind == finding.SetValue && release.LooksSecret(key)
+	revealsSecret := kind == finding.SetValue &&
+		(release.LooksSecret(key) || release.HideSecrets(replacement) != replacement)
 	if !f.node.src.isGenerated() && !revealsSecret {
 		f.Edit = &finding.Edit{Kind: kind, Key: key, Text: replacement}
 	}
@@ -130,13 +131,19 @@ func (f *draft) finish(maskAll func(string) string) finding.Finding {
 	// Two nodes may get the same value from different references, so the node's own
 	// references take precedence.
 	maskOwn := newValueMasker([]*node{f.node})
-	mask := func(s string) string { return maskAll(maskOwn(s)) }
+	mask := func(s string) string { return maskAll(maskOwn(f.node.hideQuotedValue(f.Key, s))) }
 
-	f.Message = mask(f.Message)
+	f.Message = maskAll(maskOwn(f.Message)) // Rule.add has hidden the other secrets
+	f.Why = mask(f.Why)
 	f.Fix = strings.ReplaceAll(mask(f.Fix), f.Key, f.node.src.spelling(f.Key))
 	f.Evidence = text.FormatEach(f.Evidence, mask)
 	for i := range f.Related {
-		f.Related[i].Message = mask(f.Related[i].Message)
+		f.Related[i].Message = release.HideSecrets(mask(f.Related[i].Message))
+	}
+
+	// An edit would write the resolved value into the file, and show it in the diff.
+	if f.Edit != nil && f.Edit.Kind == finding.SetValue && mask(f.Edit.Text) != f.Edit.Text {
+		f.Edit = nil
 	}
 	return f.Finding
 }

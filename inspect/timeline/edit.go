@@ -67,11 +67,12 @@ func editOf(record metadata.Record, state *image.Image) Edit {
 
 // configEdit describes a change of a dynamic configuration, without any secret value.
 func configEdit(r *metadata.ConfigRecord, state *image.Image) Edit {
+	previous := state.Configs[image.Resource{Type: r.ResourceType, Name: r.ResourceName}][r.Name]
 	edit := Edit{
 		Subject:  fmt.Sprintf("config %d %q %q", r.ResourceType, r.ResourceName, r.Name),
 		Resource: image.Resource{Type: r.ResourceType, Name: strings.Clone(r.ResourceName)},
 		Key:      strings.Clone(r.Name),
-		IsSecret: release.Sensitive(r.Name),
+		IsSecret: release.SensitiveValue(r.Name, previous) || release.SensitiveValue(r.Name, r.Value.String),
 	}
 	cloneOrRedact := func(value string) *string {
 		if edit.IsSecret {

@@ -43,7 +43,8 @@ func (o *observer) reportConfig(r *metadata.ConfigRecord) {
 func (o *observer) describeConfigChange(r *metadata.ConfigRecord) string {
 	resource := image.Resource{Type: r.ResourceType, Name: r.ResourceName}
 	oldValue, wasSet := o.state().Configs[resource][r.Name]
-	isMasked := !o.opts.ShowSecrets && release.Sensitive(r.Name)
+	isSecret := release.SensitiveValue(r.Name, oldValue) || release.SensitiveValue(r.Name, r.Value.String)
+	isMasked := isSecret && !o.opts.ShowSecrets
 	before := formatConfigValue(oldValue, wasSet, isMasked)
 	after := formatConfigValue(r.Value.String, r.Value.Valid, isMasked)
 	if !wasSet && !r.Value.Valid {

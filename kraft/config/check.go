@@ -149,17 +149,6 @@ func (c *checker) verdict() *Verdict {
 	return verdict
 }
 
-// hideSecrets masks secrets in the text of a problem. Kafka quotes an invalid value, and
-// a stray backslash can make the password on the next line part of that value.
-func (c *checker) hideSecrets(problem *Problem) {
-	value, _ := c.Props.Get(problem.Key)
-	containsSecret := release.HideSecrets(value) != value
-	if containsSecret {
-		problem.Message = release.HideSecrets(problem.Message)
-		problem.Hint = release.HideSecrets(problem.Hint)
-	}
-}
-
 // moveToRelevantKey points a problem at the key that the user should edit, which is not
 // always the key that Kafka was reading when it failed.
 func (c *checker) moveToRelevantKey(problem *Problem) {

@@ -55,6 +55,10 @@ type Options struct {
 	// needs the credentials in the node's JAAS file.
 	FindJVM func(*Node) JVM
 
+	// ShowResolved keeps the values of config providers in the messages of problems, as Kafka
+	// does. By default, the messages show the references instead.
+	ShowResolved bool
+
 	// Lookups, if not nil, replaces the config providers. It is the [Verdict.Lookups] of an
 	// earlier check, possibly on another machine.
 	Lookups map[string]Lookup

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/java"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -17,15 +16,15 @@ type Login struct {
 	Options map[string]string
 }
 
-// swallowedOption matches a password option that a missing quotation mark has made part
-// of the preceding value, together with all text after it. Group 1 is the option's name,
-// such as password or user_bob.
-var swallowedOption = text.LazyRegexp(`(?is)(password|\suser_\S*)\s*=.*`)
-
 // PrintableUsername returns the username option for use in messages. If the value has
 // swallowed a password option, as in username="admin password=secret", that part is masked.
 func (l *Login) PrintableUsername() string {
-	return swallowedOption().ReplaceAllString(l.Options["username"], "${1}="+release.Redacted)
+	// The quotes are unbalanced, so the password may extend to the end of the value.
+	shown, _, hasSecret := strings.Cut(release.HideSecrets(l.Options["username"]), release.Redacted)
+	if hasSecret {
+		return shown + release.Redacted
+	}
+	return shown
 }
 
 // ParseLogin parses the value of sasl.jaas.config, which must contain exactly one login

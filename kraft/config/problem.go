@@ -9,7 +9,7 @@ import (
 // Problem is an error that Kafka reports for a configuration.
 type Problem struct {
 	Key     string   // the key to change, as it is named in the file
-	Message string   // the exact message of Kafka's exception
+	Message string   // the message of Kafka's exception, with secrets masked
 	Code    Code     // the kind of problem; empty for most problems
 	Single  bool     // the problem does not depend on the values of other keys
 	Pos     Position // the position to show; zero if the cause is not in the file

@@ -144,7 +144,9 @@ func (img *Image) resourcesNode(resourceType int8) *Node {
 
 		leaves := Nodes{}
 		for key, value := range settings {
-			leaves[key] = Leaf(func() []Field { return []Field{{Value: value, Secret: release.Sensitive(key)}} })
+			leaves[key] = Leaf(func() []Field {
+				return []Field{{Value: value, Secret: release.SensitiveValue(key, value)}}
+			})
 		}
 		return leaves.Dir()
 	}

@@ -3,11 +3,11 @@ package metadata
 import "github.com/kraftctl/kraftctl/kraft/release"
 
 // Secrets returns the JSON names of the fields of rec that must be redacted by default.
-// These are the secret fields of its type, or the value of a ConfigRecord whose name is
-// [release.Sensitive].
+// These are the secret fields of its type, or the value of a ConfigRecord for which
+// [release.SensitiveValue] is true.
 func Secrets(rec Record) []string {
 	if c, ok := rec.(*ConfigRecord); ok {
-		if c.Value.Valid && release.Sensitive(c.Name) {
+		if c.Value.Valid && release.SensitiveValue(c.Name, c.Value.String) {
 			return []string{"value"}
 		}
 		return nil

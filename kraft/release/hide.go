@@ -1,55 +1,237 @@
 package release
 
 import (
+	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// This file finds secrets in free text.
+// This file is the only detector of secrets in free text, such as a log line, an error
+// message or the value of a setting whose name is not sensitive.
 
-// secretMarkers are the parts of names by which [HideSecrets] finds secrets in free text.
-// They only select candidates; [LooksSecret] then decides whether a value is hidden.
-var secretMarkers = []string{"password", "passwd", "secret", "token", "credential", "jaas.config", "keystore.key"}
+// ProviderReference matches a reference to a config provider (KIP-297), such as
+// ${provider:path:key}. A reference shows only where a secret is stored, so it is kept.
+// A shell default such as ${PASSWORD:-hunter2} contains the secret, and does not match.
+var ProviderReference = text.LazyRegexp(`\$\{[A-Za-z][\w.-]*:[^-}][^}]*\}`)
 
-// anySecretMarker is a regular expression that matches any of secretMarkers.
-var anySecretMarker = strings.ReplaceAll(strings.Join(secretMarkers, "|"), ".", `\.`)
+// The parts of the regular expressions for the assignment of a secret.
+const (
+	nameWords = `password|passphrase|passwd|pwd|secret|credential|private|api[._-]?key|access[._-]?key`
 
-// secretAssignment matches "name=value" or "name: value" if the name contains one of
-// secretMarkers. Its groups are the name and the separator.
-var secretAssignment = text.LazyRegexp(`(?i)` +
-	`([a-z0-9._-]*(?:` + anySecretMarker + `)[a-z0-9._-]*)` + // the name
-	`(["']?\s*[=:]\s*)` + // the separator, including the closing quote of a JSON name
-	`(?:"[^"]*"|'[^']*'|[^\s"']\S*)`) // a quoted or unquoted value
+	// secretName matches a name whose value is certainly a secret.
+	secretName = `(?:[\w.\-]*(?:` + nameWords + `)[\w.\-]*` + // db.password.1
+		`|(?:\b|\\[nt])user_[^\s="]+` + // user_alice, which sets a password in JAAS
+		`|\b[\w.\-]*token` + // access_token
+		`|\bpass)`
 
-// jaasToken matches the token that an error of Kafka's JAAS parser quotes. After a misplaced
-// quotation mark, that token is often the password. Group 1 is the text before the token.
-var jaasToken = text.LazyRegexp(`(Value not specified for key|Invalid login module control flag) '(?:.*'|.*)`)
+	// suspectName matches further names that often have a secret value.
+	suspectName = `[\w.\-]*(?:token|jaas[._-]config|keystore[._-]key|user[._-]info)[\w.\-]*` +
+		`|[\w.\-]*(?:[._-]|store|key)pass`
 
-// HideSecrets replaces the values of secrets in free text, such as an error message or a
-// log line, with [Redacted].
-func HideSecrets(message string) string {
-	// Most messages have no secret, so each regular expression runs only after a cheaper test.
-	if strings.Contains(message, " '") {
-		message = jaasToken().ReplaceAllString(message, "${1} '"+Redacted+"'")
+	// exactValue captures a value without its quotes.
+	exactValue = `(?:"(?P<secret>(?:[^"\\]|\\.)*)"` + // "SECRET", which may have escapes
+		`|'(?P<secret>[^']*)'` + // 'SECRET'
+		`|(?P<secret>[^\s;,"'&\\][^\s;,"'&]*))` // SECRET, up to a delimiter
+
+	// generousValue captures everything on the line that may be part of a value.
+	generousValue = `(?P<secret>"(?:[^"\\\n]|\\.)*"(?:\w\S*)?` + // "SECRET", or "SEC"RET" by mistake
+		`|'[^'\n]*'(?:\w\S*)?` +
+		`|\\+"[^\n]*?\\+"` + // \"SECRET\", inside another string
+		`|["'][^\n]*` + // the closing quote is missing
+		`|\S+)`
+
+	// separator matches = or :, including the closing quote of a JSON name.
+	separator = `\\*["']?[ \t]*[=:][ \t]*`
+
+	// continuedLines matches the rest of a line, and the lines that backslashes join to it.
+	continuedLines = `(?:[^\n]*\\\r?\n)*[^\r\n]*`
+
+	urlScheme = `[a-z][a-z0-9+.\-]*://`
+)
+
+// A secretPattern finds one form of secret.
+type secretPattern struct {
+	// clues are lowercase texts of which every match contains one. They spare most texts the
+	// slow regular expression.
+	clues []string
+
+	// expression captures the secret in a group called "secret". If it also has a group
+	// called "name", a Kafka setting of that name that is not a secret does not count.
+	expression func() *regexp.Regexp
+
+	// isExact is true if the group is exactly a secret. The other patterns rather cover too
+	// much, which is right for hiding text, but not for searching for the secret elsewhere.
+	isExact bool
+}
+
+// nameClues are the clues for secretName and suspectName.
+var nameClues = []string{"pass", "pwd", "secret", "credential", "private", "key", "user", "token", "jaas"}
+
+var secretPatterns = []secretPattern{
+	{
+		// An assignment in JAAS, a URL query or JSON: password="SECRET" or "token": "SECRET".
+		clues:      nameClues,
+		expression: text.LazyRegexp(`(?i)(?P<name>` + secretName + `)(?:\s*=|["']\s*[=:])\s*` + exactValue),
+		isExact:    true,
+	},
+	{
+		// The password in a URL: https://user:SECRET@host.
+		clues:      []string{"@"},
+		expression: text.LazyRegexp(`(?i)` + urlScheme + `[^/\s:@]*:(?P<secret>[^/\s]+)@`),
+		isExact:    true,
+	},
+	{
+		// A token in place of the user name in a URL: https://a8d71k@host. It must contain a
+		// digit and a letter, so that a name as in ssh://git@host or a node ID does not match.
+		clues: []string{"@"},
+		expression: text.LazyRegexp(`(?i)` + urlScheme +
+			`(?P<secret>[^/\s:@]*(?:[0-9][^/\s:@]*[a-z]|[a-z][^/\s:@]*[0-9])[^/\s:@]*)@`),
+		isExact: true,
+	},
+	{
+		// The credentials in an HTTP Authorization header: Basic SECRET or Bearer SECRET. The
+		// first alternative skips the words that follow in an English sentence.
+		clues: []string{"basic", "bearer"},
+		expression: text.LazyRegexp(`(?i)\b(?:basic|bearer)\s+` +
+			`(?:(?:authentication|authorization|credentials)\b|(?P<secret>[\w+/=.~\-]{8,}))`),
+		isExact: true,
+	},
+	{
+		// A JSON Web Token: eyJhbGciOiJI.eyJzdWIiOiIx.SflKxw.
+		clues:      []string{"eyj"},
+		expression: text.LazyRegexp(`\b(?P<secret>eyJ[\w\-]{8,}\.[\w\-]{8,}(?:\.[\w\-]*)?)`),
+		isExact:    true,
+	},
+	{
+		// An AWS access key: AKIAABCDEFGHIJKLMNOP.
+		clues:      []string{"akia", "asia"},
+		expression: text.LazyRegexp(`\b(?P<secret>(?:AKIA|ASIA)[0-9A-Z]{16})\b`),
+		isExact:    true,
+	},
+	{
+		// A private key in PEM format, whose end may be missing.
+		clues:      []string{"-----begin"},
+		expression: text.LazyRegexp(`(?s)-----BEGIN [A-Z ]*PRIVATE KEY-----(?P<secret>.*?)(?:-----END |$)`),
+		isExact:    true,
+	},
+	{
+		// An assignment in any syntax, such as YAML or a shell trace: passphrase: SECRET.
+		clues:      nameClues,
+		expression: text.LazyRegexp(`(?i)(?P<name>` + secretName + `|` + suspectName + `)` + separator + generousValue),
+	},
+	{
+		// The whole value of a JAAS setting, because any option of a login module can be secret.
+		// After a colon, a sentence about the setting may follow instead.
+		clues: []string{"jaas"},
+		expression: text.LazyRegexp(`(?i)jaas[._-]config\\*["']?[ \t]*(?:` +
+			`=[ \t]*(?P<secret>` + continuedLines + `)` +
+			`|:[ \t]*(?P<secret>\S+\s+(?:required|requisite|sufficient|optional)\b` + continuedLines + `))`),
+	},
+	{
+		// The option of a command: --password SECRET or -storepass SECRET.
+		clues: []string{"pass", "secret", "token"},
+		expression: text.LazyRegexp(
+			`(?i)(?:^|\s)--?[\w\-]*(?:password|passphrase|storepass|keypass|secret|token)[ \t]+(?:-|` +
+				generousValue + `)`),
+	},
+	{
+		// An Authorization header whose credentials are too short to be recognized alone.
+		clues:      []string{"authorization"},
+		expression: text.LazyRegexp(`(?i)authorization` + separator + `["']?(?:basic|bearer|token) +(?P<secret>\S+)`),
+	},
+	{
+		// The token that an error of Kafka's JAAS parser quotes. After a misplaced quotation
+		// mark, that token is often the password.
+		clues: []string{"value not specified", "control flag"},
+		expression: text.LazyRegexp(
+			`(?:Value not specified for key|Invalid login module control flag) '(?:(?P<secret>.*)'|(?P<secret>.*))`),
+	},
+}
+
+// A span is the range of bytes [start, end) in a text.
+type span struct{ start, end int }
+
+// find returns the secrets in content, whose lowercase form is lower.
+func (p *secretPattern) find(content, lower string) []span {
+	if !slices.ContainsFunc(p.clues, func(clue string) bool { return strings.Contains(lower, clue) }) {
+		return nil
 	}
 
-	if !strings.ContainsAny(message, "=:") {
-		return message
-	}
-	lower := strings.ToLower(message)
-	if !slices.ContainsFunc(secretMarkers, func(word string) bool { return strings.Contains(lower, word) }) {
-		return message
-	}
-
-	return secretAssignment().ReplaceAllStringFunc(message, func(assignment string) string {
-		groups := secretAssignment().FindStringSubmatch(assignment)
-		name := groups[1]
-		separator := groups[2]
-		if !LooksSecret(name) { // such as password.encoder.iterations
-			return assignment
+	var secrets []span
+	for _, match := range p.expression().FindAllStringSubmatchIndex(content, -1) {
+		groups := map[string]span{}
+		for i, group := range p.expression().SubexpNames() {
+			if start := match[2*i]; start >= 0 {
+				groups[group] = span{start: start, end: match[2*i+1]}
+			}
 		}
-		return name + separator + Redacted
-	})
+
+		name := groups["name"]
+		isKnown, isSecret := classifyConfig(content[name.start:name.end])
+		isHarmlessSetting := isKnown && !isSecret // such as password.encoder.iterations
+		secret := groups["secret"]
+		if !isHarmlessSetting && !revealsNothing(content[secret.start:secret.end]) {
+			secrets = append(secrets, secret)
+		}
+	}
+	return secrets
+}
+
+// revealsNothing reports whether a value is empty, already redacted, or only refers to
+// config providers.
+func revealsNothing(value string) bool {
+	rest := ProviderReference().ReplaceAllString(strings.ReplaceAll(value, Redacted, ""), "")
+	isPlaceholder := rest != value && strings.Trim(rest, `"';,}`) == ""
+	return value == "" || isPlaceholder
+}
+
+// FindSecrets returns the secrets inside a text, such as the passwords in a JAAS
+// configuration, without their quotes.
+func FindSecrets(content string) []string {
+	var secrets []string
+	lower := strings.ToLower(content)
+	for i := range secretPatterns {
+		if pattern := &secretPatterns[i]; pattern.isExact {
+			for _, secret := range pattern.find(content, lower) {
+				secrets = append(secrets, content[secret.start:secret.end])
+			}
+		}
+	}
+	return secrets
+}
+
+// HideSecrets replaces the secrets in free text, such as an error message or a log, with
+// [Redacted]. It hides all that [FindSecrets] finds, and also what is only likely to be a
+// secret. Call it before shortening a text, because a part of a secret may not be recognized.
+func HideSecrets(content string) string {
+	var secrets []span
+	lower := strings.ToLower(content)
+	for i := range secretPatterns {
+		secrets = append(secrets, secretPatterns[i].find(content, lower)...)
+	}
+	if len(secrets) == 0 {
+		return content
+	}
+
+	// Secrets that overlap are replaced together.
+	slices.SortFunc(secrets, func(a, b span) int { return cmp.Compare(a.start, b.start) })
+	var hidden strings.Builder
+	handled := 0
+	for i, secret := range secrets {
+		if i == 0 || secret.start > handled {
+			hidden.WriteString(content[handled:secret.start])
+			hidden.WriteString(Redacted)
+		}
+		handled = max(handled, secret.end)
+	}
+	return hidden.String() + content[handled:]
+}
+
+// SensitiveValue reports whether a setting must be redacted because its name is [Sensitive]
+// or its value contains a secret, such as the password in a URL.
+func SensitiveValue(name, value string) bool {
+	return Sensitive(name) || len(FindSecrets(value)) > 0
 }

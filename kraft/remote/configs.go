@@ -140,7 +140,12 @@ func CompareConfigs(node *config.Node, running map[string]BrokerConfig) (edited,
 			continue
 		}
 
-		diff := Difference{Key: entry.Key, File: fileValue}
+		// A value that the node has loaded from a config provider is not shown either.
+		diff := Difference{Key: entry.Key, File: release.HideSecrets(fileValue)}
+		written, isResolved := node.AsWritten(entry.Key)
+		if isResolved {
+			diff.File = release.HideSecrets(written)
+		}
 		if release.Sensitive(entry.Key) {
 			diff.File = release.Redacted
 		}
@@ -154,10 +159,13 @@ func CompareConfigs(node *config.Node, running map[string]BrokerConfig) (edited,
 			// The value is a secret, so it cannot be compared.
 		case java.Trim(*live.File) != fileValue:
 			// The value in the file was changed after the node started.
-			diff.Runs = *live.File
+			diff.Runs = release.HideSecrets(*live.File)
+			if isResolved {
+				diff.Runs = release.Redacted
+			}
 			edited = append(edited, diff)
 		case isOverridden:
-			diff.Runs = *live.Value
+			diff.Runs = release.HideSecrets(*live.Value)
 			overridden = append(overridden, diff)
 		}
 	}
@@ -187,7 +195,7 @@ func removedKeys(node *config.Node, running map[string]BrokerConfig) []Differenc
 
 		diff := Difference{Key: key, Runs: release.Redacted}
 		if live.File != nil {
-			diff.Runs = *live.File
+			diff.Runs = release.HideSecrets(*live.File)
 		}
 		removed = append(removed, diff)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // This file keeps track of the redacted secrets, and of the forms in which they could
@@ -44,7 +45,7 @@ func (s *secretSet) add(secret, origin string) {
 // configuration.
 func (s *secretSet) addWithEmbedded(value, origin string) {
 	s.add(value, origin)
-	for _, secret := range embeddedSecrets(value) {
+	for _, secret := range release.FindSecrets(value) {
 		s.add(secret, origin)
 	}
 }

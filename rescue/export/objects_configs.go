@@ -37,7 +37,7 @@ func configsOf(img *image.Image, r image.Resource, opts *Options) configs {
 	showSensitive := opts.ShowSecrets || r.Type == image.BrokerLoggerConfig
 	for key, value := range all {
 		isRedacted := image.IsRedactedValue(value)
-		isSecret := !showSensitive && release.Sensitive(key)
+		isSecret := !showSensitive && release.SensitiveValue(key, value)
 		if !isRedacted && !isSecret {
 			continue
 		}

@@ -175,8 +175,8 @@ func (m *Message) withLastException(text string) *Message {
 	for rawLine := range strings.Lines(text) {
 		line := strings.TrimSpace(rawLine)
 		if exceptionLine().MatchString(line) {
-			exception := truncateLine(strings.TrimPrefix(line, "Caused by: "))
-			extended.Cause = m.Cause + " The exception is: " + release.HideSecrets(exception)
+			exception := quotable(strings.TrimPrefix(line, "Caused by: "))
+			extended.Cause = m.Cause + " The exception is: " + exception
 		}
 	}
 	return &extended

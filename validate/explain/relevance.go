@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // relevance ranks how much an entry tells about the state of a node, from least to most.
@@ -103,7 +104,7 @@ func (e entry) deepestException() string {
 func joinQuotes(parts ...string) string {
 	var quoted string
 	for _, fullPart := range parts {
-		part := truncateLine(fullPart)
+		part := quotable(fullPart)
 		switch {
 		case quoted == "":
 			quoted = part
@@ -117,4 +118,5 @@ func joinQuotes(parts ...string) string {
 // maxQuoteLength is the maximum number of characters that are quoted from one line.
 const maxQuoteLength = 400
 
-func truncateLine(line string) string { return text.Truncate(line, maxQuoteLength) }
+// quotable returns a line without its secrets, shortened to maxQuoteLength.
+func quotable(line string) string { return text.Truncate(release.HideSecrets(line), maxQuoteLength) }

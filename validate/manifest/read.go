@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // File is an input of [Read].
@@ -67,7 +68,8 @@ type Result struct {
 
 // leaveOut records that the named node cannot be checked, with a formatted reason.
 func (r *Result) leaveOut(name, format string, args ...any) {
-	r.LeftOut = append(r.LeftOut, finding.Skipped{File: r.File, What: name, Because: fmt.Sprintf(format, args...)})
+	reason := release.HideSecrets(fmt.Sprintf(format, args...)) // it may quote a command
+	r.LeftOut = append(r.LeftOut, finding.Skipped{File: r.File, What: name, Because: reason})
 }
 
 // addNote adds a formatted note unless the result already has it.

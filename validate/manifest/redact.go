@@ -44,6 +44,7 @@ func (n *Node) redactSecrets() {
 				at.Excerpt = strings.ReplaceAll(at.Excerpt, secret, release.Redacted)
 			}
 		}
+		at.Excerpt = release.HideSecrets(at.Excerpt)
 	}
 	redact(&n.ClusterIDPlace)
 	for i := range n.Lines {

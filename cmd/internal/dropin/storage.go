@@ -126,7 +126,9 @@ func (inv *invocation) readNodeConfig(path string) (*config.Node, error) {
 		return nil, err
 	}
 
-	verdict := file.Check(inv.release)
+	options := file.Options(inv.release)
+	options.ShowResolved = true // the message must match that of Kafka's tool
+	verdict := config.Check(file.Text, options)
 	for _, value := range verdict.Unresolved {
 		if value.Class != "" && format.DependsOnKey(value.Key) {
 			err := fmt.Errorf("%s: %s needs %s, which only Kafka can run", value.Key, value.Reference, value.Class)

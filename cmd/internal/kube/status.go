@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 const (
@@ -182,7 +183,7 @@ func (m *Member) addContainerStatus(summary *collect.Pod, now time.Time) {
 	}
 	summary.State = state
 	summary.Reason = details.Reason
-	summary.Message = details.Message
+	summary.Message = release.HideSecrets(details.Message) // it may be a copy of the log
 	summary.ExitCode = details.ExitCode
 }
 

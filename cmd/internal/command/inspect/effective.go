@@ -163,6 +163,10 @@ func effectiveView(effective *config.Effective) *view {
 			for _, r := range rows {
 				value := r.Value
 				if !flags.showSecrets {
+					written, isResolved := effective.Node.AsWritten(r.Key)
+					if isResolved && r.Source == config.FromFile {
+						value = written
+					}
 					value = maskSecrets(r.Key, value)
 				}
 				add(r.Key, string(r.Source), r.state, value)

@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/explain"
 )
 
@@ -88,7 +89,7 @@ func explainText(app *cli.App, input string) error {
 		explanation.Messages = explain.Pasted(input)
 	}
 	if len(explanation.Rules) == 0 && len(explanation.Messages) == 0 {
-		quoted := text.Truncate(input, maxQuotedInput)
+		quoted := text.Truncate(release.HideSecrets(input), maxQuotedInput)
 		return &cli.ExitError{
 			Code: cli.ExitFindings,
 			Err:  fmt.Errorf("%q does not match a rule or a known Kafka error message", quoted),

@@ -1,0 +1,66 @@
+package release
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestHideSecretsLeavesNoSecret(t *testing.T) {
+	const module = "org.apache.kafka.common.security.plain.PlainLoginModule required "
+	texts := []string{
+		`+ export KAFKA_SASL_JAAS_CONFIG=` + module + `username="Zq7" password="Zq7a" user_alice="Zq7b";`,
+		`#listener.name.a.plain.sasl.jaas.config = ` + module + `custom="Zq7";`,
+		"sasl.jaas.config=" + module + "\\\n  custom=\"Zq7\" \\\n  other=Zq7;",
+		`KAFKA_SASL_JAAS_CONFIG: ` + module + `custom="Zq7";`,
+		`  user_alice="a Zq7"`,
+		`  "user_a@example.com"="a Zq7"`,
+		`{"log":"KafkaServer {\nuser_alice=\"a Zq7\" password=\"b Zq7\";"}`,
+		`password="a\" Zq7"`,
+		`password="a Zq7`,
+		`password=a;Zq7`,
+		`passphrase: Zq7`,
+		`KEYSTORE_PASS=Zq7`,
+		`keytool -list -storepass Zq7 -keystore a.jks`,
+		`login --password 'a Zq7'`,
+		`cannot reach https://svc:Zq7@idp.example.com/token`,
+		`jdbc:postgresql://db/kafka?user=a&password=Zq7&ssl=true`,
+		`curl -H 'Authorization: Bearer Zq7' https://idp`,
+		`rejected bearer Zq7abcdefgh`,
+		`got eyJhbGciOiZq7.eyJzdWIiOiZq7.Zq7`,
+		"-----BEGIN PRIVATE KEY-----\nZq7\nZq7\n-----END PRIVATE KEY-----",
+		`Value not specified for key 'Zq7' in JAAS config`,
+	}
+	for _, text := range texts {
+		got := HideSecrets(text + "\nstep 3 failed")
+		if strings.Contains(got, "Zq7") || !strings.HasSuffix(got, "\nstep 3 failed") {
+			t.Errorf("HideSecrets(%q + next line) = %q, want no secret and the next line", text, got)
+		}
+		if again := HideSecrets(got); again != got {
+			t.Errorf("HideSecrets(%q) = %q, want no further change", got, again)
+		}
+	}
+}
+
+func TestHideSecretsKeepsOtherText(t *testing.T) {
+	texts := []string{
+		`listeners=PLAINTEXT://:9092,CONTROLLER://1@kafka:9093`,
+		`delegation.token.max.lifetime.ms=1000`,
+		`ssl.key.password=${env:PASSWORD}`,
+		`the server requires basic authentication`,
+		`git clone ssh://git@example.com/repo`,
+	}
+	for _, text := range texts {
+		if got := HideSecrets(text); got != text {
+			t.Errorf("HideSecrets(%q) = %q, want no change", text, got)
+		}
+	}
+}
+
+func TestFindSecrets(t *testing.T) {
+	const value = `a.Module required username="admin" password="a b" user_bob=c tokenEndpoint="https://idp";`
+	want := []string{"a b", "c"}
+	if got := FindSecrets(value); !slices.Equal(got, want) {
+		t.Errorf("FindSecrets(%q) = %q, want %q", value, got, want)
+	}
+}
