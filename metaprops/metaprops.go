@@ -72,6 +72,12 @@ type Properties struct {
 // Parse parses a meta.properties file as Kafka 3.7 and later do. Errors have Kafka's
 // messages.
 func Parse(data []byte) (Properties, error) {
+	// Kafka writes about 150 bytes. Each line of a crafted file needs as much memory as that.
+	const maxSize = 1 << 20
+	if len(data) > maxSize {
+		return Properties{}, fmt.Errorf("the file has %d bytes, which is too large for %s", len(data), Name)
+	}
+
 	raw, err := java.ParseProperties(data)
 	if err != nil {
 		return Properties{}, err

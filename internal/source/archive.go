@@ -11,10 +11,39 @@ import (
 	"math"
 	"strings"
 	"sync"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
 )
 
 // maxKafkaFileSize is the size in bytes of the largest file that Kafka writes.
 const maxKafkaFileSize = math.MaxInt32
+
+// Limits on the listing of an archive, in bytes. Repetitive names compress to almost nothing.
+const (
+	maxPathLength = 4096     // as on Linux
+	maxListing    = 64 << 20 // all paths together, or the central directory of a zip archive
+)
+
+// checkListing returns an error if the archive is too large to list, given its next entry, the
+// number of that entry, and the files so far.
+func (s *Source) checkListing(files tree, name string, number int) error {
+	const hint = "unpack the archive, or create one that has only the files that kraftctl needs"
+	s.pathBytes += len(name)
+	parents := strings.Count(name, "/") + strings.Count(name, `\`) // each may be new
+	switch {
+	case len(name) > maxPathLength:
+		return fault.New(fault.Usage, hint, "%s: the archive has a path that is longer than %d bytes",
+			s.DisplayPath, maxPathLength)
+	case max(number, len(files)+parents) > s.opts.MaxEntries:
+		return fault.New(fault.Usage, hint, "%s: the archive has more than %d entries",
+			s.DisplayPath, s.opts.MaxEntries)
+	case s.pathBytes > maxListing:
+		return fault.New(fault.Usage, hint, "%s: %w", s.DisplayPath, errListingTooLarge)
+	}
+	return nil
+}
+
+var errListingTooLarge = fmt.Errorf("the archive's list of files is larger than %d MiB", maxListing>>20)
 
 // initArchive makes the source an empty archive and returns the tree for its files.
 func (s *Source) initArchive() tree {
@@ -40,8 +69,8 @@ func (s *Source) openTar(archive Content) error {
 		if err != nil {
 			return s.unpackError(err)
 		}
-		if limit := s.opts.MaxEntries; limit > 0 && number > limit {
-			return fmt.Errorf("%s: the archive has more than %d entries", s.DisplayPath, limit)
+		if err := s.checkListing(files, header.Name, number); err != nil {
+			return err
 		}
 		if header.Typeflag != tar.TypeReg && header.Typeflag != tar.TypeGNUSparse {
 			continue
@@ -73,11 +102,15 @@ func (s *Source) addTarEntry(files tree, archive Content, entry tarEntry) error 
 		Size:     entry.header.Size,
 		Modified: entry.header.ModTime,
 	}
+
+	// Nothing may keep the header in memory, because its PAX records can have a megabyte.
+	name := strings.Clone(entry.header.Name)
+	number := entry.number
 	if !isSparse(entry.header) {
-		return files.add(entry.header.Name, content)
+		return files.add(name, content)
 	}
-	unpack := sync.OnceValues(func() (Content, error) { return s.unpackTarEntry(archive, entry.number) })
-	return files.addLazy(entry.header.Name, content, unpack)
+	unpack := sync.OnceValues(func() (Content, error) { return s.unpackTarEntry(archive, number) })
+	return files.addLazy(name, content, unpack)
 }
 
 // unpackTarEntry copies the entry with the given number, counted from 1, into a spool.
@@ -113,13 +146,19 @@ func isSparse(header *tar.Header) bool {
 
 // openZip lists a zip archive. The content of a file is located when it is first opened.
 func (s *Source) openZip(archive Content) error {
-	r, err := zip.NewReader(archive.R, archive.Size)
+	// The reader loads the whole central directory, however many entries it has.
+	limited := &limitedReaderAt{ReaderAt: archive.R, limit: maxListing}
+	r, err := zip.NewReader(limited, archive.Size)
 	if err != nil {
 		return fmt.Errorf("%s: %w", s.DisplayPath, err)
 	}
+	limited.limit = 0
 
 	files := s.initArchive()
-	for _, entry := range r.File {
+	for i, entry := range r.File {
+		if err := s.checkListing(files, entry.Name, i+1); err != nil {
+			return err
+		}
 		if !entry.Mode().IsRegular() {
 			continue
 		}
@@ -130,6 +169,23 @@ func (s *Source) openZip(archive Content) error {
 		}
 	}
 	return nil
+}
+
+// limitedReaderAt fails with errListingTooLarge after it has read limit bytes.
+type limitedReaderAt struct {
+	io.ReaderAt
+	limit int // 0 means no limit, and makes the reader safe for concurrent use
+	read  int
+}
+
+func (l *limitedReaderAt) ReadAt(into []byte, position int64) (int, error) {
+	if l.limit > 0 {
+		l.read += len(into)
+		if l.read > l.limit {
+			return 0, errListingTooLarge
+		}
+	}
+	return l.ReaderAt.ReadAt(into, position)
 }
 
 // openZipEntry returns a stored entry in place, and unpacks a compressed entry into a spool.

@@ -28,12 +28,15 @@ const stdinName = "stdin"
 // defaultMaxUnpacked is the default of [Options.MaxUnpacked] in bytes.
 const defaultMaxUnpacked = 256 << 30
 
+// defaultMaxEntries is the default of [Options.MaxEntries]. Listing an entry needs about 300 bytes.
+const defaultMaxEntries = 500_000
+
 // Options configures how a source is opened.
 type Options struct {
 	Stdin       io.Reader // input for the path "-"
 	TempDir     string    // directory for unpacked data; "" means the system default
 	MaxUnpacked int64     // maximum total size of unpacked data in bytes; 0 means 256 GiB
-	MaxEntries  int       // maximum number of entries in a tar archive; 0 means no limit
+	MaxEntries  int       // maximum number of files and directories in an archive; 0 means 500,000
 
 	// Part is the base name of a directory that is only a part of the input, because the
 	// files next to it are needed too. If the path to open ends in Part, [Source.FS] is
@@ -53,6 +56,7 @@ type Source struct {
 	closers      []io.Closer
 	opts         Options
 	unpackBudget int64 // number of bytes that may still be unpacked
+	pathBytes    int   // the total length of the paths that an archive has listed so far
 }
 
 // Path converts name, a path in s.FS, to the path that messages show. The result is based
@@ -128,6 +132,9 @@ func Join(displayPath string, elements ...string) string {
 func newSource(displayPath string, opts Options, open func(*Source) error) (*Source, error) {
 	if opts.MaxUnpacked == 0 {
 		opts.MaxUnpacked = defaultMaxUnpacked
+	}
+	if opts.MaxEntries == 0 {
+		opts.MaxEntries = defaultMaxEntries
 	}
 	s := &Source{Dir: ".", DisplayPath: displayPath, opts: opts, unpackBudget: opts.MaxUnpacked}
 	if err := open(s); err != nil {

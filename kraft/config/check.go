@@ -61,6 +61,8 @@ type checker struct {
 	resolved   map[string]string // see Verdict.Resolved
 	lookups    map[string]Lookup // see Verdict.Lookups
 
+	resolvedBytes int // the total size of the values that have replaced references
+
 	hasAdvertised       bool   // Node.Advertised comes from advertised.listeners, not from listeners
 	interBrokerProtocol string // the security protocol of Node.InterBrokerListenerName
 }

@@ -98,6 +98,14 @@ func (c *checker) resolveValue(entry java.Entry, classes map[string]string) stri
 			continue
 		}
 
+		// Each of many references can repeat a large value.
+		c.resolvedBytes += len(value)
+		if c.resolvedBytes > fsx.MaxRead {
+			c.report(entry.Key, newProblem("The values of the config providers are too large for kraftctl to check",
+				"check for references that repeat a large value"))
+			return entry.Value
+		}
+
 		c.resolved[value] = ref.text
 		resolved.WriteString(entry.Value[copied:ref.offset])
 		resolved.WriteString(value)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io/fs"
 
@@ -20,6 +21,11 @@ const Format = 1
 
 // maxManifestSize is the size in bytes of the largest manifest that is read into memory.
 const maxManifestSize = 64 << 20
+
+// manifestLimit bounds the content of a manifest. Its details can describe each file again.
+var manifestLimit = &encode.Limit{Items: 500_000, Parts: map[string]*encode.Limit{
+	"files": {Items: 200_000, OfStructs: true},
+}}
 
 // Kind identifies the purpose of an archive.
 type Kind string
@@ -80,8 +86,12 @@ func (m Manifest) computeDigest() string {
 // readManifest reads the manifest of the archive in fsys, and checks its format version
 // and its digest. Error messages refer to the archive as displayName.
 func readManifest(fsys fs.FS, displayName string) (*Manifest, error) {
-	manifest, ok := decodeManifest(fsys)
-	if !ok {
+	manifest, err := decodeManifest(fsys)
+	if err != nil && !errors.Is(err, errNoManifest) {
+		return nil, fault.New(fault.Usage, "do not use this archive; kraftctl does not create such archives",
+			"%s: the archive has an invalid %s: %w", displayName, ManifestName, err)
+	}
+	if err != nil {
 		return nil, fault.New(fault.Usage, "pass a file created by 'kraftctl backup' or 'kraftctl inspect bundle'",
 			"%q is not a kraftctl archive (%s is missing or invalid)", displayName, ManifestName)
 	}
@@ -97,21 +107,36 @@ func readManifest(fsys fs.FS, displayName string) (*Manifest, error) {
 	return manifest, nil
 }
 
-// decodeManifest decodes the manifest in fsys without verifying it. It returns false if
+var errNoManifest = errors.New("no manifest")
+
+// decodeManifest decodes the manifest in fsys without verifying it. It returns errNoManifest if
 // the file is missing, unreadable, too large or not a manifest.
-func decodeManifest(fsys fs.FS) (*Manifest, bool) {
+func decodeManifest(fsys fs.FS) (*Manifest, error) {
 	info, err := fs.Stat(fsys, ManifestName)
 	if err != nil || info.Size() > maxManifestSize {
-		return nil, false
+		return nil, errNoManifest
 	}
 	data, err := fs.ReadFile(fsys, ManifestName)
 	if err != nil {
-		return nil, false
+		return nil, errNoManifest
+	}
+	if err := manifestLimit.Check(data); err != nil {
+		return nil, err
 	}
 
 	var manifest Manifest
 	if err := json.Unmarshal(data, &manifest); err != nil || manifest.Format == 0 {
-		return nil, false
+		return nil, errNoManifest
 	}
-	return &manifest, true
+	return &manifest, nil
+}
+
+// KindOf returns the kind that the manifest in fsys declares, without verifying the archive. It
+// returns "" if there is no valid manifest.
+func KindOf(fsys fs.FS) Kind {
+	manifest, err := decodeManifest(fsys)
+	if err != nil {
+		return ""
+	}
+	return manifest.Kind
 }

@@ -28,6 +28,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast/disks"
+	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -41,6 +42,18 @@ const (
 	// maxFactsSize, in bytes, is enough for about 200,000 replicas on one node.
 	maxFactsSize = 64 * mebibyte
 	mebibyte     = 1 << 20
+)
+
+// The limits on the content of the facts file. They are above what fits into maxFactsSize for a
+// real node, and keep a crafted file from using much more memory than a real one.
+var (
+	factsLimit = &encode.Limit{Items: 20_000, Bytes: mebibyte, Parts: map[string]*encode.Limit{
+		"nodes.directories.contents": contentsLimit,
+	}}
+	contentsLimit = &encode.Limit{Items: 1_000_000, Parts: map[string]*encode.Limit{"replicas": replicasLimit}}
+	replicasLimit = &encode.Limit{Items: 500_000, OfStructs: true, Parts: map[string]*encode.Limit{
+		"epochs": {Items: 2_500_000, OfStructs: true},
+	}}
 )
 
 // Details are the part of the manifest that is specific to a collection.
@@ -77,6 +90,10 @@ func Read(files fs.FS, manifest *archive.Manifest, displayName string) (*Collect
 func decode(files fs.FS, manifest *archive.Manifest) (*Collection, error) {
 	data, err := readFactsFile(files)
 	if err != nil {
+		return nil, err
+	}
+
+	if err := factsLimit.Check(data); err != nil {
 		return nil, err
 	}
 

@@ -23,6 +23,8 @@ const tooComplexPenalty = maxScriptWork / 3
 // command is the result of interpreting the command of a container in search of a target
 // program, which is usually Kafka.
 type command struct {
+	result *Result // the result of the file that has the command
+
 	starts []shell.Start // one for each way in which the command may start the target
 	err    error         // why the command could not be followed
 
@@ -45,7 +47,7 @@ type command struct {
 
 // interpret follows the container's command until it starts the program that isTarget selects.
 func (c *container) interpret(r *Result, isTarget func(args []string) bool) *command {
-	cmd := &command{unknowns: map[string]setting{}}
+	cmd := &command{result: r, unknowns: map[string]setting{}}
 	c.run(r, cmd, isTarget)
 	return cmd
 }
@@ -127,7 +129,7 @@ func (cmd *command) decode(encoded string) (value, whyUnknown string) {
 		return ""
 	})
 
-	value, whyUnknown = variables.apply(marked)
+	value, whyUnknown = variables.apply(cmd.result, marked)
 	if whyUnknown != "" {
 		return value, whyUnknown
 	}
@@ -158,11 +160,11 @@ func (cmd *command) expandReferences(word string) string {
 		}
 		name := referencedName(match)
 		value, defined := cmd.env[name]
-		length += len(value)
 		switch {
-		case length > maxSize:
+		case defined && !cmd.result.reserve(length, len(value)):
 			return shell.Computed
 		case defined:
+			length += len(value)
 			return value
 		case upperCaseName().MatchString(name):
 			return shell.Undefined // a Service, a Secret or Kustomize may define it

@@ -100,7 +100,7 @@ func (p *project) applyDefinition(services *node, name string, s *service, depth
 // applyProcessOptions merges the image, user, host name and command of a definition into s.
 func (p *project) applyProcessOptions(definition *node, s *service) {
 	if image := definition.get("image"); image != nil {
-		reference, unset := interpolate(image.value, p.lookup)
+		reference, unset := p.result.interpolate(image.value, p.lookup)
 		if unset != "" {
 			reference = image.value // the image's name is often recognizable anyway
 		}
@@ -111,7 +111,7 @@ func (p *project) applyProcessOptions(definition *node, s *service) {
 		s.user = user
 	}
 	if hostname := definition.text("hostname"); hostname != "" {
-		s.hostname, _ = interpolate(hostname, p.lookup)
+		s.hostname, _ = p.result.interpolate(hostname, p.lookup)
 	}
 	if entrypoint := definition.get("entrypoint"); entrypoint != nil {
 		s.entrypoint = p.commandWords(entrypoint)
@@ -173,7 +173,7 @@ func (p *project) readVolume(entry *node) mount {
 			source = entry.text("source")
 		}
 	} else {
-		spec, _ := interpolate(entry.value, p.lookup)
+		spec, _ := p.result.interpolate(entry.value, p.lookup)
 		source, target = parseVolumeOption(spec)
 		if strings.HasPrefix(spec, ":") {
 			// The source is an unset variable. An empty source would mean an anonymous

@@ -165,7 +165,7 @@ func TestInterpolate(t *testing.T) {
 	}
 
 	for _, test := range tests {
-		got, unset := interpolate(test.template, lookup)
+		got, unset := unlimitedResult().interpolate(test.template, lookup)
 		if got != test.want || unset != test.wantUnset {
 			t.Errorf("interpolate(%q) = %q, %q; want %q, %q", test.template, got, unset, test.want, test.wantUnset)
 		}

@@ -37,7 +37,7 @@ func evaluateEnvFile(content string) (map[string]string, error) {
 	env := map[string]string{}
 	for _, a := range assignments {
 		if !a.inherited {
-			env[a.name], _ = interpolate(a.value, lookupIn(env))
+			env[a.name], _ = unlimitedResult().interpolate(a.value, lookupIn(env))
 		}
 	}
 	return env, err
@@ -168,7 +168,7 @@ func loadProject(t *testing.T, files []types.ConfigFile) *project {
 			lines:    map[string][]string{},
 			resolved: map[string]string{},
 		},
-		result: &Result{File: files[0].Filename},
+		result: &Result{File: files[0].Filename, substitutionBudget: new(defaultMaxSubstituted)},
 		dotenv: map[string]string{},
 	}
 	for _, file := range files {

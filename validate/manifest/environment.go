@@ -17,7 +17,7 @@ func (p *project) loadDotenv() {
 	_, lines := p.readReferencedFile(p.result.File, ".env")
 	assignments, _ := readDotenv(strings.Join(lines, "\n")) // Compose itself reports syntax errors
 	for _, a := range assignments {
-		p.dotenv[a.name], _ = interpolate(a.value, p.lookup)
+		p.dotenv[a.name], _ = p.result.interpolate(a.value, p.lookup)
 	}
 }
 
@@ -38,7 +38,7 @@ func (p *project) lookup(name string) (string, bool) {
 // readEnvFile adds the variables of an env_file entry to s. The entry is a path, or a
 // mapping with the keys path and required.
 func (p *project) readEnvFile(entry *node, s *service) {
-	name, _ := interpolate(cmp.Or(entry.text("path"), entry.value), p.lookup)
+	name, _ := p.result.interpolate(cmp.Or(entry.text("path"), entry.value), p.lookup)
 	path, lines := p.readReferencedFile(entry.File, name)
 	if lines == nil && entry.text("required") != "false" {
 		s.whyEnvIncomplete = "env_file " + name + " cannot be read"
@@ -109,7 +109,7 @@ var essentialVariable = text.LazyRegexp(
 // its value. It returns false for an inherited variable that is not set, which Compose omits.
 func (p *project) evaluate(a assignment, lookup lookupFunc) (setting, bool) {
 	if !a.inherited {
-		value, unset := interpolate(a.value, lookup)
+		value, unset := p.result.interpolate(a.value, lookup)
 		variable := setting{name: a.name, value: value}
 		if unset != "" {
 			variable.whyUnknown = "$" + unset + " is not set in .env and has no default"
@@ -134,7 +134,7 @@ func (p *project) evaluate(a assignment, lookup lookupFunc) (setting, bool) {
 // treats the undefined ones as unknown values.
 func (p *project) interpolateScript(script string) string {
 	if strings.Count(script, "$") <= maxVariables {
-		if interpolated, unknown := interpolate(script, p.lookup); unknown == "" {
+		if interpolated, unknown := p.result.interpolate(script, p.lookup); unknown == "" {
 			return interpolated
 		}
 	}

@@ -121,7 +121,8 @@ var gitlabReference = text.LazyRegexp(`\$\$|\$\w+|\$\{\w+\}|\$\[\[.*?\]\]`)
 
 // expandGitLab replaces the references in value with the variables in env. A reference
 // that cannot be resolved becomes unknown, because the GitLab project may define it.
-func expandGitLab(value string, env settings) string {
+func (r *Result) expandGitLab(value string, env settings) string {
+	length := len(value) // an upper bound for the length of the result
 	return gitlabReference().ReplaceAllStringFunc(value, func(reference string) string {
 		if reference == "$$" {
 			return "$"
@@ -129,12 +130,10 @@ func expandGitLab(value string, env settings) string {
 		v := env.get(strings.Trim(reference, "${}"))
 		isDefined := v.name != ""
 		isNested := strings.Contains(v.value, "$")
-
-		// The number of references in value cannot exceed its length.
-		mayGrowTooLarge := len(v.value)*len(value) > maxSize
-		if !isDefined || isNested || mayGrowTooLarge {
+		if !isDefined || isNested || !r.reserve(length, len(v.value)) {
 			return shell.Undefined
 		}
+		length += len(v.value)
 		return v.value
 	})
 }
@@ -171,7 +170,7 @@ func (w *workspace) readGitLabServices(r *Result, job gitlabJob, seen map[string
 			return
 		}
 
-		c, isKafka := job.kafkaContainer(definition)
+		c, isKafka := job.kafkaContainer(r, definition)
 		if !isKafka {
 			continue
 		}
@@ -184,10 +183,10 @@ func (w *workspace) readGitLabServices(r *Result, job gitlabJob, seen map[string
 
 // kafkaContainer converts the definition of one of the job's services. It returns false if
 // the service does not appear to be Kafka.
-func (j *gitlabJob) kafkaContainer(definition *node) (container, bool) {
+func (j *gitlabJob) kafkaContainer(r *Result, definition *node) (container, bool) {
 	env := j.variables(definition)
 	imageNode := cmp.Or(definition.get("name"), definition) // the short form is only the image
-	reference := withReadablePlaceholders(expandGitLab(imageNode.value, env))
+	reference := withReadablePlaceholders(r.expandGitLab(imageNode.value, env))
 	baseName := path.Base(parseImage(reference).name)
 
 	hasKafkaImage := isKnownImage(reference) || strings.HasSuffix(baseName, "kafka")
@@ -210,7 +209,7 @@ func (j *gitlabJob) kafkaContainer(definition *node) (container, bool) {
 		command:          definition.texts("command"),
 	}
 	for _, v := range env {
-		c.env.set(newSetting(v.name, expandGitLab(v.value, env), v.place))
+		c.env.set(newSetting(v.name, r.expandGitLab(v.value, env), v.place))
 	}
 
 	if j.hasIncludes {
@@ -259,7 +258,7 @@ func (w *workspace) readGitLabScripts(r *Result, job gitlabJob, seen map[string]
 	variables := job.variables(nil)
 	env := map[string]string{}
 	for _, v := range variables {
-		env[v.name] = expandGitLab(v.value, variables)
+		env[v.name] = r.expandGitLab(v.value, variables)
 	}
 
 	// The script consists of all commands, but findings point to the first docker run.

@@ -50,7 +50,7 @@ func (c *container) runInitContainers(r *Result, cmd *command) {
 // applyInitContainer updates cmd.prepared with what one init container does to the volumes.
 func (cmd *command) applyInitContainer(r *Result, initContainer *container) {
 	// The files may contain placeholders, so all commands share one table of them.
-	initCmd := &command{unknowns: cmd.unknowns, prepared: cmd.prepared}
+	initCmd := &command{result: r, unknowns: cmd.unknowns, prepared: cmd.prepared}
 	noTarget := func([]string) bool { return false } // follow the command to its end
 	result := initContainer.run(r, initCmd, noTarget)
 

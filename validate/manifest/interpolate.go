@@ -29,13 +29,17 @@ var composeVariable = text.LazyRegexp(`\$(?:\$|` + bareVariable + `|` + bracedVa
 // interpolate replaces the variables in template according to the Compose specification.
 // If the result depends on a variable that is not set, unset is its name. Compose would
 // insert an empty string, but the user probably sets the variable before running Compose.
-func interpolate(template string, lookup lookupFunc) (result, unset string) {
+func (r *Result) interpolate(template string, lookup lookupFunc) (result, unset string) {
 	const maxNesting = 256
 
 	// Each round replaces the innermost variables.
 	var pending substitutions
 	marked := template
-	for range maxNesting {
+	for round := range maxNesting {
+		// Two rounds suffice without nesting. Each further one copies the text again.
+		if round >= 2 && !r.reserve(0, len(marked)) {
+			return "", ""
+		}
 		expanded := composeVariable().ReplaceAllStringFunc(marked, func(expression string) string {
 			return pending.expand(expression, lookup)
 		})
@@ -44,7 +48,7 @@ func interpolate(template string, lookup lookupFunc) (result, unset string) {
 		}
 		marked = expanded
 	}
-	return pending.apply(marked)
+	return pending.apply(r, marked)
 }
 
 // expand returns the replacement for a match of composeVariable. The replacement is either

@@ -283,7 +283,7 @@ func TestExpandReferences(t *testing.T) {
 		{template: "$A $(", want: "$A $("},
 	}
 	for _, test := range tests {
-		got, unknown := expandReferences(test.template, env)
+		got, unknown := unlimitedResult().expandReferences(test.template, env)
 		if got != test.want || unknown != test.wantUnknown {
 			t.Errorf("expandReferences(%q) = %q, %q; want %q, %q",
 				test.template, got, unknown, test.want, test.wantUnknown)

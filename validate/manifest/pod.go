@@ -129,7 +129,7 @@ func (p pod) readEnv(entry *node, c *container) {
 		variable.value, variable.whyUnknown = p.resolveValueFrom(source)
 	} else if value := entry.get("value"); value != nil && !value.null {
 		variable.place = value.Place
-		variable.value, variable.whyUnknown = expandReferences(value.value, c.env)
+		variable.value, variable.whyUnknown = p.result.expandReferences(value.value, c.env)
 	}
 	c.env.set(variable)
 }
@@ -181,7 +181,7 @@ func referencedName(reference string) string {
 // expandReferences replaces each $(NAME) in template with its value in env, as Kubernetes
 // does. An undefined reference stays unchanged, and $$(NAME) becomes $(NAME). If the result
 // depends on an unknown value, whyUnknown is the reason.
-func expandReferences(template string, env settings) (value, whyUnknown string) {
+func (r *Result) expandReferences(template string, env settings) (value, whyUnknown string) {
 	var pending substitutions
 	marked := kubernetesReference().ReplaceAllStringFunc(template, func(match string) string {
 		if match == "$$" {
@@ -192,5 +192,5 @@ func expandReferences(template string, env settings) (value, whyUnknown string) 
 		}
 		return match
 	})
-	return pending.apply(marked)
+	return pending.apply(r, marked)
 }

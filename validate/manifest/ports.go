@@ -81,7 +81,7 @@ func (p *project) publishPorts(definition *node, s *service) {
 		if template == "" {
 			template = port.text("published") + ":" + port.text("target")
 		}
-		spec, unsetVariable := interpolate(template, p.lookup)
+		spec, unsetVariable := p.result.interpolate(template, p.lookup)
 		if unsetVariable != "" {
 			s.Network.HasUnknownPorts = true
 		}

@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"path/filepath"
@@ -29,6 +30,9 @@ type Surroundings struct {
 	// Owner returns the user ID that owns a directory, or -1 if the directory does not exist.
 	// It returns false if the owner cannot be determined.
 	Owner func(path string) (uid int, known bool)
+	// MaxSubstituted is the number of bytes that the substitution of variables may produce in
+	// all files together. Zero means 64 MiB.
+	MaxSubstituted int
 }
 
 // Result is what [Read] found in one file. For a file that is unrelated to Kafka, only
@@ -64,6 +68,8 @@ type Result struct {
 
 	parsed     *document // nil if the file was not parsed
 	scriptWork int       // the work spent on the commands of the file's containers
+
+	substitutionBudget *int // points to that of the workspace; see [Result.reserve]
 }
 
 // leaveOut records that the named node cannot be checked, with a formatted reason.
@@ -88,6 +94,8 @@ type workspace struct {
 	used      map[*node]bool      // the ConfigMap values that a container reads
 	resources []resource          // the Kubernetes resources of all files
 	services  []resource          // the Services among resources, which every container searches
+
+	substitutionBudget int // what is left of Surroundings.MaxSubstituted
 }
 
 // Read finds the Kafka nodes in a set of related files. A Kubernetes resource may refer to
@@ -99,6 +107,8 @@ func Read(files []File, around Surroundings) []Result {
 		lines:    map[string][]string{},
 		resolved: map[string]string{},
 		used:     map[*node]bool{},
+
+		substitutionBudget: cmp.Or(around.MaxSubstituted, defaultMaxSubstituted),
 	}
 	overlays := readOverlays(files, around)
 
@@ -126,6 +136,7 @@ func (w *workspace) load(r *Result, o *overlays) {
 	if !MentionsKafka(r.Data) {
 		return
 	}
+	r.substitutionBudget = &w.substitutionBudget
 	r.PatchOf = o.patchedBy[path.Clean(r.File)]
 	switch {
 	case r.PatchOf != "":

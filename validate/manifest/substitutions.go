@@ -1,6 +1,31 @@
 package manifest
 
-import "strings"
+import (
+	"errors"
+	"strings"
+	"unicode/utf8"
+)
+
+// defaultMaxSubstituted is the default of [Surroundings.MaxSubstituted].
+const defaultMaxSubstituted = 64 << 20
+
+var errTooMuchSubstitution = errors.New(
+	"the values are too large after substituting variables; check for variables that repeat each other")
+
+// reserve accounts for bytes that substitution adds to a value, which has the given length
+// so far. If that exceeds a limit, reserve fails the file and returns false. A variable can
+// repeat the previous one, so a few lines could otherwise fill any amount of memory.
+func (r *Result) reserve(length, bytes int) bool {
+	if r.Err != nil {
+		return false // the file must not use up the budget of the other files
+	}
+	if length+bytes > maxSize || bytes > *r.substitutionBudget {
+		r.Err = errTooMuchSubstitution
+		return false
+	}
+	*r.substitutionBudget -= bytes
+	return true
+}
 
 // substitutions collects the values to insert into a string, some of which may be unknown.
 //
@@ -10,17 +35,18 @@ import "strings"
 // still in the finished string.
 type substitutions []setting
 
-// substitutionMarker returns the character that stands for the value with the given index.
-func substitutionMarker(index int) string {
-	const privateUseArea = 0x100000 // a range of Unicode that real files do not use
-	return string(rune(privateUseArea + index))
-}
+// The character firstMarker+i stands for the value with index i. The markers are in a private
+// use area of Unicode, which real files do not use.
+const (
+	firstMarker = 0x100000
+	maxMarkers  = utf8.MaxRune - firstMarker + 1
+)
 
 // add records a variable and returns its marker.
 func (s *substitutions) add(variable setting) string {
 	index := len(*s)
 	*s = append(*s, variable)
-	return substitutionMarker(index)
+	return string(rune(firstMarker + index))
 }
 
 // apply replaces the markers in marked with their values. If a value is unknown, so is the
@@ -28,27 +54,45 @@ func (s *substitutions) add(variable setting) string {
 //
 // The exception is an unknown host of a listener or voter. It is replaced by a made-up
 // name, so that the rest of the address can be checked.
-func (s substitutions) apply(marked string) (value, whyUnknown string) {
-	value = marked
-	for i, variable := range s {
-		before, after, found := strings.Cut(value, substitutionMarker(i))
-		if !found {
+//
+// The result is empty if it exceeds the limits of r; see [Result.reserve].
+func (s substitutions) apply(r *Result, marked string) (value, whyUnknown string) {
+	if len(s) == 0 {
+		return marked, ""
+	}
+	if len(s) > maxMarkers {
+		r.Err = errTooMuchSubstitution
+	}
+	if !r.reserve(0, len(marked)) {
+		return "", ""
+	}
+
+	var result strings.Builder
+	firstUnknown := len(s)
+	for position, c := range marked {
+		index := int(c - firstMarker)
+		_, size := utf8.DecodeRuneInString(marked[position:])
+		if index < 0 || index >= len(s) {
+			result.WriteString(marked[position : position+size])
 			continue
 		}
 
-		switch {
+		inserted := ""
+		switch variable := s[index]; {
 		case variable.whyUnknown == "":
-			value = before + variable.value + after
-		case surroundsHost(before, after):
-			value = before + madeUpHost(variable) + after
-		default:
-			value = before + after
-			if whyUnknown == "" {
-				whyUnknown = variable.whyUnknown
-			}
+			inserted = variable.value
+		case surroundsHost(result.String(), marked[position+size:]):
+			inserted = madeUpHost(variable)
+		case index < firstUnknown:
+			firstUnknown = index
+			whyUnknown = variable.whyUnknown
 		}
+		if !r.reserve(result.Len(), len(inserted)) {
+			return "", ""
+		}
+		result.WriteString(inserted)
 	}
-	return value, whyUnknown
+	return result.String(), whyUnknown
 }
 
 // surroundsHost reports whether the text between before and after is the HOST in a listener

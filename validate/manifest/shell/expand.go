@@ -45,6 +45,9 @@ func (e *expansion) config() *expand.Config {
 
 // Get implements [expand.Environ].
 func (e *expansion) Get(name string) expand.Variable {
+	if e.err != nil {
+		return expand.Variable{} // a word can repeat a long variable thousands of times
+	}
 	if name == "@" || name == "*" {
 		e.noteRead(strings.Join(e.params, " "))
 		return expand.Variable{Set: true, Kind: expand.Indexed, List: e.params}

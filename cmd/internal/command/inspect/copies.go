@@ -1,8 +1,6 @@
 package inspect
 
 import (
-	"encoding/json"
-	"io/fs"
 	"slices"
 	"strconv"
 	"strings"
@@ -95,13 +93,5 @@ func groupByTarget(targets *cli.Targets, logCopies []*copies.Copy) [][]*copies.C
 
 // isBackup reports whether src is an archive that kraftctl backup has written.
 func isBackup(src *source.Source) bool {
-	data, err := fs.ReadFile(src.FS, archive.ManifestName)
-	if err != nil {
-		return false
-	}
-	var manifest archive.Manifest
-	if err := json.Unmarshal(data, &manifest); err != nil {
-		return false
-	}
-	return manifest.Kind == archive.Backup
+	return archive.KindOf(src.FS) == archive.Backup
 }
