@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // Fix is the result of applying automatic fixes to one file.
@@ -22,7 +23,8 @@ type Fix struct {
 // reading and cannot be applied as a patch.
 func (f *Fix) Diff() string {
 	mask := func(content []byte) []byte { return []byte(strings.Join(redactLines(content), "\n") + "\n") }
-	unified := diff.Diff(f.Path, mask(f.Text), f.Path, mask(f.After))
+	name := text.Escape(f.Path)
+	unified := diff.Diff(name, mask(f.Text), name, mask(f.After))
 	_, changes, _ := bytes.Cut(unified, []byte("\n")) // drop the "diff OLD NEW" line
 	return string(changes)
 }

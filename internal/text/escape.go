@@ -27,6 +27,24 @@ func Escape(s string) string {
 	return string(AppendEscaped(nil, []byte(s)))
 }
 
+// Escapef is like [fmt.Sprintf], but applies [Escape] to each formatted argument. Only the
+// format can therefore break a line, and a file name cannot start a line of its own.
+func Escapef(format string, args ...any) string {
+	escaped := make([]any, len(args))
+	for i, arg := range args {
+		escaped[i] = escapedArgument{value: arg}
+	}
+	return fmt.Sprintf(format, escaped...)
+}
+
+// escapedArgument is an argument of [Escapef].
+type escapedArgument struct{ value any }
+
+// Format implements [fmt.Formatter].
+func (a escapedArgument) Format(state fmt.State, verb rune) {
+	fmt.Fprint(state, Escape(fmt.Sprintf(fmt.FormatString(state, verb), a.value)))
+}
+
 // PrintablePrefixLen returns the length of the longest prefix of s that consists of
 // printable ASCII.
 func PrintablePrefixLen[T string | []byte](s T) int {

@@ -20,17 +20,17 @@ var shellQuoteTests = []struct {
 	{name: "newline", word: "a\nb", want: "'a\nb'"},
 }
 
-func TestShellQuote(t *testing.T) {
+func TestScriptQuote(t *testing.T) {
 	for _, test := range shellQuoteTests {
 		t.Run(test.name, func(t *testing.T) {
-			if got := text.ShellQuote(test.word); got != test.want {
-				t.Errorf("ShellQuote(%q) = %s, want %s", test.word, got, test.want)
+			if got := text.ScriptQuote(test.word); got != test.want {
+				t.Errorf("ScriptQuote(%q) = %s, want %s", test.word, got, test.want)
 			}
 		})
 	}
 }
 
-func TestShellQuoteRoundTripsThroughShell(t *testing.T) {
+func TestScriptQuoteRoundTripsThroughShell(t *testing.T) {
 	sh, err := exec.LookPath("sh")
 	if err != nil {
 		t.Skipf("no shell is available: %v", err)
@@ -38,7 +38,7 @@ func TestShellQuoteRoundTripsThroughShell(t *testing.T) {
 
 	for _, test := range shellQuoteTests {
 		t.Run(test.name, func(t *testing.T) {
-			script := "printf %s " + text.ShellQuote(test.word)
+			script := "printf %s " + text.ScriptQuote(test.word)
 			out, err := exec.Command(sh, "-c", script).Output()
 			if err != nil {
 				t.Fatalf("sh -c %q: %v", script, err)
@@ -47,5 +47,20 @@ func TestShellQuoteRoundTripsThroughShell(t *testing.T) {
 				t.Errorf("sh -c %q printed %q, want %q", script, out, test.word)
 			}
 		})
+	}
+}
+
+func TestShellQuoteKeepsWordOnOneLine(t *testing.T) {
+	bash, err := exec.LookPath("bash")
+	if err != nil {
+		t.Skipf("bash is not available: %v", err)
+	}
+
+	for _, word := range []string{"a b", "a\nb", "it's\t\\n$HOME", "\x1b[2Jé\xff"} {
+		quoted := text.ShellQuote(word)
+		out, err := exec.Command(bash, "-c", "printf %s "+text.Escape(quoted)).Output()
+		if err != nil || string(out) != word {
+			t.Errorf("bash read ShellQuote(%q) = %s as %q (error: %v), want the word", word, quoted, out, err)
+		}
 	}
 }

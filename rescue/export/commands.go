@@ -159,7 +159,7 @@ func (s *script) writeCommandWithInput(input, tool string, args ...string) {
 	}
 
 	if input != "" {
-		s.write(`printf '%s\n' ` + text.ShellQuote(input) + " | ")
+		s.write(`printf '%s\n' ` + text.ScriptQuote(input) + " | ")
 	}
 
 	// Build the line in the writer's free space, to avoid an allocation for each command.
@@ -187,7 +187,7 @@ func (s *script) appendCommand(line []byte, tool string, args []string) []byte {
 func appendArguments(line []byte, args ...string) []byte {
 	for _, arg := range args {
 		line = append(line, ' ')
-		line = append(line, text.ShellQuote(arg)...)
+		line = append(line, text.ScriptQuote(arg)...)
 	}
 	return line
 }

@@ -104,7 +104,11 @@ func fullMessage(f finding.Finding) string {
 // position formats a place as FILE[:LINE[:COLUMN]], which editors and terminals turn into
 // a link.
 func position(place finding.Place) string {
+	// The position starts a line, and GitHub Actions runs a line that starts with "::".
 	s := plain(place.File)
+	if strings.HasPrefix(strings.TrimSpace(s), "::") {
+		s = "./" + s
+	}
 	if place.Line > 0 {
 		s += ":" + strconv.Itoa(place.Line)
 		if place.Column > 0 {

@@ -108,7 +108,7 @@ func (o *ConfigOptions) RunningNode(
 
 // warnUnresolved reports an unresolved reference that does not keep the command from running.
 func (o *ConfigOptions) warnUnresolved(app *App, reference config.Unresolved) {
-	fmt.Fprintf(app.Err, "kraftctl: warning: %v (this command does not need the value)\n",
+	app.Logf("kraftctl: warning: %v (this command does not need the value)\n",
 		o.describeUnresolved(reference))
 }
 
@@ -143,7 +143,7 @@ func (o *ConfigOptions) UseStoredNodeID(app *App, version release.Release) error
 		o.overrides.values = append(o.overrides.values, fmt.Sprintf("broker.id=%d", storedID))
 	}
 
-	fmt.Fprintf(app.Err, "kraftctl: note: using node ID %d from %s (%s %s); to use another ID, pass --set node.id=ID\n",
+	app.Logf("kraftctl: note: using node ID %d from %s (%s %s); to use another ID, pass --set node.id=ID\n",
 		storedID, metaprops.FileIn(node.MetadataLogDir), o.File, describeNodeID(node))
 	return nil
 }

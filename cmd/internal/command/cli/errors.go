@@ -6,7 +6,6 @@ import (
 	"io/fs"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // Exit codes of kraftctl's own commands. A command that replaces a Kafka tool, such as
@@ -77,8 +76,8 @@ func FlagFileError(verb, flag, file string, err error) error {
 // Warn prints an error that does not end the command. consequence describes its effect on
 // the result.
 func (app *App) Warn(err error, consequence string) {
-	fmt.Fprintf(app.Err, "kraftctl: warning: %s\n  %s\n", text.Escape(err.Error()), text.Escape(consequence))
+	app.Logf("kraftctl: warning: %s\n  %s\n", err.Error(), consequence)
 	if exitErr, ok := errors.AsType[*ExitError](err); ok && exitErr.Hint != "" {
-		fmt.Fprintf(app.Err, "  hint: %s\n", text.Escape(exitErr.Hint))
+		app.Logf("  hint: %s\n", exitErr.Hint)
 	}
 }

@@ -60,7 +60,7 @@ func (app *App) FindKafkaVersion(sources whichkafka.Sources) (whichkafka.Result,
 // NoteAssumedVersion tells the user if the Kafka version is only a guess.
 func (app *App) NoteAssumedVersion(detected whichkafka.Result) {
 	if detected.Guess != "" {
-		fmt.Fprintf(app.Err, "kraftctl: note: %s; assuming Kafka %s. Use --kafka-version to specify the version\n",
+		app.Logf("kraftctl: note: %s; assuming Kafka %s. Use --kafka-version to specify the version\n",
 			detected.Guess, detected.Release)
 	}
 }

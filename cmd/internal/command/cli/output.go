@@ -58,6 +58,12 @@ func (app *App) PrintSafely() (flush func()) {
 	}
 }
 
+// Logf prints a note or a warning to standard error. It escapes the arguments, so that a file
+// name with a line break cannot start a line of its own.
+func (app *App) Logf(format string, args ...any) {
+	_, _ = io.WriteString(app.Err, text.Escapef(format, args...)) // there is no other stream to report to
+}
+
 // RawOut returns standard output without the escaping of [App.PrintSafely], for data that
 // another program parses. Output to a terminal is still escaped.
 func (app *App) RawOut() io.Writer {

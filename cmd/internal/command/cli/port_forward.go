@@ -2,11 +2,9 @@ package cli
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/kube"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
@@ -60,8 +58,8 @@ func (app *App) ForwardToBrokers(workload *kube.Workload, limit int) map[int32]s
 func (app *App) noteAssumedPort(workload *kube.Workload) {
 	for _, listener := range workload.ControllerListeners() {
 		if listener.Assumption != "" {
-			fmt.Fprintf(app.Err, "kraftctl: note: cannot determine the listeners of pod %s; assuming that %s\n",
-				listener.Member.Name(), text.Escape(listener.Assumption))
+			app.Logf("kraftctl: note: cannot determine the listeners of pod %s; assuming that %s\n",
+				listener.Member.Name(), listener.Assumption)
 			return
 		}
 	}

@@ -138,11 +138,11 @@ type damageReporter struct {
 // report prints damage. An incomplete last batch gets only a note.
 func (r *damageReporter) report(damage *metalog.Damage) {
 	if damage.Tail {
-		fmt.Fprintf(r.app.Err, "kraftctl: note: %s (the file is still being written, or was truncated by a crash)\n",
+		r.app.Logf("kraftctl: note: %s (the file is still being written, or was truncated by a crash)\n",
 			damage.Describe())
 		return
 	}
-	fmt.Fprintf(r.app.Err, "kraftctl: %s [%s]\n", damage.Describe(), damage.Kind)
+	r.app.Logf("kraftctl: %s [%s]\n", damage.Describe(), damage.Kind)
 	r.foundCorruption = true
 }
 

@@ -104,8 +104,8 @@ func resolveBroker(app *cli.App, path string, version release.Release, state *im
 
 	effective := node.ConfigAtStartup(state)
 	if effective.Rejection != nil {
-		fmt.Fprintf(app.Err, "kraftctl: warning: broker %d will discard its dynamic configs: %s\n",
-			parsed.Node.NodeID, text.Escape(effective.Rejection.Reason))
+		app.Logf("kraftctl: warning: broker %d will discard its dynamic configs: %s\n",
+			parsed.Node.NodeID, effective.Rejection.Reason)
 	}
 	return effective, nil
 }
@@ -116,12 +116,12 @@ func noteMissingSnapshot(app *cli.App, broker *collect.Node, dir string) {
 	log := broker.MetadataLog
 	switch {
 	case !log.Known():
-		fmt.Fprintf(app.Err, "kraftctl: warning: cannot show values from the broker's metadata snapshot: %s\n",
-			text.Escape(log.Reason.String()))
+		app.Logf("kraftctl: warning: cannot show values from the broker's metadata snapshot: %s\n",
+			log.Reason)
 	case log.Value.EndOffset == 0:
-		fmt.Fprintf(app.Err,
+		app.Logf(
 			"kraftctl: note: %s has no metadata log; assuming that the broker loads no configs from a snapshot\n",
-			text.Escape(dir))
+			dir)
 	}
 }
 

@@ -24,10 +24,10 @@ func noteEmpty(app *cli.App, noun string, logs ...*metalog.Log) {
 
 		dir := log.LogDir().Path
 		if end.Offset == 0 {
-			fmt.Fprintf(app.Err, "kraftctl: note: no %s in %s because the node has never been started\n", noun, dir)
+			app.Logf("kraftctl: note: no %s in %s because the node has never been started\n", noun, dir)
 			continue
 		}
-		fmt.Fprintf(app.Err, "kraftctl: note: no matching %s in %s (the log ends at offset %d, %s)\n",
+		app.Logf("kraftctl: note: no matching %s in %s (the log ends at offset %d, %s)\n",
 			noun, dir, end.Offset-1, image.FormatTime(end.Time))
 	}
 }
@@ -39,10 +39,10 @@ func noteNoRecords(app *cli.App, targets *cli.Targets, paths []string, filter *d
 	case filter.Group == "":
 		noteEmpty(app, "records", logs...)
 	case len(paths) > 1: // --group has searched several partitions
-		fmt.Fprintf(app.Err, "kraftctl: note: no matching records in %s or %s\n",
+		app.Logf("kraftctl: note: no matching records in %s or %s\n",
 			paths[0], text.Count(len(paths)-1, "other partition"))
 	default:
-		fmt.Fprintf(app.Err, "kraftctl: note: no matching records in %s; the group may be in another "+
+		app.Logf("kraftctl: note: no matching records in %s; the group may be in another "+
 			"__consumer_offsets partition, so pass the broker's log directory to search them all\n",
 			paths[0])
 	}

@@ -64,11 +64,11 @@ func (l *StateLoader) chooseLog(logs []*metalog.Log) (*metalog.Log, error) {
 	}
 	best := assessment.Best()
 
-	fmt.Fprintf(l.app.Err, "kraftctl: note: %s contains %d metadata logs; "+
+	l.app.Logf("kraftctl: note: %s contains %d metadata logs; "+
 		"using the most recent, %s (epoch %d, end offset %d)\n",
 		l.Path, len(logs), best.Name, best.LastEpoch, best.End)
 	if assessment.Conflict != nil {
-		fmt.Fprintf(l.app.Err, "kraftctl: warning: the metadata logs diverged at offset %d, "+
+		l.app.Logf("kraftctl: warning: the metadata logs diverged at offset %d, "+
 			"so the selected log may be wrong; run kraftctl inspect compare %s\n",
 			assessment.Conflict.Offset, text.ShellQuote(l.Path))
 	}
@@ -211,7 +211,7 @@ func (l *StateLoader) Report(format string, args ...any) {
 	count := l.Damages + l.Problems
 	switch {
 	case count <= maxReported:
-		fmt.Fprintf(l.app.Err, "kraftctl: "+format+"\n", args...)
+		l.app.Logf("kraftctl: "+format+"\n", args...)
 	case count == maxReported+1:
 		fmt.Fprintln(l.app.Err,
 			"kraftctl: more problems were found; run 'kraftctl inspect verify --replay' to list them all")

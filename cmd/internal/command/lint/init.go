@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/validate/scaffold"
 )
 
@@ -133,7 +134,7 @@ func runInit(app *cli.App, o *initOptions) error {
 
 	var message strings.Builder
 	for _, file := range files {
-		fmt.Fprintf(&message, "wrote %s\n", fsx.Join(o.Dir, file.Name))
+		message.WriteString(text.Escapef("wrote %s\n", fsx.Join(o.Dir, file.Name)))
 	}
 	message.WriteString(scaffold.Next(o.Request, files))
 	return cli.Text(message.String())(app.Out)
@@ -143,7 +144,7 @@ func runInit(app *cli.App, o *initOptions) error {
 func printFiles(app *cli.App, dir string, files []scaffold.File) error {
 	var listing strings.Builder
 	for _, file := range files {
-		fmt.Fprintf(&listing, "-- %s --\n%s", fsx.Join(dir, file.Name), file.Text)
+		fmt.Fprintf(&listing, "-- %s --\n%s", text.Escape(fsx.Join(dir, file.Name)), file.Text)
 	}
 	return cli.Text(listing.String())(app.Out)
 }

@@ -73,7 +73,7 @@ func writeBaseline(app *cli.App, o *validateOptions, report *validate.Report) er
 	}
 
 	_, err = fmt.Fprintf(app.Out, "Recorded %s as accepted in the baseline file %s.\n",
-		text.Count(len(report.Findings), "finding"), name)
+		text.Count(len(report.Findings), "finding"), text.Escape(name))
 	return err
 }
 

@@ -92,18 +92,18 @@ func (l listedBackups) writeText(w io.Writer) error {
 		if i > 0 {
 			fmt.Fprintln(out)
 		}
-		fmt.Fprintf(out, "%s: %s created %s by %s, digest %s\n",
-			listed.File, listed.Kind, listed.Created, listed.Tool, listed.Digest)
+		fmt.Fprint(out, text.Escapef("%s: %s created %s by %s, digest %s\n",
+			listed.File, listed.Kind, listed.Created, listed.Tool, listed.Digest))
 
 		// Other kinds of archives, such as incident bundles, have no backup details.
 		if details, err := backup.ParseDetails(listed.Manifest); err == nil {
 			for _, line := range details.Lines() {
-				fmt.Fprintf(out, "  %s\n", line)
+				fmt.Fprintf(out, "  %s\n", text.Escape(line))
 			}
 		}
 
 		fmt.Fprintf(out, "FILE\tMODE\tMODIFIED\tSIZE\tSHA-256\n")
-		for _, f := range listed.Files {
+		for _, f := range text.Escaped(listed.Files) {
 			fmt.Fprintf(out, "%s\t%s\t%s\t%s\t%s\n", f.Name, f.Mode, f.Modified, inspect.ByteSize(f.Size), f.SHA256)
 		}
 	}

@@ -124,16 +124,16 @@ func confirmSuperseded(app *cli.App, path string, latest *backup.Details) bool {
 	old, err := readBackupDetails(app, path)
 	switch {
 	case err != nil:
-		fmt.Fprintf(app.Err, "kraftctl: note: %v; --keep will not delete this file\n", err)
+		app.Logf("kraftctl: note: %v; --keep will not delete this file\n", err)
 		return false
 	case old.ClusterID != latest.ClusterID:
-		fmt.Fprintf(app.Err, "kraftctl: note: %s is from another cluster (%s); --keep will not delete this file\n",
+		app.Logf("kraftctl: note: %s is from another cluster (%s); --keep will not delete this file\n",
 			path, old.ClusterID)
 		return false
 	case old.EndOffset > latest.EndOffset:
 		// The older backup may be the only remaining copy of the lost records. The message
 		// names the last offsets, which are one less than the end offsets.
-		fmt.Fprintf(app.Err, "kraftctl: warning: the cluster may have lost metadata: the new backup ends at "+
+		app.Logf("kraftctl: warning: the cluster may have lost metadata: the new backup ends at "+
 			"offset %d, but an older backup reached offset %d (%s); --keep will not delete the older backup\n",
 			latest.EndOffset-1, old.EndOffset-1, path)
 		return false

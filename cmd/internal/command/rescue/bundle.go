@@ -11,6 +11,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/rescue/archive"
 	"github.com/kraftctl/kraftctl/rescue/bundle"
 )
@@ -171,12 +172,13 @@ func (r *bundleReport) text() string {
 	}
 
 	var out strings.Builder
-	fmt.Fprintf(&out, "%s %s: %d files, %d bytes before compression\n", verb, r.Archive, len(r.Bundled), size)
+	fmt.Fprintf(&out, "%s %s: %d files, %d bytes before compression\n", verb,
+		text.Escape(r.Archive), len(r.Bundled), size)
 	if r.Digest != "" {
 		fmt.Fprintf(&out, "digest %s\n", r.Digest)
 	}
 	for _, file := range r.Bundled {
-		fmt.Fprintf(&out, "  %12d  %s\n", file.Size, file.Name)
+		fmt.Fprintf(&out, "  %12d  %s\n", file.Size, text.Escape(file.Name))
 	}
 	return out.String() + r.Text() // Text is a method of the embedded Summary
 }

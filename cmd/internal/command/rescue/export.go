@@ -210,7 +210,7 @@ func runExport(app *cli.App, objectType, path string, f *exportFlags) error {
 		return err
 	}
 	if example := img.Redacted(); f.ShowSecrets && example != "" {
-		fmt.Fprintf(app.Err, "kraftctl: warning: cannot show secrets from %s, because it is an incident bundle in "+
+		app.Logf("kraftctl: warning: cannot show secrets from %s, because it is an incident bundle in "+
 			"which they were replaced with %s (for example, for %s)\n", path, release.Redacted, example)
 	}
 
@@ -332,9 +332,9 @@ func (f *exportFlags) writeScript(app *cli.App, img *image.Image, options export
 		return err
 	}
 
-	fmt.Fprintf(app.Err, "kraftctl: the script contains %s\n", text.Count(result.Commands, "command"))
+	app.Logf("kraftctl: the script contains %s\n", text.Count(result.Commands, "command"))
 	for _, loss := range result.Losses {
-		fmt.Fprintf(app.Err, "kraftctl: note: the script cannot recreate %s\n", loss)
+		app.Logf("kraftctl: note: the script cannot recreate %s\n", loss)
 	}
 	return nil
 }

@@ -117,7 +117,7 @@ func preflightReleases(app *cli.App, opts *preflightOptions) ([]release.Release,
 	}
 
 	if detected.From != whichkafka.Flag {
-		fmt.Fprintf(app.Err,
+		app.Logf(
 			"kraftctl: note: checking against Kafka %s (from %s); pass --kafka-version all to check every version\n",
 			detected.Release, detected.From)
 	}

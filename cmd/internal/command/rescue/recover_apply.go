@@ -61,7 +61,7 @@ func (o *recoverOptions) createdText(plan *recovery.Plan) string {
 			node, textReport)
 	}
 
-	return fmt.Sprintf("Created %s for node %d in directory %q (reports: %s).\n%s\n  %s\n",
+	return text.Escapef("Created %s for node %d in directory %q (reports: %s).\n%s\n  %s\n",
 		content, node, o.out, strings.Join(reports, ", "), next, o.continueCommand())
 }
 

@@ -2,10 +2,8 @@ package rescue
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/rescue/restore"
@@ -51,7 +49,7 @@ const doNotStartHint = "do not start the restored node while a controller with n
 
 // warnQuorumUnchecked warns that the state of the original quorum is unknown.
 func warnQuorumUnchecked(app *cli.App, reason, hint string) {
-	fmt.Fprintf(app.Err, "kraftctl: warning: cannot confirm that the original quorum is down: %s\n",
-		text.Escape(reason))
-	fmt.Fprintf(app.Err, "  hint: %s\n", hint)
+	app.Logf("kraftctl: warning: cannot confirm that the original quorum is down: %s\n",
+		reason)
+	app.Logf("  hint: %s\n", hint)
 }

@@ -215,6 +215,6 @@ func (o *formatOptions) applyPlan(app *cli.App, plan *format.Plan, toReport func
 // warn prints each warning on standard error.
 func warn(app *cli.App, warnings ...string) {
 	for _, warning := range warnings {
-		fmt.Fprintf(app.Err, "kraftctl: warning: %s\n", text.Escape(warning))
+		app.Logf("kraftctl: warning: %s\n", warning)
 	}
 }

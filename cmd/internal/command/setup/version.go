@@ -2,7 +2,6 @@ package setup
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -82,7 +81,7 @@ func supportsLevel(version release.Release, level int16) bool {
 func requireVersion(app *cli.App, cmd *cobra.Command, req format.Request, detected whichkafka.Result) error {
 	switch {
 	case detected.From == "" && isPortableToAnyVersion(req):
-		fmt.Fprintf(app.Err,
+		app.Logf(
 			"kraftctl: note: no Kafka version was detected; checking the configuration against Kafka %s\n",
 			detected.Release)
 	case detected.Guess != "":
@@ -90,7 +89,7 @@ func requireVersion(app *cli.App, cmd *cobra.Command, req format.Request, detect
 			"set KAFKA_HOME, or pass the version that this node runs (see kafka-topics.sh --version): "+
 				cli.CommandLine(cmd, nil)+" --kafka-version VERSION")
 	case detected.From != whichkafka.Flag && detected.From != whichkafka.Variable:
-		fmt.Fprintf(app.Err, "kraftctl: note: detected Kafka %s (from %s)\n", detected.Release, detected.From)
+		app.Logf("kraftctl: note: detected Kafka %s (from %s)\n", detected.Release, detected.From)
 	}
 	return nil
 }
