@@ -42,6 +42,7 @@ type allowedFile struct {
 
 // allowedDir is a directory whose content is accessible.
 type allowedDir struct {
+	name string // for opening the directory, whose absolute path may not be searchable
 	path string // absolute, with symbolic links resolved
 	info fs.FileInfo
 }
@@ -75,11 +76,11 @@ func (c *Confined) AllowDir(name string) error {
 			"directory %s is a symbolic link that leads out of the working directory or into .git", name)
 	}
 
-	info, err := os.Stat(target)
+	info, err := os.Stat(name)
 	if err != nil {
 		return err
 	}
-	dir := allowedDir{path: target, info: info}
+	dir := allowedDir{name: name, path: target, info: info}
 	c.dirs[named] = dir
 	c.dirs[target] = dir
 	return nil
@@ -221,7 +222,7 @@ func (c *Confined) statInside(name string) (fs.FileInfo, error) {
 // stat describes the file at a relative path, which cannot lead out of d.
 func (d allowedDir) stat(relative string) (fs.FileInfo, error) {
 	// The directory is not kept open, because a command can have thousands of arguments.
-	root, err := os.OpenRoot(d.path)
+	root, err := os.OpenRoot(d.name)
 	if err != nil {
 		return nil, err
 	}

@@ -18,8 +18,10 @@ func LoadSettings(fsys fsx.Reader, name string) (*validate.Settings, error) {
 		name = validate.SettingsName
 	}
 
-	// After sudo -u kafka, the working directory is often one that the user cannot search.
-	if _, err := os.Lstat(name); isOptional && errors.Is(err, fs.ErrPermission) {
+	// After sudo -u kafka, the working directory is often one that the user cannot search
+	// or list.
+	_, err := os.Lstat(name)
+	if isOptional && (errors.Is(err, fs.ErrPermission) || errors.Is(err, fs.ErrNotExist)) {
 		return nil, nil
 	}
 
