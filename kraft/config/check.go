@@ -58,7 +58,6 @@ type checker struct {
 	failed map[string]bool
 
 	unresolved []Unresolved      // see Verdict.Unresolved
-	resolved   map[string]string // see Verdict.Resolved
 	lookups    map[string]Lookup // see Verdict.Lookups
 
 	resolvedBytes int // the total size of the values that have replaced references
@@ -83,10 +82,10 @@ func newChecker(props *java.Properties, opts Options) *checker {
 			originals:      map[string]string{},
 			unparsable:     map[string]bool{},
 			unresolvedRefs: map[string]string{},
+			resolved:       map[string]string{},
 		},
-		opts:     opts,
-		failed:   map[string]bool{derivedListeners: true, derivedAdvertised: true},
-		resolved: map[string]string{},
+		opts:   opts,
+		failed: map[string]bool{derivedListeners: true, derivedAdvertised: true},
 	}
 
 	for _, entry := range props.Entries() {

@@ -13,27 +13,29 @@ import (
 // its provider references. An unresolved reference in a security setting is an error,
 // because its text would be mistaken for a password or a path. All errors have the kind
 // [fault.Usage].
-func ParseClientProperties(text []byte, opts Options) (map[string]string, error) {
+//
+// resolved is like [Verdict.Resolved].
+func ParseClientProperties(text []byte, opts Options) (settings, resolved map[string]string, err error) {
 	props, err := java.ParseProperties(text)
 	if err != nil {
-		return nil, fault.New(fault.Usage, "", "%s: %w", opts.File, err)
+		return nil, nil, fault.New(fault.Usage, "", "%s: %w", opts.File, err)
 	}
 
 	c := newChecker(props, opts)
 	c.resolveProviders()
 	if len(c.problems) > 0 {
 		problem := c.problems[0]
-		return nil, fault.New(fault.Usage, problem.Hint, "%s: %s: %w", opts.File, problem.Key, problem)
+		return nil, nil, fault.New(fault.Usage, problem.Hint, "%s: %s: %w", opts.File, problem.Key, problem)
 	}
 
-	settings := map[string]string{}
+	settings = map[string]string{}
 	for _, entry := range props.EffectiveEntries() {
 		if ref := c.unresolvedRefs[entry.Key]; ref != "" && isSecuritySetting(entry.Key) {
-			return nil, unresolvedClientSettingError(opts, entry.Key, ref)
+			return nil, nil, unresolvedClientSettingError(opts, entry.Key, ref)
 		}
 		settings[entry.Key] = java.Trim(c.originals[entry.Key])
 	}
-	return settings, nil
+	return settings, c.resolved, nil
 }
 
 func isSecuritySetting(key string) bool {

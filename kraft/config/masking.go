@@ -109,6 +109,9 @@ func (v *Verdict) Confidential() map[string]string {
 	return confidential
 }
 
+// ResolvedValues returns the same map as [Verdict.Resolved].
+func (n *Node) ResolvedValues() map[string]string { return n.resolved }
+
 // AsWritten returns the value of a key with its references, if a config provider has
 // supplied a part of the value.
 func (n *Node) AsWritten(key string) (value string, isResolved bool) {

@@ -76,6 +76,7 @@ type Node struct {
 	originals      map[string]string // the explicit values, after providers and synonyms are applied
 	unparsable     map[string]bool   // keys with invalid values, for which the default is used
 	unresolvedRefs map[string]string // for each key, a reference that its provider did not resolve
+	resolved       map[string]string // see Verdict.Resolved
 
 	readFile func(name string) ([]byte, error) // see Options.ReadFile
 	findJVM  func(*Node) JVM                   // see Options.FindJVM

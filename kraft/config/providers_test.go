@@ -265,7 +265,7 @@ func TestParseClientProperties(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			text := key + "=" + test.value + "\n" + providerLines
-			settings, err := ParseClientProperties([]byte(text), providerOptions(release.V4_4))
+			settings, _, err := ParseClientProperties([]byte(text), providerOptions(release.V4_4))
 			if gotErr := err != nil; gotErr != test.wantErr {
 				t.Errorf("%s=%s: error = %v, want an error: %t", key, test.value, err, test.wantErr)
 			}

@@ -49,6 +49,7 @@ func Connect(options Options) (*Cluster, error) {
 	c.security = loadSecurity(Settings{
 		Properties: options.Properties,
 		Origins:    options.Origins,
+		Resolved:   options.Resolved,
 		ReadFile:   options.ReadFile,
 		Unusable:   options.Unusable,
 	})

@@ -27,6 +27,10 @@ type Options struct {
 	// to its name in that configuration, which may have a listener prefix, for use in errors.
 	Origins map[string]string
 
+	// Resolved maps the values that config providers have supplied to their references, which
+	// errors about the settings show instead.
+	Resolved map[string]string
+
 	// ControllerSettings, if not nil, replace the security settings for controllers that are
 	// not in Servers, such as those that a broker reports.
 	ControllerSettings *Settings

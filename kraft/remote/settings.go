@@ -12,6 +12,7 @@ import (
 type Settings struct {
 	Properties map[string]string                 // the settings of a Java client.properties file
 	Origins    map[string]string                 // the name of each property in a node's configuration
+	Resolved   map[string]string                 // the references that values in Properties come from
 	ReadFile   func(name string) ([]byte, error) // reads the files that Properties name; may be nil
 	Unusable   error                             // if not nil, why Properties cannot be used
 }
@@ -29,6 +30,7 @@ const (
 func (o *Options) Use(s Settings) {
 	o.Properties = s.Properties
 	o.Origins = s.Origins
+	o.Resolved = s.Resolved
 	o.ReadFile = s.ReadFile
 	o.Unusable = s.Unusable
 }
@@ -41,6 +43,7 @@ func (o *Options) UseListener(node *config.Node, listener string) {
 		o.Role = Controller
 	}
 	o.Properties, o.Origins, o.Unusable = node.ConnectionProperties(listener)
+	o.Resolved = node.ResolvedValues()
 	o.ReadFile = node.ReadFile
 }
 

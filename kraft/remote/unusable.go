@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
 // This file defines the errors for security settings that kraftctl cannot use: those that are
@@ -42,9 +43,13 @@ func unusable(key, hint string, err error) error {
 }
 
 // unusableError marks an error for [IsUnusable].
-type unusableError struct{ error }
+type unusableError struct {
+	err     error
+	message string // the message of err, without the values of config providers
+}
 
-func (e *unusableError) Unwrap() error { return e.error }
+func (e *unusableError) Error() string { return e.message }
+func (e *unusableError) Unwrap() error { return e.err }
 
 // IsUnusable reports whether a server accepted the connection, but kraftctl cannot use the
 // security settings for it. Nothing else is known about the server.
@@ -64,7 +69,8 @@ func (s Settings) explainUnusable(err error) error {
 		cause = &settingError{key: s.originOf(setting.key), err: setting.err}
 	}
 
-	explained := &fault.Error{Code: fault.Usage, Err: &unusableError{cause}}
+	mask := config.NewMasker(s.Resolved)
+	explained := &fault.Error{Code: fault.Usage, Err: &unusableError{err: cause, message: mask(cause.Error())}}
 	if original, ok := errors.AsType[*fault.Error](err); ok {
 		explained.Hint = original.Hint
 		explained.Details = original.Details
@@ -72,6 +78,7 @@ func (s Settings) explainUnusable(err error) error {
 	if explained.Hint == "" && errors.Is(cause, fs.ErrPermission) {
 		explained.Hint = fsx.PermissionHintFor(cause)
 	}
+	explained.Hint = mask(explained.Hint)
 
 	// A node's own settings may be right for Kafka, so changing them must not be the only fix.
 	isFromNode := s.Origins != nil

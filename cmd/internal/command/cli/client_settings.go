@@ -105,7 +105,7 @@ func (app *App) readClientFile(file clientFile) (remote.Settings, error) {
 	}
 
 	options := content.Options(release.Newest())
-	properties, err := config.ParseClientProperties(content.Text, options)
+	properties, resolved, err := config.ParseClientProperties(content.Text, options)
 	if err != nil {
 		return remote.Settings{}, err
 	}
@@ -113,5 +113,10 @@ func (app *App) readClientFile(file clientFile) (remote.Settings, error) {
 	// A JAAS error does not fail the read. It is passed on as the reason why the settings
 	// cannot be used.
 	loginErr := app.jvmFromEnvironment(content.authority).AddClientLogin(properties)
-	return remote.Settings{Properties: properties, ReadFile: options.ReadFile, Unusable: loginErr}, nil
+	return remote.Settings{
+		Properties: properties,
+		Resolved:   resolved,
+		ReadFile:   options.ReadFile,
+		Unusable:   loginErr,
+	}, nil
 }
