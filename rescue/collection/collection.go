@@ -39,7 +39,7 @@ const (
 	// factsName is the name of the file that describes the node's disks.
 	factsName = "kraftctl-facts.json"
 
-	// maxFactsSize, in bytes, is enough for about 200,000 replicas on one node.
+	// maxFactsSize, in bytes, is enough for about 150,000 replicas on one node.
 	maxFactsSize = 64 * mebibyte
 	mebibyte     = 1 << 20
 )

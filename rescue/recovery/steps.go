@@ -102,7 +102,8 @@ func unseenBrokerSteps(plan *Plan, opts *Options) []Step {
 	}
 	return collectDisksSteps(plan, opts,
 		"Without these disks, a replica that lacks topic records could become the leader, and the other replicas "+
-			"would delete those records. If a broker lost power, or the source log is outdated, stop all brokers first.",
+			"would delete those records. If a broker lost power, or the source log is outdated, stop all "+
+			"brokers first.",
 		"Then follow the steps of the new plan instead of the steps below. Only if you cannot read these disks, "+
 			"and accept that their topic records may be deleted, add --allow-unseen-brokers to the command in this "+
 			"plan that applies it.")

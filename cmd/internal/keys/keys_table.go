@@ -316,7 +316,8 @@ var Table = []Key{
 	{"partition", Number, "a partition number"},
 	{"partitionCount", Number, "the number of partitions"},
 	{"partitionEnds", Any, "where the most recent replica of each partition ends, by topic; " +
-		"each entry is PARTITION:END_OFFSET:LEADER_EPOCH:POSSIBLE_LEADERS, followed by :START_OFFSET if that is verified"},
+		"each entry is PARTITION:END_OFFSET:LEADER_EPOCH:POSSIBLE_LEADERS, " +
+		"followed by :START_OFFSET if that is verified"},
 	{"partitions", Objects, "the partitions that a report covers"},
 	{"partitionsByTopic", TextByName, "partitions by topic, as ranges: 0-11,14"},
 	{"path", Text, "a path in the file system, or in the state of a cluster"},
