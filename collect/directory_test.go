@@ -105,7 +105,7 @@ func brokerFiles() map[string]string {
 		recoveryPointFile:                         "0\n1\norders 0 1\n",
 		highWatermarkFile:                         "0\n1\norders 0 2\n",
 		"orders-0/" + topicIDFile:                 "version: 0\ntopic_id: " + ordersID.String(),
-		"orders-0/" + leaderEpochFile:             "0\n2\n3 0\n4 2\n",
+		"orders-0/" + LeaderEpochFile:             "0\n2\n3 0\n4 2\n",
 		"orders-0/" + firstSegment + ".log":       batch(0, 3, nil) + batch(1, 3, nil),
 		"orders-0/" + firstSegment + ".timeindex": "",
 	}
@@ -197,7 +197,7 @@ func TestReadDirectoryReportsBadFiles(t *testing.T) {
 		},
 		{
 			name:    "epoch is not a number",
-			file:    "orders-0/" + leaderEpochFile,
+			file:    "orders-0/" + LeaderEpochFile,
 			content: "0\n1\nx 0\n",
 			want:    NonNumericLeaderEpoch,
 		},

@@ -178,7 +178,7 @@ func hasValidTopicIDAndEpochs(log *metalog.Log) bool {
 		return false
 	}
 
-	epochs, err := log.ReadFile(leaderEpochFile)
+	epochs, err := log.ReadFile(LeaderEpochFile)
 	if err == nil {
 		_, err = metalog.ParseEpochs(epochs)
 	}
@@ -188,7 +188,7 @@ func hasValidTopicIDAndEpochs(log *metalog.Log) bool {
 // lastEpoch returns the last entry of leader-epoch-checkpoint. It returns false if the file is
 // missing, empty or corrupt.
 func lastEpoch(log *metalog.Log) (metalog.EpochStart, bool) {
-	data, err := log.ReadFile(leaderEpochFile)
+	data, err := log.ReadFile(LeaderEpochFile)
 	if err != nil {
 		return metalog.EpochStart{}, false
 	}

@@ -170,7 +170,7 @@ func (s *RemoteStorage) HasData(topicID clusterid.ID, partition int32) Fact[bool
 	switch {
 	case isListed:
 		return Observe(true)
-	case start.isCurrent && start.hasRemoteOnlyRecords() && s.isInUse:
+	case start.isCurrent && start.HasRemoteOnlyRecords() && s.isInUse:
 		return Observe(true)
 	case topic != nil && HasRemoteStorageEnabled(s.metadata, topic.Name):
 		return Assume(true, "the brokers have copied segments of the tiered topic to remote storage")
@@ -200,18 +200,6 @@ func (s *RemoteStorage) HasDiskEvidence() bool {
 	return s.isInUse || len(s.checkpointed) > 0
 }
 
-// hasRemoteOnlyRecords reports whether the log begins before its first local segment.
-func (r TieredReplica) hasRemoteOnlyRecords() bool {
-	return r.LogStartOffset < r.FirstSegmentOffset
-}
-
-// LogStartOffset returns the first offset of a tiered partition, including its remote part.
-// The boolean is false if no checkpoint has that offset. After a crash, it can be too low.
-func (s *RemoteStorage) LogStartOffset(topicID clusterid.ID, partition int32) (int64, bool) {
-	start, exists := s.checkpointed[topicPartition{topic: topicID, number: partition}]
-	return start.LogStartOffset, exists
-}
-
 // HasUnlistedData reports whether a partition depends on remote segments that no replica of
 // __remote_log_metadata lists. Kafka's default metadata manager cannot find such segments.
 // The result is meaningful only after [Directory.ReadSegmentCatalogs].
@@ -220,7 +208,7 @@ func (s *RemoteStorage) HasUnlistedData(topicID clusterid.ID, partition int32) b
 	start := s.checkpointed[id]
 	listed, isListed := s.listed[id]
 	switch {
-	case !start.hasRemoteOnlyRecords() || !s.HasData(topicID, partition).Value:
+	case !start.HasRemoteOnlyRecords() || !s.HasData(topicID, partition).Value:
 		return false
 	case isListed:
 		return listed.EndOffset < start.FirstSegmentOffset

@@ -42,6 +42,10 @@ type Replica struct {
 	LatestEpoch int32 `json:"latestEpoch,omitempty"`
 	// Epochs is the content of leader-epoch-checkpoint, in ascending order.
 	Epochs []metalog.EpochStart `json:"epochs,omitempty"`
+	// LacksEpochFile is true if leader-epoch-checkpoint does not exist, and HasEmptyEpochFile
+	// if it is valid but has no entries. A corrupt or unreadable file is a [BadFile] instead.
+	LacksEpochFile    bool `json:"lacksEpochFile,omitempty"`
+	HasEmptyEpochFile bool `json:"hasEmptyEpochFile,omitempty"`
 
 	// Bytes is the total size of the segments, and OldestTime is the timestamp of the first
 	// batch in Unix milliseconds. Only [Directory.ExamineStopped] sets them. If Bytes is 0
@@ -54,9 +58,11 @@ type Replica struct {
 	UntrimmedSegment string `json:"untrimmedSegment,omitempty"`
 }
 
+// LeaderEpochFile is the name of the file in which a replica stores [Replica.Epochs].
+const LeaderEpochFile = "leader-epoch-checkpoint"
+
 const (
 	topicIDFile      = "partition.metadata"
-	leaderEpochFile  = "leader-epoch-checkpoint"
 	segmentExtension = ".log"
 )
 
@@ -80,6 +86,9 @@ func (r *contentsReader) readReplica(parsed partitionDirectory) (*Replica, []fs.
 	}
 	replica.HasNoIndex = !slices.ContainsFunc(entries, func(entry fs.DirEntry) bool {
 		return strings.HasSuffix(entry.Name(), ".index")
+	})
+	replica.LacksEpochFile = !slices.ContainsFunc(entries, func(entry fs.DirEntry) bool {
+		return entry.Name() == LeaderEpochFile
 	})
 
 	if err := r.readTopicID(replica); err != nil {
@@ -126,7 +135,7 @@ func (r *contentsReader) readTopicID(replica *Replica) error {
 // readLeaderEpochs sets the replica's epochs from leader-epoch-checkpoint, and records a
 // bad file if that is corrupt.
 func (r *contentsReader) readLeaderEpochs(replica *Replica) error {
-	name := path.Join(replica.Name, leaderEpochFile)
+	name := path.Join(replica.Name, LeaderEpochFile)
 	data, found, err := r.readOptionalFile(name)
 	if !found {
 		return err
@@ -138,6 +147,8 @@ func (r *contentsReader) readLeaderEpochs(replica *Replica) error {
 		r.addBadFile(name, replica.Topic, NonNumericLeaderEpoch, parseErr)
 	case parseErr != nil:
 		r.addBadFile(name, replica.Topic, CorruptCheckpoint, parseErr)
+	default:
+		replica.HasEmptyEpochFile = len(epochs) == 0
 	}
 
 	// If an epoch is listed twice, its last entry counts.

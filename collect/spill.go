@@ -107,7 +107,8 @@ func encodeReplica(w *varint.Writer, replica *Replica) {
 	w.Int32(replica.LastBatchEpoch)
 	w.Int32(replica.LatestEpoch)
 	w.Text(replica.UntrimmedSegment)
-	w.Flags(replica.HasRecords, replica.HasNoSegment, replica.HasNoIndex)
+	w.Flags(replica.HasRecords, replica.HasNoSegment, replica.HasNoIndex,
+		replica.LacksEpochFile, replica.HasEmptyEpochFile)
 	w.Int(replica.Bytes)
 	w.Int(replica.OldestTime)
 
@@ -133,7 +134,8 @@ func decodeReplica(r *varint.Reader) *Replica {
 		LatestEpoch:        r.Int32(),
 		UntrimmedSegment:   r.Text(),
 	}
-	r.Flags(&replica.HasRecords, &replica.HasNoSegment, &replica.HasNoIndex)
+	r.Flags(&replica.HasRecords, &replica.HasNoSegment, &replica.HasNoIndex,
+		&replica.LacksEpochFile, &replica.HasEmptyEpochFile)
 	replica.Bytes = r.Int()
 	replica.OldestTime = r.Int()
 

@@ -18,7 +18,7 @@ func newSpillExample(path string) *Directory {
 		Replicas: []*Replica{
 			{
 				Name: path + "-7", Topic: path, Partition: 7, TopicID: clusterid.ID{0: 1, 15: 2},
-				EndOffset: math.MaxInt64, FirstSegmentOffset: 40,
+				EndOffset: math.MaxInt64, FirstSegmentOffset: 40, LacksEpochFile: true, HasEmptyEpochFile: true,
 				TrailingGap: 3, HasRecords: true, HasNoSegment: true, HasNoIndex: true,
 				LastBatchEpoch: -1, LatestEpoch: math.MaxInt32, UntrimmedSegment: "00000000000000000005",
 				Bytes: 1 << 40, OldestTime: 1795000000000,

@@ -7,6 +7,8 @@ import (
 	"errors"
 	"io/fs"
 	"path"
+	"slices"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -26,7 +28,8 @@ type Tiering struct {
 	// has the IDs of the topics whose first segments were either deleted or tiered.
 	UnclassifiedTopics []clusterid.ID `json:"unclassifiedTopics,omitempty"`
 
-	// Replicas are those that log-start-offset-checkpoint lists as only tiered ones are.
+	// Replicas are those that log-start-offset-checkpoint lists as only tiered ones are,
+	// sorted by name.
 	Replicas []TieredReplica `json:"replicas,omitempty"`
 
 	// Catalogs has one entry for each replica of __remote_log_metadata.
@@ -37,10 +40,26 @@ type Tiering struct {
 // of its first segment. Kafka lists an ordinary partition only if the offset is above that
 // base offset (LogManager.checkpointLogStartOffsetsInDir; seen on 4.3.1 and 4.4.0).
 type TieredReplica struct {
+	Name               string       `json:"topicPartition"` // see [Replica.Name]
 	TopicID            clusterid.ID `json:"topicId"`
 	Partition          int32        `json:"partition"`
 	LogStartOffset     int64        `json:"logStartOffset,omitempty"`
 	FirstSegmentOffset int64        `json:"firstSegmentOffset,omitempty"`
+}
+
+// HasRemoteOnlyRecords reports whether the log begins before its first local segment.
+func (r TieredReplica) HasRemoteOnlyRecords() bool {
+	return r.LogStartOffset < r.FirstSegmentOffset
+}
+
+// Find returns the entry of t.Replicas for a replica in the same log directory, if there is one.
+func (t *Tiering) Find(replica *Replica) (TieredReplica, bool) {
+	byName := func(entry TieredReplica, name string) int { return strings.Compare(entry.Name, name) }
+	index, exists := slices.BinarySearchFunc(t.Replicas, replica.Name, byName)
+	if !exists {
+		return TieredReplica{}, false
+	}
+	return t.Replicas[index], true
 }
 
 // SegmentCatalog is one replica of a partition of __remote_log_metadata. The partitions that
@@ -76,6 +95,7 @@ func (r *contentsReader) noteTiering(replica *Replica) {
 	logStart, isListed := r.logStartOffsets[replica.Name]
 	if isListed && logStart <= replica.FirstSegmentOffset {
 		tiering.Replicas = append(tiering.Replicas, TieredReplica{
+			Name:               replica.Name,
 			TopicID:            replica.TopicID,
 			Partition:          replica.Partition,
 			LogStartOffset:     logStart,

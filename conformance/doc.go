@@ -34,7 +34,8 @@
 // A typical test calls beginParallel, gets a Kafka version from fetchKafka, describes its
 // nodes with newNode, connects them with staticQuorum or dynamicQuorum, formats them, and
 // starts them with startAll. Each node then runs in its own JVM. Larger clusters share
-// the JVM of a jvmHost instead. Tests poll for asynchronous results with eventually.
+// the JVM of a jvmHost instead, and newTieredCluster starts one with tiered storage. Tests
+// poll for asynchronous results with eventually.
 //
 // Servers listen only on 127.0.0.1, at most two clusters run at a time, and every server
 // is stopped by its process ID.

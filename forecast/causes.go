@@ -24,7 +24,7 @@ var (
 	// a rule comes before the rules whose problems it can cause. The rules in neither list
 	// concern configurations and starts, and are sorted between the two lists.
 	rootCauseRules = []*finding.Rule{
-		quorum.TwoLeaders, serviceMissing, disks.LastReplica, DiskFull, FileOwner, OtherCluster,
+		quorum.TwoLeaders, serviceMissing, disks.LastReplica, tieredReplicaLost, DiskFull, FileOwner, OtherCluster,
 		preflight.VotersChanged, StaleLeader, damagedLeader,
 		brokersLockedOut, blockingValue, rejectsClients, tooManyCordons, clientChange,
 	}

@@ -25,6 +25,7 @@ var unflushedRecords = finding.Register(finding.Rule{
 func init() {
 	register(check{
 		subject:     "the replicas",
+		rules:       []*finding.Rule{tieredReplicaLost},
 		stage:       stageReplicas,
 		needs:       collect.KindDirectories | collect.KindReplicas,
 		metadata:    anyMetadata,
@@ -42,12 +43,14 @@ func init() {
 type leadershipRisk int
 
 const (
-	noRisk          leadershipRisk = iota
-	unflushedTail                  // only records that were never flushed are missing
-	onlyReplica                    // the records are already lost, and no other replica exists
-	erasesOthers                   // the broker becomes leader, and other replicas delete their records
-	notFencedYet                   // the controllers do not know yet that the broker has stopped
-	leaderIfFirstUp                // another eligible replica exists, but may start later
+	noRisk              leadershipRisk = iota
+	unflushedTail                      // only records that were never flushed are missing
+	onlyReplica                        // the records are already lost, and no other replica exists
+	mayDeleteRemoteData                // like onlyReplica, but the partition is tiered and may have had records
+	deletesRemoteData                  // like onlyReplica, but Kafka will also delete the remote segments
+	erasesOthers                       // the broker becomes leader, and other replicas delete their records
+	notFencedYet                       // the controllers do not know yet that the broker has stopped
+	leaderIfFirstUp                    // another eligible replica exists, but may start later
 )
 
 // checkLastReplicas finds the partitions for which a broker can be elected leader although
@@ -153,7 +156,7 @@ func (p *pass) leadershipRiskOf(n *node, topic *image.Topic, partition *image.Pa
 	case gap == tailNotFlushed:
 		return unflushedTail
 	case len(partition.Replicas) == 1:
-		return onlyReplica
+		return p.lostOnlyReplicaRisk(n, topic, partition, gap)
 	case hasOtherCandidates && !allNodesAreSimulated:
 		return leaderIfFirstUp
 	default:
@@ -196,12 +199,15 @@ func reportLeadershipRisk(p *pass, n *node, risk leadershipRisk, partitions []st
 			n.Title())
 		p.report(f.WithEvidence(evidence))
 
+	case mayDeleteRemoteData, deletesRemoteData:
+		reportLostTieredReplicas(p, n, risk, partitions)
+
 	case leaderIfFirstUp:
 		f := disks.LastReplica.At(place,
 			"%s is missing the records of %s and will become leader if it starts first", n.Title(), count)
 		f.Severity = finding.Warning
 		f.Fix = "Start the other brokers before " + n.Title() + "."
-		p.report(f.WithEvidence(evidence))
+		p.report(p.noteRemoteData(f.WithEvidence(evidence), partitions))
 
 	case notFencedYet:
 		erasure := p.recordErasure(n, partitions, risk)
@@ -210,7 +216,8 @@ func reportLeadershipRisk(p *pass, n *node, risk leadershipRisk, partitions []st
 			"it could become leader with an empty log, and the other replicas would delete their records."
 		f.Fix = keepRecordsFix(n, erasure)
 		p.requestLiveMetadata()
-		p.hazard(Hazard{Finding: f.WithEvidence(evidence), Remedy: WaitOrOverride, Affected: partitions})
+		f = p.noteRemoteData(f.WithEvidence(evidence), partitions)
+		p.hazard(Hazard{Finding: f, Remedy: WaitOrOverride, Affected: partitions})
 
 	case erasesOthers:
 		erasure := p.recordErasure(n, partitions, risk)
@@ -218,7 +225,8 @@ func reportLeadershipRisk(p *pass, n *node, risk leadershipRisk, partitions []st
 			"%s is missing committed topic records but could be elected leader of %s", n.Title(), count)
 		f.Fix = keepRecordsFix(n, erasure)
 		p.requestLiveMetadata()
-		p.hazard(Hazard{Finding: f.WithEvidence(evidence), Affected: partitions})
+		f = p.noteRemoteData(f.WithEvidence(evidence), partitions)
+		p.hazard(Hazard{Finding: f, Affected: partitions})
 	}
 }
 

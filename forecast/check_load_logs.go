@@ -18,7 +18,8 @@ var LogDirectoryOffline = finding.Register(finding.Rule{
 	What:     "A broker cannot read a required file in a log directory, so it takes the whole directory offline.",
 	Why: "The replicas in the directory go offline. The broker shuts down if the directory is its only log " +
 		"directory or contains the metadata log.",
-	Fix: "Rename the corrupt file. Kafka recreates missing checkpoint files.",
+	Fix: "Repair the file with the command that 'kraftctl preflight' prints. Never just rename or delete the " +
+		"leader-epoch-checkpoint of a tiered partition, because Kafka then deletes its records in remote storage.",
 })
 
 var foreignDirectory = finding.Register(finding.Rule{
@@ -61,8 +62,8 @@ var partitionFileDamaged = finding.Register(finding.Rule{
 	What: "A partition's partition.metadata or leader-epoch-checkpoint file is empty or corrupt. This can " +
 		"happen after a power failure.",
 	Why: "The broker will exit when it loads the partition.",
-	Fix: "If partition.metadata is corrupt, rewrite it with the command that 'kraftctl preflight' prints. " +
-		"If leader-epoch-checkpoint is corrupt, rename it so that Kafka recreates it.",
+	Fix: "Repair the file with the command that 'kraftctl preflight' prints. A corrupt leader-epoch-checkpoint can " +
+		"be renamed only if the topic is not tiered. Otherwise, Kafka deletes the records in remote storage.",
 })
 
 func init() {
@@ -148,14 +149,13 @@ func (p *pass) isMistakenForPartition(r *collect.Replica) bool {
 // exception makes the broker exit.
 func reportBadFile(p *pass, n *node, dir *collect.Directory, file collect.BadFile) {
 	place := finding.Place{File: file.Path}
-	renameFix := "Rename the corrupt file so that Kafka recreates it: " + text.MoveAsideCommand(file.Path)
 
 	switch file.Fault {
 	case collect.ReadFailed:
 		n.offline[dir.Path] = offlineFinding(file.Path, file.Error,
 			"Check dmesg for disk errors, and repair or replace the disk.")
 	case collect.CorruptCheckpoint:
-		n.offline[dir.Path] = offlineFinding(file.Path, file.Error, renameFix)
+		n.offline[dir.Path] = offlineFinding(file.Path, file.Error, p.corruptCheckpointFix(n, dir, file.Path))
 	case collect.CorruptTopicIDFile:
 		n.offline[dir.Path] = offlineFinding(file.Path, file.Error, p.writeTopicIDFix(file.Path, file.Topic))
 
@@ -165,7 +165,7 @@ func reportBadFile(p *pass, n *node, dir *collect.Directory, file collect.BadFil
 		p.exit(n, f, `Cannot invoke "java.lang.CharSequence.length()" because "this.text" is null`)
 	case collect.NonNumericLeaderEpoch:
 		f := partitionFileDamaged.At(place, "%s", file.Error)
-		f.Fix = renameFix
+		f.Fix = p.corruptCheckpointFix(n, dir, file.Path)
 		p.exit(n, f, "NumberFormatException")
 	case collect.InvalidSegmentName:
 		exitOnForeignFile(p, n, file.Path)

@@ -177,7 +177,7 @@ func canHalveRetention(metadata *image.Image, replica remote.ReplicaSize) bool {
 		segmentBytes = defaultSegmentBytes
 	}
 	isInternal := strings.HasPrefix(replica.Topic, "_")
-	isTiered := configs["remote.storage.enable"] == "true"
+	isTiered := collect.HasRemoteStorageEnabled(metadata, replica.Topic)
 	deletes := strings.Contains(cmp.Or(configs["cleanup.policy"], "delete"), "delete")
 	if !deletes || isInternal || isTiered {
 		return false

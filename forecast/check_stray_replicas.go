@@ -118,7 +118,7 @@ type strayCandidate struct {
 
 // strayCauseOf compares a replica with the cluster metadata.
 func (p *pass) strayCauseOf(n *node, r replica) strayCause {
-	if !r.HasRecords {
+	if !r.HasRecords && !p.dependsOnRemoteData(r.Replica) {
 		return notStray // nothing can be lost
 	}
 	if r.TopicID == clusterid.Zero {

@@ -35,17 +35,14 @@ func init() {
 // checkTieredStorage reports a broker without tiered storage in a cluster with tiered
 // topics.
 func checkTieredStorage(p *pass, n *node) {
-	const (
-		brokerKey = "remote.log.storage.system.enable"
-		topicKey  = "remote.storage.enable"
-	)
+	const brokerKey = collect.RemoteStorageSystemKey
 	if n.Bool(brokerKey) {
 		return
 	}
 
 	var topics []string
-	for resource, values := range p.metadata.Configs {
-		if resource.Type == image.TopicConfig && values[topicKey] == "true" {
+	for resource := range p.metadata.Configs {
+		if resource.Type == image.TopicConfig && collect.HasRemoteStorageEnabled(p.metadata, resource.Name) {
 			topics = append(topics, resource.Name)
 		}
 	}

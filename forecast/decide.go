@@ -172,7 +172,8 @@ func hasVerifiedDisks(cluster *collect.Cluster, n *collect.Node) bool {
 // isAcceptedLoss reports whether a hazard is only that the broker would lead some of the
 // accepted partitions without their records.
 func isAcceptedLoss(hazard Hazard, accepted []string) bool {
-	if hazard.Rule != disks.LastReplica.Slug || len(hazard.Affected) == 0 {
+	isLoss := hazard.Rule == disks.LastReplica.Slug || hazard.Rule == tieredReplicaLost.Slug
+	if !isLoss || len(hazard.Affected) == 0 {
 		return false
 	}
 

@@ -35,6 +35,12 @@ func harmlessSetting(n *node) string {
 // alterThroughController returns the start of a command that changes the dynamic configs of a
 // stopped broker. With --bootstrap-server, the tool would wait for that broker.
 func alterThroughController(n *node, source config.Source) string {
+	return alterBrokerConfigs(connectionToVoters(n), n.NodeID, source)
+}
+
+// connectionToVoters returns the flags that connect a Kafka tool to the controllers in a
+// node's configuration.
+func connectionToVoters(n *node) string {
 	const placeholder = "CONTROLLER:9093"
 	address := placeholder
 	if len(n.Voters) > 0 {
@@ -48,7 +54,7 @@ func alterThroughController(n *node, source config.Source) string {
 	if protocol != "PLAINTEXT" {
 		connection += " --command-config client.properties"
 	}
-	return alterBrokerConfigs(connection, n.NodeID, source)
+	return connection
 }
 
 // alterThroughBroker returns the start of a command that changes the dynamic configs of a

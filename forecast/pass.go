@@ -36,6 +36,9 @@ type pass struct {
 	// is not empty, errors become warnings and do not change the outcome of a node.
 	assumption string
 
+	// remote is the evidence for mayHaveRemoteData, which sets it.
+	remote *collect.RemoteStorage
+
 	// changes caches the result of recentChanges.
 	changes []recentChange
 

@@ -55,11 +55,6 @@ func newRemoteStorage(in *Input, examined []examinedDirectory) *collect.RemoteSt
 	return collect.NewRemoteStorage(in.Metadata, dirs)
 }
 
-// HasRemoteData returns whether a partition has records in remote storage.
-func (r *Result) HasRemoteData(id PartitionID) collect.Fact[bool] {
-	return r.cluster.remote.HasData(id.Topic, id.Number)
-}
-
 // findTieredTopics returns the value of [Result.TieredTopics].
 func (c *cluster) findTieredTopics(adopted []adoptedTopic) []TieredTopic {
 	var tiered []TieredTopic

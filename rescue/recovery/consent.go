@@ -83,6 +83,9 @@ func (p *Plan) AcceptedLosses(machine *Machine, cluster *Cluster) []string {
 
 	var partitions []string
 	for _, loss := range p.TopicData.Losses {
+		if loss.Cause == reconcile.RemoteDataUnlisted {
+			continue // the leaders still have their local records
+		}
 		if loss.Cause.RequiresConsent() || loss.Cause == reconcile.NotOnAnyDisk {
 			partitions = append(partitions, loss.Partitions...)
 		}

@@ -228,7 +228,10 @@ func (p *Plan) usableReplicas(machine *Machine) []localReplica {
 			continue
 		}
 		for _, replica := range dir.Contents.Value.Replicas {
-			if replica.HasRecords && replica.TopicID != clusterid.Zero {
+			// All records of an idle tiered partition can be in remote storage.
+			tiered, _ := dir.Contents.Value.Tiering.Find(replica)
+			hasRecords := replica.HasRecords || tiered.HasRemoteOnlyRecords()
+			if hasRecords && replica.TopicID != clusterid.Zero {
 				replicas = append(replicas, localReplica{Replica: replica, dir: dir})
 			}
 		}

@@ -1,0 +1,254 @@
+//go:build conformance
+
+package conformance
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// These tests follow kraftctl's advice on partitions whose records are in remote storage, and
+// count the records afterwards.
+
+const (
+	replicatedTiered   = "ledger" // on brokers 11 and 12
+	unreplicatedTiered = "sensor" // on broker 11
+	ordinaryTopic      = "jobs"   // on brokers 11 and 12
+)
+
+// newFilledTieredCluster returns a cluster with two tiered topics and an ordinary one.
+func newFilledTieredCluster(t *testing.T) *tieredCluster {
+	t.Helper()
+	c := newTieredCluster(t, "4.3.1")
+	c.createPartition(t, replicatedTiered, tieredTopicConfigs, 11, 12)
+	c.createPartition(t, unreplicatedTiered, tieredTopicConfigs, 11)
+	c.createPartition(t, ordinaryTopic, nil, 11, 12)
+	c.produce(t, ordinaryTopic, 100)
+	c.produceToRemote(t, 1000, replicatedTiered, unreplicatedTiered)
+	c.logPhase(t, "the records are in remote storage")
+	return c
+}
+
+// TestTieredStorage takes one cluster through three incidents, because starting it is slow.
+func TestTieredStorage(t *testing.T) {
+	beginParallel(t)
+	c := newFilledTieredCluster(t)
+
+	c.repairEpochsFromStoppedReplica(t)
+	c.logPhase(t, "the leader epochs are repaired")
+	c.recoverWithoutMetadata(t)
+	c.logPhase(t, "the metadata is recovered")
+	c.loseOnlyReplica(t)
+	c.logPhase(t, "Kafka has deleted the remote segments of the lost replica")
+}
+
+// repairEpochsFromStoppedReplica damages a leader-epoch-checkpoint while both brokers are stopped.
+func (c *tieredCluster) repairEpochsFromStoppedReplica(t *testing.T) {
+	t.Helper()
+	c.stopNodes(t, 12, 11)
+	file := filepath.Join(c.partitionDir(11, replicatedTiered), "leader-epoch-checkpoint")
+
+	mustRemoveAll(t, file)
+	c.mustRefuseStart(t, 11, "tiered-epochs-missing")
+
+	mustWriteFile(t, file, "\x00\x00\x00\x00", 0o644)
+	preflight := fmt.Sprintf("kraftctl preflight --kafka-version 4.3 -c %s -c %s -c %s",
+		c.nodes[1].conf, c.nodes[11].conf, c.nodes[12].conf)
+	output, _ := c.sh(t, nodeCommand{Node: 11, Line: preflight})
+	c.followFix(t, output, "has the same end offset: ")
+
+	c.ensureAndStart(t, 11, 12)
+	c.mustKeepTieredRecords(t, replicatedTiered, unreplicatedTiered)
+}
+
+// recoverWithoutMetadata deletes every metadata log, and recovers from the archives of collect.
+func (c *tieredCluster) recoverWithoutMetadata(t *testing.T) {
+	t.Helper()
+	c.stopNodes(t, 12, 11, 1)
+	c.destroyFirstDisks(t, 1)
+	c.destroyMetadataLogs(t, 11, 12)
+
+	args := []string{"--without-metadata", "--dead", "1"}
+	for _, id := range []int{11, 12} {
+		archive := filepath.Join(c.dir, fmt.Sprintf("broker%d.tar.zst", id))
+		c.run(t, nodeCommand{Node: id, Line: "kraftctl collect -c " + c.nodes[id].conf + " --out " + archive})
+		args = append(args, archive)
+	}
+	for _, n := range c.sortedNodes() {
+		args = append(args, "--config", n.conf)
+	}
+	plan := c.requestPlan(t, args)
+	mustNotRequireConsent(t, plan)
+	c.carryOut(t, plan)
+
+	// The operator restores the topics' settings, as kraftctl asks.
+	for _, topic := range []string{replicatedTiered, unreplicatedTiered} {
+		setConfigs(t, c.client(t), kmsg.ConfigResourceTypeTopic, topic, tieredTopicConfigs)
+	}
+	c.mustKeepTieredRecords(t, replicatedTiered, unreplicatedTiered)
+}
+
+// loseOnlyReplica checks that the refusal to start without a partition's only replica leaves
+// time to copy the remote segments, and that Kafka really deletes them.
+func (c *tieredCluster) loseOnlyReplica(t *testing.T) {
+	t.Helper()
+	c.stopNodes(t, 11)
+	segmentCount := len(c.remoteSegments(t, unreplicatedTiered))
+	mustRemoveAll(t, c.partitionDir(11, unreplicatedTiered))
+
+	output := c.mustRefuseStart(t, 11, "tiered-replica-lost")
+	if got := len(c.remoteSegments(t, unreplicatedTiered)); got == 0 || got != segmentCount {
+		t.Fatalf("%d remote segments exist after the refusal, want %d", got, segmentCount)
+	}
+
+	token := regexp.MustCompile(`tiered-replica-lost\.11\.[0-9a-f]+`).Find(output)
+	c.run(t, nodeCommand{Node: 11, Line: c.ensureCommand(11) + " --allow " + string(token)})
+	c.startNodes(t, c.nodes[11])
+	eventually(t, "Kafka deletes the remote segments, as predicted", func() error {
+		if segments := c.remoteSegments(t, unreplicatedTiered); len(segments) > 0 {
+			return fmt.Errorf("%d segments are left", len(segments))
+		}
+		return nil
+	})
+}
+
+// TestTieredEpochRepairs covers the repairs that do not copy the epochs of a stopped replica.
+func TestTieredEpochRepairs(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	c := newFilledTieredCluster(t)
+
+	// Broker 12 keeps running and gets further records, so broker 11 must copy the partition.
+	c.stopNodes(t, 11)
+	c.produce(t, replicatedTiered, 10)
+	mustWriteFile(t, filepath.Join(c.partitionDir(11, replicatedTiered), "leader-epoch-checkpoint"), "\x00", 0o644)
+	output, _ := c.sh(t, nodeCommand{Node: 11, Line: c.ensureCommand(11)})
+	c.followFix(t, output, "from the partition's leader: ")
+	c.ensureAndStart(t, 11)
+	c.mustKeepTieredRecords(t, replicatedTiered, unreplicatedTiered)
+
+	// The only replica, which has had two leader epochs, gets a file as the runbook describes.
+	c.stopNodes(t, 11)
+	file := filepath.Join(c.partitionDir(11, unreplicatedTiered), "leader-epoch-checkpoint")
+	mustRemoveAll(t, file)
+	c.mustRefuseStart(t, 11, "tiered-epochs-missing")
+
+	runbook := mustReadFile(t, filepath.Join("..", "docs", "runbooks", "tiered-storage.md"))
+	_, section, _ := strings.Cut(runbook, "### Rebuild the file")
+	script := strings.ReplaceAll(textBetween(section, "```sh\n", "```"), "/var/lib/kafka/data", c.nodes[11].logDir)
+	c.run(t, nodeCommand{Node: 11, Line: script})
+	t.Logf("rebuilt %s:\n%s", file, mustReadFile(t, file))
+	c.ensureAndStart(t, 11)
+	c.mustKeepTieredRecords(t, replicatedTiered, unreplicatedTiered)
+}
+
+// TestTieredRecoveryFromBackup recovers from a backup in which one tiered topic is still
+// compacted, and which lacks the other one.
+func TestTieredRecoveryFromBackup(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	c := newTieredCluster(t, "4.3.1")
+	c.createPartition(t, replicatedTiered, map[string]string{"cleanup.policy": "compact"}, 11, 12)
+	archive := c.backUpController(t)
+
+	setConfigs(t, c.client(t), kmsg.ConfigResourceTypeTopic, replicatedTiered,
+		map[string]string{"cleanup.policy": "delete"})
+	setConfigs(t, c.client(t), kmsg.ConfigResourceTypeTopic, replicatedTiered, tieredTopicConfigs)
+	c.createPartition(t, unreplicatedTiered, tieredTopicConfigs, 11)
+	c.produceToRemote(t, 1000, replicatedTiered, unreplicatedTiered)
+
+	// After a crash, only __remote_log_metadata shows which topics are tiered.
+	c.cutPower()
+	c.destroyFirstDisks(t, 1)
+	c.destroyMetadataLogs(t, 11, 12)
+	c.carryOut(t, c.plan(t, append(c.brokerDirs(11, 12), archive, "--dead", "1", "--as-node", "1")...))
+
+	for _, topic := range []string{replicatedTiered, unreplicatedTiered} {
+		setConfigs(t, c.client(t), kmsg.ConfigResourceTypeTopic, topic, tieredTopicConfigs)
+	}
+	c.mustKeepTieredRecords(t, replicatedTiered, unreplicatedTiered)
+}
+
+// TestTieredSettingLost replaces the controller's disk with a copy from before a topic was
+// tiered, without a recovery.
+func TestTieredSettingLost(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	c := newTieredCluster(t, "4.3.1")
+	c.createPartition(t, unreplicatedTiered, nil, 11)
+
+	controller := c.nodes[1]
+	snapshot := filepath.Join(c.dir, "snapshot")
+	if err := os.CopyFS(snapshot, os.DirFS(controller.logDir)); err != nil {
+		t.Fatal(err)
+	}
+	setConfigs(t, c.client(t), kmsg.ConfigResourceTypeTopic, unreplicatedTiered, tieredTopicConfigs)
+	c.produceToRemote(t, 1000, unreplicatedTiered)
+
+	c.stopNodes(t, 12, 11, 1)
+	c.destroyFirstDisks(t, 1)
+	c.destroyMetadataLogs(t, 11, 12)
+	if err := os.CopyFS(controller.logDir, os.DirFS(snapshot)); err != nil {
+		t.Fatal(err)
+	}
+	c.startNodes(t, controller)
+	c.run(t, nodeCommand{Node: 1, Line: "kraftctl ready -c " + controller.conf})
+
+	output := c.mustRefuseStart(t, 11, "tiered-setting-lost")
+	c.followFix(t, output, "before you start any broker: ")
+	c.ensureAndStart(t, 11, 12)
+	setConfigs(t, c.client(t), kmsg.ConfigResourceTypeTopic, unreplicatedTiered, tieredTopicConfigs)
+	c.mustKeepTieredRecords(t, unreplicatedTiered)
+}
+
+// backUpController returns the path of a new backup of controller 1.
+func (c *tieredCluster) backUpController(t *testing.T) string {
+	t.Helper()
+	archive := filepath.Join(c.dir, "backup.tar.zst")
+	c.run(t, nodeCommand{Node: 1, Line: "kraftctl backup " + c.nodes[1].logDir + " --out " + archive})
+	return archive
+}
+
+func (c *tieredCluster) ensureCommand(id int) string {
+	return "kraftctl ensure --kafka-version 4.3 -t auto -c " + c.nodes[id].conf
+}
+
+// ensureAndStart starts brokers, each after ensure has allowed it.
+func (c *tieredCluster) ensureAndStart(t *testing.T, ids ...int) {
+	t.Helper()
+	var nodes []*node
+	for _, id := range ids {
+		if output, code := c.sh(t, nodeCommand{Node: id, Line: c.ensureCommand(id)}); code != exitOK {
+			t.Fatalf("ensure on broker %d: exit %d, want %d:\n%s", id, code, exitOK, output)
+		}
+		nodes = append(nodes, c.nodes[id])
+	}
+	c.startNodes(t, nodes...)
+}
+
+// mustRefuseStart checks that ensure refuses a broker because of a rule, and returns its output.
+func (c *tieredCluster) mustRefuseStart(t *testing.T, id int, rule string) []byte {
+	t.Helper()
+	output, code := c.sh(t, nodeCommand{Node: id, Line: c.ensureCommand(id)})
+	if code != exitRefused || !strings.Contains(string(output), "["+rule+"]") {
+		t.Fatalf("ensure on broker %d: exit %d, want exit %d and the rule %s:\n%s", id, code, exitRefused, rule, output)
+	}
+	return output
+}
+
+// followFix runs the command that follows introduction in kraftctl's output.
+func (c *tieredCluster) followFix(t *testing.T, output []byte, introduction string) {
+	t.Helper()
+	_, rest, found := strings.Cut(string(output), introduction)
+	if !found {
+		t.Fatalf("no command follows %q in:\n%s", introduction, output)
+	}
+	command, _, _ := strings.Cut(rest, "\n")
+	c.run(t, nodeCommand{Node: 11, Line: command})
+}
