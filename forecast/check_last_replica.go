@@ -103,7 +103,8 @@ func (p *pass) partitionsByRisk(n *node) map[leadershipRisk][]string {
 		}
 
 		risk := p.leadershipRiskOf(n, topic, &partition)
-		if risk == onlyReplica && n.mayHaveOnUnmountedDisk(topic, &partition, p.metadata) {
+		isOnlyReplica := risk == onlyReplica || risk == mayDeleteRemoteData || risk == deletesRemoteData
+		if isOnlyReplica && n.mayHaveOnUnmountedDisk(topic, &partition, p.metadata) {
 			continue // the records may not be lost; see checkUnmountedDisk
 		}
 		if risk != noRisk {

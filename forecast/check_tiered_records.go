@@ -82,8 +82,8 @@ func (p *pass) noteRemoteData(f finding.Finding, partitions []string) finding.Fi
 	if len(tiered) == 0 {
 		return f
 	}
-	return f.WithEvidence("an empty leader would also delete the records in remote storage of " +
-		text.JoinFirstTen(tiered))
+	return f.WithEvidence("Kafka would also delete the records in remote storage of " + text.JoinFirstTen(tiered) +
+		"; see " + tieredRunbook)
 }
 
 // checkTieredSetting finds the topics that were tiered when a broker stopped, but are not

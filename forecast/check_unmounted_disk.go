@@ -65,7 +65,7 @@ func checkUnmountedDisk(p *pass, n *node) {
 
 	// The topics may have been deleted since the node stopped.
 	p.requestLiveMetadata()
-	p.hazard(Hazard{Finding: f, Affected: partitions})
+	p.hazard(Hazard{Finding: p.noteRemoteData(f, partitions), Affected: partitions})
 }
 
 // possibleMountPoints returns the paths in log.dirs that are not formatted yet and that no

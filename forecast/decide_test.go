@@ -76,6 +76,13 @@ func TestDecideStartWithAcceptedLosses(t *testing.T) {
 			wantWarnings: 1,
 		},
 		{
+			name:         "the only replica of a tiered partition",
+			report:       hazardReport(tieredReplicaLost, FixOrOverride, "orders-0"),
+			policy:       accepted,
+			want:         Start,
+			wantWarnings: 1,
+		},
+		{
 			name:       "one partition is not accepted",
 			report:     hazardReport(disks.LastReplica, FixOrOverride, "orders-0", "orders-2"),
 			policy:     accepted,
