@@ -104,22 +104,27 @@ func (c *Confined) AllowFile(name string) {
 	c.files[named] = allowedFile{info: info, err: err}
 }
 
-// WithRepositories returns a copy of c that also allows the working directory, and the Git
-// work tree around each allowed directory.
+// WithRepositories returns a copy of c that also allows the Git work tree around each allowed
+// directory. The working directory stands in for a missing work tree. Otherwise it is not
+// added, because it can be a parent of the checkout, such as the user's home directory.
 func (c *Confined) WithRepositories() *Confined {
 	wider := &Confined{workDir: c.workDir, dirs: maps.Clone(c.dirs), files: c.files}
 
-	// A directory that cannot be allowed merely stays inaccessible.
-	_ = wider.AllowDir(".")
 	for _, allowed := range c.dirs {
-		for dir := allowed.path; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
-			if _, err := os.Lstat(filepath.Join(dir, gitDir)); err == nil {
-				_ = wider.AllowDir(dir)
-				break
-			}
-		}
+		// A directory that cannot be allowed merely stays inaccessible.
+		_ = wider.AllowDir(dotIfEmpty(workTreeAround(allowed.path)))
 	}
 	return wider
+}
+
+// workTreeAround returns the innermost Git work tree that contains an absolute path, or "".
+func workTreeAround(path string) string {
+	for dir := path; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if _, err := os.Lstat(filepath.Join(dir, gitDir)); err == nil {
+			return dir
+		}
+	}
+	return ""
 }
 
 // Stat implements [Reader].

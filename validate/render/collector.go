@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -39,7 +40,7 @@ func (c *collector) newJob(project Project) *Job {
 func (c *collector) addOverlay(file string) *Problem {
 	// Kustomize's own rule is that a file must be in or below its kustomization's directory.
 	read := func(dir, name string) ([]byte, error) {
-		if !fsx.Within(absolutePath(name), absolutePath(dir)) {
+		if !resolvesWithin(name, dir) {
 			return nil, fmt.Errorf("%s is outside %s", name, dir)
 		}
 		return c.add(name)
@@ -51,6 +52,13 @@ func (c *collector) addOverlay(file string) *Problem {
 	o := &overlay{fsys: c.disk, read: read, include: include, seen: map[string]bool{}}
 	o.load(file)
 	return o.problem
+}
+
+// resolvesWithin reports whether name is in or below dir after resolving symbolic links.
+func resolvesWithin(name, dir string) bool {
+	target, nameErr := filepath.EvalSymlinks(absolutePath(name))
+	targetDir, dirErr := filepath.EvalSymlinks(absolutePath(dir))
+	return nameErr == nil && dirErr == nil && fsx.Within(target, targetDir)
 }
 
 // addChart reads the files in dir recursively.

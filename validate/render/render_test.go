@@ -162,6 +162,42 @@ func TestPrepareConfinesChart(t *testing.T) {
 	}
 }
 
+func TestPrepareConfinesOverlay(t *testing.T) {
+	// The working directory is the parent of the repository.
+	writeTree(t, map[string]string{
+		"private/kustomization.yaml":        "resources: [pod.yaml]",
+		"private/pod.yaml":                  kafkaPod,
+		"repo/.git/config":                  "",
+		"repo/base/kustomization.yaml":      "resources: [pod.yaml]",
+		"repo/base/pod.yaml":                kafkaPod,
+		"repo/prod/kustomization.yaml":      "resources: [../base]",
+		"repo/far-base/kustomization.yaml":  "resources: [../../private]",
+		"repo/far-link/kustomization.yaml":  "resources: [pod.yaml]",
+		"repo/near-link/kustomization.yaml": "resources: [pod.yaml]",
+	})
+	links := map[string]string{
+		"repo/far-link/pod.yaml":  "../../private/pod.yaml",
+		"repo/near-link/pod.yaml": "../base/pod.yaml",
+	}
+	for name, target := range links {
+		if err := os.Symlink(target, name); err != nil {
+			t.Skipf("cannot create a symbolic link: %v", err)
+		}
+	}
+
+	wantsSuccess := map[string]bool{"prod": true, "far-base": false, "far-link": false, "near-link": false}
+	for overlay, want := range wantsSuccess {
+		disk := fsx.NewConfined()
+		if err := disk.AllowDir("repo/" + overlay); err != nil {
+			t.Fatal(err)
+		}
+		_, err := Prepare(disk, Project{Tool: Kustomize, File: "repo/" + overlay + "/kustomization.yaml"}, nil)
+		if (err == nil) != want {
+			t.Errorf("Prepare(%s): error = %v, want success = %t", overlay, err, want)
+		}
+	}
+}
+
 func TestNewOutputDropsSecrets(t *testing.T) {
 	secrets := map[string]string{
 		"YAML":           "kind: Secret\ndata: {a: hunter2}",
