@@ -106,12 +106,17 @@ func findPlan(app *cli.App, node *config.Node, clusterID string) (latest *recove
 	}
 
 	for _, file := range files {
-		if untrusted := checkPlanOwner(file, node.MetadataLogDir); untrusted != nil {
+		switch err := checkPlanOwner(file, node.MetadataLogDir); {
+		case errors.Is(err, fs.ErrNotExist):
+			continue // removed since the directory was listed
+		case fault.KindOf(err) == fault.Conflict:
 			if isMisownedPlan(file, node, clusterID) {
-				return nil, "", untrusted
+				return nil, "", err
 			}
-			app.Warn(untrusted, "The file is not used as a recovery plan.")
+			app.Warn(err, "The file is not used as a recovery plan.")
 			continue
+		case err != nil:
+			return nil, "", unusablePlanError(file, node.NodeID, err)
 		}
 
 		plan, seed, err := readPlanFile(file)

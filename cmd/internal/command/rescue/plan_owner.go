@@ -17,9 +17,16 @@ import (
 )
 
 // checkPlanOwner returns a conflict if file belongs to a user other than root, the current
-// user and the owner of logDir. It must be called before the file is parsed. A file that
-// cannot be examined passes, because it cannot be read either.
-func checkPlanOwner(file, logDir string) *fault.Error {
+// user and the owner of logDir. It must be called before the file is parsed.
+//
+// Any other error means that the file is missing or cannot be examined. The caller must not
+// read the file then, because another user could create it in the meantime.
+func checkPlanOwner(file, logDir string) error {
+	link, err := os.Lstat(file)
+	if err != nil {
+		return fmt.Errorf("cannot read the recovery plan: %w", err)
+	}
+
 	// On platforms without user IDs, OwnerOf returns 0, so every file is trusted.
 	trusted := []int{rootUID, os.Geteuid()}
 	if info, err := os.Stat(logDir); err == nil {
@@ -27,30 +34,24 @@ func checkPlanOwner(file, logDir string) *fault.Error {
 		trusted = append(trusted, uid)
 	}
 
+	checkOwner := func(info fs.FileInfo, chown string) error {
+		uid, _ := fsx.OwnerOf(info)
+		if slices.Contains(trusted, uid) {
+			return nil
+		}
+		hint := fmt.Sprintf("if the file is your recovery plan, run as root: %s %d %s",
+			chown, os.Geteuid(), text.ShellQuote(file))
+		return fault.New(fault.Conflict, hint, "%s is owned by untrusted user %d", file, uid)
+	}
+
 	// If the file is a symbolic link, the owners of the target and of the link both
-	// control the content.
-	checks := []struct {
-		stat  func(string) (fs.FileInfo, error)
-		chown string // the command that changes the owner that stat reports
-	}{
-		{stat: os.Stat, chown: "chown"},
-		{stat: os.Lstat, chown: "chown -h"},
-	}
-	for _, check := range checks {
-		info, err := check.stat(file)
-		if err != nil {
-			continue
-		}
-		if uid, _ := fsx.OwnerOf(info); !slices.Contains(trusted, uid) {
-			return &fault.Error{
-				Code: fault.Conflict,
-				Err:  fmt.Errorf("%s is owned by untrusted user %d", file, uid),
-				Hint: fmt.Sprintf("if the file is your recovery plan, run as root: %s %d %s",
-					check.chown, os.Geteuid(), text.ShellQuote(file)),
-			}
+	// control the content. A broken link is reported when the file is read.
+	if target, err := os.Stat(file); err == nil {
+		if err := checkOwner(target, "chown"); err != nil {
+			return err
 		}
 	}
-	return nil
+	return checkOwner(link, "chown -h")
 }
 
 // isMisownedPlan reports whether a file of an untrusted user is likely to be the operator's

@@ -20,6 +20,7 @@ import (
 	voters "github.com/kraftctl/kraftctl/cmd/internal/command/quorum"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/setup"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -107,14 +108,16 @@ func (o *recoverOptions) newNodeRecovery(app *cli.App) (*nodeRecovery, error) {
 	}
 
 	planFile, _ := locatePlan(o.continueFrom)
-	if untrusted := checkPlanOwner(planFile, verdict.Node.MetadataLogDir); untrusted != nil {
-		return nil, untrusted
-	}
-	plan, seedDir, err := readPlanFile(o.continueFrom)
-	if errors.Is(err, fs.ErrNotExist) {
+	switch err := checkPlanOwner(planFile, verdict.Node.MetadataLogDir); {
+	case errors.Is(err, fs.ErrNotExist):
 		return nil, cli.UsageError(err, "pass the --out directory of 'kraftctl recover --apply', or the "+
 			stage.JSONReportSuffix+" file next to that directory, to --continue")
+	case fault.KindOf(err) == fault.Conflict:
+		return nil, err
+	case err != nil:
+		return nil, cli.UsageError(err, planHint(err))
 	}
+	plan, seedDir, err := readPlanFile(o.continueFrom)
 	if err != nil {
 		return nil, cli.UsageError(err, planHint(err))
 	}
