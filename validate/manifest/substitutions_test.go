@@ -9,6 +9,16 @@ import (
 // unlimitedResult returns a result whose substitutions the tests do not exhaust.
 func unlimitedResult() *Result { return &Result{substitutionBudget: new(defaultMaxSubstituted)} }
 
+func TestAliasedTextIsLimited(t *testing.T) {
+	const length = 1 << 16
+	for aliases, want := range map[int]error{10: nil, maxAliasedBytes/length + 1: errTooLarge} {
+		content := "a: &a " + strings.Repeat("x", length) + "\nb:\n" + strings.Repeat("- *a\n", aliases)
+		if _, err := parse("compose.yaml", []byte(content)); !errors.Is(err, want) {
+			t.Errorf("parse with %d aliases of %d bytes: error = %v, want %v", aliases, length, err, want)
+		}
+	}
+}
+
 func TestSubstitutionIsLimited(t *testing.T) {
 	value := strings.Repeat("x", 100)
 	tests := map[string]string{

@@ -22,6 +22,8 @@ const (
 	maxDepth    = 64      // length of a chain of "extends"
 	maxReplicas = 100     // replicas of one workload or service
 	maxNodes    = 2000    // Kafka nodes in a file
+
+	maxAliasedBytes = 16 << 20 // text that the aliases of a file repeat
 )
 
 var (
@@ -42,6 +44,7 @@ type node struct {
 	items   []*node // the elements of a sequence
 	fields  []field // the entries of a mapping
 	size    int     // the number of nodes in the subtree
+	bytes   int     // the total length of the scalars in the subtree
 }
 
 // field is an entry of a mapping.
@@ -134,6 +137,8 @@ type document struct {
 	// converted caches the results of convert. An entry is nil while its conversion is in
 	// progress, which reveals circular aliases.
 	converted map[*yaml.Node]*node
+	// aliasedBytes is the total length of the scalars that aliases have repeated so far.
+	aliasedBytes int
 }
 
 // parse parses all YAML documents of a file.
@@ -191,6 +196,7 @@ func (d *document) convert(from *yaml.Node) (*node, error) {
 		null:    from.Tag == "!!null",
 		literal: from.Style&yaml.LiteralStyle != 0,
 		size:    1,
+		bytes:   len(from.Value),
 	}
 	if !n.null {
 		n.value = from.Value
@@ -203,6 +209,7 @@ func (d *document) convert(from *yaml.Node) (*node, error) {
 			return nil, err
 		}
 		n.size += child.size
+		n.bytes += child.bytes
 		if n.size > maxSize {
 			return nil, errTooLarge
 		}
@@ -224,6 +231,13 @@ func (d *document) convertAlias(alias *yaml.Node) (*node, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// Aliases share the memory of their target, but every check reads each of them again.
+	d.aliasedBytes += target.bytes
+	if d.aliasedBytes > maxAliasedBytes {
+		return nil, errTooLarge
+	}
+
 	n := *target
 	n.Place = newPlace(d.file, d.lines, alias.Line, alias.Column)
 	n.literal = false // the lines of the block do not follow the alias
