@@ -48,6 +48,7 @@ func (r *Report) maskResolvedValues(cluster *collect.Cluster) {
 		maskFinding(&r.Hazards[i].Finding)
 	}
 	for i := range r.NotChecked {
+		r.NotChecked[i].What = mask(r.NotChecked[i].What)
 		r.NotChecked[i].Because = mask(r.NotChecked[i].Because)
 	}
 	for i := range r.Nodes {

@@ -72,6 +72,11 @@ func (c *checker) addProtocol(listener, protocol string) *Problem {
 
 	upper := strings.ToUpper(protocol)
 	if !securityProtocols[upper] {
+		// The masker does not split values at colons, so it would miss this half of an entry.
+		written, isResolved := c.AsWritten(protocolMapKey)
+		if isResolved && !c.opts.ShowResolved && !strings.Contains(written, ":"+protocol) {
+			protocol = written
+		}
 		return newProblem(fmt.Sprintf("Invalid security protocol `%s` defined in %s", protocol, protocolMapKey),
 			"map each listener in listener.security.protocol.map to PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL")
 	}

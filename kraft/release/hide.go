@@ -123,6 +123,30 @@ var secretPatterns = []secretPattern{
 		expression: text.LazyRegexp(`(?i)(?P<name>` + secretName + `|` + suspectName + `)` + separator + generousValue),
 	},
 	{
+		// A line of a properties file, whose unquoted value can have spaces: #password=A SECRET.
+		clues: []string{"pass"},
+		expression: text.LazyRegexp(`(?im)^[ \t#!+\-]*(?P<name>[\w.\-]*pass(?:word|phrase))[ \t]*=[ \t]*` +
+			`(?P<secret>[^\s"']` + continuedLines + `)`),
+	},
+	{
+		// An unquoted passphrase, which usually has several words: passphrase: A SECRET.
+		clues:      []string{"passphrase"},
+		expression: text.LazyRegexp(`(?i)passphrase` + separator + `(?P<secret>[^\s"'\\][^\r\n]*)`),
+	},
+	{
+		// A password with a slash in a URL, as Base64 produces: https://user:SEC/RET@host. Digits
+		// before a delimiter are a port.
+		clues: []string{"@"},
+		expression: text.LazyRegexp(`(?i)` + urlScheme +
+			`[^/\s:@\[]*:(?P<secret>[0-9]*[^0-9/\s,;@"'$][^\s,@]*)@`),
+	},
+	{
+		// The credentials of a curl command: curl -u user:SECRET.
+		clues: []string{"curl"},
+		expression: text.LazyRegexp(`\bcurl\b[^\n]*?\s(?:-[a-zA-Z]*u|--user)[ =]*` +
+			`(?:'[^\s:']*:(?P<secret>[^'\n]*)|"[^\s:"]*:(?P<secret>[^"\n]*)|[^\s:]*:(?P<secret>[^\s/]\S*))`),
+	},
+	{
 		// The whole value of a JAAS setting, because any option of a login module can be secret.
 		// After a colon, a sentence about the setting may follow instead.
 		clues: []string{"jaas"},

@@ -20,6 +20,12 @@ func TestHideSecretsLeavesNoSecret(t *testing.T) {
 		`password="a Zq7`,
 		`password=a;Zq7`,
 		`passphrase: Zq7`,
+		`passphrase: correct horse Zq7`,
+		`#ssl.key.password=correct horse Zq7`,
+		"ssl.key.password=a\\\n  Zq7",
+		`cannot reach https://svc:Zq7/Zq7+a=@idp.example.com/token`,
+		`+ curl -s -u admin:Zq7 https://registry`,
+		`+ curl --user 'admin:a Zq7' https://registry`,
 		`KEYSTORE_PASS=Zq7`,
 		`keytool -list -storepass Zq7 -keystore a.jks`,
 		`login --password 'a Zq7'`,
@@ -48,6 +54,10 @@ func TestHideSecretsKeepsOtherText(t *testing.T) {
 		`delegation.token.max.lifetime.ms=1000`,
 		`ssl.key.password=${env:PASSWORD}`,
 		`the server requires basic authentication`,
+		`GET https://registry:8443/users/a@example.com`,
+		`GET https://[::1]:8443/users/a@example.com`,
+		`docker run -u 1000:1000 apache/kafka`,
+		`curl -sS https://registry:8443/subjects`,
 		`git clone ssh://git@example.com/repo`,
 	}
 	for _, text := range texts {
