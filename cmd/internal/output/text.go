@@ -34,7 +34,8 @@ func Text(out io.Writer, report *validate.Report, o Options) error {
 	for _, file := range report.Files {
 		if file.Error != "" {
 			t.printf("%s %s cannot read the file: %s\n\n",
-				t.place(position(finding.Place{File: file.Path})+":"), t.severity[finding.Error]("error:"), plain(file.Error))
+				t.place(position(finding.Place{File: file.Path})+":"), t.severity[finding.Error]("error:"),
+				plain(file.Error))
 		}
 	}
 	t.writeFindings(report.Findings)
