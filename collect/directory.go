@@ -3,6 +3,7 @@ package collect
 import (
 	"errors"
 	"io/fs"
+	"slices"
 	"syscall"
 	"time"
 
@@ -26,8 +27,8 @@ type Directory struct {
 	HasData bool `json:"hasData,omitempty"`
 	// HasMetadataLog is true if the directory contains __cluster_metadata-0.
 	HasMetadataLog bool `json:"hasMetadataLog,omitempty"`
-	// UsedByBroker is true if the directory contains partitions or the checkpoint files
-	// that a broker creates at startup. It is false for a new disk.
+	// UsedByBroker is true if the directory contains partitions, or has meta.properties and the
+	// checkpoint files that a broker creates at startup. It is false for a new disk.
 	UsedByBroker bool `json:"usedByBroker,omitempty"`
 	// LockedSinceFormatting is true if the directory has a .lock file that is newer than its
 	// meta.properties. Kafka creates that file at startup, and leaves it behind if it is killed.
@@ -166,12 +167,16 @@ func (d *Directory) readFileSystemFacts(disk fsx.FS) {
 
 // summarize sets the facts that follow from the names of the directory's entries.
 func (d *Directory) summarize(files fs.FS, entries []fs.DirEntry) {
+	hasMetaProperties := slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == metaprops.Name })
+
 	for _, entry := range entries {
 		switch name := entry.Name(); name {
 		case cleanShutdownFile:
 			d.CleanShutdown = true
 		case recoveryPointFile, highWatermarkFile:
-			d.UsedByBroker = true
+			// A broker rewrites these files by path, so they can end up in the mount point of a
+			// disk that was unmounted while the broker was running.
+			d.UsedByBroker = d.UsedByBroker || hasMetaProperties
 		case fsx.NodeLockName:
 			// An older lock file is left over from "rm -r DIR/*", which skips hidden files.
 			d.LockedSinceFormatting = isNewer(files, name, metaprops.Name)

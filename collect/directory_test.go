@@ -111,6 +111,18 @@ func brokerFiles() map[string]string {
 	}
 }
 
+func TestMountPointWithCheckpoints(t *testing.T) {
+	files := map[string]string{highWatermarkFile: "0\n1\norders 0 2\n"}
+	if ReadDirectory(newTestDisk(files), "/data", withReplicas).UsedByBroker {
+		t.Error("UsedByBroker = true without meta.properties, want false")
+	}
+
+	files["meta.properties"] = brokerFiles()["meta.properties"]
+	if !ReadDirectory(newTestDisk(files), "/data", withReplicas).UsedByBroker {
+		t.Error("UsedByBroker = false with meta.properties, want true")
+	}
+}
+
 func TestReadDirectory(t *testing.T) {
 	files := brokerFiles()
 	files["lost+found/x"] = ""
