@@ -111,19 +111,31 @@ func (n *node) evidenceOfLostLog() string {
 		return ""
 	}
 
-	// A broker creates its checkpoint files before the first election, but no replicas. Kafka
-	// creates the directory of the metadata log before any other file.
-	dir := n.metadataDirectory()
+	// A broker creates its checkpoint files before the first election, but no replicas.
 	switch earlierLeader := n.evidenceOfEarlierLeader(); {
 	case earlierLeader != "":
 		return earlierLeader
 	case len(n.replicas()) > 0:
 		return "the node has " + text.Count(len(n.replicas()), "replica") + " from an earlier run"
-	case !dir.HasMetadataLog && (dir.LockedSinceFormatting || dir.UsedByBroker):
-		return "Kafka has run on " + dir.Path + " before, but " + metalog.PartitionDir + " is missing"
 	default:
+		return n.evidenceOfRemovedLog()
+	}
+}
+
+// evidenceOfRemovedLog returns a clause that shows that the directory of the metadata log was
+// removed after Kafka had run, or "". Kafka creates that directory before any other file.
+func (n *node) evidenceOfRemovedLog() string {
+	// An empty disk never had the directory; see mayHaveLostDisk.
+	metadataDir := n.metadataDirectory()
+	if metadataDir.HasMetadataLog || metadataDir.WillBeFormatted {
 		return ""
 	}
+	for _, dir := range n.facts.Directories {
+		if dir.LockedSinceFormatting || dir.UsedByBroker {
+			return "Kafka has run on " + dir.Path + " before, but " + metalog.PartitionDir + " is missing"
+		}
+	}
+	return ""
 }
 
 // mayHaveLostDisk reports whether the node is about to format or use an empty disk that may
@@ -196,6 +208,9 @@ func (p *pass) emptyDiskHazard(n *node, reason collect.Reason) Hazard {
 		f.Fix = cmp.Or(reason.Hint, "Fix the error on this machine, then run this command again.")
 	default:
 		f.Fix = p.waitForClusterFix(reason, lostLog != "")
+		if dir := n.metadataDirectory(); lostLog != "" && dir.WillBeFormatted && !dir.HasData {
+			f.Fix = "Check that the disk for " + dir.Path + " is mounted. " + f.Fix
+		}
 	}
 
 	hazard := Hazard{Finding: f, Remedy: WaitOrOverride, Cause: reason.Cause}

@@ -56,6 +56,11 @@ func checkEmptyLogElection(p *pass, n *node) {
 		f.Fix += " If this is a new cluster, set --first-deployment-until to a time in the near future."
 
 	default:
+		// The earlier run may have ended before the first election, so this is only a warning.
+		if removedLog := n.evidenceOfRemovedLog(); removedLog != "" && len(n.replicas()) == 0 {
+			f.Severity = finding.Warning
+			p.report(f.WithEvidence(removedLog))
+		}
 		return
 	}
 	p.hazard(Hazard{Finding: f})
