@@ -153,11 +153,22 @@ linters:
             - github.com/kraftctl/kraftctl/metaprops
             - github.com/kraftctl/kraftctl/internal
           deny: *ours
+        source:
+          list-mode: lax
+          files: ["${base-path}/source/**", "!${base-path}/cmd/**", "!$test"]
+          allow:
+            - github.com/kraftctl/kraftctl/source
+            - github.com/kraftctl/kraftctl/clusterid
+            - github.com/kraftctl/kraftctl/kraft
+            - github.com/kraftctl/kraftctl/metaprops
+            - github.com/kraftctl/kraftctl/internal
+          deny: *ours
         collect:
           list-mode: lax
           files: ["${base-path}/collect/**", "!${base-path}/cmd/**", "!$test"]
           allow:
             - github.com/kraftctl/kraftctl/collect
+            - github.com/kraftctl/kraftctl/source
             - github.com/kraftctl/kraftctl/inspect
             - github.com/kraftctl/kraftctl/validate
             - github.com/kraftctl/kraftctl/format
@@ -211,12 +222,17 @@ linters:
           files: ["${base-path}/cmd/**", "!${base-path}/cmd/internal/dropin/**", "!$test"]
           deny:
             - { pkg: github.com/kraftctl/kraftctl/compat, desc: "only cmd/internal/dropin may import compat" }
-        # Packages outside cmd do not start processes, parse flags or create their own randomness.
+        # Outside cmd, only source/transport starts processes: the user's ssh and kubectl.
+        processes:
+          list-mode: lax
+          files: ["!${base-path}/cmd/**", "!${base-path}/source/transport/**", "!${base-path}/conformance/**", "!$test"]
+          deny:
+            - { pkg: os/exec, desc: "only cmd and source/transport start processes" }
+        # Packages outside cmd do not parse flags or create their own randomness.
         packages:
           list-mode: lax
           files: ["!${base-path}/cmd/**", "!${base-path}/internal/testkit/golden/**", "!${base-path}/conformance/**", "!$test"]
           deny:
-            - { pkg: os/exec, desc: "only cmd, generators and benchmarks start processes" }
             - { pkg: flag, desc: "flags belong to cmd" }
             - { pkg: log$, desc: "packages never print; return an error or a value" }
             - { pkg: log/slog, desc: "packages never print; return an error or a value" }
@@ -287,7 +303,7 @@ linters:
         linters: [forbidigo]
         text: never print|only main exits|passed in as
       # These packages implement the file access rules, or do not touch the user's files.
-      - path: ^(cmd/internal/(gen|bench)|conformance|internal/(corpus|fsx|golden|simulate|source|testkit))/
+      - path: ^(cmd/internal/(gen|bench)|conformance|internal/(corpus|fsx|golden|inputfs|simulate|testkit))/
         linters: [forbidigo]
         text: internal/stage writes files|internal/fsx opens files
       # The copy that helm and kustomize run on is a private temporary directory.

@@ -7,14 +7,14 @@ import (
 	"fmt"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/varint"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // spilledReplicas locates the replicas and checkpoints of one directory in a spool.
 type spilledReplicas struct {
-	spool  *source.Spool
+	spool  *inputfs.Spool
 	offset int64 // in bytes
 	size   int64 // in bytes
 	count  int   // the number of replicas
@@ -24,7 +24,7 @@ type spilledReplicas struct {
 // replicas of a large cluster need gigabytes. Both fields are nil afterward, so everything
 // that reads them must call [Directory.Load] first. The spool must stay open until then,
 // and must not have concurrent writers.
-func (d *Directory) Spill(spool *source.Spool) error {
+func (d *Directory) Spill(spool *inputfs.Spool) error {
 	contents := d.Contents.Value
 	if !d.Contents.Known() || len(contents.Replicas) == 0 {
 		return nil

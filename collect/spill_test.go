@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -47,7 +47,7 @@ func TestSpillExampleSetsEveryField(t *testing.T) {
 }
 
 func TestLoadRestoresSpilledDirectories(t *testing.T) {
-	spool := source.NewSpool(t.TempDir())
+	spool := inputfs.NewSpool(t.TempDir())
 	defer spool.Close()
 
 	dirs := []*Directory{newSpillExample("a"), newSpillExample("longer")}
@@ -82,7 +82,7 @@ func TestLoadRestoresSpilledDirectories(t *testing.T) {
 
 // A directory that cannot be loaded must not look empty.
 func TestLoadFailsAfterSpoolIsClosed(t *testing.T) {
-	spool := source.NewSpool(t.TempDir())
+	spool := inputfs.NewSpool(t.TempDir())
 	dir := newSpillExample("a")
 	if err := dir.Spill(spool); err != nil {
 		t.Fatal(err)

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
@@ -108,7 +108,7 @@ func mustMatchDisk(t *testing.T, archive string, n *node) {
 // archive.
 func readLogBatches(t *testing.T, path string) []byte {
 	t.Helper()
-	src, err := source.Open(path, source.Options{})
+	src, err := inputfs.Open(path, inputfs.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

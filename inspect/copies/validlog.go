@@ -3,7 +3,7 @@ package copies
 import (
 	"path"
 
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -11,9 +11,9 @@ import (
 // snapshots that belong to them. It reads from the files of c.Log, without copying them.
 // c.Prefix must not be nil.
 func (c *Copy) ValidLog() (*metalog.Log, error) {
-	files := map[string]source.Content{}
+	files := map[string]inputfs.Content{}
 	addFile := func(name string, piece Piece) {
-		files[path.Join(metalog.PartitionDir, name)] = source.Content{
+		files[path.Join(metalog.PartitionDir, name)] = inputfs.Content{
 			R:    pieceReader{log: c.Log, piece: piece},
 			Size: piece.To - piece.From,
 		}
@@ -30,7 +30,7 @@ func (c *Copy) ValidLog() (*metalog.Log, error) {
 	for _, piece := range c.Pieces {
 		addFile(metalog.SegmentName(piece.Base), piece)
 	}
-	return metalog.OpenLog(source.Files(files), metalog.PartitionDir, c.Log.Path(""))
+	return metalog.OpenLog(inputfs.Files(files), metalog.PartitionDir, c.Log.Path(""))
 }
 
 // A pieceReader reads a piece of a log file. It opens the file for each read, so it does

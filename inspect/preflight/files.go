@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
@@ -46,7 +46,7 @@ func (c *checker) addFileUse(file, use, why string) {
 
 // checkMetaProperties checks meta.properties, and copies its IDs to the report.
 func (c *checker) checkMetaProperties() error {
-	path := source.Join(c.dir, metaprops.Name)
+	path := inputfs.Join(c.dir, metaprops.Name)
 	data, err := c.log.LogDir().ReadFile(metaprops.Name)
 	if errors.Is(err, fs.ErrNotExist) {
 		c.reportMissingMetaProperties(path)

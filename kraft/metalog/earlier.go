@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 )
 
 // Earlier is a read-only view of a file system in which a log is truncated at an offset.
@@ -36,7 +36,7 @@ func (l *Log) Earlier(fsys fs.FS, end int64) (*Earlier, error) {
 		return nil, &UnknownError{Log: l.LogDir().Path, Before: base.Offset}
 	}
 
-	e := &Earlier{FS: fsys, dir: l.Dir, end: end, overlay: source.Files(nil)}
+	e := &Earlier{FS: fsys, dir: l.Dir, end: end, overlay: inputfs.Files(nil)}
 	for _, segment := range l.Segments {
 		if segment.Offset < end {
 			e.lastSegmentPath = path.Join(l.Dir, segment.Base)
@@ -74,7 +74,7 @@ func (e *Earlier) overlayLastSegment() error {
 		}
 	}
 
-	e.overlay = source.Files(map[string]source.Content{
+	e.overlay = inputfs.Files(map[string]inputfs.Content{
 		e.lastSegmentPath: {R: f, Size: visibleSize, Modified: info.ModTime()},
 	})
 	return s.err

@@ -29,7 +29,7 @@ type File struct {
 }
 
 // OpenFile opens the named file of fsys. Messages refer to the file as displayPath. The
-// files of fsys must implement [io.ReaderAt], as those of package source do.
+// files of fsys must implement [io.ReaderAt], as those of package inputfs do.
 func OpenFile(fsys fs.FS, name, displayPath string) (*File, error) {
 	f, err := openRegularFile(fsys, name, displayPath)
 	if err != nil {

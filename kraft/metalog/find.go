@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 )
 
 // maxSearchDepth is the number of directory levels that [Find] descends.
@@ -180,7 +180,7 @@ func (f *finder) isDir(name string) bool {
 // displayPath returns the name that messages use for a directory in or below the root.
 func (f *finder) displayPath(dir string) string {
 	if f.root == "." {
-		return source.Join(f.rootDisplayPath, dir)
+		return inputfs.Join(f.rootDisplayPath, dir)
 	}
-	return source.Join(f.rootDisplayPath, dir[len(f.root):])
+	return inputfs.Join(f.rootDisplayPath, dir[len(f.root):])
 }

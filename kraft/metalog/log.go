@@ -9,7 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
@@ -143,7 +143,7 @@ func (l *Log) Reopen() (*Log, error) { return OpenLog(l.fsys, l.Dir, l.displayPa
 
 // Path returns the name that messages use for a file, given its path relative to the log's
 // directory.
-func (l *Log) Path(relPath string) string { return source.Join(l.displayPath, relPath) }
+func (l *Log) Path(relPath string) string { return inputfs.Join(l.displayPath, relPath) }
 
 // Open opens a file of the log, such as a segment or an index.
 func (l *Log) Open(name Name) (*File, error) {

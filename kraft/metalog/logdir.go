@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"path"
 
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
@@ -24,9 +24,9 @@ type LogDir struct {
 // LogDir returns the log directory that the log belongs to.
 func (l *Log) LogDir() LogDir {
 	if l.nested {
-		return LogDir{Path: source.Join(l.displayPath, ".."), Log: l, Nested: true}
+		return LogDir{Path: inputfs.Join(l.displayPath, ".."), Log: l, Nested: true}
 	}
-	return LogDir{Path: source.Join(l.displayPath), Log: l}
+	return LogDir{Path: inputfs.Join(l.displayPath), Log: l}
 }
 
 // FileName returns the path to pass to [Log.ReadFile] for a file of the log directory, such
@@ -50,7 +50,7 @@ func (d LogDir) Properties() (metaprops.Properties, error) {
 
 	props, err := metaprops.Parse(data)
 	if err != nil {
-		return props, fmt.Errorf("%s: %w", source.Join(d.Path, metaprops.Name), err)
+		return props, fmt.Errorf("%s: %w", inputfs.Join(d.Path, metaprops.Name), err)
 	}
 	return props, nil
 }

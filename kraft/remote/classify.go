@@ -10,7 +10,7 @@ import (
 	"syscall"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 )
 
 // This file decides what the error of a request proves about the server. Callers must not
@@ -78,7 +78,7 @@ func isIPv6Disabled(err error, errno syscall.Errno) bool {
 // IsLocal reports whether err was caused by this machine, for example because the process
 // has no free file descriptors or no temporary storage.
 func IsLocal(err error) bool {
-	if _, ok := errors.AsType[*source.SpoolError](err); ok {
+	if _, ok := errors.AsType[*inputfs.SpoolError](err); ok {
 		return true
 	}
 	cause := dialError(err)

@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -21,7 +21,7 @@ type fillFunc func(f *remoteFile) (complete bool, err error)
 // remoteFile is a snapshot or log segment of a View. It is downloaded on demand, and its
 // Spool holds the part that has been fetched so far.
 type remoteFile struct {
-	*source.Spool
+	*inputfs.Spool
 
 	view       *View
 	fill       fillFunc // downloads the content
@@ -44,7 +44,7 @@ func (f *remoteFile) grow() (size int64, err error) {
 // append adds data to the end of the file.
 func (f *remoteFile) append(data []byte) error {
 	_, err := f.Write(data)
-	if storage, ok := errors.AsType[*source.SpoolError](err); ok {
+	if storage, ok := errors.AsType[*inputfs.SpoolError](err); ok {
 		return fault.New(fault.Failure, storage.Hint(), "cannot fetch the metadata log from %s: %w", f.view.Name, err)
 	}
 	return err

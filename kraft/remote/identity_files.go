@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -25,7 +25,7 @@ const (
 //
 // Details that are not available are omitted: controllers report the cluster ID only since
 // Kafka 3.7, and a client that may read the log may lack the permissions for other requests.
-func (l *leader) identityFiles(now time.Time) map[string]source.Content {
+func (l *leader) identityFiles(now time.Time) map[string]inputfs.Content {
 	clusterID := l.queryClusterID()
 	voters, directoryID := l.queryVoters()
 
@@ -38,9 +38,9 @@ func (l *leader) identityFiles(now time.Time) map[string]source.Content {
 	}
 
 	quorumStatePath := path.Join(metalog.PartitionDir, "quorum-state")
-	return map[string]source.Content{
-		metaprops.Name:  source.Bytes(props.Marshal(release.Newest(), now), now),
-		quorumStatePath: source.Bytes(state.Marshal(), now),
+	return map[string]inputfs.Content{
+		metaprops.Name:  inputfs.Bytes(props.Marshal(release.Newest(), now), now),
+		quorumStatePath: inputfs.Bytes(state.Marshal(), now),
 	}
 }
 

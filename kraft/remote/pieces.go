@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
@@ -89,7 +89,7 @@ func (v *View) openPiece(data []byte, uncommitted bool) (*metalog.File, error) {
 		return nil, err
 	}
 	name := metalog.SegmentName(first.BaseOffset)
-	files := source.Files(map[string]source.Content{name: source.Bytes(data, time.Time{})})
+	files := inputfs.Files(map[string]inputfs.Content{name: inputfs.Bytes(data, time.Time{})})
 	file, err := metalog.OpenFile(files, name, path.Join(v.Name, metalog.PartitionDir, name))
 	if err != nil {
 		return nil, err

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
@@ -32,11 +32,11 @@ type View struct {
 	Name string // the leader's address, for use in messages
 
 	leader   leader
-	now      time.Time                 // the modification time of all files
-	files    map[string]source.Content // by path
-	tree     fs.FS                     // serves the entries of files
-	spools   []*source.Spool           // the storage of all fetched files, for Close
-	logStart logPosition               // the first position that can be fetched
+	now      time.Time                  // the modification time of all files
+	files    map[string]inputfs.Content // by path
+	tree     fs.FS                      // serves the entries of files
+	spools   []*inputfs.Spool           // the storage of all fetched files, for Close
+	logStart logPosition                // the first position that can be fetched
 
 	// generation counts the listings of the partition directory. A file fetches new records
 	// at most once per generation, so its size is stable between two listings.
@@ -102,7 +102,7 @@ func (v *View) list() error {
 	if err := v.addLogFiles(resp); err != nil {
 		return err
 	}
-	v.tree = source.Files(v.files)
+	v.tree = inputfs.Files(v.files)
 	return nil
 }
 
@@ -174,9 +174,9 @@ func (v *View) noteDeleted(what string) error {
 
 // addFile adds a file to the partition directory. fill is called when the file is opened.
 func (v *View) addFile(name string, fill fillFunc) *remoteFile {
-	f := &remoteFile{Spool: source.NewSpool(""), view: v, fill: fill}
+	f := &remoteFile{Spool: inputfs.NewSpool(""), view: v, fill: fill}
 	v.spools = append(v.spools, f.Spool)
-	v.files[path.Join(metalog.PartitionDir, name)] = source.Content{R: f, Grow: f.grow, Modified: v.now}
+	v.files[path.Join(metalog.PartitionDir, name)] = inputfs.Content{R: f, Grow: f.grow, Modified: v.now}
 	return f
 }
 

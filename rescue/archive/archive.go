@@ -7,8 +7,8 @@ import (
 	"io/fs"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/stage"
 )
 
@@ -16,13 +16,13 @@ import (
 type Archive struct {
 	Manifest Manifest
 	// Source provides the files of the archive, including the manifest.
-	*source.Source
+	*inputfs.Source
 }
 
 // Read unpacks the archive in r and verifies it with [Verify]. Error messages refer to
 // the archive as displayName.
-func Read(r io.Reader, displayName string, opts source.Options) (*Archive, error) {
-	src, err := source.Read(r, displayName, opts)
+func Read(r io.Reader, displayName string, opts inputfs.Options) (*Archive, error) {
+	src, err := inputfs.Read(r, displayName, opts)
 	if err != nil {
 		return nil, err
 	}
@@ -31,7 +31,7 @@ func Read(r io.Reader, displayName string, opts source.Options) (*Archive, error
 
 // FromSource verifies src with [Verify] and returns it as an archive. It takes ownership of src,
 // which is closed with the archive, or immediately if verification fails.
-func FromSource(src *source.Source) (*Archive, error) {
+func FromSource(src *inputfs.Source) (*Archive, error) {
 	manifest, err := Verify(src.FS, src.DisplayPath)
 	if err != nil {
 		return nil, errors.Join(err, src.Close())

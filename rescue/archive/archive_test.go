@@ -18,7 +18,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/rescue/archive"
 )
 
@@ -43,7 +43,7 @@ func writeArchive(t rapid.TB, files ...testFile) []byte {
 	var buf bytes.Buffer
 	var list archive.Files
 	for _, f := range files {
-		content := source.Bytes([]byte(f.data), modified)
+		content := inputfs.Bytes([]byte(f.data), modified)
 		list = append(list, archive.File{Name: f.name, Mode: 0o644, Content: content})
 	}
 
@@ -69,7 +69,7 @@ var sampleFiles = []testFile{
 
 // readManifest verifies the archive in data and returns its manifest.
 func readManifest(data []byte) (archive.Manifest, error) {
-	a, err := archive.Read(bytes.NewReader(data), archiveName, source.Options{MaxUnpacked: 1 << 20})
+	a, err := archive.Read(bytes.NewReader(data), archiveName, inputfs.Options{MaxUnpacked: 1 << 20})
 	if err != nil {
 		return archive.Manifest{}, err
 	}
@@ -119,7 +119,7 @@ func TestWriteIsDeterministic(t *testing.T) {
 func TestReadReturnsWrittenFiles(t *testing.T) {
 	data := writeArchive(t, sampleFiles...)
 	tempDir := t.TempDir()
-	a, err := archive.Read(bytes.NewReader(data), archiveName, source.Options{TempDir: tempDir})
+	a, err := archive.Read(bytes.NewReader(data), archiveName, inputfs.Options{TempDir: tempDir})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -165,7 +165,7 @@ func readAndClose(fsys fs.FS, name string) ([]byte, error) {
 }
 
 func TestCheckDigest(t *testing.T) {
-	a, err := archive.Read(bytes.NewReader(writeArchive(t, sampleFiles...)), archiveName, source.Options{})
+	a, err := archive.Read(bytes.NewReader(writeArchive(t, sampleFiles...)), archiveName, inputfs.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -215,13 +215,13 @@ func TestReadReturnsReaderError(t *testing.T) {
 	readErr := errors.New("the disk is gone")
 	r := io.MultiReader(bytes.NewReader(data[:len(data)/2]), iotest.ErrReader(readErr))
 
-	if _, err := archive.Read(r, archiveName, source.Options{}); !errors.Is(err, readErr) {
+	if _, err := archive.Read(r, archiveName, inputfs.Options{}); !errors.Is(err, readErr) {
 		t.Errorf("Read error = %v, want %v", err, readErr)
 	}
 }
 
 func TestWriteFailsOnUnreadableFile(t *testing.T) {
-	closed := source.NewSpool(t.TempDir())
+	closed := inputfs.NewSpool(t.TempDir())
 	if err := closed.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -238,7 +238,7 @@ func TestWriteFailsOnUnreadableFile(t *testing.T) {
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			files := archive.Files{{Name: "a", Content: source.Content{R: test.content, Size: declaredSize}}}
+			files := archive.Files{{Name: "a", Content: inputfs.Content{R: test.content, Size: declaredSize}}}
 			_, err := archive.Write(io.Discard, archive.Backup, "", created, files, nil)
 			if !errors.Is(err, test.want) {
 				t.Errorf("Write error = %v, want %v", err, test.want)

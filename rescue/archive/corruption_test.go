@@ -11,7 +11,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/rescue/archive"
 )
 
@@ -79,7 +79,7 @@ func TestReadRejectsInvalidInput(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			tempDir := t.TempDir()
-			_, err := archive.Read(bytes.NewReader(test.data), archiveName, source.Options{TempDir: tempDir})
+			_, err := archive.Read(bytes.NewReader(test.data), archiveName, inputfs.Options{TempDir: tempDir})
 			checkError(t, err, test.want)
 			checkEmptyDir(t, tempDir)
 		})

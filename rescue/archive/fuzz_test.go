@@ -10,7 +10,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/rescue/archive"
 )
 
@@ -19,7 +19,7 @@ import (
 // first, so that the fuzzer reaches the tar parser.
 func FuzzVerify(f *testing.F) {
 	var buf bytes.Buffer
-	files := archive.Files{{Name: "a/b", Mode: 0o600, Content: source.Bytes([]byte("abc"), time.Unix(1, 0))}}
+	files := archive.Files{{Name: "a/b", Mode: 0o600, Content: inputfs.Bytes([]byte("abc"), time.Unix(1, 0))}}
 	details := json.RawMessage(`{}`)
 	if _, err := archive.Write(&buf, archive.Backup, "kraftctl test", created, files, details); err != nil {
 		f.Fatal(err)
@@ -53,7 +53,7 @@ func FuzzVerify(f *testing.F) {
 		}
 
 		// The limit keeps a decompression bomb from filling the disk.
-		opts := source.Options{TempDir: t.TempDir(), MaxUnpacked: 4 << 20}
+		opts := inputfs.Options{TempDir: t.TempDir(), MaxUnpacked: 4 << 20}
 		a, err := archive.Read(bytes.NewReader(data), archiveName, opts)
 		if err != nil {
 			return // Most inputs are not valid archives.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/stage"
 )
 
@@ -20,7 +20,7 @@ import (
 type File struct {
 	Name string // slash-separated path in the archive
 	Mode fs.FileMode
-	source.Content
+	inputfs.Content
 }
 
 // Files lists the files to be written to an archive, in archive order.
@@ -28,11 +28,11 @@ type Files []File
 
 // FS returns a read-only file system that contains the files.
 func (files Files) FS() fs.FS {
-	contents := map[string]source.Content{}
+	contents := map[string]inputfs.Content{}
 	for _, file := range files {
 		contents[file.Name] = file.Content
 	}
-	return source.Files(contents)
+	return inputfs.Files(contents)
 }
 
 // Entries returns the name and size of each file. The result is never nil.
@@ -80,7 +80,7 @@ func Write(w io.Writer, kind Kind, tool string, created time.Time, files Files, 
 
 	// The manifest is written last because it contains the checksums of the other files.
 	manifest.Digest = manifest.computeDigest()
-	manifestFile := File{Name: ManifestName, Mode: 0o644, Content: source.Bytes(manifest.encode(), created)}
+	manifestFile := File{Name: ManifestName, Mode: 0o644, Content: inputfs.Bytes(manifest.encode(), created)}
 	_, err = writeFile(tarWriter, manifestFile)
 	return manifest, errors.Join(err, tarWriter.Close(), compressor.Close())
 }
@@ -111,7 +111,7 @@ func writeFile(w *tar.Writer, file File) (Entry, error) {
 
 // writeContent writes header and content to w. It returns the number of bytes of content
 // that it wrote, and their hexadecimal SHA-256 checksum.
-func writeContent(w *tar.Writer, header *tar.Header, content source.Content) (size int64, checksum string, err error) {
+func writeContent(w *tar.Writer, header *tar.Header, content inputfs.Content) (size int64, checksum string, err error) {
 	if err := w.WriteHeader(header); err != nil {
 		return 0, "", err
 	}

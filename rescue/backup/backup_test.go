@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/rescue/archive"
@@ -23,7 +23,7 @@ var backupTime = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 // readBack verifies the backup in r as the backup command does, and returns its manifest.
 func readBack(t testing.TB, r io.Reader) (archive.Manifest, error) {
 	t.Helper()
-	a, err := archive.Read(r, "x.tar.zst", source.Options{TempDir: t.TempDir()})
+	a, err := archive.Read(r, "x.tar.zst", inputfs.Options{TempDir: t.TempDir()})
 	if err != nil {
 		return archive.Manifest{}, err
 	}
@@ -61,7 +61,7 @@ func takeBackup(t testing.TB, fsys fs.FS, dir string, opts backup.Options) (*ope
 		return nil, err
 	}
 
-	a, err := archive.Read(&buf, "x.tar.zst", source.Options{TempDir: t.TempDir()})
+	a, err := archive.Read(&buf, "x.tar.zst", inputfs.Options{TempDir: t.TempDir()})
 	if err != nil {
 		return nil, err
 	}
@@ -122,7 +122,7 @@ func TestBackupOfRealLogs(t *testing.T) {
 // returns the number of logs.
 func checkBackupsOfCorpus(t *testing.T, name string) (logs int) {
 	t.Helper()
-	src, err := source.Open(name, source.Options{})
+	src, err := inputfs.Open(name, inputfs.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

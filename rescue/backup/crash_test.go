@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 	"github.com/kraftctl/kraftctl/rescue/archive"
@@ -104,7 +104,7 @@ func hasBackup(t *testing.T, disk *crash.Disk) bool {
 		t.Fatal(err)
 	}
 
-	a, err := archive.Read(bytes.NewReader(data), backupPath, source.Options{})
+	a, err := archive.Read(bytes.NewReader(data), backupPath, inputfs.Options{})
 	if err != nil {
 		t.Fatalf("%s exists but is not a valid archive: %v", backupPath, err)
 	}

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -282,6 +282,6 @@ func newEpochCheckpoint(log *trimmedLog, defaultTime time.Time) archive.File {
 	return archive.File{
 		Name:    epochCheckpointName,
 		Mode:    defaultFileMode,
-		Content: source.Bytes(metalog.MarshalEpochs(epochs), modified),
+		Content: inputfs.Bytes(metalog.MarshalEpochs(epochs), modified),
 	}
 }

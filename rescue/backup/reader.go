@@ -10,7 +10,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/rescue/archive"
 )
@@ -32,7 +32,7 @@ const defaultFileMode fs.FileMode = 0o644
 // nodeReader provides the files of a node for one backup attempt. Its methods identify a
 // file by the path that the file will have in the archive.
 type nodeReader struct {
-	fsys        fs.FS  // its files must implement io.ReaderAt, like those of package source
+	fsys        fs.FS  // its files must implement io.ReaderAt, like those of package inputfs
 	dir         string // the directory of the metadata log in fsys
 	displayRoot string // the name of the root of fsys in messages
 
@@ -114,7 +114,7 @@ func (r *nodeReader) open(name string) (archive.File, error) {
 	}
 
 	readerAt := file.(io.ReaderAt) // required of every file in r.fsys
-	content := source.Content{R: readerAt, Size: info.Size(), Modified: info.ModTime()}
+	content := inputfs.Content{R: readerAt, Size: info.Size(), Modified: info.ModTime()}
 	return archive.File{Name: name, Mode: mode, Content: content}, nil
 }
 
@@ -175,7 +175,7 @@ func (r *nodeReader) readSmallFile(name string) (*smallFile, error) {
 		return nil, unusablePathError(r.displayPath(sourcePath), "", errors.New("the file is too large to be valid"))
 	}
 
-	file.Content = source.Bytes(data, file.Modified)
+	file.Content = inputfs.Bytes(data, file.Modified)
 	return &smallFile{File: file, data: data}, nil
 }
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/verify"
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/rescue/archive"
@@ -81,7 +81,7 @@ func newCut(omittedBytes int64, damage *metalog.Damage) *Cut {
 func openAsLog(node *nodeReader, snapshots, segments archive.Files) (*metalog.Log, error) {
 	// The presence of leader-epoch-checkpoint marks the log as that of a working node,
 	// whose last segment may end in the middle of a batch.
-	marker := archive.Files{{Name: epochCheckpointName, Content: source.Bytes(nil, time.Time{})}}
+	marker := archive.Files{{Name: epochCheckpointName, Content: inputfs.Bytes(nil, time.Time{})}}
 	files := slices.Concat(snapshots, segments, marker)
 	return metalog.OpenLog(files.FS(), metalog.PartitionDir, node.log.Path(""))
 }

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/rescue/archive"
 )
@@ -55,7 +55,7 @@ type Bundle struct {
 	redactor  redactor
 	scanner   *scanner        // searches for the secrets that redactor removed
 	usedNames map[string]bool // names of folders and configuration files
-	spool     *source.Spool   // redacted segments and snapshots, concatenated
+	spool     *inputfs.Spool  // redacted segments and snapshots, concatenated
 }
 
 // New reads and redacts the files in opts, and adds a README. The caller must close the
@@ -74,7 +74,7 @@ func New(opts Options) (*Bundle, error) {
 		opts:      opts,
 		redactor:  redactor{keepUnknown: opts.KeepUnknownConfigs},
 		usedNames: map[string]bool{reportsFolder: true, configFolder: true},
-		spool:     source.NewSpool(opts.TempDir),
+		spool:     inputfs.NewSpool(opts.TempDir),
 	}
 	if err := b.addInputs(); err != nil {
 		return nil, errors.Join(err, b.Close())
@@ -84,7 +84,7 @@ func New(opts Options) (*Bundle, error) {
 	b.scanner = b.redactor.secrets.newScanner()
 	b.Summary.Scan = newScanReport(b.scanner, len(b.redactor.secrets.origins))
 
-	readme := archive.File{Name: readmeName, Mode: fileMode, Content: source.Bytes(b.Summary.readme(), opts.Created)}
+	readme := archive.File{Name: readmeName, Mode: fileMode, Content: inputfs.Bytes(b.Summary.readme(), opts.Created)}
 	b.Files = slices.Insert(b.Files, 0, readme)
 	return b, nil
 }
@@ -122,14 +122,14 @@ func (b *Bundle) addInputs() error {
 	return nil
 }
 
-func (b *Bundle) addFile(name string, content source.Content) {
+func (b *Bundle) addFile(name string, content inputfs.Content) {
 	b.Files = append(b.Files, archive.File{Name: name, Mode: fileMode, Content: content})
 }
 
 // AddReport adds a file to the reports folder. The data must be derived from b.Files and
 // not from the original files, because it is not redacted.
 func (b *Bundle) AddReport(name string, data []byte) {
-	b.addFile(path.Join(reportsFolder, name), source.Bytes(data, b.opts.Created))
+	b.addFile(path.Join(reportsFolder, name), inputfs.Bytes(data, b.opts.Created))
 }
 
 // addFileReport adds an empty report for a file to the summary and returns it. The report

@@ -15,8 +15,8 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -84,7 +84,7 @@ func writeAndUnpack(t *testing.T, b *Bundle) map[string][]byte {
 		t.Fatal(err)
 	}
 
-	a, err := archive.Read(bytes.NewReader(out.Bytes()), "x", source.Options{})
+	a, err := archive.Read(bytes.NewReader(out.Bytes()), "x", inputfs.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
@@ -149,7 +149,7 @@ func (c *nodeCollector) addRecordFile(name string, file metalog.Name) error {
 		c.report.Snapshots = append(c.report.Snapshots, file.Base)
 	}
 
-	c.bundle.addFile(name, source.Content{
+	c.bundle.addFile(name, inputfs.Content{
 		R:        io.NewSectionReader(spool, start, size),
 		Size:     size,
 		Modified: c.modTime(c.sourceName(file)),

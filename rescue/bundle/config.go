@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/java"
-	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -44,7 +44,7 @@ func (b *Bundle) addConfig(c Config) error {
 	}
 	report := b.addFileReport(name, c.Source, lineUnit)
 	report.Secrets = secretLines
-	b.addFile(name, source.Bytes(masked, b.opts.Created))
+	b.addFile(name, inputfs.Bytes(masked, b.opts.Created))
 	return nil
 }
 

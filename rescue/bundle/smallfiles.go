@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"errors"
 
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/java"
-	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -62,7 +62,7 @@ func (c *nodeCollector) addSmallFile(name, sourceName string, data []byte, kind 
 	case validators[kind](data) != nil:
 		overwriteUnreadable(redacted, 0, report)
 	}
-	c.bundle.addFile(name, source.Bytes(redacted, c.modTime(sourceName)))
+	c.bundle.addFile(name, inputfs.Bytes(redacted, c.modTime(sourceName)))
 }
 
 // overwriteUnknownLines overwrites, in place, the lines of a meta.properties file that

@@ -30,7 +30,7 @@ import (
 	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/rescue/archive"
 )
@@ -149,7 +149,7 @@ func readFactsFile(files fs.FS) ([]byte, error) {
 
 // Spill moves the replica lists of all directories from memory to spool, because those of
 // a large cluster need gigabytes. Call [collect.Directory.Load] before reading them again.
-func (c *Collection) Spill(spool *source.Spool) error {
+func (c *Collection) Spill(spool *inputfs.Spool) error {
 	for _, dir := range c.Node.Directories {
 		if err := dir.Spill(spool); err != nil {
 			return fmt.Errorf("cannot write the replica list of log directory %q to a temporary file: %w",

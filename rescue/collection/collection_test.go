@@ -17,7 +17,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/record"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -165,7 +165,7 @@ func roundTrip(t *testing.T, request Request) (*Collection, *archive.Archive) {
 		t.Fatal(err)
 	}
 
-	opened, err := archive.Read(&written, "test", source.Options{})
+	opened, err := archive.Read(&written, "test", inputfs.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,7 +7,7 @@ import (
 	"path"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/rescue/archive"
@@ -105,7 +105,7 @@ func (l *openLog) add(name string) error {
 	}
 
 	// The files of fsx.Dir always implement io.ReaderAt.
-	content := source.Content{R: file.(io.ReaderAt), Size: info.Size(), Modified: info.ModTime()}
+	content := inputfs.Content{R: file.(io.ReaderAt), Size: info.Size(), Modified: info.ModTime()}
 	l.files = append(l.files, archive.File{Name: name, Mode: fileMode, Content: content})
 	return nil
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/rescue/archive"
 )
@@ -100,7 +100,7 @@ func (c *Collection) encodeFacts() ([]byte, error) {
 
 // writeArchive writes an archive of logFiles and the facts file to w.
 func writeArchive(w io.Writer, request Request, logFiles archive.Files, facts []byte, details Details) error {
-	factsFile := archive.File{Name: factsName, Mode: fileMode, Content: source.Bytes(facts, request.Time)}
+	factsFile := archive.File{Name: factsName, Mode: fileMode, Content: inputfs.Bytes(facts, request.Time)}
 	files := slices.Concat(logFiles, archive.Files{factsFile})
 
 	_, err := archive.Write(w, archive.Collection, request.Tool, request.Time, files, details)

@@ -8,7 +8,7 @@ import (
 	"testing/fstest"
 	"time"
 
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -84,7 +84,7 @@ func writeBundle(t *testing.T, records []metadata.Record) []byte {
 // bundle data.
 func imageFromBundle(t *testing.T, data []byte) *image.Image {
 	t.Helper()
-	a, err := archive.Read(bytes.NewReader(data), "incident.tar.zst", source.Options{TempDir: t.TempDir()})
+	a, err := archive.Read(bytes.NewReader(data), "incident.tar.zst", inputfs.Options{TempDir: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,7 +22,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -436,7 +436,7 @@ func summarizeRetention(plan *Plan, state *image.Image) string {
 // spillInventories moves the replica lists to a temporary file, as is done for large clusters.
 func spillInventories(t *testing.T, inventories []reconcile.Inventory) {
 	t.Helper()
-	spool := source.NewSpool(t.TempDir())
+	spool := inputfs.NewSpool(t.TempDir())
 	t.Cleanup(func() { _ = spool.Close() })
 
 	for _, dir := range directoriesOf(inventories) {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -49,8 +49,8 @@ func emptyClusterLog(
 	batches.Control(generatedTime, initialControlRecords(quorum)...)
 	batches.Values(generatedTime, initialMetadataRecords(features, earlier.count)...)
 
-	files := source.Files(map[string]source.Content{
-		metadataFolder + metalog.SegmentName(0): source.Bytes(batches.Data, time.Time{}),
+	files := inputfs.Files(map[string]inputfs.Content{
+		metadataFolder + metalog.SegmentName(0): inputfs.Bytes(batches.Data, time.Time{}),
 	})
 	log, err := metalog.OpenLog(files, metalog.PartitionDir, path.Join("generated", metalog.PartitionDir))
 	if err != nil {

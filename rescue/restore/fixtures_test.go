@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -135,7 +135,7 @@ func packArchive(t *testing.T, kind archive.Kind, files map[string]string, detai
 	t.Helper()
 	var entries archive.Files
 	for _, name := range sortedNames(files) {
-		content := source.Bytes([]byte(files[name]), time.Unix(0, 0))
+		content := inputfs.Bytes([]byte(files[name]), time.Unix(0, 0))
 		entries = append(entries, archive.File{Name: name, Mode: archivedMode(name), Content: content})
 	}
 
@@ -144,7 +144,7 @@ func packArchive(t *testing.T, kind archive.Kind, files map[string]string, detai
 		t.Fatal(err)
 	}
 
-	a, err := archive.Read(&out, "node1.tar.zst", source.Options{TempDir: t.TempDir()})
+	a, err := archive.Read(&out, "node1.tar.zst", inputfs.Options{TempDir: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)
 	}

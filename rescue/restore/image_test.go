@@ -11,7 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -53,7 +53,7 @@ func backUp(t *rapid.T, node fs.FS, tempDir string) *archive.Archive {
 		t.Fatal(err)
 	}
 
-	a, err := archive.Read(&packed, "node1.tar.zst", source.Options{TempDir: tempDir})
+	a, err := archive.Read(&packed, "node1.tar.zst", inputfs.Options{TempDir: tempDir})
 	if err != nil {
 		t.Fatal(err)
 	}

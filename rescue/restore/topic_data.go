@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/rescue/backup"
 )
@@ -20,7 +20,7 @@ import (
 func (p *Plan) TopicDataError(brokerDirs []string) error {
 	hint := "if the metadata logs of all controllers are lost, create a recovery plan with one --broker-dir for " +
 		"each log directory of each surviving broker: "
-	if p.opts.File == source.Stdin {
+	if p.opts.File == inputfs.Stdin {
 		hint = "save the backup to a file; " + hint
 	}
 
@@ -52,7 +52,7 @@ func (p *Plan) topicDataWarning() string {
 // recoverCommand returns the command that plans a recovery from the backup with all voters dead.
 func (p *Plan) recoverCommand(brokerDirs []string) string {
 	file := p.opts.File
-	if file == source.Stdin {
+	if file == inputfs.Stdin {
 		// The operator must save the backup to a file first.
 		file = "BACKUP-FILE"
 	}

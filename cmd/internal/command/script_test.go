@@ -14,7 +14,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -149,7 +149,7 @@ func serveCluster(ts *testscript.TestScript, _ bool, args []string) {
 	if len(args) == 0 {
 		ts.Fatalf("usage: cluster DIR [CLUSTER_ID [HIGH_WATERMARK]]")
 	}
-	src, err := source.Open(ts.MkAbs(args[0]), source.Options{})
+	src, err := inputfs.Open(ts.MkAbs(args[0]), inputfs.Options{})
 	ts.Check(err)
 	ts.Defer(func() { _ = src.Close() })
 

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
 
 // This file hands a command line over to Kafka's own tool, for work that requires Java.
@@ -22,7 +22,7 @@ func (inv *invocation) delegateToKafka(reason error) int {
 	script := inv.findRunClassScript()
 	if script == "" {
 		return inv.fail(fmt.Errorf("%w; there is no kafka-run-class.sh beside this link or in %s to do it",
-			reason, whichkafka.Home))
+			reason, kafkaversion.Home))
 	}
 
 	inv.Progress.Stop() // The tool may prompt on the terminal.
@@ -45,8 +45,8 @@ func (inv *invocation) delegateToKafka(reason error) int {
 // findRunClassScript returns the path of kafka-run-class, or "" if there is none. It looks
 // next to the program, next to its link targets, and in $KAFKA_HOME/bin.
 func (inv *invocation) findRunClassScript() string {
-	dirs := sliceutil.Map(whichkafka.Links(inv.programPath()), filepath.Dir)
-	if home, ok := inv.LookupEnv(whichkafka.Home); ok && home != "" {
+	dirs := sliceutil.Map(kafkaversion.Links(inv.programPath()), filepath.Dir)
+	if home, ok := inv.LookupEnv(kafkaversion.Home); ok && home != "" {
 		dirs = append(dirs, filepath.Join(home, "bin"))
 	}
 

@@ -20,9 +20,9 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
-	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
 
 // exitFailure is the exit code of Kafka's tools for every kind of failure.
@@ -69,7 +69,7 @@ func (inv *invocation) main() int {
 	}
 	if isGuess {
 		fmt.Fprintf(inv.Err, "kraftctl: note: %s; assuming the latest version, %s. Set %s or %s\n",
-			detected.Guess, inv.release, whichkafka.Variable, whichkafka.Home)
+			detected.Guess, inv.release, kafkaversion.Variable, kafkaversion.Home)
 	}
 
 	// Output is escaped only on a terminal. Elsewhere, it must be identical to Kafka's.
@@ -83,10 +83,10 @@ func (inv *invocation) main() int {
 // detectVersion finds the Kafka version in the environment, or in the installation that
 // contains the program or a file argument. kraftctl's settings file is not consulted,
 // because it does not apply to Kafka's tools.
-func (inv *invocation) detectVersion() (whichkafka.Result, error) {
+func (inv *invocation) detectVersion() (kafkaversion.Result, error) {
 	program := inv.programPath()
 	files := sliceutil.Filter(inv.args, isRegularFile)
-	sources := whichkafka.Sources{LookupEnv: inv.LookupEnv, Paths: append([]string{program}, files...)}
+	sources := kafkaversion.Sources{LookupEnv: inv.LookupEnv, Paths: append([]string{program}, files...)}
 	return sources.Find()
 }
 

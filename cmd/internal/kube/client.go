@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kraftctl/kraftctl/cmd/internal/transport"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/source/transport"
 )
 
 const (

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/cmd/internal/transport"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/source/transport"
 )
 
 // commandError is a failure that kubectl, or a command that it executed, has reported.

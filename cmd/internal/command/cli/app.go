@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 )
 
 // App is the environment in which a command runs. Commands use it instead of global
@@ -44,7 +44,7 @@ type App struct {
 	closers  *[]io.Closer
 	archives map[string]*openedArchive // by path or address
 
-	replicaSpool *source.Spool    // nil unless SpillReplicas was called
+	replicaSpool *inputfs.Spool   // nil unless SpillReplicas was called
 	kubernetes   *kubernetesState // created by the outermost scope, and shared by nested ones
 
 	verbose *verboseLog // nil without --verbose

@@ -3,7 +3,7 @@ package cli
 import (
 	"errors"
 
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -52,7 +52,7 @@ func FetchState(app *App, controllers remote.Options) (state *image.Image, err e
 }
 
 // openClusterAddress opens the metadata log of the running cluster at address.
-func openClusterAddress(app *App, address string) (*source.Source, error) {
+func openClusterAddress(app *App, address string) (*inputfs.Source, error) {
 	options, err := app.ClusterOptions(address)
 	if err != nil {
 		return nil, err
@@ -70,7 +70,7 @@ func openClusterAddress(app *App, address string) (*source.Source, error) {
 }
 
 // openClusterSource presents the metadata log of a running cluster's leader as a source.
-func openClusterSource(app *App, options remote.Options) (*source.Source, error) {
+func openClusterSource(app *App, options remote.Options) (*inputfs.Source, error) {
 	cluster, err := app.Connect(options)
 	if err != nil {
 		return nil, err
@@ -81,5 +81,5 @@ func openClusterSource(app *App, options remote.Options) (*source.Source, error)
 		return nil, errors.Join(err, view.Close())
 	}
 	app.closeWithScope(view)
-	return source.FromFS(view, view.Name, view), nil
+	return inputfs.FromFS(view, view.Name, view), nil
 }

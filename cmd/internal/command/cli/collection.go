@@ -5,15 +5,15 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/kraftctl/kraftctl/cmd/internal/transport"
-	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/rescue/archive"
 	"github.com/kraftctl/kraftctl/rescue/collection"
+	"github.com/kraftctl/kraftctl/source/kafkaversion"
+	"github.com/kraftctl/kraftctl/source/transport"
 )
 
 // This file opens collections. A collection is the archive that "kraftctl collect" writes. It
@@ -27,16 +27,16 @@ const maxRemoteFiles = 100_000
 // machine. It is cached until the end of the [App.Scope], so that a command sees a single
 // state of each node.
 type openedArchive struct {
-	src        *source.Source
+	src        *inputfs.Source
 	collection *collection.Collection // nil if the archive is not a collection
 	err        error                  // if not nil, the other fields must not be used
 }
 
 // unpackCollection opens and verifies the collection in spool, which was fetched from address.
 // machine names the sender in messages, such as "host kafka1".
-func (app *App) unpackCollection(spool *source.Spool, address, machine string) *openedArchive {
-	limits := source.Options{MaxUnpacked: transport.MaxOutput, MaxEntries: maxRemoteFiles}
-	src, err := source.ReadSpool(spool, address, limits)
+func (app *App) unpackCollection(spool *inputfs.Spool, address, machine string) *openedArchive {
+	limits := inputfs.Options{MaxUnpacked: transport.MaxOutput, MaxEntries: maxRemoteFiles}
+	src, err := inputfs.ReadSpool(spool, address, limits)
 	if err != nil {
 		return &openedArchive{err: err}
 	}
@@ -56,7 +56,7 @@ func (app *App) unpackCollection(spool *source.Spool, address, machine string) *
 
 // verifyArchive checks src against its manifest, if it is an archive that has one. It returns
 // the collection in src, or nil if src is not a collection.
-func (app *App) verifyArchive(src *source.Source) (*collection.Collection, error) {
+func (app *App) verifyArchive(src *inputfs.Source) (*collection.Collection, error) {
 	if !hasManifest(src) {
 		return nil, nil
 	}
@@ -82,7 +82,7 @@ func (app *App) verifyArchive(src *source.Source) (*collection.Collection, error
 }
 
 // hasManifest reports whether src is an archive with a manifest, as kraftctl writes them.
-func hasManifest(src *source.Source) bool {
+func hasManifest(src *inputfs.Source) bool {
 	if src.Root == nil { // not an archive
 		return false
 	}
@@ -111,7 +111,7 @@ func OpenCollection(app *App, argument string) (*Target, error) {
 // mayBeCollection reports whether path is on another machine, is standard input, or is an
 // existing file other than a directory.
 func mayBeCollection(path string) bool {
-	if IsHost(path) || path == source.Stdin {
+	if IsHost(path) || path == inputfs.Stdin {
 		return true
 	}
 	info, err := os.Stat(path)
@@ -121,7 +121,7 @@ func mayBeCollection(path string) bool {
 // CombineCollections returns the cluster that consists of the nodes in targets, which must all
 // be collections. detected is the result of detecting the Kafka version on this machine. If
 // that is only a guess, the version that was recorded in a collection takes precedence.
-func CombineCollections(targets []*Target, detected whichkafka.Result, overrides []config.Property) *collect.Cluster {
+func CombineCollections(targets []*Target, detected kafkaversion.Result, overrides []config.Property) *collect.Cluster {
 	version := VersionFact(detected, nil, nil)
 	var nodes []collect.TransferredNode
 	for _, target := range targets {
@@ -152,6 +152,6 @@ func collectedLog(target *Target) collect.Fact[*metalog.Log] {
 // SpillReplicas keeps the replica lists of collections that are opened from now on out of
 // memory. The command must call [collect.Directory.Load] to read them.
 func (app *App) SpillReplicas() {
-	app.replicaSpool = source.NewSpool("")
+	app.replicaSpool = inputfs.NewSpool("")
 	app.closeWithScope(app.replicaSpool)
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -93,7 +93,7 @@ func (app *App) ReadFile(name string) ([]byte, error) {
 // readWithAuthority is like [App.ReadFile], but also returns the permissions with which
 // references in the file may be resolved.
 func (app *App) readWithAuthority(name string) ([]byte, fsx.Authority, error) {
-	if name == source.Stdin {
+	if name == inputfs.Stdin {
 		return fsx.ReadConfigInput(app.In, "standard input")
 	}
 	return fsx.ReadConfigOrStream(name)

@@ -5,12 +5,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
 
 // This file describes kraftctl's environment to the checks that predict whether a node will
@@ -19,7 +19,7 @@ import (
 // VersionFact returns the Kafka version that was detected. If detection failed, it assumes
 // the newest version that accepts all of the files.
 func VersionFact(
-	detected whichkafka.Result, files []*Configuration, overrides []config.Property,
+	detected kafkaversion.Result, files []*Configuration, overrides []config.Property,
 ) collect.Fact[release.Release] {
 	if detected.Guess == "" {
 		return collect.Observe(detected.Release)
@@ -57,7 +57,7 @@ func (app *App) UsesJAASFile() collect.Fact[bool] {
 // ClassPath returns the class path of the Kafka installation that a configuration file
 // belongs to, or that the environment points to.
 func (app *App) ClassPath(configFile string, version release.Release) collect.Fact[[]string] {
-	sources := whichkafka.Sources{LookupEnv: app.LookupEnv, Paths: []string{configFile}}
+	sources := kafkaversion.Sources{LookupEnv: app.LookupEnv, Paths: []string{configFile}}
 	if entries := sources.ClassPath(version); entries != nil {
 		return collect.Observe(entries)
 	}

@@ -7,9 +7,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/kube"
-	"github.com/kraftctl/kraftctl/cmd/internal/transport"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/source/transport"
 )
 
 // This file reads nodes on other machines. It runs "kraftctl collect" on each host or pod, and

@@ -5,9 +5,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
@@ -22,10 +22,10 @@ func RegisterKafkaVersion(cmd *cobra.Command, into *string) {
 
 // DetectKafkaVersion detects the Kafka version from sources, the environment, and the
 // kraftctl settings file in the working directory.
-func (app *App) DetectKafkaVersion(sources whichkafka.Sources) (whichkafka.Result, error) {
+func (app *App) DetectKafkaVersion(sources kafkaversion.Sources) (kafkaversion.Result, error) {
 	settings, err := LoadSettings(fsx.OS{}, "")
 	if err != nil {
-		return whichkafka.Result{}, err
+		return kafkaversion.Result{}, err
 	}
 
 	sources.LookupEnv = app.LookupEnv
@@ -36,14 +36,14 @@ func (app *App) DetectKafkaVersion(sources whichkafka.Sources) (whichkafka.Resul
 
 	detected, err := app.FindKafkaVersion(sources)
 	if err != nil {
-		return whichkafka.Result{}, UsageError(err, "")
+		return kafkaversion.Result{}, UsageError(err, "")
 	}
 	return detected, nil
 }
 
 // FindKafkaVersion detects the Kafka version from exactly the given sources, and logs the
 // result for --verbose.
-func (app *App) FindKafkaVersion(sources whichkafka.Sources) (whichkafka.Result, error) {
+func (app *App) FindKafkaVersion(sources kafkaversion.Sources) (kafkaversion.Result, error) {
 	detected, err := sources.Find()
 	if err != nil {
 		return detected, err
@@ -58,7 +58,7 @@ func (app *App) FindKafkaVersion(sources whichkafka.Sources) (whichkafka.Result,
 }
 
 // NoteAssumedVersion tells the user if the Kafka version is only a guess.
-func (app *App) NoteAssumedVersion(detected whichkafka.Result) {
+func (app *App) NoteAssumedVersion(detected kafkaversion.Result) {
 	if detected.Guess != "" {
 		app.Logf("kraftctl: note: %s; assuming Kafka %s. Use --kafka-version to specify the version\n",
 			detected.Guess, detected.Release)
@@ -68,7 +68,7 @@ func (app *App) NoteAssumedVersion(detected whichkafka.Result) {
 // KafkaRelease detects the Kafka version, and falls back to the newest with a note. flag is
 // the value of --kafka-version, and paths are files that may belong to a Kafka installation.
 func (app *App) KafkaRelease(flag string, paths ...string) (release.Release, error) {
-	detected, err := app.DetectKafkaVersion(whichkafka.Sources{Flag: flag, Paths: paths})
+	detected, err := app.DetectKafkaVersion(kafkaversion.Sources{Flag: flag, Paths: paths})
 	if err != nil {
 		return 0, err
 	}
@@ -79,7 +79,7 @@ func (app *App) KafkaRelease(flag string, paths ...string) (release.Release, err
 // ReleaseOr is like [App.KafkaRelease], but returns fallback without a note if the version is
 // unknown. It is for commands whose help states the default version.
 func (app *App) ReleaseOr(flag string, fallback release.Release, paths ...string) (release.Release, error) {
-	detected, err := app.DetectKafkaVersion(whichkafka.Sources{Flag: flag, Paths: paths})
+	detected, err := app.DetectKafkaVersion(kafkaversion.Sources{Flag: flag, Paths: paths})
 	if err != nil {
 		return 0, err
 	}

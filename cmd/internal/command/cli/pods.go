@@ -13,10 +13,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/kube"
-	"github.com/kraftctl/kraftctl/cmd/internal/transport"
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/source/transport"
 )
 
 // This file accesses the volumes of pods. That can require a helper: an ephemeral container or
@@ -119,13 +119,13 @@ func (app *App) fetchPods(addresses []string) error {
 	}
 
 	tasks := make([]*kube.Task, len(addresses))
-	spools := make([]*source.Spool, len(addresses))
+	spools := make([]*inputfs.Spool, len(addresses))
 	for i, address := range addresses {
 		member, err := app.findMember(address)
 		if err != nil {
 			return err
 		}
-		spools[i] = source.NewSpool("")
+		spools[i] = inputfs.NewSpool("")
 		app.closeWithScope(spools[i])
 		tasks[i] = kube.CollectTask(member, spools[i])
 	}
@@ -141,7 +141,7 @@ func (app *App) fetchPods(addresses []string) error {
 
 // unpackTask opens the collection that a finished task has written to spool. If the task has
 // failed, the result holds an error that names the pod.
-func (app *App) unpackTask(task *kube.Task, spool *source.Spool, address string) *openedArchive {
+func (app *App) unpackTask(task *kube.Task, spool *inputfs.Spool, address string) *openedArchive {
 	machine := "pod " + task.Member.Name()
 	if task.Err == nil {
 		return app.unpackCollection(spool, address, machine)

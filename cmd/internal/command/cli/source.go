@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/rescue/archive"
 )
@@ -17,7 +17,7 @@ import (
 
 // openSource opens a path or an address. An archive that kraftctl has written is verified
 // against its manifest. hint is shown if the path does not exist.
-func openSource(app *App, path, hint string) (*source.Source, error) {
+func openSource(app *App, path, hint string) (*inputfs.Source, error) {
 	if IsCluster(path) {
 		return openClusterAddress(app, path)
 	}
@@ -50,7 +50,7 @@ func openSource(app *App, path, hint string) (*source.Source, error) {
 // openLocalPath opens a path on this machine. If the path is an archive, it caches the result
 // in app.archives. hint is shown if the path does not exist.
 func openLocalPath(app *App, path, hint string) *openedArchive {
-	src, err := source.Open(path, source.Options{Stdin: app.In, Part: metalog.PartitionDir})
+	src, err := inputfs.Open(path, inputfs.Options{Stdin: app.In, Part: metalog.PartitionDir})
 	if err != nil {
 		return &openedArchive{err: explainOpenError(path, err, hint)}
 	}
@@ -92,7 +92,7 @@ func explainOpenError(path string, err error, missingHint string) error {
 
 // OpenArchive opens and verifies the archive at path, or on standard input if path is "-".
 func OpenArchive(app *App, path string) (*archive.Archive, error) {
-	src, err := source.Open(path, source.Options{Stdin: app.In})
+	src, err := inputfs.Open(path, inputfs.Options{Stdin: app.In})
 	if err != nil {
 		const hint = "specify an archive created by 'kraftctl backup' or 'kraftctl inspect bundle'"
 		return nil, explainOpenError(path, err, hint)

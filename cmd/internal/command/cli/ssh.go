@@ -5,9 +5,9 @@ import (
 	"errors"
 	"sync"
 
-	"github.com/kraftctl/kraftctl/cmd/internal/transport"
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
+	"github.com/kraftctl/kraftctl/source/transport"
 )
 
 // maxParallelHosts limits the number of ssh processes that run at the same time.
@@ -17,8 +17,8 @@ const maxParallelHosts = 32
 type download struct {
 	address  string // ssh://HOST/PATH
 	endpoint transport.Endpoint
-	spool    *source.Spool // receives the archive
-	err      error         // the result of the last attempt
+	spool    *inputfs.Spool // receives the archive
+	err      error          // the result of the last attempt
 }
 
 // fetchOverSSH runs "kraftctl collect" on the hosts with the given ssh:// addresses, and stores
@@ -35,7 +35,7 @@ func (app *App) fetchOverSSH(addresses []string) error {
 		if err != nil {
 			return err
 		}
-		spool := source.NewSpool("")
+		spool := inputfs.NewSpool("")
 		app.closeWithScope(spool)
 		downloads = append(downloads, &download{address: address, endpoint: endpoint, spool: spool})
 	}

@@ -4,17 +4,17 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/rescue/collection"
 )
 
 // A Target is an opened path argument. It is either a set of logs or a single file.
 type Target struct {
-	Src     *source.Source // the storage that contains the logs or the file
-	Logs    []*metalog.Log // the logs in a directory, an archive or a cluster
-	File    string         // the name of the single file within Src; empty if there are logs
-	Earlier bool           // the logs have been rewound to an earlier point, as with DIR@POINT
+	Src     *inputfs.Source // the storage that contains the logs or the file
+	Logs    []*metalog.Log  // the logs in a directory, an archive or a cluster
+	File    string          // the name of the single file within Src; empty if there are logs
+	Earlier bool            // the logs have been rewound to an earlier point, as with DIR@POINT
 
 	// Collection is nil unless the path is an archive of kraftctl collect, or is on another
 	// machine.
@@ -107,7 +107,7 @@ func OpenTarget(app *App, argument, hint string) (Target, error) {
 
 // findLogs returns the target with all log directories of src, rewound to point unless that
 // is empty.
-func findLogs(app *App, src *source.Source, point string) (Target, error) {
+func findLogs(app *App, src *inputfs.Source, point string) (Target, error) {
 	dirs, err := metalog.Find(src.FS, src.Dir, src.DisplayPath)
 	if err != nil {
 		return Target{}, UsageError(err, "")
@@ -128,7 +128,7 @@ func findLogs(app *App, src *source.Source, point string) (Target, error) {
 
 // rewindSource replaces the file system of src with a view in which the logs in dirs end at
 // point, and returns the log directories of that view.
-func rewindSource(app *App, src *source.Source, dirs []metalog.LogDir, point string) ([]metalog.LogDir, error) {
+func rewindSource(app *App, src *inputfs.Source, dirs []metalog.LogDir, point string) ([]metalog.LogDir, error) {
 	for _, dir := range dirs {
 		if !dir.HasMetadata() {
 			continue

@@ -11,9 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast"
+	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
 
 // options holds the flags of the doctor command.
@@ -123,7 +123,7 @@ func (o *options) run(app *cli.App, args []string) error {
 	// The nodes from archives, hosts and pods are examined together, as one cluster.
 	var collectedClusters []*collect.Cluster
 	if len(collected.targets) > 0 || len(workloads.pods) > 0 {
-		detected, err := app.DetectKafkaVersion(whichkafka.Sources{Flag: o.kafkaVersion})
+		detected, err := app.DetectKafkaVersion(kafkaversion.Sources{Flag: o.kafkaVersion})
 		if err != nil {
 			return err
 		}

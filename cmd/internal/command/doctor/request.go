@@ -5,12 +5,12 @@ package doctor
 
 import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
@@ -44,7 +44,7 @@ func (o *options) newRequest(
 	if err != nil {
 		return collect.SurveyRequest{}, err
 	}
-	versionSources := whichkafka.Sources{Flag: o.kafkaVersion, Paths: targets.InstallationPaths()}
+	versionSources := kafkaversion.Sources{Flag: o.kafkaVersion, Paths: targets.InstallationPaths()}
 	detected, err := app.DetectKafkaVersion(versionSources)
 	if err != nil {
 		return collect.SurveyRequest{}, err

@@ -7,7 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/copies"
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/rescue/archive"
@@ -92,6 +92,6 @@ func groupByTarget(targets *cli.Targets, logCopies []*copies.Copy) [][]*copies.C
 }
 
 // isBackup reports whether src is an archive that kraftctl backup has written.
-func isBackup(src *source.Source) bool {
+func isBackup(src *inputfs.Source) bool {
 	return archive.KindOf(src.FS) == archive.Backup
 }

@@ -7,12 +7,12 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
 
 // This file reads the log directories that inspect disks examines.
@@ -28,7 +28,7 @@ func (o *disksOptions) readDisks(app *cli.App) (*collect.Cluster, error) {
 			"pass only one of the two; to change a file's log directories, pass --set log.dirs=DIR")
 	}
 
-	detected, err := app.DetectKafkaVersion(whichkafka.Sources{Flag: o.kafkaVersion, Paths: o.configs})
+	detected, err := app.DetectKafkaVersion(kafkaversion.Sources{Flag: o.kafkaVersion, Paths: o.configs})
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +44,7 @@ func (o *disksOptions) readDisks(app *cli.App) (*collect.Cluster, error) {
 
 // collectConfigured reads the log directories that are named in the configuration files.
 func collectConfigured(
-	app *cli.App, configs []string, detected whichkafka.Result, overrides []config.Property,
+	app *cli.App, configs []string, detected kafkaversion.Result, overrides []config.Property,
 ) (*collect.Cluster, error) {
 	files, err := app.ReadNodeConfigs(configs)
 	if err != nil {
@@ -86,7 +86,7 @@ func checkLocationsResolved(parsed *collect.Config) error {
 // collectDirectories reads brokers whose configuration files are not available. The paths are
 // either all local log directories, or all collections; see [openCollections].
 func collectDirectories(
-	app *cli.App, paths []string, detected whichkafka.Result, overrides []config.Property,
+	app *cli.App, paths []string, detected kafkaversion.Result, overrides []config.Property,
 ) (*collect.Cluster, error) {
 	for _, override := range overrides {
 		if override.Key == "process.roles" || slices.Contains(cli.LocationKeys, override.Key) {

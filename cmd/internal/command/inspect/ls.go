@@ -16,7 +16,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/listing"
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -105,7 +105,7 @@ func writeList(w io.Writer, files []*listing.Summary, allTypes bool) error {
 	out := tabwriter.NewWriter(w, 0, 8, 2, ' ', 0)
 	previousDir := ""
 	for i, f := range text.Escaped(files) {
-		dir := source.Join(f.Path, "..")
+		dir := inputfs.Join(f.Path, "..")
 		if i == 0 || dir != previousDir {
 			if i > 0 {
 				fmt.Fprintln(out)

@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
+	"github.com/kraftctl/kraftctl/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/validate/scaffold"
 )
 
@@ -82,25 +82,25 @@ func findStartScript(app *cli.App, homeFlag string) (string, error) {
 	if homeFlag != "" {
 		script := startScriptIn(homeFlag)
 		if script == "" {
-			err := fmt.Errorf("invalid --kafka-home %s: bin/%s not found", homeFlag, whichkafka.StartScripts[0])
+			err := fmt.Errorf("invalid --kafka-home %s: bin/%s not found", homeFlag, kafkaversion.StartScripts[0])
 			return "", cli.UsageError(err, "pass the directory where you extracted the Kafka archive")
 		}
 		return script, nil
 	}
 
-	if home, _ := app.LookupEnv(whichkafka.Home); home != "" {
+	if home, _ := app.LookupEnv(kafkaversion.Home); home != "" {
 		if script := startScriptIn(home); script != "" {
 			return script, nil
 		}
 	}
 	searchPath, _ := app.LookupEnv("PATH")
-	return whichkafka.StartScriptOnPath(searchPath), nil
+	return kafkaversion.StartScriptOnPath(searchPath), nil
 }
 
 // startScriptIn returns the absolute path of the start script in a Kafka installation, or
 // "" if there is none.
 func startScriptIn(home string) string {
-	for _, name := range whichkafka.StartScripts {
+	for _, name := range kafkaversion.StartScripts {
 		script, err := filepath.Abs(filepath.Join(home, "bin", name))
 		if err != nil {
 			continue

@@ -13,9 +13,9 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
-	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
@@ -228,7 +228,7 @@ func runValidate(app *cli.App, o *validateOptions, isFlagSet func(name string) b
 
 // checkSources runs the linter. The report also lists the notes and the unchecked files from
 // the search for the sources, except for the files that the settings file ignores.
-func (o *validateOptions) checkSources(found *validate.Found, detected whichkafka.Result) *validate.Report {
+func (o *validateOptions) checkSources(found *validate.Found, detected kafkaversion.Result) *validate.Report {
 	report := validate.Check(found.Sources, o.Options)
 	report.ReleaseFrom = releaseSource(detected)
 	report.FailOnUnchecked = o.failOnUnchecked
@@ -293,8 +293,8 @@ func exitError(report *validate.Report, failLevel finding.Severity) error {
 
 // releaseSource returns where the release was detected, for the report. It returns "" if the
 // release came from --kafka-version or had to be assumed.
-func releaseSource(detected whichkafka.Result) string {
-	if detected.Guess != "" || detected.From == whichkafka.Flag {
+func releaseSource(detected kafkaversion.Result) string {
+	if detected.Guess != "" || detected.From == kafkaversion.Flag {
 		return ""
 	}
 	return detected.From

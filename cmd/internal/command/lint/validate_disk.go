@@ -4,12 +4,12 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
@@ -17,10 +17,10 @@ import (
 // that the configuration files refer to.
 type diskChecker struct {
 	app       *cli.App
-	detected  whichkafka.Result // the Kafka version that was detected for the whole run
-	overrides []config.Property // the values of --set
-	metas     []validate.Meta   // the meta.properties files that were found
-	resolve   bool              // the value of --resolve
+	detected  kafkaversion.Result // the Kafka version that was detected for the whole run
+	overrides []config.Property   // the values of --set
+	metas     []validate.Meta     // the meta.properties files that were found
+	resolve   bool                // the value of --resolve
 }
 
 // check predicts the start of one cluster from the log directories on this machine. It
@@ -71,12 +71,12 @@ func (c *diskChecker) localityOf(node collect.NodeRequest) forecast.Locality {
 // clusterVersion returns the Kafka version of one cluster, given the version that the linter
 // uses for it. The result is marked as a guess only if no version was detected for the run
 // and none of the cluster's sources has one from an image tag.
-func (c *diskChecker) clusterVersion(sources []*validate.Source, version release.Release) whichkafka.Result {
+func (c *diskChecker) clusterVersion(sources []*validate.Source, version release.Release) kafkaversion.Result {
 	hasOwnVersion := func(source *validate.Source) bool { return source.Release != nil }
 	if c.detected.Guess != "" && !slices.ContainsFunc(sources, hasOwnVersion) {
 		return c.detected
 	}
-	return whichkafka.Result{Release: version}
+	return kafkaversion.Result{Release: version}
 }
 
 // readFiles reads the configuration files among sources again, this time with the

@@ -9,10 +9,10 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
@@ -20,22 +20,22 @@ import (
 // were found. It adds notes for the report to found, and returns the detected Kafka version.
 func (o *validateOptions) configureLinter(
 	app *cli.App, isFlagSet func(string) bool, found *validate.Found, paths []string,
-) (whichkafka.Result, error) {
+) (kafkaversion.Result, error) {
 	settings, err := o.loadSettings(found)
 	if err != nil {
-		return whichkafka.Result{}, err
+		return kafkaversion.Result{}, err
 	}
 	if err := checkIgnoredRules(o.Ignored); err != nil {
-		return whichkafka.Result{}, err
+		return kafkaversion.Result{}, err
 	}
 	overrides, err := o.parseOverrides()
 	if err != nil {
-		return whichkafka.Result{}, err
+		return kafkaversion.Result{}, err
 	}
 	o.applySettings(settings, isFlagSet)
 	o.Profile, err = parseProfile(o.profile)
 	if err != nil {
-		return whichkafka.Result{}, err
+		return kafkaversion.Result{}, err
 	}
 
 	o.Reading = o.newReadingOptions(app, found, overrides)
@@ -44,7 +44,7 @@ func (o *validateOptions) configureLinter(
 
 	detected, err := o.detectRelease(app, found, paths)
 	if err != nil {
-		return whichkafka.Result{}, err
+		return kafkaversion.Result{}, err
 	}
 	o.Release = detected.Release
 	o.Patch = detected.Patch
@@ -54,7 +54,7 @@ func (o *validateOptions) configureLinter(
 	if o.upgradeTo != "" {
 		o.UpgradeTo, err = parseUpgradeTarget(o.upgradeTo, detected.Release)
 		if err != nil {
-			return whichkafka.Result{}, err
+			return kafkaversion.Result{}, err
 		}
 	}
 	if o.disk {
@@ -161,8 +161,8 @@ func isFromManifest(source validate.Source) bool {
 // a guess, which is not an error.
 func (o *validateOptions) detectRelease(
 	app *cli.App, found *validate.Found, paths []string,
-) (whichkafka.Result, error) {
-	hints := whichkafka.Sources{
+) (kafkaversion.Result, error) {
+	hints := kafkaversion.Sources{
 		Flag:      o.kafkaVersion,
 		LookupEnv: app.LookupEnv,
 		Images:    found.CommonRelease(),
@@ -175,14 +175,14 @@ func (o *validateOptions) detectRelease(
 
 	detected, err := app.FindKafkaVersion(hints)
 	if err != nil {
-		return whichkafka.Result{}, cli.UsageError(err, "")
+		return kafkaversion.Result{}, cli.UsageError(err, "")
 	}
 	return detected, nil
 }
 
 // adjustSourceReleases decides which sources are checked against a Kafka version of their
 // own instead of the detected one. If any source depends on a guess, it adds a note to found.
-func adjustSourceReleases(found *validate.Found, detected whichkafka.Result) {
+func adjustSourceReleases(found *validate.Found, detected kafkaversion.Result) {
 	if detected.Guess != "" {
 		found.AssumeZooKeeperVersion()
 		usesGuess := func(source validate.Source) bool { return source.Err == nil && source.Release == nil }
@@ -196,7 +196,7 @@ func adjustSourceReleases(found *validate.Found, detected whichkafka.Result) {
 
 	// A version that the user specified overrides the tags of individual images.
 	switch detected.From {
-	case whichkafka.Flag, whichkafka.Variable, validate.SettingsName:
+	case kafkaversion.Flag, kafkaversion.Variable, validate.SettingsName:
 		for i := range found.Sources {
 			found.Sources[i].Release = nil
 		}

@@ -12,8 +12,8 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -201,7 +201,7 @@ func writeBackup(app *cli.App, plan *backup.Plan, paths outputPaths, report *bac
 
 // openBackupSource opens path, and returns it with the metadata log that it contains. It
 // returns a usage error if there is more than one log.
-func openBackupSource(app *cli.App, path string) (*source.Source, *metalog.Log, error) {
+func openBackupSource(app *cli.App, path string) (*inputfs.Source, *metalog.Log, error) {
 	targets, logs, err := cli.OpenLogs(app, []string{path}, cli.OneLogPerNode)
 	if err != nil {
 		return nil, nil, err

@@ -13,14 +13,14 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
-	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/rescue/collection"
+	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
 
 // collectOptions holds the flags of the collect command.
@@ -94,7 +94,7 @@ func (o *collectOptions) run(app *cli.App, args []string) error {
 		return err
 	}
 
-	toStdout := o.out == "" || o.out == source.Stdin
+	toStdout := o.out == "" || o.out == inputfs.Stdin
 	switch {
 	case toStdout && output.IsTerminal(app.Out):
 		return cli.UsageError(
@@ -137,7 +137,7 @@ func (o *collectOptions) newRequest(app *cli.App, args []string) (collection.Req
 		return request, err
 	}
 
-	detected, err := app.DetectKafkaVersion(whichkafka.Sources{Flag: o.kafkaVersion, Paths: configs})
+	detected, err := app.DetectKafkaVersion(kafkaversion.Sources{Flag: o.kafkaVersion, Paths: configs})
 	if err != nil {
 		return request, err
 	}

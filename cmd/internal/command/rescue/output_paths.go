@@ -11,8 +11,8 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/source"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/rescue/archive"
@@ -87,7 +87,7 @@ func containsDir(dirs []string, dir string) bool {
 // checkArchive returns an error if an archive cannot be created at the output path, so
 // that a command can fail before it reads sourceDirs. kind names the archive in messages.
 func (p *outputPaths) checkArchive(kind string, sourceDirs ...string) error {
-	if p.out == source.Stdin {
+	if p.out == inputfs.Stdin {
 		return cli.UsageError(
 			fmt.Errorf("cannot write a %s to standard output because it must be read back for verification", kind),
 			"pass a file name, for example --out controller1.tar.zst")
@@ -140,7 +140,7 @@ func (p *outputPaths) writeArchive(
 // verifyArchive reads an archive from r, calls check, and compares the archive's digest
 // with the digest that was computed while writing it.
 func (p *outputPaths) verifyArchive(r io.Reader, digest string, check func(*archive.Archive) error) error {
-	readBack, err := archive.Read(r, p.out, source.Options{TempDir: filepath.Dir(p.out)})
+	readBack, err := archive.Read(r, p.out, inputfs.Options{TempDir: filepath.Dir(p.out)})
 	if err != nil {
 		return err
 	}

@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/inspect/preflight"
@@ -18,6 +17,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
 
 // allReleases is the value of --kafka-version that selects every supported version.
@@ -108,7 +108,7 @@ func preflightReleases(app *cli.App, opts *preflightOptions) ([]release.Release,
 		return release.All(), nil
 	}
 
-	detected, err := app.DetectKafkaVersion(whichkafka.Sources{Flag: opts.kafkaVersion, Paths: opts.configs})
+	detected, err := app.DetectKafkaVersion(kafkaversion.Sources{Flag: opts.kafkaVersion, Paths: opts.configs})
 	if err != nil {
 		return nil, err
 	}
@@ -116,7 +116,7 @@ func preflightReleases(app *cli.App, opts *preflightOptions) ([]release.Release,
 		return release.All(), nil
 	}
 
-	if detected.From != whichkafka.Flag {
+	if detected.From != kafkaversion.Flag {
 		app.Logf(
 			"kraftctl: note: checking against Kafka %s (from %s); pass --kafka-version all to check every version\n",
 			detected.Release, detected.From)

@@ -10,11 +10,11 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
-	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
 
 // runForecast predicts what happens when the nodes in the configuration files start.
@@ -50,7 +50,7 @@ func runForecast(app *cli.App, opts *preflightOptions) error {
 
 // forecastRequest reads the configuration files of the nodes that are about to start.
 func forecastRequest(app *cli.App, opts *preflightOptions) (collect.Request, error) {
-	detected, err := app.DetectKafkaVersion(whichkafka.Sources{Flag: opts.kafkaVersion, Paths: opts.configs})
+	detected, err := app.DetectKafkaVersion(kafkaversion.Sources{Flag: opts.kafkaVersion, Paths: opts.configs})
 	if err != nil {
 		return collect.Request{}, err
 	}

@@ -8,11 +8,11 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
+	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
 
 // noNodeID stands for a node ID that was not passed or is not known.
@@ -112,7 +112,7 @@ func readNodeConfig(app *cli.App, name string) (*config.Verdict, error) {
 		return nil, fmt.Errorf("--config: %w", err)
 	}
 
-	detected, err := app.DetectKafkaVersion(whichkafka.Sources{Paths: []string{name}})
+	detected, err := app.DetectKafkaVersion(kafkaversion.Sources{Paths: []string{name}})
 	if err != nil {
 		return nil, err
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/rescue/archive"
 	"github.com/kraftctl/kraftctl/rescue/backup"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
@@ -72,7 +72,7 @@ func checkCloneFlags(file string, flags *restoreFlags) error {
 		return cli.UsageError(
 			errors.New("cannot use --broker-dir with --cluster-id because the original brokers cannot join a clone"),
 			"remove --broker-dir")
-	case file == source.Stdin:
+	case file == inputfs.Stdin:
 		return cli.UsageError(
 			errors.New("cannot use --cluster-id with standard input because the backup must be read twice"),
 			"save the backup to a file and pass the file name")

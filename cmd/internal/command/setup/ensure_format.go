@@ -9,12 +9,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
 
 // plannedFormatting describes how a node will be formatted. The zero value means that there
@@ -140,8 +140,8 @@ func (o *ensureOptions) formattingVersion(
 // correctVersionFromLog returns the version that the node's metadata log implies, if detected
 // is a guess or does not support the log's metadata.version. Otherwise, it returns detected.
 func (o *ensureOptions) correctVersionFromLog(
-	app *cli.App, detected whichkafka.Result, stored *collect.Node,
-) whichkafka.Result {
+	app *cli.App, detected kafkaversion.Result, stored *collect.Node,
+) kafkaversion.Result {
 	if !stored.MetadataLog.Known() {
 		return detected
 	}

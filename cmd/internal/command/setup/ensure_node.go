@@ -7,11 +7,11 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
 
 // ensuredNode is the configuration of the node that ensure prepares.
@@ -22,14 +22,14 @@ import (
 type ensuredNode struct {
 	config   *collect.Config
 	version  collect.Fact[release.Release]
-	detected whichkafka.Result // the result of version detection, which may be a guess
+	detected kafkaversion.Result // the result of version detection, which may be a guess
 }
 
 // loadNode reads the configuration. It tolerates a file that Kafka appears to reject,
 // because that verdict may be wrong and must not keep a formatted node from starting.
 func (o *ensureOptions) loadNode(app *cli.App) (*ensuredNode, error) {
 	detected, err := app.DetectKafkaVersion(
-		whichkafka.Sources{Flag: o.config.KafkaVersion, Paths: []string{o.config.File}},
+		kafkaversion.Sources{Flag: o.config.KafkaVersion, Paths: []string{o.config.File}},
 	)
 	if err != nil {
 		return nil, err

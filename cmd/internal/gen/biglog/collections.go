@@ -12,7 +12,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -107,7 +107,7 @@ func newMetaProperties(broker *image.Broker, clusterID string) archive.File {
 
 // newFile returns an archive entry. It has no timestamp, so that archives are reproducible.
 func newFile(name string, data []byte) archive.File {
-	return archive.File{Name: name, Mode: 0o600, Content: source.Bytes(data, time.Time{})}
+	return archive.File{Name: name, Mode: 0o600, Content: inputfs.Bytes(data, time.Time{})}
 }
 
 // readLogFiles reads all files in the metadata partition of logDir into memory.

@@ -1,4 +1,4 @@
-package source_test
+package inputfs_test
 
 import (
 	"archive/tar"
@@ -15,7 +15,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 )
 
 // archiveFiles holds the files of every test archive, by path.
@@ -111,9 +111,9 @@ func writeTempFile(t *testing.T, name string, data []byte) string {
 }
 
 // openSource opens a source that is closed at the end of the test.
-func openSource(t *testing.T, name string, opts source.Options) *source.Source {
+func openSource(t *testing.T, name string, opts inputfs.Options) *inputfs.Source {
 	t.Helper()
-	s, err := source.Open(name, opts)
+	s, err := inputfs.Open(name, opts)
 	if err != nil {
 		t.Fatalf("Open(%s): %v", name, err)
 	}
@@ -129,15 +129,15 @@ func checkClose(t *testing.T, c io.Closer) {
 }
 
 // checkOpenFails verifies that Open returns an error that contains wantErr.
-func checkOpenFails(t *testing.T, name string, opts source.Options, wantErr string) {
+func checkOpenFails(t *testing.T, name string, opts inputfs.Options, wantErr string) {
 	t.Helper()
-	if _, err := source.Open(name, opts); err == nil || !strings.Contains(err.Error(), wantErr) {
+	if _, err := inputfs.Open(name, opts); err == nil || !strings.Contains(err.Error(), wantErr) {
 		t.Errorf("Open(%s): error = %v, want one containing %q", name, err, wantErr)
 	}
 }
 
 // checkSingleFile verifies that s is one file with the given name and content.
-func checkSingleFile(t *testing.T, s *source.Source, wantName, wantContent string) {
+func checkSingleFile(t *testing.T, s *inputfs.Source, wantName, wantContent string) {
 	t.Helper()
 	if s.Name != wantName {
 		t.Errorf("Name = %q, want %q", s.Name, wantName)
@@ -152,7 +152,7 @@ func checkSingleFile(t *testing.T, s *source.Source, wantName, wantContent strin
 func checkArchive(t *testing.T, name string, stdin io.Reader) {
 	t.Helper()
 	tempDir := t.TempDir()
-	s := openSource(t, name, source.Options{Stdin: stdin, TempDir: tempDir})
+	s := openSource(t, name, inputfs.Options{Stdin: stdin, TempDir: tempDir})
 	if s.Name != "." {
 		t.Errorf("Name = %q, want %q", s.Name, ".")
 	}
@@ -165,7 +165,7 @@ func checkArchive(t *testing.T, name string, stdin io.Reader) {
 }
 
 // checkArchiveFiles verifies that s has the files of archiveFiles and supports ReadAt.
-func checkArchiveFiles(t *testing.T, s *source.Source) {
+func checkArchiveFiles(t *testing.T, s *inputfs.Source) {
 	t.Helper()
 	for name, want := range archiveFiles {
 		checkRandomAccessFile(t, s.FS, name, want)

@@ -1,7 +1,7 @@
 // This file locates Kafka installations and reads their version from the name of the
 // kafka-clients JAR. Its functions return the zero Result if they find no installation.
 
-package whichkafka
+package kafkaversion
 
 import (
 	"fmt"

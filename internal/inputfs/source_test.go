@@ -1,4 +1,4 @@
-package source_test
+package inputfs_test
 
 import (
 	"archive/tar"
@@ -11,11 +11,11 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 )
 
 func TestPathInsideAndOutsideDir(t *testing.T) {
-	s := &source.Source{Dir: "orders-1", DisplayPath: "/data/orders-1"}
+	s := &inputfs.Source{Dir: "orders-1", DisplayPath: "/data/orders-1"}
 	wantPaths := map[string]string{
 		"orders-1":        "/data/orders-1",
 		"orders-1/0.log":  "/data/orders-1/0.log",
@@ -43,7 +43,7 @@ func TestArchives(t *testing.T) {
 			checkArchive(t, writeTempFile(t, name, data), nil)
 		})
 		t.Run(name+" on stdin", func(t *testing.T) {
-			checkArchive(t, source.Stdin, onlyReader{bytes.NewReader(data)})
+			checkArchive(t, inputfs.Stdin, onlyReader{bytes.NewReader(data)})
 		})
 	}
 }
@@ -52,7 +52,7 @@ func TestArchives(t *testing.T) {
 type onlyReader struct{ io.Reader }
 
 func TestTreeIsFileSystem(t *testing.T) {
-	s := openSource(t, writeTempFile(t, "a.tar", tarball(t, "")), source.Options{})
+	s := openSource(t, writeTempFile(t, "a.tar", tarball(t, "")), inputfs.Options{})
 	if err := fstest.TestFS(s.FS, "node1/meta.properties", "node1/__cluster_metadata-0/quorum-state"); err != nil {
 		t.Error(err)
 	}
@@ -67,7 +67,7 @@ func TestOpenSingleFile(t *testing.T) {
 	for name, data := range files {
 		t.Run(name, func(t *testing.T) {
 			path := writeTempFile(t, name, data)
-			s := openSource(t, path, source.Options{})
+			s := openSource(t, path, inputfs.Options{})
 			checkSingleFile(t, s, "x.log", text)
 			if got := s.Path(s.Name); got != path {
 				t.Errorf("Path(%q) = %q, want %q", s.Name, got, path)
@@ -77,22 +77,22 @@ func TestOpenSingleFile(t *testing.T) {
 }
 
 func TestOpenStdin(t *testing.T) {
-	s := openSource(t, source.Stdin, source.Options{Stdin: strings.NewReader("hello")})
+	s := openSource(t, inputfs.Stdin, inputfs.Options{Stdin: strings.NewReader("hello")})
 	checkSingleFile(t, s, "stdin", "hello")
 }
 
 func TestOpenStdinWithoutReader(t *testing.T) {
-	checkOpenFails(t, source.Stdin, source.Options{}, "standard input is not available")
+	checkOpenFails(t, inputfs.Stdin, inputfs.Options{}, "standard input is not available")
 }
 
 func TestOpenDirectory(t *testing.T) {
-	if s := openSource(t, t.TempDir(), source.Options{}); s.Name != "." {
+	if s := openSource(t, t.TempDir(), inputfs.Options{}); s.Name != "." {
 		t.Errorf("Name = %q, want %q", s.Name, ".")
 	}
 }
 
 func TestOpenMissingFile(t *testing.T) {
-	checkOpenFails(t, filepath.Join(t.TempDir(), "none"), source.Options{}, "no such file")
+	checkOpenFails(t, filepath.Join(t.TempDir(), "none"), inputfs.Options{}, "no such file")
 }
 
 // escapingTarball returns a tar archive with an entry outside its root.
@@ -134,7 +134,7 @@ func TestOpenInvalidFile(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			path := writeTempFile(t, test.name, test.data)
-			checkOpenFails(t, path, source.Options{MaxUnpacked: maxUnpacked}, test.wantErr)
+			checkOpenFails(t, path, inputfs.Options{MaxUnpacked: maxUnpacked}, test.wantErr)
 		})
 	}
 }
@@ -146,8 +146,8 @@ func FuzzOpen(f *testing.F) {
 	f.Add([]byte("PK\x03\x04"))                 // zip
 	f.Add([]byte{0x28, 0xb5, 0x2f, 0xfd, 4, 0}) // zstd
 	f.Fuzz(func(t *testing.T, data []byte) {
-		opts := source.Options{Stdin: bytes.NewReader(data), MaxUnpacked: 1 << 20, TempDir: t.TempDir()}
-		s, err := source.Open(source.Stdin, opts)
+		opts := inputfs.Options{Stdin: bytes.NewReader(data), MaxUnpacked: 1 << 20, TempDir: t.TempDir()}
+		s, err := inputfs.Open(inputfs.Stdin, opts)
 		if err != nil {
 			return
 		}
@@ -166,7 +166,7 @@ func FuzzOpen(f *testing.F) {
 }
 
 func TestFiles(t *testing.T) {
-	fsys := source.Files(map[string]source.Content{
+	fsys := inputfs.Files(map[string]inputfs.Content{
 		"a/b": {R: strings.NewReader("hello"), Size: 4},
 		"c":   {R: strings.NewReader("")},
 	})
@@ -181,9 +181,9 @@ func TestFiles(t *testing.T) {
 // openSparseArchive opens an archive created by "tar --sparse -c small huge z | gzip". The
 // file "small" has 2 MiB of zeros with "end" in the middle, "huge" has 200 GiB of zeros, and
 // "z" is an ordinary file.
-func openSparseArchive(t *testing.T) *source.Source {
+func openSparseArchive(t *testing.T) *inputfs.Source {
 	t.Helper()
-	return openSource(t, "testdata/sparse.tar.gz", source.Options{TempDir: t.TempDir()})
+	return openSource(t, "testdata/sparse.tar.gz", inputfs.Options{TempDir: t.TempDir()})
 }
 
 func TestSparseFileIsExpanded(t *testing.T) {

@@ -1,4 +1,4 @@
-// Package whichkafka determines the Kafka version that a command works with. It uses the
+// Package kafkaversion determines the Kafka version that a command works with. It uses the
 // first of these sources that specifies a version:
 //
 //  1. the --kafka-version flag
@@ -12,7 +12,7 @@
 //
 // The result names its source. If no source applies, the result is marked as a guess,
 // which commands that write to disk must not use.
-package whichkafka
+package kafkaversion
 
 import (
 	"fmt"

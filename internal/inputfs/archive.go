@@ -1,4 +1,4 @@
-package source
+package inputfs
 
 // This file lists and opens the files of tar and zip archives.
 

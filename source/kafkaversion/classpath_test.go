@@ -1,12 +1,12 @@
-package whichkafka_test
+package kafkaversion_test
 
 import (
 	"path/filepath"
 	"slices"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
 
 func TestClassPath(t *testing.T) {
@@ -36,7 +36,7 @@ func TestClassPath(t *testing.T) {
 				"CLASSPATH":  "plugin.jar",
 				"KAFKA_OPTS": "-Da=b -javaagent:agent.jar=7071",
 			}
-			sources := whichkafka.Sources{LookupEnv: lookupIn(env)}
+			sources := kafkaversion.Sources{LookupEnv: lookupIn(env)}
 			if got := sources.ClassPath(test.version); !slices.Equal(got, test.want) {
 				t.Errorf("ClassPath(%s) = %q, want %q", test.version, got, test.want)
 			}

@@ -1,4 +1,4 @@
-package source_test
+package inputfs_test
 
 import (
 	"archive/zip"
@@ -7,7 +7,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/kraftctl/kraftctl/internal/source"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 )
 
 // zstdArchiveWithTrailer returns a tar.zst archive that ends with a skippable frame,
@@ -33,7 +33,7 @@ func TestZstdArchiveIsDetectedUnderAnyName(t *testing.T) {
 
 func TestZstdSingleFile(t *testing.T) {
 	path := writeTempFile(t, "x.log.zst", zstdCompressed(t, []byte("hello")))
-	s := openSource(t, path, source.Options{})
+	s := openSource(t, path, inputfs.Options{})
 	checkSingleFile(t, s, "x.log", "hello")
 }
 
@@ -54,7 +54,7 @@ func TestZstdErrors(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			path := writeTempFile(t, "x", test.data)
-			checkOpenFails(t, path, source.Options{MaxUnpacked: maxUnpacked}, test.wantErr)
+			checkOpenFails(t, path, inputfs.Options{MaxUnpacked: maxUnpacked}, test.wantErr)
 		})
 	}
 }
@@ -76,7 +76,7 @@ func forEachArchiveFormat(t *testing.T, test func(t *testing.T, archivePath stri
 func TestOpenDirectoryInArchive(t *testing.T) {
 	forEachArchiveFormat(t, func(t *testing.T, archivePath string) {
 		dir := archivePath + "/node1/__cluster_metadata-0/"
-		s := openSource(t, dir, source.Options{})
+		s := openSource(t, dir, inputfs.Options{})
 
 		if s.Name != "." {
 			t.Errorf("Name = %q, want %q", s.Name, ".")
@@ -93,7 +93,7 @@ func TestOpenDirectoryInArchive(t *testing.T) {
 func TestOpenFileInArchive(t *testing.T) {
 	forEachArchiveFormat(t, func(t *testing.T, archivePath string) {
 		path := archivePath + "/node1/meta.properties"
-		s := openSource(t, path, source.Options{})
+		s := openSource(t, path, inputfs.Options{})
 
 		checkSingleFile(t, s, "meta.properties", archiveFiles["node1/meta.properties"])
 		if got := s.Path(s.Name); got != path {
@@ -104,7 +104,7 @@ func TestOpenFileInArchive(t *testing.T) {
 
 func TestOpenMissingPathInArchive(t *testing.T) {
 	forEachArchiveFormat(t, func(t *testing.T, archivePath string) {
-		checkOpenFails(t, archivePath+"/node2", source.Options{}, `does not contain the path "node2"`)
+		checkOpenFails(t, archivePath+"/node2", inputfs.Options{}, `does not contain the path "node2"`)
 	})
 }
 
@@ -125,7 +125,7 @@ func TestOpenPathWithoutValidArchive(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			checkOpenFails(t, test.path, source.Options{}, test.wantErr)
+			checkOpenFails(t, test.path, inputfs.Options{}, test.wantErr)
 		})
 	}
 }
@@ -136,7 +136,7 @@ func TestRootIsEntireArchive(t *testing.T) {
 	paths := map[string]string{"archive": archivePath, "subdirectory": archivePath + "/node1"}
 	for name, path := range paths {
 		t.Run(name, func(t *testing.T) {
-			s := openSource(t, path, source.Options{})
+			s := openSource(t, path, inputfs.Options{})
 			if s.Root == nil {
 				t.Fatalf("Open(%s): Root = nil, want the archive", path)
 			}
@@ -155,7 +155,7 @@ func TestRootIsNilOutsideAnArchive(t *testing.T) {
 	}
 	for name, path := range paths {
 		t.Run(name, func(t *testing.T) {
-			if s := openSource(t, path, source.Options{}); s.Root != nil {
+			if s := openSource(t, path, inputfs.Options{}); s.Root != nil {
 				t.Errorf("Open(%s): Root = %v, want nil", path, s.Root)
 			}
 		})

@@ -1,4 +1,4 @@
-package whichkafka
+package kafkaversion
 
 import (
 	"path/filepath"

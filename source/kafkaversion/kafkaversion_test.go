@@ -1,4 +1,4 @@
-package whichkafka_test
+package kafkaversion_test
 
 import (
 	"errors"
@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/cmd/internal/whichkafka"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
 
 // lookupIn returns a replacement for os.LookupEnv that reads env.
@@ -45,7 +45,7 @@ func createTree(t *testing.T, entries ...string) string {
 }
 
 // mustFind returns the result of sources.Find, and ends the test if that fails.
-func mustFind(t *testing.T, sources whichkafka.Sources) whichkafka.Result {
+func mustFind(t *testing.T, sources kafkaversion.Sources) kafkaversion.Result {
 	t.Helper()
 	result, err := sources.Find()
 	if err != nil {
@@ -55,7 +55,7 @@ func mustFind(t *testing.T, sources whichkafka.Sources) whichkafka.Result {
 }
 
 // checkDetected checks that a result has the wanted version, and is not a guess.
-func checkDetected(t *testing.T, got whichkafka.Result, want release.Release) {
+func checkDetected(t *testing.T, got kafkaversion.Result, want release.Release) {
 	t.Helper()
 	if got.Guess != "" {
 		t.Errorf("Find() = %+v, want no guess", got)
@@ -66,9 +66,9 @@ func checkDetected(t *testing.T, got whichkafka.Result, want release.Release) {
 }
 
 // findByPath returns the version that is detected from one file below dir.
-func findByPath(t *testing.T, dir, name string) whichkafka.Result {
+func findByPath(t *testing.T, dir, name string) kafkaversion.Result {
 	t.Helper()
-	sources := whichkafka.Sources{
+	sources := kafkaversion.Sources{
 		LookupEnv: lookupIn(nil),
 		Paths:     []string{filepath.Join(dir, filepath.FromSlash(name))},
 	}
@@ -176,37 +176,37 @@ func TestFindPrecedence(t *testing.T) {
 	// The sources are in order of precedence, and each one has a different version.
 	tests := []struct {
 		name     string
-		add      func(sources *whichkafka.Sources, env map[string]string)
+		add      func(sources *kafkaversion.Sources, env map[string]string)
 		want     release.Release
 		wantFrom string
 	}{
 		{
 			name:     "flag",
-			add:      func(s *whichkafka.Sources, _ map[string]string) { s.Flag = "4.2" },
+			add:      func(s *kafkaversion.Sources, _ map[string]string) { s.Flag = "4.2" },
 			want:     release.V4_2,
 			wantFrom: "--kafka-version",
 		},
 		{
 			name:     "variable",
-			add:      func(_ *whichkafka.Sources, env map[string]string) { env[whichkafka.Variable] = "4.1.1" },
+			add:      func(_ *kafkaversion.Sources, env map[string]string) { env[kafkaversion.Variable] = "4.1.1" },
 			want:     release.V4_1,
 			wantFrom: "KRAFTCTL_KAFKA_VERSION",
 		},
 		{
 			name:     "settings file",
-			add:      func(s *whichkafka.Sources, _ map[string]string) { s.Settings = "3.9" },
+			add:      func(s *kafkaversion.Sources, _ map[string]string) { s.Settings = "3.9" },
 			want:     release.V3_9,
 			wantFrom: ".kraftctl.yaml",
 		},
 		{
 			name:     "images",
-			add:      func(s *whichkafka.Sources, _ map[string]string) { s.Images = new(release.V3_8) },
+			add:      func(s *kafkaversion.Sources, _ map[string]string) { s.Images = new(release.V3_8) },
 			want:     release.V3_8,
 			wantFrom: "image tags",
 		},
 		{
 			name: "installation of the configuration",
-			add: func(s *whichkafka.Sources, _ map[string]string) {
+			add: func(s *kafkaversion.Sources, _ map[string]string) {
 				s.Paths = []string{filepath.Join(dir, configFile)}
 			},
 			want:     release.V3_7,
@@ -214,17 +214,17 @@ func TestFindPrecedence(t *testing.T) {
 		},
 		{
 			name: "KAFKA_HOME",
-			add: func(_ *whichkafka.Sources, env map[string]string) {
-				env[whichkafka.Home] = filepath.Join(dir, "home")
+			add: func(_ *kafkaversion.Sources, env map[string]string) {
+				env[kafkaversion.Home] = filepath.Join(dir, "home")
 			},
 			want:     release.V3_6,
 			wantFrom: filepath.Join(dir, homeJAR),
 		},
 		{
 			name: "log directory",
-			add: func(s *whichkafka.Sources, _ map[string]string) {
-				s.Directory = func() whichkafka.Result {
-					return whichkafka.Result{Release: release.V3_5, From: "the log"}
+			add: func(s *kafkaversion.Sources, _ map[string]string) {
+				s.Directory = func() kafkaversion.Result {
+					return kafkaversion.Result{Release: release.V3_5, From: "the log"}
 				}
 			},
 			want:     release.V3_5,
@@ -234,7 +234,7 @@ func TestFindPrecedence(t *testing.T) {
 	for i, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			env := map[string]string{}
-			sources := whichkafka.Sources{LookupEnv: lookupIn(env), SettingsName: ".kraftctl.yaml"}
+			sources := kafkaversion.Sources{LookupEnv: lookupIn(env), SettingsName: ".kraftctl.yaml"}
 			for _, source := range tests[i:] {
 				source.add(&sources, env)
 			}
@@ -249,7 +249,7 @@ func TestFindPrecedence(t *testing.T) {
 }
 
 func TestFindGuessesWithoutSources(t *testing.T) {
-	sources := whichkafka.Sources{LookupEnv: lookupIn(nil), SettingsName: ".kraftctl.yaml"}
+	sources := kafkaversion.Sources{LookupEnv: lookupIn(nil), SettingsName: ".kraftctl.yaml"}
 	got := mustFind(t, sources)
 	if got.Guess == "" {
 		t.Errorf("Find() without sources = %+v, want a guess", got)
@@ -263,7 +263,7 @@ func TestFindGuessesWithoutSources(t *testing.T) {
 }
 
 func TestInvalidFlagDoesNotFallBack(t *testing.T) {
-	sources := whichkafka.Sources{LookupEnv: lookupIn(nil), Flag: "2.8", Settings: "3.9"}
+	sources := kafkaversion.Sources{LookupEnv: lookupIn(nil), Flag: "2.8", Settings: "3.9"}
 	_, err := sources.Find()
 
 	if _, isUnknown := errors.AsType[*release.UnknownError](err); !isUnknown {
@@ -276,8 +276,8 @@ func TestInvalidFlagDoesNotFallBack(t *testing.T) {
 
 func TestUnsupportedJARIsAGuess(t *testing.T) {
 	dir := createTree(t, "bin/kafka-storage", "libs/kafka-clients-9.0.0.jar")
-	sources := whichkafka.Sources{
-		LookupEnv: lookupIn(map[string]string{whichkafka.Home: dir}),
+	sources := kafkaversion.Sources{
+		LookupEnv: lookupIn(map[string]string{kafkaversion.Home: dir}),
 		Paths:     []string{filepath.Join(dir, "bin", "kafka-storage")},
 	}
 
