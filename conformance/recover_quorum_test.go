@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // This file tests recoveries of a quorum that has not lost any disk. The seed is the
@@ -86,8 +87,8 @@ func TestTheDeadReturn(t *testing.T) {
 	const log = metalog.PartitionDir
 	rollback := []string{
 		"cd " + survivor.logDir,
-		"mv " + log + " " + log + ".recovered-stray",
-		"mv " + log + ".????????-stray " + log,
+		metalog.MoveAsideCommand("", release.LevelStray),
+		"mv -T " + log + ".????????-stray " + log,
 	}
 	r.run(t, nodeCommand{Node: 1, Line: strings.Join(rollback, " && ")})
 	r.run(t, nodeCommand{Node: 1, Line: "kafka-server-start.sh -daemon " + survivor.conf})

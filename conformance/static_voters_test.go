@@ -127,8 +127,8 @@ func (q *growingQuorum) awaitFix(t *testing.T, nodes []*node, rule, want string)
 	return fix
 }
 
-// printedMove matches an mv command whose target is a path or a new temporary directory.
-var printedMove = regexp.MustCompile(`\bmv /\S+ (?:/\S+|"\$\(mktemp [^)]*\)")`)
+// printedMove matches an mv command with absolute paths. The target may contain the current time.
+var printedMove = regexp.MustCompile(`\bmv (?:-T )?/\S+ /[^\s$]+(?:\$\(date [^)]*\)[-a-z]+)?`)
 
 // runPrintedMoves runs the mv commands in advice, and fails unless there are count of them.
 func runPrintedMoves(t *testing.T, advice string, count int) {
@@ -138,7 +138,7 @@ func runPrintedMoves(t *testing.T, advice string, count int) {
 		t.Fatalf("found %d mv commands, want %d in: %s", len(commands), count, advice)
 	}
 	for _, command := range commands {
-		runCommand(t, "", "env", "TMPDIR="+t.TempDir(), "sh", "-c", command).mustSucceed(t, command)
+		runCommand(t, "", "sh", "-c", command).mustSucceed(t, command)
 	}
 }
 

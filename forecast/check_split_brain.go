@@ -2,7 +2,6 @@ package forecast
 
 import (
 	"fmt"
-	"path/filepath"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/collect"
@@ -47,8 +46,8 @@ func checkSeparateQuorums(p *pass) {
 		f.Why = splitBrainWhy
 		f.Fix = fmt.Sprintf("Stop both controllers, and run 'kraftctl inspect topics' on each log directory to see "+
 			"which one has your topics. The other controller must discard its metadata log. If that is %s, run: "+
-			"mv %s /var/tmp/; then start both controllers and run: kraftctl quorum join -c %s",
-			c.Title(), text.ShellQuote(filepath.Join(c.MetadataLogDir, metalog.PartitionDir)), text.ShellQuote(c.File))
+			"%s; then start both controllers and run: kraftctl quorum join -c %s",
+			c.Title(), metalog.MoveAsideCommand(c.MetadataLogDir, p.metadataVersion()), text.ShellQuote(c.File))
 		p.report(f)
 	}
 }

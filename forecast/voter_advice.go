@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -209,41 +210,46 @@ func (p *pass) stepsToAddVoters(n *node, change voterChange) string {
 
 // stepsToRejoin explains how a stopped node can replace its metadata log with the leader's.
 func (p *pass) stepsToRejoin(id int32) string {
-	steps := fmt.Sprintf("Move the %s directory of node %d out of its log directory, and then start node %[2]d",
-		metalog.PartitionDir, id)
-	if command := p.moveLogsAsideCommand(id); command != "" {
-		return steps + ": " + command
-	}
-	return steps + "."
+	return fmt.Sprintf("Move the metadata log of node %d aside, and then start node %[1]d. To move the log, %s",
+		id, p.howToMoveLogsAside(id))
 }
 
 // stepsToDiscardQuorum explains how to reset the voters that have elected the leader in comparison.
 func (p *pass) stepsToDiscardQuorum(comparison collect.LeaderComparison, voters []int32) string {
-	steps := fmt.Sprintf("Stop %s and every broker that follows node %d. On each of them, move the %s directory "+
-		"out of the log directory", text.Nodes("node", voters), comparison.Leader.LeaderID, metalog.PartitionDir)
-	if command := p.moveLogsAsideCommand(voters...); command != "" {
-		steps += " (" + command + ")"
-	}
-
-	steps += ". This discards everything that was created under that leader"
+	steps := fmt.Sprintf("Stop %s and every broker that follows node %d. On each of them, move the metadata log "+
+		"aside (%s). This discards everything that was created under that leader",
+		text.Nodes("node", voters), comparison.Leader.LeaderID, p.howToMoveLogsAside(voters...))
 	if topics := comparison.LeaderOnlyTopics; len(topics) > 0 {
 		steps += ", including " + copies.FormatTopics(topics)
 	}
 	return steps + "."
 }
 
-// moveLogsAsideCommand returns a command that moves the metadata logs of some nodes aside. It
-// returns "" unless the configurations of all of them are known.
-func (p *pass) moveLogsAsideCommand(ids ...int32) string {
+// howToMoveLogsAside returns a clause that ends with the command that moves the metadata logs of
+// some nodes aside. The command has their paths only if the configurations of all of them are known.
+func (p *pass) howToMoveLogsAside(ids ...int32) string {
 	var commands []string
 	for _, id := range ids {
 		n := p.localNode(id)
 		if n == nil {
-			return ""
+			return "run in the node's metadata log directory: " + metalog.MoveAsideCommand("", p.metadataVersion())
 		}
-		commands = append(commands, copies.MoveLogAsideCommand(filepath.Join(n.MetadataLogDir, metalog.PartitionDir)))
+		commands = append(commands, metalog.MoveAsideCommand(n.MetadataLogDir, p.metadataVersion()))
 	}
-	return strings.Join(commands, " && ")
+	return "run: " + strings.Join(commands, " && ")
+}
+
+// metadataVersion returns the highest level of metadata.version in the known metadata, or 0 if
+// there is none. Unlike p.version, it is never an assumption.
+func (p *pass) metadataVersion() int16 {
+	var level int16
+	if live := p.cluster.LiveMetadata; live.Known() {
+		level = live.Value.Features[image.MetadataVersionFeature]
+	}
+	for _, n := range p.allNodes {
+		level = max(level, n.log.State.Features[image.MetadataVersionFeature])
+	}
+	return level
 }
 
 // doctorCommand returns the command that diagnoses n.

@@ -4,10 +4,12 @@ package compare
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -56,12 +58,25 @@ func describeDiscard(quorum *copies.RunningQuorum, outsider copies.Outsider, isL
 			node, agreement.Until, outsider.Name)
 	}
 
-	repair := fmt.Sprintf("While %s is stopped, move its %s directory out of the log directory. Then start %[1]s, "+
-		"which will fetch the leader's log.", node, metalog.PartitionDir)
-	if isLocal {
-		repair += " To move the directory, run: " + copies.MoveLogAsideCommand(outsider.Log.Path(""))
+	// Only a local directory that has Kafka's layout can be named in the command.
+	logDir, where := "", " in its metadata log directory"
+	if path := outsider.Log.Path(""); isLocal && filepath.Base(path) == metalog.PartitionDir {
+		logDir, where = filepath.Dir(path), ""
 	}
+	repair := fmt.Sprintf("While %s is stopped, move its metadata log aside. Then start %[1]s, which will fetch "+
+		"the leader's log. To move the log, run%s: %s",
+		node, where, metalog.MoveAsideCommand(logDir, metadataVersionOf(quorum.Leader)))
 	return []string{reason, repair}
+}
+
+// metadataVersionOf returns the level of metadata.version at the end of a log, or 0 if the log
+// cannot be replayed.
+func metadataVersionOf(c *copies.Copy) int16 {
+	state, err := loadState(c, image.End)
+	if err != nil {
+		return 0
+	}
+	return state.Features[image.MetadataVersionFeature]
 }
 
 // describeHold explains why an outsider must keep its metadata log for now.

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -120,13 +119,6 @@ func CompareWithLeader(leader, node *Copy) (Inclusion, error) {
 		result.Coverage = Unproven
 	}
 	return result, nil
-}
-
-// MoveLogAsideCommand returns a shell command that moves a metadata log directory into a new
-// private directory. The log cannot simply be renamed, because a broker fails to start if a
-// log directory has a subdirectory that is not named like a partition.
-func MoveLogAsideCommand(partitionDir string) string {
-	return "mv " + text.ShellQuote(partitionDir) + ` "$(mktemp -d "${TMPDIR:-/var/tmp}/kraft-metadata.XXXXXX")"`
 }
 
 // A topicHistory holds the topics that a metadata log mentions, by topic ID.

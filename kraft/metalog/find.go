@@ -81,6 +81,11 @@ func (f *finder) searchChildren(listing dirListing, depth int) error {
 		if listing.hasPartitionDir && strings.HasPrefix(path.Base(subdir), PartitionDir+".") {
 			continue
 		}
+
+		// The operator has given up this log, and the node may not have fetched a new one yet.
+		if movedAsidePattern().MatchString(path.Base(subdir)) {
+			continue
+		}
 		if err := f.search(subdir, depth); err != nil {
 			return err
 		}

@@ -21,6 +21,7 @@ const (
 	LevelBootstrap   int16 = 4  // 3.3-IV0, the first that can be written into a bootstrap snapshot
 	LevelMigration   int16 = 8  // 3.4-IV0, the first that supports a ZooKeeper migration (KIP-866)
 	LevelScram       int16 = 11 // 3.5-IV2, the first with SCRAM credential records (KIP-900)
+	LevelStray       int16 = 15 // 3.7-IV0, the first that only versions that parse *-stray directories support
 	LevelControllers int16 = 15 // 3.7-IV0, the first in which controllers register (KIP-919)
 	LevelDirectories int16 = 17 // 3.7-IV2, the first with several log directories on a broker (KIP-858)
 )

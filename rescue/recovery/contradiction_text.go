@@ -33,7 +33,6 @@ func (p *Plan) refuseDisks(machine *Machine, found *contradiction) error {
 // log that the plan recovers from.
 func (p *Plan) refuseNewerLog(machine *Machine) *fault.Error {
 	node := machine.Node
-	logPath := filepath.Join(node.MetadataLogDir, metalog.PartitionDir)
 
 	refusal := conflictError(p.useFoundMetadata(p.replanHint(machine)),
 		"the metadata log of node %d is more recent than the log that the recovery plan uses", node.NodeID)
@@ -42,8 +41,9 @@ func (p *Plan) refuseNewerLog(machine *Machine) *fault.Error {
 			machine.LogEnd.Offset-1, machine.LogEnd.Epoch, p.describeSourceEnd()),
 		"If this node joined the recovered cluster, Kafka would discard the later metadata changes, such as " +
 			"new topics, users and ACLs.",
-		fmt.Sprintf("To give up those changes instead, stop Kafka on this node, move %s out of the log "+
-			"directory, and run this command again.", text.ShellQuote(logPath)),
+		"To give up those changes instead, stop Kafka on this node, move its metadata log aside, and run this " +
+			"command again. To move the log, run: " +
+			metalog.MoveAsideCommand(node.MetadataLogDir, p.metadataVersion()),
 	}
 	return refusal
 }

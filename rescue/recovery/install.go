@@ -79,9 +79,7 @@ func (p *Plan) SetAsideLog(machine *Machine) error {
 }
 
 // swap describes the replacement of a node's metadata log. The new log is prepared in a
-// -future directory, and the old log is kept in a -stray directory. Kafka treats both as
-// inactive replicas, and skips inactive replicas of the metadata log
-// (kafka.log.LogManager.loadLogs; observed on 3.6.2 to 4.4.0).
+// -future directory, which Kafka skips as it does the old log; see [metalog.OldLogName].
 func (p *Plan) swap(machine *Machine) *stage.Swap {
 	return &stage.Swap{
 		Dir:    machine.Node.MetadataLogDir,
@@ -89,6 +87,6 @@ func (p *Plan) swap(machine *Machine) *stage.Swap {
 		Guard:  metaprops.Name,
 		Held:   metaprops.Name + metaprops.RecoveringSuffix,
 		Next:   fmt.Sprintf("%s.%.8s-future", metalog.PartitionDir, p.Hash),
-		Before: fmt.Sprintf("%s.%.8s-stray", metalog.PartitionDir, p.Hash),
+		Before: metalog.OldLogName(fmt.Sprintf("%.8s", p.Hash), p.metadataVersion()),
 	}
 }

@@ -246,6 +246,12 @@ func (p *Plan) FormatRelease() release.Release {
 	return release.Newest()
 }
 
+// metadataVersion returns the level of the cluster's metadata.version, or 0 if it is unknown.
+func (p *Plan) metadataVersion() int16 {
+	version, _ := p.FormatRelease().ParseMetadataVersion(p.Quorum.MetadataVersion)
+	return version.Level
+}
+
 // voterAddresses returns the first address of each new voter that has one, as HOST:PORT.
 func (p *Plan) voterAddresses() []string {
 	var addresses []string

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
@@ -176,8 +176,8 @@ func (r *Rebuild) noteUnusableLogs(logs []*copies.Copy, voters []int32) {
 			})
 		default:
 			r.warnings = append(r.warnings, fmt.Sprintf("The metadata log of broker %d is unusable. Before you "+
-				"recover that broker, move %s out of the log directory.",
-				log.NodeID, text.ShellQuote(path.Join(log.Name, metalog.PartitionDir))))
+				"recover that broker, run in its metadata log directory: %s",
+				log.NodeID, metalog.MoveAsideCommand("", r.FeatureLevels[release.MetadataVersionFeature])))
 		}
 	}
 }

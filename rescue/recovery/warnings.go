@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // sentences is a list of items for one section of the plan.
@@ -86,8 +87,8 @@ func splitBrainWarnings(plan *Plan) sentences {
 		}
 		warnings.addf("If %s ever start with their old metadata logs and cannot reach node %d, they will elect their "+
 			"own leader. The result is a split brain: two clusters whose metadata cannot be merged. "+
-			"Move the old logs (__cluster_metadata-0) away, or make sure that these nodes never start.",
-			who, plan.Seed.NodeID)
+			"Make sure that these nodes never start, or run in the metadata log directory of each: %s",
+			who, plan.Seed.NodeID, metalog.MoveAsideCommand("", plan.metadataVersion()))
 	}
 	return warnings
 }

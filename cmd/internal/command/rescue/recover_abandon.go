@@ -50,7 +50,8 @@ func rewindToEpoch(targets *cli.Targets, index int, log *metalog.Log, epoch int3
 func earlierRecordsGoneError(log *metalog.Log) error {
 	err := fmt.Errorf("the metadata log in %s no longer contains the records from before the abandoned recovery",
 		log.LogDir().Path)
-	hint := fmt.Sprintf("move %[1]s out of that directory; if the directory contains %[1]s.HASH-stray, "+
-		"rename that to %[1]s", metalog.PartitionDir)
+	const unknownMetadataVersion = 0
+	hint := fmt.Sprintf("in that directory, run: %s; if the directory contains %[2]s.HASH-stray from the recovery, "+
+		"rename that to %[2]s", metalog.MoveAsideCommand("", unknownMetadataVersion), metalog.PartitionDir)
 	return cli.UsageError(err, hint)
 }
