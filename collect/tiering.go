@@ -104,6 +104,13 @@ func (r *contentsReader) noteTiering(replica *Replica) {
 	}
 }
 
+// lacksTiering reports whether c has a replica of __remote_log_metadata but no catalog, as in
+// the archives of earlier versions. Such contents make tiered topics look like ordinary ones.
+func (c *Contents) lacksTiering() bool {
+	isCatalog := func(replica *Replica) bool { return replica.Topic == coordinator.RemoteLogTopic }
+	return len(c.Tiering.Catalogs) == 0 && slices.ContainsFunc(c.Replicas, isCatalog)
+}
+
 // ReadSegmentCatalogs reads the directory's replicas of __remote_log_metadata, if it has any.
 // [ReadDirectory] only lists them, because that topic is never truncated and can be large.
 // Call this method if the cluster metadata may be missing or outdated.

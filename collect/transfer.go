@@ -87,6 +87,9 @@ func (n *Node) CheckInventory() error {
 		if err := checkReplicas(dir.Contents.Value.Replicas); err != nil {
 			return fmt.Errorf("log directory %q: %w", dir.Path, err)
 		}
+		if dir.Contents.Value.lacksTiering() {
+			return fmt.Errorf("log directory %q uses tiered storage, but its remote segments are not listed", dir.Path)
+		}
 	}
 	return nil
 }

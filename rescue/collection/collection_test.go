@@ -414,6 +414,8 @@ func TestReadRejectsHostileFacts(t *testing.T) {
 		"negative partition": replace(`"partition":0`, `"partition":-1`),
 		"path as topic":      replace(`"orders-0","topic":"orders"`, `"../a-0","topic":"../a"`),
 		"unordered epochs":   replace(`"partition":0`, `"partition":0,"epochs":[{"epoch":2},{"epoch":1}]`),
+		"no tiering facts": replace(`"orders-0","topic":"orders"`,
+			`"__remote_log_metadata-0","topic":"__remote_log_metadata"`),
 	}
 
 	for name, facts := range factsByDefect {
