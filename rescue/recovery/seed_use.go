@@ -39,7 +39,7 @@ func (p *Plan) MarkSeedUsed(ctx context.Context, disk fsx.FS, seedDir string) er
 	write := func(w io.Writer) error {
 		_, err := fmt.Fprintf(w, "This recovered metadata log was installed on node %d.\n"+
 			"Do not remove this file: installing the log a second time can stop the whole cluster.\n"+
-			"You can delete this directory when the recovery is complete.\n", p.Seed.NodeID)
+			"When the recovery is complete, delete this directory, its copies and its report files.\n", p.Seed.NodeID)
 		return err
 	}
 	marker := stage.Result{Path: fsx.Join(seedDir, usedMarker), Mode: stage.Shared, Write: write}

@@ -278,8 +278,10 @@ func (r *nodeRecovery) perform(task recovery.Task, machine *recovery.Machine) er
 		if info, err := os.Stat(r.seedDir); err != nil || !info.IsDir() {
 			return cli.UsageError(
 				fmt.Errorf("cannot find the directory %q with the recovered metadata log", r.seedDir),
-				"copy the directory created by 'kraftctl recover --apply' and its "+
-					stage.JSONReportSuffix+" file to this machine")
+				"if this node has never started with the recovered log, copy the directory created by 'kraftctl "+
+					"recover --apply' to that path. Otherwise, delete "+
+					text.ShellQuote(r.seedDir+stage.JSONReportSuffix)+" and start the other controllers, "+
+					"because installing the log a second time can stop the whole cluster")
 		}
 		if err := r.plan.InstallSeed(ctx, machine, r.seedDir); err != nil {
 			return err
