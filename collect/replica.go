@@ -58,6 +58,14 @@ type Replica struct {
 	UntrimmedSegment string `json:"untrimmedSegment,omitempty"`
 }
 
+// LacksEpochs reports whether the replica has held records, but its leader-epoch-checkpoint
+// is missing, corrupt or wrongly empty.
+func (r *Replica) LacksEpochs() bool {
+	// A follower clears the file when it catches up with a partition that has no records.
+	mayBeEmpty := r.EndOffset == 0 || (r.HasEmptyEpochFile && !r.HasRecords)
+	return len(r.Epochs) == 0 && !mayBeEmpty
+}
+
 // LeaderEpochFile is the name of the file in which a replica stores [Replica.Epochs].
 const LeaderEpochFile = "leader-epoch-checkpoint"
 

@@ -175,6 +175,44 @@ func TestTieredRecoveryFromBackup(t *testing.T) {
 	c.mustKeepTieredRecords(t, replicatedTiered, unreplicatedTiered)
 }
 
+// TestTieredRecoveryWithoutEpochs recovers a partition whose preferred replica has lost its
+// leader-epoch-checkpoint.
+func TestTieredRecoveryWithoutEpochs(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	c := newFilledTieredCluster(t)
+
+	c.stopNodes(t, 12, 11, 1)
+	c.destroyFirstDisks(t, 1)
+	c.destroyMetadataLogs(t, 11, 12)
+	mustRemoveAll(t, filepath.Join(c.partitionDir(11, replicatedTiered), "leader-epoch-checkpoint"))
+
+	args := append(c.brokerDirs(11, 12), "--without-metadata", "--dead", "1")
+	for _, n := range c.sortedNodes() {
+		args = append(args, "--config", n.conf)
+	}
+	commands := c.prepare(t, c.requestPlan(t, args))
+	commandOf := map[int]nodeCommand{}
+	for _, command := range commands {
+		commandOf[command.Node] = command
+	}
+
+	// The intact replica leads, so the other one can copy the partition.
+	for _, id := range []int{1, 12} {
+		c.run(t, commandOf[id])
+		c.startNodes(t, c.nodes[id])
+		c.run(t, nodeCommand{Node: id, Line: "kraftctl ready --wait 1m -c " + c.nodes[id].conf})
+	}
+	output, _ := c.sh(t, commandOf[11])
+	c.followFix(t, output, "from the partition's leader: ")
+
+	c.continueUntilFinished(t, commands)
+	for _, topic := range []string{replicatedTiered, unreplicatedTiered} {
+		setConfigs(t, c.client(t), kmsg.ConfigResourceTypeTopic, topic, tieredTopicConfigs)
+	}
+	c.mustKeepTieredRecords(t, replicatedTiered, unreplicatedTiered)
+}
+
 // TestTieredSettingLost replaces the controller's disk with a copy from before a topic was
 // tiered, without a recovery.
 func TestTieredSettingLost(t *testing.T) {

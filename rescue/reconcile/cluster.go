@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
 )
 
@@ -18,6 +19,8 @@ type cluster struct {
 	hasELR  bool              // eligible leader replicas are enabled
 
 	remote *collect.RemoteStorage // which partitions have records in remote storage
+	// mayBeTiered has the IDs of the topics in [Result.TieredTopics].
+	mayBeTiered map[clusterid.ID]bool
 
 	// hasSeenAllBrokers is true if every broker that may have been running is dead or has
 	// a complete inventory.

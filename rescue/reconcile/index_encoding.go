@@ -82,7 +82,7 @@ func (t *indexedTopic) pack(replica *foundReplica, base int64) {
 
 	// unpack must read the fields in this order.
 	w := &t.packed
-	w.Flags(replica.hasRecords, hasOwnName)
+	w.Flags(replica.hasRecords, replica.lacksEpochs, hasOwnName)
 	w.Int(int64(replica.directoryIndex))
 	w.Int(replica.end.EndOffset - base)
 	w.Int(replica.end.EndOffset - replica.highWatermark)
@@ -99,7 +99,7 @@ func (x *replicaIndex) unpack(r *varint.Reader, topic *indexedTopic, number int3
 	replica := foundReplica{topic: topic.name, number: number}
 
 	var hasOwnName bool
-	r.Flags(&replica.hasRecords, &hasOwnName)
+	r.Flags(&replica.hasRecords, &replica.lacksEpochs, &hasOwnName)
 	replica.examinedDirectory = &x.directories[r.Int()]
 	replica.end.EndOffset = base + r.Int()
 	replica.highWatermark = replica.end.EndOffset - r.Int()

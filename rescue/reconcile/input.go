@@ -18,6 +18,9 @@ type Input struct {
 	// DeletedTopics are the IDs that some metadata log shows to have been deleted.
 	DeletedTopics map[clusterid.ID]bool
 
+	// TieredTopics are the names of topics that the operator has declared to be tiered.
+	TieredTopics []string
+
 	// LastToLeaveISR maps a partition to the broker that most recently left its ISR because
 	// of a controlled shutdown.
 	LastToLeaveISR map[PartitionID]int32

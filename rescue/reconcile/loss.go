@@ -41,6 +41,9 @@ const (
 	// RemoteDataUnlisted means that the surviving replicas of __remote_log_metadata do not list
 	// remote segments that a partition needs.
 	RemoteDataUnlisted Cause = "remote-data-unlisted"
+	// RemoteEpochsMissing means that a replica of a tiered partition has no leader epochs. It
+	// loses nothing if the operator repairs the replica, which the broker's start requires.
+	RemoteEpochsMissing Cause = "remote-epochs-missing"
 	// OnlyInRemoteStorage means that a partition has remote segments, but is neither in the
 	// metadata nor on a disk. It is not recovered.
 	OnlyInRemoteStorage Cause = "only-in-remote-storage"
@@ -66,7 +69,7 @@ const (
 // Causes lists all causes, the most serious first.
 var Causes = []Cause{
 	NoReplica, Diverged, CommittedRecordsMissing, OutOfSync, MissingFromTopic, Undecided, RunningBrokerBehind,
-	RemoteDataDeleted, RemoteDataUnlisted, OnlyInRemoteStorage,
+	RemoteDataDeleted, RemoteDataUnlisted, RemoteEpochsMissing, OnlyInRemoteStorage,
 	LeftISRAtShutdown, NotOnAnyDisk, NewerOnLostDisks, NotExamined, UnknownHistory, SetAside,
 }
 

@@ -89,6 +89,9 @@ func (ev *partitionEvidence) decide() decision {
 	if hasIneligible {
 		isrLoss = ev.removeIneligible(&next)
 	}
+	if ev.removeWithoutEpochs(&next) {
+		hasIneligible = true
+	}
 	loss := chooseLoss(isrLoss, ev.lossOnDisks(&next))
 
 	// The leader may have become ineligible, or may have to register again before it leads.

@@ -1,6 +1,8 @@
 package reconcile
 
 import (
+	"slices"
+
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -59,6 +61,9 @@ func Reconcile(in *Input) (*Result, error) {
 	}
 
 	result := &Result{cluster: c, adopted: adopted, TieredTopics: c.findTieredTopics(adopted)}
+	if err := result.checkDeclaredTopics(); err != nil {
+		return nil, err
+	}
 	for _, topic := range adopted {
 		result.Adoptions = append(result.Adoptions, topic.Adoption)
 	}
@@ -97,6 +102,9 @@ func (r *Result) summarize(setAside []string) {
 			if cause := ev.remoteLoss(&decided.partition); cause != "" {
 				addLoss(losses, cause, partition.Name())
 			}
+		}
+		if slices.ContainsFunc(partition.Replicas, ev.endangersRemoteData) {
+			addLoss(losses, RemoteEpochsMissing, partition.Name())
 		}
 	}
 

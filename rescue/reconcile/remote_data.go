@@ -14,6 +14,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
@@ -55,12 +56,14 @@ func newRemoteStorage(in *Input, examined []examinedDirectory) *collect.RemoteSt
 	return collect.NewRemoteStorage(in.Metadata, dirs)
 }
 
-// findTieredTopics returns the value of [Result.TieredTopics].
+// findTieredTopics returns the value of [Result.TieredTopics], and sets c.mayBeTiered.
 func (c *cluster) findTieredTopics(adopted []adoptedTopic) []TieredTopic {
 	var tiered []TieredTopic
+	c.mayBeTiered = map[clusterid.ID]bool{}
 	add := func(name string, id clusterid.ID, partitionCount int) {
 		if topic, isTiered := c.decideTiering(name, id, partitionCount); isTiered {
 			tiered = append(tiered, topic)
+			c.mayBeTiered[id] = true
 		}
 	}
 
@@ -88,11 +91,16 @@ func (c *cluster) decideTiering(name string, id clusterid.ID, partitionCount int
 	}
 
 	// Complete metadata lacks the setting only if it was disabled on purpose.
-	if c.in.MetadataIsComplete || !c.remote.HasDiskEvidence() || IsInternalTopic(name) {
+	isDeclared := slices.Contains(c.in.TieredTopics, name)
+	hasEvidence := isDeclared || c.remote.HasDiskEvidence()
+	if c.in.MetadataIsComplete || !hasEvidence || IsInternalTopic(name) {
 		return TieredTopic{}, false
 	}
 
 	hasData := c.topicHasRemoteData(id, partitionCount)
+	if isDeclared && !hasData.Value {
+		hasData = collect.Assume(true, "they are tiered, because you passed --tiered-topic")
+	}
 	if !hasData.Known() {
 		return TieredTopic{Topic: name, State: TieringUnknown, Assumption: hasData.Reason.Message}, true
 	}
@@ -107,7 +115,7 @@ func (c *cluster) decideTiering(name string, id clusterid.ID, partitionCount int
 		topic.keepsPolicy = true // see adoptedConfigs
 	case !strings.Contains(policy, "compact"):
 		topic.keepsPolicy = hasPolicy // the brokers' default could be compaction
-	case hasData.Certainty == collect.Observed:
+	case hasData.Certainty == collect.Observed, isDeclared:
 		// Kafka refuses to tier a compacted topic, so the policy changed after the log ended.
 		topic.FormerPolicy = policy
 	default:
@@ -165,6 +173,23 @@ func (r *Result) isTiered(name string) bool {
 	return exists && r.TieredTopics[index].State != TieringUnknown
 }
 
+// checkDeclaredTopics returns an error if a topic that the operator has declared to be tiered
+// will not be. A misspelled name would otherwise cost the real topic its remote data.
+func (r *Result) checkDeclaredTopics() error {
+	for _, name := range r.cluster.in.TieredTopics {
+		switch {
+		case r.isTiered(name):
+		case r.cluster.in.MetadataIsComplete:
+			return fault.New(fault.Usage, "remove --tiered-topic",
+				"invalid value %q for --tiered-topic: the source log is complete and has no such tiered topic", name)
+		default:
+			return fault.New(fault.Usage, "check the name, and pass the disks of all surviving brokers",
+				"invalid value %q for --tiered-topic: must be a topic that is recovered and is not internal", name)
+		}
+	}
+	return nil
+}
+
 // remoteLoss returns why a partition of a tiered topic loses its records in remote storage,
 // or the empty Cause. next is the new state of the partition.
 func (ev *partitionEvidence) remoteLoss(next *image.Partition) Cause {
@@ -182,6 +207,34 @@ func (ev *partitionEvidence) remoteLoss(next *image.Partition) Cause {
 		return RemoteDataUnlisted
 	}
 	return ""
+}
+
+// endangersRemoteData reports whether a stopped broker would delete remote segments as the
+// partition's leader. Kafka deletes those whose leader epochs are older than the first one in
+// the leader's leader-epoch-checkpoint (observed on 4.4.0).
+func (ev *partitionEvidence) endangersRemoteData(brokerID int32) bool {
+	replica := ev.replicaOn(brokerID)
+	return replica != nil && replica.lacksEpochs && !replica.isRunning && ev.mayBeTiered[ev.id.Topic]
+}
+
+// removeWithoutEpochs removes the brokers that endanger remote data from the possible leaders
+// of next, if an intact best replica remains. It reports whether it has removed any.
+func (ev *partitionEvidence) removeWithoutEpochs(next *image.Partition) bool {
+	if !ev.mayBeTiered[ev.id.Topic] {
+		return false
+	}
+
+	isIntact := func(id int32) bool { return !ev.endangersRemoteData(id) }
+	inSync := next.InSync()
+	intact := filter(inSync, isIntact)
+	if len(intact) == len(inSync) || !slices.ContainsFunc(intact, ev.isBest) {
+		return false
+	}
+
+	next.ISR = filter(next.ISR, isIntact)
+	next.ELR = filter(next.ELR, isIntact)
+	next.LastKnownELR = filter(next.LastKnownELR, isIntact)
+	return true
 }
 
 // partitionsOnlyInRemoteStorage returns the names of the partitions that have remote

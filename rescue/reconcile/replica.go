@@ -51,6 +51,8 @@ type foundReplica struct {
 	hasRecords bool
 	// latestEpoch is the highest leader epoch in the log or its leader-epoch-checkpoint.
 	latestEpoch int32
+	// lacksEpochs is the result of [collect.Replica.LacksEpochs].
+	lacksEpochs bool
 	// highWatermark is the offset up to which the broker knew the records to be committed.
 	highWatermark int64
 }
@@ -63,6 +65,7 @@ func newFoundReplica(replica *collect.Replica, dir *examinedDirectory, checkpoin
 		end:               PositionOf(replica),
 		hasRecords:        replica.HasRecords,
 		latestEpoch:       max(replica.LatestEpoch, replica.LastBatchEpoch),
+		lacksEpochs:       replica.LacksEpochs(),
 		highWatermark:     checkpoint.HighWatermark,
 	}
 	if replica.Name != found.name() {

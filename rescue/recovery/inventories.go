@@ -52,6 +52,7 @@ func reconcileInput(e *evidence, seedNode int32, loss Loss, deleted map[clusteri
 		Metadata:           e.state,
 		MetadataIsComplete: loss.Safe,
 		DeletedTopics:      deleted,
+		TieredTopics:       e.opts.TieredTopics,
 		LastToLeaveISR:     e.lastToLeaveISR,
 		Inventories:        e.opts.Inventories,
 		DeadNodes:          e.opts.Dead,

@@ -182,6 +182,9 @@ type Options struct {
 	Command     string                // the command line that requested the plan, for the steps; optional
 	Consent     Consent               // the risks that the operator has accepted, for the steps
 
+	// TieredTopics are topics that were tiered, although the disks may not show it (--tiered-topic).
+	TieredTopics []string
+
 	// Now determines which records the recovered retention would delete.
 	Now time.Time
 

@@ -42,6 +42,11 @@ func expectStartOffsets(e *evidence, data *TopicData) error {
 					continue
 				}
 
+				// Such a replica must be repaired before it starts, so it shows no start offset.
+				if isTiered[replica.Topic] && replica.LacksEpochs() {
+					continue
+				}
+
 				// A topic that is not in the source log gets unlimited retention.
 				policy := defaults.withTopicConfigs(topicConfigs(e.state, replica.Topic))
 				canExpire := policy.isLimited() && e.state.Topics.ByID(replica.TopicID) != nil

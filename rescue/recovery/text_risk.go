@@ -35,6 +35,8 @@ func summarizeRecordRisk(p *Plan) string {
 			text.Nodes("broker", data.UnseenBrokers))
 	case len(data.tieredTopicNames(reconcile.TieringUnknown)) > 0:
 		return `RECORDS IN REMOTE STORAGE MAY BE LOST; see the section "Tiered storage".`
+	case data.hasLoss(reconcile.RemoteEpochsMissing):
+		return `RECORDS IN REMOTE STORAGE MAY BE LOST; see the section "Topic records".`
 	case data.RecordLoss == reconcile.Possible:
 		return "The surviving topic records are kept, but others may be missing."
 	default:
@@ -78,7 +80,7 @@ func describeMetadataLoss(p *Plan) string {
 // describeRecordLoss returns the summary of the topic records that are or may be lost.
 func describeRecordLoss(data *TopicData) string {
 	counts := map[reconcile.Level]int{}
-	for _, loss := range data.Losses {
+	for _, loss := range distinctLosses(data.Losses) {
 		counts[loss.Level] += loss.Count
 	}
 

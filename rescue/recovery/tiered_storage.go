@@ -38,7 +38,7 @@ func (w *planWriter) writeTieredStorage(p *Plan) {
 			collect.RemoteStorageKey, text.Count(len(kept), "topic"), text.JoinFirstTen(kept))
 	}
 	if restored := data.tieredTopicNames(reconcile.TieringRestored); len(restored) > 0 {
-		w.item("The recovery sets %s=true for %s that the brokers' disks show to be tiered: %s. Without that "+
+		w.item("The recovery sets %s=true for %s that used tiered storage: %s. Without that "+
 			"setting, Kafka would discard the records in remote storage. The brokers' disks will grow until you "+
 			"set local.retention.ms or local.retention.bytes again.",
 			collect.RemoteStorageKey, text.Count(len(restored), "topic"), text.JoinFirstTen(restored))
@@ -81,9 +81,9 @@ func (w *planWriter) writeTieringDoubts(topics []reconcile.TieredTopic) {
 		switch {
 		case group.State == reconcile.TieringUnknown:
 			w.item("kraftctl cannot tell whether these topics have records in remote storage, because %s: %s. "+
-				"For each topic that was tiered, run this command after the controllers start and BEFORE ANY BROKER "+
-				"STARTS, because Kafka deletes the remote records if you run it later: kafka-configs.sh "+
-				"--bootstrap-controller HOST:PORT --alter --add-config cleanup.policy=delete,%s=true --topic TOPIC",
+				"If any of them was tiered, DO NOT APPLY THIS PLAN. Create the plan again, and add --tiered-topic "+
+				"TOPIC for each tiered topic. If you set %s=true after a broker has started, Kafka deletes the "+
+				"remote records.",
 				group.Assumption, list, collect.RemoteStorageKey)
 		case group.FormerPolicy != "":
 			w.item("The recovery changes cleanup.policy from %s to delete for these topics, because a compacted "+

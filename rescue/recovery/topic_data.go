@@ -3,6 +3,7 @@ package recovery
 import (
 	"slices"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
@@ -41,6 +42,31 @@ type TopicData struct {
 // RequiresLossConsent reports whether applying the plan requires --accept-data-loss.
 func (d *TopicData) RequiresLossConsent() bool {
 	return slices.ContainsFunc(d.Losses, func(loss reconcile.Loss) bool { return loss.Cause.RequiresConsent() })
+}
+
+// hasLoss reports whether any partition may lack records for a cause.
+func (d *TopicData) hasLoss(cause reconcile.Cause) bool {
+	return slices.ContainsFunc(d.Losses, func(loss reconcile.Loss) bool { return loss.Cause == cause })
+}
+
+// distinctLosses keeps each partition only under its first, most serious cause. For example,
+// a tiered partition can lose both its local and its remote records.
+func distinctLosses(losses []reconcile.Loss) []reconcile.Loss {
+	var distinct []reconcile.Loss
+	isCounted := map[string]bool{}
+	for _, loss := range losses {
+		uncounted := sliceutil.Reject(loss.Partitions, func(name string) bool { return isCounted[name] })
+		for _, name := range uncounted {
+			isCounted[name] = true
+		}
+
+		loss.Count -= len(loss.Partitions) - len(uncounted)
+		loss.Partitions = uncounted
+		if loss.Count > 0 {
+			distinct = append(distinct, loss)
+		}
+	}
+	return distinct
 }
 
 // endOf returns the entry of Ends for TOPIC-PARTITION, if there is one.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
@@ -132,7 +133,9 @@ func (p *Plan) remainingWork(state *image.Image) []string {
 		paragraphs.addf("As the plan reported, the latest metadata changes may have been lost. %s", checkMetadata)
 	}
 
-	for _, loss := range data.Losses {
+	// A replica without leader epochs was repaired before its broker could start.
+	isRepaired := func(loss reconcile.Loss) bool { return loss.Cause == reconcile.RemoteEpochsMissing }
+	for _, loss := range distinctLosses(sliceutil.Reject(data.Losses, isRepaired)) {
 		verb := "may have been lost"
 		if loss.Level == reconcile.Certain {
 			verb = "were lost"

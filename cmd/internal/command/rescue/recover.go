@@ -181,6 +181,8 @@ func (o *recoverOptions) register(app *cli.App, cmd *cobra.Command) {
 		"configuration `file` of a node; can also be passed as an argument (repeatable)")
 	f.StringArrayVar(&o.brokers, "broker-dir", nil,
 		"surviving log `directory` of a broker, whose replicas the plan takes into account (repeatable)")
+	f.StringSliceVar(&o.TieredTopics, "tiered-topic", nil,
+		"enable tiered storage for this `topic`, if the plan cannot tell that it was tiered (repeatable)")
 	f.Int32SliceVar(&o.AbandonedEpochs, "abandon-epoch", nil,
 		"create a new plan that replaces an unfinished recovery; pass the `epoch` from the Result line of the old "+
 			"plan (repeatable)")
