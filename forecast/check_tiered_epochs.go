@@ -174,7 +174,8 @@ func (p *pass) restoreEpochsFix(n *node, r replica, isCorrupt bool) string {
 	// leader's file is no substitute, because it would hide a divergence of the two logs.
 	partition, isPlaced := p.placementOf(r)
 	if isPlaced && p.hasRunningCandidate(n, &partition) && !slices.Contains(partition.Candidates(), n.NodeID) {
-		return fmt.Sprintf("Set the replica of %s aside, so that %s copies it from the partition's leader: %smv %s %s",
+		return fmt.Sprintf("Set the replica of %s aside, so that %s copies it from the partition's leader: "+
+			"%smv -T %s %s",
 			r.Name, n.Title(), moveAside, text.ShellQuote(directory), text.ShellQuote(directory+".epochs-stray"))
 	}
 
