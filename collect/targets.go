@@ -14,7 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/validate"
 	"github.com/kraftctl/kraftctl/validate/explain"
 	"github.com/kraftctl/kraftctl/validate/manifest"
@@ -34,7 +34,7 @@ var standardConfigFiles = []string{
 
 // TargetRequest holds the arguments of doctor.
 type TargetRequest struct {
-	Args     []string // classified by their content
+	Args     []source.Argument
 	Configs  []string // known to be configuration files
 	Archives []string // known to contain a metadata log
 
@@ -45,9 +45,8 @@ type TargetRequest struct {
 	// an error if there are no targets, and none are discovered.
 	HasOtherInputs bool
 
-	Stdin      io.Reader
-	LookupEnv  func(key string) (string, bool)
-	IsTextFile func(path string) bool
+	Stdin     io.Reader
+	LookupEnv func(key string) (string, bool)
 }
 
 // Targets are the things that a [Survey] examines.
@@ -70,7 +69,7 @@ type Targets struct {
 	logs        []*logFile      // server logs
 }
 
-// FindTargets classifies the arguments of doctor. If there are none, it looks for Kafka
+// FindTargets sorts the arguments of doctor. If there are none, it looks for Kafka
 // processes on this machine, and then for a configuration file in the standard locations.
 func FindTargets(request TargetRequest) (*Targets, error) {
 	t := &Targets{
@@ -99,7 +98,8 @@ func FindTargets(request TargetRequest) (*Targets, error) {
 	t.lintSources.AddManifests(request.Manifests)
 
 	if t.isEmpty() && !request.HasOtherInputs {
-		quoted := strings.Join(text.FormatEach(request.Args, strconv.Quote), ", ")
+		quoteName := func(arg source.Argument) string { return strconv.Quote(arg.Name) }
+		quoted := strings.Join(text.FormatEach(request.Args, quoteName), ", ")
 		return nil, fault.New(fault.Usage, TargetsHint, "no configuration files or log directories found in %s", quoted)
 	}
 	return t, nil
@@ -111,19 +111,19 @@ func (t *Targets) isEmpty() bool {
 	return count == 0
 }
 
-// addArgs classifies request.Args. That may consume standard input, so it returns a reader
+// addArgs adds request.Args. That may consume standard input, so it returns a reader
 // that yields the input again.
 func (t *Targets) addArgs(request TargetRequest) (io.Reader, error) {
 	stdin := request.Stdin
 	for _, arg := range request.Args {
 		var err error
 		switch {
-		case strings.HasPrefix(arg, remote.Scheme):
-			t.Addresses = append(t.Addresses, arg)
-		case arg == validate.Stdin:
+		case source.IsCluster(arg.Name):
+			t.Addresses = append(t.Addresses, arg.Name)
+		case arg.Name == validate.Stdin:
 			stdin, err = t.addStdin(stdin)
 		default:
-			err = t.addPath(arg, request.IsTextFile)
+			err = t.addPath(arg.Name, arg.Kind)
 		}
 		if err != nil {
 			return nil, err
@@ -168,9 +168,9 @@ func (t *Targets) addStdin(stdin io.Reader) (io.Reader, error) {
 	return bytes.NewReader(data), nil
 }
 
-// addPath classifies a file or directory by its name and content.
-func (t *Targets) addPath(path string, isTextFile func(string) bool) error {
-	info, err := os.Stat(path)
+// addPath adds a file or directory of the given kind.
+func (t *Targets) addPath(path string, kind source.PathKind) error {
+	_, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return fault.New(fault.Usage, TargetsHint, "path %q does not exist", path)
 	}
@@ -180,20 +180,20 @@ func (t *Targets) addPath(path string, isTextFile func(string) bool) error {
 
 	log := &logFile{disk: fsx.OS{}, path: path}
 	switch {
-	case info.IsDir():
+	case kind == source.Directory:
 		// A directory can contain both configuration files and log directories.
 		if found, err := metalog.Find(fsx.Dir(fsx.OS{}, path), ".", path); err == nil && len(found) > 0 {
 			t.directories = append(t.directories, path)
 		}
 		t.lintPaths = append(t.lintPaths, path)
-	case !info.Mode().IsRegular():
+	case kind == source.Stream:
 		return fault.New(fault.Usage, "save the input to a regular file and pass that file",
 			"%w", notRegularError(path))
-	case strings.HasSuffix(path, ".properties"):
+	case kind == source.Config:
 		t.Configs = append(t.Configs, path)
 	case log.isServerLog():
 		t.logs = append(t.logs, log)
-	case isTextFile(path):
+	case kind == source.Text:
 		t.lintPaths = append(t.lintPaths, path)
 	default:
 		t.directories = append(t.directories, path) // an archive

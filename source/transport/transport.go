@@ -64,12 +64,7 @@ type Endpoint interface {
 	ExplainClientError(exitCode int, stderr string) *Error
 }
 
-// IsAddress reports whether an argument refers to another machine. It may still be invalid.
-func IsAddress(argument string) bool {
-	return strings.HasPrefix(argument, sshScheme)
-}
-
-// Parse returns the endpoint of an argument for which [IsAddress] is true.
+// Parse returns the endpoint of an argument that begins with [source.SSHScheme].
 func Parse(address string) (Endpoint, error) {
 	return parseSSH(address)
 }

@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // The parts of hostPortList.
@@ -109,7 +109,7 @@ func (n *addressNormalizer) normalize(args []string) []string {
 
 // insertAddress returns a copy of args that includes the address from a --bootstrap flag.
 func (n *addressNormalizer) insertAddress(args []string, address string) []string {
-	if !cli.IsCluster(address) {
+	if !source.IsCluster(address) {
 		address = remote.Scheme + address
 	}
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/kube"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // multiVolumeCommands lists the commands for which k8s://NAMESPACE/NAME stands for the
@@ -64,7 +65,7 @@ func resolveBeforeRun(cmd *cobra.Command, resolve func(args []string) ([]string,
 func resolveSinglePods(app *cli.App, args []string) ([]string, error) {
 	resolved := slices.Clone(args)
 	for i, arg := range args {
-		if !kube.IsAddress(arg) || kube.IsPodAddress(arg) {
+		if !source.IsWorkload(arg) {
 			continue
 		}
 		address, point := cli.SplitPoint(arg)

@@ -6,13 +6,8 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/source"
 )
-
-// Scheme is the prefix of an [Address].
-const Scheme = "k8s://"
-
-// podSegment precedes the name in an address of the form k8s://NAMESPACE/pod/NAME.
-const podSegment = "pod/"
 
 // objectName matches a DNS subdomain (RFC 1123). Such a name cannot be mistaken for an
 // option of kubectl.
@@ -28,21 +23,10 @@ type Address struct {
 	IsPod bool
 }
 
-// IsAddress reports whether an argument refers to Kubernetes. It may still be invalid.
-func IsAddress(argument string) bool {
-	return strings.HasPrefix(argument, Scheme)
-}
-
-// IsPodAddress reports whether an argument has the form k8s://NAMESPACE/pod/NAME.
-func IsPodAddress(argument string) bool {
-	_, resource, _ := strings.Cut(strings.TrimPrefix(argument, Scheme), "/")
-	return IsAddress(argument) && strings.HasPrefix(resource, podSegment)
-}
-
-// ParseAddress parses an argument for which [IsAddress] is true.
+// ParseAddress parses an argument for which [source.IsKubernetes] is true.
 func ParseAddress(argument string) (Address, error) {
-	namespace, resource, _ := strings.Cut(strings.TrimPrefix(argument, Scheme), "/")
-	name, isPod := strings.CutPrefix(strings.TrimSuffix(resource, "/"), podSegment)
+	namespace, resource, _ := strings.Cut(strings.TrimPrefix(argument, source.KubernetesScheme), "/")
+	name, isPod := strings.CutPrefix(strings.TrimSuffix(resource, "/"), source.PodSegment)
 	if !isPod {
 		// Also accept statefulset/NAME, which kubectl and our own findings print.
 		name = strings.TrimPrefix(name, "statefulset/")
@@ -73,7 +57,7 @@ func validateNames(namespace, name string) error {
 // String returns the address in the form that [ParseAddress] accepts.
 func (a Address) String() string {
 	if a.IsPod {
-		return Scheme + a.Namespace + "/" + podSegment + a.Name
+		return source.KubernetesScheme + a.Namespace + "/" + source.PodSegment + a.Name
 	}
-	return Scheme + a.Namespace + "/" + a.Name
+	return source.KubernetesScheme + a.Namespace + "/" + a.Name
 }

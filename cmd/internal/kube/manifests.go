@@ -12,6 +12,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
@@ -139,6 +140,6 @@ func newManifestFile(apiVersion, kind string, metadata objectMeta, fields map[st
 	encoder.SetIndent(2)
 	_ = encoder.Encode(object) // cannot fail for values that were decoded from JSON
 
-	name := Scheme + metadata.Namespace + "/" + strings.ToLower(kind) + "/" + metadata.Name
+	name := source.KubernetesScheme + metadata.Namespace + "/" + strings.ToLower(kind) + "/" + metadata.Name
 	return manifest.File{Name: name, Data: []byte(data.String())}
 }

@@ -9,19 +9,20 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // This file provides the details for the commands that kraftctl suggests in its messages.
 
 // Arguments returns the shell-quoted arguments for a command that kraftctl suggests to the
-// user. They consist of source, which is a path or an address, and the flags with which the
-// current command reaches that source.
-func (app *App) Arguments(source string) string {
-	words := []string{source}
-	if kube.IsAddress(source) {
+// user. They consist of argument, which is a path or an address, and the flags with which the
+// current command reaches it.
+func (app *App) Arguments(argument string) string {
+	words := []string{argument}
+	if source.IsKubernetes(argument) {
 		words = append(words, app.kubernetes.client.Flags()...)
 	}
-	if IsCluster(source) {
+	if source.IsCluster(argument) {
 		if app.remote.config != "" {
 			words = append(words, commonConfigFlag, app.remote.config)
 		}
@@ -37,7 +38,7 @@ func (app *App) Arguments(source string) string {
 // must have succeeded for the address.
 func (app *App) OriginOf(address string, status *quorum.Status) quorum.Origin {
 	origin := quorum.Origin{Arguments: app.Arguments(address)}
-	if !kube.IsAddress(address) {
+	if !source.IsKubernetes(address) {
 		return origin
 	}
 	workload, err := app.FindWorkload(address)
@@ -65,7 +66,7 @@ func (app *App) OriginOf(address string, status *quorum.Status) quorum.Origin {
 func (app *App) suggestVolume(address string, err error) error {
 	// An unreachable node counts too, because a follower may name a leader whose pod is down.
 	hasNoLeader := remote.IsLeaderless(err) || remote.IsUnreachable(err)
-	if !kube.IsAddress(address) || !hasNoLeader {
+	if !source.IsKubernetes(address) || !hasNoLeader {
 		return err
 	}
 	workload, findErr := app.FindWorkload(address)

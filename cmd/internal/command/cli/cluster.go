@@ -7,19 +7,13 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/kube"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/source"
 )
-
-// IsCluster reports whether an argument is the address of a running cluster:
-// kafka://HOST:PORT or k8s://NAMESPACE/NAME.
-func IsCluster(argument string) bool {
-	isWorkload := kube.IsAddress(argument) && !kube.IsPodAddress(argument)
-	return strings.HasPrefix(argument, remote.Scheme) || isWorkload
-}
 
 // RejectVolumeAddress returns an error for k8s://NAMESPACE/pod/NAME, for commands that
 // require a running cluster.
 func RejectVolumeAddress(argument string) error {
-	if !kube.IsPodAddress(argument) {
+	if !source.IsPod(argument) {
 		return nil
 	}
 	return UsageError(
@@ -32,7 +26,7 @@ func RejectVolumeAddress(argument string) error {
 // That first call must precede [App.StartDeadline], and must not run concurrently with
 // another call.
 func (app *App) ClusterOptions(address string) (remote.Options, error) {
-	if !kube.IsAddress(address) {
+	if !source.IsKubernetes(address) {
 		servers, err := remote.ParseAddress(address)
 		if err != nil {
 			return remote.Options{}, err
@@ -54,7 +48,7 @@ func (app *App) ClusterOptions(address string) (remote.Options, error) {
 
 // BrokerOptions is like [App.ClusterOptions], but selects one running broker of a k8s:// address.
 func (app *App) BrokerOptions(address string) (remote.Options, error) {
-	if !kube.IsAddress(address) {
+	if !source.IsKubernetes(address) {
 		return app.ClusterOptions(address)
 	}
 
@@ -73,7 +67,7 @@ func (app *App) BrokerOptions(address string) (remote.Options, error) {
 
 // RefreshCluster reads the pods of a k8s:// address again. It does nothing for other addresses.
 func (app *App) RefreshCluster(address string) error {
-	if !kube.IsAddress(address) {
+	if !source.IsKubernetes(address) {
 		return nil
 	}
 	parsed, err := kube.ParseAddress(address)

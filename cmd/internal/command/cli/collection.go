@@ -3,7 +3,6 @@ package cli
 import (
 	"fmt"
 	"io/fs"
-	"os"
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -12,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/rescue/archive"
 	"github.com/kraftctl/kraftctl/rescue/collection"
+	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/source/transport"
 )
@@ -108,14 +108,14 @@ func OpenCollection(app *App, argument string) (*Target, error) {
 	return &target, nil
 }
 
-// mayBeCollection reports whether path is on another machine, is standard input, or is an
-// existing file other than a directory.
+// mayBeCollection reports whether path is on another machine, is standard input, or is a
+// file that may be an archive.
 func mayBeCollection(path string) bool {
-	if IsHost(path) || path == inputfs.Stdin {
+	if source.IsHost(path) || path == inputfs.Stdin {
 		return true
 	}
-	info, err := os.Stat(path)
-	return err == nil && !info.IsDir()
+	kind := source.ClassifyPath(path)
+	return kind == source.Binary || kind == source.Stream
 }
 
 // CombineCollections returns the cluster that consists of the nodes in targets, which must all

@@ -1,57 +1,20 @@
 package cli
 
 import (
-	"bytes"
-	"errors"
 	"fmt"
-	"io"
-	"os"
 	"slices"
-	"strings"
 
-	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // This file separates configuration files from other arguments, for commands that accept both.
-
-// sniffLength is the number of bytes that [IsConfig] examines.
-const sniffLength = 512
-
-// IsConfig reports whether name is a regular text file, and thus a configuration file rather
-// than a directory, an archive or a log segment. It returns false for a file that cannot be
-// read; the caller reports that error when it opens the file.
-func IsConfig(name string) bool {
-	info, err := os.Stat(name)
-	if err != nil || !info.Mode().IsRegular() {
-		return false
-	}
-
-	f, err := fsx.OS{}.Open(name)
-	if err != nil {
-		return false
-	}
-	defer f.Close()
-
-	head := make([]byte, sniffLength)
-	n, err := io.ReadFull(f, head)
-	isShortFile := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
-	if err != nil && !isShortFile {
-		return false
-	}
-	return !bytes.ContainsFunc(head[:n], isBinaryControl)
-}
-
-// isBinaryControl reports whether r is a control character that text files do not contain.
-func isBinaryControl(r rune) bool {
-	return r < ' ' && !strings.ContainsRune("\t\n\r\f", r)
-}
 
 // SplitConfigs separates the configuration files in args, which must not be empty, from the
 // log directories, archives and addresses. It returns a usage error if there are only
 // configuration files.
 func SplitConfigs(args []string) (paths, configs []string, err error) {
 	for _, arg := range args {
-		if IsConfig(arg) {
+		if source.IsTextFile(arg) {
 			configs = append(configs, arg)
 		} else {
 			paths = append(paths, arg)

@@ -6,9 +6,9 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/kraftctl/kraftctl/cmd/internal/kube"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/transport"
 )
 
@@ -32,12 +32,6 @@ func (app *App) RegisterHosts(flags *pflag.FlagSet) {
 		"`command` that starts kraftctl on ssh:// hosts, such as 'sudo -u kafka kraftctl' (default: kraftctl)")
 	flags.DurationVar(&app.hosts.timeout, "remote-timeout", transport.DefaultTimeout,
 		"maximum time to read the disks of one host or pod")
-}
-
-// IsHost reports whether an argument is a path on another machine, such as ssh://HOST/PATH, or
-// the volumes of a pod.
-func IsHost(argument string) bool {
-	return transport.IsAddress(argument) || kube.IsPodAddress(argument)
 }
 
 // InheritedHostFlags returns the flags to append to a command that kraftctl suggests to the
@@ -71,12 +65,12 @@ func (app *App) FetchHosts(arguments []string) error {
 	for _, argument := range arguments {
 		address, _ := SplitPoint(argument)
 		isFetched := app.archives[address] != nil
-		if !IsHost(address) || isFetched || seen[address] {
+		if !source.IsHost(address) || isFetched || seen[address] {
 			continue
 		}
 		seen[address] = true
 
-		if kube.IsAddress(address) {
+		if source.IsKubernetes(address) {
 			pods = append(pods, address)
 		} else {
 			hosts = append(hosts, address)
@@ -93,7 +87,7 @@ func (app *App) FetchHosts(arguments []string) error {
 // a host that was collected, and for a path on this machine.
 func (app *App) HostError(argument string) error {
 	address, _ := SplitPoint(argument)
-	if opened := app.archives[address]; opened != nil && IsHost(address) {
+	if opened := app.archives[address]; opened != nil && source.IsHost(address) {
 		return opened.err
 	}
 	return nil

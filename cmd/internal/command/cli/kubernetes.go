@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/kube"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // kubernetesState holds the flags for k8s:// arguments, and the workloads and port-forwards
@@ -94,7 +95,7 @@ func (app *App) ExpandWorkloads(args []string) ([]string, error) {
 	var expanded []string
 	var workloadPods []string // the pods that the user has not named individually
 	for _, arg := range args {
-		if !kube.IsAddress(arg) || kube.IsPodAddress(arg) {
+		if !source.IsWorkload(arg) {
 			expanded = append(expanded, arg)
 			continue
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // A Point is a position in a metadata log, given as an offset or as a time.
@@ -92,7 +93,7 @@ func SplitPoint(path string) (dir, point string) {
 	// of the path cannot be checked. Such an address is split only at a valid point.
 	suffix := path[at+1:]
 	var anyTime time.Time // the validity of a point does not depend on the current time
-	if _, err := ParsePoint(suffix, anyTime); err != nil && IsHost(path) {
+	if _, err := ParsePoint(suffix, anyTime); err != nil && source.IsHost(path) {
 		return path, ""
 	}
 	return path[:at], suffix

@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/rescue/archive"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // This file opens the storage behind a path argument: a directory, an archive, another host
@@ -18,7 +19,7 @@ import (
 // openSource opens a path or an address. An archive that kraftctl has written is verified
 // against its manifest. hint is shown if the path does not exist.
 func openSource(app *App, path, hint string) (*inputfs.Source, error) {
-	if IsCluster(path) {
+	if source.IsCluster(path) {
 		return openClusterAddress(app, path)
 	}
 
@@ -35,16 +36,21 @@ func openSource(app *App, path, hint string) (*inputfs.Source, error) {
 		return nil, opened.err
 	}
 
-	// Leave memory and processor time for a Kafka node that may be running on this machine.
-	if app.OwnsProcess {
-		collectMoreOften()
-		time.AfterFunc(progressDelay, lowerPriority) // short commands keep their priority
-	}
+	app.yieldToKafka()
 
 	// Return a copy of the cached source, because the caller may rewind it to an earlier point.
 	src := new(*opened.src)
 	src.FS = app.Progress.count(src.FS)
 	return src, nil
+}
+
+// yieldToKafka leaves memory and processor time for a Kafka node that may be running on this
+// machine.
+func (app *App) yieldToKafka() {
+	if app.OwnsProcess {
+		collectMoreOften()
+		time.AfterFunc(progressDelay, lowerPriority) // short commands keep their priority
+	}
 }
 
 // openLocalPath opens a path on this machine. If the path is an archive, it caches the result

@@ -7,6 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/rescue/collection"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // A Target is an opened path argument. It is either a set of logs or a single file.
@@ -30,7 +31,7 @@ type Targets struct {
 
 // pathHint lists the kinds of paths that can be opened.
 const pathHint = "specify a log directory, its " + metalog.PartitionDir + " directory, a log file, " +
-	"an archive (backup.tar.zst), a path on another host (ssh://HOST/PATH) " +
+	"a node's server.properties, an archive (backup.tar.zst), a path on another host (ssh://HOST/PATH) " +
 	"or a running cluster (kafka://CONTROLLER:9093)"
 
 // OpenTargets calls [OpenTarget] for each path, and keeps only the selected logs. It returns
@@ -77,10 +78,16 @@ func OpenLogs(app *App, paths []string, selection LogSelection) (*Targets, []*me
 }
 
 // OpenTarget opens a single file, or all log directories in or below a path, including those
-// without a metadata log. If argument has the form DIR@POINT, the logs are rewound: they
-// end at POINT, which is an offset or a time. hint is shown if the path does not exist.
+// without a metadata log. A node's configuration file stands for the log directories in it.
+//
+// If argument has the form DIR@POINT, the logs are rewound: they end at POINT, which is an
+// offset or a time. hint is shown if the path does not exist.
 func OpenTarget(app *App, argument, hint string) (Target, error) {
 	path, point := SplitPoint(argument)
+	if source.ClassifyPath(path) == source.Config {
+		return openConfiguredNode(app, path, point)
+	}
+
 	src, err := openSource(app, path, hint)
 	if err != nil {
 		return Target{}, err

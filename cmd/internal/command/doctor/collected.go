@@ -1,12 +1,9 @@
 package doctor
 
 import (
-	"os"
-	"path/filepath"
-
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/kube"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // collectedNodes holds the arguments that refer to collections. A collection is the state of
@@ -25,16 +22,17 @@ type collectedNodes struct {
 
 // openCollected fetches the hosts and opens the collections among args. The second result
 // lists the arguments that are not collections.
-func openCollected(app *cli.App, args []string) (*collectedNodes, []string, error) {
+func openCollected(app *cli.App, args []string) (*collectedNodes, []source.Argument, error) {
 	if err := app.FetchHosts(args); err != nil {
 		return nil, nil, err
 	}
 
 	collected := &collectedNodes{}
-	var others []string
-	for _, arg := range args {
+	var others []source.Argument
+	for _, argument := range source.Classify(args) {
+		arg := argument.Name
 		if err := app.HostError(arg); err != nil {
-			if kube.IsAddress(arg) && app.IsEmptyPod(arg) {
+			if source.IsKubernetes(arg) && app.IsEmptyPod(arg) {
 				continue // there is nothing to check, and the pod's finding mentions the empty volume
 			}
 			reason := collect.ReasonOf(collect.NotAvailable, err)
@@ -45,11 +43,11 @@ func openCollected(app *cli.App, args []string) (*collectedNodes, []string, erro
 		// The error is ignored because a file that is not an archive may be a compressed
 		// server log. The caller reports the files that are neither.
 		var target *cli.Target
-		if cli.IsHost(arg) || mayBeArchive(arg) {
+		if source.IsHost(arg) || argument.Kind == source.Binary {
 			target, _ = cli.OpenCollection(app, arg)
 		}
 		if target == nil {
-			others = append(others, arg)
+			others = append(others, argument)
 			continue
 		}
 
@@ -59,18 +57,6 @@ func openCollected(app *cli.App, args []string) (*collectedNodes, []string, erro
 		}
 	}
 	return collected, others, nil
-}
-
-// mayBeArchive reports whether path is worth opening as an archive. It excludes pipes,
-// which can be read only once, and files that are named like a configuration or a server
-// log.
-func mayBeArchive(path string) bool {
-	info, err := os.Stat(path)
-	if err != nil || !info.Mode().IsRegular() {
-		return false
-	}
-	extension := filepath.Ext(path)
-	return extension != ".properties" && extension != ".log"
 }
 
 // isEmpty reports whether there are no collections, not even unusable ones.

@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/kube"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
@@ -33,7 +34,7 @@ func readWorkloads(app *cli.App, args []string) (*workloadInfo, []string, error)
 	info := &workloadInfo{}
 	var expanded []string
 	for _, arg := range args {
-		if !kube.IsAddress(arg) {
+		if !source.IsKubernetes(arg) {
 			expanded = append(expanded, arg)
 			continue
 		}
@@ -44,7 +45,7 @@ func readWorkloads(app *cli.App, args []string) (*workloadInfo, []string, error)
 		info.add(app, workload)
 
 		// An address of the form k8s://NAMESPACE/pod/NAME refers only to a pod's volumes.
-		if cli.IsCluster(arg) && slices.ContainsFunc(workload.Members, (*kube.Member).IsKafkaRunning) {
+		if source.IsCluster(arg) && slices.ContainsFunc(workload.Members, (*kube.Member).IsKafkaRunning) {
 			info.running = append(info.running, arg)
 		}
 		expanded = append(expanded, cli.PodAddresses(workload)...)
@@ -121,7 +122,7 @@ func (w *workloadInfo) addRunningClusters(app *cli.App, targets *collect.Targets
 func forwardToBrokers(app *cli.App, addresses []string) map[string]map[int32]string {
 	forwarded := map[string]map[int32]string{}
 	for _, address := range addresses {
-		if !kube.IsAddress(address) {
+		if !source.IsKubernetes(address) {
 			continue
 		}
 		// readWorkloads has already found and cached the workload.

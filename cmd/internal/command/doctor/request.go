@@ -10,14 +10,15 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
 // newRequest returns the request for the arguments that are not collected nodes. It
-// classifies args, detects the Kafka version, and reads the configuration files.
+// finds the targets in args, detects the Kafka version, and reads the configuration files.
 func (o *options) newRequest(
-	app *cli.App, args []string, collected *collectedNodes, manifests []manifest.File,
+	app *cli.App, args []source.Argument, collected *collectedNodes, manifests []manifest.File,
 ) (collect.SurveyRequest, error) {
 	request := newBaseRequest(app)
 
@@ -33,7 +34,6 @@ func (o *options) newRequest(
 		HasOtherInputs: !collected.isEmpty(),
 		Stdin:          app.In,
 		LookupEnv:      app.LookupEnv,
-		IsTextFile:     cli.IsConfig,
 	})
 	if err != nil {
 		return collect.SurveyRequest{}, cli.UsageError(err, "")

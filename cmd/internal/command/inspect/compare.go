@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/rescue/collection"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // newInspectCompare returns the "inspect compare" command.
@@ -99,10 +100,10 @@ func markIfRunning(app *cli.App, c *copies.Copy, path string, target cli.Target)
 	switch {
 	case target.Earlier:
 		// An earlier state of the log says nothing about the present.
-	case cli.IsCluster(path):
+	case source.IsCluster(path):
 		c.InUse = inUseByNode
 		c.CaughtUpVoters = queryCaughtUpVoters(app, path, c.NodeID)
-	case cli.IsHost(target.Src.DisplayPath):
+	case source.IsHost(target.Src.DisplayPath):
 		// ReadCopies treats the log of a running voter as a backup. For a comparison, a log
 		// that has just been read from its host is recent enough.
 		c.Backup = false

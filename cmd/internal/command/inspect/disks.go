@@ -6,6 +6,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // disksOptions holds the flags and arguments of inspect disks.
@@ -68,10 +69,10 @@ The exit code is 1 if a problem was found, or if the disks differ from the metad
 func (o *disksOptions) addArguments(args []string) {
 	for _, arg := range args {
 		switch {
-		case cli.IsCluster(arg) && o.metadata == "":
+		case source.IsCluster(arg) && o.metadata == "":
 			// The value of --bootstrap-controller also arrives as an argument.
 			o.metadata = arg
-		case cli.IsConfig(arg):
+		case source.IsTextFile(arg):
 			o.configs = append(o.configs, arg)
 		default:
 			o.dirs = append(o.dirs, arg)

@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/dump"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // followInterval is how often --follow checks for new records.
@@ -154,7 +155,7 @@ func followLog(targets *cli.Targets, paths []string, opts dump.Options, sink dum
 	}
 	info, err := os.Stat(paths[0])
 	isDir := err == nil && info.IsDir()
-	if !isDir && !cli.IsCluster(paths[0]) {
+	if !isDir && !source.IsCluster(paths[0]) {
 		return cli.UsageError(fmt.Errorf("--follow requires a directory, but %s is an archive", paths[0]),
 			"remove --follow")
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/dump"
 	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // outputCompact is the --output format with one short line for each record.
@@ -171,7 +172,7 @@ func (f *dumpFlags) checkUncommitted(paths []string) error {
 		return nil
 	}
 	for _, path := range paths {
-		if !cli.IsCluster(path) {
+		if !source.IsCluster(path) {
 			return cli.UsageError(
 				fmt.Errorf("--uncommitted requires a running cluster, but %s is not a cluster address", path),
 				"to see which records on disk are committed, run 'kraftctl inspect compare' on the "+

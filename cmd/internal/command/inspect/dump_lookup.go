@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // This file finds the partitions and topic IDs that the filters of inspect dump refer to.
@@ -47,7 +48,7 @@ func pathsToDump(paths []string, filter *dump.Filter) ([]string, error) {
 // findGroupPartitions returns the partition directories in dir that store consumer and share
 // groups, and reports whether dir is or contains a metadata log.
 func findGroupPartitions(dir string) (partitions []string, hasMetadata bool) {
-	hasMetadata = cli.IsCluster(dir) || filepath.Base(dir) == metalog.PartitionDir
+	hasMetadata = source.IsCluster(dir) || filepath.Base(dir) == metalog.PartitionDir
 
 	// dir may be a file or an archive. Any real error is reported when dir is opened.
 	entries, _ := fsx.OS{}.ReadDir(dir)

@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/forecast/impact"
 	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // brokerConfigUsage is the help of --config in inspect impact and restart.
@@ -100,7 +101,7 @@ func runImpact(app *cli.App, args []string, flags *impactFlags) error {
 		if err != nil {
 			return err
 		}
-		if cli.IsCluster(path) {
+		if source.IsCluster(path) {
 			// The prediction is still useful without the live status.
 			live, err := addLiveStatus(app, path, cluster)
 			if err != nil {
@@ -173,7 +174,7 @@ type restartStep interface {
 func printRestartOrder[S restartStep](
 	app *cli.App, steps []S, describe func([]S, impact.Source) string, dir string,
 ) error {
-	source := impact.Source{Arguments: app.Arguments(dir), IsCluster: cli.IsCluster(dir)}
+	origin := impact.Source{Arguments: app.Arguments(dir), IsCluster: source.IsCluster(dir)}
 	items := encode.Items(func(add func(any)) {
 		for _, step := range steps {
 			add(step)
@@ -181,6 +182,6 @@ func printRestartOrder[S restartStep](
 	})
 
 	report := encode.Sorted(map[string]any{"version": 1, "steps": items})
-	err := app.Print(report, cli.Text(describe(steps, source)))
+	err := app.Print(report, cli.Text(describe(steps, origin)))
 	return cli.Verdict(err, !slices.ContainsFunc(steps, S.Loss))
 }

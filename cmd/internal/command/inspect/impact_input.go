@@ -7,13 +7,13 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/kube"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast/impact"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // This file gathers the input of the predictions of inspect impact and restart.
@@ -27,7 +27,7 @@ func (l *StateLoader) impactCluster(img *image.Image, brokerConfig string) (*imp
 	}
 
 	configure := configureFromFile
-	if cli.IsCluster(brokerConfig) {
+	if source.IsCluster(brokerConfig) {
 		configure = configureFromBroker
 	}
 	if err := configure(l.app, cluster, brokerConfig); err != nil {
@@ -74,7 +74,7 @@ func queryBrokerValues(
 		return nil, err
 	}
 	query := collect.BrokerQuery{State: state, Controllers: options, Status: status}
-	if kube.IsAddress(address) {
+	if source.IsKubernetes(address) {
 		workload, err := app.FindWorkload(address)
 		if err != nil {
 			return nil, err

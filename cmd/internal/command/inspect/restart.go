@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // restartFlags holds the flags of the restart command.
@@ -103,7 +104,7 @@ func runRestart(app *cli.App, address string, flags restartFlags) error {
 	if err := cli.RejectVolumeAddress(address); err != nil {
 		return err
 	}
-	if !cli.IsCluster(address) {
+	if !source.IsCluster(address) {
 		return cli.UsageError(fmt.Errorf("argument %q is not the address of a running cluster", address),
 			"pass a controller address as kafka://HOST:PORT, or a StatefulSet as k8s://NAMESPACE/NAME")
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // pollInterval is the pause between two checks during --wait.
@@ -152,7 +153,7 @@ func (t *target) listeners(
 		listeners, err := quorum.Listeners(node)
 		return listeners, nil, err
 	}
-	if !kube.IsAddress(t.File) {
+	if !source.IsKubernetes(t.File) {
 		const unknownID = -1 // a kafka:// address does not show the node ID
 		listener := quorum.Listener{Self: quorum.Member{ID: unknownID}, Options: options}
 		return []quorum.Listener{listener}, nil, nil

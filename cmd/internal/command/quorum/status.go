@@ -15,12 +15,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/kube"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // outputOpenMetrics is the --output format for Prometheus.
@@ -88,7 +88,7 @@ func namesControllers(node *config.Node) bool {
 func runStatus(app *cli.App, t *target) error {
 	// For a k8s:// address, ClusterOptions opens the port-forwards. It is called before the
 	// deadline starts, so that this does not count toward --timeout.
-	if cli.IsCluster(t.File) {
+	if source.IsCluster(t.File) {
 		if _, err := app.ClusterOptions(t.File); err != nil {
 			return err
 		}
@@ -139,7 +139,7 @@ func runStatus(app *cli.App, t *target) error {
 // findingPlace returns the location that the findings name: the argument if it is a k8s://
 // address, and otherwise the address of the cluster's first server.
 func findingPlace(argument string, cluster *remote.Cluster) finding.Place {
-	if kube.IsAddress(argument) {
+	if source.IsKubernetes(argument) {
 		return finding.Place{File: argument}
 	}
 	return finding.Place{File: remote.Scheme + cluster.Servers()[0]}

@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // target is the subject of a command. Its File is either a node's configuration file or the
@@ -38,7 +39,7 @@ func (t *target) register(app *cli.App, cmd *cobra.Command, outputs ...string) {
 // read returns the node's configuration if the target is a file. For an address, it returns
 // a nil node and the options for connecting to that address.
 func (t *target) read(app *cli.App) (*config.Node, remote.Options, error) {
-	if cli.IsCluster(t.File) {
+	if source.IsCluster(t.File) {
 		options, err := app.ClusterOptions(t.File)
 		return nil, options, err
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/rescue/archive"
 	"github.com/kraftctl/kraftctl/rescue/backup"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // backupRetryPause is the pause before the files of a running node are read again because
@@ -222,7 +223,7 @@ func (f *backupFlags) check(dir string) error {
 	switch {
 	case dir == "":
 		return cli.UsageError(errors.New("the DIR argument must not be empty"), "pass the log directory of a node")
-	case f.stopped && cli.IsCluster(dir):
+	case f.stopped && source.IsCluster(dir):
 		return cli.UsageError(fmt.Errorf("cannot use --stopped with the running cluster %s", dir),
 			"remove --stopped, or pass the log directory of a stopped node")
 	case !hasOutput && f.dryRun:

@@ -20,6 +20,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/rescue/collection"
+	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
 
@@ -162,11 +163,11 @@ func (o *collectOptions) newRequest(app *cli.App, args []string) (collection.Req
 func (o *collectOptions) splitArguments(args []string) (configs, dirs []string, err error) {
 	configs = slices.Clone(o.configs)
 	for _, arg := range args {
-		if cli.IsHost(arg) || cli.IsCluster(arg) {
+		if source.IsHost(arg) || source.IsCluster(arg) {
 			return nil, nil, cli.UsageError(errors.New("'kraftctl collect' reads only the files on this machine"),
 				"run the command on the node, or pass the address directly to recover, doctor or inspect")
 		}
-		if cli.IsConfig(arg) {
+		if source.IsTextFile(arg) {
 			configs = append(configs, arg)
 		} else {
 			dirs = append(dirs, filepath.ToSlash(arg))

@@ -19,6 +19,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/rescue/export"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // formatCommands is the value of --output that selects a shell script.
@@ -180,7 +181,7 @@ func (f *exportFlags) rejectScriptFlags() error {
 func runExport(app *cli.App, objectType, path string, f *exportFlags) error {
 	// For a running cluster, --command-config is for kraftctl's own connection. Otherwise,
 	// the generated script passes it to Kafka's tools.
-	if !cli.IsCluster(path) {
+	if !source.IsCluster(path) {
 		f.CommandConfig = app.CommandConfig()
 	}
 	if err := f.check(objectType); err != nil {

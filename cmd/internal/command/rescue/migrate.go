@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/rescue/migration"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // migrateOptions holds the flags of the migrate command.
@@ -77,7 +78,7 @@ Exit codes:
 // runMigrate examines the log directories and configuration files in args, and prints the
 // status of the migration.
 func runMigrate(app *cli.App, args []string, o *migrateOptions) error {
-	configs := slices.Concat(o.configs, sliceutil.Filter(args, cli.IsConfig))
+	configs := slices.Concat(o.configs, sliceutil.Filter(args, source.IsTextFile))
 
 	// The default is Kafka 3.9, which is the last version that supports ZooKeeper.
 	version, err := app.ReleaseOr(o.kafkaVersion, release.V3_9, configs...)

@@ -17,6 +17,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
 
@@ -76,8 +77,8 @@ Exit codes:
   kraftctl preflight /var/lib/kafka -c server.properties --kafka-version 4.0 ` +
 			`--output json | jq -r '.reports[].verdict'`,
 		RunE: func(_ *cobra.Command, args []string) error {
-			paths := sliceutil.Reject(args, cli.IsConfig)
-			opts.configs = append(opts.configs, sliceutil.Filter(args, cli.IsConfig)...)
+			paths := sliceutil.Reject(args, source.IsTextFile)
+			opts.configs = append(opts.configs, sliceutil.Filter(args, source.IsTextFile)...)
 
 			switch {
 			case len(paths) == 0:

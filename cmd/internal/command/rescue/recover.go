@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // recoverOptions holds the flags of the recover command. The command first prints a plan.
@@ -255,7 +256,7 @@ func runRecover(app *cli.App, args []string, o *recoverOptions) error {
 
 // splitArguments separates the paths of metadata logs from the configuration files.
 func (o *recoverOptions) splitArguments(args []string) (paths, configs []string, err error) {
-	hasOnlyConfigs := len(sliceutil.Reject(args, cli.IsConfig)) == 0
+	hasOnlyConfigs := len(sliceutil.Reject(args, source.IsTextFile)) == 0
 	if len(o.brokers) > 0 && hasOnlyConfigs {
 		// All logs, if there are any, are in the --broker-dir directories.
 		return nil, args, nil

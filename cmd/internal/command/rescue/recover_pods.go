@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/kube"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // podNode is a node that was passed to recover as part of a k8s:// address.
@@ -38,7 +39,7 @@ type podNodes []*podNode
 // openPods reads the volumes of all k8s:// arguments. It also returns the arguments to plan
 // from: the addresses of the pods that have data, followed by the other arguments.
 func (o *recoverOptions) openPods(app *cli.App, args []string) (podNodes, []string, error) {
-	nodes, err := findPods(app, sliceutil.Filter(args, kube.IsAddress))
+	nodes, err := findPods(app, sliceutil.Filter(args, source.IsKubernetes))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -73,7 +74,7 @@ func (o *recoverOptions) openPods(app *cli.App, args []string) (podNodes, []stri
 	if len(failures) > 0 {
 		return nil, nil, cli.JoinErrors(failures)
 	}
-	return nodes, append(withData, sliceutil.Reject(args, kube.IsAddress)...), nil
+	return nodes, append(withData, sliceutil.Reject(args, source.IsKubernetes)...), nil
 }
 
 // findPods returns the pods that the k8s:// addresses refer to, without duplicates.

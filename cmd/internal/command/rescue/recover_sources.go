@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // recoverySources are the arguments of recover, sorted by what they contribute to the plan.
@@ -39,7 +40,7 @@ func openSources(app *cli.App, args, brokerDirs []string, withoutMetadata bool) 
 	for i, path := range paths {
 		// A host or an archive can be both an argument and a --broker-dir, but counts once.
 		isRepeated := slices.Contains(paths[:i], path)
-		if isRepeated && cli.IsHost(path) {
+		if isRepeated && source.IsHost(path) {
 			continue
 		}
 		if err := app.HostError(path); err != nil {
@@ -140,8 +141,8 @@ func addCollectedInventory(app *cli.App, inventories []reconcile.Inventory, targ
 // mostRecentFirst orders collections by age. All hosts count as equally recent, so that the
 // plan does not depend on which of them answered first.
 func mostRecentFirst(a, b *cli.Target) int {
-	aIsHost := cli.IsHost(a.Src.DisplayPath)
-	bIsHost := cli.IsHost(b.Src.DisplayPath)
+	aIsHost := source.IsHost(a.Src.DisplayPath)
+	bIsHost := source.IsHost(b.Src.DisplayPath)
 
 	switch {
 	case aIsHost && bIsHost:

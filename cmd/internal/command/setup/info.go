@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/metaprops"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // infoJSON is the JSON report of the info command.
@@ -63,7 +64,7 @@ Exit codes:
   kraftctl info server.properties --output json | jq -r '.directories[].clusterId'`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			// A directory or an archive has no configuration to check, so it is only summarized.
-			if _, err := os.Stat(opts.File); err == nil && !cli.IsConfig(opts.File) {
+			if _, err := os.Stat(opts.File); err == nil && !source.IsTextFile(opts.File) {
 				return inspect.PrintLogDirs(app, []string{opts.File})
 			}
 

@@ -1,0 +1,74 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// This file lets a node's configuration file stand for its log directories.
+
+// openConfiguredNode opens the log directories in a node's configuration file. The target's
+// source is the directory of the metadata log, which is rewound to point unless that is empty.
+func openConfiguredNode(app *App, file, point string) (Target, error) {
+	node, err := readLocations(app, file)
+	if err != nil {
+		return Target{}, err
+	}
+
+	target, err := openConfiguredDirectory(app, node, node.MetadataLogDir, point)
+	if err != nil {
+		return Target{}, err
+	}
+	for _, dir := range node.Directories() {
+		if dir == node.MetadataLogDir {
+			continue
+		}
+
+		// A failed data disk must not keep the user from reading the metadata log.
+		other, err := openConfiguredDirectory(app, node, dir, "")
+		if err != nil {
+			app.Warn(err, "The output does not include this directory.")
+			continue
+		}
+		target.Logs = append(target.Logs, other.Logs...)
+	}
+	return target, nil
+}
+
+// readLocations reads a configuration file for the sake of its log directories. Those do not
+// depend on the Kafka version, or on whether Kafka accepts the other settings.
+func readLocations(app *App, file string) (*config.Node, error) {
+	files, err := app.ReadNodeConfigs([]string{file})
+	if err != nil {
+		return nil, err
+	}
+
+	parsed := files[0].Parse(release.Newest(), nil)
+	for _, reference := range parsed.Unresolved {
+		if slices.Contains(LocationKeys, reference.Key) {
+			options := ConfigOptions{File: file}
+			return nil, UsageError(options.describeUnresolved(reference),
+				reference.Hint+", or pass the log directory instead of the configuration file")
+		}
+	}
+	return parsed.Node, nil
+}
+
+// openConfiguredDirectory opens one log directory of node. The configuration's owner chooses
+// the path, so the directory is read with that user's permissions.
+func openConfiguredDirectory(app *App, node *config.Node, dir, point string) (Target, error) {
+	if _, err := node.Disk.ReadDir(dir); err != nil {
+		return Target{}, UsageError(fmt.Errorf("cannot read a log directory of %s: %w", node.File, err),
+			"run the command on the node's machine, or pass a copy of the log directory")
+	}
+
+	app.yieldToKafka()
+	src := inputfs.FromFS(app.Progress.count(fsx.Dir(node.Disk, dir)), dir, io.NopCloser(nil))
+	return findLogs(app, src, point)
+}

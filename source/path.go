@@ -1,0 +1,150 @@
+package source
+
+import (
+	"bytes"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/metaprops"
+)
+
+// PathKind is what a path on this machine contains.
+type PathKind int
+
+// The kinds of paths.
+const (
+	// Missing means that the path cannot be examined. It may still be usable, as DIR@POINT
+	// or a path inside an archive is. Otherwise, opening it reports the reason.
+	Missing PathKind = iota
+	// Directory is a directory, which may contain log directories or configuration files.
+	Directory
+	// Stream is a pipe or a device. It is not examined, because it can be read only once.
+	Stream
+	// Config is a properties file that is meant to configure a Kafka node.
+	Config
+	// Text is any other text file, such as a server log, a manifest or meta.properties.
+	Text
+	// Binary is any other file, such as an archive or a log segment. It includes the files
+	// that cannot be read, for which opening reports the reason.
+	Binary
+)
+
+const (
+	// binarySniffBytes is how much of a file must be free of control characters to count as text.
+	binarySniffBytes = 512
+	// configSniffBytes is how much of a text file is searched for the settings of a node.
+	configSniffBytes = 256 << 10
+)
+
+// ClassifyPath returns what a path contains. It reads only the beginning of a regular file.
+func ClassifyPath(path string) PathKind {
+	info, err := os.Stat(path)
+	switch {
+	case err != nil:
+		return Missing
+	case info.IsDir():
+		return Directory
+	case !info.Mode().IsRegular():
+		return Stream
+	}
+
+	head, err := readHead(path)
+	if err != nil {
+		return Binary
+	}
+	return classifyContent(filepath.Base(path), head)
+}
+
+// Argument is a command-line argument that has been classified.
+type Argument struct {
+	Name string
+	Kind PathKind // Missing for an address, and for standard input
+}
+
+// Classify classifies each of the names, so that a command reads them only once for that.
+func Classify(names []string) []Argument {
+	arguments := make([]Argument, len(names))
+	for i, name := range names {
+		arguments[i] = Argument{Name: name, Kind: ClassifyPath(name)}
+	}
+	return arguments
+}
+
+// IsTextFile reports whether a path is of the kind [Config] or [Text]. A command that accepts no
+// other text file treats both as a configuration, and reports what is wrong with its content.
+func IsTextFile(path string) bool {
+	kind := ClassifyPath(path)
+	return kind == Config || kind == Text
+}
+
+// readHead returns the first configSniffBytes bytes of a file.
+func readHead(path string) ([]byte, error) {
+	file, err := fsx.OS{}.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+
+	return io.ReadAll(io.LimitReader(file, configSniffBytes))
+}
+
+// classifyContent returns the kind of a regular file that has the given name and begins with head.
+func classifyContent(name string, head []byte) PathKind {
+	switch {
+	case bytes.ContainsFunc(head[:min(len(head), binarySniffBytes)], isBinaryControl):
+		return Binary
+	case name == metaprops.Name:
+		return Text // it has a node.id, but belongs to a log directory
+	case hasPropertiesSyntax(head) && config.IsNodeConfig(head):
+		return Config
+	case filepath.Ext(name) == ".properties":
+		// The user needs to learn what the file lacks, for example because it is empty.
+		return Config
+	default:
+		return Text
+	}
+}
+
+// isBinaryControl reports whether r is a control character that text files do not contain.
+func isBinaryControl(r rune) bool {
+	return r < ' ' && !strings.ContainsRune("\t\n\r\f", r)
+}
+
+// settingLine matches KEY=VALUE at the start of a line.
+var settingLine = text.LazyRegexp(`^[\w.-]+\s*=`)
+
+// hasPropertiesSyntax reports whether most lines of a file, including the first one, are
+// settings. Java parses any text as properties, so the keys alone would also identify a
+// manifest, a script or a server log that contains a node's settings.
+func hasPropertiesSyntax(content []byte) bool {
+	const byteOrderMark = "\uFEFF"
+	rest := strings.TrimPrefix(string(content), byteOrderMark)
+	if strings.HasPrefix(rest, "#!") {
+		return false
+	}
+
+	settings, others := 0, 0
+	isContinued := false
+	for line := range strings.Lines(rest) {
+		trimmed := strings.TrimSpace(line)
+		isComment := trimmed == "" || trimmed[0] == '#' || trimmed[0] == '!'
+		switch {
+		case isContinued:
+		case isComment:
+			continue
+		case settingLine().MatchString(line):
+			settings++
+		case settings == 0:
+			return false
+		default:
+			others++
+		}
+		isContinued = strings.HasSuffix(trimmed, `\`)
+	}
+	return settings > others
+}
