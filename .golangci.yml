@@ -163,6 +163,17 @@ linters:
             - github.com/kraftctl/kraftctl/metaprops
             - github.com/kraftctl/kraftctl/internal
           deny: *ours
+        # Within inspect, imports point from preflight to load to verify.
+        verify:
+          list-mode: lax
+          files: ["${base-path}/inspect/verify/**", "!$test"]
+          deny:
+            - { pkg: github.com/kraftctl/kraftctl/inspect/load, desc: "verify finds problems; load predicts their consequences" }
+        load:
+          list-mode: lax
+          files: ["${base-path}/inspect/load/**", "!$test"]
+          deny:
+            - { pkg: github.com/kraftctl/kraftctl/inspect/preflight, desc: "preflight builds on load" }
         collect:
           list-mode: lax
           files: ["${base-path}/collect/**", "!${base-path}/cmd/**", "!$test"]

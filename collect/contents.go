@@ -236,7 +236,7 @@ func (r *contentsReader) checkInactiveFileNames(directory, topic string) error {
 func listInvalidNames(entries []fs.DirEntry) []string {
 	var names []string
 	for _, entry := range entries {
-		if !entry.IsDir() && hasInvalidOffset(entry.Name()) {
+		if !entry.IsDir() && metalog.HasInvalidOffset(entry.Name()) {
 			names = append(names, entry.Name())
 		}
 	}

@@ -84,7 +84,7 @@ func (s *Survey) readDetached(unattributed *Cluster) []*Cluster {
 
 // readDetachedLog checks whether the given Kafka version can load a metadata log.
 func readDetachedLog(log *metalog.Log, version release.Release) (*DetachedLog, error) {
-	report, err := preflight.Check(log, preflight.Options{Release: version})
+	report, _, err := preflight.Check(log, preflight.Options{Release: version})
 	if err != nil {
 		return nil, err
 	}

@@ -8,8 +8,8 @@ import (
 	"strconv"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/inspect/preflight"
-	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -46,11 +46,12 @@ type MetadataLog struct {
 	// will fail to parse.
 	ForeignFiles []string `json:"foreignFiles,omitempty"`
 
-	// Corruption lists the corrupt files that do not keep the node from starting.
+	// Corruption lists the corrupt files and inconsistent records that do not keep the node
+	// from starting.
 	Corruption []finding.Finding `json:"corruption,omitempty"`
 
 	// Discarded is set if the node will delete valid records because of an older corrupt batch.
-	Discarded *DiscardedLog `json:"discarded,omitempty"`
+	Discarded *load.DiscardedLog `json:"discarded,omitempty"`
 
 	// EarlierRecords is set if the log has no records, although its other files show that it
 	// once had some. It is a clause that names the evidence.
@@ -76,8 +77,8 @@ type LoadFailure struct {
 	Finding      finding.Finding `json:"finding"`
 	KafkaMessage string          `json:"kafkaMessage,omitempty"`
 
-	// Corrupt is true if a file is corrupt. Otherwise, the files are intact, but the
-	// Kafka version does not support their content.
+	// Corrupt is true if a file is corrupt or a record is inconsistent. Otherwise, the files
+	// are intact, but the Kafka version does not support their content.
 	Corrupt bool `json:"corrupt,omitempty"`
 }
 
@@ -111,151 +112,32 @@ func readMetadataLog(node *Node, log *metalog.Log, verifyAllSegments bool) (*Met
 		return &MetadataLog{EndEpoch: noEpoch, State: &Metadata{image.New()}}, nil
 	}
 
-	end, err := log.End()
+	report, prediction, err := preflight.Check(log, preflight.Options{
+		Release:             node.Settings().Release,
+		Config:              node.Config.Value.Verdict,
+		VerifyOnlyIfDamaged: !verifyAllSegments,
+		LogFilesOnly:        true,
+	})
 	if err != nil {
 		return nil, err
 	}
+
 	result := &MetadataLog{
-		EndOffset:    end.Offset,
-		EndEpoch:     end.Epoch,
-		ForeignFiles: findForeignFiles(log),
+		EndOffset:      prediction.EndOffset,
+		EndEpoch:       prediction.EndEpoch,
+		LastEpochStart: prediction.LastEpochStart,
+		State:          &Metadata{prediction.State},
+		QuorumState:    prediction.Quorum,
+		ForeignFiles:   log.ForeignFiles(),
+		Discarded:      prediction.Discarded,
+		EarlierRecords: prediction.EarlierRecords,
 	}
-	if epoch, ok := lastEpoch(log); ok {
-		result.LastEpochStart = epoch.Offset
-	}
-
-	quorumState, quorumErr := log.Quorum()
-	if quorumErr == nil {
-		result.QuorumState = &quorumState
-	}
-	isQuorumFileValid := quorumErr == nil || errors.Is(quorumErr, fs.ErrNotExist)
-	areSmallFilesValid := isQuorumFileValid && hasValidTopicIDAndEpochs(log)
-
-	// Verifying a log decodes all of its segments and snapshots. That is avoided if the files
-	// that Kafka reads at startup are intact.
-	isLoaded := false
-	if areSmallFilesValid && !verifyAllSegments && !hasHiddenDamage(log, end.Offset) {
-		isLoaded = result.loadIntact(node, log)
-	}
-	if !isLoaded {
-		if err := result.verifyAndLoad(node, log); err != nil {
-			return nil, err
-		}
-	}
-
-	if result.EndOffset == 0 {
-		result.EarlierRecords = describeEarlierRecords(log)
-	}
+	corruptionIsFatal := prediction.Failure != nil
+	result.addLoadProblems(node, report, corruptionIsFatal)
 	if err := result.addDeletedTopics(log, node.Directories); err != nil {
 		return nil, err
 	}
 	return result, nil
-}
-
-// findForeignFiles returns the paths of the log's files whose names Kafka cannot parse.
-func findForeignFiles(log *metalog.Log) []string {
-	if log.Dir != metalog.PartitionDir {
-		return nil // the node has never run, and log is the log directory itself
-	}
-
-	var paths []string
-	for _, file := range log.Files {
-		if hasInvalidOffset(file.Base) || hasInvalidSnapshotID(file.Base) {
-			paths = append(paths, log.Path(file.Base))
-		}
-	}
-	return paths
-}
-
-// hasValidTopicIDAndEpochs reports whether partition.metadata and leader-epoch-checkpoint
-// are valid or absent. A power failure can leave them empty or filled with zeros.
-func hasValidTopicIDAndEpochs(log *metalog.Log) bool {
-	topicID, err := log.ReadFile(topicIDFile)
-	if err == nil {
-		_, err = metalog.ParsePartitionMetadata(topicID)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return false
-	}
-
-	epochs, err := log.ReadFile(LeaderEpochFile)
-	if err == nil {
-		_, err = metalog.ParseEpochs(epochs)
-	}
-	return err == nil || errors.Is(err, fs.ErrNotExist)
-}
-
-// lastEpoch returns the last entry of leader-epoch-checkpoint. It returns false if the file is
-// missing, empty or corrupt.
-func lastEpoch(log *metalog.Log) (metalog.EpochStart, bool) {
-	data, err := log.ReadFile(LeaderEpochFile)
-	if err != nil {
-		return metalog.EpochStart{}, false
-	}
-	epochs, err := metalog.ParseEpochs(data)
-	if err != nil || len(epochs) == 0 {
-		return metalog.EpochStart{}, false
-	}
-	return epochs[len(epochs)-1], true
-}
-
-// loadIntact sets State and the load problems without verifying the log. It returns false
-// and changes nothing if loading the log reveals corruption or fails.
-func (l *MetadataLog) loadIntact(node *Node, log *metalog.Log) bool {
-	assumedValid := &verify.Report{Valid: true}
-	report, state, err := preflight.CheckAndLoad(log, preflightOptions(node, assumedValid))
-	if err != nil {
-		return false
-	}
-	if state == nil {
-		// The check yields no state if a record is corrupt or missing, or if the check and
-		// image.Load start from different files. Loading the log again shows any corruption.
-		isCorrupt := false
-		state, err = image.Load(log, image.End, func(*metalog.Damage) { isCorrupt = true })
-		if err != nil || isCorrupt {
-			return false
-		}
-	}
-
-	l.State = &Metadata{state}
-	const corruptionIsFatal = false // the log has just been loaded to its end
-	l.addLoadProblems(node, report, corruptionIsFatal)
-	return true
-}
-
-// verifyAndLoad sets State, EndOffset and the load problems of a log that may be corrupt.
-func (l *MetadataLog) verifyAndLoad(node *Node, log *metalog.Log) error {
-	verified := verify.Log(log)
-	startup, err := verify.Forecast(log, verified.Files)
-	if err != nil {
-		return err
-	}
-	report, err := preflight.Check(log, preflightOptions(node, verified))
-	if err != nil {
-		return err
-	}
-
-	state := startup.State
-	if state == nil {
-		state = image.New()
-	}
-	l.State = &Metadata{state}
-	l.EndOffset = startup.End
-	l.Discarded = findDiscardedLog(log, startup)
-
-	corruptionIsFatal := startup.Failure != ""
-	l.addLoadProblems(node, report, corruptionIsFatal)
-	return nil
-}
-
-// preflightOptions returns the options for checking whether a node can load its log.
-func preflightOptions(node *Node, verified *verify.Report) preflight.Options {
-	return preflight.Options{
-		Release:      node.Settings().Release,
-		Config:       node.Config.Value.Verdict,
-		Verified:     verified,
-		LogFilesOnly: true,
-	}
 }
 
 // addLoadProblems sets Failures, Corruption and SnapshotConfigs for the node's Kafka version.
@@ -268,12 +150,13 @@ func (l *MetadataLog) addLoadProblems(node *Node, report *preflight.Report, corr
 
 	for _, found := range report.Findings {
 		f := found.WithLocation()
-		isCorrupt := found.Effect == preflight.Breaks
+		isCorrupt := found.IsAboutCorruption()
+		isFatal := found.Effect == preflight.Stops || (found.Effect == preflight.Breaks && corruptionIsFatal)
 		switch {
-		case isCorrupt && !corruptionIsFatal:
+		case isCorrupt && !isFatal:
 			f.Severity = finding.Warning
 			l.Corruption = append(l.Corruption, f.WithEvidence(found.Details...))
-		case isCorrupt || found.Effect == preflight.Stops:
+		case isFatal:
 			f.Severity = finding.Error
 			failure := LoadFailure{Finding: f, Corrupt: isCorrupt}
 			failure.KafkaMessage, _ = sliceutil.Find(found.Log, func(message string) bool { return message != "" })

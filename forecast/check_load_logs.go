@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/inspect/preflight"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -31,18 +32,6 @@ var foreignDirectory = finding.Register(finding.Rule{
 		"ends in a hyphen and a number, the broker instead renames the subdirectory to *-stray.",
 	Fix: "Move the subdirectory out of the log directory. If log.dirs points to the root of a disk, use a " +
 		"subdirectory of the disk instead.",
-})
-
-var foreignSegment = finding.Register(finding.Rule{
-	Slug:     "foreign-segment",
-	Severity: finding.Error,
-	What: "A partition's directory contains a file that Kafka did not create, but that has one of Kafka's " +
-		"extensions: .log, .index, .timeindex, .txnindex, .snapshot, .swap or .cleaned. In the metadata log's " +
-		"directory, .checkpoint also counts.",
-	Why: "Kafka parses the file name as an offset, and exits with an exception that does not name the partition. " +
-		"If the name is a number, as in 5.log, Kafka instead creates an empty segment at that offset, which can " +
-		"hide existing records.",
-	Fix: "Move the file out of the partition's directory.",
 })
 
 var partitionTwice = finding.Register(finding.Rule{
@@ -170,7 +159,8 @@ func reportBadFile(p *pass, n *node, dir *collect.Directory, file collect.BadFil
 	case collect.InvalidSegmentName:
 		exitOnForeignFile(p, n, file.Path)
 	case collect.MisnamedSegment:
-		f := foreignSegment.At(place, "Kafka will mistake file %s for a log segment", filepath.Base(file.Path))
+		f := preflight.ForeignSegment.At(place,
+			"Kafka will mistake file %s for a log segment", filepath.Base(file.Path))
 		f.Severity = finding.Warning // checkLastReplicas reports the records that this hides
 		f.Why = "The broker will create an empty segment at the offset in the file name. Existing records from that " +
 			"offset on can become unreadable."
@@ -182,17 +172,7 @@ func reportBadFile(p *pass, n *node, dir *collect.Directory, file collect.BadFil
 
 // exitOnForeignFile reports a file in a partition's directory whose name Kafka cannot parse.
 func exitOnForeignFile(p *pass, n *node, path string) {
-	name := filepath.Base(path)
-	f := foreignSegment.At(finding.Place{File: path}, "Kafka will mistake file %s for one of its own files", name)
-	f.Why = "The node will exit because it cannot parse the file name as an offset."
-	f.Fix = "Rename the file so that Kafka ignores it: " + text.MoveAsideCommand(path)
-
-	// Kafka's error for a .checkpoint file depends on the name's length, and is not predicted.
-	var kafkaMessage string
-	if !strings.Contains(name, ".checkpoint") {
-		prefix, _, _ := strings.Cut(name, ".")
-		kafkaMessage = fmt.Sprintf("NumberFormatException: For input string: %q", prefix)
-	}
+	f, kafkaMessage := preflight.DescribeForeignFile(path)
 	p.exit(n, f, kafkaMessage)
 }
 

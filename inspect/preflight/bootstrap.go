@@ -7,13 +7,11 @@ import (
 	"fmt"
 	"maps"
 
+	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
-
-// isBootstrapSnapshot reports whether the snapshot called name is the bootstrap snapshot.
-func isBootstrapSnapshot(name metalog.Name) bool { return name.Offset == 0 && name.Epoch == 0 }
 
 // checkpointPath returns the path of bootstrap.checkpoint for messages.
 func (c *checker) checkpointPath() string { return c.dir + "/" + metalog.BootstrapName }
@@ -22,11 +20,13 @@ func (c *checker) checkpointPath() string { return c.dir + "/" + metalog.Bootstr
 // result is valid once the log has been scanned.
 func (c *checker) logIsEmpty() bool { return c.report.Reads.Records == 0 }
 
+// isBrokerOnly reports whether the node is known to be a broker and not a controller.
+func (c *checker) isBrokerOnly() bool { return c.node.IsBroker() && !c.node.IsController() }
+
 // fetchesInitialRecords reports whether the node is known to get the first records of its
 // log from the active controller, instead of writing them itself.
 func (c *checker) fetchesInitialRecords() bool {
-	isBrokerOnly := c.node.IsBroker() && !c.node.IsController()
-	return isBrokerOnly || c.joinsDynamicQuorum()
+	return c.isBrokerOnly() || c.joinsDynamicQuorum()
 }
 
 // initializesLog reports whether the node would write the initial records to its log itself.
@@ -100,7 +100,7 @@ func (c *checker) scanInitialRecords(file metalog.Name) (*scanner, error) {
 	s := newScanner(c.rel, c.node)
 	s.isBootstrapFile = true
 	s.initializesLog = c.initializesLog()
-	if err := c.readFile(file, s.scanRecord); err != nil {
+	if err := c.readFile(file, s.Record); err != nil {
 		return nil, err
 	}
 	return s, nil
@@ -132,10 +132,10 @@ func (c *checker) bootstrapSnapshotUse() (use, why string) {
 		return useRead, c.describeInitialRecordsUse()
 	case initializesFromSnapshot.Contains(c.rel):
 		return useRead, "only the voters are used; the log already has metadata records"
-	case skipsBootstrapSnapshot.Contains(c.rel):
+	case load.SkipsBootstrapSnapshot.Contains(c.rel):
 		return useRead, fmt.Sprintf("only the voters are used; Kafka %s skips metadata records in a bootstrap snapshot",
 			c.rel)
-	case replaysFromZero.Contains(c.rel):
+	case load.ReplaysFromZero.Contains(c.rel):
 		return useIgnored, fmt.Sprintf("Kafka %s replays the log from offset 0 instead", c.rel)
 	default:
 		return useIgnored, "a newer snapshot exists"

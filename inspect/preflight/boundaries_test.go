@@ -111,10 +111,10 @@ func TestFindingsAtRuleBoundaries(t *testing.T) {
 			release: "4.2",
 			fsys: newDirectory(
 				nil,
-				batch(1, metadataVersion(30)),
-				batch(2, atVersion(metadata.NewBrokerRegistrationChangeRecord(), 3)),
+				batch(1, metadataVersion(30), atVersion(metadata.NewRegisterBrokerRecord(), 0)),
+				batch(3, atVersion(metadata.NewBrokerRegistrationChangeRecord(), 3)),
 			),
-			want: "stops feature-level @1, ignored record-version @2",
+			want: "stops feature-level @1, ignored record-version @3",
 		},
 		{
 			name:    "the records of bootstrap.checkpoint and the bootstrap snapshot are the same",

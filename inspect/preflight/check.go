@@ -3,10 +3,10 @@ package preflight
 import (
 	"slices"
 
+	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -23,16 +23,36 @@ type Options struct {
 	// Verified is the result of [verify.Log] for the log. If it is nil, Check computes it.
 	Verified *verify.Report
 
-	// LogFilesOnly omits the findings about the node's configuration, meta.properties and
-	// topic configs, for callers that check those themselves. An unsupported version of
-	// meta.properties is still reported.
+	// VerifyOnlyIfDamaged makes Check compute Verified only if there is a sign of damage.
+	VerifyOnlyIfDamaged bool
+
+	// LogFilesOnly omits the findings about the node's configuration, meta.properties, foreign
+	// files and topic configs, for callers that check those themselves. An unsupported version
+	// of meta.properties is still reported.
 	LogFilesOnly bool
 }
 
-// Check predicts whether opts.Release can load the log directory that contains log. It
+// Check predicts whether opts.Release can load the log directory that contains log. It also
+// returns the prediction on which the report is based, and reads the log once for both. It
 // returns an error only if a file cannot be read; all other problems are findings.
-func Check(log *metalog.Log, opts Options) (*Report, error) {
-	return newChecker(log, opts).run(opts)
+func Check(log *metalog.Log, opts Options) (*Report, *load.Prediction, error) {
+	verified := opts.Verified
+	if verified == nil && !opts.VerifyOnlyIfDamaged {
+		verified = verify.Log(log)
+	}
+
+	c := newChecker(log, opts)
+	prediction, err := load.Predict(log, load.Options{Release: opts.Release, Verified: verified, Observer: c.loaded})
+	if err != nil {
+		return nil, nil, err
+	}
+	c.prediction = prediction
+
+	report, err := c.run(opts)
+	if err != nil {
+		return nil, nil, err
+	}
+	return report, prediction, nil
 }
 
 // A checker builds the report for one log directory and one release.
@@ -45,14 +65,13 @@ type checker struct {
 	// bootstrapSnapshot is the snapshot at offset 0 and epoch 0, or zero if there is none.
 	bootstrapSnapshot metalog.Name
 
+	prediction *load.Prediction
+	loaded     *scanner // summary of the records that the release loads
+
 	// checkMetadataLog stores what it reads in these fields.
-	loaded                   *scanner        // summary of the records that the release loads
 	bootstrapSnapshotRecords int64           // number of metadata records in bootstrapSnapshot
 	quorum                   *metalog.Quorum // content of quorum-state, or nil
 	quorumIsTooNewToParse    bool            // even kraftctl does not support its data_version
-
-	// builder receives the records that the release loads. Only [CheckAndLoad] sets it.
-	builder *image.Builder
 
 	report *Report
 }
@@ -72,7 +91,7 @@ func newChecker(log *metalog.Log, opts Options) *checker {
 		loaded: newScanner(opts.Release, node),
 		report: newReport(dir, opts.Release),
 	}
-	if snapshot, ok := sliceutil.Find(log.Snapshots, isBootstrapSnapshot); ok {
+	if snapshot, ok := sliceutil.Find(log.Snapshots, load.IsBootstrapSnapshot); ok {
 		c.bootstrapSnapshot = snapshot
 	}
 	return c
@@ -89,13 +108,13 @@ func (c *checker) run(opts Options) (*Report, error) {
 	}
 
 	// The remaining checks depend on what checkMetadataLog has read.
-	if err := c.checkDamage(opts.Verified); err != nil {
-		return nil, err
-	}
+	c.checkDamage()
+	c.checkReplay()
 	if opts.LogFilesOnly {
 		c.report.Findings = slices.DeleteFunc(c.report.Findings, isCheckedByCaller)
-	} else if err := c.checkTopics(); err != nil {
-		return nil, err
+	} else {
+		c.checkFileNames()
+		c.checkTopics()
 	}
 
 	c.acceptRegisteredLevel()

@@ -108,48 +108,32 @@ func setSegmentBytesCommand(server string, topics []string, value int64) string 
 	return fmt.Sprintf("for topic in %s; do %s; done", strings.Join(quoted, " "), alter(`"$topic"`))
 }
 
-// noteConfig records whether a ConfigRecord sets an invalid topic config, and collects the
-// broker configs of the snapshot. It ignores records that delete a config.
+// noteConfig collects the broker configs of the snapshot. It ignores records that delete a config.
 func (s *scanner) noteConfig(r *metalog.Record, record *metadata.ConfigRecord) {
-	if !record.Value.Valid {
+	if !record.Value.Valid || record.ResourceType != image.BrokerConfig || !r.InSnapshot() {
 		return
 	}
 
-	switch {
-	case record.ResourceType == image.TopicConfig:
-		if _, isBelow := release.TopicMinimum(s.rel, record.Name, record.Value.String); isBelow {
-			s.sawInvalidTopicConfig = true
-		}
-	case record.ResourceType == image.BrokerConfig && r.InSnapshot():
-		// The record's strings point into a buffer that the reader reuses.
-		configs := s.snapshotConfigs[record.ResourceName]
-		if configs == nil {
-			configs = map[string]string{}
-			s.snapshotConfigs[strings.Clone(record.ResourceName)] = configs
-		}
-		configs[strings.Clone(record.Name)] = strings.Clone(record.Value.String)
+	// The record's strings point into a buffer that the reader reuses.
+	configs := s.snapshotConfigs[record.ResourceName]
+	if configs == nil {
+		configs = map[string]string{}
+		s.snapshotConfigs[strings.Clone(record.ResourceName)] = configs
 	}
+	configs[strings.Clone(record.Name)] = strings.Clone(record.Value.String)
 }
 
-// checkTopics reports topic configs that the release rejects. It replays the log, but only
-// if the scan saw an invalid value. The replay is needed because the value may have been
-// corrected since, or the topic deleted. A damaged log cannot be replayed, so it is skipped.
-func (c *checker) checkTopics() error {
-	if !c.loaded.sawInvalidTopicConfig || c.loaded.damaged {
-		return nil
+// checkTopics reports topic configs that the release rejects. It skips a damaged log, in which
+// the record that corrects a value may be unreadable.
+func (c *checker) checkTopics() {
+	if c.prediction.Incomplete {
+		return
 	}
-
-	// Partitions do not affect configs, and their records make up most of a log.
-	states := image.States{Log: c.log, Skip: metadata.IsValidPartitionRecord}
-	state, err := states.Before(image.End)
-	if err != nil {
-		return err
-	}
-
-	invalid, logMessage := CheckTopicConfigs(state, c.rel, "HOST:PORT")
+	invalid, logMessage := CheckTopicConfigs(c.prediction.State, c.rel, "HOST:PORT")
 	if invalid == nil {
-		return nil
+		return
 	}
+
 	f := topicConfig.at(c.dir, "%s", invalid.Message)
 	f.Evidence = invalid.Evidence
 	f.Fix = invalid.Fix
@@ -160,5 +144,4 @@ func (c *checker) checkTopics() error {
 		f.Log = []string{logMessage}
 	}
 	c.addFindings(f)
-	return nil
 }

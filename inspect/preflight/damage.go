@@ -2,9 +2,14 @@ package preflight
 
 import (
 	"cmp"
+	"fmt"
+	"path/filepath"
 	"slices"
+	"strings"
 
+	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/inspect/verify"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -18,31 +23,77 @@ var renameAdvice = map[metalog.Kind]string{
 	metalog.EpochCheckpoint: "Rename the corrupt file so that Kafka rebuilds it from the metadata log",
 }
 
-// checkDamage adds a finding for each damaged file in report, which is the result of
-// [verify.Log]. If report is nil, it verifies the log first. Otherwise it overwrites the
-// predicted consequences in report with those for the release.
-func (c *checker) checkDamage(report *verify.Report) error {
-	if report == nil {
-		report = verify.Log(c.log)
-	}
-	if report.Valid {
-		return nil
-	}
-
-	// The effect of damage depends on which files the release loads, so let Forecast
-	// update the problems in report.Files for this release.
-	if !c.isDataDirectory() {
-		if _, err := verify.Forecast(c.visibleLog(), report.Files); err != nil {
-			return err
-		}
-	}
-
-	for _, file := range report.Files {
-		if file.Verdict == verify.Damaged && !c.isReportedElsewhere(file) {
+// checkDamage adds a finding for each damaged file.
+func (c *checker) checkDamage() {
+	for _, file := range c.prediction.Damaged {
+		if !c.isReportedElsewhere(file.File) {
 			c.reportDamagedFile(file)
 		}
 	}
-	return nil
+}
+
+// checkReplay adds a finding for the first record that contradicts the records before it,
+// unless a damaged file already explains that the node will fail.
+func (c *checker) checkReplay() {
+	failure := c.prediction.Failure
+	if failure == nil || failure.Cause != load.Inconsistent {
+		return
+	}
+	for _, file := range c.prediction.Damaged {
+		if slices.ContainsFunc(file.Faults, func(p *load.Fault) bool { return p.Effect == load.Stops }) {
+			return
+		}
+	}
+
+	// The replay has applied records that the release cannot decode, and may skip.
+	if c.report.hasFinding(func(f Finding) bool { return f.rule == recordType || f.rule == recordLayout }) {
+		return
+	}
+
+	f := replayFailure.at(c.log.Path(failure.File.Base), "a metadata record contradicts the records before it")
+	f.Evidence = []string{failure.Message}
+	f.batchOffset = inSnapshot
+	if failure.File.Kind == metalog.Segment {
+		f.Offset = failure.Offset
+		f.batchOffset = *failure.Offset
+	}
+	f.Fix = "To list all inconsistent records, run: kraftctl inspect verify --replay " + text.ShellQuote(c.dir)
+
+	f.Why = "The node will exit while it replays the metadata log."
+	if c.isBrokerOnly() {
+		f.Effect = Hides
+		f.Why = "The broker will log a metadata loading fault, and its metadata may be incorrect."
+	}
+	c.addFindings(f)
+}
+
+// checkFileNames adds a finding for each file whose name Kafka cannot parse.
+func (c *checker) checkFileNames() {
+	for _, path := range c.log.ForeignFiles() {
+		f := foreignSegment.at(path, "")
+		var kafkaMessage string
+		f.Finding, kafkaMessage = DescribeForeignFile(path)
+		if kafkaMessage != "" {
+			f.Log = []string{kafkaMessage}
+		}
+		c.addFindings(f)
+	}
+}
+
+// DescribeForeignFile returns the finding for a file in a partition's directory whose name
+// Kafka cannot parse. The second result is the message that Kafka will log, if it is known.
+func DescribeForeignFile(path string) (finding.Finding, string) {
+	name := filepath.Base(path)
+	f := ForeignSegment.At(finding.Place{File: path}, "Kafka will mistake file %s for one of its own files", name)
+	f.Why = "The node will exit because it cannot parse the file name as an offset."
+	f.Fix = "Rename the file so that Kafka ignores it: " + text.MoveAsideCommand(path)
+
+	// Kafka's error for a .checkpoint file depends on the name's length, and is not predicted.
+	if strings.Contains(name, ".checkpoint") {
+		return f, ""
+	}
+	prefix, _, _ := strings.Cut(name, ".")
+	return f, fmt.Sprintf("NumberFormatException: For input string: %q", prefix)
 }
 
 // isReportedElsewhere reports whether checkQuorumState or checkMetaProperties has already
@@ -56,19 +107,19 @@ func (c *checker) isReportedElsewhere(file *verify.File) bool {
 
 // reportDamagedFile adds a finding for the most severe problem of file. It disregards records
 // of unknown types, which the scanner reports.
-func (c *checker) reportDamagedFile(file *verify.File) {
-	problems := sliceutil.Reject(file.Problems, func(p *verify.Problem) bool { return p.Kind == "unknown-record" })
+func (c *checker) reportDamagedFile(file load.DamagedFile) {
+	problems := sliceutil.Reject(file.Faults, func(p *load.Fault) bool { return p.Kind == verify.UnknownRecord })
 	if len(problems) == 0 {
 		return
 	}
 
-	worst := slices.MaxFunc(problems, func(a, b *verify.Problem) int { return cmp.Compare(a.Effect, b.Effect) })
-	f := damageFinding(file.Path, file.Kind, worst)
+	worst := slices.MaxFunc(problems, func(a, b *load.Fault) int { return cmp.Compare(a.Effect, b.Effect) })
+	f := damageFinding(file.Path, file.Kind, worst.Problem)
 	f.Count = file.Count
 
 	// Kafka needs the voters in the bootstrap snapshot even if it skips the other records.
 	holdsVoters := c.bootstrapSnapshot.Base != "" && file.Path == c.log.Path(c.bootstrapSnapshot.Base)
-	if worst.Effect == verify.Harmless && !holdsVoters {
+	if worst.Effect == load.Harmless && !holdsVoters {
 		f.Effect = Note
 	}
 	c.addFindings(f)

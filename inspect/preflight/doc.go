@@ -1,7 +1,8 @@
 // Package preflight predicts whether a Kafka release can load a node's metadata directory,
 // for example before an upgrade, a downgrade, or a move to another node.
 //
-// [Check] reads the files that the release would read on startup and returns a [Report].
+// [Check] has package load predict the startup, checks each record that the release would
+// read, and returns a [Report].
 // The report lists the findings in the order in which the node would encounter them, and
 // derives a [Verdict] and the steps that remove the obstacles.
 //

@@ -393,7 +393,7 @@ func TestUnreadableFileIsAnError(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			report, err := preflight.Check(log, preflight.Options{Release: release.V4_1})
+			report, _, err := preflight.Check(log, preflight.Options{Release: release.V4_1})
 			if err == nil {
 				t.Fatalf("Check() = %+v, want a permission error", report)
 			}

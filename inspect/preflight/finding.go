@@ -73,12 +73,15 @@ type Finding struct {
 const inSnapshot = -1
 
 // DependsOnVersion reports whether another Kafka version might not have the problem. That is
-// not the case for a corrupt file, or for a missing or invalid meta.properties.
+// not the case for a corrupt or foreign file, or for a missing or invalid meta.properties.
 func (f Finding) DependsOnVersion() bool {
-	isCorrupt := f.Effect == Breaks || f.rule == bootstrapDamaged
+	isCorrupt := f.IsAboutCorruption() || f.rule == bootstrapDamaged || f.rule == foreignSegment
 	lacksMetaProperties := f.rule == metaProperties && !f.isAboutVersion
 	return !isCorrupt && !lacksMetaProperties
 }
+
+// IsAboutCorruption reports whether the finding is a damaged file or an inconsistent record.
+func (f Finding) IsAboutCorruption() bool { return f.Effect == Breaks || f.rule == replayFailure }
 
 // isAboutLevel reports whether the finding is an unsupported feature level.
 func (f *Finding) isAboutLevel() bool {

@@ -38,8 +38,8 @@ func check(t *testing.T, fsys fs.FS, version string, options ...option) *preflig
 	return checkAt(t, fsys, ".", version, options...)
 }
 
-// checkAt checks the log directory dir against a Kafka version. It also verifies that
-// CheckAndLoad returns the same report as Check.
+// checkAt checks the log directory dir against a Kafka version. It also verifies the
+// state that Check returns.
 func checkAt(t *testing.T, fsys fs.FS, dir, version string, options ...option) *preflight.Report {
 	t.Helper()
 	log := openLog(t, fsys, dir)
@@ -50,11 +50,11 @@ func checkAt(t *testing.T, fsys fs.FS, dir, version string, options ...option) *
 		}
 	}
 
-	report, err := preflight.Check(log, opts)
+	report, prediction, err := preflight.Check(log, opts)
 	if err != nil {
 		t.Fatal(err)
 	}
-	assertCheckAndLoadAgrees(t, log, opts, report)
+	assertStateIsComplete(t, log, prediction)
 	return report
 }
 

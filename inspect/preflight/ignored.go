@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -83,7 +84,7 @@ func (c *checker) ignoredRecordsFinding(changes []image.Change) Finding {
 // lacksMetadataVersion reports whether the release loads records, but none that sets
 // metadata.version. It returns false for a damaged log, where that record may be unreadable.
 func (c *checker) lacksMetadataVersion() bool {
-	if c.logIsEmpty() || c.loaded.damaged {
+	if c.logIsEmpty() || c.prediction.Incomplete {
 		return false
 	}
 	return !c.loaded.hasMetadataVersion()
@@ -124,7 +125,7 @@ func (c *checker) checkUnreplicatedRecords() error {
 	segmentsOnly := *c.log
 	segmentsOnly.Snapshots = nil
 	inSegments := newScanner(c.rel, c.node)
-	if err := visitRecords(segmentsOnly.Records(wholeLog), inSegments.scanRecord); err != nil {
+	if err := visitRecords(segmentsOnly.Records(load.WholeLog), inSegments.Record); err != nil {
 		return err
 	}
 	if !inSegments.hasMetadataVersion() {
@@ -164,8 +165,8 @@ func (c *checker) ignoredMetadata(visible *metalog.Log) ([]image.Change, error) 
 	// The release reads the control records of the bootstrap snapshot, which list the voters,
 	// even though it skips the metadata records.
 	err := errors.Join(
-		visitRecords(c.log.Records(wholeLog), complete.Apply),
-		visitRecords(visible.Records(wholeLog), loaded.Apply),
+		visitRecords(c.log.Records(load.WholeLog), complete.Apply),
+		visitRecords(visible.Records(load.WholeLog), loaded.Apply),
 		c.readControlRecords(c.bootstrapSnapshot, loaded.Apply),
 	)
 

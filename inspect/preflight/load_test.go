@@ -1,82 +1,82 @@
 package preflight_test
 
 import (
-	"io/fs"
 	"reflect"
+	"slices"
 	"testing"
-	"testing/fstest"
 
+	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/inspect/preflight"
-	"github.com/kraftctl/kraftctl/inspect/verify"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// assertCheckAndLoadAgrees checks that CheckAndLoad returns want, which is the result of
-// Check, and that any state it returns equals that of image.Load.
-func assertCheckAndLoadAgrees(t *testing.T, log *metalog.Log, opts preflight.Options, want *preflight.Report) {
+// assertStateIsComplete checks that the predicted state of an intact log equals that of image.Load.
+func assertStateIsComplete(t *testing.T, log *metalog.Log, prediction *load.Prediction) {
 	t.Helper()
-	got, state, err := preflight.CheckAndLoad(log, opts)
-	if err != nil {
-		t.Fatal(err)
+	if prediction.Incomplete || len(prediction.Damaged) > 0 {
+		return
 	}
-	if got.Text() != want.Text() {
-		t.Errorf("report of CheckAndLoad:\n%s\nwant:\n%s", got.Text(), want.Text())
-	}
-	if got.Reads != want.Reads {
-		t.Errorf("Reads of CheckAndLoad = %+v, want %+v", got.Reads, want.Reads)
-	}
-	if state == nil {
+	// The snapshots of the fixtures need not match their segments.
+	if len(prediction.Visible.Snapshots) == 0 && slices.ContainsFunc(log.Snapshots, isRegularSnapshot) {
 		return
 	}
 
-	wantState, err := image.Load(log, image.End, func(damage *metalog.Damage) {
-		t.Errorf("CheckAndLoad returned a state despite %v", damage)
+	want, err := image.Load(log, image.End, func(damage *metalog.Damage) {
+		t.Errorf("the prediction has no damage, but image.Load found %v", damage)
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if changes := image.Diff(wantState, state); len(changes) > 0 {
-		t.Errorf("the state of CheckAndLoad differs from that of image.Load: %+v", changes)
+	if changes := image.Diff(want, prediction.State); len(changes) > 0 {
+		t.Errorf("the predicted state differs from that of image.Load: %+v", changes)
 	}
-	if !reflect.DeepEqual(state.Provenance, wantState.Provenance) {
-		t.Errorf("Provenance = %+v, want %+v", state.Provenance, wantState.Provenance)
+	if !reflect.DeepEqual(prediction.State.Provenance, want.Provenance) {
+		t.Errorf("Provenance = %+v, want %+v", prediction.State.Provenance, want.Provenance)
 	}
 }
 
-// segmentCounter counts how often the segment is opened.
-type segmentCounter struct {
-	fstest.MapFS
-	opened int
+func isRegularSnapshot(name metalog.Name) bool { return !load.IsBootstrapSnapshot(name) }
+
+func TestInconsistentRecord(t *testing.T) {
+	removeTopic := atVersion(&metadata.RemoveTopicRecord{}, 0)
+	inSegment := newDirectory(nil, batch(1, metadataVersion(21)), batch(2, removeTopic))
+
+	t.Run("in a segment", func(t *testing.T) {
+		report := check(t, inSegment, "4.2")
+		assertFindings(t, report, "stops replay-fails @2")
+		assertVerdict(t, report, preflight.Fails)
+		assertTextContains(t, report, "tried to remove the topic", "kraftctl inspect verify --replay .")
+		assertTextOmits(t, report, "Wait until every node has written a snapshot")
+	})
+
+	t.Run("on a broker-only node", func(t *testing.T) {
+		report := check(t, inSegment, "4.2", withConfig(config.Node{Roles: config.Roles{Broker: true}}))
+		assertFindings(t, report, "ignored replay-fails @2")
+	})
+
+	t.Run("in the snapshot", func(t *testing.T) {
+		snapshot := files{snapshotPath(2): snapshotOf(metadataVersion(21), removeTopic)}
+		report := check(t, newDirectory(snapshot, batch(1, metadataVersion(21))), "4.2")
+		assertFindings(t, report, "stops replay-fails")
+		if got := requireFinding(t, report, "replay-fails").File; got != snapshotPath(2) {
+			t.Errorf("file = %s, want %s", got, snapshotPath(2))
+		}
+	})
+
+	t.Run("before the snapshot", func(t *testing.T) {
+		snapshot := files{snapshotPath(3): snapshotOf(metadataVersion(7))}
+		fsys := newDirectory(snapshot, batch(1, metadataVersion(7)), batch(2, removeTopic))
+		assertFindings(t, check(t, fsys, "3.6"), "")
+		assertFindings(t, check(t, fsys, "3.5"), "stops replay-fails @2") // replays from offset 0
+	})
 }
 
-func (c *segmentCounter) Open(name string) (fs.File, error) {
-	if name == segment {
-		c.opened++
-	}
-	return c.MapFS.Open(name)
-}
-
-func TestCheckAndLoadReadsTheLogOnce(t *testing.T) {
-	fsys := &segmentCounter{MapFS: newDirectory(nil, batch(1, metadataVersion(20)))}
-	log, err := metalog.OpenLog(fsys, metalog.PartitionDir, metalog.PartitionDir)
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	fsys.opened = 0 // count only what CheckAndLoad opens
-
-	// Passing Verified prevents a separate read of the segment for verification.
-	opts := preflight.Options{Release: release.Newest(), Verified: &verify.Report{Valid: true}}
-	_, state, err := preflight.CheckAndLoad(log, opts)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if state == nil {
-		t.Fatal("CheckAndLoad returned no state for a valid log")
-	}
-	if fsys.opened != 1 {
-		t.Errorf("the segment was opened %d times, want 1", fsys.opened)
-	}
+func TestForeignFile(t *testing.T) {
+	fsys := newDirectory(files{metalog.PartitionDir + "/notes.log": "text"}, batch(1, metadataVersion(21)))
+	report := check(t, fsys, "4.2")
+	assertFindings(t, report, "stops foreign-segment")
+	assertFatalMessage(t, report, `NumberFormatException: For input string: "notes"`)
 }

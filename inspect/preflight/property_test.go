@@ -138,7 +138,7 @@ func checkPartition(t *testing.T, fsys fstest.MapFS, rel release.Release) *prefl
 	if err != nil {
 		t.Fatal(err)
 	}
-	report, err := preflight.Check(log, preflight.Options{Release: rel})
+	report, _, err := preflight.Check(log, preflight.Options{Release: rel})
 	if err != nil {
 		t.Fatal(err)
 	}

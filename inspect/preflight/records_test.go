@@ -96,7 +96,19 @@ func TestRecordTypeIsReportedOnlyByReleasesThatLackIt(t *testing.T) {
 func TestEffectOfNewerRecords(t *testing.T) {
 	partition := metadata.NewPartitionRecord()
 	partition.Directories = []metadata.UUID{{9}} // any ID; the field is new in version 1
+	partition.Replicas = []int32{1}
 	change := metadata.NewPartitionChangeRecord()
+	change.PartitionId = 0
+
+	// The snapshot has the partition and the broker that the records change.
+	existing := metadata.NewPartitionRecord()
+	existing.PartitionId = 0
+	snapshot := files{snapshotPath(2): snapshotOf(
+		metadataVersion(7),
+		atVersion(metadata.NewTopicRecord(), 0),
+		atVersion(existing, 0),
+		atVersion(metadata.NewRegisterBrokerRecord(), 0),
+	)}
 
 	tests := []struct {
 		name        string
@@ -165,7 +177,8 @@ func TestEffectOfNewerRecords(t *testing.T) {
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			report := check(t, newDirectory(nil, batch(1, metadataVersion(7)), batch(2, test.record)), test.release)
+			fsys := newDirectory(snapshot, batch(1, metadataVersion(7)), batch(2, test.record))
+			report := check(t, fsys, test.release)
 			assertVerdict(t, report, test.want)
 			assertFatalMessage(t, report, test.wantMessage)
 			if fatal := firstWithEffect(report, preflight.Stops); fatal != nil && *fatal.Offset != 2 {

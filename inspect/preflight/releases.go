@@ -7,9 +7,6 @@ import "github.com/kraftctl/kraftctl/kraft/release"
 
 // Each of these variables is the range of releases that has a behavior.
 var (
-	// replaysFromZero releases ignore snapshots if the log begins at offset 0.
-	replaysFromZero = release.Until(release.V3_5)
-
 	// skipsUndecodableBatch releases log a fault for a record that they cannot decode, and
 	// continue without its batch.
 	skipsUndecodableBatch = release.Until(release.V3_3)
@@ -25,9 +22,6 @@ var (
 	// loadsBootstrapSnapshot releases load the metadata records of the snapshot at offset 0
 	// and epoch 0 like those of any snapshot, and never write them to the log.
 	loadsBootstrapSnapshot = release.Range{Since: release.V3_6, Until: release.V4_2}
-
-	// skipsBootstrapSnapshot releases load only the voters from that snapshot.
-	skipsBootstrapSnapshot = release.Since(release.V4_3)
 
 	// initializesFromSnapshot releases write the records of that snapshot to an empty log.
 	initializesFromSnapshot = release.Since(release.V4_4)

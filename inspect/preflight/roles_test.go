@@ -74,7 +74,7 @@ func TestReportNamesDataDirectory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	report, err := preflight.Check(log, preflight.Options{Release: release.V4_4})
+	report, _, err := preflight.Check(log, preflight.Options{Release: release.V4_4})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -57,6 +57,10 @@ var (
 	MetaProperties = metaProperties.Rule
 )
 
+// ForeignSegment is the rule of [DescribeForeignFile]. Package forecast also reports it for the
+// partitions of topics.
+var ForeignSegment = foreignSegment.Rule
+
 // Rules about the configuration and about whole files.
 var (
 	configRefused = newRule(Stops, AnyRole, atDirectory, finding.Rule{
@@ -86,11 +90,32 @@ var (
 		Fix:  "Use a Kafka version that supports the file. data_version 1 requires Kafka 3.8 or later.",
 	})
 
+	foreignSegment = newRule(Stops, AnyRole, atDirectory, finding.Rule{
+		Slug: "foreign-segment",
+		What: "A partition's directory contains a file that Kafka did not create, but that has one of Kafka's " +
+			"extensions: .log, .index, .timeindex, .txnindex, .snapshot, .swap or .cleaned. In the metadata log's " +
+			"directory, .checkpoint also counts.",
+		Why: "Kafka parses the file name as an offset, and exits with an exception that does not name the " +
+			"partition. If the name is a number, as in 5.log, Kafka instead creates an empty segment at that " +
+			"offset, which can hide existing records.",
+		Fix: "Move the file out of the partition's directory.",
+	})
+
 	damage = newRule(Breaks, AnyRole, atEnd, finding.Rule{
 		Slug: "damage",
 		What: "A file in the metadata log directory is corrupt, truncated or missing.",
 		Why:  "Metadata records may be lost, or the node may fail to start.",
 		Fix:  "Run 'kraftctl inspect verify' to see which records are lost and how Kafka will handle the file.",
+	})
+
+	replayFailure = newRule(Stops, ControllerRole, atReplay, finding.Rule{
+		Slug: "replay-fails",
+		What: "A record in the metadata log contradicts the records before it. For example, it changes a topic " +
+			"that does not exist. The files themselves can be valid.",
+		Why: "A controller or combined node will exit while it replays the metadata log. A broker-only node " +
+			"will log a metadata loading fault, and its metadata may be incorrect.",
+		Fix: "Run 'kraftctl inspect verify --replay' to list the inconsistent records, and 'kraftctl inspect " +
+			"compare' to find out whether the logs of the other nodes differ.",
 	})
 )
 

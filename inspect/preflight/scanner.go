@@ -10,7 +10,7 @@ import (
 )
 
 // A scanner checks a sequence of records against a release, and collects the state that
-// later checks need.
+// later checks need. It implements [load.Observer].
 type scanner struct {
 	rel             release.Release
 	allowsUnstable  bool // value of unstable.feature.versions.enable
@@ -32,15 +32,13 @@ type scanner struct {
 	findings  []Finding
 	records   int64            // number of metadata records
 	endOffset int64            // offset after the last record in a segment
-	damaged   bool             // whether unreadable records were skipped
 	levels    map[string]int16 // nonzero feature levels by name
 	voters    []int32          // voters in the last VotersRecord
 
 	// The highest metadata.version that each node's registration supports, by node ID.
 	controllerMaxLevels, brokerMaxLevels map[int32]int16
 
-	sawInvalidTopicConfig bool                         // whether any record set a topic config that the release rejects
-	snapshotConfigs       map[string]map[string]string // see Report.SnapshotConfigs
+	snapshotConfigs map[string]map[string]string // see Report.SnapshotConfigs
 }
 
 // newScanner returns a scanner for a node that runs rel.
@@ -72,9 +70,9 @@ func (s *scanner) hasMetadataVersion() bool {
 	return ok
 }
 
-// isSupportedPartition reports whether value has the header of a PartitionRecord or
+// IsPlainPartition reports whether value has the header of a PartitionRecord or
 // PartitionChangeRecord in a version that the release reads.
-func (s *scanner) isSupportedPartition(value []byte) bool {
+func (s *scanner) IsPlainPartition(value []byte) bool {
 	if _, _, ok := metadata.PartitionOf(value); !ok {
 		return false
 	}
@@ -90,14 +88,10 @@ func (s *scanner) isSupportedPartition(value []byte) bool {
 	return version <= s.maxPartitionChangeVersion
 }
 
-// skipPartition reports whether value is a partition record that need not be decoded, and
-// counts it if so. Such records make up most of a log.
-func (s *scanner) skipPartition(value []byte) bool {
-	if !s.isSupportedPartition(value) || !metadata.IsCertainlyValid(value) {
-		return false
-	}
+// Partition counts a partition record that was not decoded.
+func (s *scanner) Partition(r *metalog.Record) {
+	s.advanceTo(r)
 	s.records++
-	return true
 }
 
 // advanceTo updates the current batch and the end offset for the next record.
@@ -115,8 +109,8 @@ func (s *scanner) advanceTo(r *metalog.Record) {
 	}
 }
 
-// scanRecord checks the next record.
-func (s *scanner) scanRecord(r *metalog.Record) {
+// Record checks the next record.
+func (s *scanner) Record(r *metalog.Record) {
 	s.advanceTo(r)
 	if r.Control != nil {
 		s.checkControlRecord(r)

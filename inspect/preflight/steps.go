@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -160,6 +161,9 @@ func (c *checker) snapshotCondition() (string, bool) {
 // isFatalRecord reports whether f is about records in a segment or snapshot that stop the
 // release.
 func isFatalRecord(f Finding) bool {
+	if f.rule == replayFailure {
+		return false // a controller that fails on the record cannot write a snapshot after it
+	}
 	if f.rule == noVersionSet || f.rule == topicConfig {
 		return false // these describe the loaded state, not particular records
 	}
@@ -173,7 +177,7 @@ func (c *checker) snapshotStep(condition string) Step {
 		"because Kafka %s rejects some of the earlier records. "+
 		"By default, Kafka writes a snapshot every hour (metadata.log.max.snapshot.interval.ms) "+
 		"or every 20 MiB (metadata.log.max.record.bytes.between.snapshots).", condition, c.rel)
-	if replaysFromZero.Contains(c.rel) {
+	if load.ReplaysFromZero.Contains(c.rel) {
 		advice += fmt.Sprintf(" Then wait until the older segments are deleted "+
 			"(metadata.max.retention.ms, 7 days by default), "+
 			"because Kafka %s replays the log from offset 0 as long as that offset exists.", c.rel)

@@ -30,6 +30,7 @@ var effectLabels = map[Effect]string{
 var roleNotes = map[string]string{
 	featureLevel.Slug: "A controller or combined node will exit. A broker-only node will log a fault and never " +
 		"become ready.",
+	replayFailure.Slug: "A controller or combined node will exit. A broker-only node will log a fault and continue.",
 	bootstrapLevel.Slug: "A controller that bootstraps a cluster will exit. Broker-only nodes and controllers that " +
 		"join an existing cluster do not use this file. Pass --config to check which applies.",
 }

@@ -58,7 +58,7 @@ func (v *verifier) lastEpoch() int32 {
 func (v *verifier) checkElections() {
 	for _, e := range v.newEpochs {
 		if !v.hasLeaderChange[e.Epoch] {
-			e.segment.addProblemAt(kindElection, e.Offset, e.Offset,
+			e.segment.addProblemAt(NoLeaderChange, e.Offset, e.Offset,
 				"epoch %d, which begins at offset %d, has no LeaderChange record", e.Epoch, e.Offset)
 		}
 	}

@@ -31,19 +31,19 @@ func (n OptionalInt) IsZero() bool { return n < 0 }
 
 // The kinds of problems that this package adds to those of package metalog.
 const (
-	kindIndex      = "index-entry"      // an index entry is out of order or contradicts the segment
-	kindUnreadable = "unreadable"       // the file cannot be read or parsed
-	kindNoHeader   = "snapshot-header"  // a snapshot does not begin with its header
-	kindNoFooter   = "snapshot-footer"  // a snapshot lacks its footer, or repeats its header or footer
-	kindSnapshotID = "snapshot-id"      // a snapshot's offset or epoch contradicts the log
-	kindEpochs     = "leader-epochs"    // leader-epoch-checkpoint is unordered or contradicts the log
-	kindElection   = "no-leader-change" // an epoch has no LeaderChange record
-	kindQuorum     = "quorum-epoch"     // the epoch in quorum-state is behind the log
-	kindTopicID    = "topic-id"         // partition.metadata has the wrong topic ID
-	kindIdentity   = "identity"         // meta.properties has a missing or invalid ID
-	kindUnknown    = "unknown-record"   // a record has an unknown type or version
-	kindStart      = "log-start"        // no snapshot covers the offsets before the log
-	kindText       = "invalid-text"     // a string is not valid UTF-8
+	BadIndexEntry    = "index-entry"      // an index entry is out of order or contradicts the segment
+	Unreadable       = "unreadable"       // the file cannot be read or parsed
+	NoHeader         = "snapshot-header"  // a snapshot does not begin with its header
+	NoFooter         = "snapshot-footer"  // a snapshot lacks its footer, or repeats its header or footer
+	WrongSnapshotID  = "snapshot-id"      // a snapshot's offset or epoch contradicts the log
+	WrongEpochs      = "leader-epochs"    // leader-epoch-checkpoint is unordered or contradicts the log
+	NoLeaderChange   = "no-leader-change" // an epoch has no LeaderChange record
+	StaleQuorumEpoch = "quorum-epoch"     // the epoch in quorum-state is behind the log
+	WrongTopicID     = "topic-id"         // partition.metadata has the wrong topic ID
+	BadIdentity      = "identity"         // meta.properties has a missing or invalid ID
+	UnknownRecord    = "unknown-record"   // a record has an unknown type or version
+	MissingStart     = "log-start"        // no snapshot covers the offsets before the log
+	InvalidText      = "invalid-text"     // a string is not valid UTF-8
 )
 
 // A Problem is a fault in a file.
@@ -62,12 +62,13 @@ type Problem struct {
 	Lost    string `json:"lost,omitempty"` // the data that can no longer be read, if any
 
 	// Kafka describes what happens at startup. It completes the sentence "At startup,
-	// Kafka ...", as in "will rebuild the index".
+	// Kafka ...", as in "will rebuild the index". Package load sets it.
 	Kafka string `json:"consequence,omitempty"`
-	// Effect is the severity of that outcome. It is valid only after [Forecast].
-	Effect Effect `json:"-"`
 
-	consequence // how Kafka handles the problem, regardless of the other files
+	// FailsBatchCheck is true if a batch of a segment has an invalid size or CRC.
+	FailsBatchCheck bool `json:"-"`
+	// OutOfRange is set if a batch ends with an offset that its segment cannot contain.
+	OutOfRange *int64 `json:"-"`
 }
 
 // newProblem converts damage to a Problem.
@@ -82,7 +83,7 @@ func newProblem(d *metalog.Damage) *Problem {
 		Lost:        describeLoss(d),
 	}
 	if errors.Is(d.Err, listing.ErrInvalidUTF8) {
-		p.Kind = kindText
+		p.Kind = InvalidText
 	}
 	return p
 }
@@ -99,7 +100,7 @@ func describeLoss(d *metalog.Damage) string {
 	case d.Intact:
 		return ""
 	case hasFirstOffset && d.LastOffset >= d.FirstOffset:
-		return formatOffsets(d.FirstOffset, d.LastOffset)
+		return FormatOffsets(d.FirstOffset, d.LastOffset)
 	case hasFirstOffset:
 		return fmt.Sprintf("an unknown number of records starting at offset %d", d.FirstOffset)
 	default:
@@ -151,15 +152,8 @@ func (f *File) addNote(format string, args ...any) {
 	f.Notes = append(f.Notes, fmt.Sprintf(format, args...))
 }
 
-// add marks f as damaged by p and returns p, which the caller may still amend. Unless p has
-// a consequence, add assigns the default for its kind. It sets p.Kafka to what can be
-// predicted from this file alone; [Forecast] refines that prediction.
+// add marks f as damaged by p and returns p, which the caller may still amend.
 func (f *File) add(p *Problem) *Problem {
-	if p.consequence == (consequence{}) {
-		p.consequence = consequenceOf(f.Kind, p.Kind)
-	}
-	p.Kafka = p.describe()
-
 	f.Verdict = Damaged
 	f.Count++
 	if len(f.Problems) < listing.MaxDamage {

@@ -47,13 +47,13 @@ func (v *verifier) openIndex(base string) *index {
 		return nil
 	}
 	if err != nil {
-		idx.addProblem(kindUnreadable, "%v", err)
+		idx.addProblem(Unreadable, "%v", err)
 		return idx
 	}
 	defer f.Close()
 
 	if err := idx.load(f); err != nil {
-		idx.addProblem(kindUnreadable, "%v", err)
+		idx.addProblem(Unreadable, "%v", err)
 	}
 	return idx
 }
@@ -131,7 +131,7 @@ func (idx *index) entryDamage(i int, format string, args ...any) *metalog.Damage
 // addDamage reports a result of entryDamage as a problem of the index.
 func (idx *index) addDamage(d *metalog.Damage) {
 	p := newProblem(d)
-	p.Kind = kindIndex
+	p.Kind = BadIndexEntry
 	idx.add(p)
 }
 

@@ -32,13 +32,7 @@ func Log(log *metalog.Log) *Report {
 		}
 	}
 	v.addIgnoredFiles()
-
-	report := NewReport(v.files...)
-	if !report.Valid && !log.IsTopic {
-		startUp, _ := Forecast(log, v.files) //nolint:errcheck // an unreadable file is already reported
-		report.StartUps = append(report.StartUps, startUp)
-	}
-	return report
+	return NewReport(v.files...)
 }
 
 // A verifier collects the results for the files of one log, and the offsets and epochs of
@@ -97,7 +91,7 @@ func (v *verifier) openAndCheck(name metalog.Name, indexes indexSet) *File {
 // unreadableFile returns the result for a file that could not be read because of err.
 func (v *verifier) unreadableFile(name metalog.Name, err error) *File {
 	result := newFile(v.log.Path(name.Base), name.Kind, unknown)
-	result.addProblem(kindUnreadable, "%v", err)
+	result.addProblem(Unreadable, "%v", err)
 	return result
 }
 
@@ -126,10 +120,10 @@ func (v *verifier) checkSnapshotID(snapshot *File, name metalog.Name) {
 	epoch, isInLog := v.epochAt(lastOffset)
 	switch {
 	case isInLog && epoch != name.Epoch:
-		snapshot.addProblemAt(kindSnapshotID, unknown, lastOffset,
+		snapshot.addProblemAt(WrongSnapshotID, unknown, lastOffset,
 			"the snapshot has epoch %d, but offset %d in the log has epoch %d", name.Epoch, lastOffset, epoch)
 	case v.endOffset != unknown && name.Offset > v.endOffset:
-		snapshot.addProblemAt(kindSnapshotID, unknown, lastOffset,
+		snapshot.addProblemAt(WrongSnapshotID, unknown, lastOffset,
 			"the snapshot ends at offset %d, but the log ends earlier, at offset %d", name.Offset, v.endOffset)
 	}
 }

@@ -37,7 +37,7 @@ func (v *verifier) checkMissingSegments() {
 	if missing.knownEnd > end {
 		p.FirstOffset = OptionalInt(end)
 		p.LastOffset = OptionalInt(missing.knownEnd - 1)
-		p.Lost = "at least " + formatOffsets(end, missing.knownEnd-1)
+		p.Lost = "at least " + FormatOffsets(end, missing.knownEnd-1)
 	}
 }
 

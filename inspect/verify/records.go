@@ -81,7 +81,8 @@ func reportDamage(f *metalog.File, result *File, indexes indexSet) {
 		}
 		problem := newProblem(damage)
 		if f.Name.Kind == metalog.Segment {
-			problem.consequence = recoveryConsequence(f, damage)
+			problem.FailsBatchCheck = damage.Truncates()
+			problem.OutOfRange = findOffsetOutOfRange(f, damage)
 		}
 		result.add(problem)
 	}
@@ -98,7 +99,7 @@ func reportDamage(f *metalog.File, result *File, indexes indexSet) {
 // unknownRecordProblem returns one problem for all records of unknown types or versions.
 func unknownRecordProblem(summary *listing.Summary) *Problem {
 	p := newProblem(summary.Unknown)
-	p.Kind = kindUnknown
+	p.Kind = UnknownRecord
 	p.Message += "; the record is corrupt, or was written by a newer Kafka version than kraftctl supports"
 	if summary.UnknownCount > 1 {
 		p.Message += fmt.Sprintf(" (%d records affected)", summary.UnknownCount)
@@ -106,38 +107,28 @@ func unknownRecordProblem(summary *listing.Summary) *Problem {
 	return p
 }
 
-// recoveryConsequence returns how Kafka's log recovery handles damage in a segment: it
-// truncates the log, or fails on an offset that the segment cannot contain. The result
-// is zero if recovery does not detect the damage, so that [File.add] applies the default
-// consequence for the kind of damage.
-func recoveryConsequence(segment *metalog.File, d *metalog.Damage) consequence {
-	if d.Truncates() {
-		return consequence{stage: stageRecovery}
-	}
-	hasWrongOffset := d.Kind == metalog.Gap || d.Kind == metalog.Overlap || d.Kind == metalog.BadOffset
-	if !hasWrongOffset {
-		return consequence{}
+// findOffsetOutOfRange returns the last offset of the batch at the damage d, if the segment
+// cannot contain that offset. Otherwise, it returns nil.
+func findOffsetOutOfRange(segment *metalog.File, d *metalog.Damage) *int64 {
+	if !d.HasWrongOffset() {
+		return nil
 	}
 
 	// Without a readable header, there is no offset that could be out of range.
 	var header [record.HeaderSize]byte
 	if _, err := segment.ReadAt(header[:], d.Position); err != nil {
-		return consequence{}
+		return nil
 	}
 	batch, err := record.ParseHeader(header[:])
 	if err != nil {
-		return consequence{}
+		return nil
 	}
 
 	batchEnd := d.Position + record.LogOverhead + int64(batch.Length)
 	if recoveryAcceptsOffset(segment, batch.LastOffset(), batchEnd) {
-		return consequence{}
+		return nil
 	}
-	return consequence{
-		stage: stageOverflow,
-		text: fmt.Sprintf("will fail to start: offset %d is out of range for this segment (LogSegment.recover)",
-			batch.LastOffset()),
-	}
+	return new(batch.LastOffset())
 }
 
 // recoveryAcceptsOffset reports whether log recovery succeeds if segment has a batch that
@@ -160,12 +151,12 @@ func recoveryAcceptsOffset(segment *metalog.File, lastOffset, batchEnd int64) bo
 func checkHeaderAndFooter(snapshot *File) {
 	summary := snapshot.Summary
 	if summary.FirstType != snapshotHeader {
-		p := snapshot.addProblem(kindNoHeader, "the first record is %s; expected SNAPSHOT_HEADER",
+		p := snapshot.addProblem(NoHeader, "the first record is %s; expected SNAPSHOT_HEADER",
 			cmp.Or(summary.FirstType, "missing"))
 		p.Position = 0
 	}
 	if summary.LastType != snapshotFooter {
-		p := snapshot.addProblem(kindNoFooter,
+		p := snapshot.addProblem(NoFooter,
 			"the snapshot is incomplete: the last record is %s; expected SNAPSHOT_FOOTER",
 			cmp.Or(summary.LastType, "missing"))
 		p.Position = snapshot.Size
@@ -174,7 +165,7 @@ func checkHeaderAndFooter(snapshot *File) {
 
 	for _, name := range []string{snapshotHeader, snapshotFooter} {
 		if n := summary.Types[name]; n > 1 {
-			snapshot.addProblem(kindNoFooter, "the snapshot has %d %s records; expected 1", n, name)
+			snapshot.addProblem(NoFooter, "the snapshot has %d %s records; expected 1", n, name)
 		}
 	}
 }

@@ -18,6 +18,21 @@ type Report struct {
 	Replays  []*Replay  `json:"replays,omitempty"` // added by [Report.Replay]
 }
 
+// A StartUp reports how a controller starts on a damaged metadata log. Package load
+// predicts it.
+type StartUp struct {
+	Log     string `json:"directory"` // the log directory as shown to the user
+	Starts  bool   `json:"starts"`
+	Failure string `json:"why,omitempty"` // why the node fails to start, or "" if it starts
+
+	// ResumeOffset is the offset at which the node continues, and LostRecords is the number of
+	// records that the log had from that offset on. Outcome describes both in a phrase that
+	// follows the word "Kafka". All three are set only if the node starts.
+	ResumeOffset *int64 `json:"endOffset,omitempty"`
+	LostRecords  int64  `json:"lostRecordCount"`
+	Outcome      string `json:"-"`
+}
+
 // NewReport returns a report that contains the given files.
 func NewReport(files ...*File) *Report {
 	hasDamage := slices.ContainsFunc(files, func(f *File) bool { return f.Verdict == Damaged })
@@ -58,7 +73,7 @@ func (r *Report) Text(quiet bool) string {
 		if startUp.Failure != "" {
 			fmt.Fprintf(&b, "%s: Kafka will fail to start\n  cause: %s\n", startUp.Log, startUp.Failure)
 		} else {
-			fmt.Fprintf(&b, "%s: Kafka %v\n", startUp.Log, startUp)
+			fmt.Fprintf(&b, "%s: Kafka %s\n", startUp.Log, startUp.Outcome)
 		}
 	}
 
@@ -111,7 +126,7 @@ func (p *Problem) formatLocation() string {
 		parts = append(parts, fmt.Sprintf("byte %d", p.Position))
 	}
 	if p.FirstOffset >= 0 {
-		parts = append(parts, formatOffsets(int64(p.FirstOffset), int64(p.LastOffset)))
+		parts = append(parts, FormatOffsets(int64(p.FirstOffset), int64(p.LastOffset)))
 	}
 	if len(parts) == 0 {
 		return ""
@@ -119,8 +134,8 @@ func (p *Problem) formatLocation() string {
 	return strings.Join(parts, ", ") + ": "
 }
 
-// formatOffsets formats an inclusive range as "offset 3" or "offsets 3 to 5".
-func formatOffsets(first, last int64) string {
+// FormatOffsets formats an inclusive range as "offset 3" or "offsets 3 to 5".
+func FormatOffsets(first, last int64) string {
 	if last <= first {
 		return fmt.Sprintf("offset %d", first)
 	}

@@ -68,7 +68,7 @@ func (v *verifier) checkBaseOffset(segment *File, base int64, isFirst bool) {
 	case v.isTopicLog:
 		// The offsets of a topic may have gaps.
 	case lacksStart:
-		p := segment.addProblemAt(kindStart, 0, base-1,
+		p := segment.addProblemAt(MissingStart, 0, base-1,
 			"the log starts at offset %d, but no snapshot covers the earlier offsets", base)
 		p.Lost = fmt.Sprintf("the metadata before offset %d", base)
 	case v.endOffset != unknown && base > v.endOffset:

@@ -35,7 +35,7 @@ func (v *verifier) checkStateFile(base string, kind metalog.Kind) {
 		err = stateFileChecks[kind](v, f, data)
 	}
 	if err != nil {
-		f.addProblem(kindUnreadable, "%v", err)
+		f.addProblem(Unreadable, "%v", err)
 	}
 }
 
@@ -47,10 +47,10 @@ func (*verifier) checkMetaProperties(f *File, data []byte) error {
 	}
 
 	if p.NoNodeID {
-		f.addProblem(kindIdentity, "meta.properties does not contain a node ID")
+		f.addProblem(BadIdentity, "meta.properties does not contain a node ID")
 	}
 	if p.DirectoryID != nil && p.DirectoryID.ReservedDirectory() {
-		f.addProblem(kindIdentity, "directory.id %s is a reserved value and cannot identify a log directory",
+		f.addProblem(BadIdentity, "directory.id %s is a reserved value and cannot identify a log directory",
 			p.DirectoryID)
 	}
 	if p.NoClusterID {
@@ -86,7 +86,7 @@ func (v *verifier) checkEpochCheckpoint(f *File, data []byte) error {
 		previous := entries[i-1]
 		e := entries[i]
 		if e.Epoch <= previous.Epoch || e.Offset < previous.Offset {
-			f.addProblemAt(kindEpochs, e.Offset, e.Offset,
+			f.addProblemAt(WrongEpochs, e.Offset, e.Offset,
 				"entries are out of order: epoch %d (offset %d) follows epoch %d (offset %d)",
 				e.Epoch, e.Offset, previous.Epoch, previous.Offset)
 		}
@@ -134,10 +134,10 @@ func (v *verifier) checkEpochsAreListed(f *File, entries []metalog.EpochStart, l
 		isValid := offset == e.Offset || bothPrecedeLogStart
 		switch {
 		case !isListed:
-			f.addProblemAt(kindEpochs, e.Offset, e.Offset,
+			f.addProblemAt(WrongEpochs, e.Offset, e.Offset,
 				"the entry for epoch %d is missing; the epoch starts at offset %d in the log", e.Epoch, e.Offset)
 		case !isValid:
-			f.addProblemAt(kindEpochs, e.Offset, e.Offset,
+			f.addProblemAt(WrongEpochs, e.Offset, e.Offset,
 				"epoch %d starts at offset %d in the log, but at offset %d in this file", e.Epoch, e.Offset, offset)
 		}
 	}
@@ -154,7 +154,7 @@ func (v *verifier) checkListedEpochsExist(f *File, entries []metalog.EpochStart,
 	for _, e := range entries {
 		startsInsideLog := logStart < e.Offset && e.Offset < v.endOffset
 		if startsInsideLog && !isInLog[e.Epoch] {
-			f.addProblemAt(kindEpochs, e.Offset, e.Offset,
+			f.addProblemAt(WrongEpochs, e.Offset, e.Offset,
 				"this file lists epoch %d at offset %d, but the log does not contain that epoch", e.Epoch, e.Offset)
 		}
 	}
@@ -172,7 +172,7 @@ func (v *verifier) checkQuorumState(f *File, data []byte) error {
 
 	logEpoch := v.lastEpoch()
 	if state.LeaderEpoch < logEpoch {
-		f.addProblem(kindQuorum, "quorum-state has epoch %d, but the log contains records from epoch %d",
+		f.addProblem(StaleQuorumEpoch, "quorum-state has epoch %d, but the log contains records from epoch %d",
 			state.LeaderEpoch, logEpoch)
 	}
 	return nil
@@ -186,7 +186,7 @@ func (v *verifier) checkPartitionMetadata(f *File, data []byte) error {
 	}
 
 	if id != metalog.TopicID && !v.log.IsTopic {
-		f.addProblem(kindTopicID, "invalid topic ID %s for the metadata log; expected %s", id, metalog.TopicID)
+		f.addProblem(WrongTopicID, "invalid topic ID %s for the metadata log; expected %s", id, metalog.TopicID)
 	}
 	return nil
 }

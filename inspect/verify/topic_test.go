@@ -54,7 +54,7 @@ func TestTopicPartition(t *testing.T) {
 			report := verifyDir(t, files, dir)
 			test.check(t, report)
 			if len(report.StartUps) > 0 {
-				t.Errorf("got startup forecast %q, want none for a topic", report.StartUps[0])
+				t.Errorf("got startup forecast %+v, want none for a topic", report.StartUps[0])
 			}
 		})
 	}

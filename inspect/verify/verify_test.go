@@ -11,6 +11,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/internal/testkit/golden"
@@ -35,14 +36,14 @@ var validScenarios = []string{
 	"quorum-3c2b", "snapshots", "upgrade", "zk-migration",
 }
 
-// verifyDir verifies the log in dir.
+// verifyDir verifies the log in dir, and adds the consequences of its problems.
 func verifyDir(t *testing.T, fsys fs.FS, dir string) *verify.Report {
 	t.Helper()
 	log, err := metalog.OpenLog(fsys, dir, dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return verify.Log(log)
+	return load.Verify(log)
 }
 
 // problemKinds returns the kinds of all problems in r, in order.

@@ -14,6 +14,9 @@ type Options struct {
 	Damaged   func(*metalog.Damage) // if not nil, called for corrupt data
 	OnProblem func(Problem)         // if not nil, called for records that contradict the state
 	Release   release.Release       // determines which feature levels are reported as unknown
+
+	// IgnoreLeaders omits [LeaderNotReplica], the only problem whose detection slows a replay down.
+	IgnoreLeaders bool
 }
 
 // Builder replays records into an [Image]. It is not safe for concurrent use.

@@ -144,7 +144,7 @@ func (b *Builder) reportBadDirectories(topic *Topic, id int32, directories, repl
 
 // checkLeader reports a problem if the leader of p is not one of its replicas.
 func (b *Builder) checkLeader(topic *Topic, id int32, p *partition) {
-	if b.opts.OnProblem == nil {
+	if b.opts.OnProblem == nil || b.opts.IgnoreLeaders {
 		return // the replicas are rarely in the CPU cache, so do not read them needlessly
 	}
 	replicas := topic.lists.ids.list(p.replicas)

@@ -82,6 +82,11 @@ func (d *Damage) Truncates() bool {
 	return false
 }
 
+// HasWrongOffset reports whether a batch does not begin at the offset that comes next.
+func (d *Damage) HasWrongOffset() bool {
+	return d.Kind == Gap || d.Kind == Overlap || d.Kind == BadOffset
+}
+
 // Error returns the damage in a compact form, with the location as FILE@POSITION.
 func (d *Damage) Error() string {
 	return fmt.Sprintf("%s@%d%s: %v", d.File, d.Position, d.offsetSuffix(), d.Err)

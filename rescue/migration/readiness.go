@@ -48,7 +48,7 @@ func (f *facts) findMetadataObstacles() ([]finding.Finding, error) {
 		return nil, nil
 	}
 
-	report, err := preflight.Check(f.log, preflight.Options{Release: release.V4_0})
+	report, _, err := preflight.Check(f.log, preflight.Options{Release: release.V4_0})
 	if err != nil {
 		return nil, err
 	}

@@ -20,6 +20,7 @@ var nonReportPaths = []string{
 	"collect/",
 	"forecast/decide.go",
 	"inspect/copies/inclusion.go",
+	"inspect/load/hidden_damage.go",
 	"inspect/preflight/quorum.go",
 	"inspect/timeline/edit.go",
 	"inspect/timeline/health.go",

@@ -426,4 +426,10 @@ var Corruptions = []Corruption{
 		Starts: true, EndOffset: intactEndOffset, Topics: allTopics,
 		corrupt: func(d logDir) { d.write("00000000000000011277.snapshot", []byte("garbage")) },
 	},
+	{
+		// Every file is valid, but the later records change topics that the snapshot lacks.
+		Name:    "newest snapshot replaced by an older one",
+		Starts:  false,
+		corrupt: func(d logDir) { d.write(snapshotName(newestSnapshot), d.read(snapshotName(4324))) },
+	},
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/inspect/verify"
 )
 
@@ -62,10 +63,11 @@ func runVerify(app *cli.App, paths []string, flags verifyFlags) error {
 			if err != nil {
 				return err
 			}
+			load.Describe(result)
 			report.Add(result)
 		}
 		for _, log := range target.Logs {
-			report.Add(verify.Log(log))
+			report.Add(load.Verify(log))
 			if !flags.replay {
 				continue
 			}

@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/compare"
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/encode"
@@ -66,7 +67,7 @@ func addReport(b *bundle.Bundle, name, jsonSuffix string, logs []*metalog.Log, w
 func writeVerification(logs []*metalog.Log, asText, asJSON io.Writer) error {
 	report := verify.NewReport()
 	for _, log := range logs {
-		report.Add(verify.Log(log))
+		report.Add(load.Verify(log))
 	}
 	const quiet = false // list the valid files too
 	return errors.Join(cli.Text(report.Text(quiet))(asText), encode.Indented(asJSON, report))

@@ -206,7 +206,7 @@ func checkLog(
 			options.Config = parsed.Verdict
 		}
 
-		report, err := preflight.Check(log, options)
+		report, _, err := preflight.Check(log, options)
 		if err != nil {
 			return nil, err
 		}

@@ -47,6 +47,7 @@ func TestNewestRelease(t *testing.T) {
 		{file: "kraft/metadata/schema/README.md", want: "Kafka 3.3 … " + newest.String()},
 		{file: "kraft/coordinator/schema/README.md", want: "Kafka 3.8 … " + newest.String()},
 		{file: "validate/explain/doc.go", want: "Kafka 3.3 to " + newest.String()},
+		{file: "inspect/load/releases.go", want: newest.Observed()},
 		{file: "inspect/preflight/releases.go", want: newest.Observed()},
 	}
 	for _, mention := range mentions {

@@ -1,4 +1,6 @@
-package collect
+package metalog
+
+// This file recognizes the file names that Kafka fails to parse when it loads a log.
 
 import (
 	"path"
@@ -11,19 +13,19 @@ import (
 
 // offsetExtensions are the extensions of the files whose names Kafka parses as offsets when
 // it loads a log (LogLoader.load, ProducerStateManager.listSnapshotFiles).
-var offsetExtensions = []string{segmentExtension, ".index", ".timeindex", ".txnindex", ".snapshot", ".swap", ".cleaned"}
+var offsetExtensions = []string{".log", ".index", ".timeindex", ".txnindex", ".snapshot", ".swap", ".cleaned"}
 
-// offsetInFileName parses the text before the first dot (LogFileUtils.offsetFromFileName).
-func offsetInFileName(name string) (offset int64, ok bool) {
+// OffsetInFileName parses the text before the first dot (LogFileUtils.offsetFromFileName).
+func OffsetInFileName(name string) (offset int64, ok bool) {
 	prefix, _, _ := strings.Cut(name, ".")
 	offset, err := strconv.ParseInt(prefix, 10, 64)
 	return offset, err == nil
 }
 
-// hasInvalidOffset reports whether Kafka will fail to parse the name of a file in a
+// HasInvalidOffset reports whether Kafka will fail to parse the name of a file in a
 // partition's directory.
-func hasInvalidOffset(name string) bool {
-	_, isValid := offsetInFileName(name)
+func HasInvalidOffset(name string) bool {
+	_, isValid := OffsetInFileName(name)
 	return !isValid && slices.Contains(offsetExtensions, path.Ext(name))
 }
 
@@ -41,4 +43,20 @@ var (
 // directory for a snapshot, and fail to parse its name (Snapshots.parse).
 func hasInvalidSnapshotID(name string) bool {
 	return snapshotExtensionPattern().MatchString(name) && !snapshotIDPattern().MatchString(name)
+}
+
+// ForeignFiles returns the paths of the log's files whose names Kafka cannot parse.
+func (l *Log) ForeignFiles() []string {
+	isPartition := path.Base(l.Dir) == PartitionDir || path.Base(l.Path("")) == PartitionDir
+	if !isPartition {
+		return nil // the node has never run, and l is the log directory itself
+	}
+
+	var paths []string
+	for _, file := range l.Files {
+		if HasInvalidOffset(file.Base) || hasInvalidSnapshotID(file.Base) {
+			paths = append(paths, l.Path(file.Base))
+		}
+	}
+	return paths
 }

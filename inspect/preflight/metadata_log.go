@@ -1,4 +1,4 @@
-// This file selects the snapshot and segments that a release loads, and scans them.
+// This file reports the snapshot and segments that a release loads.
 
 package preflight
 
@@ -8,14 +8,9 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
-
-// wholeLog selects the records that a node reads on startup: those of the newest snapshot,
-// even if it is damaged, and all later records. From is End because a snapshot may replace
-// any earlier records.
-var wholeLog = metalog.Span{From: metalog.End, To: metalog.End, AsKafka: true}
 
 // checkMetadataLog checks quorum-state, the records that the release loads, and the files
 // that hold the initial records.
@@ -37,9 +32,13 @@ func (c *checker) checkMetadataLog() error {
 	}
 	c.bootstrapSnapshotRecords = count
 
-	visible := c.visibleLog()
-	if err := c.scanLog(visible); err != nil {
-		return err
+	// A release that skips the metadata records of the bootstrap snapshot still sees its
+	// control records, which define the voters.
+	visible := c.prediction.Visible
+	if !slices.ContainsFunc(visible.Snapshots, load.IsBootstrapSnapshot) {
+		if err := c.readControlRecords(c.bootstrapSnapshot, c.loaded.Record); err != nil {
+			return err
+		}
 	}
 	c.report.Reads = summarizeReads(visible, c.loaded)
 	c.addFindings(c.loaded.findings...)
@@ -68,53 +67,6 @@ func (c *checker) countMetadataRecords(name metalog.Name) (int64, error) {
 	return count, err
 }
 
-// visibleLog returns a copy of the log without the snapshots that the release skips.
-func (c *checker) visibleLog() *metalog.Log {
-	visible := *c.log
-	switch {
-	case replaysFromZero.Contains(c.rel) && startsAtOffsetZero(c.log):
-		visible.Snapshots = nil
-	case skipsBootstrapSnapshot.Contains(c.rel):
-		visible.Snapshots = sliceutil.Reject(visible.Snapshots, isBootstrapSnapshot)
-	}
-	return &visible
-}
-
-// startsAtOffsetZero reports whether the first offset of log is 0. A log without segments
-// starts where its newest snapshot ends.
-func startsAtOffsetZero(log *metalog.Log) bool {
-	if len(log.Segments) > 0 {
-		return log.Segments[0].Offset == 0
-	}
-	newest, hasSnapshot := log.SnapshotBefore(metalog.End)
-	return hasSnapshot && newest.Offset == 0
-}
-
-// scanLog passes the records of visible, a result of [checker.visibleLog], to c.loaded and
-// to c.builder.
-func (c *checker) scanLog(visible *metalog.Log) error {
-	for r, err := range visible.Records(c.spanToScan()) {
-		switch {
-		case err == nil:
-			c.loaded.scanRecord(r)
-			if c.builder != nil {
-				c.builder.Apply(r)
-			}
-		case isDamage(err):
-			c.loaded.damaged = true
-		default:
-			return err
-		}
-	}
-
-	// A release that skips the metadata records of the bootstrap snapshot still sees its
-	// control records, which define the voters.
-	if !slices.ContainsFunc(visible.Snapshots, isBootstrapSnapshot) {
-		return c.readControlRecords(c.bootstrapSnapshot, c.loaded.scanRecord)
-	}
-	return nil
-}
-
 // summarizeReads describes the records of the visible log, given the scanner that read them.
 func summarizeReads(visible *metalog.Log, loaded *scanner) Reads {
 	reads := Reads{Records: loaded.records, EndOffset: loaded.endOffset}
@@ -136,10 +88,10 @@ func (c *checker) addSnapshotUses(visible *metalog.Log) {
 		switch {
 		case hasSnapshot && snapshot == start:
 			c.addFileUse(path, useRead, "loading starts from this snapshot")
-		case isBootstrapSnapshot(snapshot):
+		case load.IsBootstrapSnapshot(snapshot):
 			use, why := c.bootstrapSnapshotUse()
 			c.addFileUse(path, use, why)
-		case replaysFromZero.Contains(c.rel) && len(visible.Snapshots) == 0:
+		case load.ReplaysFromZero.Contains(c.rel) && len(visible.Snapshots) == 0:
 			c.addFileUse(path, useIgnored, fmt.Sprintf("Kafka %s replays the log from offset 0 instead", c.rel))
 		default:
 			c.addFileUse(path, useIgnored, "a newer snapshot exists")

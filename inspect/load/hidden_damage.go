@@ -1,7 +1,7 @@
 // This file finds the damage of a metadata log that loading its newest snapshot and the later
 // records does not reveal.
 
-package collect
+package load
 
 import (
 	"errors"
@@ -25,24 +25,24 @@ type DiscardedLog struct {
 	RedundantSegments []string `json:"redundantSegments,omitempty"`
 }
 
-// findCorruptionBeforeSnapshot returns the index in log.Segments of the first segment that
-// Kafka will truncate before the end of the newest snapshot.
-func findCorruptionBeforeSnapshot(log *metalog.Log) (index int, found bool) {
+// findDamageBeforeSnapshot returns the index in log.Segments of the first segment that has
+// matching damage before the end of the newest snapshot.
+func findDamageBeforeSnapshot(log *metalog.Log, matches func(*metalog.Damage) bool) (index int, found bool) {
 	snapshot, ok := log.SnapshotBefore(metalog.End)
 	if !ok {
 		return 0, false
 	}
 	for i, segment := range log.Segments {
-		if segment.Offset < snapshot.Offset && isCorruptBefore(log, segment, snapshot.Offset) {
+		if segment.Offset < snapshot.Offset && isDamagedBefore(log, segment, snapshot.Offset, matches) {
 			return i, true
 		}
 	}
 	return 0, false
 }
 
-// isCorruptBefore reports whether Kafka will truncate a segment before the offset end. A
+// isDamagedBefore reports whether a segment has matching damage before the offset end. A
 // segment that cannot be read does not count, because a running node may have deleted it.
-func isCorruptBefore(log *metalog.Log, segment metalog.Name, end int64) bool {
+func isDamagedBefore(log *metalog.Log, segment metalog.Name, end int64, matches func(*metalog.Damage) bool) bool {
 	file, err := log.Open(segment)
 	if err != nil {
 		return false
@@ -50,7 +50,7 @@ func isCorruptBefore(log *metalog.Log, segment metalog.Name, end int64) bool {
 	defer func() { _ = file.Close() }() // the file was only read
 
 	for batch, err := range file.Batches(0) {
-		if damage, ok := errors.AsType[*metalog.Damage](err); ok && damage.Truncates() {
+		if damage, ok := errors.AsType[*metalog.Damage](err); ok && matches(damage) {
 			return true
 		}
 		if err == nil && batch.NextOffset() >= end {
@@ -60,19 +60,19 @@ func isCorruptBefore(log *metalog.Log, segment metalog.Name, end int64) bool {
 	return false
 }
 
-// findDiscardedLog returns [MetadataLog.Discarded]. startup is the prediction for log.
-func findDiscardedLog(log *metalog.Log, startup *verify.StartUp) *DiscardedLog {
-	if startup.LostRecords == 0 {
+// findDiscardedLog returns [Prediction.Discarded]. s is the startup on log.
+func findDiscardedLog(log *metalog.Log, s *startup) *DiscardedLog {
+	if s.lostRecords() == 0 {
 		return nil
 	}
-	index, found := findCorruptionBeforeSnapshot(log)
+	index, found := findDamageBeforeSnapshot(log, (*metalog.Damage).Truncates)
 	if !found {
 		return nil
 	}
 
-	discarded := &DiscardedLog{CorruptSegment: log.Path(log.Segments[index].Base), Records: startup.LostRecords}
+	discarded := &DiscardedLog{CorruptSegment: log.Path(log.Segments[index].Base), Records: s.lostRecords()}
 	next := index + 1
-	if next < len(log.Segments) && log.Segments[next].Offset <= startup.End {
+	if next < len(log.Segments) && log.Segments[next].Offset <= s.end {
 		for _, segment := range log.Segments[:next] {
 			discarded.RedundantSegments = append(discarded.RedundantSegments, log.Path(segment.Base))
 		}
@@ -81,16 +81,19 @@ func findDiscardedLog(log *metalog.Log, startup *verify.StartUp) *DiscardedLog {
 }
 
 // hasHiddenDamage reports whether a log has a corrupt batch before its newest snapshot, or has
-// lost its newest segments. end is the offset after its last record.
-func hasHiddenDamage(log *metalog.Log, end int64) bool {
-	_, isCorrupt := findCorruptionBeforeSnapshot(log)
+// lost its newest segments. replayed is log without the snapshots that the replay has skipped,
+// and end is the offset after the last record.
+func hasHiddenDamage(log, replayed *metalog.Log, end int64) bool {
+	// Recovery also fails on an offset that is out of range for its segment.
+	mayAffectRecovery := func(d *metalog.Damage) bool { return d.Truncates() || d.HasWrongOffset() }
+	_, isCorrupt := findDamageBeforeSnapshot(replayed, mayAffectRecovery)
 	return isCorrupt || verify.FindMissingSegments(log, end) != nil
 }
 
-// describeEarlierRecords returns [MetadataLog.EarlierRecords] for a log without records.
+// describeEarlierRecords returns [Prediction.EarlierRecords] for a log without records.
 // An empty segment does not count, because a node that stops before the first election leaves one.
-func describeEarlierRecords(log *metalog.Log) string {
-	if epoch, ok := lastEpoch(log); ok {
+func describeEarlierRecords(log *metalog.Log, files stateFiles) string {
+	if epoch := files.lastEpoch; epoch != nil {
 		return fmt.Sprintf("leader-epoch-checkpoint shows that the metadata log had records of epoch %d", epoch.Epoch)
 	}
 	for _, name := range log.Files {

@@ -1,6 +1,9 @@
-package verify
+package load
 
 import (
+	"fmt"
+
+	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -30,7 +33,7 @@ const (
 )
 
 // A consequence describes how Kafka handles a problem. For segments and snapshots, the
-// outcome also depends on the problem's location, which [Forecast] takes into account.
+// outcome also depends on the problem's location, which [simulate] takes into account.
 type consequence struct {
 	stage stage
 	text  string // completes "At startup, Kafka ..."; if empty, defaultStageText applies
@@ -48,47 +51,47 @@ func (c consequence) describe() string {
 // consequences maps the kinds of problems to their consequences. It does not cover
 // unreadable files or the damage that log recovery detects in segments.
 var consequences = map[metalog.DamageKind]consequence{
-	metalog.BadCRC:      {stage: stageRead},
-	metalog.BadLength:   {stage: stageRead},
-	metalog.ZeroTail:    {stage: stageRead},
-	metalog.BadMagic:    {stage: stageRead},
-	metalog.Undecodable: {stage: stageRead},
-	kindUnknown:         {stage: stageRead},
-	kindNoHeader:        {stage: stageRead},
-	metalog.Truncated:   {stage: stageReplay},
-	metalog.Gap:         {stage: stageReplay},
-	metalog.Overlap:     {stage: stageReplay},
-	metalog.BadOffset:   {stage: stageReplay},
-	kindNoFooter:        {stage: stageReplay, text: notDetected},
-	metalog.EpochBack:   {stage: stageNone, text: notDetected},
-	kindElection:        {stage: stageNone, text: notDetected},
-	kindText: {
+	metalog.BadCRC:        {stage: stageRead},
+	metalog.BadLength:     {stage: stageRead},
+	metalog.ZeroTail:      {stage: stageRead},
+	metalog.BadMagic:      {stage: stageRead},
+	metalog.Undecodable:   {stage: stageRead},
+	verify.UnknownRecord:  {stage: stageRead},
+	verify.NoHeader:       {stage: stageRead},
+	metalog.Truncated:     {stage: stageReplay},
+	metalog.Gap:           {stage: stageReplay},
+	metalog.Overlap:       {stage: stageReplay},
+	metalog.BadOffset:     {stage: stageReplay},
+	verify.NoFooter:       {stage: stageReplay, text: notDetected},
+	metalog.EpochBack:     {stage: stageNone, text: notDetected},
+	verify.NoLeaderChange: {stage: stageNone, text: notDetected},
+	verify.InvalidText: {
 		stage: stageNone,
 		text:  "will replace the invalid bytes with U+FFFD and continue",
 	},
-	kindIndex: {stage: stageNone, text: rebuildsIndex},
-	kindEpochs: {
+	verify.BadIndexEntry: {stage: stageNone, text: rebuildsIndex},
+	verify.WrongEpochs: {
 		stage: stageNone,
 		text:  "will correct entries beyond the end of the log and use all other entries unchecked",
 	},
-	kindQuorum: {
+	verify.StaleQuorumEpoch: {
 		stage: stageNone,
 		text:  "will log a warning and use the epoch from the log (QuorumState.initialize)",
 	},
-	kindSnapshotID: {
+	verify.WrongSnapshotID: {
 		stage: stageNone,
 		text: "will discard the log and resume after the snapshot if the snapshot is ahead " +
 			"(truncateToLatestSnapshot); otherwise Kafka will not detect the problem",
 	},
-	kindStart: {
+	verify.MissingStart: {
 		stage: stageOpen,
 		text:  "will fail to start: there is no snapshot to load the earlier metadata from",
 	},
-	kindTopicID: {
+	verify.WrongTopicID: {
 		stage: stageOpen,
 		text:  "will fail to start with an inconsistent topic ID error from UnifiedLog",
 	},
-	kindIdentity: {
+	verify.BadIdentity: {
 		stage: stageOpen,
 		text:  "will fail to start with an error from MetaPropertiesEnsemble.verify",
 	},
@@ -141,14 +144,22 @@ var defaultStageText = map[stage]string{
 		"and will either fail on an inconsistent record or load incorrect metadata",
 }
 
-// consequenceOf returns how Kafka handles a kind of problem in a kind of file.
-func consequenceOf(file metalog.Kind, kind metalog.DamageKind) consequence {
+// consequenceOf returns how Kafka handles a problem in a kind of file.
+func consequenceOf(file metalog.Kind, p *verify.Problem) consequence {
 	switch {
-	case kind == kindUnreadable || file == metalog.Other:
+	case p.FailsBatchCheck:
+		return consequence{stage: stageRecovery}
+	case p.OutOfRange != nil:
+		return consequence{
+			stage: stageOverflow,
+			text: fmt.Sprintf("will fail to start: offset %d is out of range for this segment (LogSegment.recover)",
+				*p.OutOfRange),
+		}
+	case p.Kind == verify.Unreadable || file == metalog.Other:
 		return unreadableConsequences[file]
-	case kind == metalog.BadOffset && file != metalog.Segment:
+	case p.Kind == metalog.BadOffset && file != metalog.Segment:
 		// Log recovery checks the offsets of batches only in segments.
 		return consequence{stage: stageNone, text: notDetected}
 	}
-	return consequences[kind]
+	return consequences[p.Kind]
 }

@@ -1,0 +1,41 @@
+package load
+
+import (
+	"fmt"
+
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// A Cause classifies a [Failure].
+type Cause uint8
+
+// The causes of a failure.
+const (
+	// Corrupt means that Kafka cannot open or read a file.
+	Corrupt Cause = iota + 1
+	// Inconsistent means that a valid record contradicts the records before it. A controller
+	// exits, whereas a broker-only node logs a fault and skips the record.
+	Inconsistent
+	// Unsupported means that not even the newest release knows a record or feature level.
+	Unsupported
+)
+
+// A Failure is a reason why a controller fails to load its metadata log.
+type Failure struct {
+	Cause   Cause
+	Message string
+
+	// Offset is the offset of the record at which loading fails, or nil if the node fails
+	// before it reads a record.
+	Offset *int64
+	// File is the file with the record. It is set only if Cause is Inconsistent.
+	File metalog.Name
+}
+
+// String returns the offset, if any, and the message.
+func (f *Failure) String() string {
+	if f.Offset == nil {
+		return f.Message
+	}
+	return fmt.Sprintf("offset %d: %s", *f.Offset, f.Message)
+}

@@ -1,0 +1,148 @@
+package load
+
+import (
+	"github.com/kraftctl/kraftctl/inspect/verify"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// Options configure [Predict].
+type Options struct {
+	// Release is the Kafka release that would load the log.
+	Release release.Release
+
+	// Verified is the result of [verify.Log] for the log. Predict sets the consequences of its
+	// problems. If it is nil, Predict verifies the log only if there is a sign of damage.
+	Verified *verify.Report
+
+	// Observer, if not nil, receives the records that the release reads.
+	Observer Observer
+}
+
+// A Prediction describes how a Kafka release loads a metadata log.
+type Prediction struct {
+	// Visible is the log without the snapshots whose metadata records the release skips.
+	Visible *metalog.Log
+
+	// EndOffset is the offset at which the log continues after Kafka has truncated any
+	// corrupt batches. EndEpoch is the epoch of the last batch, or -1 if there is none.
+	EndOffset int64
+	EndEpoch  int32
+
+	// State is the metadata at EndOffset, or as much of it as precedes fatal corruption. It lacks
+	// the inconsistent records that a broker skips. It includes the initial records that
+	// formatting wrote, unless the node loads a later snapshot. It is never nil.
+	State *image.Image
+
+	// Failure is the first reason why a controller fails to load the log, or nil.
+	Failure *Failure
+
+	// Incomplete is true if the release would read a file with corrupt or missing records.
+	Incomplete bool
+	// Damaged lists the damaged files. It is empty if the log was not verified.
+	Damaged []DamagedFile
+	// Discarded is set if the node will delete valid records because of an older corrupt batch.
+	Discarded *DiscardedLog
+
+	// Quorum is the content of quorum-state, or nil if the file is missing or corrupt.
+	Quorum *metalog.Quorum
+	// LastEpochStart is the offset at which the last epoch in leader-epoch-checkpoint begins.
+	LastEpochStart int64
+	// EarlierRecords is set if the log has no records, although its other files show that it
+	// once had some. It is a clause that names the evidence.
+	EarlierRecords string
+}
+
+// A DamagedFile is a file with at least one problem.
+type DamagedFile struct {
+	*verify.File
+	Faults []*Fault // one for each of the file's problems
+}
+
+// Predict predicts how opts.Release loads log. It returns an error only if a file cannot be read.
+func Predict(log *metalog.Log, opts Options) (*Prediction, error) {
+	end, err := log.End()
+	if err != nil {
+		return nil, err
+	}
+	files := readStateFiles(log)
+	p := &Prediction{
+		Visible:        visibleLog(log, opts.Release),
+		EndOffset:      end.Offset,
+		EndEpoch:       end.Epoch,
+		Quorum:         files.quorum,
+		LastEpochStart: files.lastEpochStart(),
+	}
+
+	intact := newReplay(log, p.Visible)
+	if err := intact.runOptimistically(opts.Observer); err != nil {
+		return nil, err
+	}
+	p.State = intact.state
+	p.Failure = intact.failure
+	p.Incomplete = intact.sawDamage
+
+	// Verifying a log decodes all of its segments and snapshots. That is avoided if the files
+	// that Kafka reads at startup are intact.
+	verified := opts.Verified
+	mayBeDamaged := intact.needsExplanation()
+	if verified != nil {
+		mayBeDamaged = mayBeDamaged || !verified.Valid
+	} else if mayBeDamaged || files.areCorrupt || hasHiddenDamage(log, intact.log, end.Offset) {
+		mayBeDamaged = true
+		verified = verify.Log(log)
+	}
+	if mayBeDamaged {
+		s, err := simulate(log, opts.Release, verified)
+		if err != nil {
+			return nil, err
+		}
+		p.EndOffset = s.end
+		p.State = s.state
+		p.Failure = s.failure
+		p.Damaged = s.damaged
+		p.Discarded = findDiscardedLog(log, s)
+	}
+
+	if p.EndOffset == 0 {
+		p.EarlierRecords = describeEarlierRecords(log, files)
+	}
+	return p, nil
+}
+
+// Verify returns the result of [verify.Log] together with the consequence of each problem. For
+// a damaged metadata log, it also predicts how a controller of the newest release starts.
+func Verify(log *metalog.Log) *verify.Report {
+	report := verify.Log(log)
+	if report.Valid || log.IsTopic {
+		Describe(report)
+		return report
+	}
+
+	s, readErr := simulate(log, release.Newest(), report)
+	startUp := &verify.StartUp{Log: log.LogDir().Path}
+	switch {
+	case readErr != nil:
+		startUp.Failure = readErr.Error()
+	case s.failure != nil:
+		startUp.Failure = s.failure.String()
+	default:
+		startUp.Starts = true
+		startUp.ResumeOffset = new(s.end)
+		startUp.LostRecords = s.lostRecords()
+		startUp.Outcome = s.describeStart()
+	}
+	report.StartUps = append(report.StartUps, startUp)
+	return report
+}
+
+// Describe sets the consequence of each problem in report to what can be predicted from its
+// file alone.
+func Describe(report *verify.Report) {
+	for _, f := range report.Files {
+		for _, p := range f.Problems {
+			p.Kafka = consequenceOf(f.Kind, p).describe()
+		}
+	}
+}

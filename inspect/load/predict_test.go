@@ -1,0 +1,135 @@
+package load_test
+
+import (
+	"io/fs"
+	"path"
+	"path/filepath"
+	"testing"
+	"testing/fstest"
+
+	"github.com/kraftctl/kraftctl/inspect/load"
+	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+const partitionDir = "node/" + metalog.PartitionDir
+
+// loadNode returns the intact directory that corpus.Corruptions apply to.
+func loadNode(t *testing.T) fstest.MapFS {
+	t.Helper()
+	return corpus.Load(t, filepath.Join("..", "verify", "testdata"), "startup-damage")
+}
+
+func openLog(t *testing.T, fsys fs.FS) *metalog.Log {
+	t.Helper()
+	log, err := metalog.OpenLog(fsys, partitionDir, partitionDir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return log
+}
+
+func predict(t *testing.T, log *metalog.Log, opts load.Options) *load.Prediction {
+	t.Helper()
+	prediction, err := load.Predict(log, opts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return prediction
+}
+
+// TestPredict compares the prediction for damaged directories with what a real Kafka
+// controller did when it was started on them. It must not depend on whether the caller has
+// verified the log.
+func TestPredict(t *testing.T) {
+	files := loadNode(t)
+	for _, observed := range corpus.Corruptions {
+		log := openLog(t, observed.Apply(files))
+		t.Run(observed.Name+", not verified", func(t *testing.T) {
+			assertOutcome(t, predict(t, log, load.Options{Release: release.V4_3}), observed)
+		})
+		t.Run(observed.Name+", verified", func(t *testing.T) {
+			report := load.Verify(log)
+			for _, startUp := range report.StartUps {
+				if startUp.Starts != observed.Starts {
+					t.Errorf("Verify predicts %+v, want starts = %t", startUp, observed.Starts)
+				}
+			}
+			assertOutcome(t, predict(t, log, load.Options{Release: release.V4_3, Verified: report}), observed)
+		})
+	}
+}
+
+func assertOutcome(t *testing.T, got *load.Prediction, observed corpus.Corruption) {
+	t.Helper()
+	starts := got.Failure == nil
+	if starts != observed.Starts {
+		t.Fatalf("got failure %v, want starts = %t", got.Failure, observed.Starts)
+	}
+	if !starts {
+		return
+	}
+	if got.EndOffset != observed.EndOffset {
+		t.Errorf("got end offset %d, want %d", got.EndOffset, observed.EndOffset)
+	}
+	if topics := got.State.Topics.Len(); topics != observed.Topics {
+		t.Errorf("got %d topics, want %d", topics, observed.Topics)
+	}
+}
+
+// The logs of real clusters, including those of killed nodes, must cause no false alarms, whether
+// the release loads the newest snapshot or replays the log from offset 0.
+func TestRealLogsAreConsistent(t *testing.T) {
+	files := corpus.Load(t, "../../testdata/corpus", "combined-1node", "dynamic-initial-controllers",
+		"dynamic-standalone", "jbod", "quorum-3c2b", "snapshots", "upgrade", "zk-migration")
+	dirs, err := metalog.Find(files, ".", ".")
+	if err != nil || len(dirs) == 0 {
+		t.Fatalf("Find = %v, %v; want some directories", dirs, err)
+	}
+
+	for _, dir := range dirs {
+		for _, rel := range []release.Release{release.V3_5, release.Newest()} {
+			failure := predict(t, dir.Log, load.Options{Release: rel}).Failure
+			if failure != nil && failure.Cause != load.Unsupported {
+				t.Errorf("%s on Kafka %s: got failure %v, want none", dir.Path, rel, failure)
+			}
+		}
+	}
+}
+
+// openCounter counts how often each file is opened, by its base name.
+type openCounter struct {
+	fstest.MapFS
+	opened map[string]int
+}
+
+func (c *openCounter) Open(name string) (fs.File, error) {
+	c.opened[path.Base(name)]++
+	return c.MapFS.Open(name)
+}
+
+func TestHealthyLogIsNotVerified(t *testing.T) {
+	fsys := &openCounter{MapFS: loadNode(t), opened: map[string]int{}}
+	log := openLog(t, fsys)
+	clear(fsys.opened)
+	predict(t, log, load.Options{Release: release.V4_3})
+
+	// Only the newest snapshot is loaded, and each older segment is opened once, for its CRCs.
+	want := map[string]int{}
+	for _, snapshot := range log.Snapshots {
+		want[snapshot.Base] = 0
+	}
+	want[log.Snapshots[len(log.Snapshots)-1].Base] = 1
+	for _, segment := range log.Segments[:len(log.Segments)-1] {
+		want[segment.Base] = 1
+	}
+	// The snapshot ends within the active segment, which also has the end of the log.
+	want[log.Segments[len(log.Segments)-1].Base] = 3
+
+	for name, count := range want {
+		if got := fsys.opened[name]; got != count {
+			t.Errorf("%s was opened %d times, want %d", name, got, count)
+		}
+	}
+}
