@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/kraftctl/kraftctl/clusterid"
@@ -53,6 +54,29 @@ var relevantKeys = []string{
 // DependsOnKey reports whether formatting depends on the given configuration key.
 func DependsOnKey(key string) bool {
 	return slices.Contains(relevantKeys, key)
+}
+
+// ClusterIDHint is the hint for a missing or unusable --cluster-id.
+const ClusterIDHint = "pass the cluster ID to --cluster-id; for a new cluster, generate one with 'kraftctl random-uuid'"
+
+// RequireClusterID returns a usage error if id is empty, although Kafka 3.7 and later accept that.
+func RequireClusterID(id string) error {
+	if id == "" {
+		return fault.New(fault.Usage, ClusterIDHint, "--cluster-id is empty; nothing was formatted")
+	}
+	return nil
+}
+
+// IsPortableToAnyVersion reports whether the request can be carried out without knowing the
+// Kafka version. The version decides the file layout and the default metadata.version, so
+// the request must determine both.
+func (r *Request) IsPortableToAnyVersion() bool {
+	setsMetadataVersion := func(feature string) bool {
+		name, _, _ := strings.Cut(feature, "=")
+		return strings.TrimSpace(name) == release.MetadataVersionFeature
+	}
+	hasMetadataVersion := r.ReleaseVersion != nil || slices.ContainsFunc(r.Features, setsMetadataVersion)
+	return r.Portable && hasMetadataVersion
 }
 
 // hasBehavior reports whether the requested Kafka version is in the range of versions

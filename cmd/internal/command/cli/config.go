@@ -12,9 +12,6 @@ import (
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
-// LocationKeys are the settings that locate a node's log directories.
-var LocationKeys = []string{"log.dirs", "log.dir", "metadata.log.dir"}
-
 // Configuration is the content of a configuration file, together with the permissions
 // and the environment with which its references, such as ${file:PATH:KEY}, are resolved.
 type Configuration struct {

@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
+	"github.com/kraftctl/kraftctl/source/nodeconfig"
 )
 
 // ConfigOptions holds the flags of a command that reads one node's configuration.
@@ -68,18 +69,11 @@ func (o *ConfigOptions) Node(app *App, version release.Release) (*config.Node, e
 		return nil, err
 	}
 
-	verdict := file.Check(version, overrides...)
-	for _, reference := range verdict.Unresolved {
-		if format.DependsOnKey(reference.Key) {
-			return nil, o.UnresolvedError(reference)
-		}
-		o.warnUnresolved(app, reference)
+	node, warnings, err := nodeconfig.Accept(o.File, version, file.Check(version, overrides...), format.DependsOnKey)
+	for _, warning := range warnings {
+		app.Logf("kraftctl: warning: %s\n", warning)
 	}
-
-	if verdict.Refusal != nil {
-		return nil, rejectedConfigError(o.File, version, verdict)
-	}
-	return verdict.Node, nil
+	return node, err
 }
 
 // RunningNode is like [ConfigOptions.Node] for a command that only connects to running nodes.
@@ -98,18 +92,12 @@ func (o *ConfigOptions) RunningNode(
 		return o.Node(app, version)
 	}
 	for _, reference := range verdict.Unresolved {
-		o.warnUnresolved(app, reference)
+		app.Logf("kraftctl: warning: %s\n", nodeconfig.UnresolvedWarning(o.File, reference))
 	}
 	if verdict.Refusal != nil {
-		app.Warn(rejectedConfigError(o.File, version, verdict), "The node will not start again with this file.")
+		app.Warn(nodeconfig.RejectedError(o.File, version, verdict), "The node will not start again with this file.")
 	}
 	return verdict.Node, nil
-}
-
-// warnUnresolved reports an unresolved reference that does not keep the command from running.
-func (o *ConfigOptions) warnUnresolved(app *App, reference config.Unresolved) {
-	app.Logf("kraftctl: warning: %v (this command does not need the value)\n",
-		o.describeUnresolved(reference))
 }
 
 // UseStoredNodeID overrides the node ID in the configuration file with the one in
@@ -154,16 +142,4 @@ func describeNodeID(node *config.Node) string {
 		return "has no valid node.id"
 	}
 	return fmt.Sprintf("has node.id=%d", node.NodeID)
-}
-
-// UnresolvedError returns the error for an unresolved reference whose value is required.
-func (o *ConfigOptions) UnresolvedError(reference config.Unresolved) error {
-	hint := reference.Hint + ", or pass the value with --set " + reference.Key + "=VALUE"
-	return unusableConfigError(o.describeUnresolved(reference), hint)
-}
-
-// describeUnresolved returns an error that says where reference is and why it is unresolved.
-func (o *ConfigOptions) describeUnresolved(reference config.Unresolved) error {
-	return fmt.Errorf("%s: cannot resolve %s in %s: %s",
-		FormatPosition(o.File, reference.Pos.Line), reference.Reference, reference.Key, reference.Reason)
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source/nodeconfig"
 )
 
 // This file lets a node's configuration file stand for its log directories.
@@ -51,9 +53,8 @@ func readLocations(app *App, file string) (*config.Node, error) {
 
 	parsed := files[0].Parse(release.Newest(), nil)
 	for _, reference := range parsed.Unresolved {
-		if slices.Contains(LocationKeys, reference.Key) {
-			options := ConfigOptions{File: file}
-			return nil, UsageError(options.describeUnresolved(reference),
+		if slices.Contains(nodeconfig.LocationKeys, reference.Key) {
+			return nil, UsageError(errors.New(nodeconfig.DescribeUnresolved(file, reference)),
 				reference.Hint+", or pass the log directory instead of the configuration file")
 		}
 	}

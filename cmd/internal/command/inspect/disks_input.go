@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
+	"github.com/kraftctl/kraftctl/source/nodeconfig"
 )
 
 // This file reads the log directories that inspect disks examines.
@@ -75,9 +76,9 @@ func collectConfigured(
 // a config provider reference that could not be resolved.
 func checkLocationsResolved(parsed *collect.Config) error {
 	for _, reference := range parsed.Unresolved {
-		if slices.Contains(cli.LocationKeys, reference.Key) {
+		if slices.Contains(nodeconfig.LocationKeys, reference.Key) {
 			options := cli.ConfigOptions{File: parsed.Node.File}
-			return options.UnresolvedError(reference)
+			return nodeconfig.UnresolvedError(options.File, reference)
 		}
 	}
 	return nil
@@ -89,7 +90,7 @@ func collectDirectories(
 	app *cli.App, paths []string, detected kafkaversion.Result, overrides []config.Property,
 ) (*collect.Cluster, error) {
 	for _, override := range overrides {
-		if override.Key == "process.roles" || slices.Contains(cli.LocationKeys, override.Key) {
+		if override.Key == "process.roles" || slices.Contains(nodeconfig.LocationKeys, override.Key) {
 			return nil, cli.UsageError(fmt.Errorf("--set %s requires a configuration file", override.Key),
 				"pass the broker's configuration file with -c instead of its log directories")
 		}

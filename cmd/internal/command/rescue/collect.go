@@ -22,6 +22,7 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/collection"
 	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
+	"github.com/kraftctl/kraftctl/source/nodeconfig"
 )
 
 // collectOptions holds the flags of the collect command.
@@ -201,9 +202,9 @@ func checkCollectInputs(configs, dirs []string, overrides []config.Property) err
 // would reject for another reason is accepted.
 func checkLocatesDirectories(file string, parsed *collect.Config) error {
 	for _, reference := range parsed.Unresolved {
-		if reference.Key == "process.roles" || slices.Contains(cli.LocationKeys, reference.Key) {
+		if reference.Key == "process.roles" || slices.Contains(nodeconfig.LocationKeys, reference.Key) {
 			options := cli.ConfigOptions{File: file}
-			return options.UnresolvedError(reference)
+			return nodeconfig.UnresolvedError(options.File, reference)
 		}
 	}
 	if len(parsed.Node.Roles.Names()) == 0 || len(parsed.Node.LogDirs) == 0 {

@@ -17,6 +17,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/source/nodeconfig"
 )
 
 // Start describes a node that is about to start.
@@ -98,7 +99,7 @@ func NewEnsure(app *cli.App, resumeRecovery ResumeRecovery) *cobra.Command {
 			`--first-deployment-until 2026-01-31T12:00:00Z`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			err := o.run(app, cmd)
-			if _, isUnusable := errors.AsType[*cli.ConfigError](err); isUnusable {
+			if _, isUnusable := errors.AsType[*nodeconfig.Error](err); isUnusable {
 				return refuseUnusableConfig(app, o.req.ClusterID, err)
 			}
 			return err

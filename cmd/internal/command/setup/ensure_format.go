@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
@@ -154,7 +155,12 @@ func (o *ensureOptions) correctVersionFromLog(
 		return detected
 	}
 
-	fromDisk := versionForLevel(app, &o.config, level, stored.Settings().MetadataLogDir)
+	file, overrides, err := o.config.Read(app)
+	if err != nil {
+		return detected
+	}
+	check := func(version release.Release) *config.Verdict { return file.Check(version, overrides...) }
+	fromDisk := kafkaversion.ForLevel(level, stored.Settings().MetadataLogDir, check)
 	if fromDisk.From == "" {
 		return detected // no known version supports the level
 	}

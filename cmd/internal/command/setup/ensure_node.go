@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
+	"github.com/kraftctl/kraftctl/source/nodeconfig"
 )
 
 // ensuredNode is the configuration of the node that ensure prepares.
@@ -50,8 +51,8 @@ func (o *ensureOptions) loadNode(app *cli.App) (*ensuredNode, error) {
 
 	// An unresolved ${...} reference is fatal only in a key that locates the node's data.
 	for _, reference := range parsed.Unresolved {
-		if slices.Contains(cli.LocationKeys, reference.Key) {
-			return nil, o.config.UnresolvedError(reference)
+		if slices.Contains(nodeconfig.LocationKeys, reference.Key) {
+			return nil, nodeconfig.UnresolvedError(o.config.File, reference)
 		}
 	}
 

@@ -65,7 +65,7 @@ func (o *ensureOptions) checkAutoFlags(node *config.Node, joinsQuorum bool) erro
 	case hasFirstVoter && len(node.Voters) > 1:
 		return cli.UsageError(
 			errors.New("--cluster-id auto cannot bootstrap a static quorum that has more than one voter"),
-			clusterIDHint)
+			format.ClusterIDHint)
 	}
 	return nil
 }

@@ -1,7 +1,6 @@
 package setup
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 
@@ -136,18 +135,15 @@ func (o *formatOptions) request(app *cli.App, cmd *cobra.Command) (format.Reques
 	return req, err
 }
 
-// clusterIDHint is the hint for a missing or unusable --cluster-id.
-const clusterIDHint = "pass the cluster ID to --cluster-id; for a new cluster, generate one with 'kraftctl random-uuid'"
-
 // checkClusterID rejects the cluster IDs that result from an unset shell variable: "" from
 // -t "$ID", and the next flag from -t $ID --dry-run. Kafka 3.7 and later accept both.
 func checkClusterID(cmd *cobra.Command, id string) error {
-	if id == "" {
-		return cli.UsageError(errors.New("--cluster-id is empty; nothing was formatted"), clusterIDHint)
+	if err := format.RequireClusterID(id); err != nil {
+		return err
 	}
 	if isFlag(cmd, id) {
 		err := fmt.Errorf("--cluster-id requires a value, but is followed by the flag %s; nothing was formatted", id)
-		return cli.UsageError(err, clusterIDHint)
+		return cli.UsageError(err, format.ClusterIDHint)
 	}
 	return nil
 }
@@ -189,12 +185,11 @@ func (o *formatOptions) readScramFiles(app *cli.App, req *format.Request) error 
 // applyPlan applies a plan and prints the result, or only prints the plan for --dry-run.
 // toReport converts the plan's JSON form to the command's JSON report.
 func (o *formatOptions) applyPlan(app *cli.App, plan *format.Plan, toReport func(planJSON) any) error {
-	disk, err := o.targetDisk(plan.Node)
+	disk, warnings, err := plan.Target(o.owner)
 	if err != nil {
 		return err
 	}
-	warn(app, plan.Warnings...)
-	o.warnAboutRootOwner(app, plan)
+	warn(app, warnings...)
 
 	if o.dryRun {
 		const changed = false

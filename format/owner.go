@@ -1,17 +1,16 @@
-package setup
+package format
 
 import (
 	"errors"
 	"fmt"
 	"os"
 	"os/user"
+	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/format"
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
 // unchangedGID is the group ID with which fsx.Owned leaves a file's group unchanged.
@@ -61,33 +60,35 @@ func lookupGroupID(name string) string {
 	return name
 }
 
-// targetDisk returns the file system to format on. With --owner, it assigns all new files
-// and directories to that owner.
-func (o *formatOptions) targetDisk(node *config.Node) (fsx.FS, error) {
-	if o.owner == "" {
-		return node.Disk, nil
+// Target returns the file system to pass to [Plan.Apply], and the warnings to print before
+// that call, which include p.Warnings. owner is the value of --owner, USER[:GROUP]. Unless it
+// is empty, the file system assigns all new files and directories to that owner.
+func (p *Plan) Target(owner string) (disk fsx.FS, warnings []string, err error) {
+	if owner == "" {
+		return p.Node.Disk, slices.Concat(p.Warnings, p.rootOwnerWarnings()), nil
 	}
 
-	owned, err := parseOwner(o.owner)
+	owned, err := parseOwner(owner)
 	if err != nil {
-		return nil, cli.UsageError(err, "set --owner to the name or numeric ID of the user (and group) that runs Kafka")
+		const hint = "set --owner to the name or numeric ID of the user (and group) that runs Kafka"
+		return nil, nil, &fault.Error{Code: fault.Usage, Err: err, Hint: hint}
 	}
-	if disk, ok := node.Disk.(fsx.OS); ok {
+	if disk, ok := p.Node.Disk.(fsx.OS); ok {
 		owned.OS = disk // keeps the permissions with which the node's disk is accessed
 	}
-	return owned, nil
+	return owned, p.Warnings, nil
 }
 
-// warnAboutRootOwner warns if root is about to create files in another user's directory. A
-// node that runs as that user could not write to them.
-func (o *formatOptions) warnAboutRootOwner(app *cli.App, plan *format.Plan) {
+// rootOwnerWarnings returns a warning if root is about to create files in another user's
+// directory. A node that runs as that user could not write to them.
+func (p *Plan) rootOwnerWarnings() []string {
 	// The zero fsx.OS acts with the permissions of this process.
-	writesAsRoot := o.owner == "" && os.Geteuid() == 0 && plan.Node.Disk == (fsx.OS{})
+	writesAsRoot := os.Geteuid() == 0 && p.Node.Disk == (fsx.OS{})
 	if !writesAsRoot {
-		return
+		return nil
 	}
 
-	for _, work := range plan.Directories {
+	for _, work := range p.Directories {
 		existing, info, err := statNearestExisting(work.Dir)
 		if err != nil {
 			continue
@@ -103,9 +104,9 @@ func (o *formatOptions) warnAboutRootOwner(app *cli.App, plan *format.Plan) {
 		}
 		warning := fmt.Sprintf("the new files in %[1]s will be owned by root, but %[2]s is owned by %[3]s. "+
 			"If Kafka runs as %[3]s, it cannot write to them; add --owner %[3]s", work.Dir, existing, name)
-		warn(app, warning)
-		return // one warning is enough, because --owner applies to all directories
+		return []string{warning} // one warning is enough, because --owner applies to all directories
 	}
+	return nil
 }
 
 // statNearestExisting returns path, or its nearest ancestor that exists, with its file info.
