@@ -201,14 +201,30 @@ linters:
             - github.com/kraftctl/kraftctl/metaprops
             - github.com/kraftctl/kraftctl/internal
           deny: *ours
+        ensure:
+          list-mode: lax
+          files: ["${base-path}/ensure/**", "!${base-path}/cmd/**", "!$test"]
+          allow:
+            - github.com/kraftctl/kraftctl/ensure
+            - github.com/kraftctl/kraftctl/forecast
+            - github.com/kraftctl/kraftctl/collect
+            - github.com/kraftctl/kraftctl/source
+            - github.com/kraftctl/kraftctl/format
+            - github.com/kraftctl/kraftctl/clusterid
+            - github.com/kraftctl/kraftctl/kraft
+            - github.com/kraftctl/kraftctl/metaprops
+            - github.com/kraftctl/kraftctl/internal
+          deny: *ours
         # Only cmd imports rescue.
         rescue:
           list-mode: lax
           files: ["${base-path}/rescue/**", "!${base-path}/cmd/**", "!$test"]
           allow:
             - github.com/kraftctl/kraftctl/rescue
+            - github.com/kraftctl/kraftctl/ensure
             - github.com/kraftctl/kraftctl/forecast
             - github.com/kraftctl/kraftctl/collect
+            - github.com/kraftctl/kraftctl/format
             - github.com/kraftctl/kraftctl/inspect
             - github.com/kraftctl/kraftctl/validate
             - github.com/kraftctl/kraftctl/clusterid

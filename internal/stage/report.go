@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"io"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -14,6 +15,11 @@ const JSONReportSuffix = ".report.json"
 
 // textReportSuffix is the suffix of a human-readable report.
 const textReportSuffix = ".report.txt"
+
+// ReportPrefix returns the default prefix of the reports for the directory or archive at path.
+func ReportPrefix(path string) string {
+	return strings.TrimSuffix(strings.TrimRight(path, "/"), ".tar.zst")
+}
 
 // ReportPaths returns the paths of the files that [Reports] returns for prefix.
 func ReportPaths(prefix string) []string {

@@ -23,7 +23,7 @@ var commandGroups = []struct {
 	{
 		title: "Set up a node:",
 		commands: []constructor{
-			setup.NewFormat, rescue.NewEnsure, setup.NewRandomUUID, setup.NewInfo, setup.NewInstall,
+			setup.NewFormat, setup.NewEnsure, setup.NewRandomUUID, setup.NewInfo, setup.NewInstall,
 			setup.NewVersionMapping, setup.NewFeatureDependencies,
 		},
 	},
@@ -65,7 +65,7 @@ func newInspect(app *cli.App) *cobra.Command {
 // can finish in milliseconds. Building the whole command tree would be a large part of
 // their running time.
 var frequentCommands = map[string]constructor{
-	"ensure":      rescue.NewEnsure,
+	"ensure":      setup.NewEnsure,
 	"format":      setup.NewFormat,
 	"info":        setup.NewInfo,
 	"inspect":     newInspect,

@@ -71,7 +71,7 @@ func (o *ConfigOptions) Node(app *App, version release.Release) (*config.Node, e
 
 	node, warnings, err := nodeconfig.Accept(o.File, version, file.Check(version, overrides...), format.DependsOnKey)
 	for _, warning := range warnings {
-		app.Logf("kraftctl: warning: %s\n", warning)
+		app.Notes().Warn(warning)
 	}
 	return node, err
 }
@@ -92,7 +92,7 @@ func (o *ConfigOptions) RunningNode(
 		return o.Node(app, version)
 	}
 	for _, reference := range verdict.Unresolved {
-		app.Logf("kraftctl: warning: %s\n", nodeconfig.UnresolvedWarning(o.File, reference))
+		app.Notes().Warn(nodeconfig.UnresolvedWarning(o.File, reference))
 	}
 	if verdict.Refusal != nil {
 		app.Warn(nodeconfig.RejectedError(o.File, version, verdict), "The node will not start again with this file.")

@@ -79,9 +79,9 @@ func (t *target) connect(app *cli.App) (*remote.Cluster, *config.Node, error) {
 	return cluster, node, err
 }
 
-// Member returns the identity and endpoints with which a node on this machine takes part in
-// the quorum.
-func Member(node *config.Node) (quorum.Member, error) {
+// localMember returns the identity and endpoints with which a node on this machine takes part
+// in the quorum.
+func localMember(node *config.Node) (quorum.Member, error) {
 	host, err := os.Hostname()
 	if err != nil {
 		return quorum.Member{}, err

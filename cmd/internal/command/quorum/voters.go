@@ -59,7 +59,7 @@ func (f *changeFlags) join(ctx context.Context, cluster *remote.Cluster, node *c
 			"only controllers can be voters; pass a controller's configuration file")
 	}
 
-	member, err := Member(node)
+	member, err := localMember(node)
 	if err != nil {
 		return nil, err
 	}

@@ -6,7 +6,6 @@ import (
 	"io"
 	"io/fs"
 	"path/filepath"
-	"strings"
 	"syscall"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
@@ -29,7 +28,7 @@ func (p *outputPaths) reportPrefix() string {
 	if p.report != "" {
 		return p.report
 	}
-	return strings.TrimSuffix(strings.TrimRight(p.out, "/"), ".tar.zst")
+	return stage.ReportPrefix(p.out)
 }
 
 // checkOutside returns a usage error if the output or a report would be written inside

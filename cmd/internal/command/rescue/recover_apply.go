@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/rescue/planfile"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
 
@@ -32,7 +33,7 @@ func (o *recoverOptions) createSeed(app *cli.App, plan *recovery.Plan) error {
 // hintIfAlreadyApplied adds the next step to an error from writing the seed, if --out is
 // occupied because an earlier run has applied the same plan. It returns other errors unchanged.
 func (o *recoverOptions) hintIfAlreadyApplied(err error, plan *recovery.Plan) error {
-	existing, _, readErr := readPlanFile(o.out)
+	existing, _, readErr := planfile.Read(o.out)
 	isAlreadyApplied := readErr == nil && existing.Hash == plan.Hash
 	isConflict := cli.ExitCode(err) == int(cli.ExitConflict)
 	if !isAlreadyApplied || !isConflict {

@@ -91,7 +91,7 @@ func parseEndpoints(values []string) ([]recovery.Endpoint, error) {
 func readConfigsByNode(app *cli.App, names []string) (map[int32]config.Node, error) {
 	configs := map[int32]config.Node{}
 	for _, name := range names {
-		verdict, err := readNodeConfig(app, name)
+		_, verdict, err := readNodeConfig(app, name)
 		if err != nil {
 			return nil, cli.UsageError(err, "")
 		}
@@ -106,18 +106,18 @@ func readConfigsByNode(app *cli.App, names []string) (map[int32]config.Node, err
 
 // readNodeConfig reads a node's configuration file, or standard input for "-", and checks
 // it against the detected Kafka version.
-func readNodeConfig(app *cli.App, name string) (*config.Verdict, error) {
+func readNodeConfig(app *cli.App, name string) (*cli.Configuration, *config.Verdict, error) {
 	file, err := app.ReadConfig(name)
 	if err != nil {
-		return nil, fmt.Errorf("--config: %w", err)
+		return nil, nil, fmt.Errorf("--config: %w", err)
 	}
 
 	detected, err := app.DetectKafkaVersion(kafkaversion.Sources{Paths: []string{name}})
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if detected.Guess == "" {
-		return file.Check(detected.Release), nil
+		return file, file.Check(detected.Release), nil
 	}
 
 	// The version is unknown, and Kafka 3.x and 4.x each accept some configurations that the
@@ -125,8 +125,8 @@ func readNodeConfig(app *cli.App, name string) (*config.Verdict, error) {
 	verdict := file.Check(release.Newest())
 	if verdict.Refusal != nil {
 		if older := file.Check(release.V3_9); older.Refusal == nil {
-			return older, nil
+			return file, older, nil
 		}
 	}
-	return verdict, nil
+	return file, verdict, nil
 }

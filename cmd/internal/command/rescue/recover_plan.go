@@ -18,6 +18,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/rescue/planfile"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
 
@@ -178,7 +179,7 @@ func brokerLogDirs(args, brokerDirs []string, includeAll bool) []string {
 // hintAtExistingSeed adds a hint to the error for an unreadable metadata log if --out
 // already contains a recovered log. The operator probably wants to continue that recovery.
 func (o *recoverOptions) hintAtExistingSeed(err error) error {
-	plan, _, planErr := readPlanFile(o.out)
+	plan, _, planErr := planfile.Read(o.out)
 	if planErr != nil {
 		return err
 	}

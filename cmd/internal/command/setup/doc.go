@@ -3,9 +3,8 @@
 //
 // The format command turns its flags into a [format.Request], obtains a [format.Plan] for it,
 // and applies or prints the plan. The ensure command shares those flags, but runs before every
-// start of Kafka. It collects facts about the node's disks, plans any formatting that is
-// needed, lets package forecast decide whether the node may start, and writes only after that
-// decision.
+// start of Kafka. It lets [resume.BeforeStart] perform the steps of any recovery that is in
+// progress, calls [ensure.Run], and prints the result.
 //
 // [RegisterRequest] and [Lookup] are also used by the drop-in replacement for kafka-storage.
 package setup

@@ -54,7 +54,10 @@ Exit codes:
 			if err != nil {
 				return err
 			}
-			return o.applyPlan(app, plan, func(report planJSON) any { return report })
+			if err := o.applyPlan(app, plan); err != nil {
+				return err
+			}
+			return o.printPlan(app, plan, func(report planJSON) any { return report })
 		},
 	}
 	o.register(app, cmd)
@@ -182,34 +185,36 @@ func (o *formatOptions) readScramFiles(app *cli.App, req *format.Request) error 
 	return nil
 }
 
-// applyPlan applies a plan and prints the result, or only prints the plan for --dry-run.
-// toReport converts the plan's JSON form to the command's JSON report.
-func (o *formatOptions) applyPlan(app *cli.App, plan *format.Plan, toReport func(planJSON) any) error {
+// applyPlan prints a plan's warnings and, except for --dry-run, writes its files.
+func (o *formatOptions) applyPlan(app *cli.App, plan *format.Plan) error {
 	disk, warnings, err := plan.Target(o.owner)
 	if err != nil {
 		return err
 	}
 	warn(app, warnings...)
-
 	if o.dryRun {
-		const changed = false
-		report := newPlanJSON(plan, changed)
-		return app.Print(toReport(report), cli.Text(planText(text.Escaped(report))))
+		return nil
 	}
 
 	ctx, stop := cli.Interruptible()
 	defer stop()
-	if err := plan.Apply(ctx, disk); err != nil {
-		return err
-	}
-	changed := len(plan.Directories) > 0
+	return plan.Apply(ctx, disk)
+}
+
+// printPlan prints the result of applying a plan, or the plan itself for --dry-run.
+// toReport converts the plan's JSON form to the command's JSON report.
+func (o *formatOptions) printPlan(app *cli.App, plan *format.Plan, toReport func(planJSON) any) error {
+	changed := !o.dryRun && len(plan.Directories) > 0
 	report := newPlanJSON(plan, changed)
+	if o.dryRun {
+		return app.Print(toReport(report), cli.Text(planText(text.Escaped(report))))
+	}
 	return app.Print(toReport(report), cli.Lines(plan.Lines()))
 }
 
 // warn prints each warning on standard error.
 func warn(app *cli.App, warnings ...string) {
 	for _, warning := range warnings {
-		app.Logf("kraftctl: warning: %s\n", warning)
+		app.Notes().Warn(warning)
 	}
 }

@@ -43,7 +43,7 @@ func versionFromDisk(app *cli.App, o *cli.ConfigOptions) kafkaversion.Result {
 func requireVersion(app *cli.App, cmd *cobra.Command, req format.Request, detected kafkaversion.Result) error {
 	note, err := detected.RequireForFormatting(req.IsPortableToAnyVersion(), cli.CommandLine(cmd, nil))
 	if note != "" {
-		app.Logf("kraftctl: note: %s\n", note)
+		app.Notes().Note(note)
 	}
 	return err
 }

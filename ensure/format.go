@@ -1,21 +1,19 @@
 // This file plans the formatting that ensure performs. Nothing here writes to disk. The
 // cluster that the functions receive has one node, which is the node to format.
 
-package setup
+package ensure
 
 import (
+	"context"
 	"slices"
 
-	"github.com/spf13/cobra"
-
-	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/stage"
-	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
+	"github.com/kraftctl/kraftctl/source/nodeconfig"
 )
 
 // plannedFormatting describes how a node will be formatted. The zero value means that there
@@ -32,17 +30,15 @@ func (p plannedFormatting) hasConflicts() bool {
 
 // planIfNeeded calls planFormatting if a directory has to be formatted, and otherwise returns
 // the zero value. With --cluster-id auto, it also sets cluster.Intent.ClusterID if possible.
-func (o *ensureOptions) planIfNeeded(
-	app *cli.App, cmd *cobra.Command, node *ensuredNode, cluster *collect.Cluster,
-) (plannedFormatting, error) {
+func (r *Request) planIfNeeded(ctx context.Context, cluster *collect.Cluster) (plannedFormatting, error) {
 	stored := cluster.Nodes[0]
 	needsFormatting := slices.ContainsFunc(stored.Directories, (*collect.Directory).NeedsFormatting)
 
 	// A directory of another cluster or node is reported by the checks, not by the planner.
 	if needsFormatting && !forecast.HasForeignDirectory(cluster) {
-		return o.planFormatting(app, cmd, node, cluster)
+		return r.planFormatting(ctx, cluster)
 	}
-	if !o.usesAuto() {
+	if !r.usesAuto() {
 		return plannedFormatting{}, nil
 	}
 
@@ -51,8 +47,8 @@ func (o *ensureOptions) planIfNeeded(
 	}
 
 	// Nothing will be formatted, so a misuse of "auto" must not keep the node from starting.
-	if err := o.checkAutoFlags(stored.Settings(), o.req.NoInitialControllers); err != nil {
-		warn(app, err.Error()+". This will become an error when a log directory has to be formatted")
+	if err := r.checkAutoFlags(stored.Settings(), r.Format.NoInitialControllers); err != nil {
+		r.Env.Notes.Warn(err.Error() + ". This will become an error when a log directory has to be formatted")
 	}
 	return plannedFormatting{}, nil
 }
@@ -60,23 +56,21 @@ func (o *ensureOptions) planIfNeeded(
 // planFormatting plans how to format the directories that need it. If there is no conflict,
 // it changes cluster to the state that formatting will produce, so that the checks can judge
 // that state before anything is written.
-func (o *ensureOptions) planFormatting(
-	app *cli.App, cmd *cobra.Command, node *ensuredNode, cluster *collect.Cluster,
-) (plannedFormatting, error) {
+func (r *Request) planFormatting(ctx context.Context, cluster *collect.Cluster) (plannedFormatting, error) {
 	stored := cluster.Nodes[0]
-	req, err := o.newFormatRequest(app, cmd, node, stored)
+	req, err := r.newFormatRequest(stored)
 	if err != nil {
 		return plannedFormatting{}, err
 	}
 
 	var explanation string
-	if o.usesAuto() {
-		explanation, err = o.resolveAuto(app, cluster, &req)
+	if r.usesAuto() {
+		explanation, err = r.resolveAuto(ctx, cluster, &req)
 		if err != nil {
 			return plannedFormatting{}, err
 		}
 	}
-	req.Now = app.Now() // resolveAuto may have waited for the controllers
+	req.Now = r.Env.Now() // resolveAuto may have waited for the controllers
 
 	assessment, err := format.Ensure(req)
 	if err != nil {
@@ -97,20 +91,20 @@ func (o *ensureOptions) planFormatting(
 
 // newFormatRequest combines the flags with the node's Kafka version and configuration. stored
 // is the current state of the node's disks.
-func (o *ensureOptions) newFormatRequest(
-	app *cli.App, cmd *cobra.Command, node *ensuredNode, stored *collect.Node,
-) (format.Request, error) {
-	version, err := o.formattingVersion(app, cmd, node, stored)
+func (r *Request) newFormatRequest(stored *collect.Node) (format.Request, error) {
+	version, err := r.formattingVersion(stored)
 	if err != nil {
 		return format.Request{}, err
 	}
-	settings, err := o.config.Node(app, version)
+	file := &r.Node.config
+	settings, warnings, err := nodeconfig.Accept(file.Options.File, version, file.check(version), format.DependsOnKey)
+	r.Env.warn(warnings)
 	if err != nil {
 		return format.Request{}, err
 	}
 
-	req := o.req
-	req.Rand = app.Rand
+	req := r.Format
+	req.Rand = r.Env.Rand
 	req.Release = version
 	req.Node = settings
 
@@ -128,21 +122,22 @@ func (o *ensureOptions) newFormatRequest(
 
 // formattingVersion returns the Kafka version whose file layout to write, or an error if
 // that version can only be guessed.
-func (o *ensureOptions) formattingVersion(
-	app *cli.App, cmd *cobra.Command, node *ensuredNode, stored *collect.Node,
-) (release.Release, error) {
-	detected := o.correctVersionFromLog(app, node.detected, stored)
-	if err := requireVersion(app, cmd, o.req, detected); err != nil {
+func (r *Request) formattingVersion(stored *collect.Node) (release.Release, error) {
+	detected := r.Node.config.correctVersionFromLog(stored)
+	note, err := detected.RequireForFormatting(r.Format.IsPortableToAnyVersion(), r.CommandLine)
+	if err != nil {
 		return 0, err
+	}
+	if note != "" {
+		r.Env.Notes.Note(note)
 	}
 	return detected.Release, nil
 }
 
-// correctVersionFromLog returns the version that the node's metadata log implies, if detected
-// is a guess or does not support the log's metadata.version. Otherwise, it returns detected.
-func (o *ensureOptions) correctVersionFromLog(
-	app *cli.App, detected kafkaversion.Result, stored *collect.Node,
-) kafkaversion.Result {
+// correctVersionFromLog returns the version that the node's metadata log implies, if c.Detected
+// is a guess or does not support the log's metadata.version. Otherwise, it returns c.Detected.
+func (c *Config) correctVersionFromLog(stored *collect.Node) kafkaversion.Result {
+	detected := c.Detected
 	if !stored.MetadataLog.Known() {
 		return detected
 	}
@@ -155,12 +150,7 @@ func (o *ensureOptions) correctVersionFromLog(
 		return detected
 	}
 
-	file, overrides, err := o.config.Read(app)
-	if err != nil {
-		return detected
-	}
-	check := func(version release.Release) *config.Verdict { return file.Check(version, overrides...) }
-	fromDisk := kafkaversion.ForLevel(level, stored.Settings().MetadataLogDir, check)
+	fromDisk := kafkaversion.ForLevel(level, stored.Settings().MetadataLogDir, c.check)
 	if fromDisk.From == "" {
 		return detected // no known version supports the level
 	}

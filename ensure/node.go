@@ -1,4 +1,4 @@
-package setup
+package ensure
 
 import (
 	"fmt"
@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -15,57 +14,74 @@ import (
 	"github.com/kraftctl/kraftctl/source/nodeconfig"
 )
 
-// ensuredNode is the configuration of the node that ensure prepares.
+// Config is a node's configuration file, and what is known about the Kafka that will read it.
+type Config struct {
+	Text    []byte
+	Options config.Options // for parsing Text, with any overrides; Release is ignored
+
+	Detected kafkaversion.Result           // the result of version detection, which may be a guess
+	Version  collect.Fact[release.Release] // the version for the checks: the detected one, or an assumption
+
+	UsesJAASFile collect.Fact[bool]
+	ClassPath    collect.Fact[[]string]
+}
+
+// optionsFor returns the options for parsing the file as the given Kafka version does.
+func (c *Config) optionsFor(version release.Release) config.Options {
+	options := c.Options
+	options.Release = version
+	return options
+}
+
+// check parses the file and returns the problems that the given Kafka version finds in it.
+func (c *Config) check(version release.Release) *config.Verdict {
+	return config.Check(c.Text, c.optionsFor(version))
+}
+
+// Node is the node that ensure prepares.
 //
 // The ensure command often runs in a different container than Kafka, with a command line
 // that was written long ago. The settings and the version are therefore recorded as
 // assumptions, not as observations of what Kafka will run with.
-type ensuredNode struct {
-	config   *collect.Config
-	version  collect.Fact[release.Release]
-	detected kafkaversion.Result // the result of version detection, which may be a guess
+type Node struct {
+	config  Config
+	parsed  *collect.Config
+	version collect.Fact[release.Release]
 }
 
-// loadNode reads the configuration. It tolerates a file that Kafka appears to reject,
+// LoadNode parses the configuration. It tolerates a file that Kafka appears to reject,
 // because that verdict may be wrong and must not keep a formatted node from starting.
-func (o *ensureOptions) loadNode(app *cli.App) (*ensuredNode, error) {
-	detected, err := app.DetectKafkaVersion(
-		kafkaversion.Sources{Flag: o.config.KafkaVersion, Paths: []string{o.config.File}},
-	)
-	if err != nil {
-		return nil, err
-	}
-	file, overrides, err := o.config.Read(app)
-	if err != nil {
-		return nil, err
-	}
-
-	version := cli.VersionFact(detected, []*cli.Configuration{file}, overrides)
+// The only error is for a file that does not locate the node's data; see [RefuseConfig].
+func LoadNode(file Config, notes Notes) (*Node, error) {
+	version := file.Version
 	if version.Certainty == collect.Observed {
-		assumption := fmt.Sprintf("the node runs Kafka %s (from %s)", version.Value, detected.From)
+		assumption := fmt.Sprintf("the node runs Kafka %s (from %s)", version.Value, file.Detected.From)
 		version = collect.Assume(version.Value, assumption)
 	}
 
-	options := file.Options(version.Value, overrides...)
+	options := file.optionsFor(version.Value)
 	parsed := collect.ParseConfig(file.Text, options)
 
 	// An unresolved ${...} reference is fatal only in a key that locates the node's data.
 	for _, reference := range parsed.Unresolved {
 		if slices.Contains(nodeconfig.LocationKeys, reference.Key) {
-			return nil, nodeconfig.UnresolvedError(o.config.File, reference)
+			return nil, nodeconfig.UnresolvedError(options.File, reference)
 		}
 	}
 
 	if inferred := inferFromDisk(parsed.Node); len(inferred) > 0 {
 		for _, property := range inferred {
-			warn(app, fmt.Sprintf("%s does not set %s; assuming %s=%s, based on the log directories",
-				o.config.File, property.Key, property.Key, property.Value))
+			notes.Warn(fmt.Sprintf("%s does not set %s; assuming %s=%s, based on the log directories",
+				options.File, property.Key, property.Key, property.Value))
 		}
-		options.Overrides = slices.Concat(overrides, inferred)
+		options.Overrides = slices.Concat(options.Overrides, inferred)
 		parsed = collect.ParseConfig(file.Text, options)
 	}
-	return &ensuredNode{config: parsed, version: version, detected: detected}, nil
+	return &Node{config: file, parsed: parsed, version: version}, nil
 }
+
+// Settings returns the node's settings, including those that were inferred from its disks.
+func (n *Node) Settings() *config.Node { return n.parsed.Node }
 
 // inferFromDisk derives node.id and process.roles from the log directories if settings lacks
 // them. They may be set only in Kafka's container, for example with --override, but the
@@ -106,23 +122,23 @@ func rolesOfBroker(settings *config.Node) string {
 }
 
 // collect reads the node's disks, and returns a partial cluster that has only this node.
-func (n *ensuredNode) collect(app *cli.App, skipUnchangedReplicas bool) *collect.Cluster {
+func (n *Node) collect(env *Env, skipUnchangedReplicas bool) *collect.Cluster {
 	// This estimate affects only the speed. Collect decides which replicas are read.
-	expectsManyReads := !skipUnchangedReplicas || !collect.WasShutDownCleanly(n.config.Node)
+	expectsManyReads := !skipUnchangedReplicas || !collect.WasShutDownCleanly(n.Settings())
 	if expectsManyReads {
-		stop := app.OverlapDiskReads()
+		stop := env.OverlapDiskReads()
 		defer stop()
 	}
 
 	const assumption = "kraftctl sees all of Kafka's settings, including --override and environment variables"
 	cluster := collect.Collect(collect.Request{
 		Kinds:   forecast.Needs(forecast.Ensure),
-		Time:    app.Now(),
+		Time:    env.Now(),
 		Version: n.version,
 		Nodes: []collect.NodeRequest{{
-			Config:       collect.Assume(n.config, assumption),
-			UsesJAASFile: app.UsesJAASFile(),
-			ClassPath:    app.ClassPath(n.config.Node.File, n.version.Value),
+			Config:       collect.Assume(n.parsed, assumption),
+			UsesJAASFile: n.config.UsesJAASFile,
+			ClassPath:    n.config.ClassPath,
 		}},
 		SkipUnchangedReplicas: skipUnchangedReplicas,
 	})

@@ -1,47 +1,48 @@
 // This file makes the ensure command take part in a recovery that is in progress.
 
-package rescue
+package resume
 
 import (
+	"context"
 	"fmt"
 	"strings"
+	"time"
 
-	"github.com/spf13/cobra"
-
-	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/command/setup"
+	"github.com/kraftctl/kraftctl/ensure"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/rescue/planfile"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
 )
 
-// NewEnsure returns the ensure command. If a recovery plan is next to the log directory,
-// ensure performs the steps of recover --continue, which an operator cannot run in an init
-// container.
-func NewEnsure(app *cli.App) *cobra.Command {
-	return setup.NewEnsure(app, func(start *setup.Start) (setup.Recovery, error) {
-		return resumeRecovery(app, start)
-	})
+// Start describes a node that is about to start.
+type Start struct {
+	Node      *config.Node
+	ClusterID string        // empty if it is not known yet
+	Wait      time.Duration // how long to wait for nodes that must start first
+	DryRun    bool
 }
 
-// resumeRecovery implements [setup.ResumeRecovery]. It returns the zero value if no recovery
-// is in progress.
-func resumeRecovery(app *cli.App, start *setup.Start) (setup.Recovery, error) {
-	plan, seedDir, err := findPlan(app, start.Node, start.ClusterID)
+// BeforeStart performs a node's steps of a recovery if a plan is next to its metadata log
+// directory, and returns their outcome for [ensure.Run]. It returns the zero value if no
+// recovery is in progress, and an error if the plan holds the node back.
+func BeforeStart(ctx context.Context, env Env, start Start) (ensure.Recovery, error) {
+	plan, seedDir, err := planfile.Find(start.Node, start.ClusterID, env.Notes)
 	if err != nil {
-		return setup.Recovery{}, err
+		return ensure.Recovery{}, err
 	}
 	if plan == nil {
-		return setup.Recovery{}, nil
+		return ensure.Recovery{}, nil
 	}
 	disk, owner, err := diskForNewFiles(start.Node)
 	if err != nil {
-		return setup.Recovery{}, err
+		return ensure.Recovery{}, err
 	}
 
 	r := &nodeRecovery{
-		app:        app,
+		env:        env,
 		plan:       plan,
 		seedDir:    seedDir,
 		configFile: start.Node.File,
@@ -51,19 +52,19 @@ func resumeRecovery(app *cli.App, start *setup.Start) (setup.Recovery, error) {
 		disk:       disk,
 		owner:      owner,
 	}
-	startsFirst, err := r.prepareStart()
+	startsFirst, err := r.prepareStart(ctx)
 
 	// A plan that is left over from a finished recovery must not keep the node from
 	// starting. The usual checks of ensure apply instead.
 	isRefused := fault.KindOf(err) == fault.Conflict
 	hasLeader := r.cluster != nil
 	if isRefused && hasLeader && plan.IsCompleteFor(r.node.NodeID, r.cluster) {
-		return setup.Recovery{}, nil
+		return ensure.Recovery{}, nil
 	}
 	if err != nil {
-		return setup.Recovery{}, err
+		return ensure.Recovery{}, err
 	}
-	return setup.Recovery{
+	return ensure.Recovery{
 		HasPlan:        plan.HasNode(r.node.NodeID),
 		StartsFirst:    startsFirst,
 		AcceptedLosses: r.acceptedLosses,
@@ -72,7 +73,7 @@ func resumeRecovery(app *cli.App, start *setup.Start) (setup.Recovery, error) {
 
 // prepareStart performs the steps that precede the start of the node, and returns an error
 // unless the node may start now. startsFirst is true if it starts before a leader is elected.
-func (r *nodeRecovery) prepareStart() (startsFirst bool, err error) {
+func (r *nodeRecovery) prepareStart(ctx context.Context) (startsFirst bool, err error) {
 	planFile := r.seedDir + stage.JSONReportSuffix
 	machine, err := r.plan.ReadMachine(r.node, r.disk)
 	switch {
@@ -92,13 +93,13 @@ func (r *nodeRecovery) prepareStart() (startsFirst bool, err error) {
 			return false, err
 		}
 		r.acceptedLosses = r.plan.AcceptedLosses(machine, nil)
-		return false, r.recordSeedUse(machine)
+		return false, r.recordSeedUse(ctx, machine)
 	}
 
 	// The completed steps are reported even if a later one has failed.
-	turn, err := r.runSteps()
+	turn, err := r.runSteps(ctx)
 	for _, done := range r.done {
-		fmt.Fprintf(r.app.Err, "kraftctl: note: %s\n", text.Escape(done))
+		r.env.Notes.Note(done)
 	}
 	if err != nil {
 		return false, err
@@ -108,8 +109,8 @@ func (r *nodeRecovery) prepareStart() (startsFirst bool, err error) {
 		return !hasLeader, nil
 	}
 
-	return false, &cli.ExitError{
-		Code: cli.ExitFindings,
+	return false, &fault.Error{
+		Code: fault.Findings,
 		Err: fmt.Errorf("node %d cannot start yet because a recovery is in progress. %s",
 			turn.NodeID, strings.Join(turn.Next, " ")),
 		Hint: "retry after that step is complete; if the recovery has already finished, remove " +

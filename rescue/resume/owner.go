@@ -1,4 +1,4 @@
-package rescue
+package resume
 
 import (
 	"io/fs"

@@ -1,7 +1,7 @@
 // This file queries the running controllers and brokers during a recovery, so that a node
 // can determine its next step.
 
-package rescue
+package resume
 
 import (
 	"cmp"
@@ -10,9 +10,9 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
@@ -21,14 +21,16 @@ import (
 // queryControllers returns the state of the cluster, as reported by the controllers in the
 // node's configuration. If there is no leader, cluster is nil, and seedIsRunning reports
 // whether a controller has reached the Raft epoch of the recovered metadata log (the seed).
-func (r *nodeRecovery) queryControllers() (cluster *recovery.Cluster, seedIsRunning bool, err error) {
+func (r *nodeRecovery) queryControllers(
+	ctx context.Context,
+) (cluster *recovery.Cluster, seedIsRunning bool, err error) {
 	controllers := quorum.ControllerOptions(r.node)
-	client, err := r.app.Connect(controllers)
+	client, err := r.env.Ensure.Connector.Connect(controllers)
 	if err != nil {
 		return nil, false, err
 	}
 	defer client.Close()
-	ctx, stop := cli.Interruptible()
+	ctx, stop := r.env.Ensure.Interruptible(ctx)
 	defer stop()
 
 	status, err := quorum.Describe(ctx, client, client.Servers()...)
@@ -40,14 +42,11 @@ func (r *nodeRecovery) queryControllers() (cluster *recovery.Cluster, seedIsRunn
 		return nil, seedIsRunning, err
 	}
 
-	// The scope closes the leader's log, so that repeated queries do not accumulate connections.
-	scoped, end := r.app.Scope()
-	defer end()
-	log, err := cli.OpenCluster(scoped, controllers)
-	if err != nil {
-		return nil, false, err
-	}
-	cluster, err = r.plan.ReadCluster(status, log)
+	// The leader's log is closed afterward, so that repeated queries do not accumulate connections.
+	err = r.env.Ensure.Connector.ReadClusterLog(controllers, func(log *metalog.Log) (err error) {
+		cluster, err = r.plan.ReadCluster(status, log)
+		return err
+	})
 	return cluster, false, err
 }
 
@@ -68,13 +67,13 @@ func anyHasReachedEpoch(ctx context.Context, controllers *remote.Cluster, epoch 
 
 // queryOffsets asks the partition leaders for the offsets that the plan has to check. A failed
 // query is part of the result. The error is set only if the command is interrupted.
-func (r *nodeRecovery) queryOffsets() (*recovery.ReportedOffsets, error) {
+func (r *nodeRecovery) queryOffsets(ctx context.Context) (*recovery.ReportedOffsets, error) {
 	byLeader := map[int32][]recovery.OffsetQuery{}
 	for _, query := range r.plan.OffsetQueries(r.cluster) {
 		byLeader[query.Leader] = append(byLeader[query.Leader], query)
 	}
 
-	ctx, stop := cli.Interruptible()
+	ctx, stop := r.env.Ensure.Interruptible(ctx)
 	defer stop()
 
 	result := &recovery.ReportedOffsets{Starts: map[string]int64{}, Ends: map[string]int64{}}
@@ -105,7 +104,7 @@ func (r *nodeRecovery) queryLeader(
 
 	options := remote.Options{Servers: []string{server}}
 	options.UseListener(r.node, listener)
-	client, err := r.app.Connect(options)
+	client, err := r.env.Ensure.Connector.Connect(options)
 	if err != nil {
 		return err
 	}

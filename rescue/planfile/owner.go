@@ -1,7 +1,7 @@
 // This file decides whose recovery plans are trusted. A plan replaces a node's metadata log,
 // and the directory that holds the plan may be writable by everyone, as /tmp is.
 
-package rescue
+package planfile
 
 import (
 	"fmt"
@@ -15,6 +15,9 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
+
+// rootUID is the user ID of root.
+const rootUID = 0
 
 // checkPlanOwner returns a conflict if file belongs to a user other than root, the current
 // user and the owner of logDir. It must be called before the file is parsed.
@@ -67,6 +70,6 @@ func isMisownedPlan(file string, node *config.Node, clusterID string) bool {
 		return false
 	}
 
-	plan, _, err := readPlanFile(file)
+	plan, _, err := Read(file)
 	return err == nil && planAppliesTo(plan, node, clusterID)
 }

@@ -1,7 +1,9 @@
-// This file locates and reads the plan files that 'recover --apply' writes. A plan file is
-// the JSON report next to the seed, which is the directory with the recovered metadata log.
-
-package rescue
+// Package planfile locates and reads the plan files that 'recover --apply' writes. A plan file
+// is the JSON report next to the seed, which is the directory with the recovered metadata log.
+//
+// A plan that is going to change a node must come from [ReadTrusted] or [Find], which check
+// the owner of the file before they read it.
+package planfile
 
 import (
 	"errors"
@@ -13,7 +15,6 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
@@ -32,9 +33,17 @@ const defaultPlanName = recovery.DefaultOut + stage.JSONReportSuffix
 // errBrokenLink reports that the plan file is a symbolic link whose target does not exist.
 var errBrokenLink = errors.New("a broken symbolic link")
 
-// readPlanFile reads and verifies a plan. name is either the plan file or the seed
+// Notes receives the warnings about files and directories that [Find] skips.
+type Notes interface {
+	// Warn reports a problem that does not end the search.
+	Warn(message string)
+	// WarnAbout is like Warn for an error and its hint. consequence describes the error's effect.
+	WarnAbout(err error, consequence string)
+}
+
+// Read reads and verifies a plan, whoever owns it. name is either the plan file or the seed
 // directory next to it. seedDir is the path of that directory, which need not exist.
-func readPlanFile(name string) (plan *recovery.Plan, seedDir string, err error) {
+func Read(name string) (plan *recovery.Plan, seedDir string, err error) {
 	path, seedDir := locatePlan(name)
 	data, err := readPlanData(path)
 	if err != nil {
@@ -48,13 +57,34 @@ func readPlanFile(name string) (plan *recovery.Plan, seedDir string, err error) 
 	return plan, seedDir, nil
 }
 
+// ReadTrusted is like [Read] for the argument of 'recover --continue'. It returns a conflict
+// unless the file's owner may replace the metadata log in logDir.
+func ReadTrusted(name, logDir string) (plan *recovery.Plan, seedDir string, err error) {
+	planFile, _ := locatePlan(name)
+	switch err := checkPlanOwner(planFile, logDir); {
+	case errors.Is(err, fs.ErrNotExist):
+		hint := "pass the --out directory of 'kraftctl recover --apply', or the " +
+			stage.JSONReportSuffix + " file next to that directory, to --continue"
+		return nil, "", &fault.Error{Code: fault.Usage, Err: err, Hint: hint}
+	case fault.KindOf(err) == fault.Conflict:
+		return nil, "", err
+	case err != nil:
+		return nil, "", &fault.Error{Code: fault.Usage, Err: err, Hint: planHint(err)}
+	}
+
+	plan, seedDir, err = Read(name)
+	if err != nil {
+		return nil, "", &fault.Error{Code: fault.Usage, Err: err, Hint: planHint(err)}
+	}
+	return plan, seedDir, nil
+}
+
 // locatePlan returns the paths of a plan file and of its seed directory, given either one.
 func locatePlan(name string) (planFile, seedDir string) {
 	if dir, isPlanFile := strings.CutSuffix(name, stage.JSONReportSuffix); isPlanFile {
 		return name, dir
 	}
-	paths := outputPaths{out: name}
-	return paths.reportPrefix() + stage.JSONReportSuffix, name
+	return stage.ReportPrefix(name) + stage.JSONReportSuffix, name
 }
 
 // readPlanData returns the content of a plan file, up to maxPlanSize.
@@ -74,7 +104,7 @@ func readPlanData(path string) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(file, maxPlanSize))
 }
 
-// planHint returns the fix for an error from readPlanFile.
+// planHint returns the fix for an error from Read.
 func planHint(err error) string {
 	switch {
 	case errors.Is(err, fs.ErrPermission):
@@ -89,16 +119,16 @@ func planHint(err error) string {
 	}
 }
 
-// findPlan returns the latest plan for node among the reports next to its metadata log
+// Find returns the latest plan for node among the reports next to its metadata log
 // directory, and the path of that plan's seed. The plan is nil if there is none. An empty
 // clusterID matches every cluster.
 //
 // A trusted file that may be a plan but cannot be used is an error. The plan may declare the
 // node dead, and dead controllers that start with their old logs can form a second quorum.
-func findPlan(app *cli.App, node *config.Node, clusterID string) (latest *recovery.Plan, latestSeed string, err error) {
+func Find(node *config.Node, clusterID string, notes Notes) (latest *recovery.Plan, latestSeed string, err error) {
 	var files []string
 	for _, dir := range planDirectories(node) {
-		reports, err := listReports(app, node.Disk, dir)
+		reports, err := listReports(node.Disk, dir, notes)
 		if err != nil {
 			return nil, "", err
 		}
@@ -113,13 +143,13 @@ func findPlan(app *cli.App, node *config.Node, clusterID string) (latest *recove
 			if isMisownedPlan(file, node, clusterID) {
 				return nil, "", err
 			}
-			app.Warn(err, "The file is not used as a recovery plan.")
+			notes.WarnAbout(err, "The file is not used as a recovery plan.")
 			continue
 		case err != nil:
 			return nil, "", unusablePlanError(file, node.NodeID, err)
 		}
 
-		plan, seed, err := readPlanFile(file)
+		plan, seed, err := Read(file)
 		mustBePlan := filepath.Base(file) == defaultPlanName
 		if errors.Is(err, recovery.ErrNotPlan) && !mustBePlan {
 			continue // the report of another command, such as backup
@@ -153,7 +183,7 @@ func planAppliesTo(plan *recovery.Plan, node *config.Node, clusterID string) boo
 }
 
 // unusablePlanError returns the error for a file that may be a plan for the given node, but
-// for which readPlanFile failed with err.
+// for which Read failed with err.
 func unusablePlanError(file string, nodeID int32, err error) error {
 	dismiss := "move " + text.ShellQuote(file) + " to another directory"
 	if errors.Is(err, errBrokenLink) {
@@ -181,7 +211,7 @@ func planDirectories(node *config.Node) []string {
 }
 
 // listReports returns the paths of the JSON reports in dir.
-func listReports(app *cli.App, disk fsx.FS, dir string) ([]string, error) {
+func listReports(disk fsx.FS, dir string, notes Notes) ([]string, error) {
 	entries, err := disk.ReadDir(dir)
 	switch {
 	case errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR):
@@ -189,9 +219,8 @@ func listReports(app *cli.App, disk fsx.FS, dir string) ([]string, error) {
 	case errors.Is(err, fs.ErrPermission):
 		// A parent directory with mode 0711 is a valid setup and must not keep the node
 		// down. A file in such a directory can still be opened by name.
-		fmt.Fprintf(app.Err,
-			"kraftctl: warning: no permission to list %s; a recovery plan there is found only if it is named %s\n",
-			text.Escape(dir), defaultPlanName)
+		notes.Warn(fmt.Sprintf("no permission to list %s; a recovery plan there is found only if it is named %s",
+			dir, defaultPlanName))
 		file := filepath.Join(dir, defaultPlanName)
 		if _, err := disk.Lstat(file); errors.Is(err, fs.ErrNotExist) {
 			return nil, nil

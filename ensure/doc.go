@@ -1,0 +1,13 @@
+// Package ensure prepares a node for a start of Kafka. It formats the log directories that
+// need it, and keeps the node from starting if that would cause irreversible harm.
+//
+// [LoadNode] parses the node's configuration. [Run] then takes four steps:
+//
+//	plan     read the node's disks, and plan any formatting with package format
+//	check    let package forecast judge the state that formatting would produce
+//	wait     query the controllers again while other nodes have to start first
+//	format   write the files, but only if the node may start
+//
+// The package knows nothing about recovery plans. Package resume performs a node's steps of
+// a recovery beforehand, and their outcome is passed in as a [Recovery].
+package ensure

@@ -1,0 +1,177 @@
+package ensure
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/forecast"
+	"github.com/kraftctl/kraftctl/format"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/stage"
+)
+
+// AllowVariable is the environment variable that holds override tokens, separated by commas
+// or spaces. The caller adds those tokens to [Request.Allow].
+const AllowVariable = "KRAFTCTL_ALLOW"
+
+// Request describes a node that is about to start, and how to prepare it.
+type Request struct {
+	Env  Env
+	Node *Node
+
+	// Format describes how to format the directories that need it. Its ClusterID may be [Auto].
+	// [Run] sets its Release, Node, Now and Rand.
+	Format format.Request
+	Owner  string // the owner of new files, as USER[:GROUP]; empty to keep the default owner
+	DryRun bool
+
+	// AutoQuorum leaves it to [Run] whether a controller bootstraps a dynamic quorum or joins it.
+	AutoQuorum bool
+	// FirstVoter is the ID of the only controller that may bootstrap the cluster, or -1.
+	FirstVoter int32
+	// FirstDeploymentUntil is the time after which an empty disk is formatted only if the
+	// cluster is running. The zero value means that there is no such time.
+	FirstDeploymentUntil time.Time
+
+	Wait     time.Duration // how long to wait for nodes that must start first
+	Strict   bool          // treat warnings as errors
+	Allow    []string      // the override tokens
+	Recovery Recovery
+
+	// CommandLine is the user's command. A hint repeats it if the Kafka version is unknown.
+	CommandLine string
+}
+
+// Recovery describes how a recovery plan affects a node that is about to start.
+type Recovery struct {
+	// HasPlan is true if a recovery plan lists the node.
+	HasPlan bool
+
+	// StartsFirst is true if the plan requires the node to start before the quorum has a leader.
+	StartsFirst bool
+
+	// AcceptedLosses is the value for [forecast.Policy.AcceptedLosses].
+	AcceptedLosses []string
+}
+
+const (
+	// ensure waits for up to ten seconds for another kraftctl process on the same directories.
+	lockAttempts = 100
+	lockPause    = 100 * time.Millisecond
+
+	// queryInterval is the pause between two queries of the controllers.
+	queryInterval = time.Second
+
+	// fencingTimeout is how long running controllers may take to fence a stopped broker.
+	// broker.session.timeout.ms is 9 seconds by default.
+	fencingTimeout = 20 * time.Second
+)
+
+// Run formats the node's directories if necessary, and decides whether the node may start. It
+// retries while another process is working on the same directories.
+//
+// A decision against the start is not an error: the caller must check [Result.Refusal]. An error
+// means that no decision was reached, or that formatting failed. It contains a
+// [*nodeconfig.Error] if the node cannot be formatted with its configuration; see [RefuseConfig].
+func Run(ctx context.Context, request Request) (result Result, err error) {
+	if err := format.RequireClusterID(request.Format.ClusterID); err != nil {
+		return Result{}, err
+	}
+
+	for range lockAttempts {
+		result, err = request.attempt(ctx)
+
+		// Another process may be formatting the same node, or may just have done so.
+		_, isLocked := errors.AsType[*fsx.LockedError](err)
+		if !isLocked && !errors.Is(err, stage.ErrExists) {
+			break
+		}
+		if err := request.Env.Sleep(ctx, lockPause); err != nil {
+			return Result{}, err
+		}
+	}
+	return result, err
+}
+
+// attempt reads the node's disks, plans any formatting, decides whether the node may start,
+// and only then writes anything.
+//
+// The checks work on a [collect.Cluster]. Here, that cluster has only the local node.
+func (r *Request) attempt(ctx context.Context) (Result, error) {
+	// The broker is down while ensure runs, so a routine restart reads as little as possible.
+	isRoutine := !r.Strict && !r.Recovery.HasPlan
+	cluster := r.Node.collect(&r.Env, isRoutine)
+	cluster.Intent = collect.Intent{
+		ClusterID:            r.ExplicitClusterID(),
+		FirstDeploymentUntil: r.FirstDeploymentUntil,
+		StartsRecovery:       r.Recovery.StartsFirst,
+	}
+	r.askForClusterID(cluster)
+
+	formatting, err := r.planIfNeeded(ctx, cluster)
+	if waiting, mustWait := errors.AsType[*waitError](err); mustWait {
+		return r.applyDecision(ctx, cluster, formatting, waiting.decision, nil)
+	}
+	if err != nil {
+		return Result{}, err
+	}
+	if formatting.hasConflicts() {
+		return refuseConflicts(cluster, formatting.assessment), nil
+	}
+
+	policy := forecast.Policy{
+		Strict:          r.Strict,
+		Allow:           r.Allow,
+		HasRecoveryPlan: r.Recovery.HasPlan,
+		AcceptedLosses:  r.Recovery.AcceptedLosses,
+	}
+	report, decision := r.awaitDecision(ctx, cluster, policy)
+	return r.applyDecision(ctx, cluster, formatting, decision, report.NotChecked)
+}
+
+// applyDecision reports the decision, and formats the node if the decision requires that.
+func (r *Request) applyDecision(
+	ctx context.Context, cluster *collect.Cluster, formatting plannedFormatting,
+	decision forecast.Decision, notChecked []finding.Skipped,
+) (Result, error) {
+	r.Env.Notes.Diagnose(decision, notChecked)
+	result := newResult(cluster, decision, notChecked)
+
+	switch decision.Action {
+	case forecast.Format:
+		if formatting.explanation != "" {
+			r.Env.Notes.Note(formatting.explanation)
+		}
+		result.Plan = formatting.assessment.Plan
+		if err := r.applyPlan(ctx, result.Plan); err != nil {
+			return Result{}, err
+		}
+		result.Changed = !r.DryRun && len(result.Plan.Directories) > 0
+
+	case forecast.Start:
+		// All directories are formatted already.
+
+	default: // forecast.Wait or forecast.Refuse
+		result.Refusal = blockedError(cluster.Nodes[0].Settings().Title(), decision, r.Strict)
+	}
+	return result, nil
+}
+
+// applyPlan reports the plan's warnings and, unless this is a dry run, writes its files.
+func (r *Request) applyPlan(ctx context.Context, plan *format.Plan) error {
+	disk, warnings, err := plan.Target(r.Owner)
+	if err != nil {
+		return err
+	}
+	r.Env.warn(warnings)
+	if r.DryRun {
+		return nil
+	}
+
+	ctx, stop := r.Env.Interruptible(ctx)
+	defer stop()
+	return plan.Apply(ctx, disk)
+}

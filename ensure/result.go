@@ -1,0 +1,182 @@
+package ensure
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/forecast"
+	"github.com/kraftctl/kraftctl/format"
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/metaprops"
+	"github.com/kraftctl/kraftctl/source/nodeconfig"
+)
+
+// Result describes what [Run] has decided and done.
+type Result struct {
+	Decision   forecast.Decision
+	NotChecked []finding.Skipped
+
+	// Refusal explains why the node must not start now, and is nil if it may. Its kind is
+	// [fault.Findings] if the node only has to wait for other nodes.
+	Refusal error
+
+	// Plan is nil unless the decision is [forecast.Format]. Changed is true if its files have
+	// been written.
+	Plan    *format.Plan
+	Changed bool
+
+	KafkaVersion release.Release
+	ClusterID    string // empty if it is not known
+	NodeID       int32
+	Directories  []format.Directory // their states before any formatting; never nil
+}
+
+// newResult returns the result of a decision about the only node of cluster.
+func newResult(cluster *collect.Cluster, decision forecast.Decision, notChecked []finding.Skipped) Result {
+	node := cluster.Nodes[0]
+	result := Result{
+		Decision:     decision,
+		NotChecked:   notChecked,
+		KafkaVersion: cluster.Version.Value,
+		ClusterID:    cluster.Intent.ClusterID,
+		NodeID:       node.Settings().NodeID,
+		Directories:  []format.Directory{},
+	}
+	for _, dir := range node.Directories {
+		result.Directories = append(result.Directories, describeDirectory(dir, result.ClusterID, result.NodeID))
+	}
+	return result
+}
+
+// OverrideTokens returns the --allow tokens of the blockers that can be overridden. The
+// result is never nil.
+func OverrideTokens(decision forecast.Decision) []string {
+	tokens := []string{}
+	for _, blocker := range decision.Blockers {
+		if blocker.Token != "" {
+			tokens = append(tokens, blocker.Token)
+		}
+	}
+	return tokens
+}
+
+// describeDirectory returns the state of dir from the viewpoint of the given cluster and node.
+func describeDirectory(dir *collect.Directory, clusterID string, nodeID int32) format.Directory {
+	meta := dir.Meta.Value
+	described := format.Directory{Path: dir.Path}
+	if meta.DirectoryID != nil && !dir.WillBeFormatted {
+		described.DirectoryID = meta.DirectoryID.String()
+	}
+
+	switch {
+	case !dir.Meta.Known():
+		described.State = format.StateConflict
+		described.Reason = "cannot read meta.properties: " + dir.Meta.Reason.Message
+	case dir.WillBeFormatted || dir.NeedsFormatting():
+		described.State = format.StateUnformatted
+		described.Reason = "meta.properties is missing or empty"
+	case meta.State != collect.Formatted:
+		described.State = format.StateFailed
+		described.Reason = "cannot read meta.properties: " + meta.Error
+	case meta.NodeID == nil || !meta.HasClusterID():
+		described.State = format.StateFailed
+		described.Reason = "meta.properties lacks the node ID or the cluster ID"
+	case meta.ClusterID != clusterID:
+		described.State = format.StateConflict
+		described.Reason = fmt.Sprintf("the directory belongs to cluster %s, not to cluster %s",
+			metaprops.ShowClusterID(meta.ClusterID), metaprops.ShowClusterID(clusterID))
+	case *meta.NodeID != nodeID:
+		described.State = format.StateConflict
+		described.Reason = fmt.Sprintf("the directory belongs to node %d, not to node %d", *meta.NodeID, nodeID)
+	default:
+		described.State = format.StateFormatted
+		described.Reason = "the directory belongs to this cluster and node"
+	}
+	return described
+}
+
+// blockedError returns the error for the decisions Wait and Refuse, which have at least one
+// blocker. nodeName is how the message refers to the node.
+func blockedError(nodeName string, decision forecast.Decision, isStrict bool) error {
+	blocked := &fault.Error{Code: fault.Conflict, Err: blockedHeadline(nodeName, decision)}
+	if decision.Action == forecast.Wait {
+		blocked.Code = waitKind(decision.Blockers[0].Cause)
+	}
+
+	isWarning := func(blocker forecast.Blocker) bool { return blocker.Severity == finding.Warning }
+	if isStrict && slices.ContainsFunc(decision.Blockers, isWarning) {
+		blocked.Details = []string{"--strict treats warnings as errors"}
+	}
+	if tokens := OverrideTokens(decision); len(tokens) > 0 {
+		blocked.Hint = fmt.Sprintf("to accept the risk of data loss, add --allow %s to this command, or set %s=%[1]s",
+			strings.Join(tokens, ","), AllowVariable)
+	}
+	return blocked
+}
+
+// blockedHeadline returns the first line of a [blockedError].
+func blockedHeadline(nodeName string, decision forecast.Decision) error {
+	switch {
+	case waitingMayHelp(decision):
+		return fmt.Errorf("%s must wait until other nodes have started (nothing was changed)", nodeName)
+	case len(decision.Blockers) > 1:
+		return fmt.Errorf("do not start %s until the problems above are fixed (nothing was changed)", nodeName)
+	default:
+		return fmt.Errorf("do not start %s until the problem above is fixed (nothing was changed)", nodeName)
+	}
+}
+
+// waitKind returns the kind of error for a Wait decision. It is Findings if the cluster
+// is down, and another kind for errors that waiting will not resolve.
+func waitKind(cause collect.Cause) fault.Kind {
+	switch cause {
+	case collect.ClientSettings:
+		return fault.Usage
+	case collect.LocalError, collect.InternalError:
+		return fault.Failure
+	default:
+		return fault.Findings
+	}
+}
+
+// refuseConflicts returns the result for directories that make formatting impossible.
+func refuseConflicts(cluster *collect.Cluster, assessment *format.Assessment) Result {
+	refusal := &fault.Error{
+		Code: fault.Conflict,
+		Err:  errors.New("cannot format the node because of these log directories (nothing was changed):"),
+	}
+	for _, dir := range assessment.Conflicts() {
+		refusal.Details = append(refusal.Details, fmt.Sprintf("directory %q: %s", dir.Path, dir.Reason))
+		if refusal.Hint == "" {
+			refusal.Hint = dir.Hint
+		}
+	}
+
+	result := newResult(cluster, forecast.Decision{Action: forecast.Refuse}, nil)
+	result.Directories = assessment.Directories
+	result.Refusal = refusal
+	return result
+}
+
+// RefuseConfig returns the error that blocks the start if err reports a configuration from
+// which ensure cannot tell what to format. For any other err, it returns nil.
+func RefuseConfig(err error) error {
+	if _, isUnusable := errors.AsType[*nodeconfig.Error](err); !isUnusable {
+		return nil
+	}
+
+	refusal := &fault.Error{
+		Code:    fault.Conflict,
+		Err:     errors.New("cannot use the node's configuration (nothing was changed):"),
+		Details: strings.Split(err.Error(), "\n"),
+	}
+	if explained, ok := errors.AsType[*fault.Error](err); ok {
+		refusal.Hint = explained.Hint
+	}
+	return refusal
+}

@@ -1,0 +1,75 @@
+package ensure
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/forecast"
+	"github.com/kraftctl/kraftctl/internal/fault"
+)
+
+// awaitDecision runs the checks, and queries the controllers if the checks need them. While
+// the decision is to wait, it repeats the query until --wait has elapsed.
+func (r *Request) awaitDecision(
+	ctx context.Context, cluster *collect.Cluster, policy forecast.Policy,
+) (*forecast.Report, forecast.Decision) {
+	report := forecast.Run(cluster, forecast.Ensure)
+	if !report.NeedsControllers {
+		return report, forecast.DecideStart(cluster, report, policy)
+	}
+
+	// A routine restart skips unchanged replicas, but the comparison with the controllers'
+	// metadata needs all of them.
+	cluster.Nodes[0].ReadSkippedReplicas()
+
+	decision := r.repeatWhileWaiting(ctx, cluster, func() forecast.Decision {
+		cluster.LiveMetadata = collect.QueryControllers(r.Env.Connector, cluster.Nodes[0].Settings())
+		cluster.CompareWithLeader(r.Env.Connector)
+		report = forecast.Run(cluster, forecast.Ensure)
+		return forecast.DecideStart(cluster, report, policy)
+	})
+	return report, decision
+}
+
+// repeatWhileWaiting calls decide, which queries the controllers, until waiting cannot help,
+// --wait has elapsed or ctx has ended. It returns the last decision.
+func (r *Request) repeatWhileWaiting(
+	ctx context.Context, cluster *collect.Cluster, decide func() forecast.Decision,
+) forecast.Decision {
+	started := r.Env.Now()
+	for isFirstQuery := true; ; isFirstQuery = false {
+		decision := decide()
+		if !waitingMayHelp(decision) {
+			return decision
+		}
+
+		// Even without --wait, running controllers get the time to fence the stopped broker.
+		timeout := r.Wait
+		if timeout == 0 && cluster.LiveMetadata.Known() {
+			timeout = fencingTimeout
+		}
+		if r.Env.Now().Sub(started) >= timeout {
+			return decision
+		}
+		if isFirstQuery && r.Wait > 0 {
+			r.noteWaiting(cluster.Nodes[0].Settings().Title(), decision.Blockers[0].Message)
+		}
+		if r.Env.Sleep(ctx, queryInterval) != nil {
+			return decision
+		}
+	}
+}
+
+// waitingMayHelp reports whether the decision is to wait for other nodes, as opposed to
+// waiting because of a local error or invalid client settings.
+func waitingMayHelp(decision forecast.Decision) bool {
+	return decision.Action == forecast.Wait && waitKind(decision.Blockers[0].Cause) == fault.Findings
+}
+
+// noteWaiting reports why the node has started to wait. Without this note, a container's log
+// would stay empty for the duration of --wait.
+func (r *Request) noteWaiting(nodeTitle, reason string) {
+	r.Env.Notes.Note(fmt.Sprintf("%s cannot start yet: %s", nodeTitle, reason),
+		fmt.Sprintf("Waiting up to %s. If the problem remains, kraftctl will print the details and the fix.", r.Wait))
+}
