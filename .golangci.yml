@@ -249,12 +249,12 @@ linters:
           files: ["${base-path}/cmd/**", "!${base-path}/cmd/internal/dropin/**", "!$test"]
           deny:
             - { pkg: github.com/kraftctl/kraftctl/compat, desc: "only cmd/internal/dropin may import compat" }
-        # Outside cmd, only source/transport starts processes: the user's ssh and kubectl.
+        # Outside cmd, only the packages below source use programs, such as the ssh and kubectl of the user.
         processes:
           list-mode: lax
-          files: ["!${base-path}/cmd/**", "!${base-path}/source/transport/**", "!${base-path}/conformance/**", "!$test"]
+          files: ["!${base-path}/cmd/**", "!${base-path}/source/*/**", "!${base-path}/conformance/**", "!$test"]
           deny:
-            - { pkg: os/exec, desc: "only cmd and source/transport start processes" }
+            - { pkg: os/exec, desc: "only cmd and the packages below source use other programs" }
         # Packages outside cmd do not parse flags or create their own randomness.
         packages:
           list-mode: lax
