@@ -196,8 +196,12 @@ func (p *secretPattern) find(content, lower string) []span {
 		name := groups["name"]
 		isKnown, isSecret := classifyConfig(content[name.start:name.end])
 		isHarmlessSetting := isKnown && !isSecret // such as password.encoder.iterations
+
+		// Kafka logs the type of a request as its API key: RequestHeader(apiKey=FETCH, ...).
+		isRequestType := strings.HasSuffix(content[:name.end], "RequestHeader(apiKey")
+
 		secret := groups["secret"]
-		if !isHarmlessSetting && !revealsNothing(content[secret.start:secret.end]) {
+		if !isHarmlessSetting && !isRequestType && !revealsNothing(content[secret.start:secret.end]) {
 			secrets = append(secrets, secret)
 		}
 	}

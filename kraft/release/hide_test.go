@@ -74,3 +74,11 @@ func TestFindSecrets(t *testing.T) {
 		t.Errorf("FindSecrets(%q) = %q, want %q", value, got, want)
 	}
 }
+
+func TestHideSecretsKeepsRequestType(t *testing.T) {
+	const line = "RequestHeader(apiKey=DESCRIBE_CLUSTER, apiVersion=2) from a plugin with apiKey=CANARY"
+	want := "RequestHeader(apiKey=DESCRIBE_CLUSTER, apiVersion=2) from a plugin with apiKey=" + Redacted
+	if got := HideSecrets(line); got != want {
+		t.Errorf("HideSecrets(%q) = %q, want %q", line, got, want)
+	}
+}
