@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -25,6 +26,7 @@ const (
 	auditTopic = "audit"
 
 	oneDay     = "86400000"
+	sevenDays  = "604800000"
 	thirtyDays = "2592000000"
 )
 
@@ -154,6 +156,17 @@ func resumeRetentionAsPrinted(t *testing.T, c *disasterCluster, plan recoveryPla
 		t.Fatalf("kafka-configs.sh %v: %v", args, got)
 	}
 	mustHaveRetention(t, c, auditTopic, thirtyDays)
+
+	// The message's alternative selects the brokers' default, which the records have not reached.
+	alternative := regexp.MustCompile(`or pass (--delete-config \S+)`).FindSubmatch(output)
+	if alternative == nil {
+		t.Fatalf("the final message does not explain how to use the brokers' default retention:\n%s", output)
+	}
+	args = append(args[:slices.Index(args, "--add-config")], strings.Fields(string(alternative[1]))...)
+	if got := c.kafka.tool(t, "kafka.admin.ConfigCommand", args...); got.code != 0 {
+		t.Fatalf("kafka-configs.sh %v: %v", args, got)
+	}
+	mustHaveRetention(t, c, auditTopic, sevenDays)
 }
 
 // loseEveryReplica destroys both replicas of a partition. The operator accepts that loss when

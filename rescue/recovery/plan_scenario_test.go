@@ -241,7 +241,8 @@ func (s *planScenario) addConfigFile(line planLine) {
 		text += key + "=" + value + "\n"
 	}
 	verdict := config.Check([]byte(text), config.Options{File: "broker.properties", Release: release.Newest()})
-	if verdict.Refusal != nil {
+	hasReference := strings.Contains(text, "${") // recover accepts a file that it cannot resolve
+	if verdict.Refusal != nil && !hasReference {
 		line.t.Fatal(verdict.Refusal.Message)
 	}
 	s.opts.Configs = map[int32]config.Node{verdict.Node.NodeID: *verdict.Node}

@@ -53,6 +53,7 @@ const (
 	RecordsExpire  SuspensionReason = "records-expire"  // Kafka would delete records within a day
 	HasRemoteData  SuspensionReason = "has-remote-data" // the age of the remote records is unknown
 	ReplicaUnknown SuspensionReason = "replica-unknown" // the age of a replica's records is unknown
+	DefaultUnknown SuspensionReason = "default-unknown" // a broker's default is an unresolved reference
 )
 
 // retentionPlanner collects the topics whose retention must be suspended.
@@ -127,8 +128,8 @@ func (p *retentionPlanner) checkStoppedBroker(inventory *reconcile.Inventory) er
 			policy := defaults.withTopicConfigs(topicConfigs(p.state, topic.Name))
 			if reason, mustSuspend := checkReplicaRetention(replica, policy, deadline); mustSuspend {
 				p.suspend(topic.Name, reason)
-			} else if policy.isAssumed {
-				p.assumedDefaults[topic.Name] = union(p.assumedDefaults[topic.Name], []int32{inventory.BrokerID})
+			} else if policy.isAssumed() {
+				p.noteAssumption(topic.Name, inventory.BrokerID)
 			}
 		}
 	}
@@ -149,6 +150,9 @@ func checkReplicaRetention(
 
 	isTooOld := policy.milliseconds >= 0 && deadline.UnixMilli()-replica.OldestTime > policy.milliseconds
 	isTooLarge := policy.bytes >= 0 && replica.Bytes > policy.bytes
+	if policy.hasUnresolvedDefault {
+		return DefaultUnknown, isTooOld || isTooLarge
+	}
 	return RecordsExpire, isTooOld || isTooLarge
 }
 
@@ -160,10 +164,17 @@ func (p *retentionPlanner) checkUnexaminedBrokers(brokerIDs []int32) {
 
 		var previous *image.Topic // the partitions of a topic are consecutive
 		for topic := range p.state.Topics.WithPlacement(isOnBroker) {
-			if topic != previous && defaults.withTopicConfigs(topicConfigs(p.state, topic.Name)).isLimited() {
-				p.suspend(topic.Name, ReplicaUnknown)
+			if topic == previous {
+				continue
 			}
 			previous = topic
+
+			policy := defaults.withTopicConfigs(topicConfigs(p.state, topic.Name))
+			if policy.isLimited() {
+				p.suspend(topic.Name, ReplicaUnknown)
+			} else if policy.isAssumed() {
+				p.noteAssumption(topic.Name, id)
+			}
 		}
 	}
 }
@@ -182,6 +193,11 @@ func (p *retentionPlanner) suspend(topic string, reason SuspensionReason) {
 	if p.reasons[topic] != RecordsExpire {
 		p.reasons[topic] = reason
 	}
+}
+
+// noteAssumption records that a topic's retention on a broker is only assumed.
+func (p *retentionPlanner) noteAssumption(topic string, brokerID int32) {
+	p.assumedDefaults[topic] = union(p.assumedDefaults[topic], []int32{brokerID})
 }
 
 // result groups the suspended topics, in the order of the first topic of each group.

@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -29,9 +30,19 @@ type retentionPolicy struct {
 	milliseconds int64
 	bytes        int64
 
-	// isAssumed is true if milliseconds is Kafka's default, because the broker's configuration
-	// file is unknown.
-	isAssumed bool
+	// isTimeAssumed and isSizeAssumed are true if the limit is Kafka's default, because the
+	// broker's configuration file was not passed.
+	isTimeAssumed bool
+	isSizeAssumed bool
+
+	// hasUnresolvedDefault is true if the broker's configuration file takes one of the settings
+	// from a config provider that did not resolve it. The strictest value stands in for it.
+	hasUnresolvedDefault bool
+}
+
+// isAssumed reports whether a limit that applies to the topic is only assumed.
+func (p retentionPolicy) isAssumed() bool {
+	return p.deletes && (p.isTimeAssumed || p.isSizeAssumed)
 }
 
 // isLimited reports whether the policy ever deletes records.
@@ -41,9 +52,7 @@ func (p retentionPolicy) isLimited() bool {
 
 // withTopicConfigs returns the policy of a topic that has the given overrides.
 func (p retentionPolicy) withTopicConfigs(configs map[string]string) retentionPolicy {
-	p = p.with(configs, "")
-	p.isAssumed = p.isAssumed && p.deletes
-	return p
+	return p.with(configs, "")
 }
 
 // with returns the policy after applying the settings whose keys begin with prefix.
@@ -53,10 +62,11 @@ func (p retentionPolicy) with(configs map[string]string, prefix string) retentio
 	}
 	if milliseconds, isSet := integerConfig(configs, prefix+retentionMsKey); isSet {
 		p.milliseconds = milliseconds
-		p.isAssumed = false
+		p.isTimeAssumed = false
 	}
 	if bytes, isSet := integerConfig(configs, prefix+retentionBytesKey); isSet {
 		p.bytes = bytes
+		p.isSizeAssumed = false
 	}
 	return p
 }
@@ -74,7 +84,13 @@ func integerConfig(configs map[string]string, key string) (value int64, isSet bo
 // retentionDefaults returns the policy that a broker applies to topics without overrides.
 func (e *evidence) retentionDefaults(brokerID int32) retentionPolicy {
 	const kafkaDefault = 7 * 24 * time.Hour
-	policy := retentionPolicy{deletes: true, milliseconds: kafkaDefault.Milliseconds(), bytes: -1, isAssumed: true}
+	policy := retentionPolicy{
+		deletes:       true,
+		milliseconds:  kafkaDefault.Milliseconds(),
+		bytes:         -1,
+		isTimeAssumed: true,
+		isSizeAssumed: true,
+	}
 	if node, isPassed := e.opts.Configs[brokerID]; isPassed && node.File != "" {
 		policy = staticRetention(&node)
 	}
@@ -102,6 +118,21 @@ func staticRetention(node *config.Node) retentionPolicy {
 	} else {
 		hours, _ := node.Int("log.retention.hours") // this key has a default
 		policy.milliseconds = hours * time.Hour.Milliseconds()
+	}
+
+	// For an unresolved key, node reports Kafka's default, which is not the broker's value.
+	if node.Unresolved("log." + cleanupPolicyKey) {
+		policy.deletes = true
+		policy.hasUnresolvedDefault = true
+	}
+	if node.Unresolved("log." + retentionBytesKey) {
+		policy.bytes = 0
+		policy.hasUnresolvedDefault = true
+	}
+	timeKeys := []string{"log." + retentionMsKey, "log.retention.minutes", "log.retention.hours"}
+	if slices.ContainsFunc(timeKeys, node.Unresolved) {
+		policy.milliseconds = 0
+		policy.hasUnresolvedDefault = true
 	}
 	return policy
 }

@@ -12,6 +12,7 @@ var suspensionReasons = map[SuspensionReason]string{
 	RecordsExpire:  "would delete surviving records within a day",
 	HasRemoteData:  "could delete records in remote storage",
 	ReplicaUnknown: "could delete records on a disk that was not examined",
+	DefaultUnknown: "could delete records, because a broker's default is an unresolved ${...} reference",
 }
 
 // maxListedSuspensions bounds the table of suspended topics. The JSON report lists all of them.
@@ -33,9 +34,9 @@ func (w *planWriter) writeRetention(retention *Retention) {
 		w.item("After the recovery, %s", howToResumeRetention(topics[0]))
 	}
 	if brokers := retention.UnconfiguredBrokers; len(brokers) > 0 {
-		w.item("For topics that do not set %s, kraftctl assumed Kafka's default of 7 days on %s. If a broker has "+
-			"a shorter default or sets log.retention.bytes, pass its configuration file and create the plan again.",
-			retentionMsKey, text.Nodes("broker", brokers))
+		w.item("kraftctl assumed Kafka's default retention (7 days, no size limit) on %s. If a broker has a "+
+			"shorter default or sets log.retention.bytes, pass its configuration file and create the plan again.",
+			text.Nodes("broker", brokers))
 	}
 }
 

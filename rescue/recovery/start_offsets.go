@@ -42,16 +42,16 @@ func expectStartOffsets(e *evidence, data *TopicData) error {
 					continue
 				}
 
-				// Such a replica must be repaired before it starts, so it shows no start offset.
-				if isTiered[replica.Topic] && replica.LacksEpochs() {
+				start, isKnown := logStartOffset(replica, isTiered[replica.Topic])
+				if !isKnown {
 					continue
 				}
 
 				// A topic that is not in the source log gets unlimited retention.
 				policy := defaults.withTopicConfigs(topicConfigs(e.state, replica.Topic))
 				canExpire := policy.isLimited() && e.state.Topics.ByID(replica.TopicID) != nil
-				if tiered := isTiered[replica.Topic]; tiered || canExpire {
-					data.Ends.RaiseStart(replica.Topic, replica.Partition, logStartOffset(replica, tiered))
+				if isTiered[replica.Topic] || canExpire {
+					data.Ends.RaiseStart(replica.Topic, replica.Partition, start)
 				}
 			}
 		}
@@ -59,11 +59,12 @@ func expectStartOffsets(e *evidence, data *TopicData) error {
 	return nil
 }
 
-// logStartOffset returns the first offset that consumers can read from a replica, or a higher
-// offset if the disk does not show it.
-func logStartOffset(replica *collect.Replica, isTiered bool) int64 {
+// logStartOffset returns the first offset that consumers can read from a replica, if the disk
+// shows it.
+func logStartOffset(replica *collect.Replica, isTiered bool) (offset int64, isKnown bool) {
+	// Without leader epochs, only a log that has no local or remote records shows its start.
 	if len(replica.Epochs) == 0 {
-		return replica.EndOffset
+		return replica.EndOffset, !replica.HasRecords && !isTiered
 	}
 
 	// Whenever the log start offset moves, Kafka moves the first entry of
@@ -71,7 +72,7 @@ func logStartOffset(replica *collect.Replica, isTiered bool) int64 {
 	// tiered partition, that offset precedes the local segments.
 	firstEpochStart := replica.Epochs[0].Offset
 	if isTiered {
-		return firstEpochStart
+		return firstEpochStart, true
 	}
-	return max(firstEpochStart, replica.FirstSegmentOffset)
+	return max(firstEpochStart, replica.FirstSegmentOffset), true
 }
