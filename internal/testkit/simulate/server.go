@@ -52,13 +52,19 @@ func (s Server) serveConn(conn net.Conn) {
 			return
 		}
 
-		var resp kmsg.Response
-		Do(func() { resp = s.handle(req) })
-		if resp == nil {
+		// Encoding sets the version of the response, and a handler may return the same
+		// response to every connection, so the lock is held until the response is encoded.
+		var encoded []byte
+		Do(func() {
+			if resp := s.handle(req); resp != nil {
+				encoded = encodeResponse(req, correlationID, resp)
+			}
+		})
+		if encoded == nil {
 			return
 		}
 
-		if _, err := conn.Write(encodeResponse(req, correlationID, resp)); err != nil {
+		if _, err := conn.Write(encoded); err != nil {
 			return
 		}
 	}
