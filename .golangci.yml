@@ -188,11 +188,11 @@ linters:
             - github.com/kraftctl/kraftctl/metaprops
             - github.com/kraftctl/kraftctl/internal
           deny: *ours
-        forecast:
+        check:
           list-mode: lax
-          files: ["${base-path}/forecast/**", "!${base-path}/cmd/**", "!$test"]
+          files: ["${base-path}/check/**", "!${base-path}/cmd/**", "!$test"]
           allow:
-            - github.com/kraftctl/kraftctl/forecast
+            - github.com/kraftctl/kraftctl/check
             - github.com/kraftctl/kraftctl/collect
             - github.com/kraftctl/kraftctl/validate
             - github.com/kraftctl/kraftctl/inspect
@@ -206,7 +206,7 @@ linters:
           files: ["${base-path}/ensure/**", "!${base-path}/cmd/**", "!$test"]
           allow:
             - github.com/kraftctl/kraftctl/ensure
-            - github.com/kraftctl/kraftctl/forecast
+            - github.com/kraftctl/kraftctl/check
             - github.com/kraftctl/kraftctl/collect
             - github.com/kraftctl/kraftctl/source
             - github.com/kraftctl/kraftctl/format
@@ -222,7 +222,7 @@ linters:
           allow:
             - github.com/kraftctl/kraftctl/rescue
             - github.com/kraftctl/kraftctl/ensure
-            - github.com/kraftctl/kraftctl/forecast
+            - github.com/kraftctl/kraftctl/check
             - github.com/kraftctl/kraftctl/collect
             - github.com/kraftctl/kraftctl/format
             - github.com/kraftctl/kraftctl/inspect

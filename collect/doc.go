@@ -2,10 +2,10 @@
 // all of the I/O for that purpose: it reads configuration files, log directories, metadata
 // logs and key stores, and it queries running clusters.
 //
-// The result is a [Cluster], a plain value that package forecast examines without any
+// The result is a [Cluster], a plain value that package check examines without any
 // further I/O:
 //
-//	files, network ──► collect.Cluster ──► forecast.Run ──► findings ──► forecast.DecideStart
+//	files, network ──► collect.Cluster ──► check.Run ──► findings ──► check.DecideStart
 //
 // # Observed, assumed and unknown facts
 //

@@ -4,7 +4,7 @@
 // [LoadNode] parses the node's configuration. [Run] then takes four steps:
 //
 //	plan     read the node's disks, and plan any formatting with package format
-//	check    let package forecast judge the state that formatting would produce
+//	check    let package check judge the state that formatting would produce
 //	wait     query the controllers again while other nodes have to start first
 //	format   write the files, but only if the node may start
 //

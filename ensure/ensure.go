@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
+	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -53,7 +53,7 @@ type Recovery struct {
 	// StartsFirst is true if the plan requires the node to start before the quorum has a leader.
 	StartsFirst bool
 
-	// AcceptedLosses is the value for [forecast.Policy.AcceptedLosses].
+	// AcceptedLosses is the value for [check.Policy.AcceptedLosses].
 	AcceptedLosses []string
 }
 
@@ -122,7 +122,7 @@ func (r *Request) attempt(ctx context.Context) (Result, error) {
 		return refuseConflicts(cluster, formatting.assessment), nil
 	}
 
-	policy := forecast.Policy{
+	policy := check.Policy{
 		Strict:          r.Strict,
 		Allow:           r.Allow,
 		HasRecoveryPlan: r.Recovery.HasPlan,
@@ -135,13 +135,13 @@ func (r *Request) attempt(ctx context.Context) (Result, error) {
 // applyDecision reports the decision, and formats the node if the decision requires that.
 func (r *Request) applyDecision(
 	ctx context.Context, cluster *collect.Cluster, formatting plannedFormatting,
-	decision forecast.Decision, notChecked []finding.Skipped,
+	decision check.Decision, notChecked []finding.Skipped,
 ) (Result, error) {
 	r.Env.Notes.Diagnose(decision, notChecked)
 	result := newResult(cluster, decision, notChecked)
 
 	switch decision.Action {
-	case forecast.Format:
+	case check.Format:
 		if formatting.explanation != "" {
 			r.Env.Notes.Note(formatting.explanation)
 		}
@@ -151,10 +151,10 @@ func (r *Request) applyDecision(
 		}
 		result.Changed = !r.DryRun && len(result.Plan.Directories) > 0
 
-	case forecast.Start:
+	case check.Start:
 		// All directories are formatted already.
 
-	default: // forecast.Wait or forecast.Refuse
+	default: // check.Wait or check.Refuse
 		result.Refusal = blockedError(cluster.Nodes[0].Settings().Title(), decision, r.Strict)
 	}
 	return result, nil

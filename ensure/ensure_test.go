@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/ensure"
-	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -81,7 +81,7 @@ func (p *fakeProcess) Note(message string, _ ...string) { p.notes = append(p.not
 
 func (p *fakeProcess) Warn(string) {}
 
-func (p *fakeProcess) Diagnose(forecast.Decision, []finding.Skipped) {}
+func (p *fakeProcess) Diagnose(check.Decision, []finding.Skipped) {}
 
 // newBroker returns the request for a broker whose only log directory is logDir.
 func newBroker(t *testing.T, logDir string) (ensure.Request, *fakeProcess) {
@@ -119,14 +119,14 @@ func TestRunFormatsOnce(t *testing.T) {
 		name        string
 		clusterID   string
 		dryRun      bool
-		wantAction  forecast.Action
+		wantAction  check.Action
 		wantChanged bool
 		wantRefusal fault.Kind
 	}{
-		{name: "dry run", clusterID: clusterID, dryRun: true, wantAction: forecast.Format},
-		{name: "first start", clusterID: clusterID, wantAction: forecast.Format, wantChanged: true},
-		{name: "restart", clusterID: clusterID, wantAction: forecast.Start},
-		{name: "other ID", clusterID: otherID, wantAction: forecast.Refuse, wantRefusal: fault.Conflict},
+		{name: "dry run", clusterID: clusterID, dryRun: true, wantAction: check.Format},
+		{name: "first start", clusterID: clusterID, wantAction: check.Format, wantChanged: true},
+		{name: "restart", clusterID: clusterID, wantAction: check.Start},
+		{name: "other ID", clusterID: otherID, wantAction: check.Refuse, wantRefusal: fault.Conflict},
 	}
 	for _, step := range steps {
 		request, _ := newBroker(t, logDir)
@@ -157,7 +157,7 @@ func TestRunWaitsForClusterAfterFirstDeployment(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if result.Decision.Action != forecast.Wait || fault.KindOf(result.Refusal) != fault.Findings {
+	if result.Decision.Action != check.Wait || fault.KindOf(result.Refusal) != fault.Findings {
 		t.Errorf("Run() decided %v with the refusal %v, want to wait", result.Decision.Action, result.Refusal)
 	}
 	if process.slept != request.Wait {

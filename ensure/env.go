@@ -5,8 +5,8 @@ import (
 	"io"
 	"time"
 
+	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
@@ -35,7 +35,7 @@ type Notes interface {
 	// Warn reports a problem that does not keep the node from starting.
 	Warn(message string)
 	// Diagnose reports the outcome of the checks, before anything is written.
-	Diagnose(decision forecast.Decision, notChecked []finding.Skipped)
+	Diagnose(decision check.Decision, notChecked []finding.Skipped)
 }
 
 // Sleep waits until the duration has elapsed. It returns an error if ctx ends first.

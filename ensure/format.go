@@ -7,8 +7,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -35,14 +35,14 @@ func (r *Request) planIfNeeded(ctx context.Context, cluster *collect.Cluster) (p
 	needsFormatting := slices.ContainsFunc(stored.Directories, (*collect.Directory).NeedsFormatting)
 
 	// A directory of another cluster or node is reported by the checks, not by the planner.
-	if needsFormatting && !forecast.HasForeignDirectory(cluster) {
+	if needsFormatting && !check.HasForeignDirectory(cluster) {
 		return r.planFormatting(ctx, cluster)
 	}
 	if !r.usesAuto() {
 		return plannedFormatting{}, nil
 	}
 
-	if cluster.Intent.ClusterID == "" && !forecast.HasForeignDirectory(cluster) {
+	if cluster.Intent.ClusterID == "" && !check.HasForeignDirectory(cluster) {
 		cluster.Intent.ClusterID = stored.ClusterID()
 	}
 

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
@@ -132,7 +132,7 @@ func (n *Node) collect(env *Env, skipUnchangedReplicas bool) *collect.Cluster {
 
 	const assumption = "kraftctl sees all of Kafka's settings, including --override and environment variables"
 	cluster := collect.Collect(collect.Request{
-		Kinds:   forecast.Needs(forecast.Ensure),
+		Kinds:   check.Needs(check.Ensure),
 		Time:    env.Now(),
 		Version: n.version,
 		Nodes: []collect.NodeRequest{{

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -135,23 +135,23 @@ func (r *Request) decideBootstrap(
 	defer controllers.Close()
 
 	var choice quorum.Decision
-	decision := r.repeatWhileWaiting(ctx, cluster, func() forecast.Decision {
+	decision := r.repeatWhileWaiting(ctx, cluster, func() check.Decision {
 		peers := quorum.Peers(ctx, controllers)
 		newcomer.Now = r.Env.Now()
 		choice, err = newcomer.Decide(peers)
 
 		// Decide uses the exit code for findings to report that other nodes must start first.
 		if fault.KindOf(err) != fault.Findings {
-			return forecast.Decision{Action: forecast.Format}
+			return check.Decision{Action: check.Format}
 		}
 		cause := collect.Unreachable
 		if slices.ContainsFunc(peers, func(peer quorum.Peer) bool { return peer.Err != nil }) {
 			cause = collect.NoAnswer
 		}
 		cluster.Time = newcomer.Now
-		return forecast.AwaitCluster(cluster, collect.ReasonOf(cause, err))
+		return check.AwaitCluster(cluster, collect.ReasonOf(cause, err))
 	})
-	if decision.Action == forecast.Wait {
+	if decision.Action == check.Wait {
 		return quorum.Decision{}, &waitError{decision: decision}
 	}
 	return choice, err
@@ -159,7 +159,7 @@ func (r *Request) decideBootstrap(
 
 // waitError reports that formatting cannot be planned until other nodes are running.
 type waitError struct {
-	decision forecast.Decision // its action is [forecast.Wait]
+	decision check.Decision // its action is [check.Wait]
 }
 
 func (e *waitError) Error() string { return e.decision.Blockers[0].Message }

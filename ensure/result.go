@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -18,14 +18,14 @@ import (
 
 // Result describes what [Run] has decided and done.
 type Result struct {
-	Decision   forecast.Decision
+	Decision   check.Decision
 	NotChecked []finding.Skipped
 
 	// Refusal explains why the node must not start now, and is nil if it may. Its kind is
 	// [fault.Findings] if the node only has to wait for other nodes.
 	Refusal error
 
-	// Plan is nil unless the decision is [forecast.Format]. Changed is true if its files have
+	// Plan is nil unless the decision is [check.Format]. Changed is true if its files have
 	// been written.
 	Plan    *format.Plan
 	Changed bool
@@ -37,7 +37,7 @@ type Result struct {
 }
 
 // newResult returns the result of a decision about the only node of cluster.
-func newResult(cluster *collect.Cluster, decision forecast.Decision, notChecked []finding.Skipped) Result {
+func newResult(cluster *collect.Cluster, decision check.Decision, notChecked []finding.Skipped) Result {
 	node := cluster.Nodes[0]
 	result := Result{
 		Decision:     decision,
@@ -55,7 +55,7 @@ func newResult(cluster *collect.Cluster, decision forecast.Decision, notChecked 
 
 // OverrideTokens returns the --allow tokens of the blockers that can be overridden. The
 // result is never nil.
-func OverrideTokens(decision forecast.Decision) []string {
+func OverrideTokens(decision check.Decision) []string {
 	tokens := []string{}
 	for _, blocker := range decision.Blockers {
 		if blocker.Token != "" {
@@ -102,13 +102,13 @@ func describeDirectory(dir *collect.Directory, clusterID string, nodeID int32) f
 
 // blockedError returns the error for the decisions Wait and Refuse, which have at least one
 // blocker. nodeName is how the message refers to the node.
-func blockedError(nodeName string, decision forecast.Decision, isStrict bool) error {
+func blockedError(nodeName string, decision check.Decision, isStrict bool) error {
 	blocked := &fault.Error{Code: fault.Conflict, Err: blockedHeadline(nodeName, decision)}
-	if decision.Action == forecast.Wait {
+	if decision.Action == check.Wait {
 		blocked.Code = waitKind(decision.Blockers[0].Cause)
 	}
 
-	isWarning := func(blocker forecast.Blocker) bool { return blocker.Severity == finding.Warning }
+	isWarning := func(blocker check.Blocker) bool { return blocker.Severity == finding.Warning }
 	if isStrict && slices.ContainsFunc(decision.Blockers, isWarning) {
 		blocked.Details = []string{"--strict treats warnings as errors"}
 	}
@@ -120,7 +120,7 @@ func blockedError(nodeName string, decision forecast.Decision, isStrict bool) er
 }
 
 // blockedHeadline returns the first line of a [blockedError].
-func blockedHeadline(nodeName string, decision forecast.Decision) error {
+func blockedHeadline(nodeName string, decision check.Decision) error {
 	switch {
 	case waitingMayHelp(decision):
 		return fmt.Errorf("%s must wait until other nodes have started (nothing was changed)", nodeName)
@@ -157,7 +157,7 @@ func refuseConflicts(cluster *collect.Cluster, assessment *format.Assessment) Re
 		}
 	}
 
-	result := newResult(cluster, forecast.Decision{Action: forecast.Refuse}, nil)
+	result := newResult(cluster, check.Decision{Action: check.Refuse}, nil)
 	result.Directories = assessment.Directories
 	result.Refusal = refusal
 	return result

@@ -7,7 +7,7 @@ import (
 // This file declares the rules that other code refers to by variable. Like all rules, they are
 // listed in [catalogue], and each one is documented in catalogue/SLUG.txtar.
 
-// These rules describe faults that package forecast also detects, from other evidence.
+// These rules describe faults that package check also detects, from other evidence.
 var (
 	AdvertisedUnroutable          = &Rule{Rule: failure("advertised-unroutable"), file: checkAdvertisedUnroutable}
 	AdvertisedLocalhost           = &Rule{Rule: failure("advertised-localhost"), cluster: checkAdvertisedLocalhost}
@@ -68,6 +68,6 @@ var (
 	}
 )
 
-// DataInPod reports data that is lost when Kubernetes recreates a pod. Package forecast adds
+// DataInPod reports data that is lost when Kubernetes recreates a pod. Package check adds
 // advice to it if the pods are already running.
 var DataInPod = &Rule{Rule: warning("data-in-pod"), cluster: checkDataInPod}

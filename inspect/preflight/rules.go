@@ -57,7 +57,7 @@ var (
 	MetaProperties = metaProperties.Rule
 )
 
-// ForeignSegment is the rule of [DescribeForeignFile]. Package forecast also reports it for the
+// ForeignSegment is the rule of [DescribeForeignFile]. Package check also reports it for the
 // partitions of topics.
 var ForeignSegment = foreignSegment.Rule
 

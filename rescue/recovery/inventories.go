@@ -3,9 +3,9 @@ package recovery
 import (
 	"slices"
 
+	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftctl/kraftctl/forecast/impact"
+	"github.com/kraftctl/kraftctl/check/impact"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"

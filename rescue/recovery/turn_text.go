@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kraftctl/kraftctl/forecast/impact"
+	"github.com/kraftctl/kraftctl/check/impact"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/forecast/impact"
+	"github.com/kraftctl/kraftctl/check/impact"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
-	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -37,7 +37,7 @@ func (n Notes) WarnAbout(err error, consequence string) {
 
 // Diagnose prints what was not checked, the warnings and the blockers. The blockers come last,
 // because a pod's status shows only the end of the log.
-func (n Notes) Diagnose(decision forecast.Decision, notChecked []finding.Skipped) {
+func (n Notes) Diagnose(decision check.Decision, notChecked []finding.Skipped) {
 	for _, skipped := range text.Escaped(notChecked) {
 		fmt.Fprintf(n.app.Err, "not checked: %s\n  reason: %s\n", skipped.What, skipped.Because)
 	}

@@ -1,6 +1,6 @@
 // Package doctor implements the doctor command. It uses package collect to read the
 // configurations, disks and running clusters that the arguments refer to, and package
-// forecast to turn the results into a diagnosis.
+// check to turn the results into a diagnosis.
 package doctor
 
 import (
@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
 
@@ -142,12 +142,12 @@ func (o *options) run(app *cli.App, args []string) error {
 }
 
 // diagnose reads the targets of request, and checks them together with collectedClusters.
-func diagnose(app *cli.App, request collect.SurveyRequest, collectedClusters []*collect.Cluster) *forecast.Diagnosis {
+func diagnose(app *cli.App, request collect.SurveyRequest, collectedClusters []*collect.Cluster) *check.Diagnosis {
 	app.StartDeadline()
 	survey := collect.NewSurvey(request)
 	preferLiveMetadata(app, survey.Clusters)
 
-	diagnosis := forecast.Diagnose(slices.Concat(survey.Clusters, collectedClusters))
+	diagnosis := check.Diagnose(slices.Concat(survey.Clusters, collectedClusters))
 	if !diagnosis.NeedsSecondLook {
 		return diagnosis
 	}
@@ -155,11 +155,11 @@ func diagnose(app *cli.App, request collect.SurveyRequest, collectedClusters []*
 	// Some findings may only reflect a change that is in progress. Querying the running
 	// clusters again shows whether they persist.
 	survey.LookAgain()
-	return forecast.Diagnose(slices.Concat(survey.Clusters, collectedClusters))
+	return check.Diagnose(slices.Concat(survey.Clusters, collectedClusters))
 }
 
 // reportDiagnosis prints the diagnosis, and returns an error that carries the exit code.
-func reportDiagnosis(app *cli.App, diagnosis *forecast.Diagnosis) error {
+func reportDiagnosis(app *cli.App, diagnosis *check.Diagnosis) error {
 	if len(diagnosis.Checked) == 0 && len(diagnosis.Findings) == 0 {
 		return nothingCheckedError(diagnosis)
 	}
@@ -182,7 +182,7 @@ func reportDiagnosis(app *cli.App, diagnosis *forecast.Diagnosis) error {
 }
 
 // nothingCheckedError returns the error for a run in which every check was skipped.
-func nothingCheckedError(diagnosis *forecast.Diagnosis) error {
+func nothingCheckedError(diagnosis *check.Diagnosis) error {
 	err := &cli.ExitError{
 		Code: cli.ExitUsage,
 		Err:  errors.New("none of the checks could run"),

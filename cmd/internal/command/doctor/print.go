@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
-	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -20,7 +20,7 @@ const (
 
 // printDiagnosis writes the text output: the findings, the skipped checks, a summary, and
 // the recent changes.
-func printDiagnosis(app *cli.App, diagnosis *forecast.Diagnosis) error {
+func printDiagnosis(app *cli.App, diagnosis *check.Diagnosis) error {
 	findings := diagnosis.Findings
 	listed := findings[:min(maxListedFindings, len(findings))]
 	detailed := listed[:min(maxDetailedFindings, len(listed))]
@@ -63,7 +63,7 @@ func withRelatedHeadings(findings []finding.Finding) []finding.Finding {
 }
 
 // formatSummary returns the line with the number of problems and the checked areas.
-func formatSummary(diagnosis *forecast.Diagnosis) string {
+func formatSummary(diagnosis *check.Diagnosis) string {
 	problems := diagnosis.Problems()
 
 	var summary string
@@ -86,6 +86,6 @@ func formatSummary(diagnosis *forecast.Diagnosis) string {
 		summary += "; in addition, a recent change to the cluster could make clients fail"
 	}
 
-	checked := sliceutil.Map(diagnosis.Checked, func(area forecast.Area) string { return string(area) })
+	checked := sliceutil.Map(diagnosis.Checked, func(area check.Area) string { return string(area) })
 	return fmt.Sprintf("%s (checked: %s)\n", summary, strings.Join(checked, ", "))
 }

@@ -4,9 +4,9 @@
 package doctor
 
 import (
+	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -68,7 +68,7 @@ func (o *options) newRequest(
 // access to disks and clusters.
 func newBaseRequest(app *cli.App) collect.SurveyRequest {
 	return collect.SurveyRequest{
-		Kinds:        forecast.Needs(forecast.Doctor),
+		Kinds:        check.Needs(check.Doctor),
 		UsesJAASFile: app.UsesJAASFile(),
 		Now:          app.Now,
 		Connector:    app,

@@ -6,10 +6,10 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/forecast"
-	"github.com/kraftctl/kraftctl/forecast/disks"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
@@ -52,7 +52,7 @@ func collectConfigured(
 		return nil, err
 	}
 	request := collect.Request{
-		Kinds:   forecast.Needs(forecast.Disks),
+		Kinds:   check.Needs(check.Disks),
 		Version: cli.VersionFact(detected, files, overrides),
 	}
 

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -27,7 +27,7 @@ var orphanDescriptions = map[string]string{
 
 // reportDisks compares the disks with the metadata, and prints the report.
 func reportDisks(app *cli.App, cluster *collect.Cluster) error {
-	report := forecast.InspectDisks(cluster)
+	report := check.InspectDisks(cluster)
 	if report == nil {
 		return missingMetadataError(cluster)
 	}
@@ -54,7 +54,7 @@ func missingMetadataError(cluster *collect.Cluster) error {
 }
 
 // disksText returns the text form of a report.
-func disksText(app *cli.App, report *forecast.DiskReport) string {
+func disksText(app *cli.App, report *check.DiskReport) string {
 	var b strings.Builder
 	b.WriteString(output.Findings(report.Findings, output.Colored(app.Out, app.LookupEnv)))
 
@@ -71,7 +71,7 @@ func disksText(app *cli.App, report *forecast.DiskReport) string {
 }
 
 // writeDirectories describes each log directory, and how it differs from the metadata.
-func writeDirectories(b *strings.Builder, report *forecast.DiskReport) {
+func writeDirectories(b *strings.Builder, report *check.DiskReport) {
 	const bytesPerMiB = 1 << 20
 	for _, dir := range report.Directories {
 		fmt.Fprintf(b, "%s: broker %d, %s\n", dir.Directory, dir.NodeID, text.Count(dir.Partitions, "partition"))
@@ -90,7 +90,7 @@ func writeDirectories(b *strings.Builder, report *forecast.DiskReport) {
 }
 
 // writeOfflinePartitions describes the first [maxOfflinePartitions] offline partitions.
-func writeOfflinePartitions(b *strings.Builder, report *forecast.DiskReport) {
+func writeOfflinePartitions(b *strings.Builder, report *check.DiskReport) {
 	shown := min(len(report.Offline), maxOfflinePartitions)
 	for _, partition := range report.Offline[:shown] {
 		replicas := strings.Join(text.Strings(partition.Replicas), ", ")

@@ -3,9 +3,9 @@ package lint
 import (
 	"slices"
 
+	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -32,7 +32,7 @@ func (c *diskChecker) check(
 	files, skipped := c.readFiles(sources)
 
 	request := collect.Request{
-		Kinds:             forecast.Needs(forecast.Validate),
+		Kinds:             check.Needs(check.Validate),
 		Time:              c.app.Now(),
 		Version:           cli.VersionFact(c.clusterVersion(sources, version), files, c.overrides),
 		VerifyAllSegments: true,
@@ -46,7 +46,7 @@ func (c *diskChecker) check(
 
 		// Only the nodes whose log directories are on this machine can be checked.
 		locality := c.localityOf(node)
-		if locality == forecast.Local {
+		if locality == check.Local {
 			request.Nodes = append(request.Nodes, node)
 		} else if reason := locality.SkipReason(); reason != "" {
 			skipped = append(skipped, skippedStorage(node.Config.Value.Node.File, reason))
@@ -57,15 +57,15 @@ func (c *diskChecker) check(
 	hasSkippedNodes := len(cluster.Nodes) < len(sources)
 	cluster.Partial = isPartial || hasSkippedNodes || !cluster.HasAllControllers()
 
-	report := forecast.Run(cluster, forecast.Validate)
+	report := check.Run(cluster, check.Validate)
 	return report.Findings, append(skipped, report.NotChecked...)
 }
 
 // localityOf reads just enough of a node's log directories to tell whether they are on this
 // machine.
-func (c *diskChecker) localityOf(node collect.NodeRequest) forecast.Locality {
+func (c *diskChecker) localityOf(node collect.NodeRequest) check.Locality {
 	cluster := collect.Collect(collect.Request{Kinds: collect.KindDirectories, Nodes: []collect.NodeRequest{node}})
-	return forecast.LocalityOf(cluster.Nodes[0], c.metas)
+	return check.LocalityOf(cluster.Nodes[0], c.metas)
 }
 
 // clusterVersion returns the Kafka version of one cluster, given the version that the linter

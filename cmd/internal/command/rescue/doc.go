@@ -3,7 +3,7 @@
 //
 // Each command parses its flags, opens its inputs through package cli, and prints the
 // result. The decisions are made by the libraries in the top-level rescue, inspect and
-// forecast directories.
+// check directories.
 //
 // A recovery uses three terms. The plan describes how the quorum is rebuilt and which
 // data is lost, and is identified by a hash. The seed is the log directory with the

@@ -7,9 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/inspect/preflight"
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -227,12 +227,12 @@ func addVersionChangeFindings(app *cli.App, report *preflight.Report, parsed *co
 	}
 
 	cluster := collect.Collect(collect.Request{
-		Kinds:   forecast.Needs(forecast.VersionChange),
+		Kinds:   check.Needs(check.VersionChange),
 		Version: collect.Observe(version),
 		Nodes:   []collect.NodeRequest{{Config: collect.Observe(parsed), UsesJAASFile: app.UsesJAASFile()}},
 	})
 	cluster.Partial = true // the other nodes are unknown
-	report.Add(forecast.Run(cluster, forecast.VersionChange).Findings)
+	report.Add(check.Run(cluster, check.VersionChange).Findings)
 }
 
 // preflightText returns the full reports if one version was checked, and otherwise one

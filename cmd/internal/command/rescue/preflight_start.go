@@ -8,10 +8,10 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
@@ -35,7 +35,7 @@ func runForecast(app *cli.App, opts *preflightOptions) error {
 
 	cluster := collect.Collect(request)
 	cluster.QueryOtherControllers(app)
-	report := forecast.Run(cluster, forecast.Preflight)
+	report := check.Run(cluster, check.Preflight)
 
 	live := cluster.LiveMetadata
 	queryFailed := !live.Known() && live.Reason.Cause != collect.NotCollected
@@ -65,7 +65,7 @@ func forecastRequest(app *cli.App, opts *preflightOptions) (collect.Request, err
 	}
 
 	request := collect.Request{
-		Kinds:             forecast.Needs(forecast.Preflight),
+		Kinds:             check.Needs(check.Preflight),
 		Time:              app.Now(),
 		Version:           cli.VersionFact(detected, files, overrides),
 		VerifyAllSegments: true,
@@ -90,21 +90,21 @@ func forecastRequest(app *cli.App, opts *preflightOptions) (collect.Request, err
 }
 
 // outcomeLabels describe the outcomes in the text report.
-var outcomeLabels = map[forecast.Outcome]string{
-	forecast.Starts:         "will start",
-	forecast.Exits:          "will fail to start",
-	forecast.NeverReady:     "will never become ready",
-	forecast.OutcomeUnknown: "unknown (see below)",
+var outcomeLabels = map[check.Outcome]string{
+	check.Starts:         "will start",
+	check.Exits:          "will fail to start",
+	check.NeverReady:     "will never become ready",
+	check.OutcomeUnknown: "unknown (see below)",
 }
 
 // forecastText formats the findings, followed by the outcome for each node.
-func forecastText(app *cli.App, report *forecast.Report) string {
+func forecastText(app *cli.App, report *check.Report) string {
 	var b strings.Builder
 	b.WriteString(output.Findings(report.Findings, output.Colored(app.Out, app.LookupEnv)))
 
 	report = text.Escaped(report) // paths and messages can contain control characters
 	header := "NODE\tROLES\tON KAFKA " + report.KafkaVersion.String() + "\tFILE"
-	text.Table(&b, "", header, report.Nodes, func(n forecast.NodeOutcome) string {
+	text.Table(&b, "", header, report.Nodes, func(n check.NodeOutcome) string {
 		return fmt.Sprintf("%d\t%s\t%s\t%s", n.NodeID, strings.Join(n.Roles, ","), outcomeLabels[n.Outcome], n.File)
 	})
 

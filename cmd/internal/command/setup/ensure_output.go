@@ -1,9 +1,9 @@
 package setup
 
 import (
+	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/ensure"
-	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
@@ -11,7 +11,7 @@ import (
 // decisionJSON holds the keys that every JSON report of ensure has. A blocker is a finding
 // that keeps the node from starting.
 type decisionJSON struct {
-	Decision   forecast.Action   `json:"decision"`
+	Decision   check.Action      `json:"decision"`
 	Findings   []finding.Finding `json:"findings"` // the blockers first, then the warnings
 	NotChecked []finding.Skipped `json:"notChecked"`
 	Tokens     []string          `json:"allowTokens"`
@@ -39,7 +39,7 @@ type formattedJSON struct {
 
 // newDecisionJSON returns the report of a decision. Its lists are never nil, so that they are
 // encoded as [] instead of null.
-func newDecisionJSON(decision forecast.Decision, notChecked []finding.Skipped) decisionJSON {
+func newDecisionJSON(decision check.Decision, notChecked []finding.Skipped) decisionJSON {
 	findings := []finding.Finding{}
 	for _, blocker := range decision.Blockers {
 		findings = append(findings, blocker.Finding)
@@ -63,7 +63,7 @@ func (o *ensureOptions) printResult(app *cli.App, result ensure.Result) error {
 
 	report := unchangedJSON{
 		Version:      1,
-		Conflict:     result.Decision.Action == forecast.Refuse,
+		Conflict:     result.Decision.Action == check.Refuse,
 		KafkaVersion: result.KafkaVersion.String(),
 		ClusterID:    result.ClusterID,
 		NodeID:       result.NodeID,
@@ -88,7 +88,7 @@ func printUnusableConfig(app *cli.App, clusterID string, err error) error {
 		Reason:       err.Error(),
 		ClusterID:    clusterID,
 		Directories:  []format.Directory{},
-		decisionJSON: newDecisionJSON(forecast.Decision{Action: forecast.Refuse}, nil),
+		decisionJSON: newDecisionJSON(check.Decision{Action: check.Refuse}, nil),
 	}
 	return app.Print(report, cli.Text(""))
 }

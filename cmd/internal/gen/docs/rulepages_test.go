@@ -13,15 +13,15 @@ import (
 	"github.com/rogpeppe/go-internal/diff"
 	"github.com/rogpeppe/go-internal/txtar"
 
+	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
-	"github.com/kraftctl/kraftctl/forecast"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
 // reporters lists which commands report the rules outside package validate, and when.
-// A rule must be listed either here or in the rules field of a check in package forecast.
+// A rule must be listed either here or in the rules field of a check in package check.
 var reporters = []struct {
 	commands string
 	rules    []string
@@ -134,13 +134,13 @@ func reportedByValidate(rule output.RuleInfo) string {
 	return text
 }
 
-// reportedByChecks is like reportedBy, for a rule that a check in package forecast lists.
+// reportedByChecks is like reportedBy, for a rule that a check in package check lists.
 func reportedByChecks(slug string) (string, error) {
 	var beforeStart []string
-	if forecast.CommandReportsRule(forecast.Preflight, slug) {
+	if check.CommandReportsRule(check.Preflight, slug) {
 		beforeStart = append(beforeStart, "`kraftctl preflight`")
 	}
-	if forecast.CommandReportsRule(forecast.Ensure, slug) {
+	if check.CommandReportsRule(check.Ensure, slug) {
 		beforeStart = append(beforeStart, "`kraftctl ensure`")
 	}
 
@@ -148,7 +148,7 @@ func reportedByChecks(slug string) (string, error) {
 	if len(beforeStart) > 0 {
 		phrases = append(phrases, strings.Join(beforeStart, " and ")+", before you start a node")
 	}
-	if forecast.CommandReportsRule(forecast.Doctor, slug) {
+	if check.CommandReportsRule(check.Doctor, slug) {
 		phrases = append(phrases, "`kraftctl doctor`")
 	}
 

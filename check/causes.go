@@ -1,0 +1,246 @@
+// This file orders the findings of doctor, and groups symptoms under their causes.
+
+package check
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/check/disks"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/inspect/preflight"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+)
+
+var (
+	// quorumRules report problems of the controller quorum.
+	quorumRules = append([]*finding.Rule{controllersUnavailable}, quorum.Rules...)
+
+	// leaderlessRules report that the quorum has no usable leader.
+	leaderlessRules = []*finding.Rule{controllersUnavailable, StaleLeader, NoVoters, NoLeader}
+
+	// rootCauseRules and symptomRules define the order of findings with the same severity:
+	// a rule comes before the rules whose problems it can cause. The rules in neither list
+	// concern configurations and starts, and are sorted between the two lists.
+	rootCauseRules = []*finding.Rule{
+		quorum.TwoLeaders, serviceMissing, disks.LastReplica, tieredReplicaLost, DiskFull, FileOwner, OtherCluster,
+		preflight.VotersChanged, StaleLeader, damagedLeader,
+		brokersLockedOut, blockingValue, rejectsClients, tooManyCordons, clientChange,
+	}
+	symptomRules = slices.Concat(
+		[]*finding.Rule{brokerForController, Certificate, nodeStopped, podFailed, podNotReady},
+		quorumRules,
+		[]*finding.Rule{brokerUnregistered, leaderUnreachable, suspectChange},
+		[]*finding.Rule{nodeLog, notReady, advertisedAddress, brokerDown, advertisedHostUnknown},
+		[]*finding.Rule{tooFewBrokers, replicasNotInSync},
+		[]*finding.Rule{partitionUnavailable, hangingTransaction, oldTransaction, stalledReassignment, clockSkew},
+		[]*finding.Rule{editedConfiguration, overriddenConfiguration, replicasDiffer},
+	)
+)
+
+// causeAnalysis relates findings to each other through the nodes that they concern.
+type causeAnalysis struct {
+	nodes []*collect.Node
+}
+
+// groupByCause sorts findings, and moves each finding that another one explains into that
+// finding's Related list. It drops a finding that is a less precise copy of another.
+func groupByCause(findings []finding.Finding, nodes []*collect.Node) []finding.Finding {
+	analysis := causeAnalysis{nodes: nodes}
+	causes := []finding.Finding{}
+	for _, f := range slices.SortedStableFunc(slices.Values(findings), analysis.compare) {
+		if slices.ContainsFunc(causes, func(cause finding.Finding) bool { return isLessPreciseCopy(f, cause) }) {
+			continue
+		}
+
+		index := slices.IndexFunc(causes, func(cause finding.Finding) bool { return analysis.explains(cause, f) })
+		if index < 0 {
+			causes = append(causes, f)
+			continue
+		}
+
+		cause := &causes[index]
+		if cause.Place == f.Place {
+			f.Excerpt = "" // the cause already quotes this line
+		}
+		effect := finding.Related{Place: f.Place, Message: f.MessageWithEvidence()}
+		cause.Related = slices.Concat(cause.Related, []finding.Related{effect}, f.Related)
+	}
+	return causes
+}
+
+// isLessPreciseCopy reports whether f is the same fault as other, without the line or the
+// excerpt. This happens if both the linter and a check report the fault.
+func isLessPreciseCopy(f, other finding.Finding) bool {
+	lacksLine := f.Line == 0 && other.Line > 0
+	lacksExcerpt := f.Line == other.Line && f.Excerpt == "" && other.Excerpt != ""
+	isLessPrecise := lacksLine || lacksExcerpt
+	return f.Rule == other.Rule && f.File == other.File && isLessPrecise
+}
+
+// compare orders findings by severity, and then causes before their effects. Of two copies
+// of a finding, the more precise one comes first.
+func (a causeAnalysis) compare(x, y finding.Finding) int {
+	return cmp.Or(
+		cmp.Compare(y.Severity, x.Severity),
+		cmp.Compare(a.rank(x), a.rank(y)),
+		cmp.Compare(x.File, y.File),
+		cmp.Compare(x.Rule, y.Rule),
+		compareTrueFirst(x.Line > 0, y.Line > 0),
+		compareTrueFirst(x.Excerpt != "", y.Excerpt != ""),
+	)
+}
+
+// compareTrueFirst is a comparison function that orders true before false.
+func compareTrueFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
+	default:
+		return 1
+	}
+}
+
+// rank returns the position of a finding in the order from root causes to symptoms.
+func (a causeAnalysis) rank(f finding.Finding) int {
+	const firstRootCauseRank = 0
+	unlistedRank := len(rootCauseRules)
+	firstSymptomRank := unlistedRank + 1
+
+	isRuleOfFinding := func(rule *finding.Rule) bool { return hasRule(f, rule) }
+	if index := slices.IndexFunc(rootCauseRules, isRuleOfFinding); index >= 0 {
+		return firstRootCauseRank + index
+	}
+	if index := slices.IndexFunc(symptomRules, isRuleOfFinding); index >= 0 {
+		return firstSymptomRank + index
+	}
+
+	// A rejected configuration file is a root cause, because Kafka does not touch a disk
+	// until it has accepted the configuration.
+	owner := a.ownerOf(f)
+	isConfigRejected := owner != nil && owner.Config.Value.Refusal != nil
+	if isConfigRejected && f.File == owner.Settings().File {
+		return firstRootCauseRank
+	}
+	return unlistedRank
+}
+
+// ownerOf returns the node to which the file of a finding belongs, or nil.
+func (a causeAnalysis) ownerOf(f finding.Finding) *collect.Node {
+	for _, n := range a.nodes {
+		if n.Owns(f.File) {
+			return n
+		}
+	}
+	return nil
+}
+
+// explains reports whether f repeats cause or follows from it.
+func (a causeAnalysis) explains(cause, f finding.Finding) bool {
+	// Each finding of these rules is about a different value, ACL, change or set of
+	// partitions, even if the findings share their place.
+	isAboutOneItem := hasRule(f, blockingValue, rejectsClients, everyoneDenied, suspectChange, partitionUnavailable)
+	if isAboutOneItem && cause.Rule == f.Rule {
+		return cause.MessageWithEvidence() == f.MessageWithEvidence()
+	}
+
+	if isSameFault(cause, f) || a.haveSameConsequence(cause, f) {
+		return true
+	}
+
+	// The problems of a quorum are grouped by the file or address through which they were found.
+	if hasRule(cause, quorumRules...) && hasRule(f, quorumRules...) {
+		return cause.File == f.File
+	}
+	return cause.Severity >= finding.Error && a.errorLeadsTo(cause, f)
+}
+
+// isSameFault reports whether two findings of one rule have the same text or the same line.
+func isSameFault(x, y finding.Finding) bool {
+	if x.Rule != y.Rule {
+		return false
+	}
+	isOnSameLine := x.Place == y.Place && x.Line > 0
+	return isOnSameLine || x.MessageWithEvidence() == y.MessageWithEvidence()
+}
+
+// haveSameConsequence reports whether two findings about one file or node have the same Why.
+// It is false for findings of one rule with different fixes, because grouping would hide a fix.
+func (a causeAnalysis) haveSameConsequence(x, y finding.Finding) bool {
+	needsOwnFix := x.Rule == y.Rule && x.Fix != y.Fix
+	if x.Why != y.Why || needsOwnFix {
+		return false
+	}
+	return x.File == y.File || a.areOnSameNode(x, y)
+}
+
+// areOnSameNode reports whether the files of two findings belong to one node.
+func (a causeAnalysis) areOnSameNode(x, y finding.Finding) bool {
+	owner := a.ownerOf(x)
+	return owner != nil && owner == a.ownerOf(y)
+}
+
+// errorLeadsTo reports whether f is a symptom of cause, which is an error. It handles the
+// causes that need special treatment, and leaves the others to isUsualCause.
+func (a causeAnalysis) errorLeadsTo(cause, f finding.Finding) bool {
+	inSameCluster := cause.Cluster == f.Cluster
+
+	switch {
+	case hasRule(cause, disks.LastReplica) && a.areOnSameNode(cause, f):
+		// Fixing the node's other problems first would let it start and erase records.
+		return true
+	case hasRule(cause, quorum.TwoLeaders):
+		// Each leader considers the other side's brokers to be down. Correcting the voters on
+		// one side without the advice of cause could lose the wrong side's metadata.
+		isEffect := hasRule(f, brokerDown, replicasNotInSync, partitionUnavailable, notReady, nodeLog, tooFewBrokers)
+		return inSameCluster && (isEffect || f.Key == votersKey)
+	case hasRule(cause, preflight.VotersChanged) && hasRule(f, StaleLeader):
+		return inSameCluster
+	case hasRule(cause, brokersLockedOut):
+		isEffect := hasRule(f, notAuthorized, nodeLog, notReady, brokerDown, replicasNotInSync, partitionUnavailable)
+		return isEffect && inSameCluster
+	case hasRule(cause, leaderUnreachable) && hasRule(f, replicasNotInSync):
+		return inSameCluster
+	case hasRule(cause, advertisedHostUnknown):
+		// The name may fail only on this machine, so it must not hide another finding.
+		return false
+	default:
+		return a.isUsualCause(cause, f)
+	}
+}
+
+// isUsualCause reports whether cause is one of the errors that usually lead to findings
+// with the rule of f.
+func (a causeAnalysis) isUsualCause(cause, f finding.Finding) bool {
+	failedNode := a.ownerOf(cause) // not nil if onSameNode is true
+	onSameNode := a.areOnSameNode(cause, f)
+	inSameCluster := cause.Cluster == f.Cluster
+
+	switch {
+	case hasRule(f, quorumRules...):
+		return failedNode != nil && failedNode.Settings().IsController()
+	case hasRule(f, replicasNotInSync):
+		isLoginRefused := hasRule(cause, BrokerLoginRefused) && inSameCluster
+		return onSameNode || isLoginRefused
+	case hasRule(f, brokerUnregistered):
+		return hasRule(cause, StaleLeader)
+	case hasRule(f, partitionUnavailable):
+		isNodeDown := failedNode != nil && failedNode.IsDown()
+		isBrokerFailure := hasRule(cause, brokerDown) || isNodeDown
+		lostItsBroker := isBrokerFailure && inSameCluster
+		return hasRule(cause, StaleLeader) || lostItsBroker
+	case hasRule(f, nodeStopped, advertisedAddress):
+		return onSameNode
+	case hasRule(f, nodeLog, notReady):
+		isLeaderless := hasRule(cause, leaderlessRules...) && inSameCluster
+		return onSameNode || isLeaderless
+	case hasRule(f, brokerDown):
+		isSameBroker := onSameNode && f.File == failedNode.Settings().File
+		return isSameBroker || hasRule(cause, advertisedAddress, StaleLeader)
+	default:
+		return false
+	}
+}

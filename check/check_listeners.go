@@ -1,0 +1,232 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+var cannotListen = finding.Register(finding.Rule{
+	Slug:     "cannot-listen",
+	Severity: finding.Error,
+	What: "A node cannot use an address in listeners. The port is in use, the address does not belong to this " +
+		"machine, or the host name resolves to a loopback address.",
+	Why: "The node exits when it tries to bind the port. With a loopback address, the node starts but " +
+		"other machines cannot connect to it.",
+	Fix: "If the port is in use, stop the process that is using it or choose another port. If the host is " +
+		"wrong, write the listener as NAME://:PORT to bind to all interfaces, and put the address that " +
+		"clients use in advertised.listeners.",
+})
+
+func init() {
+	register(check{
+		subject:  "the ports",
+		stage:    stagePortConflicts,
+		needs:    collect.KindConfig,
+		eachNode: checkPortConflicts,
+	})
+
+	// Only preflight is known to run on the network that the node will use.
+	register(check{
+		subject:  "the listeners",
+		rules:    []*finding.Rule{cannotListen},
+		stage:    stageListeners,
+		needs:    collect.KindConfig | collect.KindNetwork,
+		commands: Preflight,
+		eachNode: checkListeners,
+	})
+}
+
+// The errors that Java reports when it cannot bind to an address.
+const (
+	addressInUse      = "Address already in use"
+	addressNotLocal   = "Cannot assign requested address"
+	addressUnresolved = "Unresolved address"
+)
+
+// bindErrorMessage returns the error that Kafka logs if it cannot bind to a listener's
+// address.
+func bindErrorMessage(listener config.Endpoint, javaError string) string {
+	address := remote.Server(cmp.Or(listener.Host, "0.0.0.0"), listener.Port)
+	return fmt.Sprintf("Socket server failed to bind to %s: %s.", address, javaError)
+}
+
+// checkPortConflicts predicts an exit if a node listens on the same address as an earlier
+// node in p.nodes. All of these nodes are taken to run on this machine, which has their disks.
+func checkPortConflicts(p *pass, n *node) {
+	p.assumeCurrentConfigs(n, "listeners")
+	listeners := n.effective.Listeners()
+	earlierNodes := p.nodes[:slices.Index(p.nodes, n)]
+	for _, earlier := range earlierNodes {
+		index := slices.IndexFunc(listeners, earlier.bindsTo)
+		if index < 0 || earlier.exits() {
+			continue
+		}
+		listener := listeners[index]
+		f := validate.PortConflict.Finding(n.Place("listeners"), "%s and %s both listen on port %d",
+			earlier.Title(), n.Title(), listener.Port)
+		p.exit(n, p.attributeListener(n, f, listener), bindErrorMessage(listener, addressInUse))
+	}
+}
+
+// attributeListener makes a finding about a listener point to the dynamic config that sets
+// the listener's address. It returns f unchanged if the address is the one in the file.
+func (p *pass) attributeListener(n *node, f finding.Finding, listener config.Endpoint) finding.Finding {
+	if slices.Contains(n.Listeners, listener) {
+		return f
+	}
+
+	var suggestion string // for the dynamic config; empty if the operator has to choose
+	if n.hasListenerInFile(listener.Name) {
+		// The file has the listener at another address, so this address comes from the broker's
+		// snapshot. It applies at the next start even if the dynamic config is changed now.
+		f.Fix = fmt.Sprintf("Make sure that the broker can listen on %s:%d for one more start, because it will load "+
+			"that address from its metadata snapshot. After the start, move listener %s to another address.",
+			listener.Host, listener.Port, listener.Name)
+	} else {
+		// Only the dynamic config has the listener, so the value in the file removes it.
+		suggestion, _ = n.Text("listeners")
+		f = f.WithEvidence("the configuration file has listeners=" + shownValue("listeners", suggestion))
+		f.Fix = fmt.Sprintf("Make sure that the broker can listen on %s:%d. If you do not need listener %s, "+
+			"go back to the listeners in the configuration file.",
+			listener.Host, listener.Port, listener.Name)
+	}
+	f = p.attributeToDynamicConfig(n, f, "listeners", suggestion)
+
+	// A node that is needed for the quorum cannot wait for a change of the metadata.
+	if n.IsController() {
+		f = f.WithEvidence("a dynamic config can be changed only while the quorum has a leader; to check for a " +
+			"leader, run 'kraftctl quorum status'")
+	}
+	return f
+}
+
+// hasListenerInFile reports whether the node's configuration file defines a listener.
+func (n *node) hasListenerInFile(name string) bool {
+	return slices.ContainsFunc(n.Listeners, func(listener config.Endpoint) bool { return listener.Name == name })
+}
+
+// bindsTo reports whether one of the node's listeners occupies the address of other.
+func (n *node) bindsTo(other config.Endpoint) bool {
+	return other.Port > 0 && slices.ContainsFunc(n.effective.Listeners(), func(own config.Endpoint) bool {
+		hasWildcard := config.IsWildcard(own.Host) || config.IsWildcard(other.Host)
+		sameHost := hasWildcard || strings.EqualFold(own.Host, other.Host)
+		return own.Port == other.Port && sameHost
+	})
+}
+
+// checkListeners predicts whether a node can resolve its advertised host name and bind its
+// listeners on this machine.
+func checkListeners(p *pass, n *node) {
+	network := n.facts.Network.Value
+
+	// The machines of the other nodes may be able to resolve names that this one cannot.
+	for _, id := range slices.Sorted(maps.Keys(network.UnresolvedVoters)) {
+		p.skip(fmt.Sprintf("the host name of controller %d", id), network.UnresolvedVoters[id])
+	}
+
+	// For a listener without a host, Kafka advertises the machine's host name.
+	advertised := slices.Concat(n.AdvertisedListeners, n.AdvertisedControllerListeners)
+	advertisesHostName := slices.ContainsFunc(advertised, func(e config.Endpoint) bool { return e.Host == "" })
+	if advertisesHostName && network.HostNameError != "" {
+		f := cannotListen.At(n.Place("advertised.listeners", "listeners"),
+			"%s advertises this machine's host name, which cannot be resolved", n.Title())
+		f = f.WithEvidence(network.HostNameError)
+		f.Why = "The node will exit with an UnknownHostException."
+		f.Fix = "Add the host name to /etc/hosts, or set a resolvable host in advertised.listeners."
+		p.exit(n, f, "java.net.UnknownHostException")
+	}
+
+	p.assumeCurrentConfigs(n, "listeners")
+	for _, listener := range n.effective.Listeners() {
+		if bind, wasProbed := network.Listeners[listener.Name]; wasProbed && !n.exits() {
+			checkBind(p, n, listener, bind)
+		}
+	}
+}
+
+// checkBind reports the result of trying to bind to the address of one listener.
+func checkBind(p *pass, n *node, listener config.Endpoint, bind collect.Fact[collect.Bind]) {
+	subject := fmt.Sprintf("whether %s can listen on %s:%d", n.Title(), listener.Host, listener.Port)
+	if !bind.Known() {
+		p.skip(subject, bind.Reason.String())
+		return
+	}
+
+	result := bind.Value.Result
+	if result == collect.Binds {
+		return
+	}
+	if result == collect.BindsToLoopback {
+		p.report(p.attributeListener(n, loopbackFinding(n, listener, bind.Value.Detail), listener))
+		return
+	}
+	failure := describeBindFailure(listener, result)
+	cause := strings.ToLower(failure.javaError)
+
+	// The disks of several nodes may be copies from machines with other addresses.
+	if len(p.nodes) > 1 && result != collect.PortInUse {
+		p.skip(subject, fmt.Sprintf(
+			"this machine cannot bind to %s (%s), which is expected if %s runs on another machine",
+			listener.Host, cause, n.Title()))
+		return
+	}
+
+	f := cannotListen.At(n.Place("listeners"), "%s cannot listen on %s:%d: %s",
+		n.Title(), listener.Host, listener.Port, cause)
+	f.Why = cmp.Or(failure.why, f.Why)
+	f.Fix = failure.fix
+	p.exit(n, p.attributeListener(n, f, listener), bindErrorMessage(listener, failure.javaError))
+}
+
+// bindFailure holds the texts for a listener whose address cannot be bound.
+type bindFailure struct {
+	javaError string
+	why       string // empty if the rule's text applies
+	fix       string
+}
+
+// describeBindFailure returns the texts for a result that makes the node exit.
+func describeBindFailure(listener config.Endpoint, result collect.BindResult) bindFailure {
+	failure := bindFailure{fix: bindToAllInterfacesFix(listener)}
+	switch result {
+	case collect.PortInUse:
+		failure.javaError = addressInUse
+		failure.why = "The node will exit when it tries to bind the port."
+		failure.fix = fmt.Sprintf("Stop the process that is using port %d, or choose another port in listeners. "+
+			"To find the process, run: ss -ltnp 'sport = :%[1]d'", listener.Port)
+	case collect.AddressNotLocal:
+		failure.javaError = addressNotLocal
+		failure.why = listener.Host + " is not an address of this machine, so the node will exit at startup."
+	case collect.HostUnresolvable:
+		failure.javaError = addressUnresolved
+		failure.why = "The host name " + listener.Host + " cannot be resolved, so the node will exit at startup."
+	}
+	return failure
+}
+
+// loopbackFinding describes a listener whose host name resolves to a loopback address. This
+// is an error only if the configuration lists several controllers.
+func loopbackFinding(n *node, listener config.Endpoint, loopbackAddress string) finding.Finding {
+	f := cannotListen.At(n.Place("listeners"), "listener %s on %s binds to %s, which resolves to loopback address %s",
+		listener.Name, n.Title(), listener.Host, loopbackAddress)
+	f.Why = "The node will start, but connections from other machines will be refused."
+	f.Fix = bindToAllInterfacesFix(listener)
+	if len(n.controllerAddresses()) < 2 {
+		f.Severity = finding.Warning
+	}
+	return f
+}
+
+func bindToAllInterfacesFix(listener config.Endpoint) string {
+	return fmt.Sprintf("In listeners, use %s://:%d to bind to all interfaces. Put the address that clients use in "+
+		"advertised.listeners.", listener.Name, listener.Port)
+}

@@ -1,0 +1,87 @@
+package check
+
+import (
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/inspect/preflight"
+	"github.com/kraftctl/kraftctl/internal/finding"
+)
+
+var metadataLogShortened = finding.Register(finding.Rule{
+	Slug:     "metadata-log-shortened",
+	Severity: finding.Warning,
+	What: "A controller's metadata log ends before the last epoch in its leader-epoch-checkpoint file begins. " +
+		"Segments may have been deleted or truncated, or the controller stopped while it was truncating its log.",
+	Why: "The controller copies the missing records from the leader. If it is the only voter, " +
+		"those records are lost, and brokers will set aside the replicas of the topics that they defined.",
+	Fix: "If another controller has a complete log, start that controller first. Otherwise, compare the log " +
+		"with the brokers' copies by running 'kraftctl inspect compare' before you start this controller.",
+})
+
+// The rules of these checks are in package preflight, which simulates how each Kafka
+// version loads a metadata log.
+func init() {
+	register(check{
+		subject:  "the metadata log",
+		stage:    stageMetadataLog,
+		needs:    collect.KindMetadataLog | collect.KindVersion,
+		eachNode: checkMetadataLogIsSupported,
+	})
+	register(check{
+		subject: "the metadata log",
+		stage:   stageMetadataLog,
+		needs:   collect.KindMetadataLog,
+		// The checks for hazards compare the disks with this log.
+		findsHazards: true,
+		rules:        []*finding.Rule{metadataLogShortened},
+		eachNode:     checkMetadataLogIsIntact,
+	})
+}
+
+// checkMetadataLogIsSupported predicts an exit if the Kafka version cannot load an intact
+// metadata log.
+func checkMetadataLogIsSupported(p *pass, n *node) {
+	for _, failure := range n.log.Failures {
+		if failure.Corrupt {
+			continue
+		}
+
+		f := failure.Finding
+		if hasRule(f, preflight.VotersChanged) && n.facts.HasChangedVoters() {
+			p.requestLiveMetadata()
+			f = p.withVoterAdvice(f, n)
+		}
+
+		// A version that was pinned in a manifest is easily forgotten during an upgrade.
+		if p.cluster.Version.Certainty == collect.Assumed {
+			f.Fix = "If the assumed Kafka version is wrong, set --kafka-version " +
+				"and ignore the following advice. " + f.Fix
+		}
+		p.exit(n, f, failure.KafkaMessage)
+		return
+	}
+}
+
+// checkMetadataLogIsIntact reports foreign files, corruption and missing records in a
+// node's metadata log.
+func checkMetadataLogIsIntact(p *pass, n *node) {
+	for _, path := range n.log.ForeignFiles {
+		exitOnForeignFile(p, n, path)
+	}
+	for _, f := range n.log.Corruption {
+		p.report(f)
+	}
+	for _, failure := range n.log.Failures {
+		if failure.Corrupt {
+			p.exit(n, failure.Finding, failure.KafkaMessage)
+			return
+		}
+	}
+
+	// An epoch that starts after the end of the log suggests lost records. It is only a warning,
+	// because Kafka updates leader-epoch-checkpoint in the background after a truncation.
+	if n.IsController() && n.log.LastEpochStart > n.log.EndOffset {
+		p.report(metadataLogShortened.At(finding.Place{File: n.MetadataLogDir},
+			"the metadata log of %s ends at offset %d, but it once reached offset %d",
+			n.Title(), n.log.EndOffset, n.log.LastEpochStart))
+	}
+}

@@ -1,0 +1,63 @@
+package check
+
+import (
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+func init() {
+	register(check{
+		subject: "the node ID",
+		stage:   stageAuthorization,
+		needs:   collect.KindConfig,
+		// validate and doctor run the whole linter, which includes this finding.
+		commands: Ensure | Preflight,
+		eachNode: checkDuplicateNodeID,
+	})
+	register(check{
+		subject:     "the node ID",
+		stage:       stageJoin,
+		needs:       collect.KindConfig,
+		metadata:    currentMetadata,
+		brokersOnly: true,
+		eachNode:    checkBrokerHasVoterID,
+	})
+}
+
+// checkDuplicateNodeID finds a node with the ID of an earlier node, such as a cloned machine.
+// Which of the two fails is a matter of chance, so the later one is blamed.
+func checkDuplicateNodeID(p *pass, n *node) {
+	if n.NodeID < 0 {
+		return // node.id is missing or invalid
+	}
+	first, found := sliceutil.Find(p.nodes, func(other *node) bool { return other.NodeID == n.NodeID })
+	if !found || first == n {
+		return
+	}
+
+	f := validate.DuplicateNodeID.Finding(n.Place("node.id", "broker.id"), "node.id %d is used by two nodes", n.NodeID)
+	f = f.WithEvidence("the other node's configuration file is " + first.File)
+	f.Key = "node.id"
+	f.Why = validate.EffectOfSharedID(first.Roles, n.Roles)
+	f.Fix = "Give the new node an unused node.id and newly formatted log directories. " +
+		"Do not start it on a copy of another node's disks."
+	p.neverReady(n, f)
+}
+
+// checkBrokerHasVoterID finds a broker with the ID of a voter in a dynamic quorum. The broker
+// exits (seen on 3.9.2) or never registers (seen on 4.3.1). With a static quorum, Kafka
+// rejects the configuration instead.
+func checkBrokerHasVoterID(p *pass, n *node) {
+	if n.IsController() || n.outcome != Starts || p.metadata.Voters[n.NodeID] == nil {
+		return
+	}
+
+	f := validate.DuplicateNodeID.Finding(n.Place("node.id", "broker.id"),
+		"node.id %d belongs to a voter, but this node does not have the controller role", n.NodeID)
+	f.Key = "node.id"
+	f.Why = "The broker will exit or will never register with the controllers."
+	f.Fix = "If the node is a new broker, give it an unused node.id and newly formatted log directories. If it was " +
+		"a controller, restore its controller role until you have removed it from the quorum."
+	p.neverReady(n, f)
+}

@@ -1,0 +1,77 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+)
+
+func init() {
+	register(check{subject: "the election", stage: stageElected, cluster: checkSeparateQuorums})
+	register(check{
+		subject:      "the initial voters",
+		stage:        stageJoin,
+		commands:     Ensure,
+		findsHazards: true,
+		eachNode:     checkStandaloneBootstrap,
+	})
+}
+
+// splitBrainWhy describes the consequence of two quorums in one cluster.
+const splitBrainWhy = "Each broker joins the quorum that it reaches first and marks replicas that are unknown " +
+	"to that quorum as stray."
+
+// checkSeparateQuorums finds controllers that each lead a quorum of their own, because each
+// was formatted as the only voter (seen on 4.3.1).
+func checkSeparateQuorums(p *pass) {
+	candidates := p.election.candidates
+	for i, c := range candidates {
+		isInOtherQuorum := func(other candidate) bool {
+			return !c.isVoterFor(other.node) && !other.isVoterFor(c.node)
+		}
+		rival, found := sliceutil.Find(candidates[:i], isInOtherQuorum)
+		if !found {
+			continue
+		}
+
+		f := quorum.SecondCluster.At(finding.Place{File: c.MetadataLogDir},
+			"%s and %s will each lead a separate quorum (split brain)", rival.Title(), c.Title())
+		f.Severity = finding.Error
+		f.Why = splitBrainWhy
+		f.Fix = fmt.Sprintf("Stop both controllers, and run 'kraftctl inspect topics' on each log directory to see "+
+			"which one has your topics. The other controller must discard its metadata log. If that is %s, run: "+
+			"%s; then start both controllers and run: kraftctl quorum join -c %s",
+			c.Title(), metalog.MoveAsideCommand(c.MetadataLogDir, p.metadataVersion()), text.ShellQuote(c.File))
+		p.report(f)
+	}
+}
+
+// checkStandaloneBootstrap finds a controller that is about to be formatted as the only
+// voter of a new quorum, although its controllers already form a cluster.
+func checkStandaloneBootstrap(p *pass, n *node) {
+	isStandalone := slices.Equal(p.cluster.Intent.InitialVoters, []int32{n.NodeID})
+	if !isStandalone || n.hasMetadataRecords() || quorum.IsOnlyController(n.Node) {
+		return
+	}
+	p.requestLiveMetadata()
+
+	live := p.cluster.LiveMetadata
+	clusterExists := live.Known() || live.Reason.Cause == collect.NoLeader
+	if !clusterExists {
+		return
+	}
+
+	f := quorum.SecondCluster.At(n.quorumPlace(),
+		"formatting %s as a standalone voter would bootstrap a second cluster", n.Title())
+	f = f.WithEvidence("the controllers in the node's configuration already belong to a cluster")
+	f.Severity = finding.Error
+	f.Why = splitBrainWhy
+	f.Fix = "Format the node with --no-initial-controllers or --quorum auto, so that it joins the existing cluster."
+	p.hazard(Hazard{Finding: f})
+}

@@ -1,0 +1,61 @@
+package check
+
+import (
+	"fmt"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/metaprops"
+)
+
+var voterDirectoryIDMissing = finding.Register(finding.Rule{
+	Slug:     "voter-directory-id-missing",
+	Severity: finding.Warning,
+	What: "A controller is a voter in a dynamic quorum, but the meta.properties file in its metadata log " +
+		"directory has no directory.id. This can happen if the file was written by hand.",
+	Why: "Kafka will generate a new directory ID. A voter is identified by its node ID and its directory ID, " +
+		"so the controller will no longer be able to vote.",
+	Fix: "Before you start the controller, add the directory ID from the metadata log to meta.properties. " +
+		"The finding shows the ID.",
+})
+
+func init() {
+	register(check{
+		subject:  "the directory ID",
+		stage:    stageAuthorization,
+		needs:    collect.KindDirectories | collect.KindMetadataLog,
+		eachNode: checkVoterDirectoryID,
+		rules:    []*finding.Rule{voterDirectoryIDMissing},
+	})
+}
+
+// checkVoterDirectoryID finds a voter whose meta.properties has no directory.id. This is
+// only a warning, because the other voters may still be a majority. If they are not,
+// checkLeaderExists reports an error.
+func checkVoterDirectoryID(p *pass, n *node) {
+	voter := n.log.State.Voters[n.NodeID]
+	isDynamicVoter := n.IsController() && n.hasDynamicQuorum() && voter != nil
+	if !isDynamicVoter || !n.lacksDirectoryID() {
+		return
+	}
+
+	file := metaprops.FileIn(n.MetadataLogDir)
+	f := voterDirectoryIDMissing.At(finding.Place{File: file},
+		"%s will not be able to vote because its meta.properties has no directory.id", n.Title())
+	f.Fix = addDirectoryIDFix(n, voter)
+	p.report(f)
+}
+
+// addDirectoryIDFix returns advice to restore the directory ID with which a voter was recorded.
+func addDirectoryIDFix(n *node, voter *image.Voter) string {
+	return fmt.Sprintf("Before you start %s, add the line directory.id=%s to %s.",
+		n.Title(), voter.Directory, metaprops.FileIn(n.MetadataLogDir))
+}
+
+// lacksDirectoryID reports whether Kafka will generate a random ID for the node's formatted
+// metadata log directory (KafkaRaftServer.initializeLogDirs).
+func (n *node) lacksDirectoryID() bool {
+	meta := n.metadataDirectory().Meta.Value
+	return meta.NodeID != nil && meta.DirectoryID == nil
+}

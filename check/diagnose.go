@@ -1,0 +1,186 @@
+package check
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+)
+
+// Area is a group of checks in the summary of doctor.
+type Area string
+
+const (
+	areaDirectories    Area = "log directories"
+	areaConfigurations Area = "configurations"
+	areaCertificates   Area = "certificates"
+	areaPods           Area = "pods"
+	areaNodes          Area = "running nodes"
+	areaControllers    Area = "controllers"
+	areaPartitions     Area = "partitions"
+	areaLogs           Area = "logs"
+)
+
+// areas is the order in which areas are listed.
+var areas = []Area{
+	areaDirectories, areaConfigurations, areaCertificates, areaPods, areaNodes,
+	areaControllers, areaPartitions, areaLogs,
+}
+
+// Diagnosis is the report of doctor. Its JSON form is stable at Version 1.
+type Diagnosis struct {
+	Version int `json:"version"`
+
+	// Findings are sorted by severity, and then with each cause before its effects.
+	Findings []finding.Finding `json:"findings"`
+
+	// Checked are the areas in which at least one check had the facts that it needs.
+	Checked    []Area            `json:"checked"`
+	NotChecked []finding.Skipped `json:"notChecked"`
+
+	// Histories has an entry for each cluster whose metadata log could be read.
+	Histories []*RecentChanges `json:"changeHistories,omitempty"`
+
+	// Unqueried is true if a cluster was given by a configuration or an address, and neither
+	// a node nor a controller could be queried. The absence of findings then proves nothing.
+	Unqueried bool `json:"unqueried,omitempty"`
+
+	// NeedsSecondLook is true if a finding may be a change in progress. The caller should
+	// call [collect.Survey.LookAgain], and then [Diagnose] again.
+	NeedsSecondLook bool `json:"-"`
+}
+
+// Diagnose runs the checks of doctor on each cluster, and combines the results.
+func Diagnose(clusters []*collect.Cluster) *Diagnosis {
+	var nodes []*collect.Node
+	var pods []*collect.Pod
+	for _, cluster := range clusters {
+		nodes = append(nodes, cluster.Nodes...)
+		pods = append(pods, cluster.Pods...)
+	}
+
+	diagnosis := &Diagnosis{Version: 1, Checked: []Area{}, NotChecked: []finding.Skipped{}}
+	for _, cluster := range clusters {
+		report := diagnoseCluster(cluster)
+
+		// The metadata on a pod's volume may be outdated.
+		if len(pods) > 0 && cluster.StoredMetadata.Known() {
+			removeStoredSymptoms(report)
+		}
+		diagnosis.add(cluster, report)
+	}
+
+	adviseRecoveringPods(diagnosis.Findings, pods)
+	warnAboutEphemeralData(diagnosis.Findings, pods)
+	diagnosis.Findings = groupByCause(diagnosis.Findings, nodes)
+
+	diagnosis.sortAndDeduplicate()
+	return diagnosis
+}
+
+// sortAndDeduplicate orders Checked and NotChecked, and removes the entries that several
+// checks or clusters have in common.
+func (d *Diagnosis) sortAndDeduplicate() {
+	slices.SortFunc(d.Checked, func(a, b Area) int {
+		return cmp.Compare(slices.Index(areas, a), slices.Index(areas, b))
+	})
+	d.Checked = slices.Compact(d.Checked)
+
+	slices.SortFunc(d.NotChecked, func(a, b finding.Skipped) int {
+		return cmp.Or(cmp.Compare(a.What, b.What), cmp.Compare(a.Because, b.Because))
+	})
+	d.NotChecked = slices.Compact(d.NotChecked)
+}
+
+// add merges the report about one cluster into d.
+func (d *Diagnosis) add(cluster *collect.Cluster, report *Report) {
+	d.Checked = append(d.Checked, report.checked...)
+	if report.changes != nil {
+		d.Histories = append(d.Histories, report.changes)
+	}
+	d.Unqueried = d.Unqueried || isUnqueried(cluster)
+	d.NeedsSecondLook = d.NeedsSecondLook || report.needsSecondLook
+
+	for _, f := range report.Findings {
+		f.Cluster = cmp.Or(f.Cluster, cluster.Name)
+		if !slices.ContainsFunc(d.Findings, f.Duplicates) {
+			d.Findings = append(d.Findings, f)
+		}
+	}
+
+	notChecked := slices.Clone(report.NotChecked)
+	for _, input := range cluster.UnusableInputs {
+		notChecked = append(notChecked, finding.Skipped{What: input.Name, Because: input.Reason.String()})
+	}
+	for _, skipped := range notChecked {
+		skipped.Because = strings.ReplaceAll(skipped.Because, "\n", "; ")
+		d.NotChecked = append(d.NotChecked, skipped)
+	}
+}
+
+// Problems counts the findings that are more than advice.
+func (d *Diagnosis) Problems() int {
+	count := 0
+	for _, f := range d.Findings {
+		if f.Severity > finding.Info {
+			count++
+		}
+	}
+	return count
+}
+
+// SuspectsChange reports whether a recent change is named as a possible cause of client failures.
+func (d *Diagnosis) SuspectsChange() bool {
+	return slices.ContainsFunc(d.Findings, func(f finding.Finding) bool { return hasRule(f, clientChange) })
+}
+
+// isUnqueried reports whether a cluster has controller addresses, but neither a leader nor
+// a node could be queried.
+func isUnqueried(cluster *collect.Cluster) bool {
+	wasQueried := func(n *collect.Node) bool { return n.Readiness.Known() }
+	return len(cluster.Quorums) > 0 && cluster.LeaderQuery() == nil && !slices.ContainsFunc(cluster.Nodes, wasQueried)
+}
+
+// diagnoseCluster runs the checks of doctor on one cluster. Fewer checks are possible if its
+// facts were collected on other machines; see [collect.Combine].
+func diagnoseCluster(cluster *collect.Cluster) *Report {
+	if !cluster.Combined {
+		return Run(cluster, Doctor)
+	}
+	report := runCollected(cluster)
+	if len(cluster.Nodes) > 0 {
+		report.checked = append(report.checked, areaDirectories)
+	}
+	if len(cluster.Pods) > 0 {
+		report.checked = append(report.checked, areaPods)
+	}
+	return report
+}
+
+// registerDiagnosis adds a check of what is wrong now, as opposed to what will happen at
+// the next start. Only doctor runs such a check, and it applies to nodes in any state.
+func registerDiagnosis(c check) {
+	c.stage = cmp.Or(c.stage, stageDiagnosis)
+	c.commands = Doctor
+	c.includeReady = true
+	c.includeFailed = true
+	register(c)
+}
+
+// excludeUnidentifiedNodes removes the nodes without a valid node.id from the simulation,
+// because no disk can be compared with them. The linter reports their configuration.
+func (p *pass) excludeUnidentifiedNodes() {
+	isUnidentified := func(n *node) bool { return n.NodeID < 0 }
+	p.nodes = slices.DeleteFunc(slices.Clone(p.nodes), isUnidentified)
+	p.allNodes = slices.DeleteFunc(slices.Clone(p.allNodes), isUnidentified)
+}
+
+// nodesFor returns the nodes that a check may apply to.
+func (p *pass) nodesFor(c *check) []*node {
+	if c.stage >= stageDiagnosis {
+		return p.givenNodes
+	}
+	return p.allNodes
+}

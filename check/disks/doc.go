@@ -1,0 +1,11 @@
+// Package disks compares the replicas in brokers' log directories with the cluster
+// metadata. It performs no I/O: its inputs are [collect.Directory] values and a metadata
+// image.
+//
+// [Compare] lists every replica that does not match the metadata, whether or not the
+// mismatch is harmful. Recovery and restore plans include that list. The checks in package
+// check build on the same functions, and report only the mismatches that cause harm.
+//
+// The package also writes the Kafka commands that keep a partition's records when its last
+// in-sync replica is lost; see [PredictErasure].
+package disks

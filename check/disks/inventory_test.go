@@ -1,0 +1,76 @@
+package disks_test
+
+import (
+	"os"
+	"slices"
+	"testing"
+	"testing/fstest"
+
+	"github.com/kraftctl/kraftctl/check/disks"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+// TestOrphansHaveSizesAndExcludeTheOldMetadataLog checks the list of inactive replicas. A
+// recovery keeps the old metadata log under a name that looks like that of a stray replica.
+func TestOrphansHaveSizesAndExcludeTheOldMetadataLog(t *testing.T) {
+	const (
+		meta       = "version=1\nnode.id=1\ncluster.id=4L6g3nShT-eMCtK--X86sw\n"
+		logBytes   = 100
+		indexBytes = 8
+	)
+	root := t.TempDir()
+	err := os.CopyFS(root, fstest.MapFS{
+		"meta.properties":                         {Data: []byte(meta)},
+		"__cluster_metadata-0.b60ebbf9-stray/log": {},
+		"orders-0.b60ebbf9-stray/0.log":           {Data: make([]byte, logBytes)},
+		"orders-0.b60ebbf9-stray/0.index":         {Data: make([]byte, indexBytes)},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	const withReplicas = true
+	dir := collect.ReadDirectory(fsx.OS{}, root, withReplicas)
+	inventory, err := disks.TakeInventory(dir, image.New())
+	if err != nil {
+		t.Fatalf("TakeInventory() failed: %v", err)
+	}
+	want := []disks.Orphan{{Name: "orders-0.b60ebbf9-stray", Kind: "stray", Bytes: logBytes + indexBytes}}
+	if !slices.Equal(inventory.Orphans, want) {
+		t.Errorf("Orphans = %+v, want %+v", inventory.Orphans, want)
+	}
+}
+
+// Replicas are ranked by leader epoch, then by end offset. Unreadable replicas are omitted.
+func TestRankReplicasPutsMostCompleteFirst(t *testing.T) {
+	// directory returns the log directory of a broker whose only replica is t-0.
+	directory := func(broker int32, replica collect.Replica, badFiles ...collect.BadFile) *collect.Directory {
+		replica.Name = "t-0"
+		return &collect.Directory{
+			Path:     "data",
+			Meta:     collect.Observe(collect.Meta{State: collect.Formatted, NodeID: &broker}),
+			Contents: collect.Observe(&collect.Contents{Replicas: []*collect.Replica{&replica}, BadFiles: badFiles}),
+		}
+	}
+	dirs := []*collect.Directory{
+		directory(1, collect.Replica{EndOffset: 90}), // retention has deleted all records
+		directory(2, collect.Replica{HasRecords: true, LastBatchEpoch: 2, EndOffset: 50, TrailingGap: 20}),
+		directory(3, collect.Replica{HasRecords: true, LastBatchEpoch: 2, EndOffset: 40}),
+		directory(4, collect.Replica{HasRecords: true, LastBatchEpoch: 3, EndOffset: 10}),
+		directory(5, collect.Replica{}, collect.BadFile{Path: "data/t-0/0.log", Fault: collect.ReadFailed}),
+		directory(6, collect.Replica{HasRecords: true, LastBatchEpoch: 9, EndOffset: 99}), // not requested
+	}
+
+	got := disks.RankReplicas(dirs, "t-0", []int32{1, 2, 3, 4, 5})
+	want := []disks.ReplicaEnd{
+		{Broker: 4, LeaderEpoch: 3, EndOffset: 10},
+		{Broker: 3, LeaderEpoch: 2, EndOffset: 40},
+		{Broker: 2, LeaderEpoch: 2, EndOffset: 30}, // without the trailing gap
+		{Broker: 1, LeaderEpoch: -1},               // no batch, so no epoch
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("RankReplicas() = %v, want %v", got, want)
+	}
+}

@@ -1,0 +1,83 @@
+// This file has the lookups that the checks of doctor share.
+
+package check
+
+import (
+	"slices"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// secondLook returns the facts that were collected again after a pause. If there are none
+// yet, it returns nil and, for a running cluster, sets [Diagnosis.NeedsSecondLook].
+func (p *pass) secondLook() *collect.SecondLook {
+	if p.cluster.SecondLook == nil && p.cluster.LiveMetadata.Known() {
+		p.needsSecondLook = true
+	}
+	return p.cluster.SecondLook
+}
+
+// settledMetadata returns the metadata that was read again after a pause. If there is none,
+// it returns first, the metadata of the first query.
+func (p *pass) settledMetadata(first *image.Image) *image.Image {
+	if look := p.secondLook(); look != nil && look.Metadata.Known() {
+		return look.Metadata.Value.Image
+	}
+	return first
+}
+
+// observedMetadata returns the metadata of the running cluster, or of the log directories
+// that were passed without a configuration file, and where it comes from. Unlike
+// pass.metadata, it is never the result of a simulated election. It is nil if there is none.
+func (p *pass) observedMetadata() (*image.Image, finding.Place) {
+	if stored := p.cluster.StoredMetadata; stored.Known() {
+		return stored.Value.State.Image, finding.Place{File: stored.Value.Directory}
+	}
+
+	live := p.cluster.LiveMetadata
+	leader := p.cluster.LeaderQuery()
+	if live.Known() && leader != nil {
+		if leader.IsForwarded {
+			return live.Value.Image, finding.Place{File: leader.Address}
+		}
+		return live.Value.Image, finding.Place{File: remote.Scheme + leader.Status.Value.Answered}
+	}
+	return nil, finding.Place{}
+}
+
+// localNode returns the node with an ID if its configuration is known, and otherwise nil.
+func (p *pass) localNode(id int32) *node {
+	for _, n := range p.allNodes {
+		if n.NodeID == id {
+			return n
+		}
+	}
+	return nil
+}
+
+// placeOfNode returns the configuration file of a node if it is known, or else fallback.
+// The place is the line of the first of keys that the file sets.
+func (p *pass) placeOfNode(id int32, fallback finding.Place, keys ...string) finding.Place {
+	if n := p.localNode(id); n != nil {
+		return n.Place(keys...)
+	}
+	return fallback
+}
+
+// findingOf returns the first finding of a rule that an earlier check reported, or nil.
+func (p *pass) findingOf(rule *finding.Rule) *finding.Finding {
+	for _, f := range p.findings {
+		if hasRule(f, rule) {
+			return &f
+		}
+	}
+	return nil
+}
+
+// hasRule reports whether f is a finding of one of the rules.
+func hasRule(f finding.Finding, rules ...*finding.Rule) bool {
+	return slices.ContainsFunc(rules, func(rule *finding.Rule) bool { return rule.Slug == f.Rule })
+}

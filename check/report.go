@@ -1,0 +1,107 @@
+package check
+
+import (
+	"slices"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// Report is the result of [Run]. Its JSON form is stable at Version 1.
+type Report struct {
+	Version      int             `json:"version"`
+	KafkaVersion release.Release `json:"kafkaVersion"`
+
+	// Leader is the controller with the best log among those that can be elected, or nil.
+	Leader *Leader       `json:"elected,omitempty"`
+	Nodes  []NodeOutcome `json:"nodes"`
+
+	// Findings are sorted by severity, and then in the order in which Kafka meets them.
+	Findings   []finding.Finding `json:"findings"`
+	NotChecked []finding.Skipped `json:"notChecked"`
+
+	// Hazards are the findings that predict irreversible harm. They are also in Findings.
+	Hazards []Hazard `json:"-"`
+
+	// FailedGuards are the checks for hazards that could not run because of an error in
+	// kraftctl or on this machine. They are also in NotChecked.
+	FailedGuards []FailedGuard `json:"-"`
+
+	// NeedsControllers is true if the nodes' own files do not settle whether a start is
+	// safe. The caller should set Cluster.LiveMetadata and call [Run] again.
+	NeedsControllers bool `json:"-"`
+
+	// These fields are passed on to the [Diagnosis].
+	checked         []Area
+	needsSecondLook bool
+	changes         *RecentChanges
+}
+
+// OK reports whether all nodes will start and no error was found.
+func (r *Report) OK() bool {
+	hasError := slices.ContainsFunc(r.Findings, func(f finding.Finding) bool { return f.Severity == finding.Error })
+	allStart := !slices.ContainsFunc(r.Nodes, func(n NodeOutcome) bool { return n.Outcome != Starts })
+	return allStart && !hasError
+}
+
+// Outcome is what happens to a node that is started.
+type Outcome string
+
+// The outcomes. Their values are part of the JSON output.
+const (
+	Starts         Outcome = "starts"  // the node joins the quorum leader, and a broker serves its partitions
+	Exits          Outcome = "refuses" // the process exits
+	NeverReady     Outcome = "waits"   // the process runs, but never becomes ready
+	OutcomeUnknown Outcome = "unknown" // no problem was found, but the node's files could not be read
+)
+
+// NodeOutcome is the prediction for one node.
+type NodeOutcome struct {
+	File    string   `json:"file"` // the node's configuration file
+	NodeID  int32    `json:"nodeId"`
+	Roles   []string `json:"roles"`
+	Outcome Outcome  `json:"verdict"`
+
+	// Empty is true if the node has neither metadata records nor replicas.
+	Empty bool `json:"empty"`
+	// KafkaMessage is the error that the node will log when it exits, if it is known.
+	KafkaMessage string `json:"kafkaMessage,omitempty"`
+}
+
+// Leader is a controller that can be elected leader.
+type Leader struct {
+	NodeID    int32 `json:"nodeId"`
+	EndOffset int64 `json:"endOffset"` // the offset at which its metadata log continues
+}
+
+// Hazard is a finding that predicts irreversible harm if a node is formatted or started.
+type Hazard struct {
+	finding.Finding
+	Remedy Remedy
+
+	// Affected lists what would be harmed, such as partitions. An override applies only
+	// as long as this list stays the same.
+	Affected []string
+
+	// Cause is set if the harm cannot be ruled out because a fact is unknown.
+	Cause collect.Cause
+}
+
+// Remedy describes what resolves a [Hazard].
+type Remedy int
+
+const (
+	// FixOrOverride means that the operator must fix the problem or accept the harm.
+	FixOrOverride Remedy = iota
+	// WaitOrOverride means that the hazard can go away when other nodes start.
+	WaitOrOverride
+	// FixOnly means that starting the node can never be right.
+	FixOnly
+)
+
+// FailedGuard is a check for hazards that could not run.
+type FailedGuard struct {
+	Subject string
+	Reason  collect.Reason
+}

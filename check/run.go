@@ -1,0 +1,209 @@
+package check
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+)
+
+// Run performs the checks of a command. It does not modify cluster.
+func Run(cluster *collect.Cluster, command Command) *Report {
+	return runChecks(cluster, command, orderedChecks())
+}
+
+func runChecks(cluster *collect.Cluster, command Command, checks []*check) *Report {
+	return simulate(cluster, command, checks).buildReport()
+}
+
+// simulate runs the checks of a command in order, and returns the final state.
+func simulate(cluster *collect.Cluster, command Command, checks []*check) *pass {
+	p := newPass(cluster)
+	p.command = command
+	if command == Doctor {
+		p.excludeUnidentifiedNodes()
+	}
+
+	isElectionSimulated := false
+	for _, c := range checks {
+		if c.stage >= stageElected && !isElectionSimulated {
+			// The checks for hazards depend on the election, so a panic in the simulation
+			// counts as a failure of such a check.
+			p.runProtected(&check{findsHazards: true}, "the election", p.simulateElection)
+			isElectionSimulated = true
+		}
+
+		if c.concernsElection() && cluster.LiveMetadata.Known() {
+			continue // the cluster already has an active controller
+		}
+		if c.runsIn(command) {
+			p.runCheck(c)
+		}
+	}
+	return p
+}
+
+// runCheck runs a check for the whole cluster, or for each node to which it applies.
+func (p *pass) runCheck(c *check) {
+	if c.cluster != nil {
+		p.runWithInputs(c, c.subject, p.clusterInputs(c), func() { c.cluster(p) })
+		return
+	}
+	for _, n := range p.nodesFor(c) {
+		if c.appliesTo(n) {
+			p.runWithInputs(c, c.subject+" of "+n.Title(), p.nodeInputs(c, n), func() { c.eachNode(p, n) })
+		}
+	}
+}
+
+// inputState describes the least certain of the inputs that a check needs.
+type inputState struct {
+	certainty collect.Certainty
+	reason    collect.Reason // why the input is unknown or only assumed
+}
+
+// lower replaces s if the given certainty is lower than that of s.
+func (s *inputState) lower(certainty collect.Certainty, reason collect.Reason) {
+	if certainty < s.certainty {
+		*s = inputState{certainty: certainty, reason: reason}
+	}
+}
+
+// nodeInputs returns the state of the inputs that a check needs for one node.
+func (p *pass) nodeInputs(c *check, n *node) inputState {
+	var inputs inputState
+	inputs.certainty, inputs.reason = p.cluster.Certainty(n.facts, c.needs)
+	inputs.lower(p.metadataCertainty(c.metadata, n))
+	return inputs
+}
+
+// clusterInputs returns the state of the inputs that a check needs for the cluster and for
+// all nodes that are about to start.
+func (p *pass) clusterInputs(c *check) inputState {
+	var inputs inputState
+	inputs.certainty, inputs.reason = p.cluster.Certainty(nil, c.needs)
+	for _, n := range p.nodes {
+		inputs.lower(p.cluster.Certainty(n.facts, c.needs))
+	}
+	inputs.lower(p.metadataCertainty(c.metadata, nil))
+	return inputs
+}
+
+// runWithInputs calls run, or records the check as skipped if one of its inputs is unknown.
+// If an input is only assumed, the errors that run reports become warnings.
+func (p *pass) runWithInputs(c *check, subject string, inputs inputState, run func()) {
+	if inputs.certainty == collect.Unknown {
+		p.recordSkip(c, subject, inputs.reason)
+		return
+	}
+
+	p.assumption = "" // discard the assumption of the previous check
+	if inputs.certainty == collect.Assumed {
+		p.assume(cmp.Or(inputs.reason.Message, "facts that were not observed are true"))
+	}
+	p.runProtected(c, subject, run)
+}
+
+// runProtected calls run, and records the check as skipped if it panics.
+func (p *pass) runProtected(c *check, subject string, run func()) {
+	defer func() {
+		if problem := recover(); problem != nil {
+			p.recordSkip(c, subject, collect.PanicReason(problem))
+		}
+	}()
+	run()
+}
+
+// recordSkip lists a check in [Report.NotChecked], unless the command deliberately did not
+// collect the check's facts. If a problem on this machine stopped a check for hazards, the
+// check is also listed in [Report.FailedGuards].
+func (p *pass) recordSkip(c *check, subject string, reason collect.Reason) {
+	if reason.Cause == collect.NotCollected {
+		return
+	}
+	p.skip(subject, reason.String())
+
+	switch reason.Cause {
+	case collect.InternalError, collect.LocalError, collect.PermissionDenied:
+		if c.findsHazards {
+			p.failedGuards = append(p.failedGuards, FailedGuard{Subject: subject, Reason: reason})
+		}
+	}
+}
+
+// metadataCertainty returns the certainty of the cluster metadata for a check. n is nil
+// for a check of the whole cluster.
+func (p *pass) metadataCertainty(need metadataNeed, n *node) (collect.Certainty, collect.Reason) {
+	if need == noMetadata {
+		return collect.Observed, collect.Reason{}
+	}
+
+	if p.metadata == nil {
+		if n != nil && p.isPartial && n.willLoadReplicas() {
+			const message = "the node's metadata log is empty, and no controller has provided the cluster metadata"
+			return collect.Unknown, collect.Reason{Cause: collect.NotAvailable, Message: message}
+		}
+		// There is nothing to compare, or a finding already says why there is no leader.
+		return collect.Unknown, collect.Reason{Cause: collect.NotCollected}
+	}
+
+	if need == currentMetadata && p.metadataSource == fromOwnCopy {
+		return collect.Assumed, collect.Reason{Message: ownCopyIsCurrent}
+	}
+	return collect.Observed, collect.Reason{}
+}
+
+// willLoadReplicas reports whether the node has replicas and will start, either as it is
+// or after its directories are formatted.
+func (n *node) willLoadReplicas() bool {
+	return len(n.replicas()) > 0 && n.startsOnceFormatted()
+}
+
+// buildReport returns the results of all checks. Its slices are empty instead of nil, so
+// that they are encoded as JSON arrays.
+func (p *pass) buildReport() *Report {
+	report := &Report{
+		Version:          1,
+		KafkaVersion:     p.version,
+		Nodes:            []NodeOutcome{},
+		Findings:         append([]finding.Finding{}, p.findings...),
+		NotChecked:       append([]finding.Skipped{}, p.notChecked...),
+		Hazards:          p.hazards,
+		FailedGuards:     p.failedGuards,
+		NeedsControllers: p.needsControllers,
+		needsSecondLook:  p.needsSecondLook,
+		checked:          p.checked,
+		changes:          p.listChanges(),
+	}
+	slices.SortStableFunc(report.Findings, func(a, b finding.Finding) int {
+		return cmp.Compare(b.Severity, a.Severity)
+	})
+
+	for _, n := range p.nodes {
+		report.Nodes = append(report.Nodes, NodeOutcome{
+			File:         n.File,
+			NodeID:       n.NodeID,
+			Roles:        n.Roles.Names(),
+			Outcome:      p.finalOutcome(n),
+			Empty:        n.log.EndOffset == 0 && len(n.replicas()) == 0,
+			KafkaMessage: n.kafkaMessage,
+		})
+	}
+	if leader := p.election.leader; leader != nil {
+		report.Leader = &Leader{NodeID: leader.NodeID, EndOffset: leader.log.EndOffset}
+	}
+	report.maskResolvedValues(p.cluster)
+	return report
+}
+
+// finalOutcome returns the prediction for a node. It does not promise a start if the node's
+// disks could not be read.
+func (p *pass) finalOutcome(n *node) Outcome {
+	certainty, reason := p.cluster.Certainty(n.facts, diskFacts)
+	failedToCollect := certainty == collect.Unknown && reason.Cause != collect.NotCollected
+	if n.outcome == Starts && failedToCollect {
+		return OutcomeUnknown
+	}
+	return n.outcome
+}

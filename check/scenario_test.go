@@ -1,0 +1,234 @@
+package check
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"reflect"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/txtar"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/testkit/golden"
+)
+
+// scenario is a file in testdata/scenarios; see docs/contributing/new-check.md. Each of
+// its sections is an input file, or is named after a command and holds the expected result.
+type scenario struct {
+	path    string
+	archive *txtar.Archive
+	files   map[string]string
+}
+
+// scenarioCommands maps the first word of a section's name to the command that it runs.
+var scenarioCommands = map[string]Command{
+	"ensure":    Ensure,
+	"preflight": Preflight,
+	"validate":  Validate,
+	"doctor":    Doctor,
+}
+
+func isInputFile(section string) bool {
+	return section == "facts.yaml" || strings.HasSuffix(section, ".properties")
+}
+
+// loadScenarios parses all files in testdata/scenarios.
+func loadScenarios(t testing.TB) []*scenario {
+	t.Helper()
+
+	paths, err := filepath.Glob("testdata/scenarios/*.txtar")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(paths) == 0 {
+		t.Fatal("found no scenarios")
+	}
+
+	var scenarios []*scenario
+	for _, path := range paths {
+		archive, err := txtar.ParseFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s := &scenario{path: path, archive: archive, files: map[string]string{}}
+		for _, section := range archive.Files {
+			if isInputFile(section.Name) {
+				s.files[section.Name] = string(section.Data)
+			}
+		}
+		if len(archive.Comment) == 0 {
+			t.Fatalf("%s must begin with a comment", path)
+		}
+		if len(s.files) == len(archive.Files) {
+			t.Fatalf("%s has only input files, want at least one command", path)
+		}
+		scenarios = append(scenarios, s)
+	}
+	return scenarios
+}
+
+// TestScenarios compares the result of each command in each scenario with the expected
+// text.
+func TestScenarios(t *testing.T) {
+	for _, s := range loadScenarios(t) {
+		t.Run(strings.TrimSuffix(filepath.Base(s.path), ".txtar"), func(t *testing.T) {
+			for i, section := range s.archive.Files {
+				if isInputFile(section.Name) {
+					continue
+				}
+				got := s.run(t, section.Name, orderedChecks())
+				if golden.Updating() {
+					s.archive.Files[i].Data = []byte(got)
+				} else if got != string(section.Data) {
+					t.Errorf("%s: %s printed:\n%s\nwant:\n%s", s.path, section.Name, got, section.Data)
+				}
+			}
+
+			if golden.Updating() {
+				if err := os.WriteFile(s.path, txtar.Format(s.archive), 0o600); err != nil {
+					t.Fatal(err)
+				}
+			}
+		})
+	}
+}
+
+// TestEveryCheckHasAScenario fails if a registered check reports no finding in any
+// scenario.
+func TestEveryCheckHasAScenario(t *testing.T) {
+	// Wrap each check to record whether it adds a finding.
+	hasReported := map[*check]bool{}
+	var observed []*check
+	for _, original := range orderedChecks() {
+		observe := func(p *pass, run func()) {
+			before := len(p.findings)
+			run()
+			hasReported[original] = hasReported[original] || len(p.findings) > before
+		}
+		c := *original
+		if c.cluster != nil {
+			c.cluster = func(p *pass) { observe(p, func() { original.cluster(p) }) }
+		} else {
+			c.eachNode = func(p *pass, n *node) { observe(p, func() { original.eachNode(p, n) }) }
+		}
+		observed = append(observed, &c)
+	}
+
+	for _, s := range loadScenarios(t) {
+		for _, section := range s.archive.Files {
+			if !isInputFile(section.Name) {
+				s.run(t, section.Name, observed)
+			}
+		}
+	}
+
+	for _, c := range orderedChecks() {
+		if !hasReported[c] {
+			t.Errorf("%s reports no finding in any scenario", functionName(c))
+		}
+	}
+}
+
+// functionName returns the name of the function that implements a check.
+func functionName(c *check) string {
+	function := reflect.ValueOf(c.eachNode)
+	if c.cluster != nil {
+		function = reflect.ValueOf(c.cluster)
+	}
+	return filepath.Base(runtime.FuncForPC(function.Pointer()).Name())
+}
+
+// run returns the result of a command line such as "ensure --strict".
+func (s *scenario) run(t *testing.T, commandLine string, checks []*check) string {
+	words := strings.Fields(commandLine)
+	command, ok := scenarioCommands[words[0]]
+	if !ok {
+		t.Fatalf("section %q is neither an input file nor a command", commandLine)
+	}
+	cluster := s.facts(t, command)
+	if command != Ensure {
+		return describeReport(runChecks(cluster, command, checks))
+	}
+
+	// ensure queries the controllers only if a check asks for them.
+	live := cluster.LiveMetadata
+	cluster.LiveMetadata = collect.Fact[*collect.Metadata]{}
+	report := runChecks(cluster, command, checks)
+	query := ""
+	if report.NeedsControllers {
+		if !live.Known() && live.Reason.Cause == collect.NotCollected {
+			t.Fatalf("%s: ensure queries the controllers, so facts.yaml must have liveMetadata", s.path)
+		}
+		query = "queried the controllers\n"
+		cluster.LiveMetadata = live
+		report = runChecks(cluster, command, checks)
+	}
+
+	decision := DecideStart(cluster, report, parsePolicy(t, words[1:]))
+	return describeReport(report) + query + describeDecision(decision)
+}
+
+// parsePolicy parses the flags in the name of an ensure section.
+func parsePolicy(t *testing.T, flags []string) Policy {
+	var policy Policy
+	for _, flag := range flags {
+		switch name, value, _ := strings.Cut(flag, "="); name {
+		case "--strict":
+			policy.Strict = true
+		case "--allow":
+			policy.Allow = append(policy.Allow, value)
+		case "--recovery-plan":
+			policy.HasRecoveryPlan = true
+		default:
+			t.Fatalf("invalid flag %q: must be --strict, --allow=TOKEN or --recovery-plan", flag)
+		}
+	}
+	return policy
+}
+
+// describeReport formats a report as it appears in the sections of a scenario.
+func describeReport(report *Report) string {
+	var out strings.Builder
+	for _, f := range report.Findings {
+		out.WriteString(describeFinding(f))
+	}
+	for _, skipped := range report.NotChecked {
+		fmt.Fprintf(&out, "not checked: %s: %s\n", skipped.What, skipped.Because)
+	}
+
+	var outcomes []string
+	for _, n := range report.Nodes {
+		outcomes = append(outcomes, fmt.Sprintf("node %d %s", n.NodeID, n.Outcome))
+	}
+	if report.Leader != nil {
+		outcomes = append(outcomes, fmt.Sprintf("leader %d", report.Leader.NodeID))
+	}
+	fmt.Fprintln(&out, strings.TrimSpace("outcome: "+strings.Join(outcomes, ", ")))
+	return out.String()
+}
+
+func describeFinding(f finding.Finding) string {
+	lines := []string{fmt.Sprintf("%s: %s: %s [%s]", f.Place, f.Severity, f.Message, f.Rule)}
+	lines = append(lines, f.Evidence...)
+	lines = append(lines, "fix: "+f.Fix)
+	return strings.Join(lines, "\n  ") + "\n"
+}
+
+func describeDecision(decision Decision) string {
+	description := fmt.Sprintf("decision: %s\n", decision.Action)
+	for _, blocker := range decision.Blockers {
+		override := "no override"
+		if blocker.Token != "" {
+			override = "--allow=" + blocker.Token
+		}
+		description += fmt.Sprintf("  blocked by %s (%s)\n", blocker.Rule, override)
+	}
+	for _, warning := range decision.Warnings {
+		description += fmt.Sprintf("  warns of %s\n", warning.Rule)
+	}
+	return description
+}

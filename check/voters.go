@@ -1,0 +1,118 @@
+package check
+
+import (
+	"maps"
+	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// hasDynamicQuorum reports whether the node takes the voters from its metadata log. From
+// Kafka 3.9 on, the log takes precedence over controller.quorum.voters (KIP-853).
+func (n *node) hasDynamicQuorum() bool {
+	return len(n.log.State.Voters) > 0 && n.version >= release.V3_9
+}
+
+// voterIDs returns the voters according to the node, in ascending order.
+func (n *node) voterIDs() []int32 {
+	if n.hasDynamicQuorum() {
+		return slices.Sorted(maps.Keys(n.log.State.Voters))
+	}
+	return n.VoterIDs()
+}
+
+// isVoterFor reports whether n will run as a controller that other counts as a voter.
+func (n *node) isVoterFor(other *node) bool {
+	if !n.IsController() || n.exits() || !slices.Contains(other.voterIDs(), n.NodeID) {
+		return false
+	}
+	return !other.hasDynamicQuorum() || n.hasDirectoryOf(other.log.State.Voters[n.NodeID])
+}
+
+// isVoter reports whether the node will run and counts itself as a voter.
+func (n *node) isVoter() bool {
+	return n.isVoterFor(n)
+}
+
+// hasDirectoryOf reports whether the node has the disk with which a voter was recorded.
+// A directory that is not formatted yet counts as a match.
+func (n *node) hasDirectoryOf(voter *image.Voter) bool {
+	if n.lacksDirectoryID() {
+		return false
+	}
+	id := n.metadataDirectory().Meta.Value.DirectoryID
+	return id == nil || *id == voter.Directory
+}
+
+// recordedAddress returns the address of a voter in the node's metadata log. Until a leader
+// is elected, the voters of a dynamic quorum contact each other only at these addresses
+// (seen on 4.3.1).
+func (n *node) recordedAddress(id int32) (config.Voter, bool) {
+	voter := n.log.State.Voters[id]
+	if voter == nil {
+		return config.Voter{}, false
+	}
+	for _, endpoint := range voter.Endpoints {
+		if strings.EqualFold(endpoint.Name, n.ControllerListenerName()) {
+			address := config.HostPort{Host: endpoint.Host, Port: int(endpoint.Port)}
+			return config.Voter{ID: id, HostPort: address}, true
+		}
+	}
+	return config.Voter{}, false
+}
+
+// anyVoterID is the ID of an entry in controller.quorum.bootstrap.servers.
+const anyVoterID = -1
+
+// controllerAddresses returns the controller addresses in the node's configuration.
+func (n *node) controllerAddresses() []config.Voter {
+	var addresses []config.Voter
+	for _, server := range n.BootstrapServers {
+		host, portText, err := net.SplitHostPort(server)
+		if err != nil {
+			continue
+		}
+		if port, err := strconv.Atoi(portText); err == nil {
+			hostPort := config.HostPort{Host: host, Port: port}
+			addresses = append(addresses, config.Voter{ID: anyVoterID, HostPort: hostPort})
+		}
+	}
+	return append(addresses, n.Voters...)
+}
+
+// mayListenAt reports whether the node is a controller that an address may lead to.
+func (n *node) mayListenAt(address config.Voter) bool {
+	isForOtherNode := address.ID != anyVoterID && address.ID != n.NodeID
+	if !n.IsController() || isForOtherNode {
+		return false
+	}
+	endpoints := slices.Concat(n.Listeners, n.AdvertisedControllerListeners)
+	return slices.ContainsFunc(endpoints, func(endpoint config.Endpoint) bool {
+		return endpoint.Port == address.Port &&
+			n.isControllerListener(endpoint.Name) &&
+			!areDifferentHosts(endpoint.Host, address.Host)
+	})
+}
+
+func (n *node) isControllerListener(listener string) bool {
+	return slices.ContainsFunc(n.ControllerListenerNames, func(name string) bool {
+		return strings.EqualFold(name, listener)
+	})
+}
+
+// areDifferentHosts reports whether two hosts are certainly different. That is known only
+// if both are IP addresses.
+func areDifferentHosts(a, b string) bool {
+	first, firstErr := netip.ParseAddr(a)
+	second, secondErr := netip.ParseAddr(b)
+	if firstErr != nil || secondErr != nil {
+		return false
+	}
+	return first != second && !first.IsUnspecified() && !second.IsUnspecified()
+}
