@@ -16,11 +16,9 @@ type Command uint8
 const (
 	Ensure    Command = 1 << iota // prepares and checks one node directly before it starts
 	Preflight                     // predicts the start of several nodes
-	Validate                      // lints configurations, and optionally the disks
 	Doctor                        // diagnoses running or stopped nodes
 
-	// Disks is "kraftctl inspect disks", which may be given log directories without a
-	// configuration file.
+	// Disks is doctor with nodes that were collected without a configuration file.
 	Disks
 	// VersionChange is "kraftctl preflight" with both a log directory and a configuration
 	// file. It examines one node, which may still be running another Kafka version.
@@ -96,8 +94,8 @@ type check struct {
 	// metadata says whether the check reads pass.metadata, and how recent it must be.
 	metadata metadataNeed
 
-	// commands is the set of commands that run the check. If it is zero, Ensure, Preflight,
-	// Validate and Doctor run the check, and runsIn decides for the other two commands.
+	// commands is the set of commands that run the check. If it is zero, Ensure, Preflight
+	// and Doctor run the check, and runsIn decides for the other two commands.
 	commands Command
 
 	// findsHazards must be set if the check calls pass.hazard, or reads facts on which such

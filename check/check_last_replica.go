@@ -211,7 +211,7 @@ func reportLeadershipRisk(p *pass, n *node, risk leadershipRisk, partitions []st
 		p.report(p.noteRemoteData(f.WithEvidence(evidence), partitions))
 
 	case notFencedYet:
-		erasure := p.recordErasure(n, partitions, risk)
+		erasure := p.predictErasure(n, partitions, risk)
 		f := disks.LastReplica.At(place, "%s is still in the ISR of %s but no longer has the records", n.Title(), count)
 		f.Why = "The controllers have not fenced the broker yet. If it starts before the other brokers, " +
 			"it could become leader with an empty log, and the other replicas would delete their records."
@@ -221,7 +221,7 @@ func reportLeadershipRisk(p *pass, n *node, risk leadershipRisk, partitions []st
 		p.hazard(Hazard{Finding: f, Remedy: WaitOrOverride, Affected: partitions})
 
 	case erasesOthers:
-		erasure := p.recordErasure(n, partitions, risk)
+		erasure := p.predictErasure(n, partitions, risk)
 		f := disks.LastReplica.At(place,
 			"%s is missing committed topic records but could be elected leader of %s", n.Title(), count)
 		f.Fix = keepRecordsFix(n, erasure)
@@ -231,9 +231,9 @@ func reportLeadershipRisk(p *pass, n *node, risk leadershipRisk, partitions []st
 	}
 }
 
-// recordErasure predicts which records the other replicas delete if n leads the partitions,
-// and adds the prediction to p.erasures. It returns nil if there is no such prediction.
-func (p *pass) recordErasure(n *node, partitions []string, risk leadershipRisk) *disks.Erasure {
+// predictErasure predicts which records the other replicas delete if n leads the partitions.
+// It returns nil if there is no such prediction.
+func (p *pass) predictErasure(n *node, partitions []string, risk leadershipRisk) *disks.Erasure {
 	missing := map[string]bool{}
 	for _, name := range partitions {
 		missing[name] = true
@@ -242,11 +242,7 @@ func (p *pass) recordErasure(n *node, partitions []string, risk leadershipRisk) 
 
 	// Another replica can be elected only in a running cluster that has fenced this broker.
 	mustStartOthers := risk == notFencedYet || p.metadataSource != fromLiveCluster
-	erasure := disks.PredictErasure(n.NodeID, mustStartOthers, p.metadata, isLost)
-	if erasure != nil {
-		p.erasures = append(p.erasures, erasure)
-	}
-	return erasure
+	return disks.PredictErasure(n.NodeID, mustStartOthers, p.metadata, isLost)
 }
 
 // keepRecordsFix returns advice on how to prevent an erasure, which may be nil.

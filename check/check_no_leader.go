@@ -35,7 +35,7 @@ func init() {
 		subject: "the election",
 		stage:   stageElected,
 		// A single node is enough to show that a quorum has no voters.
-		commands: Ensure | Preflight | Validate | Doctor | VersionChange,
+		commands: Ensure | Preflight | Doctor | VersionChange,
 		cluster:  checkLeaderExists,
 	})
 }

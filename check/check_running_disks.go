@@ -18,7 +18,7 @@ var replicasDiffer = finding.Register(finding.Rule{
 	Severity: finding.Warning,
 	What:     "The replicas in a broker's log directories do not match the assignments in the cluster metadata.",
 	Why:      "A broker serves only the replicas that the cluster metadata assigns to it.",
-	Fix:      "Run 'kraftctl inspect disks' on the log directory to list the affected replicas.",
+	Fix:      "Search the broker's server log for disk errors and for the affected partitions.",
 })
 
 func init() {
@@ -53,8 +53,6 @@ func replicaMismatchFinding(dir *collect.Directory, mismatch string) finding.Fin
 	if hasDetails {
 		f = f.WithEvidence(details)
 	}
-	f.Fix = "Search the broker's server log for disk errors and for the affected partitions. To compare the whole " +
-		"directory with the cluster metadata, run: kraftctl inspect disks " + text.ShellQuote(dir.Path)
 	return f
 }
 

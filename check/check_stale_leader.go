@@ -28,7 +28,7 @@ func init() {
 		subject:  "whether the controllers have all committed metadata records",
 		stage:    stageElected,
 		needs:    collect.KindLogComparison,
-		commands: Preflight | Validate | Doctor,
+		commands: Preflight | Doctor,
 		cluster:  checkElectedLog,
 	})
 }

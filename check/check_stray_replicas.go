@@ -20,8 +20,8 @@ var strayReplica = finding.Register(finding.Rule{
 		"does not show that the topic was deleted or that the replica was reassigned.",
 	Why: "At startup, the broker renames the replica's directory to *-stray (Kafka 3.6 and earlier deletes it). " +
 		"If no other replica has the records, the partition starts empty.",
-	Fix: "Do not start the broker until you know the cause. Run 'kraftctl inspect disks' to compare the topic " +
-		"IDs. Before you rename a *-stray directory back, read docs/runbooks/stray-replicas.md.",
+	Fix: "Do not start the broker until you know the cause. Check that the disk belongs to this broker, and " +
+		"that no metadata was lost. Before you rename a *-stray directory back, read docs/runbooks/stray-replicas.md.",
 })
 
 func init() {
@@ -106,7 +106,7 @@ func (p *pass) recoverableStraysFinding(n *node, strays []strayCandidate) findin
 	f := p.describeStrays(n, strays, verb)
 	f.Severity = finding.Warning
 	f.Why = why
-	f.Fix = "After the broker has started, run 'kraftctl inspect disks' to list any stray replicas."
+	f.Fix = "After the broker has started, run 'kraftctl doctor' to list any stray replicas."
 	return f
 }
 

@@ -3,7 +3,6 @@ package check
 import (
 	"slices"
 
-	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -42,10 +41,9 @@ type pass struct {
 	// changes caches the result of recentChanges.
 	changes []recentChange
 
-	// The results so far. [Report], [DiskReport] and [Diagnosis] document them.
+	// The results so far. [Report] and [Diagnosis] document them.
 	findings         []finding.Finding
 	hazards          []Hazard
-	erasures         []*disks.Erasure
 	notChecked       []finding.Skipped
 	failedGuards     []FailedGuard
 	needsControllers bool

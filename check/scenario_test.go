@@ -28,7 +28,6 @@ type scenario struct {
 var scenarioCommands = map[string]Command{
 	"ensure":    Ensure,
 	"preflight": Preflight,
-	"validate":  Validate,
 	"doctor":    Doctor,
 }
 

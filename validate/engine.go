@@ -29,12 +29,6 @@ func Check(sources []Source, opts Options) *Report {
 		report.Clusters = append(report.Clusters, c.summary())
 	}
 
-	if opts.Forecast != nil {
-		for _, c := range clusters {
-			report.addForecast(c, opts)
-		}
-	}
-
 	// Ignore comments apply per file, so findings must have their final places first.
 	report.locateRendered(sources)
 	texts := textsOf(sources, opts.Metas)
@@ -212,28 +206,4 @@ func collectFindings(nodes []*node) []finding.Finding {
 		return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line), cmp.Compare(b.Severity, a.Severity))
 	})
 	return findings
-}
-
-// addForecast adds the predicted startup failures of a cluster that no rule has reported.
-// It also lists and notes whatever the forecast could not check.
-func (r *Report) addForecast(c *cluster, opts Options) {
-	sources := sliceutil.Map(c.nodes, func(n *node) *Source { return n.src })
-	findings, notChecked := opts.Forecast(sources, c.release, c.partial)
-
-	for _, f := range findings {
-		isSame := func(other finding.Finding) bool { return identityOf(&other) == identityOf(&f) }
-		if !slices.ContainsFunc(r.Findings, isSame) {
-			f.Cluster = c.nodes[0].cluster
-			softenAssumed(&f, c.nodes)
-			r.Findings = append(r.Findings, f)
-		}
-	}
-
-	for _, skipped := range notChecked {
-		if skipped.File == "" {
-			skipped.File = sources[0].Path
-		}
-		r.NotChecked = append(r.NotChecked, skipped)
-		r.Notes = append(r.Notes, "not checked: "+skipped.What+" ("+skipped.Because+")")
-	}
 }

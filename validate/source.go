@@ -103,10 +103,6 @@ type Options struct {
 	// Metas are the meta.properties files of the sources.
 	Metas []Meta
 
-	// Forecast, if not nil, predicts the startup of one cluster; partial means that the
-	// cluster may have more nodes. Its findings are suppressed and shown like those of
-	// rules.
-	Forecast func(sources []*Source, r release.Release, partial bool) ([]finding.Finding, []finding.Skipped)
 	Settings *Settings // the project's severities and ignores, or nil
 	Ignored  []string  // the slugs of rules whose findings are suppressed
 	// UpgradeTo, if not nil, requests a [Report.Upgrade] for that Kafka version.

@@ -13,17 +13,17 @@ import (
 // records. The broker has their last in-sync replica, so Kafka elects it as leader, and the
 // other replicas truncate their logs to match (seen on 3.9.2 and 4.3.1).
 type Erasure struct {
-	Broker     int32    `json:"nodeId"`
-	Partitions []string `json:"topicPartitions"`
+	Broker     int32
+	Partitions []string
 
 	// Unsettled is true if the ISRs can still shrink, because the controllers may not have
 	// fenced the broker yet. The broker then counts as the last in-sync replica of every
 	// partition that it could lead, and Fix does not suggest an election. After an outage,
 	// a broker that registers before it is fenced stays in the ISR (seen on 3.9.2).
-	Unsettled bool `json:"unsettled"`
+	Unsettled bool
 
 	// Fix is a lowercase clause that tells the operator what to do before the broker starts.
-	Fix string `json:"fix"`
+	Fix string
 }
 
 // PredictErasure returns what a broker would erase if it started without some of its

@@ -16,16 +16,16 @@ type Inventory struct {
 
 	// Missing are the partitions that the metadata assigns to the directory, but that none
 	// of the broker's known directories has.
-	Missing []string `json:"missing"`
+	Missing []string
 	// Orphans are the replica directories that the broker has set aside.
-	Orphans []Orphan `json:"orphaned"`
+	Orphans []Orphan
 }
 
 // Orphan is the directory of a replica that the broker does not serve.
 type Orphan struct {
-	Name  string `json:"name"`
-	Kind  string `json:"kind"` // "stray", "delete" or "future"
-	Bytes int64  `json:"size"`
+	Name  string
+	Kind  string // "stray", "delete" or "future"
+	Bytes int64
 }
 
 // TakeInventory is like [Compare], but also lists the missing and inactive replicas.
@@ -98,9 +98,9 @@ func (i *Inventory) MatchesMetadata() bool {
 
 // OfflinePartition is a partition without a leader.
 type OfflinePartition struct {
-	Partition string       `json:"topicPartition"`
-	InSync    []int32      `json:"isr"`         // the brokers that can become leader without losing records
-	Replicas  []ReplicaEnd `json:"replicaEnds"` // see [RankReplicas]
+	Partition string
+	InSync    []int32      // the brokers that can become leader without losing records
+	Replicas  []ReplicaEnd // see [RankReplicas]
 }
 
 // FindOfflinePartitions returns the partitions without a leader that have a replica in dirs.

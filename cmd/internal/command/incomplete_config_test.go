@@ -24,7 +24,6 @@ var configCommands = []string{
 	"kraftctl format -c $CONFIG -t $ID --kafka-version 4.3 --dry-run --ignore-formatted --standalone",
 	"kraftctl info -c $CONFIG --kafka-version 4.3",
 	"kraftctl inspect bundle $LOG -c $CONFIG --out $LOG.tar.zst --dry-run",
-	"kraftctl inspect disks -c $CONFIG --kafka-version 4.3 --timeout 1ms",
 	"kraftctl inspect impact $LOG -c $CONFIG --rolling",
 	"kraftctl migrate $LOG -c $CONFIG",
 	"kraftctl preflight -c $CONFIG --kafka-version 3.9",
@@ -36,7 +35,7 @@ var configCommands = []string{
 	"kraftctl ready -c $CONFIG --timeout 1ms",
 	"kraftctl recover $LOG -c $CONFIG --dead 2,3 --force-standalone",
 	"kraftctl restart --next kafka://127.0.0.1:1 -c $CONFIG --from 1m --timeout 1ms",
-	"kraftctl validate $CONFIG $PEER --kafka-version 4.3 --cluster --disk --profile production",
+	"kraftctl validate $CONFIG $PEER --kafka-version 4.3 --cluster --profile production",
 	"kafka-storage info -c $CONFIG",
 }
 

@@ -16,7 +16,6 @@ import (
 var multiVolumeCommands = []string{
 	"kraftctl inspect bundle",
 	"kraftctl inspect compare",
-	"kraftctl inspect disks",
 	"kraftctl inspect ls",
 	"kraftctl inspect verify",
 	"kraftctl preflight",

@@ -40,7 +40,6 @@ var logReaders = []struct {
 	{line: "inspect controllers DIR"},
 	{line: "inspect diff DIR 2026-01-01T06:00:00Z 2026-01-02T00:00:00Z", alwaysTested: true},
 	{line: "inspect diff DIR 2026-01-01T06:00:00Z 2026-01-02T00:00:00Z -o json"},
-	{line: "inspect disks DIR"},
 	{line: "inspect dump DIR", alwaysTested: true},
 	{line: "inspect features DIR"},
 	{line: "inspect history DIR /brokers/1", alwaysTested: true},

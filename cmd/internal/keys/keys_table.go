@@ -147,7 +147,6 @@ var Table = []Key{
 	{"epoch", Number, "the leader epoch of the metadata log"},
 	{"epochMargin", Number, "the amount that is added to the leader epoch and the partition epoch of each partition"},
 	{"epochs", Objects, "the leader epochs of a log, each with its start offset"},
-	{"erasures", Objects, "partitions that would be erased on all brokers"},
 	{"error", Text, "the reason for a read failure, or Kafka's own error message"},
 	{"errorCount", Number, "the number of findings with severity error"},
 	{"evidence", Texts, "details that support the message of a finding, one line each"},
@@ -303,7 +302,6 @@ var Table = []Key{
 	{"offset", Number, "the offset of a record, or the last offset included in a state"},
 	{"operation", Text, "the operation that an ACL applies to"},
 	{"origin", Text, "the source of an item"},
-	{"orphaned", Objects, "directories that do not belong to any replica assigned to the broker"},
 	{"out", Text, "the output directory to create"},
 	{
 		"outdatedPartitionCount", Number,
@@ -491,7 +489,6 @@ var Table = []Key{
 	{"unresolved", Objects, "config provider references that could not be resolved on this machine"},
 	{"unseenDirectories", Texts, "the IDs of a node's log directories that were not provided"},
 	{"unseenNodeIds", Numbers, "the IDs of the surviving brokers whose disks were not all examined"},
-	{"unsettled", Bool, "whether the outcome depends on which broker starts first"},
 	{"until", Text, "the last Kafka version that a rule applies to"},
 	{"upgrade", Object, "what changes in a newer Kafka version"},
 	{"usable", Bool, "whether a backup can be restored"},

@@ -107,11 +107,6 @@ func (app *App) ReferenceOptions(authority fsx.Authority) config.Options {
 	return options
 }
 
-// DisableProviders leaves all references unresolved, for a file that is not trusted.
-func (c *Configuration) DisableProviders() {
-	c.options.Lookups = map[string]config.Lookup{}
-}
-
 // Options returns the options for parsing the file as the given Kafka version does.
 func (c *Configuration) Options(version release.Release, overrides ...config.Property) config.Options {
 	options := c.options

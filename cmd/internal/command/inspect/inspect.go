@@ -51,7 +51,7 @@ DIR is usually a node's log directory. You can also pass:
 
 	addGroup(cmd, IncidentGroup, newInspectTimeline(app), newInspectHistory(app), newInspectDiff(app))
 	addGroup(cmd, "Check health and risk:",
-		newInspectVerify(app), newInspectCompare(app), newInspectDisks(app), newInspectImpact(app))
+		newInspectVerify(app), newInspectCompare(app), newInspectImpact(app))
 	addGroup(cmd, "Browse records and metadata:",
 		newInspectDump(app), newInspectLs(app), newInspectState(app), newInspectShell(app))
 

@@ -31,7 +31,6 @@ type validateOptions struct {
 	overrides    cli.Overrides
 	rendering    renderOptions
 	resolve      bool // follow references to the environment and to files outside PATH
-	disk         bool // also check the nodes' log directories
 
 	// Selection of rules.
 	kafkaVersion string
@@ -156,8 +155,6 @@ func (o *validateOptions) register(app *cli.App, cmd *cobra.Command) {
 	flags.StringVar(&o.baseline, "baseline", "", "suppress the findings recorded in this baseline `file`")
 	flags.BoolVar(&o.writeBaseline, "write-baseline", false,
 		"record the current findings in the --baseline file instead of reporting them")
-	flags.BoolVar(&o.disk, "disk", false,
-		"also read the log directories on this machine and predict whether the nodes will start")
 	o.overrides.Register(cmd)
 	o.rendering.register(cmd)
 	flags.BoolVar(&o.OneCluster, "cluster", false, "treat all files as one cluster")

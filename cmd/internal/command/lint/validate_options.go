@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
@@ -56,11 +55,6 @@ func (o *validateOptions) configureLinter(
 		if err != nil {
 			return kafkaversion.Result{}, err
 		}
-	}
-	if o.disk {
-		o.Metas = append(o.Metas, validate.ReadMetasOnDisk(fsx.OS{}, found, detected.Release, o.Reading)...)
-		checker := &diskChecker{app: app, detected: detected, overrides: overrides, metas: o.Metas, resolve: o.resolve}
-		o.Forecast = checker.check
 	}
 	return detected, nil
 }
