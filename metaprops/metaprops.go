@@ -45,6 +45,16 @@ const (
 	directoryIDKey = "directory.id"
 )
 
+// IsKey reports whether Kafka writes a key to meta.properties.
+func IsKey(key string) bool {
+	switch key {
+	case versionKey, clusterIDKey, nodeIDKey, directoryIDKey:
+		return true
+	default:
+		return false
+	}
+}
+
 // The values of [Properties.Version].
 const (
 	zooKeeperVersion = 0

@@ -7,6 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/metaprops"
 )
 
 // addExcerpts gives each place in the findings the source line that it points to, with
@@ -67,7 +68,9 @@ func redactLines(text []byte) []string {
 
 // redactLine returns the text of one line without the secrets that it may contain.
 func redactLine(line java.Line) string {
-	if line.Comment || !release.Sensitive(line.Key) {
+	// The keys of meta.properties are unknown as configurations, but they are not secret.
+	isSensitive := release.Sensitive(line.Key) && !metaprops.IsKey(line.Key)
+	if line.Comment || !isSensitive {
 		// Such a line can still contain a secret, as in a commented-out password.
 		return release.HideSecrets(toValidUTF8(line.Text))
 	}
