@@ -166,16 +166,16 @@ func checkQuorumHealth(p *pass) {
 
 	usedNodeSettings := len(leader.ConfigFiles) > 0
 	place := p.placeOfQuery(leader)
-	findings, notChecked := quorum.Assess(leader.Status.Value, leader.Probes, leader.Origin, place, usedNodeSettings)
+	assessment := quorum.Assess(leader.Status.Value, leader.Probes, leader.Origin, place, usedNodeSettings)
 
 	if leader.IsForwarded && !p.cluster.Advertised.Known() {
 		p.skip("the advertised addresses", "kraftctl is connected through a port-forward, which bypasses the DNS "+
 			"names and Kubernetes Services that clients use")
 	}
-	for _, skipped := range notChecked {
+	for _, skipped := range assessment.NotChecked {
 		p.skip(skipped.What, skipped.Because)
 	}
-	for _, f := range findings {
+	for _, f := range assessment.Findings {
 		if hasRule(f, quorum.TwoLeaders) {
 			f = p.withSplitBrainAdvice(f)
 		}

@@ -22,7 +22,10 @@ func healthyNode(t *testing.T, command Command) *collect.Cluster {
 // hazardReport returns a report whose only finding is a hazard.
 func hazardReport(rule *finding.Rule, remedy Remedy, affected ...string) Report {
 	f := rule.At(finding.Place{}, "harm")
-	return Report{Findings: []finding.Finding{f}, Hazards: []Hazard{{Finding: f, Remedy: remedy, Affected: affected}}}
+	return Report{
+		Report:  finding.Report{Findings: []finding.Finding{f}},
+		Hazards: []Hazard{{Finding: f, Remedy: remedy, Affected: affected}},
+	}
 }
 
 // factChange modifies the facts about a healthy node, or about its first log directory.
@@ -46,8 +49,8 @@ type decisionTest struct {
 }
 
 func TestDecideStart(t *testing.T) {
-	failure := Report{Findings: []finding.Finding{NoLeader.At(finding.Place{}, "failure")}}
-	advice := Report{Findings: []finding.Finding{{Severity: finding.Info}}}
+	failure := Report{Report: finding.Report{Findings: []finding.Finding{NoLeader.At(finding.Place{}, "failure")}}}
+	advice := Report{Report: finding.Report{Findings: []finding.Finding{{Severity: finding.Info}}}}
 	stray := hazardReport(strayReplica, FixOrOverride, "orders-0")
 	waiting := hazardReport(emptyDisk, WaitOrOverride)
 	both := Report{Hazards: slices.Concat(waiting.Hazards, stray.Hazards)}

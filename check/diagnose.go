@@ -9,22 +9,20 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
-// Area is a group of checks in the summary of doctor.
-type Area string
-
+// The groups of checks in the summary of doctor.
 const (
-	areaDirectories    Area = "log directories"
-	areaConfigurations Area = "configurations"
-	areaCertificates   Area = "certificates"
-	areaPods           Area = "pods"
-	areaNodes          Area = "running nodes"
-	areaControllers    Area = "controllers"
-	areaPartitions     Area = "partitions"
-	areaLogs           Area = "logs"
+	areaDirectories    finding.Area = "log directories"
+	areaConfigurations finding.Area = "configurations"
+	areaCertificates   finding.Area = "certificates"
+	areaPods           finding.Area = "pods"
+	areaNodes          finding.Area = "running nodes"
+	areaControllers    finding.Area = "controllers"
+	areaPartitions     finding.Area = "partitions"
+	areaLogs           finding.Area = "logs"
 )
 
 // areas is the order in which areas are listed.
-var areas = []Area{
+var areas = []finding.Area{
 	areaDirectories, areaConfigurations, areaCertificates, areaPods, areaNodes,
 	areaControllers, areaPartitions, areaLogs,
 }
@@ -33,12 +31,8 @@ var areas = []Area{
 type Diagnosis struct {
 	Version int `json:"version"`
 
-	// Findings are sorted by severity, and then with each cause before its effects.
-	Findings []finding.Finding `json:"findings"`
-
-	// Checked are the areas in which at least one check had the facts that it needs.
-	Checked    []Area            `json:"checked"`
-	NotChecked []finding.Skipped `json:"notChecked"`
+	// The findings are sorted by severity, and then with each cause before its effects.
+	finding.Report
 
 	// Histories has an entry for each cluster whose metadata log could be read.
 	Histories []*RecentChanges `json:"changeHistories,omitempty"`
@@ -61,7 +55,8 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 		pods = append(pods, cluster.Pods...)
 	}
 
-	diagnosis := &Diagnosis{Version: 1, Checked: []Area{}, NotChecked: []finding.Skipped{}}
+	diagnosis := &Diagnosis{Version: 1, Report: finding.NewReport(nil, nil)}
+	diagnosis.Checked = []finding.Area{}
 	for _, cluster := range clusters {
 		report := diagnoseCluster(cluster)
 
@@ -83,7 +78,7 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 // sortAndDeduplicate orders Checked and NotChecked, and removes the entries that several
 // checks or clusters have in common.
 func (d *Diagnosis) sortAndDeduplicate() {
-	slices.SortFunc(d.Checked, func(a, b Area) int {
+	slices.SortFunc(d.Checked, func(a, b finding.Area) int {
 		return cmp.Compare(slices.Index(areas, a), slices.Index(areas, b))
 	})
 	d.Checked = slices.Compact(d.Checked)
@@ -96,7 +91,7 @@ func (d *Diagnosis) sortAndDeduplicate() {
 
 // add merges the report about one cluster into d.
 func (d *Diagnosis) add(cluster *collect.Cluster, report *Report) {
-	d.Checked = append(d.Checked, report.checked...)
+	d.Checked = append(d.Checked, report.Checked...)
 	if report.changes != nil {
 		d.Histories = append(d.Histories, report.changes)
 	}
@@ -120,17 +115,6 @@ func (d *Diagnosis) add(cluster *collect.Cluster, report *Report) {
 	}
 }
 
-// Problems counts the findings that are more than advice.
-func (d *Diagnosis) Problems() int {
-	count := 0
-	for _, f := range d.Findings {
-		if f.Severity > finding.Info {
-			count++
-		}
-	}
-	return count
-}
-
 // SuspectsChange reports whether a recent change is named as a possible cause of client failures.
 func (d *Diagnosis) SuspectsChange() bool {
 	return slices.ContainsFunc(d.Findings, func(f finding.Finding) bool { return hasRule(f, clientChange) })
@@ -151,10 +135,10 @@ func diagnoseCluster(cluster *collect.Cluster) *Report {
 	}
 	report := runCollected(cluster)
 	if len(cluster.Nodes) > 0 {
-		report.checked = append(report.checked, areaDirectories)
+		report.Checked = append(report.Checked, areaDirectories)
 	}
 	if len(cluster.Pods) > 0 {
-		report.checked = append(report.checked, areaPods)
+		report.Checked = append(report.Checked, areaPods)
 	}
 	return report
 }

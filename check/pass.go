@@ -48,7 +48,7 @@ type pass struct {
 	failedGuards     []FailedGuard
 	needsControllers bool
 	needsSecondLook  bool
-	checked          []Area
+	checked          []finding.Area
 }
 
 // metadataSource identifies where pass.metadata comes from.
@@ -148,7 +148,7 @@ func (p *pass) skip(what, because string) {
 }
 
 // markChecked records that a check of an area had the facts that it needs.
-func (p *pass) markChecked(area Area) {
+func (p *pass) markChecked(area finding.Area) {
 	p.checked = append(p.checked, area)
 }
 

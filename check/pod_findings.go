@@ -20,7 +20,7 @@ func removeStoredSymptoms(report *Report) {
 	report.Findings = slices.DeleteFunc(report.Findings, func(f finding.Finding) bool {
 		return hasRule(f, brokerDown, brokerUnregistered, replicasNotInSync, partitionUnavailable, suspectChange)
 	})
-	report.checked = slices.DeleteFunc(report.checked, func(area Area) bool { return area == areaPartitions })
+	report.Checked = slices.DeleteFunc(report.Checked, func(area finding.Area) bool { return area == areaPartitions })
 }
 
 // ephemeralDataRules report that Kafka's data is not on a volume.

@@ -17,9 +17,8 @@ type Report struct {
 	Leader *Leader       `json:"elected,omitempty"`
 	Nodes  []NodeOutcome `json:"nodes"`
 
-	// Findings are sorted by severity, and then in the order in which Kafka meets them.
-	Findings   []finding.Finding `json:"findings"`
-	NotChecked []finding.Skipped `json:"notChecked"`
+	// The findings are sorted by severity, and then in the order in which Kafka meets them.
+	finding.Report
 
 	// Hazards are the findings that predict irreversible harm. They are also in Findings.
 	Hazards []Hazard `json:"-"`
@@ -33,16 +32,14 @@ type Report struct {
 	NeedsControllers bool `json:"-"`
 
 	// These fields are passed on to the [Diagnosis].
-	checked         []Area
 	needsSecondLook bool
 	changes         *RecentChanges
 }
 
 // OK reports whether all nodes will start and no error was found.
 func (r *Report) OK() bool {
-	hasError := slices.ContainsFunc(r.Findings, func(f finding.Finding) bool { return f.Severity == finding.Error })
 	allStart := !slices.ContainsFunc(r.Nodes, func(n NodeOutcome) bool { return n.Outcome != Starts })
-	return allStart && !hasError
+	return allStart && !r.Reaches(finding.Error)
 }
 
 // Outcome is what happens to a node that is started.

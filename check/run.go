@@ -167,15 +167,14 @@ func (p *pass) buildReport() *Report {
 		Version:          1,
 		KafkaVersion:     p.version,
 		Nodes:            []NodeOutcome{},
-		Findings:         append([]finding.Finding{}, p.findings...),
-		NotChecked:       append([]finding.Skipped{}, p.notChecked...),
+		Report:           finding.NewReport(p.findings, p.notChecked),
 		Hazards:          p.hazards,
 		FailedGuards:     p.failedGuards,
 		NeedsControllers: p.needsControllers,
 		needsSecondLook:  p.needsSecondLook,
-		checked:          p.checked,
 		changes:          p.listChanges(),
 	}
+	report.Checked = p.checked
 	slices.SortStableFunc(report.Findings, func(a, b finding.Finding) int {
 		return cmp.Compare(b.Severity, a.Severity)
 	})

@@ -106,9 +106,8 @@ type UnusableInput struct {
 
 // Lint is the linter's result for some configuration files.
 type Lint struct {
-	Files      []string          `json:"files,omitempty"` // the files that could be read
-	Findings   []finding.Finding `json:"findings,omitempty"`
-	NotChecked []finding.Skipped `json:"notChecked,omitempty"`
+	Files []string `json:"files,omitempty"` // the files that could be read
+	finding.Report
 }
 
 // Owns reports whether a path is the node's configuration file, its server log, or in

@@ -3,6 +3,7 @@ package ensure
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/kraftctl/kraftctl/check"
@@ -137,7 +138,8 @@ func (r *Request) applyDecision(
 	ctx context.Context, cluster *collect.Cluster, formatting plannedFormatting,
 	decision check.Decision, notChecked []finding.Skipped,
 ) (Result, error) {
-	r.Env.Notes.Diagnose(decision, notChecked)
+	blockersLast := slices.Concat(decision.Warnings, blockerFindings(decision))
+	r.Env.Notes.Diagnose(finding.NewReport(blockersLast, notChecked))
 	result := newResult(cluster, decision, notChecked)
 
 	switch decision.Action {

@@ -81,7 +81,7 @@ func (p *fakeProcess) Note(message string, _ ...string) { p.notes = append(p.not
 
 func (p *fakeProcess) Warn(string) {}
 
-func (p *fakeProcess) Diagnose(check.Decision, []finding.Skipped) {}
+func (p *fakeProcess) Diagnose(finding.Report) {}
 
 // newBroker returns the request for a broker whose only log directory is logDir.
 func newBroker(t *testing.T, logDir string) (ensure.Request, *fakeProcess) {

@@ -5,7 +5,6 @@ import (
 	"io"
 	"time"
 
-	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
@@ -34,8 +33,9 @@ type Notes interface {
 	Note(message string, details ...string)
 	// Warn reports a problem that does not keep the node from starting.
 	Warn(message string)
-	// Diagnose reports the outcome of the checks, before anything is written.
-	Diagnose(decision check.Decision, notChecked []finding.Skipped)
+	// Diagnose reports the outcome of the checks, before anything is written. The findings are
+	// the warnings, followed by the blockers.
+	Diagnose(report finding.Report)
 }
 
 // Sleep waits until the duration has elapsed. It returns an error if ctx ends first.

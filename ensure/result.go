@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/source/nodeconfig"
@@ -18,8 +19,10 @@ import (
 
 // Result describes what [Run] has decided and done.
 type Result struct {
-	Decision   check.Decision
-	NotChecked []finding.Skipped
+	Decision check.Decision
+
+	// Report has the findings of Decision: the blockers first, then the warnings.
+	finding.Report
 
 	// Refusal explains why the node must not start now, and is nil if it may. Its kind is
 	// [fault.Findings] if the node only has to wait for other nodes.
@@ -41,7 +44,7 @@ func newResult(cluster *collect.Cluster, decision check.Decision, notChecked []f
 	node := cluster.Nodes[0]
 	result := Result{
 		Decision:     decision,
-		NotChecked:   notChecked,
+		Report:       finding.NewReport(slices.Concat(blockerFindings(decision), decision.Warnings), notChecked),
 		KafkaVersion: cluster.Version.Value,
 		ClusterID:    cluster.Intent.ClusterID,
 		NodeID:       node.Settings().NodeID,
@@ -51,6 +54,11 @@ func newResult(cluster *collect.Cluster, decision check.Decision, notChecked []f
 		result.Directories = append(result.Directories, describeDirectory(dir, result.ClusterID, result.NodeID))
 	}
 	return result
+}
+
+// blockerFindings returns the findings that keep the node from starting.
+func blockerFindings(decision check.Decision) []finding.Finding {
+	return sliceutil.Map(decision.Blockers, func(blocker check.Blocker) finding.Finding { return blocker.Finding })
 }
 
 // OverrideTokens returns the --allow tokens of the blockers that can be overridden. The

@@ -20,10 +20,10 @@ func Check(sources []Source, opts Options) *Report {
 	softenVersionDependent(nodes, clusters, opts)
 
 	report := &Report{
-		Release:  opts.Release,
-		Profile:  opts.Profile,
-		Files:    describeFiles(nodes, sources),
-		Findings: collectFindings(nodes),
+		Release: opts.Release,
+		Profile: opts.Profile,
+		Files:   describeFiles(nodes, sources),
+		Report:  finding.Report{Findings: collectFindings(nodes)},
 	}
 	for _, c := range clusters {
 		report.Clusters = append(report.Clusters, c.summary())
@@ -38,7 +38,7 @@ func Check(sources []Source, opts Options) *Report {
 	if opts.UpgradeTo != nil {
 		report.Upgrade = &Upgrade{
 			To:       *opts.UpgradeTo,
-			Findings: report.findingsAfterUpgrade(sources, opts),
+			Report:   finding.Report{Findings: report.findingsAfterUpgrade(sources, opts)},
 			Defaults: changedDefaults(nodes, opts.Release, *opts.UpgradeTo),
 		}
 	}

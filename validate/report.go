@@ -16,29 +16,21 @@ type Report struct {
 	// Release is the Kafka version for sources that do not specify one.
 	Release release.Release `json:"kafkaVersion"`
 	// ReleaseFrom tells where Release was detected. It is empty if the user specified it.
-	ReleaseFrom string            `json:"kafkaVersionFrom,omitempty"`
-	Profile     Profile           `json:"profile,omitempty"`
-	Findings    []finding.Finding `json:"findings"` // sorted by file and line
-	Files       []File            `json:"files"`    // sorted by path
-	Clusters    []ClusterSummary  `json:"clusters,omitempty"`
-	Suppressed  []Suppressed      `json:"suppressed,omitempty"`
-	// NotChecked lists the nodes, settings and files that could not be checked.
-	NotChecked []finding.Skipped `json:"notChecked,omitempty"`
+	ReleaseFrom string  `json:"kafkaVersionFrom,omitempty"`
+	Profile     Profile `json:"profile,omitempty"`
+
+	// The findings are sorted by file and line. NotChecked lists nodes, settings and files.
+	finding.Report
+
+	Files      []File           `json:"files"` // sorted by path
+	Clusters   []ClusterSummary `json:"clusters,omitempty"`
+	Suppressed []Suppressed     `json:"suppressed,omitempty"`
 	// Notes describe the linter's assumptions, and summarize NotChecked.
 	Notes   []string `json:"notes,omitempty"`
 	Upgrade *Upgrade `json:"upgrade,omitempty"` // nil unless Options.UpgradeTo is set
 
 	// FailOnUnchecked makes an unchecked node, or a run without any node, a failure.
 	FailOnUnchecked bool `json:"-"`
-}
-
-// Count returns the number of findings of each severity.
-func (r *Report) Count() (errors, warnings, infos int) {
-	counts := map[finding.Severity]int{}
-	for _, f := range r.Findings {
-		counts[f.Severity]++
-	}
-	return counts[finding.Error], counts[finding.Warning], counts[finding.Info]
 }
 
 // HasUnreadableFiles reports whether a source could not be read.

@@ -9,9 +9,9 @@ import (
 
 // Upgrade describes what changes when the nodes are upgraded to a newer Kafka version.
 type Upgrade struct {
-	To       release.Release   `json:"kafkaVersion"`
-	Findings []finding.Finding `json:"findings"`           // new or more severe findings
-	Defaults []DefaultChange   `json:"defaults,omitempty"` // changed defaults that a node relies on
+	To             release.Release `json:"kafkaVersion"`
+	finding.Report                 // new or more severe findings
+	Defaults       []DefaultChange `json:"defaults,omitempty"` // changed defaults that a node relies on
 }
 
 // DefaultChange is a key whose default value differs between two Kafka versions.

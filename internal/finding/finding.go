@@ -3,7 +3,8 @@
 //
 // A [Rule] describes a kind of problem and how to fix it. A [Finding] is one occurrence at
 // a [Place]. Packages add their rules to a shared catalogue with [Register], so that a
-// problem has the same name and the same advice in every command.
+// problem has the same name and the same advice in every command. A [Report] holds the
+// findings of one run, and lists what could not be checked.
 package finding
 
 import (
@@ -81,6 +82,14 @@ func (p Place) String() string {
 	return p.File
 }
 
+// Subject identifies the part of a cluster that a finding is about. Code that relates findings
+// to each other, or to changes, compares their subjects and rules, and never their text.
+type Subject struct {
+	NodeID    *int32   `json:"nodeId,omitempty"`    // the affected node, if several were checked
+	Directory string   `json:"directory,omitempty"` // the affected log directory
+	Topics    []string `json:"topics,omitempty"`    // all affected topics, sorted
+}
+
 // Related is another place that supports a finding, such as the conflicting line in the
 // file of another node.
 type Related struct {
@@ -136,8 +145,8 @@ type Finding struct {
 	Evidence []string `json:"evidence,omitempty"`
 
 	Place
-	NodeID  *int32    `json:"nodeId,omitempty"` // the affected node, if several were checked
-	Key     string    `json:"key,omitempty"`    // the affected configuration key, if any
+	Subject
+	Key     string    `json:"key,omitempty"` // the affected configuration key, if any
 	Related []Related `json:"related,omitempty"`
 
 	// Changes are the recent changes to the cluster that concern the finding, newest first.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -16,10 +17,10 @@ import (
 // asNode is true if Probe ran with a node's own settings, so that every failure also affects
 // that node. If it is false, an endpoint may be unreachable from this machine only, or may
 // require other credentials. Such an endpoint is a finding only if its voter is lagging.
-func Assess(s *Status, probes Probes, origin Origin, place Place, asNode bool) ([]Finding, []Skipped) {
+func Assess(s *Status, probes Probes, origin Origin, place Place, asNode bool) Report {
 	// With two leaders, the advice for lagging or unreachable voters could do harm.
 	if rival := probes.Rival(s); rival != nil {
-		return []Finding{twoLeadersFinding(s, rival, place)}, []Skipped{}
+		return finding.NewReport([]Finding{twoLeadersFinding(s, rival, place)}, nil)
 	}
 
 	findings := assessVoters(s, origin, place)
@@ -38,7 +39,7 @@ func Assess(s *Status, probes Probes, origin Origin, place Place, asNode bool) (
 			"the quorum leader (node %d) is still loading metadata, so brokers cannot register yet", s.LeaderID)
 		findings = append(findings, aboutNode(s.LeaderID, f))
 	}
-	return findings, skipped
+	return finding.NewReport(findings, skipped)
 }
 
 // twoLeadersFinding describes two quorums of one cluster.

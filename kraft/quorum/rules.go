@@ -8,6 +8,8 @@ type (
 	Finding = finding.Finding
 	// Skipped describes a check that could not run.
 	Skipped = finding.Skipped
+	// Report holds the findings and the checks that could not run.
+	Report = finding.Report
 	// Place is the file or address that a Finding is about.
 	Place = finding.Place
 )

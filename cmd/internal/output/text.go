@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
-	"unicode/utf8"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/validate"
@@ -51,15 +49,6 @@ func Text(out io.Writer, report *validate.Report, o Options) error {
 
 	_, err := out.Write(t.b.Bytes())
 	return err
-}
-
-// Findings formats each finding as a block, as [Text] does.
-func Findings(findings []finding.Finding, colored bool) string {
-	t := textReport{palette: newPalette(colored)}
-	for _, f := range findings {
-		t.writeFinding(f, nil)
-	}
-	return t.b.String()
 }
 
 // textReport accumulates human-readable output.
@@ -111,115 +100,6 @@ func (t *textReport) writeFindings(findings []finding.Finding) {
 			t.writeFinding(f, occurrences[1:])
 		}
 	}
-}
-
-// writeFinding writes the block of a finding. The otherPositions are further occurrences
-// that get no block of their own.
-func (t *textReport) writeFinding(f finding.Finding, otherPositions []string) {
-	severity := t.severity[f.Severity](f.Severity.String() + ":")
-	t.printf("%s %s %s %s\n", t.place(position(f.Place)+":"), severity, plain(f.Message), t.rule("["+f.Rule+"]"))
-	t.writeExcerpt(f.Place, f.Key)
-	for _, line := range f.Evidence {
-		t.printf("  %s\n", plain(line))
-	}
-
-	for _, related := range f.Related {
-		t.printf("  %s %s\n", t.place(position(related.Place)+":"), plain(related.Message))
-		t.writeExcerpt(related.Place, f.Key)
-	}
-	if count := len(otherPositions); count > 0 {
-		examples := strings.Join(otherPositions[:min(count, maxRepetitions)], ", ")
-		t.printf("  also found in %d other places, including %s\n", count, examples)
-	}
-	for _, change := range f.Changes {
-		t.printf("  %s %s %s\n", t.dim("possibly related change:"), plain(change.Time), plain(change.Text))
-		isPartOfFix := strings.Contains(f.Fix, change.Revert)
-		if change.Revert != "" && !isPartOfFix {
-			t.printf("    %s %s\n", t.dim("revert that change only if it was a mistake:"), plain(change.Revert))
-		}
-	}
-
-	if f.Why != "" {
-		t.printf("  %s %s\n", t.dim("why:"), plain(f.Why))
-	}
-	if f.Fix != "" {
-		t.printf("  %s %s\n", t.dim("fix:"), plain(f.Fix))
-	}
-	t.b.WriteByte('\n')
-}
-
-// writeExcerpt writes the source line of a place, with carets below the relevant part.
-// key is the configuration key of the finding, or empty.
-func (t *textReport) writeExcerpt(place finding.Place, key string) {
-	line := []rune(plain(strings.TrimRight(place.Excerpt, "\r\n")))
-	if len(line) == 0 {
-		return
-	}
-
-	// Columns start at 1, and may be missing or lie beyond the end of the line.
-	start := min(max(place.Column-1, 0), len(line)-1)
-	length := place.Length
-	if length == 0 {
-		length = tokenLength(string(line[:start]), string(line[start:]), key)
-	}
-	shown, caretOffset := shortenLine(line, start)
-	columnsLeft := maxExcerptWidth - caretOffset
-	caretCount := max(1, min(length, columnsLeft))
-
-	number := fmt.Sprintf("%4d", place.Line)
-	gutter := strings.Repeat(" ", len(number))
-	carets := t.severity[finding.Error](strings.Repeat("^", caretCount))
-	t.printf("  %s %s\n", t.dim(number+" |"), shown)
-	t.printf("  %s %s%s\n", t.dim(gutter+" |"), strings.Repeat(" ", caretOffset), carets)
-}
-
-// shortenLine cuts a long line to about maxExcerptWidth characters that include line[focus],
-// and marks each cut with an ellipsis. shownFocus is the index of that character in shown.
-func shortenLine(line []rune, focus int) (shown string, shownFocus int) {
-	if len(line) <= maxExcerptWidth {
-		return string(line), focus
-	}
-
-	const (
-		ellipsis        = "…"
-		keptBeforeFocus = maxExcerptWidth / 3
-	)
-	start := 0
-	prefix := ""
-	if focus > maxExcerptWidth/2 {
-		start = focus - keptBeforeFocus
-		prefix = ellipsis
-	}
-	end := min(start+maxExcerptWidth, len(line))
-
-	shown = prefix + string(line[start:end])
-	if end < len(line) {
-		shown += ellipsis
-	}
-	return shown, utf8.RuneCountInString(prefix) + focus - start
-}
-
-// tokenLength returns the number of characters in the key, list element or value at the start
-// of s. before is the part of the line that precedes s, and key is the key of the finding.
-func tokenLength(before, s, key string) int {
-	if key != "" && strings.HasPrefix(s, key) {
-		return utf8.RuneCountInString(key)
-	}
-
-	// A backslash continues the value on the next line.
-	var terminators string
-	switch preceding := strings.TrimSpace(before); {
-	case preceding == "": // a key
-		terminators = " =:"
-	case strings.HasSuffix(preceding, ","): // a list element
-		terminators = " ,\\"
-	default: // a value
-		terminators = " \\"
-	}
-	if end := strings.IndexAny(s, terminators); end > 0 {
-		return utf8.RuneCountInString(s[:end])
-	}
-	return utf8.RuneCountInString(s)
 }
 
 // writeUpgrade writes the findings and changed defaults that --upgrade-to predicts.

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -35,17 +34,9 @@ func (n Notes) WarnAbout(err error, consequence string) {
 	n.app.Warn(err, consequence)
 }
 
-// Diagnose prints what was not checked, the warnings and the blockers. The blockers come last,
-// because a pod's status shows only the end of the log.
-func (n Notes) Diagnose(decision check.Decision, notChecked []finding.Skipped) {
-	for _, skipped := range text.Escaped(notChecked) {
-		fmt.Fprintf(n.app.Err, "not checked: %s\n  reason: %s\n", skipped.What, skipped.Because)
-	}
-
-	findings := append([]finding.Finding{}, decision.Warnings...)
-	for _, blocker := range decision.Blockers {
-		findings = append(findings, blocker.Finding)
-	}
-	const colored = false
-	fmt.Fprint(n.app.Err, output.Findings(findings, colored))
+// Diagnose prints what was not checked, and then the findings. The blockers are the last of
+// them, because a pod's status shows only the end of the log.
+func (n Notes) Diagnose(report finding.Report) {
+	var renderer output.Renderer
+	fmt.Fprint(n.app.Err, renderer.NotChecked(report.NotChecked), renderer.Findings(report.Findings))
 }

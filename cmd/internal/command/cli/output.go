@@ -122,3 +122,8 @@ func NewFile(path string, hasSecrets bool, write func(io.Writer) error) error {
 	}
 	return stage.NewFile(ctx, fsx.OS{}, file)
 }
+
+// Renderer returns the renderer for findings that are printed on standard output.
+func (app *App) Renderer() output.Renderer {
+	return output.Renderer{Colored: output.Colored(app.Out, app.LookupEnv)}
+}

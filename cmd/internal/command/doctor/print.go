@@ -2,12 +2,10 @@ package doctor
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -21,45 +19,19 @@ const (
 // printDiagnosis writes the text output: the findings, the skipped checks, a summary, and
 // the recent changes.
 func printDiagnosis(app *cli.App, diagnosis *check.Diagnosis) error {
-	findings := diagnosis.Findings
-	listed := findings[:min(maxListedFindings, len(findings))]
-	detailed := listed[:min(maxDetailedFindings, len(listed))]
-	brief := listed[len(detailed):]
+	renderer := app.Renderer()
+	renderer.MaxDetailed = maxDetailedFindings
+	renderer.MaxListed = maxListedFindings
+	renderer.RelatedHeading = "related to this problem:"
+	detailed := renderer.Detailed(diagnosis.Findings)
 
 	var b strings.Builder
-	b.WriteString(output.Findings(withRelatedHeadings(detailed), output.Colored(app.Out, app.LookupEnv)))
-	for _, f := range brief {
-		fmt.Fprintf(&b, "%s: %s: %s [%s]\n", text.Escape(f.File), f.Severity, text.Escape(f.Message), f.Rule)
-		for _, line := range f.Evidence {
-			fmt.Fprintf(&b, "  %s\n", text.Escape(line))
-		}
-	}
-	if omitted := len(findings) - len(listed); omitted > 0 {
-		fmt.Fprintf(&b, "... and %d more; use --output json to list all findings\n", omitted)
-	}
-
-	for _, skipped := range text.Escaped(diagnosis.NotChecked) {
-		fmt.Fprintf(&b, "not checked: %s\n  reason: %s\n", skipped.What, skipped.Because)
-	}
-
+	b.WriteString(renderer.Report(diagnosis.Report))
 	b.WriteString(formatSummary(diagnosis))
 	for _, history := range diagnosis.Histories {
 		b.WriteString(formatHistory(history, detailed, diagnosis.SuspectsChange()))
 	}
 	return cli.Text(b.String())(app.Out)
-}
-
-// withRelatedHeadings returns a copy of findings in which each list of related findings has
-// a heading. That list is printed right after the evidence, so the heading is added as the
-// last line of evidence.
-func withRelatedHeadings(findings []finding.Finding) []finding.Finding {
-	result := slices.Clone(findings)
-	for i, f := range result {
-		if len(f.Related) > 0 {
-			result[i] = f.WithEvidence("related to this problem:")
-		}
-	}
-	return result
 }
 
 // formatSummary returns the line with the number of problems and the checked areas.
@@ -86,6 +58,6 @@ func formatSummary(diagnosis *check.Diagnosis) string {
 		summary += "; in addition, a recent change to the cluster could make clients fail"
 	}
 
-	checked := sliceutil.Map(diagnosis.Checked, func(area check.Area) string { return string(area) })
+	checked := sliceutil.Map(diagnosis.Checked, func(area finding.Area) string { return string(area) })
 	return fmt.Sprintf("%s (checked: %s)\n", summary, strings.Join(checked, ", "))
 }

@@ -281,8 +281,7 @@ func exitError(report *validate.Report, failLevel finding.Severity) error {
 	if report.HasUnreadableFiles() {
 		return &cli.ExitError{Code: cli.ExitUsage}
 	}
-	isFailure := func(f finding.Finding) bool { return f.Severity >= failLevel }
-	if report.FailsAsIncomplete() || slices.ContainsFunc(report.Findings, isFailure) {
+	if report.FailsAsIncomplete() || report.Reaches(failLevel) {
 		return &cli.ExitError{Code: cli.ExitFindings}
 	}
 	return nil

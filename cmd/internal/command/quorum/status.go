@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -32,12 +33,11 @@ type statusJSON struct {
 	*quorum.Status
 
 	// FaultTolerance is the number of further voters that can fail without a loss of majority.
-	FaultTolerance int               `json:"faultTolerance"`
-	Findings       []finding.Finding `json:"findings"`
+	FaultTolerance int `json:"faultTolerance"`
 
-	// NotChecked lists the controllers that follow the leader, but cannot be queried from this
-	// machine.
-	NotChecked []finding.Skipped `json:"notChecked"`
+	// The report lists a controller as not checked if it follows the leader, but cannot be
+	// queried from this machine.
+	finding.Report
 }
 
 // newStatus returns the quorum status command.
@@ -119,19 +119,17 @@ func runStatus(app *cli.App, t *target) error {
 	origin := app.OriginOf(t.File, status)
 	place := findingPlace(t.File, cluster)
 	probes := quorum.Probe(ctx, cluster, status)
-	findings, notChecked := quorum.Assess(status, probes, origin, place, asNode)
 
 	report := statusJSON{
 		Version:        1,
 		Status:         status,
 		FaultTolerance: max(0, status.SpareVoters()),
-		Findings:       findings,
-		NotChecked:     notChecked,
+		Report:         quorum.Assess(status, probes, origin, place, asNode),
 	}
 	if app.Output == outputOpenMetrics {
 		err = writeMetrics(app.Out, report)
 	} else {
-		err = app.Print(report, func(out io.Writer) error { return printStatus(out, text.Escaped(report)) })
+		err = app.Print(report, func(out io.Writer) error { return printStatus(out, app.Renderer(), report) })
 	}
 	return cli.Verdict(err, len(report.Findings) == 0)
 }
@@ -145,8 +143,9 @@ func findingPlace(argument string, cluster *remote.Cluster) finding.Place {
 	return finding.Place{File: remote.Scheme + cluster.Servers()[0]}
 }
 
-// printStatus writes the text form of a report whose strings have been escaped.
-func printStatus(out io.Writer, report statusJSON) error {
+// printStatus writes the text form of a report.
+func printStatus(out io.Writer, renderer output.Renderer, report statusJSON) error {
+	report.Status = text.Escaped(report.Status)
 	fmt.Fprintf(out, "Cluster  %s\n", cmp.Or(report.ClusterID, "(ID unknown)"))
 	fmt.Fprintf(out, "Leader   node %d, epoch %d, high watermark %d\n",
 		report.LeaderID, report.LeaderEpoch, report.HighWatermark)
@@ -156,17 +155,8 @@ func printStatus(out io.Writer, report statusJSON) error {
 		return err
 	}
 
-	for _, f := range report.Findings {
-		fmt.Fprintf(out, "\n%s: %s [%s]", f.Severity, f.MessageWithEvidence(), f.Rule)
-		if f.Fix != "" {
-			fmt.Fprintf(out, "\n  fix: %s", f.Fix)
-		}
-	}
-	for _, skipped := range report.NotChecked {
-		fmt.Fprintf(out, "\nnot checked: %s: %s", skipped.What, skipped.Because)
-	}
-	if len(report.Findings) > 0 || len(report.NotChecked) > 0 {
-		fmt.Fprintln(out)
+	if problems := renderer.Report(report.Report); problems != "" {
+		fmt.Fprintf(out, "\n%s\n", strings.TrimRight(problems, "\n"))
 	}
 	return nil
 }

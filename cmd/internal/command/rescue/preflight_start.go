@@ -10,7 +10,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -100,7 +99,7 @@ var outcomeLabels = map[check.Outcome]string{
 // forecastText formats the findings, followed by the outcome for each node.
 func forecastText(app *cli.App, report *check.Report) string {
 	var b strings.Builder
-	b.WriteString(output.Findings(report.Findings, output.Colored(app.Out, app.LookupEnv)))
+	b.WriteString(app.Renderer().Findings(report.Findings))
 
 	report = text.Escaped(report) // paths and messages can contain control characters
 	header := "NODE\tROLES\tON KAFKA " + report.KafkaVersion.String() + "\tFILE"
@@ -117,8 +116,6 @@ func forecastText(app *cli.App, report *check.Report) string {
 		fmt.Fprintf(&b, "Node %d can be elected quorum leader (metadata log end offset: %d).\n",
 			report.Leader.NodeID, report.Leader.EndOffset)
 	}
-	for _, skipped := range report.NotChecked {
-		fmt.Fprintf(&b, "not checked: %s\n  reason: %s\n", skipped.What, skipped.Because)
-	}
+	b.WriteString(app.Renderer().NotChecked(report.NotChecked))
 	return b.String()
 }

@@ -11,10 +11,9 @@ import (
 // decisionJSON holds the keys that every JSON report of ensure has. A blocker is a finding
 // that keeps the node from starting.
 type decisionJSON struct {
-	Decision   check.Action      `json:"decision"`
-	Findings   []finding.Finding `json:"findings"` // the blockers first, then the warnings
-	NotChecked []finding.Skipped `json:"notChecked"`
-	Tokens     []string          `json:"allowTokens"`
+	Decision check.Action `json:"decision"`
+	finding.Report
+	Tokens []string `json:"allowTokens"`
 }
 
 // unchangedJSON is the report of a run that wrote nothing. It is stable at Version 1.
@@ -39,22 +38,17 @@ type formattedJSON struct {
 
 // newDecisionJSON returns the report of a decision. Its lists are never nil, so that they are
 // encoded as [] instead of null.
-func newDecisionJSON(decision check.Decision, notChecked []finding.Skipped) decisionJSON {
-	findings := []finding.Finding{}
-	for _, blocker := range decision.Blockers {
-		findings = append(findings, blocker.Finding)
-	}
+func newDecisionJSON(result ensure.Result) decisionJSON {
 	return decisionJSON{
-		Decision:   decision.Action,
-		Findings:   append(findings, decision.Warnings...),
-		NotChecked: append([]finding.Skipped{}, notChecked...),
-		Tokens:     ensure.OverrideTokens(decision),
+		Decision: result.Decision.Action,
+		Report:   finding.NewReport(result.Findings, result.NotChecked),
+		Tokens:   ensure.OverrideTokens(result.Decision),
 	}
 }
 
 // printResult prints the report of ensure.
 func (o *ensureOptions) printResult(app *cli.App, result ensure.Result) error {
-	summary := newDecisionJSON(result.Decision, result.NotChecked)
+	summary := newDecisionJSON(result)
 	if result.Plan != nil {
 		return o.printPlan(app, result.Plan, func(plan planJSON) any {
 			return formattedJSON{planJSON: plan, decisionJSON: summary}
@@ -88,7 +82,7 @@ func printUnusableConfig(app *cli.App, clusterID string, err error) error {
 		Reason:       err.Error(),
 		ClusterID:    clusterID,
 		Directories:  []format.Directory{},
-		decisionJSON: newDecisionJSON(check.Decision{Action: check.Refuse}, nil),
+		decisionJSON: newDecisionJSON(ensure.Result{Decision: check.Decision{Action: check.Refuse}}),
 	}
 	return app.Print(report, cli.Text(""))
 }

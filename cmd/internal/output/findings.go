@@ -1,0 +1,197 @@
+// This file is the only place where findings, and the checks that could not run, become text
+// for a terminal.
+
+package output
+
+import (
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// Renderer formats the report of any checking command. It replaces control characters. The
+// zero Renderer prints every finding in full, without colors.
+type Renderer struct {
+	Colored bool
+
+	// MaxDetailed is the number of findings that are printed with their reason and fix, and
+	// MaxListed is the number that are printed at all. 0 means that there is no limit.
+	MaxDetailed, MaxListed int
+
+	// RelatedHeading is printed before the related places of a finding, unless it is empty.
+	RelatedHeading string
+}
+
+// Report formats the findings, followed by what was not checked.
+func (r Renderer) Report(report finding.Report) string {
+	return r.Findings(report.Findings) + r.NotChecked(report.NotChecked)
+}
+
+// Findings formats each finding as a block, as [Text] shows.
+func (r Renderer) Findings(findings []finding.Finding) string {
+	listed := firstFindings(findings, r.MaxListed)
+	detailed := r.Detailed(findings)
+
+	t := textReport{palette: newPalette(r.Colored)}
+	for _, f := range detailed {
+		// The related places follow the evidence.
+		if r.RelatedHeading != "" && len(f.Related) > 0 {
+			f = f.WithEvidence(r.RelatedHeading)
+		}
+		t.writeFinding(f, nil)
+	}
+	for _, f := range listed[len(detailed):] {
+		t.writeHeadline(f)
+		t.writeEvidence(f)
+	}
+	if omitted := len(findings) - len(listed); omitted > 0 {
+		t.printf("... and %d more; use --output json to list all findings\n", omitted)
+	}
+	return t.b.String()
+}
+
+// Detailed returns the findings that [Renderer.Findings] prints in full.
+func (r Renderer) Detailed(findings []finding.Finding) []finding.Finding {
+	return firstFindings(firstFindings(findings, r.MaxListed), r.MaxDetailed)
+}
+
+// firstFindings returns at most limit findings, or all of them if limit is 0.
+func firstFindings(findings []finding.Finding, limit int) []finding.Finding {
+	if limit == 0 {
+		return findings
+	}
+	return findings[:min(limit, len(findings))]
+}
+
+// NotChecked lists the checks that could not run, each with its reason.
+func (Renderer) NotChecked(notChecked []finding.Skipped) string {
+	var b strings.Builder
+	for _, skipped := range notChecked {
+		b.WriteString(text.Escapef("not checked: %s\n  reason: %s\n", skipped.What, skipped.Because))
+	}
+	return b.String()
+}
+
+// writeHeadline writes the first line of a finding.
+func (t *textReport) writeHeadline(f finding.Finding) {
+	if f.File != "" {
+		t.printf("%s ", t.place(position(f.Place)+":"))
+	}
+	severity := t.severity[f.Severity](f.Severity.String() + ":")
+	t.printf("%s %s %s\n", severity, plain(f.Message), t.rule("["+f.Rule+"]"))
+}
+
+func (t *textReport) writeEvidence(f finding.Finding) {
+	for _, line := range f.Evidence {
+		t.printf("  %s\n", plain(line))
+	}
+}
+
+// writeFinding writes the block of a finding. The otherPositions are further occurrences
+// that get no block of their own.
+func (t *textReport) writeFinding(f finding.Finding, otherPositions []string) {
+	t.writeHeadline(f)
+	t.writeExcerpt(f.Place, f.Key)
+	t.writeEvidence(f)
+
+	for _, related := range f.Related {
+		t.printf("  %s %s\n", t.place(position(related.Place)+":"), plain(related.Message))
+		t.writeExcerpt(related.Place, f.Key)
+	}
+	if count := len(otherPositions); count > 0 {
+		examples := strings.Join(otherPositions[:min(count, maxRepetitions)], ", ")
+		t.printf("  also found in %d other places, including %s\n", count, examples)
+	}
+	for _, change := range f.Changes {
+		t.printf("  %s %s %s\n", t.dim("possibly related change:"), plain(change.Time), plain(change.Text))
+		isPartOfFix := strings.Contains(f.Fix, change.Revert)
+		if change.Revert != "" && !isPartOfFix {
+			t.printf("    %s %s\n", t.dim("revert that change only if it was a mistake:"), plain(change.Revert))
+		}
+	}
+
+	if f.Why != "" {
+		t.printf("  %s %s\n", t.dim("why:"), plain(f.Why))
+	}
+	if f.Fix != "" {
+		t.printf("  %s %s\n", t.dim("fix:"), plain(f.Fix))
+	}
+	t.b.WriteByte('\n')
+}
+
+// writeExcerpt writes the source line of a place, with carets below the relevant part.
+// key is the configuration key of the finding, or empty.
+func (t *textReport) writeExcerpt(place finding.Place, key string) {
+	line := []rune(plain(strings.TrimRight(place.Excerpt, "\r\n")))
+	if len(line) == 0 {
+		return
+	}
+
+	// Columns start at 1, and may be missing or lie beyond the end of the line.
+	start := min(max(place.Column-1, 0), len(line)-1)
+	length := place.Length
+	if length == 0 {
+		length = tokenLength(string(line[:start]), string(line[start:]), key)
+	}
+	shown, caretOffset := shortenLine(line, start)
+	columnsLeft := maxExcerptWidth - caretOffset
+	caretCount := max(1, min(length, columnsLeft))
+
+	number := fmt.Sprintf("%4d", place.Line)
+	gutter := strings.Repeat(" ", len(number))
+	carets := t.severity[finding.Error](strings.Repeat("^", caretCount))
+	t.printf("  %s %s\n", t.dim(number+" |"), shown)
+	t.printf("  %s %s%s\n", t.dim(gutter+" |"), strings.Repeat(" ", caretOffset), carets)
+}
+
+// shortenLine cuts a long line to about maxExcerptWidth characters that include line[focus],
+// and marks each cut with an ellipsis. shownFocus is the index of that character in shown.
+func shortenLine(line []rune, focus int) (shown string, shownFocus int) {
+	if len(line) <= maxExcerptWidth {
+		return string(line), focus
+	}
+
+	const (
+		ellipsis        = "…"
+		keptBeforeFocus = maxExcerptWidth / 3
+	)
+	start := 0
+	prefix := ""
+	if focus > maxExcerptWidth/2 {
+		start = focus - keptBeforeFocus
+		prefix = ellipsis
+	}
+	end := min(start+maxExcerptWidth, len(line))
+
+	shown = prefix + string(line[start:end])
+	if end < len(line) {
+		shown += ellipsis
+	}
+	return shown, utf8.RuneCountInString(prefix) + focus - start
+}
+
+// tokenLength returns the number of characters in the key, list element or value at the start
+// of s. before is the part of the line that precedes s, and key is the key of the finding.
+func tokenLength(before, s, key string) int {
+	if key != "" && strings.HasPrefix(s, key) {
+		return utf8.RuneCountInString(key)
+	}
+
+	// A backslash continues the value on the next line.
+	var terminators string
+	switch preceding := strings.TrimSpace(before); {
+	case preceding == "": // a key
+		terminators = " =:"
+	case strings.HasSuffix(preceding, ","): // a list element
+		terminators = " ,\\"
+	default: // a value
+		terminators = " \\"
+	}
+	if end := strings.IndexAny(s, terminators); end > 0 {
+		return utf8.RuneCountInString(s[:end])
+	}
+	return utf8.RuneCountInString(s)
+}

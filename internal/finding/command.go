@@ -1,0 +1,122 @@
+package finding
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// Command is a command line that an operator can paste into a shell. It holds the arguments
+// as the program receives them, and only [Command.String] quotes them. The zero Command
+// stands for no command.
+type Command struct {
+	// Args are the name of the program and its arguments.
+	Args []string `json:"arguments"`
+
+	// Substitution completes the last of Args when the command runs.
+	Substitution *Substitution `json:"substitution,omitempty"`
+
+	// OutputFile is replaced with the standard output of the program.
+	OutputFile string `json:"outputFile,omitempty"`
+
+	// At most one of these commands follows. Pipe reads the standard output of the program,
+	// and OnSuccess runs only if the program succeeds.
+	Pipe      *Command `json:"pipe,omitempty"`
+	OnSuccess *Command `json:"onSuccess,omitempty"`
+}
+
+// Substitution appends the output of a command, and then Suffix, to an argument. Unless the
+// output is the entire argument, it must not contain spaces or wildcards.
+type Substitution struct {
+	Command
+	Suffix string `json:"suffix,omitempty"`
+}
+
+// NewCommand returns the command that runs a program with the given arguments.
+func NewCommand(program string, args ...string) Command {
+	return Command{Args: slices.Concat([]string{program}, args)}
+}
+
+// MoveAside returns the command that renames a damaged file by appending ".damaged".
+func MoveAside(file string) Command {
+	return NewCommand("mv", file, file+".damaged")
+}
+
+// Sequence returns a command line that runs the commands in order, and stops at the first
+// one that fails. It skips zero commands.
+func Sequence(commands ...Command) Command {
+	var sequence Command
+	for _, command := range slices.Backward(commands) {
+		switch {
+		case sequence.IsZero():
+			sequence = command
+		case !command.IsZero():
+			rest := sequence
+			sequence = command.changeLast(func(last *Command) { last.OnSuccess = &rest })
+		}
+	}
+	return sequence
+}
+
+// IsZero reports whether c stands for no command.
+func (c Command) IsZero() bool { return len(c.Args) == 0 }
+
+// With returns a copy of c in which the last program has more arguments.
+func (c Command) With(args ...string) Command {
+	return c.changeLast(func(last *Command) { last.Args = slices.Concat(last.Args, args) })
+}
+
+// PipeTo returns a copy of c in which next reads the output of the last program.
+func (c Command) PipeTo(next Command) Command {
+	return c.changeLast(func(last *Command) { last.Pipe = &next })
+}
+
+// changeLast returns a copy of c in which change was applied to the last program.
+func (c Command) changeLast(change func(last *Command)) Command {
+	switch {
+	case c.Pipe != nil:
+		c.Pipe = new(c.Pipe.changeLast(change))
+	case c.OnSuccess != nil:
+		c.OnSuccess = new(c.OnSuccess.changeLast(change))
+	default:
+		change(&c)
+	}
+	return c
+}
+
+// String returns the command line for bash or zsh. It has no line breaks or other control
+// characters, whatever the arguments contain.
+func (c Command) String() string {
+	words := text.FormatEach(c.Args, text.ShellQuote)
+	if last := len(words) - 1; c.Substitution != nil && last >= 0 {
+		words[last] = c.Substitution.appendTo(c.Args[last])
+	}
+	if c.OutputFile != "" {
+		words = append(words, ">", text.ShellQuote(c.OutputFile))
+	}
+
+	switch {
+	case c.Pipe != nil:
+		words = append(words, "|", c.Pipe.String())
+	case c.OnSuccess != nil:
+		words = append(words, "&&", c.OnSuccess.String())
+	}
+	return strings.Join(words, " ")
+}
+
+// appendTo returns the shell word that consists of prefix and the substitution.
+func (s *Substitution) appendTo(prefix string) string {
+	word := "$(" + s.Command.String() + ")"
+	if prefix == "" && s.Suffix == "" {
+		return `"` + word + `"`
+	}
+
+	if prefix != "" {
+		word = text.ShellQuote(prefix) + word
+	}
+	if s.Suffix != "" {
+		word += text.ShellQuote(s.Suffix)
+	}
+	return word
+}

@@ -1,0 +1,100 @@
+package finding_test
+
+import (
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// hostileNames can be the names of files, or come from a corrupt or forged metadata log.
+var hostileNames = []string{
+	"orders", "a b", "it's", `"quoted"`, `back\slash`, "$HOME", "$(touch pwned)", "`touch pwned`", "a;touch pwned",
+	"a && b", "a|b", "a>pwned", "*", "~", "{a,b}", "#comment", "!!", "=ls", "%s", "a\nb", "\t", "\x1b[2J", "é\xff",
+	"\u202e",
+}
+
+// runInShell runs a command in dir as an operator would paste it, and returns its output.
+func runInShell(t *testing.T, dir string, command finding.Command) string {
+	t.Helper()
+	bash, err := exec.LookPath("bash")
+	if err != nil {
+		t.Skipf("bash is not available: %v", err)
+	}
+
+	// Reports escape control characters, which must not change the command.
+	shell := exec.Command(bash, "-c", text.Escape(command.String()))
+	shell.Dir = dir
+	out, err := shell.CombinedOutput()
+	if err != nil {
+		t.Fatalf("bash -c %q: %v\n%s", command, err, out)
+	}
+	return string(out)
+}
+
+func TestArgumentsSurviveShell(t *testing.T) {
+	want := append([]string{""}, hostileNames...)
+	command := finding.NewCommand("printf", `%s\0`).With(want...).PipeTo(finding.NewCommand("cat"))
+
+	out := runInShell(t, t.TempDir(), command)
+	if got := strings.Split(strings.TrimSuffix(out, "\x00"), "\x00"); !slices.Equal(got, want) {
+		t.Errorf("%s received the arguments %q, want %q", command, got, want)
+	}
+}
+
+func TestPathsSurviveShell(t *testing.T) {
+	for _, name := range hostileNames {
+		dir := t.TempDir()
+		name = strings.ToValidUTF8(name, "") // some file systems reject other names
+		file := filepath.Join(dir, name)
+
+		write := finding.NewCommand("printf", "%s", name)
+		write.OutputFile = file
+		label := finding.NewCommand("mv", file+".damaged", file+".")
+		label.Substitution = &finding.Substitution{Command: finding.NewCommand("echo", "1"), Suffix: name}
+		command := finding.Sequence(write, finding.Command{}, finding.MoveAside(file), label)
+		runInShell(t, dir, command)
+
+		content, err := os.ReadFile(file + ".1" + name)
+		if err != nil || string(content) != name {
+			t.Errorf("%s wrote %q (error: %v), want %q", command, content, err, name)
+		}
+		if entries, _ := os.ReadDir(dir); len(entries) != 1 {
+			t.Errorf("%s left the files %v, want one file", command, entries)
+		}
+	}
+}
+
+func TestSubstitutionCanBeEntireArgument(t *testing.T) {
+	command := finding.NewCommand("printf", "[%s]", "")
+	command.Substitution = &finding.Substitution{Command: finding.NewCommand("echo", `a "b" *`)}
+	if got, want := runInShell(t, t.TempDir(), command), `[a "b" *]`; got != want {
+		t.Errorf("%s printed %q, want %q", command, got, want)
+	}
+}
+
+func TestFixListsNestedCommands(t *testing.T) {
+	move := finding.MoveAside("a b")
+	check := finding.NewCommand("kraftctl", "doctor")
+	fix := finding.Fixf("Stop node %d. %s", 1, finding.Fixf("Run: %s", move)).Append("; then run: %s", check)
+
+	want := finding.Fix{
+		Text:     "Stop node 1. Run: mv 'a b' 'a b.damaged'; then run: kraftctl doctor",
+		Commands: []finding.Command{move, check},
+	}
+	encoded, err := json.Marshal(fix)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got finding.Fix
+	if err := json.Unmarshal(encoded, &got); err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("the fix was decoded from %s as %#v (error: %v), want %#v", encoded, got, err, want)
+	}
+}
