@@ -45,6 +45,12 @@ func hasInvalidSnapshotID(name string) bool {
 	return snapshotExtensionPattern().MatchString(name) && !snapshotIDPattern().MatchString(name)
 }
 
+// IsForeignName reports whether Kafka will fail to parse the name of a file in the metadata
+// log's directory.
+func IsForeignName(name string) bool {
+	return HasInvalidOffset(name) || hasInvalidSnapshotID(name)
+}
+
 // ForeignFiles returns the paths of the log's files whose names Kafka cannot parse.
 func (l *Log) ForeignFiles() []string {
 	isPartition := path.Base(l.Dir) == PartitionDir || path.Base(l.Path("")) == PartitionDir
@@ -54,7 +60,7 @@ func (l *Log) ForeignFiles() []string {
 
 	var paths []string
 	for _, file := range l.Files {
-		if HasInvalidOffset(file.Base) || hasInvalidSnapshotID(file.Base) {
+		if IsForeignName(file.Base) {
 			paths = append(paths, l.Path(file.Base))
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"io"
 	"io/fs"
 	"path"
+	"time"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
@@ -61,11 +62,18 @@ func (l *openLog) openOnce() error {
 		return err
 	}
 	for _, entry := range entries {
-		if entry.IsDir() || !l.includes(entry.Name()) {
-			continue
-		}
-		if err := l.add(path.Join(metalog.PartitionDir, entry.Name())); err != nil {
-			return err
+		name := path.Join(metalog.PartitionDir, entry.Name())
+		switch {
+		case entry.IsDir():
+		case metalog.IsForeignName(entry.Name()):
+			// The name alone keeps Kafka from starting. The content could be anything, so it
+			// stays on the node.
+			empty := inputfs.Bytes(nil, time.Unix(0, 0))
+			l.files = append(l.files, archive.File{Name: name, Mode: fileMode, Content: empty})
+		case l.includes(entry.Name()):
+			if err := l.add(name); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
