@@ -1,4 +1,4 @@
-// This file orders the findings of doctor, and groups symptoms under their causes.
+// This file knows which findings of doctor are causes, and which are their symptoms.
 
 package check
 
@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/inspect/preflight"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
@@ -44,64 +45,17 @@ type causeAnalysis struct {
 	nodes []*collect.Node
 }
 
-// groupByCause sorts findings, and moves each finding that another one explains into that
-// finding's Related list. It drops a finding that is a less precise copy of another.
-func groupByCause(findings []finding.Finding, nodes []*collect.Node) []finding.Finding {
-	analysis := causeAnalysis{nodes: nodes}
-	causes := []finding.Finding{}
-	for _, f := range slices.SortedStableFunc(slices.Values(findings), analysis.compare) {
-		if slices.ContainsFunc(causes, func(cause finding.Finding) bool { return isLessPreciseCopy(f, cause) }) {
-			continue
-		}
-
-		index := slices.IndexFunc(causes, func(cause finding.Finding) bool { return analysis.explains(cause, f) })
-		if index < 0 {
-			causes = append(causes, f)
-			continue
-		}
-
-		cause := &causes[index]
-		if cause.Place == f.Place {
-			f.Excerpt = "" // the cause already quotes this line
-		}
-		effect := finding.Related{Place: f.Place, Message: f.MessageWithEvidence()}
-		cause.Related = slices.Concat(cause.Related, []finding.Related{effect}, f.Related)
-	}
-	return causes
-}
-
-// isLessPreciseCopy reports whether f is the same fault as other, without the line or the
-// excerpt. This happens if both the linter and a check report the fault.
-func isLessPreciseCopy(f, other finding.Finding) bool {
-	lacksLine := f.Line == 0 && other.Line > 0
-	lacksExcerpt := f.Line == other.Line && f.Excerpt == "" && other.Excerpt != ""
-	isLessPrecise := lacksLine || lacksExcerpt
-	return f.Rule == other.Rule && f.File == other.File && isLessPrecise
-}
-
-// compare orders findings by severity, and then causes before their effects. Of two copies
+// Compare orders findings by severity, and then causes before their effects. Of two copies
 // of a finding, the more precise one comes first.
-func (a causeAnalysis) compare(x, y finding.Finding) int {
+func (a causeAnalysis) Compare(x, y finding.Finding) int {
 	return cmp.Or(
 		cmp.Compare(y.Severity, x.Severity),
 		cmp.Compare(a.rank(x), a.rank(y)),
 		cmp.Compare(x.File, y.File),
 		cmp.Compare(x.Rule, y.Rule),
-		compareTrueFirst(x.Line > 0, y.Line > 0),
-		compareTrueFirst(x.Excerpt != "", y.Excerpt != ""),
+		sliceutil.CompareTrueFirst(x.Line > 0, y.Line > 0),
+		sliceutil.CompareTrueFirst(x.Excerpt != "", y.Excerpt != ""),
 	)
-}
-
-// compareTrueFirst is a comparison function that orders true before false.
-func compareTrueFirst(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case a:
-		return -1
-	default:
-		return 1
-	}
 }
 
 // rank returns the position of a finding in the order from root causes to symptoms.
@@ -138,8 +92,8 @@ func (a causeAnalysis) ownerOf(f finding.Finding) *collect.Node {
 	return nil
 }
 
-// explains reports whether f repeats cause or follows from it.
-func (a causeAnalysis) explains(cause, f finding.Finding) bool {
+// Explains reports whether f repeats cause or follows from it.
+func (a causeAnalysis) Explains(cause, f finding.Finding) bool {
 	// Each finding of these rules is about a different value, ACL, change or set of
 	// partitions, even if the findings share their place.
 	isAboutOneItem := hasRule(f, blockingValue, rejectsClients, everyoneDenied, suspectChange, partitionUnavailable)

@@ -60,7 +60,7 @@ func TestGroupByCause(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			var got []string
-			for _, cause := range groupByCause(test.findings, nil) {
+			for _, cause := range groupByCause(test.findings, causeAnalysis{}) {
 				got = append(got, cause.Message)
 				for _, effect := range cause.Related {
 					got = append(got, "  "+effect.Message)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -64,12 +65,13 @@ func (p *pass) lastKnownMetadata() (*image.Image, finding.Place) {
 
 // recentChanges returns the recent changes to the cluster, newest first.
 func (p *pass) recentChanges() []recentChange {
-	if p.changes == nil && p.cluster.Recent.Known() {
-		if metadata, _ := p.lastKnownMetadata(); metadata != nil {
-			p.changes = assessChanges(p.cluster.Recent.Value.Changes, metadata)
+	return Cached(p, func() []recentChange {
+		metadata, _ := p.lastKnownMetadata()
+		if !p.cluster.Recent.Known() || metadata == nil {
+			return nil
 		}
-	}
-	return p.changes
+		return assessChanges(p.cluster.Recent.Value.Changes, metadata)
+	})
 }
 
 // assessChanges rates the risk of each change and finds the command that reverts it. It
@@ -222,8 +224,8 @@ func isUndone(change timeline.Change, metadata *image.Image) bool {
 func sortSimultaneousChanges(changes []recentChange) {
 	mostHarmfulFirst := func(a, b recentChange) int {
 		return cmp.Or(
-			compareTrueFirst(a.canFailClients, b.canFailClients),
-			compareTrueFirst(a.summary.Risk != "", b.summary.Risk != ""),
+			sliceutil.CompareTrueFirst(a.canFailClients, b.canFailClients),
+			sliceutil.CompareTrueFirst(a.summary.Risk != "", b.summary.Risk != ""),
 		)
 	}
 	for start := 0; start < len(changes); {

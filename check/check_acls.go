@@ -41,12 +41,6 @@ func init() {
 	registerDiagnosis(check{subject: "the ACLs", rules: []*finding.Rule{everyoneDenied}, cluster: checkDenyAllACLs})
 }
 
-// coversClusterAction reports whether an ACL applies to the ClusterAction operation, which
-// brokers need for replication and for requests to the controller.
-func coversClusterAction(acl *image.ACL) bool {
-	return acl.Operation == "ALL" || acl.Operation == "CLUSTER_ACTION"
-}
-
 // checkBrokerPermissions reports that the ACLs deny ClusterAction to a running broker. It
 // stops at the first denial.
 func checkBrokerPermissions(p *pass) {
@@ -150,13 +144,6 @@ func restoreClusterActionCommands(principal string, metadata *image.Image) (advi
 		Permission:   "ALLOW",
 	}
 	return "grant ClusterAction to the brokers", []string{aclCommand(connection, grant, "--add")}
-}
-
-// deniesClusterAction reports whether acl denies ClusterAction to principal. It ignores a
-// rule for a single host, because a broker's address is not known.
-func deniesClusterAction(acl *image.ACL, principal string) bool {
-	deniesAllHosts := acl.Permission == "DENY" && acl.Host == "*"
-	return deniesAllHosts && coversCluster(acl) && coversPrincipal(acl, principal) && coversClusterAction(acl)
 }
 
 // denyRules returns the DENY rules in a stable order.

@@ -254,3 +254,16 @@ func voteAuthorizationFailure(candidate, voter *node) *connectionFailure {
 			"connect as User:ANONYMOUS, first enable authentication on the controller listener.",
 	}
 }
+
+// deniesClusterAction reports whether acl denies ClusterAction to principal. It ignores a
+// rule for a single host, because a broker's address is not known.
+func deniesClusterAction(acl *image.ACL, principal string) bool {
+	deniesAllHosts := acl.Permission == "DENY" && acl.Host == "*"
+	return deniesAllHosts && coversCluster(acl) && coversPrincipal(acl, principal) && coversClusterAction(acl)
+}
+
+// coversClusterAction reports whether an ACL applies to the ClusterAction operation, which
+// brokers need for replication and for requests to the controller.
+func coversClusterAction(acl *image.ACL) bool {
+	return acl.Operation == "ALL" || acl.Operation == "CLUSTER_ACTION"
+}

@@ -33,15 +33,6 @@ func init() {
 		includeReady:  true,
 		eachNode:      checkCertificates,
 	})
-	// For nodes that are about to start, the simulation reports the consequences of a
-	// rejected certificate instead.
-	register(check{
-		subject:  "whether the nodes trust each other's certificates",
-		stage:    stageSecurity,
-		needs:    collect.KindConfig | collect.KindStores,
-		commands: Doctor,
-		cluster:  checkMutualTrust,
-	})
 }
 
 const (
@@ -295,27 +286,6 @@ func checkAdvertisedHosts(p *pass, n *node, listener string, stores *remote.Stor
 		f.Fix = fmt.Sprintf("Reissue the certificate with %s as a subject alternative name, or advertise a host that "+
 			"the certificate covers.", endpoint.Host)
 		p.report(f.WithEvidence(evidence...))
-	}
-}
-
-// checkMutualTrust reports each certificate that another node rejects, once per server.
-func checkMutualTrust(p *pass) {
-	for _, server := range p.allNodes {
-		reported := map[*node]bool{}
-		for _, client := range p.allNodes {
-			failure := firstHandshakeFailure(client, server)
-			if failure == nil || failure.rejected == nil {
-				continue
-			}
-
-			// checkValidityPeriod reports an expired certificate.
-			rejected := failure.rejected
-			if rejected.isExpired || reported[rejected.owner] {
-				continue
-			}
-			reported[rejected.owner] = true
-			p.report(rejectedCertificateFinding(rejected.owner, rejected.listener, failure))
-		}
 	}
 }
 

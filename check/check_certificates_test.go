@@ -123,7 +123,7 @@ func TestCertificatesBetweenControllers(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			cluster := newTLSControllers(t, test.cert, test.settings)
 
-			report := check.Run(cluster, check.Preflight)
+			report := check.Run(cluster, check.ClusterChecks())
 			wantOK := test.wantPreflight == ""
 			if report.OK() != wantOK {
 				t.Errorf("preflight: OK() = %t, want %t; findings: %+v", report.OK(), wantOK, report.Findings)
@@ -141,7 +141,7 @@ func TestCertificatesBetweenControllers(t *testing.T) {
 			for _, node := range cluster.Nodes {
 				node.Ready = true
 			}
-			report = check.Run(cluster, check.Doctor)
+			report = check.Run(cluster, check.Checks())
 			if !hasFindingWithText(report, test.wantDoctor) {
 				t.Errorf("doctor: findings = %+v, want one with %q", report.Findings, test.wantDoctor)
 			}

@@ -51,7 +51,7 @@ func reportClientChange(p *pass, source finding.Place) {
 	const maxTextLength = 74 // keeps the headline within 100 characters
 	f := clientChange.At(source, "%s (may cause client errors)", text.Truncate(summary.Text, maxTextLength))
 	f.Changes = []finding.Change{summary}
-	f.Why = sentenceOf(summary.Risk) + " " + clientChange.Why
+	f.Why = text.Sentence(summary.Risk) + " " + clientChange.Why
 	f.Fix = "If clients have been failing since the change, " + adviceForChange(change)
 	p.report(f)
 }

@@ -17,11 +17,10 @@ func init() {
 	// This check does not need collect.KindVersion. If kraftctl has to guess the version, it
 	// picks one that accepts the file, so a rejection means that every version rejects it.
 	register(check{
-		subject: "the configuration",
-		stage:   stageConfiguration,
-		needs:   collect.KindConfig,
-		// validate and doctor run the whole linter, which includes these findings.
-		commands: Ensure | Preflight,
+		subject:  "the configuration",
+		stage:    stageConfiguration,
+		needs:    collect.KindConfig,
+		linted:   true,
 		eachNode: checkConfigurationIsAccepted,
 	})
 	register(check{

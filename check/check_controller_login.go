@@ -13,11 +13,10 @@ import (
 // nodes are known too, the election and checkJoin find those failures instead.
 func init() {
 	register(check{
-		subject: "the SASL mechanism",
-		stage:   stageElected,
-		needs:   collect.KindConfig,
-		// validate and doctor run the whole linter, which includes this finding.
-		commands: Ensure | Preflight,
+		subject:  "the SASL mechanism",
+		stage:    stageElected,
+		needs:    collect.KindConfig,
+		linted:   true,
 		eachNode: checkSCRAMBetweenVoters,
 	})
 	register(check{
@@ -54,7 +53,7 @@ func (n *node) authenticatesWithSCRAM() bool {
 // checkSCRAMBetweenVoters finds voters that cannot authenticate to each other, because they
 // load SCRAM credentials only once a leader is elected (seen on 3.9.2 and 4.3.1).
 func checkSCRAMBetweenVoters(p *pass, n *node) {
-	isOneOfSeveralVoters := n.isVoter() && len(n.voterIDs()) > 1
+	isOneOfSeveralVoters := n.isVoter() && len(n.effectiveVoterIDs()) > 1
 	if !p.isPartial || !isOneOfSeveralVoters || !n.authenticatesWithSCRAM() {
 		return
 	}
@@ -70,7 +69,7 @@ func checkSCRAMBetweenVoters(p *pass, n *node) {
 // own JAAS entry. The other controllers usually define the same users, so they probably
 // reject the node too. If a leader is known, checkJoin tests the real connection instead.
 func checkOwnPLAINLogin(p *pass, n *node) {
-	hasOtherVoters := len(n.voterIDs()) > 1
+	hasOtherVoters := len(n.effectiveVoterIDs()) > 1
 	isLeaderKnown := p.election.leader != nil
 	isStartingController := n.outcome == Starts && n.IsController()
 	if isLeaderKnown || !isStartingController || !hasOtherVoters {

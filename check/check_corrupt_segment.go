@@ -24,7 +24,7 @@ func init() {
 // snapshot because of an older corrupt batch. Any other node fetches those records again.
 func checkDiscardedLog(p *pass, n *node) {
 	discarded := n.log.Discarded
-	isSoleVoter := n.IsController() && slices.Equal(n.voterIDs(), []int32{n.NodeID})
+	isSoleVoter := n.IsController() && slices.Equal(n.effectiveVoterIDs(), []int32{n.NodeID})
 	if discarded == nil || !isSoleVoter {
 		return
 	}

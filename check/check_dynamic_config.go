@@ -44,6 +44,15 @@ var deletedConfigReturns = finding.Register(finding.Rule{
 		"config set, or the deleted value can return at the next restart.",
 })
 
+var overriddenConfiguration = finding.Register(finding.Rule{
+	Slug:     "overridden-configuration",
+	Severity: finding.Warning,
+	What:     "A dynamic broker config overrides a value in the broker's configuration file.",
+	Why:      "Dynamic configs take precedence, so the value in the file has no effect.",
+	Fix: "Run 'kafka-configs.sh --describe --all' to see both values, then delete the dynamic config or " +
+		"update the file.",
+})
+
 func init() {
 	register(check{
 		subject:     "the dynamic configs",
@@ -63,9 +72,9 @@ func checkDynamicConfigs(p *pass, n *node) {
 	}
 
 	// The broker's own metadata log may lack later changes of the configs, so the errors
-	// below become warnings. The exception is VersionChange, which examines only one node.
+	// below become warnings.
 	mayBeStale := p.metadataSource == fromOwnCopy
-	if mayBeStale && p.command != VersionChange {
+	if mayBeStale && !p.cluster.Premises.TrustsOwnConfigs {
 		p.assume(ownCopyIsCurrent)
 	}
 

@@ -32,7 +32,7 @@ func init() {
 // recorded starts on 3.9.2 and 4.3.1. New brokers were not affected.
 func checkEarlyObserver(p *pass, n *node) {
 	isNewController := n.IsController() && !n.hasMetadataRecords()
-	knowsVoters := len(n.voterIDs()) > 0
+	knowsVoters := len(n.effectiveVoterIDs()) > 0
 	if !isNewController || knowsVoters {
 		return
 	}
@@ -44,7 +44,7 @@ func checkEarlyObserver(p *pass, n *node) {
 			continue
 		}
 		// A sole voter elects itself before it answers any request.
-		if len(other.voterIDs()) == 1 {
+		if len(other.effectiveVoterIDs()) == 1 {
 			continue
 		}
 

@@ -33,8 +33,7 @@ func init() {
 		subject:      "the log directories",
 		rules:        []*finding.Rule{emptyDisk},
 		stage:        stageReplicas,
-		needs:        collect.KindDirectories,
-		commands:     Ensure,
+		needs:        collect.KindDirectories | collect.KindIntent,
 		findsHazards: true,
 		// Formatting cannot be undone, even if the node then fails to start.
 		includeFailed: true,
@@ -97,7 +96,7 @@ func AwaitCluster(cluster *collect.Cluster, reason collect.Reason) Decision {
 		hazard.Why = "kraftctl needs the cluster ID to recreate meta.properties."
 	}
 	if reason.Hint != "" {
-		hazard.Fix += " " + sentenceOf(reason.Hint)
+		hazard.Fix += " " + text.Sentence(reason.Hint)
 	}
 	return Decision{Action: Wait, Blockers: []Blocker{{Hazard: hazard}}}
 }
@@ -107,7 +106,7 @@ func AwaitCluster(cluster *collect.Cluster, reason collect.Reason) Decision {
 // start after formatting, or if it cannot take part in an election with other voters.
 func (n *node) evidenceOfLostLog() string {
 	hasEmptyLog := n.facts.MetadataLog.Known() && !n.hasMetadataRecords()
-	if !n.IsController() || !hasEmptyLog || n.exits() || len(n.voterIDs()) == 1 {
+	if !n.IsController() || !hasEmptyLog || n.exits() || len(n.effectiveVoterIDs()) == 1 {
 		return ""
 	}
 
@@ -287,7 +286,7 @@ func clientSettingsFix(hint string) string {
 		return "Correct the security settings that kraftctl uses to connect. " + otherSettings
 	}
 
-	fix := sentenceOf(hint)
+	fix := text.Sentence(hint)
 	if !strings.Contains(hint, "--command-config") {
 		fix += " " + otherSettings
 	}

@@ -28,7 +28,7 @@ func checkEmptyLogElection(p *pass, n *node) {
 	}
 
 	self := []int32{n.NodeID}
-	isSoleVoter := slices.Equal(n.voterIDs(), self) || slices.Equal(intent.InitialVoters, self)
+	isSoleVoter := slices.Equal(n.effectiveVoterIDs(), self) || slices.Equal(intent.InitialVoters, self)
 	if !isSoleVoter {
 		warnAboutEmptyController(p, n)
 		return

@@ -37,7 +37,7 @@ func init() {
 	register(check{
 		subject:       "the cluster ID",
 		stage:         stageIdentity,
-		commands:      Ensure,
+		needs:         collect.KindIntent,
 		findsHazards:  true,
 		includeFailed: true,
 		eachNode:      checkReportedClusterIDs,

@@ -115,10 +115,10 @@ func (p *pass) partitionsByRisk(n *node) map[leadershipRisk][]string {
 }
 
 // mayBeCopyWithoutTopicData reports whether a broker's directories may have been copied for
-// diagnosis without the topic data. Only doctor is run on such copies. The indexes must be
-// missing too, because a cleanup job that deletes *.log files leaves them behind.
+// diagnosis without the topic data. The indexes must be missing too, because
+// a cleanup job that deletes *.log files leaves them behind.
 func (p *pass) mayBeCopyWithoutTopicData(n *node) bool {
-	if p.command != Doctor || p.metadataSource != fromOwnCopy || len(n.replicas()) == 0 {
+	if !p.cluster.Premises.MayBeCopies || p.metadataSource != fromOwnCopy || len(n.replicas()) == 0 {
 		return false
 	}
 	for _, r := range n.replicas() {

@@ -169,16 +169,11 @@ func assessLimit(stored storedValue) *finding.Finding {
 	f := blockingValue.At(finding.Place{}, "%s is %v for %s, which is too low", stored.key, number, owner)
 	if number >= thresholds.errorBelow {
 		f.Severity = finding.Warning
-		f.Why = sentenceOf(thresholds.effect) + " The limit is so low that most clients are affected."
+		f.Why = text.Sentence(thresholds.effect) + " The limit is so low that most clients are affected."
 	} else {
-		f.Why = sentenceOf(thresholds.effect) + " The limit is so low that no client can stay within it."
+		f.Why = text.Sentence(thresholds.effect) + " The limit is so low that no client can stay within it."
 	}
 	return &f
-}
-
-// sentenceOf turns a clause that starts with an ASCII letter into a sentence.
-func sentenceOf(clause string) string {
-	return strings.ToUpper(clause[:1]) + clause[1:] + "."
 }
 
 // hasBrokerBeforeKafka37 reports whether a registered broker runs Kafka 3.6 or earlier,

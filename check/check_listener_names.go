@@ -21,9 +21,8 @@ func init() {
 		subject: "the controller listener names",
 		stage:   stageVoters,
 		needs:   collect.KindConfig | collect.KindVersion,
-		// validate and doctor run the whole linter, which includes these findings.
-		commands: Ensure | Preflight,
-		cluster:  checkVoterListenerNames,
+		linted:  true,
+		cluster: checkVoterListenerNames,
 	})
 	register(check{
 		subject:     "the controller listener name",
@@ -74,7 +73,7 @@ func votersWithoutListenerOf(n *node, nodes []*node) []int32 {
 
 	var ids []int32
 	for _, other := range nodes {
-		if other.isVoterFor(n) && !other.isControllerListener(name) {
+		if other.isVoterFor(n) && !other.IsControllerListener(name) {
 			ids = append(ids, other.NodeID)
 		}
 	}
@@ -102,7 +101,7 @@ func checkBrokerListenerName(p *pass, n *node) {
 
 	// A controller updates its recorded listeners once it runs.
 	isAboutToBeRecorded := slices.ContainsFunc(p.nodes, func(other *node) bool {
-		return other.isVoter() && other.isControllerListener(n.ControllerListenerName())
+		return other.isVoter() && other.IsControllerListener(n.ControllerListenerName())
 	})
 	if recordedName == "" || isAboutToBeRecorded {
 		return

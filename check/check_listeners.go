@@ -34,13 +34,11 @@ func init() {
 		eachNode: checkPortConflicts,
 	})
 
-	// Only preflight is known to run on the network that the node will use.
 	register(check{
 		subject:  "the listeners",
 		rules:    []*finding.Rule{cannotListen},
 		stage:    stageListeners,
 		needs:    collect.KindConfig | collect.KindNetwork,
-		commands: Preflight,
 		eachNode: checkListeners,
 	})
 }

@@ -43,7 +43,7 @@ log.dirs=/d
 			cluster.Partial = true
 			cluster.Nodes[0].Network = collect.Observe(network)
 
-			report := check.Run(cluster, check.Preflight)
+			report := check.Run(cluster, check.ClusterChecks())
 
 			if got := report.Nodes[0].Outcome; got != check.Starts {
 				t.Errorf("outcome = %v, want %v", got, check.Starts)

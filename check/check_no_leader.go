@@ -34,9 +34,8 @@ func init() {
 	register(check{
 		subject: "the election",
 		stage:   stageElected,
-		// A single node is enough to show that a quorum has no voters.
-		commands: Ensure | Preflight | Doctor | VersionChange,
-		cluster:  checkLeaderExists,
+		rules:   []*finding.Rule{NoVoters},
+		cluster: checkLeaderExists,
 	})
 }
 
@@ -61,7 +60,7 @@ func checkLeaderExists(p *pass) {
 		if n.outcome != Starts {
 			continue
 		}
-		voters := n.voterIDs()
+		voters := n.effectiveVoterIDs()
 		switch {
 		case len(voters) == 0:
 			f := NoVoters.At(n.quorumPlace(),
@@ -83,7 +82,7 @@ func checkLeaderExists(p *pass) {
 // itself, and no other machine can provide a leader.
 func (p *pass) isLoneControllerWithoutVoters(n *node) bool {
 	isStartingController := n.IsController() && !n.exits()
-	if !isStartingController || !n.facts.MetadataLog.Known() || len(n.voterIDs()) > 0 {
+	if !isStartingController || !n.facts.MetadataLog.Known() || len(n.effectiveVoterIDs()) > 0 {
 		return false
 	}
 
@@ -162,7 +161,7 @@ func reportMissingDisks(p *pass) bool {
 		return false
 	}
 
-	voters := reference.voterIDs()
+	voters := reference.effectiveVoterIDs()
 	var missing []int32
 	for _, n := range p.nodes {
 		hasEmptyDisk := n.isUnformatted && !n.metadataDirectory().HasMetadataLog
@@ -221,7 +220,7 @@ func setVotersFix(nodes []*node) string {
 	var voters []string
 	for _, n := range nodes {
 		for _, listener := range n.Listeners {
-			if n.IsController() && n.isControllerListener(listener.Name) {
+			if n.IsController() && n.IsControllerListener(listener.Name) {
 				voters = append(voters, fmt.Sprintf("%d@%s:%d", n.NodeID, listener.Host, listener.Port))
 			}
 		}

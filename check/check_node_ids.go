@@ -8,11 +8,10 @@ import (
 
 func init() {
 	register(check{
-		subject: "the node ID",
-		stage:   stageAuthorization,
-		needs:   collect.KindConfig,
-		// validate and doctor run the whole linter, which includes this finding.
-		commands: Ensure | Preflight,
+		subject:  "the node ID",
+		stage:    stageAuthorization,
+		needs:    collect.KindConfig,
+		linted:   true,
 		eachNode: checkDuplicateNodeID,
 	})
 	register(check{

@@ -21,7 +21,6 @@ func init() {
 		subject:  "the plugins",
 		stage:    stageSecurity,
 		needs:    collect.KindConfig | collect.KindPlugins,
-		commands: Ensure | Preflight,
 		eachNode: checkPlugins,
 		rules:    []*finding.Rule{pluginMissing},
 	})

@@ -22,15 +22,6 @@ var editedConfiguration = finding.Register(finding.Rule{
 	Fix:      "Restart the broker to apply the change, or revert the file.",
 })
 
-var overriddenConfiguration = finding.Register(finding.Rule{
-	Slug:     "overridden-configuration",
-	Severity: finding.Warning,
-	What:     "A dynamic broker config overrides a value in the broker's configuration file.",
-	Why:      "Dynamic configs take precedence, so the value in the file has no effect.",
-	Fix: "Run 'kafka-configs.sh --describe --all' to see both values, then delete the dynamic config or " +
-		"update the file.",
-})
-
 func init() {
 	registerDiagnosis(check{
 		subject:     "the running configuration",

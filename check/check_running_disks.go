@@ -154,7 +154,5 @@ func simulateRestart(cluster *collect.Cluster, running *collect.Node) *Report {
 	alone := *cluster
 	alone.Nodes = []*collect.Node{&stopped}
 
-	isDiagnosis := func(c *check) bool { return c.stage >= stageDiagnosis }
-	startChecks := slices.DeleteFunc(slices.Clone(orderedChecks()), isDiagnosis)
-	return runChecks(&alone, Doctor, startChecks)
+	return Run(&alone, Checks().Filter(func(c *check) bool { return c.stage < stageDiagnosis }))
 }

@@ -17,7 +17,7 @@ func init() {
 	register(check{
 		subject:      "the initial voters",
 		stage:        stageJoin,
-		commands:     Ensure,
+		needs:        collect.KindIntent,
 		findsHazards: true,
 		eachNode:     checkStandaloneBootstrap,
 	})

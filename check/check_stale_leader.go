@@ -25,11 +25,10 @@ var StaleLeader = finding.Register(finding.Rule{
 
 func init() {
 	register(check{
-		subject:  "whether the controllers have all committed metadata records",
-		stage:    stageElected,
-		needs:    collect.KindLogComparison,
-		commands: Preflight | Doctor,
-		cluster:  checkElectedLog,
+		subject: "whether the controllers have all committed metadata records",
+		stage:   stageElected,
+		needs:   collect.KindLogComparison,
+		cluster: checkElectedLog,
 	})
 }
 

@@ -56,7 +56,7 @@ controller.quorum.voters=1@c1:9093
 				LiveMetadata: collect.Observe(&collect.Metadata{Image: builder.Image()}),
 			}
 
-			if got := check.Run(cluster, check.Doctor).Findings; len(got) != test.wantFindings {
+			if got := check.Run(cluster, check.Checks()).Findings; len(got) != test.wantFindings {
 				t.Errorf("got %d findings, want %d: %+v", len(got), test.wantFindings, got)
 			}
 		})

@@ -21,8 +21,8 @@ func init() {
 // the configs of every topic in the cluster when it starts its log manager, so one finding
 // covers all brokers.
 //
-// Brokers that are about to start are predicted to exit. If there are none, preflight still
-// reports the finding, but no node's outcome changes.
+// Brokers that are about to start are predicted to exit. If there are none, but the version
+// may change, the finding is still reported, and no node's outcome changes.
 func checkTopicConfigs(p *pass) {
 	if p.metadata == nil {
 		return
@@ -35,9 +35,8 @@ func checkTopicConfigs(p *pass) {
 		}
 	}
 
-	// Running brokers prove that the current version accepts the configs. Only preflight
-	// asks about another version.
-	mayTargetOtherVersion := p.command == Preflight && len(p.allNodes) > 0
+	// Running brokers prove that the current version accepts the configs.
+	mayTargetOtherVersion := p.cluster.Premises.VersionMayChange && len(p.allNodes) > 0
 	if len(starting) == 0 && !mayTargetOtherVersion {
 		return
 	}

@@ -52,10 +52,3 @@ func addDirectoryIDFix(n *node, voter *image.Voter) string {
 	return fmt.Sprintf("Before you start %s, add the line directory.id=%s to %s.",
 		n.Title(), voter.Directory, metaprops.FileIn(n.MetadataLogDir))
 }
-
-// lacksDirectoryID reports whether Kafka will generate a random ID for the node's formatted
-// metadata log directory (KafkaRaftServer.initializeLogDirs).
-func (n *node) lacksDirectoryID() bool {
-	meta := n.metadataDirectory().Meta.Value
-	return meta.NodeID != nil && meta.DirectoryID == nil
-}

@@ -35,7 +35,7 @@ func checkRecordedListenerName(p *pass, n *node) {
 	if !n.IsController() || !n.hasDynamicQuorum() {
 		return
 	}
-	for _, id := range n.voterIDs() {
+	for _, id := range n.effectiveVoterIDs() {
 		endpoints := n.log.State.Voters[id].Endpoints
 		if id == n.NodeID || len(endpoints) == 0 {
 			continue
@@ -60,7 +60,7 @@ func checkRecordedListenerName(p *pass, n *node) {
 func checkRecordedHosts(p *pass) {
 	candidates := p.election.candidates
 	winsWithoutOldHosts := func(c candidate) bool {
-		return isMajority(len(c.supporters)-len(outdatedAddresses(c)), len(c.voterIDs()))
+		return isMajority(len(c.supporters)-len(outdatedAddresses(c)), len(c.effectiveVoterIDs()))
 	}
 	if len(candidates) == 0 || slices.ContainsFunc(candidates, winsWithoutOldHosts) {
 		return

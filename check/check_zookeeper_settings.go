@@ -9,11 +9,10 @@ import (
 // These checks find settings that were left over from ZooKeeper mode.
 func init() {
 	register(check{
-		subject: "the authorizer",
-		stage:   stageAuthorization,
-		needs:   collect.KindConfig,
-		// validate and doctor run the whole linter, which includes this finding.
-		commands: Ensure | Preflight,
+		subject:  "the authorizer",
+		stage:    stageAuthorization,
+		needs:    collect.KindConfig,
+		linted:   true,
 		eachNode: checkZooKeeperAuthorizer,
 	})
 	register(check{

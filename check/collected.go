@@ -11,7 +11,7 @@ import (
 // runCollected runs the checks of doctor that are possible for nodes that were collected on
 // other machines; see [collect.Combine]. Their facts cover only the disks.
 func runCollected(collected *collect.Cluster) *Report {
-	report := Run(stoppedNodesOf(collected), Disks)
+	report := Run(stoppedNodesOf(collected), DiskChecks())
 	for _, node := range collected.Nodes {
 		report.Findings = append(report.Findings, collectedDiskProblems(node)...)
 	}

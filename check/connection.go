@@ -1,35 +1,11 @@
 package check
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
-	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
-
-// connectionFailure explains why one node cannot connect to another.
-type connectionFailure struct {
-	cause  string // a few words for the headline of a finding; may be empty
-	detail string // the nodes and values involved
-	why    string // the consequence; empty if the rule's text applies
-	fix    string
-
-	// rejected is set if the cause is a certificate that the other node does not accept.
-	rejected *rejectedCertificate
-}
-
-// finding returns a finding of a rule, with the failure's evidence and advice.
-func (c *connectionFailure) finding(rule *finding.Rule, place finding.Place, headline string) finding.Finding {
-	if c.cause != "" {
-		headline += ": " + c.cause
-	}
-	f := rule.At(place, "%s", headline).WithEvidence(c.detail)
-	f.Why = cmp.Or(c.why, f.Why)
-	f.Fix = cmp.Or(c.fix, f.Fix)
-	return f
-}
 
 const restoreAddressesFix = "Restore the previous controller addresses, then change them one controller at a time. " +
 	"Until a leader is elected, voters connect to the addresses recorded in the metadata log."

@@ -6,17 +6,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
-
-// rejectedCertificate identifies a certificate that another node does not accept.
-type rejectedCertificate struct {
-	owner     *node
-	listener  string
-	isExpired bool
-}
 
 // stores returns the key store and truststore of a listener. It returns nil if the listener
 // does not use TLS, or if its stores could not be opened.
@@ -121,30 +112,4 @@ func controllerHandshakeFailure(l link) *connectionFailure {
 		}
 	}
 	return nil
-}
-
-// replacedStores returns the keystores and truststores that dynamic configs make a broker
-// use instead of those in its configuration file, by listener.
-func replacedStores(cluster *collect.Cluster, broker *collect.Node) map[string]collect.Fact[collect.Stores] {
-	if len(broker.DynamicStores) == 0 {
-		return nil
-	}
-	metadata := cluster.NewestMetadata()
-	if metadata == nil {
-		return nil
-	}
-
-	// A running broker applied its configs one change at a time, so all may be in effect.
-	if broker.Ready {
-		return broker.DynamicStores
-	}
-
-	replaced := map[string]collect.Fact[collect.Stores]{}
-	for key := range broker.ConfigAtStartup(metadata).Applied {
-		listener := config.TLSListenerOf(key)
-		if stores, ok := broker.DynamicStores[listener]; ok {
-			replaced[listener] = stores
-		}
-	}
-	return replaced
 }

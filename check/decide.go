@@ -63,7 +63,7 @@ var checkFailed = finding.Register(finding.Rule{
 })
 
 // DecideStart decides whether the only node in cluster may start. report must be the result
-// of [Run] for cluster and [Ensure].
+// of [Run] for cluster and [NodeChecks].
 //
 // A wrong refusal is an outage, and Kafka reports its own failures to start. The node is
 // therefore blocked only by a [Hazard]. All other findings become warnings.

@@ -1,22 +1,23 @@
 package check
 
 import (
-	"encoding/json"
+	"fmt"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/testkit/scenario"
 )
 
 // healthyNode returns the facts about one node of a healthy cluster.
-func healthyNode(t *testing.T, command Command) *collect.Cluster {
+func healthyNode(t *testing.T) *collect.Cluster {
 	t.Helper()
-	s := scenario{files: map[string]string{"facts.yaml": "nodes: {1: {}}"}}
-	return s.facts(t, command)
+	cluster := scenario.Files{"facts.yaml": "nodes: {1: {}}"}.Cluster(t)
+	scenario.LimitToEnsure(cluster)
+	return cluster
 }
 
 // hazardReport returns a report whose only finding is a hazard.
@@ -35,7 +36,9 @@ func planFormatting(_ *collect.Cluster, dir *collect.Directory) { dir.WillBeForm
 
 func otherNode(c *collect.Cluster, _ *collect.Directory) { c.Nodes[0].Settings().NodeID = 2 }
 
-func otherCluster(c *collect.Cluster, _ *collect.Directory) { c.Intent.ClusterID = namedID("other") }
+func otherCluster(c *collect.Cluster, _ *collect.Directory) {
+	c.Intent.ClusterID = scenario.NamedID("other")
+}
 
 // decisionTest is a call of DecideStart for a healthy node, and its expected result.
 type decisionTest struct {
@@ -110,12 +113,12 @@ func TestDecideStartWithOverrideToken(t *testing.T) {
 
 	// The tokens are issued for the healthy node, before a test changes the facts.
 	allow := func(report Report) Policy {
-		cluster := healthyNode(t, Ensure)
+		cluster := healthyNode(t)
 		return Policy{Allow: []string{overrideToken(cluster, report.Hazards[0], cluster.Time)}}
 	}
 
 	// printed is the policy of an operator who passes the token offered for the stray replica.
-	refusal := DecideStart(healthyNode(t, Ensure), &stray, Policy{})
+	refusal := DecideStart(healthyNode(t), &stray, Policy{})
 	printed := Policy{Allow: []string{refusal.Blockers[0].Token}}
 
 	daysLater := func(days int) factChange {
@@ -211,13 +214,13 @@ func runDecisionTests(t *testing.T, tests []decisionTest) {
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			cluster := healthyNode(t, Ensure)
+			cluster := healthyNode(t)
 			if test.change != nil {
 				test.change(cluster, cluster.Nodes[0].Directories[0])
 			}
 
 			got := DecideStart(cluster, &test.report, test.policy)
-			description := describeDecision(got)
+			description := fmt.Sprintf("%+v", got)
 			if got.Action != test.want {
 				t.Errorf("Action = %s, want %s; decision:\n%s", got.Action, test.want, description)
 			}
@@ -236,122 +239,4 @@ func runDecisionTests(t *testing.T, tests []decisionTest) {
 			}
 		})
 	}
-}
-
-// TestFrameworkHandlesUncertainty checks what becomes of a hazard if the facts that its
-// check needs are assumed or unknown, or if the check panics.
-func TestFrameworkHandlesUncertainty(t *testing.T) {
-	harm := func(p *pass, n *node) {
-		f := strayReplica.At(finding.Place{}, "harm")
-		p.hazard(Hazard{Finding: f})
-		p.exit(n, f, "")
-	}
-	type result struct {
-		errors, warnings, hazards, skipped, failedGuards int
-		outcome                                          Outcome
-	}
-
-	tests := []struct {
-		name      string
-		certainty collect.Certainty
-		cause     collect.Cause
-		run       func(*pass, *node)
-		want      result
-	}{
-		{name: "observed", certainty: collect.Observed, run: harm, want: result{errors: 1, hazards: 1, outcome: Exits}},
-		{name: "assumed", certainty: collect.Assumed, run: harm, want: result{warnings: 1, outcome: Starts}},
-		{
-			name:      "unknown",
-			certainty: collect.Unknown,
-			cause:     collect.NotAvailable,
-			run:       harm,
-			want:      result{skipped: 1, outcome: Starts},
-		},
-		{
-			name:      "read error",
-			certainty: collect.Unknown,
-			cause:     collect.LocalError,
-			run:       harm,
-			want:      result{skipped: 1, failedGuards: 1, outcome: Starts},
-		},
-		{
-			name:      "not collected",
-			certainty: collect.Unknown,
-			cause:     collect.NotCollected,
-			run:       harm,
-			want:      result{outcome: Starts},
-		},
-		{
-			name:      "panic",
-			certainty: collect.Observed,
-			run:       func(*pass, *node) { panic("bug") },
-			want:      result{skipped: 1, failedGuards: 1, outcome: Starts},
-		},
-	}
-
-	for _, test := range tests {
-		t.Run(test.name, func(t *testing.T) {
-			cluster := healthyNode(t, Preflight)
-			cluster.Version.Certainty = test.certainty
-			cluster.Version.Reason.Cause = test.cause
-
-			// A later check must run in every case, without inheriting the assumption.
-			laterCheckRan := false
-			report := runChecks(cluster, Preflight, []*check{
-				{needs: collect.KindVersion, findsHazards: true, eachNode: test.run},
-				{cluster: func(p *pass) { laterCheckRan = p.assumption == "" }},
-			})
-
-			got := result{
-				hazards:      len(report.Hazards),
-				skipped:      len(report.NotChecked),
-				failedGuards: len(report.FailedGuards),
-				outcome:      report.Nodes[0].Outcome,
-			}
-			for _, f := range report.Findings {
-				if f.Severity == finding.Error {
-					got.errors++
-				} else {
-					got.warnings++
-				}
-			}
-			if got != test.want {
-				t.Errorf("runChecks() = %+v, want %+v", got, test.want)
-			}
-			if !laterCheckRan {
-				t.Error("the later check did not run, or inherited the assumption")
-			}
-		})
-	}
-}
-
-// FuzzRunOnJSON verifies that whatever decodes can be checked and encoded again.
-func FuzzRunOnJSON(f *testing.F) {
-	for _, s := range loadScenarios(f) {
-		data, err := json.Marshal(s.facts(f, Preflight))
-		if err != nil {
-			f.Fatal(err)
-		}
-		f.Add(data)
-	}
-	f.Add([]byte(`{"nodes":[{"config":{"kafkaVersion":"4.3"}}]}`))
-
-	f.Fuzz(func(t *testing.T, data []byte) {
-		var cluster collect.Cluster
-		if json.Unmarshal(data, &cluster) != nil {
-			return
-		}
-		for _, command := range scenarioCommands {
-			for _, skipped := range Run(&cluster, command).NotChecked {
-				// Run recovers from a panic in a check. The input can also contain this text.
-				const panicText = "runtime error"
-				if strings.Contains(skipped.Because, panicText) && !strings.Contains(string(data), panicText) {
-					t.Errorf("the check of %s panicked: %s", skipped.What, skipped.Because)
-				}
-			}
-		}
-		if _, err := json.Marshal(&cluster); err != nil {
-			t.Errorf("cannot encode the decoded facts again: %v", err)
-		}
-	})
 }

@@ -9,18 +9,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
-// The groups of checks in the summary of doctor.
-const (
-	areaDirectories    finding.Area = "log directories"
-	areaConfigurations finding.Area = "configurations"
-	areaCertificates   finding.Area = "certificates"
-	areaPods           finding.Area = "pods"
-	areaNodes          finding.Area = "running nodes"
-	areaControllers    finding.Area = "controllers"
-	areaPartitions     finding.Area = "partitions"
-	areaLogs           finding.Area = "logs"
-)
-
 // areas is the order in which areas are listed.
 var areas = []finding.Area{
 	areaDirectories, areaConfigurations, areaCertificates, areaPods, areaNodes,
@@ -69,7 +57,7 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 
 	adviseRecoveringPods(diagnosis.Findings, pods)
 	warnAboutEphemeralData(diagnosis.Findings, pods)
-	diagnosis.Findings = groupByCause(diagnosis.Findings, nodes)
+	diagnosis.Findings = groupByCause(diagnosis.Findings, causeAnalysis{nodes: nodes})
 
 	diagnosis.sortAndDeduplicate()
 	return diagnosis
@@ -92,8 +80,8 @@ func (d *Diagnosis) sortAndDeduplicate() {
 // add merges the report about one cluster into d.
 func (d *Diagnosis) add(cluster *collect.Cluster, report *Report) {
 	d.Checked = append(d.Checked, report.Checked...)
-	if report.changes != nil {
-		d.Histories = append(d.Histories, report.changes)
+	if changes := newPass(cluster).listChanges(); changes != nil {
+		d.Histories = append(d.Histories, changes)
 	}
 	d.Unqueried = d.Unqueried || isUnqueried(cluster)
 	d.NeedsSecondLook = d.NeedsSecondLook || report.needsSecondLook
@@ -131,7 +119,9 @@ func isUnqueried(cluster *collect.Cluster) bool {
 // facts were collected on other machines; see [collect.Combine].
 func diagnoseCluster(cluster *collect.Cluster) *Report {
 	if !cluster.Combined {
-		return Run(cluster, Doctor)
+		diagnosed := *cluster
+		diagnosed.Premises.MayBeCopies = true
+		return Run(&diagnosed, Checks())
 	}
 	report := runCollected(cluster)
 	if len(cluster.Nodes) > 0 {
@@ -141,30 +131,4 @@ func diagnoseCluster(cluster *collect.Cluster) *Report {
 		report.Checked = append(report.Checked, areaPods)
 	}
 	return report
-}
-
-// registerDiagnosis adds a check of what is wrong now, as opposed to what will happen at
-// the next start. Only doctor runs such a check, and it applies to nodes in any state.
-func registerDiagnosis(c check) {
-	c.stage = cmp.Or(c.stage, stageDiagnosis)
-	c.commands = Doctor
-	c.includeReady = true
-	c.includeFailed = true
-	register(c)
-}
-
-// excludeUnidentifiedNodes removes the nodes without a valid node.id from the simulation,
-// because no disk can be compared with them. The linter reports their configuration.
-func (p *pass) excludeUnidentifiedNodes() {
-	isUnidentified := func(n *node) bool { return n.NodeID < 0 }
-	p.nodes = slices.DeleteFunc(slices.Clone(p.nodes), isUnidentified)
-	p.allNodes = slices.DeleteFunc(slices.Clone(p.allNodes), isUnidentified)
-}
-
-// nodesFor returns the nodes that a check may apply to.
-func (p *pass) nodesFor(c *check) []*node {
-	if c.stage >= stageDiagnosis {
-		return p.givenNodes
-	}
-	return p.allNodes
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -77,7 +78,7 @@ func isTopicDefault(version release.Release, key string) bool {
 // topicDefaultsFirst orders keys so that a shortened list keeps the most important ones.
 func topicDefaultsFirst(version release.Release, a, b string) int {
 	return cmp.Or(
-		compareTrueFirst(isTopicDefault(version, a), isTopicDefault(version, b)),
+		sliceutil.CompareTrueFirst(isTopicDefault(version, a), isTopicDefault(version, b)),
 		strings.Compare(a, b),
 	)
 }

@@ -4,24 +4,14 @@ import (
 	"slices"
 )
 
-// election is the result of simulating the election of a quorum leader.
-type election struct {
-	// candidates can win the election. Which of them wins is a matter of chance.
-	candidates []candidate
-	// leader is the candidate with the most up-to-date log, or nil if there is none.
-	leader *node
-	// firstFailure is the first reason found why a voter cannot reach another, or nil.
-	firstFailure *connectionFailure
-}
-
-// candidate is a controller together with the voters that would vote for it.
-type candidate struct {
-	*node
-	supporters []*node
+func init() {
+	// The checks for hazards depend on the election, so a panic in the simulation counts as
+	// a failure of such a check.
+	register(check{subject: "the election", stage: stageElection, findsHazards: true, cluster: simulateElection})
 }
 
 // simulateElection sets p.election and p.metadata.
-func (p *pass) simulateElection() {
+func simulateElection(p *pass) {
 	if live := p.cluster.LiveMetadata; live.Known() {
 		p.metadata = live.Value.Image
 		p.metadataSource = fromLiveCluster
@@ -60,7 +50,7 @@ func (p *pass) elect() election {
 		if result.firstFailure == nil {
 			result.firstFailure = failure
 		}
-		if isMajority(len(supporters), len(n.voterIDs())) {
+		if isMajority(len(supporters), len(n.effectiveVoterIDs())) {
 			result.candidates = append(result.candidates, candidate{node: n, supporters: supporters})
 		}
 	}
@@ -96,10 +86,6 @@ func (p *pass) requestVotes(n *node) (supporters []*node, firstFailure *connecti
 // hasNewerLogThan reports whether the node's metadata log is more up to date than other's.
 func (n *node) hasNewerLogThan(other *node) bool {
 	return n.log.End().Compare(other.log.End()) > 0
-}
-
-func isMajority(count, voters int) bool {
-	return count > voters/2
 }
 
 // mostUpToDate returns the node with the best metadata log among those that satisfy

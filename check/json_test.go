@@ -27,11 +27,11 @@ func TestReportsSurviveJSON(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			for _, command := range []check.Command{check.Preflight, check.Ensure} {
-				got := check.Run(&decoded, command)
-				want := check.Run(original, command)
+			for name, checks := range map[string]check.List{"cluster": check.ClusterChecks(), "node": check.NodeChecks()} {
+				got := check.Run(&decoded, checks)
+				want := check.Run(original, checks)
 				if !reflect.DeepEqual(got, want) {
-					t.Errorf("Run(%v) after a round trip =\n%+v\nwant\n%+v", command, got, want)
+					t.Errorf("the %s checks after a round trip =\n%+v\nwant\n%+v", name, got, want)
 				}
 			}
 		})

@@ -35,7 +35,7 @@ func TestSafeStartsInModel(t *testing.T) {
 			var safeStarts, preventedLosses int
 			property := func(t *rapid.T) {
 				q, starting, snapshots := drawRestart(t, test.isDynamic)
-				isAllowed := check.Run(modelFacts(q, starting, snapshots), check.Preflight).OK()
+				isAllowed := check.Run(modelFacts(q, starting, snapshots), check.ClusterChecks()).OK()
 				loss := describePossibleLoss(q, starting, snapshots)
 
 				switch {
@@ -77,7 +77,7 @@ func TestTopicInSnapshotOnly(t *testing.T) {
 	q.Nodes[2].Log = q.Nodes[0].Log
 	snapshots := map[int32]int{1: len(q.Nodes[1].Log)}
 
-	if report := check.Run(modelFacts(q, allNodes, snapshots), check.Preflight); report.OK() {
+	if report := check.Run(modelFacts(q, allNodes, snapshots), check.ClusterChecks()); report.OK() {
 		t.Errorf("findings = %+v, want an error about the lost topic", report.Findings)
 	}
 }

@@ -158,3 +158,29 @@ func (n *node) ensureCommand() string {
 func partitionName(topic *image.Topic, partition *image.Partition) string {
 	return fmt.Sprintf("%s-%d", topic.Name, partition.ID)
 }
+
+// replacedStores returns the keystores and truststores that dynamic configs make a broker
+// use instead of those in its configuration file, by listener.
+func replacedStores(cluster *collect.Cluster, broker *collect.Node) map[string]collect.Fact[collect.Stores] {
+	if len(broker.DynamicStores) == 0 {
+		return nil
+	}
+	metadata := cluster.NewestMetadata()
+	if metadata == nil {
+		return nil
+	}
+
+	// A running broker applied its configs one change at a time, so all may be in effect.
+	if broker.Ready {
+		return broker.DynamicStores
+	}
+
+	replaced := map[string]collect.Fact[collect.Stores]{}
+	for key := range broker.ConfigAtStartup(metadata).Applied {
+		listener := config.TLSListenerOf(key)
+		if stores, ok := broker.DynamicStores[listener]; ok {
+			replaced[listener] = stores
+		}
+	}
+	return replaced
+}

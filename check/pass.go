@@ -1,6 +1,7 @@
 package check
 
 import (
+	"reflect"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/collect"
@@ -14,7 +15,6 @@ import (
 type pass struct {
 	cluster *collect.Cluster
 	version release.Release
-	command Command
 
 	// Each of these lists includes the previous one.
 	nodes      []*node // the nodes that are about to start
@@ -38,10 +38,10 @@ type pass struct {
 	// remote is the evidence for mayHaveRemoteData, which sets it.
 	remote *collect.RemoteStorage
 
-	// changes caches the result of recentChanges.
-	changes []recentChange
+	// cache holds the results of [Cached], by their type.
+	cache map[reflect.Type]any
 
-	// The results so far. [Report] and [Diagnosis] document them.
+	// The results so far. [Report] documents them.
 	findings         []finding.Finding
 	hazards          []Hazard
 	notChecked       []finding.Skipped
@@ -62,7 +62,7 @@ const (
 
 // newPass returns the state before the first check, in which every node is expected to start.
 func newPass(cluster *collect.Cluster) *pass {
-	p := &pass{cluster: cluster, version: cluster.Version.Value, isPartial: cluster.Partial}
+	p := &pass{cluster: cluster, version: cluster.Version.Value, isPartial: cluster.Partial, cache: map[reflect.Type]any{}}
 	for _, facts := range cluster.Nodes {
 		n := newNode(facts, p.version)
 		n.now = cluster.Time
@@ -81,6 +81,18 @@ func newPass(cluster *collect.Cluster) *pass {
 		}
 	}
 	return p
+}
+
+// Cached returns the result of compute, which is called only once in a pass. The result is
+// identified by its type, so T must be a type that only the caller uses.
+func Cached[T any](p *pass, compute func() T) T {
+	key := reflect.TypeFor[T]()
+	value, ok := p.cache[key].(T)
+	if !ok {
+		value = compute()
+		p.cache[key] = value
+	}
+	return value
 }
 
 // assume downgrades the errors that the current check reports from now on to warnings that

@@ -1,4 +1,4 @@
-// This file has the lookups that the checks of doctor share.
+// This file has the lookups that several checks share.
 
 package check
 
@@ -12,7 +12,7 @@ import (
 )
 
 // secondLook returns the facts that were collected again after a pause. If there are none
-// yet, it returns nil and, for a running cluster, sets [Diagnosis.NeedsSecondLook].
+// yet, it returns nil and, for a running cluster, sets [Report.NeedsSecondLook].
 func (p *pass) secondLook() *collect.SecondLook {
 	if p.cluster.SecondLook == nil && p.cluster.LiveMetadata.Known() {
 		p.needsSecondLook = true

@@ -38,7 +38,7 @@ func recoveryOf(nodes []*node, lost []int32, reference *node) quorumRecovery {
 			continue
 		}
 		recovery.sources = append(recovery.sources, n.MetadataLogDir)
-		if slices.Contains(n.voterIDs(), n.NodeID) {
+		if slices.Contains(n.effectiveVoterIDs(), n.NodeID) {
 			recovery.hasSurvivingVoter = true
 		}
 	}

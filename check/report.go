@@ -31,9 +31,8 @@ type Report struct {
 	// safe. The caller should set Cluster.LiveMetadata and call [Run] again.
 	NeedsControllers bool `json:"-"`
 
-	// These fields are passed on to the [Diagnosis].
-	needsSecondLook bool
-	changes         *RecentChanges
+	// needsSecondLook is true if a finding may be a change in progress; see [pass.secondLook].
+	needsSecondLook bool `json:"-"`
 }
 
 // OK reports whether all nodes will start and no error was found.

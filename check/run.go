@@ -8,40 +8,16 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
-// Run performs the checks of a command. It does not modify cluster.
-func Run(cluster *collect.Cluster, command Command) *Report {
-	return runChecks(cluster, command, orderedChecks())
-}
-
-func runChecks(cluster *collect.Cluster, command Command, checks []*check) *Report {
-	return simulate(cluster, command, checks).buildReport()
-}
-
-// simulate runs the checks of a command in order, and returns the final state.
-func simulate(cluster *collect.Cluster, command Command, checks []*check) *pass {
+// Run performs checks in the order of their stages. It does not modify cluster.
+func Run(cluster *collect.Cluster, checks List) *Report {
 	p := newPass(cluster)
-	p.command = command
-	if command == Doctor {
-		p.excludeUnidentifiedNodes()
-	}
-
-	isElectionSimulated := false
-	for _, c := range checks {
-		if c.stage >= stageElected && !isElectionSimulated {
-			// The checks for hazards depend on the election, so a panic in the simulation
-			// counts as a failure of such a check.
-			p.runProtected(&check{findsHazards: true}, "the election", p.simulateElection)
-			isElectionSimulated = true
-		}
-
+	for _, c := range checks.inOrder() {
 		if c.concernsElection() && cluster.LiveMetadata.Known() {
 			continue // the cluster already has an active controller
 		}
-		if c.runsIn(command) {
-			p.runCheck(c)
-		}
+		p.runCheck(c)
 	}
-	return p
+	return p.buildReport()
 }
 
 // runCheck runs a check for the whole cluster, or for each node to which it applies.
@@ -172,7 +148,6 @@ func (p *pass) buildReport() *Report {
 		FailedGuards:     p.failedGuards,
 		NeedsControllers: p.needsControllers,
 		needsSecondLook:  p.needsSecondLook,
-		changes:          p.listChanges(),
 	}
 	report.Checked = p.checked
 	slices.SortStableFunc(report.Findings, func(a, b finding.Finding) int {
@@ -205,4 +180,12 @@ func (p *pass) finalOutcome(n *node) Outcome {
 		return OutcomeUnknown
 	}
 	return n.outcome
+}
+
+// nodesFor returns the nodes that a check may apply to.
+func (p *pass) nodesFor(c *check) []*node {
+	if c.stage >= stageDiagnosis {
+		return p.givenNodes
+	}
+	return p.allNodes
 }

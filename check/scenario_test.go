@@ -2,10 +2,12 @@ package check
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"reflect"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,22 +15,49 @@ import (
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/testkit/golden"
+	"github.com/kraftctl/kraftctl/internal/testkit/scenario"
 )
 
-// scenario is a file in testdata/scenarios; see docs/contributing/new-check.md. Each of
+// scenarioFile is a file in testdata/scenarios; see docs/contributing/new-check.md. Each of
 // its sections is an input file, or is named after a command and holds the expected result.
-type scenario struct {
+type scenarioFile struct {
 	path    string
 	archive *txtar.Archive
-	files   map[string]string
+	files   scenario.Files
 }
 
-// scenarioCommands maps the first word of a section's name to the command that it runs.
-var scenarioCommands = map[string]Command{
-	"ensure":    Ensure,
-	"preflight": Preflight,
-	"doctor":    Doctor,
+// scenarioCommands maps the first word of a section's name to the checks that it runs.
+var scenarioCommands = map[string]func() List{
+	"ensure":    NodeChecks,
+	"preflight": ClusterChecks,
+	"doctor":    Checks,
+}
+
+// facts returns the cluster that a command sees in the scenario.
+func (s *scenarioFile) facts(t testing.TB, command string) *collect.Cluster {
+	t.Helper()
+
+	cluster := s.files.Cluster(t)
+	switch command {
+	case "ensure":
+		scenario.LimitToEnsure(cluster)
+	case "preflight":
+		cluster.Premises.VersionMayChange = true
+	case "doctor":
+		cluster.Premises.MayBeCopies = true
+	}
+	return cluster
+}
+
+// allChecks returns every check that a command runs.
+func allChecks() List {
+	var all List
+	for _, command := range slices.Sorted(maps.Keys(scenarioCommands)) {
+		all = append(all, scenarioCommands[command]().Filter(func(c *check) bool { return !slices.Contains(all, c) })...)
+	}
+	return all
 }
 
 func isInputFile(section string) bool {
@@ -36,7 +65,7 @@ func isInputFile(section string) bool {
 }
 
 // loadScenarios parses all files in testdata/scenarios.
-func loadScenarios(t testing.TB) []*scenario {
+func loadScenarios(t testing.TB) []*scenarioFile {
 	t.Helper()
 
 	paths, err := filepath.Glob("testdata/scenarios/*.txtar")
@@ -47,13 +76,13 @@ func loadScenarios(t testing.TB) []*scenario {
 		t.Fatal("found no scenarios")
 	}
 
-	var scenarios []*scenario
+	var scenarios []*scenarioFile
 	for _, path := range paths {
 		archive, err := txtar.ParseFile(path)
 		if err != nil {
 			t.Fatal(err)
 		}
-		s := &scenario{path: path, archive: archive, files: map[string]string{}}
+		s := &scenarioFile{path: path, archive: archive, files: scenario.Files{}}
 		for _, section := range archive.Files {
 			if isInputFile(section.Name) {
 				s.files[section.Name] = string(section.Data)
@@ -79,7 +108,7 @@ func TestScenarios(t *testing.T) {
 				if isInputFile(section.Name) {
 					continue
 				}
-				got := s.run(t, section.Name, orderedChecks())
+				got := s.run(t, section.Name, Run)
 				if golden.Updating() {
 					s.archive.Files[i].Data = []byte(got)
 				} else if got != string(section.Data) {
@@ -101,8 +130,8 @@ func TestScenarios(t *testing.T) {
 func TestEveryCheckHasAScenario(t *testing.T) {
 	// Wrap each check to record whether it adds a finding.
 	hasReported := map[*check]bool{}
-	var observed []*check
-	for _, original := range orderedChecks() {
+	observed := map[*check]*check{}
+	for _, original := range allChecks() {
 		observe := func(p *pass, run func()) {
 			before := len(p.findings)
 			run()
@@ -114,19 +143,23 @@ func TestEveryCheckHasAScenario(t *testing.T) {
 		} else {
 			c.eachNode = func(p *pass, n *node) { observe(p, func() { original.eachNode(p, n) }) }
 		}
-		observed = append(observed, &c)
+		observed[original] = &c
+	}
+	runObserved := func(cluster *collect.Cluster, checks List) *Report {
+		return Run(cluster, sliceutil.Map(checks, func(c *check) *check { return observed[c] }))
 	}
 
 	for _, s := range loadScenarios(t) {
 		for _, section := range s.archive.Files {
 			if !isInputFile(section.Name) {
-				s.run(t, section.Name, observed)
+				s.run(t, section.Name, runObserved)
 			}
 		}
 	}
 
-	for _, c := range orderedChecks() {
-		if !hasReported[c] {
+	for _, c := range allChecks() {
+		onlyPrepares := c.stage == stageSelection || c.stage == stageElection
+		if !hasReported[c] && !onlyPrepares {
 			t.Errorf("%s reports no finding in any scenario", functionName(c))
 		}
 	}
@@ -142,21 +175,22 @@ func functionName(c *check) string {
 }
 
 // run returns the result of a command line such as "ensure --strict".
-func (s *scenario) run(t *testing.T, commandLine string, checks []*check) string {
+func (s *scenarioFile) run(t *testing.T, commandLine string, run func(*collect.Cluster, List) *Report) string {
 	words := strings.Fields(commandLine)
-	command, ok := scenarioCommands[words[0]]
+	command := words[0]
+	checks, ok := scenarioCommands[command]
 	if !ok {
 		t.Fatalf("section %q is neither an input file nor a command", commandLine)
 	}
 	cluster := s.facts(t, command)
-	if command != Ensure {
-		return describeReport(runChecks(cluster, command, checks))
+	if command != "ensure" {
+		return describeReport(run(cluster, checks()))
 	}
 
 	// ensure queries the controllers only if a check asks for them.
 	live := cluster.LiveMetadata
 	cluster.LiveMetadata = collect.Fact[*collect.Metadata]{}
-	report := runChecks(cluster, command, checks)
+	report := run(cluster, checks())
 	query := ""
 	if report.NeedsControllers {
 		if !live.Known() && live.Reason.Cause == collect.NotCollected {
@@ -164,7 +198,7 @@ func (s *scenario) run(t *testing.T, commandLine string, checks []*check) string
 		}
 		query = "queried the controllers\n"
 		cluster.LiveMetadata = live
-		report = runChecks(cluster, command, checks)
+		report = run(cluster, checks())
 	}
 
 	decision := DecideStart(cluster, report, parsePolicy(t, words[1:]))

@@ -49,7 +49,7 @@ func TestStarts(t *testing.T) {
 
 			// Some situations have no single right answer, or are known to differ. The
 			// forecast still runs for them, because it must not panic.
-			report := check.Run(situationFacts(t, s, bases), check.Preflight)
+			report := check.Run(situationFacts(t, s, bases), check.ClusterChecks())
 			allowsEitherResult := s.Free != "" || timingDependent[s.ID] != ""
 			if allowsEitherResult || knownDifferences[s.ID] != "" {
 				return
@@ -83,7 +83,7 @@ func TestFixRecreatesPartitionMetadata(t *testing.T) {
 	}
 	for _, s := range situations {
 		t.Run(s.ID, func(t *testing.T) {
-			report := check.Run(situationFacts(t, s, bases), check.Preflight)
+			report := check.Run(situationFacts(t, s, bases), check.ClusterChecks())
 			if !slices.ContainsFunc(report.Findings, recreatesFile) {
 				t.Errorf("findings = %+v, want one whose fix writes partition.metadata", report.Findings)
 			}
@@ -115,7 +115,7 @@ func situationFacts(t *testing.T, s *starts.Situation, bases starts.Bases) *coll
 // collectFacts collects what preflight would, apart from the state of the network.
 func collectFacts(version release.Release, configs ...*collect.Config) *collect.Cluster {
 	request := collect.Request{
-		Kinds:             check.Needs(check.Preflight) &^ collect.KindNetwork,
+		Kinds:             check.ClusterChecks().Needs() &^ collect.KindNetwork,
 		Version:           collect.Observe(version),
 		VerifyAllSegments: true,
 	}

@@ -19,8 +19,8 @@ func (n *node) hasDynamicQuorum() bool {
 	return len(n.log.State.Voters) > 0 && n.version >= release.V3_9
 }
 
-// voterIDs returns the voters according to the node, in ascending order.
-func (n *node) voterIDs() []int32 {
+// effectiveVoterIDs returns the voters according to the node, in ascending order.
+func (n *node) effectiveVoterIDs() []int32 {
 	if n.hasDynamicQuorum() {
 		return slices.Sorted(maps.Keys(n.log.State.Voters))
 	}
@@ -29,7 +29,7 @@ func (n *node) voterIDs() []int32 {
 
 // isVoterFor reports whether n will run as a controller that other counts as a voter.
 func (n *node) isVoterFor(other *node) bool {
-	if !n.IsController() || n.exits() || !slices.Contains(other.voterIDs(), n.NodeID) {
+	if !n.IsController() || n.exits() || !slices.Contains(other.effectiveVoterIDs(), n.NodeID) {
 		return false
 	}
 	return !other.hasDynamicQuorum() || n.hasDirectoryOf(other.log.State.Voters[n.NodeID])
@@ -95,14 +95,8 @@ func (n *node) mayListenAt(address config.Voter) bool {
 	endpoints := slices.Concat(n.Listeners, n.AdvertisedControllerListeners)
 	return slices.ContainsFunc(endpoints, func(endpoint config.Endpoint) bool {
 		return endpoint.Port == address.Port &&
-			n.isControllerListener(endpoint.Name) &&
+			n.IsControllerListener(endpoint.Name) &&
 			!areDifferentHosts(endpoint.Host, address.Host)
-	})
-}
-
-func (n *node) isControllerListener(listener string) bool {
-	return slices.ContainsFunc(n.ControllerListenerNames, func(name string) bool {
-		return strings.EqualFold(name, listener)
 	})
 }
 
@@ -115,4 +109,11 @@ func areDifferentHosts(a, b string) bool {
 		return false
 	}
 	return first != second && !first.IsUnspecified() && !second.IsUnspecified()
+}
+
+// lacksDirectoryID reports whether Kafka will generate a random ID for the node's formatted
+// metadata log directory (KafkaRaftServer.initializeLogDirs).
+func (n *node) lacksDirectoryID() bool {
+	meta := n.metadataDirectory().Meta.Value
+	return meta.NodeID != nil && meta.DirectoryID == nil
 }

@@ -41,7 +41,25 @@ type Cluster struct {
 
 	Intent Intent `json:"intent,omitzero"`
 
+	Premises Premises `json:"-"`
+
 	ClusterSurvey
+}
+
+// Premises state how the facts are to be understood. They are not collected: the caller sets
+// them according to the question that it asks.
+type Premises struct {
+	// VersionMayChange is true if [Cluster.Version] may differ from the version of the
+	// running nodes.
+	VersionMayChange bool
+
+	// MayBeCopies is true if the log directories may have been copied for diagnosis, without
+	// the topic data.
+	MayBeCopies bool
+
+	// TrustsOwnConfigs is true if the dynamic configs in a node's own metadata log count as
+	// current, because the question concerns only that node.
+	TrustsOwnConfigs bool
 }
 
 // Intent is what the operator has stated about the cluster on the command line of ensure.

@@ -32,6 +32,9 @@ const (
 	KindReadiness
 	// KindRunningConfig is [NodeSurvey.RunningConfig].
 	KindRunningConfig
+	// KindIntent is [Cluster.Intent] and [Cluster.ReportedClusterIDs], which exist only for a
+	// node that is being prepared for its start.
+	KindIntent
 )
 
 // Has reports whether the set includes all of the given kinds.

@@ -132,7 +132,7 @@ func (n *Node) collect(env *Env, skipUnchangedReplicas bool) *collect.Cluster {
 
 	const assumption = "kraftctl sees all of Kafka's settings, including --override and environment variables"
 	cluster := collect.Collect(collect.Request{
-		Kinds:   check.Needs(check.Ensure),
+		Kinds:   check.NodeChecks().Needs(),
 		Time:    env.Now(),
 		Version: n.version,
 		Nodes: []collect.NodeRequest{{

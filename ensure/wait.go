@@ -14,7 +14,7 @@ import (
 func (r *Request) awaitDecision(
 	ctx context.Context, cluster *collect.Cluster, policy check.Policy,
 ) (*check.Report, check.Decision) {
-	report := check.Run(cluster, check.Ensure)
+	report := check.Run(cluster, check.NodeChecks())
 	if !report.NeedsControllers {
 		return report, check.DecideStart(cluster, report, policy)
 	}
@@ -26,7 +26,7 @@ func (r *Request) awaitDecision(
 	decision := r.repeatWhileWaiting(ctx, cluster, func() check.Decision {
 		cluster.LiveMetadata = collect.QueryControllers(r.Env.Connector, cluster.Nodes[0].Settings())
 		cluster.CompareWithLeader(r.Env.Connector)
-		report = check.Run(cluster, check.Ensure)
+		report = check.Run(cluster, check.NodeChecks())
 		return check.DecideStart(cluster, report, policy)
 	})
 	return report, decision

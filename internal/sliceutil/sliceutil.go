@@ -70,3 +70,15 @@ func GroupBy[T any, K comparable](items []T, keyOf func(T) K) [][]T {
 func SortedKeys[K cmp.Ordered, V any](m map[K]V) []K {
 	return slices.Sorted(maps.Keys(m))
 }
+
+// CompareTrueFirst is a comparison function that orders true before false.
+func CompareTrueFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
+	default:
+		return 1
+	}
+}

@@ -45,3 +45,8 @@ func Truncate(s string, limit int) string {
 	}
 	return s
 }
+
+// Sentence turns a clause that starts with an ASCII letter into a sentence.
+func Sentence(clause string) string {
+	return strings.ToUpper(clause[:1]) + clause[1:] + "."
+}

@@ -68,7 +68,7 @@ func (o *options) newRequest(
 // access to disks and clusters.
 func newBaseRequest(app *cli.App) collect.SurveyRequest {
 	return collect.SurveyRequest{
-		Kinds:        check.Needs(check.Doctor),
+		Kinds:        check.Checks().Needs(),
 		UsesJAASFile: app.UsesJAASFile(),
 		Now:          app.Now,
 		Connector:    app,

@@ -227,12 +227,13 @@ func addVersionChangeFindings(app *cli.App, report *preflight.Report, parsed *co
 	}
 
 	cluster := collect.Collect(collect.Request{
-		Kinds:   check.Needs(check.VersionChange),
+		Kinds:   check.VersionChangeChecks().Needs(),
 		Version: collect.Observe(version),
 		Nodes:   []collect.NodeRequest{{Config: collect.Observe(parsed), UsesJAASFile: app.UsesJAASFile()}},
 	})
 	cluster.Partial = true // the other nodes are unknown
-	report.Add(check.Run(cluster, check.VersionChange).Findings)
+	cluster.Premises.TrustsOwnConfigs = true
+	report.Add(check.Run(cluster, check.VersionChangeChecks()).Findings)
 }
 
 // preflightText returns the full reports if one version was checked, and otherwise one

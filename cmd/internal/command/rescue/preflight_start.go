@@ -33,8 +33,9 @@ func runForecast(app *cli.App, opts *preflightOptions) error {
 	}
 
 	cluster := collect.Collect(request)
+	cluster.Premises.VersionMayChange = true
 	cluster.QueryOtherControllers(app)
-	report := check.Run(cluster, check.Preflight)
+	report := check.Run(cluster, check.ClusterChecks())
 
 	live := cluster.LiveMetadata
 	queryFailed := !live.Known() && live.Reason.Cause != collect.NotCollected
@@ -64,7 +65,7 @@ func forecastRequest(app *cli.App, opts *preflightOptions) (collect.Request, err
 	}
 
 	request := collect.Request{
-		Kinds:             check.Needs(check.Preflight),
+		Kinds:             check.ClusterChecks().Needs(),
 		Time:              app.Now(),
 		Version:           cli.VersionFact(detected, files, overrides),
 		VerifyAllSegments: true,

@@ -137,10 +137,10 @@ func reportedByValidate(rule output.RuleInfo) string {
 // reportedByChecks is like reportedBy, for a rule that a check in package check lists.
 func reportedByChecks(slug string) (string, error) {
 	var beforeStart []string
-	if check.CommandReportsRule(check.Preflight, slug) {
+	if check.ClusterChecks().Reports(slug) {
 		beforeStart = append(beforeStart, "`kraftctl preflight`")
 	}
-	if check.CommandReportsRule(check.Ensure, slug) {
+	if check.NodeChecks().Reports(slug) {
 		beforeStart = append(beforeStart, "`kraftctl ensure`")
 	}
 
@@ -148,7 +148,7 @@ func reportedByChecks(slug string) (string, error) {
 	if len(beforeStart) > 0 {
 		phrases = append(phrases, strings.Join(beforeStart, " and ")+", before you start a node")
 	}
-	if check.CommandReportsRule(check.Doctor, slug) {
+	if check.Checks().Reports(slug) {
 		phrases = append(phrases, "`kraftctl doctor`")
 	}
 

@@ -1,4 +1,6 @@
-package check
+// Package scenario expands the facts.yaml of a scenario into a [collect.Cluster].
+// docs/contributing/new-check.md describes the defaults and the shorthands.
+package scenario
 
 import (
 	"cmp"
@@ -22,8 +24,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
-// This file expands the facts.yaml of a scenario into the JSON form of collect.Cluster.
-// docs/contributing/new-check.md describes the defaults and the shorthands.
+// Files holds the input files of a scenario by name: facts.yaml, all.properties,
+// node1.properties and so on.
+type Files map[string]string
 
 // object is a YAML mapping or a JSON object.
 type object = map[string]any
@@ -60,10 +63,10 @@ var diskTemplates = map[string]string{
 	"empty": `{meta: {state: unformatted}, contents: {}}`,
 }
 
-// facts returns the cluster that a command sees in the scenario.
-func (s *scenario) facts(t testing.TB, command Command) *collect.Cluster {
+// Cluster returns the facts that the files describe.
+func (files Files) Cluster(t testing.TB) *collect.Cluster {
 	t.Helper()
-	cluster := merge(parseYAML(t, defaultCluster), parseYAML(t, s.files["facts.yaml"])).(object)
+	cluster := merge(parseYAML(t, defaultCluster), parseYAML(t, files["facts.yaml"])).(object)
 
 	// "nodes", "voters" and "metadata" are shorthands that collect.Cluster does not have.
 	nodes, _ := take(cluster, "nodes").(object)
@@ -79,15 +82,12 @@ func (s *scenario) facts(t testing.TB, command Command) *collect.Cluster {
 	var list []any
 	for _, id := range sortedNodeIDs(t, nodes) {
 		given, _ := nodes[strconv.Itoa(id)].(object)
-		list = append(list, s.expandNode(t, id, given, defaults))
+		list = append(list, files.expandNode(t, id, given, defaults))
 	}
 	cluster["nodes"] = list
 
 	var facts collect.Cluster
 	convert(t, cluster, &facts)
-	if command == Ensure {
-		limitToEnsure(&facts)
-	}
 	return &facts
 }
 
@@ -114,12 +114,12 @@ func sortedNodeIDs(t testing.TB, nodes object) []int {
 	return ids
 }
 
-// limitToEnsure reduces the facts to those that ensure has: only the first node, whose
+// LimitToEnsure reduces the facts to those that ensure has: only the first node, whose
 // configuration and Kafka version are assumed instead of observed.
-func limitToEnsure(cluster *collect.Cluster) {
+func LimitToEnsure(cluster *collect.Cluster) {
 	cluster.Nodes = cluster.Nodes[:1]
 	cluster.Partial = true
-	cluster.Intent.ClusterID = cmp.Or(cluster.Intent.ClusterID, namedID("cluster"))
+	cluster.Intent.ClusterID = cmp.Or(cluster.Intent.ClusterID, NamedID("cluster"))
 
 	first := cluster.Nodes[0]
 	first.Config = collect.Assume(first.Config.Value,
@@ -130,7 +130,7 @@ func limitToEnsure(cluster *collect.Cluster) {
 }
 
 // expandNode fills in the defaults for one entry of "nodes" in facts.yaml.
-func (s *scenario) expandNode(t testing.TB, id int, given object, defaults nodeDefaults) any {
+func (files Files) expandNode(t testing.TB, id int, given object, defaults nodeDefaults) any {
 	t.Helper()
 
 	// The shorthands are removed from a copy, whose remaining keys override the result.
@@ -144,7 +144,7 @@ func (s *scenario) expandNode(t testing.TB, id int, given object, defaults nodeD
 	}
 
 	file := fmt.Sprintf("node%d.properties", id)
-	text := configText(id, roles, defaults.voters, s.files["all.properties"]+s.files[file])
+	text := configText(id, roles, defaults.voters, files["all.properties"]+files[file])
 	defaultConfig := object{"file": file, "kafkaVersion": defaults.version, "text": text}
 	configuration := merge(defaultConfig, take(overrides, "config"))
 	var parsed collect.Fact[*collect.Config]
@@ -373,14 +373,14 @@ func expandNames(t testing.TB, value any) any {
 		}
 		// A reference such as ${file:...} and a text of several lines are not names.
 		if name, ok := strings.CutPrefix(value, "$"); ok && !strings.ContainsAny(name, "{\n") {
-			return namedID(name)
+			return NamedID(name)
 		}
 	}
 	return value
 }
 
-// namedID returns a UUID whose text starts with name.
-func namedID(name string) string {
+// NamedID returns a UUID whose text starts with name.
+func NamedID(name string) string {
 	// A UUID has 22 Base64 characters. The last one holds only 2 bits, so it is fixed.
 	const freeLength = 21
 	padded := name + strings.Repeat("_", freeLength)

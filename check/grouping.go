@@ -1,0 +1,49 @@
+package check
+
+import (
+	"slices"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+)
+
+// Causality knows which findings follow from which.
+type Causality interface {
+	// Compare orders findings by severity, and then causes before their effects.
+	Compare(x, y finding.Finding) int
+	// Explains reports whether f repeats cause or follows from it.
+	Explains(cause, f finding.Finding) bool
+}
+
+// groupByCause sorts findings, and moves each finding that another one explains into that
+// finding's Related list. It drops a finding that is a less precise copy of another.
+func groupByCause(findings []finding.Finding, analysis Causality) []finding.Finding {
+	causes := []finding.Finding{}
+	for _, f := range slices.SortedStableFunc(slices.Values(findings), analysis.Compare) {
+		if slices.ContainsFunc(causes, func(cause finding.Finding) bool { return isLessPreciseCopy(f, cause) }) {
+			continue
+		}
+
+		index := slices.IndexFunc(causes, func(cause finding.Finding) bool { return analysis.Explains(cause, f) })
+		if index < 0 {
+			causes = append(causes, f)
+			continue
+		}
+
+		cause := &causes[index]
+		if cause.Place == f.Place {
+			f.Excerpt = "" // the cause already quotes this line
+		}
+		effect := finding.Related{Place: f.Place, Message: f.MessageWithEvidence()}
+		cause.Related = slices.Concat(cause.Related, []finding.Related{effect}, f.Related)
+	}
+	return causes
+}
+
+// isLessPreciseCopy reports whether f is the same fault as other, without the line or the
+// excerpt. This happens if both the linter and a check report the fault.
+func isLessPreciseCopy(f, other finding.Finding) bool {
+	lacksLine := f.Line == 0 && other.Line > 0
+	lacksExcerpt := f.Line == other.Line && f.Excerpt == "" && other.Excerpt != ""
+	isLessPrecise := lacksLine || lacksExcerpt
+	return f.Rule == other.Rule && f.File == other.File && isLessPrecise
+}

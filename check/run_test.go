@@ -1,0 +1,129 @@
+package check
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/testkit/scenario"
+)
+
+// TestFrameworkHandlesUncertainty checks what becomes of a hazard if the facts that its
+// check needs are assumed or unknown, or if the check panics.
+func TestFrameworkHandlesUncertainty(t *testing.T) {
+	harm := func(p *pass, n *node) {
+		f := NoLeader.At(finding.Place{}, "harm")
+		p.hazard(Hazard{Finding: f})
+		p.exit(n, f, "")
+	}
+	type result struct {
+		errors, warnings, hazards, skipped, failedGuards int
+		outcome                                          Outcome
+	}
+
+	tests := []struct {
+		name      string
+		certainty collect.Certainty
+		cause     collect.Cause
+		run       func(*pass, *node)
+		want      result
+	}{
+		{name: "observed", certainty: collect.Observed, run: harm, want: result{errors: 1, hazards: 1, outcome: Exits}},
+		{name: "assumed", certainty: collect.Assumed, run: harm, want: result{warnings: 1, outcome: Starts}},
+		{
+			name:      "unknown",
+			certainty: collect.Unknown,
+			cause:     collect.NotAvailable,
+			run:       harm,
+			want:      result{skipped: 1, outcome: Starts},
+		},
+		{
+			name:      "read error",
+			certainty: collect.Unknown,
+			cause:     collect.LocalError,
+			run:       harm,
+			want:      result{skipped: 1, failedGuards: 1, outcome: Starts},
+		},
+		{
+			name:      "not collected",
+			certainty: collect.Unknown,
+			cause:     collect.NotCollected,
+			run:       harm,
+			want:      result{outcome: Starts},
+		},
+		{
+			name:      "panic",
+			certainty: collect.Observed,
+			run:       func(*pass, *node) { panic("bug") },
+			want:      result{skipped: 1, failedGuards: 1, outcome: Starts},
+		},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			cluster := scenario.Files{"facts.yaml": "nodes: {1: {}}"}.Cluster(t)
+			cluster.Version.Certainty = test.certainty
+			cluster.Version.Reason.Cause = test.cause
+
+			// A later check must run in every case, without inheriting the assumption.
+			laterCheckRan := false
+			report := Run(cluster, List{
+				{needs: collect.KindVersion, findsHazards: true, eachNode: test.run},
+				{cluster: func(p *pass) { laterCheckRan = p.assumption == "" }},
+			})
+
+			got := result{
+				hazards:      len(report.Hazards),
+				skipped:      len(report.NotChecked),
+				failedGuards: len(report.FailedGuards),
+				outcome:      report.Nodes[0].Outcome,
+			}
+			for _, f := range report.Findings {
+				if f.Severity == finding.Error {
+					got.errors++
+				} else {
+					got.warnings++
+				}
+			}
+			if got != test.want {
+				t.Errorf("Run() = %+v, want %+v", got, test.want)
+			}
+			if !laterCheckRan {
+				t.Error("the later check did not run, or inherited the assumption")
+			}
+		})
+	}
+}
+
+// FuzzRunOnJSON verifies that whatever decodes can be checked and encoded again.
+func FuzzRunOnJSON(f *testing.F) {
+	for _, s := range loadScenarios(f) {
+		data, err := json.Marshal(s.files.Cluster(f))
+		if err != nil {
+			f.Fatal(err)
+		}
+		f.Add(data)
+	}
+	f.Add([]byte(`{"nodes":[{"config":{"kafkaVersion":"4.3"}}]}`))
+
+	f.Fuzz(func(t *testing.T, data []byte) {
+		var cluster collect.Cluster
+		if json.Unmarshal(data, &cluster) != nil {
+			return
+		}
+		for _, checks := range scenarioCommands {
+			for _, skipped := range Run(&cluster, checks()).NotChecked {
+				// Run recovers from a panic in a check. The input can also contain this text.
+				const panicText = "runtime error"
+				if strings.Contains(skipped.Because, panicText) && !strings.Contains(string(data), panicText) {
+					t.Errorf("the check of %s panicked: %s", skipped.What, skipped.Because)
+				}
+			}
+		}
+		if _, err := json.Marshal(&cluster); err != nil {
+			t.Errorf("cannot encode the decoded facts again: %v", err)
+		}
+	})
+}
