@@ -5,115 +5,116 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
-// stage is a step in the start of a cluster. Checks run in the order of their stages, and
+// Stage is a step in the start of a cluster. Checks run in the order of their stages, and
 // only the first problem that makes a node exit is reported, because Kafka gets no further.
-type stage int
+type Stage int
 
+// The stages, in the order in which they run.
 const (
-	// stageSelection decides which nodes are simulated. Its checks report nothing.
-	stageSelection stage = iota + 1
+	// StageSelection decides which nodes are simulated. Its checks report nothing.
+	StageSelection Stage = iota + 1
 
-	stageConfiguration
-	stageDiskAccess
-	stageIdentity
-	stageMetadataLocation
-	stageFormatting
-	stageMetadataLog
-	stageComponentSettings // Kafka validates the TLS settings before it opens a key store
-	stageSecurity
-	stagePortConflicts
-	stageListeners
-	stageAuthorization
+	StageConfiguration
+	StageDiskAccess
+	StageIdentity
+	StageMetadataLocation
+	StageFormatting
+	StageMetadataLog
+	StageComponentSettings // Kafka validates the TLS settings before it opens a key store
+	StageSecurity
+	StagePortConflicts
+	StageListeners
+	StageAuthorization
 
-	// The checks of stageQuorumState, stageVoters and stageElected run only if the cluster has
+	// The checks of StageQuorumState, StageVoters and StageElected run only if the cluster has
 	// no active controller.
-	stageQuorumState
-	stageVoters
+	StageQuorumState
+	StageVoters
 
-	// stageElection simulates the election, and reports nothing. Later stages can use
-	// pass.election and pass.metadata.
-	stageElection
-	stageElected
+	// StageElection simulates the election, and reports nothing. Later stages can use
+	// Pass.Election and Pass.Metadata.
+	StageElection
+	StageElected
 
-	stageJoin
-	stageLoadLogs
-	stageOfflineDirectories
-	stageReplicas
+	StageJoin
+	StageLoadLogs
+	StageOfflineDirectories
+	StageReplicas
 
 	// The remaining stages diagnose the present state, and can build on the findings of the
 	// simulation; see package health.
-	stageDiagnosis
-	stageLint
-	stageChanges
+	StageDiagnosis
+	StageLint
+	StageChanges
 )
 
-// metadataNeed describes which cluster metadata a check requires.
-type metadataNeed int
+// MetadataNeed describes which cluster metadata a check requires.
+type MetadataNeed int
 
 const (
-	// noMetadata runs the check even if pass.metadata is nil.
-	noMetadata metadataNeed = iota
-	// anyMetadata skips the check if pass.metadata is nil. The metadata may come from a
+	// NoMetadata runs the check even if Pass.Metadata is nil.
+	NoMetadata MetadataNeed = iota
+	// AnyMetadata skips the check if Pass.Metadata is nil. The metadata may come from a
 	// node's own log, so the check must tolerate stale metadata.
-	anyMetadata
-	// currentMetadata is like anyMetadata, but turns the check's errors into warnings if
+	AnyMetadata
+	// CurrentMetadata is like AnyMetadata, but turns the check's errors into warnings if
 	// the metadata comes from a node's own log.
-	currentMetadata
+	CurrentMetadata
 )
 
-// check detects one kind of problem. Exactly one of eachNode and cluster is set.
-type check struct {
-	// subject is a noun phrase for the list of checks that could not run, such as
-	// "the certificates". For eachNode, the framework appends "of node 1".
-	subject string
-	stage   stage
+// Check detects one kind of problem. Exactly one of EachNode and cluster is set.
+type Check struct {
+	// Subject is a noun phrase for the list of checks that could not run, such as
+	// "the certificates". For EachNode, the framework appends "of node 1".
+	Subject string
+	Stage   Stage
 
-	// rules is used only to generate documentation: the page of each listed rule names the
+	// Rules is used only to generate documentation: the page of each listed rule names the
 	// commands that run this check. See [List.Reports].
-	rules []*finding.Rule
+	Rules []*finding.Rule
 
-	// needs lists the kinds of facts that the check reads. If one kind is unknown, the check
+	// Needs lists the kinds of facts that the check reads. If one kind is unknown, the check
 	// is skipped. If one is only assumed, the check's errors become warnings.
-	needs collect.Kinds
+	Needs collect.Kinds
 
-	// metadata says whether the check reads pass.metadata, and how recent it must be.
-	metadata metadataNeed
+	// Metadata says whether the check reads Pass.Metadata, and how recent it must be.
+	Metadata MetadataNeed
 
-	// linted is true if the linter reports the same problem. A list that includes the linter
+	// Linted is true if the linter reports the same problem. A list that includes the linter
 	// does not need the check.
-	linted bool
+	Linted bool
 
-	// findsHazards must be set if the check calls pass.hazard, or reads facts on which such
+	// FindsHazards must be set if the check calls Pass.Hazard, or reads facts on which such
 	// a check depends. If a local error or a panic keeps the check from running, the report
-	// lists a [FailedGuard], which can make [DecideStart] block the node.
-	findsHazards bool
+	// lists a [FailedGuard], which can make [start.DecideStart] block the node.
+	FindsHazards bool
 
-	// By default, eachNode is called for every node that is about to start and that no
+	// By default, EachNode is called for every node that is about to start and that no
 	// earlier check has predicted to exit. These fields change that selection.
-	brokersOnly   bool // omit the nodes without the broker role
-	includeFailed bool // add the nodes that will exit
-	includeReady  bool // add the nodes that are already running
+	BrokersOnly   bool // omit the nodes without the broker role
+	IncludeFailed bool // add the nodes that will exit
+	IncludeReady  bool // add the nodes that are already running
 
-	eachNode func(*pass, *node) // called once for each selected node
-	cluster  func(*pass)        // called once
+	EachNode func(*Pass, *Node) // called once for each selected node
+	Cluster  func(*Pass)        // called once
 }
 
-// diskFacts are the kinds of facts that are read from a node's log directories.
-const diskFacts = collect.KindDirectories | collect.KindReplicas | collect.KindMetadataLog
+// DiskFacts are the kinds of facts that are read from a node's log directories.
+const DiskFacts = collect.KindDirectories | collect.KindReplicas | collect.KindMetadataLog
 
 // concernsElection reports whether a check applies only while there is no active controller.
-func (c *check) concernsElection() bool {
-	return c.stage == stageQuorumState || c.stage == stageVoters || c.stage == stageElected
+func (c *Check) concernsElection() bool {
+	return c.Stage == StageQuorumState || c.Stage == StageVoters || c.Stage == StageElected
 }
 
-// appliesTo reports whether the check's eachNode function is called for n.
-func (c *check) appliesTo(n *node) bool {
+// appliesTo reports whether the check's EachNode function is called for n.
+func (c *Check) appliesTo(n *Node) bool {
 	switch {
-	case c.brokersOnly && !n.IsBroker():
+	case c.BrokersOnly && !n.IsBroker():
 		return false
-	case n.facts.Ready:
-		return c.includeReady
+	case n.Facts.Ready:
+		return c.IncludeReady
 	default:
-		return c.includeFailed || !n.exits()
+		return c.IncludeFailed || !n.Exits()
 	}
 }

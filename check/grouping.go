@@ -14,9 +14,9 @@ type Causality interface {
 	Explains(cause, f finding.Finding) bool
 }
 
-// groupByCause sorts findings, and moves each finding that another one explains into that
+// GroupByCause sorts findings, and moves each finding that another one explains into that
 // finding's Related list. It drops a finding that is a less precise copy of another.
-func groupByCause(findings []finding.Finding, analysis Causality) []finding.Finding {
+func GroupByCause(findings []finding.Finding, analysis Causality) []finding.Finding {
 	causes := []finding.Finding{}
 	for _, f := range slices.SortedStableFunc(slices.Values(findings), analysis.Compare) {
 		if slices.ContainsFunc(causes, func(cause finding.Finding) bool { return isLessPreciseCopy(f, cause) }) {

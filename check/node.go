@@ -14,87 +14,88 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// node combines the facts about a node with what the checks have predicted so far.
+// Node combines the facts about a node with what the checks have predicted so far.
 // Checks must not use the Disk or ReadFile of the embedded settings.
-type node struct {
+type Node struct {
 	*config.Node
-	facts   *collect.Node
-	version release.Release
-	now     time.Time // when the facts were collected
+	Facts   *collect.Node
+	Version release.Release
+	Now     time.Time // when the facts were collected
 
-	// log is the node's metadata log. It is empty, not nil, if the log is unknown.
-	log *collect.MetadataLog
+	// Log is the node's metadata log. It is empty, not nil, if the log is unknown.
+	Log *collect.MetadataLog
 
-	// effective adds the dynamic configs in the newest known metadata to the embedded settings,
+	// Effective adds the dynamic configs in the newest known metadata to the embedded settings,
 	// which are those in the file.
-	effective *config.Effective
+	Effective *config.Effective
 
-	// replacedStores are the stores that dynamic configs put into effect, by listener.
-	replacedStores map[string]collect.Fact[collect.Stores]
+	// ReplacedStores are the stores that dynamic configs put into effect, by listener.
+	ReplacedStores map[string]collect.Fact[collect.Stores]
 
-	outcome      Outcome
+	Outcome      Outcome
 	kafkaMessage string // the error that the node logs if it exits; may be empty
 
-	// isUnformatted is true if the node exits because a directory is not formatted.
-	isUnformatted bool
+	// IsUnformatted is true if the node exits because a directory is not formatted.
+	IsUnformatted bool
 
-	// offline maps the log directories that Kafka will treat as failed to the cause.
-	offline map[string]finding.Finding
+	// Offline maps the log directories that Kafka will treat as failed to the cause.
+	Offline map[string]finding.Finding
 
-	replicaIndex map[string]replica // see replicas
+	replicaIndex map[string]StoredReplica // see replicas
 }
 
-// replica is a replica together with its log directory.
-type replica struct {
+// StoredReplica is a replica together with its log directory.
+type StoredReplica struct {
 	*collect.Replica
-	dir *collect.Directory
+	Dir *collect.Directory
 }
 
 // newNode returns a node that is assumed to start until a check predicts otherwise.
-func newNode(facts *collect.Node, version release.Release) *node {
-	n := &node{
+func newNode(facts *collect.Node, version release.Release) *Node {
+	n := &Node{
 		Node:    facts.Settings(),
-		facts:   facts,
-		version: version,
-		log:     facts.MetadataLog.Value,
-		outcome: Starts,
-		offline: map[string]finding.Finding{},
+		Facts:   facts,
+		Version: version,
+		Log:     facts.MetadataLog.Value,
+		Outcome: Starts,
+		Offline: map[string]finding.Finding{},
 	}
 	if !facts.MetadataLog.Known() {
 		const noEpoch = -1
-		n.log = &collect.MetadataLog{EndEpoch: noEpoch, State: &collect.Metadata{Image: image.New()}}
+		n.Log = &collect.MetadataLog{EndEpoch: noEpoch, State: &collect.Metadata{Image: image.New()}}
 	}
 	return n
 }
 
-// exits reports whether an earlier check has predicted that the node will exit.
-func (n *node) exits() bool {
-	return n.outcome == Exits
+// Exits reports whether an earlier check has predicted that the node will exit.
+func (n *Node) Exits() bool {
+	return n.Outcome == Exits
 }
 
-// startsOnceFormatted reports whether the node will not exit, or will exit only because a
+// StartsOnceFormatted reports whether the node will not exit, or will exit only because a
 // directory has yet to be formatted.
-func (n *node) startsOnceFormatted() bool {
-	return !n.exits() || n.isUnformatted
+func (n *Node) StartsOnceFormatted() bool {
+	return !n.Exits() || n.IsUnformatted
 }
 
-func (n *node) hasMetadataRecords() bool {
-	return n.log.EndOffset > 0
+// HasMetadataRecords reports whether the node's metadata log is known and not empty.
+func (n *Node) HasMetadataRecords() bool {
+	return n.Log.EndOffset > 0
 }
 
-// metadataDirectory returns the facts about metadata.log.dir. They are all unknown if the
+// MetadataDirectory returns the facts about metadata.log.dir. They are all unknown if the
 // directory was not examined.
-func (n *node) metadataDirectory() *collect.Directory {
-	if dir := n.facts.Directory(n.MetadataLogDir); dir != nil {
+func (n *Node) MetadataDirectory() *collect.Directory {
+	if dir := n.Facts.Directory(n.MetadataLogDir); dir != nil {
 		return dir
 	}
 	return &collect.Directory{Path: n.MetadataLogDir}
 }
 
-// dataDirectories returns the directories in log.dirs.
-func (n *node) dataDirectories() []*collect.Directory {
+// DataDirectories returns the directories in log.dirs.
+func (n *Node) DataDirectories() []*collect.Directory {
 	var dirs []*collect.Directory
-	for _, dir := range n.facts.Directories {
+	for _, dir := range n.Facts.Directories {
 		if slices.Contains(n.LogDirs, dir.Path) {
 			dirs = append(dirs, dir)
 		}
@@ -102,21 +103,22 @@ func (n *node) dataDirectories() []*collect.Directory {
 	return dirs
 }
 
-// loadedDirectories returns the directories from which a broker will load replicas.
-func (n *node) loadedDirectories() []*collect.Directory {
-	return slices.DeleteFunc(n.dataDirectories(), func(dir *collect.Directory) bool {
-		return !dir.Contents.Known() || n.isOffline(dir.Path)
+// LoadedDirectories returns the directories from which a broker will load replicas.
+func (n *Node) LoadedDirectories() []*collect.Directory {
+	return slices.DeleteFunc(n.DataDirectories(), func(dir *collect.Directory) bool {
+		return !dir.Contents.Known() || n.IsOffline(dir.Path)
 	})
 }
 
-func (n *node) isOffline(path string) bool {
-	_, offline := n.offline[path]
+// IsOffline reports whether Kafka will treat a log directory as failed.
+func (n *Node) IsOffline(path string) bool {
+	_, offline := n.Offline[path]
 	return offline
 }
 
-// directoryWithID returns the node's directory that has the given ID, or nil.
-func (n *node) directoryWithID(id clusterid.ID) *collect.Directory {
-	for _, dir := range n.facts.Directories {
+// DirectoryWithID returns the node's directory that has the given ID, or nil.
+func (n *Node) DirectoryWithID(id clusterid.ID) *collect.Directory {
+	for _, dir := range n.Facts.Directories {
 		if own := dir.Meta.Value.DirectoryID; own != nil && *own == id {
 			return dir
 		}
@@ -124,42 +126,43 @@ func (n *node) directoryWithID(id clusterid.ID) *collect.Directory {
 	return nil
 }
 
-// replicas returns the replicas in all of the node's log directories, keyed by
+// Replicas returns the replicas in all of the node's log directories, keyed by
 // TOPIC-PARTITION.
-func (n *node) replicas() map[string]replica {
+func (n *Node) Replicas() map[string]StoredReplica {
 	if n.replicaIndex == nil {
-		n.replicaIndex = map[string]replica{}
-		for _, dir := range n.facts.Directories {
+		n.replicaIndex = map[string]StoredReplica{}
+		for _, dir := range n.Facts.Directories {
 			if !dir.Contents.Known() {
 				continue
 			}
 			for _, r := range dir.Contents.Value.Replicas {
-				n.replicaIndex[r.Name] = replica{Replica: r, dir: dir}
+				n.replicaIndex[r.Name] = StoredReplica{Replica: r, Dir: dir}
 			}
 		}
 	}
 	return n.replicaIndex
 }
 
-// quorumPlace returns the place in the configuration file that names the controllers.
-func (n *node) quorumPlace() finding.Place {
+// QuorumPlace returns the place in the configuration file that names the controllers.
+func (n *Node) QuorumPlace() finding.Place {
 	return n.Place("controller.quorum.voters", "controller.quorum.bootstrap.servers")
 }
 
-// ensureCommand returns a command that formats the node's unformatted directories.
-func (n *node) ensureCommand() string {
-	command := fmt.Sprintf("kraftctl ensure %s -t auto --kafka-version %s", text.ShellQuote(n.File), n.version)
+// EnsureCommand returns a command that formats the node's unformatted directories.
+func (n *Node) EnsureCommand() string {
+	command := fmt.Sprintf("kraftctl ensure %s -t auto --kafka-version %s", text.ShellQuote(n.File), n.Version)
 	if n.IsController() && len(n.Voters) == 0 {
 		command += " --no-initial-controllers"
 	}
 	return command
 }
 
-func partitionName(topic *image.Topic, partition *image.Partition) string {
+// PartitionName returns the name of a partition in the form TOPIC-PARTITION.
+func PartitionName(topic *image.Topic, partition *image.Partition) string {
 	return fmt.Sprintf("%s-%d", topic.Name, partition.ID)
 }
 
-// replacedStores returns the keystores and truststores that dynamic configs make a broker
+// ReplacedStores returns the keystores and truststores that dynamic configs make a broker
 // use instead of those in its configuration file, by listener.
 func replacedStores(cluster *collect.Cluster, broker *collect.Node) map[string]collect.Fact[collect.Stores] {
 	if len(broker.DynamicStores) == 0 {

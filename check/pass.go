@@ -10,40 +10,40 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// pass is the state of one call of [Run]. A check reads the facts from it, and reports
+// Pass is the state of one call of [Run]. A check reads the facts from it, and reports
 // its results through the methods in this file.
-type pass struct {
-	cluster *collect.Cluster
-	version release.Release
+type Pass struct {
+	Cluster *collect.Cluster
+	Version release.Release
 
 	// Each of these lists includes the previous one.
-	nodes      []*node // the nodes that are about to start
-	allNodes   []*node // adds the nodes that are already running
-	givenNodes []*node // adds the nodes that doctor cannot simulate for lack of a valid node.id
+	Nodes      []*Node // the nodes that are about to start
+	AllNodes   []*Node // adds the nodes that are already running
+	GivenNodes []*Node // adds the nodes that doctor cannot simulate for lack of a valid node.id
 
-	// isPartial is true if the cluster may have nodes that the simulation cannot account
+	// IsPartial is true if the cluster may have nodes that the simulation cannot account
 	// for, because they were not given or their metadata logs are unknown.
-	isPartial bool
+	IsPartial bool
 
-	// election and metadata are set from stageElected on. metadata is nil if there is no
+	// Election and metadata are set from StageElected on. metadata is nil if there is no
 	// leader, unless a node's own metadata log is used instead; see simulateElection.
-	election       election
-	metadata       *image.Image
-	metadataSource metadataSource
+	Election       Election
+	Metadata       *image.Image
+	MetadataSource MetadataSource
 
-	// assumption is a clause that states what the current check takes for granted. While it
+	// Assumption is a clause that states what the current check takes for granted. While it
 	// is not empty, errors become warnings and do not change the outcome of a node.
-	assumption string
+	Assumption string
 
-	// remote is the evidence for mayHaveRemoteData, which sets it.
+	// remote is the evidence for MayHaveRemoteData, which sets it.
 	remote *collect.RemoteStorage
 
 	// cache holds the results of [Cached], by their type.
 	cache map[reflect.Type]any
 
 	// The results so far. [Report] documents them.
-	findings         []finding.Finding
-	hazards          []Hazard
+	Findings         []finding.Finding
+	Hazards          []Hazard
 	notChecked       []finding.Skipped
 	failedGuards     []FailedGuard
 	needsControllers bool
@@ -51,33 +51,39 @@ type pass struct {
 	checked          []finding.Area
 }
 
-// metadataSource identifies where pass.metadata comes from.
-type metadataSource int
+// MetadataSource identifies where Pass.Metadata comes from.
+type MetadataSource int
 
+// The sources of the metadata.
 const (
-	fromOwnCopy       metadataSource = iota // a node's own log, which may be stale
-	fromElectedLeader                       // the log of the controller that will be elected
-	fromLiveCluster                         // the active controller
+	FromOwnCopy       MetadataSource = iota // a node's own log, which may be stale
+	FromElectedLeader                       // the log of the controller that will be elected
+	FromLiveCluster                         // the active controller
 )
 
-// newPass returns the state before the first check, in which every node is expected to start.
-func newPass(cluster *collect.Cluster) *pass {
-	p := &pass{cluster: cluster, version: cluster.Version.Value, isPartial: cluster.Partial, cache: map[reflect.Type]any{}}
+// NewPass returns the state before the first check, in which every node is expected to start.
+func NewPass(cluster *collect.Cluster) *Pass {
+	p := &Pass{
+		Cluster:   cluster,
+		Version:   cluster.Version.Value,
+		IsPartial: cluster.Partial,
+		cache:     map[reflect.Type]any{},
+	}
 	for _, facts := range cluster.Nodes {
-		n := newNode(facts, p.version)
-		n.now = cluster.Time
-		n.effective = facts.ConfigInEffect(cluster.NewestMetadata())
-		n.replacedStores = replacedStores(cluster, facts)
-		p.allNodes = append(p.allNodes, n)
-		p.givenNodes = append(p.givenNodes, n)
+		n := newNode(facts, p.Version)
+		n.Now = cluster.Time
+		n.Effective = facts.ConfigInEffect(cluster.NewestMetadata())
+		n.ReplacedStores = replacedStores(cluster, facts)
+		p.AllNodes = append(p.AllNodes, n)
+		p.GivenNodes = append(p.GivenNodes, n)
 		if facts.Ready {
 			continue
 		}
-		p.nodes = append(p.nodes, n)
+		p.Nodes = append(p.Nodes, n)
 
 		// An election cannot be predicted without the log of every voter.
 		if n.IsController() && !facts.MetadataLog.Known() {
-			p.isPartial = true
+			p.IsPartial = true
 		}
 	}
 	return p
@@ -85,7 +91,7 @@ func newPass(cluster *collect.Cluster) *pass {
 
 // Cached returns the result of compute, which is called only once in a pass. The result is
 // identified by its type, so T must be a type that only the caller uses.
-func Cached[T any](p *pass, compute func() T) T {
+func Cached[T any](p *Pass, compute func() T) T {
 	key := reflect.TypeFor[T]()
 	value, ok := p.cache[key].(T)
 	if !ok {
@@ -95,85 +101,85 @@ func Cached[T any](p *pass, compute func() T) T {
 	return value
 }
 
-// assume downgrades the errors that the current check reports from now on to warnings that
+// Assume downgrades the errors that the current check reports from now on to warnings that
 // state the assumption. An earlier assumption takes precedence.
-func (p *pass) assume(assumption string) {
-	if p.assumption == "" {
-		p.assumption = assumption
+func (p *Pass) Assume(assumption string) {
+	if p.Assumption == "" {
+		p.Assumption = assumption
 	}
 }
 
-// report records a finding that does not affect whether a node starts.
-func (p *pass) report(f finding.Finding) {
-	if p.assumption != "" {
+// Report records a finding that does not affect whether a node starts.
+func (p *Pass) Report(f finding.Finding) {
+	if p.Assumption != "" {
 		f.Severity = min(f.Severity, finding.Warning)
-		f = f.WithEvidence("this finding assumes that " + p.assumption)
+		f = f.WithEvidence("this finding assumes that " + p.Assumption)
 	}
-	if !slices.ContainsFunc(p.findings, f.Duplicates) {
-		p.findings = append(p.findings, f)
+	if !slices.ContainsFunc(p.Findings, f.Duplicates) {
+		p.Findings = append(p.Findings, f)
 	}
 }
 
-// reportOrReplace is like report, but first removes an earlier finding that f duplicates.
-func (p *pass) reportOrReplace(f finding.Finding) {
-	p.findings = slices.DeleteFunc(p.findings, f.Duplicates)
-	p.report(f)
+// ReportOrReplace is like report, but first removes an earlier finding that f duplicates.
+func (p *Pass) ReportOrReplace(f finding.Finding) {
+	p.Findings = slices.DeleteFunc(p.Findings, f.Duplicates)
+	p.Report(f)
 }
 
-// exit records that a node will exit and log kafkaMessage. It does nothing if an earlier
+// Exit records that a node will exit and log kafkaMessage. It does nothing if an earlier
 // problem already stops the node.
-func (p *pass) exit(n *node, f finding.Finding, kafkaMessage string) {
-	if n.outcome != Starts {
+func (p *Pass) Exit(n *Node, f finding.Finding, kafkaMessage string) {
+	if n.Outcome != Starts {
 		return
 	}
-	p.report(f)
-	if p.assumption == "" {
-		n.outcome = Exits
+	p.Report(f)
+	if p.Assumption == "" {
+		n.Outcome = Exits
 		n.kafkaMessage = kafkaMessage
 	}
 }
 
-// neverReady records that a node will keep running without becoming ready.
-func (p *pass) neverReady(n *node, f finding.Finding) {
-	p.report(f)
-	if n.outcome == Starts && p.assumption == "" {
-		n.outcome = NeverReady
+// NeverReady records that a node will keep running without becoming ready.
+func (p *Pass) NeverReady(n *Node, f finding.Finding) {
+	p.Report(f)
+	if n.Outcome == Starts && p.Assumption == "" {
+		n.Outcome = NeverReady
 	}
 }
 
-// hazard records a finding that predicts irreversible harm. If the check rests on an
+// Hazard records a finding that predicts irreversible harm. If the check rests on an
 // assumption, the finding is only a warning.
-func (p *pass) hazard(h Hazard) {
-	p.report(h.Finding)
-	if p.assumption == "" {
-		p.hazards = append(p.hazards, h)
+func (p *Pass) Hazard(h Hazard) {
+	p.Report(h.Finding)
+	if p.Assumption == "" {
+		p.Hazards = append(p.Hazards, h)
 	}
 }
 
-// skip records that a single item, such as one password, could not be checked. A check
-// need not call it for the facts in check.needs.
-func (p *pass) skip(what, because string) {
+// Skip records that a single item, such as one password, could not be checked. A check
+// need not call it for the facts in Check.Needs.
+func (p *Pass) Skip(what, because string) {
 	skipped := finding.Skipped{What: what, Because: because}
 	if !slices.Contains(p.notChecked, skipped) {
 		p.notChecked = append(p.notChecked, skipped)
 	}
 }
 
-// markChecked records that a check of an area had the facts that it needs.
-func (p *pass) markChecked(area finding.Area) {
+// MarkChecked records that a check of an area had the facts that it needs.
+func (p *Pass) MarkChecked(area finding.Area) {
 	p.checked = append(p.checked, area)
 }
 
-// requestLiveMetadata sets [Report.NeedsControllers], because the active controller could
+// RequestLiveMetadata sets [Report.NeedsControllers], because the active controller could
 // confirm or refute a finding. It does nothing if the caller has already tried to query
 // the controllers, or if the metadata comes from the simulated leader.
-func (p *pass) requestLiveMetadata() {
-	live := p.cluster.LiveMetadata
+func (p *Pass) RequestLiveMetadata() {
+	live := p.Cluster.LiveMetadata
 	wasAsked := live.Known() || live.Reason.Cause != collect.NotCollected
-	if !wasAsked && p.metadataSource != fromElectedLeader {
+	if !wasAsked && p.MetadataSource != FromElectedLeader {
 		p.needsControllers = true
 	}
 }
 
-// ownCopyIsCurrent is the assumption behind findings that rest on a node's own metadata log.
-const ownCopyIsCurrent = "the node's own copy of the cluster metadata is up to date"
+// OwnCopyIsCurrent is the assumption behind findings that rest on a node's own metadata log.
+const OwnCopyIsCurrent = "the node's own copy of the cluster metadata is up to date"

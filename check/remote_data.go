@@ -13,56 +13,56 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-// bestMetadata returns p.metadata, or else the newest metadata on any disk, or nil.
-func (p *pass) bestMetadata() *image.Image {
-	return cmp.Or(p.metadata, p.cluster.NewestMetadata())
+// BestMetadata returns p.Metadata, or else the newest metadata on any disk, or nil.
+func (p *Pass) BestMetadata() *image.Image {
+	return cmp.Or(p.Metadata, p.Cluster.NewestMetadata())
 }
 
-// mayHaveRemoteData reports whether a partition has records in remote storage, or whether
-// that is unknown. It must not be called before stageElected.
-func (p *pass) mayHaveRemoteData(topicID clusterid.ID, partition int32) bool {
+// MayHaveRemoteData reports whether a partition has records in remote storage, or whether
+// that is unknown. It must not be called before StageElected.
+func (p *Pass) MayHaveRemoteData(topicID clusterid.ID, partition int32) bool {
 	if p.remote == nil {
 		var dirs []*collect.Directory
-		for _, n := range p.allNodes {
-			dirs = append(dirs, n.facts.Directories...)
+		for _, n := range p.AllNodes {
+			dirs = append(dirs, n.Facts.Directories...)
 		}
-		p.remote = collect.NewRemoteStorage(p.bestMetadata(), dirs)
+		p.remote = collect.NewRemoteStorage(p.BestMetadata(), dirs)
 	}
 	hasData := p.remote.HasData(topicID, partition)
 	return hasData.Value || !hasData.Known()
 }
 
-// dependsOnRemoteData reports whether a replica has ever held records, and its partition may
+// DependsOnRemoteData reports whether a replica has ever held records, and its partition may
 // have some in remote storage. Such a replica can consist of one empty segment.
-func (p *pass) dependsOnRemoteData(r *collect.Replica) bool {
+func (p *Pass) DependsOnRemoteData(r *collect.Replica) bool {
 	if r.EndOffset == 0 {
 		return false
 	}
 
 	topicID := r.TopicID
-	if metadata := p.bestMetadata(); topicID == clusterid.Zero && metadata != nil {
+	if metadata := p.BestMetadata(); topicID == clusterid.Zero && metadata != nil {
 		if topic := metadata.Topics.ByName(r.Topic); topic != nil {
 			topicID = topic.ID // partition.metadata is missing or corrupt
 		}
 	}
-	return p.mayHaveRemoteData(topicID, r.Partition)
+	return p.MayHaveRemoteData(topicID, r.Partition)
 }
 
-// withRemoteData returns those of the named partitions that may have records in remote storage.
-func (p *pass) withRemoteData(names []string) []string {
-	metadata := p.bestMetadata()
+// WithRemoteData returns those of the named partitions that may have records in remote storage.
+func (p *Pass) WithRemoteData(names []string) []string {
+	metadata := p.BestMetadata()
 	return sliceutil.Filter(names, func(name string) bool {
 		topicName, number, isValid := history.SplitTopicPartition(name)
 		if !isValid || metadata == nil {
 			return false
 		}
 		topic := metadata.Topics.ByName(topicName)
-		return topic != nil && p.mayHaveRemoteData(topic.ID, number)
+		return topic != nil && p.MayHaveRemoteData(topic.ID, number)
 	})
 }
 
-// tieredCheckpoint returns what a replica's own log-start-offset-checkpoint shows. The boolean
+// TieredCheckpoint returns what a replica's own log-start-offset-checkpoint shows. The boolean
 // is false unless the file lists the replica as a tiered one.
-func (r replica) tieredCheckpoint() (collect.TieredReplica, bool) {
-	return r.dir.Contents.Value.Tiering.Find(r.Replica)
+func (r StoredReplica) TieredCheckpoint() (collect.TieredReplica, bool) {
+	return r.Dir.Contents.Value.Tiering.Find(r.Replica)
 }

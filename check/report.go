@@ -31,8 +31,8 @@ type Report struct {
 	// safe. The caller should set Cluster.LiveMetadata and call [Run] again.
 	NeedsControllers bool `json:"-"`
 
-	// needsSecondLook is true if a finding may be a change in progress; see [pass.secondLook].
-	needsSecondLook bool `json:"-"`
+	// NeedsSecondLook is true if a finding may be a change in progress; see [Pass.SecondLook].
+	NeedsSecondLook bool `json:"-"`
 }
 
 // OK reports whether all nodes will start and no error was found.

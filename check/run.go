@@ -10,7 +10,7 @@ import (
 
 // Run performs checks in the order of their stages. It does not modify cluster.
 func Run(cluster *collect.Cluster, checks List) *Report {
-	p := newPass(cluster)
+	p := NewPass(cluster)
 	for _, c := range checks.inOrder() {
 		if c.concernsElection() && cluster.LiveMetadata.Known() {
 			continue // the cluster already has an active controller
@@ -21,14 +21,14 @@ func Run(cluster *collect.Cluster, checks List) *Report {
 }
 
 // runCheck runs a check for the whole cluster, or for each node to which it applies.
-func (p *pass) runCheck(c *check) {
-	if c.cluster != nil {
-		p.runWithInputs(c, c.subject, p.clusterInputs(c), func() { c.cluster(p) })
+func (p *Pass) runCheck(c *Check) {
+	if c.Cluster != nil {
+		p.runWithInputs(c, c.Subject, p.clusterInputs(c), func() { c.Cluster(p) })
 		return
 	}
 	for _, n := range p.nodesFor(c) {
 		if c.appliesTo(n) {
-			p.runWithInputs(c, c.subject+" of "+n.Title(), p.nodeInputs(c, n), func() { c.eachNode(p, n) })
+			p.runWithInputs(c, c.Subject+" of "+n.Title(), p.nodeInputs(c, n), func() { c.EachNode(p, n) })
 		}
 	}
 }
@@ -47,42 +47,42 @@ func (s *inputState) lower(certainty collect.Certainty, reason collect.Reason) {
 }
 
 // nodeInputs returns the state of the inputs that a check needs for one node.
-func (p *pass) nodeInputs(c *check, n *node) inputState {
+func (p *Pass) nodeInputs(c *Check, n *Node) inputState {
 	var inputs inputState
-	inputs.certainty, inputs.reason = p.cluster.Certainty(n.facts, c.needs)
-	inputs.lower(p.metadataCertainty(c.metadata, n))
+	inputs.certainty, inputs.reason = p.Cluster.Certainty(n.Facts, c.Needs)
+	inputs.lower(p.metadataCertainty(c.Metadata, n))
 	return inputs
 }
 
 // clusterInputs returns the state of the inputs that a check needs for the cluster and for
 // all nodes that are about to start.
-func (p *pass) clusterInputs(c *check) inputState {
+func (p *Pass) clusterInputs(c *Check) inputState {
 	var inputs inputState
-	inputs.certainty, inputs.reason = p.cluster.Certainty(nil, c.needs)
-	for _, n := range p.nodes {
-		inputs.lower(p.cluster.Certainty(n.facts, c.needs))
+	inputs.certainty, inputs.reason = p.Cluster.Certainty(nil, c.Needs)
+	for _, n := range p.Nodes {
+		inputs.lower(p.Cluster.Certainty(n.Facts, c.Needs))
 	}
-	inputs.lower(p.metadataCertainty(c.metadata, nil))
+	inputs.lower(p.metadataCertainty(c.Metadata, nil))
 	return inputs
 }
 
 // runWithInputs calls run, or records the check as skipped if one of its inputs is unknown.
 // If an input is only assumed, the errors that run reports become warnings.
-func (p *pass) runWithInputs(c *check, subject string, inputs inputState, run func()) {
+func (p *Pass) runWithInputs(c *Check, subject string, inputs inputState, run func()) {
 	if inputs.certainty == collect.Unknown {
 		p.recordSkip(c, subject, inputs.reason)
 		return
 	}
 
-	p.assumption = "" // discard the assumption of the previous check
+	p.Assumption = "" // discard the assumption of the previous check
 	if inputs.certainty == collect.Assumed {
-		p.assume(cmp.Or(inputs.reason.Message, "facts that were not observed are true"))
+		p.Assume(cmp.Or(inputs.reason.Message, "facts that were not observed are true"))
 	}
 	p.runProtected(c, subject, run)
 }
 
 // runProtected calls run, and records the check as skipped if it panics.
-func (p *pass) runProtected(c *check, subject string, run func()) {
+func (p *Pass) runProtected(c *Check, subject string, run func()) {
 	defer func() {
 		if problem := recover(); problem != nil {
 			p.recordSkip(c, subject, collect.PanicReason(problem))
@@ -94,15 +94,15 @@ func (p *pass) runProtected(c *check, subject string, run func()) {
 // recordSkip lists a check in [Report.NotChecked], unless the command deliberately did not
 // collect the check's facts. If a problem on this machine stopped a check for hazards, the
 // check is also listed in [Report.FailedGuards].
-func (p *pass) recordSkip(c *check, subject string, reason collect.Reason) {
+func (p *Pass) recordSkip(c *Check, subject string, reason collect.Reason) {
 	if reason.Cause == collect.NotCollected {
 		return
 	}
-	p.skip(subject, reason.String())
+	p.Skip(subject, reason.String())
 
 	switch reason.Cause {
 	case collect.InternalError, collect.LocalError, collect.PermissionDenied:
-		if c.findsHazards {
+		if c.FindsHazards {
 			p.failedGuards = append(p.failedGuards, FailedGuard{Subject: subject, Reason: reason})
 		}
 	}
@@ -110,13 +110,13 @@ func (p *pass) recordSkip(c *check, subject string, reason collect.Reason) {
 
 // metadataCertainty returns the certainty of the cluster metadata for a check. n is nil
 // for a check of the whole cluster.
-func (p *pass) metadataCertainty(need metadataNeed, n *node) (collect.Certainty, collect.Reason) {
-	if need == noMetadata {
+func (p *Pass) metadataCertainty(need MetadataNeed, n *Node) (collect.Certainty, collect.Reason) {
+	if need == NoMetadata {
 		return collect.Observed, collect.Reason{}
 	}
 
-	if p.metadata == nil {
-		if n != nil && p.isPartial && n.willLoadReplicas() {
+	if p.Metadata == nil {
+		if n != nil && p.IsPartial && n.willLoadReplicas() {
 			const message = "the node's metadata log is empty, and no controller has provided the cluster metadata"
 			return collect.Unknown, collect.Reason{Cause: collect.NotAvailable, Message: message}
 		}
@@ -124,68 +124,68 @@ func (p *pass) metadataCertainty(need metadataNeed, n *node) (collect.Certainty,
 		return collect.Unknown, collect.Reason{Cause: collect.NotCollected}
 	}
 
-	if need == currentMetadata && p.metadataSource == fromOwnCopy {
-		return collect.Assumed, collect.Reason{Message: ownCopyIsCurrent}
+	if need == CurrentMetadata && p.MetadataSource == FromOwnCopy {
+		return collect.Assumed, collect.Reason{Message: OwnCopyIsCurrent}
 	}
 	return collect.Observed, collect.Reason{}
 }
 
 // willLoadReplicas reports whether the node has replicas and will start, either as it is
 // or after its directories are formatted.
-func (n *node) willLoadReplicas() bool {
-	return len(n.replicas()) > 0 && n.startsOnceFormatted()
+func (n *Node) willLoadReplicas() bool {
+	return len(n.Replicas()) > 0 && n.StartsOnceFormatted()
 }
 
 // buildReport returns the results of all checks. Its slices are empty instead of nil, so
 // that they are encoded as JSON arrays.
-func (p *pass) buildReport() *Report {
+func (p *Pass) buildReport() *Report {
 	report := &Report{
 		Version:          1,
-		KafkaVersion:     p.version,
+		KafkaVersion:     p.Version,
 		Nodes:            []NodeOutcome{},
-		Report:           finding.NewReport(p.findings, p.notChecked),
-		Hazards:          p.hazards,
+		Report:           finding.NewReport(p.Findings, p.notChecked),
+		Hazards:          p.Hazards,
 		FailedGuards:     p.failedGuards,
 		NeedsControllers: p.needsControllers,
-		needsSecondLook:  p.needsSecondLook,
+		NeedsSecondLook:  p.needsSecondLook,
 	}
 	report.Checked = p.checked
 	slices.SortStableFunc(report.Findings, func(a, b finding.Finding) int {
 		return cmp.Compare(b.Severity, a.Severity)
 	})
 
-	for _, n := range p.nodes {
+	for _, n := range p.Nodes {
 		report.Nodes = append(report.Nodes, NodeOutcome{
 			File:         n.File,
 			NodeID:       n.NodeID,
 			Roles:        n.Roles.Names(),
 			Outcome:      p.finalOutcome(n),
-			Empty:        n.log.EndOffset == 0 && len(n.replicas()) == 0,
+			Empty:        n.Log.EndOffset == 0 && len(n.Replicas()) == 0,
 			KafkaMessage: n.kafkaMessage,
 		})
 	}
-	if leader := p.election.leader; leader != nil {
-		report.Leader = &Leader{NodeID: leader.NodeID, EndOffset: leader.log.EndOffset}
+	if leader := p.Election.Leader; leader != nil {
+		report.Leader = &Leader{NodeID: leader.NodeID, EndOffset: leader.Log.EndOffset}
 	}
-	report.maskResolvedValues(p.cluster)
+	report.maskResolvedValues(p.Cluster)
 	return report
 }
 
 // finalOutcome returns the prediction for a node. It does not promise a start if the node's
 // disks could not be read.
-func (p *pass) finalOutcome(n *node) Outcome {
-	certainty, reason := p.cluster.Certainty(n.facts, diskFacts)
+func (p *Pass) finalOutcome(n *Node) Outcome {
+	certainty, reason := p.Cluster.Certainty(n.Facts, DiskFacts)
 	failedToCollect := certainty == collect.Unknown && reason.Cause != collect.NotCollected
-	if n.outcome == Starts && failedToCollect {
+	if n.Outcome == Starts && failedToCollect {
 		return OutcomeUnknown
 	}
-	return n.outcome
+	return n.Outcome
 }
 
 // nodesFor returns the nodes that a check may apply to.
-func (p *pass) nodesFor(c *check) []*node {
-	if c.stage >= stageDiagnosis {
-		return p.givenNodes
+func (p *Pass) nodesFor(c *Check) []*Node {
+	if c.Stage >= StageDiagnosis {
+		return p.GivenNodes
 	}
-	return p.allNodes
+	return p.AllNodes
 }

@@ -1,10 +1,12 @@
-package check
+package check_test
 
 import (
 	"encoding/json"
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/testkit/scenario"
@@ -13,51 +15,56 @@ import (
 // TestFrameworkHandlesUncertainty checks what becomes of a hazard if the facts that its
 // check needs are assumed or unknown, or if the check panics.
 func TestFrameworkHandlesUncertainty(t *testing.T) {
-	harm := func(p *pass, n *node) {
-		f := NoLeader.At(finding.Place{}, "harm")
-		p.hazard(Hazard{Finding: f})
-		p.exit(n, f, "")
+	harm := func(p *check.Pass, n *check.Node) {
+		f := start.NoLeader.At(finding.Place{}, "harm")
+		p.Hazard(check.Hazard{Finding: f})
+		p.Exit(n, f, "")
 	}
 	type result struct {
 		errors, warnings, hazards, skipped, failedGuards int
-		outcome                                          Outcome
+		outcome                                          check.Outcome
 	}
 
 	tests := []struct {
 		name      string
 		certainty collect.Certainty
 		cause     collect.Cause
-		run       func(*pass, *node)
+		run       func(*check.Pass, *check.Node)
 		want      result
 	}{
-		{name: "observed", certainty: collect.Observed, run: harm, want: result{errors: 1, hazards: 1, outcome: Exits}},
-		{name: "assumed", certainty: collect.Assumed, run: harm, want: result{warnings: 1, outcome: Starts}},
+		{
+			name:      "observed",
+			certainty: collect.Observed,
+			run:       harm,
+			want:      result{errors: 1, hazards: 1, outcome: check.Exits},
+		},
+		{name: "assumed", certainty: collect.Assumed, run: harm, want: result{warnings: 1, outcome: check.Starts}},
 		{
 			name:      "unknown",
 			certainty: collect.Unknown,
 			cause:     collect.NotAvailable,
 			run:       harm,
-			want:      result{skipped: 1, outcome: Starts},
+			want:      result{skipped: 1, outcome: check.Starts},
 		},
 		{
 			name:      "read error",
 			certainty: collect.Unknown,
 			cause:     collect.LocalError,
 			run:       harm,
-			want:      result{skipped: 1, failedGuards: 1, outcome: Starts},
+			want:      result{skipped: 1, failedGuards: 1, outcome: check.Starts},
 		},
 		{
 			name:      "not collected",
 			certainty: collect.Unknown,
 			cause:     collect.NotCollected,
 			run:       harm,
-			want:      result{outcome: Starts},
+			want:      result{outcome: check.Starts},
 		},
 		{
 			name:      "panic",
 			certainty: collect.Observed,
-			run:       func(*pass, *node) { panic("bug") },
-			want:      result{skipped: 1, failedGuards: 1, outcome: Starts},
+			run:       func(*check.Pass, *check.Node) { panic("bug") },
+			want:      result{skipped: 1, failedGuards: 1, outcome: check.Starts},
 		},
 	}
 
@@ -69,9 +76,9 @@ func TestFrameworkHandlesUncertainty(t *testing.T) {
 
 			// A later check must run in every case, without inheriting the assumption.
 			laterCheckRan := false
-			report := Run(cluster, List{
-				{needs: collect.KindVersion, findsHazards: true, eachNode: test.run},
-				{cluster: func(p *pass) { laterCheckRan = p.assumption == "" }},
+			report := check.Run(cluster, check.List{
+				{Needs: collect.KindVersion, FindsHazards: true, EachNode: test.run},
+				{Cluster: func(p *check.Pass) { laterCheckRan = p.Assumption == "" }},
 			})
 
 			got := result{
@@ -114,7 +121,7 @@ func FuzzRunOnJSON(f *testing.F) {
 			return
 		}
 		for _, checks := range scenarioCommands {
-			for _, skipped := range Run(&cluster, checks()).NotChecked {
+			for _, skipped := range check.Run(&cluster, checks()).NotChecked {
 				// Run recovers from a panic in a check. The input can also contain this text.
 				const panicText = "runtime error"
 				if strings.Contains(skipped.Because, panicText) && !strings.Contains(string(data), panicText) {

@@ -1,4 +1,4 @@
-package check
+package check_test
 
 import (
 	"fmt"
@@ -13,6 +13,9 @@ import (
 
 	"github.com/rogpeppe/go-internal/txtar"
 
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/health"
+	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -29,10 +32,10 @@ type scenarioFile struct {
 }
 
 // scenarioCommands maps the first word of a section's name to the checks that it runs.
-var scenarioCommands = map[string]func() List{
-	"ensure":    NodeChecks,
-	"preflight": ClusterChecks,
-	"doctor":    Checks,
+var scenarioCommands = map[string]func() check.List{
+	"ensure":    start.NodeChecks,
+	"preflight": start.ClusterChecks,
+	"doctor":    health.Checks,
 }
 
 // facts returns the cluster that a command sees in the scenario.
@@ -52,10 +55,11 @@ func (s *scenarioFile) facts(t testing.TB, command string) *collect.Cluster {
 }
 
 // allChecks returns every check that a command runs.
-func allChecks() List {
-	var all List
+func allChecks() check.List {
+	var all check.List
 	for _, command := range slices.Sorted(maps.Keys(scenarioCommands)) {
-		all = append(all, scenarioCommands[command]().Filter(func(c *check) bool { return !slices.Contains(all, c) })...)
+		isNew := func(c *check.Check) bool { return !slices.Contains(all, c) }
+		all = append(all, scenarioCommands[command]().Filter(isNew)...)
 	}
 	return all
 }
@@ -108,7 +112,7 @@ func TestScenarios(t *testing.T) {
 				if isInputFile(section.Name) {
 					continue
 				}
-				got := s.run(t, section.Name, Run)
+				got := s.run(t, section.Name, check.Run)
 				if golden.Updating() {
 					s.archive.Files[i].Data = []byte(got)
 				} else if got != string(section.Data) {
@@ -129,24 +133,24 @@ func TestScenarios(t *testing.T) {
 // scenario.
 func TestEveryCheckHasAScenario(t *testing.T) {
 	// Wrap each check to record whether it adds a finding.
-	hasReported := map[*check]bool{}
-	observed := map[*check]*check{}
+	hasReported := map[*check.Check]bool{}
+	observed := map[*check.Check]*check.Check{}
 	for _, original := range allChecks() {
-		observe := func(p *pass, run func()) {
-			before := len(p.findings)
+		observe := func(p *check.Pass, run func()) {
+			before := len(p.Findings)
 			run()
-			hasReported[original] = hasReported[original] || len(p.findings) > before
+			hasReported[original] = hasReported[original] || len(p.Findings) > before
 		}
 		c := *original
-		if c.cluster != nil {
-			c.cluster = func(p *pass) { observe(p, func() { original.cluster(p) }) }
+		if c.Cluster != nil {
+			c.Cluster = func(p *check.Pass) { observe(p, func() { original.Cluster(p) }) }
 		} else {
-			c.eachNode = func(p *pass, n *node) { observe(p, func() { original.eachNode(p, n) }) }
+			c.EachNode = func(p *check.Pass, n *check.Node) { observe(p, func() { original.EachNode(p, n) }) }
 		}
 		observed[original] = &c
 	}
-	runObserved := func(cluster *collect.Cluster, checks List) *Report {
-		return Run(cluster, sliceutil.Map(checks, func(c *check) *check { return observed[c] }))
+	runObserved := func(cluster *collect.Cluster, checks check.List) *check.Report {
+		return check.Run(cluster, sliceutil.Map(checks, func(c *check.Check) *check.Check { return observed[c] }))
 	}
 
 	for _, s := range loadScenarios(t) {
@@ -158,7 +162,7 @@ func TestEveryCheckHasAScenario(t *testing.T) {
 	}
 
 	for _, c := range allChecks() {
-		onlyPrepares := c.stage == stageSelection || c.stage == stageElection
+		onlyPrepares := c.Stage == check.StageSelection || c.Stage == check.StageElection
 		if !hasReported[c] && !onlyPrepares {
 			t.Errorf("%s reports no finding in any scenario", functionName(c))
 		}
@@ -166,16 +170,18 @@ func TestEveryCheckHasAScenario(t *testing.T) {
 }
 
 // functionName returns the name of the function that implements a check.
-func functionName(c *check) string {
-	function := reflect.ValueOf(c.eachNode)
-	if c.cluster != nil {
-		function = reflect.ValueOf(c.cluster)
+func functionName(c *check.Check) string {
+	function := reflect.ValueOf(c.EachNode)
+	if c.Cluster != nil {
+		function = reflect.ValueOf(c.Cluster)
 	}
 	return filepath.Base(runtime.FuncForPC(function.Pointer()).Name())
 }
 
 // run returns the result of a command line such as "ensure --strict".
-func (s *scenarioFile) run(t *testing.T, commandLine string, run func(*collect.Cluster, List) *Report) string {
+func (s *scenarioFile) run(
+	t *testing.T, commandLine string, run func(*collect.Cluster, check.List) *check.Report,
+) string {
 	words := strings.Fields(commandLine)
 	command := words[0]
 	checks, ok := scenarioCommands[command]
@@ -201,13 +207,13 @@ func (s *scenarioFile) run(t *testing.T, commandLine string, run func(*collect.C
 		report = run(cluster, checks())
 	}
 
-	decision := DecideStart(cluster, report, parsePolicy(t, words[1:]))
+	decision := start.DecideStart(cluster, report, parsePolicy(t, words[1:]))
 	return describeReport(report) + query + describeDecision(decision)
 }
 
 // parsePolicy parses the flags in the name of an ensure section.
-func parsePolicy(t *testing.T, flags []string) Policy {
-	var policy Policy
+func parsePolicy(t *testing.T, flags []string) start.Policy {
+	var policy start.Policy
 	for _, flag := range flags {
 		switch name, value, _ := strings.Cut(flag, "="); name {
 		case "--strict":
@@ -224,7 +230,7 @@ func parsePolicy(t *testing.T, flags []string) Policy {
 }
 
 // describeReport formats a report as it appears in the sections of a scenario.
-func describeReport(report *Report) string {
+func describeReport(report *check.Report) string {
 	var out strings.Builder
 	for _, f := range report.Findings {
 		out.WriteString(describeFinding(f))
@@ -251,7 +257,7 @@ func describeFinding(f finding.Finding) string {
 	return strings.Join(lines, "\n  ") + "\n"
 }
 
-func describeDecision(decision Decision) string {
+func describeDecision(decision start.Decision) string {
 	description := fmt.Sprintf("decision: %s\n", decision.Action)
 	for _, blocker := range decision.Blockers {
 		override := "no override"

@@ -13,48 +13,48 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// hasDynamicQuorum reports whether the node takes the voters from its metadata log. From
+// HasDynamicQuorum reports whether the node takes the voters from its metadata log. From
 // Kafka 3.9 on, the log takes precedence over controller.quorum.voters (KIP-853).
-func (n *node) hasDynamicQuorum() bool {
-	return len(n.log.State.Voters) > 0 && n.version >= release.V3_9
+func (n *Node) HasDynamicQuorum() bool {
+	return len(n.Log.State.Voters) > 0 && n.Version >= release.V3_9
 }
 
-// effectiveVoterIDs returns the voters according to the node, in ascending order.
-func (n *node) effectiveVoterIDs() []int32 {
-	if n.hasDynamicQuorum() {
-		return slices.Sorted(maps.Keys(n.log.State.Voters))
+// EffectiveVoterIDs returns the voters according to the node, in ascending order.
+func (n *Node) EffectiveVoterIDs() []int32 {
+	if n.HasDynamicQuorum() {
+		return slices.Sorted(maps.Keys(n.Log.State.Voters))
 	}
 	return n.VoterIDs()
 }
 
-// isVoterFor reports whether n will run as a controller that other counts as a voter.
-func (n *node) isVoterFor(other *node) bool {
-	if !n.IsController() || n.exits() || !slices.Contains(other.effectiveVoterIDs(), n.NodeID) {
+// IsVoterFor reports whether n will run as a controller that other counts as a voter.
+func (n *Node) IsVoterFor(other *Node) bool {
+	if !n.IsController() || n.Exits() || !slices.Contains(other.EffectiveVoterIDs(), n.NodeID) {
 		return false
 	}
-	return !other.hasDynamicQuorum() || n.hasDirectoryOf(other.log.State.Voters[n.NodeID])
+	return !other.HasDynamicQuorum() || n.HasDirectoryOf(other.Log.State.Voters[n.NodeID])
 }
 
-// isVoter reports whether the node will run and counts itself as a voter.
-func (n *node) isVoter() bool {
-	return n.isVoterFor(n)
+// IsVoter reports whether the node will run and counts itself as a voter.
+func (n *Node) IsVoter() bool {
+	return n.IsVoterFor(n)
 }
 
-// hasDirectoryOf reports whether the node has the disk with which a voter was recorded.
+// HasDirectoryOf reports whether the node has the disk with which a voter was recorded.
 // A directory that is not formatted yet counts as a match.
-func (n *node) hasDirectoryOf(voter *image.Voter) bool {
-	if n.lacksDirectoryID() {
+func (n *Node) HasDirectoryOf(voter *image.Voter) bool {
+	if n.LacksDirectoryID() {
 		return false
 	}
-	id := n.metadataDirectory().Meta.Value.DirectoryID
+	id := n.MetadataDirectory().Meta.Value.DirectoryID
 	return id == nil || *id == voter.Directory
 }
 
-// recordedAddress returns the address of a voter in the node's metadata log. Until a leader
+// RecordedAddress returns the address of a voter in the node's metadata log. Until a leader
 // is elected, the voters of a dynamic quorum contact each other only at these addresses
 // (seen on 4.3.1).
-func (n *node) recordedAddress(id int32) (config.Voter, bool) {
-	voter := n.log.State.Voters[id]
+func (n *Node) RecordedAddress(id int32) (config.Voter, bool) {
+	voter := n.Log.State.Voters[id]
 	if voter == nil {
 		return config.Voter{}, false
 	}
@@ -70,8 +70,8 @@ func (n *node) recordedAddress(id int32) (config.Voter, bool) {
 // anyVoterID is the ID of an entry in controller.quorum.bootstrap.servers.
 const anyVoterID = -1
 
-// controllerAddresses returns the controller addresses in the node's configuration.
-func (n *node) controllerAddresses() []config.Voter {
+// ControllerAddresses returns the controller addresses in the node's configuration.
+func (n *Node) ControllerAddresses() []config.Voter {
 	var addresses []config.Voter
 	for _, server := range n.BootstrapServers {
 		host, portText, err := net.SplitHostPort(server)
@@ -86,8 +86,8 @@ func (n *node) controllerAddresses() []config.Voter {
 	return append(addresses, n.Voters...)
 }
 
-// mayListenAt reports whether the node is a controller that an address may lead to.
-func (n *node) mayListenAt(address config.Voter) bool {
+// MayListenAt reports whether the node is a controller that an address may lead to.
+func (n *Node) MayListenAt(address config.Voter) bool {
 	isForOtherNode := address.ID != anyVoterID && address.ID != n.NodeID
 	if !n.IsController() || isForOtherNode {
 		return false
@@ -111,9 +111,9 @@ func areDifferentHosts(a, b string) bool {
 	return first != second && !first.IsUnspecified() && !second.IsUnspecified()
 }
 
-// lacksDirectoryID reports whether Kafka will generate a random ID for the node's formatted
+// LacksDirectoryID reports whether Kafka will generate a random ID for the node's formatted
 // metadata log directory (KafkaRaftServer.initializeLogDirs).
-func (n *node) lacksDirectoryID() bool {
-	meta := n.metadataDirectory().Meta.Value
+func (n *Node) LacksDirectoryID() bool {
+	meta := n.MetadataDirectory().Meta.Value
 	return meta.NodeID != nil && meta.DirectoryID == nil
 }

@@ -5,7 +5,7 @@
 // The result is a [Cluster], a plain value that package check examines without any
 // further I/O:
 //
-//	files, network ──► collect.Cluster ──► check.Run ──► findings ──► check.DecideStart
+//	files, network ──► collect.Cluster ──► check.Run ──► findings ──► start.DecideStart
 //
 // # Observed, assumed and unknown facts
 //

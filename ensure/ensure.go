@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -54,7 +54,7 @@ type Recovery struct {
 	// StartsFirst is true if the plan requires the node to start before the quorum has a leader.
 	StartsFirst bool
 
-	// AcceptedLosses is the value for [check.Policy.AcceptedLosses].
+	// AcceptedLosses is the value for [start.Policy.AcceptedLosses].
 	AcceptedLosses []string
 }
 
@@ -123,7 +123,7 @@ func (r *Request) attempt(ctx context.Context) (Result, error) {
 		return refuseConflicts(cluster, formatting.assessment), nil
 	}
 
-	policy := check.Policy{
+	policy := start.Policy{
 		Strict:          r.Strict,
 		Allow:           r.Allow,
 		HasRecoveryPlan: r.Recovery.HasPlan,
@@ -136,14 +136,14 @@ func (r *Request) attempt(ctx context.Context) (Result, error) {
 // applyDecision reports the decision, and formats the node if the decision requires that.
 func (r *Request) applyDecision(
 	ctx context.Context, cluster *collect.Cluster, formatting plannedFormatting,
-	decision check.Decision, notChecked []finding.Skipped,
+	decision start.Decision, notChecked []finding.Skipped,
 ) (Result, error) {
 	blockersLast := slices.Concat(decision.Warnings, blockerFindings(decision))
 	r.Env.Notes.Diagnose(finding.NewReport(blockersLast, notChecked))
 	result := newResult(cluster, decision, notChecked)
 
 	switch decision.Action {
-	case check.Format:
+	case start.Format:
 		if formatting.explanation != "" {
 			r.Env.Notes.Note(formatting.explanation)
 		}
@@ -153,10 +153,10 @@ func (r *Request) applyDecision(
 		}
 		result.Changed = !r.DryRun && len(result.Plan.Directories) > 0
 
-	case check.Start:
+	case start.Start:
 		// All directories are formatted already.
 
-	default: // check.Wait or check.Refuse
+	default: // start.Wait or start.Refuse
 		result.Refusal = blockedError(cluster.Nodes[0].Settings().Title(), decision, r.Strict)
 	}
 	return result, nil

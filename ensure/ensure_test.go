@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/ensure"
 	"github.com/kraftctl/kraftctl/format"
@@ -119,14 +119,14 @@ func TestRunFormatsOnce(t *testing.T) {
 		name        string
 		clusterID   string
 		dryRun      bool
-		wantAction  check.Action
+		wantAction  start.Action
 		wantChanged bool
 		wantRefusal fault.Kind
 	}{
-		{name: "dry run", clusterID: clusterID, dryRun: true, wantAction: check.Format},
-		{name: "first start", clusterID: clusterID, wantAction: check.Format, wantChanged: true},
-		{name: "restart", clusterID: clusterID, wantAction: check.Start},
-		{name: "other ID", clusterID: otherID, wantAction: check.Refuse, wantRefusal: fault.Conflict},
+		{name: "dry run", clusterID: clusterID, dryRun: true, wantAction: start.Format},
+		{name: "first start", clusterID: clusterID, wantAction: start.Format, wantChanged: true},
+		{name: "restart", clusterID: clusterID, wantAction: start.Start},
+		{name: "other ID", clusterID: otherID, wantAction: start.Refuse, wantRefusal: fault.Conflict},
 	}
 	for _, step := range steps {
 		request, _ := newBroker(t, logDir)
@@ -157,7 +157,7 @@ func TestRunWaitsForClusterAfterFirstDeployment(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if result.Decision.Action != check.Wait || fault.KindOf(result.Refusal) != fault.Findings {
+	if result.Decision.Action != start.Wait || fault.KindOf(result.Refusal) != fault.Findings {
 		t.Errorf("Run() decided %v with the refusal %v, want to wait", result.Decision.Action, result.Refusal)
 	}
 	if process.slept != request.Wait {

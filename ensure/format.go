@@ -7,7 +7,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/stage"
@@ -35,14 +35,14 @@ func (r *Request) planIfNeeded(ctx context.Context, cluster *collect.Cluster) (p
 	needsFormatting := slices.ContainsFunc(stored.Directories, (*collect.Directory).NeedsFormatting)
 
 	// A directory of another cluster or node is reported by the checks, not by the planner.
-	if needsFormatting && !check.HasForeignDirectory(cluster) {
+	if needsFormatting && !start.HasForeignDirectory(cluster) {
 		return r.planFormatting(ctx, cluster)
 	}
 	if !r.usesAuto() {
 		return plannedFormatting{}, nil
 	}
 
-	if cluster.Intent.ClusterID == "" && !check.HasForeignDirectory(cluster) {
+	if cluster.Intent.ClusterID == "" && !start.HasForeignDirectory(cluster) {
 		cluster.Intent.ClusterID = stored.ClusterID()
 	}
 

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -132,7 +132,7 @@ func (n *Node) collect(env *Env, skipUnchangedReplicas bool) *collect.Cluster {
 
 	const assumption = "kraftctl sees all of Kafka's settings, including --override and environment variables"
 	cluster := collect.Collect(collect.Request{
-		Kinds:   check.NodeChecks().Needs(),
+		Kinds:   start.NodeChecks().Needs(),
 		Time:    env.Now(),
 		Version: n.version,
 		Nodes: []collect.NodeRequest{{

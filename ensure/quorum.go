@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/format"
@@ -135,23 +135,23 @@ func (r *Request) decideBootstrap(
 	defer controllers.Close()
 
 	var choice quorum.Decision
-	decision := r.repeatWhileWaiting(ctx, cluster, func() check.Decision {
+	decision := r.repeatWhileWaiting(ctx, cluster, func() start.Decision {
 		peers := quorum.Peers(ctx, controllers)
 		newcomer.Now = r.Env.Now()
 		choice, err = newcomer.Decide(peers)
 
 		// Decide uses the exit code for findings to report that other nodes must start first.
 		if fault.KindOf(err) != fault.Findings {
-			return check.Decision{Action: check.Format}
+			return start.Decision{Action: start.Format}
 		}
 		cause := collect.Unreachable
 		if slices.ContainsFunc(peers, func(peer quorum.Peer) bool { return peer.Err != nil }) {
 			cause = collect.NoAnswer
 		}
 		cluster.Time = newcomer.Now
-		return check.AwaitCluster(cluster, collect.ReasonOf(cause, err))
+		return start.AwaitCluster(cluster, collect.ReasonOf(cause, err))
 	})
-	if decision.Action == check.Wait {
+	if decision.Action == start.Wait {
 		return quorum.Decision{}, &waitError{decision: decision}
 	}
 	return choice, err
@@ -159,7 +159,7 @@ func (r *Request) decideBootstrap(
 
 // waitError reports that formatting cannot be planned until other nodes are running.
 type waitError struct {
-	decision check.Decision // its action is [check.Wait]
+	decision start.Decision // its action is [start.Wait]
 }
 
 func (e *waitError) Error() string { return e.decision.Blockers[0].Message }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -19,7 +19,7 @@ import (
 
 // Result describes what [Run] has decided and done.
 type Result struct {
-	Decision check.Decision
+	Decision start.Decision
 
 	// Report has the findings of Decision: the blockers first, then the warnings.
 	finding.Report
@@ -28,7 +28,7 @@ type Result struct {
 	// [fault.Findings] if the node only has to wait for other nodes.
 	Refusal error
 
-	// Plan is nil unless the decision is [check.Format]. Changed is true if its files have
+	// Plan is nil unless the decision is [start.Format]. Changed is true if its files have
 	// been written.
 	Plan    *format.Plan
 	Changed bool
@@ -40,7 +40,7 @@ type Result struct {
 }
 
 // newResult returns the result of a decision about the only node of cluster.
-func newResult(cluster *collect.Cluster, decision check.Decision, notChecked []finding.Skipped) Result {
+func newResult(cluster *collect.Cluster, decision start.Decision, notChecked []finding.Skipped) Result {
 	node := cluster.Nodes[0]
 	result := Result{
 		Decision:     decision,
@@ -57,13 +57,13 @@ func newResult(cluster *collect.Cluster, decision check.Decision, notChecked []f
 }
 
 // blockerFindings returns the findings that keep the node from starting.
-func blockerFindings(decision check.Decision) []finding.Finding {
-	return sliceutil.Map(decision.Blockers, func(blocker check.Blocker) finding.Finding { return blocker.Finding })
+func blockerFindings(decision start.Decision) []finding.Finding {
+	return sliceutil.Map(decision.Blockers, func(blocker start.Blocker) finding.Finding { return blocker.Finding })
 }
 
 // OverrideTokens returns the --allow tokens of the blockers that can be overridden. The
 // result is never nil.
-func OverrideTokens(decision check.Decision) []string {
+func OverrideTokens(decision start.Decision) []string {
 	tokens := []string{}
 	for _, blocker := range decision.Blockers {
 		if blocker.Token != "" {
@@ -110,13 +110,13 @@ func describeDirectory(dir *collect.Directory, clusterID string, nodeID int32) f
 
 // blockedError returns the error for the decisions Wait and Refuse, which have at least one
 // blocker. nodeName is how the message refers to the node.
-func blockedError(nodeName string, decision check.Decision, isStrict bool) error {
+func blockedError(nodeName string, decision start.Decision, isStrict bool) error {
 	blocked := &fault.Error{Code: fault.Conflict, Err: blockedHeadline(nodeName, decision)}
-	if decision.Action == check.Wait {
+	if decision.Action == start.Wait {
 		blocked.Code = waitKind(decision.Blockers[0].Cause)
 	}
 
-	isWarning := func(blocker check.Blocker) bool { return blocker.Severity == finding.Warning }
+	isWarning := func(blocker start.Blocker) bool { return blocker.Severity == finding.Warning }
 	if isStrict && slices.ContainsFunc(decision.Blockers, isWarning) {
 		blocked.Details = []string{"--strict treats warnings as errors"}
 	}
@@ -128,7 +128,7 @@ func blockedError(nodeName string, decision check.Decision, isStrict bool) error
 }
 
 // blockedHeadline returns the first line of a [blockedError].
-func blockedHeadline(nodeName string, decision check.Decision) error {
+func blockedHeadline(nodeName string, decision start.Decision) error {
 	switch {
 	case waitingMayHelp(decision):
 		return fmt.Errorf("%s must wait until other nodes have started (nothing was changed)", nodeName)
@@ -165,7 +165,7 @@ func refuseConflicts(cluster *collect.Cluster, assessment *format.Assessment) Re
 		}
 	}
 
-	result := newResult(cluster, check.Decision{Action: check.Refuse}, nil)
+	result := newResult(cluster, start.Decision{Action: start.Refuse}, nil)
 	result.Directories = assessment.Directories
 	result.Refusal = refusal
 	return result

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fault"
 )
@@ -12,22 +13,22 @@ import (
 // awaitDecision runs the checks, and queries the controllers if the checks need them. While
 // the decision is to wait, it repeats the query until --wait has elapsed.
 func (r *Request) awaitDecision(
-	ctx context.Context, cluster *collect.Cluster, policy check.Policy,
-) (*check.Report, check.Decision) {
-	report := check.Run(cluster, check.NodeChecks())
+	ctx context.Context, cluster *collect.Cluster, policy start.Policy,
+) (*check.Report, start.Decision) {
+	report := check.Run(cluster, start.NodeChecks())
 	if !report.NeedsControllers {
-		return report, check.DecideStart(cluster, report, policy)
+		return report, start.DecideStart(cluster, report, policy)
 	}
 
 	// A routine restart skips unchanged replicas, but the comparison with the controllers'
 	// metadata needs all of them.
 	cluster.Nodes[0].ReadSkippedReplicas()
 
-	decision := r.repeatWhileWaiting(ctx, cluster, func() check.Decision {
+	decision := r.repeatWhileWaiting(ctx, cluster, func() start.Decision {
 		cluster.LiveMetadata = collect.QueryControllers(r.Env.Connector, cluster.Nodes[0].Settings())
 		cluster.CompareWithLeader(r.Env.Connector)
-		report = check.Run(cluster, check.NodeChecks())
-		return check.DecideStart(cluster, report, policy)
+		report = check.Run(cluster, start.NodeChecks())
+		return start.DecideStart(cluster, report, policy)
 	})
 	return report, decision
 }
@@ -35,8 +36,8 @@ func (r *Request) awaitDecision(
 // repeatWhileWaiting calls decide, which queries the controllers, until waiting cannot help,
 // --wait has elapsed or ctx has ended. It returns the last decision.
 func (r *Request) repeatWhileWaiting(
-	ctx context.Context, cluster *collect.Cluster, decide func() check.Decision,
-) check.Decision {
+	ctx context.Context, cluster *collect.Cluster, decide func() start.Decision,
+) start.Decision {
 	started := r.Env.Now()
 	for isFirstQuery := true; ; isFirstQuery = false {
 		decision := decide()
@@ -63,8 +64,8 @@ func (r *Request) repeatWhileWaiting(
 
 // waitingMayHelp reports whether the decision is to wait for other nodes, as opposed to
 // waiting because of a local error or invalid client settings.
-func waitingMayHelp(decision check.Decision) bool {
-	return decision.Action == check.Wait && waitKind(decision.Blockers[0].Cause) == fault.Findings
+func waitingMayHelp(decision start.Decision) bool {
+	return decision.Action == start.Wait && waitKind(decision.Blockers[0].Cause) == fault.Findings
 }
 
 // noteWaiting reports why the node has started to wait. Without this note, a container's log

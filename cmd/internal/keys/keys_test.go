@@ -18,7 +18,7 @@ var nonReportPaths = []string{
 	"cmd/internal/kube/",
 	"cmd/internal/output/ci.go",
 	"collect/",
-	"check/decide.go",
+	"check/start/decide.go",
 	"inspect/copies/inclusion.go",
 	"inspect/load/hidden_damage.go",
 	"inspect/preflight/quorum.go",

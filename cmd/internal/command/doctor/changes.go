@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/health"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -17,7 +17,7 @@ const maxListedChanges = 8
 // formatHistory lists the recent metadata changes that are still in effect, except those
 // that were already printed as part of a finding. hasSuspect is true if a finding already
 // names a change as the possible cause, so that no advice on where to start is needed.
-func formatHistory(history *check.RecentChanges, printed []finding.Finding, hasSuspect bool) string {
+func formatHistory(history *health.RecentChanges, printed []finding.Finding, hasSuspect bool) string {
 	changes := changesToList(history.Changes, printed)
 	if len(changes) == 0 {
 		return ""

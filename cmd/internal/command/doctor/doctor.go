@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/health"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
@@ -142,12 +142,12 @@ func (o *options) run(app *cli.App, args []string) error {
 }
 
 // diagnose reads the targets of request, and checks them together with collectedClusters.
-func diagnose(app *cli.App, request collect.SurveyRequest, collectedClusters []*collect.Cluster) *check.Diagnosis {
+func diagnose(app *cli.App, request collect.SurveyRequest, collectedClusters []*collect.Cluster) *health.Diagnosis {
 	app.StartDeadline()
 	survey := collect.NewSurvey(request)
 	preferLiveMetadata(app, survey.Clusters)
 
-	diagnosis := check.Diagnose(slices.Concat(survey.Clusters, collectedClusters))
+	diagnosis := health.Diagnose(slices.Concat(survey.Clusters, collectedClusters))
 	if !diagnosis.NeedsSecondLook {
 		return diagnosis
 	}
@@ -155,11 +155,11 @@ func diagnose(app *cli.App, request collect.SurveyRequest, collectedClusters []*
 	// Some findings may only reflect a change that is in progress. Querying the running
 	// clusters again shows whether they persist.
 	survey.LookAgain()
-	return check.Diagnose(slices.Concat(survey.Clusters, collectedClusters))
+	return health.Diagnose(slices.Concat(survey.Clusters, collectedClusters))
 }
 
 // reportDiagnosis prints the diagnosis, and returns an error that carries the exit code.
-func reportDiagnosis(app *cli.App, diagnosis *check.Diagnosis) error {
+func reportDiagnosis(app *cli.App, diagnosis *health.Diagnosis) error {
 	if len(diagnosis.Checked) == 0 && len(diagnosis.Findings) == 0 {
 		return nothingCheckedError(diagnosis)
 	}
@@ -182,7 +182,7 @@ func reportDiagnosis(app *cli.App, diagnosis *check.Diagnosis) error {
 }
 
 // nothingCheckedError returns the error for a run in which every check was skipped.
-func nothingCheckedError(diagnosis *check.Diagnosis) error {
+func nothingCheckedError(diagnosis *health.Diagnosis) error {
 	err := &cli.ExitError{
 		Code: cli.ExitUsage,
 		Err:  errors.New("none of the checks could run"),

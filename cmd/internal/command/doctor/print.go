@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/health"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -18,7 +18,7 @@ const (
 
 // printDiagnosis writes the text output: the findings, the skipped checks, a summary, and
 // the recent changes.
-func printDiagnosis(app *cli.App, diagnosis *check.Diagnosis) error {
+func printDiagnosis(app *cli.App, diagnosis *health.Diagnosis) error {
 	renderer := app.Renderer()
 	renderer.MaxDetailed = maxDetailedFindings
 	renderer.MaxListed = maxListedFindings
@@ -35,7 +35,7 @@ func printDiagnosis(app *cli.App, diagnosis *check.Diagnosis) error {
 }
 
 // formatSummary returns the line with the number of problems and the checked areas.
-func formatSummary(diagnosis *check.Diagnosis) string {
+func formatSummary(diagnosis *health.Diagnosis) string {
 	problems := diagnosis.Problems()
 
 	var summary string

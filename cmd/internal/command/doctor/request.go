@@ -4,7 +4,7 @@
 package doctor
 
 import (
-	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/health"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -68,7 +68,7 @@ func (o *options) newRequest(
 // access to disks and clusters.
 func newBaseRequest(app *cli.App) collect.SurveyRequest {
 	return collect.SurveyRequest{
-		Kinds:        check.Checks().Needs(),
+		Kinds:        health.Checks().Needs(),
 		UsesJAASFile: app.UsesJAASFile(),
 		Now:          app.Now,
 		Connector:    app,

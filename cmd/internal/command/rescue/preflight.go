@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/inspect/preflight"
@@ -227,13 +228,13 @@ func addVersionChangeFindings(app *cli.App, report *preflight.Report, parsed *co
 	}
 
 	cluster := collect.Collect(collect.Request{
-		Kinds:   check.VersionChangeChecks().Needs(),
+		Kinds:   start.VersionChangeChecks().Needs(),
 		Version: collect.Observe(version),
 		Nodes:   []collect.NodeRequest{{Config: collect.Observe(parsed), UsesJAASFile: app.UsesJAASFile()}},
 	})
 	cluster.Partial = true // the other nodes are unknown
 	cluster.Premises.TrustsOwnConfigs = true
-	report.Add(check.Run(cluster, check.VersionChangeChecks()).Findings)
+	report.Add(check.Run(cluster, start.VersionChangeChecks()).Findings)
 }
 
 // preflightText returns the full reports if one version was checked, and otherwise one

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -35,7 +36,7 @@ func runForecast(app *cli.App, opts *preflightOptions) error {
 	cluster := collect.Collect(request)
 	cluster.Premises.VersionMayChange = true
 	cluster.QueryOtherControllers(app)
-	report := check.Run(cluster, check.ClusterChecks())
+	report := check.Run(cluster, start.ClusterChecks())
 
 	live := cluster.LiveMetadata
 	queryFailed := !live.Known() && live.Reason.Cause != collect.NotCollected
@@ -65,7 +66,7 @@ func forecastRequest(app *cli.App, opts *preflightOptions) (collect.Request, err
 	}
 
 	request := collect.Request{
-		Kinds:             check.ClusterChecks().Needs(),
+		Kinds:             start.ClusterChecks().Needs(),
 		Time:              app.Now(),
 		Version:           cli.VersionFact(detected, files, overrides),
 		VerifyAllSegments: true,

@@ -1,7 +1,7 @@
 package setup
 
 import (
-	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/ensure"
 	"github.com/kraftctl/kraftctl/format"
@@ -11,7 +11,7 @@ import (
 // decisionJSON holds the keys that every JSON report of ensure has. A blocker is a finding
 // that keeps the node from starting.
 type decisionJSON struct {
-	Decision check.Action `json:"decision"`
+	Decision start.Action `json:"decision"`
 	finding.Report
 	Tokens []string `json:"allowTokens"`
 }
@@ -57,7 +57,7 @@ func (o *ensureOptions) printResult(app *cli.App, result ensure.Result) error {
 
 	report := unchangedJSON{
 		Version:      1,
-		Conflict:     result.Decision.Action == check.Refuse,
+		Conflict:     result.Decision.Action == start.Refuse,
 		KafkaVersion: result.KafkaVersion.String(),
 		ClusterID:    result.ClusterID,
 		NodeID:       result.NodeID,
@@ -82,7 +82,7 @@ func printUnusableConfig(app *cli.App, clusterID string, err error) error {
 		Reason:       err.Error(),
 		ClusterID:    clusterID,
 		Directories:  []format.Directory{},
-		decisionJSON: newDecisionJSON(ensure.Result{Decision: check.Decision{Action: check.Refuse}}),
+		decisionJSON: newDecisionJSON(ensure.Result{Decision: start.Decision{Action: start.Refuse}}),
 	}
 	return app.Print(report, cli.Text(""))
 }

@@ -13,7 +13,8 @@ import (
 	"github.com/rogpeppe/go-internal/diff"
 	"github.com/rogpeppe/go-internal/txtar"
 
-	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/health"
+	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -137,10 +138,10 @@ func reportedByValidate(rule output.RuleInfo) string {
 // reportedByChecks is like reportedBy, for a rule that a check in package check lists.
 func reportedByChecks(slug string) (string, error) {
 	var beforeStart []string
-	if check.ClusterChecks().Reports(slug) {
+	if start.ClusterChecks().Reports(slug) {
 		beforeStart = append(beforeStart, "`kraftctl preflight`")
 	}
-	if check.NodeChecks().Reports(slug) {
+	if start.NodeChecks().Reports(slug) {
 		beforeStart = append(beforeStart, "`kraftctl ensure`")
 	}
 
@@ -148,7 +149,7 @@ func reportedByChecks(slug string) (string, error) {
 	if len(beforeStart) > 0 {
 		phrases = append(phrases, strings.Join(beforeStart, " and ")+", before you start a node")
 	}
-	if check.Checks().Reports(slug) {
+	if health.Checks().Reports(slug) {
 		phrases = append(phrases, "`kraftctl doctor`")
 	}
 

@@ -1,0 +1,183 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/start"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+var advertisedAddress = finding.Register(finding.Rule{
+	Slug:     "advertised-address",
+	Severity: finding.Error,
+	What:     "A broker is unreachable at the address in its advertised.listeners.",
+	Why: "After bootstrapping, clients connect to the address in advertised.listeners. Clients that cannot " +
+		"reach that address cannot use the broker.",
+	Fix: "Correct advertised.listeners on the broker, or fix name resolution on the machine that cannot reach it.",
+})
+
+func init() {
+	register(check.Check{
+		Subject: "advertised broker addresses",
+		Needs:   collect.KindAdvertised,
+		Cluster: checkAdvertisedAddresses,
+	})
+}
+
+// addressState is what the connection to a broker's advertised address shows.
+type addressState int
+
+const (
+	addressWorks        addressState = iota // the connection succeeded
+	addressNotChecked                       // a timeout or an error on this machine prevented the test
+	addressRejectsLogin                     // the broker rejected the credentials
+	addressNotRouted                        // the broker is running, but kraftctl may be behind a port-forward
+	addressBrokerDown                       // the address is unreachable, and the broker may be stopped
+	addressWrong                            // the host is unknown, or a local broker is unreachable there
+)
+
+// stateOfAddress classifies the result of connecting to a broker's advertised address. It
+// may request a second query of the cluster; see [Pass.SecondLook].
+func stateOfAddress(p *check.Pass, broker *collect.AdvertisedBroker) addressState {
+	if broker.Failure == nil {
+		return addressWorks
+	}
+	switch broker.Failure.Cause {
+	case collect.TimedOut, collect.LocalError:
+		return addressNotChecked
+	case collect.LoginRefused:
+		return addressRejectsLogin
+	}
+
+	// Without a local node, this machine may be outside the cluster's network. If the
+	// quorum leader still hears from the broker after a pause, the broker is running.
+	if len(p.GivenNodes) == 0 {
+		if look := p.SecondLook(); look != nil && slices.Contains(look.ActiveBrokers, broker.NodeID) {
+			return addressNotRouted
+		}
+	}
+	if p.LocalNode(broker.NodeID) == nil && broker.Failure.Cause != collect.UnknownHost {
+		return addressBrokerDown
+	}
+	return addressWrong
+}
+
+// advertisedPlace returns the broker's advertised.listeners setting if its file is known,
+// and otherwise its address.
+func advertisedPlace(p *check.Pass, broker *collect.AdvertisedBroker) finding.Place {
+	address := finding.Place{File: remote.Scheme + broker.Address}
+	return p.PlaceOfNode(broker.NodeID, address, "advertised.listeners", "listeners")
+}
+
+// checkAdvertisedAddresses reports the brokers that cannot be reached, or that reject the
+// credentials, at the address that they advertise.
+func checkAdvertisedAddresses(p *check.Pass) {
+	var rejecting []*collect.AdvertisedBroker
+	firstByAddress := map[string]*collect.AdvertisedBroker{}
+
+	for _, broker := range p.Cluster.Advertised.Value.Brokers {
+		if first := firstByAddress[broker.Address]; first != nil {
+			reportSharedAddress(p, first, broker)
+			continue
+		}
+		if n := p.LocalNode(broker.NodeID); n != nil && !n.Facts.Ready {
+			continue // reported by checkReadiness
+		}
+		firstByAddress[broker.Address] = broker
+
+		subject := fmt.Sprintf("the advertised address of broker %d", broker.NodeID)
+		switch stateOfAddress(p, broker) {
+		case addressNotChecked:
+			p.Skip(subject, broker.Failure.String())
+		case addressNotRouted:
+			p.Skip(subject, broker.Failure.Message+". The broker is running. This is expected if you connect "+
+				"through a port-forward; otherwise, clients on this machine cannot reach the broker")
+		case addressRejectsLogin:
+			rejecting = append(rejecting, broker)
+		case addressBrokerDown:
+			p.Report(unreachableBrokerFinding(broker, advertisedPlace(p, broker)))
+		case addressWrong:
+			p.Report(wrongAddressFinding(broker, advertisedPlace(p, broker)))
+		}
+	}
+
+	// If the configurations show whose credentials are wrong, that finding is more precise.
+	if len(rejecting) > 0 && p.FindingOf(start.BrokerLoginRefused) == nil {
+		reportRejectedLogins(p, rejecting)
+	}
+}
+
+func unreachableBrokerFinding(broker *collect.AdvertisedBroker, place finding.Place) finding.Finding {
+	f := brokerDown.At(place, "broker %d is unreachable", broker.NodeID)
+	f.Severity = finding.Error
+	f.Fix = fmt.Sprintf("Start broker %d. If it is already running, check its advertised.listeners "+
+		"and any firewall.", broker.NodeID)
+	return f.WithEvidence(broker.Failure.Message)
+}
+
+func wrongAddressFinding(broker *collect.AdvertisedBroker, place finding.Place) finding.Finding {
+	f := advertisedAddress.At(place,
+		"the advertised address of broker %d is unreachable from this machine", broker.NodeID)
+	f.Fix = fmt.Sprintf("Correct advertised.listeners on broker %d, "+
+		"or fix name resolution on this machine.", broker.NodeID)
+	return f.WithEvidence(broker.Failure.Message)
+}
+
+// reportSharedAddress reports two brokers that advertise the same address. It blames the
+// second one, unless the first is known to set advertised.listeners explicitly.
+func reportSharedAddress(p *check.Pass, first, second *collect.AdvertisedBroker) {
+	culprit := second
+	other := first
+
+	// A broker without advertised.listeners advertises the address that it listens on.
+	if n := p.LocalNode(first.NodeID); n != nil && n.IsSet("advertised.listeners") {
+		culprit = first
+		other = second
+	}
+
+	f := validate.AdvertisedCollision.Finding(advertisedPlace(p, culprit),
+		"brokers %d and %d both advertise %s", other.NodeID, culprit.NodeID, culprit.Address)
+	f.Fix = fmt.Sprintf("Correct advertised.listeners on broker %d and restart the broker.", culprit.NodeID)
+	p.Report(f)
+}
+
+// reportRejectedLogins reports the brokers that rejected kraftctl's credentials. If those
+// came from a local node and several brokers rejected them, the finding points to that
+// node. Otherwise, it points to the first rejecting broker.
+func reportRejectedLogins(p *check.Pass, rejecting []*collect.AdvertisedBroker) {
+	var ids []int32
+	for _, broker := range rejecting {
+		ids = append(ids, broker.NodeID)
+	}
+	first := rejecting[0]
+
+	// clientID is the local node whose credentials kraftctl used, or nil if there is none.
+	clientID := p.Cluster.Advertised.Value.ClientID
+
+	var f finding.Finding
+	switch {
+	case clientID == nil:
+		f = start.BrokerLoginRefused.At(advertisedPlace(p, first),
+			"authentication failed on %s with credentials that another broker accepts", text.Nodes("broker", ids))
+		f.Fix = "Configure the same users on all brokers, then restart the brokers that you changed."
+	case len(ids) > 1:
+		client := p.LocalNode(*clientID)
+		f = start.BrokerLoginRefused.At(client.Place("inter.broker.listener.name"),
+			"%s cannot authenticate to %s", client.Title(), text.Nodes("broker", ids))
+		f.Fix = fmt.Sprintf("Correct the username and password in sasl.jaas.config on %s "+
+			"and restart the node.", client.Title())
+	default:
+		client := p.LocalNode(*clientID)
+		f = start.BrokerLoginRefused.At(advertisedPlace(p, first),
+			"%s cannot authenticate to broker %d", client.Title(), first.NodeID)
+		f.Fix = fmt.Sprintf("Set the same users and passwords in sasl.jaas.config on %s and broker %d, "+
+			"then restart broker %[2]d.", client.Title(), first.NodeID)
+	}
+	p.Report(f.WithEvidence(first.Failure.Message))
+}

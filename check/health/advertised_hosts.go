@@ -1,0 +1,80 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+var advertisedHostUnknown = finding.Register(finding.Rule{
+	Slug:     "advertised-host-unknown",
+	Severity: finding.Error,
+	What: "A broker advertises a host name that does not resolve on the machine that runs kraftctl. The name is " +
+		"probably wrong, because the names that other brokers advertise for the same listener do resolve.",
+	Why: "Clients that cannot resolve the name cannot use the partitions that the broker leads. kraftctl looked up " +
+		"the name only on the machine where it runs, so clients elsewhere may be unaffected.",
+	Fix: "Correct the host name in advertised.listeners and restart the broker, or add the name to DNS.",
+})
+
+func init() {
+	register(check.Check{
+		Subject: "the advertised host names",
+		Rules:   []*finding.Rule{advertisedHostUnknown},
+		Cluster: checkHostsResolve,
+	})
+}
+
+// checkHostsResolve reports an advertised host name that does not resolve, provided that
+// the names of most other brokers on the same listener do.
+func checkHostsResolve(p *check.Pass) {
+	for _, host := range p.Cluster.AdvertisedHosts {
+		if !host.Resolves.Known() || host.Resolves.Value {
+			continue
+		}
+
+		// If most names of a listener fail, they are probably meant for another network.
+		resolving, failing := splitByLookup(p.Cluster.AdvertisedHosts, host.Listener)
+		if len(failing) > len(resolving) {
+			continue
+		}
+
+		address := remote.Server(host.Host, host.Port)
+		hasWrongAddress := func(broker *collect.AdvertisedBroker) bool {
+			return broker.Address == address && stateOfAddress(p, broker) == addressWrong
+		}
+		if slices.ContainsFunc(p.Cluster.Advertised.Value.Brokers, hasWrongAddress) {
+			continue // reported by checkAdvertisedAddresses
+		}
+
+		place := advertisedPlace(p, &collect.AdvertisedBroker{NodeID: host.NodeID, Address: address})
+		f := advertisedHostUnknown.At(place,
+			"possible cause: the advertised host name %s of broker %d does not resolve", host.Host, host.NodeID)
+		f.Fix = fmt.Sprintf("Correct the host name of listener %s in advertised.listeners on broker %d and restart "+
+			"the broker. If the name is already correct, check that it resolves on the clients' machines.",
+			host.Listener, host.NodeID)
+		p.Report(f.WithEvidence(
+			fmt.Sprintf("listener %s advertises %s, which cannot be resolved on this machine", host.Listener, address),
+			fmt.Sprintf("the host name of the same listener does resolve for %s", text.Nodes("broker", resolving)),
+		))
+	}
+}
+
+// splitByLookup returns the brokers whose host for a listener resolves, and those whose host does not.
+func splitByLookup(hosts []*collect.AdvertisedHost, listener string) (resolving, failing []int32) {
+	for _, host := range hosts {
+		if host.Listener != listener || !host.Resolves.Known() {
+			continue
+		}
+		if host.Resolves.Value {
+			resolving = append(resolving, host.NodeID)
+		} else {
+			failing = append(failing, host.NodeID)
+		}
+	}
+	return resolving, failing
+}

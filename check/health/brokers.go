@@ -1,0 +1,294 @@
+package health
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/disks"
+	"github.com/kraftctl/kraftctl/check/impact"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+var brokerDown = finding.Register(finding.Rule{
+	Slug:     "broker-down",
+	Severity: finding.Warning,
+	What:     "A broker is unreachable or fenced, so its replicas are unavailable.",
+	Why: "Partitions without a leader are unavailable, and partitions below min.insync.replicas reject writes " +
+		"with acks=all.",
+	Fix: "Start the broker, or reassign its partitions to other brokers.",
+})
+
+var replicasNotInSync = finding.Register(finding.Rule{
+	Slug:     "replicas-not-in-sync",
+	Severity: finding.Warning,
+	What:     "A broker is running, but some of its replicas are not catching up with their leaders.",
+	Why:      "The partitions are under-replicated. If another broker stops, the partitions may reject writes.",
+	Fix: "If the broker has just started, wait. Otherwise, check its server log for disk and " +
+		"authentication errors.",
+})
+
+func init() {
+	register(check.Check{
+		Subject: string(check.AreaPartitions),
+		Rules:   []*finding.Rule{brokerUnregistered, partitionUnavailable, leaderUnreachable},
+		Cluster: checkBrokers,
+	})
+}
+
+// brokerHealth is the state of the brokers and partitions that the report functions of
+// checkBrokers share.
+type brokerHealth struct {
+	metadata *image.Image
+	source   finding.Place // where the metadata comes from
+
+	// unreachable are the brokers that another check reports as not responding. The
+	// controller may not have fenced them yet.
+	unreachable map[int32]bool
+
+	// affected are the partitions that are offline or at risk, the worst first.
+	affected []impact.Partition
+	// affectedByBroker indexes affected by the brokers of the replicas. It is nil until it is needed.
+	affectedByBroker map[int32][]*impact.Partition
+	// listed records the affected partitions that a finding has named, so that
+	// reportUnavailablePartitions does not repeat them.
+	listed map[partitionID]bool
+
+	// unavailableReplicas are the partitions of each broker that is fenced or not registered.
+	unavailableReplicas map[int32][]string
+
+	// throttled caches [brokerHealth.hasThrottledReplica]. It is nil until it is needed.
+	throttled map[int32]bool
+}
+
+// newBrokerHealth finds the unreachable brokers and the affected partitions.
+func newBrokerHealth(p *check.Pass, metadata *image.Image, source finding.Place) *brokerHealth {
+	unreachable := map[int32]bool{}
+	model := impact.Cluster{State: metadata, Defaults: map[string]string{}}
+	for _, n := range p.GivenNodes {
+		model.Configure(n.Node)
+		unreachable[n.NodeID] = n.Facts.IsDown()
+	}
+	for _, broker := range p.Cluster.Advertised.Value.Brokers {
+		if stateOfAddress(p, broker) == addressBrokerDown {
+			unreachable[broker.NodeID] = true
+		}
+	}
+
+	return &brokerHealth{
+		metadata:            metadata,
+		source:              source,
+		unreachable:         unreachable,
+		affected:            affectedPartitions(model),
+		listed:              map[partitionID]bool{},
+		unavailableReplicas: partitionsOnUnavailableBrokers(metadata),
+	}
+}
+
+// affectedBy returns the affected partitions that have a replica on a broker.
+func (h *brokerHealth) affectedBy(id int32) []impact.Partition {
+	if h.affectedByBroker == nil {
+		h.affectedByBroker = indexByBroker(h.affected, h.metadata)
+	}
+
+	var partitions []impact.Partition
+	for _, partition := range h.affectedByBroker[id] {
+		partitions = append(partitions, *partition)
+	}
+	return partitions
+}
+
+// indexByBroker lists each partition under the brokers that have one of its replicas.
+func indexByBroker(partitions []impact.Partition, metadata *image.Image) map[int32][]*impact.Partition {
+	index := map[int32][]*impact.Partition{}
+	for i := range partitions {
+		affected := &partitions[i]
+
+		// The partitions were derived from metadata, so the lookup succeeds.
+		partition, _ := metadata.Topics.ByName(affected.Topic).Partition(affected.Partition)
+		for j, broker := range partition.Replicas {
+			isRepeated := slices.Contains(partition.Replicas[:j], broker)
+			if !isRepeated {
+				index[broker] = append(index[broker], affected)
+			}
+		}
+	}
+	return index
+}
+
+// describeAndMarkListed returns the evidence for some affected partitions, and adds them to h.listed.
+func (h *brokerHealth) describeAndMarkListed(partitions []impact.Partition) []string {
+	for _, partition := range partitions {
+		h.listed[idOf(partition)] = true
+	}
+	return describeEffects(partitions)
+}
+
+// isDown reports whether a broker is unregistered, fenced or unreachable.
+func (h *brokerHealth) isDown(id int32) bool {
+	broker := h.metadata.Brokers[id]
+	return broker == nil || broker.Fenced || h.unreachable[id]
+}
+
+// checkBrokers reports the brokers that are down or lagging, and the partitions that are
+// affected by them.
+func checkBrokers(p *check.Pass) {
+	metadata, source := p.ObservedMetadata()
+	if metadata == nil {
+		if reason := p.Cluster.StoredMetadata.Reason; reason.Cause != collect.NotCollected {
+			p.Skip(string(check.AreaPartitions), reason.String())
+		}
+		return
+	}
+
+	// A broker that has just started catches up within moments, and an election ends as
+	// quickly. Metadata that was read after a pause shows only the lasting problems.
+	if isUnsettled(metadata) {
+		metadata = p.SettledMetadata(metadata)
+	}
+
+	// The order matters: reportUnavailablePartitions omits the partitions that the findings
+	// about brokers have already listed.
+	health := newBrokerHealth(p, metadata, source)
+	reportFailedDisks(p, health)
+	reportUnregisteredBrokers(p, health)
+	reportDownBrokers(p, health)
+	reportLaggingReplicas(p, health)
+	reportUnavailablePartitions(p, health)
+	if f := disks.FindEndlessReassignments(metadata); f != nil {
+		f.Place = source
+		p.Report(*f)
+	}
+	p.MarkChecked(check.AreaPartitions)
+}
+
+// isUnsettled reports whether an unfenced broker has a replica that is out of sync or has no leader.
+func isUnsettled(metadata *image.Image) bool {
+	for _, partition := range metadata.Topics.Unsettled() {
+		for _, id := range partition.Replicas {
+			broker := metadata.Brokers[id]
+			if broker == nil || broker.Fenced {
+				continue
+			}
+			if isLagging(&partition, id) || partition.Offline() {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// reportFailedDisks reports running brokers whose failed disk has the last replica of a
+// partition.
+func reportFailedDisks(p *check.Pass, health *brokerHealth) {
+	for _, id := range slices.Sorted(maps.Keys(disks.BrokersWithFailedDisk(health.metadata))) {
+		if health.isDown(id) {
+			continue
+		}
+		if f := disks.FindLastReplicasOnFailedDisk(health.metadata.Brokers[id], health.metadata); f != nil {
+			f.Place = p.PlaceOfNode(id, health.source)
+			p.Report(*f)
+		}
+	}
+}
+
+// reportDownBrokers reports the fenced brokers that no other check reports as unreachable.
+func reportDownBrokers(p *check.Pass, health *brokerHealth) {
+	metadata := health.metadata
+	hasLiveBroker := slices.ContainsFunc(slices.Collect(maps.Keys(metadata.Brokers)), func(id int32) bool {
+		return !health.isDown(id)
+	})
+
+	for _, id := range slices.Sorted(maps.Keys(metadata.Brokers)) {
+		if !metadata.Brokers[id].Fenced || health.unreachable[id] {
+			continue
+		}
+
+		place := p.PlaceOfNode(id, health.source)
+		hasReplicas := len(health.unavailableReplicas[id]) > 0
+		if hasLiveBroker && !hasReplicas {
+			p.Report(unusedBrokerFinding(id, place, metadata))
+		} else {
+			p.Report(downBrokerFinding(id, place, health))
+		}
+	}
+}
+
+// unusedBrokerFinding describes a fenced broker without replicas, which may have been removed.
+func unusedBrokerFinding(id int32, place finding.Place, metadata *image.Image) finding.Finding {
+	f := brokerDown.At(place, "broker %d is fenced and has no replicas", id)
+	f.NodeID = &id
+	f.Severity = finding.Info
+	f.Why = "No partition is affected. A broker that was shut down stays registered, as fenced, until you " +
+		"unregister it."
+	f.Fix = fmt.Sprintf("If broker %d was removed permanently, unregister it: %s", id, unregisterCommand(id, metadata))
+	return f
+}
+
+func unregisterCommand(id int32, metadata *image.Image) string {
+	return fmt.Sprintf("kafka-cluster.sh unregister --bootstrap-server %s --id %d",
+		disks.BootstrapServer(metadata, "--config"), id)
+}
+
+// adviceForLostBroker returns a clause that tells the operator how to remove a broker that
+// is permanently lost.
+func adviceForLostBroker(id int32, metadata *image.Image) string {
+	if advice := disks.LostBrokerAdvice(id, metadata); advice != "" {
+		return advice
+	}
+	if metadata.Brokers[id] == nil {
+		return "reassign its partitions to other brokers."
+	}
+	return "reassign its partitions, then run: " + unregisterCommand(id, metadata)
+}
+
+// downBrokerFinding describes a fenced broker, and marks its affected partitions as listed.
+// The finding is an error if a partition rejects requests or is at risk of losing records.
+func downBrokerFinding(id int32, place finding.Place, health *brokerHealth) finding.Finding {
+	metadata := health.metadata
+	f := brokerDown.At(place, "broker %d is down", id)
+	f.NodeID = &id
+	f.Why = fmt.Sprintf("Replicas on broker %d are unavailable, according to the metadata at offset %d (%s).",
+		id, metadata.Provenance.Offset, image.FormatTime(metadata.Provenance.Timestamp))
+	f.Fix = fmt.Sprintf("Start broker %d. If the broker is permanently lost, %s", id, adviceForLostBroker(id, metadata))
+
+	// The first partition has the worst effect.
+	affected := health.affectedBy(id)
+	if len(affected) > 0 && affected[0].Effect > impact.LastCopy {
+		f.Severity = finding.Error
+	}
+	return f.WithEvidence(health.describeAndMarkListed(affected)...)
+}
+
+// effectDescriptions are sorted with the worst effect first.
+var effectDescriptions = []struct {
+	effect      impact.Effect
+	description string
+}{
+	{effect: impact.Offline, description: "without a leader"},
+	{effect: impact.LosesRecords, description: "at risk of losing records"},
+	{effect: impact.RefusesWrites, description: "below min.insync.replicas"},
+	{effect: impact.LastCopy, description: "with only 1 in-sync replica"},
+}
+
+// describeEffects returns one line for each effect that some of the partitions have.
+func describeEffects(partitions []impact.Partition) []string {
+	var lines []string
+	for _, row := range effectDescriptions {
+		var names []string
+		for _, partition := range partitions {
+			if partition.Effect == row.effect {
+				names = append(names, fmt.Sprintf("%s-%d", partition.Topic, partition.Partition))
+			}
+		}
+		if len(names) > 0 {
+			count := text.Count(len(names), "partition")
+			lines = append(lines, fmt.Sprintf("%s %s (%s)", count, row.description, text.JoinFirstTen(names)))
+		}
+	}
+	return lines
+}

@@ -1,0 +1,246 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/start"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+)
+
+var controllersUnavailable = finding.Register(finding.Rule{
+	Slug:     "controllers",
+	Severity: finding.Error,
+	What:     "The controller quorum has no leader, or some controllers are unreachable or lagging.",
+	Why:      "Without an active controller, cluster metadata cannot change and brokers cannot start.",
+	Fix:      "Start the controllers that are down. Run 'kraftctl quorum status' to see the state of each controller.",
+})
+
+var brokerForController = finding.Register(finding.Rule{
+	Slug:     "broker-for-controller",
+	Severity: finding.Error,
+	What:     "A controller address in a node's configuration file points to a broker listener.",
+	Why:      "A node cannot join the cluster through a broker listener, so it will never become ready.",
+	Fix: "Set controller.quorum.bootstrap.servers to the addresses of the controllers. They usually listen on " +
+		"port 9093.",
+})
+
+var damagedLeader = finding.Register(finding.Rule{
+	Slug:     "damaged-leader",
+	Severity: finding.Error,
+	What:     "The active controller returns metadata records that cannot be decoded.",
+	Why:      "The controller may fail to restart, and a controller with a new disk may be unable to catch up.",
+	Fix: "Run 'kraftctl inspect verify' on the log directory of each controller. Replace the corrupt disk " +
+		"only after you have found an intact metadata log on another node or in a backup.",
+})
+
+func init() {
+	register(check.Check{Subject: "the controllers", Cluster: checkControllersRespond})
+	register(check.Check{Subject: "the controller quorum", Cluster: checkQuorumHealth})
+	register(check.Check{Subject: "the cluster ID", EachNode: checkClusterIDOfLeader})
+	register(check.Check{Subject: "the metadata log of the active controller", Cluster: checkLeaderMetadata})
+}
+
+// nodeOfQuery returns the node whose configuration kraftctl used to query the controllers. It
+// returns nil if the user passed an address instead.
+func nodeOfQuery(p *check.Pass, query *collect.QuorumQuery) *check.Node {
+	for _, n := range p.GivenNodes {
+		if slices.Contains(query.ConfigFiles, n.File) {
+			return n
+		}
+	}
+	return nil
+}
+
+// placeOfQuery returns the setting or the argument from which a query took its addresses.
+func placeOfQuery(p *check.Pass, query *collect.QuorumQuery) finding.Place {
+	if client := nodeOfQuery(p, query); client != nil {
+		return client.QuorumPlace()
+	}
+	return finding.Place{File: query.Address}
+}
+
+// checkControllersRespond reports the queries of the controllers that found no leader or
+// were rejected.
+func checkControllersRespond(p *check.Pass) {
+	for _, query := range p.Cluster.Quorums {
+		client := nodeOfQuery(p, query)
+		reason := query.Status.Reason
+
+		// If the user passed the address, a rejected login or a closed connection only
+		// shows that kraftctl's client settings are wrong.
+		usedNodeSettings := client != nil
+		isLoginRefused := usedNodeSettings && reason.Cause == collect.LoginRefused
+		isConnectionClosed := usedNodeSettings && reason.Cause == collect.ConnectionClosed
+
+		switch {
+		case query.Status.Known():
+			reportBrokerListeners(p, query)
+		case isLoginRefused:
+			p.MarkChecked(check.AreaControllers)
+			f := controllersUnavailable.At(client.QuorumPlace(),
+				"%s cannot authenticate to the controllers", client.Title())
+			f.Why = "A node that cannot authenticate to the controllers cannot join the cluster."
+			f.Fix = reason.Hint
+			p.Report(f.WithEvidence(reason.Message))
+		case reason.Cause == collect.NoLeader || isConnectionClosed:
+			p.MarkChecked(check.AreaControllers)
+			reportMissingLeader(p, query)
+		default:
+			p.Skip("the controllers", reason.String())
+		}
+	}
+}
+
+// reportMissingLeader reports that a query found no leader, with the likely cause if the
+// nodes' files show one.
+func reportMissingLeader(p *check.Pass, query *collect.QuorumQuery) {
+	var down, rejectingVotes []int32
+	for _, n := range p.AllNodes {
+		if n.IsController() && n.Facts.IsDown() {
+			down = append(down, n.NodeID)
+		}
+		if start.RejectsVotesAtStart(n) {
+			rejectingVotes = append(rejectingVotes, n.NodeID)
+		}
+	}
+
+	reason := query.Status.Reason
+	f := controllersUnavailable.At(placeOfQuery(p, query), "%s", reason.Message).WithEvidence(reason.Details...)
+	if len(rejectingVotes) > 0 {
+		f = withAuthorizerCause(f, rejectingVotes)
+	} else {
+		f.Fix = startControllersFix(down, reason.Hint)
+	}
+	p.Report(f)
+}
+
+// withAuthorizerCause attributes a missing leader to the authorizers of some controllers.
+func withAuthorizerCause(f finding.Finding, controllers []int32) finding.Finding {
+	f.Why = "Until a leader is elected, StandardAuthorizer cannot load the ACLs and accepts requests only from " +
+		"super users. The controllers therefore reject each other's vote requests with AuthorizerNotReadyException " +
+		"and cannot elect a leader."
+	f.Fix = "Add the principals of all controllers and brokers to super.users on every node, then start or restart " +
+		"the controllers. If the nodes connect as User:ANONYMOUS, first enable authentication on the controller " +
+		"listener."
+	return f.WithEvidence("possible cause: StandardAuthorizer is enabled, but super.users does not list " +
+		"the controllers' principals on " + text.Nodes("node", controllers))
+}
+
+// startControllersFix returns the advice for a quorum without a leader. down lists the
+// controllers that are known to be stopped, and hint is a clause with the next step.
+func startControllersFix(down []int32, hint string) string {
+	toStart := "the controllers that are down"
+	if len(down) > 0 {
+		toStart = text.Nodes("node", down)
+	}
+	return fmt.Sprintf("Start %s. If no leader responds after that, %s. If at least half of the controllers "+
+		"have lost their disks, see: kraftctl recover --help", toStart, hint)
+}
+
+// reportBrokerListeners reports configured controller addresses that lead to a broker.
+func reportBrokerListeners(p *check.Pass, query *collect.QuorumQuery) {
+	client := nodeOfQuery(p, query)
+	for _, server := range query.BrokerListeners {
+		f := brokerForController.At(placeOfQuery(p, query),
+			"%s expects a controller at %s, but that address is a broker listener", client.Title(), server)
+		f.Fix = "Configure the addresses of the controllers instead. Controllers usually listen on port 9093."
+		if servers := query.Status.Value.BootstrapServers(); servers != "" {
+			f.Fix = "Configure the addresses of the controllers instead: controller.quorum.bootstrap.servers=" + servers
+		}
+		p.Report(f)
+	}
+}
+
+// checkQuorumHealth reports the problems that the leader's view of the quorum shows, such
+// as lagging voters.
+func checkQuorumHealth(p *check.Pass) {
+	leader := p.Cluster.LeaderQuery()
+	if leader == nil {
+		return // reported by checkControllersRespond
+	}
+	p.MarkChecked(check.AreaControllers)
+
+	usedNodeSettings := len(leader.ConfigFiles) > 0
+	place := placeOfQuery(p, leader)
+	assessment := quorum.Assess(leader.Status.Value, leader.Probes, leader.Origin, place, usedNodeSettings)
+
+	if leader.IsForwarded && !p.Cluster.Advertised.Known() {
+		p.Skip("the advertised addresses", "kraftctl is connected through a port-forward, which bypasses the DNS "+
+			"names and Kubernetes Services that clients use")
+	}
+	for _, skipped := range assessment.NotChecked {
+		p.Skip(skipped.What, skipped.Because)
+	}
+	for _, f := range assessment.Findings {
+		if check.HasRule(f, quorum.TwoLeaders) {
+			f = start.WithSplitBrainAdvice(p, f)
+		}
+		p.Report(attributeToLocalNode(p, f))
+	}
+}
+
+// attributeToLocalNode points a finding about a controller to the controller's configuration
+// file, if that is known. If the controller is only an observer, the fix becomes the
+// command that adds it to the quorum.
+func attributeToLocalNode(p *check.Pass, f finding.Finding) finding.Finding {
+	if f.NodeID == nil {
+		return f
+	}
+	n := p.LocalNode(*f.NodeID)
+	if n == nil {
+		return f
+	}
+
+	f.Place = n.Place()
+	if n.Facts.IsObserver {
+		f.Fix = fmt.Sprintf("kraftctl quorum join -c %s --kafka-version %s", text.ShellQuote(n.File), p.Version)
+	}
+	return f
+}
+
+// checkClusterIDOfLeader reports a node whose disk has another cluster ID than its
+// controllers.
+func checkClusterIDOfLeader(p *check.Pass, n *check.Node) {
+	leader := p.Cluster.LeaderQuery()
+	if leader == nil {
+		return
+	}
+
+	own := n.MetadataDirectory().Meta.Value.ClusterID
+	expected := leader.Status.Value.ClusterID
+	isEitherUnknown := own == "" || expected == ""
+	if isEitherUnknown || own == expected {
+		return
+	}
+
+	p.Report(start.OtherClusterThanControllers(n, own, expected))
+}
+
+// checkLeaderMetadata reports why the metadata log could not be fetched from the active
+// controller.
+func checkLeaderMetadata(p *check.Pass) {
+	for _, query := range p.Cluster.Quorums {
+		failure := query.MetadataFailure
+		if failure == nil {
+			continue
+		}
+
+		because := failure.String()
+		if failure.Cause == collect.CorruptMetadata {
+			// The message has the form "SERVER: PROBLEM".
+			server, problem, _ := strings.Cut(failure.Message, ": ")
+			f := damagedLeader.At(finding.Place{File: server}, "the active controller's metadata log is corrupt")
+			p.Report(f.WithEvidence(problem))
+			because = "the active controller's metadata log is corrupt, and no other metadata log is available"
+		}
+		if !p.Cluster.LiveMetadata.Known() {
+			p.Skip(string(check.AreaPartitions), because)
+		}
+	}
+}

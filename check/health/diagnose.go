@@ -1,0 +1,135 @@
+package health
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+)
+
+// areas is the order in which areas are listed.
+var areas = []finding.Area{
+	check.AreaDirectories, check.AreaConfigurations, check.AreaCertificates, check.AreaPods, check.AreaNodes,
+	check.AreaControllers, check.AreaPartitions, check.AreaLogs,
+}
+
+// Diagnosis is the report of doctor. Its JSON form is stable at Version 1.
+type Diagnosis struct {
+	Version int `json:"version"`
+
+	// The findings are sorted by severity, and then with each cause before its effects.
+	finding.Report
+
+	// Histories has an entry for each cluster whose metadata log could be read.
+	Histories []*RecentChanges `json:"changeHistories,omitempty"`
+
+	// Unqueried is true if a cluster was given by a configuration or an address, and neither
+	// a node nor a controller could be queried. The absence of findings then proves nothing.
+	Unqueried bool `json:"unqueried,omitempty"`
+
+	// NeedsSecondLook is true if a finding may be a change in progress. The caller should
+	// call [collect.Survey.LookAgain], and then [Diagnose] again.
+	NeedsSecondLook bool `json:"-"`
+}
+
+// Diagnose runs the checks of doctor on each cluster, and combines the results.
+func Diagnose(clusters []*collect.Cluster) *Diagnosis {
+	var nodes []*collect.Node
+	var pods []*collect.Pod
+	for _, cluster := range clusters {
+		nodes = append(nodes, cluster.Nodes...)
+		pods = append(pods, cluster.Pods...)
+	}
+
+	diagnosis := &Diagnosis{Version: 1, Report: finding.NewReport(nil, nil)}
+	diagnosis.Checked = []finding.Area{}
+	for _, cluster := range clusters {
+		report := diagnoseCluster(cluster)
+
+		// The metadata on a pod's volume may be outdated.
+		if len(pods) > 0 && cluster.StoredMetadata.Known() {
+			removeStoredSymptoms(report)
+		}
+		diagnosis.add(cluster, report)
+	}
+
+	adviseRecoveringPods(diagnosis.Findings, pods)
+	warnAboutEphemeralData(diagnosis.Findings, pods)
+	diagnosis.Findings = check.GroupByCause(diagnosis.Findings, causeAnalysis{nodes: nodes})
+
+	diagnosis.sortAndDeduplicate()
+	return diagnosis
+}
+
+// sortAndDeduplicate orders Checked and NotChecked, and removes the entries that several
+// checks or clusters have in common.
+func (d *Diagnosis) sortAndDeduplicate() {
+	slices.SortFunc(d.Checked, func(a, b finding.Area) int {
+		return cmp.Compare(slices.Index(areas, a), slices.Index(areas, b))
+	})
+	d.Checked = slices.Compact(d.Checked)
+
+	slices.SortFunc(d.NotChecked, func(a, b finding.Skipped) int {
+		return cmp.Or(cmp.Compare(a.What, b.What), cmp.Compare(a.Because, b.Because))
+	})
+	d.NotChecked = slices.Compact(d.NotChecked)
+}
+
+// add merges the report about one cluster into d.
+func (d *Diagnosis) add(cluster *collect.Cluster, report *check.Report) {
+	d.Checked = append(d.Checked, report.Checked...)
+	if changes := listChanges(check.NewPass(cluster)); changes != nil {
+		d.Histories = append(d.Histories, changes)
+	}
+	d.Unqueried = d.Unqueried || isUnqueried(cluster)
+	d.NeedsSecondLook = d.NeedsSecondLook || report.NeedsSecondLook
+
+	for _, f := range report.Findings {
+		f.Cluster = cmp.Or(f.Cluster, cluster.Name)
+		if !slices.ContainsFunc(d.Findings, f.Duplicates) {
+			d.Findings = append(d.Findings, f)
+		}
+	}
+
+	notChecked := slices.Clone(report.NotChecked)
+	for _, input := range cluster.UnusableInputs {
+		notChecked = append(notChecked, finding.Skipped{What: input.Name, Because: input.Reason.String()})
+	}
+	for _, skipped := range notChecked {
+		skipped.Because = strings.ReplaceAll(skipped.Because, "\n", "; ")
+		d.NotChecked = append(d.NotChecked, skipped)
+	}
+}
+
+// SuspectsChange reports whether a recent change is named as a possible cause of client failures.
+func (d *Diagnosis) SuspectsChange() bool {
+	return slices.ContainsFunc(d.Findings, func(f finding.Finding) bool { return check.HasRule(f, clientChange) })
+}
+
+// isUnqueried reports whether a cluster has controller addresses, but neither a leader nor
+// a node could be queried.
+func isUnqueried(cluster *collect.Cluster) bool {
+	wasQueried := func(n *collect.Node) bool { return n.Readiness.Known() }
+	return len(cluster.Quorums) > 0 && cluster.LeaderQuery() == nil && !slices.ContainsFunc(cluster.Nodes, wasQueried)
+}
+
+// diagnoseCluster runs the checks of doctor on one cluster. Fewer checks are possible if its
+// facts were collected on other machines; see [collect.Combine].
+func diagnoseCluster(cluster *collect.Cluster) *check.Report {
+	if !cluster.Combined {
+		diagnosed := *cluster
+		diagnosed.Premises.MayBeCopies = true
+		return check.Run(&diagnosed, Checks())
+	}
+	report := runCollected(cluster)
+	if len(cluster.Nodes) > 0 {
+		report.Checked = append(report.Checked, check.AreaDirectories)
+	}
+	if len(cluster.Pods) > 0 {
+		report.Checked = append(report.Checked, check.AreaPods)
+	}
+	return report
+}

@@ -1,0 +1,150 @@
+// This file is the part of checkBrokers that covers running brokers whose replicas are out
+// of sync.
+
+package health
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/impact"
+	"github.com/kraftctl/kraftctl/check/start"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+// reportLaggingReplicas reports running brokers whose replicas do not catch up.
+func reportLaggingReplicas(p *check.Pass, health *brokerHealth) {
+	lagging := findLaggingReplicas(health.metadata, health.isDown)
+	brokers := slices.Sorted(maps.Keys(lagging))
+	reportUnreachableLeader(p, health, brokers)
+
+	removeThrottle := leftoverThrottleCommand(health.metadata)
+	rejectedLogin := p.FindingOf(start.BrokerLoginRefused)
+	for _, id := range brokers {
+		f := laggingBrokerFinding(id, p.PlaceOfNode(id, health.source), lagging[id], health)
+
+		// Name the most likely cause, or else show the errors in the broker's server log.
+		hasOtherCause := rejectedLogin != nil || p.FindingOf(brokersLockedOut) != nil || suspectFor(p, id) != nil
+		mayBeThrottled := removeThrottle != "" && health.hasThrottledReplica(id)
+		local := p.LocalNode(id)
+		switch {
+		case mayBeThrottled && !hasOtherCause:
+			f.Why = "A leftover replication throttle may be slowing down the replicas. The throttle is still set, " +
+				"although no reassignment is in progress."
+			f.Fix = "Remove the replication throttle: " + removeThrottle
+		case rejectedLogin != nil:
+			f.Place = rejectedLogin.Place
+			f.Why = rejectedLogin.MessageWithEvidence()
+			f.Fix = rejectedLogin.Fix
+		case local != nil && local.Facts.ServerLog != nil:
+			reportLogErrors(p, nodeLog, local.Facts.ServerLog, local.Title())
+		}
+		p.Report(f)
+	}
+}
+
+// laggingBrokerFinding describes a broker that is out of sync for some partitions. If any
+// partitions reject requests until the broker has caught up, the finding is an error, and
+// those partitions are marked as listed.
+func laggingBrokerFinding(
+	id int32, place finding.Place, partitions *text.Sample, health *brokerHealth,
+) finding.Finding {
+	f := replicasNotInSync.At(place,
+		"broker %d is running but is not in the ISR of %s", id, text.Count(partitions.Len(), "partition"))
+	f = f.WithEvidence("partitions: " + partitions.String())
+	f.Fix = fmt.Sprintf("If broker %d has just started, wait. Otherwise, check its server log for disk and "+
+		"authentication errors.", id)
+	f.NodeID = &id
+
+	blocked := sliceutil.Filter(health.affectedBy(id), func(partition impact.Partition) bool {
+		blocksWrites := partition.Effect == impact.RefusesWrites && !slices.Contains(partition.InSync, id)
+		blocksElection := partition.Effect == impact.Offline && slices.Contains(partition.WaitsFor, id)
+		return blocksWrites || blocksElection
+	})
+	if len(blocked) > 0 {
+		f = f.WithEvidence(health.describeAndMarkListed(blocked)...)
+		f.Severity = finding.Error
+		f.Why = brokerDown.Why
+	}
+	return f
+}
+
+// isLagging reports whether a broker's replica of a partition should be in the ISR but is
+// not. A replica that a reassignment is still adding is not expected to be in the ISR.
+func isLagging(partition *image.Partition, broker int32) bool {
+	return !slices.Contains(partition.ISR, broker) && !slices.Contains(partition.Adding, broker)
+}
+
+// findLaggingReplicas returns, for each running broker, the partitions whose ISR lacks it.
+func findLaggingReplicas(metadata *image.Image, isDown func(broker int32) bool) map[int32]*text.Sample {
+	lagging := map[int32]*text.Sample{}
+	for topic, partition := range metadata.Topics.Unsettled() {
+		for _, id := range partition.Replicas {
+			if !isLagging(&partition, id) || isDown(id) {
+				continue
+			}
+			// Without a leader, a replica has nothing to catch up with.
+			if partition.Offline() && !slices.Contains(partition.Candidates(), id) {
+				continue
+			}
+
+			if lagging[id] == nil {
+				lagging[id] = &text.Sample{}
+			}
+			lagging[id].Add(func() string { return check.PartitionName(topic, &partition) })
+		}
+	}
+	return lagging
+}
+
+// hasThrottledReplica reports whether a broker is out of sync for a topic that lists throttled
+// replicas. A throttle rate has no effect on other topics.
+func (h *brokerHealth) hasThrottledReplica(id int32) bool {
+	if h.throttled == nil {
+		h.throttled = findThrottledBrokers(h.metadata)
+	}
+	return h.throttled[id]
+}
+
+// findThrottledBrokers returns the brokers that are out of sync for a topic with throttled
+// replicas.
+func findThrottledBrokers(metadata *image.Image) map[int32]bool {
+	throttled := map[int32]bool{}
+	for topic, partition := range metadata.Topics.Unsettled() {
+		configs := metadata.Configs[image.Resource{Type: image.TopicConfig, Name: topic.Name}]
+		hasThrottle := configs["leader.replication.throttled.replicas"] != "" ||
+			configs["follower.replication.throttled.replicas"] != ""
+		if !hasThrottle {
+			continue
+		}
+		for _, id := range partition.Replicas {
+			if !slices.Contains(partition.ISR, id) {
+				throttled[id] = true
+			}
+		}
+	}
+	return throttled
+}
+
+// leftoverThrottleCommand returns a command that removes the replication throttles. It
+// returns "" if there are none, or if a reassignment still needs them.
+func leftoverThrottleCommand(metadata *image.Image) string {
+	anyEntity := func(string) bool { return true }
+	command := deleteBrokerConfigsCommand(metadata, anyEntity,
+		"leader.replication.throttled.rate", "follower.replication.throttled.rate")
+	if command == "" {
+		return ""
+	}
+
+	for _, partition := range metadata.Topics.Unsettled() {
+		if partition.Reassigning() {
+			return ""
+		}
+	}
+	return command
+}

@@ -1,0 +1,251 @@
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/impact"
+	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+var blockingValue = finding.Register(finding.Rule{
+	Slug:     "value-blocks-clients",
+	Severity: finding.Error,
+	What: "A dynamic config or a quota is set so low that clients cannot work normally, such as " +
+		"message.max.bytes=10. If some clients may still work, the finding is a warning instead of an error.",
+	Why: "Kafka accepts the value and the cluster looks healthy, but clients fail, stall or lose records.",
+	Fix: "Use kafka-configs.sh to restore the previous value, or to delete the config or quota.",
+})
+
+func init() {
+	register(check.Check{
+		Subject: "the dynamic configurations and quotas",
+		Rules:   []*finding.Rule{blockingValue},
+		Cluster: checkLimits,
+	})
+}
+
+// maxValueFindings limits the findings when the same mistake was made for many topics.
+const maxValueFindings = 20
+
+// storedValue is a dynamic configuration or a quota in the cluster metadata.
+type storedValue struct {
+	owner  string   // such as "topic orders"
+	entity []string // the arguments of kafka-configs.sh for the owner
+	key    string
+	value  string
+}
+
+// checkLimits reports the dynamic configs and quotas that are too restrictive for clients
+// to work.
+func checkLimits(p *check.Pass) {
+	metadata, place := p.ObservedMetadata()
+	if metadata == nil {
+		return
+	}
+
+	problems := slices.Concat(assessConfigs(metadata), assessQuotas(metadata))
+	slices.SortFunc(problems, func(a, b valueProblem) int {
+		return cmp.Or(cmp.Compare(b.Severity, a.Severity), cmp.Compare(a.Message, b.Message))
+	})
+	if omitted := len(problems) - maxValueFindings; omitted > 0 {
+		problems = problems[:maxValueFindings]
+		problems[0].Finding = problems[0].WithEvidence(text.Count(omitted, "similar value") + " not listed")
+	}
+
+	for _, problem := range problems {
+		problem.Place = place
+		p.Report(withValueFix(problem.Finding, problem.stored, recentChanges(p), metadata))
+	}
+}
+
+// valueProblem is a finding together with the value that it is about.
+type valueProblem struct {
+	finding.Finding
+	stored storedValue
+}
+
+// assessConfigs returns the dynamic configs that are too restrictive, in no particular order.
+func assessConfigs(metadata *image.Image) []valueProblem {
+	hasOlderBroker := hasBrokerBeforeKafka37(metadata)
+
+	var problems []valueProblem
+	for resource, configs := range metadata.Configs {
+		for key, value := range configs {
+			isRestriction := key == impact.MinISR || limitOf(key) != nil
+			if !isRestriction || hasNoEffect(resource, key, metadata) {
+				continue
+			}
+
+			stored := storedValue{owner: ownerName(resource), entity: configEntity(resource), key: key, value: value}
+			isTopicMinISR := key == impact.MinISR && resource.Type == image.TopicConfig
+
+			var f *finding.Finding
+			if isTopicMinISR && hasOlderBroker {
+				f = assessMinISR(stored, metadata.Topics.ByName(resource.Name))
+			} else {
+				f = assessLimit(stored)
+			}
+			if f != nil {
+				problems = append(problems, valueProblem{Finding: *f, stored: stored})
+			}
+		}
+	}
+	return problems
+}
+
+// assessQuotas returns the quotas that are too restrictive, in no particular order.
+func assessQuotas(metadata *image.Image) []valueProblem {
+	var problems []valueProblem
+	for name, quota := range metadata.Quotas {
+		for key, number := range quota.Values {
+			value := strconv.FormatFloat(number, 'f', -1, 64)
+			stored := storedValue{owner: name, entity: quotaEntity(quota.Entity), key: key, value: value}
+			if f := assessLimit(stored); f != nil {
+				problems = append(problems, valueProblem{Finding: *f, stored: stored})
+			}
+		}
+	}
+	return problems
+}
+
+// ownerName names a config resource in messages, as in "topic orders".
+func ownerName(resource image.Resource) string {
+	if resource.Name == "" {
+		return "all brokers"
+	}
+	return image.NameOrNumber(image.ConfigTypes, resource.Type) + " " + resource.Name
+}
+
+// hasNoEffect reports whether a value cannot restrict clients. That is the case for a broker
+// that no longer exists, for the retention of a topic that is only compacted, and for all
+// resources other than brokers and topics.
+func hasNoEffect(resource image.Resource, key string, metadata *image.Image) bool {
+	switch resource.Type {
+	case image.BrokerConfig:
+		id, err := image.ByNumber(resource.Name)
+		// The cluster-wide default has no broker ID as its name.
+		return err == nil && metadata.Brokers[id] == nil
+	case image.TopicConfig:
+		policy, isSet := metadata.Configs[resource]["cleanup.policy"]
+		return strings.HasPrefix(key, "retention.") && isSet && !strings.Contains(policy, "delete")
+	default:
+		return true
+	}
+}
+
+// isTooLow reports whether key sets a known limit, and value is so low that it affects most
+// clients.
+func isTooLow(key, value string) bool {
+	thresholds := limitOf(key)
+	number, isNumber := numberOf(&value)
+	if thresholds == nil || !isNumber {
+		return false
+	}
+	isIgnored := number < thresholds.lowestValid
+	isHighEnough := number >= thresholds.warningBelow
+	return !isIgnored && !isHighEnough
+}
+
+// assessLimit returns a finding if a value is too low for clients to work, and otherwise
+// nil. The caller sets the finding's place.
+func assessLimit(stored storedValue) *finding.Finding {
+	if !isTooLow(stored.key, stored.value) {
+		return nil
+	}
+	thresholds := limitOf(stored.key)
+	number, _ := numberOf(&stored.value) // isTooLow accepts only numbers
+
+	const maxOwnerLength = 60
+	owner := text.Truncate(stored.owner, maxOwnerLength)
+	f := blockingValue.At(finding.Place{}, "%s is %v for %s, which is too low", stored.key, number, owner)
+	if number >= thresholds.errorBelow {
+		f.Severity = finding.Warning
+		f.Why = text.Sentence(thresholds.effect) + " The limit is so low that most clients are affected."
+	} else {
+		f.Why = text.Sentence(thresholds.effect) + " The limit is so low that no client can stay within it."
+	}
+	return &f
+}
+
+// hasBrokerBeforeKafka37 reports whether a registered broker runs Kafka 3.6 or earlier,
+// judging by the highest metadata.version that it supports.
+func hasBrokerBeforeKafka37(metadata *image.Image) bool {
+	const firstLevelOfKafka37 = 15
+	return slices.ContainsFunc(slices.Collect(maps.Values(metadata.Brokers)), func(b *image.Broker) bool {
+		supported, isKnown := b.Features[image.MetadataVersionFeature]
+		return isKnown && supported.Max < firstLevelOfKafka37
+	})
+}
+
+// assessMinISR returns a finding if a topic requires more in-sync replicas than it has
+// replicas, and otherwise nil. This matters only before Kafka 3.7: later brokers cap the
+// value at the replication factor.
+func assessMinISR(stored storedValue, topic *image.Topic) *finding.Finding {
+	required, isNumber := numberOf(&stored.value)
+	if topic == nil || !isNumber {
+		return nil
+	}
+
+	for partition := range topic.Partitions() {
+		if replicas := len(partition.Replicas); float64(replicas) < required {
+			f := blockingValue.At(finding.Place{}, "%s is %v for %s, which has only %s",
+				stored.key, required, stored.owner, text.Count(replicas, "replica"))
+			f.Why = "Brokers before Kafka 3.7 reject every acks=all write to this topic with NOT_ENOUGH_REPLICAS."
+			return &f
+		}
+	}
+	return nil
+}
+
+// withValueFix advises restoring the previous value if that value is known and usable, and
+// otherwise deleting the value.
+func withValueFix(
+	f finding.Finding, stored storedValue, changes []recentChange, metadata *image.Image,
+) finding.Finding {
+	var previous *string // nil deletes the value
+	if change, found := lastChangeOf(stored, changes); found {
+		f.Changes = []finding.Change{change.summary}
+		before := change.Edit.Before
+		if before != nil && !isTooLow(stored.key, *before) {
+			previous = before
+		}
+	}
+
+	advice := "Delete the value"
+	if previous != nil {
+		advice = "Restore the previous value"
+	}
+	connection := connectionFor(stored.key, metadata)
+	if command := setValueCommand(connection, stored.entity, stored.key, previous); command != "" {
+		f.Fix = fmt.Sprintf("%s: %s", advice, command)
+	}
+	f.Key = stored.key
+	return f
+}
+
+// lastChangeOf returns the change that set a value. changes are sorted newest first.
+func lastChangeOf(stored storedValue, changes []recentChange) (recentChange, bool) {
+	return sliceutil.Find(changes, func(change recentChange) bool {
+		entity := quotaEntity(change.Edit.Entity)
+		if change.Kind == timeline.ConfigChanged {
+			entity = configEntity(change.Edit.Resource)
+		}
+		return change.Edit.Key == stored.key && sameArguments(entity, stored.entity)
+	})
+}
+
+// sameArguments reports whether a and b have the same elements. It ignores the order,
+// because a quota record lists its entities in any order.
+func sameArguments(a, b []string) bool {
+	return slices.Equal(slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b)))
+}

@@ -1,0 +1,113 @@
+package health
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/start"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+func init() {
+	register(check.Check{
+		Subject: "configurations",
+		Stage:   check.StageLint,
+		Needs:   collect.KindLint,
+		Cluster: checkLint,
+	})
+}
+
+// advertisingRules concern only clients, so they never explain why a node is not running.
+var advertisingRules = []*finding.Rule{
+	&validate.AdvertisedCollision.Rule,
+	&validate.AdvertisedLocalhost.Rule,
+	&validate.AdvertisedMissing.Rule,
+	&validate.AdvertisedUnroutable.Rule,
+}
+
+// checkLint reports the errors and warnings of the linter.
+func checkLint(p *check.Pass) {
+	lint := p.Cluster.Lint.Value
+	if len(lint.Files) > 0 {
+		p.MarkChecked(check.AreaConfigurations)
+	}
+	for _, skipped := range lint.NotChecked {
+		what := skipped.What
+		if skipped.File != "" && skipped.File != what {
+			what += " in " + skipped.File
+		}
+		p.Skip(what, skipped.Because)
+	}
+
+	for _, f := range lint.Findings {
+		if cannotExplainOutage(p, f) {
+			f.Severity = min(f.Severity, finding.Warning)
+		}
+		if f.Severity > finding.Info {
+			p.ReportOrReplace(attributeLintFinding(p, f))
+		}
+	}
+}
+
+// cannotExplainOutage reports whether a finding of the linter is about a node that is ready
+// despite the finding, or about a setting of a node that concerns only clients.
+func cannotExplainOutage(p *check.Pass, f finding.Finding) bool {
+	owner, found := sliceutil.Find(p.Cluster.Nodes, func(n *collect.Node) bool { return n.Owns(f.File) })
+	if !found {
+		return false
+	}
+	return owner.Ready || check.HasRule(f, advertisingRules...)
+}
+
+// attributeLintFinding makes a finding of the linter point to the dynamic config that
+// overrides its key, if there is one. Findings about the text of the file stay unchanged.
+func attributeLintFinding(p *check.Pass, f finding.Finding) finding.Finding {
+	if rule, ok := validate.Lookup(f.Rule); ok && rule.Textual {
+		return f
+	}
+
+	for _, n := range p.GivenNodes {
+		if _, isDynamic := n.Effective.Applied[f.Key]; !isDynamic {
+			continue
+		}
+		f.Related = markOverridden(f.Related, n)
+		if f.File == n.File {
+			f = start.AttributeToDynamicConfig(p, n, f, f.Key, suggestedValue(n, f))
+		}
+	}
+	return f
+}
+
+// markOverridden returns a copy of related in which the entries for a node's file say that
+// a dynamic config overrides the value, and no longer point to a line.
+func markOverridden(related []finding.Related, n *check.Node) []finding.Related {
+	marked := slices.Clone(related)
+	for i := range marked {
+		if marked[i].File == n.File {
+			marked[i].Place = n.Place()
+			marked[i].Message += " (overridden by a dynamic config)"
+		}
+	}
+	return marked
+}
+
+// suggestedValue returns a value that fixes a finding about a dynamic config, or "".
+func suggestedValue(n *check.Node, f finding.Finding) string {
+	setsValue := f.Edit != nil && f.Edit.Kind == finding.SetValue
+	if setsValue && f.Edit.Key == f.Key {
+		return f.Edit.Text
+	}
+
+	// A boolean has only one other value.
+	definition := config.Definition(n.Version, f.Key)
+	if definition != nil && definition.Type == release.TypeBoolean {
+		return strconv.FormatBool(!n.Effective.Node.Bool(f.Key))
+	}
+	return ""
+}

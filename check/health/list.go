@@ -1,0 +1,39 @@
+package health
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/start"
+)
+
+// registered holds the checks of this package in the order of their registration.
+var registered check.List
+
+// register adds a check to [Checks]. The check applies to nodes in any state. Call it
+// from the init function of the check's file.
+func register(c check.Check) {
+	c.Stage = cmp.Or(c.Stage, check.StageDiagnosis)
+	c.IncludeReady = true
+	c.IncludeFailed = true
+	registered = append(registered, &c)
+}
+
+// Checks returns the checks of what is wrong now. They include the simulated start of the
+// nodes that are not ready, which often shows why.
+func Checks() check.List {
+	return slices.Concat(start.ChecksAfterLint(), registered)
+}
+
+func init() {
+	register(check.Check{Subject: "the node IDs", Stage: check.StageSelection, Cluster: excludeUnidentifiedNodes})
+}
+
+// excludeUnidentifiedNodes removes the nodes without a valid node.id from the simulation,
+// because no disk can be compared with them. The linter reports their configuration.
+func excludeUnidentifiedNodes(p *check.Pass) {
+	isUnidentified := func(n *check.Node) bool { return n.NodeID < 0 }
+	p.Nodes = slices.DeleteFunc(slices.Clone(p.Nodes), isUnidentified)
+	p.AllNodes = slices.DeleteFunc(slices.Clone(p.AllNodes), isUnidentified)
+}

@@ -1,0 +1,39 @@
+package health
+
+import (
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/start"
+	"github.com/kraftctl/kraftctl/collect"
+)
+
+func init() {
+	// For nodes that are about to start, the simulation reports the consequences of a
+	// rejected certificate instead.
+	register(check.Check{
+		Subject: "whether the nodes trust each other's certificates",
+		Stage:   check.StageSecurity,
+		Needs:   collect.KindConfig | collect.KindStores,
+		Cluster: checkMutualTrust,
+	})
+}
+
+// checkMutualTrust reports each certificate that another node rejects, once per server.
+func checkMutualTrust(p *check.Pass) {
+	for _, server := range p.AllNodes {
+		reported := map[*check.Node]bool{}
+		for _, client := range p.AllNodes {
+			failure := start.FirstHandshakeFailure(client, server)
+			if failure == nil || failure.Rejected == nil {
+				continue
+			}
+
+			// checkValidityPeriod reports an expired certificate.
+			rejected := failure.Rejected
+			if rejected.IsExpired || reported[rejected.Owner] {
+				continue
+			}
+			reported[rejected.Owner] = true
+			p.Report(start.RejectedCertificateFinding(rejected.Owner, rejected.Listener, failure))
+		}
+	}
+}

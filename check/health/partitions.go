@@ -1,0 +1,240 @@
+package health
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/disks"
+	"github.com/kraftctl/kraftctl/check/impact"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+var brokerUnregistered = finding.Register(finding.Rule{
+	Slug:     "broker-unregistered",
+	Severity: finding.Error,
+	What: "A broker was unregistered from the cluster, but it is still running or still has replicas assigned to " +
+		"it.",
+	Why: "The replicas of an unregistered broker stay out of sync. " +
+		"The broker does not register again until it restarts.",
+	Fix: "Restart the broker. If the broker is permanently gone, reassign its partitions to other brokers.",
+})
+
+var partitionUnavailable = finding.Register(finding.Rule{
+	Slug:     "partition-unavailable",
+	Severity: finding.Error,
+	What:     "A partition has no leader, or has fewer in-sync replicas than min.insync.replicas.",
+	Why:      brokerDown.Why,
+	Fix:      "Start or repair the brokers that have the partition's other replicas.",
+})
+
+// partitionsOnUnavailableBrokers returns, for each broker that is fenced or not registered,
+// the names of the partitions that have a replica on it.
+func partitionsOnUnavailableBrokers(metadata *image.Image) map[int32][]string {
+	isUnavailable := func(id int32) bool { return metadata.Brokers[id] == nil || metadata.Brokers[id].Fenced }
+	hasUnavailable := func(placement *image.Partition) bool {
+		return slices.ContainsFunc(placement.Replicas, isUnavailable)
+	}
+
+	names := map[int32][]string{}
+	for topic, partition := range metadata.Topics.WithPlacement(hasUnavailable) {
+		for _, id := range partition.Replicas {
+			if isUnavailable(id) {
+				names[id] = append(names[id], check.PartitionName(topic, &partition))
+			}
+		}
+	}
+	return names
+}
+
+// isReplicatingMetadata reports whether the quorum leader has just heard from a node.
+func isReplicatingMetadata(p *check.Pass, id int32) bool {
+	leader := p.Cluster.LeaderQuery()
+	return leader != nil && !leader.Status.Value.IsSilent(id)
+}
+
+// isRunning reports whether a node is running. It uses the result of querying the node on
+// this machine if there is one, and otherwise whether the quorum leader has heard from it.
+func isRunning(p *check.Pass, id int32) bool {
+	if n := p.LocalNode(id); n != nil && n.Facts.Readiness.Known() {
+		return !n.Facts.IsDown()
+	}
+	return isReplicatingMetadata(p, id)
+}
+
+// reportUnregisteredBrokers reports the brokers that have replicas or are running, but
+// have no registration.
+func reportUnregisteredBrokers(p *check.Pass, health *brokerHealth) {
+	candidates := slices.Collect(maps.Keys(health.unavailableReplicas))
+
+	// A running broker without replicas or a registration may simply be starting. Only a
+	// recent unregistration shows that it has lost its registration.
+	for _, change := range recentChanges(p) {
+		if change.isUnregistration() {
+			running := sliceutil.Filter(change.Nodes, func(id int32) bool { return isRunning(p, id) })
+			candidates = append(candidates, running...)
+		}
+	}
+	slices.Sort(candidates)
+
+	for _, id := range slices.Compact(candidates) {
+		if health.metadata.Brokers[id] != nil {
+			continue
+		}
+
+		f := unregisteredBrokerFinding(p, health, id)
+		f.NodeID = &id
+		if names := health.unavailableReplicas[id]; len(names) > 0 {
+			f = f.WithEvidence(fmt.Sprintf("broker %d is assigned replicas of %s (%s)",
+				id, text.Count(len(names), "partition"), text.JoinFirstTen(names)))
+		}
+		effects := health.describeAndMarkListed(health.affectedBy(id))
+		p.Report(f.WithEvidence(effects...))
+	}
+}
+
+// unregisteredBrokerFinding describes a running or stopped broker without a registration.
+func unregisteredBrokerFinding(p *check.Pass, health *brokerHealth, id int32) finding.Finding {
+	place := p.PlaceOfNode(id, health.source)
+	if isRunning(p, id) {
+		f := brokerUnregistered.At(place, "broker %d is running but is not registered", id)
+		f.Fix = fmt.Sprintf("Restart broker %d, so that it registers again. You may have to kill the process: the "+
+			"controlled shutdown will hang, because the controller rejects the broker's heartbeats.", id)
+		return f
+	}
+
+	f := brokerUnregistered.At(place, "broker %d has replicas but is not registered", id)
+	f.Fix = fmt.Sprintf("Start or restart broker %d. If the broker is permanently lost, %s",
+		id, adviceForLostBroker(id, health.metadata))
+	return f
+}
+
+// reportUnavailablePartitions reports the partitions that reject reads or writes, unless
+// the finding about a broker has already listed them.
+func reportUnavailablePartitions(p *check.Pass, health *brokerHealth) {
+	var offline, belowMinISR []impact.Partition
+	for _, partition := range health.affected {
+		if health.listed[idOf(partition)] {
+			continue
+		}
+		switch partition.Effect {
+		case impact.Offline:
+			offline = append(offline, partition)
+		case impact.RefusesWrites:
+			belowMinISR = append(belowMinISR, partition)
+		}
+	}
+
+	if len(offline) > 0 {
+		p.Report(offlinePartitionsFinding(health, offline))
+	}
+	if len(belowMinISR) > 0 {
+		f := partitionUnavailable.At(health.source, "too few in-sync replicas for %s",
+			text.Count(len(belowMinISR), "partition"))
+		f.Why = "Writes with acks=all fail with NOT_ENOUGH_REPLICAS."
+		p.Report(f.WithEvidence(listPartitions(belowMinISR)))
+	}
+}
+
+// offlinePartitionsFinding reports partitions without a leader. It recommends an unclean
+// election only for those that starting a broker cannot bring back.
+func offlinePartitionsFinding(health *brokerHealth, offline []impact.Partition) finding.Finding {
+	electionCommand := disks.UncleanElectionCommand(health.metadata)
+	withCandidates, withoutCandidates, candidates := splitByCandidates(health.metadata, offline)
+
+	f := partitionUnavailable.At(health.source, "no leader for %s", text.Count(len(offline), "partition"))
+	f.Why = "Clients cannot read from or write to a partition without a leader."
+	f = f.WithEvidence(listPartitions(offline))
+	if len(withCandidates) > 0 {
+		f = f.WithEvidence(fmt.Sprintf("the last in-sync replicas of %s were on %s",
+			text.JoinFirstTen(withCandidates), text.Nodes("broker", candidates)))
+	}
+
+	switch {
+	case electionCommand == "":
+		f.Fix = "Start or repair the brokers that had the last in-sync replicas."
+	case len(withCandidates) > 0:
+		// The command also covers the partitions that other findings have listed.
+		others := "other partitions"
+		if len(withoutCandidates) > 0 {
+			others = text.JoinFirstTen(withoutCandidates)
+			f = f.WithEvidence("no replica of " + others + " is known to have all acknowledged records")
+		}
+		f.Fix = fmt.Sprintf("For %s, start or repair %s. For %s, only an unclean leader election can restore a "+
+			"leader. If you accept that the partitions in this command may lose acknowledged records, run: %s",
+			text.JoinFirstTen(withCandidates), text.Nodes("broker", candidates), others, electionCommand)
+	default:
+		f = f.WithEvidence("no replica is known to have all acknowledged records, so Kafka does not elect a leader")
+		f.Fix = "Only an unclean leader election can restore a leader. " +
+			"If you accept that the partitions in this command may lose acknowledged records, run: " + electionCommand
+	}
+	return f
+}
+
+// splitByCandidates returns the names of the partitions with and without a replica that Kafka
+// can elect cleanly, and the sorted IDs of the brokers that have those replicas.
+func splitByCandidates(metadata *image.Image, offline []impact.Partition) (with, without []string, candidates []int32) {
+	for _, listed := range offline {
+		name := fmt.Sprintf("%s-%d", listed.Topic, listed.Partition)
+		partition, _ := metadata.Topics.ByName(listed.Topic).Partition(listed.Partition)
+		if brokers := partition.Candidates(); len(brokers) > 0 {
+			with = append(with, name)
+			candidates = append(candidates, brokers...)
+		} else {
+			without = append(without, name)
+		}
+	}
+	slices.Sort(candidates)
+	return with, without, slices.Compact(candidates)
+}
+
+func listPartitions(partitions []impact.Partition) string {
+	names := text.FormatEach(partitions, func(partition impact.Partition) string {
+		return fmt.Sprintf("%s-%d", partition.Topic, partition.Partition)
+	})
+	return "affected: " + text.JoinFirstTen(names)
+}
+
+// partitionID identifies a partition.
+type partitionID struct {
+	topic string
+	index int32
+}
+
+func idOf(partition impact.Partition) partitionID {
+	return partitionID{topic: partition.Topic, index: partition.Partition}
+}
+
+// affectedPartitions is like [impact.Cluster.AffectedPartitions], except that a partition
+// without a leader counts as offline even if the controller could elect one.
+func affectedPartitions(model impact.Cluster) []impact.Partition {
+	predicted := model.AffectedPartitions()
+	isPredictedOffline := map[partitionID]bool{}
+	for _, partition := range predicted {
+		if partition.Effect == impact.Offline {
+			isPredictedOffline[idOf(partition)] = true
+		}
+	}
+
+	// Find the partitions without a leader for which the model predicts a milder effect.
+	var leaderless []impact.Partition
+	isLeaderless := map[partitionID]bool{}
+	for topic, partition := range model.State.Topics.Unsettled() {
+		id := partitionID{topic: topic.Name, index: partition.ID}
+		if partition.Offline() && !isPredictedOffline[id] {
+			isLeaderless[id] = true
+			offline := impact.Partition{Topic: id.topic, Partition: id.index, Effect: impact.Offline}
+			leaderless = append(leaderless, offline)
+		}
+	}
+
+	// Replace the milder entries. The result is sorted by effect, so offline partitions go first.
+	predicted = slices.DeleteFunc(predicted, func(partition impact.Partition) bool {
+		return isLeaderless[idOf(partition)]
+	})
+	return append(leaderless, predicted...)
+}

@@ -1,0 +1,69 @@
+// This file adapts the findings of the general checks to nodes that run in Kubernetes pods.
+
+package health
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/manifest"
+)
+
+// removeStoredSymptoms removes the findings about brokers and partitions that were derived
+// from the metadata on a volume. They are outdated if the quorum has failed. If it has not,
+// the running cluster reports the same problems.
+func removeStoredSymptoms(report *check.Report) {
+	report.Findings = slices.DeleteFunc(report.Findings, func(f finding.Finding) bool {
+		return check.HasRule(f, brokerDown, brokerUnregistered, replicasNotInSync, partitionUnavailable, suspectChange)
+	})
+	report.Checked = slices.DeleteFunc(report.Checked, func(area finding.Area) bool {
+		return area == check.AreaPartitions
+	})
+}
+
+// ephemeralDataRules report that Kafka's data is not on a volume.
+var ephemeralDataRules = []string{manifest.DataNotOnVolume, validate.DataInPod.Slug, validate.LogDirInTmp.Slug}
+
+// warnAboutEphemeralData amends advice that is harmless for a manifest, but destroys the only
+// copy of the data when it is applied to running pods.
+func warnAboutEphemeralData(findings []finding.Finding, pods []*collect.Pod) {
+	if !slices.ContainsFunc(pods, func(pod *collect.Pod) bool { return pod.State == collect.PodReady }) {
+		return
+	}
+	for i, f := range findings {
+		if slices.Contains(ephemeralDataRules, f.Rule) && strings.HasPrefix(f.File, "k8s://") {
+			findings[i].Fix = "Any change to the pod template replaces the running pods and deletes their data. " +
+				"Save the data first, for example by mirroring the topics to another cluster. " + f.Fix
+		}
+	}
+}
+
+// recoverSources matches the start of a command from [QuorumRecovery.advice], such as
+// "kraftctl recover /data/1 /data/2 --dead".
+var recoverSources = text.LazyRegexp(`kraftctl recover [^-'].*? --dead`)
+
+// adviseRecoveringPods makes the recovery commands in findings refer to the pods' workloads.
+// The paths inside the pods do not exist on the user's machine.
+func adviseRecoveringPods(findings []finding.Finding, pods []*collect.Pod) {
+	if len(pods) == 0 {
+		return
+	}
+
+	words := []string{"kraftctl", "recover"}
+	for _, pod := range pods {
+		if !slices.Contains(words, pod.Workload) {
+			words = append(words, pod.Workload)
+		}
+	}
+	words = append(words, pods[0].ClusterFlags...)
+	command := strings.Join(text.FormatEach(words, text.ShellQuote), " ") + " --dead"
+
+	for i := range findings {
+		findings[i].Fix = recoverSources().ReplaceAllLiteralString(findings[i].Fix, command)
+	}
+}

@@ -1,0 +1,216 @@
+// This file diagnoses Kubernetes pods. Unlike other checks, these are not registered,
+// because they examine pods instead of nodes; runCollected and Diagnose call them.
+
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/start"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+var podFailed = finding.Register(finding.Rule{
+	Slug:     "pod-failed",
+	Severity: finding.Error,
+	What: "A Kubernetes pod cannot be scheduled, or one of its containers cannot be created or has exited. " +
+		"The finding quotes the container's error.",
+	Why: "The pod's Kafka node will not run until the cause is fixed.",
+	Fix: "Fix the error that the finding quotes. For more details, run 'kubectl describe pod' and 'kubectl logs'.",
+})
+
+var serviceMissing = finding.Register(finding.Rule{
+	Slug:     "service-missing",
+	Severity: finding.Error,
+	What: "The headless Kubernetes Service of a Kafka StatefulSet does not exist. " +
+		"The Kafka nodes are configured with DNS names that this Service provides.",
+	Why: "Without the headless Service, the pods have no DNS names, so the nodes cannot connect to each other.",
+	Fix: "Create the Service with clusterIP: None and publishNotReadyAddresses: true.",
+})
+
+var podNotReady = finding.Register(finding.Rule{
+	Slug:     "pod-not-ready",
+	Severity: finding.Warning,
+	What:     "A Kubernetes pod is missing, starting, terminating, or waiting for other Kafka nodes.",
+	Why:      "The pod's Kafka node is not serving clients. This is normal during a restart.",
+	Fix: "Fix any other reported problems first. " +
+		"If the pod still does not become ready, run 'kubectl describe pod'.",
+})
+
+// podProblem is a finding without the names of the pods that it applies to.
+type podProblem struct {
+	rule     *finding.Rule
+	summary  string // completes "pod kafka-0: "
+	evidence []string
+	why      string // empty if the rule's text applies
+	fix      string
+}
+
+// podGroup is a set of pods that have the same problem.
+type podGroup struct {
+	// podProblem is that of the first pod. The evidence of the others differs only in node
+	// IDs and times.
+	podProblem
+	first *collect.Pod
+	names []string
+}
+
+// checkPods returns one finding for each group of pods that have the same problem.
+func checkPods(pods []*collect.Pod) (findings []finding.Finding, notChecked []finding.Skipped) {
+	for _, pod := range pods {
+		if !pod.Errors.Known() && pod.Errors.Reason.Cause != collect.NotCollected {
+			notChecked = append(notChecked,
+				finding.Skipped{What: "the log or the events of pod " + pod.Name, Because: pod.Errors.Reason.String()})
+		}
+	}
+
+	lacksService := func(pod *collect.Pod) bool { return pod.MissingService != "" }
+	if pod, found := sliceutil.Find(pods, lacksService); found {
+		place := finding.Place{File: pod.Workload}
+		findings = append(findings, serviceMissing.At(place, "Service %s does not exist", pod.MissingService))
+	}
+
+	for _, group := range groupUnreadyPods(pods) {
+		subject := "pod " + group.first.Name
+		if len(group.names) > 1 {
+			subject = "pods " + text.JoinFirstTen(group.names)
+		}
+		f := group.rule.At(finding.Place{File: group.first.Address}, "%s: %s", subject, group.summary)
+		f.Why = cmp.Or(group.why, f.Why)
+		f.Fix = group.fix
+		findings = append(findings, f.WithEvidence(group.evidence...))
+	}
+	return findings, notChecked
+}
+
+// groupUnreadyPods groups the pods that are not ready by their problem.
+func groupUnreadyPods(pods []*collect.Pod) []*podGroup {
+	var groups []*podGroup
+	for _, pod := range pods {
+		if pod.State == collect.PodReady {
+			continue
+		}
+
+		problem := explainPod(pod)
+		group, found := sliceutil.Find(groups, func(g *podGroup) bool {
+			return g.summary == problem.summary && g.why == problem.why
+		})
+		if !found {
+			group = &podGroup{podProblem: problem, first: pod}
+			groups = append(groups, group)
+		}
+		group.names = append(group.names, pod.Name)
+	}
+	return groups
+}
+
+// explainPod describes why a pod is not ready.
+func explainPod(pod *collect.Pod) podProblem {
+	describe := "See the events with: " + pod.DescribeCommand
+
+	switch pod.State {
+	case collect.PodExited:
+		return explainExit(pod)
+	case collect.PodUnscheduled:
+		return podProblem{rule: podFailed, summary: "scheduling failed", evidence: []string{pod.Message}, fix: describe}
+	case collect.PodBlocked:
+		summary := fmt.Sprintf("container %s cannot be created (%s)", pod.Container, pod.Reason)
+		if pod.Container == "" {
+			summary = fmt.Sprintf("Kubernetes cannot create the containers (%s)", pod.Reason)
+		}
+		return podProblem{rule: podFailed, summary: summary, evidence: []string{pod.Message}, fix: describe}
+	case collect.PodAbsent:
+		return podProblem{
+			rule:    podNotReady,
+			summary: "not found",
+			why: "The StatefulSet may be scaled down, may be waiting for another pod, or may be unable to create " +
+				"pods.",
+			fix: "See the StatefulSet's replica count and the events with: " + pod.DescribeCommand,
+		}
+	case collect.PodTerminating:
+		return podProblem{rule: podNotReady, summary: "terminating", fix: "Wait until the pod has been replaced."}
+	default:
+		return explainSlowStart(pod)
+	}
+}
+
+// explainSlowStart describes a pod in which nothing has failed yet.
+func explainSlowStart(pod *collect.Pod) podProblem {
+	problem := podProblem{
+		rule:    podNotReady,
+		summary: fmt.Sprintf("container %s is not ready", pod.Container),
+		fix:     "See the events with: " + pod.DescribeCommand,
+	}
+	if pod.IsInit {
+		problem.summary = fmt.Sprintf("init container %s has not finished", pod.Container)
+	}
+	if pod.HasEmptyVolume {
+		problem.summary += ", and the volume is empty"
+		problem.why = whyEmptyVolumeWaits
+	}
+
+	// The node has survived the errors in its log, so they may be unrelated.
+	logged := firstLogError(pod)
+	if logged != nil && logged.Cause != "" && !logged.Harmless {
+		problem.evidence = []string{logged.Message}
+		problem.why = "Possible cause: " + logged.Cause
+		problem.fix = logged.Fix
+	}
+	return problem
+}
+
+const whyEmptyVolumeWaits = "A node with an empty volume can start only while the controller quorum has a leader. " +
+	"If a majority of the controllers have lost their volumes, no leader can be elected. " +
+	"In that case, run 'kraftctl recover'."
+
+func firstLogError(pod *collect.Pod) *collect.LogError {
+	if len(pod.Errors.Value) == 0 {
+		return nil
+	}
+	return &pod.Errors.Value[0]
+}
+
+// checkLostVolumes reports a quorum in which too few voters still have a volume.
+func checkLostVolumes(cluster *collect.Cluster) []finding.Finding {
+	newest := cluster.NodeWithNewestLog()
+	if newest == nil {
+		return nil
+	}
+
+	voters := newest.Settings().VoterIDs()
+	if len(voters) == 0 {
+		// A dynamic quorum records its voters in the metadata log.
+		voters = slices.Sorted(maps.Keys(newest.MetadataLog.Value.State.Voters))
+	}
+
+	var lost []int32
+	var names []string
+	for _, pod := range cluster.Pods {
+		isVoter := pod.NodeID != nil && slices.Contains(voters, *pod.NodeID)
+		if pod.HasEmptyVolume && isVoter {
+			lost = append(lost, *pod.NodeID)
+			names = append(names, pod.Name)
+		}
+	}
+	if len(lost) == 0 || check.IsMajority(len(voters)-len(lost), len(voters)) {
+		return nil
+	}
+
+	workload := cluster.Pods[0].Workload
+	recovery := start.QuorumRecovery{
+		Sources:           []string{workload},
+		LostVoters:        lost,
+		HasSurvivingVoter: len(lost) < len(voters),
+	}
+	f := start.NoLeader.At(finding.Place{File: workload}, "no leader can be elected because the data of %s is missing",
+		text.Nodes("controller", lost))
+	f.Fix = "If you can restore the original volumes, do so. Otherwise, recover the quorum. " + recovery.Advice()
+	return []finding.Finding{f.WithEvidence("voters: "+text.IDList(voters), "pods without data: "+text.And(names))}
+}

@@ -1,0 +1,60 @@
+package health
+
+import (
+	"fmt"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+var notReady = finding.Register(finding.Rule{
+	Slug:     "not-ready",
+	Severity: finding.Error,
+	What:     "A node is unreachable, or is running but not ready to serve requests.",
+	Why:      "The node cannot serve clients or other nodes until it is ready.",
+	Fix: "If the node is stopped, start it. Otherwise, look for errors in its server log. Then run " +
+		"'kraftctl ready' to check again.",
+})
+
+func init() {
+	register(check.Check{Subject: "the readiness", Needs: collect.KindReadiness, EachNode: checkReadiness})
+}
+
+// checkReadiness reports a node that is stopped, is not ready, or rejects its own
+// credentials.
+func checkReadiness(p *check.Pass, n *check.Node) {
+	p.MarkChecked(check.AreaNodes)
+	if n.Facts.Ready {
+		return
+	}
+
+	readiness := n.Facts.Readiness.Value
+	var f finding.Finding
+	switch {
+	case readiness.LoginError != "":
+		f = notReady.At(n.Place("sasl.jaas.config", "listeners"),
+			"%s rejects the credentials in its own configuration", n.Title())
+		f = f.WithEvidence(readiness.LoginError)
+		f.Fix = fmt.Sprintf("Correct the credentials in sasl.jaas.config or in the JAAS file. "+
+			"They must belong to a user that the listener of %s accepts.", n.Title())
+	case !readiness.Listening && !n.Facts.HasProcess:
+		f = notReady.At(n.Place(), "%s is not running", n.Title())
+		f.Why = "A stopped node cannot serve clients or other nodes."
+		f.Fix = "Start " + n.Title() + "."
+	default:
+		f = notReady.At(n.Place(), "%s is not ready", n.Title())
+		f.Fix = fmt.Sprintf("If %s has just started, wait. Otherwise, check its server log for errors, "+
+			"and restart the node if it hangs.", n.Title())
+		if !n.Facts.HasProcess {
+			f.Fix += " If the node is not running, use 'ss -ltnp' to find the process that holds its port."
+		}
+		f.Fix += " Then check again: kraftctl ready -c " + text.ShellQuote(n.File)
+	}
+
+	for _, role := range readiness.UnreadyRoles {
+		f = f.WithEvidence(role.Role + " role: " + role.Reason)
+	}
+	p.Report(f)
+}

@@ -1,0 +1,96 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/disks"
+	"github.com/kraftctl/kraftctl/check/start"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+var editedConfiguration = finding.Register(finding.Rule{
+	Slug:     "edited-configuration",
+	Severity: finding.Warning,
+	What:     "A broker's configuration file was changed after the broker started.",
+	Why:      "Kafka reads the file only at startup, so the change will not take effect until the next restart.",
+	Fix:      "Restart the broker to apply the change, or revert the file.",
+})
+
+func init() {
+	register(check.Check{
+		Subject:     "the running configuration",
+		Needs:       collect.KindRunningConfig,
+		BrokersOnly: true,
+		EachNode:    checkRunningConfig,
+	})
+}
+
+// checkRunningConfig compares a running broker's settings with its configuration file.
+func checkRunningConfig(p *check.Pass, n *check.Node) {
+	edited, overridden := remote.CompareConfigs(n.Node, n.Facts.RunningConfig.Value)
+
+	if len(edited) > 0 {
+		f := editedConfiguration.At(n.Place(edited[0].Key),
+			"the configuration file of %s was changed after the node started", n.Title())
+		f.Fix = fmt.Sprintf("Restart %s to apply the change, or revert the file.", n.Title())
+		p.Report(f.WithEvidence(text.JoinFirstTen(text.Strings(edited))))
+	}
+
+	if len(overridden) > 0 {
+		f := start.OverriddenConfiguration.At(n.Place(overridden[0].Key),
+			"dynamic broker configs override the configuration file of %s", n.Title())
+		f.Fix = overriddenConfigFix(p, n, overridden)
+		p.Report(f.WithEvidence(text.JoinFirstTen(text.Strings(overridden))))
+	}
+}
+
+// overriddenConfigFix returns the advice for dynamic configs that override a broker's file.
+// It includes a command if the metadata shows where those configs are set.
+func overriddenConfigFix(p *check.Pass, n *check.Node, overridden []remote.Difference) string {
+	const advice = "Copy the dynamic values into the configuration file, or delete the dynamic configs"
+	live := p.Cluster.LiveMetadata
+	if !live.Known() {
+		return advice
+	}
+
+	appliesToNode := func(entity string) bool { return entity == "" || entity == strconv.Itoa(int(n.NodeID)) }
+	keys := text.FormatEach(overridden, func(difference remote.Difference) string { return difference.Key })
+	return advice + ": " + deleteBrokerConfigsCommand(live.Value.Image, appliesToNode, keys...)
+}
+
+// deleteBrokerConfigsCommand returns a command that deletes dynamic broker configs, or "" if
+// none of the keys is set. include selects the entities to delete them from. An entity is a
+// broker ID, or "" for the cluster-wide default.
+func deleteBrokerConfigsCommand(metadata *image.Image, include func(entity string) bool, keys ...string) string {
+	var commands []string
+	for resource, values := range metadata.Configs {
+		if resource.Type != image.BrokerConfig || !include(resource.Name) {
+			continue
+		}
+		setKeys := slices.DeleteFunc(slices.Clone(keys), func(key string) bool {
+			_, isSet := values[key]
+			return !isSet
+		})
+		if len(setKeys) == 0 {
+			continue
+		}
+
+		entity := "--entity-name " + resource.Name
+		if resource.Name == "" {
+			entity = "--entity-default"
+		}
+		commands = append(commands, fmt.Sprintf(
+			"kafka-configs.sh --bootstrap-server %s --alter --entity-type brokers %s --delete-config %s",
+			disks.BootstrapServer(metadata, "--command-config"), entity, strings.Join(setKeys, ",")))
+	}
+	slices.Sort(commands)
+	return strings.Join(commands, " && ")
+}

@@ -1,0 +1,210 @@
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/disks"
+	"github.com/kraftctl/kraftctl/check/start"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+func init() {
+	register(check.Check{Subject: "the disks of the brokers", Cluster: checkReportedLogDirs})
+}
+
+// brokerSkips maps the ID of a broker to the reason why a check could not run for it.
+type brokerSkips map[int32]*collect.Reason
+
+// record lists the brokers as a single skipped check with the reason of the first broker,
+// because a large cluster often has the same problem on every broker.
+func (s brokerSkips) record(p *check.Pass, subject string) {
+	ids := slices.Sorted(maps.Keys(s))
+	if len(ids) == 0 {
+		return
+	}
+
+	reason := s[ids[0]].String()
+	if slices.ContainsFunc(ids, func(id int32) bool { return s[id].String() != reason }) {
+		reason = fmt.Sprintf("the reasons differ between the brokers; for broker %d, %s", ids[0], reason)
+	}
+	p.Skip(subject+" of "+text.Nodes("broker", ids), reason)
+}
+
+// placeOfProbe returns where a finding about a queried broker belongs: the broker's
+// configuration file if it is known, and otherwise an address.
+func placeOfProbe(p *check.Pass, probe *collect.BrokerProbe) finding.Place {
+	_, source := p.ObservedMetadata()
+	if leader := p.Cluster.LeaderQuery(); leader == nil || !leader.IsForwarded {
+		source = finding.Place{File: remote.Scheme + probe.Address}
+	}
+	return p.PlaceOfNode(probe.NodeID, source)
+}
+
+// checkReportedLogDirs reports the log directories that running brokers describe as
+// offline or nearly full.
+func checkReportedLogDirs(p *check.Pass) {
+	unreached := brokerSkips{}
+	withoutSize := brokerSkips{}
+	for _, probe := range p.Cluster.BrokerProbes {
+		if probe.Failure != nil {
+			unreached[probe.NodeID] = probe.Failure
+			continue
+		}
+		if !probe.LogDirs.Known() {
+			withoutSize[probe.NodeID] = &probe.LogDirs.Reason
+			continue
+		}
+
+		p.MarkChecked(check.AreaDirectories)
+		for _, dir := range probe.LogDirs.Value {
+			switch {
+			case dir.IsOffline:
+				reportOfflineLogDir(p, probe, dir)
+			case dir.TotalBytes == 0:
+				message := "the broker did not report the size of " + dir.Path
+				withoutSize[probe.NodeID] = &collect.Reason{Message: message}
+			case collect.IsNearlyFull(dir):
+				reportFullLogDir(p, probe, dir)
+			}
+		}
+	}
+	unreached.record(p, "the disks, transactions and reassignments")
+	withoutSize.record(p, "the free disk space")
+}
+
+// reportOfflineLogDir reports a log directory that a running broker has taken offline.
+func reportOfflineLogDir(p *check.Pass, probe *collect.BrokerProbe, dir remote.LogDir) {
+	// With the broker's files, checkDroppedDirectories can find the cause.
+	broker := p.Cluster.LiveMetadata.Value.Brokers[probe.NodeID]
+	local := p.LocalNode(probe.NodeID)
+	if local != nil && local.Facts.Ready && hasDroppedDirectories(broker, local) {
+		return
+	}
+
+	f := start.LogDirectoryOffline.At(placeOfProbe(p, probe),
+		"log directory %s of broker %d is offline", dir.Path, probe.NodeID)
+	f.Severity = finding.Error
+	f.Why = "Replicas in a failed log directory are offline."
+	f.Fix = fmt.Sprintf("Look for disk errors in the server log of broker %d and in dmesg, then restart the broker "+
+		"once the disk is usable.", probe.NodeID)
+	p.Report(f)
+}
+
+// fullDiskErrorPercent is the usage from which a nearly full disk is an error, not a warning.
+const fullDiskErrorPercent = 97
+
+// reportFullLogDir reports a nearly full disk together with its largest replicas.
+func reportFullLogDir(p *check.Pass, probe *collect.BrokerProbe, dir remote.LogDir) {
+	place := placeOfProbe(p, probe)
+	if p.LocalNode(probe.NodeID) != nil {
+		// The broker's report replaces what the file system has shown about the same disk.
+		place = finding.Place{File: dir.Path}
+		p.Findings = slices.DeleteFunc(p.Findings, func(f finding.Finding) bool {
+			return check.HasRule(f, start.DiskFull) && f.File == dir.Path
+		})
+	}
+
+	usedPercent := 100 * float64(dir.TotalBytes-dir.FreeBytes) / float64(dir.TotalBytes)
+	f := start.DiskFull.At(place, "the disk of broker %d is %.0f%% full", probe.NodeID, usedPercent)
+	f = f.WithEvidence(fmt.Sprintf("%s has %s free of %s",
+		dir.Path, formatBytes(dir.FreeBytes), formatBytes(dir.TotalBytes)))
+	if usedPercent < fullDiskErrorPercent {
+		f.Severity = finding.Warning
+	}
+
+	largest := slices.SortedFunc(slices.Values(dir.Replicas), largestFirst)
+	if len(largest) > 0 {
+		const maxListed = 3
+		listed := sliceutil.Map(largest[:min(maxListed, len(largest))], describeReplicaSize)
+		f = f.WithEvidence("largest replicas: " + strings.Join(listed, ", "))
+	}
+	f.Fix = freeSpaceAdvice(p.Cluster.LiveMetadata.Value.Image, probe.NodeID, dir, largest)
+	p.Report(f)
+}
+
+// largestFirst orders replicas by descending size, and then by name.
+func largestFirst(a, b remote.ReplicaSize) int {
+	return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+}
+
+func describeReplicaSize(replica remote.ReplicaSize) string {
+	return fmt.Sprintf("%s-%d (%s)", replica.Topic, replica.Partition, formatBytes(replica.Bytes))
+}
+
+// freeSpaceAdvice returns the fix for a nearly full disk. It suggests halving the size of a
+// topic's replica only if the topic takes up at least a tenth of the disk. largest holds
+// the replicas of dir, sorted by descending size.
+func freeSpaceAdvice(metadata *image.Image, broker int32, dir remote.LogDir, largest []remote.ReplicaSize) string {
+	topicBytes := map[string]int64{}
+	for _, replica := range largest {
+		topicBytes[replica.Topic] += replica.Bytes
+	}
+
+	tenthOfDisk := dir.TotalBytes / 10
+	for _, replica := range largest {
+		if topicBytes[replica.Topic] < tenthOfDisk || !canHalveRetention(metadata, replica) {
+			continue
+		}
+		return fmt.Sprintf("Enlarge the disk, or reassign partitions to other brokers. Alternatively, reduce the "+
+			"retention of topic %s, which permanently deletes its oldest records: kafka-configs.sh "+
+			"--bootstrap-server %s --alter --entity-type topics --entity-name %s --add-config retention.bytes=%d",
+			replica.Topic, disks.BootstrapServer(metadata, "--command-config"), text.ShellQuote(replica.Topic),
+			replica.Bytes/2)
+	}
+	return fmt.Sprintf("Enlarge the disk, reassign partitions to other brokers, or delete files that do not belong "+
+		"to Kafka. To see what uses the space, run on the host of broker %d: "+
+		"du -xk \"$(df --output=target %s | tail -n 1)\" | sort -n | tail",
+		broker, text.ShellQuote(dir.Path))
+}
+
+// canHalveRetention reports whether retention.bytes would shrink a replica. Kafka deletes only
+// whole segments, and only if the topic's cleanup.policy includes delete.
+func canHalveRetention(metadata *image.Image, replica remote.ReplicaSize) bool {
+	const defaultSegmentBytes = 1 << 30
+
+	configs := metadata.Configs[image.Resource{Type: image.TopicConfig, Name: replica.Topic}]
+	segmentBytes, err := strconv.ParseInt(configs["segment.bytes"], 10, 64)
+	if err != nil {
+		segmentBytes = defaultSegmentBytes
+	}
+	isInternal := strings.HasPrefix(replica.Topic, "_")
+	isTiered := collect.HasRemoteStorageEnabled(metadata, replica.Topic)
+	deletes := strings.Contains(cmp.Or(configs["cleanup.policy"], "delete"), "delete")
+	if !deletes || isInternal || isTiered {
+		return false
+	}
+	return replica.Bytes/2 >= segmentBytes
+}
+
+// formatBytes returns a size such as "512 B" or "1.5 GiB".
+func formatBytes(bytes int64) string {
+	const (
+		kib = 1 << 10
+		mib = 1 << 20
+		gib = 1 << 30
+		tib = 1 << 40
+	)
+	switch size := float64(bytes); {
+	case size < kib:
+		return fmt.Sprintf("%d B", bytes)
+	case size < mib:
+		return fmt.Sprintf("%.1f KiB", size/kib)
+	case size < gib:
+		return fmt.Sprintf("%.1f MiB", size/mib)
+	case size < tib:
+		return fmt.Sprintf("%.1f GiB", size/gib)
+	default:
+		return fmt.Sprintf("%.1f TiB", size/tib)
+	}
+}

@@ -1,0 +1,222 @@
+// This file builds the command lines of Kafka's tools that appear in fixes, mainly those
+// that revert a change to the cluster metadata.
+
+package health
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/check/disks"
+	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// maxArgumentLength limits the names and values from the metadata log in a printed command.
+const maxArgumentLength = 500
+
+// These maps translate the types in the metadata log to the arguments of Kafka's tools.
+var (
+	configEntityTypes = map[int8]string{
+		image.TopicConfig:         "topics",
+		image.BrokerConfig:        "brokers",
+		image.ClientMetricsConfig: "client-metrics",
+		image.GroupConfig:         "groups",
+	}
+	quotaEntityTypes = map[string]string{"user": "users", "client-id": "clients", "ip": "ips"}
+	aclResourceFlags = map[string]string{
+		"TOPIC":            "--topic",
+		"GROUP":            "--group",
+		"TRANSACTIONAL_ID": "--transactional-id",
+		"DELEGATION_TOKEN": "--delegation-token",
+		"USER":             "--user-principal",
+	}
+)
+
+// brokerConnection returns the flags with which a Kafka tool connects to a running broker.
+func brokerConnection(metadata *image.Image) string {
+	return "--bootstrap-server " + disks.BootstrapServer(metadata, "--command-config")
+}
+
+// connectionFor returns the flags with which a Kafka tool connects in order to change a key.
+// For a connection limit, the tool uses a controller, because the brokers might reject it.
+func connectionFor(key string, metadata *image.Image) string {
+	if strings.Contains(key, "connection") {
+		return controllerConnection(metadata)
+	}
+	return brokerConnection(metadata)
+}
+
+// revertCommand returns the command that reverts a change. It returns "" if Kafka cannot
+// revert the change, or if the command would have to contain a secret.
+func revertCommand(change timeline.Change, metadata *image.Image, connection string) string {
+	edit := change.Edit
+	switch change.Kind {
+	case timeline.ConfigChanged:
+		if edit.IsSecret && edit.Before != nil {
+			return ""
+		}
+		return setValueCommand(connection, configEntity(edit.Resource), edit.Key, edit.Before)
+	case timeline.QuotaChanged:
+		return setValueCommand(connection, quotaEntity(edit.Entity), edit.Key, edit.Before)
+	case timeline.ACLAdded:
+		return ACLCommand(connection, edit.ACL, "--remove", "--force")
+	case timeline.ACLRemoved:
+		return ACLCommand(connection, edit.ACL, "--add")
+	case timeline.FeatureChanged:
+		return revertFeatureCommand(connection, edit)
+	case timeline.ReassignmentBegun:
+		return disks.CancelReassignmentsCommand(change.Topics, metadata)
+	default:
+		return ""
+	}
+}
+
+// toolCommand quotes the arguments of a Kafka tool. It returns "" if an argument would not
+// survive being printed and pasted.
+func toolCommand(tool, connection string, args ...string) string {
+	isUnprintable := func(arg string) bool { return len(arg) > maxArgumentLength || text.Escape(arg) != arg }
+	if slices.ContainsFunc(args, isUnprintable) {
+		return ""
+	}
+	return tool + " " + connection + " " + strings.Join(text.FormatEach(args, text.ShellQuote), " ")
+}
+
+// configEntity returns the arguments of kafka-configs.sh for a resource, or nil.
+func configEntity(resource image.Resource) []string {
+	entityType := configEntityTypes[resource.Type]
+	switch {
+	case entityType == "":
+		return nil
+	case resource.Name == "":
+		return []string{"--entity-type", entityType, "--entity-default"}
+	default:
+		return []string{"--entity-type", entityType, "--entity-name", resource.Name}
+	}
+}
+
+// quotaEntity returns the arguments of kafka-configs.sh for the entity of a quota, or nil.
+func quotaEntity(parts []image.QuotaEntity) []string {
+	var args []string
+	for _, part := range parts {
+		entityType := quotaEntityTypes[part.Type]
+		if entityType == "" {
+			return nil
+		}
+		args = append(args, "--entity-type", entityType)
+		if part.Name == nil {
+			args = append(args, "--entity-default")
+		} else {
+			args = append(args, "--entity-name", *part.Name)
+		}
+	}
+	return args
+}
+
+// setValueCommand returns a command that sets a configuration or a quota, or deletes it if
+// value is nil. It returns "" if kafka-configs.sh cannot express the change.
+func setValueCommand(connection string, entity []string, key string, value *string) string {
+	// The tool splits its argument at these characters, so such a key would name other keys.
+	if entity == nil || strings.ContainsAny(key, ",=[]") {
+		return ""
+	}
+
+	// Brackets protect the separators in a value, so the value itself cannot contain any.
+	var action []string
+	switch {
+	case value == nil:
+		action = []string{"--delete-config", key}
+	case strings.ContainsAny(*value, "[]"):
+		return ""
+	case *value == "" || strings.ContainsAny(*value, ",="):
+		action = []string{"--add-config", key + "=[" + *value + "]"}
+	default:
+		action = []string{"--add-config", key + "=" + *value}
+	}
+	return toolCommand("kafka-configs.sh", connection, slices.Concat([]string{"--alter"}, entity, action)...)
+}
+
+// ACLCommand returns a kafka-acls.sh command that applies action, such as "--add", to acl.
+// It returns "" if the ACL cannot be expressed as a command.
+func ACLCommand(connection string, acl *image.ACL, action ...string) string {
+	if acl == nil {
+		return ""
+	}
+
+	flagPrefix := "--" + strings.ToLower(acl.Permission) // --allow or --deny
+	args := slices.Concat(action, []string{flagPrefix + "-principal", acl.Principal})
+	if acl.Host != "*" {
+		args = append(args, flagPrefix+"-host", acl.Host)
+	}
+
+	// The tool spells CLUSTER_ACTION as ClusterAction, and ignores case.
+	args = append(args, "--operation", strings.ToLower(strings.ReplaceAll(acl.Operation, "_", "")))
+
+	switch flag := aclResourceFlags[acl.ResourceType]; {
+	case acl.ResourceType == "CLUSTER":
+		args = append(args, "--cluster")
+	case flag != "":
+		args = append(args, flag, acl.ResourceName)
+	default:
+		return ""
+	}
+	if acl.PatternType != "LITERAL" {
+		args = append(args, "--resource-pattern-type", strings.ToLower(acl.PatternType))
+	}
+	return toolCommand("kafka-acls.sh", connection, args...)
+}
+
+// revertFeatureCommand returns a command that restores the previous feature level, or "".
+func revertFeatureCommand(connection string, edit timeline.Edit) string {
+	// Kafka refuses most downgrades of metadata.version, and all of kraft.version.
+	isIrreversible := edit.Key == image.MetadataVersionFeature || edit.Key == "kraft.version"
+	before, hasBefore := numberOf(edit.Before)
+	after, hasAfter := numberOf(edit.After)
+	if isIrreversible || !hasBefore || !hasAfter {
+		return ""
+	}
+
+	direction := "upgrade"
+	if before < after {
+		direction = "downgrade"
+	}
+	return toolCommand("kafka-features.sh", connection, direction, "--feature", fmt.Sprintf("%s=%v", edit.Key, before))
+}
+
+// numberOf parses an optional configuration value, and reports whether it is a number.
+func numberOf(value *string) (float64, bool) {
+	if value == nil {
+		return 0, false
+	}
+	number, err := strconv.ParseFloat(strings.TrimSpace(*value), 64)
+	return number, err == nil
+}
+
+// controllerConnection returns the flags with which a Kafka tool connects to the active
+// controller. Before Kafka 3.7, controllers do not register, and a broker is used instead.
+func controllerConnection(metadata *image.Image) string {
+	const plaintext = 0 // SecurityProtocol.PLAINTEXT
+
+	controller := metadata.Controllers[metadata.Leader.ID]
+	if controller == nil && len(metadata.Controllers) > 0 {
+		lowestID := slices.Min(slices.Collect(maps.Keys(metadata.Controllers)))
+		controller = metadata.Controllers[lowestID]
+	}
+	if controller == nil || len(controller.Endpoints) == 0 {
+		return brokerConnection(metadata)
+	}
+
+	endpoint := controller.Endpoints[0]
+	address := remote.Server(endpoint.Host, endpoint.Port)
+	flags := "--bootstrap-controller " + config.AddressOrPlaceholder(address, "CONTROLLER:PORT")
+	if endpoint.Protocol != plaintext {
+		flags += " --command-config client.properties"
+	}
+	return flags
+}

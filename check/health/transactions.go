@@ -1,0 +1,246 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/disks"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+var hangingTransaction = finding.Register(finding.Rule{
+	Slug:     "hanging-transaction",
+	Severity: finding.Error,
+	What:     "A partition has an open transaction that no transaction coordinator will commit or abort (KIP-664).",
+	Why: "Consumers with isolation.level=read_committed cannot read past the start of the transaction, and the " +
+		"transaction will never time out.",
+	Fix: "Abort the transaction with 'kafka-transactions.sh abort'.",
+})
+
+var oldTransaction = finding.Register(finding.Rule{
+	Slug:     "old-transaction",
+	Severity: finding.Warning,
+	What:     "A transaction is still open although its timeout has expired.",
+	Why:      "Consumers with isolation.level=read_committed cannot read past the start of an open transaction.",
+	Fix: "Check that every partition in the transaction has a leader and enough in-sync replicas. " +
+		"If the transaction stays open, abort it with 'kafka-transactions.sh forceTerminateTransaction'.",
+})
+
+func init() {
+	register(check.Check{
+		Subject: "the open transactions",
+		Rules:   []*finding.Rule{hangingTransaction, oldTransaction},
+		Cluster: checkTransactions,
+	})
+}
+
+const (
+	// maxTransactionTimeout is the default of the broker's transaction.max.timeout.ms.
+	maxTransactionTimeout = 15 * time.Minute
+
+	// abortDelay is how long a coordinator may take to abort a transaction that has timed
+	// out. By default, it looks for such transactions every 10 seconds.
+	abortDelay = time.Minute
+)
+
+// transactionVerdict is what the coordinators show about a transaction that is open in a partition.
+type transactionVerdict struct {
+	isHanging bool                // no coordinator will end the transaction in this partition
+	isOld     bool                // the transaction has outlived its timeout
+	doubt     string              // why no verdict is possible; empty if there is one
+	state     *remote.Transaction // nil if no coordinator has listed the producer
+}
+
+// checkTransactions reports the open transactions that are hanging or have outlived their
+// timeout.
+func checkTransactions(p *check.Pass) {
+	incomplete := brokerSkips{}
+	reported := map[int64]bool{} // by producer ID; one transaction can span several partitions
+	for _, probe := range p.Cluster.BrokerProbes {
+		if probe.TransactionsFailure != nil {
+			incomplete[probe.NodeID] = probe.TransactionsFailure
+		}
+
+		for _, open := range probe.OpenTransactions {
+			verdict := confirmTransaction(p, probe.NodeID, open)
+			switch {
+			case verdict.doubt != "":
+				subject := fmt.Sprintf("whether the open transactions on broker %d are hanging", probe.NodeID)
+				p.Skip(subject, verdict.doubt)
+			case verdict.isHanging:
+				p.Report(hangingTransactionFinding(p, probe, open, verdict.state))
+			case verdict.isOld && !reported[open.ProducerID]:
+				reported[open.ProducerID] = true
+				p.Report(oldTransactionFinding(p, probe, open, verdict.state))
+			}
+		}
+	}
+	incomplete.record(p, "the open transactions")
+}
+
+// confirmTransaction judges an open transaction, and confirms a hanging one with a second
+// query. A transaction can end between the query of the partition leader and that of the
+// coordinator.
+func confirmTransaction(p *check.Pass, leader int32, open remote.OpenTransaction) transactionVerdict {
+	metadata := p.Cluster.LiveMetadata.Value.Image
+	first := judgeTransaction(open, p.Cluster.BrokerProbes, metadata, clusterTime(p))
+	if !first.isHanging {
+		return first
+	}
+
+	const unconfirmed = "a transaction may be hanging, but the query to confirm it did not complete; increase --timeout"
+	look := p.SecondLook()
+	if look == nil {
+		return transactionVerdict{doubt: unconfirmed}
+	}
+	later := findProbe(look.Brokers, leader)
+	switch {
+	case later != nil && slices.Contains(later.OpenTransactions, open):
+		return judgeTransaction(open, look.Brokers, metadata, clusterTime(p))
+	case later == nil || later.Failure != nil || later.TransactionsFailure != nil:
+		return transactionVerdict{doubt: unconfirmed}
+	default:
+		return transactionVerdict{} // the transaction has ended in the meantime
+	}
+}
+
+// findProbe returns the results of querying the broker with the given ID, or nil.
+func findProbe(probes []*collect.BrokerProbe, id int32) *collect.BrokerProbe {
+	probe, _ := sliceutil.Find(probes, func(probe *collect.BrokerProbe) bool { return probe.NodeID == id })
+	return probe
+}
+
+// judgeTransaction compares a transaction that is open in a partition with the
+// transactions that the coordinators list.
+func judgeTransaction(
+	open remote.OpenTransaction, probes []*collect.BrokerProbe, metadata *image.Image, now time.Time,
+) transactionVerdict {
+	if state := findCoordinated(probes, open.ProducerID); state != nil {
+		// Only the timeout makes a transaction old. An idle transaction is normal: Flink
+		// keeps one open from checkpoint to checkpoint.
+		hasExpiry := state.StartTimestamp > 0 && state.TimeoutMillis > 0
+		overdue := now.Sub(expiryOf(state))
+		return transactionVerdict{
+			isHanging: !slices.Contains(state.Partitions, open.TopicPartition().String()),
+			isOld:     hasExpiry && overdue > abortDelay,
+			state:     state,
+		}
+	}
+
+	// No coordinator lists the producer. That proves a hang only if all lists are complete.
+	if doubt := doubtAboutCoordinators(probes, metadata); doubt != "" {
+		return transactionVerdict{doubt: doubt}
+	}
+
+	// An ACL can hide a transaction from kraftctl, but a regular one would have timed out
+	// after maxTransactionTimeout.
+	idle := now.Sub(time.UnixMilli(open.LastTimestamp))
+	if len(metadata.ACLs) > 0 && idle < maxTransactionTimeout {
+		return transactionVerdict{doubt: fmt.Sprintf("the transaction of producer %d is either hanging or hidden "+
+			"from kraftctl by an ACL; run 'kraftctl doctor' again in 15 minutes to find out", open.ProducerID)}
+	}
+	return transactionVerdict{isHanging: true}
+}
+
+// findCoordinated returns the transaction that a coordinator lists for a producer, or nil.
+func findCoordinated(probes []*collect.BrokerProbe, producerID int64) *remote.Transaction {
+	for _, probe := range probes {
+		for i, state := range probe.Coordinated.Value {
+			if state.ProducerID == producerID {
+				return &probe.Coordinated.Value[i]
+			}
+		}
+	}
+	return nil
+}
+
+// expiryOf returns the time at which a transaction times out.
+func expiryOf(state *remote.Transaction) time.Time {
+	return time.UnixMilli(state.StartTimestamp).Add(time.Duration(state.TimeoutMillis) * time.Millisecond)
+}
+
+// doubtAboutCoordinators returns why the coordinators' lists of transactions may be
+// incomplete, or "" if they are complete.
+func doubtAboutCoordinators(probes []*collect.BrokerProbe, metadata *image.Image) string {
+	topic := metadata.Topics.ByName("__transaction_state")
+	if topic == nil {
+		return ""
+	}
+	for partition := range topic.Partitions() {
+		switch probe := findProbe(probes, partition.Leader); {
+		case probe == nil || probe.Failure != nil:
+			return fmt.Sprintf("a transaction coordinator (the leader of __transaction_state-%d) could not be "+
+				"queried", partition.ID)
+		case !probe.Coordinated.Known():
+			return probe.Coordinated.Reason.String()
+		case probe.HidesTransactions:
+			return "kraftctl needs the Describe permission on all transactional IDs"
+		}
+	}
+	return ""
+}
+
+// hangingTransactionFinding describes a transaction that no coordinator will end. state is
+// nil if no coordinator lists the producer.
+func hangingTransactionFinding(
+	p *check.Pass, probe *collect.BrokerProbe, open remote.OpenTransaction, state *remote.Transaction,
+) finding.Finding {
+	coordinator := fmt.Sprintf("no transaction coordinator lists producer %d, so no coordinator will end the "+
+		"transaction", open.ProducerID)
+	if state != nil {
+		coordinator = fmt.Sprintf("the coordinator does not list this partition for transactional ID %q (state %s), "+
+			"so the transaction stays open in the partition",
+			state.ID, state.State)
+	}
+
+	f := hangingTransaction.At(placeOfProbe(p, probe), "partition %s has a hanging transaction", open.TopicPartition())
+	f = f.WithEvidence(describeOpenTransaction(open), coordinator)
+	f.Why = fmt.Sprintf("Consumers of %s with isolation.level=read_committed are blocked at offset %d, and the "+
+		"transaction will never time out.", open.TopicPartition(), open.StartOffset)
+	f.Fix = fmt.Sprintf("Abort the transaction: %s abort --topic %s --partition %d --start-offset %d",
+		transactionsTool(p), text.ShellQuote(open.Topic), open.Partition, open.StartOffset)
+	return f
+}
+
+// oldTransactionFinding describes a transaction that has outlived its timeout.
+func oldTransactionFinding(
+	p *check.Pass, probe *collect.BrokerProbe, open remote.OpenTransaction, state *remote.Transaction,
+) finding.Finding {
+	started := time.UnixMilli(state.StartTimestamp)
+	f := oldTransaction.At(placeOfProbe(p, probe), "a transaction has been open in partition %s for %s",
+		open.TopicPartition(), clusterTime(p).Sub(started).Round(time.Second))
+	f = f.WithEvidence(describeOpenTransaction(open),
+		fmt.Sprintf("transactional ID %q is in state %s", state.ID, state.State),
+		fmt.Sprintf("the transaction's timeout expired %s ago, but the coordinator has not ended the transaction",
+			clusterTime(p).Sub(expiryOf(state)).Round(time.Second)),
+		"partitions in the transaction: "+text.JoinFirstTen(slices.Sorted(slices.Values(state.Partitions))))
+
+	// The coordinator has already decided such a transaction, and only has to write the markers.
+	if strings.HasPrefix(state.State, "Prepare") {
+		f.Fix = "Check that all partitions in the transaction have a leader and enough in-sync replicas."
+		return f
+	}
+	f.Fix = fmt.Sprintf("Abort the transaction, which discards its records: "+
+		"%s forceTerminateTransaction --transactionalId %s",
+		transactionsTool(p), text.ShellQuote(state.ID))
+	return f
+}
+
+func describeOpenTransaction(open remote.OpenTransaction) string {
+	return fmt.Sprintf("producer %d began the transaction at offset %d; its last record has the timestamp %s",
+		open.ProducerID, open.StartOffset, time.UnixMilli(open.LastTimestamp).UTC().Format(time.RFC3339))
+}
+
+// transactionsTool returns the start of a kafka-transactions.sh command for the cluster.
+func transactionsTool(p *check.Pass) string {
+	server := disks.BootstrapServer(p.Cluster.LiveMetadata.Value.Image, "--command-config")
+	return "kafka-transactions.sh --bootstrap-server " + server
+}

@@ -1,0 +1,90 @@
+package start
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+func init() {
+	// This check does not need collect.KindVersion. If kraftctl has to guess the version, it
+	// picks one that accepts the file, so a rejection means that every version rejects it.
+	register(check.Check{
+		Subject:  "the configuration",
+		Stage:    check.StageConfiguration,
+		Needs:    collect.KindConfig,
+		Linted:   true,
+		EachNode: checkConfigurationIsAccepted,
+	})
+	register(check.Check{
+		Subject:  "the configuration",
+		Stage:    check.StageConfiguration,
+		Needs:    collect.KindConfig | collect.KindVersion,
+		EachNode: checkDuplicateLogDirs,
+	})
+	register(check.Check{
+		Subject:  "the configuration",
+		Stage:    check.StageComponentSettings,
+		Needs:    collect.KindConfig,
+		EachNode: checkSettingsRejectedLater,
+	})
+}
+
+// checkConfigurationIsAccepted predicts an exit if KafkaConfig rejects the node's file.
+func checkConfigurationIsAccepted(p *check.Pass, n *check.Node) {
+	problem := n.Facts.Config.Value.Refusal
+	if problem == nil {
+		return
+	}
+
+	f := finding.Finding{
+		Rule:     cmp.Or(string(problem.Code), validate.KafkaRejects.Slug),
+		Severity: finding.Error,
+		Key:      problem.Key,
+		Place:    finding.Place{File: n.File, Line: problem.Pos.Line, Column: problem.Pos.Column},
+		Message:  problem.Message,
+		Why: fmt.Sprintf("Kafka %s will reject the configuration and exit before it reads any log directory.",
+			p.Version),
+		Fix: cmp.Or(problem.Hint, "Fix the errors reported by: kraftctl validate "+text.ShellQuote(n.File)),
+	}
+	p.Exit(n, f, problem.Message)
+}
+
+// checkDuplicateLogDirs predicts an exit if log.dirs lists a directory twice. This affects
+// Kafka 4.1 and earlier; later versions drop the duplicate.
+func checkDuplicateLogDirs(p *check.Pass, n *check.Node) {
+	distinct := slices.Compact(slices.Sorted(slices.Values(n.LogDirs)))
+	hasDuplicate := len(distinct) < len(n.LogDirs)
+	if !hasDuplicate || p.Version > release.V4_1 {
+		return
+	}
+
+	f := validate.LogDirOverlap.Finding(n.Place("log.dirs"), "log.dirs lists the same directory twice")
+	f.Why = fmt.Sprintf("Kafka %s will fail to start.", p.Version)
+	f.Fix = "Remove the duplicate entry from log.dirs."
+	p.Exit(n, f, "Duplicate log directory found: "+strings.Join(n.LogDirs, ", "))
+}
+
+// checkSettingsRejectedLater covers the settings that KafkaConfig accepts, but that a
+// component rejects when it starts.
+func checkSettingsRejectedLater(p *check.Pass, n *check.Node) {
+	for _, problem := range n.LateFailures() {
+		f := validate.RefusedAtStart.Finding(n.Place(problem.Key), "%s", problem.Message)
+		f.Key = problem.Key
+		f.Fix = problem.Hint
+		if problem.Stops {
+			p.Exit(n, f, problem.Message)
+			continue
+		}
+		f.Why = "Clients and other nodes will be unable to connect to listener " + problem.Listener + "."
+		p.Report(f)
+	}
+}

@@ -1,0 +1,19 @@
+// Package start predicts what Kafka will do when nodes start, and decides whether a node
+// may be started.
+//
+//	collect.Cluster ──► check.Run ──► Report ──► DecideStart ──► format, start, wait or refuse
+//
+// Kafka accepts many configurations with which it later fails or loses data. No single file
+// shows such a problem, so the checks simulate the start of all given nodes. They follow the
+// order in which Kafka itself meets problems:
+//
+//	each node      configuration, log directories, metadata log, listeners   the node exits
+//	controllers    who can be elected leader, and with which log             no leader, or a stale one
+//	brokers        authentication, registration, loading the logs            the broker waits or exits
+//	partitions     who becomes leader, and which records it lacks            records are deleted
+//
+// Only a [check.Hazard] makes [DecideStart] block a node.
+//
+// The predicted behavior was observed on released Kafka versions, or read in the Kafka
+// class that a comment names.
+package start

@@ -1,0 +1,111 @@
+package start
+
+import (
+	"slices"
+
+	"github.com/kraftctl/kraftctl/check"
+)
+
+func init() {
+	// The checks for hazards depend on the election, so a panic in the simulation counts as
+	// a failure of such a check.
+	register(check.Check{
+		Subject:      "the election",
+		Stage:        check.StageElection,
+		FindsHazards: true,
+		Cluster:      simulateElection,
+	})
+}
+
+// simulateElection sets p.Election and p.Metadata.
+func simulateElection(p *check.Pass) {
+	if live := p.Cluster.LiveMetadata; live.Known() {
+		p.Metadata = live.Value.Image
+		p.MetadataSource = check.FromLiveCluster
+		return
+	}
+
+	p.Election = elect(p)
+	if leader := p.Election.Leader; leader != nil {
+		p.Metadata = leader.Log.State.Image
+		p.MetadataSource = check.FromElectedLeader
+		return
+	}
+
+	// Nodes that are not known here may elect a leader. Until then, the best available
+	// evidence of the cluster's state is the most up-to-date local log.
+	if best := mostUpToDate(p.Nodes, hasUsableLog); p.IsPartial && best != nil {
+		p.Metadata = best.Log.State.Image
+		p.MetadataSource = check.FromOwnCopy
+	}
+}
+
+// hasUsableLog reports whether the node has metadata records that it is able to load.
+func hasUsableLog(n *check.Node) bool {
+	return n.HasMetadataRecords() && n.StartsOnceFormatted()
+}
+
+// elect finds the controllers that can win the votes of a majority.
+func elect(p *check.Pass) check.Election {
+	var result check.Election
+	for _, n := range p.Nodes {
+		if !n.IsVoter() || n.Outcome == check.NeverReady || !n.Facts.MetadataLog.Known() {
+			continue
+		}
+
+		supporters, failure := requestVotes(p, n)
+		if result.FirstFailure == nil {
+			result.FirstFailure = failure
+		}
+		if check.IsMajority(len(supporters), len(n.EffectiveVoterIDs())) {
+			result.Candidates = append(result.Candidates, check.Candidate{Node: n, Supporters: supporters})
+		}
+	}
+
+	if len(result.Candidates) > 0 {
+		best := slices.MaxFunc(result.Candidates, func(a, b check.Candidate) int {
+			return a.Log.End().Compare(b.Log.End())
+		})
+		result.Leader = best.Node
+	}
+	return result
+}
+
+// requestVotes returns the voters that would vote for n, and the first reason why n cannot
+// reach a voter, if any. A voter supports a candidate whose log is at least as up to date as
+// its own (KIP-595).
+func requestVotes(p *check.Pass, n *check.Node) (supporters []*check.Node, firstFailure *check.ConnectionFailure) {
+	for _, voter := range p.Nodes {
+		if !voter.IsVoterFor(n) || !voter.Facts.MetadataLog.Known() || hasNewerLogThan(voter, n) {
+			continue
+		}
+
+		failure := voteRequestFailure(p, n, voter)
+		if failure == nil {
+			supporters = append(supporters, voter)
+		} else if firstFailure == nil {
+			firstFailure = failure
+		}
+	}
+	return supporters, firstFailure
+}
+
+// hasNewerLogThan reports whether the node's metadata log is more up to date than other's.
+func hasNewerLogThan(n *check.Node, other *check.Node) bool {
+	return n.Log.End().Compare(other.Log.End()) > 0
+}
+
+// mostUpToDate returns the node with the best metadata log among those that satisfy
+// include, or nil.
+func mostUpToDate(nodes []*check.Node, include func(*check.Node) bool) *check.Node {
+	var best *check.Node
+	for _, n := range nodes {
+		if !include(n) {
+			continue
+		}
+		if best == nil || hasNewerLogThan(n, best) {
+			best = n
+		}
+	}
+	return best
+}

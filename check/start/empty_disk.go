@@ -1,0 +1,295 @@
+package start
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+)
+
+var emptyDisk = finding.Register(finding.Rule{
+	Slug:     "empty-disk",
+	Severity: finding.Error,
+	What: "A node has an empty disk that may replace a lost one, or a controller has lost its metadata log. No " +
+		"active controller is available to confirm that the node can safely start without its data.",
+	Why: "A broker with an empty disk can become a partition's leader, and the other replicas then delete their " +
+		"records. A controller with an empty disk can help to elect a leader that lacks committed metadata.",
+	Fix: "Start the nodes that still have their data, then run 'kraftctl ensure' again. " + lostMajorityFix,
+})
+
+// lostMajorityFix covers the case in which waiting never ends. One node cannot see how many
+// controllers have lost their logs.
+const lostMajorityFix = "If at least half of the controllers have lost their metadata logs, no leader can be " +
+	"elected; recover the quorum with 'kraftctl recover' (see 'kraftctl recover --help')."
+
+func init() {
+	register(check.Check{
+		Subject:      "the log directories",
+		Rules:        []*finding.Rule{emptyDisk},
+		Stage:        check.StageReplicas,
+		Needs:        collect.KindDirectories | collect.KindIntent,
+		FindsHazards: true,
+		// Formatting cannot be undone, even if the node then fails to start.
+		IncludeFailed: true,
+		EachNode:      checkEmptyDisk,
+	})
+}
+
+// checkEmptyDisk makes a node that may have lost its data wait for the cluster. Once the
+// cluster's metadata is available, checkLastReplicas decides whether the node is needed.
+func checkEmptyDisk(p *check.Pass, n *check.Node) {
+	intent := p.Cluster.Intent
+	live := p.Cluster.LiveMetadata
+
+	// A sole controller or the future leader has no cluster to wait for.
+	// checkEmptyLogElection covers an empty disk on a sole voter.
+	isOwnQuorum := quorum.IsOnlyController(n.Node) || p.Election.Leader == n
+	if live.Known() || intent.StartsRecovery || isOwnQuorum {
+		return
+	}
+
+	// A dedicated controller with an empty disk waits only if the cluster is known to exist.
+	hasEmptyDisk := mayHaveLostDisk(n) && (n.IsBroker() || p.Cluster.IsDeployed())
+	lostLog := evidenceOfLostLog(n)
+	if !hasEmptyDisk && lostLog == "" {
+		return
+	}
+
+	p.RequestLiveMetadata()
+	cause := live.Reason.Cause
+	if cause == collect.NotCollected {
+		return // the caller will query the controllers and run the checks again
+	}
+
+	if lostLog != "" || mustWaitForCluster(p, n, cause) {
+		p.Hazard(emptyDiskHazard(p, n, live.Reason))
+		return
+	}
+
+	// The node may start. List the check as skipped, unless the operator has announced a new
+	// cluster and no controller could be reached, which is the expected state.
+	subject := "whether " + n.Title() + " is missing topic records"
+	switch {
+	case cause != collect.Unreachable:
+		p.Skip(subject, "the controllers could not be queried ("+live.Reason.Message+")")
+	case intent.FirstDeploymentUntil.IsZero() || live.Reason.HasUnusableSettings:
+		p.Skip(subject, "no active controller was found ("+live.Reason.Message+"), which is normal for a new cluster. "+
+			"If this is an existing cluster, first start the nodes that still have their data")
+	}
+}
+
+// AwaitCluster returns the decision for the only node in cluster if it cannot be formatted until
+// a controller reports the cluster, because the cluster ID or the voters are not known before
+// then. For the same reason, there is no override. reason is why no controller has done so.
+func AwaitCluster(cluster *collect.Cluster, reason collect.Reason) Decision {
+	p := check.NewPass(cluster)
+	n := p.Nodes[0]
+	hazard := emptyDiskHazard(p, n, reason)
+	if n.HasMetadataRecords() {
+		hazard.Message = n.Title() + " has lost its meta.properties and must wait until the cluster is running"
+		hazard.Why = "kraftctl needs the cluster ID to recreate meta.properties."
+	}
+	if reason.Hint != "" {
+		hazard.Fix += " " + text.Sentence(reason.Hint)
+	}
+	return Decision{Action: Wait, Blockers: []Blocker{{Hazard: hazard}}}
+}
+
+// evidenceOfLostLog returns a clause that shows that a controller has lost its metadata log
+// since an earlier run. It returns "" if the controller has its log, if this may be its first
+// start after formatting, or if it cannot take part in an election with other voters.
+func evidenceOfLostLog(n *check.Node) string {
+	hasEmptyLog := n.Facts.MetadataLog.Known() && !n.HasMetadataRecords()
+	if !n.IsController() || !hasEmptyLog || n.Exits() || len(n.EffectiveVoterIDs()) == 1 {
+		return ""
+	}
+
+	// A broker creates its checkpoint files before the first election, but no replicas.
+	switch earlierLeader := evidenceOfEarlierLeader(n); {
+	case earlierLeader != "":
+		return earlierLeader
+	case len(n.Replicas()) > 0:
+		return "the node has " + text.Count(len(n.Replicas()), "replica") + " from an earlier run"
+	default:
+		return evidenceOfRemovedLog(n)
+	}
+}
+
+// evidenceOfRemovedLog returns a clause that shows that the directory of the metadata log was
+// removed after Kafka had run, or "". Kafka creates that directory before any other file.
+func evidenceOfRemovedLog(n *check.Node) string {
+	// An empty disk never had the directory; see mayHaveLostDisk.
+	metadataDir := n.MetadataDirectory()
+	if metadataDir.HasMetadataLog || metadataDir.WillBeFormatted {
+		return ""
+	}
+	for _, dir := range n.Facts.Directories {
+		if dir.LockedSinceFormatting || dir.UsedByBroker {
+			return "Kafka has run on " + dir.Path + " before, but " + metalog.PartitionDir + " is missing"
+		}
+	}
+	return ""
+}
+
+// mayHaveLostDisk reports whether the node is about to format or use an empty disk that may
+// replace a lost one.
+func mayHaveLostDisk(n *check.Node) bool {
+	hasFailedDisk := len(n.Offline) > 0
+	if hasFailedDisk || hasAllData(n) {
+		return false
+	}
+	if formatsEmptyDisk(n) {
+		return true
+	}
+	isStartingBroker := n.IsBroker() && !n.Exits()
+	return isStartingBroker && !n.HasMetadataRecords() && hasNeverRunOnDisks(n)
+}
+
+// formatsEmptyDisk reports whether ensure will format a log directory that has no data.
+func formatsEmptyDisk(n *check.Node) bool {
+	return slices.ContainsFunc(n.Facts.Directories, func(dir *collect.Directory) bool {
+		return dir.WillBeFormatted && !dir.HasData
+	})
+}
+
+// mustWaitForCluster reports whether a node with an empty disk may belong to a cluster that
+// already exists. cause is why the controllers did not provide the metadata.
+func mustWaitForCluster(p *check.Pass, n *check.Node, cause collect.Cause) bool {
+	if p.Cluster.IsDeployed() {
+		return true
+	}
+
+	// Formatting cannot be undone, so it is allowed only if no controller could be reached.
+	if formatsEmptyDisk(n) && cause != collect.Unreachable {
+		return true
+	}
+
+	// Until the time in --first-deployment-until, a formatted node must be able to restart
+	// in a new cluster.
+	isFirstDeployment := !p.Cluster.Intent.FirstDeploymentUntil.IsZero()
+	controllersExist := cause == collect.NoLeader || cause == collect.NoAnswer
+	return controllersExist && !isFirstDeployment
+}
+
+// emptyDiskHazard explains why a node with an empty disk or without its metadata log must wait.
+// reason is why the cluster metadata is unavailable.
+func emptyDiskHazard(p *check.Pass, n *check.Node, reason collect.Reason) check.Hazard {
+	f := emptyDisk.At(finding.Place{File: n.File},
+		"%s has an empty disk and must wait until the cluster is running", n.Title())
+	state := "an empty disk"
+	lostLog := evidenceOfLostLog(n)
+	if lostLog != "" {
+		state = "an empty metadata log"
+		f.Message = n.Title() + " has lost its metadata log and must wait until the quorum has a leader"
+		f = f.WithEvidence(lostLog)
+	}
+	f = f.WithEvidence(reason.Message).WithEvidence(reason.Details...)
+
+	f.Why = "A broker with an empty disk can become a partition's leader, " +
+		"and the other replicas then delete their records."
+	if !n.IsBroker() || lostLog != "" {
+		f.Why = "A controller with an empty metadata log can help to elect a leader that lacks committed metadata."
+	}
+
+	switch reason.Cause {
+	case collect.ClientSettings:
+		f.Message = "cannot check whether it is safe to start " + n.Title() + " with " + state
+		f.Evidence = slices.Insert(f.Evidence, 0, "kraftctl itself cannot connect to the controllers")
+		f.Fix = clientSettingsFix(reason.Hint)
+	case collect.LocalError, collect.InternalError:
+		f.Message = "cannot check whether it is safe to start " + n.Title() + " with " + state
+		f.Fix = cmp.Or(reason.Hint, "Fix the error on this machine, then run this command again.")
+	default:
+		f.Fix = waitForClusterFix(p, reason, lostLog != "")
+		if dir := n.MetadataDirectory(); lostLog != "" && dir.WillBeFormatted && !dir.HasData {
+			f.Fix = "Check that the disk for " + dir.Path + " is mounted. " + f.Fix
+		}
+	}
+
+	hazard := check.Hazard{Finding: f, Remedy: check.WaitOrOverride, Cause: reason.Cause}
+	if lostLog != "" {
+		hazard.Affected = []string{lostLog} // a later loss has other evidence, and needs a new token
+	}
+	return hazard
+}
+
+// waitForClusterFix returns the advice for a node that waits for a quorum leader. hasRunBefore
+// is true if the node's own disk shows that the cluster exists.
+func waitForClusterFix(p *check.Pass, reason collect.Reason, hasRunBefore bool) string {
+	mayBeNew := reason.Cause == collect.Unreachable && !hasRunBefore
+	isFirstDeployment := !p.Cluster.Intent.FirstDeploymentUntil.IsZero() && !p.Cluster.IsDeployed()
+
+	fix := "Start the nodes that still have their data, then run this command again. " + lostMajorityFix
+	switch {
+	case mayBeNew && isFirstDeployment:
+		fix = "Start the controller that bootstraps the cluster, then run this command again."
+	case mayBeNew:
+		fix += " If this is a new cluster, set --first-deployment-until to a time in the near future."
+	}
+	if reason.HasUnusableSettings {
+		fix += " To connect with other client settings, pass --command-config FILE."
+	}
+	return fix
+}
+
+// hasAllData reports whether the node has its metadata log and, according to that log,
+// every log directory that it used before. Any other directory is then an additional disk.
+func hasAllData(n *check.Node) bool {
+	if !n.HasMetadataRecords() {
+		return false
+	}
+	if !n.IsBroker() {
+		return true
+	}
+	if registration := n.Log.State.Brokers[n.NodeID]; registration != nil && len(registration.Directories) > 0 {
+		return hasDirectories(n, registration.Directories)
+	}
+	// Before metadata.version 3.7-IV2, brokers do not register their directories.
+	return hasAssignedReplicas(n, n.Log.State.Image)
+}
+
+// hasAssignedReplicas reports whether the node has every replica that metadata assigns to
+// it.
+func hasAssignedReplicas(n *check.Node, metadata *image.Image) bool {
+	for topic, partition := range metadata.Topics.All() {
+		if !slices.Contains(partition.Replicas, n.NodeID) {
+			continue
+		}
+		if _, ok := n.Replicas()[check.PartitionName(topic, &partition)]; !ok {
+			return false
+		}
+	}
+	return true
+}
+
+// hasNeverRunOnDisks reports whether a broker has never run with its current disks. If the
+// metadata log is in one of log.dirs, only that directory counts. Otherwise, all of
+// log.dirs must be unused.
+func hasNeverRunOnDisks(n *check.Node) bool {
+	if slices.Contains(n.LogDirs, n.MetadataLogDir) {
+		return !n.MetadataDirectory().UsedByBroker
+	}
+	return !slices.ContainsFunc(n.DataDirectories(), func(dir *collect.Directory) bool { return dir.UsedByBroker })
+}
+
+// clientSettingsFix returns the advice for security settings with which kraftctl cannot
+// connect. hint is the advice of the connection error, and may be empty.
+func clientSettingsFix(hint string) string {
+	const otherSettings = "To connect with other client settings, pass --command-config FILE."
+	if hint == "" {
+		return "Correct the security settings that kraftctl uses to connect. " + otherSettings
+	}
+
+	fix := text.Sentence(hint)
+	if !strings.Contains(hint, "--command-config") {
+		fix += " " + otherSettings
+	}
+	return fix
+}

@@ -1,0 +1,97 @@
+package start
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+)
+
+func init() {
+	register(check.Check{
+		Subject:      "the metadata log",
+		Stage:        check.StageElected,
+		Needs:        collect.KindDirectories | collect.KindMetadataLog,
+		FindsHazards: true,
+		EachNode:     checkEmptyLogElection,
+	})
+}
+
+// checkEmptyLogElection finds the only voter of an existing cluster whose metadata log is
+// empty. It elects itself at once, and the cluster continues without any of its metadata.
+func checkEmptyLogElection(p *check.Pass, n *check.Node) {
+	intent := p.Cluster.Intent
+	if !n.IsController() || n.HasMetadataRecords() || intent.StartsRecovery {
+		return
+	}
+
+	self := []int32{n.NodeID}
+	isSoleVoter := slices.Equal(n.EffectiveVoterIDs(), self) || slices.Equal(intent.InitialVoters, self)
+	if !isSoleVoter {
+		warnAboutEmptyController(p, n)
+		return
+	}
+
+	f := StaleLeader.At(finding.Place{File: n.MetadataLogDir},
+		"%s is the only voter and would start the cluster with an empty metadata log", n.Title())
+	f.Why = "The cluster would lose all of its topics, users and ACLs, and brokers would mark their replicas as stray."
+	f.Fix = "Mount the node's original disk. If the metadata log is permanently lost, use 'kraftctl recover' with " +
+		"a broker's log directory, or 'kraftctl restore' with a backup."
+
+	// A formatted node with both roles may be a whole new cluster that starts late. If it
+	// has replicas, checkStrayReplicas protects them.
+	mayBeLateFirstStart := n.IsBroker() && !n.MetadataDirectory().WillBeFormatted
+
+	// The empty log is a hazard only if there is evidence that the cluster already exists.
+	switch earlierLeader := evidenceOfEarlierLeader(n); {
+	case earlierLeader != "":
+		f = f.WithEvidence(earlierLeader)
+
+	case p.Cluster.IsDeployed() && !mayBeLateFirstStart:
+		f = f.WithEvidence(fmt.Sprintf(
+			"the cluster should already exist, because --first-deployment-until (%s) has passed",
+			intent.FirstDeploymentUntil.UTC().Format(time.RFC3339)))
+		f.Fix += " If this is a new cluster, set --first-deployment-until to a time in the near future."
+
+	default:
+		// The earlier run may have ended before the first election, so this is only a warning.
+		if removedLog := evidenceOfRemovedLog(n); removedLog != "" && len(n.Replicas()) == 0 {
+			f.Severity = finding.Warning
+			p.Report(f.WithEvidence(removedLog))
+		}
+		return
+	}
+	p.Hazard(check.Hazard{Finding: f})
+}
+
+// evidenceOfEarlierLeader returns a clause that shows that the quorum had a leader although the
+// node's metadata log is empty, or "" if the files of the log do not show that. The epoch alone
+// proves nothing, because candidates raise it before the first election.
+func evidenceOfEarlierLeader(n *check.Node) string {
+	if state := n.Log.QuorumState; remembersLeader(state) {
+		return fmt.Sprintf("the quorum-state file shows that the cluster already had a leader in epoch %d",
+			state.LeaderEpoch)
+	}
+	return n.Log.EarlierRecords
+}
+
+// warnAboutEmptyController covers a formatted controller that is one of several. Its empty log
+// may be that of a first start, and is otherwise harmless unless other voters have lost their
+// logs too, which one node cannot see.
+func warnAboutEmptyController(p *check.Pass, n *check.Node) {
+	if n.MetadataDirectory().WillBeFormatted {
+		return // see checkEmptyDisk
+	}
+	if !p.Cluster.IsDeployed() || evidenceOfLostLog(n) != "" {
+		return // a new cluster, or a case for checkEmptyDisk
+	}
+	f := StaleLeader.At(finding.Place{File: n.MetadataLogDir}, "%s will start with an empty metadata log", n.Title())
+	f.Severity = finding.Warning
+	f.Why = "The controller will copy the log from the quorum leader. If a majority of the voters have empty logs, " +
+		"they could instead elect a leader that has no metadata."
+	f.Fix = "Make sure that the other controllers still have their metadata logs, and start them first."
+	p.Report(f)
+}

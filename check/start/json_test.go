@@ -1,0 +1,41 @@
+package start_test
+
+import (
+	"encoding/json"
+	"reflect"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/start"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/testkit/starts"
+)
+
+// TestReportsSurviveJSON checks that encoding and decoding the facts does not change the
+// forecast.
+func TestReportsSurviveJSON(t *testing.T) {
+	bases, situations := starts.Load(t, "../../testdata/starts")
+	for _, s := range situations {
+		t.Run(s.ID, func(t *testing.T) {
+			t.Parallel()
+			original := situationFacts(t, s, bases)
+			data, err := json.Marshal(original)
+			if err != nil {
+				t.Fatal(err)
+			}
+			var decoded collect.Cluster
+			if err := json.Unmarshal(data, &decoded); err != nil {
+				t.Fatal(err)
+			}
+
+			lists := map[string]check.List{"cluster": start.ClusterChecks(), "node": start.NodeChecks()}
+			for name, checks := range lists {
+				got := check.Run(&decoded, checks)
+				want := check.Run(original, checks)
+				if !reflect.DeepEqual(got, want) {
+					t.Errorf("the %s checks after a round trip =\n%+v\nwant\n%+v", name, got, want)
+				}
+			}
+		})
+	}
+}

@@ -1,0 +1,261 @@
+package start
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/disks"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+var unflushedRecords = finding.Register(finding.Rule{
+	Slug:     "unflushed-records-lost",
+	Severity: finding.Warning,
+	What: "After an unclean shutdown, a broker's log of a partition ends before the high watermark. Kafka does not " +
+		"flush records when it acknowledges them, so this is normal after a power failure.",
+	Why: "The broker copies the missing records from the partition's leader. If the broker itself becomes the " +
+		"leader, those records are lost.",
+	Fix: "If some brokers did not lose power, start them first. Otherwise, no action is needed.",
+})
+
+func init() {
+	register(check.Check{
+		Subject:     "the replicas",
+		Rules:       []*finding.Rule{TieredReplicaLost},
+		Stage:       check.StageReplicas,
+		Needs:       collect.KindDirectories | collect.KindReplicas,
+		Metadata:    check.AnyMetadata,
+		BrokersOnly: true,
+		// Include a node that exits only for lack of formatting: it will start once formatted.
+		IncludeFailed: true,
+		FindsHazards:  true,
+		EachNode:      checkLastReplicas,
+	})
+}
+
+// leadershipRisk describes what happens if a broker starts without all records of a
+// partition. Kafka elects an in-sync replica as leader without looking at its log, and the
+// followers then truncate their logs to match (seen on 3.9.2 and 4.3.1).
+type leadershipRisk int
+
+const (
+	noRisk              leadershipRisk = iota
+	unflushedTail                      // only records that were never flushed are missing
+	onlyReplica                        // the records are already lost, and no other replica exists
+	mayDeleteRemoteData                // like onlyReplica, but the partition is tiered and may have had records
+	deletesRemoteData                  // like onlyReplica, but Kafka will also delete the remote segments
+	erasesOthers                       // the broker becomes leader, and other replicas delete their records
+	notFencedYet                       // the controllers do not know yet that the broker has stopped
+	leaderIfFirstUp                    // another eligible replica exists, but may start later
+)
+
+// checkLastReplicas finds the partitions for which a broker can be elected leader although
+// it lacks committed records.
+func checkLastReplicas(p *check.Pass, n *check.Node) {
+	if n.Outcome != check.Starts && !n.IsUnformatted {
+		return
+	}
+
+	// A replica that was not found may be in a log directory that the user did not pass.
+	switch coverageOf(p, n) {
+	case someDirectoriesMissing:
+		p.Skip("whether "+n.Title()+" is missing topic records", fmt.Sprintf(
+			"you passed only %d of the broker's %d log directories; pass all of them, or pass the broker's "+
+				"configuration file with -c", len(n.DataDirectories()), len(registeredDirectories(p, n))))
+		return
+	case coverageUncertain:
+		// Unlike p.Assume, this replaces an earlier assumption.
+		p.Assumption = n.Title() + " has no other log directories"
+	}
+
+	if mayBeCopyWithoutTopicData(p, n) {
+		p.Skip("the topic records of "+n.Title(), "no partition directory has any segment or index file, as in a copy "+
+			"that was made without topic data. If these are the node's real disks, run 'kraftctl preflight' "+
+			"before you start it")
+	}
+
+	partitions := partitionsByRisk(p, n)
+	for _, risk := range slices.Sorted(maps.Keys(partitions)) {
+		reportLeadershipRisk(p, n, risk, partitions[risk])
+	}
+}
+
+// partitionsByRisk returns the names of the partitions that a broker could lead without all
+// of their records.
+func partitionsByRisk(p *check.Pass, n *check.Node) map[leadershipRisk][]string {
+	// In a copy without topic data, only a missing partition directory shows a loss.
+	lacksTopicData := mayBeCopyWithoutTopicData(p, n)
+
+	partitions := map[leadershipRisk][]string{}
+	isOnNode := func(placement *image.Partition) bool { return slices.Contains(placement.Replicas, n.NodeID) }
+	for topic, partition := range p.Metadata.Topics.WithPlacement(isOnNode) {
+		if !slices.Contains(partition.Candidates(), n.NodeID) {
+			continue
+		}
+		if lacksTopicData {
+			if _, isPresent := n.Replicas()[check.PartitionName(topic, &partition)]; isPresent {
+				continue
+			}
+		}
+
+		risk := leadershipRiskOf(p, n, topic, &partition)
+		isOnlyReplica := risk == onlyReplica || risk == mayDeleteRemoteData || risk == deletesRemoteData
+		if isOnlyReplica && mayHaveOnUnmountedDisk(n, topic, &partition, p.Metadata) {
+			continue // the records may not be lost; see checkUnmountedDisk
+		}
+		if risk != noRisk {
+			partitions[risk] = append(partitions[risk], check.PartitionName(topic, &partition))
+		}
+	}
+	return partitions
+}
+
+// mayBeCopyWithoutTopicData reports whether a broker's directories may have been copied for
+// diagnosis without the topic data. The indexes must be missing too, because
+// a cleanup job that deletes *.log files leaves them behind.
+func mayBeCopyWithoutTopicData(p *check.Pass, n *check.Node) bool {
+	if !p.Cluster.Premises.MayBeCopies || p.MetadataSource != check.FromOwnCopy || len(n.Replicas()) == 0 {
+		return false
+	}
+	for _, r := range n.Replicas() {
+		if !r.HasNoSegment || !r.HasNoIndex {
+			return false
+		}
+	}
+	return true
+}
+
+// leadershipRiskOf returns the risk for a partition of which n is an eligible leader.
+func leadershipRiskOf(p *check.Pass, n *check.Node, topic *image.Topic, partition *image.Partition) leadershipRisk {
+	gap := findRecordGap(p, n, topic, partition)
+	if gap == noGap {
+		return noRisk
+	}
+
+	hasOtherCandidates := slices.ContainsFunc(partition.Candidates(), func(id int32) bool { return id != n.NodeID })
+	isClusterRunning := p.MetadataSource == check.FromLiveCluster
+	allNodesAreSimulated := !p.IsPartial && !isClusterRunning // all nodes are known and start together
+
+	// After an outage, the controllers consider every broker alive until its session expires.
+	// A broker that registers before then stays in the ISR (seen on 3.9.2). A running cluster
+	// also cannot elect another replica until it has fenced the leader.
+	registration := p.Metadata.Brokers[n.NodeID]
+	seemsAlive := registration != nil && !registration.Fenced && !allNodesAreSimulated
+	hasLiveFollowers := isClusterRunning && len(partition.Replicas) > 1
+	canBeReplaced := hasOtherCandidates || hasLiveFollowers
+	if gap == diskLost && seemsAlive && canBeReplaced {
+		return notFencedYet
+	}
+
+	switch {
+	case hasRunningCandidate(p, n, partition):
+		return noRisk
+	case gap == tailNotFlushed:
+		return unflushedTail
+	case len(partition.Replicas) == 1:
+		return lostOnlyReplicaRisk(p, n, topic, partition, gap)
+	case hasOtherCandidates && !allNodesAreSimulated:
+		return leaderIfFirstUp
+	default:
+		return erasesOthers
+	}
+}
+
+// hasRunningCandidate reports whether a broker other than n is running and can become leader of a
+// partition without losing records.
+func hasRunningCandidate(p *check.Pass, n *check.Node, partition *image.Partition) bool {
+	if p.MetadataSource != check.FromLiveCluster {
+		return false
+	}
+	return slices.ContainsFunc(partition.Candidates(), func(id int32) bool {
+		isStarting := slices.ContainsFunc(p.Nodes, func(other *check.Node) bool { return other.NodeID == id })
+		broker := p.Metadata.Brokers[id]
+		isUnfenced := broker != nil && !broker.Fenced
+		return id != n.NodeID && !isStarting && isUnfenced
+	})
+}
+
+// reportLeadershipRisk reports the partitions that share a risk. The risks that destroy
+// records on other brokers are hazards.
+func reportLeadershipRisk(p *check.Pass, n *check.Node, risk leadershipRisk, partitions []string) {
+	count := text.Count(len(partitions), "partition")
+	place := finding.Place{File: n.File}
+	evidence := "partitions: " + text.JoinFirstTen(partitions)
+
+	switch risk {
+	case unflushedTail:
+		f := unflushedRecords.At(place, "%s lost the latest records of %s in an unclean shutdown", n.Title(), count)
+		p.Report(f.WithEvidence(evidence))
+
+	case onlyReplica:
+		f := disks.LastReplica.At(place,
+			"%s is missing committed topic records of %s and has the only replica", n.Title(), count)
+		f.Why = "No other broker has a replica, so Kafka will continue without the missing records."
+		f.Fix = fmt.Sprintf("Before you start %s, look for its missing topic records on another disk, in a *-stray "+
+			"directory or in a backup. If you cannot find the records, starting the broker causes no further loss.",
+			n.Title())
+		p.Report(f.WithEvidence(evidence))
+
+	case mayDeleteRemoteData, deletesRemoteData:
+		reportLostTieredReplicas(p, n, risk, partitions)
+
+	case leaderIfFirstUp:
+		f := disks.LastReplica.At(place,
+			"%s is missing the records of %s and will become leader if it starts first", n.Title(), count)
+		f.Severity = finding.Warning
+		f.Fix = "Start the other brokers before " + n.Title() + "."
+		p.Report(noteRemoteData(p, f.WithEvidence(evidence), partitions))
+
+	case notFencedYet:
+		erasure := predictErasure(p, n, partitions, risk)
+		f := disks.LastReplica.At(place, "%s is still in the ISR of %s but no longer has the records", n.Title(), count)
+		f.Why = "The controllers have not fenced the broker yet. If it starts before the other brokers, " +
+			"it could become leader with an empty log, and the other replicas would delete their records."
+		f.Fix = keepRecordsFix(n, erasure)
+		p.RequestLiveMetadata()
+		f = noteRemoteData(p, f.WithEvidence(evidence), partitions)
+		p.Hazard(check.Hazard{Finding: f, Remedy: check.WaitOrOverride, Affected: partitions})
+
+	case erasesOthers:
+		erasure := predictErasure(p, n, partitions, risk)
+		f := disks.LastReplica.At(place,
+			"%s is missing committed topic records but could be elected leader of %s", n.Title(), count)
+		f.Fix = keepRecordsFix(n, erasure)
+		p.RequestLiveMetadata()
+		f = noteRemoteData(p, f.WithEvidence(evidence), partitions)
+		p.Hazard(check.Hazard{Finding: f, Affected: partitions})
+	}
+}
+
+// predictErasure predicts which records the other replicas delete if n leads the partitions.
+// It returns nil if there is no such prediction.
+func predictErasure(p *check.Pass, n *check.Node, partitions []string, risk leadershipRisk) *disks.Erasure {
+	missing := map[string]bool{}
+	for _, name := range partitions {
+		missing[name] = true
+	}
+	isLost := func(_ *image.Partition, name string) bool { return missing[name] }
+
+	// Another replica can be elected only in a running cluster that has fenced this broker.
+	mustStartOthers := risk == notFencedYet || p.MetadataSource != check.FromLiveCluster
+	return disks.PredictErasure(n.NodeID, mustStartOthers, p.Metadata, isLost)
+}
+
+// keepRecordsFix returns advice on how to prevent an erasure, which may be nil.
+func keepRecordsFix(n *check.Node, erasure *disks.Erasure) string {
+	action := "start"
+	if n.IsUnformatted {
+		action = "format or start"
+	}
+
+	fix := fmt.Sprintf("Do not %s %s yet.", action, n.Title())
+	if erasure != nil {
+		fix += " To keep the records, " + erasure.Fix
+	}
+	return fix
+}

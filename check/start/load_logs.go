@@ -1,0 +1,228 @@
+package start
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/inspect/preflight"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// LogDirectoryOffline is the rule for a log directory that Kafka treats as a failed disk.
+var LogDirectoryOffline = finding.Register(finding.Rule{
+	Slug:     "log-directory-offline",
+	Severity: finding.Error,
+	What:     "A broker cannot read a required file in a log directory, so it takes the whole directory offline.",
+	Why: "The replicas in the directory go offline. The broker shuts down if the directory is its only log " +
+		"directory or contains the metadata log.",
+	Fix: "Repair the file with the command that 'kraftctl preflight' prints. Never just rename or delete the " +
+		"leader-epoch-checkpoint of a tiered partition, because Kafka then deletes its records in remote storage.",
+})
+
+var foreignDirectory = finding.Register(finding.Rule{
+	Slug:     "foreign-directory",
+	Severity: finding.Error,
+	What: "A broker's log directory contains a subdirectory that is not a partition, such as lost+found, " +
+		".snapshot or a manual copy.",
+	Why: "A broker exits at startup if a log directory has a subdirectory that is not a partition. If the name " +
+		"ends in a hyphen and a number, the broker instead renames the subdirectory to *-stray.",
+	Fix: "Move the subdirectory out of the log directory. If log.dirs points to the root of a disk, use a " +
+		"subdirectory of the disk instead.",
+})
+
+var partitionTwice = finding.Register(finding.Rule{
+	Slug:     "partition-twice",
+	Severity: finding.Error,
+	What: "The same partition exists in two log directories of a broker. This can happen when a failed disk " +
+		"comes back.",
+	Why: "The broker will fail to start. Kafka's error suggests deleting one of the two partition " +
+		"directories, but that directory may be the one with the records.",
+	Fix: "Compare the sizes of the two partition directories and move the smaller one out of the log " +
+		"directory. Keep it until you have confirmed that the partition is complete.",
+})
+
+var partitionFileDamaged = finding.Register(finding.Rule{
+	Slug:     "partition-file-damaged",
+	Severity: finding.Error,
+	What: "A partition's partition.metadata or leader-epoch-checkpoint file is empty or corrupt. This can " +
+		"happen after a power failure.",
+	Why: "The broker will exit when it loads the partition.",
+	Fix: "Repair the file with the command that 'kraftctl preflight' prints. A corrupt leader-epoch-checkpoint can " +
+		"be renamed only if the topic is not tiered. Otherwise, Kafka deletes the records in remote storage.",
+})
+
+func init() {
+	register(check.Check{
+		Subject:     "the replicas",
+		Stage:       check.StageLoadLogs,
+		Needs:       collect.KindReplicas,
+		BrokersOnly: true,
+		// The checks for hazards rely on the replicas having been read.
+		FindsHazards: true,
+		EachNode:     checkLoadLogs,
+	})
+	register(check.Check{
+		Subject:     "the replicas",
+		Stage:       check.StageOfflineDirectories,
+		BrokersOnly: true,
+		EachNode:    checkOfflineDirectories,
+	})
+}
+
+// checkLoadLogs finds the files and subdirectories that a broker cannot load. It follows
+// kafka.log.LogManager.loadLogs, which runs after the broker has registered.
+func checkLoadLogs(p *check.Pass, n *check.Node) {
+	pathByPartition := map[string]string{}
+	for _, dir := range n.LoadedDirectories() {
+		contents := dir.Contents.Value
+
+		for _, name := range contents.ForeignDirectories {
+			exitOnForeignDirectory(p, n, dir, name)
+		}
+		for _, file := range contents.BadFiles {
+			reportBadFile(p, n, dir, file)
+		}
+
+		for _, r := range contents.Replicas {
+			// Kafka parses the number, so t-00 is the same partition as t-0.
+			partition := fmt.Sprintf("%s-%d", r.Topic, r.Partition)
+			path := filepath.Join(dir.Path, r.Name)
+			if other, isDuplicate := pathByPartition[partition]; isDuplicate {
+				exitOnDuplicatePartition(p, n, partition, other, path)
+			}
+			pathByPartition[partition] = path
+
+			if isMistakenForPartition(p, r) {
+				p.Report(mistakenPartitionFinding(path, r.Name))
+			}
+		}
+	}
+}
+
+// exitOnForeignDirectory reports a subdirectory of dir whose name is not that of a partition.
+func exitOnForeignDirectory(p *check.Pass, n *check.Node, dir *collect.Directory, name string) {
+	path := filepath.Join(dir.Path, name)
+	f := foreignDirectory.At(finding.Place{File: path}, "subdirectory %s is not a partition directory", name)
+	p.Exit(n, f, fmt.Sprintf("Found directory %s, '%s' is not in the form of topic-partition or "+
+		"topic-partition.uniqueId-delete (if marked for deletion).", path, name))
+}
+
+func mistakenPartitionFinding(path, name string) finding.Finding {
+	f := foreignDirectory.At(finding.Place{File: path}, "Kafka will mistake subdirectory %s for a partition", name)
+	f.Why = "The name has the form TOPIC-PARTITION, but no such topic exists. The broker will " +
+		"create a segment in the subdirectory and rename it to *-stray."
+	return f
+}
+
+// exitOnDuplicatePartition reports a partition that has a directory at both paths.
+func exitOnDuplicatePartition(p *check.Pass, n *check.Node, partition, firstPath, secondPath string) {
+	f := partitionTwice.At(finding.Place{File: secondPath}, "partition %s also exists in log directory %s",
+		partition, filepath.Dir(firstPath))
+	p.Exit(n, f, fmt.Sprintf("Duplicate log directories for %s are found in both %s and %s.",
+		partition, firstPath, secondPath))
+}
+
+// isMistakenForPartition reports whether a directory only has the name of a partition, like
+// backup-20260101 or ZooKeeper's version-2 (seen on 3.9.2 and 4.3.1).
+func isMistakenForPartition(p *check.Pass, r *collect.Replica) bool {
+	hasKafkaFiles := !r.HasNoSegment || r.TopicID != clusterid.Zero
+	return !hasKafkaFiles && p.Metadata != nil && p.Metadata.Topics.ByName(r.Topic) == nil
+}
+
+// reportBadFile records how Kafka reacts to a file that it cannot load. An IOException takes
+// the log directory offline, which checkOfflineDirectories reports later. Any other
+// exception makes the broker exit.
+func reportBadFile(p *check.Pass, n *check.Node, dir *collect.Directory, file collect.BadFile) {
+	place := finding.Place{File: file.Path}
+
+	switch file.Fault {
+	case collect.ReadFailed:
+		n.Offline[dir.Path] = offlineFinding(file.Path, file.Error,
+			"Check dmesg for disk errors, and repair or replace the disk.")
+	case collect.CorruptCheckpoint:
+		n.Offline[dir.Path] = offlineFinding(file.Path, file.Error, corruptCheckpointFix(p, n, dir, file.Path))
+	case collect.CorruptTopicIDFile:
+		n.Offline[dir.Path] = offlineFinding(file.Path, file.Error, writeTopicIDFix(p, file.Path, file.Topic))
+
+	case collect.EmptyTopicIDFile:
+		f := partitionFileDamaged.At(place, "partition.metadata is empty")
+		f.Fix = writeTopicIDFix(p, file.Path, file.Topic)
+		p.Exit(n, f, `Cannot invoke "java.lang.CharSequence.length()" because "this.text" is null`)
+	case collect.NonNumericLeaderEpoch:
+		f := partitionFileDamaged.At(place, "%s", file.Error)
+		f.Fix = corruptCheckpointFix(p, n, dir, file.Path)
+		p.Exit(n, f, "NumberFormatException")
+	case collect.InvalidSegmentName:
+		exitOnForeignFile(p, n, file.Path)
+	case collect.MisnamedSegment:
+		f := preflight.ForeignSegment.At(place,
+			"Kafka will mistake file %s for a log segment", filepath.Base(file.Path))
+		f.Severity = finding.Warning // checkLastReplicas reports the records that this hides
+		f.Why = "The broker will create an empty segment at the offset in the file name. Existing records from that " +
+			"offset on can become unreadable."
+		f.Fix = "Before you start the broker, rename the file so that Kafka ignores it: " +
+			text.MoveAsideCommand(file.Path)
+		p.Report(f)
+	}
+}
+
+// exitOnForeignFile reports a file in a partition's directory whose name Kafka cannot parse.
+func exitOnForeignFile(p *check.Pass, n *check.Node, path string) {
+	f, kafkaMessage := preflight.DescribeForeignFile(path)
+	p.Exit(n, f, kafkaMessage)
+}
+
+// offlineFinding reports that the file or directory at path takes a log directory offline.
+func offlineFinding(path, message, fix string) finding.Finding {
+	f := LogDirectoryOffline.At(finding.Place{File: path}, "%s", message)
+	f.Fix = fix
+	return f
+}
+
+// writeTopicIDFix returns advice to recreate a partition.metadata file.
+func writeTopicIDFix(p *check.Pass, file, topicName string) string {
+	id := "TOPIC_ID"
+	if p.Metadata != nil {
+		if topic := p.Metadata.Topics.ByName(topicName); topic != nil {
+			id = topic.ID.String()
+		}
+	}
+	return fmt.Sprintf(`Write the topic ID to partition.metadata: printf 'version: 0\ntopic_id: %s\n' > %s`,
+		id, text.ShellQuote(file))
+}
+
+// checkOfflineDirectories predicts whether a broker survives the log directories that
+// earlier checks found unusable.
+func checkOfflineDirectories(p *check.Pass, n *check.Node) {
+	var causes []finding.Finding
+	for _, path := range n.LogDirs {
+		if cause, isOffline := n.Offline[path]; isOffline {
+			causes = append(causes, cause)
+		}
+	}
+
+	if len(causes) == 0 {
+		return
+	}
+
+	switch {
+	case len(causes) == len(n.LogDirs):
+		// The broker keeps going until its last directory fails.
+		p.Exit(n, causes[len(causes)-1],
+			fmt.Sprintf("Shutdown broker because all log dirs in %s have failed", strings.Join(n.LogDirs, ", ")))
+	case n.IsOffline(n.MetadataLogDir):
+		p.Exit(n, n.Offline[n.MetadataLogDir],
+			fmt.Sprintf("Shutdown broker because the metadata log dir %s has failed", n.MetadataLogDir))
+	default:
+		for _, f := range causes {
+			f.Severity = finding.Warning
+			f.Why = "The broker will start without this log directory, and its replicas will be offline."
+			p.Report(f)
+		}
+	}
+}

@@ -1,0 +1,47 @@
+package start
+
+import (
+	"fmt"
+	"path/filepath"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+var metadataLogElsewhere = finding.Register(finding.Rule{
+	Slug:     "metadata-log-elsewhere",
+	Severity: finding.Error,
+	What: "The metadata log is not in the configured directory. This happens when you reorder log.dirs or " +
+		"change metadata.log.dir.",
+	Why: "The node will fail to start.",
+	Fix: "Set metadata.log.dir to the directory that contains __cluster_metadata-0.",
+})
+
+func init() {
+	register(check.Check{
+		Subject:  "the log directories",
+		Stage:    check.StageMetadataLocation,
+		Needs:    collect.KindDirectories,
+		EachNode: checkMetadataLocation,
+	})
+}
+
+// checkMetadataLocation predicts an exit if a log directory other than metadata.log.dir
+// has a metadata log. It follows kafka.server.KafkaRaftServer.initializeLogDirs.
+func checkMetadataLocation(p *check.Pass, n *check.Node) {
+	for _, dir := range n.Facts.Directories {
+		hasMisplacedLog := dir.HasMetadataLog && dir.Path != n.MetadataLogDir
+		if !hasMisplacedLog || dir.Meta.Value.State != collect.Formatted {
+			continue
+		}
+		f := metadataLogElsewhere.At(n.Place("metadata.log.dir", "log.dirs", "log.dir"),
+			"the metadata log of %s is in directory %s, but Kafka expects it in %s",
+			n.Title(), dir.Path, n.MetadataLogDir)
+		f.Fix = fmt.Sprintf("Set metadata.log.dir=%s in %s.", dir.Path, n.File)
+		p.Exit(n, f, fmt.Sprintf(
+			"Found unexpected metadata location in data directory `%s` (the configured metadata directory is %s).",
+			filepath.Join(dir.Path, metalog.PartitionDir), n.MetadataLogDir))
+	}
+}

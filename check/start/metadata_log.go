@@ -1,0 +1,88 @@
+package start
+
+import (
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/inspect/preflight"
+	"github.com/kraftctl/kraftctl/internal/finding"
+)
+
+var metadataLogShortened = finding.Register(finding.Rule{
+	Slug:     "metadata-log-shortened",
+	Severity: finding.Warning,
+	What: "A controller's metadata log ends before the last epoch in its leader-epoch-checkpoint file begins. " +
+		"Segments may have been deleted or truncated, or the controller stopped while it was truncating its log.",
+	Why: "The controller copies the missing records from the leader. If it is the only voter, " +
+		"those records are lost, and brokers will set aside the replicas of the topics that they defined.",
+	Fix: "If another controller has a complete log, start that controller first. Otherwise, compare the log " +
+		"with the brokers' copies by running 'kraftctl inspect compare' before you start this controller.",
+})
+
+// The rules of these checks are in package preflight, which simulates how each Kafka
+// version loads a metadata log.
+func init() {
+	register(check.Check{
+		Subject:  "the metadata log",
+		Stage:    check.StageMetadataLog,
+		Needs:    collect.KindMetadataLog | collect.KindVersion,
+		EachNode: checkMetadataLogIsSupported,
+	})
+	register(check.Check{
+		Subject: "the metadata log",
+		Stage:   check.StageMetadataLog,
+		Needs:   collect.KindMetadataLog,
+		// The checks for hazards compare the disks with this log.
+		FindsHazards: true,
+		Rules:        []*finding.Rule{metadataLogShortened},
+		EachNode:     checkMetadataLogIsIntact,
+	})
+}
+
+// checkMetadataLogIsSupported predicts an exit if the Kafka version cannot load an intact
+// metadata log.
+func checkMetadataLogIsSupported(p *check.Pass, n *check.Node) {
+	for _, failure := range n.Log.Failures {
+		if failure.Corrupt {
+			continue
+		}
+
+		f := failure.Finding
+		if check.HasRule(f, preflight.VotersChanged) && n.Facts.HasChangedVoters() {
+			p.RequestLiveMetadata()
+			f = withVoterAdvice(p, f, n)
+		}
+
+		// A version that was pinned in a manifest is easily forgotten during an upgrade.
+		if p.Cluster.Version.Certainty == collect.Assumed {
+			f.Fix = "If the assumed Kafka version is wrong, set --kafka-version " +
+				"and ignore the following advice. " + f.Fix
+		}
+		p.Exit(n, f, failure.KafkaMessage)
+		return
+	}
+}
+
+// checkMetadataLogIsIntact reports foreign files, corruption and missing records in a
+// node's metadata log.
+func checkMetadataLogIsIntact(p *check.Pass, n *check.Node) {
+	for _, path := range n.Log.ForeignFiles {
+		exitOnForeignFile(p, n, path)
+	}
+	for _, f := range n.Log.Corruption {
+		p.Report(f)
+	}
+	for _, failure := range n.Log.Failures {
+		if failure.Corrupt {
+			p.Exit(n, failure.Finding, failure.KafkaMessage)
+			return
+		}
+	}
+
+	// An epoch that starts after the end of the log suggests lost records. It is only a warning,
+	// because Kafka updates leader-epoch-checkpoint in the background after a truncation.
+	if n.IsController() && n.Log.LastEpochStart > n.Log.EndOffset {
+		p.Report(metadataLogShortened.At(finding.Place{File: n.MetadataLogDir},
+			"the metadata log of %s ends at offset %d, but it once reached offset %d",
+			n.Title(), n.Log.EndOffset, n.Log.LastEpochStart))
+	}
+}

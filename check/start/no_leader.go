@@ -1,0 +1,232 @@
+package start
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+)
+
+// NoLeader is the rule for controllers that cannot elect a leader.
+var NoLeader = finding.Register(finding.Rule{
+	Slug:     "no-leader",
+	Severity: finding.Error,
+	What:     "The controllers that are being started cannot elect a leader.",
+	Why:      "Without an active controller, brokers cannot start and cluster metadata cannot change.",
+	Fix:      "Start a majority of the voters and make sure that they can connect to each other.",
+})
+
+// NoVoters is the rule for a quorum whose voters are not defined anywhere.
+var NoVoters = finding.Register(finding.Rule{
+	Slug:     "quorum-without-voters",
+	Severity: finding.Error,
+	What: "A static quorum has no voters, because controller.quorum.voters is not set. " +
+		"controller.quorum.bootstrap.servers only lists addresses to contact; it does not define voters.",
+	Why: "No leader will be elected and brokers will not open their ports, but Kafka will not log an error.",
+	Fix: "Set controller.quorum.voters on every node.",
+})
+
+func init() {
+	register(check.Check{
+		Subject: "the election",
+		Stage:   check.StageElected,
+		Rules:   []*finding.Rule{NoVoters},
+		Cluster: checkLeaderExists,
+	})
+}
+
+// checkLeaderExists reports why no leader can be elected, and predicts that the nodes that
+// do not exit will never become ready.
+func checkLeaderExists(p *check.Pass) {
+	// With only some of the nodes known, the others may still elect a leader.
+	lacksVoters := func(n *check.Node) bool { return isLoneControllerWithoutVoters(p, n) }
+	mayHaveRemoteLeader := p.IsPartial && !slices.ContainsFunc(p.Nodes, lacksVoters)
+	if p.Election.Leader != nil || mayHaveRemoteLeader {
+		return
+	}
+
+	// A problem with the disks is a more precise cause than those below.
+	if reportReplacedDisks(p) {
+		return
+	}
+	if reportMissingDisks(p) {
+		return
+	}
+
+	for _, n := range p.Nodes {
+		if n.Outcome != check.Starts {
+			continue
+		}
+		voters := n.EffectiveVoterIDs()
+		switch {
+		case len(voters) == 0:
+			f := NoVoters.At(n.QuorumPlace(),
+				"no leader can be elected: neither the configuration file nor the metadata log lists any voters")
+			f.Key = "controller.quorum.voters"
+			f.Fix = setVotersFix(p.Nodes)
+			p.NeverReady(n, f)
+		case p.Election.FirstFailure != nil:
+			p.NeverReady(n, p.Election.FirstFailure.Finding(NoLeader, n.QuorumPlace(), "no leader can be elected"))
+		default:
+			f := NoLeader.At(n.QuorumPlace(), "no leader can be elected: a majority of the voters is not available")
+			p.NeverReady(n, f.WithEvidence(describeAvailableVoters(p.Nodes, voters)))
+		}
+	}
+}
+
+// isLoneControllerWithoutVoters reports whether a node is the cluster's only controller,
+// but finds no voters in its configuration or its metadata log. The node then cannot elect
+// itself, and no other machine can provide a leader.
+func isLoneControllerWithoutVoters(p *check.Pass, n *check.Node) bool {
+	isStartingController := n.IsController() && !n.Exits()
+	if !isStartingController || !n.Facts.MetadataLog.Known() || len(n.EffectiveVoterIDs()) > 0 {
+		return false
+	}
+
+	// The quorum-state file shows the voters with which the node last ran.
+	if state := n.Log.QuorumState; state != nil && slices.Equal(state.Voters, []int32{n.NodeID}) {
+		return true
+	}
+	return quorum.IsOnlyController(n.Node) && len(p.Cluster.Intent.InitialVoters) == 0
+}
+
+// reportReplacedDisks records a finding and returns true if a dynamic quorum has lost its
+// majority because voters have disks with other directory IDs.
+func reportReplacedDisks(p *check.Pass) bool {
+	reference := mostUpToDate(p.Nodes, (*check.Node).HasDynamicQuorum)
+	if reference == nil {
+		return false
+	}
+
+	voters := reference.Log.State.Voters
+	replaced := sliceutil.Filter(p.Nodes, func(n *check.Node) bool {
+		voter, isVoter := voters[n.NodeID]
+		return isVoter && n.IsController() && !n.HasDirectoryOf(voter)
+	})
+	if check.IsMajority(len(voters)-len(replaced), len(voters)) {
+		return false
+	}
+
+	f := replacedDisksFinding(p.Nodes, replaced, reference)
+	for _, n := range p.Nodes {
+		p.NeverReady(n, f)
+	}
+	return true
+}
+
+// replacedDisksFinding explains why the directory IDs of the replaced controllers differ
+// from those in the metadata log of reference.
+func replacedDisksFinding(nodes, replaced []*check.Node, reference *check.Node) finding.Finding {
+	var ids []int32
+	var missingIDFixes []string
+	var place finding.Place
+	for _, n := range replaced {
+		ids = append(ids, n.NodeID)
+		place.File = n.MetadataLogDir
+		if n.LacksDirectoryID() && n.HasDynamicQuorum() {
+			missingIDFixes = append(missingIDFixes, addDirectoryIDFix(n, reference.Log.State.Voters[n.NodeID]))
+		}
+	}
+
+	controllers := text.Nodes("controller", ids)
+	var f finding.Finding
+	switch {
+	case len(missingIDFixes) > 0:
+		f = NoLeader.At(place, "no leader can be elected: the directory ID is missing or wrong on %s", controllers)
+		f.Fix = strings.Join(missingIDFixes, " ")
+	case reference.HasMetadataRecords():
+		f = NoLeader.At(place, "no leader can be elected: the disk was replaced on %s", controllers)
+		f = f.WithEvidence("a controller can vote only with the directory ID that is recorded in the metadata log")
+		f.Fix = "If the original disks are permanently lost, recover the quorum. " +
+			recoveryOf(nodes, ids, reference).Advice()
+	default:
+		f = NoLeader.At(place, "no leader can be elected: directory ID mismatch on %s", controllers)
+		f = f.WithEvidence(fmt.Sprintf("the --initial-controllers list that was used to format %s has a different "+
+			"directory ID for %s", reference.Title(), controllers))
+		f.Fix = "No controller has run yet, so empty the controllers' log directories and format them all with the " +
+			"same --initial-controllers list, including the directory IDs."
+	}
+	return f
+}
+
+// reportMissingDisks records a finding and returns true if too many voters have unformatted
+// disks, while another node still has the metadata. Formatting those disks would bootstrap
+// an empty cluster, so it also replaces the advice of earlier findings to format them.
+func reportMissingDisks(p *check.Pass) bool {
+	reference := mostUpToDate(p.Nodes, hasUsableLog)
+	if reference == nil {
+		return false
+	}
+
+	voters := reference.EffectiveVoterIDs()
+	var missing []int32
+	for _, n := range p.Nodes {
+		hasEmptyDisk := n.IsUnformatted && !n.MetadataDirectory().HasMetadataLog
+		if hasEmptyDisk && slices.Contains(voters, n.NodeID) {
+			missing = append(missing, n.NodeID)
+		}
+	}
+	if len(missing) == 0 || check.IsMajority(len(voters)-len(missing), len(voters)) {
+		return false
+	}
+
+	f := NoLeader.At(finding.Place{}, "no leader can be elected: the metadata log is missing on %s",
+		text.Nodes("controller", missing))
+	f.Fix = "Mount the controllers' original disks. Do not format new disks, because that would bootstrap an " +
+		"empty cluster. If the original disks are permanently lost, recover the quorum. " +
+		recoveryOf(p.Nodes, missing, reference).Advice()
+
+	for _, n := range p.Nodes {
+		if slices.Contains(missing, n.NodeID) {
+			replaceFormattingAdvice(p.Findings, n, f.Fix)
+			continue
+		}
+		f.File = n.MetadataLogDir
+		p.NeverReady(n, f)
+	}
+	return true
+}
+
+// replaceFormattingAdvice sets the fix of the findings that report a node's metadata log
+// directory as unformatted.
+func replaceFormattingAdvice(findings []finding.Finding, n *check.Node, fix string) {
+	for i, f := range findings {
+		if check.HasRule(f, notFormatted) && f.File == n.MetadataLogDir {
+			findings[i].Fix = fix
+		}
+	}
+}
+
+// describeAvailableVoters returns the evidence for a missing majority.
+func describeAvailableVoters(nodes []*check.Node, voters []int32) string {
+	var available []int32
+	for _, n := range nodes {
+		if !n.Exits() && slices.Contains(voters, n.NodeID) {
+			available = append(available, n.NodeID)
+		}
+	}
+	if len(available) == 0 {
+		return fmt.Sprintf("none of the voters %s is reachable or about to start", text.IDList(voters))
+	}
+	return fmt.Sprintf("an election needs %d of the voters %s, but only %s will start and no other voter is reachable",
+		len(voters)/2+1, text.IDList(voters), text.Nodes("node", available))
+}
+
+// setVotersFix returns advice to make the controllers among nodes a static quorum.
+func setVotersFix(nodes []*check.Node) string {
+	var voters []string
+	for _, n := range nodes {
+		for _, listener := range n.Listeners {
+			if n.IsController() && n.IsControllerListener(listener.Name) {
+				voters = append(voters, fmt.Sprintf("%d@%s:%d", n.NodeID, listener.Host, listener.Port))
+			}
+		}
+	}
+	return "Set controller.quorum.voters=" + strings.Join(voters, ",") +
+		" on every node. A static quorum does not get its voters from controller.quorum.bootstrap.servers."
+}

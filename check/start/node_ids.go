@@ -1,0 +1,63 @@
+package start
+
+import (
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+func init() {
+	register(check.Check{
+		Subject:  "the node ID",
+		Stage:    check.StageAuthorization,
+		Needs:    collect.KindConfig,
+		Linted:   true,
+		EachNode: checkDuplicateNodeID,
+	})
+	register(check.Check{
+		Subject:     "the node ID",
+		Stage:       check.StageJoin,
+		Needs:       collect.KindConfig,
+		Metadata:    check.CurrentMetadata,
+		BrokersOnly: true,
+		EachNode:    checkBrokerHasVoterID,
+	})
+}
+
+// checkDuplicateNodeID finds a node with the ID of an earlier node, such as a cloned machine.
+// Which of the two fails is a matter of chance, so the later one is blamed.
+func checkDuplicateNodeID(p *check.Pass, n *check.Node) {
+	if n.NodeID < 0 {
+		return // node.id is missing or invalid
+	}
+	first, found := sliceutil.Find(p.Nodes, func(other *check.Node) bool { return other.NodeID == n.NodeID })
+	if !found || first == n {
+		return
+	}
+
+	f := validate.DuplicateNodeID.Finding(n.Place("node.id", "broker.id"), "node.id %d is used by two nodes", n.NodeID)
+	f = f.WithEvidence("the other node's configuration file is " + first.File)
+	f.Key = "node.id"
+	f.Why = validate.EffectOfSharedID(first.Roles, n.Roles)
+	f.Fix = "Give the new node an unused node.id and newly formatted log directories. " +
+		"Do not start it on a copy of another node's disks."
+	p.NeverReady(n, f)
+}
+
+// checkBrokerHasVoterID finds a broker with the ID of a voter in a dynamic quorum. The broker
+// exits (seen on 3.9.2) or never registers (seen on 4.3.1). With a static quorum, Kafka
+// rejects the configuration instead.
+func checkBrokerHasVoterID(p *check.Pass, n *check.Node) {
+	if n.IsController() || n.Outcome != check.Starts || p.Metadata.Voters[n.NodeID] == nil {
+		return
+	}
+
+	f := validate.DuplicateNodeID.Finding(n.Place("node.id", "broker.id"),
+		"node.id %d belongs to a voter, but this node does not have the controller role", n.NodeID)
+	f.Key = "node.id"
+	f.Why = "The broker will exit or will never register with the controllers."
+	f.Fix = "If the node is a new broker, give it an unused node.id and newly formatted log directories. If it was " +
+		"a controller, restore its controller role until you have removed it from the quorum."
+	p.NeverReady(n, f)
+}

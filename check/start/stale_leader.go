@@ -1,0 +1,126 @@
+package start
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// StaleLeader is the rule for a controller that can be elected without all of the metadata.
+var StaleLeader = finding.Register(finding.Rule{
+	Slug:     "leader-lacks-metadata",
+	Severity: finding.Error,
+	What: "A controller with an empty, corrupt or stale metadata log could be elected leader. This can happen " +
+		"after you restore a VM snapshot.",
+	Why: "The cluster would lose the missing metadata records, and brokers would mark the replicas of the " +
+		"missing topics as stray.",
+	Fix: "Do not start the controller. Run 'kraftctl inspect compare' to see which nodes are safe to start. " +
+		"If those nodes are not a majority of the voters, use 'kraftctl recover'.",
+})
+
+func init() {
+	register(check.Check{
+		Subject: "whether the controllers have all committed metadata records",
+		Stage:   check.StageElected,
+		Needs:   collect.KindLogComparison,
+		Cluster: checkElectedLog,
+	})
+}
+
+// checkElectedLog compares the logs of the controllers that can be elected with the logs
+// of all other nodes.
+func checkElectedLog(p *check.Pass) {
+	if f := unsafeElection(p.Cluster.LogComparison.Value); f != nil {
+		p.Report(*f)
+		if f.Severity == finding.Error {
+			return // a list of the missing topics would add nothing
+		}
+	}
+
+	for _, c := range p.Election.Candidates {
+		for _, other := range p.Nodes {
+			topics := topicsNeverSeen(c.Node, other)
+			if len(topics) == 0 {
+				continue
+			}
+			f := StaleLeader.At(finding.Place{File: c.MetadataLogDir},
+				"%s could be elected leader with a metadata log that is missing %s",
+				c.Title(), text.Count(len(topics), "topic"))
+			isAddedVoter := other.Facts.HasChangedVoters() && !slices.Contains(other.Facts.RecordedVoters(), c.NodeID)
+			if isAddedVoter && other.IsController() {
+				f.Fix = fmt.Sprintf("Do not start %s yet. %s", c.Title(), changedVotersFinding(p, other).Fix)
+			}
+			p.Report(f.WithEvidence(
+				fmt.Sprintf("the metadata log of %s ends at offset %d", c.Title(), c.Log.EndOffset),
+				fmt.Sprintf("missing topics that %s has: %s", other.Title(), text.JoinFirstTen(topics))))
+			break // one finding for each candidate is enough
+		}
+	}
+}
+
+// topicsNeverSeen returns the names of the topics in the log of other that the log of
+// controller lacks, except those that the controller may have deleted since.
+func topicsNeverSeen(controller, other *check.Node) []string {
+	if other.Facts.ClusterID() != controller.Facts.ClusterID() {
+		return nil
+	}
+	missing := other.Log.State.TopicsMissingFrom(controller.Log.State)
+
+	// If the controller's log is the longer one, a topic is missing only if the controller
+	// also lacked it at the offset where the other log ends.
+	isAhead := controller.Log.EndOffset > other.Log.EndOffset && controller.Log.EndEpoch >= other.Log.EndEpoch
+	if isAhead {
+		earlier, isKnown := controller.Log.EarlierTopics[other.Log.EndOffset]
+		if !isKnown {
+			return nil
+		}
+		missing = slices.DeleteFunc(missing, func(id clusterid.ID) bool { return slices.Contains(earlier, id) })
+	}
+
+	var names []string
+	for _, id := range missing {
+		names = append(names, other.Log.State.Topics.ByID(id).Name)
+	}
+	slices.Sort(names)
+	return names
+}
+
+// unsafeElection returns a finding if starting all voters could elect a leader that lacks
+// committed records. It returns nil if starting them is safe, or if comparison is nil.
+func unsafeElection(comparison *collect.LogComparison) *finding.Finding {
+	if comparison == nil {
+		return nil
+	}
+	if !comparison.Diverged && !comparison.HasIncompleteVoter {
+		return nil
+	}
+
+	f := StaleLeader.At(finding.Place{File: comparison.Paths[0]},
+		"a controller could be elected leader without all committed metadata records")
+	f = f.WithEvidence(comparison.Advice).WithEvidence(comparison.DivergenceEvidence...)
+	f.Fix = "Before you start any node, compare the metadata logs: kraftctl inspect compare " +
+		strings.Join(text.FormatEach(comparison.Paths, text.ShellQuote), " ")
+
+	remaining := len(comparison.Voters) - len(comparison.UnsafeVoters)
+	switch {
+	case comparison.Diverged:
+		// Only the operator can choose between the logs.
+	case len(comparison.SafeVoters) > 0 || comparison.DependsOnUnread:
+		f.Severity = finding.Warning // the right order of starts may avoid the loss
+	case !check.IsMajority(remaining, len(comparison.Voters)):
+		recovery := QuorumRecovery{
+			Sources:           comparison.Paths,
+			LostVoters:        comparison.UnsafeVoters,
+			HasSurvivingVoter: remaining > 0,
+			isDynamic:         comparison.DynamicQuorum,
+		}
+		f.Fix = "Recover the quorum. " + recovery.Advice()
+	}
+	return &f
+}

@@ -1,0 +1,239 @@
+package start
+
+import (
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+var strayReplica = finding.Register(finding.Rule{
+	Slug:     "replica-put-aside",
+	Severity: finding.Error,
+	What: "A broker's log directory contains a replica that does not match the cluster metadata, and the metadata " +
+		"does not show that the topic was deleted or that the replica was reassigned.",
+	Why: "At startup, the broker renames the replica's directory to *-stray (Kafka 3.6 and earlier deletes it). " +
+		"If no other replica has the records, the partition starts empty.",
+	Fix: "Do not start the broker until you know the cause. Check that the disk belongs to this broker, and " +
+		"that no metadata was lost. Before you rename a *-stray directory back, read docs/runbooks/stray-replicas.md.",
+})
+
+func init() {
+	register(check.Check{
+		Subject:      "the replicas",
+		Stage:        check.StageReplicas,
+		Needs:        collect.KindDirectories | collect.KindReplicas,
+		Metadata:     check.AnyMetadata,
+		BrokersOnly:  true,
+		FindsHazards: true,
+		EachNode:     checkStrayReplicas,
+	})
+}
+
+// strayCause is the reason why a broker will mark a replica as stray
+// (kafka.log.LogManager.isStrayKraftReplica).
+type strayCause int
+
+const (
+	// notStray means that there is nothing to report. It also covers deleted and reassigned
+	// replicas, and those that may be newer than the available metadata.
+	notStray strayCause = iota
+
+	missingTopicID   // partition.metadata is missing
+	differentTopicID // a topic of the same name has another ID
+	unknownPartition // the metadata has no such topic or partition
+	otherBrokersDisk // the replica is on a disk that another broker has registered
+	staleAssignment  // the replica is newer than the metadata that assigns it elsewhere
+)
+
+// strayEvidence introduces the list of the replicas with each cause in a finding.
+var strayEvidence = map[strayCause]string{
+	missingTopicID:   "partition.metadata is missing",
+	differentTopicID: "the topic ID differs from the cluster metadata",
+	unknownPartition: "not in the cluster metadata",
+	otherBrokersDisk: "assigned to another broker, which this disk belonged to",
+	staleAssignment:  "newer than the cluster metadata, which assigns the replica to other brokers",
+}
+
+// checkStrayReplicas predicts which replicas a broker will rename to *-stray at startup.
+// Those that may be the last copy of their records are a hazard.
+func checkStrayReplicas(p *check.Pass, n *check.Node) {
+	var lastCopies, others []strayCandidate
+	for _, dir := range n.LoadedDirectories() {
+		for _, r := range dir.Contents.Value.Replicas {
+			stray := strayCandidate{StoredReplica: check.StoredReplica{Replica: r, Dir: dir}}
+			stray.cause = strayCauseOf(p, n, stray.StoredReplica)
+			if stray.cause == notStray {
+				continue
+			}
+			if mayBeLastCopy(p, n, stray) {
+				lastCopies = append(lastCopies, stray)
+			} else {
+				others = append(others, stray)
+			}
+		}
+	}
+
+	if len(lastCopies) > 0 {
+		p.RequestLiveMetadata()
+		names := text.FormatEach(lastCopies, func(s strayCandidate) string { return s.Name })
+		p.Hazard(check.Hazard{Finding: describeStrays(p, n, lastCopies, "will"), Affected: names})
+	}
+
+	if len(others) > 0 {
+		p.RequestLiveMetadata()
+		p.Report(recoverableStraysFinding(p, n, others))
+	}
+}
+
+// recoverableStraysFinding returns a warning about strays that are unlikely to be the last
+// copy of their records.
+func recoverableStraysFinding(p *check.Pass, n *check.Node, strays []strayCandidate) finding.Finding {
+	verb := "will"
+	why := "The broker will rename each directory to *-stray and copy the records from the partition's leader."
+	if p.MetadataSource == check.FromOwnCopy {
+		verb = "may"
+		why = "If the topic was recreated just before the broker's unclean shutdown, nothing is wrong. " +
+			"Otherwise, the broker will rename each directory to *-stray."
+	}
+
+	f := describeStrays(p, n, strays, verb)
+	f.Severity = finding.Warning
+	f.Why = why
+	f.Fix = "After the broker has started, run 'kraftctl doctor' to list any stray replicas."
+	return f
+}
+
+// strayCandidate is a replica together with the reason why it will be marked as stray.
+type strayCandidate struct {
+	check.StoredReplica
+	cause strayCause
+}
+
+// strayCauseOf compares a replica with the cluster metadata.
+func strayCauseOf(p *check.Pass, n *check.Node, r check.StoredReplica) strayCause {
+	if !r.HasRecords && !p.DependsOnRemoteData(r.Replica) {
+		return notStray // nothing can be lost
+	}
+	if r.TopicID == clusterid.Zero {
+		return missingTopicID
+	}
+
+	// The broker's own metadata log may lack the newest topics, partitions and assignments.
+	isCurrent := p.MetadataSource != check.FromOwnCopy
+
+	topic := p.Metadata.Topics.ByID(r.TopicID)
+	if topic == nil {
+		switch {
+		case wasDeleted(p, n, r.TopicID):
+			return notStray
+		case p.Metadata.Topics.ByName(r.Topic) != nil:
+			return differentTopicID
+		case isCurrent:
+			return unknownPartition
+		default:
+			return notStray // the topic may be newer than the metadata
+		}
+	}
+
+	partition, exists := topic.Partition(r.Partition)
+	if !exists {
+		if isCurrent || topic.Name != r.Topic {
+			return unknownPartition
+		}
+		return notStray // the partition may be newer than the metadata
+	}
+
+	switch {
+	case slices.Contains(partition.Replicas, n.NodeID):
+		return notStray
+	case wasOnOtherBroker(p, n, r.Dir, &partition):
+		return otherBrokersDisk
+	case isCurrent && r.LatestEpoch > partition.LeaderEpoch:
+		return staleAssignment
+	default:
+		return notStray // the replica was reassigned
+	}
+}
+
+// wasDeleted reports whether the metadata shows that a topic was deleted.
+func wasDeleted(p *check.Pass, n *check.Node, topicID clusterid.ID) bool {
+	if slices.Contains(n.Log.DeletedTopics, topicID) {
+		return true
+	}
+
+	// Otherwise, the node's own metadata log must have the topic, and p.Metadata, which lacks
+	// the topic, must be a later state of that log.
+	own := n.Log.State
+	if own.Topics.ByID(topicID) == nil || p.Metadata.Provenance.Offset < n.Log.EndOffset {
+		return false
+	}
+
+	// A higher offset is not enough, because a quorum that has lost its log starts a new one.
+	// Such a quorum lacks the broker's registration.
+	ownRegistration := own.Brokers[n.NodeID]
+	registration := p.Metadata.Brokers[n.NodeID]
+	return ownRegistration != nil && registration != nil && registration.Epoch >= ownRegistration.Epoch
+}
+
+// wasOnOtherBroker reports whether a log directory belonged to one of the brokers that a
+// partition is assigned to. That is the case if the directory's node ID was edited.
+func wasOnOtherBroker(p *check.Pass, n *check.Node, dir *collect.Directory, partition *image.Partition) bool {
+	id := dir.Meta.Value.DirectoryID
+	return slices.ContainsFunc(partition.Replicas, func(brokerID int32) bool {
+		broker := p.Metadata.Brokers[brokerID]
+		if broker == nil {
+			return false
+		}
+		if id == nil || len(broker.Directories) == 0 {
+			// Without directory IDs, the only sign is that this node has never registered.
+			return p.Metadata.Brokers[n.NodeID] == nil
+		}
+		return slices.Contains(broker.Directories, *id)
+	})
+}
+
+// mayBeLastCopy reports whether marking a replica as stray is likely to lose records.
+func mayBeLastCopy(p *check.Pass, n *check.Node, stray strayCandidate) bool {
+	// A broker does not flush its own metadata log. After an unclean shutdown, a different
+	// topic ID can therefore just mean that the log lacks the recreation of the topic.
+	if p.MetadataSource == check.FromOwnCopy {
+		mayBeRecreated := stray.cause == differentTopicID && !stray.Dir.CleanShutdown
+		return !mayBeRecreated
+	}
+
+	partition, exists := p.Metadata.Topics.ByName(stray.Topic).Partition(stray.Partition)
+	canCopyFromLeader := exists && stray.cause == missingTopicID && hasRunningCandidate(p, n, &partition)
+	return !canCopyFromLeader
+}
+
+// describeStrays returns a finding about some replicas. verb is "will" or "may".
+func describeStrays(p *check.Pass, n *check.Node, strays []strayCandidate, verb string) finding.Finding {
+	f := strayReplica.At(finding.Place{File: n.File},
+		"%s %s mark %s as stray", n.Title(), verb, text.Count(len(strays), "replica"))
+
+	names := map[strayCause][]string{}
+	for _, stray := range strays {
+		names[stray.cause] = append(names[stray.cause], stray.Name)
+	}
+	for _, cause := range slices.Sorted(maps.Keys(names)) {
+		f = f.WithEvidence(fmt.Sprintf("%s: %s", strayEvidence[cause], text.JoinFirstTen(names[cause])))
+	}
+
+	first := strays[0]
+	allLackTopicID := len(names[missingTopicID]) == len(strays)
+	if allLackTopicID && p.Metadata.Topics.ByName(first.Topic) != nil {
+		f.Fix = writeTopicIDFix(p, filepath.Join(first.Dir.Path, first.Name, "partition.metadata"), first.Topic)
+		if len(strays) > 1 {
+			f.Fix = "Repeat this step for each partition. " + f.Fix
+		}
+	}
+	return f
+}

@@ -1,0 +1,217 @@
+package start
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+var tieredEpochsMissing = finding.Register(finding.Rule{
+	Slug:     "tiered-epochs-missing",
+	Severity: finding.Error,
+	What: "A replica of a tiered partition has no leader-epoch-checkpoint file, or the file lacks the leader " +
+		"epochs of the records in remote storage.",
+	Why: "Kafka does not restore the missing leader epochs. When the replica becomes the leader, it deletes the " +
+		"segments of those epochs from remote storage, even if another replica is intact.",
+	Fix: "Before you start the broker, copy leader-epoch-checkpoint from an intact replica that has the same end " +
+		"offset. For other repairs, see " + tieredRunbook + ".",
+})
+
+// tieredRunbook explains the repairs that need more than one command.
+const tieredRunbook = "docs/runbooks/tiered-storage.md"
+
+func init() {
+	register(check.Check{
+		Subject:      "the replicas",
+		Rules:        []*finding.Rule{tieredEpochsMissing},
+		Stage:        check.StageReplicas,
+		Needs:        collect.KindReplicas,
+		BrokersOnly:  true,
+		FindsHazards: true,
+		EachNode:     checkTieredEpochs,
+	})
+}
+
+// epochLoss describes whether a tiered replica has lost leader epochs.
+type epochLoss int
+
+const (
+	epochsIntact    epochLoss = iota
+	epochsLost                // the replica has no leader epochs, although it needs them
+	epochsMayBeLost           // leader epochs are missing, but remote segments may not need them
+)
+
+// checkTieredEpochs finds the replicas that will make Kafka delete remote segments. The leader
+// deletes every segment whose epochs are older than the first one in its leader-epoch-checkpoint,
+// regardless of retention (RemoteLogManager.cleanupExpiredRemoteLogSegments; seen on 4.3.1).
+func checkTieredEpochs(p *check.Pass, n *check.Node) {
+	affected := map[epochLoss][]check.StoredReplica{}
+	for _, dir := range n.LoadedDirectories() {
+		for _, found := range dir.Contents.Value.Replicas {
+			r := check.StoredReplica{Replica: found, Dir: dir}
+			if loss := epochLossOf(r); loss != epochsIntact && p.DependsOnRemoteData(found) && staysOn(p, n, r) {
+				affected[loss] = append(affected[loss], r)
+			}
+		}
+	}
+
+	if lost := affected[epochsLost]; len(lost) > 0 {
+		p.Hazard(check.Hazard{Finding: describeEpochLoss(p, n, lost), Affected: replicaNames(lost)})
+	}
+	if doubtful := affected[epochsMayBeLost]; len(doubtful) > 0 {
+		f := describeEpochLoss(p, n, doubtful)
+		f.Severity = finding.Warning
+		p.Report(f.WithEvidence("the leader epochs do not reach back to the checkpointed log start offset"))
+	}
+}
+
+// epochLossOf judges the leader epochs of a replica, on the assumption that it is tiered.
+func epochLossOf(r check.StoredReplica) epochLoss {
+	if r.LacksEpochFile || (r.HasEmptyEpochFile && r.HasRecords) {
+		return epochsLost
+	}
+
+	// The remaining states are normal if the partition has no records before its local ones.
+	// For example, a follower clears the file when it catches up with an empty partition.
+	checkpoint, _ := r.TieredCheckpoint()
+	if !checkpoint.HasRemoteOnlyRecords() {
+		return epochsIntact
+	}
+
+	// After a crash, the checkpoint can be older than the deletion of the remote segments.
+	switch {
+	case r.HasEmptyEpochFile && r.Dir.CleanShutdown:
+		return epochsLost
+	case r.HasEmptyEpochFile:
+		return epochsMayBeLost
+	case r.Dir.CleanShutdown && len(r.Epochs) > 0 && r.Epochs[0].Offset >= r.FirstSegmentOffset:
+		return epochsMayBeLost // the broker has already run without the file
+	default:
+		return epochsIntact
+	}
+}
+
+// placementOf returns a replica's partition in the best metadata, if that has it.
+func placementOf(p *check.Pass, r check.StoredReplica) (image.Partition, bool) {
+	metadata := p.BestMetadata()
+	if metadata == nil {
+		return image.Partition{}, false
+	}
+	return metadata.Topics.ByID(r.TopicID).Partition(r.Partition)
+}
+
+// staysOn reports whether a broker may keep a replica, rather than delete it or mark it as stray.
+func staysOn(p *check.Pass, n *check.Node, r check.StoredReplica) bool {
+	if p.Metadata == nil || p.MetadataSource == check.FromOwnCopy {
+		return true // the metadata may be older than the replica
+	}
+	partition, exists := placementOf(p, r)
+	return exists && slices.Contains(partition.Replicas, n.NodeID)
+}
+
+func replicaNames(replicas []check.StoredReplica) []string {
+	return sliceutil.Map(replicas, func(r check.StoredReplica) string { return r.Name })
+}
+
+// describeEpochLoss returns a finding with the repair of the first of some replicas.
+func describeEpochLoss(p *check.Pass, n *check.Node, replicas []check.StoredReplica) finding.Finding {
+	f := tieredEpochsMissing.At(finding.Place{File: n.File},
+		"%s is missing the leader epochs of %s", n.Title(), text.Count(len(replicas), "tiered partition"))
+
+	const isCorrupt = false
+	f.Fix = restoreEpochsFix(p, n, replicas[0], isCorrupt)
+	if len(replicas) > 1 {
+		f.Fix = "Repair one partition at a time, and run kraftctl again for the next one. " + f.Fix
+	}
+	return f.WithEvidence("partitions: " + text.JoinFirstTen(replicaNames(replicas)))
+}
+
+// corruptCheckpointFix returns the repair of a checkpoint file that Kafka cannot parse.
+func corruptCheckpointFix(p *check.Pass, n *check.Node, dir *collect.Directory, file string) string {
+	found, isOfReplica := sliceutil.Find(dir.Contents.Value.Replicas, func(r *collect.Replica) bool {
+		return r.Name == filepath.Base(filepath.Dir(file))
+	})
+	isEpochFile := isOfReplica && filepath.Base(file) == collect.LeaderEpochFile
+	if !isEpochFile || !p.DependsOnRemoteData(found) {
+		return "Rename the corrupt file so that Kafka recreates it: " + text.MoveAsideCommand(file)
+	}
+
+	const isCorrupt = true
+	return "Do not start the broker without this file, or Kafka will delete the partition's records in remote " +
+		"storage. " + restoreEpochsFix(p, n, check.StoredReplica{Replica: found, Dir: dir}, isCorrupt)
+}
+
+// restoreEpochsFix returns the best way to give a tiered replica its leader epochs again.
+// isCorrupt is true if Kafka cannot parse the existing file.
+func restoreEpochsFix(p *check.Pass, n *check.Node, r check.StoredReplica, isCorrupt bool) string {
+	// Both the choice of the repair and the need for it can depend on the current ISR.
+	p.RequestLiveMetadata()
+
+	directory := filepath.Join(r.Dir.Path, r.Name)
+	file := filepath.Join(directory, collect.LeaderEpochFile)
+	moveAside := ""
+	if isCorrupt {
+		moveAside = text.MoveAsideCommand(file) + " && "
+	}
+
+	// The command contains the entries, because the other replica can be on another machine.
+	const maxEpochsInCommand = 200
+	if peer, epochs := findEqualReplica(p, n, r); peer != nil && len(epochs) <= maxEpochsInCommand {
+		content := strings.ReplaceAll(string(metalog.MarshalEpochs(epochs)), "\n", `\n`)
+		return fmt.Sprintf("Copy the leader epochs of %s from %s, whose replica has the same end offset: "+
+			"%sprintf '%s' > %s", r.Name, peer.Title(), moveAside, content, text.ShellQuote(file))
+	}
+
+	// A follower that starts empty rebuilds its epochs from remote storage (seen on 4.3.1). The
+	// leader's file is no substitute, because it would hide a divergence of the two logs.
+	partition, isPlaced := placementOf(p, r)
+	if isPlaced && hasRunningCandidate(p, n, &partition) && !slices.Contains(partition.Candidates(), n.NodeID) {
+		return fmt.Sprintf("Set the replica of %s aside, so that %s copies it from the partition's leader: "+
+			"%smv -T %s %s",
+			r.Name, n.Title(), moveAside, text.ShellQuote(directory), text.ShellQuote(directory+".epochs-stray"))
+	}
+
+	if isPlaced && len(partition.Replicas) == 1 {
+		return fmt.Sprintf("No other broker has a replica of %s. Restore %s from a backup, or rebuild it as "+
+			"described in %s.", r.Name, file, tieredRunbook)
+	}
+	return fmt.Sprintf("Replace %s with the same file of another replica of %s that ends at offset %d. "+
+		"Alternatively, start the other brokers, and run kraftctl again for a command. See %s.",
+		file, r.Name, r.EndOffset, tieredRunbook)
+}
+
+// findEqualReplica returns another stopped broker that has the same log as r and intact leader
+// epochs, and those epochs. It returns nil if there is none.
+func findEqualReplica(p *check.Pass, n *check.Node, r check.StoredReplica) (*check.Node, []metalog.EpochStart) {
+	for _, other := range p.Nodes {
+		peer, exists := other.Replicas()[r.Name]
+		if other == n || !exists || len(peer.Epochs) == 0 || epochLossOf(peer) != epochsIntact {
+			continue
+		}
+		hasSameEnd := peer.EndOffset == r.EndOffset && (!r.HasRecords || r.LastBatchEpoch == lastEpochBefore(peer))
+		if peer.TopicID == r.TopicID && hasSameEnd {
+			return other, peer.Epochs
+		}
+	}
+	return nil, nil
+}
+
+// lastEpochBefore returns the leader epoch of the last record of a replica, which may be only
+// in remote storage, or -1 if there is none.
+func lastEpochBefore(r check.StoredReplica) int32 {
+	for _, start := range slices.Backward(r.Epochs) {
+		if start.Offset < r.EndOffset {
+			return start.Epoch
+		}
+	}
+	return -1
+}

@@ -1,0 +1,150 @@
+package start
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+// TieredReplicaLost is the rule for a broker that has lost its replica of a tiered partition.
+var TieredReplicaLost = finding.Register(finding.Rule{
+	Slug:     "tiered-replica-lost",
+	Severity: finding.Error,
+	What:     "A broker has lost the only replica of a partition that has records in remote storage.",
+	Why: "If the partition starts again at offset 0, Kafka deletes all of its segments in remote storage, " +
+		"regardless of retention.",
+	Fix: "Look for the partition's directory on another disk, in a *-stray directory or in a backup. If you cannot " +
+		"find it, copy the partition's segments out of remote storage before you start the broker. See " +
+		tieredRunbook + ".",
+})
+
+var tieredSettingLost = finding.Register(finding.Rule{
+	Slug:     "tiered-setting-lost",
+	Severity: finding.Error,
+	What: "A broker's disk shows that a topic has records in remote storage, but the cluster metadata lacks " +
+		"remote.storage.enable=true. This happens when older metadata was restored.",
+	Why: "Each partition will start at its first local record. If you enable the setting after that, Kafka deletes " +
+		"the older records from remote storage.",
+	Fix: "Before you start any broker, set remote.storage.enable=true with kafka-configs.sh --bootstrap-controller.",
+})
+
+func init() {
+	register(check.Check{
+		Subject:      "the replicas",
+		Rules:        []*finding.Rule{tieredSettingLost},
+		Stage:        check.StageReplicas,
+		Needs:        collect.KindReplicas,
+		BrokersOnly:  true,
+		FindsHazards: true,
+		EachNode:     checkTieredSetting,
+	})
+}
+
+// lostOnlyReplicaRisk returns the risk for a partition whose only replica lacks records.
+func lostOnlyReplicaRisk(p *check.Pass,
+	n *check.Node, topic *image.Topic, partition *image.Partition, gap recordGap,
+) leadershipRisk {
+	if !p.MayHaveRemoteData(topic.ID, partition.ID) {
+		return onlyReplica
+	}
+
+	// Without a checkpoint, the broker may just have stopped before it created the replica.
+	checkpoint := checkpoint(n, check.PartitionName(topic, partition))
+	if gap == diskLost || checkpoint != (collect.Checkpoint{}) {
+		return deletesRemoteData
+	}
+	return mayDeleteRemoteData
+}
+
+// reportLostTieredReplicas reports the tiered partitions whose only replica lacks records.
+func reportLostTieredReplicas(p *check.Pass, n *check.Node, risk leadershipRisk, partitions []string) {
+	f := TieredReplicaLost.At(finding.Place{File: n.File},
+		"%s is missing topic records of %s and has the only replica",
+		n.Title(), text.Count(len(partitions), "tiered partition"))
+	f = f.WithEvidence("partitions: " + text.JoinFirstTen(partitions))
+
+	if risk == mayDeleteRemoteData {
+		p.Report(f.WithEvidence("nothing is wrong if no records were ever written to these partitions"))
+		return
+	}
+	p.RequestLiveMetadata() // the topics may have been deleted
+	p.Hazard(check.Hazard{Finding: f, Affected: partitions})
+}
+
+// noteRemoteData adds evidence to a finding about partitions that could start empty, if that
+// would also destroy records in remote storage.
+func noteRemoteData(p *check.Pass, f finding.Finding, partitions []string) finding.Finding {
+	tiered := p.WithRemoteData(partitions)
+	if len(tiered) == 0 {
+		return f
+	}
+	return f.WithEvidence("Kafka would also delete the records in remote storage of " + text.JoinFirstTen(tiered) +
+		"; see " + tieredRunbook)
+}
+
+// checkTieredSetting finds the topics that were tiered when a broker stopped, but are not
+// tiered in the metadata.
+func checkTieredSetting(p *check.Pass, n *check.Node) {
+	tiered := topicsWithRemoteOnlyRecords(n)
+	if len(tiered) > 0 && p.Metadata == nil {
+		// A broker's own metadata log is often removed when the controllers' logs are restored.
+		p.RequestLiveMetadata()
+		return
+	}
+
+	var topics []string
+	for id := range tiered {
+		if topic := p.Metadata.Topics.ByID(id); topic != nil && hasNoTieringHistory(p.Metadata, topic.Name) {
+			topics = append(topics, topic.Name)
+		}
+	}
+	if len(topics) == 0 {
+		return
+	}
+	slices.Sort(topics)
+
+	f := tieredSettingLost.At(finding.Place{File: n.File},
+		"the cluster metadata lacks %s=true for %s of %s",
+		collect.RemoteStorageKey, text.Count(len(topics), "tiered topic"), n.Title())
+	f.Fix = fmt.Sprintf("Start only the controllers, and run this command for each topic before you start any "+
+		"broker: kafka-configs.sh %s --alter --add-config %s=true --topic %s",
+		connectionToVoters(n), collect.RemoteStorageKey, text.ShellQuote(topics[0]))
+	p.RequestLiveMetadata()
+	p.Hazard(check.Hazard{Finding: f.WithEvidence("topics: " + text.JoinFirstTen(topics)), Affected: topics})
+}
+
+// topicsWithRemoteOnlyRecords returns the IDs of the topics whose logs began before their first
+// local segment when the broker was shut down cleanly. After a crash, the checkpoint of an
+// ordinary partition can look the same.
+func topicsWithRemoteOnlyRecords(n *check.Node) map[clusterid.ID]bool {
+	topics := map[clusterid.ID]bool{}
+	usesTiering := n.Bool(collect.RemoteStorageSystemKey)
+	for _, dir := range n.LoadedDirectories() {
+		tiering := &dir.Contents.Value.Tiering
+		usesTiering = usesTiering || tiering.HasIndexCache
+		for _, r := range tiering.Replicas {
+			if dir.CleanShutdown && r.HasRemoteOnlyRecords() {
+				topics[r.TopicID] = true
+			}
+		}
+	}
+	if !usesTiering {
+		return nil // someone has deleted segments by hand
+	}
+	return topics
+}
+
+// hasNoTieringHistory reports whether a topic is not tiered, and does not seem to have stopped
+// being tiered on purpose. Kafka allows that only with remote.log.delete.on.disable=true.
+func hasNoTieringHistory(metadata *image.Image, topic string) bool {
+	configs := metadata.Configs[image.Resource{Type: image.TopicConfig, Name: topic}]
+	_, isSet := configs[collect.RemoteStorageKey]
+	_, wasDisabled := configs["remote.log.delete.on.disable"]
+	return !isSet && !wasDisabled
+}

@@ -1,0 +1,65 @@
+package start_test
+
+import (
+	"testing"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/health"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// TestTieredTopicOnBrokerWithoutTiering checks that doctor reports a broker that has tiered
+// storage disabled while a topic uses it. The resulting data loss is reproduced by
+// findings/kafka-broker-without-tiering-deletes-tiered-records.sh.
+func TestTieredTopicOnBrokerWithoutTiering(t *testing.T) {
+	const broker = `process.roles=broker
+node.id=11
+listeners=PLAINTEXT://:9092
+controller.listener.names=CONTROLLER
+controller.quorum.voters=1@c1:9093
+`
+	tests := []struct {
+		name         string
+		brokerConfig string
+		topicValue   string // of remote.storage.enable
+		wantFindings int
+	}{
+		{name: "enabled for the topic only", brokerConfig: broker, topicValue: "true", wantFindings: 1},
+		{name: "disabled for both", brokerConfig: broker, topicValue: "false", wantFindings: 0},
+		{
+			name:         "enabled for both",
+			brokerConfig: broker + "remote.log.storage.system.enable=true\n",
+			topicValue:   "true",
+			wantFindings: 0,
+		},
+	}
+
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			builder := image.NewBuilder(image.Options{})
+			builder.Apply(&metalog.Record{Record: &metadata.ConfigRecord{
+				ResourceType: image.TopicConfig,
+				ResourceName: "orders",
+				Name:         "remote.storage.enable",
+				Value:        metadata.Str(test.topicValue),
+			}})
+
+			options := config.Options{File: "broker.properties", Release: release.Newest()}
+			parsed := collect.ParseConfig([]byte(test.brokerConfig), options)
+			cluster := &collect.Cluster{
+				Version:      collect.Observe(release.Newest()),
+				Nodes:        []*collect.Node{{Config: collect.Observe(parsed), Ready: true}},
+				LiveMetadata: collect.Observe(&collect.Metadata{Image: builder.Image()}),
+			}
+
+			if got := check.Run(cluster, health.Checks()).Findings; len(got) != test.wantFindings {
+				t.Errorf("got %d findings, want %d: %+v", len(got), test.wantFindings, got)
+			}
+		})
+	}
+}

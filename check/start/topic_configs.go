@@ -1,0 +1,68 @@
+package start
+
+import (
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/disks"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/inspect/preflight"
+	"github.com/kraftctl/kraftctl/internal/finding"
+)
+
+func init() {
+	register(check.Check{
+		Subject: "the topic configs",
+		Stage:   check.StageLoadLogs,
+		Rules:   []*finding.Rule{preflight.TopicConfig},
+		Needs:   collect.KindVersion,
+		Cluster: checkTopicConfigs,
+	})
+}
+
+// checkTopicConfigs finds topic configs that the Kafka version rejects. Each broker validates
+// the configs of every topic in the cluster when it starts its log manager, so one finding
+// covers all brokers.
+//
+// Brokers that are about to start are predicted to exit. If there are none, but the version
+// may change, the finding is still reported, and no node's outcome changes.
+func checkTopicConfigs(p *check.Pass) {
+	if p.Metadata == nil {
+		return
+	}
+
+	var starting []*check.Node
+	for _, n := range p.Nodes {
+		if n.IsBroker() && n.Outcome == check.Starts {
+			starting = append(starting, n)
+		}
+	}
+
+	// Running brokers prove that the current version accepts the configs.
+	mayTargetOtherVersion := p.Cluster.Premises.VersionMayChange && len(p.AllNodes) > 0
+	if len(starting) == 0 && !mayTargetOtherVersion {
+		return
+	}
+
+	server := disks.BootstrapServer(p.Metadata, "--command-config")
+	f, kafkaMessage := preflight.CheckTopicConfigs(p.Metadata, p.Version, server)
+	if f == nil {
+		return
+	}
+
+	// The config may have been corrected since the node's own copy was written. Under this
+	// assumption, the finding is only a warning, and no broker is predicted to exit.
+	if p.MetadataSource == check.FromOwnCopy {
+		p.Assume(check.OwnCopyIsCurrent)
+	}
+
+	if len(starting) == 0 {
+		// The finding concerns the whole cluster, so any node's file can serve as its place.
+		f.Place = finding.Place{File: p.AllNodes[0].File}
+		p.Report(*f)
+		return
+	}
+
+	f.Place = finding.Place{File: starting[0].File}
+	for _, n := range starting {
+		p.Exit(n, *f, kafkaMessage)
+	}
+}
