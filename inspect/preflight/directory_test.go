@@ -100,7 +100,7 @@ func TestChangedVoters(t *testing.T) {
 				got = fatal.Rule
 			}
 			if got != test.wantRule {
-				t.Errorf("fatal rule = %q, want %q:\n%s", got, test.wantRule, report.Text())
+				t.Errorf("fatal rule = %q, want %q:\n%s", got, test.wantRule, textOf(report))
 			}
 		})
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/preflight"
+	"github.com/kraftctl/kraftctl/internal/testkit/golden"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -106,7 +107,7 @@ func requireFinding(t *testing.T, r *preflight.Report, rule string) *preflight.F
 			return &r.Findings[i]
 		}
 	}
-	t.Fatalf("the report has no finding %s:\n%s", rule, r.Text())
+	t.Fatalf("the report has no finding %s:\n%s", rule, textOf(r))
 	return nil
 }
 
@@ -138,14 +139,14 @@ func summarizeFindings(r *preflight.Report) string {
 func assertFindings(t *testing.T, r *preflight.Report, want string) {
 	t.Helper()
 	if got := summarizeFindings(r); got != want {
-		t.Errorf("findings on Kafka %s = %q, want %q:\n%s", r.Release, got, want, r.Text())
+		t.Errorf("findings on Kafka %s = %q, want %q:\n%s", r.Release, got, want, textOf(r))
 	}
 }
 
 func assertVerdict(t *testing.T, r *preflight.Report, want preflight.Verdict) {
 	t.Helper()
 	if r.Verdict != want {
-		t.Errorf("verdict on Kafka %s = %s, want %s:\n%s", r.Release, r.Verdict, want, r.Text())
+		t.Errorf("verdict on Kafka %s = %s, want %s:\n%s", r.Release, r.Verdict, want, textOf(r))
 	}
 }
 
@@ -153,7 +154,7 @@ func assertVerdict(t *testing.T, r *preflight.Report, want preflight.Verdict) {
 func assertEffect(t *testing.T, r *preflight.Report, rule string, want preflight.Effect) {
 	t.Helper()
 	if got := requireFinding(t, r, rule).Effect; got != want {
-		t.Errorf("effect of %s on Kafka %s = %s, want %s:\n%s", rule, r.Release, got, want, r.Text())
+		t.Errorf("effect of %s on Kafka %s = %s, want %s:\n%s", rule, r.Release, got, want, textOf(r))
 	}
 }
 
@@ -162,7 +163,7 @@ func requireFatal(t *testing.T, r *preflight.Report) *preflight.Finding {
 	t.Helper()
 	fatal := firstWithEffect(r, preflight.Stops)
 	if fatal == nil {
-		t.Fatalf("the report has no fatal finding:\n%s", r.Text())
+		t.Fatalf("the report has no fatal finding:\n%s", textOf(r))
 	}
 	return fatal
 }
@@ -176,7 +177,7 @@ func assertFatalMessage(t *testing.T, r *preflight.Report, want string) {
 		got = fatal.Log[0]
 	}
 	if got != want {
-		t.Errorf("fatal message on Kafka %s = %q, want %q:\n%s", r.Release, got, want, r.Text())
+		t.Errorf("fatal message on Kafka %s = %q, want %q:\n%s", r.Release, got, want, textOf(r))
 	}
 }
 
@@ -184,17 +185,22 @@ func assertFatalMessage(t *testing.T, r *preflight.Report, want string) {
 // alignment.
 func assertTextContains(t *testing.T, r *preflight.Report, parts ...string) {
 	t.Helper()
-	flat := strings.Join(strings.Fields(r.Text()), " ")
+	flat := strings.Join(strings.Fields(textOf(r)), " ")
 	for _, p := range parts {
 		if !strings.Contains(flat, p) {
-			t.Errorf("the report does not contain %q:\n%s", p, r.Text())
+			t.Errorf("the report does not contain %q:\n%s", p, textOf(r))
 		}
 	}
 }
 
 func assertTextOmits(t *testing.T, r *preflight.Report, part string) {
 	t.Helper()
-	if strings.Contains(r.Text(), part) {
-		t.Errorf("the report unexpectedly contains %q:\n%s", part, r.Text())
+	if strings.Contains(textOf(r), part) {
+		t.Errorf("the report unexpectedly contains %q:\n%s", part, textOf(r))
 	}
+}
+
+// textOf returns everything that the text form of a report shows.
+func textOf(r *preflight.Report) string {
+	return golden.Sections(r.Sections())
 }

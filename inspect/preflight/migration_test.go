@@ -81,5 +81,6 @@ func TestMigrationStateInSnapshot(t *testing.T) {
 		t.Errorf("File = %s, want %s", f.File, want)
 	}
 	assertTextContains(t, report,
-		"the ZooKeeper migration is not finished (state PRE_MIGRATION) Kafka 4.0 will ignore the migration")
+		"the ZooKeeper migration is not finished (state PRE_MIGRATION)",
+		"Kafka 4.0 will ignore the migration")
 }

@@ -42,7 +42,7 @@ func TestEveryLoadedLevelMustBeSupported(t *testing.T) {
 
 		wantLoads := !hasUnsupported
 		if loads := report.Verdict == preflight.Loads; loads != wantLoads {
-			rt.Fatalf("Kafka %s loads levels %v = %t, want %t:\n%s", rel, loaded, loads, wantLoads, report.Text())
+			rt.Fatalf("Kafka %s loads levels %v = %t, want %t:\n%s", rel, loaded, loads, wantLoads, textOf(report))
 		}
 		if hasUnsupported {
 			if got := *firstWithEffect(report, preflight.Stops).Level; got != firstUnsupported {
@@ -92,7 +92,7 @@ func TestAdvisedDowngradeMakesLogLoad(t *testing.T) {
 		}
 
 		if after := checkPartition(t, downgraded, rel); after.Verdict == preflight.Fails {
-			rt.Fatalf("Kafka %s still fails after the downgrade from level %d:\n%s", rel, level, after.Text())
+			rt.Fatalf("Kafka %s still fails after the downgrade from level %d:\n%s", rel, level, textOf(after))
 		}
 	})
 }
@@ -126,7 +126,7 @@ func FuzzCheck(f *testing.F) {
 			firstWithEffect(report, preflight.Hides) == nil &&
 			firstWithEffect(report, preflight.Breaks) == nil
 		if loads := report.Verdict == preflight.Loads; loads != wantLoads {
-			t.Errorf("verdict %s contradicts the findings:\n%s", report.Verdict, report.Text())
+			t.Errorf("verdict %s contradicts the findings:\n%s", report.Verdict, textOf(report))
 		}
 	})
 }

@@ -46,7 +46,7 @@ func TestRecordedStarts(t *testing.T) {
 			switch {
 			case loads != start.Started:
 				t.Errorf("report predicts start = %t, want %t; server log:\n%s\nreport:\n%s",
-					loads, start.Started, strings.Join(start.LogLines, "\n"), report.Text())
+					loads, start.Started, strings.Join(start.LogLines, "\n"), textOf(report))
 			case start.Started:
 				start.assertSameState(t, report)
 			case !start.ConfigRejected:
@@ -73,7 +73,7 @@ func (s *recordedStart) assertSameState(t *testing.T, r *preflight.Report) {
 	hidden := firstWithEffect(r, preflight.Hides)
 	reportsIgnoredRecords := hidden != nil && hidden.Rule == "records-ignored"
 	if reportsIgnoredRecords && len(s.Users) > 0 {
-		t.Errorf("the server loaded users %v, but the report lists ignored records:\n%s", s.Users, r.Text())
+		t.Errorf("the server loaded users %v, but the report lists ignored records:\n%s", s.Users, textOf(r))
 	}
 }
 

@@ -23,7 +23,7 @@ func TestHighestVersionOfEveryRecordType(t *testing.T) {
 			t.Run(recordType.Name+" on "+rel.String(), func(t *testing.T) {
 				known := newDirectory(nil, batch(1, metadataVersion(7), atVersion(recordType.New(), highest)))
 				if report := check(t, known, rel.String()); hasFinding(report, "record-version") {
-					t.Errorf("the supported version %d was reported:\n%s", highest, report.Text())
+					t.Errorf("the supported version %d was reported:\n%s", highest, textOf(report))
 				}
 
 				newer := newDirectory(nil, batch(1, metadataVersion(7), atVersion(recordType.New(), highest+1)))
@@ -85,7 +85,7 @@ func TestRecordTypeIsReportedOnlyByReleasesThatLackIt(t *testing.T) {
 			report := check(t, fsys, rel.String())
 			if got := hasFinding(report, "record-type"); got != want {
 				t.Errorf("%s on Kafka %s: reported = %t, want %t:\n%s",
-					recordType.Name, rel, got, want, report.Text())
+					recordType.Name, rel, got, want, textOf(report))
 			}
 		}
 	}

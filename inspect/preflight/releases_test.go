@@ -408,7 +408,7 @@ func assertOutcome(t *testing.T, report *preflight.Report, want outcome) {
 	}
 
 	if rule != want.rule {
-		t.Errorf("Kafka %s: rule = %q, want %q:\n%s", report.Release, rule, want.rule, report.Text())
+		t.Errorf("Kafka %s: rule = %q, want %q:\n%s", report.Release, rule, want.rule, textOf(report))
 	}
 	if !want.matchesMessage(message) {
 		t.Errorf("Kafka %s: message = %q, want %q followed by any of the ranges %q",

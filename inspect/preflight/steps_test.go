@@ -390,7 +390,7 @@ func TestAdvisedSteps(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			report := check(t, test.fsys, test.release)
 			if len(report.Steps) != len(test.want) {
-				t.Fatalf("got %d steps, want %q:\n%s", len(report.Steps), test.want, report.Text())
+				t.Fatalf("got %d steps, want %q:\n%s", len(report.Steps), test.want, textOf(report))
 			}
 
 			for i, step := range report.Steps {
@@ -464,7 +464,7 @@ func TestNoteHasNoStep(t *testing.T) {
 func requireFindingCount(t *testing.T, report *preflight.Report, want int) {
 	t.Helper()
 	if got := len(report.Findings); got != want {
-		t.Fatalf("got %d findings, want %d:\n%s", got, want, report.Text())
+		t.Fatalf("got %d findings, want %d:\n%s", got, want, textOf(report))
 	}
 }
 
@@ -473,7 +473,7 @@ func requireFindingCount(t *testing.T, report *preflight.Report, want int) {
 func assertOnlyFix(t *testing.T, report *preflight.Report, want string) {
 	t.Helper()
 	if len(report.Steps) != 2 {
-		t.Fatalf("got %d steps, want 2:\n%s", len(report.Steps), report.Text())
+		t.Fatalf("got %d steps, want 2:\n%s", len(report.Steps), textOf(report))
 	}
 	if got := report.Steps[0].Text; got != want {
 		t.Errorf("first step = %q, want %q", got, want)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -35,20 +36,23 @@ var upgradeSideEffects = map[string]string{
 // trailingSpaces matches the padding that tables leave in an empty last column.
 var trailingSpaces = text.LazyRegexp(` +\n`)
 
-// Text formats the report for a terminal.
-func (r *Report) Text() string {
+// Sections returns the text form of the report.
+func (r *Report) Sections() []finding.Section {
 	// Paths and messages can contain control characters from the files.
 	escaped := text.Escaped(r)
+	verdict := fmt.Sprintf("%s on Kafka %s: %s\n", escaped.title(), escaped.Release, verdictLabels[escaped.Verdict])
 
-	var b strings.Builder
-	fmt.Fprintf(&b, "%s on Kafka %s: %s\n", escaped.title(), escaped.Release, verdictLabels[escaped.Verdict])
-	b.WriteString(escaped.Reads.describe())
-	escaped.writeFindings(&b)
-	escaped.writeFeatures(&b)
-	escaped.writeFiles(&b)
-	escaped.writeSteps(&b)
-	escaped.writeUpgrades(&b)
-	return trailingSpaces().ReplaceAllString(b.String(), "\n")
+	var details strings.Builder
+	escaped.writeFeatures(&details)
+	escaped.writeFiles(&details)
+	escaped.writeSteps(&details)
+	escaped.writeUpgrades(&details)
+
+	return []finding.Section{
+		{Text: verdict + escaped.Reads.describe()},
+		escaped.findingsSection(),
+		{Text: trailingSpaces().ReplaceAllString(details.String(), "\n")},
+	}
 }
 
 // Line formats the release, the verdict and the decisive finding as one line, for a list of

@@ -1,4 +1,4 @@
-// This file formats the findings of a report.
+// This file prepares the findings of a report for the renderer.
 
 package preflight
 
@@ -11,21 +11,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// The lines of a finding are indented past the column with its effect.
-const (
-	findingIndent = "           "
-	detailIndent  = findingIndent + "  "
-)
-
-// effectLabels name the effects in the text report. JSON has the Effect values themselves.
-var effectLabels = map[Effect]string{
-	Stops:  "fatal",
-	Harms:  "unsafe",
-	Breaks: "damaged",
-	Hides:  "warning",
-	Note:   "note",
-}
-
 // roleNotes explain, by rule, how a finding for [ControllerRole] affects each kind of node.
 var roleNotes = map[string]string{
 	featureLevel.Slug: "A controller or combined node will exit. A broker-only node will log a fault and never " +
@@ -35,52 +20,52 @@ var roleNotes = map[string]string{
 		"join an existing cluster do not use this file. Pass --config to check which applies.",
 }
 
-// writeFindings writes the findings. Each of the roleNotes appears at most once.
-func (r *Report) writeFindings(b *strings.Builder) {
-	if len(r.Findings) > 0 {
-		b.WriteString("\nFindings, in the order that Kafka encounters them\n")
+// findingsSection returns the findings with their details as evidence. Each of the roleNotes
+// appears at most once. The fixes are left out, because the steps of the report replace them.
+func (r *Report) findingsSection() finding.Section {
+	if len(r.Findings) == 0 {
+		return finding.Section{}
 	}
 
-	shownNotes := map[string]bool{}
-	for i := range r.Findings {
-		f := &r.Findings[i]
-		writeFinding(b, f)
+	var findings []finding.Finding
+	explainedRules := map[string]bool{}
+	for _, f := range r.Findings {
+		shown := f.withDetails()
+		shown.Fix = ""
 
 		note := roleNotes[f.Rule]
-		noteApplies := note != "" && f.Role == ControllerRole
-		if noteApplies && !shownNotes[note] {
-			shownNotes[note] = true
-			fmt.Fprintln(b, findingIndent+note)
+		if note != "" && f.Role == ControllerRole && !explainedRules[f.Rule] {
+			explainedRules[f.Rule] = true
+			shown.Why = note
 		}
+		findings = append(findings, shown)
+	}
+	return finding.Section{
+		Text:   "\nFindings, in the order that Kafka encounters them\n\n",
+		Report: finding.Report{Findings: findings},
 	}
 }
 
-// writeFinding writes the effect, location and message of f, followed by its indented details.
-func writeFinding(b *strings.Builder, f *Finding) {
-	fmt.Fprintf(b, "  %-8s ", effectLabels[f.Effect])
-	if location, ok := f.location(); ok {
-		fmt.Fprintf(b, "%s\n%s", strings.TrimSpace(location+":"), findingIndent)
+// withDetails returns the finding with the affected records, the ignored metadata and Kafka's
+// messages as evidence.
+func (f *Finding) withDetails() finding.Finding {
+	shown := f.Finding
+	if records := f.affectedRecords(); records != "" {
+		shown.Evidence = slices.Concat([]string{"affects " + records}, f.Evidence)
 	}
-	fmt.Fprintln(b, f.Message)
-
-	lines := f.Evidence
 	if f.Rule == recordsIgnored.Slug {
-		lines = append(slices.Clone(lines), "the node would start without this metadata:")
+		shown = shown.WithEvidence("the node would start without this metadata:")
 	}
-	for _, line := range slices.Concat(lines, f.Details) {
-		fmt.Fprintln(b, detailIndent+line)
-	}
+	shown = shown.WithEvidence(f.Details...)
 
-	if f.Effect == Harms {
-		fmt.Fprintln(b, findingIndent+f.Why)
-	}
 	for i, message := range f.Log {
 		label := "Kafka will log:"
 		if i > 0 {
 			label = "or:"
 		}
-		fmt.Fprintf(b, "%s%15s %s\n", findingIndent, label, message) // aligns the colons
+		shown = shown.WithEvidence(fmt.Sprintf("%15s %s", label, message)) // aligns the colons
 	}
+	return shown
 }
 
 // WithLocation returns the finding for use outside a report. If the finding is about
@@ -103,16 +88,24 @@ func (f *Finding) location() (string, bool) {
 		parts = append(parts, baseName)
 	}
 
+	if records := f.affectedRecords(); records != "" {
+		parts = append(parts, records)
+	}
+	return strings.Join(parts, ", "), len(parts) > 0
+}
+
+// affectedRecords returns a phrase such as "offset 2" or "3 records", or "" if the finding is
+// not about particular records.
+func (f *Finding) affectedRecords() string {
 	hasRange := f.Offset != nil && f.LastOffset != nil
 	switch {
 	case hasRange && *f.LastOffset > *f.Offset:
-		parts = append(parts, fmt.Sprintf("%s at offsets %d to %d",
-			text.Count(f.Count, "record"), *f.Offset, *f.LastOffset))
+		return fmt.Sprintf("%s at offsets %d to %d", text.Count(f.Count, "record"), *f.Offset, *f.LastOffset)
 	case f.Offset != nil:
-		parts = append(parts, fmt.Sprintf("offset %d", *f.Offset))
+		return fmt.Sprintf("offset %d", *f.Offset)
 	case f.Count > 1:
-		parts = append(parts, text.Count(f.Count, "record"))
+		return text.Count(f.Count, "record")
+	default:
+		return ""
 	}
-
-	return strings.Join(parts, ", "), len(parts) > 0
 }

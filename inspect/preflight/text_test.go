@@ -33,7 +33,7 @@ func TestText(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			report := checkAt(t, directories, test.dir, test.release)
-			golden.Check(t, fmt.Sprintf("%s-on-%s.txt", test.dir, test.release), report.Text())
+			golden.Check(t, fmt.Sprintf("%s-on-%s.txt", test.dir, test.release), textOf(report))
 		})
 	}
 }
@@ -54,8 +54,8 @@ func TestJSON(t *testing.T) {
 	if err := decoder.Decode(&decoded); err != nil {
 		t.Fatal(err)
 	}
-	got := decoded.Text()
-	want := report.Text()
+	got := textOf(&decoded)
+	want := textOf(report)
 	if got != want {
 		t.Errorf("text of the decoded report:\n%s\nwant:\n%s", got, want)
 	}
@@ -116,56 +116,62 @@ func TestLines(t *testing.T) {
 func TestFindingLocations(t *testing.T) {
 	dataVersion7 := strings.Replace(dynamicState, `"data_version":1`, `"data_version":7`, 1)
 	tests := []struct {
-		name  string
-		files files
-		want  string
+		name        string
+		files       files
+		want        string
+		wantRecords string
 	}{
 		{
-			name:  "one record in a segment",
-			files: files{segment: segmentWith(batch(2, unknownRecord))},
-			want:  "00000000000000000000.log, offset 2: Kafka 4.1 does not support type 77",
+			name:        "one record in a segment",
+			files:       files{segment: segmentWith(batch(2, unknownRecord))},
+			want:        "00000000000000000000.log: error: Kafka 4.1 does not support type 77",
+			wantRecords: "affects offset 2",
 		},
 		{
-			name:  "several records in a segment",
-			files: files{segment: segmentWith(batch(2, unknownRecord, unknownRecord), batch(5, unknownRecord))},
-			want:  "00000000000000000000.log, 3 records at offsets 2 to 5: Kafka 4.1 does not support type 77",
+			name:        "several records in a segment",
+			files:       files{segment: segmentWith(batch(2, unknownRecord, unknownRecord), batch(5, unknownRecord))},
+			want:        "00000000000000000000.log: error: Kafka 4.1 does not support type 77",
+			wantRecords: "affects 3 records at offsets 2 to 5",
 		},
 		{
 			name:  "one record in a snapshot",
 			files: files{snapshotPath(3): snapshotOf(metadataVersion(7), unknownRecord)},
-			want:  "00000000000000000003-0000000001.checkpoint: Kafka 4.1 does not support type 77",
+			want:  "00000000000000000003-0000000001.checkpoint: error: Kafka 4.1 does not support type 77",
 		},
 		{
-			name:  "several records in a snapshot",
-			files: files{snapshotPath(3): snapshotOf(metadataVersion(7), unknownRecord, unknownRecord)},
-			want:  "00000000000000000003-0000000001.checkpoint, 2 records: Kafka 4.1 does not support type 77",
+			name:        "several records in a snapshot",
+			files:       files{snapshotPath(3): snapshotOf(metadataVersion(7), unknownRecord, unknownRecord)},
+			want:        "00000000000000000003-0000000001.checkpoint: error: Kafka 4.1 does not support type 77",
+			wantRecords: "affects 2 records",
 		},
 		{
-			name:  "one record in bootstrap.checkpoint",
-			files: files{"bootstrap.checkpoint": snapshotOf(metadataVersion(7), unknownRecord)},
-			want:  "bootstrap.checkpoint, offset 2: Kafka 4.1 does not support type 77",
+			name:        "one record in bootstrap.checkpoint",
+			files:       files{"bootstrap.checkpoint": snapshotOf(metadataVersion(7), unknownRecord)},
+			want:        "bootstrap.checkpoint: error: Kafka 4.1 does not support type 77",
+			wantRecords: "affects offset 2",
 		},
 		{
-			name:  "several records in bootstrap.checkpoint",
-			files: files{"bootstrap.checkpoint": snapshotOf(unknownRecord, metadataVersion(7), unknownRecord)},
-			want:  "bootstrap.checkpoint, 2 records at offsets 1 to 3: Kafka 4.1 does not support type 77",
+			name:        "several records in bootstrap.checkpoint",
+			files:       files{"bootstrap.checkpoint": snapshotOf(unknownRecord, metadataVersion(7), unknownRecord)},
+			want:        "bootstrap.checkpoint: error: Kafka 4.1 does not support type 77",
+			wantRecords: "affects 2 records at offsets 1 to 3",
 		},
 		{
 			name:  "missing file",
 			files: files{"meta.properties": ""},
-			want:  "meta.properties: the file is missing",
+			want:  "meta.properties: error: the file is missing",
 		},
 		{
 			name:  "file without records",
 			files: files{quorumState: dataVersion7},
-			want: "fatal quorum-state: the file has data_version 7, " +
+			want: "quorum-state: error: the file has data_version 7, " +
 				"but Kafka 4.1 supports at most data_version 1",
 		},
 	}
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			assertTextContains(t, check(t, newDirectory(test.files), "4.1"), test.want)
+			assertTextContains(t, check(t, newDirectory(test.files), "4.1"), test.want, test.wantRecords)
 		})
 	}
 }
@@ -287,7 +293,7 @@ func TestAffectedRolesAreNamedOnce(t *testing.T) {
 			report := check(t, newDirectory(test.files), test.release)
 			assertVerdict(t, report, preflight.Fails)
 
-			text := report.Text()
+			text := textOf(report)
 			if got := strings.Count(text, controllerNote); got != test.wantControllerNotes {
 				t.Errorf("%q occurs %d times, want %d:\n%s", controllerNote, got, test.wantControllerNotes, text)
 			}

@@ -47,3 +47,10 @@ func (r Report) Problems() int {
 func (r Report) Reaches(severity Severity) bool {
 	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Severity >= severity })
 }
+
+// Section is a part of the text form of a report that has more to tell than its findings. A
+// package describes such a report as a list of sections, and leaves the findings to the renderer.
+type Section struct {
+	Text   string // complete lines, in which control characters are already escaped
+	Report Report // printed after Text
+}

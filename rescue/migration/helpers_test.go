@@ -10,6 +10,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
+	"github.com/kraftctl/kraftctl/internal/testkit/golden"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -177,11 +178,7 @@ func examineLog(t testing.TB, l *logBuilder, specs ...configSpec) *migration.Rep
 // textOf returns the text form of a report.
 func textOf(t *testing.T, report *migration.Report) string {
 	t.Helper()
-	var text strings.Builder
-	if err := migration.WriteText(&text, report); err != nil {
-		t.Fatal(err)
-	}
-	return text.String()
+	return golden.Sections(report.Sections())
 }
 
 // rulesOf returns the distinct rules of findings in sorted order.

@@ -1,10 +1,10 @@
 package migration
 
 import (
-	"bufio"
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/inspect/compare"
@@ -13,9 +13,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
-
-// maxListItems limits the length of each list in text output. JSON output is complete.
-const maxListItems = 20
 
 // goals completes the phrase "to ..." in a heading, for each value of Step.To.
 var goals = map[string]string{
@@ -35,46 +32,54 @@ var modeLabels = map[Mode]string{
 	KRaftMigrating:     "KRaft, migration on",
 }
 
-// WriteText writes r to w in human-readable form, with control characters escaped. It
-// returns the first write error.
-func WriteText(w io.Writer, r *Report) error {
+// MaxListItems limits the length of each list in text output, including the lists of findings.
+// JSON output is complete.
+const MaxListItems = 20
+
+// Sections returns the text form of the report.
+func (r *Report) Sections() []finding.Section {
 	r = text.Escaped(r)
-	out := bufio.NewWriter(w) // Flush returns the first write error.
 
-	writeStage(out, r)
-	writeSources(out, r)
-	text.Table(out, "\nSTAGES\n", "", r.Stages, formatTransition)
-	writeAbortedTransfers(out, r.Aborted)
+	var state strings.Builder
+	writeStage(&state, r)
+	writeSources(&state, r)
+	text.Table(&state, "\nSTAGES\n", "", r.Stages, formatTransition)
+	writeAbortedTransfers(&state, r.Aborted)
 	if r.Transfer != nil {
-		writeTransfer(out, r.Transfer)
+		writeTransfer(&state, r.Transfer)
 	}
-
 	const nodeHeader = "  ID\tROLE\tRUNNING AS\tREGISTERED AT\tCONFIGURED AS\tMETA.PROPERTIES\tCONFIGURATION FILE"
-	text.Table(out, "\nNODES\n", nodeHeader, r.Nodes, formatNode)
+	text.Table(&state, "\nNODES\n", nodeHeader, r.Nodes, formatNode)
 
-	writeList(out, "\n"+blockersTitle(r.Next), "  ", r.Blockers, formatFinding)
-	writeList(out, "\nWARNINGS (these do not block the migration)", "  ", r.Warnings, formatFinding)
-	writeStep(out, nextStepsTitle(r), r.Next)
-	writeStep(out, stepTitle("ROLLBACK", r.Back), r.Back)
+	var steps strings.Builder
+	writeStep(&steps, nextStepsTitle(r), r.Next)
+	writeStep(&steps, stepTitle("ROLLBACK", r.Back), r.Back)
 
-	writeReadiness(out, r.Kafka4)
+	var comparison strings.Builder
 	if r.Compared != nil {
-		writeComparison(out, r.Compared)
+		writeComparison(&comparison, r.Compared)
 	}
-	return out.Flush()
+
+	migration := []finding.Section{
+		{Text: state.String()},
+		findingsSection(blockersTitle(r.Next), r.Blockers),
+		findingsSection("WARNINGS (these do not block the migration)", r.Warnings),
+		{Text: steps.String()},
+	}
+	return slices.Concat(migration, readinessSections(r.Kafka4), []finding.Section{{Text: comparison.String()}})
 }
 
-// writeList writes the title and up to maxListItems items, or nothing if there are none.
+// writeList writes the title and up to MaxListItems items, or nothing if there are none.
 func writeList[T any](out io.Writer, title, indent string, items []T, format func(T) string) {
 	if len(items) == 0 {
 		return
 	}
 
 	fmt.Fprintln(out, title)
-	for _, item := range items[:min(len(items), maxListItems)] {
+	for _, item := range items[:min(len(items), MaxListItems)] {
 		fmt.Fprintln(out, indent+format(item))
 	}
-	if omitted := len(items) - maxListItems; omitted > 0 {
+	if omitted := len(items) - MaxListItems; omitted > 0 {
 		fmt.Fprintf(out, "%s... and %d more; use --output json to list all\n", indent, omitted)
 	}
 }
@@ -251,26 +256,28 @@ func formatRole(n Node) string {
 	return role
 }
 
-// formatFinding returns the headline of f, with the evidence and the fix indented below.
-func formatFinding(f finding.Finding) string {
-	var subject []string
-	if f.NodeID != nil {
-		subject = append(subject, fmt.Sprintf("node %d", *f.NodeID))
+// findingsSection returns the findings under a title, or an empty section if there are none.
+func findingsSection(title string, findings []finding.Finding) finding.Section {
+	if len(findings) == 0 {
+		return finding.Section{}
 	}
-	if place := f.Place.String(); place != "" {
-		// A place in the metadata log is printed as "offset 29", which needs a subject.
-		if strings.HasPrefix(place, "offset ") {
-			place = "metadata log " + place
-		}
-		subject = append(subject, place)
+	return finding.Section{
+		Text:   "\n" + title + "\n",
+		Report: finding.Report{Findings: sliceutil.Map(findings, withNodeAndOffset)},
 	}
+}
 
-	lines := []string{fmt.Sprintf("%s: %s [%s]", strings.Join(subject, ", "), f.Message, f.Rule)}
-	lines = append(lines, f.Evidence...)
-	if f.Fix != "" {
-		lines = append(lines, "fix: "+f.Fix)
+// withNodeAndOffset returns f as it is printed. The messages of the rules name neither the
+// node nor the record, and the title of the section already states the consequence.
+func withNodeAndOffset(f finding.Finding) finding.Finding {
+	if f.NodeID != nil {
+		f.Message = fmt.Sprintf("node %d: %s", *f.NodeID, f.Message)
 	}
-	return strings.Join(lines, "\n    ")
+	if f.Offset != nil {
+		f.Evidence = slices.Concat([]string{fmt.Sprintf("see offset %d of the metadata log", *f.Offset)}, f.Evidence)
+	}
+	f.Why = ""
+	return f
 }
 
 // blockersTitle returns the heading for the findings that block the next step.
@@ -315,24 +322,28 @@ func writeStep(out io.Writer, title string, step Step) {
 	}
 }
 
-// writeReadiness writes whether the cluster can be upgraded to Kafka 4, and what to check
+// readinessSections tell whether the cluster can be upgraded to Kafka 4, and what to check
 // before the upgrade.
-func writeReadiness(out io.Writer, r Readiness) {
+func readinessSections(r Readiness) []finding.Section {
+	var verdict finding.Section
 	switch {
 	case r.Reached:
-		fmt.Fprint(out, "\nKAFKA 4 UPGRADE: not needed, because the cluster already runs Kafka 4\n")
-		return
+		return []finding.Section{{Text: "\nKAFKA 4 UPGRADE: not needed, because the cluster already runs Kafka 4\n"}}
 	case r.Ready:
-		fmt.Fprint(out, "\nKAFKA 4 UPGRADE: ready, based on the files checked\n")
+		verdict.Text = "\nKAFKA 4 UPGRADE: ready, based on the files checked\n"
 	case len(r.Obstacles) == 0:
-		fmt.Fprint(out, "\nKAFKA 4 UPGRADE: NOT READY until you fix the blockers listed above\n")
+		verdict.Text = "\nKAFKA 4 UPGRADE: NOT READY until you fix the blockers listed above\n"
 	default:
-		writeList(out, "\nKAFKA 4 UPGRADE: NOT READY", "  ", r.Obstacles, formatFinding)
+		verdict = findingsSection("KAFKA 4 UPGRADE: NOT READY", r.Obstacles)
 	}
 
-	fmt.Fprint(out, "  before you upgrade, check each node's configuration file and log directory:\n"+
-		"    kraftctl validate CONFIG --kafka-version 4.0\n"+
-		"    kraftctl preflight DIR --kafka-version 4.0\n")
+	advice := "  before you upgrade, check each node's configuration file and log directory:\n" +
+		"    kraftctl validate CONFIG --kafka-version 4.0\n" +
+		"    kraftctl preflight DIR --kafka-version 4.0\n"
+	if len(r.Obstacles) > 0 {
+		advice = "\n" + advice // it does not belong to the last obstacle
+	}
+	return []finding.Section{verdict, {Text: advice}}
 }
 
 // writeComparison writes the changes to the metadata since the backup.

@@ -2,7 +2,6 @@ package migration_test
 
 import (
 	"encoding/json"
-	"errors"
 	"path"
 	"strings"
 	"testing"
@@ -12,24 +11,11 @@ import (
 
 // The text shows the first 20 items of a list and counts the others.
 func TestLongListsAreTruncated(t *testing.T) {
-	const (
-		items      = 30
-		maxPrinted = 20
-	)
+	const items = 30
 	l := atStage(t, migration.PreMigration).state(stateMigration)
 	for id := range int32(items) {
 		l.zkBroker(id)
 	}
-
-	t.Run("blockers", func(t *testing.T) {
-		report := examineLog(t, l)
-		assertEqual(t, "len(Blockers)", len(report.Blockers), items)
-
-		text := textOf(t, report)
-		printed := strings.Count(text, "is still running in ZooKeeper mode [broker-on-zookeeper]")
-		assertEqual(t, "printed blockers", printed, maxPrinted)
-		assertContains(t, text, "... and 10 more; use --output json to list all")
-	})
 
 	t.Run("losses", func(t *testing.T) {
 		// Each topic accounts for two losses, its ID and its partition, so 20 of the 60
@@ -62,19 +48,5 @@ func TestJSONListsAreNeverNull(t *testing.T) {
 				assertOmits(t, string(encoded), `"`+key+`":null`)
 			}
 		})
-	}
-}
-
-// failingWriter fails every write.
-type failingWriter struct{}
-
-func (failingWriter) Write([]byte) (int, error) {
-	return 0, errors.New("no space left")
-}
-
-func TestWriteTextReturnsWriteError(t *testing.T) {
-	report := examine(t, migration.Input{Logs: openLogs(t, migrationCorpus(t), stage4)})
-	if err := migration.WriteText(failingWriter{}, report); err == nil {
-		t.Error("WriteText() = nil, want the writer's error")
 	}
 }

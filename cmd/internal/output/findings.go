@@ -30,6 +30,19 @@ func (r Renderer) Report(report finding.Report) string {
 	return r.Findings(report.Findings) + r.NotChecked(report.NotChecked)
 }
 
+// Sections formats the sections in order. A blank line after the findings of a section is
+// left to the next section.
+func (r Renderer) Sections(sections []finding.Section) string {
+	var b strings.Builder
+	for _, section := range sections {
+		b.WriteString(section.Text)
+		if report := r.Report(section.Report); report != "" {
+			b.WriteString(strings.TrimRight(report, "\n") + "\n")
+		}
+	}
+	return b.String()
+}
+
 // Findings formats each finding as a block, as [Text] shows.
 func (r Renderer) Findings(findings []finding.Finding) string {
 	listed := firstFindings(findings, r.MaxListed)

@@ -3,7 +3,6 @@ package rescue
 import (
 	"errors"
 	"fmt"
-	"io"
 	"path/filepath"
 	"slices"
 
@@ -105,7 +104,9 @@ func runMigrate(app *cli.App, args []string, o *migrateOptions) error {
 		return err
 	}
 
-	err = app.Print(report, func(out io.Writer) error { return migration.WriteText(out, report) })
+	renderer := app.Renderer()
+	renderer.MaxListed = migration.MaxListItems
+	err = app.Print(report, cli.Text(renderer.Sections(report.Sections())))
 	return cli.Verdict(err, report.Valid())
 }
 

@@ -143,7 +143,7 @@ func runVersionCheck(app *cli.App, paths []string, opts *preflightOptions) error
 	}
 
 	document := map[string]any{"version": 1, "reports": slices.Concat(reportsByDir...)}
-	err = app.Print(document, cli.Text(preflightText(reportsByDir, len(releases))))
+	err = app.Print(document, cli.Text(preflightText(app, reportsByDir, len(releases))))
 	return cli.Verdict(err, allDirectoriesLoad(reportsByDir))
 }
 
@@ -239,10 +239,11 @@ func addVersionChangeFindings(app *cli.App, report *preflight.Report, parsed *co
 
 // preflightText returns the full reports if one version was checked, and otherwise one
 // line for each directory and version.
-func preflightText(reportsByDir []directoryReports, releaseCount int) string {
+func preflightText(app *cli.App, reportsByDir []directoryReports, releaseCount int) string {
 	if releaseCount == 1 {
 		reports := slices.Concat(reportsByDir...)
-		return strings.Join(sliceutil.Map(reports, (*preflight.Report).Text), "\n")
+		format := func(r *preflight.Report) string { return app.Renderer().Sections(r.Sections()) }
+		return strings.Join(sliceutil.Map(reports, format), "\n")
 	}
 
 	var b strings.Builder
