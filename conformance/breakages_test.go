@@ -172,7 +172,7 @@ var breakages = []breakage{
 	{
 		name:      "one of two disks that failed",
 		inject:    addCorruptDisk,
-		wantFirst: "meta-properties-damaged: cannot read meta.properties: Unable to read node.id",
+		wantFirst: "meta-properties: cannot read meta.properties: Unable to read node.id",
 		repair:    startBroker13,
 	},
 }

@@ -6,27 +6,11 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/inspect/preflight"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
-
-var notFormatted = finding.Register(finding.Rule{
-	Slug:     "directory-not-formatted",
-	Severity: finding.Error,
-	What:     "A configured log directory has no meta.properties file.",
-	Why:      "A node fails to start unless all of its log directories are formatted.",
-	Fix:      "Mount the disk. If the node or the disk is new, format it with 'kraftctl ensure'.",
-})
-
-var metaPropertiesDamaged = finding.Register(finding.Rule{
-	Slug:     "meta-properties-damaged",
-	Severity: finding.Error,
-	What:     "A meta.properties file is empty, incomplete or unreadable. This can happen after a power failure.",
-	Why:      "The node will fail to start, although its data is still on disk.",
-	Fix: "Rename the corrupt meta.properties, then run 'kraftctl ensure' to recreate it. The data in the " +
-		"log directory is kept.",
-})
 
 func init() {
 	register(check.Check{
@@ -66,7 +50,7 @@ func checkMetaProperties(p *check.Pass, n *check.Node, dir *collect.Directory) {
 			dir.Path))
 
 	case meta.State == collect.Recovering:
-		f := notFormatted.At(finding.Place{File: dir.Path}, "the log directory is part of an unfinished recovery")
+		f := preflight.NotFormatted.At(finding.Place{File: dir.Path}, "the log directory is part of an unfinished recovery")
 		f = f.WithEvidence(meta.Error)
 		f.Fix = "Finish the recovery with 'kraftctl recover --continue' before you start the node."
 		p.Hazard(check.Hazard{Finding: f, Remedy: check.FixOnly})
@@ -95,7 +79,7 @@ func checkMetaProperties(p *check.Pass, n *check.Node, dir *collect.Directory) {
 
 // damagedMetaFinding describes an unusable meta.properties file, and how to recreate it.
 func damagedMetaFinding(n *check.Node, file, message string) finding.Finding {
-	f := metaPropertiesDamaged.At(finding.Place{File: file}, "%s", message)
+	f := preflight.MetaProperties.At(finding.Place{File: file}, "%s", message)
 	f.Fix = "Rename meta.properties and recreate it (existing data is kept): " +
 		text.MoveAsideCommand(file) + " && " + n.EnsureCommand()
 	return f
@@ -118,14 +102,14 @@ func unformattedFinding(n *check.Node, dir *collect.Directory) finding.Finding {
 	var f finding.Finding
 	switch {
 	case dir.Absent:
-		f = notFormatted.At(place, "the log directory does not exist; the disk is not mounted or the path has changed")
+		f = preflight.NotFormatted.At(place, "the log directory does not exist; the disk is not mounted or the path has changed")
 		f.Fix = "Mount the disk, or correct the path in the configuration file. " +
 			"If the node or the disk is new, format it: " + n.EnsureCommand()
 	case dir.HasData:
-		f = notFormatted.At(place, "the log directory contains data but no meta.properties")
+		f = preflight.NotFormatted.At(place, "the log directory contains data but no meta.properties")
 		f.Fix = "Recreate meta.properties (existing data is kept): " + n.EnsureCommand()
 	default:
-		f = notFormatted.At(place, "the log directory is empty; the disk is not mounted or not formatted yet")
+		f = preflight.NotFormatted.At(place, "the log directory is empty; the disk is not mounted or not formatted yet")
 		f.Fix = "Mount the disk. If the node or the disk is new, format it: " + n.EnsureCommand()
 	}
 	return f

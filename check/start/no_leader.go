@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/inspect/preflight"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -196,7 +197,7 @@ func reportMissingDisks(p *check.Pass) bool {
 // directory as unformatted.
 func replaceFormattingAdvice(findings []finding.Finding, n *check.Node, fix string) {
 	for i, f := range findings {
-		if check.HasRule(f, notFormatted) && f.File == n.MetadataLogDir {
+		if check.HasRule(f, preflight.NotFormatted) && f.File == n.MetadataLogDir {
 			findings[i].Fix = fix
 		}
 	}

@@ -124,7 +124,7 @@ func (c *checker) run(opts Options) (*Report, error) {
 
 // isCheckedByCaller reports whether [Options.LogFilesOnly] omits f.
 func isCheckedByCaller(f Finding) bool {
-	if f.rule == metaProperties {
+	if f.IsAboutMetaProperties() {
 		return !f.isAboutVersion
 	}
 	return f.rule == configRefused

@@ -91,6 +91,7 @@ func (c *checker) checkMetaPropertiesVersion(path string, properties metaprops.P
 		f := metaProperties.at(path,
 			"the file has version 0 (ZooKeeper mode), but Kafka %s requires version 1 in KRaft mode", c.rel)
 		f.Log = []string{"Expected version 1, but got version 0"}
+		f.Fix = "Use Kafka 3.4 or later, or format the directory with 'kraftctl format'."
 		f.isAboutVersion = true
 		c.addFindings(f)
 		c.addFileUse(path, useMisread, version+" (ZooKeeper mode)")
@@ -114,7 +115,7 @@ func (c *checker) reportInvalidMetaProperties(f Finding) {
 // the metadata partition was given.
 func (c *checker) reportMissingMetaProperties(path string) {
 	if c.isPartitionDirectory() {
-		f := metaProperties.at("",
+		f := notFormatted.at("",
 			"meta.properties and bootstrap.checkpoint were not checked, because you passed only %s",
 			metalog.PartitionDir)
 		f.Effect = Note
@@ -123,7 +124,7 @@ func (c *checker) reportMissingMetaProperties(path string) {
 		return
 	}
 
-	f := metaProperties.at(path, "the file is missing, so Kafka treats the directory as unformatted")
+	f := notFormatted.at(path, "the file is missing, so Kafka treats the directory as unformatted")
 	f.Log = []string{noMetaPropertiesMessage.forRelease(c.rel)}
 	f.Fix = "If the directory is a copy, copy meta.properties too. Otherwise, run 'kraftctl format' to format it."
 	c.addFindings(f)

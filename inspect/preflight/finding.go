@@ -76,8 +76,13 @@ const inSnapshot = -1
 // not the case for a corrupt or foreign file, or for a missing or invalid meta.properties.
 func (f Finding) DependsOnVersion() bool {
 	isCorrupt := f.IsAboutCorruption() || f.rule == bootstrapDamaged || f.rule == foreignSegment
-	lacksMetaProperties := f.rule == metaProperties && !f.isAboutVersion
+	lacksMetaProperties := f.IsAboutMetaProperties() && !f.isAboutVersion
 	return !isCorrupt && !lacksMetaProperties
+}
+
+// IsAboutMetaProperties reports whether the finding is a missing or unusable meta.properties.
+func (f Finding) IsAboutMetaProperties() bool {
+	return f.rule == notFormatted || f.rule == metaProperties
 }
 
 // IsAboutCorruption reports whether the finding is a damaged file or an inconsistent record.

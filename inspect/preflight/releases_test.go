@@ -300,13 +300,13 @@ var releaseCases = []struct {
 			{
 				until:   "3.6",
 				verdict: preflight.Fails,
-				rule:    "meta-properties",
+				rule:    "directory-not-formatted",
 				message: "No `meta.properties` found in",
 			},
 			{
 				until:   newest,
 				verdict: preflight.Fails,
-				rule:    "meta-properties",
+				rule:    "directory-not-formatted",
 				message: "No readable meta.properties files found.",
 			},
 		},

@@ -50,10 +50,13 @@ var VotersChanged = finding.Register(finding.Rule{
 		"Restoring the old voters can create a second leader, and removing quorum-state can lose every topic.",
 })
 
-// ConfigRefused and MetaProperties are the rules for a rejected configuration and for an
-// unusable meta.properties. Package migration also reports them.
+// These rules are also reported by the checks below package check.
 var (
-	ConfigRefused  = configRefused.Rule
+	// ConfigRefused is the rule for a configuration that Kafka rejects.
+	ConfigRefused = configRefused.Rule
+	// NotFormatted is the rule for a log directory without meta.properties.
+	NotFormatted = notFormatted.Rule
+	// MetaProperties is the rule for a meta.properties file that Kafka cannot use.
 	MetaProperties = metaProperties.Rule
 )
 
@@ -74,13 +77,20 @@ var (
 	// but Kafka 3.7 and earlier refuses to start with changed voters.
 	votersRefused = &rule{Rule: VotersChanged, effect: Stops, role: AnyRole, phase: atQuorum}
 
+	notFormatted = newRule(Stops, AnyRole, atDirectory, finding.Rule{
+		Slug: "directory-not-formatted",
+		What: "A log directory has no meta.properties file.",
+		Why:  "A node fails to start unless all of its log directories are formatted.",
+		Fix:  "Mount the disk. If the node or the disk is new, format it with 'kraftctl ensure'.",
+	})
+
 	metaProperties = newRule(Stops, AnyRole, atDirectory, finding.Rule{
 		Slug: "meta-properties",
-		What: "A log directory has no meta.properties, or has one that the Kafka version that you plan " +
-			"to run cannot use.",
-		Why: startingStops,
-		Fix: "If you copied the directory, copy its meta.properties too. Otherwise, format the " +
-			"directory with 'kraftctl format'.",
+		What: "A meta.properties file is empty, incomplete or unreadable, which can happen after a power " +
+			"failure. Kafka 3.3 also rejects a file that was written in ZooKeeper mode.",
+		Why: "The node will fail to start, although its data is still on disk.",
+		Fix: "Rename the corrupt meta.properties, then run 'kraftctl ensure' to recreate it. The data in the " +
+			"log directory is kept.",
 	})
 
 	quorumState = newRule(Stops, AnyRole, atQuorum, finding.Rule{

@@ -56,7 +56,7 @@ func (f *facts) findMetadataObstacles() ([]finding.Finding, error) {
 	var obstacles []finding.Finding
 	for _, result := range report.Findings {
 		// Notes do not prevent a start, and meta.properties is not part of the metadata log.
-		if result.Effect == preflight.Note || result.Rule == preflight.MetaProperties.Slug {
+		if result.Effect == preflight.Note || result.IsAboutMetaProperties() {
 			continue
 		}
 

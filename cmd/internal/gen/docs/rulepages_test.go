@@ -71,7 +71,7 @@ var reporters = []struct {
 		rules: []string{
 			"broker-login-refused", "certificate", "directory-not-formatted", "disk-full", "file-owner",
 			"foreign-directory", "last-replica", "leader-epoch-ahead", "leader-lacks-metadata",
-			"log-directory-offline", "login-missing", "meta-properties-damaged", "metadata-log-elsewhere",
+			"log-directory-offline", "login-missing", "meta-properties", "metadata-log-elsewhere",
 			"never-joins", "no-leader", "not-authorized", "partition-file-damaged", "partition-twice",
 			"quorum-state-contradicts", "quorum-without-voters", "replay-fails", "replica-put-aside",
 			"time-index-untrimmed", "voters-changed", "foreign-segment", "unflushed-records-lost", "other-cluster",
@@ -85,7 +85,7 @@ var reporters = []struct {
 		commands: "`kraftctl preflight` and `kraftctl doctor`, when they check whether a Kafka version can start " +
 			"from a log directory",
 		rules: []string{
-			"bootstrap-damaged", "bootstrap-level", "damage", "dynamic-quorum", "feature-level", "meta-properties",
+			"bootstrap-damaged", "bootstrap-level", "damage", "dynamic-quorum", "feature-level",
 			"migration-unfinished", "no-metadata-version", "quorum-state", "record-layout", "record-type",
 			"record-version", "records-ignored", "records-not-in-log",
 		},
