@@ -41,7 +41,8 @@ type Node struct {
 	// Offline maps the log directories that Kafka will treat as failed to the cause.
 	Offline map[string]finding.Finding
 
-	replicaIndex map[string]StoredReplica // see replicas
+	replicaIndex     map[string]StoredReplica // see Replicas
+	reportedReplicas map[string]bool          // see MarkReplicasReported
 }
 
 // StoredReplica is a replica together with its log directory.
@@ -141,6 +142,22 @@ func (n *Node) Replicas() map[string]StoredReplica {
 		}
 	}
 	return n.replicaIndex
+}
+
+// MarkReplicasReported records that a finding already describes the node's replicas of some
+// partitions, so that a later check does not list them as harmless.
+func (n *Node) MarkReplicasReported(partitions ...string) {
+	if n.reportedReplicas == nil {
+		n.reportedReplicas = map[string]bool{}
+	}
+	for _, partition := range partitions {
+		n.reportedReplicas[partition] = true
+	}
+}
+
+// IsReplicaReported reports whether [Node.MarkReplicasReported] was called for a partition.
+func (n *Node) IsReplicaReported(partition string) bool {
+	return n.reportedReplicas[partition]
 }
 
 // QuorumPlace returns the place in the configuration file that names the controllers.

@@ -3,18 +3,15 @@
 package conformance
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"reflect"
 	"strings"
 	"testing"
 )
 
-// TestDisks verifies that a starting broker treats its replicas as "inspect disks"
-// predicted.
+// TestDisks verifies that a starting broker treats its replicas as preflight predicted.
 func TestDisks(t *testing.T) {
 	beginParallel(t)
 	k := fetchKafka(t, "4.3.1")
@@ -39,15 +36,15 @@ func TestDisks(t *testing.T) {
 	assignUnknownTopicID(t, filepath.Join(n.logDir, "other-0"))
 	mustRemoveAll(t, filepath.Join(n.logDir, "lost-0"))
 
-	wantPrediction := []diskPrediction{{
-		Endangered: []endangeredReplica{
-			{Partition: "gone-0", Danger: "unknown-topic"},
-			{Partition: "other-0", Danger: "other-topic-id"},
-		},
-		Missing: []string{"lost-0"},
-	}}
-	if got := inspectDisks(t, n); !reflect.DeepEqual(got, wantPrediction) {
-		t.Fatalf("inspect disks predicted %+v, want %+v", got, wantPrediction)
+	got := runCommand(t, n.dir, kraftctl(t), "preflight", "--kafka-version", "4.3", n.conf)
+	for _, want := range []string{
+		"not in the cluster metadata: gone-0",
+		"the topic ID differs from the cluster metadata: other-0",
+		"has the only replica [last-replica]\n  partitions: lost-0",
+	} {
+		if got.code != exitProblem || !strings.Contains(got.stdout, want) {
+			t.Fatalf("preflight: want exit code %d and %q, got %v", exitProblem, want, got)
+		}
 	}
 
 	startAll(t, n)
@@ -78,32 +75,6 @@ func assignUnknownTopicID(t *testing.T, replicaDir string) {
 	file := filepath.Join(replicaDir, "partition.metadata")
 	header, _, _ := strings.Cut(mustReadFile(t, file), "topic_id")
 	mustWriteFile(t, file, header+"topic_id: 4L6g3nShT-eMCtK--X86sw", 0o644)
-}
-
-// A diskPrediction is the entry for one log directory in the output of "inspect disks".
-type diskPrediction struct {
-	Endangered []endangeredReplica
-	Missing    []string
-}
-
-// An endangeredReplica is a replica that the broker will mark as stray.
-type endangeredReplica struct {
-	Partition string `json:"topicPartition"`
-	Danger    string
-}
-
-// inspectDisks runs "inspect disks" on a log directory that has problems.
-func inspectDisks(t *testing.T, n *node) []diskPrediction {
-	t.Helper()
-	got := runCommand(t, n.dir, kraftctl(t), "inspect", "disks", n.logDir, "--output", "json")
-	if got.code != exitProblem {
-		t.Fatalf("inspect disks: want exit code %d, got %v", exitProblem, got)
-	}
-	var report struct{ Directories []diskPrediction }
-	if err := json.Unmarshal([]byte(got.stdout), &report); err != nil {
-		t.Fatalf("cannot parse the output of inspect disks: %v\n%v", err, got)
-	}
-	return report.Directories
 }
 
 // TestStrayPutBack restores stray replicas as docs/runbooks/stray-replicas.md describes,

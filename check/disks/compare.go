@@ -62,6 +62,11 @@ const (
 	LaterLeaderEpoch Danger = "later-leader-epoch"
 )
 
+// MarksAsStray reports whether a starting broker sets such a replica aside.
+func (d Danger) MarksAsStray() bool {
+	return d == UnknownTopic || d == NotReplica || d == OtherTopicID
+}
+
 // Endangered describes a replica that does not match the cluster metadata.
 type Endangered struct {
 	Partition string `json:"topicPartition"`

@@ -90,12 +90,6 @@ func isAssignedTo(dir *collect.Directory, partition *image.Partition, metadata *
 	return registration != nil && len(registration.Directories) == 1
 }
 
-// MatchesMetadata reports whether the directory has exactly the replicas that it should.
-func (i *Inventory) MatchesMetadata() bool {
-	differences := len(i.Endangered) + len(i.Unreadable) + len(i.Missing) + len(i.Orphans)
-	return i.Registered && differences == 0
-}
-
 // OfflinePartition is a partition without a leader.
 type OfflinePartition struct {
 	Partition string

@@ -23,17 +23,36 @@ func (c *Comparison) Warnings() []string {
 		warnf("Broker %d (%s): %s. %s", c.NodeID, c.Directory, c.Expiring.MessageWithEvidence(), c.Expiring.Fix)
 	}
 
+	for _, mismatch := range c.Mismatches() {
+		warnf("Broker %d (%s) has %s %s. Affected: %s. %s", c.NodeID, c.Directory,
+			text.Count(len(mismatch.Partitions), "partition"), mismatch.Problem,
+			text.JoinFirstTen(mismatch.Partitions), mismatch.Advice)
+	}
+	return warnings
+}
+
+// Mismatch describes the replicas in a directory that share a [Danger].
+type Mismatch struct {
+	Partitions []string // in the form TOPIC-PARTITION
+	Problem    string   // completes "Broker 1 has 2 partitions ..."
+	Advice     string   // what the broker will do and what the operator can do, in sentences
+}
+
+// Mismatches groups c.Endangered by danger.
+func (c *Comparison) Mismatches() []Mismatch {
 	partitionsByDanger := map[Danger][]string{}
 	for _, replica := range c.Endangered {
 		partitionsByDanger[replica.Danger] = append(partitionsByDanger[replica.Danger], replica.Partition)
 	}
+
+	var mismatches []Mismatch
 	for _, description := range dangerDescriptions {
 		if names := partitionsByDanger[description.danger]; len(names) > 0 {
-			warnf("Broker %d (%s) has %s %s. Affected: %s. %s", c.NodeID, c.Directory,
-				text.Count(len(names), "partition"), description.problem, text.JoinFirstTen(names), description.advice)
+			mismatch := Mismatch{Partitions: names, Problem: description.problem, Advice: description.advice}
+			mismatches = append(mismatches, mismatch)
 		}
 	}
-	return warnings
+	return mismatches
 }
 
 // strayAdvice applies to every replica that the broker will mark as stray, which means

@@ -82,6 +82,7 @@ func checkLastReplicas(p *check.Pass, n *check.Node) {
 	partitions := partitionsByRisk(p, n)
 	for _, risk := range slices.Sorted(maps.Keys(partitions)) {
 		reportLeadershipRisk(p, n, risk, partitions[risk])
+		n.MarkReplicasReported(partitions[risk]...)
 	}
 }
 

@@ -73,6 +73,7 @@ func checkStrayReplicas(p *check.Pass, n *check.Node) {
 			if stray.cause == notStray {
 				continue
 			}
+			n.MarkReplicasReported(r.Name)
 			if mayBeLastCopy(p, n, stray) {
 				lastCopies = append(lastCopies, stray)
 			} else {

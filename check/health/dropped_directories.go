@@ -1,0 +1,73 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/start"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+func init() {
+	register(check.Check{Subject: "the log directories", BrokersOnly: true, EachNode: checkDroppedDirectories})
+}
+
+// checkDroppedDirectories reports a broker that runs without some of its log directories.
+func checkDroppedDirectories(p *check.Pass, n *check.Node) {
+	if !n.Facts.Ready || !p.Cluster.LiveMetadata.Known() {
+		return
+	}
+	broker := p.Cluster.LiveMetadata.Value.Brokers[n.NodeID]
+	if broker == nil || !hasDroppedDirectories(broker, n) {
+		return
+	}
+
+	// If the cause is still on the disk, a simulated restart runs into it again.
+	causes := sliceutil.Filter(simulateRestart(p.Cluster, n.Facts).Findings, func(f finding.Finding) bool {
+		return isInsideAny(f.File, n.LogDirs)
+	})
+	if len(causes) > 0 {
+		for _, cause := range causes {
+			cause.Fix = fmt.Sprintf("Stop %s first, and restart it after the repair. %s", n.Title(), cause.Fix)
+			p.ReportOrReplace(cause)
+		}
+		return
+	}
+
+	f := start.LogDirectoryOffline.At(n.Place("log.dirs", "log.dir"),
+		"%s is running with only %d of its %d log directories", n.Title(), len(broker.Directories), len(n.LogDirs))
+	f.Severity = finding.Warning
+	f.Why = "Replicas in a failed log directory are offline."
+	f.Fix = "Look for disk errors in the broker's server log and in dmesg, then restart the broker once the disk is " +
+		"usable. A replacement disk starts empty."
+	p.Report(f)
+}
+
+// isInsideAny reports whether path is below one of dirs.
+func isInsideAny(path string, dirs []string) bool {
+	return slices.ContainsFunc(dirs, func(dir string) bool {
+		return strings.HasPrefix(path, strings.TrimSuffix(dir, "/")+"/")
+	})
+}
+
+// hasDroppedDirectories reports whether a broker has registered fewer log directories than
+// its file lists. Before metadata.version 3.7-IV2, brokers do not register any.
+func hasDroppedDirectories(registration *image.Broker, n *check.Node) bool {
+	count := len(registration.Directories)
+	return count > 0 && count < len(n.LogDirs)
+}
+
+// simulateRestart predicts what happens if a running node is restarted.
+func simulateRestart(cluster *collect.Cluster, running *collect.Node) *check.Report {
+	stopped := *running
+	stopped.Ready = false
+	alone := *cluster
+	alone.Nodes = []*collect.Node{&stopped}
+
+	return check.Run(&alone, Checks().Filter(func(c *check.Check) bool { return c.Stage < check.StageDiagnosis }))
+}

@@ -1,0 +1,241 @@
+package health
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/disks"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+var replicasDiffer = finding.Register(finding.Rule{
+	Slug:     "replicas",
+	Severity: finding.Warning,
+	What: "The replicas in a broker's log directories do not match the assignments in the cluster metadata. For a " +
+		"stopped broker, a difference that the next start resolves is reported only as information.",
+	Why: "A broker serves only the replicas that the cluster metadata assigns to it.",
+	Fix: "Search the broker's server log for disk errors and for the affected partitions.",
+})
+
+var mostRecentReplica = finding.Register(finding.Rule{
+	Slug:     "most-recent-replica",
+	Severity: finding.Info,
+	What:     "A partition has no leader, and the given log directories contain some of its replicas.",
+	Why:      "If Kafka elects a replica that is behind, the other replicas delete their newer records.",
+	Fix: "Start the brokers that the partition is waiting for. If they are permanently lost, pass the log " +
+		"directories of all other replicas to see which one is the most up to date.",
+})
+
+func init() {
+	register(check.Check{
+		Subject:     "the replicas",
+		Rules:       []*finding.Rule{replicasDiffer},
+		Needs:       collect.KindDirectories | collect.KindReplicas,
+		Metadata:    check.AnyMetadata,
+		BrokersOnly: true,
+		EachNode:    checkReplicaInventory,
+	})
+	register(check.Check{
+		Subject:  "the replicas of offline partitions",
+		Rules:    []*finding.Rule{mostRecentReplica},
+		Needs:    collect.KindDirectories | collect.KindReplicas,
+		Metadata: check.AnyMetadata,
+		Cluster:  checkOfflineReplicas,
+	})
+}
+
+// checkReplicaInventory lists how the log directories of a broker differ from the metadata.
+func checkReplicaInventory(p *check.Pass, n *check.Node) {
+	if n.Facts.Ready && p.MetadataSource != check.FromLiveCluster {
+		return // a running broker follows metadata that is newer than any stored copy
+	}
+
+	for _, dir := range n.DataDirectories() {
+		inventory, err := disks.TakeInventory(dir, p.Metadata, n.DataDirectories()...)
+		switch {
+		case err != nil && n.Facts.Ready:
+			p.Skip("the replicas in "+dir.Path, err.Error())
+		case err != nil:
+			// The checks of package start have reported the unusable directory.
+		case n.Facts.Ready:
+			reportRunningInventory(p, n, dir, inventory)
+		default:
+			reportStoppedInventory(p, n, inventory)
+		}
+	}
+}
+
+// reportRunningInventory reports the differences in a directory of a running broker, which
+// should have resolved all of them.
+func reportRunningInventory(p *check.Pass, n *check.Node, dir *collect.Directory, inventory disks.Inventory) {
+	findings := describeEndangered(inventory)
+	if len(inventory.Missing) > 0 {
+		findings = append(findings, describeMissing(inventory))
+	}
+	if unreadable := inventory.Unreadable; len(unreadable) > 0 {
+		f := replicasDiffer.At(finding.Place{File: dir.Path},
+			"cannot read the topic ID of %s", text.Count(len(unreadable), "partition directory"))
+		findings = append(findings, f.WithEvidence("partitions: "+text.JoinFirstTen(unreadable)))
+	}
+	if len(findings) > 0 && isInventoryChanging(p, n, dir, inventory) {
+		findings = nil
+	}
+
+	if inventory.Expiring != nil {
+		f := *inventory.Expiring
+		f.Severity = finding.Warning // the broker is running despite the index
+		findings = append(findings, f)
+	}
+	for _, f := range findings {
+		p.Report(f)
+	}
+	reportStrayDirectories(p, inventory)
+}
+
+// isInventoryChanging reports whether a directory had other differences when it was read
+// again after a pause. A broker needs time to create or delete many partitions, so only a
+// difference that stays the same is a problem.
+func isInventoryChanging(p *check.Pass, n *check.Node, dir *collect.Directory, first disks.Inventory) bool {
+	look := p.SecondLook()
+	if look == nil {
+		return false
+	}
+
+	isSameDirectory := func(other *collect.Directory) bool { return other.Path == dir.Path }
+	if later, found := sliceutil.Find(look.Directories, isSameDirectory); found {
+		dir = later
+	}
+	siblings := slices.DeleteFunc(n.DataDirectories(), isSameDirectory)
+	second, err := disks.TakeInventory(dir, p.SettledMetadata(p.Metadata), siblings...)
+	if err != nil {
+		return false
+	}
+	return !slices.Equal(first.Missing, second.Missing) ||
+		!slices.Equal(first.Unreadable, second.Unreadable) ||
+		!reflect.DeepEqual(first.Endangered, second.Endangered)
+}
+
+// reportStoppedInventory reports the differences in a directory of a stopped broker. The
+// checks of package start have already reported those that can lose records or stop the
+// broker, so the rest is information.
+func reportStoppedInventory(p *check.Pass, n *check.Node, inventory disks.Inventory) {
+	inventory.Missing = slices.DeleteFunc(inventory.Missing, n.IsReplicaReported)
+	inventory.Endangered = slices.DeleteFunc(inventory.Endangered, func(replica disks.Endangered) bool {
+		return !replica.Danger.MarksAsStray() || n.IsReplicaReported(replica.Partition)
+	})
+
+	findings := describeEndangered(inventory)
+	if len(inventory.Missing) > 0 {
+		f := describeMissing(inventory)
+		f.Why = "At startup, the broker will create each replica and copy its records from the partition's leader."
+		f.Fix = "Unless the disk was replaced or the partitions are new, find out what deleted the replicas."
+		findings = append(findings, f)
+	}
+	if leftovers := describeOrphans(inventory, "delete", "future"); len(leftovers) > 0 {
+		f := replicasDiffer.At(finding.Place{File: inventory.Directory},
+			"%s stopped before it finished deleting or moving %s", n.Title(), text.Count(len(leftovers), "replica"))
+		f.Why = "The directories use disk space until the broker starts."
+		f.Fix = "No action is needed."
+		findings = append(findings, f.WithEvidence(text.JoinFirstTen(leftovers)))
+	}
+
+	for _, f := range findings {
+		f.Severity = finding.Info
+		if p.MetadataSource == check.FromOwnCopy {
+			f = f.WithEvidence("according to the broker's own metadata log, which may be stale")
+		}
+		p.Report(f)
+	}
+	reportStrayDirectories(p, inventory)
+}
+
+// describeEndangered returns a finding for each way in which replicas contradict the metadata.
+func describeEndangered(inventory disks.Inventory) []finding.Finding {
+	var findings []finding.Finding
+	for _, mismatch := range inventory.Mismatches() {
+		f := replicasDiffer.At(finding.Place{File: inventory.Directory}, "broker %d has %s %s",
+			inventory.NodeID, text.Count(len(mismatch.Partitions), "partition"), mismatch.Problem)
+		f.Fix = mismatch.Advice
+		f = f.WithEvidence("partitions: " + text.JoinFirstTen(mismatch.Partitions))
+		if !inventory.Registered {
+			f = f.WithEvidence(fmt.Sprintf("broker %d is not registered in the metadata", inventory.NodeID))
+		}
+		findings = append(findings, f)
+	}
+	return findings
+}
+
+func describeMissing(inventory disks.Inventory) finding.Finding {
+	f := replicasDiffer.At(finding.Place{File: inventory.Directory},
+		"%s missing from this log directory", text.CountWithVerb("assigned replica", len(inventory.Missing)))
+	return f.WithEvidence("partitions: " + text.JoinFirstTen(inventory.Missing))
+}
+
+// reportStrayDirectories reports the replicas that the broker has already marked as stray.
+func reportStrayDirectories(p *check.Pass, inventory disks.Inventory) {
+	strays := describeOrphans(inventory, "stray")
+	if len(strays) == 0 {
+		return
+	}
+
+	f := replicasDiffer.At(finding.Place{File: inventory.Directory},
+		"%s marked as stray", text.CountWithVerb("replica", len(strays)))
+	f.Why = "The broker does not serve a stray replica, which may be the only copy of its records."
+	f.Fix = "Read docs/runbooks/stray-replicas.md before you delete a *-stray directory or rename it back."
+	p.Report(f.WithEvidence(text.JoinFirstTen(strays)))
+}
+
+// describeOrphans returns the name and size of each leftover directory of the given kinds.
+func describeOrphans(inventory disks.Inventory, kinds ...string) []string {
+	var descriptions []string
+	for _, orphan := range inventory.Orphans {
+		if slices.Contains(kinds, orphan.Kind) {
+			descriptions = append(descriptions, fmt.Sprintf("%s (%s)", orphan.Name, formatBytes(orphan.Bytes)))
+		}
+	}
+	return descriptions
+}
+
+// checkOfflineReplicas ranks the replicas of the partitions without a leader, which an
+// operator must know before an unclean election.
+func checkOfflineReplicas(p *check.Pass) {
+	const maxListed = 10
+
+	var dirs []*collect.Directory
+	for _, n := range p.AllNodes {
+		if n.IsBroker() {
+			dirs = append(dirs, n.DataDirectories()...)
+		}
+	}
+
+	// There is nothing to choose if the only replica at hand is one that Kafka is waiting for.
+	offline := slices.DeleteFunc(disks.FindOfflinePartitions(dirs, p.Metadata), func(o disks.OfflinePartition) bool {
+		return len(o.Replicas) == 1 && slices.Contains(o.InSync, o.Replicas[0].Broker)
+	})
+	if len(offline) == 0 {
+		return
+	}
+
+	f := mostRecentReplica.At(finding.Place{File: dirs[0].Path},
+		"found replicas of %s without a leader, listed most up to date first", text.Count(len(offline), "partition"))
+	listed := offline[:min(len(offline), maxListed)]
+	f = f.WithEvidence(text.FormatEach(listed, describeOfflinePartition)...)
+	if omitted := len(offline) - len(listed); omitted > 0 {
+		f = f.WithEvidence(fmt.Sprintf("and %s", text.Count(omitted, "more partition")))
+	}
+	p.Report(f)
+}
+
+func describeOfflinePartition(partition disks.OfflinePartition) string {
+	ranking := strings.Join(text.Strings(partition.Replicas), ", ")
+	if len(partition.InSync) == 0 {
+		return partition.Partition + ": " + ranking
+	}
+	return fmt.Sprintf("%s (waiting for %s): %s", partition.Partition, text.Nodes("broker", partition.InSync), ranking)
+}
