@@ -158,6 +158,7 @@ linters:
           files: ["${base-path}/source/**", "!${base-path}/cmd/**", "!$test"]
           allow:
             - github.com/kraftctl/kraftctl/source
+            - github.com/kraftctl/kraftctl/validate
             - github.com/kraftctl/kraftctl/clusterid
             - github.com/kraftctl/kraftctl/kraft
             - github.com/kraftctl/kraftctl/metaprops
@@ -194,6 +195,7 @@ linters:
           allow:
             - github.com/kraftctl/kraftctl/check
             - github.com/kraftctl/kraftctl/collect
+            - github.com/kraftctl/kraftctl/source/podstatus
             - github.com/kraftctl/kraftctl/validate
             - github.com/kraftctl/kraftctl/inspect
             - github.com/kraftctl/kraftctl/clusterid
@@ -224,6 +226,7 @@ linters:
             - github.com/kraftctl/kraftctl/ensure
             - github.com/kraftctl/kraftctl/check
             - github.com/kraftctl/kraftctl/collect
+            - github.com/kraftctl/kraftctl/source
             - github.com/kraftctl/kraftctl/format
             - github.com/kraftctl/kraftctl/inspect
             - github.com/kraftctl/kraftctl/validate

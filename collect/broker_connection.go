@@ -89,7 +89,7 @@ func (s *Survey) findBrokerAccess(c *surveyedCluster, connector Connector) broke
 	}
 
 	leader := c.leaderRoute()
-	access := brokerAccess{options: leader.options, addresses: s.request.ForwardedBrokers[leader.Address]}
+	access := brokerAccess{options: leader.options, addresses: leader.forwardedBrokers}
 	access.options.Resolve = nil
 	access.options.Role = remote.Broker
 	return access

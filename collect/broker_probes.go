@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // These limits bound the requests to a large cluster. What exceeds them is not checked.
@@ -16,10 +17,6 @@ const (
 	maxProbedBrokers    = 200
 	maxProbedPartitions = 100_000 // in the whole cluster, for open transactions
 )
-
-// MaxForwardedServers limits the brokers, and the TLS listeners, that a [Survey] queries through
-// port-forwards. Each port-forward is a kubectl process.
-const MaxForwardedServers = 16
 
 // BrokerProbe holds what a running broker reports about its disks and its partitions.
 type BrokerProbe struct {
@@ -76,7 +73,7 @@ func (s *Survey) probeBrokers(c *surveyedCluster, connector Connector, isSelecte
 
 	limit := maxProbedBrokers
 	if c.leaderRoute().IsForwarded {
-		limit = MaxForwardedServers
+		limit = source.MaxForwardedServers
 	}
 	targets, skipped := splitAtLimit(candidates, limit)
 	for _, target := range skipped {

@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // Cluster holds everything that is known about some nodes of one cluster.
@@ -199,6 +200,11 @@ func ParseConfig(text []byte, options config.Options) *Config {
 		Overrides: options.Overrides,
 		options:   options,
 	}
+}
+
+// ParseConfigFile interprets a configuration file as the given Kafka version does.
+func ParseConfigFile(file *source.ConfigFile, version release.Release, overrides []config.Property) *Config {
+	return ParseConfig(file.Text, file.Options(version, overrides...))
 }
 
 // Metadata is the state of the cluster at one offset of the metadata log.

@@ -43,18 +43,17 @@ type StoredMetadata struct {
 // records them in unattributed. It returns a cluster with the stored metadata for each
 // cluster ID among them.
 func (s *Survey) readDetached(unattributed *Cluster) []*Cluster {
-	paths := s.request.Targets.directories
-	if len(paths) == 0 {
-		return nil
+	var logs []*metalog.Log
+	for _, node := range s.request.Set.Nodes {
+		for _, dir := range node.Dirs {
+			logs = append(logs, dir.Log)
+			if dir.IsLocal {
+				facts := ReadDirectory(fsx.OS{}, dir.Path, withoutReplicas)
+				unattributed.DetachedDirectories = append(unattributed.DetachedDirectories, facts)
+			}
+		}
 	}
-	for _, path := range paths {
-		dir := ReadDirectory(fsx.OS{}, path, withoutReplicas)
-		unattributed.DetachedDirectories = append(unattributed.DetachedDirectories, dir)
-	}
-
-	logs, err := s.request.OpenLogs(paths)
-	if err != nil {
-		unattributed.addUnusable(strings.Join(paths, ", "), fileErrorReason(err))
+	if len(logs) == 0 {
 		return nil
 	}
 

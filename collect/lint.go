@@ -23,8 +23,8 @@ func (s *Survey) runLinter(dynamicByFile map[string][]config.Property) Fact[*val
 	}
 
 	optionsByPath := map[string]config.Options{}
-	for _, file := range s.request.Configs {
-		path := file.Options.File
+	for _, file := range s.request.Set.Configs() {
+		path := file.Name
 		options := s.optionsOf(file)
 		options.Overrides = slices.Concat(options.Overrides, dynamicByFile[path])
 		optionsByPath[path] = options
@@ -54,18 +54,11 @@ func (s *Survey) runLinter(dynamicByFile map[string][]config.Property) Fact[*val
 // linterInput returns the configurations that were found in the targets, together with
 // those of the local nodes. For a file that is in both, the local node's text is used.
 func (s *Survey) linterInput() *validate.Found {
-	targets := s.request.Targets
-	input := *targets.lintSources
+	input := s.request.Set.Lint
 	input.Sources = slices.Clone(input.Sources)
 
-	// Only the directories and manifests in lintPaths can be expected to describe a whole
-	// cluster. The workloads read from Kubernetes may be only some of those that form it.
-	hasLintPaths := len(targets.lintPaths) > 0
-	hasOnlyPartialSources := targets.lintSources.Partial && len(targets.Configs) == 0
-	input.Partial = !hasLintPaths || hasOnlyPartialSources
-
-	for _, file := range s.request.Configs {
-		path := file.Options.File
+	for _, file := range s.request.Set.Configs() {
+		path := file.Name
 		isSameFile := func(source validate.Source) bool { return source.Path == path }
 		input.Sources = slices.DeleteFunc(input.Sources, isSameFile)
 		input.Sources = append(input.Sources, validate.Source{Path: path, Text: file.Text})

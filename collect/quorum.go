@@ -45,6 +45,9 @@ type QuorumQuery struct {
 type route struct {
 	*QuorumQuery
 	options remote.Options
+
+	// forwardedBrokers has, by node ID, the listener of each broker to which a port-forward is open.
+	forwardedBrokers map[int32]string
 }
 
 // addRoute adds the controllers in a node's configuration, as a route. Nodes that list the

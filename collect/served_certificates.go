@@ -16,6 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // maxProbedListeners limits the TLS listeners whose certificates a [Survey] fetches.
@@ -55,7 +56,7 @@ func (c *surveyedCluster) probeCertificates(connector Connector) []*TLSListener 
 	limit := maxProbedListeners
 	if leader := c.leaderRoute(); leader != nil && leader.IsForwarded {
 		dial = leader.options.Dial
-		limit = MaxForwardedServers
+		limit = source.MaxForwardedServers
 	}
 
 	listeners := slices.Concat(c.localTLSListeners(), c.registeredTLSListeners())

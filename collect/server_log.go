@@ -1,16 +1,14 @@
 package collect
 
 import (
-	"io"
-	"path/filepath"
 	"strconv"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/validate/explain"
 )
 
@@ -39,71 +37,6 @@ type LogError struct {
 	NonFatal bool `json:"nonFatal,omitempty"`
 }
 
-const (
-	serverLogName = "server.log"
-	logTailBytes  = 1 << 20   // how much of the end of a log is searched
-	logHeadBytes  = 256 << 10 // how much of the start is searched for a node ID
-)
-
-// logFile is a server log whose end is read at most once, when it is first needed.
-type logFile struct {
-	disk fsx.FS // nil for standard input, whose content is already in tail
-	path string
-
-	isRead bool // whether tail and err are set
-	tail   string
-	err    error
-}
-
-// read returns the last logTailBytes of the log.
-func (l *logFile) read() (string, error) {
-	if !l.isRead {
-		l.isRead = true
-		l.tail, l.err = readTail(l.disk, l.path)
-	}
-	return l.tail, l.err
-}
-
-// readTail returns up to logTailBytes from the end of a file.
-func readTail(disk fsx.FS, path string) (string, error) {
-	file, err := disk.Open(path)
-	if err != nil {
-		return "", err
-	}
-	defer file.Close()
-
-	if seeker, ok := file.(io.Seeker); ok {
-		_, _ = seeker.Seek(-logTailBytes, io.SeekEnd) // fails for a shorter file, which is read from its start
-	}
-	data, err := io.ReadAll(io.LimitReader(file, logTailBytes))
-	return string(data), err
-}
-
-// readHead returns up to logHeadBytes from the start of a file.
-func readHead(disk fsx.FS, path string) (string, error) {
-	file, err := disk.Open(path)
-	if err != nil {
-		return "", err
-	}
-	defer file.Close()
-
-	data, err := io.ReadAll(io.LimitReader(file, logHeadBytes))
-	return string(data), err
-}
-
-// isServerLog recognizes a log by its content, because users save logs under any name.
-func (l *logFile) isServerLog() bool {
-	// A NUL byte near the start identifies a binary file, such as an archive.
-	const sniffBytes = 512
-
-	tail, err := l.read()
-	if err != nil || strings.Contains(tail[:min(sniffBytes, len(tail))], "\x00") {
-		return false
-	}
-	_, isLog := explain.ReadLog(tail)
-	return isLog
-}
-
 // loggedNodeID matches the prefix with which a node logs, such as "[BrokerServer id=12]"
 // or "[SocketServer listenerType=BROKER, nodeId=12]".
 var loggedNodeID = text.LazyRegexp(`\[\w+ (?:\w+=\w+, )?(?:id|nodeId)=(\d+)\]`)
@@ -111,17 +44,17 @@ var loggedNodeID = text.LazyRegexp(`\[\w+ (?:\w+=\w+, )?(?:id|nodeId)=(\d+)\]`)
 // nodeIDGroup is the submatch of loggedNodeID that holds the ID.
 const nodeIDGroup = 1
 
-// nodeID returns the ID of the node that wrote a log. It returns false if the log has no
+// authorOf returns the ID of the node that wrote a log. It returns false if the log has no
 // node ID, or combines the output of several nodes.
-func (l *logFile) nodeID() (string, bool) {
+func authorOf(log *source.ServerLog) (string, bool) {
 	const allMatches = -1
 
-	tail, _ := l.read() // a read error is reported with the errors of the log
+	tail, _ := log.Tail() // a read error is reported with the errors of the log
 	matches := loggedNodeID().FindAllStringSubmatch(tail, allMatches)
 
 	// A node that repeats an error in a loop can fill the tail with lines that have no ID.
-	if len(matches) == 0 && l.disk != nil {
-		head, _ := readHead(l.disk, l.path) // without it, the log merely stays unattributed
+	if len(matches) == 0 {
+		head, _ := log.Head() // without it, the log merely stays unattributed
 		matches = loggedNodeID().FindAllStringSubmatch(head, allMatches)
 	}
 
@@ -140,16 +73,16 @@ func (l *logFile) nodeID() (string, bool) {
 //
 // A log is not assigned to a ready node. The errors in a ready node's log are not reported,
 // but the user has passed these logs in order to see their errors.
-func attributeLogs(logs []*logFile, nodes []*surveyedNode) []*logFile {
+func attributeLogs(logs []*source.ServerLog, nodes []*surveyedNode) []*source.ServerLog {
 	nodesByID := map[string][]*surveyedNode{}
 	for _, node := range nodes {
 		id := strconv.Itoa(int(node.settings().NodeID))
 		nodesByID[id] = append(nodesByID[id], node)
 	}
 
-	var remaining []*logFile
+	var remaining []*source.ServerLog
 	for _, log := range logs {
-		id, found := log.nodeID()
+		id, found := authorOf(log)
 		owners := nodesByID[id]
 		hasSingleOwner := found && len(owners) == 1
 		if !hasSingleOwner || owners[0].ready {
@@ -162,39 +95,26 @@ func attributeLogs(logs []*logFile, nodes []*surveyedNode) []*logFile {
 	return remaining
 }
 
-// findServerLog returns the log of a node, or nil. process is nil for a stopped node.
-func findServerLog(settings *config.Node, process *Process) *logFile {
-	if process != nil {
-		if process.LogFile == "" {
-			return nil
-		}
-		return &logFile{disk: settings.Disk, path: process.LogFile}
-	}
-
-	// These are the locations that Kafka's archive and the Linux packages use.
-	configDir := filepath.Dir(settings.File)
-	candidateDirs := []string{configDir + "/../logs", configDir + "/../../logs", "/var/log/kafka"}
-	for _, dir := range candidateDirs {
-		log := &logFile{disk: settings.Disk, path: filepath.Join(dir, serverLogName)}
-		if !isRegularFile(log.path) {
-			continue
-		}
-
-		// Several nodes can share an installation. A read error is reported later.
-		tail, _ := log.read()
-		match := loggedNodeID().FindStringSubmatch(tail)
-		if match != nil && match[nodeIDGroup] != strconv.Itoa(int(settings.NodeID)) {
-			return nil
-		}
+// findServerLog returns the log of the node with the given configuration file and ID, or nil.
+func findServerLog(file *source.ConfigFile, nodeID int32) *source.ServerLog {
+	log := file.FindServerLog()
+	if log == nil || file.Process != nil {
 		return log
 	}
-	return nil
+
+	// Several nodes can share an installation. A read error is reported later.
+	tail, _ := log.Tail()
+	match := loggedNodeID().FindStringSubmatch(tail)
+	if match != nil && match[nodeIDGroup] != strconv.Itoa(int(nodeID)) {
+		return nil
+	}
+	return log
 }
 
 // findErrors returns [ServerLog.Errors], with the secrets of all surveyed nodes redacted.
-func (s *Survey) findErrors(log *logFile) Fact[[]LogError] {
+func (s *Survey) findErrors(log *source.ServerLog) Fact[[]LogError] {
 	return gather(func() ([]LogError, error) {
-		tail, err := log.read()
+		tail, err := log.Tail()
 		if err != nil {
 			return nil, err
 		}

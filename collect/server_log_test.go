@@ -6,13 +6,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // TestNodeIDOfFloodedLog checks that the node ID is taken from the start of a log if a
 // repeated error fills its end.
 func TestNodeIDOfFloodedLog(t *testing.T) {
 	const repeated = "[2026-06-01 12:00:01,000] ERROR Error while accepting connection\n"
+	const logTailBytes = 1 << 20
 	flood := strings.Repeat(repeated, logTailBytes/len(repeated)+1)
 	started := func(id string) string {
 		return "[2026-06-01 12:00:00,000] INFO [BrokerServer id=" + id + "] Starting\n"
@@ -25,13 +26,13 @@ func TestNodeIDOfFloodedLog(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			path := filepath.Join(t.TempDir(), serverLogName)
+			path := filepath.Join(t.TempDir(), "server.log")
 			if err := os.WriteFile(path, []byte(test.log), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			log := &logFile{disk: fsx.OS{}, path: path}
-			if got, _ := log.nodeID(); got != test.want {
-				t.Errorf("nodeID() = %q, want %q", got, test.want)
+			file := &source.ConfigFile{Process: &source.Process{LogFile: path}}
+			if got, _ := authorOf(file.FindServerLog()); got != test.want {
+				t.Errorf("authorOf(log) = %q, want %q", got, test.want)
 			}
 		})
 	}

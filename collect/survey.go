@@ -7,10 +7,10 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
@@ -22,10 +22,8 @@ const settlingTime = 2 * time.Second
 type SurveyRequest struct {
 	Kinds   Kinds // the kinds of facts to collect from the files of each node
 	Version Fact[release.Release]
-	Targets *Targets
+	Set     *source.Set
 
-	// Configs are the files of Targets.Configs that could be read.
-	Configs []ConfigFile
 	// Overrides apply to every configuration, after those of its process.
 	Overrides    []config.Property
 	UsesJAASFile Fact[bool]
@@ -36,22 +34,8 @@ type SurveyRequest struct {
 	// HalfTime returns a connector that uses at most half of the remaining time. A server
 	// that hangs then leaves time for the other queries.
 	HalfTime func() Connector
-	// OptionsOf returns the connection options for one of Targets.Addresses, and OriginOf
-	// describes the quorum there. If they are nil, only kafka:// addresses are supported.
-	OptionsOf func(address string) (remote.Options, error)
-	OriginOf  func(address string, status *quorum.Status) quorum.Origin
-	// ForwardedBrokers has, for each k8s:// address, the listener of each broker to which a
-	// port-forward is open.
-	ForwardedBrokers map[string]map[int32]string
-	// OpenLogs opens the metadata logs in log directories and archives.
-	OpenLogs func(paths []string) ([]*metalog.Log, error)
-}
-
-// ConfigFile is the configuration file of a node on this machine.
-type ConfigFile struct {
-	Text    []byte
-	Options config.Options // its Disk must be set
-	Process *Process       // the process that uses the file, or nil
+	// OriginOf describes the quorum at the address of one of Set.Clusters. It may be nil.
+	OriginOf func(address string, status *quorum.Status) quorum.Origin
 }
 
 // Survey collects the facts about whatever the user passed to doctor.
@@ -81,7 +65,7 @@ type surveyedCluster struct {
 type surveyedNode struct {
 	NodeSurvey
 	config    *Config
-	log       *logFile // nil if the server log was not found
+	log       *source.ServerLog // nil if the server log was not found
 	member    quorum.Member
 	listeners []quorum.Listener
 	ready     bool
@@ -107,12 +91,14 @@ func NewSurvey(request SurveyRequest) *Survey {
 
 	// unattributed receives the facts that belong to no particular cluster.
 	unattributed := s.newCluster()
-	unattributed.UnusableInputs = slices.Clone(request.Targets.Unusable)
+	for _, input := range request.Set.Unusable {
+		unattributed.addUnusable(input.Name, unusableReason(input))
+	}
 
 	logs := s.addNodes()
 	lint := s.runLinter(nil)
 	s.live = s.groupNodes(lint.Value)
-	s.addAddresses(unattributed)
+	s.addAddresses()
 
 	// Detached directories are read while the clusters are being queried.
 	var group sync.WaitGroup
@@ -135,23 +121,30 @@ func NewSurvey(request SurveyRequest) *Survey {
 	return s
 }
 
-// addAddresses adds a cluster to s.live for each address that the user passed. It records
-// an unusable address in unattributed.
-func (s *Survey) addAddresses(unattributed *Cluster) {
-	for _, address := range s.request.Targets.Addresses {
-		options, err := s.optionsOfAddress(address)
-		if err != nil {
-			unattributed.addUnusable(address, ReasonOf(ClientSettings, err))
-			continue
-		}
-		query := &QuorumQuery{Address: address, IsForwarded: options.Dial != nil}
-		s.live = append(s.live, &surveyedCluster{routes: []*route{{options: options, QuorumQuery: query}}})
+// unusableReason returns why the facts about an unusable input are unknown.
+func unusableReason(input source.Unusable) Reason {
+	switch input.Problem {
+	case source.Unavailable:
+		return ReasonOf(NotAvailable, input.Err)
+	case source.CannotConnect:
+		return ReasonOf(ClientSettings, input.Err)
+	default:
+		return fileErrorReason(input.Err)
+	}
+}
+
+// addAddresses adds a cluster to s.live for each address that the user passed.
+func (s *Survey) addAddresses() {
+	for _, cluster := range s.request.Set.Clusters {
+		query := &QuorumQuery{Address: cluster.Address, IsForwarded: cluster.Options.Dial != nil}
+		addressRoute := &route{options: cluster.Options, forwardedBrokers: cluster.Brokers, QuorumQuery: query}
+		s.live = append(s.live, &surveyedCluster{routes: []*route{addressRoute}})
 	}
 }
 
 // queryClusters collects the facts about the clusters in s.live. It assigns logs to their
 // nodes, and returns the results for the logs that belong to none.
-func (s *Survey) queryClusters(logs []*logFile) []*ServerLog {
+func (s *Survey) queryClusters(logs []*source.ServerLog) []*ServerLog {
 	firstRound := s.request.HalfTime()
 	forEachQuery(s.live, func(c *surveyedCluster) { s.contact(c, firstRound) })
 	s.live = mergeAddresses(s.live)
@@ -162,7 +155,7 @@ func (s *Survey) queryClusters(logs []*logFile) []*ServerLog {
 	var group sync.WaitGroup
 	group.Go(func() {
 		for _, log := range remaining {
-			serverLogs = append(serverLogs, &ServerLog{Path: log.path, Errors: s.findErrors(log)})
+			serverLogs = append(serverLogs, &ServerLog{Path: log.Path, Errors: s.findErrors(log)})
 		}
 	})
 
@@ -172,15 +165,6 @@ func (s *Survey) queryClusters(logs []*logFile) []*ServerLog {
 
 	group.Wait()
 	return serverLogs
-}
-
-// optionsOfAddress returns the connection options for an address that the user passed.
-func (s *Survey) optionsOfAddress(address string) (remote.Options, error) {
-	if s.request.OptionsOf != nil {
-		return s.request.OptionsOf(address)
-	}
-	servers, err := remote.ParseAddress(address)
-	return remote.Options{Servers: servers}, err
 }
 
 // newCluster returns a cluster without nodes.
@@ -193,10 +177,8 @@ func (c *Cluster) addUnusable(name string, reason Reason) {
 }
 
 // optionsOf returns the options with which Kafka interprets a configuration file.
-func (s *Survey) optionsOf(file ConfigFile) config.Options {
-	options := file.Options
-	options.Release = s.request.Version.Value
-	options.Overrides = s.request.Overrides
+func (s *Survey) optionsOf(file *source.ConfigFile) config.Options {
+	options := file.Options(s.request.Version.Value, s.request.Overrides...)
 	if file.Process != nil {
 		options.Overrides = slices.Concat(file.Process.Overrides, s.request.Overrides)
 	}
@@ -204,8 +186,8 @@ func (s *Survey) optionsOf(file ConfigFile) config.Options {
 }
 
 // addNodes sets s.nodes. It returns the server logs that belong to none of the nodes.
-func (s *Survey) addNodes() []*logFile {
-	for _, file := range s.request.Configs {
+func (s *Survey) addNodes() []*source.ServerLog {
+	for _, file := range s.request.Set.Configs() {
 		options := s.optionsOf(file)
 		options.Disk = newMetaCache(options.Disk)
 		parsed := ParseConfig(file.Text, options)
@@ -218,14 +200,14 @@ func (s *Survey) addNodes() []*logFile {
 		}
 		node := &surveyedNode{config: parsed}
 		node.HasProcess = file.Process != nil
-		node.log = findServerLog(settings, file.Process)
+		node.log = findServerLog(file, settings.NodeID)
 
 		// Without a meta.properties, the member is identified by its node ID alone.
 		node.member, _ = quorum.MemberOf(settings, "")
 		s.nodes = append(s.nodes, node)
 	}
 
-	logs := s.request.Targets.logs
+	logs := s.request.Set.ServerLogs
 	if len(s.nodes) == 1 && len(logs) == 1 {
 		// A single log is taken to be that of the single node, whatever ID it contains.
 		s.nodes[0].log = logs[0]

@@ -90,7 +90,7 @@ func (s *Survey) examineNode(node *surveyedNode) {
 
 	// Searching a log is expensive, and the errors of a ready node matter only if
 	// [Survey.LookAgain] confirms a problem.
-	node.ServerLog = &ServerLog{Path: node.log.path}
+	node.ServerLog = &ServerLog{Path: node.log.Path}
 	if !node.ready {
 		node.ServerLog.Errors = s.findErrors(node.log)
 	}

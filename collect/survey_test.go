@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // timedConnector ends all requests at the same time, as doctor does.
@@ -150,9 +151,9 @@ func TestAttributeLogs(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			verdict := &config.Verdict{Node: &config.Node{NodeID: 3}}
 			node := &surveyedNode{config: &Config{Verdict: verdict}, ready: test.ready}
-			log := &logFile{isRead: true, tail: test.log}
+			log := source.NewServerLog("server.log", test.log)
 
-			remaining := attributeLogs([]*logFile{log}, []*surveyedNode{node})
+			remaining := attributeLogs([]*source.ServerLog{log}, []*surveyedNode{node})
 			if got := node.log == log; got != test.isAttributed {
 				t.Errorf("log %q is attributed to node 3: %t, want %t", test.log, got, test.isAttributed)
 			}

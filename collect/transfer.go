@@ -10,59 +10,16 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source/nodeconfig"
 )
 
-// storageSettings are the prefixes of the settings that identify a node, locate its
-// directories and its quorum, or decide what it does with its replicas.
-var storageSettings = []string{
-	"process.roles", "node.id", "broker.id",
-	"log.", "metadata.", "remote.log.storage.system.enable",
-	"min.insync.replicas", "unclean.leader.election.enable",
-	"controller.quorum.", "controller.listener.names",
-	"listeners", "advertised.listeners", "listener.security.protocol.map",
-	"inter.broker.", "security.inter.broker.protocol", "unstable.",
-}
-
-// StorageSettings returns the part of a configuration that the checks of disks and the
-// recovery planner need. The result has no secrets. It is built from an allowlist, because
-// a denylist would miss comments, misspelled keys and the settings of plugins.
-//
-// References to config providers are replaced by their values, and overrides become part
-// of the text. Each setting stays on its line, so that findings point into the real file.
+// StorageSettings returns the configuration that consists of [nodeconfig.StorageSettings].
 func (c *Config) StorageSettings() *Config {
-	var text strings.Builder
-	line := 1
-	for _, entry := range c.Node.Props.EffectiveEntries() {
-		if !isStorageSetting(entry.Key) {
-			continue
-		}
-		value, isResolved := c.Node.Text(entry.Key)
-		if !isResolved {
-			continue
-		}
-
-		// Blank lines take the place of everything that was left out.
-		for ; line < entry.KeyPos.Line; line++ {
-			text.WriteString("\n")
-		}
-		fmt.Fprintf(&text, "%s=%s\n", entry.Key, java.EscapeValue(value, java.ToStream))
-		line++
-	}
-	return ParseConfig([]byte(text.String()), config.Options{File: c.Node.File, Release: c.Node.Release})
-}
-
-// isStorageSetting reports whether key is a Kafka setting that matches storageSettings and
-// holds no secret.
-func isStorageSetting(key string) bool {
-	if _, isKnown := release.ConfigKeyReleases(key); !isKnown || release.Sensitive(key) {
-		return false
-	}
-	return slices.ContainsFunc(storageSettings, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
+	return ParseConfig(nodeconfig.StorageSettings(c.Node), config.Options{File: c.Node.File, Release: c.Node.Release})
 }
 
 // CheckInventory returns an error unless a decoded node has directories that

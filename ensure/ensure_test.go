@@ -18,12 +18,11 @@ import (
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
 
@@ -94,9 +93,8 @@ controller.quorum.voters=1@127.0.0.1:9093
 log.dirs=`
 
 	process := &fakeProcess{now: time.Date(2026, time.March, 1, 0, 0, 0, 0, time.UTC)}
-	node, err := ensure.LoadNode(ensure.Config{
-		Text:     []byte(settings + filepath.ToSlash(logDir)),
-		Options:  config.Options{File: "server.properties", Disk: fsx.OS{}},
+	node, err := ensure.LoadNode(ensure.Input{
+		File:     &source.ConfigFile{Name: "server.properties", Text: []byte(settings + filepath.ToSlash(logDir))},
 		Detected: kafkaversion.Result{Release: release.V3_9, From: kafkaversion.Flag},
 		Version:  collect.Observe(release.V3_9),
 	}, process)

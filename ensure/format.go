@@ -96,8 +96,8 @@ func (r *Request) newFormatRequest(stored *collect.Node) (format.Request, error)
 	if err != nil {
 		return format.Request{}, err
 	}
-	file := &r.Node.config
-	settings, warnings, err := nodeconfig.Accept(file.Options.File, version, file.check(version), format.DependsOnKey)
+	input := &r.Node.input
+	settings, warnings, err := nodeconfig.Accept(input.File.Name, version, input.check(version), format.DependsOnKey)
 	r.Env.warn(warnings)
 	if err != nil {
 		return format.Request{}, err
@@ -123,7 +123,7 @@ func (r *Request) newFormatRequest(stored *collect.Node) (format.Request, error)
 // formattingVersion returns the Kafka version whose file layout to write, or an error if
 // that version can only be guessed.
 func (r *Request) formattingVersion(stored *collect.Node) (release.Release, error) {
-	detected := r.Node.config.correctVersionFromLog(stored)
+	detected := r.Node.input.correctVersionFromLog(stored)
 	note, err := detected.RequireForFormatting(r.Format.IsPortableToAnyVersion(), r.CommandLine)
 	if err != nil {
 		return 0, err
@@ -134,10 +134,10 @@ func (r *Request) formattingVersion(stored *collect.Node) (release.Release, erro
 	return detected.Release, nil
 }
 
-// correctVersionFromLog returns the version that the node's metadata log implies, if c.Detected
-// is a guess or does not support the log's metadata.version. Otherwise, it returns c.Detected.
-func (c *Config) correctVersionFromLog(stored *collect.Node) kafkaversion.Result {
-	detected := c.Detected
+// correctVersionFromLog returns the version that the node's metadata log implies, if in.Detected
+// is a guess or does not support the log's metadata.version. Otherwise, it returns in.Detected.
+func (in *Input) correctVersionFromLog(stored *collect.Node) kafkaversion.Result {
+	detected := in.Detected
 	if !stored.MetadataLog.Known() {
 		return detected
 	}
@@ -150,7 +150,7 @@ func (c *Config) correctVersionFromLog(stored *collect.Node) kafkaversion.Result
 		return detected
 	}
 
-	fromDisk := kafkaversion.ForLevel(level, stored.Settings().MetadataLogDir, c.check)
+	fromDisk := kafkaversion.ForLevel(level, stored.Settings().MetadataLogDir, in.check)
 	if fromDisk.From == "" {
 		return detected // no known version supports the level
 	}

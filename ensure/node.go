@@ -10,14 +10,15 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/source/nodeconfig"
 )
 
-// Config is a node's configuration file, and what is known about the Kafka that will read it.
-type Config struct {
-	Text    []byte
-	Options config.Options // for parsing Text, with any overrides; Release is ignored
+// Input identifies the node to prepare, and describes the Kafka that will read its configuration.
+type Input struct {
+	File      *source.ConfigFile
+	Overrides []config.Property
 
 	Detected kafkaversion.Result           // the result of version detection, which may be a guess
 	Version  collect.Fact[release.Release] // the version for the checks: the detected one, or an assumption
@@ -26,16 +27,9 @@ type Config struct {
 	ClassPath    collect.Fact[[]string]
 }
 
-// optionsFor returns the options for parsing the file as the given Kafka version does.
-func (c *Config) optionsFor(version release.Release) config.Options {
-	options := c.Options
-	options.Release = version
-	return options
-}
-
 // check parses the file and returns the problems that the given Kafka version finds in it.
-func (c *Config) check(version release.Release) *config.Verdict {
-	return config.Check(c.Text, c.optionsFor(version))
+func (in *Input) check(version release.Release) *config.Verdict {
+	return in.File.Check(version, in.Overrides...)
 }
 
 // Node is the node that ensure prepares.
@@ -44,7 +38,7 @@ func (c *Config) check(version release.Release) *config.Verdict {
 // that was written long ago. The settings and the version are therefore recorded as
 // assumptions, not as observations of what Kafka will run with.
 type Node struct {
-	config  Config
+	input   Input
 	parsed  *collect.Config
 	version collect.Fact[release.Release]
 }
@@ -52,15 +46,15 @@ type Node struct {
 // LoadNode parses the configuration. It tolerates a file that Kafka appears to reject,
 // because that verdict may be wrong and must not keep a formatted node from starting.
 // The only error is for a file that does not locate the node's data; see [RefuseConfig].
-func LoadNode(file Config, notes Notes) (*Node, error) {
-	version := file.Version
+func LoadNode(input Input, notes Notes) (*Node, error) {
+	version := input.Version
 	if version.Certainty == collect.Observed {
-		assumption := fmt.Sprintf("the node runs Kafka %s (from %s)", version.Value, file.Detected.From)
+		assumption := fmt.Sprintf("the node runs Kafka %s (from %s)", version.Value, input.Detected.From)
 		version = collect.Assume(version.Value, assumption)
 	}
 
-	options := file.optionsFor(version.Value)
-	parsed := collect.ParseConfig(file.Text, options)
+	options := input.File.Options(version.Value, input.Overrides...)
+	parsed := collect.ParseConfig(input.File.Text, options)
 
 	// An unresolved ${...} reference is fatal only in a key that locates the node's data.
 	for _, reference := range parsed.Unresolved {
@@ -75,9 +69,9 @@ func LoadNode(file Config, notes Notes) (*Node, error) {
 				options.File, property.Key, property.Key, property.Value))
 		}
 		options.Overrides = slices.Concat(options.Overrides, inferred)
-		parsed = collect.ParseConfig(file.Text, options)
+		parsed = collect.ParseConfig(input.File.Text, options)
 	}
-	return &Node{config: file, parsed: parsed, version: version}, nil
+	return &Node{input: input, parsed: parsed, version: version}, nil
 }
 
 // Settings returns the node's settings, including those that were inferred from its disks.
@@ -137,8 +131,8 @@ func (n *Node) collect(env *Env, skipUnchangedReplicas bool) *collect.Cluster {
 		Version: n.version,
 		Nodes: []collect.NodeRequest{{
 			Config:       collect.Assume(n.parsed, assumption),
-			UsesJAASFile: n.config.UsesJAASFile,
-			ClassPath:    n.config.ClassPath,
+			UsesJAASFile: n.input.UsesJAASFile,
+			ClassPath:    n.input.ClassPath,
 		}},
 		SkipUnchangedReplicas: skipUnchangedReplicas,
 	})

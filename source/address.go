@@ -4,16 +4,9 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/source/kube"
+	"github.com/kraftctl/kraftctl/source/transport"
 )
-
-// The schemes of addresses, in addition to [remote.Scheme].
-const (
-	SSHScheme        = "ssh://" // ssh://[USER@]HOST[:PORT]/PATH
-	KubernetesScheme = "k8s://" // k8s://NAMESPACE/NAME or k8s://NAMESPACE/pod/NAME
-)
-
-// PodSegment precedes the name in an address of the form k8s://NAMESPACE/pod/NAME.
-const PodSegment = "pod/"
 
 // IsCluster reports whether an argument is the address of a running cluster:
 // kafka://HOST:PORT or k8s://NAMESPACE/NAME. The address may still be invalid.
@@ -24,12 +17,12 @@ func IsCluster(argument string) bool {
 // IsHost reports whether an argument refers to the disks of another machine: ssh://HOST/PATH,
 // or the volumes of a pod. The address may still be invalid.
 func IsHost(argument string) bool {
-	return strings.HasPrefix(argument, SSHScheme) || IsPod(argument)
+	return strings.HasPrefix(argument, transport.Scheme) || IsPod(argument)
 }
 
 // IsKubernetes reports whether an argument refers to a workload or to a pod.
 func IsKubernetes(argument string) bool {
-	return strings.HasPrefix(argument, KubernetesScheme)
+	return strings.HasPrefix(argument, kube.Scheme)
 }
 
 // IsWorkload reports whether an argument has the form k8s://NAMESPACE/NAME.
@@ -39,6 +32,6 @@ func IsWorkload(argument string) bool {
 
 // IsPod reports whether an argument has the form k8s://NAMESPACE/pod/NAME.
 func IsPod(argument string) bool {
-	_, resource, _ := strings.Cut(strings.TrimPrefix(argument, KubernetesScheme), "/")
-	return IsKubernetes(argument) && strings.HasPrefix(resource, PodSegment)
+	_, resource, _ := strings.Cut(strings.TrimPrefix(argument, kube.Scheme), "/")
+	return IsKubernetes(argument) && strings.HasPrefix(resource, kube.PodSegment)
 }

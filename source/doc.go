@@ -1,9 +1,19 @@
-// Package source determines what a command-line argument refers to, so that all commands
-// interpret the same argument in the same way.
+// Package source determines what a command-line argument refers to, and opens it, so that all
+// commands interpret the same argument in the same way.
 //
 // An address is recognized by its scheme; see [IsCluster], [IsHost] and [IsKubernetes].
-// Anything else is a path, which [ClassifyPath] recognizes by its content.
+// Anything else is a path, which is recognized by its content.
 //
-// Package transport runs kraftctl on another machine, and package kafkaversion detects which
-// version of Kafka the arguments are for.
+// An [Opener] holds the user's connection flags and everything that has been opened. A command
+// uses it in one of these ways:
+//
+//   - [Open] accepts any combination of arguments, and returns a [Set] for package collect.
+//   - [Opener.OpenTargets] opens the metadata logs in the arguments, for a command that reads
+//     their records.
+//   - [Opener.ReadConfig] reads a node's configuration file with the permissions of its user.
+//   - [Opener.Connect] returns a client for a running cluster.
+//
+// The packages below source do the work for one kind of argument. Package archive verifies
+// kraftctl's archives, transport runs kraftctl on another machine, and kube reaches pods. Package
+// kafkaversion detects which version of Kafka the arguments are for.
 package source

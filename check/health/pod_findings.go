@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/source/podstatus"
 	"github.com/kraftctl/kraftctl/validate"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
@@ -32,7 +33,7 @@ var ephemeralDataRules = []string{manifest.DataNotOnVolume, validate.DataInPod.S
 // warnAboutEphemeralData amends advice that is harmless for a manifest, but destroys the only
 // copy of the data when it is applied to running pods.
 func warnAboutEphemeralData(findings []finding.Finding, pods []*collect.Pod) {
-	if !slices.ContainsFunc(pods, func(pod *collect.Pod) bool { return pod.State == collect.PodReady }) {
+	if !slices.ContainsFunc(pods, func(pod *collect.Pod) bool { return pod.State == podstatus.Ready }) {
 		return
 	}
 	for i, f := range findings {

@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/source/podstatus"
 )
 
 var podFailed = finding.Register(finding.Rule{
@@ -94,7 +95,7 @@ func checkPods(pods []*collect.Pod) (findings []finding.Finding, notChecked []fi
 func groupUnreadyPods(pods []*collect.Pod) []*podGroup {
 	var groups []*podGroup
 	for _, pod := range pods {
-		if pod.State == collect.PodReady {
+		if pod.State == podstatus.Ready {
 			continue
 		}
 
@@ -116,17 +117,17 @@ func explainPod(pod *collect.Pod) podProblem {
 	describe := "See the events with: " + pod.DescribeCommand
 
 	switch pod.State {
-	case collect.PodExited:
+	case podstatus.Exited:
 		return explainExit(pod)
-	case collect.PodUnscheduled:
+	case podstatus.Unscheduled:
 		return podProblem{rule: podFailed, summary: "scheduling failed", evidence: []string{pod.Message}, fix: describe}
-	case collect.PodBlocked:
+	case podstatus.Blocked:
 		summary := fmt.Sprintf("container %s cannot be created (%s)", pod.Container, pod.Reason)
 		if pod.Container == "" {
 			summary = fmt.Sprintf("Kubernetes cannot create the containers (%s)", pod.Reason)
 		}
 		return podProblem{rule: podFailed, summary: summary, evidence: []string{pod.Message}, fix: describe}
-	case collect.PodAbsent:
+	case podstatus.Absent:
 		return podProblem{
 			rule:    podNotReady,
 			summary: "not found",
@@ -134,7 +135,7 @@ func explainPod(pod *collect.Pod) podProblem {
 				"pods.",
 			fix: "See the StatefulSet's replica count and the events with: " + pod.DescribeCommand,
 		}
-	case collect.PodTerminating:
+	case podstatus.Terminating:
 		return podProblem{rule: podNotReady, summary: "terminating", fix: "Wait until the pod has been replaced."}
 	default:
 		return explainSlowStart(pod)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/source/podstatus"
 )
 
 func TestCheckPodsNamesTheCause(t *testing.T) {
@@ -13,14 +14,14 @@ func TestCheckPodsNamesTheCause(t *testing.T) {
 		noMetaLogged = "[2026-01-31 12:00:00,000] ERROR Exiting Kafka due to fatal exception (kafka.Kafka$)\n" +
 			"java.lang.RuntimeException: No readable meta.properties files found.\n"
 	)
-	ensure := collect.Pod{
+	ensure := collect.Pod{Status: podstatus.Status{
 		Container:   "ensure",
 		IsInit:      true,
 		RunsEnsure:  true,
 		ExitCode:    2, // ensure refuses; it exits with 1 while it waits
 		ClaimMounts: []string{"/data"},
-	}
-	kafka := collect.Pod{Container: "kafka", ExitCode: 1}
+	}}
+	kafka := collect.Pod{Status: podstatus.Status{Container: "kafka", ExitCode: 1}}
 
 	tests := []struct {
 		name   string
@@ -84,13 +85,14 @@ func TestCheckPodsNamesTheCause(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			pod := test.pod
 			pod.Name = "kafka-0"
-			pod.State = collect.PodExited
+			pod.State = podstatus.Exited
 			if test.change != nil {
 				test.change(&pod)
 			}
 			pod.SetLog(test.log, nil)
 
-			findings, _ := checkPods([]*collect.Pod{&pod, {Name: "kafka-1", State: collect.PodReady}})
+			ready := collect.Pod{Status: podstatus.Status{Name: "kafka-1", State: podstatus.Ready}}
+			findings, _ := checkPods([]*collect.Pod{&pod, &ready})
 			if len(findings) != 1 {
 				t.Fatalf("checkPods() = %v, want 1 finding", findings)
 			}

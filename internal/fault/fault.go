@@ -6,6 +6,7 @@ package fault
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 )
 
 // Kind classifies an error. Its value is the exit code of the process.
@@ -65,4 +66,43 @@ func As(target any, code Kind, err error, hint string) bool {
 	}
 	*dst = &Error{Code: code, Err: err, Hint: hint}
 	return true
+}
+
+// AsUsage wraps err in an [Error] for invalid arguments or configuration. It returns nil if
+// err is nil. If hint is empty and err already has a kind, it returns err.
+func AsUsage(err error, hint string) error {
+	if err == nil {
+		return nil
+	}
+	if _, hasKind := errors.AsType[*Error](err); hasKind && hint == "" {
+		return err
+	}
+	return &Error{Code: Usage, Err: err, Hint: hint}
+}
+
+// Join combines errs into one error with the highest exit code and the last hint. It
+// returns nil if errs is empty.
+func Join(errs []error) error {
+	if len(errs) == 0 {
+		return nil
+	}
+
+	joined := &Error{Err: errors.Join(errs...)}
+	for _, err := range errs {
+		joined.Code = max(joined.Code, KindOf(err))
+		if classified, ok := errors.AsType[*Error](err); ok && classified.Hint != "" {
+			joined.Hint = classified.Hint
+		}
+	}
+	return joined
+}
+
+// FlagFileError returns the error for a failure to access the file that a flag names. verb is
+// the operation that failed, such as "read". If err is an [fs.PathError] for that file, only
+// its cause is kept, so that the message contains the path once.
+func FlagFileError(verb, flag, file string, err error) error {
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok && pathErr.Path == file {
+		err = pathErr.Err
+	}
+	return fmt.Errorf("cannot %s %s file %s: %w", verb, flag, file, err)
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/metaprops"
-	"github.com/kraftctl/kraftctl/rescue/archive"
+	"github.com/kraftctl/kraftctl/source/archive"
 )
 
 // maxAttempts limits how often Take reads the files of a node. A few attempts suffice,

@@ -12,8 +12,8 @@ import (
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/testkit/crash"
-	"github.com/kraftctl/kraftctl/rescue/archive"
 	"github.com/kraftctl/kraftctl/rescue/backup"
+	"github.com/kraftctl/kraftctl/source/archive"
 )
 
 const backupPath = "/out/b.tar.zst"

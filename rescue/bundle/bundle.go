@@ -14,7 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/rescue/archive"
+	"github.com/kraftctl/kraftctl/source/archive"
 )
 
 const (

@@ -21,7 +21,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/record"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/rescue/archive"
+	"github.com/kraftctl/kraftctl/source/archive"
 )
 
 const (
@@ -157,7 +157,7 @@ func newBroker(t *testing.T, size brokerSize) (*testDisk, string) {
 }
 
 // roundTrip writes an archive and reads it again.
-func roundTrip(t *testing.T, request Request) (*Collection, *archive.Archive) {
+func roundTrip(t *testing.T, request Request) (*collect.Collection, *archive.Archive) {
 	t.Helper()
 	request.Version = collect.Observe(release.Newest())
 	var written bytes.Buffer
@@ -171,7 +171,7 @@ func roundTrip(t *testing.T, request Request) (*Collection, *archive.Archive) {
 	}
 	t.Cleanup(func() { _ = opened.Close() })
 
-	collection, err := Read(opened.FS, &opened.Manifest, "test")
+	collection, err := collect.ReadCollection(opened.FS, &opened.Manifest, "test")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -188,9 +188,9 @@ func fileNames(opened *archive.Archive) string {
 }
 
 // replicasOf returns the replicas in the only log directory of a collection.
-func replicasOf(t *testing.T, collection *Collection) []*collect.Replica {
+func replicasOf(t *testing.T, collection *collect.Collection) []*collect.Replica {
 	t.Helper()
-	dirs := collection.Inventory().Directories
+	dirs := InventoryOf(collection).Directories
 	if len(dirs) != 1 {
 		t.Fatalf("the inventory has %d directories, want 1", len(dirs))
 	}
@@ -200,7 +200,7 @@ func replicasOf(t *testing.T, collection *Collection) []*collect.Replica {
 // readFacts returns the text of the archive's facts file, which describes the node in JSON.
 func readFacts(t *testing.T, opened *archive.Archive) string {
 	t.Helper()
-	facts, err := fs.ReadFile(opened.FS, factsName)
+	facts, err := fs.ReadFile(opened.FS, collect.CollectionFactsName)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -265,7 +265,7 @@ func TestReadsOnlyTheEndOfEachLog(t *testing.T) {
 		t.Errorf("opened %d old segments, want none", count)
 	}
 
-	want := "meta.properties 00000000000000000000.index " + firstSegment + " " + factsName
+	want := "meta.properties 00000000000000000000.index " + firstSegment + " " + collect.CollectionFactsName
 	if got := fileNames(opened); got != want {
 		t.Errorf("files = %q, want %q", got, want)
 	}
@@ -311,7 +311,7 @@ func TestWriteOmitsMetadataLogOnFailedDisk(t *testing.T) {
 	if collection.LogError == "" {
 		t.Error("LogError is empty, want the I/O error")
 	}
-	if got := len(collection.Inventory().Directories); got != 1 {
+	if got := len(InventoryOf(collection).Directories); got != 1 {
 		t.Errorf("the inventory has %d directories, want 1", got)
 	}
 }
@@ -384,7 +384,7 @@ func TestInventoryIsCompleteOnlyWithAllConfiguredDirectories(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			collection, _ := roundTrip(t, test.request)
-			got := collection.Inventory()
+			got := InventoryOf(collection)
 			if got.IsComplete != test.wantComplete {
 				t.Errorf("IsComplete = %t, want %t", got.IsComplete, test.wantComplete)
 			}
@@ -405,7 +405,7 @@ func TestReadRejectsHostileFacts(t *testing.T) {
 		"no node":            `{"nodes":[]}`,
 		"null":               `null`,
 		"truncated":          valid[:len(valid)/2],
-		"too large":          valid + strings.Repeat(" ", maxFactsSize),
+		"too large":          valid + strings.Repeat(" ", 64<<20),
 		"unknown key":        replace(`"partial"`, `"future"`),
 		"unlisted directory": replace(`"path":"`, `"path":"/other`),
 		"null replica":       replace(`"replicas":[`, `"replicas":[null,`),
@@ -420,8 +420,9 @@ func TestReadRejectsHostileFacts(t *testing.T) {
 
 	for name, facts := range factsByDefect {
 		t.Run(name, func(t *testing.T) {
-			files := fstest.MapFS{factsName: {Data: []byte(facts)}}
-			if _, err := Read(files, &archive.Manifest{Details: json.RawMessage("{}")}, "test"); err == nil {
+			files := fstest.MapFS{collect.CollectionFactsName: {Data: []byte(facts)}}
+			manifest := &archive.Manifest{Details: json.RawMessage("{}")}
+			if _, err := collect.ReadCollection(files, manifest, "test"); err == nil {
 				t.Error("Read accepted the facts, want an error")
 			}
 		})

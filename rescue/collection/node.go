@@ -73,7 +73,7 @@ func readUnconfiguredNode(request Request) (*collect.Node, error) {
 	node := collect.NodeOfDirectories(dirs, request.Version.Value, nil)
 	if metadataDir == nil {
 		// The default depends on the order of request.Directories. Use the first directory
-		// in sorted order instead, as Read does for the same archive.
+		// in sorted order instead, as the reader does for the same archive.
 		node.Settings().MetadataLogDir = node.Directories[0].Path
 	}
 	return node, nil

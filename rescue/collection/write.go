@@ -15,7 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/rescue/archive"
+	"github.com/kraftctl/kraftctl/source/archive"
 )
 
 // fileMode is the mode of the log files and the facts file in a collection.
@@ -42,7 +42,7 @@ func (r *Request) logDirectories() []string {
 
 // Write collects a node and writes the archive to w. The node may be running. After an
 // error, whatever was written must be discarded.
-func Write(w io.Writer, request Request) (*Collection, error) {
+func Write(w io.Writer, request Request) (*collect.Collection, error) {
 	wasRunning, err := IsRunning(request.Disk, request.logDirectories())
 	if err != nil {
 		return nil, err
@@ -63,8 +63,8 @@ func Write(w io.Writer, request Request) (*Collection, error) {
 		dir.ReadSegmentCatalogs(request.Disk)
 	}
 
-	collection := &Collection{Time: request.Time.UTC(), Version: request.Version, Node: node}
-	facts, err := collection.encodeFacts()
+	collection := &collect.Collection{Time: request.Time.UTC(), Version: request.Version, Node: node}
+	facts, err := encodeFacts(collection)
 	if err != nil {
 		return nil, err
 	}
@@ -82,14 +82,14 @@ func Write(w io.Writer, request Request) (*Collection, error) {
 		collection.LogError = err.Error()
 	}
 
-	if err := writeArchive(w, request, log.files, facts, collection.Details); err != nil {
+	if err := writeArchive(w, request, log.files, facts, collection.CollectionDetails); err != nil {
 		return nil, err
 	}
 	return collection, checkNotStarted(request, wasRunning)
 }
 
 // encodeFacts returns the contents of the facts file: a cluster with c's node as JSON.
-func (c *Collection) encodeFacts() ([]byte, error) {
+func encodeFacts(c *collect.Collection) ([]byte, error) {
 	return json.Marshal(&collect.Cluster{
 		Time:    c.Time,
 		Version: c.Version,
@@ -99,8 +99,14 @@ func (c *Collection) encodeFacts() ([]byte, error) {
 }
 
 // writeArchive writes an archive of logFiles and the facts file to w.
-func writeArchive(w io.Writer, request Request, logFiles archive.Files, facts []byte, details Details) error {
-	factsFile := archive.File{Name: factsName, Mode: fileMode, Content: inputfs.Bytes(facts, request.Time)}
+func writeArchive(
+	w io.Writer, request Request, logFiles archive.Files, facts []byte, details collect.CollectionDetails,
+) error {
+	factsFile := archive.File{
+		Name:    collect.CollectionFactsName,
+		Mode:    fileMode,
+		Content: inputfs.Bytes(facts, request.Time),
+	}
 	files := slices.Concat(logFiles, archive.Files{factsFile})
 
 	_, err := archive.Write(w, archive.Collection, request.Tool, request.Time, files, details)

@@ -14,9 +14,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/rescue/archive"
 	"github.com/kraftctl/kraftctl/rescue/bundle"
 	"github.com/kraftctl/kraftctl/rescue/export"
+	"github.com/kraftctl/kraftctl/source/archive"
 )
 
 // recordsWithSecrets returns the records of a cluster with a sensitive broker configuration,

@@ -7,8 +7,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
-	"github.com/kraftctl/kraftctl/rescue/archive"
 	"github.com/kraftctl/kraftctl/rescue/backup"
+	"github.com/kraftctl/kraftctl/source/archive"
 )
 
 // This file checks that an archive is a backup that can be restored.

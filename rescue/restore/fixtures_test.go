@@ -16,9 +16,9 @@ import (
 	"github.com/kraftctl/kraftctl/internal/testkit/crash"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
-	"github.com/kraftctl/kraftctl/rescue/archive"
 	"github.com/kraftctl/kraftctl/rescue/backup"
 	"github.com/kraftctl/kraftctl/rescue/restore"
+	"github.com/kraftctl/kraftctl/source/archive"
 )
 
 const (

@@ -15,9 +15,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
-	"github.com/kraftctl/kraftctl/rescue/archive"
 	"github.com/kraftctl/kraftctl/rescue/backup"
 	"github.com/kraftctl/kraftctl/rescue/restore"
+	"github.com/kraftctl/kraftctl/source/archive"
 )
 
 // A restore adds these margins to the producer IDs and the epochs in the backup.

@@ -6,9 +6,9 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/rescue/archive"
 	"github.com/kraftctl/kraftctl/rescue/backup"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
+	"github.com/kraftctl/kraftctl/source/archive"
 )
 
 // SameNode is the value of [Options.Node] that selects the node that was backed up.

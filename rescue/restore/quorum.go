@@ -10,8 +10,8 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/rescue/archive"
 	"github.com/kraftctl/kraftctl/rescue/backup"
+	"github.com/kraftctl/kraftctl/source/archive"
 )
 
 // Role is the role that the restored node will have in the metadata quorum.

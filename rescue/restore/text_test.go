@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/rescue/archive"
 	"github.com/kraftctl/kraftctl/rescue/backup"
 	"github.com/kraftctl/kraftctl/rescue/restore"
+	"github.com/kraftctl/kraftctl/source/archive"
 )
 
 func TestTextOfDryRun(t *testing.T) {

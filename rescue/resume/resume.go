@@ -44,8 +44,8 @@ type Request struct {
 	Plan    *recovery.Plan // from [planfile.ReadTrusted]
 	SeedDir string         // the directory of the recovered log, which exists only on the first node
 
-	Node   *config.Node  // the settings in Config, which Kafka must accept
-	Config ensure.Config // for the checks and the formatting that precede a start
+	Node   *config.Node // the settings in Config, which Kafka must accept
+	Config ensure.Input // for the checks and the formatting that precede a start
 
 	Wait   time.Duration // how long to wait for elections and replication
 	DryRun bool

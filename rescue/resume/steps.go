@@ -6,7 +6,6 @@ import (
 	"os"
 	"time"
 
-	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
@@ -14,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // nodeRecovery performs the steps of a recovery on the machine of one node.
@@ -119,7 +119,7 @@ func (r *nodeRecovery) nextTurn(ctx context.Context) (*recovery.Machine, *recove
 
 	// Kafka locks its directories only some seconds after its process has started.
 	if !machine.Running {
-		machine.Running = collect.HasProcess(r.configFile, r.node.MetadataLogDir)
+		machine.Running = source.HasProcess(r.configFile, r.node.MetadataLogDir)
 	}
 
 	// If this run has installed the log, no other plan can have replaced it.

@@ -11,7 +11,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/source"
 )
 
 const (
@@ -40,7 +39,7 @@ type sshEndpoint struct {
 func parseSSH(address string) (Endpoint, error) {
 	const hint = "use the form ssh://[USER@]HOST[:PORT]/PATH, such as ssh://kafka1/etc/kafka/server.properties"
 
-	authority, path, _ := strings.Cut(strings.TrimPrefix(address, source.SSHScheme), "/")
+	authority, path, _ := strings.Cut(strings.TrimPrefix(address, Scheme), "/")
 	if user, _, _ := splitUser(authority); strings.Contains(user, ":") {
 		// The message omits the address, because the address contains a password.
 		return nil, fault.New(fault.Usage, "remove the password, and use an SSH key or agent",

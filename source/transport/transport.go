@@ -64,7 +64,10 @@ type Endpoint interface {
 	ExplainClientError(exitCode int, stderr string) *Error
 }
 
-// Parse returns the endpoint of an argument that begins with [source.SSHScheme].
+// Scheme begins an address of the form ssh://[USER@]HOST[:PORT]/PATH.
+const Scheme = "ssh://"
+
+// Parse returns the endpoint of an argument that begins with [Scheme].
 func Parse(address string) (Endpoint, error) {
 	return parseSSH(address)
 }

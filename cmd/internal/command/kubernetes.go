@@ -1,13 +1,14 @@
 package command
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/kube"
 	"github.com/kraftctl/kraftctl/source"
+	"github.com/kraftctl/kraftctl/source/kube"
 )
 
 // multiVolumeCommands lists the commands for which k8s://NAMESPACE/NAME stands for the
@@ -30,7 +31,9 @@ func acceptKubernetesAddresses(app *cli.App, cmd *cobra.Command) {
 
 	switch {
 	case slices.Contains(multiVolumeCommands, cmd.CommandPath()):
-		resolveBeforeRun(cmd, app.ExpandWorkloads)
+		resolveBeforeRun(cmd, func(args []string) ([]string, error) {
+			return expandWorkloads(app, args)
+		})
 	case isInspectCommand(cmd):
 		resolveBeforeRun(cmd, func(args []string) ([]string, error) {
 			return resolveSinglePods(app, args)
@@ -67,8 +70,8 @@ func resolveSinglePods(app *cli.App, args []string) ([]string, error) {
 		if !source.IsWorkload(arg) {
 			continue
 		}
-		address, point := cli.SplitPoint(arg)
-		workload, err := app.FindWorkload(address)
+		address, point := source.SplitPoint(arg)
+		workload, err := app.Opener.FindWorkload(address)
 		if err != nil {
 			return nil, err
 		}
@@ -83,4 +86,51 @@ func resolveSinglePods(app *cli.App, args []string) ([]string, error) {
 		}
 	}
 	return resolved, nil
+}
+
+// expandWorkloads replaces each k8s://NAMESPACE/NAME in args with the addresses of its pods,
+// and reads their volumes. It leaves out the pods without data, with a warning.
+func expandWorkloads(app *cli.App, args []string) ([]string, error) {
+	var expanded []string
+	var workloadPods []string // the pods that the user has not named individually
+	for _, arg := range args {
+		if !source.IsWorkload(arg) {
+			expanded = append(expanded, arg)
+			continue
+		}
+		workload, err := app.Opener.FindWorkload(arg)
+		if err != nil {
+			return nil, err
+		}
+		pods := source.PodAddresses(workload)
+		expanded = append(expanded, pods...)
+		workloadPods = append(workloadPods, pods...)
+	}
+	if len(workloadPods) == 0 {
+		return args, nil
+	}
+
+	if err := app.Opener.FetchHosts(expanded); err != nil {
+		return nil, err
+	}
+	return dropEmptyPods(app, expanded, workloadPods)
+}
+
+// dropEmptyPods returns addresses without those of optionalPods that have no Kafka data, and
+// warns about each of these pods. It returns a usage error if no address remains.
+func dropEmptyPods(app *cli.App, addresses, optionalPods []string) ([]string, error) {
+	var kept []string
+	for _, address := range addresses {
+		if slices.Contains(optionalPods, address) && app.Collections.IsEmptyPod(address) {
+			app.Warn(errors.New(address+" has no volume with a formatted log directory"),
+				"Continuing without this pod.")
+			continue
+		}
+		kept = append(kept, address)
+	}
+	if len(kept) == 0 {
+		return nil, cli.UsageError(errors.New("none of the pods has a volume with a formatted log directory"),
+			"run 'kraftctl doctor' with the same address to find out why")
+	}
+	return kept, nil
 }

@@ -124,7 +124,7 @@ func (inv *invocation) runCommand() int {
 func (inv *invocation) parseArgs(root *cobra.Command) (selected *cobra.Command, operands []string, err error) {
 	args := inv.args
 	if inv.tool().expandsArgFiles {
-		args, err = expandArgFiles(args, inv.ReadFile)
+		args, err = expandArgFiles(args, inv.Opener.ReadFile)
 		if err != nil {
 			return root, nil, err
 		}

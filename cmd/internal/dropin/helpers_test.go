@@ -52,6 +52,9 @@ func (tl tool) run(args ...string) result {
 		app.Rand = tl.random
 	}
 
+	app, end := app.Scope()
+	defer end()
+
 	exitCode, isTool := dropin.Run(app, tl.name, args)
 	if !isTool {
 		panic("unknown tool " + tl.name)

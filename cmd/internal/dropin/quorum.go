@@ -53,13 +53,13 @@ func (inv *invocation) quorumCommand() *cobra.Command {
 func (q *quorumTool) connect() (*remote.Cluster, *quorum.Status, error) {
 	options := remote.Options{Servers: slices.Concat(q.brokers, q.controllers)}
 	if q.configPath != "" {
-		settings, err := q.ClientSettings(q.configPath)
+		settings, err := q.Opener.ClientSettings(q.configPath)
 		if err != nil {
 			return nil, nil, err
 		}
 		options.Use(settings)
 	}
-	cluster, err := q.Connect(options)
+	cluster, err := q.Opener.Connect(options)
 	if err != nil {
 		return nil, nil, err
 	}

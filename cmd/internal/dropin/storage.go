@@ -121,7 +121,7 @@ func (inv *invocation) withNodeConfig(cmd *cobra.Command, run func(node *config.
 // needsJavaError if a value that affects formatting comes from a third-party config provider,
 // which is a Java class.
 func (inv *invocation) readNodeConfig(path string) (*config.Node, error) {
-	file, err := inv.ReadConfig(path)
+	file, err := inv.Opener.ReadConfig(path)
 	if err != nil {
 		return nil, err
 	}

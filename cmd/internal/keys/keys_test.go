@@ -15,7 +15,6 @@ import (
 // the timeline's HTML page.
 var nonReportPaths = []string{
 	"cmd/internal/gen/",
-	"cmd/internal/kube/",
 	"cmd/internal/output/ci.go",
 	"collect/",
 	"check/start/decide.go",
@@ -39,6 +38,8 @@ var nonReportPaths = []string{
 	"kraft/remote/token_endpoint.go",
 	"kraft/remote/transactions.go",
 	"rescue/export/",
+	"source/kube/",
+	"source/podstatus/",
 	"validate/baseline.go",
 }
 

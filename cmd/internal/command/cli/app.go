@@ -4,10 +4,10 @@ import (
 	"crypto/rand"
 	"io"
 	"os"
-	"slices"
 	"time"
 
-	"github.com/kraftctl/kraftctl/internal/inputfs"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // App is the environment in which a command runs. Commands use it instead of global
@@ -36,16 +36,14 @@ type App struct {
 	Output   string    // the value of --output
 	Progress *progress // nil unless standard error is a terminal
 
-	remote remoteFlags // the flags for connecting to a running cluster
-	hosts  hostFlags   // the flags for reading the disks of other machines
+	// Opener opens the arguments, and Collections decodes the collections among them. Both belong
+	// to the current scope; see [App.Scope].
+	Opener      *source.Opener
+	Collections *collect.Collections
 
-	// closers and archives belong to the current scope; see [App.Scope]. closers is a
-	// pointer so that copies of the App within one scope add to the same list.
-	closers  *[]io.Closer
-	archives map[string]*openedArchive // by path or address
-
-	replicaSpool *inputfs.Spool   // nil unless SpillReplicas was called
-	kubernetes   *kubernetesState // created by the outermost scope, and shared by nested ones
+	// allowHelpers is true once the user has agreed to helper containers, with a flag or at a
+	// prompt. All scopes share it.
+	allowHelpers *bool
 
 	verbose *verboseLog // nil without --verbose
 
@@ -74,25 +72,12 @@ func System() *App {
 // Port-forwards are shared by nested scopes, and end with the outermost one.
 func (app *App) Scope() (scope *App, end func()) {
 	scope = new(*app)
-	scope.closers = new([]io.Closer)
-	scope.archives = map[string]*openedArchive{}
-
-	isOutermost := scope.kubernetes == nil
-	if isOutermost {
-		scope.kubernetes = &kubernetesState{}
+	if isOutermost := app.Opener == nil; isOutermost {
+		scope.allowHelpers = new(bool)
+		scope.Opener, end = source.NewOpener(scope.sourceEnv())
+	} else {
+		scope.Opener, end = app.Opener.Scope(scope.sourceEnv())
 	}
-
-	return scope, func() {
-		for _, closer := range slices.Backward(*scope.closers) {
-			_ = closer.Close() // nothing was written, so no data can be lost
-		}
-		if isOutermost {
-			scope.kubernetes.closeForwards()
-		}
-	}
-}
-
-// closeWithScope arranges for closer to be closed at the end of the current scope.
-func (app *App) closeWithScope(closer io.Closer) {
-	*app.closers = append(*app.closers, closer)
+	scope.Collections = collect.NewCollections(scope.Opener)
+	return scope, end
 }

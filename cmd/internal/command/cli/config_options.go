@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
+	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/nodeconfig"
 )
 
@@ -19,8 +20,8 @@ type ConfigOptions struct {
 	File         string // the value of --config, or the command's argument
 	KafkaVersion string // the value of --kafka-version; empty to detect the version
 
-	overrides Overrides      // the values of --set
-	cached    *Configuration // nil until Read has succeeded
+	overrides Overrides          // the values of --set
+	cached    *source.ConfigFile // nil until Read has succeeded
 }
 
 // Register adds the flags to cmd. It also sets cmd.Args and cmd.PreRunE, so that the file
@@ -38,7 +39,7 @@ func (o *ConfigOptions) Register(cmd *cobra.Command) {
 			return nil
 		}
 		if o.File != "" {
-			return MultipleConfigsError([]string{o.File, args[0]})
+			return source.MultipleConfigsError([]string{o.File, args[0]})
 		}
 		return cmd.Flags().Set("config", args[0])
 	}
@@ -46,13 +47,13 @@ func (o *ConfigOptions) Register(cmd *cobra.Command) {
 
 // Read returns the configuration file and the overrides. The file is read only once,
 // because it can be a pipe.
-func (o *ConfigOptions) Read(app *App) (*Configuration, []config.Property, error) {
+func (o *ConfigOptions) Read(app *App) (*source.ConfigFile, []config.Property, error) {
 	overrides, err := o.overrides.Properties()
 	if err != nil {
 		return nil, nil, err
 	}
 	if o.cached == nil {
-		o.cached, err = app.ReadConfig(o.File)
+		o.cached, err = app.Opener.ReadConfig(o.File)
 		if err != nil {
 			return nil, nil, err
 		}

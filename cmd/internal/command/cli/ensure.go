@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/ensure"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/rescue/resume"
+	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
 
@@ -20,7 +21,7 @@ func (app *App) EnsureEnv() ensure.Env {
 		Now:              app.Now,
 		After:            time.After,
 		Rand:             app.Rand,
-		Connector:        app,
+		Connector:        app.Opener,
 		Notes:            app.Notes(),
 		Interruptible:    withInterrupt,
 		OverlapDiskReads: app.OverlapDiskReads,
@@ -32,20 +33,19 @@ func (app *App) ResumeEnv() resume.Env {
 	return resume.Env{Ensure: app.EnsureEnv(), Notes: app.Notes(), Hostname: os.Hostname}
 }
 
-// EnsureConfig combines a node's configuration with what the environment reveals about the
+// EnsureInput combines a node's configuration with what the environment reveals about the
 // Kafka that will read it.
-func (app *App) EnsureConfig(
-	file *Configuration, overrides []config.Property, detected kafkaversion.Result,
-) ensure.Config {
-	version := VersionFact(detected, []*Configuration{file}, overrides)
-	options := file.Options(version.Value, overrides...)
-	return ensure.Config{
-		Text:         file.Text,
-		Options:      options,
+func (app *App) EnsureInput(
+	file *source.ConfigFile, overrides []config.Property, detected kafkaversion.Result,
+) ensure.Input {
+	version := VersionFact(detected, []*source.ConfigFile{file}, overrides)
+	return ensure.Input{
+		File:         file,
+		Overrides:    overrides,
 		Detected:     detected,
 		Version:      version,
 		UsesJAASFile: app.UsesJAASFile(),
-		ClassPath:    app.ClassPath(options.File, version.Value),
+		ClassPath:    app.ClassPath(file.Name, version.Value),
 	}
 }
 

@@ -7,9 +7,8 @@ import (
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
 
@@ -19,7 +18,7 @@ import (
 // VersionFact returns the Kafka version that was detected. If detection failed, it assumes
 // the newest version that accepts all of the files.
 func VersionFact(
-	detected kafkaversion.Result, files []*Configuration, overrides []config.Property,
+	detected kafkaversion.Result, files []*source.ConfigFile, overrides []config.Property,
 ) collect.Fact[release.Release] {
 	if detected.Guess == "" {
 		return collect.Observe(detected.Release)
@@ -31,9 +30,9 @@ func VersionFact(
 
 // newestAcceptingVersion returns the newest Kafka version that accepts all of the files. If
 // no version does, it returns the newest version.
-func newestAcceptingVersion(files []*Configuration, overrides []config.Property) release.Release {
+func newestAcceptingVersion(files []*source.ConfigFile, overrides []config.Property) release.Release {
 	for _, version := range slices.Backward(release.All()) {
-		isRejected := func(file *Configuration) bool { return file.Check(version, overrides...).Refusal != nil }
+		isRejected := func(file *source.ConfigFile) bool { return file.Check(version, overrides...).Refusal != nil }
 		if !slices.ContainsFunc(files, isRejected) {
 			return version
 		}
@@ -66,10 +65,4 @@ func (app *App) ClassPath(configFile string, version release.Release) collect.Fa
 		Message: fmt.Sprintf("cannot find the libs directory of Apache Kafka %s", version),
 		Hint:    "set KAFKA_HOME to the Kafka installation",
 	})
-}
-
-// ClusterState fetches the current metadata from the controllers. It implements
-// [collect.Connector].
-func (app *App) ClusterState(controllers remote.Options) (*image.Image, error) {
-	return FetchState(app, controllers)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/internal/encode"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -126,4 +127,9 @@ func NewFile(path string, hasSecrets bool, write func(io.Writer) error) error {
 // Renderer returns the renderer for findings that are printed on standard output.
 func (app *App) Renderer() output.Renderer {
 	return output.Renderer{Colored: output.Colored(app.Out, app.LookupEnv)}
+}
+
+// FormatPosition formats a position as FILE:LINE, or as FILE if line is 0.
+func FormatPosition(file string, line int) string {
+	return finding.Place{File: file, Line: line}.String()
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // This file selects a range of a metadata log from flags and DIR@POINT arguments.
@@ -15,9 +16,9 @@ import (
 // the whole log.
 func RegisterRange(app *App, cmd *cobra.Command, r *metalog.Range) {
 	*r = metalog.Whole()
-	add := func(name, usage string, apply func(*metalog.Range, Point)) {
+	add := func(name, usage string, apply func(*metalog.Range, source.Point)) {
 		RegisterFunc(cmd, name, usage, func(value string) error {
-			point, err := ParsePoint(value, app.Now())
+			point, err := source.ParsePoint(value, app.Now())
 			if err != nil {
 				return err
 			}
@@ -33,7 +34,7 @@ func RegisterRange(app *App, cmd *cobra.Command, r *metalog.Range) {
 }
 
 // setStart makes r start at p.
-func setStart(r *metalog.Range, p Point) {
+func setStart(r *metalog.Range, p source.Point) {
 	if p.IsTime {
 		r.FromTime = p.Value
 	} else {
@@ -42,7 +43,7 @@ func setStart(r *metalog.Range, p Point) {
 }
 
 // setEnd makes r end at p, inclusively.
-func setEnd(r *metalog.Range, p Point) {
+func setEnd(r *metalog.Range, p source.Point) {
 	if p.IsTime {
 		r.ToTime = p.Value
 	} else {
@@ -51,7 +52,7 @@ func setEnd(r *metalog.Range, p Point) {
 }
 
 // narrowTo limits r to one offset, or to the second that starts at a time.
-func narrowTo(r *metalog.Range, p Point) {
+func narrowTo(r *metalog.Range, p source.Point) {
 	end := p
 	if p.IsTime {
 		end.Value += time.Second.Milliseconds() - 1 // the end is inclusive
@@ -65,13 +66,13 @@ func narrowTo(r *metalog.Range, p Point) {
 func ApplyEndPoints(app *App, r *metalog.Range, args []string) ([]string, error) {
 	paths := make([]string, len(args))
 	for i, arg := range args {
-		path, point := SplitPoint(arg)
+		path, point := source.SplitPoint(arg)
 		paths[i] = path
 		if point == "" {
 			continue
 		}
 
-		p, err := ParsePoint(point, app.Now())
+		p, err := source.ParsePoint(point, app.Now())
 		if err != nil {
 			return nil, UsageError(fmt.Errorf("%s: invalid log position %q: %w", arg, point, err), "")
 		}

@@ -2,14 +2,13 @@ package cli
 
 import (
 	"context"
+	"io"
 	"os"
 	"os/signal"
 	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
-
-	"github.com/kraftctl/kraftctl/cmd/internal/kube"
 )
 
 // This file handles Ctrl-C and SIGTERM.
@@ -43,7 +42,7 @@ func withInterrupt(parent context.Context) (ctx context.Context, stop context.Ca
 // closeOnSignal closes a forwarder before Ctrl-C or SIGTERM ends the process. If the command
 // handles the signal itself, the forwarder stays open until the command returns. The
 // caller must call stop to remove the handler.
-func closeOnSignal(forwarder *kube.Forwarder) (stop func()) {
+func closeOnSignal(forwarder io.Closer) (stop func()) {
 	signals := make(chan os.Signal, 1)
 	for _, sig := range []os.Signal{os.Interrupt, syscall.SIGTERM} {
 		if !signal.Ignored(sig) {

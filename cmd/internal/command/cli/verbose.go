@@ -3,7 +3,6 @@ package cli
 import (
 	"fmt"
 	"io"
-	"strings"
 	"sync"
 
 	"github.com/spf13/cobra"
@@ -58,25 +57,6 @@ func (app *App) RegisterVerbose(root *cobra.Command) {
 		log := &verboseLog{out: app.rawErr}
 		log.stopObserving = fsx.ObserveReads(func(name string) { log.printf("reading %s", name) })
 		app.verbose = log
-		app.closeWithScope(log)
+		app.Opener.CloseWithScope(log)
 	}
-}
-
-// logDial logs an attempt to connect to a server. address is the address that was dialed,
-// which can differ from the server's own, as with --resolve.
-func (app *App) logDial(server, address string, err error) {
-	destination := server
-	if address != server {
-		destination += " at " + address
-	}
-	if err != nil {
-		app.verbose.printf("could not connect to %s (%v)", destination, err)
-		return
-	}
-	app.verbose.printf("connected to %s", destination)
-}
-
-// logCommand logs the command line of a child process.
-func (app *App) logCommand(words []string) {
-	app.verbose.printf("running %s", strings.Join(text.FormatEach(words, text.ShellQuote), " "))
 }

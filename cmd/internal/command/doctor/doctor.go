@@ -4,17 +4,24 @@
 package doctor
 
 import (
+	"context"
 	"errors"
 	"io"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/check/health"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
+
+// helperStartTimeout limits the wait for the helper container in which kraftctl reads a
+// pod's volumes, so that a volume that cannot be mounted does not delay the diagnosis for long.
+const helperStartTimeout = 15 * time.Second
 
 // options holds the flags of the doctor command.
 type options struct {
@@ -81,8 +88,8 @@ Exit codes:
   kraftctl doctor configs/ kafka://broker1:9092
   kraftctl doctor k8s://prod/kafka
   kraftctl doctor server.properties /var/log/kafka/server.log`,
-		RunE: func(_ *cobra.Command, args []string) error {
-			return o.run(app, args)
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return o.run(cmd.Context(), app, args)
 		},
 	}
 	cmd.Flags().StringArrayVarP(&o.configs, "config", "c", nil,
@@ -97,38 +104,24 @@ Exit codes:
 }
 
 // run examines everything that args refer to, and prints the diagnosis.
-func (o *options) run(app *cli.App, args []string) error {
-	// A k8s:// address expands to the volumes of its pods, which are then fetched along
-	// with the ssh:// hosts. Only after that is it known which volumes are empty.
-	workloads, expandedArgs, err := readWorkloads(app, args)
+func (o *options) run(ctx context.Context, app *cli.App, args []string) error {
+	app.Opener.Kubernetes.StartTimeout = helperStartTimeout
+	set, err := source.Open(ctx, source.Args{Names: args, Configs: o.configs}, app.Opener)
 	if err != nil {
 		return err
 	}
-	collected, otherArgs, err := openCollected(app, expandedArgs)
+	request, err := o.newRequest(app, set)
 	if err != nil {
 		return err
 	}
-	workloads.markEmptyVolumes(app)
-	collected.unusable = append(collected.unusable, workloads.unusable...)
-
-	request, err := o.newRequest(app, otherArgs, collected, workloads.manifests)
-	if err != nil {
-		return err
-	}
-
-	// The port-forwards are opened before diagnose starts the deadline of --timeout.
-	workloads.addRunningClusters(app, request.Targets)
-	request.ForwardedBrokers = forwardToBrokers(app, request.Targets.Addresses)
 
 	// The nodes from archives, hosts and pods are examined together, as one cluster.
+	detected, err := app.DetectKafkaVersion(kafkaversion.Sources{Flag: o.kafkaVersion})
+	if err != nil {
+		return err
+	}
 	var collectedClusters []*collect.Cluster
-	if len(collected.targets) > 0 || len(workloads.pods) > 0 {
-		detected, err := app.DetectKafkaVersion(kafkaversion.Sources{Flag: o.kafkaVersion})
-		if err != nil {
-			return err
-		}
-		cluster := cli.CombineCollections(collected.targets, detected, request.Overrides)
-		cluster.Pods = workloads.pods
+	if cluster := combineCollected(app, set, detected, request.Overrides); cluster != nil {
 		collectedClusters = append(collectedClusters, cluster)
 	}
 
@@ -143,9 +136,9 @@ func (o *options) run(app *cli.App, args []string) error {
 
 // diagnose reads the targets of request, and checks them together with collectedClusters.
 func diagnose(app *cli.App, request collect.SurveyRequest, collectedClusters []*collect.Cluster) *health.Diagnosis {
-	app.StartDeadline()
+	app.Opener.StartDeadline()
 	survey := collect.NewSurvey(request)
-	preferLiveMetadata(app, survey.Clusters)
+	preferLiveMetadata(request.Set, survey.Clusters)
 
 	diagnosis := health.Diagnose(slices.Concat(survey.Clusters, collectedClusters))
 	if !diagnosis.NeedsSecondLook {
@@ -186,7 +179,7 @@ func nothingCheckedError(diagnosis *health.Diagnosis) error {
 	err := &cli.ExitError{
 		Code: cli.ExitUsage,
 		Err:  errors.New("none of the checks could run"),
-		Hint: collect.TargetsHint,
+		Hint: source.ArgsHint,
 	}
 	for _, skipped := range diagnosis.NotChecked {
 		err.Details = append(err.Details, skipped.What+": "+skipped.Because)

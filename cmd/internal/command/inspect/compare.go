@@ -62,8 +62,8 @@ Exit codes:
 // runCompare compares the metadata logs in args, each of the form [ID=]DIR, and prints the
 // report. The exit code is 1 unless the logs agree.
 func runCompare(app *cli.App, args []string, opts compare.Options) error {
-	paths, nodes := SplitNodeIDs(args)
-	targets, logs, err := cli.OpenLogs(app, paths, cli.OneLogPerNode)
+	paths, nodes := source.SplitNodeIDs(args)
+	targets, logs, err := app.Opener.OpenLogs(paths, source.OneLogPerNode)
 	if err != nil {
 		return err
 	}
@@ -72,7 +72,7 @@ func runCompare(app *cli.App, args []string, opts compare.Options) error {
 			"pass the directories of at least two nodes")
 	}
 
-	logCopies, err := ReadCopies(targets, logs, nodes)
+	logCopies, err := ReadCopies(app, targets, logs, nodes)
 	if err != nil {
 		return err
 	}
@@ -96,7 +96,7 @@ func runCompare(app *cli.App, args []string, opts compare.Options) error {
 
 // markIfRunning records in c whether its node is running. c was read from target, which is
 // the argument path. A node whose state cannot be determined does not count as running.
-func markIfRunning(app *cli.App, c *copies.Copy, path string, target cli.Target) {
+func markIfRunning(app *cli.App, c *copies.Copy, path string, target source.Target) {
 	switch {
 	case target.Earlier:
 		// An earlier state of the log says nothing about the present.
@@ -115,7 +115,7 @@ func markIfRunning(app *cli.App, c *copies.Copy, path string, target cli.Target)
 }
 
 // isLocalDirectory reports whether c is the current log in a directory on this machine.
-func isLocalDirectory(c *copies.Copy, target cli.Target) bool {
+func isLocalDirectory(c *copies.Copy, target source.Target) bool {
 	if target.Earlier || target.Collection != nil {
 		return false
 	}
@@ -126,7 +126,7 @@ func isLocalDirectory(c *copies.Copy, target cli.Target) bool {
 // queryCaughtUpVoters returns the voters that are caught up with the leader at address. It
 // returns nil if the query fails, or if leaderID is no longer the leader.
 func queryCaughtUpVoters(app *cli.App, address string, leaderID int32) []int32 {
-	conn, err := app.ConnectTo(address)
+	conn, err := app.Opener.ConnectTo(address)
 	if err != nil {
 		return nil
 	}

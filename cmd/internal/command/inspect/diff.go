@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // outputUnified is the --output format that resembles diff -u.
@@ -92,7 +93,7 @@ func (f *diffFlags) operands(app *cli.App, args []string) (from, to string, err 
 // isPoint reports whether arg is a log position and not the name of an existing file.
 func isPoint(app *cli.App, arg string) bool {
 	_, statErr := os.Lstat(arg)
-	_, parseErr := cli.ParsePoint(arg, app.Now())
+	_, parseErr := source.ParsePoint(arg, app.Now())
 	return statErr != nil && parseErr == nil
 }
 
@@ -142,7 +143,7 @@ func runDiff(app *cli.App, from, to string, flags *diffFlags) error {
 // loadDiffSide loads the state at arg, which has the form DIR[@POINT]. It uses the loader for
 // DIR in loaders, and adds one if there is none.
 func loadDiffSide(app *cli.App, arg string, flags *diffFlags, loaders map[string]*StateLoader) (*diffSide, error) {
-	path, point := cli.SplitPoint(arg)
+	path, point := source.SplitPoint(arg)
 	if loaders[path] == nil {
 		loader, err := flags.open(app, path)
 		if err != nil {

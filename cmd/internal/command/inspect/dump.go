@@ -84,7 +84,7 @@ func runDump(app *cli.App, args []string, flags *dumpFlags) error {
 	if err != nil {
 		return err
 	}
-	targets, err := cli.OpenTargets(app, paths, cli.MetadataAndTopics)
+	targets, err := app.Opener.OpenTargets(paths, source.MetadataAndTopics)
 	if err != nil {
 		return err
 	}
@@ -149,7 +149,7 @@ func (r *damageReporter) report(damage *metalog.Damage) {
 
 // followLog prints the existing records of a single log, and then new records as they are
 // appended, until the process is interrupted.
-func followLog(targets *cli.Targets, paths []string, opts dump.Options, sink dump.Sink) error {
+func followLog(targets *source.Targets, paths []string, opts dump.Options, sink dump.Sink) error {
 	if len(targets.List) != 1 || len(targets.List[0].Logs) != 1 {
 		return cli.UsageError(errors.New("--follow requires exactly one directory that contains one metadata log"), "")
 	}

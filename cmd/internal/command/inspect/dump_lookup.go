@@ -86,7 +86,7 @@ func coordinatorPartitionOf(name string) string {
 }
 
 // resolveTopics reads the topic names and IDs that the dump needs before it starts.
-func resolveTopics(app *cli.App, targets *cli.Targets, paths []string, opts *dump.Options) error {
+func resolveTopics(app *cli.App, targets *source.Targets, paths []string, opts *dump.Options) error {
 	if opts.Filter.Topic == nil {
 		learnTopicNames(targets, paths, opts)
 		return nil
@@ -100,7 +100,7 @@ func resolveTopics(app *cli.App, targets *cli.Targets, paths []string, opts *dum
 
 // learnTopicNames reads the topic names in advance if a compact dump needs them and would not
 // encounter them in time.
-func learnTopicNames(targets *cli.Targets, paths []string, opts *dump.Options) {
+func learnTopicNames(targets *source.Targets, paths []string, opts *dump.Options) {
 	printsNames := opts.Compact && !opts.NoData
 	hasMetadataLog := slices.ContainsFunc(paths, func(name string) bool { return !inCoordinatorPartition(name) })
 	if !printsNames || !hasMetadataLog {
@@ -108,7 +108,7 @@ func learnTopicNames(targets *cli.Targets, paths []string, opts *dump.Options) {
 	}
 
 	// A dump of a whole log in order sees every TopicRecord before the records that refer to it.
-	hasSingleFile := slices.ContainsFunc(targets.List, func(target cli.Target) bool { return target.File != "" })
+	hasSingleFile := slices.ContainsFunc(targets.List, func(target source.Target) bool { return target.File != "" })
 	isPartial := hasSingleFile || opts.Filter.Range != nil || opts.Filter.Epoch != nil
 	if isPartial || opts.Reverse {
 		// The error can be ignored: without the names the dump prints topic IDs, and it
@@ -135,7 +135,7 @@ func learnTopicFromSiblingLogs(app *cli.App, paths []string, opts *dump.Options)
 		}
 		seen[dir] = true
 
-		targets, err := cli.OpenTargets(app, []string{dir}, cli.OneLogPerNode)
+		targets, err := app.Opener.OpenTargets([]string{dir}, source.OneLogPerNode)
 		if err != nil {
 			continue // the broker may keep its metadata log in another directory
 		}
@@ -148,7 +148,7 @@ func learnTopicFromSiblingLogs(app *cli.App, paths []string, opts *dump.Options)
 
 // readTopicRecords reads the TopicRecords of the targets into opts, so that records that refer
 // to a topic only by its ID can be matched and named.
-func readTopicRecords(targets *cli.Targets, opts *dump.Options) error {
+func readTopicRecords(targets *source.Targets, opts *dump.Options) error {
 	selectFiles := func(log *metalog.Log) []metalog.Name { return dump.TopicSourceFiles(log, &opts.Filter) }
 	files, err := targets.OpenAll(selectFiles)
 	if err != nil {
@@ -171,7 +171,7 @@ func readTopicRecords(targets *cli.Targets, opts *dump.Options) error {
 
 // openSiblingFiles opens the files that may have TopicRecords for filter, in the directory of
 // a target that is a single file. It returns nil if that directory does not exist.
-func openSiblingFiles(targets *cli.Targets, target cli.Target, filter *dump.Filter) ([]*metalog.File, error) {
+func openSiblingFiles(targets *source.Targets, target source.Target, filter *dump.Filter) ([]*metalog.File, error) {
 	dir := path.Dir(target.File)
 	log, err := metalog.OpenLog(target.Src.FS, dir, target.Src.Path(dir))
 	if errors.Is(err, fs.ErrNotExist) {

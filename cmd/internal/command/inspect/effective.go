@@ -78,11 +78,11 @@ func addEffectiveFlag(app *cli.App, cmd *cobra.Command, flags *viewFlags) {
 // its next start. It also reads the broker's snapshot and keystores, and prints a warning if
 // the broker will reject its dynamic configs.
 func resolveBroker(app *cli.App, path string, version release.Release, state *image.Image) (*config.Effective, error) {
-	file, err := app.ReadConfig(path)
+	file, err := app.Opener.ReadConfig(path)
 	if err != nil {
 		return nil, err
 	}
-	parsed := file.Parse(version, nil)
+	parsed := collect.ParseConfigFile(file, version, nil)
 	if parsed.Refusal != nil {
 		return nil, cli.UsageError(fmt.Errorf("%s is invalid for Kafka %s: %w", path, version, parsed.Refusal),
 			"for details, run kraftctl validate "+text.ShellQuote(path)+

@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // This file tells the user why a command has printed nothing.
@@ -33,7 +34,7 @@ func noteEmpty(app *cli.App, noun string, logs ...*metalog.Log) {
 }
 
 // noteNoRecords reports that no record matched, and suggests where else to look.
-func noteNoRecords(app *cli.App, targets *cli.Targets, paths []string, filter *dump.Filter) {
+func noteNoRecords(app *cli.App, targets *source.Targets, paths []string, filter *dump.Filter) {
 	logs, _ := targets.Logs() // fails for a single file, which gets no note about its extent
 	switch {
 	case filter.Group == "":

@@ -86,7 +86,7 @@ func runImpact(app *cli.App, args []string, flags *impactFlags) error {
 			"for example, pass --down 3 or --down rack=b")
 	}
 
-	paths, brokerConfig, err := cli.ExtractConfig(args, flags.config)
+	paths, brokerConfig, err := source.ExtractConfig(args, flags.config)
 	if err != nil {
 		return err
 	}
@@ -174,7 +174,7 @@ type restartStep interface {
 func printRestartOrder[S restartStep](
 	app *cli.App, steps []S, describe func([]S, impact.Source) string, dir string,
 ) error {
-	origin := impact.Source{Arguments: app.Arguments(dir), IsCluster: source.IsCluster(dir)}
+	origin := impact.Source{Arguments: app.Opener.Arguments(dir), IsCluster: source.IsCluster(dir)}
 	items := encode.Items(func(add func(any)) {
 		for _, step := range steps {
 			add(step)

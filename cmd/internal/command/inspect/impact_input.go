@@ -38,11 +38,11 @@ func (l *StateLoader) impactCluster(img *image.Image, brokerConfig string) (*imp
 
 // configureFromBroker sets the defaults of cluster to the settings of a running broker.
 func configureFromBroker(app *cli.App, cluster *impact.Cluster, address string) error {
-	options, err := app.BrokerOptions(address)
+	options, err := app.Opener.BrokerOptions(address)
 	if err != nil {
 		return err
 	}
-	conn, err := app.Connect(options)
+	conn, err := app.Opener.Connect(options)
 	if err != nil {
 		return err
 	}
@@ -69,27 +69,27 @@ func configureFromBroker(app *cli.App, cluster *impact.Cluster, address string) 
 func queryBrokerValues(
 	app *cli.App, address string, state *image.Image, status *quorum.Status,
 ) (map[int32]map[string]string, error) {
-	options, err := app.ClusterOptions(address)
+	options, err := app.Opener.ClusterOptions(address)
 	if err != nil {
 		return nil, err
 	}
 	query := collect.BrokerQuery{State: state, Controllers: options, Status: status}
 	if source.IsKubernetes(address) {
-		workload, err := app.FindWorkload(address)
+		workload, err := app.Opener.FindWorkload(address)
 		if err != nil {
 			return nil, err
 		}
 		// If the brokers belong to another workload, their own addresses are the only way.
-		if forwarded := app.ForwardToBrokers(workload, collect.MaxForwardedServers); len(forwarded) > 0 {
+		if forwarded := app.Opener.ForwardToBrokers(workload); len(forwarded) > 0 {
 			query.Forwarded = forwarded
 		}
 	}
-	return collect.QueryBrokerValues(app, query, impact.MinISR, impact.Unclean)
+	return collect.QueryBrokerValues(app.Opener, query, impact.MinISR, impact.Unclean)
 }
 
 // configureFromFile sets the defaults of cluster to the settings in a server.properties file.
 func configureFromFile(app *cli.App, cluster *impact.Cluster, name string) error {
-	file, err := app.ReadConfig(name)
+	file, err := app.Opener.ReadConfig(name)
 	if err != nil {
 		return err
 	}
@@ -122,7 +122,7 @@ type liveStatus struct {
 
 // addLiveStatus queries the quorum at address, and updates cluster with [applyQuorumStatus].
 func addLiveStatus(app *cli.App, address string, cluster *impact.Cluster) (liveStatus, error) {
-	conn, err := app.ConnectTo(address)
+	conn, err := app.Opener.ConnectTo(address)
 	if err != nil {
 		return liveStatus{}, err
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // This file implements the summary that "kraftctl inspect DIR" prints.
@@ -55,7 +56,7 @@ type logExtent struct {
 // PrintLogDirs prints a summary of each log directory in or below the paths. The exit code is 1
 // if a file is corrupt.
 func PrintLogDirs(app *cli.App, paths []string) error {
-	_, logs, err := cli.OpenLogs(app, paths, cli.AllLogDirs)
+	_, logs, err := app.Opener.OpenLogs(paths, source.AllLogDirs)
 	if err != nil {
 		return err
 	}

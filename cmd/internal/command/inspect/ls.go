@@ -18,6 +18,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/listing"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // newInspectLs returns the "inspect ls" command.
@@ -52,7 +53,7 @@ The STATE column shows one of:
 
 // runLs lists the segments and snapshots at paths. The exit code is 1 if a file is corrupt.
 func runLs(app *cli.App, paths []string, allTypes bool) error {
-	targets, err := cli.OpenTargets(app, paths, cli.MetadataAndTopics)
+	targets, err := app.Opener.OpenTargets(paths, source.MetadataAndTopics)
 	if err != nil {
 		return err
 	}
@@ -73,7 +74,7 @@ func runLs(app *cli.App, paths []string, allTypes bool) error {
 }
 
 // listTarget returns a summary of each segment and snapshot of a target.
-func listTarget(targets *cli.Targets, target cli.Target, opts listing.Options) ([]*listing.Summary, error) {
+func listTarget(targets *source.Targets, target source.Target, opts listing.Options) ([]*listing.Summary, error) {
 	if target.File != "" {
 		f, err := target.OpenFile()
 		if err != nil {

@@ -101,7 +101,7 @@ func runRestart(app *cli.App, address string, flags restartFlags) error {
 		return cli.UsageError(errors.New("--next is required: kraftctl does not restart nodes itself"),
 			"run 'kraftctl restart --next kafka://HOST:PORT' to print the next node to restart")
 	}
-	if err := cli.RejectVolumeAddress(address); err != nil {
+	if err := source.RejectVolumeAddress(address); err != nil {
 		return err
 	}
 	if !source.IsCluster(address) {

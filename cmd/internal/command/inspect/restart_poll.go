@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 const (
@@ -142,7 +143,7 @@ func (r *rollingRestart) isConfirmed(nodes []int32) bool {
 // refusesConnections reports whether the first listener of a broker refuses connections.
 // Other errors do not count, because the address may be unreachable from this machine.
 func (r *rollingRestart) refusesConnections(id int32) bool {
-	conn, err := r.app.ConnectTo(r.address)
+	conn, err := r.app.Opener.ConnectTo(r.address)
 	if err != nil {
 		return false
 	}
@@ -163,7 +164,7 @@ func (r *rollingRestart) refusesConnections(id int32) bool {
 // poll reads the current state of the cluster and decides what to do next.
 func (r *rollingRestart) poll() (next *impact.Next, err error) {
 	if r.needsRefresh {
-		if err := r.app.RefreshCluster(r.address); err != nil {
+		if err := r.app.Opener.RefreshCluster(r.address); err != nil {
 			return nil, err
 		}
 	}
@@ -229,7 +230,7 @@ func (r *rollingRestart) evaluate(loader *StateLoader, img *image.Image) (*impac
 // until then. clusterNow is the controllers' clock, in milliseconds since the Unix epoch.
 func (r *rollingRestart) checkStartTime(clusterNow int64) error {
 	latestStart := clusterNow + pollInterval.Milliseconds() // tolerates a small clock skew
-	start, err := cli.ParsePoint(r.since, r.app.Now())
+	start, err := source.ParsePoint(r.since, r.app.Now())
 	isTime := err == nil && start.IsTime // false if --from is absent or an offset
 	if !isTime || start.Value <= latestStart {
 		return nil
@@ -269,7 +270,7 @@ func (r *rollingRestart) selectNext(cluster *impact.Cluster) *impact.Next {
 // is to wait. It also updates r.scaleDownAdvice.
 func (r *rollingRestart) adviseOnVoters(next *impact.Next, status *quorum.Status) {
 	r.scaleDownAdvice = ""
-	origin := r.app.OriginOf(r.address, status)
+	origin := r.app.Opener.OriginOf(r.address, status)
 	advice := origin.LeaveAdvice(status)
 	if advice == "" || next.Done || len(next.Nodes) > 0 {
 		return

@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // A StateLoader loads the cluster state at any point of a metadata log, or of a single segment
@@ -23,7 +24,7 @@ type StateLoader struct {
 	Problems int    // the number of inconsistent records found so far
 
 	app    *cli.App
-	target cli.Target
+	target source.Target
 	point  string // the POINT of DIR@POINT; empty for the end of the log
 	quiet  bool   // suppresses reports when the log is read a second time
 }
@@ -33,10 +34,10 @@ type StateLoader struct {
 // checked against the given Kafka version.
 func OpenStateLoader(app *cli.App, path string, version release.Release) (*StateLoader, error) {
 	l := &StateLoader{app: app}
-	l.Path, l.point = cli.SplitPoint(path)
+	l.Path, l.point = source.SplitPoint(path)
 	l.Options = image.Options{Release: version, OnProblem: l.reportProblem, Damaged: l.reportDamage}
 
-	targets, err := cli.OpenTargets(app, []string{l.Path}, cli.OneLogPerNode)
+	targets, err := app.Opener.OpenTargets([]string{l.Path}, source.OneLogPerNode)
 	if err != nil {
 		return nil, err
 	}
@@ -75,7 +76,7 @@ func (l *StateLoader) chooseLog(logs []*metalog.Log) (*metalog.Log, error) {
 	return best.Log, nil
 }
 
-// At returns the state at a point in the syntax of [cli.ParsePoint]. An empty point means the
+// At returns the state at a point in the syntax of [source.ParsePoint]. An empty point means the
 // POINT of DIR@POINT if there was one, and otherwise the end of the log.
 func (l *StateLoader) At(point string) (*image.Image, error) {
 	end, err := l.endOffset(cmp.Or(point, l.point))
@@ -123,7 +124,7 @@ func (l *StateLoader) endOffset(point string) (int64, error) {
 	if point == "" {
 		return image.End, nil
 	}
-	return cli.EndAt(l.app, l.Log, point)
+	return l.app.Opener.EndAt(l.Log, point)
 }
 
 // load replays the records before the offset end.

@@ -16,6 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // htmlToStdout is the value of --html that selects standard output.
@@ -108,7 +109,7 @@ func runTimeline(app *cli.App, paths []string, flags *timelineFlags) error {
 		return err
 	}
 
-	_, logs, err := cli.OpenLogs(app, paths, cli.OneLogPerNode)
+	_, logs, err := app.Opener.OpenLogs(paths, source.OneLogPerNode)
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/inspect/verify"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // verifyFlags holds the flags of inspect verify.
@@ -48,7 +49,7 @@ The exit code is 0 if all files are valid, and 1 if a file is corrupt.`,
 // runVerify checks the files at paths and prints the report. The exit code is 1 if a file is
 // corrupt or, with --replay, if a log is inconsistent.
 func runVerify(app *cli.App, paths []string, flags verifyFlags) error {
-	targets, err := cli.OpenTargets(app, paths, cli.MetadataAndTopics)
+	targets, err := app.Opener.OpenTargets(paths, source.MetadataAndTopics)
 	if err != nil {
 		return err
 	}

@@ -30,11 +30,11 @@ func applyBaseline(app *cli.App, o *validateOptions, report *validate.Report) er
 
 	// The baseline can be a pipe, which only app can read.
 	if _, err := files.Stat(name); errors.Is(err, fsx.ErrOutside) {
-		return cli.UsageError(cli.FlagFileError("read", "--baseline", name, err), "")
+		return cli.UsageError(fault.FlagFileError("read", "--baseline", name, err), "")
 	}
-	data, err := app.ReadFile(name)
+	data, err := app.Opener.ReadFile(name)
 	if err != nil {
-		return cli.UsageError(cli.FlagFileError("read", "--baseline", name, err), hint)
+		return cli.UsageError(fault.FlagFileError("read", "--baseline", name, err), hint)
 	}
 	baseline, err := validate.ParseBaseline(data)
 	if err != nil {
@@ -69,7 +69,7 @@ func writeBaseline(app *cli.App, o *validateOptions, report *validate.Report) er
 			"file %s already exists and is not a baseline (a list of accepted findings); nothing was written", name)
 	}
 	if err != nil {
-		return cli.FlagFileError("write", "--baseline", name, err)
+		return fault.FlagFileError("write", "--baseline", name, err)
 	}
 
 	_, err = fmt.Fprintf(app.Out, "Recorded %s as accepted in the baseline file %s.\n",

@@ -125,7 +125,7 @@ func (o *validateOptions) newReadingOptions(
 	byPath := map[string]config.Options{}
 	if o.resolve {
 		for _, source := range found.Sources {
-			byPath[source.Path] = app.ReferenceOptions(source.Authority)
+			byPath[source.Path] = app.Opener.ReferenceOptions(source.Authority)
 			if source.Authority.Restricted() && config.HasReference(string(source.Text)) {
 				found.Notes = append(found.Notes, source.Path+
 					": ${...} references were resolved without root's permissions and environment, because other "+

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/renderer"
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/validate"
 	"github.com/kraftctl/kraftctl/validate/render"
 )
@@ -41,7 +42,7 @@ func (o *renderOptions) newRenderer(files fileSystem) (*validate.Renderer, error
 	// Report an unreadable values file as a usage error, before any chart is rendered.
 	for _, name := range o.values {
 		if _, err := files.ReadFile(name); err != nil {
-			return nil, cli.UsageError(cli.FlagFileError("read", "--values", name, err), "")
+			return nil, cli.UsageError(fault.FlagFileError("read", "--values", name, err), "")
 		}
 	}
 	return &validate.Renderer{Disk: files, Values: o.values, Run: o.run}, nil

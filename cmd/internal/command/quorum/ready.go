@@ -8,12 +8,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/kube"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/source"
+	"github.com/kraftctl/kraftctl/source/kube"
 )
 
 // pollInterval is the pause between two checks during --wait.
@@ -122,8 +122,8 @@ func (t *target) checkReady(app *cli.App, node *config.Node, options remote.Opti
 		return readyJSON{}, err
 	}
 
-	app.StartDeadline()
-	checks, err := collect.CheckListeners(app, listeners)
+	app.Opener.StartDeadline()
+	checks, err := collect.CheckListeners(app.Opener, listeners)
 	if err != nil {
 		return readyJSON{}, err
 	}
@@ -159,11 +159,11 @@ func (t *target) listeners(
 		return []quorum.Listener{listener}, nil, nil
 	}
 
-	workload, err := app.FindWorkload(t.File)
+	workload, err := app.Opener.FindWorkload(t.File)
 	if err != nil {
 		return nil, nil, err
 	}
-	listeners, unchecked := listenersOfPods(workload, options, app.HasRoleConfig())
+	listeners, unchecked := listenersOfPods(workload, options, app.Opener.HasRoleConfig())
 	return listeners, unchecked, nil
 }
 
@@ -194,7 +194,7 @@ func listenersOfPods(
 	}
 
 	for _, member := range workload.Members {
-		if !member.Config.Known() {
+		if member.Config == nil {
 			unchecked = append(unchecked, uncheckedBroker(member, "kraftctl cannot determine its roles and listeners"))
 		}
 	}

@@ -89,12 +89,12 @@ func runStatus(app *cli.App, t *target) error {
 	// For a k8s:// address, ClusterOptions opens the port-forwards. It is called before the
 	// deadline starts, so that this does not count toward --timeout.
 	if source.IsCluster(t.File) {
-		if _, err := app.ClusterOptions(t.File); err != nil {
+		if _, err := app.Opener.ClusterOptions(t.File); err != nil {
 			return err
 		}
 	}
 
-	app.StartDeadline()
+	app.Opener.StartDeadline()
 	cluster, node, err := t.connect(app)
 	if err != nil {
 		return err
@@ -116,7 +116,7 @@ func runStatus(app *cli.App, t *target) error {
 	// With a node's configuration file, kraftctl connects as that node would, so an
 	// unreachable controller is always a problem.
 	asNode := node != nil
-	origin := app.OriginOf(t.File, status)
+	origin := app.Opener.OriginOf(t.File, status)
 	place := findingPlace(t.File, cluster)
 	probes := quorum.Probe(ctx, cluster, status)
 

@@ -40,10 +40,10 @@ func (t *target) register(app *cli.App, cmd *cobra.Command, outputs ...string) {
 // a nil node and the options for connecting to that address.
 func (t *target) read(app *cli.App) (*config.Node, remote.Options, error) {
 	if source.IsCluster(t.File) {
-		options, err := app.ClusterOptions(t.File)
+		options, err := app.Opener.ClusterOptions(t.File)
 		return nil, options, err
 	}
-	if err := cli.RejectVolumeAddress(t.File); err != nil {
+	if err := source.RejectVolumeAddress(t.File); err != nil {
 		return nil, remote.Options{}, err
 	}
 
@@ -75,7 +75,7 @@ func (t *target) connect(app *cli.App) (*remote.Cluster, *config.Node, error) {
 		options = quorum.ControllerOptions(node)
 	}
 
-	cluster, err := app.Connect(options)
+	cluster, err := app.Opener.Connect(options)
 	return cluster, node, err
 }
 

@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/kube"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -22,6 +21,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/rescue/collection"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
+	"github.com/kraftctl/kraftctl/source/kube"
 )
 
 // NewAgent returns the hidden command that kraftctl runs inside pods; see package kube.

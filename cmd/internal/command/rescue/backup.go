@@ -17,9 +17,9 @@ import (
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/rescue/archive"
 	"github.com/kraftctl/kraftctl/rescue/backup"
 	"github.com/kraftctl/kraftctl/source"
+	"github.com/kraftctl/kraftctl/source/archive"
 )
 
 // backupRetryPause is the pause before the files of a running node are read again because
@@ -203,7 +203,7 @@ func writeBackup(app *cli.App, plan *backup.Plan, paths outputPaths, report *bac
 // openBackupSource opens path, and returns it with the metadata log that it contains. It
 // returns a usage error if there is more than one log.
 func openBackupSource(app *cli.App, path string) (*inputfs.Source, *metalog.Log, error) {
-	targets, logs, err := cli.OpenLogs(app, []string{path}, cli.OneLogPerNode)
+	targets, logs, err := app.Opener.OpenLogs([]string{path}, source.OneLogPerNode)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -13,9 +13,10 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/inspect"
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/rescue/archive"
 	"github.com/kraftctl/kraftctl/rescue/backup"
+	"github.com/kraftctl/kraftctl/source/archive"
 )
 
 // newBackupLs returns the backup ls command.
@@ -63,7 +64,7 @@ func runBackupLs(app *cli.App, paths []string) error {
 	list := listedBackups{Version: 1, Backups: []listedBackup{}}
 	var failures []error
 	for _, path := range paths {
-		opened, err := cli.OpenArchive(app, path)
+		opened, err := app.Opener.OpenArchive(path)
 		if err != nil {
 			failures = append(failures, err)
 			continue
@@ -78,7 +79,7 @@ func runBackupLs(app *cli.App, paths []string) error {
 	if err := app.Print(list, list.writeText); err != nil {
 		return err
 	}
-	return cli.JoinErrors(failures)
+	return fault.Join(failures)
 }
 
 // writeText writes a summary and a table of files for each archive.
@@ -185,7 +186,7 @@ func runBackupVerify(app *cli.App, paths []string, digest string) error {
 	if err := app.Print(report, cli.Lines(describeVerified(report.Backups))); err != nil {
 		return err
 	}
-	return cli.Verdict(cli.JoinErrors(failures), report.Valid)
+	return cli.Verdict(fault.Join(failures), report.Valid)
 }
 
 // verifyBackup checks the archive at path and the metadata logs in it. An empty digest
@@ -194,7 +195,7 @@ func verifyBackup(app *cli.App, path, digest string) (verifiedFile, error) {
 	// Empty slices are encoded as [] instead of null.
 	file := verifiedFile{File: path, Findings: backup.Findings{Problems: []string{}, Notes: []string{}}}
 
-	opened, err := cli.OpenArchive(app, path)
+	opened, err := app.Opener.OpenArchive(path)
 	if err != nil {
 		return file, err
 	}

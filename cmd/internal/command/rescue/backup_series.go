@@ -144,7 +144,7 @@ func confirmSuperseded(app *cli.App, path string, latest *backup.Details) bool {
 
 // readBackupDetails returns the details in the manifest of the archive at path.
 func readBackupDetails(app *cli.App, path string) (*backup.Details, error) {
-	opened, err := cli.OpenArchive(app, path)
+	opened, err := app.Opener.OpenArchive(path)
 	if err != nil {
 		return nil, err
 	}

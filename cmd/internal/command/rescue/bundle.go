@@ -12,8 +12,9 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/rescue/archive"
 	"github.com/kraftctl/kraftctl/rescue/bundle"
+	"github.com/kraftctl/kraftctl/source"
+	"github.com/kraftctl/kraftctl/source/archive"
 )
 
 // bundleFlags holds the flags of the inspect bundle command.
@@ -87,7 +88,7 @@ func NewInspectBundle(app *cli.App) *cobra.Command {
 
 // runBundle creates a bundle from args, which are log directories and configuration files.
 func runBundle(app *cli.App, args []string, flags *bundleFlags) (err error) {
-	paths, configArgs, err := cli.SplitConfigs(args)
+	paths, configArgs, err := source.SplitConfigs(args)
 	if err != nil {
 		return err
 	}
@@ -100,7 +101,7 @@ func runBundle(app *cli.App, args []string, flags *bundleFlags) (err error) {
 		return err
 	}
 
-	_, logs, err := cli.OpenLogs(app, paths, cli.MetadataDirs)
+	_, logs, err := app.Opener.OpenLogs(paths, source.MetadataDirs)
 	if err != nil {
 		return err
 	}
@@ -127,7 +128,7 @@ func runBundle(app *cli.App, args []string, flags *bundleFlags) (err error) {
 func readBundleConfigs(app *cli.App, names []string) ([]bundle.Config, error) {
 	var configs []bundle.Config
 	for _, name := range names {
-		data, err := app.ReadFile(name)
+		data, err := app.Opener.ReadFile(name)
 		if err != nil {
 			return nil, cli.UsageError(err, "")
 		}

@@ -90,7 +90,7 @@ func (o *collectOptions) run(app *cli.App, args []string) error {
 		return err
 	}
 
-	var collected *collection.Collection
+	var collected *collect.Collection
 	write := func(w io.Writer) (err error) {
 		collected, err = collection.Write(w, request)
 		return err
@@ -115,7 +115,7 @@ func (o *collectOptions) run(app *cli.App, args []string) error {
 		app.Warn(errors.New("cannot read the metadata log: "+collected.LogError),
 			"The archive does not include the metadata log.")
 	}
-	for _, unusable := range collected.Inventory().Unusable {
+	for _, unusable := range collection.InventoryOf(collected).Unusable {
 		app.Warn(errors.New(unusable.Error()), "The archive does not list any replicas for this directory.")
 	}
 	if toStdout {
@@ -143,7 +143,7 @@ func (o *collectOptions) newRequest(app *cli.App, args []string) (collection.Req
 	if err != nil {
 		return request, err
 	}
-	files, err := app.ReadNodeConfigs(configs)
+	files, err := app.Opener.ReadNodeConfigs(configs)
 	if err != nil {
 		return request, err
 	}
@@ -155,7 +155,7 @@ func (o *collectOptions) newRequest(app *cli.App, args []string) (collection.Req
 
 	file := files[0] // checkCollectInputs allows only one
 	request.Disk = file.Disk
-	request.Config = file.Parse(request.Version.Value, overrides)
+	request.Config = collect.ParseConfigFile(file, request.Version.Value, overrides)
 	return request, checkLocatesDirectories(configs[0], request.Config)
 }
 
@@ -182,7 +182,7 @@ func (o *collectOptions) splitArguments(args []string) (configs, dirs []string, 
 func checkCollectInputs(configs, dirs []string, overrides []config.Property) error {
 	switch {
 	case len(configs) > 1:
-		return cli.MultipleConfigsError(configs)
+		return source.MultipleConfigsError(configs)
 	case len(configs) == 0 && len(dirs) == 0:
 		return cli.UsageError(errors.New("missing configuration file or log directory"),
 			"pass the node's configuration file: kraftctl collect -c server.properties --out node1.tar.zst")
@@ -239,7 +239,7 @@ func (o *collectOptions) writeFile(request collection.Request, write func(io.Wri
 }
 
 // describeCollection returns the lines that summarize an archive that was written to file.
-func describeCollection(collected *collection.Collection, file string) []string {
+func describeCollection(collected *collect.Collection, file string) []string {
 	node := collected.Node
 	id := node.StoredNodeID()
 	if id < 0 { // no meta.properties has a node ID
@@ -257,7 +257,7 @@ func describeCollection(collected *collection.Collection, file string) []string 
 	} else {
 		lines = append(lines, "  metadata log: none")
 	}
-	for _, dir := range collected.Inventory().Directories {
+	for _, dir := range collection.InventoryOf(collected).Directories {
 		replicas := text.Count(len(dir.Contents.Value.Replicas), "replica")
 		lines = append(lines, fmt.Sprintf("  log directory %s: %s", dir.Path, replicas))
 	}

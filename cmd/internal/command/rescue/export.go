@@ -182,7 +182,7 @@ func runExport(app *cli.App, objectType, path string, f *exportFlags) error {
 	// For a running cluster, --command-config is for kraftctl's own connection. Otherwise,
 	// the generated script passes it to Kafka's tools.
 	if !source.IsCluster(path) {
-		f.CommandConfig = app.CommandConfig()
+		f.CommandConfig = app.Opener.Connection.ClientFile
 	}
 	if err := f.check(objectType); err != nil {
 		return err

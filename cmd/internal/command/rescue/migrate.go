@@ -90,7 +90,7 @@ func runMigrate(app *cli.App, args []string, o *migrateOptions) error {
 		return err
 	}
 	if o.backup != "" {
-		_, input.Backup, err = cli.OpenLogs(app, []string{o.backup}, cli.OneLogPerNode)
+		_, input.Backup, err = app.Opener.OpenLogs([]string{o.backup}, source.OneLogPerNode)
 		if err != nil {
 			return err
 		}
@@ -118,7 +118,7 @@ type migrateInput struct {
 
 // addArguments reads the positional arguments and the files that were passed with -c.
 func (m *migrateInput) addArguments(args, configs []string) error {
-	paths, configArgs, err := cli.SplitConfigs(args)
+	paths, configArgs, err := source.SplitConfigs(args)
 	if err != nil {
 		return err
 	}
@@ -148,7 +148,7 @@ func (m *migrateInput) addConfig(file string) error {
 			"pass the log directory that contains meta.properties")
 	}
 
-	content, err := m.app.ReadConfig(file)
+	content, err := m.app.Opener.ReadConfig(file)
 	if err != nil {
 		return err
 	}
@@ -182,7 +182,7 @@ func (m *migrateInput) checkDuplicateConfigs() error {
 // reads the configuration files in the directory instead.
 func (m *migrateInput) addPath(path string) error {
 	const hint = "pass a node's log directory, an archive of it, or its server.properties"
-	target, err := cli.OpenTarget(m.app, path, hint)
+	target, err := m.app.Opener.OpenTarget(path, hint)
 	if err != nil {
 		return err
 	}

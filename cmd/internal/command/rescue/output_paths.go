@@ -14,7 +14,8 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/rescue/archive"
+	"github.com/kraftctl/kraftctl/source"
+	"github.com/kraftctl/kraftctl/source/archive"
 )
 
 // outputPaths locates the file or directory that a command creates, and its reports.
@@ -61,7 +62,7 @@ func (p *outputPaths) checkOutside(sourceDirs ...string) error {
 func protectedDirs(sourceDirs []string) []string {
 	var dirs []string
 	for _, argument := range sourceDirs {
-		dir, _ := cli.SplitPoint(argument) // drop the suffix of DIR@POINT
+		dir, _ := source.SplitPoint(argument) // drop the suffix of DIR@POINT
 		dirs = append(dirs, dir, filepath.Join(dir, metalog.PartitionDir))
 
 		abs, err := filepath.Abs(dir)

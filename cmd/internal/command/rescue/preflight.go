@@ -85,7 +85,7 @@ Exit codes:
 			case len(paths) == 0:
 				return runForecast(app, &opts)
 			case len(opts.configs) > 1:
-				return cli.MultipleConfigsError(opts.configs)
+				return source.MultipleConfigsError(opts.configs)
 			}
 			return runVersionCheck(app, paths, &opts)
 		},
@@ -132,7 +132,7 @@ func runVersionCheck(app *cli.App, paths []string, opts *preflightOptions) error
 	if err != nil {
 		return err
 	}
-	_, logs, err := cli.OpenLogs(app, paths, cli.AllLogDirs)
+	_, logs, err := app.Opener.OpenLogs(paths, source.AllLogDirs)
 	if err != nil {
 		return err
 	}
@@ -172,9 +172,9 @@ func checkLogs(
 	}
 
 	// The command accepts at most one configuration file together with directories.
-	var file *cli.Configuration
+	var file *source.ConfigFile
 	if len(opts.configs) > 0 {
-		file, err = app.ReadConfig(opts.configs[0])
+		file, err = app.Opener.ReadConfig(opts.configs[0])
 		if err != nil {
 			return nil, err
 		}
@@ -194,7 +194,7 @@ func checkLogs(
 // checkLog checks one log against every version. If file is not nil, it also checks that
 // configuration with the given overrides.
 func checkLog(
-	app *cli.App, log *metalog.Log, releases []release.Release, file *cli.Configuration, overrides []config.Property,
+	app *cli.App, log *metalog.Log, releases []release.Release, file *source.ConfigFile, overrides []config.Property,
 ) (directoryReports, error) {
 	verified := verify.Log(log) // the same for all versions
 
@@ -203,7 +203,7 @@ func checkLog(
 		options := preflight.Options{Release: version, Verified: verified}
 		var parsed *collect.Config
 		if file != nil {
-			parsed = file.Parse(version, overrides)
+			parsed = collect.ParseConfigFile(file, version, overrides)
 			options.Config = parsed.Verdict
 		}
 

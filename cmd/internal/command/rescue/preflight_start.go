@@ -35,7 +35,7 @@ func runForecast(app *cli.App, opts *preflightOptions) error {
 
 	cluster := collect.Collect(request)
 	cluster.Premises.VersionMayChange = true
-	cluster.QueryOtherControllers(app)
+	cluster.QueryOtherControllers(app.Opener)
 	report := check.Run(cluster, start.ClusterChecks())
 
 	live := cluster.LiveMetadata
@@ -60,7 +60,7 @@ func forecastRequest(app *cli.App, opts *preflightOptions) (collect.Request, err
 		return collect.Request{}, err
 	}
 
-	files, err := app.ReadNodeConfigs(opts.configs)
+	files, err := app.Opener.ReadNodeConfigs(opts.configs)
 	if err != nil {
 		return collect.Request{}, err
 	}
@@ -80,7 +80,7 @@ func forecastRequest(app *cli.App, opts *preflightOptions) (collect.Request, err
 	// here, that is therefore an observation about Kafka and not an assumption.
 	usesJAASFile := collect.Observe(app.UsesJAASFile().Value)
 	for _, file := range files {
-		parsed := file.Parse(request.Version.Value, overrides)
+		parsed := collect.ParseConfigFile(file, request.Version.Value, overrides)
 		request.Nodes = append(request.Nodes, collect.NodeRequest{
 			Config:       collect.Observe(parsed),
 			UsesJAASFile: usesJAASFile,

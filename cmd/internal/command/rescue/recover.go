@@ -151,7 +151,7 @@ Exit codes for step 3 (--continue):
 			// The plan repeats the command line, and adds its own values for these flags.
 			o.Command = cli.CommandLine(cmd, args,
 				"apply", "out", "output", "report", "accept-data-loss", "allow-unseen-brokers")
-			o.Command += app.InheritedHostFlags()
+			o.Command += app.Opener.InheritedHostFlags()
 			return runRecover(app, args, o)
 		},
 	}
@@ -261,7 +261,7 @@ func (o *recoverOptions) splitArguments(args []string) (paths, configs []string,
 		// All logs, if there are any, are in the --broker-dir directories.
 		return nil, args, nil
 	}
-	return cli.SplitConfigs(args)
+	return source.SplitConfigs(args)
 }
 
 // planForPods sets o.Pods, so that the plan's steps use kubectl commands. If a plan cannot be

@@ -8,12 +8,13 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // hideAbandonedRecords implements --abandon-epoch. It makes the targets show their metadata
 // logs as they were before the recoveries that started in the given Raft epochs. No file is
 // modified.
-func hideAbandonedRecords(targets *cli.Targets, epochs []int32) error {
+func hideAbandonedRecords(targets *source.Targets, epochs []int32) error {
 	if len(epochs) == 0 {
 		return nil
 	}
@@ -38,7 +39,7 @@ func hideAbandonedRecords(targets *cli.Targets, epochs []int32) error {
 
 // rewindToEpoch hides the records of log from the start of epoch onward, if it has any. log
 // belongs to the target with the given index.
-func rewindToEpoch(targets *cli.Targets, index int, log *metalog.Log, epoch int32) error {
+func rewindToEpoch(targets *source.Targets, index int, log *metalog.Log, epoch int32) error {
 	offset, hasEpoch, err := recovery.FindEpochStart(log, epoch)
 	if err != nil || !hasEpoch {
 		return err

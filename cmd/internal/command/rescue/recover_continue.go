@@ -73,7 +73,7 @@ func (o *recoverOptions) newContinueRequest(app *cli.App) (resume.Request, error
 		Plan:    plan,
 		SeedDir: seedDir,
 		Node:    verdict.Node,
-		Config:  app.EnsureConfig(file, nil, specified),
+		Config:  app.EnsureInput(file, nil, specified),
 		Wait:    o.wait,
 		DryRun:  o.dryRun,
 		Allow:   app.AllowedTokens(o.allow),

@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
+	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
 
@@ -24,7 +25,7 @@ var planHash = text.LazyRegexp(`^[0-9a-f]{64}$`)
 // prepare fills in o.Options from the flags and the configuration files. It must be called
 // before any metadata log is opened.
 func (o *recoverOptions) prepare(app *cli.App) error {
-	app.SpillReplicas() // keeps the replica lists of large clusters out of memory
+	app.Collections.SpillReplicas() // keeps the replica lists of large clusters out of memory
 
 	if o.Node < 0 && o.Node != noNodeID {
 		err := fmt.Errorf("invalid value %d for --as-node: must be a node ID (0 or greater)", o.Node)
@@ -106,8 +107,8 @@ func readConfigsByNode(app *cli.App, names []string) (map[int32]config.Node, err
 
 // readNodeConfig reads a node's configuration file, or standard input for "-", and checks
 // it against the detected Kafka version.
-func readNodeConfig(app *cli.App, name string) (*cli.Configuration, *config.Verdict, error) {
-	file, err := app.ReadConfig(name)
+func readNodeConfig(app *cli.App, name string) (*source.ConfigFile, *config.Verdict, error) {
+	file, err := app.Opener.ReadConfig(name)
 	if err != nil {
 		return nil, nil, fmt.Errorf("--config: %w", err)
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/rescue/planfile"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // openPlan creates a plan from the metadata logs in args and the values of --broker-dir.
@@ -52,7 +53,7 @@ func (o *recoverOptions) createPlan(app *cli.App, args []string, locks *nodeLock
 
 	// A broker's directory can contribute a metadata log as well as replicas.
 	brokerLogs := brokerLogDirs(args, sources.brokerDirs, o.rebuild.withoutMetadata)
-	paths, nodeIDs := inspect.SplitNodeIDs(slices.Concat(sources.logs, brokerLogs))
+	paths, nodeIDs := source.SplitNodeIDs(slices.Concat(sources.logs, brokerLogs))
 	if len(paths) == 0 && sources.hasFailedHost {
 		return nil, errNoLogs
 	}
@@ -66,7 +67,7 @@ func (o *recoverOptions) createPlan(app *cli.App, args []string, locks *nodeLock
 	}
 
 	// logs, lockHolders and copies have the same order.
-	copies, err := inspect.ReadCopies(targets, logs, nodeIDs)
+	copies, err := inspect.ReadCopies(app, targets, logs, nodeIDs)
 	if err != nil {
 		return nil, err
 	}
@@ -85,13 +86,13 @@ func (o *recoverOptions) createPlan(app *cli.App, args []string, locks *nodeLock
 }
 
 // openLogs opens the metadata logs in paths, without the records that --abandon-epoch discards.
-func (o *recoverOptions) openLogs(app *cli.App, paths []string) (*cli.Targets, []*metalog.Log, error) {
+func (o *recoverOptions) openLogs(app *cli.App, paths []string) (*source.Targets, []*metalog.Log, error) {
 	targets, _, err := o.rebuild.openLogs(app, paths)
 	if err != nil {
 		return nil, nil, o.hintAtExistingSeed(err)
 	}
 
-	isRewound := func(t cli.Target) bool { return t.Earlier } // passed as DIR@POINT
+	isRewound := func(t source.Target) bool { return t.Earlier } // passed as DIR@POINT
 	if i := slices.IndexFunc(targets.List, isRewound); i >= 0 {
 		err := fmt.Errorf("cannot recover from %s: recovery needs the complete metadata log, not an "+
 			"earlier point in it", paths[i])

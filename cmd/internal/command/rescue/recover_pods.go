@@ -11,10 +11,11 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/kube"
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/source"
+	"github.com/kraftctl/kraftctl/source/kube"
 )
 
 // podNode is a node that was passed to recover as part of a k8s:// address.
@@ -43,7 +44,7 @@ func (o *recoverOptions) openPods(app *cli.App, args []string) (podNodes, []stri
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := app.FetchHosts(nodes.addresses()); err != nil {
+	if err := app.Opener.FetchHosts(nodes.addresses()); err != nil {
 		return nil, nil, err
 	}
 
@@ -58,7 +59,7 @@ func (o *recoverOptions) openPods(app *cli.App, args []string) (podNodes, []stri
 		// it has to be readable unless its node was declared dead.
 		address := node.Address.String()
 		isDead := node.id != noNodeID && slices.Contains(o.Dead, node.id)
-		readErr := app.HostError(address)
+		readErr := app.Collections.HostError(address)
 		switch {
 		case node.isEmpty:
 			if !isDead {
@@ -72,7 +73,7 @@ func (o *recoverOptions) openPods(app *cli.App, args []string) (podNodes, []stri
 		}
 	}
 	if len(failures) > 0 {
-		return nil, nil, cli.JoinErrors(failures)
+		return nil, nil, fault.Join(failures)
 	}
 	return nodes, append(withData, sliceutil.Reject(args, source.IsKubernetes)...), nil
 }
@@ -108,7 +109,7 @@ func awaitTermination(app *cli.App, address string) (*kube.Workload, error) {
 	const afterGracePeriod = 30 * time.Second
 	const pollInterval = 2 * time.Second
 
-	workload, err := app.FindWorkload(address)
+	workload, err := app.Opener.FindWorkload(address)
 	if err != nil {
 		return nil, err
 	}
@@ -128,7 +129,7 @@ func awaitTermination(app *cli.App, address string) (*kube.Workload, error) {
 			fmt.Fprintf(app.Err, "kraftctl: note: waiting for %s to terminate\n", text.And(names))
 		}
 		time.Sleep(pollInterval)
-		workload, err = app.RefreshWorkload(workload.Address)
+		workload, err = app.Opener.RefreshWorkload(workload.Address)
 		if err != nil {
 			return nil, err
 		}
@@ -138,8 +139,8 @@ func awaitTermination(app *cli.App, address string) (*kube.Workload, error) {
 // identify fills in n from the pod's configuration and its volume, which takes precedence. If
 // Kafka may be running a controller in the pod, it also marks the volume's data as in use.
 func (n *podNode) identify(app *cli.App) error {
-	if n.Config.Known() {
-		settings := n.Config.Value.Node
+	if n.Config != nil {
+		settings := n.Config
 		n.id = settings.NodeID
 		n.isController = settings.IsController()
 		n.logDir = settings.MetadataLogDir
@@ -149,23 +150,23 @@ func (n *podNode) identify(app *cli.App) error {
 	n.mayBootstrap = n.deadline.Time.IsZero() || n.deadline.Time.After(app.Now())
 
 	address := n.Address.String()
-	n.isEmpty = app.IsEmptyPod(address)
-	if app.HostError(address) != nil {
+	n.isEmpty = app.Collections.IsEmptyPod(address)
+	if app.Collections.HostError(address) != nil {
 		return nil //nolint:nilerr // the caller reports the error
 	}
-	target, err := cli.OpenCollection(app, address)
+	opened, err := app.Collections.Open(address)
 	if err != nil {
 		return err
 	}
 
-	collected := target.Collection.Node
+	collected := opened.Node
 	if id := collected.StoredNodeID(); id >= 0 {
 		n.id = id
 		n.logDir = collected.Settings().MetadataLogDir
 	}
 
 	// Between two crashes, no process holds the lock, but the kubelet is about to start one.
-	mayBeController := n.isController || !n.Config.Known()
+	mayBeController := n.isController || n.Config == nil
 	if mayBeController && n.HasStartedKafka() {
 		collected.Running = true
 	}

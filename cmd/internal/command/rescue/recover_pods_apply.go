@@ -4,16 +4,17 @@
 package rescue
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/kube"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
+	"github.com/kraftctl/kraftctl/source/kube"
 )
 
 // delivery is the task that writes the plan to one node.
@@ -103,7 +104,7 @@ func (n *podNode) isUnsafeWithout(plan *recovery.Plan) bool {
 // failed delivery is an error if it is required, and otherwise causes a warning.
 func deliver(app *cli.App, deliveries []delivery) (received []string, err error) {
 	tasks := sliceutil.Map(deliveries, func(d delivery) *kube.Task { return d.Task })
-	if err := app.RunOnVolumes(tasks); err != nil {
+	if err := app.Opener.RunOnVolumes(context.Background(), tasks); err != nil {
 		return nil, fmt.Errorf("do not start the pods yet, because some may lack the recovery plan: %w", err)
 	}
 

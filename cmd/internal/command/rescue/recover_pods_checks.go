@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/cmd/internal/kube"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
+	"github.com/kraftctl/kraftctl/source/kube"
 )
 
 // checkCanApply returns an error unless --apply can write to the pods.

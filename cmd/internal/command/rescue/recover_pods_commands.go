@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/cmd/internal/kube"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
+	"github.com/kraftctl/kraftctl/source/kube"
 )
 
 // StopCommands returns the kubectl commands that stop the workloads of the given nodes.

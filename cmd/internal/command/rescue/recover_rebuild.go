@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // rebuildFlags holds the flags of recover that rebuild the metadata from the brokers' topic
@@ -32,23 +33,23 @@ func (r *rebuildFlags) register(cmd *cobra.Command) {
 
 // openLogs opens the metadata logs in paths. With --without-metadata, it also opens log
 // directories that have none, because they can have a bootstrap.checkpoint.
-func (r *rebuildFlags) openLogs(app *cli.App, paths []string) (*cli.Targets, []*metalog.Log, error) {
+func (r *rebuildFlags) openLogs(app *cli.App, paths []string) (*source.Targets, []*metalog.Log, error) {
 	if r.withoutMetadata {
-		return cli.OpenLogs(app, paths, cli.AllLogDirs)
+		return app.Opener.OpenLogs(paths, source.AllLogDirs)
 	}
 	if r.releaseVersion != "" {
 		return nil, nil, cli.UsageError(errors.New("--release-version requires --without-metadata"),
 			"remove --release-version; the surviving metadata log contains the feature levels")
 	}
 
-	targets, logs, err := cli.OpenLogs(app, paths, cli.OneLogPerNode)
+	targets, logs, err := app.Opener.OpenLogs(paths, source.OneLogPerNode)
 	if err == nil && len(logs) > 0 {
 		return targets, logs, nil
 	}
 
 	// No metadata log could be opened. If all paths are valid log directories without any
 	// metadata records, report that instead of the error about one path.
-	_, dirs, dirsErr := cli.OpenLogs(app, paths, cli.AllLogDirs)
+	_, dirs, dirsErr := app.Opener.OpenLogs(paths, source.AllLogDirs)
 	hasRecords := func(log *metalog.Log) bool { return len(log.Segments)+len(log.Snapshots) > 0 }
 	if dirsErr == nil && !slices.ContainsFunc(dirs, hasRecords) {
 		return nil, nil, recovery.NoMetadataError()

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/command/inspect"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/rescue/collection"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 	"github.com/kraftctl/kraftctl/source"
 )
@@ -16,9 +16,9 @@ import (
 // recoverySources are the arguments of recover, sorted by what they contribute to the plan.
 // A collection is the state of one node's disks, as 'kraftctl collect' saves it.
 type recoverySources struct {
-	logs        []string      // the arguments that have a metadata log, including collections
-	brokerDirs  []string      // the values of --broker-dir that are not collections
-	collections []*cli.Target // archives and ssh:// hosts, from the arguments or --broker-dir
+	logs        []string                    // the arguments that have a metadata log, including collections
+	brokerDirs  []string                    // the values of --broker-dir that are not collections
+	collections []*collect.OpenedCollection // archives and ssh:// hosts, from the arguments or --broker-dir
 
 	// hasFailedHost is true if an ssh:// argument could not be collected.
 	hasFailedHost bool
@@ -29,10 +29,10 @@ type recoverySources struct {
 // for a recovery. The planner then treats its disks as unseen.
 func openSources(app *cli.App, args, brokerDirs []string, withoutMetadata bool) (*recoverySources, error) {
 	// paths[i] is arguments[i] without the node ID that can precede it, as in 3=PATH.
-	argPaths, _ := inspect.SplitNodeIDs(args)
+	argPaths, _ := source.SplitNodeIDs(args)
 	arguments := slices.Concat(args, brokerDirs)
 	paths := slices.Concat(argPaths, brokerDirs)
-	if err := app.FetchHosts(paths); err != nil {
+	if err := app.Opener.FetchHosts(paths); err != nil {
 		return nil, err
 	}
 
@@ -43,23 +43,23 @@ func openSources(app *cli.App, args, brokerDirs []string, withoutMetadata bool) 
 		if isRepeated && source.IsHost(path) {
 			continue
 		}
-		if err := app.HostError(path); err != nil {
+		if err := app.Collections.HostError(path); err != nil {
 			app.Warn(err, fmt.Sprintf("Continuing without the metadata log and the replicas of %s.", path))
 			sources.hasFailedHost = true
 			continue
 		}
 
-		target, err := cli.OpenCollection(app, path)
+		opened, err := app.Collections.Open(path)
 		if err != nil {
 			return nil, err
 		}
-		isCollection := target != nil
+		isCollection := opened != nil
 		isBrokerDir := i >= len(args)
 		switch {
 		case isCollection && isRepeated:
 			continue
 		case isCollection:
-			sources.addCollection(app, arguments[i], target, withoutMetadata)
+			sources.addCollection(app, arguments[i], opened, withoutMetadata)
 		case isBrokerDir:
 			sources.brokerDirs = append(sources.brokerDirs, path)
 		default:
@@ -71,18 +71,19 @@ func openSources(app *cli.App, args, brokerDirs []string, withoutMetadata bool) 
 
 // addCollection records a collection, and also lists its argument in s.logs if it
 // contributes a metadata log.
-func (s *recoverySources) addCollection(app *cli.App, argument string, target *cli.Target, withoutMetadata bool) {
-	s.collections = append(s.collections, target)
+func (s *recoverySources) addCollection(
+	app *cli.App, argument string, opened *collect.OpenedCollection, withoutMetadata bool,
+) {
+	s.collections = append(s.collections, opened)
 
 	// A recovery without metadata takes the feature levels from bootstrap.checkpoint. An
-	// argument of the form PATH@POINT (target.Earlier) is listed so that it is rejected later.
-	collected := target.Collection
-	mayHaveBootstrap := withoutMetadata && len(target.Logs) > 0
-	if collected.HasMetadataLog() || target.Earlier || mayHaveBootstrap {
+	// argument of the form PATH@POINT (opened.Target.Earlier) is listed so that it is rejected later.
+	mayHaveBootstrap := withoutMetadata && len(opened.Target.Logs) > 0
+	if opened.HasMetadataLog() || opened.Target.Earlier || mayHaveBootstrap {
 		s.logs = append(s.logs, argument)
 	}
-	if collected.LogError != "" {
-		app.Warn(fmt.Errorf("%s: cannot read the metadata log: %s", target.Src.DisplayPath, collected.LogError),
+	if opened.LogError != "" {
+		app.Warn(fmt.Errorf("%s: cannot read the metadata log: %s", opened.Target.Src.DisplayPath, opened.LogError),
 			"Continuing without this metadata log.")
 	}
 }
@@ -98,8 +99,8 @@ var errNoLogs = cli.UsageError(errors.New("none of the nodes that could be read 
 // prints adds a node's directories to the original arguments. Only the most recent state of
 // such a directory is used.
 func (s *recoverySources) addInventories(app *cli.App, inventories []reconcile.Inventory) []reconcile.Inventory {
-	for _, target := range slices.SortedStableFunc(slices.Values(s.collections), mostRecentFirst) {
-		inventories = addCollectedInventory(app, inventories, target)
+	for _, opened := range slices.SortedStableFunc(slices.Values(s.collections), mostRecentFirst) {
+		inventories = addCollectedInventory(app, inventories, opened)
 	}
 	slices.SortFunc(inventories, compareBrokerIDs)
 	return inventories
@@ -107,13 +108,15 @@ func (s *recoverySources) addInventories(app *cli.App, inventories []reconcile.I
 
 // addCollectedInventory adds the log directories of one collection to inventories. It skips,
 // with a warning, the directories that are unusable or that inventories already has.
-func addCollectedInventory(app *cli.App, inventories []reconcile.Inventory, target *cli.Target) []reconcile.Inventory {
-	node := target.Collection.Node
-	collected := target.Collection.Inventory()
+func addCollectedInventory(
+	app *cli.App, inventories []reconcile.Inventory, opened *collect.OpenedCollection,
+) []reconcile.Inventory {
+	node := opened.Node
+	collected := collection.InventoryOf(opened.Collection)
 	for _, unusable := range collected.Unusable {
 		// The error is not wrapped, because its hint assumes that the user passed the
 		// directory as an argument.
-		app.Warn(fmt.Errorf("%s: %s", target.Src.DisplayPath, unusable.Error()),
+		app.Warn(fmt.Errorf("%s: %s", opened.Target.Src.DisplayPath, unusable.Error()),
 			"Continuing without this directory. If its disk is only unmounted, mount it and collect the node again.")
 	}
 
@@ -121,8 +124,8 @@ func addCollectedInventory(app *cli.App, inventories []reconcile.Inventory, targ
 		if isInventoried(inventories, dir) {
 			duplicate := fmt.Errorf("the arguments contain two copies of log directory %q of broker %d",
 				dir.Path, *dir.Meta.Value.NodeID)
-			app.Warn(duplicate,
-				"Ignoring the copy in "+target.Src.DisplayPath+", because another argument has a more recent copy.")
+			app.Warn(duplicate, "Ignoring the copy in "+opened.Target.Src.DisplayPath+
+				", because another argument has a more recent copy.")
 			continue
 		}
 		inventories = reconcile.AddDirectory(inventories, dir, node.Running)
@@ -140,9 +143,9 @@ func addCollectedInventory(app *cli.App, inventories []reconcile.Inventory, targ
 
 // mostRecentFirst orders collections by age. All hosts count as equally recent, so that the
 // plan does not depend on which of them answered first.
-func mostRecentFirst(a, b *cli.Target) int {
-	aIsHost := source.IsHost(a.Src.DisplayPath)
-	bIsHost := source.IsHost(b.Src.DisplayPath)
+func mostRecentFirst(a, b *collect.OpenedCollection) int {
+	aIsHost := source.IsHost(a.Target.Src.DisplayPath)
+	bIsHost := source.IsHost(b.Target.Src.DisplayPath)
 
 	switch {
 	case aIsHost && bIsHost:
@@ -152,7 +155,7 @@ func mostRecentFirst(a, b *cli.Target) int {
 	case bIsHost:
 		return 1
 	default:
-		return b.Collection.Time.Compare(a.Collection.Time)
+		return b.Time.Compare(a.Time)
 	}
 }
 
@@ -173,8 +176,8 @@ func isInventoried(inventories []reconcile.Inventory, dir *collect.Directory) bo
 // addConfigs adds the collected settings of the nodes whose configuration the user did not
 // pass. The plan takes the roles and the paths in its commands from them.
 func (s *recoverySources) addConfigs(configs map[int32]config.Node) {
-	for _, target := range s.collections {
-		node := target.Collection.Node
+	for _, opened := range s.collections {
+		node := opened.Node
 		id := node.StoredNodeID()
 		if id < 0 || node.MayHaveOtherDirectories {
 			continue // the collected settings are incomplete

@@ -14,9 +14,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
-	"github.com/kraftctl/kraftctl/rescue/archive"
 	"github.com/kraftctl/kraftctl/rescue/backup"
 	"github.com/kraftctl/kraftctl/rescue/restore"
+	"github.com/kraftctl/kraftctl/source/archive"
 )
 
 // restoreFlags holds the flags of the restore command.
@@ -128,7 +128,7 @@ func runRestore(app *cli.App, file, dir string, flags *restoreFlags) (err error)
 		return err
 	}
 
-	opened, err := cli.OpenArchive(app, file)
+	opened, err := app.Opener.OpenArchive(file)
 	if err != nil {
 		return stage.NothingWritten(err)
 	}

@@ -9,10 +9,10 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
-	"github.com/kraftctl/kraftctl/rescue/archive"
 	"github.com/kraftctl/kraftctl/rescue/backup"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
 	"github.com/kraftctl/kraftctl/rescue/restore"
+	"github.com/kraftctl/kraftctl/source/archive"
 )
 
 // requestsClone reports whether clusterID, the value of --cluster-id, asks for a clone. If

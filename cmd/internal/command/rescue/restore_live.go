@@ -25,11 +25,11 @@ func checkQuorumIsDown(app *cli.App, plan *restore.Plan) error {
 		warnQuorumUnchecked(app, "the backup contains no controller addresses", doNotStartHint)
 		return nil
 	}
-	if app.AllUnreachable(addresses) {
+	if app.Opener.AllUnreachable(addresses) {
 		return nil
 	}
 
-	cluster, err := app.Connect(remote.Options{Servers: addresses})
+	cluster, err := app.Opener.Connect(remote.Options{Servers: addresses})
 	if err != nil {
 		return err
 	}

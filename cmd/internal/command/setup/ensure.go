@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/ensure"
 	"github.com/kraftctl/kraftctl/rescue/resume"
+	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
 
@@ -108,7 +109,7 @@ func (o *ensureOptions) register(app *cli.App, cmd *cobra.Command) {
 	cli.RegisterFunc(cmd, "first-deployment-until",
 		"after this `time` (RFC 3339), format an empty disk only if the cluster is running (recommended)",
 		func(value string) (err error) {
-			o.until, err = cli.ParseTime(value)
+			o.until, err = source.ParseTime(value)
 			return err
 		})
 	flags.DurationVar(&o.wait, "wait", 0, "maximum time to wait for other nodes that must start first")
@@ -194,5 +195,5 @@ func (o *ensureOptions) loadNode(app *cli.App) (*ensure.Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	return ensure.LoadNode(app.EnsureConfig(file, overrides, detected), app.Notes())
+	return ensure.LoadNode(app.EnsureInput(file, overrides, detected), app.Notes())
 }

@@ -167,7 +167,7 @@ func isFlag(cmd *cobra.Command, arg string) bool {
 func (o *formatOptions) readScramFiles(app *cli.App, req *format.Request) error {
 	req.ScramSources = map[int]string{}
 	for _, name := range o.scramFiles {
-		content, err := app.ReadFile(name)
+		content, err := app.Opener.ReadFile(name)
 		if err != nil {
 			return cli.UsageError(fmt.Errorf("--add-scram-file: %w", err), "")
 		}

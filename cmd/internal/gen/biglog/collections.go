@@ -17,8 +17,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
-	"github.com/kraftctl/kraftctl/rescue/archive"
-	"github.com/kraftctl/kraftctl/rescue/collection"
+	"github.com/kraftctl/kraftctl/source/archive"
 )
 
 // The invented history of each replica.
@@ -214,6 +213,6 @@ func writeArchive(path string, node *collect.Node, files archive.Files) error {
 	if err != nil {
 		return err
 	}
-	_, err = archive.Write(out, archive.Collection, "biglog", time.Time{}, files, collection.Details{})
+	_, err = archive.Write(out, archive.Collection, "biglog", time.Time{}, files, collect.CollectionDetails{})
 	return errors.Join(err, out.Close())
 }

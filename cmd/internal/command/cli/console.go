@@ -1,0 +1,113 @@
+package cli
+
+import (
+	"bufio"
+	"fmt"
+	"io/fs"
+	"strings"
+	"time"
+
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/source"
+)
+
+// This file describes kraftctl's environment to package source.
+
+// sourceEnv returns the environment for [App.Opener].
+func (app *App) sourceEnv() source.Env {
+	return source.Env{
+		Stdin:         app.In,
+		LookupEnv:     app.LookupEnv,
+		Now:           app.Now,
+		Rand:          app.Rand,
+		Console:       console{app.Notes()},
+		Interruptible: withInterrupt,
+		CloseOnSignal: closeOnSignal,
+	}
+}
+
+// console implements [source.Console].
+type console struct {
+	Notes
+}
+
+// LogCommand logs the command line of a child process for --verbose.
+func (c console) LogCommand(words []string) {
+	c.app.verbose.printf("running %s", strings.Join(text.FormatEach(words, text.ShellQuote), " "))
+}
+
+// LogDial logs an attempt to connect to a server. address is the address that was dialed,
+// which can differ from the server's own, as with --resolve.
+func (c console) LogDial(server, address string, err error) {
+	destination := server
+	if address != server {
+		destination += " at " + address
+	}
+	if err != nil {
+		c.app.verbose.printf("could not connect to %s (%v)", destination, err)
+		return
+	}
+	c.app.verbose.printf("connected to %s", destination)
+}
+
+// TrackReads returns a file system whose reads count toward the progress bar.
+func (c console) TrackReads(fsys fs.FS) fs.FS {
+	c.app.yieldToKafka()
+	return c.app.Progress.count(fsys)
+}
+
+// yieldToKafka leaves memory and processor time for a Kafka node that may be running on this
+// machine.
+func (app *App) yieldToKafka() {
+	if app.OwnsProcess {
+		collectMoreOften()
+		time.AfterFunc(progressDelay, lowerPriority) // short commands keep their priority
+	}
+}
+
+// IsInteractive reports whether the user can answer prompts.
+func (c console) IsInteractive() bool { return c.app.isInteractive() }
+
+// PauseProgress hides the progress bar until resume is called.
+func (c console) PauseProgress() (resume func()) { return c.app.Progress.Pause() }
+
+// ConfirmHelpers lists the changes to the Kubernetes cluster, and reports whether the user
+// allows them, either with a flag or at a prompt. Consent lasts for the rest of the command.
+func (c console) ConfirmHelpers(interrupted <-chan struct{}, changes []string) bool {
+	app := c.app
+	if !*app.allowHelpers && !app.isInteractive() {
+		return false
+	}
+
+	fmt.Fprintln(app.Err, "kraftctl: note: to access the pods' volumes, kraftctl will make these Kubernetes changes:")
+	for _, change := range changes {
+		fmt.Fprintf(app.Err, "  - %s\n", text.Escape(change))
+	}
+	if !*app.allowHelpers {
+		*app.allowHelpers = app.promptForHelpers(interrupted)
+	}
+	return *app.allowHelpers
+}
+
+// promptForHelpers asks on the terminal whether to start helpers. It returns false if
+// interrupted is closed before the user answers.
+func (app *App) promptForHelpers(interrupted <-chan struct{}) bool {
+	resume := app.Progress.Pause()
+	defer resume()
+
+	// The prompt has no line break, so it must bypass the writer that wraps complete lines.
+	fmt.Fprint(app.rawErr, "kraftctl deletes its temporary pods afterward.\n"+
+		"An ephemeral container exits by itself, but stays listed until its pod is deleted.\nContinue? [y/N] ")
+	answers := make(chan string, 1)
+	go func() {
+		line, _ := bufio.NewReader(app.In).ReadString('\n') // the end of the input means no
+		answers <- strings.ToLower(strings.TrimSpace(line))
+	}()
+
+	select {
+	case answer := <-answers:
+		return answer == "y" || answer == "yes"
+	case <-interrupted:
+		return false
+	}
+}

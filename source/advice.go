@@ -1,0 +1,85 @@
+package source
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/source/kube"
+)
+
+// This file provides the details for the commands that kraftctl suggests in its messages.
+
+// Arguments returns the shell-quoted arguments for a command that kraftctl suggests to the
+// user. They consist of argument, which is a path or an address, and the flags with which the
+// current command reaches it.
+func (o *Opener) Arguments(argument string) string {
+	words := []string{argument}
+	if IsKubernetes(argument) {
+		words = append(words, o.Kubernetes.Client.Flags()...)
+	}
+	if IsCluster(argument) {
+		if o.Connection.ClientFile != "" {
+			words = append(words, commonConfigFlag, o.Connection.ClientFile)
+		}
+		for _, mapping := range o.Connection.Resolve {
+			words = append(words, "--resolve", mapping)
+		}
+	}
+	return strings.Join(text.FormatEach(words, text.ShellQuote), " ")
+}
+
+// OriginOf returns how the quorum at address was reached and, for a k8s:// address, which of
+// its voters should have a pod and which were removed by a scale-down. [Opener.ClusterOptions]
+// must have succeeded for the address.
+func (o *Opener) OriginOf(address string, status *quorum.Status) quorum.Origin {
+	origin := quorum.Origin{Arguments: o.Arguments(address)}
+	if !IsKubernetes(address) {
+		return origin
+	}
+	workload, err := o.FindWorkload(address)
+	if err != nil {
+		return origin // not expected, because ClusterOptions has cached the workload
+	}
+
+	for _, voter := range status.Voters {
+		var expectations []kube.PodExpectation
+		for _, server := range voter.Servers() {
+			expectations = append(expectations, workload.ExpectationFor(server))
+		}
+		switch {
+		case slices.Contains(expectations, kube.PodExpected):
+			origin.Expected = append(origin.Expected, voter.ID)
+		case slices.Contains(expectations, kube.PodScaledDown):
+			origin.ScaledDown = append(origin.ScaledDown, voter.ID)
+		}
+	}
+	return origin
+}
+
+// suggestVolume adds a hint to read a pod's volume if err shows that the quorum at a k8s://
+// address has no leader. It returns any other error, including nil, unchanged.
+func (o *Opener) suggestVolume(address string, err error) error {
+	// An unreachable node counts too, because a follower may name a leader whose pod is down.
+	hasNoLeader := remote.IsLeaderless(err) || remote.IsUnreachable(err)
+	if !IsKubernetes(address) || !hasNoLeader {
+		return err
+	}
+	workload, findErr := o.FindWorkload(address)
+	if findErr != nil {
+		return err
+	}
+
+	// Suggest a controller's pod if there is one.
+	member := workload.Members[0]
+	if controllers := workload.ControllerListeners(); len(controllers) > 0 {
+		member = controllers[0].Member
+	}
+	hint := fmt.Sprintf("to read a pod's volume instead, pass %s; to diagnose the cluster, run 'kraftctl doctor %s'",
+		member.Address, o.Arguments(address))
+	return &fault.Error{Code: fault.Failure, Err: err, Hint: hint}
+}

@@ -1,0 +1,113 @@
+package source
+
+import (
+	"errors"
+	"io/fs"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+const (
+	commonConfigFlag     = "--command-config"
+	brokerConfigFlag     = "--broker-command-config"
+	controllerConfigFlag = "--controller-command-config"
+)
+
+// HasRoleConfig reports whether brokers and controllers have separate client settings.
+func (o *Opener) HasRoleConfig() bool {
+	return o.Connection.BrokerClientFile != "" || o.Connection.ControllerClientFile != ""
+}
+
+// clientFile is a client properties file and the flag that names it.
+type clientFile struct {
+	flag string
+	name string // empty if the flag was not passed
+}
+
+// clientFileFor returns the file for a kind of listener, or the zero value if there is none.
+// The flag for a specific role takes precedence over --command-config. If the role is not
+// known, any of the files is used, starting with that of --command-config.
+func (f *Connection) clientFileFor(role remote.Role) clientFile {
+	common := clientFile{flag: commonConfigFlag, name: f.ClientFile}
+	broker := clientFile{flag: brokerConfigFlag, name: f.BrokerClientFile}
+	controller := clientFile{flag: controllerConfigFlag, name: f.ControllerClientFile}
+
+	var candidates []clientFile
+	switch role {
+	case remote.Broker:
+		candidates = []clientFile{broker, common}
+	case remote.Controller:
+		candidates = []clientFile{controller, common}
+	default:
+		candidates = []clientFile{common, broker, controller}
+	}
+
+	for _, file := range candidates {
+		if file.name != "" {
+			return file
+		}
+	}
+	return clientFile{}
+}
+
+// applyClientFiles replaces the security settings in opts with those that the flags select.
+func (o *Opener) applyClientFiles(opts *remote.Options) error {
+	roleFile := o.Connection.clientFileFor(opts.Role)
+	if roleFile.name != "" {
+		settings, err := o.readClientFile(roleFile)
+		if err != nil {
+			return err
+		}
+		opts.Use(settings)
+	}
+
+	// A client that starts at a broker may go on to connect to the controllers, whose
+	// listener can require different settings.
+	controllerFile := o.Connection.clientFileFor(remote.Controller)
+	if controllerFile.name != "" && controllerFile != roleFile {
+		settings, err := o.readClientFile(controllerFile)
+		if err != nil {
+			return err
+		}
+		opts.ControllerSettings = &settings
+	}
+	return nil
+}
+
+// ClientSettings reads the file of --command-config.
+func (o *Opener) ClientSettings(file string) (remote.Settings, error) {
+	return o.readClientFile(clientFile{flag: commonConfigFlag, name: file})
+}
+
+// readClientFile reads the settings of a Kafka client. The files that they name, including
+// the JAAS file, are read with the permissions of the user who owns the settings.
+func (o *Opener) readClientFile(file clientFile) (remote.Settings, error) {
+	content, err := o.ReadConfig(file.name)
+	if err != nil {
+		hint := "pass the path of a client properties file to " + file.flag
+		if errors.Is(err, fs.ErrPermission) {
+			hint = fsx.PermissionHintFor(err)
+		}
+		return remote.Settings{}, fault.AsUsage(fault.FlagFileError("read", file.flag, file.name, err), hint)
+	}
+
+	options := content.Options(release.Newest())
+	properties, resolved, err := config.ParseClientProperties(content.Text, options)
+	if err != nil {
+		return remote.Settings{}, err
+	}
+
+	// A JAAS error does not fail the read. It is passed on as the reason why the settings
+	// cannot be used.
+	loginErr := o.jvmFromEnvironment(content.authority).AddClientLogin(properties)
+	return remote.Settings{
+		Properties: properties,
+		Resolved:   resolved,
+		ReadFile:   options.ReadFile,
+		Unusable:   loginErr,
+	}, nil
+}

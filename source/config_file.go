@@ -1,0 +1,135 @@
+package source
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/metaprops"
+	"github.com/kraftctl/kraftctl/source/nodeconfig"
+)
+
+// ConfigFile is the content of a configuration file, together with the permissions
+// and the environment with which its references, such as ${file:PATH:KEY}, are resolved.
+type ConfigFile struct {
+	Name string // the path, or "-" for standard input
+	Text []byte
+	Disk fsx.OS // the file system with the permissions of the node's user
+
+	// Process is the running Kafka process that uses the file, or nil. Only [Open] looks for it.
+	Process *Process
+
+	options   config.Options // for parsing Text, without the fields that Options sets
+	authority fsx.Authority  // the permissions with which references in Text are resolved
+}
+
+// ReadConfig reads a configuration file that the user has named; see [Opener.ReadFile]. The
+// owner of the file is assumed to be the user who runs the node.
+func (o *Opener) ReadConfig(name string) (*ConfigFile, error) {
+	text, authority, err := o.readWithAuthority(name)
+	if err != nil {
+		return nil, unreadableConfig(err)
+	}
+	disk, err := authority.Disk()
+	if err != nil {
+		return nil, unreadableConfig(err)
+	}
+
+	options := o.ReferenceOptions(authority)
+	options.FindJVM = o.jvmFinder(authority)
+	return &ConfigFile{Name: name, Text: text, Disk: disk, options: options, authority: authority}, nil
+}
+
+// ReadNodeConfigs calls [Opener.ReadConfig] for each name. It returns a usage error for a file
+// that does not configure a Kafka node, such as meta.properties.
+func (o *Opener) ReadNodeConfigs(names []string) ([]*ConfigFile, error) {
+	var files []*ConfigFile
+	for _, name := range names {
+		file, err := o.ReadConfig(name)
+		if err != nil {
+			return nil, err
+		}
+		if filepath.Base(name) == metaprops.Name || !config.IsNodeConfig(file.Text) {
+			return nil, fault.AsUsage(fmt.Errorf("file %s is not a Kafka server configuration file", name),
+				"pass the node's server.properties or its log directory")
+		}
+		files = append(files, file)
+	}
+	return files, nil
+}
+
+// readConfigAs reads the configuration file of a running node, with the permissions of the
+// node's user and the environment of the node's process.
+func readConfigAs(disk fsx.OS, process *Process, name string) (*ConfigFile, error) {
+	content, err := disk.ReadFile(name)
+	if err != nil {
+		return nil, unreadableConfig(err)
+	}
+
+	options := config.Options{
+		User: disk.User(),
+		Env: func(key string) (string, bool) {
+			value, ok := process.Env[key]
+			return value, ok
+		},
+		FindJVM: func(*config.Node) config.JVM { return process.JVM(disk.ReadFile) },
+	}
+	return &ConfigFile{Name: name, Text: content, Disk: disk, Process: process, options: options}, nil
+}
+
+// ReadFile reads a file that the user has named. The file may be a pipe, and "-" means
+// standard input.
+func (o *Opener) ReadFile(name string) ([]byte, error) {
+	text, _, err := o.readWithAuthority(name)
+	return text, err
+}
+
+// readWithAuthority is like [Opener.ReadFile], but also returns the permissions with which
+// references in the file may be resolved.
+func (o *Opener) readWithAuthority(name string) ([]byte, fsx.Authority, error) {
+	if name == inputfs.Stdin {
+		return fsx.ReadConfigInput(o.env.Stdin, "standard input")
+	}
+	return fsx.ReadConfigOrStream(name)
+}
+
+// ReferenceOptions returns the options that resolve the references of a configuration with
+// the permissions in authority. If those are restricted to another user's permissions, the
+// references cannot read kraftctl's environment.
+func (o *Opener) ReferenceOptions(authority fsx.Authority) config.Options {
+	options := config.Options{ReadFile: authority.ReadFile, User: authority.User(), Shared: authority.Shared()}
+	if !authority.Restricted() {
+		options.Env = o.env.LookupEnv
+	}
+	return options
+}
+
+// Options returns the options for parsing the file as the given Kafka version does.
+func (c *ConfigFile) Options(version release.Release, overrides ...config.Property) config.Options {
+	options := c.options
+	options.File = c.Name
+	options.Disk = c.Disk
+	options.Release = version
+	options.Overrides = overrides
+	return options
+}
+
+// Check parses the file and returns the problems that the given Kafka version finds in it.
+func (c *ConfigFile) Check(version release.Release, overrides ...config.Property) *config.Verdict {
+	return config.Check(c.Text, c.Options(version, overrides...))
+}
+
+// unreadableConfig returns the error for a configuration that cannot be opened or read.
+func unreadableConfig(err error) error {
+	hint := "pass the path of the node's server.properties to --config"
+	if errors.Is(err, fs.ErrPermission) {
+		hint = fsx.PermissionHintFor(err)
+	}
+	return fault.AsUsage(&nodeconfig.Error{Err: fmt.Errorf("cannot read the configuration file: %w", err)}, hint)
+}

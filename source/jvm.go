@@ -1,0 +1,56 @@
+package source
+
+import (
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/config"
+)
+
+// This file finds the system properties of a Kafka JVM, which name the JAAS file with its
+// credentials. In each function, authority holds the permissions of the user who owns the
+// configuration file. They keep that user from reading other files through kraftctl.
+
+// jvmFinder returns a function for [config.Options.FindJVM]. The function prefers the JAAS
+// file of the running node, because start scripts and systemd units set a KAFKA_OPTS that
+// kraftctl does not inherit.
+func (o *Opener) jvmFinder(authority fsx.Authority) func(*config.Node) config.JVM {
+	return func(node *config.Node) config.JVM {
+		if process := FindProcess(node.File, node.MetadataLogDir); process != nil {
+			jvm := jvmOfProcess(process, authority)
+			if jvm.Properties[config.JAASFileProperty] != "" {
+				return jvm
+			}
+		}
+		return o.jvmFromEnvironment(authority)
+	}
+}
+
+// jvmFromEnvironment returns the JVM that Kafka's scripts would start with KAFKA_OPTS.
+func (o *Opener) jvmFromEnvironment(authority fsx.Authority) config.JVM {
+	options, _ := o.env.LookupEnv("KAFKA_OPTS")
+	properties := config.SystemProperties(strings.Fields(options))
+	if authority.Restricted() {
+		// Another user's JAAS file could refer to secrets among root's system properties.
+		properties = map[string]string{config.JAASFileProperty: properties[config.JAASFileProperty]}
+	}
+	return config.JVM{Properties: properties, ReadFile: authority.ReadFile}
+}
+
+// jvmOfProcess returns the JVM of a running node. Files that its system properties name are
+// read with the permissions of the node's user or, if that is root, with authority.
+func jvmOfProcess(process *Process, authority fsx.Authority) config.JVM {
+	// A user who can write the configuration chooses the servers that receive the credentials,
+	// so that user's permissions apply even if root runs the node.
+	if process.User.UID == rootUID {
+		return process.JVM(authority.ReadFile)
+	}
+
+	return process.JVM(func(name string) ([]byte, error) {
+		disk, err := fsx.As(process.User.WithReason("runs the Kafka process"))
+		if err != nil {
+			return nil, err
+		}
+		return disk.ReadFile(name)
+	})
+}

@@ -1,0 +1,266 @@
+package source
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/explain"
+	"github.com/kraftctl/kraftctl/validate/manifest"
+)
+
+// ArgsHint tells the user which arguments [Open] accepts.
+const ArgsHint = "pass a configuration file, a log directory, a server log, or kafka://HOST:PORT"
+
+// Args are the arguments of a command.
+type Args struct {
+	Names   []string // paths, addresses, or "-" for standard input
+	Configs []string // known to be configuration files, such as the values of --config
+}
+
+// Open determines what each argument is, and opens it. If there are no arguments, it looks for
+// Kafka processes on this machine, and then for a configuration file in the standard locations.
+//
+// It returns a usage error for a mistake in the arguments, such as a path that does not exist,
+// and if they contain nothing to examine. A host that is down, or an archive that is corrupt,
+// is listed in [Set.Unusable] instead, so that the other arguments can still be examined.
+//
+// Open fetches the hosts and pods, and opens the port-forwards. Call [Opener.StartDeadline]
+// afterward, so that this does not count toward the timeout.
+func Open(ctx context.Context, args Args, opener *Opener) (*Set, error) {
+	b := &setBuilder{opener: opener, configs: slices.Clone(args.Configs), stdin: opener.env.Stdin}
+
+	// A k8s:// address expands to the volumes of its pods, which are then fetched along with
+	// the ssh:// hosts.
+	names, err := b.addWorkloads(ctx, args.Names)
+	if err != nil {
+		return nil, err
+	}
+	if err := opener.fetchHosts(ctx, names); err != nil {
+		return nil, err
+	}
+	for _, name := range names {
+		if err := b.addArgument(name); err != nil {
+			return nil, err
+		}
+	}
+
+	if err := b.addLintSources(); err != nil {
+		return nil, err
+	}
+	shouldDiscover := len(args.Names) == 0 && len(args.Configs) == 0
+	if err := b.addConfiguredNodes(shouldDiscover); err != nil {
+		return nil, err
+	}
+	b.addClusters()
+
+	if b.set.isEmpty() {
+		quoted := strings.Join(text.FormatEach(args.Names, strconv.Quote), ", ")
+		return nil, fault.New(fault.Usage, ArgsHint, "no configuration files or log directories found in %s", quoted)
+	}
+	return &b.set, nil
+}
+
+// isEmpty reports whether there is nothing to examine or to report.
+func (s *Set) isEmpty() bool {
+	count := len(s.Nodes) + len(s.Clusters) + len(s.Pods) + len(s.ServerLogs) + len(s.Lint.Sources) + len(s.Unusable)
+	return count == 0
+}
+
+// setBuilder holds the state of one call to [Open].
+type setBuilder struct {
+	set    Set
+	opener *Opener
+	stdin  io.Reader // yields standard input, even after that has been classified
+
+	// These arguments have been classified, but are opened together at the end.
+	configs   []string        // the configuration files of nodes on this machine
+	addresses []string        // running clusters
+	lintPaths []string        // directories and files that may contain further configurations
+	manifests []manifest.File // the objects of the workloads that were read from Kubernetes
+}
+
+func (b *setBuilder) addUnusable(name string, problem Problem, err error) {
+	b.set.Unusable = append(b.set.Unusable, Unusable{Name: name, Problem: problem, Err: err})
+}
+
+// addArgument adds any argument but the address of a workload.
+func (b *setBuilder) addArgument(name string) error {
+	switch {
+	case IsCluster(name):
+		b.addresses = append(b.addresses, name)
+	case IsHost(name):
+		b.addHost(name)
+	case name == inputfs.Stdin:
+		return b.addStdin()
+	default:
+		return b.addPath(name)
+	}
+	return nil
+}
+
+// addHost adds a host or the volumes of a pod, which must have been fetched.
+func (b *setBuilder) addHost(address string) {
+	target, err := b.opener.OpenTarget(address, pathHint)
+	switch {
+	case err == nil:
+		b.addTarget(address, target)
+	case IsPod(address) && b.opener.IsEmptyPod(address):
+		// There is nothing to check, and the pod's finding mentions the empty volume.
+		for _, pod := range b.set.Pods {
+			if pod.Address == address {
+				pod.HasEmptyVolume = true
+			}
+		}
+	default:
+		b.addUnusable(address, Unavailable, err)
+	}
+}
+
+// addStdin adds standard input as a server log or as a configuration.
+func (b *setBuilder) addStdin() error {
+	data, err := io.ReadAll(io.LimitReader(b.stdin, fsx.MaxRead))
+	if err != nil {
+		return fault.New(fault.Failure, "", "cannot read standard input: %w", err)
+	}
+	b.stdin = bytes.NewReader(data)
+
+	if _, isLog := explain.ReadLog(string(data)); isLog {
+		b.set.ServerLogs = append(b.set.ServerLogs, NewServerLog("standard input", string(data)))
+	} else {
+		b.lintPaths = append(b.lintPaths, validate.Stdin)
+	}
+	return nil
+}
+
+// addPath adds a file or directory on this machine.
+func (b *setBuilder) addPath(path string) error {
+	switch ClassifyPath(path) {
+	case Missing:
+		return b.addPartOfPath(path)
+	case Stream:
+		return fault.New(fault.Usage, "save the input to a regular file and pass that file",
+			"%w", notRegularError(path))
+	case Directory:
+		// A directory can contain both configuration files and log directories. If it cannot
+		// be read, the linter reports that.
+		if target, err := b.opener.OpenTarget(path, pathHint); err == nil {
+			b.addTarget(path, target)
+		}
+		b.lintPaths = append(b.lintPaths, path)
+	case Config:
+		b.configs = append(b.configs, path)
+	case Text:
+		if !b.addIfServerLog(path) {
+			b.lintPaths = append(b.lintPaths, path)
+		}
+	case Binary:
+		// The escape sequences of a colored log are not text.
+		target, err := b.openLogDirs(path)
+		if err == nil {
+			b.addTarget(path, target)
+		} else if !b.addIfServerLog(path) {
+			b.addUnusable(path, Unreadable, err)
+		}
+	}
+	return nil
+}
+
+// addPartOfPath adds an argument that does not exist as a file: DIR@POINT, or a path inside an
+// archive. For any other such argument, it returns a usage error.
+func (b *setBuilder) addPartOfPath(argument string) error {
+	target, openErr := b.openLogDirs(argument)
+	if openErr == nil {
+		b.addTarget(argument, target)
+		return nil
+	}
+
+	path, _ := SplitPoint(argument)
+	_, err := os.Stat(path)
+	switch {
+	case err == nil:
+		return openErr // the point is at fault
+	case errors.Is(err, fs.ErrNotExist):
+		return fault.New(fault.Usage, ArgsHint, "path %q does not exist", argument)
+	default:
+		return fault.New(fault.Usage, ArgsHint, "%w", err)
+	}
+}
+
+// openLogDirs opens an argument that must be a collection, or contain a log directory.
+func (b *setBuilder) openLogDirs(argument string) (Target, error) {
+	target, err := b.opener.OpenTarget(argument, pathHint)
+	switch {
+	case err != nil:
+		return Target{}, err
+	case target.File != "":
+		return Target{}, target.singleFileError()
+	case len(target.Logs) == 0 && target.Collection == nil:
+		return Target{}, AllLogDirs.notFoundError(target.Src.DisplayPath)
+	default:
+		return target, nil
+	}
+}
+
+// addIfServerLog adds a file if it is a server log, and reports whether it is one.
+func (b *setBuilder) addIfServerLog(path string) bool {
+	log := &ServerLog{disk: fsx.OS{}, Path: path}
+	if !log.isServerLog() {
+		return false
+	}
+	b.set.ServerLogs = append(b.set.ServerLogs, log)
+	return true
+}
+
+// addLintSources reads the configurations in b.lintPaths and b.manifests.
+func (b *setBuilder) addLintSources() error {
+	found, err := validate.Find(fsx.OS{}, b.opener.env.LookupEnv, b.stdin, b.lintPaths)
+	if err != nil {
+		return fault.AsUsage(err, "")
+	}
+	found.AddManifests(b.manifests)
+
+	// Only the directories and manifests in lintPaths can be expected to describe a whole
+	// cluster. The workloads read from Kubernetes may be only some of those that form it.
+	hasLintPaths := len(b.lintPaths) > 0
+	hasOnlyPartialSources := found.Partial && len(b.configs) == 0
+	found.Partial = !hasLintPaths || hasOnlyPartialSources
+
+	b.set.Lint = *found
+	return nil
+}
+
+// addClusters adds b.addresses. It opens the port-forwards to the controllers and brokers of a
+// workload in advance, so that the start of kubectl does not count toward the timeout.
+func (b *setBuilder) addClusters() {
+	for _, address := range b.addresses {
+		options, err := b.opener.ClusterOptions(address)
+		if err != nil {
+			name := address
+			if IsKubernetes(address) {
+				name = "the controllers and partitions of " + address // its pods are still examined
+			}
+			b.addUnusable(name, CannotConnect, err)
+			continue
+		}
+
+		cluster := &Cluster{Address: address, Options: options}
+		if IsKubernetes(address) {
+			workload, _ := b.opener.FindWorkload(address) // ClusterOptions has cached it
+			cluster.Pods = PodAddresses(workload)
+			cluster.Brokers = b.opener.ForwardToBrokers(workload)
+		}
+		b.set.Clusters = append(b.set.Clusters, cluster)
+	}
+}

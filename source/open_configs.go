@@ -1,0 +1,123 @@
+package source
+
+import (
+	"io/fs"
+	"os"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+)
+
+// This file reads the configuration files of the nodes on this machine for [Open].
+
+// standardConfigFiles are where Kafka's packages and images keep the configuration.
+var standardConfigFiles = []string{
+	"/etc/kafka/server.properties",
+	"/etc/kafka/kraft/server.properties",
+	"/etc/kafka/kafka.properties",
+	"/opt/kafka/config/server.properties",
+	"/opt/kafka/config/kraft/server.properties",
+}
+
+// addConfiguredNodes reads b.configs or, if shouldDiscover is true, the files that it finds on
+// this machine. An unreadable file is an error only if the user passed it. A discovered file is
+// listed as unusable.
+func (b *setBuilder) addConfiguredNodes(shouldDiscover bool) error {
+	processes := findProcesses()
+	names := b.configs
+	if shouldDiscover {
+		names = discoverConfigs(processes)
+		if len(names) == 0 {
+			return fault.New(fault.Usage, "pass the node's configuration file: kraftctl doctor -c server.properties",
+				"cannot find a Kafka node on this machine")
+		}
+	}
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
+
+	var nodes []*Node
+	for _, name := range names {
+		file, err := b.opener.readConfigInUse(name, processes, shouldDiscover)
+		switch {
+		case err == nil:
+			nodes = append(nodes, &Node{Name: name, Config: file})
+		case shouldDiscover:
+			b.addUnusable(name, Unreadable, err)
+		default:
+			return err
+		}
+	}
+	b.set.Nodes = slices.Concat(nodes, b.set.Nodes)
+
+	b.set.InstallationPaths = slices.Concat(names, b.lintPaths)
+	for _, process := range processes {
+		if process.ClientsJar != "" && slices.Contains(names, process.ConfigFile) {
+			b.set.InstallationPaths = append(b.set.InstallationPaths, process.ClientsJar)
+		}
+	}
+	return nil
+}
+
+// discoverConfigs returns the files of the running Kafka processes, or else the first standard
+// file that exists.
+func discoverConfigs(processes []*Process) []string {
+	if len(processes) > 0 {
+		return sliceutil.Map(processes, func(process *Process) string { return process.ConfigFile })
+	}
+	if name, found := sliceutil.Find(standardConfigFiles, isRegularFile); found {
+		return []string{name}
+	}
+	return nil
+}
+
+// readConfigInUse reads a configuration file, and sets [ConfigFile.Process].
+//
+// It tries the processes that use the file, the most trusted first, and reads the file with
+// the permissions of each process's user. Without a process that can read the file, it uses
+// the permissions of the file's owner.
+func (o *Opener) readConfigInUse(name string, processes []*Process, isDiscovered bool) (*ConfigFile, error) {
+	// Reading a pipe or a device could block.
+	if info, err := os.Stat(name); err == nil && !info.Mode().IsRegular() {
+		return nil, unreadableConfig(notRegularError(name))
+	}
+
+	var readErr error
+	for _, process := range processes {
+		if !process.uses(name) {
+			continue
+		}
+
+		// Even if root runs the node, another user may control the content of the file,
+		// so the permissions of the file's owner apply.
+		if process.User.UID == rootUID {
+			file, err := o.ReadConfig(name)
+			if err != nil {
+				return nil, err
+			}
+			file.Process = process
+			return file, nil
+		}
+
+		disk, err := fsx.As(process.User.WithReason("runs the Kafka process"))
+		if err != nil {
+			return nil, err
+		}
+		file, err := readConfigAs(disk, process, name)
+		if err == nil {
+			return file, nil
+		}
+		readErr = err
+	}
+
+	// A process that cannot read the file is not a real node. If the user has not named the
+	// file, such a process must not be able to make kraftctl read it.
+	if readErr != nil && isDiscovered {
+		return nil, readErr
+	}
+	return o.ReadConfig(name)
+}
+
+func notRegularError(path string) error {
+	return &fs.PathError{Op: "open", Path: path, Err: fsx.ErrNotRegular}
+}

@@ -1,0 +1,83 @@
+package source
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/source/kube"
+	"github.com/kraftctl/kraftctl/validate/manifest"
+)
+
+// This file reads what Kubernetes reports about the workloads that the k8s:// arguments of
+// [Open] refer to. A workload is a StatefulSet, a pod or a Strimzi cluster.
+
+// addWorkloads reads the specifications, states and logs of the pods that args refer to. It
+// returns args with each k8s:// address replaced by the addresses of the volumes to read.
+func (b *setBuilder) addWorkloads(ctx context.Context, args []string) ([]string, error) {
+	var expanded []string
+	for _, arg := range args {
+		if !IsKubernetes(arg) {
+			expanded = append(expanded, arg)
+			continue
+		}
+		workload, err := b.opener.FindWorkload(arg)
+		if err != nil {
+			return nil, err
+		}
+		b.addWorkload(ctx, workload)
+
+		// An address of the form k8s://NAMESPACE/pod/NAME refers only to a pod's volumes.
+		if IsCluster(arg) && slices.ContainsFunc(workload.Members, (*kube.Member).IsKafkaRunning) {
+			b.addresses = append(b.addresses, arg)
+		}
+		expanded = append(expanded, PodAddresses(workload)...)
+	}
+	return expanded, nil
+}
+
+// addWorkload records the pods and the manifests of one workload.
+func (b *setBuilder) addWorkload(ctx context.Context, workload *kube.Workload) {
+	env := b.opener.env
+	ctx, stop := env.Interruptible(ctx)
+	defer stop()
+
+	// The pods and the manifests are fetched concurrently.
+	pods := make([]*kube.Description, len(workload.Members))
+	var group sync.WaitGroup
+	for i, member := range workload.Members {
+		group.Go(func() { pods[i] = workload.Describe(ctx, member, env.Now()) })
+	}
+	manifests, manifestsErr := workload.Manifests(ctx)
+	group.Wait()
+
+	// A missing Service is known only after the manifests have been fetched.
+	for i, member := range workload.Members {
+		pods[i].MissingService = workload.MissingService(member)
+	}
+	b.set.Pods = append(b.set.Pods, pods...)
+
+	name := "the configuration of " + workload.Address.String()
+	isStrimzi := workload.Members[0].IsStrimzi() // the same for all members
+	switch {
+	case isStrimzi:
+		const hint = "pass the Kafka and KafkaNodePool resources to 'kraftctl validate'"
+		err := fault.New(fault.Usage, hint, "the Strimzi operator generates the configuration")
+		b.addUnusable(name, Unavailable, err)
+	case manifestsErr != nil:
+		b.addUnusable(name, Unavailable, manifestsErr)
+	default:
+		b.addManifests(manifests)
+	}
+}
+
+// addManifests records the manifests that no other workload has already contributed.
+func (b *setBuilder) addManifests(manifests []manifest.File) {
+	for _, file := range manifests {
+		hasSameName := func(other manifest.File) bool { return other.Name == file.Name }
+		if !slices.ContainsFunc(b.manifests, hasSameName) {
+			b.manifests = append(b.manifests, file)
+		}
+	}
+}

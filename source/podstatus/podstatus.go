@@ -1,0 +1,57 @@
+// Package podstatus describes the state of a Kafka pod as plain values. Package kube determines
+// them, and the checks read them without depending on kubectl.
+package podstatus
+
+// Status is what Kubernetes reports about the pod of one node. It contains no secrets.
+type Status struct {
+	Name    string `json:"name"`
+	Address string `json:"address"` // k8s://NAMESPACE/pod/NAME
+	State   State  `json:"state"`
+	NodeID  *int32 `json:"nodeId,omitempty"` // nil if the configuration is unknown
+
+	// Workload is the address that the user passed, and ClusterFlags are the flags that select
+	// its Kubernetes cluster. A command that kraftctl suggests needs both.
+	Workload     string   `json:"workload"`
+	ClusterFlags []string `json:"clusterFlags,omitempty"`
+
+	// Container is the one to which State applies: Kafka's, or an init container.
+	Container   string `json:"container,omitempty"`
+	IsInit      bool   `json:"isInit,omitempty"`      // Container is an init container
+	RunsEnsure  bool   `json:"runsEnsure,omitempty"`  // the container runs kraftctl ensure
+	PassedCheck bool   `json:"passedCheck,omitempty"` // ensure has succeeded in an init container
+
+	// Reason is Kubernetes' keyword for the state, such as OOMKilled or ImagePullBackOff, and
+	// Message is its explanation.
+	Reason   string `json:"reason,omitempty"`
+	Message  string `json:"message,omitempty"`
+	ExitCode int    `json:"exitCode,omitempty"` // set in the state [Exited]
+
+	// MissingService is the Service that would give the pods their DNS names, if it does not exist.
+	MissingService string `json:"missingService,omitempty"`
+
+	// HasFSGroup is true if the pod's security context sets fsGroup.
+	HasFSGroup bool `json:"hasFsGroup,omitempty"`
+	// ClaimMounts are the paths at which Kafka's container mounts persistent volume claims.
+	ClaimMounts []string `json:"claimMounts,omitempty"`
+	// HasEmptyVolume is true if the node's log directories were read, and none is formatted.
+	HasEmptyVolume bool `json:"hasEmptyVolume,omitempty"`
+
+	// LogCommand prints the container's log, and DescribeCommand the events of the pod or, if
+	// it does not exist, of its StatefulSet.
+	LogCommand      string `json:"logCommand,omitempty"`
+	DescribeCommand string `json:"describeCommand,omitempty"`
+}
+
+// State summarizes the status of a pod and its containers.
+type State string
+
+// The states of a pod.
+const (
+	Absent      State = "absent"      // the StatefulSet has not created the pod
+	Unscheduled State = "unscheduled" // no Kubernetes node can run the pod
+	Blocked     State = "blocked"     // the pod or a container cannot be created
+	Exited      State = "exited"      // a container has failed, and may be restarting
+	Starting    State = "starting"    // nothing has failed, but Kafka is not ready
+	Terminating State = "terminating"
+	Ready       State = "ready"
+)

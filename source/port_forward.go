@@ -1,0 +1,81 @@
+package source
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/source/kube"
+)
+
+// This file reaches Kafka nodes that run in Kubernetes, through kubectl port-forward.
+
+// MaxForwardedServers limits the brokers, and the TLS listeners, that a command queries through
+// port-forwards. Each port-forward is a kubectl process.
+const MaxForwardedServers = 16
+
+// ForwardTo returns the connection options for some servers of a workload, and opens their
+// port-forwards. The restrictions of [Opener.ClusterOptions] apply.
+func (o *Opener) ForwardTo(workload *kube.Workload, role remote.Role, servers []string) (remote.Options, error) {
+	hasClientFile := o.Connection.clientFileFor(role).name != ""
+	if workload.Members[0].IsStrimzi() && !hasClientFile {
+		return remote.Options{}, fault.AsUsage(
+			errors.New("the internal listeners of a Strimzi cluster require TLS with a client certificate"),
+			"pass --command-config with a client properties file that sets a keystore and truststore for this cluster")
+	}
+
+	state := o.Kubernetes
+	if state.forwarder == nil {
+		state.forwarder = state.Client.NewForwarder()
+		state.stopWatching = o.env.CloseOnSignal(state.forwarder)
+	}
+
+	// Only the first call for a workload opens port-forwards in advance.
+	if !slices.Contains(state.prepared, workload.Address) {
+		if err := workload.Prepare(state.forwarder, servers); err != nil {
+			return remote.Options{}, err
+		}
+		state.prepared = append(state.prepared, workload.Address)
+		o.noteAssumedPort(workload)
+	}
+	return remote.Options{Servers: servers, Role: role, Dial: workload.Dialer(state.forwarder)}, nil
+}
+
+// ForwardToBrokers opens port-forwards to at most [MaxForwardedServers] running brokers of a
+// workload, and returns their addresses by node ID. [Opener.ForwardTo] must have succeeded for
+// the workload.
+func (o *Opener) ForwardToBrokers(workload *kube.Workload) map[int32]string {
+	addresses := map[int32]string{}
+	var servers []string
+	for _, listener := range workload.BrokerListeners() {
+		if listener.Member.IsKafkaRunning() && len(servers) < MaxForwardedServers {
+			addresses[listener.NodeID] = listener.Server
+			servers = append(servers, listener.Server)
+		}
+	}
+
+	// If a port-forward cannot be opened, the first request to that broker reports the error.
+	_ = workload.Prepare(o.Kubernetes.forwarder, servers)
+	return addresses
+}
+
+// noteAssumedPort prints a note if the port of a controller had to be guessed.
+func (o *Opener) noteAssumedPort(workload *kube.Workload) {
+	for _, listener := range workload.ControllerListeners() {
+		if listener.Assumption != "" {
+			o.env.Console.Note(fmt.Sprintf("cannot determine the listeners of pod %s; assuming that %s",
+				listener.Member.Name(), listener.Assumption))
+			return
+		}
+	}
+}
+
+// closeForwards stops the kubectl processes of all port-forwards.
+func (state *Kubernetes) closeForwards() {
+	if state.forwarder != nil {
+		_ = state.forwarder.Close() // never fails
+		state.stopWatching()
+	}
+}

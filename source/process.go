@@ -1,0 +1,234 @@
+package source
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/config"
+)
+
+// rootUID is the ID of the superuser.
+const rootUID = 0
+
+// Process is a Kafka server process on this machine. Any user can start a process that
+// only looks like one, so the files that it names must be read with the permissions of User.
+type Process struct {
+	User       fsx.User
+	ConfigFile string
+	Overrides  []config.Property
+	Env        map[string]string // contains secrets
+
+	workingDir       string            // empty if it is unknown
+	systemProperties map[string]string // contains secrets
+
+	// LogFile is the server log, and ClientsJar is the kafka-clients JAR on the class
+	// path. Each is empty if it is unknown.
+	LogFile    string
+	ClientsJar string
+}
+
+// findProcesses returns the Kafka processes on a system that has /proc. They are sorted
+// by user ID, so that system accounts take precedence over personal ones.
+func findProcesses() []*Process {
+	var processes []*Process
+	commandLines, _ := filepath.Glob("/proc/[0-9]*/cmdline") // the pattern is valid
+	for _, name := range commandLines {
+		commandLine, err := fsx.OS{}.ReadFile(name)
+		if err != nil {
+			continue // the process has exited
+		}
+		args := strings.Split(strings.TrimRight(string(commandLine), "\x00"), "\x00")
+		if process := readProcess(filepath.Dir(name), args); process != nil {
+			processes = append(processes, process)
+		}
+	}
+	slices.SortStableFunc(processes, func(a, b *Process) int { return cmp.Compare(a.User.UID, b.User.UID) })
+	return processes
+}
+
+// HasProcess reports whether a Kafka process uses a configuration file and may write to
+// dir. Unlike the lock in the directory, this also detects a node that is still starting.
+func HasProcess(configFile, dir string) bool {
+	return FindProcess(configFile, dir) != nil
+}
+
+// FindProcess returns the process that [HasProcess] detects, or nil.
+func FindProcess(configFile, dir string) *Process {
+	info, err := os.Stat(dir)
+	if err != nil {
+		return nil
+	}
+
+	const forWriting = true
+	for _, process := range findProcesses() {
+		if process.User.CanAccess(info, forWriting) && process.uses(configFile) {
+			return process
+		}
+	}
+	return nil
+}
+
+// JVM returns how the process was started. Its JAAS file will be read with readFile.
+func (p *Process) JVM(readFile func(name string) ([]byte, error)) config.JVM {
+	return config.JVM{Properties: p.systemProperties, Dir: p.workingDir, ReadFile: readFile}
+}
+
+func (p *Process) uses(configFile string) bool {
+	return fsx.Same(fsx.OS{}, p.ConfigFile, configFile)
+}
+
+// readProcess returns the Kafka process whose directory in /proc is procDir. It returns
+// nil unless args have the form "java [OPTION]... kafka.Kafka FILE [--override
+// KEY=VALUE]...".
+func readProcess(procDir string, args []string) *Process {
+	mainClassIndex := slices.Index(args, "kafka.Kafka")
+	if mainClassIndex < 0 {
+		return nil
+	}
+	jvmArgs := args[:mainClassIndex]
+	kafkaArgs := args[mainClassIndex+1:]
+	if len(kafkaArgs) == 0 {
+		return nil
+	}
+
+	user := readProcessUser(procDir)
+	if user.UID == unknownID || !mayBeJava(procDir, user) {
+		return nil
+	}
+
+	workingDir, _ := os.Readlink(filepath.Join(procDir, "cwd")) // hidden for other users
+	env := readProcessEnv(procDir)
+
+	// The JVM puts the options in these variables before those on its command line.
+	implicitOptions := strings.Fields(env["JAVA_TOOL_OPTIONS"] + " " + env["JDK_JAVA_OPTIONS"])
+	return &Process{
+		User:             user,
+		ConfigFile:       resolvePath(workingDir, kafkaArgs[0]),
+		Overrides:        parseOverrides(kafkaArgs[1:]),
+		Env:              env,
+		workingDir:       workingDir,
+		systemProperties: config.SystemProperties(slices.Concat(implicitOptions, jvmArgs)),
+		LogFile:          findProcessLog(procDir, workingDir, jvmArgs),
+		ClientsJar:       findClientsJar(workingDir, jvmArgs),
+	}
+}
+
+// resolvePath interprets name as a process with the given working directory does.
+func resolvePath(workingDir, name string) string {
+	if filepath.IsAbs(name) {
+		return name
+	}
+	return filepath.Join(workingDir, name)
+}
+
+// findProcessLog returns the server log in kafka.logs.dir, or else the file to which the
+// process's standard output is redirected. It returns "" if there is neither.
+func findProcessLog(procDir, workingDir string, jvmArgs []string) string {
+	logPath := ""
+	if stdout, err := os.Readlink(filepath.Join(procDir, "fd", "1")); err == nil && isRegularFile(stdout) {
+		logPath = stdout
+	}
+	for _, arg := range jvmArgs {
+		dir, ok := strings.CutPrefix(arg, "-Dkafka.logs.dir=")
+		if !ok {
+			continue
+		}
+		if name := filepath.Join(resolvePath(workingDir, dir), serverLogName); isRegularFile(name) {
+			logPath = name
+		}
+	}
+	return logPath
+}
+
+// findClientsJar returns the last kafka-clients JAR that jvmArgs name, or "".
+func findClientsJar(workingDir string, jvmArgs []string) string {
+	clientsJar := ""
+	for _, arg := range jvmArgs {
+		for _, jar := range filepath.SplitList(arg) {
+			if strings.HasPrefix(filepath.Base(jar), "kafka-clients-") {
+				clientsJar = resolvePath(workingDir, jar)
+			}
+		}
+	}
+	return clientsJar
+}
+
+// mayBeJava reports whether a process may be a JVM. It excludes programs such as sudo,
+// which run as root with arguments that another user has chosen.
+func mayBeJava(procDir string, user fsx.User) bool {
+	program, err := os.Readlink(filepath.Join(procDir, "exe"))
+	if err != nil {
+		// The link is hidden for other users. If kraftctl is root, it would read files with
+		// root's permissions for a root process, so such a process must be verified.
+		isRootInspectingRoot := user.UID == rootUID && os.Geteuid() == rootUID
+		return !isRootInspectingRoot
+	}
+	return strings.HasPrefix(filepath.Base(program), "java")
+}
+
+// parseOverrides returns the settings in "--override KEY=VALUE" arguments.
+func parseOverrides(args []string) []config.Property {
+	var overrides []config.Property
+	for i := 1; i < len(args); i++ {
+		if key, value, ok := strings.Cut(args[i], "="); ok && args[i-1] == "--override" {
+			overrides = append(overrides, config.Property{Key: key, Value: value})
+		}
+	}
+	return overrides
+}
+
+// readProcessEnv returns the environment of a process, which is empty if it cannot be read.
+func readProcessEnv(procDir string) map[string]string {
+	env := map[string]string{}
+	data, _ := fsx.OS{}.ReadFile(filepath.Join(procDir, "environ")) // hidden for other users
+	for variable := range strings.SplitSeq(string(data), "\x00") {
+		if key, value, ok := strings.Cut(variable, "="); ok {
+			env[key] = value
+		}
+	}
+	return env
+}
+
+// unknownID stands for a user or group ID that could not be read.
+const unknownID = -1
+
+// readProcessUser returns the real user of a process. Its UID is unknownID if the process
+// has exited. The owner of procDir is not reliable, because it is root for some processes.
+func readProcessUser(procDir string) fsx.User {
+	user := fsx.User{UID: unknownID, GID: unknownID}
+	status, _ := fsx.OS{}.ReadFile(filepath.Join(procDir, "status")) // fails after an exit
+
+	// The lines look like "Uid: 1000 1000 1000 1000", where the real ID comes first.
+	for line := range strings.Lines(string(status)) {
+		name, values, _ := strings.Cut(line, ":")
+		var ids []int
+		for field := range strings.FieldsSeq(values) {
+			if id, err := strconv.Atoi(field); err == nil {
+				ids = append(ids, id)
+			}
+		}
+		if len(ids) == 0 {
+			continue
+		}
+
+		switch name {
+		case "Uid":
+			user.UID = ids[0]
+		case "Gid":
+			user.GID = ids[0]
+		case "Groups":
+			user.Groups = ids
+		}
+	}
+	return user
+}
+
+func isRegularFile(name string) bool {
+	info, err := os.Stat(name)
+	return err == nil && info.Mode().IsRegular()
+}

@@ -1,0 +1,104 @@
+package source
+
+import (
+	"io"
+	"path/filepath"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/validate/explain"
+)
+
+const (
+	serverLogName = "server.log"
+	logTailBytes  = 1 << 20   // how much of the end of a log is searched
+	logHeadBytes  = 256 << 10 // how much of the start is searched for a node ID
+)
+
+// A ServerLog is the application log of one or more Kafka servers. Its end is read at most once,
+// when it is first needed.
+type ServerLog struct {
+	Path string // "standard input" for that stream
+
+	disk   fsx.FS // nil for standard input, whose content is already in tail
+	isRead bool   // whether tail and err are set
+	tail   string
+	err    error
+}
+
+// NewServerLog returns a log whose whole content has already been read.
+func NewServerLog(name, content string) *ServerLog {
+	return &ServerLog{Path: name, isRead: true, tail: content}
+}
+
+// Tail returns the last mebibyte of the log.
+func (l *ServerLog) Tail() (string, error) {
+	if !l.isRead {
+		l.isRead = true
+		l.tail, l.err = readTail(l.disk, l.Path)
+	}
+	return l.tail, l.err
+}
+
+// readTail returns up to logTailBytes from the end of a file.
+func readTail(disk fsx.FS, path string) (string, error) {
+	file, err := disk.Open(path)
+	if err != nil {
+		return "", err
+	}
+	defer file.Close()
+
+	if seeker, ok := file.(io.Seeker); ok {
+		_, _ = seeker.Seek(-logTailBytes, io.SeekEnd) // fails for a shorter file, which is read from its start
+	}
+	data, err := io.ReadAll(io.LimitReader(file, logTailBytes))
+	return string(data), err
+}
+
+// Head returns the start of the log. It is empty for standard input, whose tail has everything.
+func (l *ServerLog) Head() (string, error) {
+	if l.disk == nil {
+		return "", nil
+	}
+	file, err := l.disk.Open(l.Path)
+	if err != nil {
+		return "", err
+	}
+	defer file.Close()
+
+	data, err := io.ReadAll(io.LimitReader(file, logHeadBytes))
+	return string(data), err
+}
+
+// isServerLog recognizes a log by its content, because users save logs under any name.
+func (l *ServerLog) isServerLog() bool {
+	// A NUL byte near the start identifies a binary file, such as an archive.
+	const sniffBytes = 512
+
+	tail, err := l.Tail()
+	if err != nil || strings.Contains(tail[:min(sniffBytes, len(tail))], "\x00") {
+		return false
+	}
+	_, isLog := explain.ReadLog(tail)
+	return isLog
+}
+
+// FindServerLog returns the log that the node with this configuration writes to, or nil. For a
+// stopped node, that is a guess: the log may belong to another node of the same installation.
+func (c *ConfigFile) FindServerLog() *ServerLog {
+	if c.Process != nil {
+		if c.Process.LogFile == "" {
+			return nil
+		}
+		return &ServerLog{disk: c.Disk, Path: c.Process.LogFile}
+	}
+
+	// These are the locations that Kafka's archive and the Linux packages use.
+	configDir := filepath.Dir(c.Name)
+	for _, dir := range []string{configDir + "/../logs", configDir + "/../../logs", "/var/log/kafka"} {
+		if name := filepath.Join(dir, serverLogName); isRegularFile(name) {
+			return &ServerLog{disk: c.Disk, Path: name}
+		}
+	}
+	return nil
+}
