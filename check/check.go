@@ -5,8 +5,8 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
-// Stage is a step in the start of a cluster. Checks run in the order of their stages, and
-// only the first problem that makes a node exit is reported, because Kafka gets no further.
+// Stage is a step in the start of a cluster. Checks run in the order of their stages. The
+// first problem that stops a node determines its outcome, because Kafka gets no further.
 type Stage int
 
 // The stages, in the order in which they run.
@@ -89,10 +89,11 @@ type Check struct {
 	// lists a [FailedGuard], which can make [start.DecideStart] block the node.
 	FindsHazards bool
 
-	// By default, EachNode is called for every node that is about to start and that no
-	// earlier check has predicted to exit. These fields change that selection.
+	// By default, EachNode is called for every node that is about to start. If an earlier
+	// check has predicted that the node will exit, the check looks for independent faults;
+	// see [Pass.ReportOnly] and [Node.MarkFaulty]. These fields change that selection.
 	BrokersOnly   bool // omit the nodes without the broker role
-	IncludeFailed bool // add the nodes that will exit
+	IncludeFailed bool // treat the nodes that will exit like any other
 	IncludeReady  bool // add the nodes that are already running
 
 	EachNode func(*Pass, *Node) // called once for each selected node
@@ -114,7 +115,15 @@ func (c *Check) appliesTo(n *Node) bool {
 		return false
 	case n.Facts.Ready:
 		return c.IncludeReady
+	case c.IncludeFailed || !n.Exits():
+		return true
 	default:
-		return c.IncludeFailed || !n.Exits()
+		// Whatever makes the node exit would also keep it from contacting other nodes.
+		return !c.involvesOtherNodes() && !n.IsFaulty(c.Needs)
 	}
+}
+
+// involvesOtherNodes reports whether a check examines how a node votes or joins the cluster.
+func (c *Check) involvesOtherNodes() bool {
+	return c.Stage >= StageQuorumState && c.Stage <= StageJoin
 }

@@ -41,6 +41,9 @@ type Node struct {
 	// Offline maps the log directories that Kafka will treat as failed to the cause.
 	Offline map[string]finding.Finding
 
+	faulty collect.Kinds  // see MarkFaulty
+	exits  map[string]int // the number of calls of [Pass.Exit], by rule
+
 	replicaIndex     map[string]StoredReplica // see Replicas
 	reportedReplicas map[string]bool          // see MarkReplicasReported
 }
@@ -60,6 +63,7 @@ func newNode(facts *collect.Node, version release.Release) *Node {
 		Log:     facts.MetadataLog.Value,
 		Outcome: Starts,
 		Offline: map[string]finding.Finding{},
+		exits:   map[string]int{},
 	}
 	if !facts.MetadataLog.Known() {
 		const noEpoch = -1
@@ -71,6 +75,18 @@ func newNode(facts *collect.Node, version release.Release) *Node {
 // Exits reports whether an earlier check has predicted that the node will exit.
 func (n *Node) Exits() bool {
 	return n.Outcome == Exits
+}
+
+// MarkFaulty records that the fault which makes the node exit distorts some kinds of facts.
+// For example, the replicas on another node's disk do not match the metadata. The checks that
+// need such facts would only report consequences, so they no longer apply to the node.
+func (n *Node) MarkFaulty(kinds collect.Kinds) {
+	n.faulty |= kinds
+}
+
+// IsFaulty reports whether [Node.MarkFaulty] was called with any of the given kinds.
+func (n *Node) IsFaulty(kinds collect.Kinds) bool {
+	return n.faulty&kinds != 0
 }
 
 // StartsOnceFormatted reports whether the node will not exit, or will exit only because a

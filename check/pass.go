@@ -35,6 +35,9 @@ type Pass struct {
 	// is not empty, errors become warnings and do not change the outcome of a node.
 	Assumption string
 
+	// reportsOnly is true if ReportOnly was called for the current check and node.
+	reportsOnly bool
+
 	// remote is the evidence for MayHaveRemoteData, which sets it.
 	remote *collect.RemoteStorage
 
@@ -126,17 +129,29 @@ func (p *Pass) ReportOrReplace(f finding.Finding) {
 	p.Report(f)
 }
 
-// Exit records that a node will exit and log kafkaMessage. It does nothing if an earlier
-// problem already stops the node.
+// maxExitsPerRule limits the findings of one rule that [Pass.Exit] reports for one node. A
+// power failure can damage the same file in thousands of partitions.
+const maxExitsPerRule = 10
+
+// Exit records a fault that makes a node exit and log kafkaMessage. If an earlier problem
+// already stops the node, the fault is reported, but the outcome and the message stay the same.
 func (p *Pass) Exit(n *Node, f finding.Finding, kafkaMessage string) {
-	if n.Outcome != Starts {
-		return
+	n.exits[f.Rule]++
+	if n.exits[f.Rule] <= maxExitsPerRule {
+		p.Report(f)
 	}
-	p.Report(f)
-	if p.Assumption == "" {
+	if n.Outcome == Starts && p.Assumption == "" {
 		n.Outcome = Exits
 		n.kafkaMessage = kafkaMessage
 	}
+}
+
+// ReportOnly makes the current check list what it finds without any effect on the decision of
+// ensure: it records no hazard and requests no metadata. This is right for a node that will
+// not get far enough to do the harm until another fault is fixed. The framework calls it for
+// a node that will exit, unless the check has IncludeFailed.
+func (p *Pass) ReportOnly() {
+	p.reportsOnly = true
 }
 
 // NeverReady records that a node will keep running without becoming ready.
@@ -151,7 +166,7 @@ func (p *Pass) NeverReady(n *Node, f finding.Finding) {
 // assumption, the finding is only a warning.
 func (p *Pass) Hazard(h Hazard) {
 	p.Report(h.Finding)
-	if p.Assumption == "" {
+	if p.Assumption == "" && !p.reportsOnly {
 		p.Hazards = append(p.Hazards, h)
 	}
 }
@@ -176,7 +191,7 @@ func (p *Pass) MarkChecked(area finding.Area) {
 func (p *Pass) RequestLiveMetadata() {
 	live := p.Cluster.LiveMetadata
 	wasAsked := live.Known() || live.Reason.Cause != collect.NotCollected
-	if !wasAsked && p.MetadataSource != FromElectedLeader {
+	if !wasAsked && p.MetadataSource != FromElectedLeader && !p.reportsOnly {
 		p.needsControllers = true
 	}
 }

@@ -23,11 +23,13 @@ func Run(cluster *collect.Cluster, checks List) *Report {
 // runCheck runs a check for the whole cluster, or for each node to which it applies.
 func (p *Pass) runCheck(c *Check) {
 	if c.Cluster != nil {
+		p.reportsOnly = false
 		p.runWithInputs(c, c.Subject, p.clusterInputs(c), func() { c.Cluster(p) })
 		return
 	}
 	for _, n := range p.nodesFor(c) {
 		if c.appliesTo(n) {
+			p.reportsOnly = n.Exits() && !c.IncludeFailed
 			p.runWithInputs(c, c.Subject+" of "+n.Title(), p.nodeInputs(c, n), func() { c.EachNode(p, n) })
 		}
 	}
@@ -102,7 +104,7 @@ func (p *Pass) recordSkip(c *Check, subject string, reason collect.Reason) {
 
 	switch reason.Cause {
 	case collect.InternalError, collect.LocalError, collect.PermissionDenied:
-		if c.FindsHazards {
+		if c.FindsHazards && !p.reportsOnly {
 			p.failedGuards = append(p.failedGuards, FailedGuard{Subject: subject, Reason: reason})
 		}
 	}

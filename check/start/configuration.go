@@ -56,6 +56,13 @@ func checkConfigurationIsAccepted(p *check.Pass, n *check.Node) {
 		Fix: cmp.Or(problem.Hint, "Fix the errors reported by: kraftctl validate "+text.ShellQuote(n.File)),
 	}
 	p.Exit(n, f, problem.Message)
+
+	// The disks can still be examined, if the file says whose they are and where.
+	n.MarkFaulty(collect.KindConfig)
+	namesDisks := n.NodeID >= 0 && (n.IsBroker() || n.IsController()) && (n.IsSet("log.dirs") || n.IsSet("log.dir"))
+	if !namesDisks {
+		n.MarkFaulty(check.DiskFacts)
+	}
 }
 
 // checkDuplicateLogDirs predicts an exit if log.dirs lists a directory twice. This affects
@@ -71,6 +78,7 @@ func checkDuplicateLogDirs(p *check.Pass, n *check.Node) {
 	f.Why = fmt.Sprintf("Kafka %s will fail to start.", p.Version)
 	f.Fix = "Remove the duplicate entry from log.dirs."
 	p.Exit(n, f, "Duplicate log directory found: "+strings.Join(n.LogDirs, ", "))
+	n.MarkFaulty(check.DiskFacts)
 }
 
 // checkSettingsRejectedLater covers the settings that KafkaConfig accepts, but that a

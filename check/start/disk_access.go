@@ -54,6 +54,7 @@ func checkDiskAccess(p *check.Pass, n *check.Node) {
 		n.Offline[dir.Path] = f
 		if dir.Path == n.MetadataLogDir {
 			p.Exit(n, f, "Could not read file "+f.File)
+			n.MarkFaulty(check.DiskFacts)
 		}
 	}
 }

@@ -55,11 +55,12 @@ func checkMetaProperties(p *check.Pass, n *check.Node, dir *collect.Directory) {
 		f.Fix = "Finish the recovery with 'kraftctl recover --continue' before you start the node."
 		p.Hazard(check.Hazard{Finding: f, Remedy: check.FixOnly})
 		p.Exit(n, f, "")
+		n.MarkFaulty(check.DiskFacts)
 
 	case meta.State == collect.Unreadable:
 		f := damagedMetaFinding(n, file, "cannot read meta.properties").WithEvidence(meta.Error)
 		if dir.Path == n.MetadataLogDir {
-			p.Exit(n, f, "Error while reading meta.properties file "+file)
+			exitOnMetaProperties(p, n, f, "Error while reading meta.properties file "+file)
 			return
 		}
 		n.Offline[dir.Path] = f
@@ -69,12 +70,19 @@ func checkMetaProperties(p *check.Pass, n *check.Node, dir *collect.Directory) {
 
 	case meta.NodeID == nil:
 		f := damagedMetaFinding(n, file, "meta.properties has no node ID")
-		p.Exit(n, f, "Error: node ID not found in "+dir.Path)
+		exitOnMetaProperties(p, n, f, "Error: node ID not found in "+dir.Path)
 
 	case !meta.HasClusterID():
 		f := damagedMetaFinding(n, file, "meta.properties has no cluster ID")
-		p.Exit(n, f, "Error: cluster ID not found in "+dir.Path)
+		exitOnMetaProperties(p, n, f, "Error: cluster ID not found in "+dir.Path)
 	}
+}
+
+// exitOnMetaProperties records an exit because of a missing or unusable meta.properties. The
+// directory then has no ID that could be compared with the metadata.
+func exitOnMetaProperties(p *check.Pass, n *check.Node, f finding.Finding, kafkaMessage string) {
+	p.Exit(n, f, kafkaMessage)
+	n.MarkFaulty(collect.KindDirectories)
 }
 
 // damagedMetaFinding describes an unusable meta.properties file, and how to recreate it.
@@ -91,7 +99,7 @@ func exitUnformatted(p *check.Pass, n *check.Node, dir *collect.Directory, kafka
 	if n.Outcome == check.Starts {
 		n.IsUnformatted = true
 	}
-	p.Exit(n, unformattedFinding(n, dir), kafkaMessage)
+	exitOnMetaProperties(p, n, unformattedFinding(n, dir), kafkaMessage)
 }
 
 // unformattedFinding describes a directory without meta.properties. The fix depends on

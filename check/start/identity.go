@@ -150,6 +150,7 @@ func checkStoredNodeID(p *check.Pass, n *check.Node, dir *collect.Directory) {
 func rejectForeignDirectory(p *check.Pass, n *check.Node, f finding.Finding, kafkaMessage string) {
 	p.Hazard(check.Hazard{Finding: f, Remedy: check.FixOnly})
 	p.Exit(n, f, kafkaMessage)
+	n.MarkFaulty(check.DiskFacts)
 }
 
 // checkDirectoryIDs finds directories that are copies of each other (KIP-858).
@@ -170,6 +171,7 @@ func checkDirectoryIDs(p *check.Pass, n *check.Node) {
 				"directory.id=%s is also used by log directory %s", id, other)
 			p.Exit(n, f, fmt.Sprintf("Duplicate directory ID %s found. It was the ID of %s, but also of %s",
 				id, dir.Path, other))
+			n.MarkFaulty(collect.KindReplicas) // a cloned disk has every replica twice
 		}
 		paths[*id] = dir.Path
 	}

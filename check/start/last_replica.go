@@ -58,7 +58,11 @@ const (
 // it lacks committed records.
 func checkLastReplicas(p *check.Pass, n *check.Node) {
 	if n.Outcome != check.Starts && !n.IsUnformatted {
-		return
+		if n.IsFaulty(collect.KindDirectories | collect.KindReplicas) {
+			return
+		}
+		// The operator should know of the loss before fixing what keeps the broker from starting.
+		p.ReportOnly()
 	}
 
 	// A replica that was not found may be in a log directory that the user did not pass.

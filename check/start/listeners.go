@@ -146,7 +146,7 @@ func checkListeners(p *check.Pass, n *check.Node) {
 
 	assumeCurrentConfigs(p, n, "listeners")
 	for _, listener := range n.Effective.Listeners() {
-		if bind, wasProbed := network.Listeners[listener.Name]; wasProbed && !n.Exits() {
+		if bind, wasProbed := network.Listeners[listener.Name]; wasProbed {
 			checkBind(p, n, listener, bind)
 		}
 	}

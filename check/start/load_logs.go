@@ -125,6 +125,7 @@ func exitOnDuplicatePartition(p *check.Pass, n *check.Node, partition, firstPath
 		partition, filepath.Dir(firstPath))
 	p.Exit(n, f, fmt.Sprintf("Duplicate log directories for %s are found in both %s and %s.",
 		partition, firstPath, secondPath))
+	n.MarkFaulty(collect.KindReplicas) // it is not known which of the two will be kept
 }
 
 // isMistakenForPartition reports whether a directory only has the name of a partition, like
@@ -153,12 +154,15 @@ func reportBadFile(p *check.Pass, n *check.Node, dir *collect.Directory, file co
 		f := partitionFileDamaged.At(place, "partition.metadata is empty")
 		f.Fix = writeTopicIDFix(p, file.Path, file.Topic)
 		p.Exit(n, f, `Cannot invoke "java.lang.CharSequence.length()" because "this.text" is null`)
+		n.MarkFaulty(collect.KindReplicas)
 	case collect.NonNumericLeaderEpoch:
 		f := partitionFileDamaged.At(place, "%s", file.Error)
 		f.Fix = corruptCheckpointFix(p, n, dir, file.Path)
 		p.Exit(n, f, "NumberFormatException")
+		n.MarkFaulty(collect.KindReplicas)
 	case collect.InvalidSegmentName:
 		exitOnForeignFile(p, n, file.Path)
+		n.MarkFaulty(collect.KindReplicas)
 	case collect.MisnamedSegment:
 		f := preflight.ForeignSegment.At(place,
 			"Kafka will mistake file %s for a log segment", filepath.Base(file.Path))
@@ -213,10 +217,10 @@ func checkOfflineDirectories(p *check.Pass, n *check.Node) {
 	switch {
 	case len(causes) == len(n.LogDirs):
 		// The broker keeps going until its last directory fails.
-		p.Exit(n, causes[len(causes)-1],
+		exitOnOfflineDirectories(p, n, causes,
 			fmt.Sprintf("Shutdown broker because all log dirs in %s have failed", strings.Join(n.LogDirs, ", ")))
 	case n.IsOffline(n.MetadataLogDir):
-		p.Exit(n, n.Offline[n.MetadataLogDir],
+		exitOnOfflineDirectories(p, n, append([]finding.Finding{n.Offline[n.MetadataLogDir]}, causes...),
 			fmt.Sprintf("Shutdown broker because the metadata log dir %s has failed", n.MetadataLogDir))
 	default:
 		for _, f := range causes {
@@ -225,4 +229,12 @@ func checkOfflineDirectories(p *check.Pass, n *check.Node) {
 			p.Report(f)
 		}
 	}
+}
+
+// exitOnOfflineDirectories reports why each of a broker's failed log directories has failed.
+func exitOnOfflineDirectories(p *check.Pass, n *check.Node, causes []finding.Finding, kafkaMessage string) {
+	for _, f := range causes {
+		p.Exit(n, f, kafkaMessage)
+	}
+	n.MarkFaulty(collect.KindReplicas)
 }

@@ -43,5 +43,6 @@ func checkMetadataLocation(p *check.Pass, n *check.Node) {
 		p.Exit(n, f, fmt.Sprintf(
 			"Found unexpected metadata location in data directory `%s` (the configured metadata directory is %s).",
 			filepath.Join(dir.Path, metalog.PartitionDir), n.MetadataLogDir))
+		n.MarkFaulty(collect.KindDirectories | collect.KindMetadataLog)
 	}
 }

@@ -74,6 +74,7 @@ func checkMetadataLogIsIntact(p *check.Pass, n *check.Node) {
 	for _, failure := range n.Log.Failures {
 		if failure.Corrupt {
 			p.Exit(n, failure.Finding, failure.KafkaMessage)
+			n.MarkFaulty(collect.KindMetadataLog)
 			return
 		}
 	}

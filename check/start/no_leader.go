@@ -193,11 +193,11 @@ func reportMissingDisks(p *check.Pass) bool {
 	return true
 }
 
-// replaceFormattingAdvice sets the fix of the findings that report a node's metadata log
-// directory as unformatted.
+// replaceFormattingAdvice sets the fix of the findings that report one of a node's log
+// directories as unformatted.
 func replaceFormattingAdvice(findings []finding.Finding, n *check.Node, fix string) {
 	for i, f := range findings {
-		if check.HasRule(f, preflight.NotFormatted) && f.File == n.MetadataLogDir {
+		if check.HasRule(f, preflight.NotFormatted) && n.Facts.Directory(f.File) != nil {
 			findings[i].Fix = fix
 		}
 	}
