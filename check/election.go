@@ -40,7 +40,7 @@ func (c *ConnectionFailure) Finding(rule *finding.Rule, place finding.Place, hea
 	}
 	f := rule.At(place, "%s", headline).WithEvidence(c.Detail)
 	f.Why = cmp.Or(c.Why, f.Why)
-	f.Fix = cmp.Or(c.Fix, f.Fix)
+	f.Fix = finding.Advice(c.Fix).Or(f.Fix)
 	return f
 }
 

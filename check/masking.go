@@ -37,7 +37,7 @@ func (r *Report) maskResolvedValues(cluster *collect.Cluster) {
 			return isResolved && !config.IsAddressKey(f.Key)
 		})
 		if isAboutResolvedKey {
-			f.Fix = mask(f.Fix)
+			f.Fix = f.Fix.Mask(mask)
 		}
 	}
 

@@ -8,7 +8,6 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -182,10 +181,10 @@ func (n *Node) QuorumPlace() finding.Place {
 }
 
 // EnsureCommand returns a command that formats the node's unformatted directories.
-func (n *Node) EnsureCommand() string {
-	command := fmt.Sprintf("kraftctl ensure %s -t auto --kafka-version %s", text.ShellQuote(n.File), n.Version)
+func (n *Node) EnsureCommand() finding.Command {
+	command := finding.NewCommand("kraftctl", "ensure", n.File, "-t", "auto", "--kafka-version", n.Version.String())
 	if n.IsController() && len(n.Voters) == 0 {
-		command += " --no-initial-controllers"
+		command = command.With("--no-initial-controllers")
 	}
 	return command
 }

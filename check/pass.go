@@ -175,7 +175,7 @@ func (p *Pass) Hazard(h Hazard) {
 // need not call it for the facts in Check.Needs.
 func (p *Pass) Skip(what, because string) {
 	skipped := finding.Skipped{What: what, Because: because}
-	if !slices.Contains(p.notChecked, skipped) {
+	if !slices.ContainsFunc(p.notChecked, skipped.Duplicates) {
 		p.notChecked = append(p.notChecked, skipped)
 	}
 }

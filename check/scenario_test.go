@@ -19,6 +19,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
 	"github.com/kraftctl/kraftctl/internal/testkit/golden"
 	"github.com/kraftctl/kraftctl/internal/testkit/scenario"
 )
@@ -190,7 +191,7 @@ func (s *scenarioFile) run(
 	}
 	cluster := s.facts(t, command)
 	if command != "ensure" {
-		return describeReport(run(cluster, checks()))
+		return describeReport(t, run(cluster, checks()))
 	}
 
 	// ensure queries the controllers only if a check asks for them.
@@ -208,7 +209,7 @@ func (s *scenarioFile) run(
 	}
 
 	decision := start.DecideStart(cluster, report, parsePolicy(t, words[1:]))
-	return describeReport(report) + query + describeDecision(decision)
+	return describeReport(t, report) + query + describeDecision(decision)
 }
 
 // parsePolicy parses the flags in the name of an ensure section.
@@ -230,9 +231,10 @@ func parsePolicy(t *testing.T, flags []string) start.Policy {
 }
 
 // describeReport formats a report as it appears in the sections of a scenario.
-func describeReport(report *check.Report) string {
+func describeReport(t *testing.T, report *check.Report) string {
 	var out strings.Builder
 	for _, f := range report.Findings {
+		fixes.Check(t, f)
 		out.WriteString(describeFinding(f))
 	}
 	for _, skipped := range report.NotChecked {
@@ -253,7 +255,7 @@ func describeReport(report *check.Report) string {
 func describeFinding(f finding.Finding) string {
 	lines := []string{fmt.Sprintf("%s: %s: %s [%s]", f.Place, f.Severity, f.Message, f.Rule)}
 	lines = append(lines, f.Evidence...)
-	lines = append(lines, "fix: "+f.Fix)
+	lines = append(lines, "fix: "+f.Fix.Text)
 	return strings.Join(lines, "\n  ") + "\n"
 }
 

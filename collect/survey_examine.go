@@ -4,7 +4,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
@@ -100,9 +99,9 @@ func (s *Survey) examineNode(node *surveyedNode) {
 func (s *Survey) originOf(query *QuorumQuery) quorum.Origin {
 	switch {
 	case query.Address == "":
-		return quorum.Origin{Arguments: "-c " + text.ShellQuote(query.ConfigFiles[0])}
+		return quorum.Origin{Arguments: []string{"-c", query.ConfigFiles[0]}}
 	case s.request.OriginOf == nil:
-		return quorum.Origin{Arguments: text.ShellQuote(query.Address)}
+		return quorum.Origin{Arguments: []string{query.Address}}
 	default:
 		return s.request.OriginOf(query.Address, query.Status.Value)
 	}

@@ -87,7 +87,7 @@ func TestTheDeadReturn(t *testing.T) {
 	const log = metalog.PartitionDir
 	rollback := []string{
 		"cd " + survivor.logDir,
-		metalog.MoveAsideCommand("", release.LevelStray),
+		metalog.MoveAsideCommand("", release.LevelStray).String(),
 		"mv -T " + log + ".????????-stray " + log,
 	}
 	r.run(t, nodeCommand{Node: 1, Line: strings.Join(rollback, " && ")})

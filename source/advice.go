@@ -3,10 +3,9 @@ package source
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/source/kube"
@@ -18,6 +17,11 @@ import (
 // user. They consist of argument, which is a path or an address, and the flags with which the
 // current command reaches it.
 func (o *Opener) Arguments(argument string) string {
+	return finding.Command{Args: o.argumentList(argument)}.String()
+}
+
+// argumentList returns the words of [Opener.Arguments] without quoting.
+func (o *Opener) argumentList(argument string) []string {
 	words := []string{argument}
 	if IsKubernetes(argument) {
 		words = append(words, o.Kubernetes.Client.Flags()...)
@@ -30,14 +34,14 @@ func (o *Opener) Arguments(argument string) string {
 			words = append(words, "--resolve", mapping)
 		}
 	}
-	return strings.Join(text.FormatEach(words, text.ShellQuote), " ")
+	return words
 }
 
 // OriginOf returns how the quorum at address was reached and, for a k8s:// address, which of
 // its voters should have a pod and which were removed by a scale-down. [Opener.ClusterOptions]
 // must have succeeded for the address.
 func (o *Opener) OriginOf(address string, status *quorum.Status) quorum.Origin {
-	origin := quorum.Origin{Arguments: o.Arguments(address)}
+	origin := quorum.Origin{Arguments: o.argumentList(address)}
 	if !IsKubernetes(address) {
 		return origin
 	}

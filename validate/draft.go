@@ -94,7 +94,7 @@ func (f *draft) because(reason string) *draft {
 
 // advise replaces the rule's general advice.
 func (f *draft) advise(format string, args ...any) *draft {
-	f.Fix = fmt.Sprintf(format, args...)
+	f.Fix = finding.Fixf(format, args...)
 	return f
 }
 
@@ -135,7 +135,8 @@ func (f *draft) finish(maskAll func(string) string) finding.Finding {
 
 	f.Message = maskAll(maskOwn(f.Message)) // Rule.add has hidden the other secrets
 	f.Why = mask(f.Why)
-	f.Fix = strings.ReplaceAll(mask(f.Fix), f.Key, f.node.src.spelling(f.Key))
+	spellKey := func(s string) string { return strings.ReplaceAll(s, f.Key, f.node.src.spelling(f.Key)) }
+	f.Fix = f.Fix.Mask(mask).Rewrite(spellKey, nil)
 	f.Evidence = text.FormatEach(f.Evidence, mask)
 	for i := range f.Related {
 		f.Related[i].Message = release.HideSecrets(mask(f.Related[i].Message))

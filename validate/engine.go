@@ -137,9 +137,7 @@ func (n *node) addFault(fault finding.Finding) {
 	if fault.Why != "" {
 		f.Why = fault.Why
 	}
-	if fault.Fix != "" {
-		f.Fix = fault.Fix
-	}
+	f.Fix = fault.Fix.Or(f.Fix)
 }
 
 // canBeCheckedBy reports whether the node's source is suitable for a rule of [ScopeFile].

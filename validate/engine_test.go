@@ -146,7 +146,7 @@ listener.name.nope.ssl.kye.pasword=SECRET
 
 // visibleText returns the parts of a finding that can quote the configuration.
 func visibleText(f finding.Finding) string {
-	parts := []string{f.Message, f.Excerpt, f.Fix}
+	parts := []string{f.Message, f.Excerpt, f.Fix.Text}
 	if f.Edit != nil {
 		parts = append(parts, f.Edit.Text)
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
@@ -19,9 +20,10 @@ func TestExamples(t *testing.T) {
 			}
 
 			for _, f := range findingsOfRule(bad.Findings, rule.Slug) {
-				if slices.Contains([]string{f.Message, f.Fix, f.Why, f.File, f.Key}, "") {
+				if slices.Contains([]string{f.Message, f.Fix.Text, f.Why, f.File, f.Key}, "") {
 					t.Errorf("got finding %+v, want a message, fix, reason, file and key", f)
 				}
+				fixes.Check(t, f)
 				if f.Line < 1 {
 					t.Errorf("got finding %+v, want a line number", f)
 				}

@@ -70,11 +70,11 @@ func explainRefusal(f *draft, problem *config.Problem) {
 	}
 
 	if problem.Hint != "" {
-		f.Fix = release.HideSecrets(problem.Hint)
+		f.Fix = finding.Advice(release.HideSecrets(problem.Hint))
 	}
 
 	// Kafka's messages do not always name the key.
-	if !strings.Contains(f.Message+f.Fix, problem.Key) {
+	if !strings.Contains(f.Message+f.Fix.Text, problem.Key) {
 		f.evidence("the affected key is %s", problem.Key)
 	}
 }
@@ -125,7 +125,7 @@ func downgradeRefusal(f *draft) {
 	f.Severity = finding.Info
 	f.evidence("this error applies only if the ${...} references are unresolved, as they are on this machine")
 	f.Why = "The node will fail to start if the references cannot be resolved on its host either."
-	f.Fix = "Check that the references resolve on the node's host. If they do, no change is needed."
+	f.Fix = finding.Advice("Check that the references resolve on the node's host. If they do, no change is needed.")
 }
 
 // isSuperseded reports whether one of findings already explains Kafka's error. Such a finding

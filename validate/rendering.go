@@ -145,7 +145,8 @@ func (f *finder) listUnrendered(projects []render.Project) {
 		targets = slices.Compact(slices.Clone(f.roots))
 	}
 
-	fix := "Run: kraftctl validate --render " + strings.Join(text.FormatEach(targets, render.Argument), " ")
+	command := finding.NewCommand("kraftctl", "validate", "--render").With(text.FormatEach(targets, render.Argument)...)
+	fix := finding.Fixf("Run: %s", command)
 	for _, project := range projects {
 		f.listProject(project, "the manifests must be generated first, which requires --render", fix)
 	}
@@ -169,9 +170,10 @@ func (f *finder) renderProject(renderer *Renderer, project render.Project) bool 
 	}
 
 	if len(result.Nodes) == 0 && len(result.LeftOut) == 0 {
-		fix := filekind.Node.Fix
+		fix := finding.Advice(filekind.Node.Fix)
 		if project.Tool == render.Helm {
-			fix = "If the chart deploys Kafka only with certain Helm values, pass them with --values FILE."
+			fix = finding.Advice("If the chart deploys Kafka only with certain Helm values, " +
+				"pass them with --values FILE.")
 		}
 		f.listProject(project, "the rendered manifests have no Kafka node that kraftctl can read", fix)
 	}
@@ -192,23 +194,20 @@ func (f *finder) renderProject(renderer *Renderer, project render.Project) bool 
 
 // listFailedProject lists a project that could not be rendered, with advice on what to do next.
 func (f *finder) listFailedProject(project render.Project, values []string, err error) {
-	command := project.Command(values) + " | kraftctl validate -"
-	next := "if you trust the files, generate the manifests yourself: " + command
-	if problem, ok := errors.AsType[*render.Problem](err); ok && problem.Next != "" {
-		next = problem.Next
+	command := project.Command(values).PipeTo(finding.NewCommand("kraftctl", "validate", "-"))
+	next := finding.Fixf("If you trust the files, generate the manifests yourself: %s", command)
+	if problem, ok := errors.AsType[*render.Problem](err); ok {
+		next = problem.Next.Or(next)
 	}
-
-	capitalized := strings.ToUpper(next[:1]) + next[1:]
-	f.listProject(project, err.Error(), capitalized)
+	f.listProject(project, err.Error(), next)
 }
 
 // listProject lists a chart or overlay as not checked.
-func (f *finder) listProject(project render.Project, because, fix string) {
+func (f *finder) listProject(project render.Project, because string, fix finding.Fix) {
 	f.NotChecked = append(f.NotChecked, finding.Skipped{
 		File:    project.File,
 		What:    project.Noun() + " " + project.Dir(),
 		Kind:    project.Noun(),
 		Because: because,
-		Fix:     fix,
-	})
+	}.WithFix(fix))
 }

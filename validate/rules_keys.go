@@ -110,9 +110,9 @@ func checkForeignKey(n *node, r *Rule) {
 		"trailing backslash to the previous line. The text is hidden because it may be part of a secret."
 	hasOnlySecretLines := len(keys) == 0
 	if hasOnlySecretLines {
-		f.Fix = backslashAdvice
+		f.Fix = finding.Advice(backslashAdvice)
 	} else if len(n.secretLineKeys) > 0 {
-		f.Fix += " " + backslashAdvice
+		f.Fix = f.Fix.Append(" %s", backslashAdvice)
 	}
 }
 

@@ -26,8 +26,7 @@ func uncheckedFile(name string, kind *filekind.Kind, reason string) finding.Skip
 		What:    name,
 		Kind:    kind.Noun,
 		Because: cmp.Or(reason, kind.Reason),
-		Fix:     strings.Replace(kind.Fix, "FILE", render.Argument(name), 1),
-	}
+	}.WithFix(kind.FixFor(name))
 }
 
 // listUnchecked adds to f.NotChecked every file that configures a node but was neither checked
@@ -75,8 +74,13 @@ func summarizeFiles(files []finding.Skipped) []string {
 	// for the first file.
 	type groupKey struct{ kind, fix string }
 	keyOf := func(s finding.Skipped) groupKey {
-		fixWithoutFile := strings.Replace(s.Fix, " "+render.Argument(s.File), "", 1)
-		return groupKey{kind: s.Kind, fix: fixWithoutFile}
+		isFile := func(arg string) bool { return arg == render.Argument(s.File) }
+		withoutFile := func(command finding.Command) finding.Command {
+			command.Args = sliceutil.Reject(command.Args, isFile)
+			return command
+		}
+		fix := finding.Fix{Text: s.Fix, Commands: s.FixCommands}
+		return groupKey{kind: s.Kind, fix: fix.Rewrite(nil, withoutFile).Text}
 	}
 
 	var lines []string

@@ -18,7 +18,7 @@ func TestFindingsNameTheirKey(t *testing.T) {
 	for _, rule := range validate.Rules() {
 		opts := validate.Options{Release: rule.Until, Profile: validate.Production}
 		for _, f := range checkFiles(t, filesOf(rule.Bad), opts).Findings {
-			printed := f.MessageWithEvidence() + " fix: " + f.Fix
+			printed := f.MessageWithEvidence() + " fix: " + f.Fix.Text
 			if !strings.Contains(asVariable(printed), asVariable(f.Key)) {
 				t.Errorf("%s does not name %s: %s", f.Rule, f.Key, printed)
 			}
@@ -98,7 +98,7 @@ func TestAdviceForUnknownKeys(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			report := checkFiles(t, filesOf(test.config), validate.Options{Release: release.Newest()})
 
-			got := lastFindingOfRule(t, report, test.rule).Fix
+			got := lastFindingOfRule(t, report, test.rule).Fix.Text
 			if !strings.Contains(got, test.want) {
 				t.Errorf("%s advises %q for %q, want it to contain %q", test.rule, got, test.config, test.want)
 			}

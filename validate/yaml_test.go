@@ -406,7 +406,7 @@ func TestBindMountOfAnotherCluster(t *testing.T) {
 	if !strings.Contains(got.Excerpt, "CLUSTER_ID") {
 		t.Errorf("Excerpt = %q, want the line that sets CLUSTER_ID", got.Excerpt)
 	}
-	if !strings.Contains(got.Fix, diskClusterID) {
-		t.Errorf("Fix = %q, want it to contain %q", got.Fix, diskClusterID)
+	if !strings.Contains(got.Fix.Text, diskClusterID) {
+		t.Errorf("Fix = %q, want it to contain %q", got.Fix.Text, diskClusterID)
 	}
 }

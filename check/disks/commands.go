@@ -8,7 +8,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -54,7 +54,7 @@ func selectPartitions(metadata *image.Image, include func(*image.Partition) bool
 
 // formatUncleanElection returns a command that runs an unclean leader election for the
 // given partitions.
-func formatUncleanElection(partitions []toolPartition, metadata *image.Image) string {
+func formatUncleanElection(partitions []toolPartition, metadata *image.Image) finding.Command {
 	// The input of kafka-leader-election.sh does not list replicas.
 	withoutReplicas := make([]toolPartition, len(partitions))
 	for i, p := range partitions {
@@ -62,22 +62,25 @@ func formatUncleanElection(partitions []toolPartition, metadata *image.Image) st
 	}
 
 	input := map[string]any{"partitions": withoutReplicas}
-	return fmt.Sprintf("%s | kafka-leader-election.sh --election-type unclean --bootstrap-server %s "+
-		"--path-to-json-file /dev/stdin", echoJSON(input), BootstrapServer(metadata, "--admin.config"))
+	return echoJSON(input).PipeTo(finding.NewCommand("kafka-leader-election.sh", "--election-type", "unclean").
+		With(BrokerConnection(metadata, "--admin.config")...).
+		With("--path-to-json-file", "/dev/stdin"))
 }
 
 // formatCancelReassignment returns a command that cancels the reassignment of the given
 // partitions. The command preserves the throttles: an attempt to clear them on a dead
 // broker would block for a minute and then fail.
-func formatCancelReassignment(partitions []toolPartition, metadata *image.Image) string {
+func formatCancelReassignment(partitions []toolPartition, metadata *image.Image) finding.Command {
 	input := map[string]any{"version": 1, "partitions": partitions}
-	return fmt.Sprintf("%s | kafka-reassign-partitions.sh --cancel --preserve-throttles --bootstrap-server %s "+
-		"--reassignment-json-file /dev/stdin", echoJSON(input), BootstrapServer(metadata, "--command-config"))
+	cancel := finding.NewCommand("kafka-reassign-partitions.sh", "--cancel", "--preserve-throttles").
+		With(BrokerConnection(metadata, "--command-config")...).
+		With("--reassignment-json-file", "/dev/stdin")
+	return echoJSON(input).PipeTo(cancel)
 }
 
 // CancelReassignmentsCommand returns a command that cancels the running reassignments of the
-// named topics, or "" if there are none.
-func CancelReassignmentsCommand(topics []string, metadata *image.Image) string {
+// named topics, or the zero Command if there are none.
+func CancelReassignmentsCommand(topics []string, metadata *image.Image) finding.Command {
 	var moves []toolPartition
 	for _, name := range topics {
 		topic := metadata.Topics.ByName(name)
@@ -91,37 +94,38 @@ func CancelReassignmentsCommand(topics []string, metadata *image.Image) string {
 		}
 	}
 	if len(moves) == 0 {
-		return ""
+		return finding.Command{}
 	}
 	return formatCancelReassignment(moves, metadata)
 }
 
 // UncleanElectionCommand returns a command that runs an unclean election for the offline
-// partitions that have no replica that Kafka would elect. It returns "" if there are none.
-func UncleanElectionCommand(metadata *image.Image) string {
+// partitions that have no replica that Kafka would elect. It returns the zero Command if there
+// are none.
+func UncleanElectionCommand(metadata *image.Image) finding.Command {
 	needsUncleanElection := func(p *image.Partition) bool { return p.Offline() && len(p.Candidates()) == 0 }
 	partitions := selectPartitions(metadata, needsUncleanElection)
 	if len(partitions) == 0 {
-		return ""
+		return finding.Command{}
 	}
 	return formatUncleanElection(partitions, metadata)
 }
 
 // echoJSON returns a shell command that prints value as JSON.
-func echoJSON(value map[string]any) string {
+func echoJSON(value map[string]any) finding.Command {
 	encoded, _ := json.Marshal(value) //nolint:errcheck // strings and integers can always be encoded
-	return "echo " + text.ShellQuote(string(encoded))
+	return finding.NewCommand("echo", string(encoded))
 }
 
-// BootstrapServer returns the argument for the --bootstrap-server flag of a Kafka tool: the
-// address of a running broker, or a placeholder if no broker is running.
+// BrokerConnection returns the flags with which a Kafka tool connects to a running broker. The
+// address is a placeholder if no broker is running.
 //
 // configFlag is the tool's flag for a client properties file. It is appended if the listener
-// is secured, as in "kafka1:9093 --command-config client.properties".
-func BootstrapServer(metadata *image.Image, configFlag string) string {
+// is secured, as in "--bootstrap-server kafka1:9093 --command-config client.properties".
+func BrokerConnection(metadata *image.Image, configFlag string) []string {
 	broker := firstRunningBroker(metadata)
 	if broker == nil {
-		return "BROKER:9092"
+		return []string{"--bootstrap-server", "BROKER:9092"}
 	}
 
 	// Prefer a plaintext listener, which works without a client properties file.
@@ -133,9 +137,9 @@ func BootstrapServer(metadata *image.Image, configFlag string) string {
 	placeholder := fmt.Sprintf("BROKER%d:PORT", broker.ID)
 	server := config.AddressOrPlaceholder(remote.Server(endpoint.Host, endpoint.Port), placeholder)
 	if isPlaintext(endpoint) {
-		return server
+		return []string{"--bootstrap-server", server}
 	}
-	return server + " " + configFlag + " client.properties"
+	return []string{"--bootstrap-server", server, configFlag, "client.properties"}
 }
 
 // firstRunningBroker returns the unfenced broker with the lowest ID that has an endpoint,

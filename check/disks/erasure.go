@@ -1,10 +1,10 @@
 package disks
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -23,7 +23,7 @@ type Erasure struct {
 	Unsettled bool
 
 	// Fix is a lowercase clause that tells the operator what to do before the broker starts.
-	Fix string
+	Fix finding.Fix
 }
 
 // PredictErasure returns what a broker would erase if it started without some of its
@@ -86,32 +86,32 @@ func mayBeLastInSync(broker int32, partition *image.Partition, isUnsettled bool)
 	return isUnsettled || !slices.ContainsFunc(candidates, isOtherBroker)
 }
 
-// erasureFix returns the text of [Erasure.Fix]. peers are the other brokers with a replica
+// erasureFix returns the value of [Erasure.Fix]. peers are the other brokers with a replica
 // of an affected partition, and electable are the partitions that a running peer could lead.
-func erasureFix(isUnsettled bool, peers []int32, electable []toolPartition, metadata *image.Image) string {
+func erasureFix(isUnsettled bool, peers []int32, electable []toolPartition, metadata *image.Image) finding.Fix {
 	peerNames := text.Nodes("broker", peers)
 	switch {
 	case isUnsettled && len(peers) == 1:
-		return fmt.Sprintf("make sure that %s is running, then run this command again", peerNames)
+		return finding.Fixf("make sure that %s is running, then run this command again", peerNames)
 	case isUnsettled:
-		return fmt.Sprintf("make sure that %s are running, then run this command again", peerNames)
+		return finding.Fixf("make sure that %s are running, then run this command again", peerNames)
 	case len(electable) > 0:
-		return "first elect another replica as leader (it may be missing the latest records): " +
-			formatUncleanElection(electable, metadata)
+		return finding.Fixf("first elect another replica as leader (it may be missing the latest records): %s",
+			formatUncleanElection(electable, metadata))
 	default:
-		return fmt.Sprintf("first start %s, which may have the records, then run this command again", peerNames)
+		return finding.Fixf("first start %s, which may have the records, then run this command again", peerNames)
 	}
 }
 
 // LostBrokerAdvice returns a lowercase clause that says what to do before the replicas of
-// a permanently lost broker can be reassigned. It returns "" if no step is needed.
+// a permanently lost broker can be reassigned. The fix is empty if no step is needed.
 //
 // Kafka 4.3.1 never completes a reassignment to a dead broker. It also accepts, but never
 // completes, the reassignment of a partition whose last in-sync replica is on that broker.
-func LostBrokerAdvice(broker int32, metadata *image.Image) string {
+func LostBrokerAdvice(broker int32, metadata *image.Image) finding.Fix {
 	movesToBroker := func(partition *image.Partition) bool { return slices.Contains(partition.Adding, broker) }
 	if moves := selectPartitions(metadata, movesToBroker); len(moves) > 0 {
-		return fmt.Sprintf("first cancel the reassignment of %s to broker %d: %s",
+		return finding.Fixf("first cancel the reassignment of %s to broker %d: %s",
 			text.Count(len(moves), "partition"), broker, formatCancelReassignment(moves, metadata))
 	}
 
@@ -120,5 +120,5 @@ func LostBrokerAdvice(broker int32, metadata *image.Image) string {
 	if erasure := PredictErasure(broker, isUnsettled, metadata, allAreLost); erasure != nil {
 		return erasure.Fix
 	}
-	return ""
+	return finding.Fix{}
 }

@@ -84,13 +84,13 @@ func TestFailedDisk(t *testing.T) {
 			t.Fatal("broker 11: got no finding, want one")
 		}
 		checkContains(t, "message", got.MessageWithEvidence(), "on a failed disk (partitions: orders-0)")
-		checkContains(t, "fix", got.Fix, `[{"topic":"orders","partition":0}]`)
+		checkContains(t, "fix", got.Fix.Text, `[{"topic":"orders","partition":0}]`)
 	})
 
 	t.Run("LostBrokerAdvice", func(t *testing.T) {
-		checkContains(t, "advice for broker 11", disks.LostBrokerAdvice(11, state),
+		checkContains(t, "advice for broker 11", disks.LostBrokerAdvice(11, state).Text,
 			`[{"topic":"orders","partition":0},{"topic":"orders","partition":1}]`)
-		if got := disks.LostBrokerAdvice(12, state); got != "" {
+		if got := disks.LostBrokerAdvice(12, state).Text; got != "" {
 			t.Errorf("advice for broker 12 = %q, want none", got)
 		}
 	})
@@ -144,12 +144,12 @@ func TestEndlessReassignments(t *testing.T) {
 		partition0 = `{"topic":"orders","partition":0,"replicas":[12,11]}`
 		partition1 = `{"topic":"orders","partition":1,"replicas":[12,11]}`
 	)
-	checkContains(t, "advice for broker 12", disks.LostBrokerAdvice(12, state),
+	checkContains(t, "advice for broker 12", disks.LostBrokerAdvice(12, state).Text,
 		`"partitions":[`+partition0+","+partition1+"]")
 
 	got := disks.FindEndlessReassignments(state)
 	if got == nil {
 		t.Fatal("FindEndlessReassignments() = nil, want a finding")
 	}
-	checkContains(t, "fix", got.Fix, `"partitions":[`+partition1+"]")
+	checkContains(t, "fix", got.Fix.Text, `"partitions":[`+partition1+"]")
 }

@@ -1,7 +1,6 @@
 package disks
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -47,7 +46,7 @@ func FindLastReplicasOnFailedDisk(broker *image.Broker, metadata *image.Image) *
 	f = f.WithEvidence("partitions: " + text.JoinFirstTen(erasure.Partitions))
 	f.Why = "With a new, empty disk, the broker would become leader with an empty log, and the other replicas " +
 		"would delete their records."
-	f.Fix = fmt.Sprintf("If the disk is usable again, restart broker %d; no records are lost. Otherwise, before you "+
+	f.Fix = finding.Fixf("If the disk is usable again, restart broker %d; no records are lost. Otherwise, before you "+
 		"replace the disk, %s", broker.ID, erasure.Fix)
 	return &f
 }

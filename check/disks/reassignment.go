@@ -26,6 +26,6 @@ func FindEndlessReassignments(metadata *image.Image) *finding.Finding {
 	count := text.Count(len(moves), "partition")
 	f := endlessMove.At(finding.Place{}, "the reassignment of %s will never complete", count)
 	f = f.WithEvidence("partitions: " + text.JoinFirstTen(text.Strings(moves)))
-	f.Fix = "Cancel the reassignment: " + formatCancelReassignment(moves, metadata)
+	f.Fix = finding.Fixf("Cancel the reassignment: %s", formatCancelReassignment(moves, metadata))
 	return &f
 }

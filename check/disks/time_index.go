@@ -51,8 +51,8 @@ func FindUntrimmedIndexes(
 		"retention will delete the newest records of %s because of an untrimmed time index",
 		text.Count(len(partitions), "partition"))
 	f = f.WithEvidence("partitions: " + text.JoinFirstTen(partitions))
-	f.Fix = "Before you start the broker, delete the index files so that Kafka rebuilds them: rm -f " +
-		strings.Join(text.FormatEach(indexFiles, text.ShellQuote), " ")
+	f.Fix = finding.Fixf("Before you start the broker, delete the index files so that Kafka rebuilds them: %s",
+		finding.NewCommand("rm", "-f").With(indexFiles...))
 	return &f, partitions
 }
 

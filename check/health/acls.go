@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
@@ -115,17 +114,17 @@ func lockoutFinding(
 	}
 
 	advice, commands := restoreClusterActionCommands(principal, metadata)
-	areAllPrintable := !slices.Contains(commands, "")
+	areAllPrintable := !slices.ContainsFunc(commands, finding.Command.IsZero)
 	if areAllPrintable {
-		f.Fix = fmt.Sprintf("Either add %s to super.users and restart every node, or %s: %s",
-			principal, advice, strings.Join(commands, " && "))
+		f.Fix = finding.Fixf("Either add %s to super.users and restart every node, or %s: %s",
+			principal, advice, finding.Sequence(commands...))
 	}
 	return f
 }
 
 // restoreClusterActionCommands returns the commands that allow principal ClusterAction, and
-// a clause that describes them. A command is "" if it cannot be printed safely.
-func restoreClusterActionCommands(principal string, metadata *image.Image) (advice string, commands []string) {
+// a clause that describes them. A command is zero if it cannot be printed safely.
+func restoreClusterActionCommands(principal string, metadata *image.Image) (advice string, commands []finding.Command) {
 	// Brokers forward ACL requests to the controller, which requires ClusterAction itself.
 	connection := controllerConnection(metadata)
 	for _, acl := range denyRules(metadata) {
@@ -145,7 +144,7 @@ func restoreClusterActionCommands(principal string, metadata *image.Image) (advi
 		Operation:    "CLUSTER_ACTION",
 		Permission:   "ALLOW",
 	}
-	return "grant ClusterAction to the brokers", []string{ACLCommand(connection, grant, "--add")}
+	return "grant ClusterAction to the brokers", []finding.Command{ACLCommand(connection, grant, "--add")}
 }
 
 // denyRules returns the DENY rules in a stable order.
@@ -190,8 +189,8 @@ func denyAllFinding(acl *image.ACL, place finding.Place, metadata *image.Image) 
 	const maxNameLength = 40
 	f := everyoneDenied.At(place, "an ACL denies %s to all principals on %s %q (%s pattern)",
 		acl.Operation, acl.ResourceType, text.Truncate(acl.ResourceName, maxNameLength), acl.PatternType)
-	if command := ACLCommand(brokerConnection(metadata), acl, "--remove", "--force"); command != "" {
-		f.Fix = "Remove the ACL: " + command
+	if command := ACLCommand(brokerConnection(metadata), acl, "--remove", "--force"); !command.IsZero() {
+		f.Fix = finding.Fixf("Remove the ACL: %s", command)
 	}
 	return f
 }

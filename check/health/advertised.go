@@ -116,7 +116,7 @@ func checkAdvertisedAddresses(p *check.Pass) {
 func unreachableBrokerFinding(broker *collect.AdvertisedBroker, place finding.Place) finding.Finding {
 	f := brokerDown.At(place, "broker %d is unreachable", broker.NodeID)
 	f.Severity = finding.Error
-	f.Fix = fmt.Sprintf("Start broker %d. If it is already running, check its advertised.listeners "+
+	f.Fix = finding.Fixf("Start broker %d. If it is already running, check its advertised.listeners "+
 		"and any firewall.", broker.NodeID)
 	return f.WithEvidence(broker.Failure.Message)
 }
@@ -124,7 +124,7 @@ func unreachableBrokerFinding(broker *collect.AdvertisedBroker, place finding.Pl
 func wrongAddressFinding(broker *collect.AdvertisedBroker, place finding.Place) finding.Finding {
 	f := advertisedAddress.At(place,
 		"the advertised address of broker %d is unreachable from this machine", broker.NodeID)
-	f.Fix = fmt.Sprintf("Correct advertised.listeners on broker %d, "+
+	f.Fix = finding.Fixf("Correct advertised.listeners on broker %d, "+
 		"or fix name resolution on this machine.", broker.NodeID)
 	return f.WithEvidence(broker.Failure.Message)
 }
@@ -143,7 +143,7 @@ func reportSharedAddress(p *check.Pass, first, second *collect.AdvertisedBroker)
 
 	f := validate.AdvertisedCollision.Finding(advertisedPlace(p, culprit),
 		"brokers %d and %d both advertise %s", other.NodeID, culprit.NodeID, culprit.Address)
-	f.Fix = fmt.Sprintf("Correct advertised.listeners on broker %d and restart the broker.", culprit.NodeID)
+	f.Fix = finding.Fixf("Correct advertised.listeners on broker %d and restart the broker.", culprit.NodeID)
 	p.Report(f)
 }
 
@@ -165,18 +165,18 @@ func reportRejectedLogins(p *check.Pass, rejecting []*collect.AdvertisedBroker) 
 	case clientID == nil:
 		f = start.BrokerLoginRefused.At(advertisedPlace(p, first),
 			"authentication failed on %s with credentials that another broker accepts", text.Nodes("broker", ids))
-		f.Fix = "Configure the same users on all brokers, then restart the brokers that you changed."
+		f.Fix = finding.Advice("Configure the same users on all brokers, then restart the brokers that you changed.")
 	case len(ids) > 1:
 		client := p.LocalNode(*clientID)
 		f = start.BrokerLoginRefused.At(client.Place("inter.broker.listener.name"),
 			"%s cannot authenticate to %s", client.Title(), text.Nodes("broker", ids))
-		f.Fix = fmt.Sprintf("Correct the username and password in sasl.jaas.config on %s "+
+		f.Fix = finding.Fixf("Correct the username and password in sasl.jaas.config on %s "+
 			"and restart the node.", client.Title())
 	default:
 		client := p.LocalNode(*clientID)
 		f = start.BrokerLoginRefused.At(advertisedPlace(p, first),
 			"%s cannot authenticate to broker %d", client.Title(), first.NodeID)
-		f.Fix = fmt.Sprintf("Set the same users and passwords in sasl.jaas.config on %s and broker %d, "+
+		f.Fix = finding.Fixf("Set the same users and passwords in sasl.jaas.config on %s and broker %d, "+
 			"then restart broker %[2]d.", client.Title(), first.NodeID)
 	}
 	p.Report(f.WithEvidence(first.Failure.Message))

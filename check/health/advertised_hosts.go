@@ -54,7 +54,7 @@ func checkHostsResolve(p *check.Pass) {
 		place := advertisedPlace(p, &collect.AdvertisedBroker{NodeID: host.NodeID, Address: address})
 		f := advertisedHostUnknown.At(place,
 			"possible cause: the advertised host name %s of broker %d does not resolve", host.Host, host.NodeID)
-		f.Fix = fmt.Sprintf("Correct the host name of listener %s in advertised.listeners on broker %d and restart "+
+		f.Fix = finding.Fixf("Correct the host name of listener %s in advertised.listeners on broker %d and restart "+
 			"the broker. If the name is already correct, check that it resolves on the clients' machines.",
 			host.Listener, host.NodeID)
 		p.Report(f.WithEvidence(

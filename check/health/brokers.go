@@ -225,25 +225,26 @@ func unusedBrokerFinding(id int32, place finding.Place, metadata *image.Image) f
 	f.Severity = finding.Info
 	f.Why = "No partition is affected. A broker that was shut down stays registered, as fenced, until you " +
 		"unregister it."
-	f.Fix = fmt.Sprintf("If broker %d was removed permanently, unregister it: %s", id, unregisterCommand(id, metadata))
+	f.Fix = finding.Fixf("If broker %d was removed permanently, unregister it: %s", id, unregisterCommand(id, metadata))
 	return f
 }
 
-func unregisterCommand(id int32, metadata *image.Image) string {
-	return fmt.Sprintf("kafka-cluster.sh unregister --bootstrap-server %s --id %d",
-		disks.BootstrapServer(metadata, "--config"), id)
+func unregisterCommand(id int32, metadata *image.Image) finding.Command {
+	return finding.NewCommand("kafka-cluster.sh", "unregister").
+		With(disks.BrokerConnection(metadata, "--config")...).
+		With("--id", fmt.Sprint(id))
 }
 
 // adviceForLostBroker returns a clause that tells the operator how to remove a broker that
 // is permanently lost.
-func adviceForLostBroker(id int32, metadata *image.Image) string {
-	if advice := disks.LostBrokerAdvice(id, metadata); advice != "" {
+func adviceForLostBroker(id int32, metadata *image.Image) finding.Fix {
+	if advice := disks.LostBrokerAdvice(id, metadata); !advice.IsEmpty() {
 		return advice
 	}
 	if metadata.Brokers[id] == nil {
-		return "reassign its partitions to other brokers."
+		return finding.Advice("reassign its partitions to other brokers.")
 	}
-	return "reassign its partitions, then run: " + unregisterCommand(id, metadata)
+	return finding.Fixf("reassign its partitions, then run: %s", unregisterCommand(id, metadata))
 }
 
 // downBrokerFinding describes a fenced broker, and marks its affected partitions as listed.
@@ -254,7 +255,8 @@ func downBrokerFinding(id int32, place finding.Place, health *brokerHealth) find
 	f.NodeID = &id
 	f.Why = fmt.Sprintf("Replicas on broker %d are unavailable, according to the metadata at offset %d (%s).",
 		id, metadata.Provenance.Offset, image.FormatTime(metadata.Provenance.Timestamp))
-	f.Fix = fmt.Sprintf("Start broker %d. If the broker is permanently lost, %s", id, adviceForLostBroker(id, metadata))
+	f.Fix = finding.Fixf("Start broker %d. If the broker is permanently lost, %s", id,
+		adviceForLostBroker(id, metadata))
 
 	// The first partition has the worst effect.
 	affected := health.affectedBy(id)

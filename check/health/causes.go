@@ -128,7 +128,7 @@ func isSameFault(x, y finding.Finding) bool {
 // haveSameConsequence reports whether two findings about one file or node have the same Why.
 // It is false for findings of one rule with different fixes, because grouping would hide a fix.
 func (a causeAnalysis) haveSameConsequence(x, y finding.Finding) bool {
-	needsOwnFix := x.Rule == y.Rule && x.Fix != y.Fix
+	needsOwnFix := x.Rule == y.Rule && x.Fix.Text != y.Fix.Text
 	if x.Why != y.Why || needsOwnFix {
 		return false
 	}

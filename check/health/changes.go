@@ -25,6 +25,7 @@ type recentChange struct {
 	// summary is the form that appears in findings. It holds the risk, the revert command,
 	// and whether the change is superseded.
 	summary finding.Change
+	revert  finding.Command // the command line in summary.Revert, if any
 
 	// restoresValue is true if the change reverts the preceding change of a configuration,
 	// a quota or a broker's endpoints.
@@ -113,7 +114,8 @@ func (c *recentChange) assess(metadata *image.Image) {
 
 	// Reverting a repair would bring the fault back.
 	if !isRepair(c, metadata) {
-		c.summary.Revert = revertCommand(c.Change, metadata, connectionFor(c.Edit.Key, metadata))
+		c.revert = revertCommand(c.Change, metadata, connectionFor(c.Edit.Key, metadata))
+		c.summary.Revert = c.revert.String()
 	}
 }
 

@@ -130,7 +130,7 @@ func TestRevertCommand(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			change := brokerConfigChange(1, test.key, test.before, new("new"))
 			change.Edit.IsSecret = test.isSecret
-			if got := revertCommand(change, image.New(), "CONNECTION"); got != test.want {
+			if got := revertCommand(change, image.New(), []string{"CONNECTION"}).String(); got != test.want {
 				t.Errorf("revertCommand() for key %q = %q, want %q", test.key, got, test.want)
 			}
 		})

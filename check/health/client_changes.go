@@ -53,23 +53,25 @@ func reportClientChange(p *check.Pass, source finding.Place) {
 	f := clientChange.At(source, "%s (may cause client errors)", text.Truncate(summary.Text, maxTextLength))
 	f.Changes = []finding.Change{summary}
 	f.Why = text.Sentence(summary.Risk) + " " + clientChange.Why
-	f.Fix = "If clients have been failing since the change, " + adviceForChange(change)
+	f.Fix = finding.Fixf("If clients have been failing since the change, %s", adviceForChange(change))
 	p.Report(f)
 }
 
 // adviceForChange returns an imperative clause with the fix for the clients.
-func adviceForChange(change recentChange) string {
+func adviceForChange(change recentChange) finding.Fix {
 	switch {
-	case change.summary.Revert != "":
-		return "revert the change: " + change.summary.Revert
+	case !change.revert.IsZero():
+		return finding.Fixf("revert the change: %s", change.revert)
 	case change.Kind == timeline.UserChanged:
-		return "set the user's previous password again with kafka-configs.sh, or update the clients' credentials."
+		return finding.Advice("set the user's previous password again with kafka-configs.sh, " +
+			"or update the clients' credentials.")
 	case change.Kind == timeline.BrokerRegistered:
-		return "restore the broker's previous advertised.listeners and restart the broker."
+		return finding.Advice("restore the broker's previous advertised.listeners and restart the broker.")
 	case change.Kind == timeline.TopicDeleted:
-		return "create the topic again. The new topic will be empty, because Kafka cannot restore deleted records."
+		return finding.Advice("create the topic again. The new topic will be empty, " +
+			"because Kafka cannot restore deleted records.")
 	default:
-		return "revert the change."
+		return finding.Advice("revert the change.")
 	}
 }
 

@@ -116,7 +116,7 @@ func (b clientBound) rejectionFinding(limit int64, brokers []int32, place findin
 	f.Key = b.brokerKey
 	f.Why = fmt.Sprintf("The client setting %s defaults to %d, which is outside this limit. As a result, %s.",
 		b.clientKey, b.clientDefault, b.effect)
-	f.Fix = fmt.Sprintf("Set %s to %s %d on the affected brokers and restart them. "+
+	f.Fix = finding.Fixf("Set %s to %s %d on the affected brokers and restart them. "+
 		"Alternatively, set %s=%d in the clients.",
 		b.brokerKey, direction, b.clientDefault, b.clientKey, limit)
 

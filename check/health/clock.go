@@ -15,7 +15,7 @@ var clockSkew = finding.Register(finding.Rule{
 		"kraftctl.",
 	Why: "One of the clocks is wrong. On a Kafka node, a wrong clock affects time-based retention and the validity " +
 		"of TLS certificates and authentication tokens.",
-	Fix: "Enable time synchronization on the machine whose clock is wrong: timedatectl set-ntp true",
+	Fix: "Enable time synchronization on the machine whose clock is wrong, for example with timedatectl.",
 })
 
 func init() {
@@ -57,6 +57,9 @@ func checkClock(p *check.Pass) {
 	if offset < 0 {
 		direction = "behind"
 	}
-	p.Report(clockSkew.At(place, "the clock of controller %d is %s %s this machine's clock",
-		leader.Status.Value.LeaderID, offset.Abs().Round(time.Second), direction))
+	f := clockSkew.At(place, "the clock of controller %d is %s %s this machine's clock",
+		leader.Status.Value.LeaderID, offset.Abs().Round(time.Second), direction)
+	f.Fix = finding.Fixf("Enable time synchronization on the machine whose clock is wrong: %s",
+		finding.NewCommand("timedatectl", "set-ntp", "true"))
+	p.Report(f)
 }

@@ -1,7 +1,6 @@
 package health
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -86,7 +85,7 @@ func checkControllersRespond(p *check.Pass) {
 			f := controllersUnavailable.At(client.QuorumPlace(),
 				"%s cannot authenticate to the controllers", client.Title())
 			f.Why = "A node that cannot authenticate to the controllers cannot join the cluster."
-			f.Fix = reason.Hint
+			f.Fix = finding.Advice(reason.Hint)
 			p.Report(f.WithEvidence(reason.Message))
 		case reason.Cause == collect.NoLeader || isConnectionClosed:
 			p.MarkChecked(check.AreaControllers)
@@ -125,22 +124,22 @@ func withAuthorizerCause(f finding.Finding, controllers []int32) finding.Finding
 	f.Why = "Until a leader is elected, StandardAuthorizer cannot load the ACLs and accepts requests only from " +
 		"super users. The controllers therefore reject each other's vote requests with AuthorizerNotReadyException " +
 		"and cannot elect a leader."
-	f.Fix = "Add the principals of all controllers and brokers to super.users on every node, then start or restart " +
-		"the controllers. If the nodes connect as User:ANONYMOUS, first enable authentication on the controller " +
-		"listener."
+	f.Fix = finding.Advice("Add the principals of all controllers and brokers to super.users on every node, then " +
+		"start or restart the controllers. If the nodes connect as User:ANONYMOUS, first enable authentication on " +
+		"the controller listener.")
 	return f.WithEvidence("possible cause: StandardAuthorizer is enabled, but super.users does not list " +
 		"the controllers' principals on " + text.Nodes("node", controllers))
 }
 
 // startControllersFix returns the advice for a quorum without a leader. down lists the
 // controllers that are known to be stopped, and hint is a clause with the next step.
-func startControllersFix(down []int32, hint string) string {
+func startControllersFix(down []int32, hint string) finding.Fix {
 	toStart := "the controllers that are down"
 	if len(down) > 0 {
 		toStart = text.Nodes("node", down)
 	}
-	return fmt.Sprintf("Start %s. If no leader responds after that, %s. If at least half of the controllers "+
-		"have lost their disks, see: kraftctl recover --help", toStart, hint)
+	return finding.Fixf("Start %s. If no leader responds after that, %s. If at least half of the controllers "+
+		"have lost their disks, see: %s", toStart, hint, finding.NewCommand("kraftctl", "recover", "--help"))
 }
 
 // reportBrokerListeners reports configured controller addresses that lead to a broker.
@@ -149,9 +148,11 @@ func reportBrokerListeners(p *check.Pass, query *collect.QuorumQuery) {
 	for _, server := range query.BrokerListeners {
 		f := brokerForController.At(placeOfQuery(p, query),
 			"%s expects a controller at %s, but that address is a broker listener", client.Title(), server)
-		f.Fix = "Configure the addresses of the controllers instead. Controllers usually listen on port 9093."
+		f.Fix = finding.Advice("Configure the addresses of the controllers instead. " +
+			"Controllers usually listen on port 9093.")
 		if servers := query.Status.Value.BootstrapServers(); servers != "" {
-			f.Fix = "Configure the addresses of the controllers instead: controller.quorum.bootstrap.servers=" + servers
+			f.Fix = finding.Advice("Configure the addresses of the controllers instead: " +
+				"controller.quorum.bootstrap.servers=" + servers)
 		}
 		p.Report(f)
 	}
@@ -199,7 +200,8 @@ func attributeToLocalNode(p *check.Pass, f finding.Finding) finding.Finding {
 
 	f.Place = n.Place()
 	if n.Facts.IsObserver {
-		f.Fix = fmt.Sprintf("kraftctl quorum join -c %s --kafka-version %s", text.ShellQuote(n.File), p.Version)
+		f.Fix = finding.Fixf("%s",
+			finding.NewCommand("kraftctl", "quorum", "join", "-c", n.File, "--kafka-version", p.Version.String()))
 	}
 	return f
 }

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -172,9 +171,9 @@ func replicationFactor(n *check.Node, key string) (factor int, isKnown bool) {
 
 // adviceForCordons returns the fix that makes enough cordoned brokers usable. missing is the
 // number of further brokers that are needed.
-func adviceForCordons(cordoned []int32, missing int, metadata *image.Image) string {
+func adviceForCordons(cordoned []int32, missing int, metadata *image.Image) finding.Fix {
 	// A command can remove only a dynamic cordon, and only from a broker that is running.
-	var commands []string
+	var commands []finding.Command
 	for _, id := range cordoned {
 		resource := image.Resource{Type: image.BrokerConfig, Name: strconv.Itoa(int(id))}
 		_, isDynamic := metadata.Configs[resource][cordonKey]
@@ -186,7 +185,7 @@ func adviceForCordons(cordoned []int32, missing int, metadata *image.Image) stri
 
 	brokers := text.Count(missing, "broker")
 	if len(commands) < missing {
-		return fmt.Sprintf("Remove %s from the configuration of at least %s, or add more brokers.", cordonKey, brokers)
+		return finding.Fixf("Remove %s from the configuration of at least %s, or add more brokers.", cordonKey, brokers)
 	}
-	return fmt.Sprintf("Uncordon at least %s by deleting %s: %s", brokers, cordonKey, strings.Join(commands, " && "))
+	return finding.Fixf("Uncordon at least %s by deleting %s: %s", brokers, cordonKey, finding.Sequence(commands...))
 }

@@ -75,7 +75,7 @@ func (d *Diagnosis) sortAndDeduplicate() {
 	slices.SortFunc(d.NotChecked, func(a, b finding.Skipped) int {
 		return cmp.Or(cmp.Compare(a.What, b.What), cmp.Compare(a.Because, b.Because))
 	})
-	d.NotChecked = slices.Compact(d.NotChecked)
+	d.NotChecked = slices.CompactFunc(d.NotChecked, finding.Skipped.Duplicates)
 }
 
 // add merges the report about one cluster into d.

@@ -104,7 +104,7 @@ func checkDetachedClusterIDs(p *check.Pass) {
 
 	f := start.OtherCluster.At(finding.Place{File: slices.Min(suspects)},
 		"the log directories have different cluster IDs")
-	f.Fix = "If these directories should belong to one cluster, find the disk that belongs to another cluster, " +
-		"and mount the correct disk in its place. Do not format the disk."
+	f.Fix = finding.Advice("If these directories should belong to one cluster, find the disk that belongs to another " +
+		"cluster, and mount the correct disk in its place. Do not format the disk.")
 	p.Report(f.WithEvidence(evidence...))
 }

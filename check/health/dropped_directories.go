@@ -1,7 +1,6 @@
 package health
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -33,7 +32,7 @@ func checkDroppedDirectories(p *check.Pass, n *check.Node) {
 	})
 	if len(causes) > 0 {
 		for _, cause := range causes {
-			cause.Fix = fmt.Sprintf("Stop %s first, and restart it after the repair. %s", n.Title(), cause.Fix)
+			cause.Fix = finding.Fixf("Stop %s first, and restart it after the repair. %s", n.Title(), cause.Fix)
 			p.ReportOrReplace(cause)
 		}
 		return
@@ -43,8 +42,8 @@ func checkDroppedDirectories(p *check.Pass, n *check.Node) {
 		"%s is running with only %d of its %d log directories", n.Title(), len(broker.Directories), len(n.LogDirs))
 	f.Severity = finding.Warning
 	f.Why = "Replicas in a failed log directory are offline."
-	f.Fix = "Look for disk errors in the broker's server log and in dmesg, then restart the broker once the disk is " +
-		"usable. A replacement disk starts empty."
+	f.Fix = finding.Advice("Look for disk errors in the broker's server log and in dmesg, then restart the broker " +
+		"once the disk is usable. A replacement disk starts empty.")
 	p.Report(f)
 }
 

@@ -55,7 +55,7 @@ func checkInternalTopics(p *check.Pass) {
 			f.Key = topic.factorKey
 			f.Why = fmt.Sprintf("%s will not work, because Kafka cannot create the topic %s.",
 				topic.feature, topic.name)
-			f.Fix = fmt.Sprintf("Set %s=%d on all brokers and restart them, or add more brokers.",
+			f.Fix = finding.Fixf("Set %s=%d on all brokers and restart them, or add more brokers.",
 				topic.factorKey, brokerCount)
 			p.Report(f)
 			break // the fix covers all brokers

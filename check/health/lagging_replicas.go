@@ -4,7 +4,6 @@
 package health
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 
@@ -30,13 +29,13 @@ func reportLaggingReplicas(p *check.Pass, health *brokerHealth) {
 
 		// Name the most likely cause, or else show the errors in the broker's server log.
 		hasOtherCause := rejectedLogin != nil || p.FindingOf(brokersLockedOut) != nil || suspectFor(p, id) != nil
-		mayBeThrottled := removeThrottle != "" && health.hasThrottledReplica(id)
+		mayBeThrottled := !removeThrottle.IsZero() && health.hasThrottledReplica(id)
 		local := p.LocalNode(id)
 		switch {
 		case mayBeThrottled && !hasOtherCause:
 			f.Why = "A leftover replication throttle may be slowing down the replicas. The throttle is still set, " +
 				"although no reassignment is in progress."
-			f.Fix = "Remove the replication throttle: " + removeThrottle
+			f.Fix = finding.Fixf("Remove the replication throttle: %s", removeThrottle)
 		case rejectedLogin != nil:
 			f.Place = rejectedLogin.Place
 			f.Why = rejectedLogin.MessageWithEvidence()
@@ -57,7 +56,7 @@ func laggingBrokerFinding(
 	f := replicasNotInSync.At(place,
 		"broker %d is running but is not in the ISR of %s", id, text.Count(partitions.Len(), "partition"))
 	f = f.WithEvidence("partitions: " + partitions.String())
-	f.Fix = fmt.Sprintf("If broker %d has just started, wait. Otherwise, check its server log for disk and "+
+	f.Fix = finding.Fixf("If broker %d has just started, wait. Otherwise, check its server log for disk and "+
 		"authentication errors.", id)
 	f.NodeID = &id
 
@@ -132,18 +131,18 @@ func findThrottledBrokers(metadata *image.Image) map[int32]bool {
 }
 
 // leftoverThrottleCommand returns a command that removes the replication throttles. It
-// returns "" if there are none, or if a reassignment still needs them.
-func leftoverThrottleCommand(metadata *image.Image) string {
+// returns no command if there are none, or if a reassignment still needs them.
+func leftoverThrottleCommand(metadata *image.Image) finding.Command {
 	anyEntity := func(string) bool { return true }
 	command := deleteBrokerConfigsCommand(metadata, anyEntity,
 		"leader.replication.throttled.rate", "follower.replication.throttled.rate")
-	if command == "" {
-		return ""
+	if command.IsZero() {
+		return finding.Command{}
 	}
 
 	for _, partition := range metadata.Topics.Unsettled() {
 		if partition.Reassigning() {
-			return ""
+			return finding.Command{}
 		}
 	}
 	return command

@@ -2,7 +2,6 @@ package health
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -226,8 +225,8 @@ func withValueFix(
 		advice = "Restore the previous value"
 	}
 	connection := connectionFor(stored.key, metadata)
-	if command := setValueCommand(connection, stored.entity, stored.key, previous); command != "" {
-		f.Fix = fmt.Sprintf("%s: %s", advice, command)
+	if command := setValueCommand(connection, stored.entity, stored.key, previous); !command.IsZero() {
+		f.Fix = finding.Fixf("%s: %s", advice, command)
 	}
 	f.Key = stored.key
 	return f

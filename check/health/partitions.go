@@ -102,13 +102,13 @@ func unregisteredBrokerFinding(p *check.Pass, health *brokerHealth, id int32) fi
 	place := p.PlaceOfNode(id, health.source)
 	if isRunning(p, id) {
 		f := brokerUnregistered.At(place, "broker %d is running but is not registered", id)
-		f.Fix = fmt.Sprintf("Restart broker %d, so that it registers again. You may have to kill the process: the "+
+		f.Fix = finding.Fixf("Restart broker %d, so that it registers again. You may have to kill the process: the "+
 			"controlled shutdown will hang, because the controller rejects the broker's heartbeats.", id)
 		return f
 	}
 
 	f := brokerUnregistered.At(place, "broker %d has replicas but is not registered", id)
-	f.Fix = fmt.Sprintf("Start or restart broker %d. If the broker is permanently lost, %s",
+	f.Fix = finding.Fixf("Start or restart broker %d. If the broker is permanently lost, %s",
 		id, adviceForLostBroker(id, health.metadata))
 	return f
 }
@@ -155,8 +155,8 @@ func offlinePartitionsFinding(health *brokerHealth, offline []impact.Partition) 
 	}
 
 	switch {
-	case electionCommand == "":
-		f.Fix = "Start or repair the brokers that had the last in-sync replicas."
+	case electionCommand.IsZero():
+		f.Fix = finding.Advice("Start or repair the brokers that had the last in-sync replicas.")
 	case len(withCandidates) > 0:
 		// The command also covers the partitions that other findings have listed.
 		others := "other partitions"
@@ -164,13 +164,14 @@ func offlinePartitionsFinding(health *brokerHealth, offline []impact.Partition) 
 			others = text.JoinFirstTen(withoutCandidates)
 			f = f.WithEvidence("no replica of " + others + " is known to have all acknowledged records")
 		}
-		f.Fix = fmt.Sprintf("For %s, start or repair %s. For %s, only an unclean leader election can restore a "+
+		f.Fix = finding.Fixf("For %s, start or repair %s. For %s, only an unclean leader election can restore a "+
 			"leader. If you accept that the partitions in this command may lose acknowledged records, run: %s",
 			text.JoinFirstTen(withCandidates), text.Nodes("broker", candidates), others, electionCommand)
 	default:
 		f = f.WithEvidence("no replica is known to have all acknowledged records, so Kafka does not elect a leader")
-		f.Fix = "Only an unclean leader election can restore a leader. " +
-			"If you accept that the partitions in this command may lose acknowledged records, run: " + electionCommand
+		f.Fix = finding.Fixf("Only an unclean leader election can restore a leader. "+
+			"If you accept that the partitions in this command may lose acknowledged records, run: %s",
+			electionCommand)
 	}
 	return f
 }

@@ -3,13 +3,13 @@
 package health
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
 // A process that is stopped by a signal exits with 128 plus the signal's number.
@@ -21,12 +21,17 @@ const (
 // problemFromOutput describes the last failure of a container by its exit code and its output.
 // It quotes an error of "kraftctl ensure", else an error of Kafka, else the last lines.
 func problemFromOutput(pod *collect.Pod) podProblem {
+	readLog := pod.LogCommand
+	if readLog.IsZero() {
+		readLog = pod.DescribeCommand
+	}
+
 	const quotedLines = 3
 	problem := podProblem{
 		rule:     podFailed,
 		summary:  fmt.Sprintf("container %s exited with code %d", pod.Container, pod.ExitCode),
 		evidence: pod.LastOutput[max(0, len(pod.LastOutput)-quotedLines):],
-		fix:      "Read the container's log with: " + cmp.Or(pod.LogCommand, pod.DescribeCommand),
+		fix:      finding.Fixf("Read the container's log with: %s", readLog),
 	}
 
 	logged := firstLogError(pod)
@@ -35,18 +40,19 @@ func problemFromOutput(pod *collect.Pod) podProblem {
 	case ensureError != nil:
 		problem.evidence = ensureError
 		problem.summary = "'kraftctl ensure' does not allow the node to start"
-		problem.fix = "Follow the advice in the message above. To read the complete message, run: " + pod.LogCommand
+		problem.fix = finding.Fixf("Follow the advice in the message above. To read the complete message, run: %s",
+			pod.LogCommand)
 	case logged != nil && !logged.NonFatal:
 		problem.evidence = []string{logged.Message}
 		problem.why = logged.Cause
-		problem.fix = cmp.Or(logged.Fix, problem.fix)
+		problem.fix = finding.Advice(logged.Fix).Or(problem.fix)
 	case logged != nil:
 		problem.evidence = []string{logged.Message}
 		problem.why = whyNoFatalError(*logged)
-		problem.fix = cmp.Or(logged.Fix, problem.fix)
+		problem.fix = finding.Advice(logged.Fix).Or(problem.fix)
 	case pod.ExitCode == exitAfterSIGKILL || pod.ExitCode == exitAfterSIGTERM:
 		problem.why = "A signal stopped the container. Possible cause: a liveness or startup probe failed."
-		problem.fix = "See the events with: " + pod.DescribeCommand
+		problem.fix = finding.Fixf("See the events with: %s", pod.DescribeCommand)
 	}
 	return problem
 }
@@ -65,27 +71,27 @@ func explainExit(pod *collect.Pod) podProblem {
 		problem.summary = fmt.Sprintf("container %s was killed because it exceeded its memory limit", pod.Container)
 		problem.evidence = nil
 		problem.why = "The limit must cover the Java heap and the memory that the JVM uses outside of the heap."
-		problem.fix = "Increase resources.limits.memory, or decrease -Xmx in KAFKA_HEAP_OPTS."
+		problem.fix = finding.Advice("Increase resources.limits.memory, or decrease -Xmx in KAFKA_HEAP_OPTS.")
 
 	case !pod.HasFSGroup && isDeniedOnClaim(reported, pod.ClaimMounts):
 		problem.summary = "the volume is not writable, and securityContext.fsGroup is missing"
 		problem.why = "A new volume usually belongs to root. Without fsGroup, Kafka's user cannot write to it."
-		problem.fix = "Set securityContext.fsGroup in the pod's spec to the group ID of the user that runs Kafka, " +
-			"such as 1000. Then delete the failing pods, so that Kubernetes recreates them."
+		problem.fix = finding.Advice("Set securityContext.fsGroup in the pod's spec to the group ID of the user that " +
+			"runs Kafka, such as 1000. Then delete the failing pods, so that Kubernetes recreates them.")
 
 	case pod.PassedCheck && strings.Contains(reported, "No readable meta.properties"):
 		problem.summary = "Kafka does not see the log directory that the init container formatted"
 		problem.why = "The init container and the Kafka container may use different paths. " +
 			"Or the Kafka image declares a VOLUME, which is mounted over the data on the persistent volume."
-		problem.fix = "Use the same log.dirs and volumeMounts in the init container and the Kafka container. Mount " +
-			"the persistent volume exactly at the image's VOLUME path (usually /var/lib/kafka/data), not at a parent " +
-			"directory."
+		problem.fix = finding.Advice("Use the same log.dirs and volumeMounts in the init container and the Kafka " +
+			"container. Mount the persistent volume exactly at the image's VOLUME path (usually " +
+			"/var/lib/kafka/data), not at a parent directory.")
 
 	case isWaitingForNodes:
 		problem.rule = podNotReady
 		problem.summary = "'kraftctl ensure' is waiting for other nodes"
-		problem.fix = "Fix the problems of the other Kafka pods. " +
-			"Kubernetes keeps retrying this pod, so it will then start automatically."
+		problem.fix = finding.Advice("Fix the problems of the other Kafka pods. " +
+			"Kubernetes keeps retrying this pod, so it will then start automatically.")
 		if pod.HasEmptyVolume {
 			problem.summary = "the volume is empty, and " + problem.summary
 			problem.why = whyEmptyVolumeWaits

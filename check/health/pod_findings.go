@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/source/podstatus"
 	"github.com/kraftctl/kraftctl/validate"
 	"github.com/kraftctl/kraftctl/validate/manifest"
@@ -38,15 +38,11 @@ func warnAboutEphemeralData(findings []finding.Finding, pods []*collect.Pod) {
 	}
 	for i, f := range findings {
 		if slices.Contains(ephemeralDataRules, f.Rule) && strings.HasPrefix(f.File, "k8s://") {
-			findings[i].Fix = "Any change to the pod template replaces the running pods and deletes their data. " +
-				"Save the data first, for example by mirroring the topics to another cluster. " + f.Fix
+			findings[i].Fix = finding.Fixf("Any change to the pod template replaces the running pods and deletes "+
+				"their data. Save the data first, for example by mirroring the topics to another cluster. %s", f.Fix)
 		}
 	}
 }
-
-// recoverSources matches the start of a command from [QuorumRecovery.advice], such as
-// "kraftctl recover /data/1 /data/2 --dead".
-var recoverSources = text.LazyRegexp(`kraftctl recover [^-'].*? --dead`)
 
 // adviseRecoveringPods makes the recovery commands in findings refer to the pods' workloads.
 // The paths inside the pods do not exist on the user's machine.
@@ -55,16 +51,15 @@ func adviseRecoveringPods(findings []finding.Finding, pods []*collect.Pod) {
 		return
 	}
 
-	words := []string{"kraftctl", "recover"}
+	var sources []string
 	for _, pod := range pods {
-		if !slices.Contains(words, pod.Workload) {
-			words = append(words, pod.Workload)
+		if !slices.Contains(sources, pod.Workload) {
+			sources = append(sources, pod.Workload)
 		}
 	}
-	words = append(words, pods[0].ClusterFlags...)
-	command := strings.Join(text.FormatEach(words, text.ShellQuote), " ") + " --dead"
+	sources = append(sources, pods[0].ClusterFlags...)
 
 	for i := range findings {
-		findings[i].Fix = recoverSources().ReplaceAllLiteralString(findings[i].Fix, command)
+		findings[i].Fix = start.WithRecoverySources(findings[i].Fix, sources)
 	}
 }

@@ -51,7 +51,7 @@ type podProblem struct {
 	summary  string // completes "pod kafka-0: "
 	evidence []string
 	why      string // empty if the rule's text applies
-	fix      string
+	fix      finding.Fix
 }
 
 // podGroup is a set of pods that have the same problem.
@@ -114,7 +114,7 @@ func groupUnreadyPods(pods []*collect.Pod) []*podGroup {
 
 // explainPod describes why a pod is not ready.
 func explainPod(pod *collect.Pod) podProblem {
-	describe := "See the events with: " + pod.DescribeCommand
+	describe := finding.Fixf("See the events with: %s", pod.DescribeCommand)
 
 	switch pod.State {
 	case podstatus.Exited:
@@ -133,10 +133,11 @@ func explainPod(pod *collect.Pod) podProblem {
 			summary: "not found",
 			why: "The StatefulSet may be scaled down, may be waiting for another pod, or may be unable to create " +
 				"pods.",
-			fix: "See the StatefulSet's replica count and the events with: " + pod.DescribeCommand,
+			fix: finding.Fixf("See the StatefulSet's replica count and the events with: %s", pod.DescribeCommand),
 		}
 	case podstatus.Terminating:
-		return podProblem{rule: podNotReady, summary: "terminating", fix: "Wait until the pod has been replaced."}
+		wait := finding.Advice("Wait until the pod has been replaced.")
+		return podProblem{rule: podNotReady, summary: "terminating", fix: wait}
 	default:
 		return explainSlowStart(pod)
 	}
@@ -147,7 +148,7 @@ func explainSlowStart(pod *collect.Pod) podProblem {
 	problem := podProblem{
 		rule:    podNotReady,
 		summary: fmt.Sprintf("container %s is not ready", pod.Container),
-		fix:     "See the events with: " + pod.DescribeCommand,
+		fix:     finding.Fixf("See the events with: %s", pod.DescribeCommand),
 	}
 	if pod.IsInit {
 		problem.summary = fmt.Sprintf("init container %s has not finished", pod.Container)
@@ -162,7 +163,7 @@ func explainSlowStart(pod *collect.Pod) podProblem {
 	if logged != nil && logged.Cause != "" && !logged.Harmless {
 		problem.evidence = []string{logged.Message}
 		problem.why = "Possible cause: " + logged.Cause
-		problem.fix = logged.Fix
+		problem.fix = finding.Advice(logged.Fix)
 	}
 	return problem
 }
@@ -212,6 +213,7 @@ func checkLostVolumes(cluster *collect.Cluster) []finding.Finding {
 	}
 	f := start.NoLeader.At(finding.Place{File: workload}, "no leader can be elected because the data of %s is missing",
 		text.Nodes("controller", lost))
-	f.Fix = "If you can restore the original volumes, do so. Otherwise, recover the quorum. " + recovery.Advice()
+	f.Fix = finding.Fixf("If you can restore the original volumes, do so. Otherwise, recover the quorum. %s",
+		recovery.Advice())
 	return []finding.Finding{f.WithEvidence("voters: "+text.IDList(voters), "pods without data: "+text.And(names))}
 }

@@ -1,12 +1,9 @@
 package health
 
 import (
-	"fmt"
-
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 var notReady = finding.Register(finding.Rule{
@@ -37,20 +34,20 @@ func checkReadiness(p *check.Pass, n *check.Node) {
 		f = notReady.At(n.Place("sasl.jaas.config", "listeners"),
 			"%s rejects the credentials in its own configuration", n.Title())
 		f = f.WithEvidence(readiness.LoginError)
-		f.Fix = fmt.Sprintf("Correct the credentials in sasl.jaas.config or in the JAAS file. "+
+		f.Fix = finding.Fixf("Correct the credentials in sasl.jaas.config or in the JAAS file. "+
 			"They must belong to a user that the listener of %s accepts.", n.Title())
 	case !readiness.Listening && !n.Facts.HasProcess:
 		f = notReady.At(n.Place(), "%s is not running", n.Title())
 		f.Why = "A stopped node cannot serve clients or other nodes."
-		f.Fix = "Start " + n.Title() + "."
+		f.Fix = finding.Advice("Start " + n.Title() + ".")
 	default:
 		f = notReady.At(n.Place(), "%s is not ready", n.Title())
-		f.Fix = fmt.Sprintf("If %s has just started, wait. Otherwise, check its server log for errors, "+
+		f.Fix = finding.Fixf("If %s has just started, wait. Otherwise, check its server log for errors, "+
 			"and restart the node if it hangs.", n.Title())
 		if !n.Facts.HasProcess {
-			f.Fix += " If the node is not running, use 'ss -ltnp' to find the process that holds its port."
+			f.Fix = f.Fix.Append(" If the node is not running, use 'ss -ltnp' to find the process that holds its port.")
 		}
-		f.Fix += " Then check again: kraftctl ready -c " + text.ShellQuote(n.File)
+		f.Fix = f.Fix.Append(" Then check again: %s", finding.NewCommand("kraftctl", "ready", "-c", n.File))
 	}
 
 	for _, role := range readiness.UnreadyRoles {

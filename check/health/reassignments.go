@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -225,7 +224,7 @@ func (m *incomingMove) describeRemaining() string {
 
 func stalledMoveFinding(place finding.Place, broker int32, move *incomingMove) finding.Finding {
 	f := stalledReassignment.At(place, "the reassignment to broker %d is possibly stalled", broker)
-	f.Fix = fmt.Sprintf("Run 'kraftctl doctor' again. If the amount left to copy is unchanged, check the server log "+
+	f.Fix = finding.Fixf("Run 'kraftctl doctor' again. If the amount left to copy is unchanged, check the server log "+
 		"of broker %d for ReplicaFetcher errors.", broker)
 	return f.WithEvidence(move.describeRemaining(), "the new replicas did not grow between two size measurements")
 }
@@ -236,7 +235,7 @@ func throttledMoveFinding(
 	f := stalledReassignment.At(place,
 		"the reassignment to broker %d is held back by a replication throttle of %s/s",
 		broker, formatBytes(move.lowestRate()))
-	f.Fix = fmt.Sprintf("Raise the throttle, for example to %s/s: %s",
+	f.Fix = finding.Fixf("Raise the throttle, for example to %s/s: %s",
 		formatBytes(suggestedRate), raiseThrottlesCommand(move.throttles, metadata))
 
 	throttles := slices.Sorted(slices.Values(text.Strings(move.throttles)))
@@ -244,17 +243,11 @@ func throttledMoveFinding(
 }
 
 // raiseThrottlesCommand returns the commands that raise each throttle to suggestedRate.
-func raiseThrottlesCommand(throttles []throttle, metadata *image.Image) string {
-	var commands []string
+func raiseThrottlesCommand(throttles []throttle, metadata *image.Image) finding.Command {
+	var commands []finding.Command
 	for _, quota := range throttles {
-		entity := "--entity-name " + quota.entity
-		if quota.entity == "" {
-			entity = "--entity-default"
-		}
-		commands = append(commands, fmt.Sprintf(
-			"kafka-configs.sh --bootstrap-server %s --alter --entity-type brokers %s --add-config %s=%d",
-			disks.BootstrapServer(metadata, "--command-config"), entity, quota.key, suggestedRate))
+		setting := fmt.Sprintf("%s=%d", quota.key, suggestedRate)
+		commands = append(commands, alterBrokerConfigs(metadata, quota.entity).With("--add-config", setting))
 	}
-	slices.Sort(commands)
-	return strings.Join(commands, " && ")
+	return sortedSequence(commands)
 }

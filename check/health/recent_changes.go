@@ -315,8 +315,8 @@ func suspectFinding(found *suspect, source finding.Place) finding.Finding {
 			"allow.everyone.if.no.acl.found have lost access to it")
 	}
 	f.Changes = []finding.Change{summary}
-	if summary.Revert != "" {
-		f.Fix = "Revert the change: " + summary.Revert
+	if revert := found.change.revert; !revert.IsZero() {
+		f.Fix = finding.Fixf("Revert the change: %s", revert)
 	}
 	return f
 }

@@ -134,14 +134,15 @@ func reportStoppedInventory(p *check.Pass, n *check.Node, inventory disks.Invent
 	if len(inventory.Missing) > 0 {
 		f := describeMissing(inventory)
 		f.Why = "At startup, the broker will create each replica and copy its records from the partition's leader."
-		f.Fix = "Unless the disk was replaced or the partitions are new, find out what deleted the replicas."
+		f.Fix = finding.Advice("Unless the disk was replaced or the partitions are new, " +
+			"find out what deleted the replicas.")
 		findings = append(findings, f)
 	}
 	if leftovers := describeOrphans(inventory, "delete", "future"); len(leftovers) > 0 {
 		f := replicasDiffer.At(finding.Place{File: inventory.Directory},
 			"%s stopped before it finished deleting or moving %s", n.Title(), text.Count(len(leftovers), "replica"))
 		f.Why = "The directories use disk space until the broker starts."
-		f.Fix = "No action is needed."
+		f.Fix = finding.Advice("No action is needed.")
 		findings = append(findings, f.WithEvidence(text.JoinFirstTen(leftovers)))
 	}
 
@@ -161,7 +162,7 @@ func describeEndangered(inventory disks.Inventory) []finding.Finding {
 	for _, mismatch := range inventory.Mismatches() {
 		f := replicasDiffer.At(finding.Place{File: inventory.Directory}, "broker %d has %s %s",
 			inventory.NodeID, text.Count(len(mismatch.Partitions), "partition"), mismatch.Problem)
-		f.Fix = mismatch.Advice
+		f.Fix = finding.Advice(mismatch.Advice)
 		f = f.WithEvidence("partitions: " + text.JoinFirstTen(mismatch.Partitions))
 		if !inventory.Registered {
 			f = f.WithEvidence(fmt.Sprintf("broker %d is not registered in the metadata", inventory.NodeID))
@@ -187,7 +188,8 @@ func reportStrayDirectories(p *check.Pass, inventory disks.Inventory) {
 	f := replicasDiffer.At(finding.Place{File: inventory.Directory},
 		"%s marked as stray", text.CountWithVerb("replica", len(strays)))
 	f.Why = "The broker does not serve a stray replica, which may be the only copy of its records."
-	f.Fix = "Read docs/runbooks/stray-replicas.md before you delete a *-stray directory or rename it back."
+	f.Fix = finding.Advice("Read docs/runbooks/stray-replicas.md before you delete a *-stray directory or rename it " +
+		"back.")
 	p.Report(f.WithEvidence(text.JoinFirstTen(strays)))
 }
 

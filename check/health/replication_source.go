@@ -78,7 +78,7 @@ func unreachableLeaderFinding(
 	if failure != "" {
 		f = f.WithEvidence("from this machine: " + failure)
 	}
-	f.Fix = fmt.Sprintf("Check that %s can connect to %s of broker %d. If the connection fails, correct the "+
+	f.Fix = finding.Fixf("Check that %s can connect to %s of broker %d. If the connection fails, correct the "+
 		"firewall, name resolution, or advertised.listeners on broker %[3]d.",
 		text.Nodes("broker", followers), listener, leader)
 	return f

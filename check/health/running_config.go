@@ -1,13 +1,11 @@
 package health
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -40,7 +38,7 @@ func checkRunningConfig(p *check.Pass, n *check.Node) {
 	if len(edited) > 0 {
 		f := editedConfiguration.At(n.Place(edited[0].Key),
 			"the configuration file of %s was changed after the node started", n.Title())
-		f.Fix = fmt.Sprintf("Restart %s to apply the change, or revert the file.", n.Title())
+		f.Fix = finding.Fixf("Restart %s to apply the change, or revert the file.", n.Title())
 		p.Report(f.WithEvidence(text.JoinFirstTen(text.Strings(edited))))
 	}
 
@@ -54,23 +52,25 @@ func checkRunningConfig(p *check.Pass, n *check.Node) {
 
 // overriddenConfigFix returns the advice for dynamic configs that override a broker's file.
 // It includes a command if the metadata shows where those configs are set.
-func overriddenConfigFix(p *check.Pass, n *check.Node, overridden []remote.Difference) string {
+func overriddenConfigFix(p *check.Pass, n *check.Node, overridden []remote.Difference) finding.Fix {
 	const advice = "Copy the dynamic values into the configuration file, or delete the dynamic configs"
 	live := p.Cluster.LiveMetadata
 	if !live.Known() {
-		return advice
+		return finding.Advice(advice)
 	}
 
 	appliesToNode := func(entity string) bool { return entity == "" || entity == strconv.Itoa(int(n.NodeID)) }
 	keys := text.FormatEach(overridden, func(difference remote.Difference) string { return difference.Key })
-	return advice + ": " + deleteBrokerConfigsCommand(live.Value.Image, appliesToNode, keys...)
+	return finding.Fixf("%s: %s", advice, deleteBrokerConfigsCommand(live.Value.Image, appliesToNode, keys...))
 }
 
-// deleteBrokerConfigsCommand returns a command that deletes dynamic broker configs, or "" if
+// deleteBrokerConfigsCommand returns a command that deletes dynamic broker configs, unless
 // none of the keys is set. include selects the entities to delete them from. An entity is a
 // broker ID, or "" for the cluster-wide default.
-func deleteBrokerConfigsCommand(metadata *image.Image, include func(entity string) bool, keys ...string) string {
-	var commands []string
+func deleteBrokerConfigsCommand(
+	metadata *image.Image, include func(entity string) bool, keys ...string,
+) finding.Command {
+	var commands []finding.Command
 	for resource, values := range metadata.Configs {
 		if resource.Type != image.BrokerConfig || !include(resource.Name) {
 			continue
@@ -83,14 +83,8 @@ func deleteBrokerConfigsCommand(metadata *image.Image, include func(entity strin
 			continue
 		}
 
-		entity := "--entity-name " + resource.Name
-		if resource.Name == "" {
-			entity = "--entity-default"
-		}
-		commands = append(commands, fmt.Sprintf(
-			"kafka-configs.sh --bootstrap-server %s --alter --entity-type brokers %s --delete-config %s",
-			disks.BootstrapServer(metadata, "--command-config"), entity, strings.Join(setKeys, ",")))
+		alter := alterBrokerConfigs(metadata, resource.Name)
+		commands = append(commands, alter.With("--delete-config", strings.Join(setKeys, ",")))
 	}
-	slices.Sort(commands)
-	return strings.Join(commands, " && ")
+	return sortedSequence(commands)
 }

@@ -27,7 +27,7 @@ func (b runningBroker) rejectionFinding(rejected []mismatch) finding.Finding {
 
 	rejection := config.RejectedChange(b.value, b.received)
 	if rejection == nil {
-		f.Fix = fmt.Sprintf(`Search the server log of broker %d for "could not be applied", and correct the value `+
+		f.Fix = finding.Fixf(`Search the server log of broker %d for "could not be applied", and correct the value `+
 			"that the exception names.", b.id)
 		return f.WithEvidence(describeMismatches(rejected)...)
 	}
@@ -36,13 +36,13 @@ func (b runningBroker) rejectionFinding(rejected []mismatch) finding.Finding {
 	alter := start.AlterThroughBroker(b.metadata, b.id, config.FromBroker)
 	if rejection.Kind == config.ThreadCountJump {
 		// A per-broker value hides the rejected one, so the broker applies the rest at once.
-		f.Fix = fmt.Sprintf("Change the dynamic config %s in steps, starting with %d. "+
+		f.Fix = finding.Fixf("Change the dynamic config %s in steps, starting with %d. "+
 			"After the first step, broker %d will apply its other dynamic configs again, without a restart. "+
 			"When you reach %d, put that value in the configuration file too. "+
 			"For the first step, run: %[5]s --add-config %[1]s=%[2]d",
 			rejection.Key, rejection.Nearest, b.id, rejection.Wanted, alter)
 	} else {
-		f.Fix = fmt.Sprintf("Remove the cordon of broker %d. %s: %s --delete-config %s --add-config %s",
+		f.Fix = finding.Fixf("Remove the cordon of broker %d. %s: %s --delete-config %s --add-config %s",
 			b.id, start.CordonKeyNote, alter, rejection.Key, b.harmlessSetting())
 	}
 	return f.WithEvidence(rejection.Reason).WithEvidence(describeMismatches(rejected)...)
@@ -61,7 +61,7 @@ func (b runningBroker) deletedConfigFinding(deleted []mismatch) finding.Finding 
 		f.Why = "The deleted values apply to the broker's topics. " +
 			"If one of the values is a short retention limit, the broker deletes records."
 	}
-	f.Fix = fmt.Sprintf("Any %s dynamic config makes broker %d drop the deleted values, even an unrelated one. "+
+	f.Fix = finding.Fixf("Any %s dynamic config makes broker %d drop the deleted values, even an unrelated one. "+
 		"As a workaround, set a harmless config and leave it set: %s --add-config %s",
 		start.ScopeOf(deleted[0].Source), b.id, start.AlterThroughBroker(b.metadata, b.id, deleted[0].Source),
 		b.harmlessSetting())
@@ -78,8 +78,8 @@ func (b runningBroker) ignoredFinding(ignored []mismatch) finding.Finding {
 	if reason := config.WhyIgnored(b.version, first.Setting); reason != "" {
 		const maxReasonLength = 2 * start.MaxShownValue
 		f = f.WithEvidence(text.Truncate(reason, maxReasonLength))
-		f.Fix = fmt.Sprintf("Set a valid value, or delete the dynamic config: %s --delete-config %s",
-			start.AlterThroughBroker(b.metadata, b.id, first.Source), text.ShellQuote(first.Key))
+		f.Fix = finding.Fixf("Set a valid value, or delete the dynamic config: %s",
+			start.AlterThroughBroker(b.metadata, b.id, first.Source).With("--delete-config", first.Key))
 	}
 	return f
 }

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -96,7 +95,7 @@ func reportOfflineLogDir(p *check.Pass, probe *collect.BrokerProbe, dir remote.L
 		"log directory %s of broker %d is offline", dir.Path, probe.NodeID)
 	f.Severity = finding.Error
 	f.Why = "Replicas in a failed log directory are offline."
-	f.Fix = fmt.Sprintf("Look for disk errors in the server log of broker %d and in dmesg, then restart the broker "+
+	f.Fix = finding.Fixf("Look for disk errors in the server log of broker %d and in dmesg, then restart the broker "+
 		"once the disk is usable.", probe.NodeID)
 	p.Report(f)
 }
@@ -145,7 +144,7 @@ func describeReplicaSize(replica remote.ReplicaSize) string {
 // freeSpaceAdvice returns the fix for a nearly full disk. It suggests halving the size of a
 // topic's replica only if the topic takes up at least a tenth of the disk. largest holds
 // the replicas of dir, sorted by descending size.
-func freeSpaceAdvice(metadata *image.Image, broker int32, dir remote.LogDir, largest []remote.ReplicaSize) string {
+func freeSpaceAdvice(metadata *image.Image, broker int32, dir remote.LogDir, largest []remote.ReplicaSize) finding.Fix {
 	topicBytes := map[string]int64{}
 	for _, replica := range largest {
 		topicBytes[replica.Topic] += replica.Bytes
@@ -156,16 +155,19 @@ func freeSpaceAdvice(metadata *image.Image, broker int32, dir remote.LogDir, lar
 		if topicBytes[replica.Topic] < tenthOfDisk || !canHalveRetention(metadata, replica) {
 			continue
 		}
-		return fmt.Sprintf("Enlarge the disk, or reassign partitions to other brokers. Alternatively, reduce the "+
-			"retention of topic %s, which permanently deletes its oldest records: kafka-configs.sh "+
-			"--bootstrap-server %s --alter --entity-type topics --entity-name %s --add-config retention.bytes=%d",
-			replica.Topic, disks.BootstrapServer(metadata, "--command-config"), text.ShellQuote(replica.Topic),
-			replica.Bytes/2)
+		halve := finding.NewCommand("kafka-configs.sh", brokerConnection(metadata)...).
+			With("--alter", "--entity-type", "topics", "--entity-name", replica.Topic).
+			With("--add-config", fmt.Sprintf("retention.bytes=%d", replica.Bytes/2))
+		return finding.Fixf("Enlarge the disk, or reassign partitions to other brokers. Alternatively, reduce the "+
+			"retention of topic %s, which permanently deletes its oldest records: %s", replica.Topic, halve)
 	}
-	return fmt.Sprintf("Enlarge the disk, reassign partitions to other brokers, or delete files that do not belong "+
-		"to Kafka. To see what uses the space, run on the host of broker %d: "+
-		"du -xk \"$(df --output=target %s | tail -n 1)\" | sort -n | tail",
-		broker, text.ShellQuote(dir.Path))
+
+	mountPoint := finding.NewCommand("df", "--output=target", dir.Path).PipeTo(finding.NewCommand("tail", "-n", "1"))
+	usage := finding.NewCommand("du", "-xk", "")
+	usage.Substitution = &finding.Substitution{Command: mountPoint}
+	return finding.Fixf("Enlarge the disk, reassign partitions to other brokers, or delete files that do not belong "+
+		"to Kafka. To see what uses the space, run on the host of broker %d: %s",
+		broker, usage.PipeTo(finding.NewCommand("sort", "-n")).PipeTo(finding.NewCommand("tail")))
 }
 
 // canHalveRetention reports whether retention.bytes would shrink a replica. Kafka deletes only

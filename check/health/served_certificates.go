@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -100,7 +99,7 @@ func servedCertificateFinding(
 		f = start.Certificate.At(place, "%s serves a certificate that is not valid until %s",
 			server, served.NotBefore.UTC().Format(time.RFC3339))
 		f.Why = start.HandshakeFailsWhy
-		f.Fix = "Check the system clocks of this machine and of the certificate's issuer."
+		f.Fix = finding.Advice("Check the system clocks of this machine and of the certificate's issuer.")
 	case start.CertificateExpiresSoon:
 		f = start.Certificate.At(place, "%s serves a certificate that expires on %s", server, expiry)
 		f.Severity = finding.Warning
@@ -145,15 +144,15 @@ func withRenewalFix(
 	// Kafka rejects a reload that changes the subject (SslFactory.validateReconfiguration).
 	path, reload := reloadKeystoreCommand(p, listener)
 	switch {
-	case isRenewed && reload != "" && stored.Subject.String() == served.Subject:
-		f.Fix = "Reload the keystore: " + reload
+	case isRenewed && !reload.IsZero() && stored.Subject.String() == served.Subject:
+		f.Fix = finding.Fixf("Reload the keystore: %s", reload)
 	case isRenewed:
-		f.Fix = fmt.Sprintf("Restart %s to load the renewed certificate.", owner)
-	case reload != "":
-		f.Fix = fmt.Sprintf("Make sure that the keystore %s on %s contains a renewed certificate. "+
+		f.Fix = finding.Fixf("Restart %s to load the renewed certificate.", owner)
+	case !reload.IsZero():
+		f.Fix = finding.Fixf("Make sure that the keystore %s on %s contains a renewed certificate. "+
 			"Its subject must match the old certificate's. Then reload the keystore: %s", path, owner, reload)
 	default:
-		f.Fix = fmt.Sprintf("Put a renewed certificate in the listener's keystore, then restart %s.", owner)
+		f.Fix = finding.Fixf("Put a renewed certificate in the listener's keystore, then restart %s.", owner)
 	}
 	return f
 }
@@ -161,7 +160,7 @@ func withRenewalFix(
 // reloadKeystoreCommand returns the path of a listener's keystore, and a command that reloads it
 // without a restart. Both are empty unless the listener is known to be one for clients. For the
 // inter-broker listener, Kafka would test a handshake with the old certificate.
-func reloadKeystoreCommand(p *check.Pass, listener *collect.TLSListener) (path, command string) {
+func reloadKeystoreCommand(p *check.Pass, listener *collect.TLSListener) (path string, command finding.Command) {
 	running := p.Cluster.RemoteConfigs[listener.NodeID].Value
 	if n := p.LocalNode(listener.NodeID); n != nil {
 		running = n.Facts.RunningConfig.Value
@@ -170,13 +169,11 @@ func reloadKeystoreCommand(p *check.Pass, listener *collect.TLSListener) (path, 
 	key := start.ListenerPrefix(listener.Name) + start.KeystoreKey
 	path = cmp.Or(runningValue(running, key), runningValue(running, start.KeystoreKey))
 	if path == "" || isInternalListener(running, listener.Name) || !p.Cluster.LiveMetadata.Known() {
-		return "", ""
+		return "", finding.Command{}
 	}
 
-	return path, fmt.Sprintf(
-		"kafka-configs.sh --bootstrap-server %s --alter --entity-type brokers --entity-name %d --add-config %s",
-		disks.BootstrapServer(p.Cluster.LiveMetadata.Value.Image, "--command-config"), listener.NodeID,
-		text.ShellQuote(key+"="+path))
+	alter := alterBrokerConfigs(p.Cluster.LiveMetadata.Value.Image, fmt.Sprint(listener.NodeID))
+	return path, alter.With("--add-config", key+"="+path)
 }
 
 // isInternalListener reports whether a running broker uses a listener to communicate with

@@ -74,7 +74,7 @@ func reportLogErrors(p *check.Pass, rule *finding.Rule, log *collect.ServerLog, 
 		}
 		f := rule.At(finding.Place{File: log.Path}, "%s reports a problem", subject)
 		f.Why = cmp.Or(logged.Cause, "kraftctl does not recognize this message.")
-		f.Fix = cmp.Or(logged.Fix, "Read the lines that precede this message in the server log.")
+		f.Fix = finding.Advice(cmp.Or(logged.Fix, "Read the lines that precede this message in the server log."))
 		if rule == nodeStopped && logged.NonFatal {
 			f.Why = whyNoFatalError(logged)
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -40,27 +41,27 @@ var (
 )
 
 // brokerConnection returns the flags with which a Kafka tool connects to a running broker.
-func brokerConnection(metadata *image.Image) string {
-	return "--bootstrap-server " + disks.BootstrapServer(metadata, "--command-config")
+func brokerConnection(metadata *image.Image) []string {
+	return disks.BrokerConnection(metadata, "--command-config")
 }
 
 // connectionFor returns the flags with which a Kafka tool connects in order to change a key.
 // For a connection limit, the tool uses a controller, because the brokers might reject it.
-func connectionFor(key string, metadata *image.Image) string {
+func connectionFor(key string, metadata *image.Image) []string {
 	if strings.Contains(key, "connection") {
 		return controllerConnection(metadata)
 	}
 	return brokerConnection(metadata)
 }
 
-// revertCommand returns the command that reverts a change. It returns "" if Kafka cannot
+// revertCommand returns the command that reverts a change. It returns no command if Kafka cannot
 // revert the change, or if the command would have to contain a secret.
-func revertCommand(change timeline.Change, metadata *image.Image, connection string) string {
+func revertCommand(change timeline.Change, metadata *image.Image, connection []string) finding.Command {
 	edit := change.Edit
 	switch change.Kind {
 	case timeline.ConfigChanged:
 		if edit.IsSecret && edit.Before != nil {
-			return ""
+			return finding.Command{}
 		}
 		return setValueCommand(connection, configEntity(edit.Resource), edit.Key, edit.Before)
 	case timeline.QuotaChanged:
@@ -74,18 +75,18 @@ func revertCommand(change timeline.Change, metadata *image.Image, connection str
 	case timeline.ReassignmentBegun:
 		return disks.CancelReassignmentsCommand(change.Topics, metadata)
 	default:
-		return ""
+		return finding.Command{}
 	}
 }
 
-// toolCommand quotes the arguments of a Kafka tool. It returns "" if an argument would not
+// toolCommand returns a command that runs a Kafka tool. It returns no command if an argument would not
 // survive being printed and pasted.
-func toolCommand(tool, connection string, args ...string) string {
+func toolCommand(tool string, connection []string, args ...string) finding.Command {
 	isUnprintable := func(arg string) bool { return len(arg) > maxArgumentLength || text.Escape(arg) != arg }
 	if slices.ContainsFunc(args, isUnprintable) {
-		return ""
+		return finding.Command{}
 	}
-	return tool + " " + connection + " " + strings.Join(text.FormatEach(args, text.ShellQuote), " ")
+	return finding.NewCommand(tool, connection...).With(args...)
 }
 
 // configEntity returns the arguments of kafka-configs.sh for a resource, or nil.
@@ -120,11 +121,11 @@ func quotaEntity(parts []image.QuotaEntity) []string {
 }
 
 // setValueCommand returns a command that sets a configuration or a quota, or deletes it if
-// value is nil. It returns "" if kafka-configs.sh cannot express the change.
-func setValueCommand(connection string, entity []string, key string, value *string) string {
+// value is nil. It returns no command if kafka-configs.sh cannot express the change.
+func setValueCommand(connection []string, entity []string, key string, value *string) finding.Command {
 	// The tool splits its argument at these characters, so such a key would name other keys.
 	if entity == nil || strings.ContainsAny(key, ",=[]") {
-		return ""
+		return finding.Command{}
 	}
 
 	// Brackets protect the separators in a value, so the value itself cannot contain any.
@@ -133,7 +134,7 @@ func setValueCommand(connection string, entity []string, key string, value *stri
 	case value == nil:
 		action = []string{"--delete-config", key}
 	case strings.ContainsAny(*value, "[]"):
-		return ""
+		return finding.Command{}
 	case *value == "" || strings.ContainsAny(*value, ",="):
 		action = []string{"--add-config", key + "=[" + *value + "]"}
 	default:
@@ -143,10 +144,10 @@ func setValueCommand(connection string, entity []string, key string, value *stri
 }
 
 // ACLCommand returns a kafka-acls.sh command that applies action, such as "--add", to acl.
-// It returns "" if the ACL cannot be expressed as a command.
-func ACLCommand(connection string, acl *image.ACL, action ...string) string {
+// It returns no command if the ACL cannot be expressed as a command.
+func ACLCommand(connection []string, acl *image.ACL, action ...string) finding.Command {
 	if acl == nil {
-		return ""
+		return finding.Command{}
 	}
 
 	flagPrefix := "--" + strings.ToLower(acl.Permission) // --allow or --deny
@@ -164,7 +165,7 @@ func ACLCommand(connection string, acl *image.ACL, action ...string) string {
 	case flag != "":
 		args = append(args, flag, acl.ResourceName)
 	default:
-		return ""
+		return finding.Command{}
 	}
 	if acl.PatternType != "LITERAL" {
 		args = append(args, "--resource-pattern-type", strings.ToLower(acl.PatternType))
@@ -172,14 +173,14 @@ func ACLCommand(connection string, acl *image.ACL, action ...string) string {
 	return toolCommand("kafka-acls.sh", connection, args...)
 }
 
-// revertFeatureCommand returns a command that restores the previous feature level, or "".
-func revertFeatureCommand(connection string, edit timeline.Edit) string {
+// revertFeatureCommand returns a command that restores the previous feature level, if there is one.
+func revertFeatureCommand(connection []string, edit timeline.Edit) finding.Command {
 	// Kafka refuses most downgrades of metadata.version, and all of kraft.version.
 	isIrreversible := edit.Key == image.MetadataVersionFeature || edit.Key == "kraft.version"
 	before, hasBefore := numberOf(edit.Before)
 	after, hasAfter := numberOf(edit.After)
 	if isIrreversible || !hasBefore || !hasAfter {
-		return ""
+		return finding.Command{}
 	}
 
 	direction := "upgrade"
@@ -200,7 +201,7 @@ func numberOf(value *string) (float64, bool) {
 
 // controllerConnection returns the flags with which a Kafka tool connects to the active
 // controller. Before Kafka 3.7, controllers do not register, and a broker is used instead.
-func controllerConnection(metadata *image.Image) string {
+func controllerConnection(metadata *image.Image) []string {
 	const plaintext = 0 // SecurityProtocol.PLAINTEXT
 
 	controller := metadata.Controllers[metadata.Leader.ID]
@@ -214,9 +215,23 @@ func controllerConnection(metadata *image.Image) string {
 
 	endpoint := controller.Endpoints[0]
 	address := remote.Server(endpoint.Host, endpoint.Port)
-	flags := "--bootstrap-controller " + config.AddressOrPlaceholder(address, "CONTROLLER:PORT")
+	flags := []string{"--bootstrap-controller", config.AddressOrPlaceholder(address, "CONTROLLER:PORT")}
 	if endpoint.Protocol != plaintext {
-		flags += " --command-config client.properties"
+		flags = append(flags, "--command-config", "client.properties")
 	}
 	return flags
+}
+
+// alterBrokerConfigs returns the start of a command that changes the dynamic configs of an
+// entity, which is a broker ID, or "" for the cluster-wide default.
+func alterBrokerConfigs(metadata *image.Image, entity string) finding.Command {
+	resource := image.Resource{Type: image.BrokerConfig, Name: entity}
+	return finding.NewCommand("kafka-configs.sh", brokerConnection(metadata)...).
+		With("--alter").With(configEntity(resource)...)
+}
+
+// sortedSequence returns a command line that runs the commands in a reproducible order.
+func sortedSequence(commands []finding.Command) finding.Command {
+	slices.SortFunc(commands, func(a, b finding.Command) int { return slices.Compare(a.Args, b.Args) })
+	return finding.Sequence(commands...)
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -205,8 +204,8 @@ func hangingTransactionFinding(
 	f = f.WithEvidence(describeOpenTransaction(open), coordinator)
 	f.Why = fmt.Sprintf("Consumers of %s with isolation.level=read_committed are blocked at offset %d, and the "+
 		"transaction will never time out.", open.TopicPartition(), open.StartOffset)
-	f.Fix = fmt.Sprintf("Abort the transaction: %s abort --topic %s --partition %d --start-offset %d",
-		transactionsTool(p), text.ShellQuote(open.Topic), open.Partition, open.StartOffset)
+	f.Fix = finding.Fixf("Abort the transaction: %s", transactionsTool(p).With("abort", "--topic", open.Topic,
+		"--partition", fmt.Sprint(open.Partition), "--start-offset", fmt.Sprint(open.StartOffset)))
 	return f
 }
 
@@ -225,12 +224,12 @@ func oldTransactionFinding(
 
 	// The coordinator has already decided such a transaction, and only has to write the markers.
 	if strings.HasPrefix(state.State, "Prepare") {
-		f.Fix = "Check that all partitions in the transaction have a leader and enough in-sync replicas."
+		f.Fix = finding.Advice("Check that all partitions in the transaction have a leader and enough in-sync " +
+			"replicas.")
 		return f
 	}
-	f.Fix = fmt.Sprintf("Abort the transaction, which discards its records: "+
-		"%s forceTerminateTransaction --transactionalId %s",
-		transactionsTool(p), text.ShellQuote(state.ID))
+	f.Fix = finding.Fixf("Abort the transaction, which discards its records: %s",
+		transactionsTool(p).With("forceTerminateTransaction", "--transactionalId", state.ID))
 	return f
 }
 
@@ -240,7 +239,6 @@ func describeOpenTransaction(open remote.OpenTransaction) string {
 }
 
 // transactionsTool returns the start of a kafka-transactions.sh command for the cluster.
-func transactionsTool(p *check.Pass) string {
-	server := disks.BootstrapServer(p.Cluster.LiveMetadata.Value.Image, "--command-config")
-	return "kafka-transactions.sh --bootstrap-server " + server
+func transactionsTool(p *check.Pass) finding.Command {
+	return finding.NewCommand("kafka-transactions.sh", brokerConnection(p.Cluster.LiveMetadata.Value.Image)...)
 }

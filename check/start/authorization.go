@@ -110,7 +110,7 @@ func deniedFinding(client, controller *check.Node, principal string) finding.Fin
 			controller.Title(), requests, principal)
 	}
 	f.Key = "super.users"
-	f.Fix = superUsersFix(principal)
+	f.Fix = finding.Advice(superUsersFix(principal))
 	return f
 }
 

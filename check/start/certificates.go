@@ -1,7 +1,6 @@
 package start
 
 import (
-	"cmp"
 	"crypto/x509"
 	"fmt"
 	"slices"
@@ -123,8 +122,9 @@ func checkReplacedStores(p *check.Pass, n *check.Node, listener string, fact col
 		f.Severity = finding.Warning
 		f.Why = "After a restart, the broker will discard its dynamic configs and use the keystore that is set in " +
 			"its configuration file."
-		f.Fix = "Restore the file that cannot be loaded, or correct the listener's dynamic TLS configs on " +
-			n.Title() + "."
+		f.Fix = finding.Advice("Restore the file that cannot be loaded, or correct the listener's dynamic TLS " +
+			"configs on " +
+			n.Title() + ".")
 		p.Report(f.WithEvidence(failure.Message))
 		return
 	}
@@ -159,7 +159,7 @@ func checkStoresLoad(p *check.Pass, n *check.Node, listener string) *remote.Stor
 			"cannot load the keystore or truststore of listener %s", listener)
 		f = f.WithEvidence(failure.Message)
 		f.Why = failsToStartWhy
-		f.Fix = cmp.Or(failure.Hint, f.Fix)
+		f.Fix = finding.Advice(failure.Hint).Or(f.Fix)
 		p.Exit(n, f, "Failed to load SSL keystore")
 	}
 	return fact.Value.Opened
@@ -183,7 +183,7 @@ func RejectedCertificateFinding(owner *check.Node, listener string, failure *che
 func reportMissingCertificate(p *check.Pass, n *check.Node, listener string) {
 	f := Certificate.At(KeystorePlace(n, listener),
 		"listener %s has no certificate because %s is not set", listener, KeystoreKey)
-	f.Fix = fmt.Sprintf("Set %s to a keystore that contains the certificate for listener %s.", KeystoreKey, listener)
+	f.Fix = finding.Fixf("Set %s to a keystore that contains the certificate for listener %s.", KeystoreKey, listener)
 	if testsAtStartup(n, listener) {
 		f.Why = failsToStartWhy
 		p.Exit(n, f, "No available authentication scheme")
@@ -257,16 +257,16 @@ func validityFinding(
 		f = Certificate.At(place, "the certificate of listener %s is not valid until %s",
 			listener, certificate.NotBefore.UTC().Format(time.DateOnly))
 		f.Why = HandshakeFailsWhy
-		f.Fix = "Check the system clock on this machine."
+		f.Fix = finding.Advice("Check the system clock on this machine.")
 	case CertificateExpiresSoon:
 		f = Certificate.At(place, "the certificate of listener %s expires on %s", listener, expiry)
 		f.Severity = finding.Warning
 		f.Why = ExpiresSoonWhy
-		f.Fix = renewFix
+		f.Fix = finding.Advice(renewFix)
 	default:
 		f = Certificate.At(place, "the certificate of listener %s expired on %s", listener, expiry)
 		f.Why = HandshakeFailsWhy
-		f.Fix = renewFix
+		f.Fix = finding.Advice(renewFix)
 	}
 	return f.WithEvidence("subject: " + certificate.Subject.String())
 }
@@ -285,7 +285,7 @@ func checkAdvertisedHosts(p *check.Pass, n *check.Node, listener string, stores 
 		f := Certificate.At(KeystorePlace(n, listener),
 			"the certificate of listener %s does not match the advertised host %s", listener, endpoint.Host)
 		f.Why = HandshakeFailsWhy
-		f.Fix = fmt.Sprintf("Reissue the certificate with %s as a subject alternative name, or advertise a host that "+
+		f.Fix = finding.Fixf("Reissue the certificate with %s as a subject alternative name, or advertise a host that "+
 			"the certificate covers.", endpoint.Host)
 		p.Report(f.WithEvidence(evidence...))
 	}

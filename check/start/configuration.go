@@ -9,7 +9,6 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 )
@@ -53,7 +52,8 @@ func checkConfigurationIsAccepted(p *check.Pass, n *check.Node) {
 		Message:  problem.Message,
 		Why: fmt.Sprintf("Kafka %s will reject the configuration and exit before it reads any log directory.",
 			p.Version),
-		Fix: cmp.Or(problem.Hint, "Fix the errors reported by: kraftctl validate "+text.ShellQuote(n.File)),
+		Fix: finding.Advice(problem.Hint).Or(
+			finding.Fixf("Fix the errors reported by: %s", finding.NewCommand("kraftctl", "validate", n.File))),
 	}
 	p.Exit(n, f, problem.Message)
 
@@ -76,7 +76,7 @@ func checkDuplicateLogDirs(p *check.Pass, n *check.Node) {
 
 	f := validate.LogDirOverlap.Finding(n.Place("log.dirs"), "log.dirs lists the same directory twice")
 	f.Why = fmt.Sprintf("Kafka %s will fail to start.", p.Version)
-	f.Fix = "Remove the duplicate entry from log.dirs."
+	f.Fix = finding.Advice("Remove the duplicate entry from log.dirs.")
 	p.Exit(n, f, "Duplicate log directory found: "+strings.Join(n.LogDirs, ", "))
 	n.MarkFaulty(check.DiskFacts)
 }
@@ -87,7 +87,7 @@ func checkSettingsRejectedLater(p *check.Pass, n *check.Node) {
 	for _, problem := range n.LateFailures() {
 		f := validate.RefusedAtStart.Finding(n.Place(problem.Key), "%s", problem.Message)
 		f.Key = problem.Key
-		f.Fix = problem.Hint
+		f.Fix = finding.Advice(problem.Hint)
 		if problem.Stops {
 			p.Exit(n, f, problem.Message)
 			continue

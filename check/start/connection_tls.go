@@ -82,8 +82,8 @@ func untrustedCertificate(err error, verifier, owner *check.Node, listener, role
 	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok {
 		failure.Rejected.IsExpired = invalid.Reason == x509.Expired
 		if invalid.Reason == x509.IncompatibleUsage {
-			failure.Fix = "Reissue the certificate with extendedKeyUsage=serverAuth,clientAuth, or without " +
-				"extendedKeyUsage. Kafka nodes act as both TLS servers and TLS clients."
+			failure.Fix = "Reissue the certificate with extendedKeyUsage=serverAuth,clientAuth, or " +
+				"without extendedKeyUsage. Kafka nodes act as both TLS servers and TLS clients."
 		}
 	}
 	return failure

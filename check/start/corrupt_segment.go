@@ -3,11 +3,11 @@ package start
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -39,19 +39,19 @@ func checkDiscardedLog(p *check.Pass, n *check.Node) {
 	f.Why = "The cluster would lose the topics, users and ACLs that were created after the snapshot, and brokers " +
 		"would mark the replicas of those topics as stray."
 
-	f.Fix = fmt.Sprintf("Do not start %s yet. ", n.Title())
+	f.Fix = finding.Fixf("Do not start %s yet. ", n.Title())
 	if len(discarded.RedundantSegments) > 0 {
-		commands := text.FormatEach(discarded.RedundantSegments, text.MoveAsideCommand)
-		f.Fix += "The snapshot replaces the segments up to the corrupt one, so rename those segments: " +
-			strings.Join(commands, " && ")
+		commands := sliceutil.Map(discarded.RedundantSegments, finding.MoveAside)
+		f.Fix = f.Fix.Append("The snapshot replaces the segments up to the corrupt one, so rename those segments: %s",
+			finding.Sequence(commands...))
 	} else {
 		recovery := QuorumRecovery{
 			Sources:    []string{n.MetadataLogDir},
 			LostVoters: []int32{n.NodeID},
 			isDynamic:  n.HasDynamicQuorum(),
 		}
-		f.Fix += "The corrupt segment also has records that the snapshot lacks, so recover the quorum, with " +
-			"one --broker-dir for each log directory of each broker. " + recovery.Advice()
+		f.Fix = f.Fix.Append("The corrupt segment also has records that the snapshot lacks, so recover the quorum, "+
+			"with one --broker-dir for each log directory of each broker. %s", recovery.Advice())
 	}
 	p.Hazard(check.Hazard{Finding: f, Affected: []string{discarded.CorruptSegment}})
 }

@@ -80,7 +80,8 @@ func DecideStart(cluster *collect.Cluster, report *check.Report, policy Policy) 
 			decision.Warnings = append(decision.Warnings, asWarning(hazard.WithEvidence("overridden by --allow")))
 		case isAcceptedLoss(hazard, policy.AcceptedLosses):
 			accepted := asWarning(hazard.Finding)
-			accepted.Fix = "No action is needed, because you accepted this loss when you applied the recovery plan."
+			accepted.Fix = finding.Advice("No action is needed, because you accepted this loss when you applied the " +
+				"recovery plan.")
 			decision.Warnings = append(decision.Warnings, accepted)
 		default:
 			token := overrideToken(cluster, hazard, cluster.Time)

@@ -1,13 +1,11 @@
 package start
 
 import (
-	"fmt"
 	"path/filepath"
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // DiskFull is the rule for a log directory without free space.
@@ -80,7 +78,7 @@ func FullDiskFinding(dir *collect.Directory) (finding.Finding, bool) {
 func UnusableDirectoryFinding(dir *collect.Directory) (finding.Finding, bool) {
 	if dir.ReadOnly {
 		return offlineFinding(dir.Path, "the file system is read-only, possibly because of disk errors",
-			"Check dmesg for disk errors, repair the file system, and remount it read-write."), true
+			finding.Advice("Check dmesg for disk errors, repair the file system, and remount it read-write.")), true
 	}
 
 	file := dir.InaccessibleFile
@@ -96,7 +94,7 @@ func UnusableDirectoryFinding(dir *collect.Directory) (finding.Finding, bool) {
 
 	f := FileOwner.At(finding.Place{File: file.Path}, "%s is not accessible to user %s, who owns the other Kafka files",
 		filepath.Base(file.Path), file.KafkaUser)
-	f.Fix = fmt.Sprintf("Change the owner to the user that runs Kafka: chown -R %s %s",
-		text.ShellQuote(file.KafkaUser), text.ShellQuote(target))
+	f.Fix = finding.Fixf("Change the owner to the user that runs Kafka: %s",
+		finding.NewCommand("chown", "-R", file.KafkaUser, target))
 	return f, true
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
@@ -110,7 +109,7 @@ func checkDynamicListeners(p *check.Pass, n *check.Node, effective *config.Effec
 				dynamicListener.Name, n.NodeID, fileListener.Port, dynamicListener.Port)
 			f.Why = "The broker listens on the port from the dynamic config. Clients cannot connect if " +
 				"advertised.listeners has a different port."
-			f.Fix = fmt.Sprintf(`To use port %d, change the dynamic config "listeners" with kafka-configs.sh. `+
+			f.Fix = finding.Fixf(`To use port %d, change the dynamic config "listeners" with kafka-configs.sh. `+
 				"To use port %d, set that port in both listeners and advertised.listeners in the configuration file.",
 				fileListener.Port, dynamicListener.Port)
 			f = f.WithEvidence(fmt.Sprintf("the broker listens on port %d, but tells clients to connect to the port "+
@@ -155,7 +154,7 @@ func discardedConfigsFinding(n *check.Node, effective *config.Effective) finding
 }
 
 // rejectionFix returns the advice for effective.Rejection, which must not be nil.
-func rejectionFix(n *check.Node, effective *config.Effective) string {
+func rejectionFix(n *check.Node, effective *config.Effective) finding.Fix {
 	rejection := effective.Rejection
 	if rejection.Source.IsSnapshot() {
 		return replaceSnapshotValuesFix(n, rejection.Source)
@@ -166,35 +165,36 @@ func rejectionFix(n *check.Node, effective *config.Effective) string {
 		return threadCountFix(n, effective)
 	case config.UnknownCordon:
 		// Deleting the broker's last config would bring the cordon back from the snapshot.
-		return fmt.Sprintf("Delete the dynamic config cordoned.log.dirs before you start broker %d. %s: %s "+
-			"--delete-config %s --add-config %s",
-			n.NodeID, CordonKeyNote, alterThroughController(n, rejection.Source), rejection.Key, harmlessSetting(n))
+		return finding.Fixf("Delete the dynamic config cordoned.log.dirs before you start broker %d. %s: %s",
+			n.NodeID, CordonKeyNote, alterThroughController(n, rejection.Source).
+				With("--delete-config", rejection.Key, "--add-config", harmlessSetting(n)))
 	case config.UnusableStore:
-		return fmt.Sprintf("Restore the file that cannot be loaded, or correct the dynamic config %s of broker %d.",
+		return finding.Fixf("Restore the file that cannot be loaded, or correct the dynamic config %s of broker %d.",
 			rejection.Key, n.NodeID)
 	default:
-		return fmt.Sprintf("Change the configuration file of broker %d so that it no longer conflicts with the "+
+		return finding.Fixf("Change the configuration file of broker %d so that it no longer conflicts with the "+
 			"dynamic configs, or delete the conflicting dynamic config.", n.NodeID)
 	}
 }
 
 // threadCountFix returns the advice for a dynamic thread count that is too far from the
 // count with which the broker starts.
-func threadCountFix(n *check.Node, effective *config.Effective) string {
+func threadCountFix(n *check.Node, effective *config.Effective) finding.Fix {
 	rejection := effective.Rejection
 
 	// A count in the snapshot takes precedence over the file, so editing the file would not help.
 	if effective.Applied[rejection.Key].Source.IsSnapshot() {
-		return fmt.Sprintf("Before you start broker %d, set %s to %d, which is the closest value that the broker "+
-			"accepts. The broker will then apply its other dynamic configs too. Run: %s --add-config %s=%d",
-			n.NodeID, rejection.Key, rejection.Nearest,
-			alterThroughController(n, config.FromBroker), rejection.Key, rejection.Nearest)
+		return finding.Fixf("Before you start broker %d, set %s to %d, which is the closest value that the broker "+
+			"accepts. The broker will then apply its other dynamic configs too. Run: %s",
+			n.NodeID, rejection.Key, rejection.Nearest, alterThroughController(n, config.FromBroker).
+				With("--add-config", fmt.Sprintf("%s=%d", rejection.Key, rejection.Nearest)))
 	}
 
 	line := fmt.Sprintf("%s=%d", rejection.Key, rejection.Wanted)
-	return fmt.Sprintf("Set %s in the configuration file before you start broker %d, so that the file matches the "+
-		`dynamic config: printf '\n%s\n' >> %s`,
-		line, n.NodeID, line, text.ShellQuote(n.File))
+	addLine := finding.NewCommand("printf", `\n`+line+`\n`).WriteTo(n.File)
+	addLine.AppendsOutput = true
+	return finding.Fixf("Set %s in the configuration file before you start broker %d, so that the file matches the "+
+		"dynamic config: %s", line, n.NodeID, addLine)
 }
 
 // revivedConfigsFinding describes the deleted dynamic configs that a broker will load
@@ -217,8 +217,8 @@ func revivedConfigsFinding(n *check.Node, deleted []config.Setting) finding.Find
 }
 
 // replaceSnapshotValuesFix returns the advice for values that remain only in a snapshot.
-func replaceSnapshotValuesFix(n *check.Node, source config.Source) string {
-	return fmt.Sprintf("Any %s dynamic config prevents this, even an unrelated one. As a workaround, "+
-		"set a harmless config before you start broker %d, and leave it set: %s --add-config %s",
-		ScopeOf(source), n.NodeID, alterThroughController(n, source), harmlessSetting(n))
+func replaceSnapshotValuesFix(n *check.Node, source config.Source) finding.Fix {
+	return finding.Fixf("Any %s dynamic config prevents this, even an unrelated one. As a workaround, "+
+		"set a harmless config before you start broker %d, and leave it set: %s",
+		ScopeOf(source), n.NodeID, alterThroughController(n, source).With("--add-config", harmlessSetting(n)))
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/disks"
-	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -35,13 +35,13 @@ func harmlessSetting(n *check.Node) string {
 
 // alterThroughController returns the start of a command that changes the dynamic configs of a
 // stopped broker. With --bootstrap-server, the tool would wait for that broker.
-func alterThroughController(n *check.Node, source config.Source) string {
+func alterThroughController(n *check.Node, source config.Source) finding.Command {
 	return alterBrokerConfigs(connectionToVoters(n), n.NodeID, source)
 }
 
 // connectionToVoters returns the flags that connect a Kafka tool to the controllers in a
 // node's configuration.
-func connectionToVoters(n *check.Node) string {
+func connectionToVoters(n *check.Node) []string {
 	const placeholder = "CONTROLLER:9093"
 	address := placeholder
 	if len(n.Voters) > 0 {
@@ -50,35 +50,34 @@ func connectionToVoters(n *check.Node) string {
 		address = config.AddressOrPlaceholder(n.BootstrapServers[0], placeholder)
 	}
 
-	connection := "--bootstrap-controller " + address
+	connection := []string{"--bootstrap-controller", address}
 	protocol := n.ProtocolMap[strings.ToUpper(n.ControllerListenerName())]
 	if protocol != "PLAINTEXT" {
-		connection += " --command-config client.properties"
+		connection = append(connection, "--command-config", "client.properties")
 	}
 	return connection
 }
 
 // AlterThroughBroker returns the start of a command that changes the dynamic configs of a
 // running broker. metadata may be nil.
-func AlterThroughBroker(metadata *image.Image, brokerID int32, source config.Source) string {
+func AlterThroughBroker(metadata *image.Image, brokerID int32, source config.Source) finding.Command {
 	if metadata == nil {
 		metadata = image.New()
 	}
-	server := disks.BootstrapServer(metadata, "--command-config")
-	return alterBrokerConfigs("--bootstrap-server "+server, brokerID, source)
+	return alterBrokerConfigs(disks.BrokerConnection(metadata, "--command-config"), brokerID, source)
 }
 
 // alterBrokerConfigs returns the start of a kafka-configs.sh command for either one broker
 // or all brokers, depending on source.
-func alterBrokerConfigs(connection string, brokerID int32, source config.Source) string {
-	entity := fmt.Sprintf("--entity-name %d", brokerID)
+func alterBrokerConfigs(connection []string, brokerID int32, source config.Source) finding.Command {
+	alter := finding.NewCommand("kafka-configs.sh", connection...).With("--alter", "--entity-type", "brokers")
 	if source.IsClusterWide() {
-		entity = "--entity-default"
+		return alter.With("--entity-default")
 	}
-	return fmt.Sprintf("kafka-configs.sh %s --alter --entity-type brokers %s", connection, entity)
+	return alter.With("--entity-name", fmt.Sprint(brokerID))
 }
 
-// addConfigArgument returns the quoted argument of kafka-configs.sh --add-config. An empty
+// addConfigArgument returns the argument of kafka-configs.sh --add-config. An empty
 // value becomes a placeholder for the operator to fill in.
 func addConfigArgument(key, value string) string {
 	switch {
@@ -88,5 +87,5 @@ func addConfigArgument(key, value string) string {
 		// kafka-configs.sh splits its argument at commas outside of brackets.
 		value = "[" + value + "]"
 	}
-	return text.ShellQuote(key + "=" + value)
+	return key + "=" + value
 }

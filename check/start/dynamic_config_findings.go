@@ -40,7 +40,7 @@ func AttributeToDynamicConfig(p *check.Pass, n *check.Node, f finding.Finding, k
 	if n.Facts.Ready {
 		alter = AlterThroughBroker(p.Metadata, n.NodeID, setting.Source)
 	}
-	f.Fix = fmt.Sprintf("%s Run: %s --add-config %s", f.Fix, alter, addConfigArgument(key, value))
+	f.Fix = finding.Fixf("%s Run: %s", f.Fix, alter.With("--add-config", addConfigArgument(key, value)))
 	return f
 }
 

@@ -97,7 +97,7 @@ func AwaitCluster(cluster *collect.Cluster, reason collect.Reason) Decision {
 		hazard.Why = "kraftctl needs the cluster ID to recreate meta.properties."
 	}
 	if reason.Hint != "" {
-		hazard.Fix += " " + text.Sentence(reason.Hint)
+		hazard.Fix = hazard.Fix.Append(" %s", text.Sentence(reason.Hint))
 	}
 	return Decision{Action: Wait, Blockers: []Blocker{{Hazard: hazard}}}
 }
@@ -202,14 +202,14 @@ func emptyDiskHazard(p *check.Pass, n *check.Node, reason collect.Reason) check.
 	case collect.ClientSettings:
 		f.Message = "cannot check whether it is safe to start " + n.Title() + " with " + state
 		f.Evidence = slices.Insert(f.Evidence, 0, "kraftctl itself cannot connect to the controllers")
-		f.Fix = clientSettingsFix(reason.Hint)
+		f.Fix = finding.Advice(clientSettingsFix(reason.Hint))
 	case collect.LocalError, collect.InternalError:
 		f.Message = "cannot check whether it is safe to start " + n.Title() + " with " + state
-		f.Fix = cmp.Or(reason.Hint, "Fix the error on this machine, then run this command again.")
+		f.Fix = finding.Advice(cmp.Or(reason.Hint, "Fix the error on this machine, then run this command again."))
 	default:
-		f.Fix = waitForClusterFix(p, reason, lostLog != "")
+		f.Fix = finding.Advice(waitForClusterFix(p, reason, lostLog != ""))
 		if dir := n.MetadataDirectory(); lostLog != "" && dir.WillBeFormatted && !dir.HasData {
-			f.Fix = "Check that the disk for " + dir.Path + " is mounted. " + f.Fix
+			f.Fix = finding.Fixf("Check that the disk for %s is mounted. %s", dir.Path, f.Fix)
 		}
 	}
 

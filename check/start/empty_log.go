@@ -38,8 +38,8 @@ func checkEmptyLogElection(p *check.Pass, n *check.Node) {
 	f := StaleLeader.At(finding.Place{File: n.MetadataLogDir},
 		"%s is the only voter and would start the cluster with an empty metadata log", n.Title())
 	f.Why = "The cluster would lose all of its topics, users and ACLs, and brokers would mark their replicas as stray."
-	f.Fix = "Mount the node's original disk. If the metadata log is permanently lost, use 'kraftctl recover' with " +
-		"a broker's log directory, or 'kraftctl restore' with a backup."
+	f.Fix = finding.Advice("Mount the node's original disk. If the metadata log is permanently lost, use 'kraftctl " +
+		"recover' with a broker's log directory, or 'kraftctl restore' with a backup.")
 
 	// A formatted node with both roles may be a whole new cluster that starts late. If it
 	// has replicas, checkStrayReplicas protects them.
@@ -54,7 +54,7 @@ func checkEmptyLogElection(p *check.Pass, n *check.Node) {
 		f = f.WithEvidence(fmt.Sprintf(
 			"the cluster should already exist, because --first-deployment-until (%s) has passed",
 			intent.FirstDeploymentUntil.UTC().Format(time.RFC3339)))
-		f.Fix += " If this is a new cluster, set --first-deployment-until to a time in the near future."
+		f.Fix = f.Fix.Append(" If this is a new cluster, set --first-deployment-until to a time in the near future.")
 
 	default:
 		// The earlier run may have ended before the first election, so this is only a warning.
@@ -92,6 +92,6 @@ func warnAboutEmptyController(p *check.Pass, n *check.Node) {
 	f.Severity = finding.Warning
 	f.Why = "The controller will copy the log from the quorum leader. If a majority of the voters have empty logs, " +
 		"they could instead elect a leader that has no metadata."
-	f.Fix = "Make sure that the other controllers still have their metadata logs, and start them first."
+	f.Fix = finding.Advice("Make sure that the other controllers still have their metadata logs, and start them first.")
 	p.Report(f)
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/inspect/preflight"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
@@ -50,9 +49,10 @@ func checkMetaProperties(p *check.Pass, n *check.Node, dir *collect.Directory) {
 			dir.Path))
 
 	case meta.State == collect.Recovering:
-		f := preflight.NotFormatted.At(finding.Place{File: dir.Path}, "the log directory is part of an unfinished recovery")
+		f := preflight.NotFormatted.At(finding.Place{File: dir.Path},
+			"the log directory is part of an unfinished recovery")
 		f = f.WithEvidence(meta.Error)
-		f.Fix = "Finish the recovery with 'kraftctl recover --continue' before you start the node."
+		f.Fix = finding.Advice("Finish the recovery with 'kraftctl recover --continue' before you start the node.")
 		p.Hazard(check.Hazard{Finding: f, Remedy: check.FixOnly})
 		p.Exit(n, f, "")
 		n.MarkFaulty(check.DiskFacts)
@@ -88,8 +88,8 @@ func exitOnMetaProperties(p *check.Pass, n *check.Node, f finding.Finding, kafka
 // damagedMetaFinding describes an unusable meta.properties file, and how to recreate it.
 func damagedMetaFinding(n *check.Node, file, message string) finding.Finding {
 	f := preflight.MetaProperties.At(finding.Place{File: file}, "%s", message)
-	f.Fix = "Rename meta.properties and recreate it (existing data is kept): " +
-		text.MoveAsideCommand(file) + " && " + n.EnsureCommand()
+	f.Fix = finding.Fixf("Rename meta.properties and recreate it (existing data is kept): %s",
+		finding.Sequence(finding.MoveAside(file), n.EnsureCommand()))
 	return f
 }
 
@@ -110,15 +110,16 @@ func unformattedFinding(n *check.Node, dir *collect.Directory) finding.Finding {
 	var f finding.Finding
 	switch {
 	case dir.Absent:
-		f = preflight.NotFormatted.At(place, "the log directory does not exist; the disk is not mounted or the path has changed")
-		f.Fix = "Mount the disk, or correct the path in the configuration file. " +
-			"If the node or the disk is new, format it: " + n.EnsureCommand()
+		f = preflight.NotFormatted.At(place,
+			"the log directory does not exist; the disk is not mounted or the path has changed")
+		f.Fix = finding.Fixf("Mount the disk, or correct the path in the configuration file. "+
+			"If the node or the disk is new, format it: %s", n.EnsureCommand())
 	case dir.HasData:
 		f = preflight.NotFormatted.At(place, "the log directory contains data but no meta.properties")
-		f.Fix = "Recreate meta.properties (existing data is kept): " + n.EnsureCommand()
+		f.Fix = finding.Fixf("Recreate meta.properties (existing data is kept): %s", n.EnsureCommand())
 	default:
 		f = preflight.NotFormatted.At(place, "the log directory is empty; the disk is not mounted or not formatted yet")
-		f.Fix = "Mount the disk. If the node or the disk is new, format it: " + n.EnsureCommand()
+		f.Fix = finding.Fixf("Mount the disk. If the node or the disk is new, format it: %s", n.EnsureCommand())
 	}
 	return f
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/validate"
@@ -76,13 +75,13 @@ func checkStoredClusterID(p *check.Pass, n *check.Node, dir *collect.Directory) 
 		f = f.WithEvidence(fmt.Sprintf("the directory has cluster ID %s, but --cluster-id is %s",
 			metaprops.ShowClusterID(meta.ClusterID), expected))
 		f.Why = "The node would not join the intended cluster."
-		f.Fix = "Mount the correct disk, or correct --cluster-id or log.dirs."
+		f.Fix = finding.Advice("Mount the correct disk, or correct --cluster-id or log.dirs.")
 		if meta.EmptyClusterID {
 			f.Message = "the log directory has an empty cluster ID"
-			f.Fix += " If the node was deliberately formatted with an empty cluster ID, pass --cluster-id auto " +
-				"to keep that ID."
+			f.Fix = f.Fix.Append(" If the node was deliberately formatted with an empty cluster ID, pass " +
+				"--cluster-id auto to keep that ID.")
 		}
-		f.Fix += " To see the IDs on disk, run: kraftctl info -c " + text.ShellQuote(n.File)
+		f.Fix = f.Fix.Append(" To see the IDs on disk, run: %s", finding.NewCommand("kraftctl", "info", "-c", n.File))
 		rejectForeignDirectory(p, n, f, "")
 
 	case expected == "" && meta.ClusterID != n.Facts.ClusterID():
@@ -123,7 +122,7 @@ func checkReportedClusterIDs(p *check.Pass, n *check.Node) {
 func OtherClusterThanControllers(n *check.Node, own, expected string) finding.Finding {
 	f := OtherCluster.At(finding.Place{File: n.MetadataLogDir},
 		"%s has cluster ID %s, but its controllers have %s", n.Title(), own, expected)
-	f.Fix = fmt.Sprintf("Mount the correct disk on %s, or point the node at the controllers of its own cluster.",
+	f.Fix = finding.Fixf("Mount the correct disk on %s, or point the node at the controllers of its own cluster.",
 		n.Title())
 	return f
 }
@@ -139,7 +138,7 @@ func checkStoredNodeID(p *check.Pass, n *check.Node, dir *collect.Directory) {
 	file := metaprops.FileIn(dir.Path)
 	f := validate.MetaNodeIDDiffers.Finding(finding.Place{File: file},
 		"the log directory belongs to node %d, but %s has node.id=%d", *stored, n.File, n.NodeID)
-	f.Fix = fmt.Sprintf("Mount the disk of node %d, or correct node.id. If Kafka is started with "+
+	f.Fix = finding.Fixf("Mount the disk of node %d, or correct node.id. If Kafka is started with "+
 		"--override node.id=%d, pass --set node.id=%[2]d to kraftctl.", n.NodeID, *stored)
 	rejectForeignDirectory(p, n, f, fmt.Sprintf("Stored node id %d doesn't match previous node id %d in %s.",
 		*stored, n.NodeID, file))

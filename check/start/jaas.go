@@ -65,8 +65,8 @@ func checkJAASEntry(p *check.Pass, n *check.Node, listener, mechanism string) {
 		if _, err := config.ParseLogin(entry); err != nil {
 			f := loginMissing.At(n.Place(key), "cannot parse %s", key).WithEvidence(err.Error())
 			f.Key = key
-			f.Fix = `Write the JAAS entry as MODULE required username="..." password="..."; including the semicolon. ` +
-				`Escape quotation marks in a value as \".`
+			f.Fix = finding.Advice(`Write the JAAS entry as MODULE required username="..." password="..."; ` +
+				`including the semicolon. Escape quotation marks in a value as \".`)
 			p.Exit(n, f, err.Error())
 		}
 
@@ -88,13 +88,14 @@ func missingJAASFinding(n *check.Node, listener, mechanism, key string) finding.
 	f := loginMissing.At(n.Place("listener.security.protocol.map", "listeners"),
 		"listener %s has no JAAS configuration for SASL mechanism %s", listener, mechanism)
 	f.Key = key
-	f.Fix = "Set " + key + ". If KAFKA_OPTS points Kafka to a JAAS file, run kraftctl with the same KAFKA_OPTS."
+	f.Fix = finding.Advice("Set " + key + ". If KAFKA_OPTS points Kafka to a JAAS file, " +
+		"run kraftctl with the same KAFKA_OPTS.")
 
 	if !hasListenerInFile(n, listener) {
 		f.Place = n.Place()
 		f = f.WithEvidence("listener "+listener+" was added by a dynamic config",
 			"a dynamic JAAS config does not help, because a starting broker loads it only after creating the listener")
-		f.Fix = "Set " + key + " in the configuration file, even if a dynamic config sets it too."
+		f.Fix = finding.Advice("Set " + key + " in the configuration file, even if a dynamic config sets it too.")
 	}
 	return f
 }

@@ -201,7 +201,7 @@ func reportLeadershipRisk(p *check.Pass, n *check.Node, risk leadershipRisk, par
 		f := disks.LastReplica.At(place,
 			"%s is missing committed topic records of %s and has the only replica", n.Title(), count)
 		f.Why = "No other broker has a replica, so Kafka will continue without the missing records."
-		f.Fix = fmt.Sprintf("Before you start %s, look for its missing topic records on another disk, in a *-stray "+
+		f.Fix = finding.Fixf("Before you start %s, look for its missing topic records on another disk, in a *-stray "+
 			"directory or in a backup. If you cannot find the records, starting the broker causes no further loss.",
 			n.Title())
 		p.Report(f.WithEvidence(evidence))
@@ -213,7 +213,7 @@ func reportLeadershipRisk(p *check.Pass, n *check.Node, risk leadershipRisk, par
 		f := disks.LastReplica.At(place,
 			"%s is missing the records of %s and will become leader if it starts first", n.Title(), count)
 		f.Severity = finding.Warning
-		f.Fix = "Start the other brokers before " + n.Title() + "."
+		f.Fix = finding.Advice("Start the other brokers before " + n.Title() + ".")
 		p.Report(noteRemoteData(p, f.WithEvidence(evidence), partitions))
 
 	case notFencedYet:
@@ -252,15 +252,15 @@ func predictErasure(p *check.Pass, n *check.Node, partitions []string, risk lead
 }
 
 // keepRecordsFix returns advice on how to prevent an erasure, which may be nil.
-func keepRecordsFix(n *check.Node, erasure *disks.Erasure) string {
+func keepRecordsFix(n *check.Node, erasure *disks.Erasure) finding.Fix {
 	action := "start"
 	if n.IsUnformatted {
 		action = "format or start"
 	}
 
-	fix := fmt.Sprintf("Do not %s %s yet.", action, n.Title())
+	fix := finding.Fixf("Do not %s %s yet.", action, n.Title())
 	if erasure != nil {
-		fix += " To keep the records, " + erasure.Fix
+		fix = fix.Append(" To keep the records, %s", erasure.Fix)
 	}
 	return fix
 }

@@ -110,7 +110,7 @@ func checkBrokerListenerName(p *check.Pass, n *check.Node) {
 
 	f := unknownListenerFinding(n, ids)
 	f.Why = "In a dynamic quorum, a broker that uses another name than the controllers exits or never registers."
-	f.Fix = fmt.Sprintf("Rename the listener to %s in controller.listener.names and listener.security.protocol.map.",
+	f.Fix = finding.Fixf("Rename the listener to %s in controller.listener.names and listener.security.protocol.map.",
 		recordedName)
 	p.Exit(n, f, unknownEndpointMessage(ids[0], n))
 }

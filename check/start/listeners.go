@@ -87,14 +87,14 @@ func attributeListener(p *check.Pass, n *check.Node, f finding.Finding, listener
 	if hasListenerInFile(n, listener.Name) {
 		// The file has the listener at another address, so this address comes from the broker's
 		// snapshot. It applies at the next start even if the dynamic config is changed now.
-		f.Fix = fmt.Sprintf("Make sure that the broker can listen on %s:%d for one more start, because it will load "+
+		f.Fix = finding.Fixf("Make sure that the broker can listen on %s:%d for one more start, because it will load "+
 			"that address from its metadata snapshot. After the start, move listener %s to another address.",
 			listener.Host, listener.Port, listener.Name)
 	} else {
 		// Only the dynamic config has the listener, so the value in the file removes it.
 		suggestion, _ = n.Text("listeners")
 		f = f.WithEvidence("the configuration file has listeners=" + ShownValue("listeners", suggestion))
-		f.Fix = fmt.Sprintf("Make sure that the broker can listen on %s:%d. If you do not need listener %s, "+
+		f.Fix = finding.Fixf("Make sure that the broker can listen on %s:%d. If you do not need listener %s, "+
 			"go back to the listeners in the configuration file.",
 			listener.Host, listener.Port, listener.Name)
 	}
@@ -140,7 +140,7 @@ func checkListeners(p *check.Pass, n *check.Node) {
 			"%s advertises this machine's host name, which cannot be resolved", n.Title())
 		f = f.WithEvidence(network.HostNameError)
 		f.Why = "The node will exit with an UnknownHostException."
-		f.Fix = "Add the host name to /etc/hosts, or set a resolvable host in advertised.listeners."
+		f.Fix = finding.Advice("Add the host name to /etc/hosts, or set a resolvable host in advertised.listeners.")
 		p.Exit(n, f, "java.net.UnknownHostException")
 	}
 
@@ -190,18 +190,19 @@ func checkBind(p *check.Pass, n *check.Node, listener config.Endpoint, bind coll
 type bindFailure struct {
 	javaError string
 	why       string // empty if the rule's text applies
-	fix       string
+	fix       finding.Fix
 }
 
 // describeBindFailure returns the texts for a result that makes the node exit.
 func describeBindFailure(listener config.Endpoint, result collect.BindResult) bindFailure {
-	failure := bindFailure{fix: bindToAllInterfacesFix(listener)}
+	failure := bindFailure{fix: finding.Advice(bindToAllInterfacesFix(listener))}
 	switch result {
 	case collect.PortInUse:
 		failure.javaError = addressInUse
 		failure.why = "The node will exit when it tries to bind the port."
-		failure.fix = fmt.Sprintf("Stop the process that is using port %d, or choose another port in listeners. "+
-			"To find the process, run: ss -ltnp 'sport = :%[1]d'", listener.Port)
+		failure.fix = finding.Fixf("Stop the process that is using port %d, or choose another port in listeners. "+
+			"To find the process, run: %s",
+			listener.Port, finding.NewCommand("ss", "-ltnp", fmt.Sprintf("sport = :%d", listener.Port)))
 	case collect.AddressNotLocal:
 		failure.javaError = addressNotLocal
 		failure.why = listener.Host + " is not an address of this machine, so the node will exit at startup."
@@ -218,7 +219,7 @@ func loopbackFinding(n *check.Node, listener config.Endpoint, loopbackAddress st
 	f := cannotListen.At(n.Place("listeners"), "listener %s on %s binds to %s, which resolves to loopback address %s",
 		listener.Name, n.Title(), listener.Host, loopbackAddress)
 	f.Why = "The node will start, but connections from other machines will be refused."
-	f.Fix = bindToAllInterfacesFix(listener)
+	f.Fix = finding.Advice(bindToAllInterfacesFix(listener))
 	if len(n.ControllerAddresses()) < 2 {
 		f.Severity = finding.Warning
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/inspect/preflight"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // LogDirectoryOffline is the rule for a log directory that Kafka treats as a failed disk.
@@ -144,7 +143,7 @@ func reportBadFile(p *check.Pass, n *check.Node, dir *collect.Directory, file co
 	switch file.Fault {
 	case collect.ReadFailed:
 		n.Offline[dir.Path] = offlineFinding(file.Path, file.Error,
-			"Check dmesg for disk errors, and repair or replace the disk.")
+			finding.Advice("Check dmesg for disk errors, and repair or replace the disk."))
 	case collect.CorruptCheckpoint:
 		n.Offline[dir.Path] = offlineFinding(file.Path, file.Error, corruptCheckpointFix(p, n, dir, file.Path))
 	case collect.CorruptTopicIDFile:
@@ -169,8 +168,8 @@ func reportBadFile(p *check.Pass, n *check.Node, dir *collect.Directory, file co
 		f.Severity = finding.Warning // checkLastReplicas reports the records that this hides
 		f.Why = "The broker will create an empty segment at the offset in the file name. Existing records from that " +
 			"offset on can become unreadable."
-		f.Fix = "Before you start the broker, rename the file so that Kafka ignores it: " +
-			text.MoveAsideCommand(file.Path)
+		f.Fix = finding.Fixf("Before you start the broker, rename the file so that Kafka ignores it: %s",
+			finding.MoveAside(file.Path))
 		p.Report(f)
 	}
 }
@@ -182,22 +181,22 @@ func exitOnForeignFile(p *check.Pass, n *check.Node, path string) {
 }
 
 // offlineFinding reports that the file or directory at path takes a log directory offline.
-func offlineFinding(path, message, fix string) finding.Finding {
+func offlineFinding(path, message string, fix finding.Fix) finding.Finding {
 	f := LogDirectoryOffline.At(finding.Place{File: path}, "%s", message)
 	f.Fix = fix
 	return f
 }
 
 // writeTopicIDFix returns advice to recreate a partition.metadata file.
-func writeTopicIDFix(p *check.Pass, file, topicName string) string {
+func writeTopicIDFix(p *check.Pass, file, topicName string) finding.Fix {
 	id := "TOPIC_ID"
 	if p.Metadata != nil {
 		if topic := p.Metadata.Topics.ByName(topicName); topic != nil {
 			id = topic.ID.String()
 		}
 	}
-	return fmt.Sprintf(`Write the topic ID to partition.metadata: printf 'version: 0\ntopic_id: %s\n' > %s`,
-		id, text.ShellQuote(file))
+	return finding.Fixf("Write the topic ID to partition.metadata: %s",
+		finding.NewCommand("printf", `version: 0\ntopic_id: `+id+`\n`).WriteTo(file))
 }
 
 // checkOfflineDirectories predicts whether a broker survives the log directories that

@@ -39,7 +39,7 @@ func checkMetadataLocation(p *check.Pass, n *check.Node) {
 		f := metadataLogElsewhere.At(n.Place("metadata.log.dir", "log.dirs", "log.dir"),
 			"the metadata log of %s is in directory %s, but Kafka expects it in %s",
 			n.Title(), dir.Path, n.MetadataLogDir)
-		f.Fix = fmt.Sprintf("Set metadata.log.dir=%s in %s.", dir.Path, n.File)
+		f.Fix = finding.Fixf("Set metadata.log.dir=%s in %s.", dir.Path, n.File)
 		p.Exit(n, f, fmt.Sprintf(
 			"Found unexpected metadata location in data directory `%s` (the configured metadata directory is %s).",
 			filepath.Join(dir.Path, metalog.PartitionDir), n.MetadataLogDir))

@@ -54,8 +54,8 @@ func checkMetadataLogIsSupported(p *check.Pass, n *check.Node) {
 
 		// A version that was pinned in a manifest is easily forgotten during an upgrade.
 		if p.Cluster.Version.Certainty == collect.Assumed {
-			f.Fix = "If the assumed Kafka version is wrong, set --kafka-version " +
-				"and ignore the following advice. " + f.Fix
+			f.Fix = finding.Fixf("If the assumed Kafka version is wrong, set --kafka-version "+
+				"and ignore the following advice. %s", f.Fix)
 		}
 		p.Exit(n, f, failure.KafkaMessage)
 		return

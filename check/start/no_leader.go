@@ -69,7 +69,7 @@ func checkLeaderExists(p *check.Pass) {
 			f := NoVoters.At(n.QuorumPlace(),
 				"no leader can be elected: neither the configuration file nor the metadata log lists any voters")
 			f.Key = "controller.quorum.voters"
-			f.Fix = setVotersFix(p.Nodes)
+			f.Fix = finding.Advice(setVotersFix(p.Nodes))
 			p.NeverReady(n, f)
 		case p.Election.FirstFailure != nil:
 			p.NeverReady(n, p.Election.FirstFailure.Finding(NoLeader, n.QuorumPlace(), "no leader can be elected"))
@@ -139,18 +139,18 @@ func replacedDisksFinding(nodes, replaced []*check.Node, reference *check.Node) 
 	switch {
 	case len(missingIDFixes) > 0:
 		f = NoLeader.At(place, "no leader can be elected: the directory ID is missing or wrong on %s", controllers)
-		f.Fix = strings.Join(missingIDFixes, " ")
+		f.Fix = finding.Advice(strings.Join(missingIDFixes, " "))
 	case reference.HasMetadataRecords():
 		f = NoLeader.At(place, "no leader can be elected: the disk was replaced on %s", controllers)
 		f = f.WithEvidence("a controller can vote only with the directory ID that is recorded in the metadata log")
-		f.Fix = "If the original disks are permanently lost, recover the quorum. " +
-			recoveryOf(nodes, ids, reference).Advice()
+		f.Fix = finding.Fixf("If the original disks are permanently lost, recover the quorum. %s",
+			recoveryOf(nodes, ids, reference).Advice())
 	default:
 		f = NoLeader.At(place, "no leader can be elected: directory ID mismatch on %s", controllers)
 		f = f.WithEvidence(fmt.Sprintf("the --initial-controllers list that was used to format %s has a different "+
 			"directory ID for %s", reference.Title(), controllers))
-		f.Fix = "No controller has run yet, so empty the controllers' log directories and format them all with the " +
-			"same --initial-controllers list, including the directory IDs."
+		f.Fix = finding.Advice("No controller has run yet, so empty the controllers' log directories and format them " +
+			"all with the same --initial-controllers list, including the directory IDs.")
 	}
 	return f
 }
@@ -178,9 +178,9 @@ func reportMissingDisks(p *check.Pass) bool {
 
 	f := NoLeader.At(finding.Place{}, "no leader can be elected: the metadata log is missing on %s",
 		text.Nodes("controller", missing))
-	f.Fix = "Mount the controllers' original disks. Do not format new disks, because that would bootstrap an " +
-		"empty cluster. If the original disks are permanently lost, recover the quorum. " +
-		recoveryOf(p.Nodes, missing, reference).Advice()
+	f.Fix = finding.Fixf("Mount the controllers' original disks. Do not format new disks, because that would "+
+		"bootstrap an empty cluster. If the original disks are permanently lost, recover the quorum. %s",
+		recoveryOf(p.Nodes, missing, reference).Advice())
 
 	for _, n := range p.Nodes {
 		if slices.Contains(missing, n.NodeID) {
@@ -195,7 +195,7 @@ func reportMissingDisks(p *check.Pass) bool {
 
 // replaceFormattingAdvice sets the fix of the findings that report one of a node's log
 // directories as unformatted.
-func replaceFormattingAdvice(findings []finding.Finding, n *check.Node, fix string) {
+func replaceFormattingAdvice(findings []finding.Finding, n *check.Node, fix finding.Fix) {
 	for i, f := range findings {
 		if check.HasRule(f, preflight.NotFormatted) && n.Facts.Directory(f.File) != nil {
 			findings[i].Fix = fix

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -18,16 +19,33 @@ type QuorumRecovery struct {
 }
 
 // Advice returns a sentence with the command that plans the recovery.
-func (r QuorumRecovery) Advice() string {
-	args := slices.Concat([]string{"kraftctl", "recover"}, text.FormatEach(r.Sources, text.ShellQuote))
-	args = append(args, "--dead", strings.Join(text.Strings(r.LostVoters), ","))
+func (r QuorumRecovery) Advice() finding.Fix {
+	command := recoverCommand.With(r.Sources...).With(deadFlag, strings.Join(text.Strings(r.LostVoters), ","))
 	if !r.HasSurvivingVoter {
-		args = append(args, "--as-node", fmt.Sprint(r.LostVoters[0]))
+		command = command.With("--as-node", fmt.Sprint(r.LostVoters[0]))
 	}
 	if r.isDynamic {
-		args = append(args, "--force-standalone")
+		command = command.With("--force-standalone")
 	}
-	return "Follow the plan printed by: " + strings.Join(args, " ")
+	return finding.Fixf("Follow the plan printed by: %s", command)
+}
+
+// In the command of [QuorumRecovery.Advice], the sources are between recoverCommand and deadFlag.
+var recoverCommand = finding.NewCommand("kraftctl", "recover")
+
+const deadFlag = "--dead"
+
+// WithRecoverySources returns fix with other sources in the command of [QuorumRecovery.Advice],
+// if fix has that command.
+func WithRecoverySources(fix finding.Fix, sources []string) finding.Fix {
+	return fix.Rewrite(nil, func(command finding.Command) finding.Command {
+		firstSource := len(recoverCommand.Args)
+		firstFlag := slices.Index(command.Args, deadFlag)
+		if firstFlag <= firstSource || !slices.Equal(command.Args[:firstSource], recoverCommand.Args) {
+			return command
+		}
+		return recoverCommand.With(sources...).With(command.Args[firstFlag:]...)
+	})
 }
 
 // recoveryOf returns the recovery of a quorum from the logs of the nodes that are not lost.

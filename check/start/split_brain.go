@@ -1,14 +1,12 @@
 package start
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
@@ -45,10 +43,11 @@ func checkSeparateQuorums(p *check.Pass) {
 			"%s and %s will each lead a separate quorum (split brain)", rival.Title(), c.Title())
 		f.Severity = finding.Error
 		f.Why = splitBrainWhy
-		f.Fix = fmt.Sprintf("Stop both controllers, and run 'kraftctl inspect topics' on each log directory to see "+
+		f.Fix = finding.Fixf("Stop both controllers, and run 'kraftctl inspect topics' on each log directory to see "+
 			"which one has your topics. The other controller must discard its metadata log. If that is %s, run: "+
-			"%s; then start both controllers and run: kraftctl quorum join -c %s",
-			c.Title(), metalog.MoveAsideCommand(c.MetadataLogDir, metadataVersion(p)), text.ShellQuote(c.File))
+			"%s; then start both controllers and run: %s",
+			c.Title(), metalog.MoveAsideCommand(c.MetadataLogDir, metadataVersion(p)),
+			finding.NewCommand("kraftctl", "quorum", "join", "-c", c.File))
 		p.Report(f)
 	}
 }
@@ -73,6 +72,7 @@ func checkStandaloneBootstrap(p *check.Pass, n *check.Node) {
 	f = f.WithEvidence("the controllers in the node's configuration already belong to a cluster")
 	f.Severity = finding.Error
 	f.Why = splitBrainWhy
-	f.Fix = "Format the node with --no-initial-controllers or --quorum auto, so that it joins the existing cluster."
+	f.Fix = finding.Advice("Format the node with --no-initial-controllers or --quorum auto, " +
+		"so that it joins the existing cluster.")
 	p.Hazard(check.Hazard{Finding: f})
 }

@@ -3,7 +3,6 @@ package start
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/clusterid"
@@ -54,7 +53,7 @@ func checkElectedLog(p *check.Pass) {
 				c.Title(), text.Count(len(topics), "topic"))
 			isAddedVoter := other.Facts.HasChangedVoters() && !slices.Contains(other.Facts.RecordedVoters(), c.NodeID)
 			if isAddedVoter && other.IsController() {
-				f.Fix = fmt.Sprintf("Do not start %s yet. %s", c.Title(), changedVotersFinding(p, other).Fix)
+				f.Fix = finding.Fixf("Do not start %s yet. %s", c.Title(), changedVotersFinding(p, other).Fix)
 			}
 			p.Report(f.WithEvidence(
 				fmt.Sprintf("the metadata log of %s ends at offset %d", c.Title(), c.Log.EndOffset),
@@ -104,8 +103,8 @@ func unsafeElection(comparison *collect.LogComparison) *finding.Finding {
 	f := StaleLeader.At(finding.Place{File: comparison.Paths[0]},
 		"a controller could be elected leader without all committed metadata records")
 	f = f.WithEvidence(comparison.Advice).WithEvidence(comparison.DivergenceEvidence...)
-	f.Fix = "Before you start any node, compare the metadata logs: kraftctl inspect compare " +
-		strings.Join(text.FormatEach(comparison.Paths, text.ShellQuote), " ")
+	f.Fix = finding.Fixf("Before you start any node, compare the metadata logs: %s",
+		finding.NewCommand("kraftctl", "inspect", "compare").With(comparison.Paths...))
 
 	remaining := len(comparison.Voters) - len(comparison.UnsafeVoters)
 	switch {
@@ -120,7 +119,7 @@ func unsafeElection(comparison *collect.LogComparison) *finding.Finding {
 			HasSurvivingVoter: remaining > 0,
 			isDynamic:         comparison.DynamicQuorum,
 		}
-		f.Fix = "Recover the quorum. " + recovery.Advice()
+		f.Fix = finding.Fixf("Recover the quorum. %s", recovery.Advice())
 	}
 	return &f
 }

@@ -79,8 +79,8 @@ func TestFixRecreatesPartitionMetadata(t *testing.T) {
 
 	recreatesFile := func(f finding.Finding) bool {
 		return f.Rule == "replica-put-aside" &&
-			strings.Contains(f.Fix, `printf 'version: 0\ntopic_id: `) &&
-			strings.HasSuffix(f.Fix, "/partition.metadata")
+			strings.Contains(f.Fix.Text, `printf 'version: 0\ntopic_id: `) &&
+			strings.HasSuffix(f.Fix.Text, "/partition.metadata")
 	}
 	for _, s := range situations {
 		t.Run(s.ID, func(t *testing.T) {

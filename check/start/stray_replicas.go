@@ -108,7 +108,7 @@ func recoverableStraysFinding(p *check.Pass, n *check.Node, strays []strayCandid
 	f := describeStrays(p, n, strays, verb)
 	f.Severity = finding.Warning
 	f.Why = why
-	f.Fix = "After the broker has started, run 'kraftctl doctor' to list any stray replicas."
+	f.Fix = finding.Advice("After the broker has started, run 'kraftctl doctor' to list any stray replicas.")
 	return f
 }
 
@@ -231,9 +231,10 @@ func describeStrays(p *check.Pass, n *check.Node, strays []strayCandidate, verb 
 	first := strays[0]
 	allLackTopicID := len(names[missingTopicID]) == len(strays)
 	if allLackTopicID && p.Metadata.Topics.ByName(first.Topic) != nil {
-		f.Fix = writeTopicIDFix(p, filepath.Join(first.Dir.Path, first.Name, "partition.metadata"), first.Topic)
+		f.Fix = writeTopicIDFix(p, filepath.Join(first.Dir.Path, first.Name, "partition.metadata"),
+			first.Topic)
 		if len(strays) > 1 {
-			f.Fix = "Repeat this step for each partition. " + f.Fix
+			f.Fix = finding.Fixf("Repeat this step for each partition. %s", f.Fix)
 		}
 	}
 	return f

@@ -1,7 +1,6 @@
 package start
 
 import (
-	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -130,61 +129,61 @@ func describeEpochLoss(p *check.Pass, n *check.Node, replicas []check.StoredRepl
 	const isCorrupt = false
 	f.Fix = restoreEpochsFix(p, n, replicas[0], isCorrupt)
 	if len(replicas) > 1 {
-		f.Fix = "Repair one partition at a time, and run kraftctl again for the next one. " + f.Fix
+		f.Fix = finding.Fixf("Repair one partition at a time, and run kraftctl again for the next one. %s", f.Fix)
 	}
 	return f.WithEvidence("partitions: " + text.JoinFirstTen(replicaNames(replicas)))
 }
 
 // corruptCheckpointFix returns the repair of a checkpoint file that Kafka cannot parse.
-func corruptCheckpointFix(p *check.Pass, n *check.Node, dir *collect.Directory, file string) string {
+func corruptCheckpointFix(p *check.Pass, n *check.Node, dir *collect.Directory, file string) finding.Fix {
 	found, isOfReplica := sliceutil.Find(dir.Contents.Value.Replicas, func(r *collect.Replica) bool {
 		return r.Name == filepath.Base(filepath.Dir(file))
 	})
 	isEpochFile := isOfReplica && filepath.Base(file) == collect.LeaderEpochFile
 	if !isEpochFile || !p.DependsOnRemoteData(found) {
-		return "Rename the corrupt file so that Kafka recreates it: " + text.MoveAsideCommand(file)
+		return finding.Fixf("Rename the corrupt file so that Kafka recreates it: %s", finding.MoveAside(file))
 	}
 
 	const isCorrupt = true
-	return "Do not start the broker without this file, or Kafka will delete the partition's records in remote " +
-		"storage. " + restoreEpochsFix(p, n, check.StoredReplica{Replica: found, Dir: dir}, isCorrupt)
+	return finding.Fixf("Do not start the broker without this file, or Kafka will delete the partition's records "+
+		"in remote storage. %s", restoreEpochsFix(p, n, check.StoredReplica{Replica: found, Dir: dir}, isCorrupt))
 }
 
 // restoreEpochsFix returns the best way to give a tiered replica its leader epochs again.
 // isCorrupt is true if Kafka cannot parse the existing file.
-func restoreEpochsFix(p *check.Pass, n *check.Node, r check.StoredReplica, isCorrupt bool) string {
+func restoreEpochsFix(p *check.Pass, n *check.Node, r check.StoredReplica, isCorrupt bool) finding.Fix {
 	// Both the choice of the repair and the need for it can depend on the current ISR.
 	p.RequestLiveMetadata()
 
 	directory := filepath.Join(r.Dir.Path, r.Name)
 	file := filepath.Join(directory, collect.LeaderEpochFile)
-	moveAside := ""
+	var moveAside finding.Command
 	if isCorrupt {
-		moveAside = text.MoveAsideCommand(file) + " && "
+		moveAside = finding.MoveAside(file)
 	}
 
 	// The command contains the entries, because the other replica can be on another machine.
 	const maxEpochsInCommand = 200
 	if peer, epochs := findEqualReplica(p, n, r); peer != nil && len(epochs) <= maxEpochsInCommand {
 		content := strings.ReplaceAll(string(metalog.MarshalEpochs(epochs)), "\n", `\n`)
-		return fmt.Sprintf("Copy the leader epochs of %s from %s, whose replica has the same end offset: "+
-			"%sprintf '%s' > %s", r.Name, peer.Title(), moveAside, content, text.ShellQuote(file))
+		return finding.Fixf("Copy the leader epochs of %s from %s, whose replica has the same end offset: %s",
+			r.Name, peer.Title(), finding.Sequence(moveAside, finding.NewCommand("printf", content).WriteTo(file)))
 	}
 
 	// A follower that starts empty rebuilds its epochs from remote storage (seen on 4.3.1). The
 	// leader's file is no substitute, because it would hide a divergence of the two logs.
 	partition, isPlaced := placementOf(p, r)
 	if isPlaced && hasRunningCandidate(p, n, &partition) && !slices.Contains(partition.Candidates(), n.NodeID) {
-		return fmt.Sprintf("Set the replica of %s aside, so that %s copies it from the partition's leader: "+
-			"%smv -T %s %s",
-			r.Name, n.Title(), moveAside, text.ShellQuote(directory), text.ShellQuote(directory+".epochs-stray"))
+		setAside := finding.NewCommand("mv", "-T", directory, directory+".epochs-stray")
+		return finding.Fixf("Set the replica of %s aside, so that %s copies it from the partition's leader: %s",
+			r.Name, n.Title(), finding.Sequence(moveAside, setAside))
 	}
 
 	if isPlaced && len(partition.Replicas) == 1 {
-		return fmt.Sprintf("No other broker has a replica of %s. Restore %s from a backup, or rebuild it as "+
+		return finding.Fixf("No other broker has a replica of %s. Restore %s from a backup, or rebuild it as "+
 			"described in %s.", r.Name, file, tieredRunbook)
 	}
-	return fmt.Sprintf("Replace %s with the same file of another replica of %s that ends at offset %d. "+
+	return finding.Fixf("Replace %s with the same file of another replica of %s that ends at offset %d. "+
 		"Alternatively, start the other brokers, and run kraftctl again for a command. See %s.",
 		file, r.Name, r.EndOffset, tieredRunbook)
 }

@@ -1,7 +1,6 @@
 package start
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
@@ -112,9 +111,9 @@ func checkTieredSetting(p *check.Pass, n *check.Node) {
 	f := tieredSettingLost.At(finding.Place{File: n.File},
 		"the cluster metadata lacks %s=true for %s of %s",
 		collect.RemoteStorageKey, text.Count(len(topics), "tiered topic"), n.Title())
-	f.Fix = fmt.Sprintf("Start only the controllers, and run this command for each topic before you start any "+
-		"broker: kafka-configs.sh %s --alter --add-config %s=true --topic %s",
-		connectionToVoters(n), collect.RemoteStorageKey, text.ShellQuote(topics[0]))
+	f.Fix = finding.Fixf("Start only the controllers, and run this command for each topic before you start any "+
+		"broker: %s", finding.NewCommand("kafka-configs.sh", connectionToVoters(n)...).
+		With("--alter", "--add-config", collect.RemoteStorageKey+"=true", "--topic", topics[0]))
 	p.RequestLiveMetadata()
 	p.Hazard(check.Hazard{Finding: f.WithEvidence("topics: " + text.JoinFirstTen(topics)), Affected: topics})
 }

@@ -42,8 +42,8 @@ func checkTopicConfigs(p *check.Pass) {
 		return
 	}
 
-	server := disks.BootstrapServer(p.Metadata, "--command-config")
-	f, kafkaMessage := preflight.CheckTopicConfigs(p.Metadata, p.Version, server)
+	connection := disks.BrokerConnection(p.Metadata, "--command-config")
+	f, kafkaMessage := preflight.CheckTopicConfigs(p.Metadata, p.Version, connection)
 	if f == nil {
 		return
 	}

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
@@ -136,7 +135,7 @@ func withVoterAdvice(p *check.Pass, f finding.Finding, n *check.Node) finding.Fi
 	const secondLeaderRisk = "With the old voters, the node could become a second leader (split brain)."
 	switch change.state() {
 	case changeNotStarted:
-		f.Fix = "To undo the change, " + restoreOld + "." + stepsToAddVoters(p, n, change)
+		f.Fix = finding.Fixf("To undo the change, %s.%s", restoreOld, stepsToAddVoters(p, n, change))
 
 	case changeUnknown:
 		f.Why = "If the new voters have never run, they can elect a leader with an empty log, and the cluster " +
@@ -145,30 +144,30 @@ func withVoterAdvice(p *check.Pass, f finding.Finding, n *check.Node) finding.Fi
 
 	case leaderHasOldVoters:
 		f.Why = "With the new voters, the node could form a second quorum next to the running one (split brain)."
-		f.Fix = fmt.Sprintf("Set %s on %s to the leader's voters %s, and start %[2]s.",
+		f.Fix = finding.Fixf("Set %s on %s to the leader's voters %s, and start %[2]s.",
 			VotersKey, n.Title(), text.IDList(comparison.Leader.VoterIDs()))
 
 	case leaderHasRecords:
 		file := filepath.Join(n.MetadataLogDir, metalog.PartitionDir, "quorum-state")
 		f.Why = "The node cannot rejoin the quorum while quorum-state lists the old voters. " + secondLeaderRisk
-		f.Fix = fmt.Sprintf("Keep the new %s. Move quorum-state aside, and then start %s: mv %s %s",
-			VotersKey, n.Title(), text.ShellQuote(file), text.ShellQuote(file+".old"))
+		f.Fix = finding.Fixf("Keep the new %s. Move quorum-state aside, and then start %s: %s",
+			VotersKey, n.Title(), finding.NewCommand("mv", file, file+".old"))
 
 	case leaderHasTopics:
 		f.Why = "Any metadata changes that only this node has will be lost when it rejoins. " + secondLeaderRisk
-		f.Fix = fmt.Sprintf("Keep the new %s. %s", VotersKey, stepsToRejoin(p, n.NodeID))
+		f.Fix = finding.Fixf("Keep the new %s. %s", VotersKey, stepsToRejoin(p, n.NodeID))
 
 	case leaderLacksTopics:
 		f.Why = fmt.Sprintf("If %s follows the leader, the cluster will lose %s. %s",
 			n.Title(), copies.FormatTopics(comparison.NodeOnlyTopics), secondLeaderRisk)
-		f.Fix = fmt.Sprintf("Keep %s stopped, and keep its quorum-state. To keep its metadata instead of the "+
+		f.Fix = finding.Fixf("Keep %s stopped, and keep its quorum-state. To keep its metadata instead of the "+
 			"leader's, see 'kraftctl recover --help'. If you accept the loss, back up its log directories and keep "+
 			"the new %s. %s", n.Title(), VotersKey, stepsToRejoin(p, n.NodeID))
 
 	case leaderStartedEmpty:
 		f.Why = fmt.Sprintf("The new voters have elected a leader with an empty log. If %s follows that leader, "+
 			"the cluster will lose all of its earlier topics.", n.Title())
-		f.Fix = fmt.Sprintf("Keep %s stopped, and keep its quorum-state. %s Then %s.%s", n.Title(),
+		f.Fix = finding.Fixf("Keep %s stopped, and keep its quorum-state. %s Then %s.%s", n.Title(),
 			stepsToDiscardQuorum(p, comparison, change.added()), restoreOld, stepsToAddVoters(p, n, change))
 
 	case leaderUnproven:
@@ -176,69 +175,72 @@ func withVoterAdvice(p *check.Pass, f finding.Finding, n *check.Node) finding.Fi
 			f = f.WithEvidence("a quorum leader is running, but its metadata log was not compared with this node's")
 		}
 		f.Why = "If the leader lacks this node's topics, following the leader will lose them. " + secondLeaderRisk
-		f.Fix = fmt.Sprintf("Keep %s stopped, and change nothing yet. To see whether the leader has the node's "+
-			"metadata, run 'kraftctl inspect diff %s kafka://LEADER:PORT'. If the leader lacks topics that you "+
+		f.Fix = finding.Fixf("Keep %s stopped, and change nothing yet. To see whether the leader has the node's "+
+			"metadata, run '%s'. If the leader lacks topics that you "+
 			"have not deleted, see 'kraftctl recover --help'. If it does not, follow \"Grow a static quorum from "+
-			"one voter\" in the quorum guide.", n.Title(), text.ShellQuote(n.MetadataLogDir))
+			"one voter\" in the quorum guide.", n.Title(),
+			finding.NewCommand("kraftctl", "inspect", "diff", n.MetadataLogDir, "kafka://LEADER:PORT"))
 	}
 	return f
 }
 
 // fixForUnknownChange explains how to find out whether the new voters have had a leader.
 // restoreOld is the clause that undoes the change.
-func fixForUnknownChange(p *check.Pass, n *check.Node, change voterChange, restoreOld string) string {
+func fixForUnknownChange(p *check.Pass, n *check.Node, change voterChange, restoreOld string) finding.Fix {
 	others := text.Nodes("node", sliceutil.Reject(change.newVoters, func(id int32) bool { return id == n.NodeID }))
-	return fmt.Sprintf("Keep %s stopped, and check whether %s have ever run with the new voters. A node that has "+
+	return finding.Fixf("Keep %s stopped, and check whether %s have ever run with the new voters. A node that has "+
 		"never run has no .log file in %s. If they have run, start them without the brokers, and run '%s' when "+
 		"they have a leader. If they have not, %s.%s",
 		n.Title(), others, metalog.PartitionDir, doctorCommand(p, n), restoreOld, stepsToAddVoters(p, n, change))
 }
 
 // stepsToAddVoters returns sentences, each with a leading space, that explain how to add voters
-// while n runs with the old ones. It returns "" unless n is the only old voter and remains one.
+// while n runs with the old ones. The fix is empty unless n is the only old voter and remains one.
 //
 // The new voters start one at a time, because together they could elect each other before
 // they have found the existing leader.
-func stepsToAddVoters(p *check.Pass, n *check.Node, change voterChange) string {
+func stepsToAddVoters(p *check.Pass, n *check.Node, change voterChange) finding.Fix {
 	isSoleVoter := slices.Equal(change.oldVoters, []int32{n.NodeID})
 	if !isSoleVoter || !slices.Contains(change.newVoters, n.NodeID) {
-		return ""
+		return finding.Fix{}
 	}
-	return fmt.Sprintf(" To add %s, start one new voter at a time with the new voters, and wait until "+
-		"'kraftctl quorum status -c %s' lists it with a lag of 0. Then stop %s, set the new voters on it, and run "+
+	return finding.Fixf(" To add %s, start one new voter at a time with the new voters, and wait until "+
+		"'%s' lists it with a lag of 0. Then stop %s, set the new voters on it, and run "+
 		"'%s' for the next step.",
-		text.Nodes("node", change.added()), text.ShellQuote(n.File), n.Title(), doctorCommand(p, n))
+		text.Nodes("node", change.added()), finding.NewCommand("kraftctl", "quorum", "status", "-c", n.File),
+		n.Title(), doctorCommand(p, n))
 }
 
 // stepsToRejoin explains how a stopped node can replace its metadata log with the leader's.
-func stepsToRejoin(p *check.Pass, id int32) string {
-	return fmt.Sprintf("Move the metadata log of node %d aside, and then start node %[1]d. To move the log, %s",
+func stepsToRejoin(p *check.Pass, id int32) finding.Fix {
+	return finding.Fixf("Move the metadata log of node %d aside, and then start node %[1]d. To move the log, %s",
 		id, howToMoveLogsAside(p, id))
 }
 
 // stepsToDiscardQuorum explains how to reset the voters that have elected the leader in comparison.
-func stepsToDiscardQuorum(p *check.Pass, comparison collect.LeaderComparison, voters []int32) string {
-	steps := fmt.Sprintf("Stop %s and every broker that follows node %d. On each of them, move the metadata log "+
+func stepsToDiscardQuorum(p *check.Pass, comparison collect.LeaderComparison, voters []int32) finding.Fix {
+	steps := finding.Fixf("Stop %s and every broker that follows node %d. On each of them, move the metadata log "+
 		"aside (%s). This discards everything that was created under that leader",
 		text.Nodes("node", voters), comparison.Leader.LeaderID, howToMoveLogsAside(p, voters...))
 	if topics := comparison.LeaderOnlyTopics; len(topics) > 0 {
-		steps += ", including " + copies.FormatTopics(topics)
+		steps = steps.Append(", including %s", copies.FormatTopics(topics))
 	}
-	return steps + "."
+	return steps.Append(".")
 }
 
 // howToMoveLogsAside returns a clause that ends with the command that moves the metadata logs of
 // some nodes aside. The command has their paths only if the configurations of all of them are known.
-func howToMoveLogsAside(p *check.Pass, ids ...int32) string {
-	var commands []string
+func howToMoveLogsAside(p *check.Pass, ids ...int32) finding.Fix {
+	var commands []finding.Command
 	for _, id := range ids {
 		n := p.LocalNode(id)
 		if n == nil {
-			return "run in the node's metadata log directory: " + metalog.MoveAsideCommand("", metadataVersion(p))
+			return finding.Fixf("run in the node's metadata log directory: %s",
+				metalog.MoveAsideCommand("", metadataVersion(p)))
 		}
 		commands = append(commands, metalog.MoveAsideCommand(n.MetadataLogDir, metadataVersion(p)))
 	}
-	return "run: " + strings.Join(commands, " && ")
+	return finding.Fixf("run: %s", finding.Sequence(commands...))
 }
 
 // metadataVersion returns the highest level of metadata.version in the known metadata, or 0 if
@@ -255,15 +257,15 @@ func metadataVersion(p *check.Pass) int16 {
 }
 
 // doctorCommand returns the command that diagnoses n.
-func doctorCommand(p *check.Pass, n *check.Node) string {
-	return fmt.Sprintf("kraftctl doctor %s --kafka-version %s", text.ShellQuote(n.File), p.Version)
+func doctorCommand(p *check.Pass, n *check.Node) finding.Command {
+	return finding.NewCommand("kraftctl", "doctor", n.File, "--kafka-version", p.Version.String())
 }
 
 // WithSplitBrainAdvice returns f, a finding about two leaders, with the result of comparing
 // their logs and the fix that follows from it.
 func WithSplitBrainAdvice(p *check.Pass, f finding.Finding) finding.Finding {
-	f.Fix = "Stop all nodes, and back up their log directories. Compare the directories with 'kraftctl inspect " +
-		"compare', and then select the log to keep with 'kraftctl recover --copy'."
+	f.Fix = finding.Advice("Stop all nodes, and back up their log directories. Compare the directories with " +
+		"'kraftctl inspect compare', and then select the log to keep with 'kraftctl recover --copy'.")
 	if !p.Cluster.SplitBrain.Known() {
 		p.Skip("the metadata logs of the two leaders", p.Cluster.SplitBrain.Reason.String())
 		return f
@@ -285,17 +287,17 @@ func WithSplitBrainAdvice(p *check.Pass, f finding.Finding) finding.Finding {
 
 	if split.Coverage == copies.OtherHistory {
 		added := sliceutil.Reject(split.Leader.VoterIDs(), func(id int32) bool { return id == split.Rival.LeaderID })
-		f.Fix = fmt.Sprintf("Keep %s running, because the other voters have elected a leader with an empty log. %s "+
+		f.Fix = finding.Fixf("Keep %s running, because the other voters have elected a leader with an empty log. %s "+
 			"Then start them one at a time, so that each fetches the log of %[1]s.",
 			rival, stepsToDiscardQuorum(p, split.LeaderComparison, added))
 		return f
 	}
 
-	f.Fix = fmt.Sprintf("These steps keep the majority's side, and discard the changes that only %s has", rival)
+	f.Fix = finding.Fixf("These steps keep the majority's side, and discard the changes that only %s has", rival)
 	if len(split.NodeOnlyTopics) > 0 {
-		f.Fix += ", including " + copies.FormatTopics(split.NodeOnlyTopics)
+		f.Fix = f.Fix.Append(", including %s", copies.FormatTopics(split.NodeOnlyTopics))
 	}
-	f.Fix += fmt.Sprintf(". To keep the side of %s instead, see 'kraftctl recover --help'. Stop %[1]s, and back up "+
+	f.Fix = f.Fix.Append(". To keep the side of %s instead, see 'kraftctl recover --help'. Stop %[1]s, and back up "+
 		"its log directories. Set %s on %[1]s to voters %[3]s. %s",
 		rival, VotersKey, text.IDList(split.Leader.VoterIDs()), stepsToRejoin(p, split.Rival.LeaderID))
 	return f

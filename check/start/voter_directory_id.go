@@ -44,7 +44,7 @@ func checkVoterDirectoryID(p *check.Pass, n *check.Node) {
 	file := metaprops.FileIn(n.MetadataLogDir)
 	f := voterDirectoryIDMissing.At(finding.Place{File: file},
 		"%s will not be able to vote because its meta.properties has no directory.id", n.Title())
-	f.Fix = addDirectoryIDFix(n, voter)
+	f.Fix = finding.Advice(addDirectoryIDFix(n, voter))
 	p.Report(f)
 }
 

@@ -50,7 +50,7 @@ func checkRecordedListenerName(p *check.Pass, n *check.Node) {
 		f := validate.ControllerListenerNameDiffers.Finding(n.Place("controller.listener.names"),
 			"controller.listener.names is %s on %s, but the metadata log has %s", configured, n.Title(), recorded)
 		f.Why = "The node will exit as soon as it tries to contact another controller."
-		f.Fix = "Rename the controller listener back to " + recorded + "."
+		f.Fix = finding.Advice("Rename the controller listener back to " + recorded + ".")
 		p.Exit(n, f, fmt.Sprintf("Unknown endpoint for voter id %d for listener name ListenerName(%s)", id, configured))
 		return
 	}
@@ -74,7 +74,7 @@ func checkRecordedHosts(p *check.Pass) {
 		"no leader can be elected unless node %d is still reachable at its old address %s",
 		address.ID, address.HostPort)
 	f.Severity = finding.Warning
-	f.Fix = restoreAddressesFix
+	f.Fix = finding.Advice(restoreAddressesFix)
 	p.Report(f)
 }
 

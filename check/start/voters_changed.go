@@ -101,8 +101,8 @@ func reportChangedVoters(p *check.Pass, n *check.Node, f finding.Finding, config
 		f.Why = fmt.Sprintf("If %s still run with the old list, they will form a second quorum (split brain). "+
 			"They may also have committed metadata records that %s lacks.",
 			text.Nodes("controller", removed), n.Title())
-		f.Fix = "Restore the previous controller.quorum.voters. If the other controllers are permanently lost, " +
-			"use 'kraftctl recover'."
+		f.Fix = finding.Advice("Restore the previous controller.quorum.voters. If the other controllers are " +
+			"permanently lost, use 'kraftctl recover'.")
 		p.Hazard(check.Hazard{Finding: f, Affected: text.Strings(configured)})
 
 	case wasLeaderRemoved && !isSoleVoter:
@@ -110,7 +110,8 @@ func reportChangedVoters(p *check.Pass, n *check.Node, f finding.Finding, config
 		f.Why = fmt.Sprintf("The former leader, node %d, is no longer a voter, but %s will still report it as the "+
 			"leader. Nodes that have no address for node %[1]d will exit with \"Unknown leader endpoints\".",
 			state.LeaderID, n.Title())
-		f.Fix = "Start the controllers first. Start the other nodes after 'kraftctl ready' reports a quorum leader."
+		f.Fix = finding.Advice("Start the controllers first. Start the other nodes after 'kraftctl ready' reports a " +
+			"quorum leader.")
 		p.Report(f)
 
 	default:

@@ -8,7 +8,7 @@ import (
 	"maps"
 
 	"github.com/kraftctl/kraftctl/inspect/load"
-	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -115,9 +115,11 @@ func (c *checker) corruptCheckpointFinding() Finding {
 		"from the binary bootstrap metadata file: " + path}
 
 	if c.initializesLog() {
-		f.Fix = "The node has never run, so delete the files that formatting created and format the node again."
+		f.Fix = finding.Advice("The node has never run, so delete the files that formatting created and format the " +
+			"node again.")
 	} else {
-		f.Fix = "Rename bootstrap.checkpoint, which the metadata log no longer needs: " + text.MoveAsideCommand(path)
+		f.Fix = finding.Fixf("Rename bootstrap.checkpoint, which the metadata log no longer needs: %s",
+			finding.MoveAside(path))
 	}
 	return f
 }

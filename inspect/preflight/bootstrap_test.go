@@ -190,8 +190,8 @@ func TestIgnoredBootstrapRecords(t *testing.T) {
 		if want := []string{"/users/alice/SCRAM-SHA-256"}; !slices.Equal(f.Details, want) {
 			t.Errorf("details = %q, want %q", f.Details, want)
 		}
-		if strings.HasPrefix(f.Fix, runNode) {
-			t.Errorf("fix = %q, want no advice to run the node", f.Fix)
+		if strings.HasPrefix(f.Fix.Text, runNode) {
+			t.Errorf("fix = %q, want no advice to run the node", f.Fix.Text)
 		}
 	})
 
@@ -205,16 +205,16 @@ func TestIgnoredBootstrapRecords(t *testing.T) {
 		if got := f.MessageWithEvidence(); !strings.HasSuffix(got, want) {
 			t.Errorf("message = %q, want suffix %q", got, want)
 		}
-		if !strings.HasPrefix(f.Fix, runPrevious) {
-			t.Errorf("fix = %q, want prefix %q", f.Fix, runPrevious)
+		if !strings.HasPrefix(f.Fix.Text, runPrevious) {
+			t.Errorf("fix = %q, want prefix %q", f.Fix.Text, runPrevious)
 		}
 	})
 
 	t.Run("log without metadata.version", func(t *testing.T) {
 		fsys := newDirectory(files{bootstrapSnapshot: snapshotOf(metadataVersion(7))}, batch(1, noOp()))
 		f := requireFinding(t, check(t, fsys, "3.5"), "records-ignored")
-		if strings.HasPrefix(f.Fix, runNode) {
-			t.Errorf("fix = %q, want no advice to run the node", f.Fix)
+		if strings.HasPrefix(f.Fix.Text, runNode) {
+			t.Errorf("fix = %q, want no advice to run the node", f.Fix.Text)
 		}
 	})
 
@@ -224,8 +224,8 @@ func TestIgnoredBootstrapRecords(t *testing.T) {
 		if got := f.MessageWithEvidence(); strings.Contains(got, "bootstrap snapshot") {
 			t.Errorf("message = %q, want no mention of the bootstrap snapshot", got)
 		}
-		if want := "The metadata log was created before Kafka 3.3"; !strings.HasPrefix(f.Fix, want) {
-			t.Errorf("fix = %q, want prefix %q", f.Fix, want)
+		if want := "The metadata log was created before Kafka 3.3"; !strings.HasPrefix(f.Fix.Text, want) {
+			t.Errorf("fix = %q, want prefix %q", f.Fix.Text, want)
 		}
 	})
 }

@@ -43,17 +43,17 @@ func (c *checker) checkConfig(verdict *config.Verdict) {
 	}
 
 	f := configRefused.at(verdict.Node.File, "Kafka %s rejects the configuration: %v", c.rel, verdict.Refusal)
-	f.Fix = fmt.Sprintf("Fix the errors reported by: kraftctl validate %s --kafka-version %s",
-		text.ShellQuote(f.File), c.rel)
+	f.Fix = finding.Fixf("Fix the errors reported by: %s",
+		finding.NewCommand("kraftctl", "validate", f.File, "--kafka-version", c.rel.String()))
 	f.Log = []string{verdict.Refusal.Message}
 	c.addFindings(f)
 }
 
 // CheckTopicConfigs checks whether a Kafka version accepts the configs of all topics in
 // state. If it does, the results are nil and "". Otherwise they are a finding without a file,
-// and the message that brokers would log. server is the value of --bootstrap-server in the
-// command that the finding suggests.
-func CheckTopicConfigs(state *image.Image, version release.Release, server string) (*finding.Finding, string) {
+// and the message that brokers would log. connection holds the flags with which the command
+// that the finding suggests connects to a broker.
+func CheckTopicConfigs(state *image.Image, version release.Release, connection []string) (*finding.Finding, string) {
 	invalid := invalidSegmentBytes(state, version)
 	if len(invalid) == 0 {
 		return nil, ""
@@ -68,9 +68,9 @@ func CheckTopicConfigs(state *image.Image, version release.Release, server strin
 	f := TopicConfig.At(finding.Place{}, "Kafka %s requires %s of at least %d, but the value is lower for %s",
 		version, segmentBytesKey, minimum, text.Count(len(topics), "topic"))
 	f = f.WithEvidence(text.JoinFirstTen(values))
-	f.Fix = "If the brokers are already upgraded, they cannot start, so roll them back first. " +
-		"Raise " + segmentBytesKey + " with this command, and repeat this check before you upgrade: " +
-		setSegmentBytesCommand(server, topics, minimum)
+	f.Fix = finding.Fixf("If the brokers are already upgraded, they cannot start, so roll them back first. "+
+		"Raise %s with this command, and repeat this check before you upgrade: %s",
+		segmentBytesKey, setSegmentBytesCommand(connection, topics, minimum))
 
 	logMessage := fmt.Sprintf("Invalid value %s for configuration %s: Value must be at least %d",
 		firstValue, segmentBytesKey, minimum)
@@ -95,17 +95,16 @@ func invalidSegmentBytes(state *image.Image, version release.Release) map[string
 
 // setSegmentBytesCommand returns a shell command that sets segment.bytes to value for the
 // first maxTopicsInFix topics. There must be at least one topic.
-func setSegmentBytesCommand(server string, topics []string, value int64) string {
-	alter := func(quotedTopic string) string {
-		return fmt.Sprintf("kafka-configs.sh --bootstrap-server %s --alter --entity-type topics --entity-name %s "+
-			"--add-config %s=%d", server, quotedTopic, segmentBytesKey, value)
+func setSegmentBytesCommand(connection, topics []string, value int64) finding.Command {
+	alter := finding.NewCommand("kafka-configs.sh", connection...).
+		With("--alter", "--entity-type", "topics", "--entity-name")
+	setting := fmt.Sprintf("%s=%d", segmentBytesKey, value)
+	if len(topics) == 1 {
+		return alter.With(topics[0], "--add-config", setting)
 	}
 
-	quoted := text.FormatEach(topics[:min(len(topics), maxTopicsInFix)], text.ShellQuote)
-	if len(quoted) == 1 {
-		return alter(quoted[0])
-	}
-	return fmt.Sprintf("for topic in %s; do %s; done", strings.Join(quoted, " "), alter(`"$topic"`))
+	alter.Loop = &finding.Loop{Index: len(alter.Args), Values: topics[:min(len(topics), maxTopicsInFix)]}
+	return alter.With("topic", "--add-config", setting)
 }
 
 // noteConfig collects the broker configs of the snapshot. It ignores records that delete a config.
@@ -129,7 +128,7 @@ func (c *checker) checkTopics() {
 	if c.prediction.Incomplete {
 		return
 	}
-	invalid, logMessage := CheckTopicConfigs(c.prediction.State, c.rel, "HOST:PORT")
+	invalid, logMessage := CheckTopicConfigs(c.prediction.State, c.rel, placeholderConnection)
 	if invalid == nil {
 		return
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -57,7 +56,8 @@ func (c *checker) checkReplay() {
 		f.Offset = failure.Offset
 		f.batchOffset = *failure.Offset
 	}
-	f.Fix = "To list all inconsistent records, run: kraftctl inspect verify --replay " + text.ShellQuote(c.dir)
+	f.Fix = finding.Fixf("To list all inconsistent records, run: %s",
+		finding.NewCommand("kraftctl", "inspect", "verify", "--replay", c.dir))
 
 	f.Why = "The node will exit while it replays the metadata log."
 	if c.isBrokerOnly() {
@@ -86,7 +86,7 @@ func DescribeForeignFile(path string) (finding.Finding, string) {
 	name := filepath.Base(path)
 	f := ForeignSegment.At(finding.Place{File: path}, "Kafka will mistake file %s for one of its own files", name)
 	f.Why = "The node will exit because it cannot parse the file name as an offset."
-	f.Fix = "Rename the file so that Kafka ignores it: " + text.MoveAsideCommand(path)
+	f.Fix = finding.Fixf("Rename the file so that Kafka ignores it: %s", finding.MoveAside(path))
 
 	// Kafka's error for a .checkpoint file depends on the name's length, and is not predicted.
 	if strings.Contains(name, ".checkpoint") {
@@ -135,12 +135,12 @@ func damageFinding(path string, kind metalog.Kind, problem *verify.Problem) Find
 	}
 
 	if advice, ok := renameAdvice[kind]; ok {
-		f.Fix = advice + ": " + text.MoveAsideCommand(path)
+		f.Fix = finding.Fixf("%s: %s", advice, finding.MoveAside(path))
 	}
 	if problem.Kind == verify.MissingSegment {
-		f.Fix = "If the active controller has the complete metadata log, start this node to fetch the missing " +
-			"records. Otherwise, keep the node stopped until you have restored the missing segment files, or " +
-			"restored a backup with 'kraftctl restore'."
+		f.Fix = finding.Advice("If the active controller has the complete metadata log, start this node to fetch the " +
+			"missing records. Otherwise, keep the node stopped until you have restored the missing segment files, or " +
+			"restored a backup with 'kraftctl restore'.")
 	}
 
 	if problem.Lost != "" {

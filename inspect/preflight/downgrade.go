@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -51,7 +51,7 @@ func (c *checker) downgradeStep() (Step, bool) {
 
 	var flags, warnings []string
 	for _, f := range tooHigh {
-		flags = append(flags, "--feature "+text.ShellQuote(fmt.Sprintf("%s=%d", f.Name, f.Highest)))
+		flags = append(flags, "--feature", fmt.Sprintf("%s=%d", f.Name, f.Highest))
 		warnings = append(warnings, downgradeWarnings(f)...)
 	}
 
@@ -63,10 +63,9 @@ func (c *checker) downgradeStep() (Step, bool) {
 	sentences = append(sentences, warnings...)
 
 	step := Step{
-		Command: featuresTool + "downgrade " + strings.Join(flags, " "),
-		Risk:    Safe,
-		Text:    strings.Join(sentences, " "),
-	}
+		Risk: Safe,
+		Text: strings.Join(sentences, " "),
+	}.running(featuresTool.With("downgrade").With(flags...))
 	if len(warnings) > 0 {
 		step.Risk = Loses
 	}
@@ -113,20 +112,18 @@ func (c *checker) impossibleDowngradeSteps() []Step {
 			limit = fmt.Sprintf("cannot be downgraded below %s", formatLevel(feature, lowest))
 		}
 		steps = append(steps, Step{
-			Command: featuresTool + fmt.Sprintf("downgrade --feature metadata.version=%d", highest),
-			Risk:    Impossible,
+			Risk: Impossible,
 			Text: fmt.Sprintf("metadata.version %s %s, because that level changed the record format. "+
 				"Kafka responds with %q With --unsafe, Kafka responds with %q",
 				formatLevel(feature, level), limit, refusedSafe, refusedUnsafe),
-		})
+		}.running(changeVersionCommand("downgrade", highest)))
 	}
 
 	if c.report.hasFinding(func(f Finding) bool { return f.rule == dynamicQuorum }) {
 		steps = append(steps, Step{
-			Command: featuresTool + "downgrade --feature kraft.version=0",
-			Risk:    Impossible,
-			Text:    fmt.Sprintf("kraft.version cannot be downgraded. Kafka responds with %q", refusedKRaft),
-		})
+			Risk: Impossible,
+			Text: fmt.Sprintf("kraft.version cannot be downgraded. Kafka responds with %q", refusedKRaft),
+		}.running(featuresTool.With("downgrade", "--feature", "kraft.version=0")))
 	}
 	return steps
 }
@@ -139,18 +136,16 @@ func (c *checker) alternativeSteps() []Step {
 	}
 
 	restore := Step{
-		Command: "kraftctl restore BACKUP.tar.zst DIR",
-		Risk:    Loses,
+		Risk: Loses,
 		Text: "Alternatively, restore a pre-upgrade backup on all controllers. " +
 			"All metadata changes since the backup will be permanently lost.",
-	}
+	}.running(finding.NewCommand("kraftctl", "restore", "BACKUP.tar.zst", "DIR"))
 	rebuild := Step{
-		Command: "kraftctl export topics " + text.ShellQuote(c.dir) + " --output commands",
-		Risk:    Loses,
+		Risk: Loses,
 		Text: fmt.Sprintf("Alternatively, create a new cluster on Kafka %s, recreate the topics, configs, ACLs, "+
 			"quotas and users, and copy the data. "+
 			"The following command prints the commands that recreate the topics.", c.rel),
-	}
+	}.running(finding.NewCommand("kraftctl", "export", "topics", c.dir, "--output", "commands"))
 	return []Step{stay, restore, rebuild}
 }
 

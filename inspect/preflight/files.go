@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -59,7 +60,7 @@ func (c *checker) checkMetaProperties() error {
 	properties, err := metaprops.Parse(data)
 	if err != nil {
 		f := metaProperties.at(path, "cannot parse the file: %v", err)
-		f.Fix = "Run 'kraftctl info' on the directory to see what is wrong with meta.properties."
+		f.Fix = finding.Advice("Run 'kraftctl info' on the directory to see what is wrong with meta.properties.")
 		c.reportInvalidMetaProperties(f)
 		return nil
 	}
@@ -68,8 +69,8 @@ func (c *checker) checkMetaProperties() error {
 	if properties.NoNodeID {
 		f := metaProperties.at(path, "the file is corrupt; it has no node ID")
 		f.Log = []string{"Error: node ID not found in " + c.dir}
-		f.Fix = "Add version=1, cluster.id and node.id to meta.properties. " +
-			"If the file is empty, 'kraftctl ensure' can do this for you. The node's data is not affected."
+		f.Fix = finding.Advice("Add version=1, cluster.id and node.id to meta.properties. " +
+			"If the file is empty, 'kraftctl ensure' can do this for you. The node's data is not affected.")
 		c.reportInvalidMetaProperties(f)
 		return nil
 	}
@@ -91,7 +92,7 @@ func (c *checker) checkMetaPropertiesVersion(path string, properties metaprops.P
 		f := metaProperties.at(path,
 			"the file has version 0 (ZooKeeper mode), but Kafka %s requires version 1 in KRaft mode", c.rel)
 		f.Log = []string{"Expected version 1, but got version 0"}
-		f.Fix = "Use Kafka 3.4 or later, or format the directory with 'kraftctl format'."
+		f.Fix = finding.Advice("Use Kafka 3.4 or later, or format the directory with 'kraftctl format'.")
 		f.isAboutVersion = true
 		c.addFindings(f)
 		c.addFileUse(path, useMisread, version+" (ZooKeeper mode)")
@@ -126,7 +127,8 @@ func (c *checker) reportMissingMetaProperties(path string) {
 
 	f := notFormatted.at(path, "the file is missing, so Kafka treats the directory as unformatted")
 	f.Log = []string{noMetaPropertiesMessage.forRelease(c.rel)}
-	f.Fix = "If the directory is a copy, copy meta.properties too. Otherwise, run 'kraftctl format' to format it."
+	f.Fix = finding.Advice("If the directory is a copy, copy meta.properties too. Otherwise, " +
+		"run 'kraftctl format' to format it.")
 	c.addFindings(f)
 	c.addFileUse(path, useMissing, "the directory is not formatted")
 }

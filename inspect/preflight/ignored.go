@@ -10,6 +10,7 @@ import (
 	"fmt"
 
 	"github.com/kraftctl/kraftctl/inspect/load"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -76,7 +77,7 @@ func (c *checker) ignoredRecordsFinding(changes []image.Change) Finding {
 			"metadata.version %s and no other features", level)}
 	case !c.lacksMetadataVersion():
 		// If the log lacks a metadata.version, missingVersionFinding gives the advice instead.
-		f.Fix = waitForOwnSnapshot
+		f.Fix = finding.Advice(waitForOwnSnapshot)
 	}
 	return f
 }
@@ -97,9 +98,9 @@ func (c *checker) missingVersionFinding() Finding {
 
 	if requiresMetadataVersion.Contains(c.rel) {
 		f.Log = []string{noVersionMessage}
-		f.Fix = "The metadata log was created before Kafka 3.3, at metadata.version 1 (3.0-IV1). " +
-			"While the cluster runs Kafka 3.3 to 3.9, " +
-			"run '" + featuresTool + "upgrade --feature metadata.version=7', then wait for a snapshot."
+		f.Fix = finding.Fixf("The metadata log was created before Kafka 3.3, at metadata.version 1 (3.0-IV1). "+
+			"While the cluster runs Kafka 3.3 to 3.9, run '%s', then wait for a snapshot.",
+			featuresTool.With("upgrade", "--feature", "metadata.version=7"))
 	} else {
 		f.Effect = Note
 		f.Message += " and will assume level 1 (3.0-IV1)"
@@ -109,7 +110,7 @@ func (c *checker) missingVersionFinding() Finding {
 		f.Evidence = []string{
 			"the bootstrap snapshot sets metadata.version, but only Kafka 3.6 to 4.2 loads it from there",
 		}
-		f.Fix = waitForOwnSnapshot
+		f.Fix = finding.Advice(waitForOwnSnapshot)
 	}
 	return f
 }
@@ -145,7 +146,7 @@ func (c *checker) unreplicatedRecordsFinding() Finding {
 	}
 	f.Count = c.bootstrapSnapshotRecords
 	f.batchOffset = inSnapshot
-	f.Fix = "If the cluster has more than one node, format with 'kraftctl format --portable'."
+	f.Fix = finding.Advice("If the cluster has more than one node, format with 'kraftctl format --portable'.")
 
 	// A broker-only or controller-only node cannot form a cluster by itself.
 	hasSingleRole := c.node.IsBroker() != c.node.IsController()

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -35,7 +36,8 @@ func (s *scanner) checkMigrationState(r *metalog.Record, state int8) {
 		fmt.Sprintf("Kafka %s will ignore the migration and continue in KRaft mode", s.rel),
 		"the cluster will lose the brokers that are still in ZooKeeper mode, and you cannot roll back to ZooKeeper",
 	}
-	f.Fix = "Finish the ZooKeeper migration on Kafka 3.9 first. Run 'kraftctl migrate DIR' to see the remaining steps."
+	f.Fix = finding.Advice("Finish the ZooKeeper migration on Kafka 3.9 first. " +
+		"Run 'kraftctl migrate DIR' to see the remaining steps.")
 	s.addFinding(r, "ZkMigrationStateRecord", f)
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -90,9 +91,9 @@ func (c *checker) checkStaticVoters(path string) {
 	f := votersRefused.at(path, "the file lists voters %s, but controller.quorum.voters has %s",
 		text.IDList(recorded), text.IDList(configured))
 	f.Evidence = []string{"Kafka 3.7 and earlier requires the two lists to match"}
-	f.Fix = fmt.Sprintf("Do not change controller.quorum.voters or quorum-state yet, because the safe fix depends "+
-		"on the other controllers. To query them and get the fix, run 'kraftctl doctor %s --kafka-version %s' on "+
-		"the node's host.", text.ShellQuote(c.node.File), c.rel)
+	f.Fix = finding.Fixf("Do not change controller.quorum.voters or quorum-state yet, because the safe fix depends "+
+		"on the other controllers. To query them and get the fix, run '%s' on the node's host.",
+		finding.NewCommand("kraftctl", "doctor", c.node.File, "--kafka-version", c.rel.String()))
 	f.Log = []string{"is different from the voter set read from the state file"}
 	c.addFindings(f)
 }

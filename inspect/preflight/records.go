@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -135,6 +136,6 @@ func (s *scanner) checkDynamicQuorum(r *metalog.Record, typeName string) {
 	if decodesBeforeReplay.Contains(s.rel) {
 		f.Log = []string{"Next offset -1 must be greater than or equal to 0", noVotersMessage}
 	}
-	f.Fix = "Use Kafka 3.9 or later for this quorum, because kraft.version cannot be downgraded."
+	f.Fix = finding.Advice("Use Kafka 3.9 or later for this quorum, because kraft.version cannot be downgraded.")
 	s.addFinding(r, typeName, f)
 }

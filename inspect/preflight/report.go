@@ -114,6 +114,21 @@ type Step struct {
 	Command string `json:"command,omitempty"` // command line, or "" if there is nothing to run
 	Risk    string `json:"risk"`              // Safe, Loses or Impossible
 	Text    string `json:"text"`              // what to do and why, in complete sentences
+
+	// Commands holds the argument lists of Command, or of the commands in Text.
+	Commands []finding.Command `json:"fixCommands,omitempty"`
+}
+
+// stepForFix returns the step that follows the fix of a finding.
+func stepForFix(fix finding.Fix) Step {
+	return Step{Risk: Safe, Text: fix.Text, Commands: fix.Commands}
+}
+
+// running returns a copy of s with a command to run.
+func (s Step) running(command finding.Command) Step {
+	s.Command = command.String()
+	s.Commands = []finding.Command{command}
+	return s
 }
 
 // The values of [Step.Risk].
@@ -171,7 +186,7 @@ func (r *Report) Add(findings []finding.Finding) {
 			continue
 		}
 		r.Findings = slices.Insert(r.Findings, 0, Finding{Finding: f, Effect: Harms, Role: AnyRole})
-		r.Steps = slices.Insert(r.Steps, 0, Step{Risk: Safe, Text: f.Fix})
+		r.Steps = slices.Insert(r.Steps, 0, stepForFix(f.Fix))
 	}
 	_, r.Verdict = r.decisiveFinding()
 }

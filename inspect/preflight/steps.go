@@ -8,13 +8,22 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/inspect/load"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
+// placeholderConnection stands for the flags that connect a Kafka tool to the cluster.
+var placeholderConnection = []string{"--bootstrap-server", "HOST:PORT"}
+
 // featuresTool is the start of every kafka-features.sh command in a step.
-const featuresTool = "kafka-features.sh --bootstrap-server HOST:PORT "
+var featuresTool = finding.NewCommand("kafka-features.sh", placeholderConnection...)
+
+// changeVersionCommand returns the command that sets metadata.version to a level. direction is
+// "upgrade" or "downgrade".
+func changeVersionCommand(direction string, level int16) finding.Command {
+	return featuresTool.With(direction, "--feature", fmt.Sprintf("%s=%d", release.MetadataVersionFeature, level))
+}
 
 // planSteps returns the steps for the report's findings and verdict. The result is never nil.
 func (c *checker) planSteps() []Step {
@@ -41,22 +50,21 @@ func (c *checker) planSteps() []Step {
 func (c *checker) appendCommonSteps(steps []Step) []Step {
 	for _, f := range c.report.Findings {
 		// The general advice of a rule is too vague to be a step.
-		hasOwnFix := f.Fix != f.rule.Fix
+		hasOwnFix := f.Fix.Text != f.rule.Fix
 		if !hasOwnFix || f.Effect == Note {
 			continue
 		}
-		step := Step{Risk: Safe, Text: f.Fix}
-		if !slices.Contains(steps, step) {
-			steps = append(steps, step)
+		isListed := slices.ContainsFunc(steps, func(step Step) bool { return step.Text == f.Fix.Text })
+		if !isListed {
+			steps = append(steps, stepForFix(f.Fix))
 		}
 	}
 
 	if c.report.hasFinding(func(f Finding) bool { return f.Effect == Breaks }) {
 		steps = append(steps, Step{
-			Command: "kraftctl inspect verify " + text.ShellQuote(c.dir),
-			Risk:    Safe,
-			Text:    "Find out which records are lost and how Kafka will handle each damaged file at startup.",
-		})
+			Risk: Safe,
+			Text: "Find out which records are lost and how Kafka will handle each damaged file at startup.",
+		}.running(finding.NewCommand("kraftctl", "inspect", "verify", c.dir)))
 	}
 
 	advice := fmt.Sprintf("Run preflight again on the log directory of every node before you start Kafka %s.", c.rel)
@@ -74,15 +82,14 @@ func (c *checker) reformatSteps() []Step {
 		return nil
 	}
 
-	clusterID := text.ShellQuote(cmp.Or(c.report.ClusterID, "CLUSTER_ID"))
-	return []Step{{
-		Command: fmt.Sprintf("kraftctl format --portable --release-version %s -c server.properties -t %s",
-			c.rel, clusterID),
+	format := finding.NewCommand("kraftctl", "format", "--portable", "--release-version", c.rel.String(),
+		"-c", "server.properties", "-t", cmp.Or(c.report.ClusterID, "CLUSTER_ID"))
+	return []Step{Step{
 		Risk: Safe,
 		Text: fmt.Sprintf("The node has never run, so delete the files that formatting created and format the node "+
 			"again for Kafka %s. Keep your other flags (--standalone, --initial-controllers, "+
 			"--no-initial-controllers, --add-scram).", c.rel),
-	}}
+	}.running(format)}
 }
 
 // versionUpgradeSteps returns the steps for a metadata.version that is too low for the
@@ -96,12 +103,11 @@ func (c *checker) versionUpgradeSteps() []Step {
 	}
 
 	upgrade := Step{
-		Command: featuresTool + fmt.Sprintf("upgrade --feature metadata.version=%d", required),
-		Risk:    Safe,
+		Risk: Safe,
 		Text: fmt.Sprintf("Upgrade metadata.version while the cluster is still on Kafka 3.3 to 3.9. "+
 			"Kafka %s requires metadata.version %s or later, but the cluster is at %s.",
 			c.rel, formatLevel(feature, required), formatLevel(feature, level)),
-	}
+	}.running(changeVersionCommand("upgrade", required))
 	return []Step{
 		upgrade,
 		c.snapshotStep("includes the metadata.version upgrade"),
@@ -123,13 +129,12 @@ func (c *checker) obsoleteRecordSteps() []Step {
 		return f.phase == atBootstrap && f.Effect == Stops
 	})
 	if rejectsCheckpoint {
-		path := text.ShellQuote(c.checkpointPath())
+		path := c.checkpointPath()
 		steps = append(steps, Step{
-			Command: fmt.Sprintf("mv %s %s.old", path, path),
-			Risk:    Safe,
+			Risk: Safe,
 			Text: fmt.Sprintf("Rename bootstrap.checkpoint on every node while the node is stopped. "+
 				"The metadata log no longer needs the file, but Kafka %s reads it at every start.", c.rel),
-		})
+		}.running(finding.NewCommand("mv", path, path+".old")))
 	}
 	return steps
 }
@@ -187,6 +192,6 @@ func (c *checker) snapshotStep(condition string) Step {
 
 // recheckStep returns the step to run preflight again.
 func (c *checker) recheckStep(advice string) Step {
-	command := fmt.Sprintf("kraftctl preflight %s --kafka-version %s", text.ShellQuote(c.dir), c.rel)
-	return Step{Command: command, Risk: Safe, Text: advice}
+	command := finding.NewCommand("kraftctl", "preflight", c.dir, "--kafka-version", c.rel.String())
+	return Step{Risk: Safe, Text: advice}.running(command)
 }

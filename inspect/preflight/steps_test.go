@@ -436,7 +436,7 @@ func TestFindingsWithSameFixShareStep(t *testing.T) {
 	)
 	report := check(t, fsys, "3.7")
 	requireFindingCount(t, report, 2)
-	assertOnlyFix(t, report, report.Findings[1].Fix)
+	assertOnlyFix(t, report, report.Findings[1].Fix.Text)
 }
 
 func TestNoteHasNoStep(t *testing.T) {
@@ -452,7 +452,7 @@ func TestNoteHasNoStep(t *testing.T) {
 	report := check(t, fsys, "4.1", rejectedConfig)
 	assertVerdict(t, report, preflight.Fails)
 	requireFindingCount(t, report, 2)
-	assertOnlyFix(t, report, requireFinding(t, report, "configuration-refused").Fix)
+	assertOnlyFix(t, report, requireFinding(t, report, "configuration-refused").Fix.Text)
 
 	// No upgrades are suggested for a node that fails, and JSON must encode that as [].
 	if report.Upgrades == nil || len(report.Upgrades) > 0 {

@@ -228,8 +228,7 @@ func (r *Report) writeUpgradeAdvice(b *strings.Builder) {
 			text.Nodes("controller", first.BlockedBy), r.Release)
 	}
 	if first.Name == release.MetadataVersionFeature {
-		fmt.Fprintf(b, "  To upgrade metadata.version, run: %supgrade --feature metadata.version=%d\n",
-			featuresTool, first.To)
+		fmt.Fprintf(b, "  To upgrade metadata.version, run: %s\n", changeVersionCommand("upgrade", first.To))
 	}
 
 	for _, upgrade := range r.Upgrades {

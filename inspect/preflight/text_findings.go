@@ -31,7 +31,7 @@ func (r *Report) findingsSection() finding.Section {
 	explainedRules := map[string]bool{}
 	for _, f := range r.Findings {
 		shown := f.withDetails()
-		shown.Fix = ""
+		shown.Fix = finding.Fix{}
 
 		note := roleNotes[f.Rule]
 		if note != "" && f.Role == ControllerRole && !explainedRules[f.Rule] {

@@ -1,6 +1,7 @@
 package finding
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -17,8 +18,13 @@ type Command struct {
 	// Substitution completes the last of Args when the command runs.
 	Substitution *Substitution `json:"substitution,omitempty"`
 
-	// OutputFile is replaced with the standard output of the program.
-	OutputFile string `json:"outputFile,omitempty"`
+	// Loop runs the command line several times.
+	Loop *Loop `json:"loop,omitempty"`
+
+	// OutputFile receives the standard output of the program. Its content is replaced unless
+	// AppendsOutput is true.
+	OutputFile    string `json:"outputFile,omitempty"`
+	AppendsOutput bool   `json:"appendsOutput,omitempty"`
 
 	// At most one of these commands follows. Pipe reads the standard output of the program,
 	// and OnSuccess runs only if the program succeeds.
@@ -31,6 +37,13 @@ type Command struct {
 type Substitution struct {
 	Command
 	Suffix string `json:"suffix,omitempty"`
+}
+
+// Loop repeats a command line with each of Values in the place of Args[Index]. That argument
+// holds the name of the shell variable, such as "topic".
+type Loop struct {
+	Index  int      `json:"argumentIndex"`
+	Values []string `json:"argumentValues"`
 }
 
 // NewCommand returns the command that runs a program with the given arguments.
@@ -67,6 +80,11 @@ func (c Command) With(args ...string) Command {
 	return c.changeLast(func(last *Command) { last.Args = slices.Concat(last.Args, args) })
 }
 
+// WriteTo returns a copy of c in which the output of the last program replaces a file.
+func (c Command) WriteTo(file string) Command {
+	return c.changeLast(func(last *Command) { last.OutputFile = file })
+}
+
 // PipeTo returns a copy of c in which next reads the output of the last program.
 func (c Command) PipeTo(next Command) Command {
 	return c.changeLast(func(last *Command) { last.Pipe = &next })
@@ -85,6 +103,25 @@ func (c Command) changeLast(change func(last *Command)) Command {
 	return c
 }
 
+// mask returns a copy of c in which mask was applied to every argument and file name.
+func (c Command) mask(mask func(string) string) Command {
+	c.Args = text.FormatEach(c.Args, mask)
+	c.OutputFile = mask(c.OutputFile)
+	if s := c.Substitution; s != nil {
+		c.Substitution = &Substitution{Command: s.mask(mask), Suffix: mask(s.Suffix)}
+	}
+	if c.Loop != nil {
+		c.Loop = &Loop{Index: c.Loop.Index, Values: text.FormatEach(c.Loop.Values, mask)}
+	}
+	if c.Pipe != nil {
+		c.Pipe = new(c.Pipe.mask(mask))
+	}
+	if c.OnSuccess != nil {
+		c.OnSuccess = new(c.OnSuccess.mask(mask))
+	}
+	return c
+}
+
 // String returns the command line for bash or zsh. It has no line breaks or other control
 // characters, whatever the arguments contain.
 func (c Command) String() string {
@@ -92,7 +129,15 @@ func (c Command) String() string {
 	if last := len(words) - 1; c.Substitution != nil && last >= 0 {
 		words[last] = c.Substitution.appendTo(c.Args[last])
 	}
-	if c.OutputFile != "" {
+	isLoop := c.Loop != nil && c.Loop.Index >= 0 && c.Loop.Index < len(words)
+	if isLoop {
+		words[c.Loop.Index] = `"$` + c.Args[c.Loop.Index] + `"`
+	}
+
+	switch {
+	case c.AppendsOutput:
+		words = append(words, ">>", text.ShellQuote(c.OutputFile))
+	case c.OutputFile != "":
 		words = append(words, ">", text.ShellQuote(c.OutputFile))
 	}
 
@@ -102,7 +147,13 @@ func (c Command) String() string {
 	case c.OnSuccess != nil:
 		words = append(words, "&&", c.OnSuccess.String())
 	}
-	return strings.Join(words, " ")
+
+	line := strings.Join(words, " ")
+	if !isLoop {
+		return line
+	}
+	values := strings.Join(text.FormatEach(c.Loop.Values, text.ShellQuote), " ")
+	return fmt.Sprintf("for %s in %s; do %s; done", text.ShellQuote(c.Args[c.Loop.Index]), values, line)
 }
 
 // appendTo returns the shell word that consists of prefix and the substitution.

@@ -55,8 +55,7 @@ func TestPathsSurviveShell(t *testing.T) {
 		name = strings.ToValidUTF8(name, "") // some file systems reject other names
 		file := filepath.Join(dir, name)
 
-		write := finding.NewCommand("printf", "%s", name)
-		write.OutputFile = file
+		write := finding.NewCommand("printf", "%s", name).WriteTo(file)
 		label := finding.NewCommand("mv", file+".damaged", file+".")
 		label.Substitution = &finding.Substitution{Command: finding.NewCommand("echo", "1"), Suffix: name}
 		command := finding.Sequence(write, finding.Command{}, finding.MoveAside(file), label)
@@ -96,5 +95,29 @@ func TestFixListsNestedCommands(t *testing.T) {
 	var got finding.Fix
 	if err := json.Unmarshal(encoded, &got); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("the fix was decoded from %s as %#v (error: %v), want %#v", encoded, got, err, want)
+	}
+}
+
+func TestTopicsSurviveLoop(t *testing.T) {
+	command := finding.NewCommand("printf", `%s\0`, "topic").WriteTo("a b")
+	command.AppendsOutput = true
+	command.Loop = &finding.Loop{Index: 2, Values: hostileNames}
+
+	dir := t.TempDir()
+	runInShell(t, dir, command)
+	got, err := os.ReadFile(filepath.Join(dir, "a b"))
+	if want := strings.Join(hostileNames, "\x00") + "\x00"; err != nil || string(got) != want {
+		t.Errorf("%s wrote %q (error: %v), want %q", command, got, err, want)
+	}
+}
+
+func TestMaskHidesSecretsInQuotedArguments(t *testing.T) {
+	const secret = "it's"
+	command := finding.NewCommand("echo", secret).PipeTo(finding.NewCommand("grep", secret).WriteTo(secret))
+	fix := finding.Fixf("Replace %s: %s", secret, command).Mask(strings.NewReplacer(secret, "${env:P}").Replace)
+
+	const wantCommand = "echo '${env:P}' | grep '${env:P}' > '${env:P}'"
+	if want := "Replace ${env:P}: " + wantCommand; fix.Text != want || !fix.HasCommand(wantCommand) {
+		t.Errorf("Mask() = %q with the commands %s, want %q", fix, fix.Commands, want)
 	}
 }

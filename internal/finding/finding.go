@@ -154,7 +154,7 @@ type Finding struct {
 
 	// Why describes what happens if nothing is done, and Fix describes what to do.
 	Why string `json:"why"`
-	Fix string `json:"fix"`
+	Fix
 
 	// Edit fixes the finding automatically. It is nil if the fix needs a human decision.
 	Edit    *Edit  `json:"edit,omitempty"`
@@ -199,7 +199,21 @@ type Skipped struct {
 	// only a part of a node was skipped.
 	Kind string `json:"kind,omitempty"`
 
-	Fix string `json:"fix,omitempty"` // the next step, as a sentence
+	// These fields hold the parts of a [Fix] for the next step, if there is one.
+	Fix         string    `json:"fix,omitempty"`
+	FixCommands []Command `json:"fixCommands,omitempty"`
+}
+
+// WithFix returns a copy of s with fix as the next step.
+func (s Skipped) WithFix(fix Fix) Skipped {
+	s.Fix = fix.Text
+	s.FixCommands = fix.Commands
+	return s
+}
+
+// Duplicates reports whether s and other skip the same item for the same reason.
+func (s Skipped) Duplicates(other Skipped) bool {
+	return s.File == other.File && s.What == other.What && s.Because == other.Because
 }
 
 // IsNode reports whether s leaves a whole node unchecked; see [Skipped.Kind].

@@ -3,6 +3,7 @@ package finding
 import (
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // Fix tells the operator what to do about a finding. Create it with [Advice] or [Fixf], which
@@ -40,12 +41,12 @@ func Fixf(format string, args ...any) Fix {
 // String returns the advice as it is printed.
 func (f Fix) String() string { return f.Text }
 
-// IsZero reports whether there is no advice.
-func (f Fix) IsZero() bool { return f.Text == "" }
+// IsEmpty reports whether there is no advice.
+func (f Fix) IsEmpty() bool { return f.Text == "" }
 
 // Or returns f, or fallback if f has no advice.
 func (f Fix) Or(fallback Fix) Fix {
-	if f.IsZero() {
+	if f.IsEmpty() {
 		return fallback
 	}
 	return f
@@ -55,4 +56,47 @@ func (f Fix) Or(fallback Fix) Fix {
 func (f Fix) Append(format string, args ...any) Fix {
 	more := Fixf(format, args...)
 	return Fix{Text: f.Text + more.Text, Commands: slices.Concat(f.Commands, more.Commands)}
+}
+
+// HasCommand reports whether the fix includes a command line, alone or in a [Sequence].
+func (f Fix) HasCommand(line string) bool {
+	for _, command := range f.Commands {
+		for step := &command; step != nil; step = step.OnSuccess {
+			alone := *step
+			alone.OnSuccess = nil
+			if alone.String() == line {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// Rewrite returns a copy of f in which changeCommand was applied to each command, and changeText
+// to the text around the commands. A nil function leaves its part unchanged.
+func (f Fix) Rewrite(changeText func(string) string, changeCommand func(Command) Command) Fix {
+	if changeText == nil {
+		changeText = func(s string) string { return s }
+	}
+
+	var rewritten Fix
+	rest := f.Text
+	for _, command := range f.Commands {
+		before, after, found := strings.Cut(rest, command.String())
+		if !found {
+			continue // the format has reordered its arguments, so the command counts as text
+		}
+		if changeCommand != nil {
+			command = changeCommand(command)
+		}
+		rewritten = rewritten.Append("%s%s", changeText(before), command)
+		rest = after
+	}
+	return rewritten.Append("%s", changeText(rest))
+}
+
+// Mask returns a copy of f in which mask was applied to the text and to every argument. mask
+// sees the arguments before they are quoted, so that quoting cannot disguise a secret.
+func (f Fix) Mask(mask func(string) string) Fix {
+	return f.Rewrite(mask, func(command Command) Command { return command.mask(mask) })
 }

@@ -13,7 +13,7 @@ type Rule struct {
 	Severity Severity `json:"severity"` // the default, which a finding can override
 	What     string   `json:"what"`     // the situation, in complete sentences
 	Why      string   `json:"why"`      // the consequences
-	Fix      string   `json:"fix"`      // the remedy
+	Fix      string   `json:"fix"`      // the remedy in general, without a command to paste
 }
 
 // At returns a finding of the rule at place, with a formatted message. Severity, Why and
@@ -25,7 +25,7 @@ func (r *Rule) At(place Place, format string, args ...any) Finding {
 		Place:    place,
 		Message:  fmt.Sprintf(format, args...),
 		Why:      r.Why,
-		Fix:      r.Fix,
+		Fix:      Advice(r.Fix),
 	}
 }
 

@@ -47,8 +47,3 @@ func needsQuoting(r rune) bool {
 		return !strings.ContainsRune("%+,-./:=@_", r)
 	}
 }
-
-// MoveAsideCommand returns a shell command that renames a damaged file by appending ".damaged".
-func MoveAsideCommand(file string) string {
-	return "mv " + ShellQuote(file) + " " + ShellQuote(file+".damaged")
-}

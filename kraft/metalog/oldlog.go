@@ -7,12 +7,10 @@ package metalog
 import (
 	"path/filepath"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
-
-// timeLabel is the shell expression with which [MoveAsideCommand] labels an old log.
-const timeLabel = "$(date -u +%Y%m%dT%H%M%SZ)"
 
 // movedAsidePattern matches the names that [MoveAsideCommand] creates.
 var movedAsidePattern = text.LazyRegexp(`^` + PartitionDir + `\.\d{8}T\d{6}Z-stray`)
@@ -21,13 +19,14 @@ var movedAsidePattern = text.LazyRegexp(`^` + PartitionDir + `\.\d{8}T\d{6}Z-str
 // as __cluster_metadata-0.LABEL-stray. label must not contain dots or spaces. metadataVersion
 // is the cluster's level of metadata.version, or 0 if it is unknown.
 func OldLogName(label string, metadataVersion int16) string {
-	return PartitionDir + oldLogSuffix(label, metadataVersion)
+	return PartitionDir + "." + label + oldLogSuffix(metadataVersion)
 }
 
-func oldLogSuffix(label string, metadataVersion int16) string {
+// oldLogSuffix returns the part of an [OldLogName] that follows the label.
+func oldLogSuffix(metadataVersion int16) string {
 	// Kafka treats the directory as an inactive replica, and skips inactive replicas of the
 	// metadata log (kafka.log.LogManager.loadLogs; observed on 3.6.2 to 4.4.0).
-	suffix := "." + label + "-stray"
+	suffix := "-stray"
 
 	// An older broker cannot parse that name and fails to start, but skips a future replica
 	// of the metadata log (observed on 3.3.2, 3.5.2 and 3.6.0).
@@ -43,7 +42,12 @@ func oldLogSuffix(label string, metadataVersion int16) string {
 //
 // If the name is taken, -T makes mv fail instead of moving the log into the earlier copy. GNU
 // coreutils and BusyBox support that option.
-func MoveAsideCommand(logDir string, metadataVersion int16) string {
-	log := text.ShellQuote(filepath.Join(logDir, PartitionDir))
-	return "mv -T " + log + " " + log + oldLogSuffix(timeLabel, metadataVersion)
+func MoveAsideCommand(logDir string, metadataVersion int16) finding.Command {
+	log := filepath.Join(logDir, PartitionDir)
+	command := finding.NewCommand("mv", "-T", log, log+".")
+	command.Substitution = &finding.Substitution{
+		Command: finding.NewCommand("date", "-u", "+%Y%m%dT%H%M%SZ"),
+		Suffix:  oldLogSuffix(metadataVersion),
+	}
+	return command
 }

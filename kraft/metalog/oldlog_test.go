@@ -31,7 +31,7 @@ func TestMoveAsideCommandKeepsEarlierCopies(t *testing.T) {
 	}
 	const firstTime, secondTime = "20260131T120000Z", "20260131T120001Z"
 	logDir := filepath.Join(t.TempDir(), "it's a $dir")
-	command := metalog.MoveAsideCommand(logDir, release.LevelStray)
+	command := metalog.MoveAsideCommand(logDir, release.LevelStray).String()
 
 	// moveAt creates a log with one file, and runs the command at the given time.
 	moveAt := func(now, file string) error {
@@ -72,7 +72,7 @@ func TestFindSkipsLogThatWasMovedAside(t *testing.T) {
 	if err := os.CopyFS(logDir, files); err != nil {
 		t.Fatal(err)
 	}
-	command := metalog.MoveAsideCommand(logDir, release.LevelStray)
+	command := metalog.MoveAsideCommand(logDir, release.LevelStray).String()
 	if output, err := exec.Command("sh", "-c", command).CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v: %s", command, err, output)
 	}

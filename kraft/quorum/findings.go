@@ -74,7 +74,7 @@ func assessVoters(s *Status, origin Origin, place Place) []Finding {
 		}
 		f := laggingVoterFinding(s, voter, place)
 		if slices.Contains(removable, voter.ID) {
-			f.Fix += " " + origin.conditionalLeaveAdvice(voter.ID)
+			f.Fix = f.Fix.Append(" %s", origin.conditionalLeaveAdvice(voter.ID))
 		}
 		findings = append(findings, aboutNode(voter.ID, f))
 	}

@@ -3,8 +3,8 @@ package quorum
 import (
 	"fmt"
 	"slices"
-	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -12,9 +12,9 @@ import (
 // Origin describes how the user reaches a quorum, and what the platform that runs the
 // controllers reports about them. It determines the advice for a voter that is down.
 type Origin struct {
-	// Arguments are the shell-quoted command-line arguments that select this cluster. They
+	// Arguments are the command-line arguments that select this cluster. They
 	// are inserted into suggested commands. If they are empty, no command is suggested.
-	Arguments string `json:"arguments,omitempty"`
+	Arguments []string `json:"arguments,omitempty"`
 
 	// ScaledDown lists the voters whose Kubernetes pods were removed by a scale-down.
 	ScaledDown []int32 `json:"scaledDown,omitempty"`
@@ -34,7 +34,7 @@ func (o Origin) GoneVoters(s *Status) []int32 {
 // returns nil if 'kraftctl quorum leave' cannot be suggested, because the quorum is static
 // or the command's arguments are unknown.
 func (o Origin) removableVoters(s *Status) []int32 {
-	if !s.IsDynamic() || o.Arguments == "" {
+	if !s.IsDynamic() || len(o.Arguments) == 0 {
 		return nil
 	}
 	var ids []int32
@@ -50,10 +50,10 @@ func (o Origin) removableVoters(s *Status) []int32 {
 }
 
 // LeaveAdvice returns a sentence that ends with the commands that remove stopped voters
-// from the quorum. It returns "" if there is no reason to remove any voter.
-func (o Origin) LeaveAdvice(s *Status) string {
+// from the quorum. The fix is empty if there is no reason to remove any voter.
+func (o Origin) LeaveAdvice(s *Status) finding.Fix {
 	if gone := o.GoneVoters(s); len(gone) > 0 {
-		return fmt.Sprintf("If the scale-down of the StatefulSet is permanent, remove %s from the quorum: %s",
+		return finding.Fixf("If the scale-down of the StatefulSet is permanent, remove %s from the quorum: %s",
 			text.Nodes("voter", gone), o.leaveCommands(gone))
 	}
 
@@ -61,19 +61,18 @@ func (o Origin) LeaveAdvice(s *Status) string {
 	if removable := o.removableVoters(s); len(removable) > 0 {
 		return o.conditionalLeaveAdvice(removable[0])
 	}
-	return ""
+	return finding.Fix{}
 }
 
 // conditionalLeaveAdvice returns the advice for a voter that is down for an unknown reason.
-func (o Origin) conditionalLeaveAdvice(id int32) string {
-	return fmt.Sprintf("If controller %d was removed permanently, for example by a scale-down, run: %s",
+func (o Origin) conditionalLeaveAdvice(id int32) finding.Fix {
+	return finding.Fixf("If controller %d was removed permanently, for example by a scale-down, run: %s",
 		id, o.leaveCommands([]int32{id}))
 }
 
 // leaveCommands returns a shell command line that removes the voters one after another.
-func (o Origin) leaveCommands(ids []int32) string {
-	commands := text.FormatEach(ids, func(id int32) string {
-		return fmt.Sprintf("kraftctl quorum leave %s --node %d", o.Arguments, id)
-	})
-	return strings.Join(commands, " && ")
+func (o Origin) leaveCommands(ids []int32) finding.Command {
+	leave := finding.NewCommand("kraftctl", "quorum", "leave").With(o.Arguments...)
+	commands := sliceutil.Map(ids, func(id int32) finding.Command { return leave.With("--node", fmt.Sprint(id)) })
+	return finding.Sequence(commands...)
 }

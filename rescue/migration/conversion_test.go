@@ -77,7 +77,7 @@ func TestConversionAdvice(t *testing.T) {
 // conversionFix returns the fix for the first broker that still runs in ZooKeeper mode.
 func conversionFix(t *testing.T, report *migration.Report) string {
 	t.Helper()
-	return requireFinding(t, report.Blockers, "broker-on-zookeeper").Fix
+	return requireFinding(t, report.Blockers, "broker-on-zookeeper").Fix.Text
 }
 
 // Without a configuration, ACLs in the log show that the broker needs an authorizer.
@@ -183,7 +183,7 @@ func TestMissingMigrationSettingsWithoutControllerConfig(t *testing.T) {
 // preparationFix returns the fix for the first broker that lacks the migration settings.
 func preparationFix(t *testing.T, report *migration.Report) string {
 	t.Helper()
-	return requireFinding(t, report.Blockers, "broker-not-prepared").Fix
+	return requireFinding(t, report.Blockers, "broker-not-prepared").Fix.Text
 }
 
 // A restart is advised only if the broker can register with its current configuration.
@@ -205,7 +205,7 @@ func TestAdviceForUnregisteredBroker(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			report := examineLog(t, atStage(t, migration.PreMigration), configSpec{migratingBroker, test.addedLine})
-			assertPrefix(t, requireFinding(t, report.Blockers, "broker-not-registered").Fix, test.wantPrefix)
+			assertPrefix(t, requireFinding(t, report.Blockers, "broker-not-registered").Fix.Text, test.wantPrefix)
 		})
 	}
 }
@@ -239,7 +239,7 @@ func TestAdviceForUnreadyController(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			l := newLog(t).metadataVersion(level39).state(statePreMigration).unreadyController(controllerID)
 			report := examineLog(t, l, test.configs...)
-			assertEqual(t, "fix", requireFinding(t, report.Blockers, "controller-not-ready").Fix, test.want)
+			assertEqual(t, "fix", requireFinding(t, report.Blockers, "controller-not-ready").Fix.Text, test.want)
 		})
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
+	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
 	"github.com/kraftctl/kraftctl/internal/testkit/golden"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -226,13 +227,16 @@ func assertNodeIDs(t *testing.T, findings []finding.Finding, want ...int32) {
 func assertActionable(t *testing.T, report *migration.Report) {
 	t.Helper()
 	for _, f := range slices.Concat(report.Blockers, report.Warnings, report.Kafka4.Obstacles) {
-		required := map[string]string{"rule": f.Rule, "message": f.Message, "fix": f.Fix, "location": f.Place.String()}
+		fixes.Check(t, f)
+		required := map[string]string{
+			"rule": f.Rule, "message": f.Message, "fix": f.Fix.Text, "location": f.Place.String(),
+		}
 		for field, value := range required {
 			if value == "" {
 				t.Errorf("finding has no %s: %+v", field, f)
 			}
 		}
-		assertOmits(t, f.Message+f.Fix, corpusEncoderSecret)
+		assertOmits(t, f.Message+f.Fix.Text, corpusEncoderSecret)
 	}
 }
 

@@ -17,7 +17,7 @@ func TestBrokerAndControllerWithSameID(t *testing.T) {
 
 	t.Run("controller has the broker's ID", func(t *testing.T) {
 		report := examineLog(t, l, configSpec{migratingController, "node.id=1"}, configSpec{migratingBroker})
-		fix := requireFinding(t, report.Blockers, "broker-on-zookeeper").Fix
+		fix := requireFinding(t, report.Blockers, "broker-on-zookeeper").Fix.Text
 		assertContains(t, fix, "(broker1.stage2-migrating.properties:1)")
 	})
 

@@ -66,8 +66,8 @@ func (f *facts) findMetadataObstacles() ([]finding.Finding, error) {
 		if obstacle.File == "" {
 			obstacle.File = f.logPlace().File
 		}
-		if obstacle.Fix == "" {
-			obstacle.Fix = "run 'kraftctl preflight --kafka-version 4.0' for details"
+		if obstacle.Fix.IsEmpty() {
+			obstacle.Fix = finding.Advice("run 'kraftctl preflight --kafka-version 4.0' for details")
 		}
 		obstacles = append(obstacles, obstacle)
 	}

@@ -48,7 +48,7 @@ func (v violation) hasNode() bool {
 func (v violation) toFinding(newFinding findingConstructor, severity finding.Severity) finding.Finding {
 	result := newFinding(v.place, "%s", v.message)
 	result.Severity = severity
-	result.Fix = v.fix
+	result.Fix = finding.Advice(v.fix)
 	if v.evidence != "" {
 		result.Evidence = []string{v.evidence}
 	}

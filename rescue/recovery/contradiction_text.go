@@ -43,7 +43,7 @@ func (p *Plan) refuseNewerLog(machine *Machine) *fault.Error {
 			"new topics, users and ACLs.",
 		"To give up those changes instead, stop Kafka on this node, move its metadata log aside, and run this " +
 			"command again. To move the log, run: " +
-			metalog.MoveAsideCommand(node.MetadataLogDir, p.metadataVersion()),
+			metalog.MoveAsideCommand(node.MetadataLogDir, p.metadataVersion()).String(),
 	}
 	return refusal
 }

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/source/transport"
 )
 
@@ -55,8 +55,8 @@ func (c *Client) commandLine(namespace string, args ...string) []string {
 }
 
 // ShellCommand returns a kubectl command for the user to paste into a shell.
-func (c *Client) ShellCommand(namespace string, args ...string) string {
-	return strings.Join(text.FormatEach(c.commandLine(namespace, args...), text.ShellQuote), " ")
+func (c *Client) ShellCommand(namespace string, args ...string) finding.Command {
+	return finding.Command{Args: c.commandLine(namespace, args...)}
 }
 
 // stream runs kubectl until it exits or ctx ends. args starts with a verb such as "get", and
@@ -74,7 +74,8 @@ func (c *Client) stream(ctx context.Context, namespace string, args []string, st
 	case err == nil:
 		return nil
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return fault.New(fault.Failure, "check the connection with '"+c.ShellCommand(namespace, "get", "pods")+"'",
+		return fault.New(fault.Failure,
+			"check the connection with '"+c.ShellCommand(namespace, "get", "pods").String()+"'",
 			"'kubectl %s' timed out", verb)
 	case ctx.Err() != nil:
 		return ctx.Err()

@@ -77,5 +77,5 @@ func (w *Workload) resolveDeadlineVariable(c *container, name string) (value, ex
 // expireCommand returns the kubectl command that sets a key of a ConfigMap to pastDeadline.
 func (w *Workload) expireCommand(configMapName, key string) string {
 	patch := fmt.Sprintf(`{"data":{%q:%q}}`, key, pastDeadline)
-	return w.client.ShellCommand(w.Address.Namespace, "patch", "configmap", configMapName, "--patch", patch)
+	return w.client.ShellCommand(w.Address.Namespace, "patch", "configmap", configMapName, "--patch", patch).String()
 }

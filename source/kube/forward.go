@@ -229,7 +229,7 @@ func (c *Client) portForwardCommand(ctx context.Context, target podPort) *exec.C
 // local port.
 func (f *Forwarder) explainExit(target podPort, stderr string, wasListening bool) *remote.TunnelError {
 	serverDown := func(format string, args ...any) *remote.TunnelError {
-		hint := "check the pods with '" + f.client.ShellCommand(target.namespace, "get", "pods") + "'"
+		hint := "check the pods with '" + f.client.ShellCommand(target.namespace, "get", "pods").String() + "'"
 		return &remote.TunnelError{Reason: fault.New(fault.Failure, hint, format, args...), ServerIsDown: true}
 	}
 	reported := &commandError{verb: "port-forward", namespace: target.namespace, stderr: stderr}
@@ -256,7 +256,7 @@ func (f *Forwarder) explainExit(target podPort, stderr string, wasListening bool
 		message, hint, kind := reported.explain()
 		if hint == "" {
 			hint = "test the port-forward without kraftctl: " + f.client.ShellCommand(target.namespace,
-				"port-forward", "pod/"+target.pod, ":"+strconv.Itoa(target.port))
+				"port-forward", "pod/"+target.pod, ":"+strconv.Itoa(target.port)).String()
 		}
 		reason := fault.New(kind, hint, "cannot open a port-forward to pod %s: %s", target.pod, message)
 		return &remote.TunnelError{Reason: reason}

@@ -265,6 +265,6 @@ func (c *Client) deletePods(ctx context.Context, namespace string, names []strin
 			break
 		}
 	}
-	return fault.New(fault.Failure, "run '"+c.ShellCommand(namespace, deleteArgs...)+"'",
+	return fault.New(fault.Failure, "run '"+c.ShellCommand(namespace, deleteArgs...).String()+"'",
 		"cannot delete the temporary pod %s: %s", text.And(names), err.Error())
 }

@@ -80,7 +80,7 @@ func (c *Client) notFoundError(address Address) error {
 		wanted = "pod"
 	}
 	return fault.New(fault.Usage,
-		"list the names with '"+c.ShellCommand(address.Namespace, "get", "statefulsets,pods")+"'",
+		"list the names with '"+c.ShellCommand(address.Namespace, "get", "statefulsets,pods").String()+"'",
 		"no %s named %s was found in namespace %s", wanted, address.Name, address.Namespace)
 }
 
@@ -201,7 +201,7 @@ func (w *Workload) ReplicasToInclude(member *Member) int {
 // ScaleCommand returns the command that sets the replica count of a StatefulSet.
 func (w *Workload) ScaleCommand(replicas int) string {
 	return w.client.ShellCommand(w.Address.Namespace,
-		"scale", "statefulset", w.Address.Name, "--replicas="+strconv.Itoa(replicas))
+		"scale", "statefulset", w.Address.Name, "--replicas="+strconv.Itoa(replicas)).String()
 }
 
 // ClusterFlags returns the flags with which kraftctl reaches the workload's Kubernetes cluster.

@@ -2,6 +2,8 @@
 // them, and the checks read them without depending on kubectl.
 package podstatus
 
+import "github.com/kraftctl/kraftctl/internal/finding"
+
 // Status is what Kubernetes reports about the pod of one node. It contains no secrets.
 type Status struct {
 	Name    string `json:"name"`
@@ -38,8 +40,8 @@ type Status struct {
 
 	// LogCommand prints the container's log, and DescribeCommand the events of the pod or, if
 	// it does not exist, of its StatefulSet.
-	LogCommand      string `json:"logCommand,omitempty"`
-	DescribeCommand string `json:"describeCommand,omitempty"`
+	LogCommand      finding.Command `json:"logCommand,omitzero"`
+	DescribeCommand finding.Command `json:"describeCommand,omitzero"`
 }
 
 // State summarizes the status of a pod and its containers.

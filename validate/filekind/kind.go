@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/validate/render"
 )
 
@@ -19,7 +20,18 @@ import (
 type Kind struct {
 	Noun   string // singular; the plural adds an s
 	Reason string // why no node was checked
-	Fix    string // the next step, as a sentence; FILE stands for the path of the file
+	Fix    string // the next step, as a sentence; it has the verb %s if command is set
+
+	// command returns the command in Fix for a file. It is nil if there is none.
+	command func(file string) finding.Command
+}
+
+// FixFor returns the next step for a file of this kind.
+func (k *Kind) FixFor(file string) finding.Fix {
+	if k.command == nil {
+		return finding.Advice(k.Fix)
+	}
+	return finding.Fixf(k.Fix, k.command(render.Argument(file)))
 }
 
 // Fixes and reasons that several kinds share.
@@ -88,9 +100,10 @@ var (
 		Fix:    "Also pass the Compose file whose env_file refers to this environment file.",
 	}
 	Config = &Kind{
-		Noun:   "configuration file",
-		Reason: "the file name does not end in .properties",
-		Fix:    "If the file is a Kafka properties file that is used as is, run 'kraftctl validate FILE'.",
+		Noun:    "configuration file",
+		Reason:  "the file name does not end in .properties",
+		Fix:     "If the file is a Kafka properties file that is used as is, run '%s'.",
+		command: func(file string) finding.Command { return finding.NewCommand("kraftctl", "validate", file) },
 	}
 	Template = &Kind{
 		Noun:   "template",
@@ -100,8 +113,11 @@ var (
 	HelmValues = &Kind{
 		Noun:   "Helm values file",
 		Reason: "the chart generates the configuration",
-		Fix: "For Bitnami's chart, run: helm template " + render.BitnamiChart +
-			" --values FILE | kraftctl validate -",
+		Fix:    "For Bitnami's chart, run: %s",
+		command: func(file string) finding.Command {
+			return finding.NewCommand("helm", "template", render.BitnamiChart, "--values", file).
+				PipeTo(finding.NewCommand("kraftctl", "validate", "-"))
+		},
 	}
 	Operator = &Kind{
 		Noun:   "operator manifest",

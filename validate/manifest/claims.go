@@ -176,6 +176,6 @@ func ownedByRootFault(dataMount mount, user int, likelihood Likelihood) finding.
 		Key:      "log.dirs",
 		Place:    dataMount.place,
 		Message:  fmt.Sprintf("a new volume for log.dirs %s owned by root, but Kafka runs as user %d", verb, user),
-		Fix:      fmt.Sprintf("Set securityContext.fsGroup: %d in the pod's spec to make the volume writable.", user),
+		Fix:      finding.Fixf("Set securityContext.fsGroup: %d in the pod's spec to make the volume writable.", user),
 	}
 }

@@ -239,7 +239,7 @@ func (c *container) healthFault(message, fix string) finding.Finding {
 		Key:     "healthcheck",
 		Place:   c.health.place,
 		Message: message,
-		Fix:     fix,
+		Fix:     finding.Advice(fix),
 	}
 }
 

@@ -5,7 +5,6 @@ package manifest
 // the files below /var/lib/kafka/data go to an anonymous volume instead of the claim.
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -78,7 +77,7 @@ func (c *container) hiddenMountFault(dir, consequence string) finding.Finding {
 		Place:   m.place,
 		Message: describeHiddenMount(imageVolume, m.target),
 		Why:     assumption + consequence,
-		Fix: fmt.Sprintf("Mount your volume at %s, with 'subPath: %s'. "+
+		Fix: finding.Fixf("Mount your volume at %s, with 'subPath: %s'. "+
 			"This change recreates running pods, so back up their data first and restore it afterward.",
 			imageVolume, subPath),
 	}

@@ -108,7 +108,8 @@ const (
 
 // addFault records a problem of the container under the given rule ID.
 func (n *Node) addFault(rule, key string, at finding.Place, message, fix string) {
-	n.Faults = append(n.Faults, finding.Finding{Rule: rule, Key: key, Place: at, Message: message, Fix: fix})
+	n.Faults = append(n.Faults,
+		finding.Finding{Rule: rule, Key: key, Place: at, Message: message, Fix: finding.Advice(fix)})
 }
 
 // effectiveRelease returns the node's release, or the newest release if that is unknown.

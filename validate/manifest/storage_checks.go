@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -117,13 +118,14 @@ func (c *container) reportBindMountOwner(m mount, owner int) {
 	}
 	message := fmt.Sprintf("the log.dirs mount %s %s, but the image runs as user %d", m.source, ownership, user)
 
-	fix := fmt.Sprintf("Run mkdir -p %s; sudo chown %d %[1]s before the first start, or use a named volume.",
-		text.ShellQuote(m.source), user)
+	fix := finding.Fixf("Run %s; %s before the first start, or use a named volume.",
+		finding.NewCommand("mkdir", "-p", m.source), finding.NewCommand("sudo", "chown", fmt.Sprint(user), m.source))
 	if name := path.Base(path.Clean(m.source)); name == "." || name == ".." {
 		// The mount is the project directory or a parent, whose owner must not change.
-		fix = fmt.Sprintf("Mount a dedicated directory owned by user %d, or use a named volume.", user)
+		fix = finding.Fixf("Mount a dedicated directory owned by user %d, or use a named volume.", user)
 	}
-	c.addFault(BindMountOwner, "log.dirs", m.place, message, fix)
+	fault := finding.Finding{Rule: BindMountOwner, Key: "log.dirs", Place: m.place, Message: message, Fix: fix}
+	c.Faults = append(c.Faults, fault)
 }
 
 // checkRollingUpdate reports a Deployment whose updates hang. By default, Kubernetes stops

@@ -5,6 +5,7 @@ import (
 	"path"
 	"path/filepath"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -92,10 +93,11 @@ func (j *Job) Failure(stderr []byte) *Problem {
 	case j.hasDependencies && bytes.Contains(stderr, []byte("missing in charts/ directory")):
 		return &Problem{
 			Reason: "the chart's dependencies are missing, and kraftctl does not download them",
-			Next:   "first run: helm dependency update " + Argument(j.Dir()),
+			Next: finding.Fixf("First run: %s",
+				finding.NewCommand("helm", "dependency", "update", Argument(j.Dir()))),
 		}
 	case j.Tool == Helm && bytes.Contains(stderr, []byte("unknown flag: --skip-schema-validation")):
-		return &Problem{Reason: "this version of helm is too old", Next: "install Helm 3.16 or later"}
+		return &Problem{Reason: "this version of helm is too old", Next: finding.Advice("Install Helm 3.16 or later")}
 	}
 
 	reason := string(j.Tool) + " failed"

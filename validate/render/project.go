@@ -16,6 +16,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -62,12 +63,12 @@ func (p Project) Noun() string {
 
 // Command returns the shell command with which a user renders the project.
 // values are the paths of values files, which apply only to a chart.
-func (p Project) Command(values []string) string {
+func (p Project) Command(values []string) finding.Command {
 	if p.usesHelm {
-		return "kustomize build --enable-helm " + Argument(p.Dir())
+		return finding.NewCommand("kustomize", "build", "--enable-helm", Argument(p.Dir()))
 	}
 	if p.Tool == Kustomize {
-		return "kustomize build " + Argument(p.Dir())
+		return finding.NewCommand("kustomize", "build", Argument(p.Dir()))
 	}
 
 	// Without the prefix, Helm can mistake DIR/NAME for a chart in a repository.
@@ -75,25 +76,25 @@ func (p Project) Command(values []string) string {
 	if !path.IsAbs(dir) && !strings.HasPrefix(dir, ".") {
 		dir = "./" + dir
 	}
-	command := "helm template " + Argument(dir)
+	command := finding.NewCommand("helm", "template", Argument(dir))
 	for _, name := range values {
-		command += " --values " + Argument(name)
+		command = command.With("--values", Argument(name))
 	}
 	return command
 }
 
-// Argument quotes a path for a shell, so that it cannot be mistaken for an option.
+// Argument returns a path in a form that cannot be mistaken for an option.
 func Argument(name string) string {
 	if strings.HasPrefix(name, "-") {
-		name = "./" + name
+		return "./" + name
 	}
-	return text.ShellQuote(name)
+	return name
 }
 
 // A Problem is the reason why a project was not rendered.
 type Problem struct {
 	Reason string
-	Next   string // what the user can do; empty if the user must run the tool manually
+	Next   finding.Fix // what the user can do; empty if the user must run the tool manually
 }
 
 func (p *Problem) Error() string { return p.Reason }

@@ -189,7 +189,7 @@ func (r *Request) lint(files []File) error {
 		}
 		hint, hasFlagHint := flagHints[f.Rule]
 		if !hasFlagHint {
-			hint = f.Fix
+			hint = f.Fix.Text
 		}
 		return fault.New(fault.Usage, hint, "%s", f.MessageWithEvidence())
 	}

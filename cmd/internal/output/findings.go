@@ -120,8 +120,7 @@ func (t *textReport) writeFinding(f finding.Finding, otherPositions []string) {
 	}
 	for _, change := range f.Changes {
 		t.printf("  %s %s %s\n", t.dim("possibly related change:"), plain(change.Time), plain(change.Text))
-		isPartOfFix := strings.Contains(f.Fix, change.Revert)
-		if change.Revert != "" && !isPartOfFix {
+		if change.Revert != "" && !f.Fix.HasCommand(change.Revert) {
 			t.printf("    %s %s\n", t.dim("revert that change only if it was a mistake:"), plain(change.Revert))
 		}
 	}
@@ -129,8 +128,8 @@ func (t *textReport) writeFinding(f finding.Finding, otherPositions []string) {
 	if f.Why != "" {
 		t.printf("  %s %s\n", t.dim("why:"), plain(f.Why))
 	}
-	if f.Fix != "" {
-		t.printf("  %s %s\n", t.dim("fix:"), plain(f.Fix))
+	if !f.Fix.IsEmpty() {
+		t.printf("  %s %s\n", t.dim("fix:"), plain(f.Fix.Text))
 	}
 	t.b.WriteByte('\n')
 }

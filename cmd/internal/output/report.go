@@ -95,8 +95,8 @@ func fullMessage(f finding.Finding) string {
 	if f.Why != "" {
 		lines = append(lines, "why: "+f.Why)
 	}
-	if f.Fix != "" {
-		lines = append(lines, "fix: "+f.Fix)
+	if !f.Fix.IsEmpty() {
+		lines = append(lines, "fix: "+f.Fix.Text)
 	}
 	return strings.Join(lines, "\n")
 }

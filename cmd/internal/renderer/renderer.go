@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/validate/render"
 )
 
@@ -89,7 +90,7 @@ func (c command) run(ctx context.Context, job *render.Job, timeout time.Duration
 		return nil, &render.Problem{
 			Reason: "other users can write to the files, so kraftctl ran " + c.program +
 				" as an unprivileged user, and permission was denied",
-			Next: "run kraftctl as the owner of the files",
+			Next: finding.Advice("Run kraftctl as the owner of the files"),
 		}
 	case err != nil:
 		return nil, err
@@ -115,7 +116,7 @@ func findProgram(tool render.Tool) (program, subcommand string, err error) {
 	}
 	return "", "", &render.Problem{
 		Reason: string(tool) + " was not found in PATH",
-		Next:   "install " + string(tool) + " and run the command again",
+		Next:   finding.Fixf("Install %s and run the command again", tool),
 	}
 }
 

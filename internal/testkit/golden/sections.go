@@ -22,7 +22,7 @@ func Sections(sections []finding.Section) string {
 			if f.Why != "" {
 				fmt.Fprintf(&b, "  why: %s\n", f.Why)
 			}
-			if f.Fix != "" {
+			if !f.Fix.IsEmpty() {
 				fmt.Fprintf(&b, "  fix: %s\n", f.Fix)
 			}
 		}

@@ -271,7 +271,7 @@ func (r *rollingRestart) selectNext(cluster *impact.Cluster) *impact.Next {
 func (r *rollingRestart) adviseOnVoters(next *impact.Next, status *quorum.Status) {
 	r.scaleDownAdvice = ""
 	origin := r.app.Opener.OriginOf(r.address, status)
-	advice := origin.LeaveAdvice(status)
+	advice := origin.LeaveAdvice(status).Text
 	if advice == "" || next.Done || len(next.Nodes) > 0 {
 		return
 	}

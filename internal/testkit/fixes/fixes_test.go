@@ -1,0 +1,108 @@
+package fixes_test
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
+)
+
+func TestFindCommand(t *testing.T) {
+	tests := map[string]bool{
+		"Rename the file: mv a a.damaged":                        true,
+		"kraftctl quorum join -c %s":                             true,
+		"Run mkdir -p data before the first start.":              true,
+		"Wait until 'kraftctl quorum status -c %s' lists it.":    true,
+		"Delete the config: kafka-configs.sh --alter":            true,
+		"Rename the file: %s":                                    false,
+		"Run 'kraftctl doctor' again, or see 'kraftctl --help'.": false,
+		"Use kafka-configs.sh to restore the previous value.":    false,
+		"Run kraftctl again as the owner of the files.":          false,
+	}
+	for sentence, want := range tests {
+		if got := fixes.FindCommand(sentence); (got != "") != want {
+			t.Errorf("FindCommand(%q) = %q, want a command: %t", sentence, got, want)
+		}
+	}
+}
+
+// packagesWithFixes are the directories whose packages create findings.
+var packagesWithFixes = []string{
+	"check", "ensure", "inspect/copies", "inspect/preflight", "kraft/quorum", "rescue/migration", "validate",
+}
+
+// TestSourceHasNoCommandsInSentences also covers the fixes that no scenario reaches.
+func TestSourceHasNoCommandsInSentences(t *testing.T) {
+	for _, dir := range packagesWithFixes {
+		err := filepath.WalkDir(filepath.Join("..", "..", "..", dir),
+			func(path string, _ fs.DirEntry, err error) error {
+				// The scaffold writes scripts, not fixes.
+				isProductCode := strings.HasSuffix(path, ".go") && !strings.HasSuffix(path, "_test.go")
+				if err == nil && isProductCode && filepath.Base(filepath.Dir(path)) != "scaffold" {
+					checkSourceFile(t, path)
+				}
+				return err
+			})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func checkSourceFile(t *testing.T, path string) {
+	t.Helper()
+	files := token.NewFileSet()
+	file, err := parser.ParseFile(files, path, nil, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	ast.Inspect(file, func(node ast.Node) bool {
+		if selector, ok := node.(*ast.SelectorExpr); ok && selector.Sel.Name == "ShellQuote" {
+			t.Errorf("%s quotes for the shell; use a finding.Command", files.Position(node.Pos()))
+		}
+		if command := fixes.FindCommand(formatOf(sentenceIn(node))); command != "" {
+			t.Errorf("%s has %q in the sentence of a fix; pass a finding.Command to finding.Fixf",
+				files.Position(node.Pos()), command)
+		}
+		return true
+	})
+}
+
+// sentenceIn returns the expression for the sentence if node creates a fix, and otherwise nil.
+func sentenceIn(node ast.Node) ast.Expr {
+	switch node := node.(type) {
+	case *ast.CallExpr:
+		function, ok := node.Fun.(*ast.SelectorExpr)
+		constructors := []string{"Advice", "Fixf", "Append", "advise"}
+		if ok && len(node.Args) > 0 && slices.Contains(constructors, function.Sel.Name) {
+			return node.Args[0]
+		}
+	case *ast.KeyValueExpr:
+		if strings.EqualFold(types.ExprString(node.Key), "fix") {
+			return node.Value
+		}
+	}
+	return nil
+}
+
+// formatOf returns the value of a concatenation of strings, with %s for each unknown part.
+func formatOf(expression ast.Expr) string {
+	switch expression := expression.(type) {
+	case *ast.BinaryExpr:
+		return formatOf(expression.X) + formatOf(expression.Y)
+	case *ast.BasicLit:
+		if value, err := strconv.Unquote(expression.Value); err == nil {
+			return value
+		}
+	}
+	return "%s"
+}
