@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/source/transport"
 )
@@ -25,14 +24,13 @@ type Hosts struct {
 
 // InheritedHostFlags returns the flags to append to a command that kraftctl suggests to the
 // user. If KRAFTCTL_REMOTE_COMMAND is in effect, the result passes its value as a flag, because
-// the variable may have been set for only the current command. The result is empty or starts
-// with a space.
-func (o *Opener) InheritedHostFlags() string {
+// the variable may have been set for only the current command.
+func (o *Opener) InheritedHostFlags() []string {
 	command, _ := o.env.LookupEnv(remoteCommandVariable)
 	if o.Hosts.Command != "" || command == "" {
-		return ""
+		return nil
 	}
-	return " --remote-command " + text.ShellQuote(command)
+	return []string{"--remote-command", command}
 }
 
 // transportOptions returns the options for running kraftctl over SSH. Flags take precedence

@@ -21,7 +21,20 @@ type Next struct {
 	Done   bool    `json:"done"` // all nodes have restarted
 	Reason string  `json:"reason"`
 	Report *Report `json:"impact,omitempty"` // the impact until Nodes are back
+
+	advice advice
+	name   string // what to restart, such as "node 1 (broker)"; set only for restartNow
 }
+
+// advice is the kind of a [Next].
+type advice int
+
+const (
+	restartNow advice = iota
+	finished
+	waitForCluster
+	stopRestarting
+)
 
 // The prefixes of a [Next.Reason] that allows no restart.
 const (
@@ -31,7 +44,14 @@ const (
 
 // Wait returns the decision that no node may restart yet, for the given reason.
 func Wait(reason string) *Next {
-	return &Next{Version: jsonVersion, Nodes: []int32{}, Reason: waitPrefix + reason}
+	return &Next{Version: jsonVersion, Nodes: []int32{}, Reason: waitPrefix + reason, advice: waitForCluster}
+}
+
+// stop returns the decision that the rolling restart cannot continue. report may be nil.
+func stop(reason string, report *Report) *Next {
+	return &Next{
+		Version: jsonVersion, Nodes: []int32{}, Reason: stopPrefix + reason, Report: report, advice: stopRestarting,
+	}
 }
 
 // Loss reports whether restarting n.Nodes affects availability or can lose records. It also
@@ -54,7 +74,7 @@ func (n *Next) StopOnImpact() *Next {
 	case n.Report.AssumesMinISR():
 		reason := fmt.Sprintf("restarting %s could block writes, because the brokers' %s is unknown",
 			text.Nodes("node", n.Nodes), MinISR)
-		return &Next{Version: jsonVersion, Nodes: []int32{}, Reason: stopPrefix + reason, Report: n.Report}
+		return stop(reason, n.Report)
 	default:
 		return n
 	}
@@ -63,12 +83,12 @@ func (n *Next) StopOnImpact() *Next {
 	reason := fmt.Sprintf("restarting %s %s affect availability, and no other node that still needs a restart is "+
 		"safer: %s",
 		text.Nodes("node", n.Nodes), verb, impact)
-	return &Next{Version: jsonVersion, Nodes: []int32{}, Reason: stopPrefix + reason, Report: n.Report}
+	return stop(reason, n.Report)
 }
 
 // IsStopped reports whether n allows no restart for a reason that waiting does not resolve.
 func (n *Next) IsStopped() bool {
-	return strings.HasPrefix(n.Reason, stopPrefix)
+	return n.advice == stopRestarting
 }
 
 // StopIfUntracked returns a decision to stop if a rolling restart could never finish, because
@@ -89,7 +109,7 @@ func (c *Cluster) StopIfUntracked(skipped []int32) *Next {
 		"metadata.version 3.7-IV0. Restart each dedicated controller yourself, and wait until 'kraftctl quorum "+
 		"status' succeeds before you restart the next. Then pass --skip %s to restart the other nodes",
 		text.Nodes("controller", untracked), strings.Join(text.Strings(dedicated), ","))
-	return &Next{Version: jsonVersion, Nodes: []int32{}, Reason: stopPrefix + reason}
+	return stop(reason, nil)
 }
 
 // Next returns the step of a rolling restart that the current state allows: one node or,
@@ -122,7 +142,8 @@ const (
 // safestStep returns the first step among the pending nodes that has the smallest loss.
 func (c *Cluster) safestStep(pending []Step, group grouping, cache *reportCache) *Next {
 	if len(pending) == 0 {
-		return &Next{Version: jsonVersion, Nodes: []int32{}, Done: true, Reason: "all nodes have restarted"}
+		const reason = "all nodes have restarted"
+		return &Next{Version: jsonVersion, Nodes: []int32{}, Done: true, Reason: reason, advice: finished}
 	}
 
 	var best *Next
@@ -142,6 +163,7 @@ func (c *Cluster) safestStep(pending []Step, group grouping, cache *reportCache)
 		report := cache.reportFor(name, nodes)
 		if best == nil || report.losses().isLessThan(best.Report.losses()) {
 			best = &Next{Version: jsonVersion, Nodes: nodes, Reason: "restart " + name + " next", Report: report}
+			best.name = name
 		}
 		if !best.Report.Loss() {
 			return best // no later step can be safer

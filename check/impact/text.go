@@ -179,11 +179,14 @@ func ParallelText(steps []*Next, source Source) string {
 // listItem returns the escaped reason, worded as an item of a numbered list. For example,
 // "restart node 1 (broker) next" becomes "restart node 1 (broker)".
 func (n *Next) listItem() string {
-	item := strings.Replace(text.Escape(n.Reason), " next", "", 1)
-	if reason, isWait := strings.CutPrefix(item, waitPrefix); isWait {
-		return "wait before you restart any node, because " + reason
+	switch n.advice {
+	case restartNow:
+		return "restart " + text.Escape(n.name)
+	case waitForCluster:
+		return "wait before you restart any node, because " + text.Escape(strings.TrimPrefix(n.Reason, waitPrefix))
+	default:
+		return text.Escape(n.Reason)
 	}
-	return item
 }
 
 // adviceBetweenSteps returns the checks to run before each restart.
@@ -205,11 +208,12 @@ func adviceBetweenSteps(source Source) string {
 
 // Sentence returns the reason in a form that can be printed on its own.
 func (n *Next) Sentence() string {
-	if reason, isWait := strings.CutPrefix(n.Reason, waitPrefix); isWait {
-		return "do not restart any node yet: " + reason
+	switch n.advice {
+	case waitForCluster:
+		return "do not restart any node yet: " + strings.TrimPrefix(n.Reason, waitPrefix)
+	case stopRestarting:
+		return "do not restart any node: " + strings.TrimPrefix(n.Reason, stopPrefix)
+	default:
+		return n.Reason
 	}
-	if reason, isStop := strings.CutPrefix(n.Reason, stopPrefix); isStop {
-		return "do not restart any node: " + reason
-	}
-	return n.Reason
 }

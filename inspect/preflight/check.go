@@ -137,7 +137,7 @@ func (c *checker) completeReport() {
 	report.Features = c.loadedFeatures()
 
 	for i := range report.Findings {
-		report.Findings[i].alignWithEffect()
+		report.Findings[i].complete()
 	}
 	slices.SortStableFunc(report.Findings, compareStartupOrder)
 	_, report.Verdict = report.decisiveFinding()

@@ -2,6 +2,7 @@ package preflight
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
@@ -60,6 +61,8 @@ type Finding struct {
 	Details []string `json:"hidden,omitempty"`
 
 	rule *rule // nil for a finding that was passed to [Report.Add]
+	// hasOwnFix is false if the fix is the general advice of the rule.
+	hasOwnFix bool
 	// isAboutVersion is true for a valid meta.properties whose version the release rejects.
 	isAboutVersion bool
 
@@ -93,15 +96,20 @@ func (f *Finding) isAboutLevel() bool {
 	return f.rule == featureLevel || f.rule == bootstrapLevel
 }
 
-// alignWithEffect makes the severity and explanation of f match its effect. Both start as
-// the defaults of the rule, and are out of date if a check has overridden the effect.
-func (f *Finding) alignWithEffect() {
+// complete sets the severity of f from its effect, which a check may have overridden. It takes
+// the explanation and the fix from the rule, unless the check has provided its own.
+func (f *Finding) complete() {
 	f.Severity = severities[f.Effect]
 
-	predictsFailure := f.Why == loadingStops
-	if predictsFailure && f.Effect == Hides {
-		f.Why = "The node will start but will ignore these records."
+	why := f.rule.Why
+	isAboutRecords := slices.Contains([]*rule{recordType, recordVersion, recordLayout, featureLevel}, f.rule)
+	if isAboutRecords && f.Effect == Hides {
+		why = "The node will start but will ignore these records."
 	}
+	f.Why = cmp.Or(f.Why, why)
+
+	f.hasOwnFix = !f.Fix.IsEmpty()
+	f.Fix = f.Fix.Or(finding.Advice(f.rule.Fix))
 }
 
 // compareStartupOrder orders findings as Kafka would encounter them on startup.

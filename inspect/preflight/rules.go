@@ -19,15 +19,19 @@ func newRule(effect Effect, role Role, when phase, description finding.Rule) *ru
 }
 
 // at returns a finding of the rule with a formatted message. file is the path of the affected
-// file, or "" if there is none or the caller sets it later.
+// file, or "" if there is none or the caller sets it later. Why and Fix are empty unless the
+// caller sets them; see [Finding.complete].
 func (r *rule) at(file, format string, args ...any) Finding {
-	return Finding{
+	f := Finding{
 		Finding: r.At(finding.Place{File: file}, format, args...),
 		Effect:  r.effect,
 		Role:    r.role,
 		rule:    r,
 		phase:   r.phase,
 	}
+	f.Why = ""
+	f.Fix = finding.Fix{}
+	return f
 }
 
 // Consequences that several rules share.

@@ -50,8 +50,7 @@ func (c *checker) planSteps() []Step {
 func (c *checker) appendCommonSteps(steps []Step) []Step {
 	for _, f := range c.report.Findings {
 		// The general advice of a rule is too vague to be a step.
-		hasOwnFix := f.Fix.Text != f.rule.Fix
-		if !hasOwnFix || f.Effect == Note {
+		if !f.hasOwnFix || f.Effect == Note {
 			continue
 		}
 		isListed := slices.ContainsFunc(steps, func(step Step) bool { return step.Text == f.Fix.Text })

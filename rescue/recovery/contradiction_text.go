@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -34,7 +35,7 @@ func (p *Plan) refuseDisks(machine *Machine, found *contradiction) error {
 func (p *Plan) refuseNewerLog(machine *Machine) *fault.Error {
 	node := machine.Node
 
-	refusal := conflictError(p.useFoundMetadata(p.replanHint(machine)),
+	refusal := conflictError(p.foundMetadataHint(machine),
 		"the metadata log of node %d is more recent than the log that the recovery plan uses", node.NodeID)
 	refusal.Details = []string{
 		fmt.Sprintf("This node's log ends at offset %d in epoch %d. %s",
@@ -137,20 +138,26 @@ func (p *Plan) describeMismatch(replica localReplica, reason Reason) string {
 
 // replanHint returns the instruction to create a plan that includes the disks of a node.
 func (p *Plan) replanHint(machine *Machine) string {
-	arguments := p.diskArguments(machine)
+	return describeReplan(p.Arguments, p.replanArguments(machine))
+}
 
+// replanArguments returns the arguments that a plan with the disks of a node needs in addition
+// to those of p.
+func (p *Plan) replanArguments(machine *Machine) []string {
 	// The recovered log may already be installed, which cannot be seen from here. Its epoch
 	// would outrank every log from before the disaster.
-	arguments = append(arguments, "--abandon-epoch", fmt.Sprint(p.Seed.Epoch))
-	arguments = append(arguments, "--out", text.ShellQuote(p.nextOutDir()))
+	return append(p.diskArguments(machine), "--abandon-epoch", fmt.Sprint(p.Seed.Epoch), "--out", p.nextOutDir())
+}
 
-	command, isKnown := p.planningCommand()
-	if !isKnown {
+// describeReplan returns the instruction to create a plan with more arguments. original is
+// empty if the arguments of the current plan are unknown.
+func describeReplan(original, added []string) string {
+	if len(original) == 0 {
 		return "create a new plan with 'kraftctl recover', using the same metadata logs and --dead list as before, " +
-			"and these additional arguments: " + strings.Join(arguments, " ")
+			"and these additional arguments: " + finding.Command{Args: added}.String()
 	}
-	return fmt.Sprintf("stop all nodes, then create a new plan that includes this node's disks: %s %s",
-		command, strings.Join(arguments, " "))
+	return "stop all nodes, then create a new plan that includes this node's disks: " +
+		recoverCommand.With(original...).With(added...).String()
 }
 
 // nextOutDir returns the --out directory for a plan that replaces p. --apply does not
@@ -160,22 +167,6 @@ func (p *Plan) nextOutDir() string {
 	current := filepath.Clean(cmp.Or(p.Out, DefaultOut))
 	base := strings.TrimSuffix(current, fmt.Sprintf("-%d", attempt))
 	return fmt.Sprintf("%s-%d", base, attempt+1)
-}
-
-// planningCommand returns the command that created the plan, without --out and the flags
-// that follow it. The plan has no field for that command, but every version of kraftctl
-// has written a step of the form "kraftctl recover ARGS --out DIR --apply HASH".
-func (p *Plan) planningCommand() (string, bool) {
-	for _, step := range p.Steps {
-		for _, command := range step.Commands {
-			end := strings.LastIndex(command.Line, " --out ")
-			isApply := strings.HasPrefix(command.Line, "kraftctl recover ") && strings.HasSuffix(command.Line, p.Hash)
-			if isApply && end >= 0 {
-				return command.Line[:end], true
-			}
-		}
-	}
-	return "", false
 }
 
 // diskArguments returns the arguments of recover that add a node's directories to those
@@ -197,7 +188,7 @@ func (p *Plan) diskArguments(machine *Machine) []string {
 		}
 
 		// recover also reads the metadata log in a broker's directory.
-		arguments = append(arguments, "--broker-dir", text.ShellQuote(dir.Path))
+		arguments = append(arguments, "--broker-dir", dir.Path)
 		if dir.Path == node.MetadataLogDir {
 			needsLog = false
 		}
@@ -208,8 +199,8 @@ func (p *Plan) diskArguments(machine *Machine) []string {
 		return arguments
 	case machine.Disk == Unformatted:
 		// Without meta.properties, the node ID must be given as ID=PATH.
-		return append(arguments, text.ShellQuote(fmt.Sprintf("%d=%s", node.NodeID, node.MetadataLogDir)))
+		return append(arguments, fmt.Sprintf("%d=%s", node.NodeID, node.MetadataLogDir))
 	default:
-		return append(arguments, text.ShellQuote(node.MetadataLogDir))
+		return append(arguments, node.MetadataLogDir)
 	}
 }

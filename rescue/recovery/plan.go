@@ -67,6 +67,10 @@ type Plan struct {
 	InSync map[string]ISRList `json:"isrBefore"`
 	Steps  []Step             `json:"steps"`
 
+	// Arguments are the arguments with which "kraftctl recover" creates the plan again, without
+	// --out. They are absent from older plans, and from the plans for pods.
+	Arguments []string `json:"arguments,omitzero"`
+
 	// AbandonedEpochs are the seed epochs of the earlier recoveries that this plan replaces.
 	AbandonedEpochs []int32 `json:"abandonedEpochs,omitempty"`
 }
@@ -179,7 +183,7 @@ type Options struct {
 	Configs     map[int32]config.Node // the configurations of nodes, by ID, for the steps
 	Inventories []reconcile.Inventory // the contents of the surviving brokers' disks
 	Out         string                // the directory to create; DefaultOut if empty
-	Command     string                // the command line that requested the plan, for the steps; optional
+	Arguments   []string              // the arguments of "kraftctl recover" without --out, for the steps; optional
 	Consent     Consent               // the risks that the operator has accepted, for the steps
 
 	// TieredTopics are topics that were tiered, although the disks may not show it (--tiered-topic).

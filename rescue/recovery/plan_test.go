@@ -427,7 +427,7 @@ func TestOpenTransactionIsReported(t *testing.T) {
 }
 
 // TestHashCoversInputs checks that the hash depends on the files of every copy, but not
-// on the output directory.
+// on the output directory or the spelling of the arguments.
 func TestHashCoversInputs(t *testing.T) {
 	opts := Options{Dead: []int32{2, 3}, Node: defaultSeedNode, Out: "a"}
 	newNodes := func() []*node {
@@ -439,8 +439,9 @@ func TestHashCoversInputs(t *testing.T) {
 	before := mustPlan(t, opts, newNodes()...)
 	otherOut := opts
 	otherOut.Out = "b"
+	otherOut.Arguments = []string{"--dead", "3,2"}
 	if got := mustPlan(t, otherOut, newNodes()...).Hash; got != before.Hash {
-		t.Errorf("hash with another output directory = %s, want %s", got, before.Hash)
+		t.Errorf("hash with another output directory and arguments = %s, want %s", got, before.Hash)
 	}
 
 	tests := map[string]func(nodes []*node){

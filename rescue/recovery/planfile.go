@@ -156,6 +156,7 @@ func (p *Plan) hashedFields() *Plan {
 	covered.Hash = ""
 	covered.Steps = []Step{}
 	covered.Out = ""
+	covered.Arguments = nil // the same plan can be requested in several ways
 
 	// These fields are only displayed, and they change while brokers keep running.
 	covered.Warnings = nil

@@ -67,12 +67,15 @@ func NewPlan(logs []*copies.Copy, opts Options) (*Plan, error) {
 		}
 	}
 
-	// The steps quote the hash, so they are the only part that is added after it.
+	// The steps quote the hash, so they are added after it.
 	plan.Hash, err = plan.computeHash()
 	if err != nil {
 		return nil, err
 	}
 	plan.Steps = listSteps(plan, &opts)
+	if opts.Pods == nil {
+		plan.Arguments = opts.Arguments
+	}
 	return plan, nil
 }
 

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
@@ -21,24 +20,11 @@ func (r *Rebuild) amend(plan *Plan) {
 	// Any record from offset 0 on may be lost, with no known upper bound.
 	plan.Loss = Loss{Kept: plan.Loss.Kept, From: 0, Until: -1, Words: lostWithMetadata}
 
-	removeUnregisteredBrokerWarnings(plan)
 	plan.Warnings = slices.Concat(rebuildWarnings, r.warnings, plan.Warnings)
 
 	plan.TopicData.MetadataLoss = reconcile.Certain
 	if len(r.LostBrokers) > 0 {
 		addLossOnLostBrokers(plan)
-	}
-}
-
-// removeUnregisteredBrokerWarnings removes the warnings about brokers that the generated
-// log does not register. That is harmless, because all of their replicas are adopted.
-func removeUnregisteredBrokerWarnings(plan *Plan) {
-	for _, broker := range plan.Brokers {
-		// An otherwise empty comparison produces only the warning about the registration.
-		unregistered := &disks.Comparison{NodeID: broker.NodeID, Directory: broker.Directory}
-		plan.Warnings = slices.DeleteFunc(plan.Warnings, func(warning string) bool {
-			return slices.Contains(unregistered.Warnings(), warning)
-		})
 	}
 }
 

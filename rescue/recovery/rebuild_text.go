@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
@@ -66,22 +67,24 @@ func describeSource(p *Plan) string {
 		cmp.Or(p.Rebuild.FeatureSource, "--release-version"))
 }
 
-// rebuildFlagsPattern matches " --without-metadata" and, for example, " --release-version 3.9".
-var rebuildFlagsPattern = text.LazyRegexp(` --without-metadata| --release-version \S+`)
-
-// useFoundMetadata rewrites the planning command in hint after a metadata log has turned up.
+// foundMetadataHint is like replanHint for a node on which a newer metadata log has turned up.
 // It replaces the flags of a recovery without metadata with the flags that they implied.
-func (p *Plan) useFoundMetadata(hint string) string {
+func (p *Plan) foundMetadataHint(machine *Machine) string {
 	if p.Rebuild == nil {
-		return hint
+		return p.replanHint(machine)
 	}
 
-	hint = rebuildFlagsPattern().ReplaceAllString(hint, "")
-	if !strings.Contains(hint, " --as-node ") {
-		hint += fmt.Sprintf(" --as-node %d", p.Seed.NodeID)
+	original := sliceutil.Reject(p.Arguments, func(argument string) bool { return argument == "--without-metadata" })
+	if i := slices.Index(original, "--release-version"); i >= 0 {
+		original = slices.Delete(original, i, min(i+2, len(original))) // the flag and its value
 	}
-	if p.Mode == Standalone && !strings.Contains(hint, " --force-standalone") {
-		hint += " --force-standalone"
+
+	added := p.replanArguments(machine)
+	if !slices.Contains(original, "--as-node") {
+		added = append(added, "--as-node", fmt.Sprint(p.Seed.NodeID))
 	}
-	return hint
+	if p.Mode == Standalone && !slices.Contains(original, "--force-standalone") {
+		added = append(added, "--force-standalone")
+	}
+	return describeReplan(original, added)
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -303,12 +304,19 @@ func killCommands(nodes []int32) []Command {
 	return commands
 }
 
+// recoverCommand is the start of every command that creates a plan.
+var recoverCommand = finding.NewCommand("kraftctl", "recover")
+
 // planCommand returns the command line that creates the plan.
 func planCommand(opts *Options) string {
+	command := recoverCommand.With(opts.Arguments...)
 	if opts.Pods != nil {
-		return opts.Command // the files are delivered to the pods, so there is no --out
+		return command.String() // the files are delivered to the pods, so there is no --out
 	}
-	return fmt.Sprintf("%s --out %s", cmp.Or(opts.Command, "kraftctl recover ..."), text.ShellQuote(outDir(opts)))
+	if len(opts.Arguments) == 0 {
+		command = command.With("...")
+	}
+	return command.With("--out", outDir(opts)).String()
 }
 
 // continueCommand returns the command line that takes a node's next step. planPath is the

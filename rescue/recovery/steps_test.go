@@ -51,7 +51,7 @@ func TestStepsUseActualArguments(t *testing.T) {
 				Standalone: true,
 				Node:       defaultSeedNode,
 				Out:        "new",
-				Command:    "kraftctl recover node1 --dead 2,3",
+				Arguments:  []string{"node1", "--dead", "2,3"},
 				Configs:    controllerConfigs(),
 			}
 
@@ -187,7 +187,7 @@ func TestUnfinishedRecovery(t *testing.T) {
 // running broker needs no step.
 func TestRunningNodes(t *testing.T) {
 	registered := dynamicQuorumOfThree()[0].add(1, &metadata.RegisterBrokerRecord{BrokerId: 9})
-	opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode, Command: "kraftctl recover node1"}
+	opts := Options{Dead: []int32{2, 3}, Standalone: true, Node: defaultSeedNode, Arguments: []string{"node1"}}
 
 	t.Run("broker", func(t *testing.T) {
 		sources := copiesOf(t, registered, registered.clone(9))

@@ -51,12 +51,12 @@ func refuseUninitializedLog(e *evidence) error {
 	switch {
 	case usableIndex >= 0:
 		hint = "recover from a log that has metadata records, with --copy " + text.ShellQuote(logs[usableIndex].Name)
-	case e.opts.From != "" || e.opts.Command == "":
+	case e.opts.From != "" || len(e.opts.Arguments) == 0:
 		// The original command is unknown or has --copy, so it cannot be suggested.
 		hint = "if no other metadata log or backup survives, run the command with --without-metadata and without --copy"
 	default:
 		hint = "if no other metadata log or backup survives, rebuild the metadata from the brokers' topic data: " +
-			e.opts.Command + " --without-metadata"
+			recoverCommand.With(e.opts.Arguments...).With("--without-metadata").String()
 	}
 	return conflictError(hint, "cannot recover from %s: its metadata log has only control records and no "+
 		"metadata.version", e.source.Name)

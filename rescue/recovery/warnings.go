@@ -40,7 +40,7 @@ func listWarnings(e *evidence, plan *Plan, existing nodeFiles) []string {
 		seedNodeWarnings(e, &plan.Seed),
 		endpointWarnings(e.opts.Endpoints, plan.Mode, e.state),
 		plan.Advance.Warnings(),
-		replicaWarnings(plan),
+		replicaWarnings(plan, e.opts.rebuild != nil),
 		tieredStorageWarnings(&plan.TopicData, e.opts.Configs),
 	)...)
 	if e.openTransaction >= 0 {
@@ -140,8 +140,9 @@ func endpointWarnings(endpoints []Endpoint, mode Mode, state *image.Image) sente
 	return warnings
 }
 
-// replicaWarnings returns the warnings about lost and unexamined replicas.
-func replicaWarnings(plan *Plan) sentences {
+// replicaWarnings returns the warnings about lost and unexamined replicas. isRebuild is true
+// if the plan is made from a generated log; see [Rebuild].
+func replicaWarnings(plan *Plan, isRebuild bool) sentences {
 	var warnings sentences
 	if entities := plan.Replicas.Unclean; len(entities) > 0 {
 		warnings.addf("The recovery disables unclean leader election, because a replica on an empty disk could be "+
@@ -157,8 +158,10 @@ func replicaWarnings(plan *Plan) sentences {
 		}
 	}
 
-	for i := range plan.Brokers {
-		warnings = append(warnings, plan.Brokers[i].Warnings()...)
+	for _, broker := range plan.Brokers {
+		// A generated log registers no broker. That is harmless, because all replicas are adopted.
+		broker.Registered = broker.Registered || isRebuild
+		warnings = append(warnings, broker.Warnings()...)
 	}
 	return warnings
 }

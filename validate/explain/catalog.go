@@ -30,6 +30,8 @@ type Message struct {
 	// isDecisive is true if the message is an error code, such as BROKER_ID_NOT_REGISTERED,
 	// that explains a failure better than the surrounding message does.
 	isDecisive bool
+	// isTransient is true if healthy clusters log the message at times.
+	isTransient bool
 	// literals are the normalized parts of Text between the wildcards.
 	literals []string
 	// literalsBeforeLevel is the number of literals that precede a metadata.version feature level
@@ -96,6 +98,8 @@ func parseAttributes(attributes string) Message {
 			message.Wrapper = true
 		case "decisive":
 			message.isDecisive = true
+		case "transient":
+			message.isTransient = true
 		case "level":
 			message.literalsBeforeLevel, _ = strconv.Atoi(value) // the embedded catalog is valid
 		}

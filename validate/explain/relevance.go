@@ -23,12 +23,6 @@ const (
 	lasting                      // an explained error from which Kafka does not recover
 )
 
-// isTransient reports whether healthy clusters log the message at times. In the catalog,
-// the fix of each such message begins with the same sentence.
-func (m *Message) isTransient() bool {
-	return strings.HasPrefix(m.Fix, "No action is needed if the message stops on its own")
-}
-
 // blame returns the explanation of an entry and its relevance. It adjusts the relevance
 // that the catalog lookup gives according to the effect that the entry has on the node.
 func (e entry) blame() (Blame, relevance) {
@@ -38,7 +32,7 @@ func (e entry) blame() (Blame, relevance) {
 	isKnown := blame.Known != nil
 	isSurvivedError := rank == explained && !e.isFatal
 	switch {
-	case isKnown && blame.Known.isTransient():
+	case isKnown && blame.Known.isTransient:
 		return blame, transient
 	case isSurvivedError && e.impairsNode():
 		return blame, lasting

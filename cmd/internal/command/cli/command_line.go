@@ -7,19 +7,25 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
 // CommandLine reconstructs the shell-quoted command line of cmd for use in a hint. It masks
 // SCRAM credentials, and omits the flags named in without.
 func CommandLine(cmd *cobra.Command, args []string, without ...string) string {
-	words := append(strings.Fields(cmd.CommandPath()), args...)
+	return finding.Command{Args: strings.Fields(cmd.CommandPath())}.With(Arguments(cmd, args, without...)...).String()
+}
+
+// Arguments returns the words of [CommandLine] that follow the name of the command, without
+// quoting.
+func Arguments(cmd *cobra.Command, args []string, without ...string) []string {
+	words := slices.Clone(args)
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		if !slices.Contains(without, f.Name) {
 			words = append(words, flagWords(f)...)
 		}
 	})
-	return strings.Join(text.FormatEach(words, text.ShellQuote), " ")
+	return words
 }
 
 // flagWords returns the command-line words that set f to its current value.

@@ -149,9 +149,9 @@ Exit codes for step 3 (--continue):
 			}
 
 			// The plan repeats the command line, and adds its own values for these flags.
-			o.Command = cli.CommandLine(cmd, args,
+			o.Arguments = cli.Arguments(cmd, args,
 				"apply", "out", "output", "report", "accept-data-loss", "allow-unseen-brokers")
-			o.Command += app.Opener.InheritedHostFlags()
+			o.Arguments = append(o.Arguments, app.Opener.InheritedHostFlags()...)
 			return runRecover(app, args, o)
 		},
 	}

@@ -4,8 +4,6 @@ package rescue
 
 import (
 	"errors"
-	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
@@ -47,8 +45,8 @@ func restoreClone(app *cli.App, file, dir string, flags *restoreFlags) error {
 	}
 	defer closePlan()
 
-	// This command creates the directory itself, so there is no 'recover --apply' to run.
-	plan.Steps = withoutApplyStep(plan)
+	// This command creates the directory itself, so the first step, 'recover --apply', is not needed.
+	plan.Steps = plan.Steps[1:]
 
 	if flags.dryRun {
 		const next = "Nothing was written. To create the clone, run the command without --dry-run, and then " +
@@ -79,12 +77,4 @@ func checkCloneFlags(file string, flags *restoreFlags) error {
 	default:
 		return nil
 	}
-}
-
-// withoutApplyStep returns the steps of plan except for the one that runs recover --apply.
-func withoutApplyStep(plan *recovery.Plan) []recovery.Step {
-	isApply := func(c recovery.Command) bool { return strings.Contains(c.Line, "--apply "+plan.Hash) }
-	return slices.DeleteFunc(plan.Steps, func(step recovery.Step) bool {
-		return slices.ContainsFunc(step.Commands, isApply)
-	})
 }
