@@ -289,6 +289,10 @@ linters:
         - { pattern: '^time\.(Now|Since|Until)$', msg: "the clock is passed in as a value" }
         - { pattern: '^os\.(Open|OpenRoot|OpenInRoot|ReadFile|ReadDir|DirFS)$', msg: "internal/fsx opens files: as root, it reads with the rights of whoever decides what a path leads to" }
         - { pattern: '^os\.(Create|CreateTemp|WriteFile|OpenFile|CopyFS|Rename|Truncate|Remove(All)?|Mkdir(All|Temp)?|Link|Symlink|Chmod|L?[Cc]hown)$', msg: "internal/stage writes files" }
+        # Only package source classifies arguments. TestOnlySourceRecognizesSchemes covers string matching.
+        - { pattern: '^((remote|kube)\.ParseAddress|transport\.(Parse|Scheme)|kube\.(Scheme|PodSegment))$', msg: "only source parses addresses" }
+        - { pattern: '^(inputfs\.(Open|IsPacked)|config\.IsNodeConfig)$', msg: "only source recognizes an argument by its content" }
+        - { pattern: '^(os\.(Stat|Lstat)|(path|filepath)\.Ext|filepath\.Glob)$', msg: "commands ask source what a path is" }
     funlen:
       # Only statements count, so comments and blank lines cost nothing.
       lines: -1
@@ -340,6 +344,17 @@ linters:
       - path: ^cmd/internal/renderer/
         linters: [forbidigo]
         text: internal/stage writes files
+      - path: ^(source|conformance|internal|cmd/internal/(gen|bench))/
+        linters: [forbidigo]
+        text: only source parses|only source recognizes
+      # The linter searches directories for configurations, and rescue/migration also accepts those of ZooKeeper mode.
+      - path: ^(validate|rescue/migration)/
+        linters: [forbidigo]
+        text: only source recognizes
+      # Libraries examine files that are not arguments.
+      - path-except: ^cmd/internal/command/
+        linters: [forbidigo]
+        text: commands ask source
       - path: _test\.go$
         linters: [forbidigo, funlen, unparam]
 

@@ -1,8 +1,12 @@
 package source
 
 import (
+	"errors"
+	"io/fs"
+	"os"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/source/kube"
 	"github.com/kraftctl/kraftctl/source/transport"
@@ -34,4 +38,35 @@ func IsWorkload(argument string) bool {
 func IsPod(argument string) bool {
 	_, resource, _ := strings.Cut(strings.TrimPrefix(argument, kube.Scheme), "/")
 	return IsKubernetes(argument) && strings.HasPrefix(resource, kube.PodSegment)
+}
+
+// The parts of hostPortList.
+const (
+	ipv6HostPattern = `\[[0-9A-Fa-f:.]+\]` // such as [::1]
+	hostNamePattern = `[\w.-]+`            // also matches an IPv4 address
+	hostPortPattern = `(` + ipv6HostPattern + `|` + hostNamePattern + `):\d{1,5}`
+)
+
+// hostPortList matches a comma-separated list of HOST:PORT addresses, such as
+// "kafka1:9093,10.0.0.2:9093,[::1]:9093".
+var hostPortList = text.LazyRegexp(`^(` + hostPortPattern + `(,|$))+$`)
+
+// ClusterAddress returns the value of a flag such as --bootstrap-server as the address of a
+// running cluster. The value may already have a scheme.
+func ClusterAddress(value string) string {
+	if IsCluster(value) {
+		return value
+	}
+	return remote.Scheme + value
+}
+
+// IsBareAddress reports whether arg is a list of HOST:PORT addresses without a scheme.
+// An existing file takes precedence over an address of the same name.
+func IsBareAddress(arg string) bool {
+	// Checking for a colon first avoids compiling the pattern for ordinary paths.
+	if !strings.Contains(arg, ":") || !hostPortList().MatchString(arg) {
+		return false
+	}
+	_, err := os.Lstat(arg)
+	return errors.Is(err, fs.ErrNotExist)
 }

@@ -2,42 +2,35 @@ package source
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // This file separates configuration files from other arguments, for commands that accept both.
 
-// SplitConfigs separates the configuration files in args, which must not be empty, from the
-// log directories, archives and addresses. It returns a usage error if there are only
-// configuration files.
-func SplitConfigs(args []string) (paths, configs []string, err error) {
-	for _, arg := range args {
-		if IsTextFile(arg) {
-			configs = append(configs, arg)
-		} else {
-			paths = append(paths, arg)
-		}
+// SplitConfigs separates the configuration files in args from the log directories, archives and
+// addresses. If there are only configuration files, they also stand for their log directories, so
+// both results list them. Otherwise they provide only settings, because they may have been copied
+// from other machines.
+func SplitConfigs(args []string) (paths, configs []string) {
+	configs = sliceutil.Filter(args, IsTextFile)
+	if len(configs) == len(args) {
+		return slices.Clone(args), configs
 	}
-
-	if len(paths) == 0 {
-		return nil, nil, fault.AsUsage(
-			fmt.Errorf("missing log directory argument (%s is a configuration file)", configs[0]),
-			"also specify the node's log directory, such as /var/lib/kafka")
-	}
-	return paths, configs, nil
+	return sliceutil.Reject(args, IsTextFile), configs
 }
 
-// ExtractConfig is like [SplitConfigs], but accepts at most one configuration file, either
-// in args or as flagValue, the value of --config. file is empty if there is none.
+// ExtractConfig is like [SplitConfigs], but accepts at most one configuration file for the
+// settings, either in args or as flagValue, the value of --config. file is empty if there is none.
 func ExtractConfig(args []string, flagValue string) (paths []string, file string, err error) {
-	paths, configs, err := SplitConfigs(args)
-	if err != nil {
-		return nil, "", err
-	}
+	paths, configs := SplitConfigs(args)
 	if flagValue != "" {
-		configs = slices.Insert(configs, 0, flagValue)
+		isPath := func(name string) bool { return slices.Contains(paths, name) }
+		configs = append([]string{flagValue}, slices.DeleteFunc(configs, isPath)...)
 	}
 
 	switch len(configs) {
@@ -55,4 +48,17 @@ func ExtractConfig(args []string, flagValue string) (paths []string, file string
 func MultipleConfigsError(configs []string) error {
 	return fault.AsUsage(fmt.Errorf("expected one configuration file, but got %s and %s", configs[0], configs[1]),
 		"specify only one configuration file")
+}
+
+// ConfigsIn returns the paths of the files in dir that may configure a node. It returns nil if dir
+// is not a readable directory.
+func ConfigsIn(dir string) []string {
+	entries, _ := fsx.OS{}.ReadDir(dir)
+	var names []string
+	for _, entry := range entries {
+		if name := filepath.Join(dir, entry.Name()); ClassifyPath(name) == Config {
+			names = append(names, name)
+		}
+	}
+	return names
 }

@@ -56,8 +56,9 @@ func (o *Opener) ReadNodeConfigs(names []string) ([]*ConfigFile, error) {
 			return nil, err
 		}
 		if filepath.Base(name) == metaprops.Name || !config.IsNodeConfig(file.Text) {
-			return nil, fault.AsUsage(fmt.Errorf("file %s is not a Kafka server configuration file", name),
-				"pass the node's server.properties or its log directory")
+			const hint = "pass the node's server.properties or its log directory"
+			err := fault.New(fault.Usage, hint, "file %s is not a Kafka server configuration file", name)
+			return nil, ExplainConfigError(err, name, "a configuration file", hint)
 		}
 		files = append(files, file)
 	}

@@ -53,8 +53,7 @@ func newDir(target Target, log *metalog.Log) Dir {
 	}
 	files, _ := fs.Sub(target.Src.FS, root) // fails only for an invalid path, and the log was found there
 
-	isInArchive := target.Src.Root != nil
-	return Dir{Path: logDir.Path, IsLocal: !isInArchive && !target.Earlier, Files: files, Log: log}
+	return Dir{Path: logDir.Path, IsLocal: target.IsLocal(), Files: files, Log: log}
 }
 
 // belongsTo reports whether d is a directory of a node that consists of bare directories. A

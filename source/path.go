@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
@@ -60,26 +61,28 @@ func ClassifyPath(path string) PathKind {
 	return classifyContent(filepath.Base(path), head)
 }
 
-// Argument is a command-line argument that has been classified.
-type Argument struct {
-	Name string
-	Kind PathKind // Missing for an address, and for standard input
-}
-
-// Classify classifies each of the names, so that a command reads them only once for that.
-func Classify(names []string) []Argument {
-	arguments := make([]Argument, len(names))
-	for i, name := range names {
-		arguments[i] = Argument{Name: name, Kind: ClassifyPath(name)}
-	}
-	return arguments
-}
-
 // IsTextFile reports whether a path is of the kind [Config] or [Text]. A command that accepts no
 // other text file treats both as a configuration, and reports what is wrong with its content.
 func IsTextFile(path string) bool {
 	kind := ClassifyPath(path)
 	return kind == Config || kind == Text
+}
+
+// MayHaveLogs reports whether an argument is a directory, an archive or a stream, or is on another
+// machine. It is false for a text file, and for a path that does not exist.
+func MayHaveLogs(argument string) bool {
+	kind := ClassifyPath(argument)
+	return IsHost(argument) || kind == Directory || kind == Binary || kind == Stream
+}
+
+// HasMetadataLog reports whether dir is a log directory on this machine that has a metadata log.
+func HasMetadataLog(dir string) bool {
+	return ClassifyPath(filepath.Join(dir, metalog.PartitionDir)) != Missing
+}
+
+// LooksLikePath reports whether an argument is a path or an address rather than a mistyped word.
+func LooksLikePath(argument string) bool {
+	return ClassifyPath(argument) != Missing || strings.ContainsAny(argument, "/.")
 }
 
 // readHead returns the first configSniffBytes bytes of a file.
@@ -110,9 +113,10 @@ func classifyContent(name string, head []byte) PathKind {
 	}
 }
 
-// isBinaryControl reports whether r is a control character that text files do not contain.
+// isBinaryControl reports whether r is a control character that text files do not contain. The
+// escape character begins the colors of a saved terminal output.
 func isBinaryControl(r rune) bool {
-	return r < ' ' && !strings.ContainsRune("\t\n\r\f", r)
+	return r < ' ' && !strings.ContainsRune("\t\n\r\f\x1b", r)
 }
 
 // settingLine matches KEY=VALUE at the start of a line.

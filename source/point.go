@@ -78,6 +78,19 @@ func ParseTime(text string) (time.Time, error) {
 	return time.Time{}, errors.New("must be a time, such as 2026-01-31T12:00:00Z")
 }
 
+// IsPoint reports whether an argument is a log position and not the name of an existing file.
+func IsPoint(argument string) bool {
+	_, statErr := os.Lstat(argument)
+	return statErr != nil && isValidPoint(argument)
+}
+
+// isValidPoint reports whether [ParsePoint] accepts s.
+func isValidPoint(s string) bool {
+	var anyTime time.Time // the validity of a point does not depend on the current time
+	_, err := ParsePoint(s, anyTime)
+	return err == nil
+}
+
 // SplitPoint splits an argument of the form DIR@POINT. The point is empty if the argument
 // has none, or if a file with the complete name exists.
 func SplitPoint(path string) (dir, point string) {
@@ -92,8 +105,7 @@ func SplitPoint(path string) (dir, point string) {
 	// In an address such as ssh://USER@HOST/PATH, "@" has other meanings, and the existence
 	// of the path cannot be checked. Such an address is split only at a valid point.
 	suffix := path[at+1:]
-	var anyTime time.Time // the validity of a point does not depend on the current time
-	if _, err := ParsePoint(suffix, anyTime); err != nil && IsHost(path) {
+	if IsHost(path) && !isValidPoint(suffix) {
 		return path, ""
 	}
 	return path[:at], suffix

@@ -7,6 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/source/archive"
 )
 
@@ -20,6 +21,14 @@ type Target struct {
 	// Collection is nil unless the path is an archive of kraftctl collect, or is on another
 	// machine.
 	Collection *archive.Archive
+}
+
+// IsLocal reports whether t shows the current files on this machine, and not an archive, a running
+// cluster or an earlier point.
+func (t Target) IsLocal() bool {
+	_, isCluster := t.Src.FS.(*remote.View)
+	isInArchive := t.Src.Root != nil
+	return !isCluster && !isInArchive && !t.Earlier
 }
 
 // Targets holds the opened path arguments of a command. They stay open until the end of
@@ -99,7 +108,8 @@ func (o *Opener) OpenTarget(argument, hint string) (Target, error) {
 		return Target{}, fault.AsUsage(err, "specify the directory that contains the file")
 	}
 	if isFile {
-		return Target{Src: src, File: src.Name}, nil
+		target := Target{Src: src, File: src.Name}
+		return target, target.rejectText()
 	}
 
 	target, err := o.findLogs(src, point)

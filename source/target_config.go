@@ -19,7 +19,7 @@ import (
 // openConfiguredNode opens the log directories in a node's configuration file. The target's
 // source is the directory of the metadata log, which is rewound to point unless that is empty.
 func (o *Opener) openConfiguredNode(file, point string) (Target, error) {
-	node, err := o.readLocations(file)
+	node, err := o.ReadLocations(file)
 	if err != nil {
 		return Target{}, err
 	}
@@ -44,9 +44,9 @@ func (o *Opener) openConfiguredNode(file, point string) (Target, error) {
 	return target, nil
 }
 
-// readLocations reads a configuration file for the sake of its log directories. Those do not
+// ReadLocations reads a configuration file for the sake of its log directories. Those do not
 // depend on the Kafka version, or on whether Kafka accepts the other settings.
-func (o *Opener) readLocations(file string) (*config.Node, error) {
+func (o *Opener) ReadLocations(file string) (*config.Node, error) {
 	files, err := o.ReadNodeConfigs([]string{file})
 	if err != nil {
 		return nil, err
@@ -65,11 +65,20 @@ func (o *Opener) readLocations(file string) (*config.Node, error) {
 // openConfiguredDirectory opens one log directory of node. The configuration's owner chooses
 // the path, so the directory is read with that user's permissions.
 func (o *Opener) openConfiguredDirectory(node *config.Node, dir, point string) (Target, error) {
-	if _, err := node.Disk.ReadDir(dir); err != nil {
-		return Target{}, fault.AsUsage(fmt.Errorf("cannot read a log directory of %s: %w", node.File, err),
-			"run the command on the node's machine, or pass a copy of the log directory")
+	if err := CheckConfiguredDirectory(node, dir); err != nil {
+		return Target{}, err
 	}
 
 	src := inputfs.FromFS(o.env.Console.TrackReads(fsx.Dir(node.Disk, dir)), dir, io.NopCloser(nil))
 	return o.findLogs(src, point)
+}
+
+// CheckConfiguredDirectory returns a usage error unless the user of node can list dir, which is
+// one of the node's log directories.
+func CheckConfiguredDirectory(node *config.Node, dir string) error {
+	if _, err := node.Disk.ReadDir(dir); err != nil {
+		return fault.AsUsage(fmt.Errorf("cannot read a log directory of %s: %w", node.File, err),
+			"run the command on the node's machine, or pass a copy of the log directory")
+	}
+	return nil
 }

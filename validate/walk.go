@@ -23,9 +23,6 @@ func (f *finder) addPath(arg string) error {
 	switch {
 	case arg == Stdin:
 		f.addNamed(arg, nil)
-	case strings.HasPrefix(arg, "k8s://"):
-		return fmt.Errorf("cannot validate %s: expected a file or directory; "+
-			"to check a running workload, use 'kraftctl doctor'", arg)
 	case arg == "":
 		return errors.New("PATH must not be empty")
 	case statErr == nil && info.IsDir():

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
@@ -40,6 +41,12 @@ const (
 	tarMagicOffset = 257
 	tarMagicEnd    = tarMagicOffset + len(tarMagic)
 )
+
+// IsPacked reports whether a file that begins with head is an archive or is compressed.
+func IsPacked(head []byte) bool {
+	detected, _ := detectFormat(Bytes(head, time.Time{})) // reading from memory cannot fail
+	return detected != formatPlain
+}
 
 // detectFormat identifies content by its magic bytes.
 func detectFormat(content Content) (format, error) {

@@ -1,29 +1,13 @@
 package command
 
 import (
-	"errors"
-	"io/fs"
-	"os"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/source"
 )
-
-// The parts of hostPortList.
-const (
-	ipv6HostPattern = `\[[0-9A-Fa-f:.]+\]` // such as [::1]
-	hostNamePattern = `[\w.-]+`            // also matches an IPv4 address
-	hostPortPattern = `(` + ipv6HostPattern + `|` + hostNamePattern + `):\d{1,5}`
-)
-
-// hostPortList matches a comma-separated list of HOST:PORT addresses, such as
-// "kafka1:9093,10.0.0.2:9093,[::1]:9093".
-var hostPortList = text.LazyRegexp(`^(` + hostPortPattern + `(,|$))+$`)
 
 // commandsWithoutAddress lists the commands that connect to a cluster but do not take
 // its address as an argument.
@@ -109,13 +93,9 @@ func (n *addressNormalizer) normalize(args []string) []string {
 
 // insertAddress returns a copy of args that includes the address from a --bootstrap flag.
 func (n *addressNormalizer) insertAddress(args []string, address string) []string {
-	if !source.IsCluster(address) {
-		address = remote.Scheme + address
-	}
-
 	// The arguments have not been validated yet, so there may be too few.
 	index := min(n.addressIndex, len(args))
-	return slices.Insert(slices.Clone(args), index, address)
+	return slices.Insert(slices.Clone(args), index, source.ClusterAddress(address))
 }
 
 // addSchemes returns a copy of args in which each HOST:PORT has the prefix kafka://.
@@ -123,20 +103,9 @@ func (n *addressNormalizer) addSchemes(args []string) []string {
 	normalized := slices.Clone(args)
 	for i, arg := range args {
 		isName := i > 0 && n.takesNames
-		if !isName && isBareAddress(arg) {
-			normalized[i] = remote.Scheme + arg
+		if !isName && source.IsBareAddress(arg) {
+			normalized[i] = source.ClusterAddress(arg)
 		}
 	}
 	return normalized
-}
-
-// isBareAddress reports whether arg is a list of HOST:PORT addresses without a scheme.
-// An existing file takes precedence over an address of the same name.
-func isBareAddress(arg string) bool {
-	// Checking for a colon first avoids compiling the pattern for ordinary paths.
-	if !strings.Contains(arg, ":") || !hostPortList().MatchString(arg) {
-		return false
-	}
-	_, err := os.Lstat(arg)
-	return errors.Is(err, fs.ErrNotExist)
 }

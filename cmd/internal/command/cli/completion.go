@@ -12,7 +12,8 @@ import (
 // CompletePath is the shell completion for a path argument. It offers file names, or the
 // kafka:// scheme if typed is a prefix of that scheme and matches no file.
 func CompletePath(_ *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
-	files, _ := filepath.Glob(typed + "*")                  // an invalid pattern matches no file
+	// An invalid pattern matches no file.
+	files, _ := filepath.Glob(typed + "*")                  //nolint:forbidigo // typed is not yet an argument
 	mayBeAddress := strings.HasPrefix(remote.Scheme, typed) //nolint:gocritic // typed is the prefix
 	if len(files) > 0 || !mayBeAddress {
 		return nil, cobra.ShellCompDirectiveDefault

@@ -20,7 +20,7 @@ func LoadSettings(fsys fsx.Reader, name string) (*validate.Settings, error) {
 
 	// After sudo -u kafka, the working directory is often one that the user cannot search
 	// or list.
-	_, err := os.Lstat(name)
+	_, err := os.Lstat(name) //nolint:forbidigo // the settings file, not a node
 	if isOptional && (errors.Is(err, fs.ErrPermission) || errors.Is(err, fs.ErrNotExist)) {
 		return nil, nil
 	}

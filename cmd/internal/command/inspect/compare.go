@@ -3,7 +3,6 @@ package inspect
 import (
 	"context"
 	"errors"
-	"os"
 
 	"github.com/spf13/cobra"
 
@@ -80,7 +79,7 @@ func runCompare(app *cli.App, args []string, opts compare.Options) error {
 	for i, group := range groupByTarget(targets, logCopies) {
 		for _, c := range group {
 			markIfRunning(app, c, paths[i], targets.List[i])
-			if isLocalDirectory(c, targets.List[i]) {
+			if targets.List[i].IsLocal() {
 				opts.Local = append(opts.Local, c)
 			}
 		}
@@ -107,20 +106,11 @@ func markIfRunning(app *cli.App, c *copies.Copy, path string, target source.Targ
 		// ReadCopies treats the log of a running voter as a backup. For a comparison, a log
 		// that has just been read from its host is recent enough.
 		c.Backup = false
-	case isLocalDirectory(c, target):
+	case target.IsLocal():
 		if isRunning, err := collection.IsRunning(fsx.OS{}, []string{c.Name}); err == nil && isRunning {
 			c.InUse = inUseByNode
 		}
 	}
-}
-
-// isLocalDirectory reports whether c is the current log in a directory on this machine.
-func isLocalDirectory(c *copies.Copy, target source.Target) bool {
-	if target.Earlier || target.Collection != nil {
-		return false
-	}
-	info, err := os.Stat(c.Log.Path(""))
-	return err == nil && info.IsDir()
 }
 
 // queryCaughtUpVoters returns the voters that are caught up with the leader at address. It

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"errors"
 	"fmt"
-	"os"
 
 	"github.com/spf13/cobra"
 
@@ -78,7 +77,7 @@ func (f *diffFlags) operands(app *cli.App, args []string) (from, to string, err 
 		return dir + "@" + f.from, dir + "@" + f.to, nil
 	case len(args) == 1 && hasFrom: // DIR --from POINT
 		return dir + "@" + f.from, dir, nil
-	case len(args) == 2 && isPoint(app, args[1]): // DIR POINT
+	case len(args) == 2 && source.IsPoint(args[1]): // DIR POINT
 		return dir + "@" + args[1], dir, nil
 	case len(args) == 2 && !hasFrom && !hasTo: // A B
 		return args[0], args[1], nil
@@ -88,13 +87,6 @@ func (f *diffFlags) operands(app *cli.App, args []string) (from, to string, err 
 	return "", "", cli.UsageError(
 		errors.New("expected either one directory with --from, or two directories without --from and --to"),
 		"usage: kraftctl inspect diff DIR --from POINT [--to POINT] | diff A B")
-}
-
-// isPoint reports whether arg is a log position and not the name of an existing file.
-func isPoint(app *cli.App, arg string) bool {
-	_, statErr := os.Lstat(arg)
-	_, parseErr := source.ParsePoint(arg, app.Now())
-	return statErr != nil && parseErr == nil
 }
 
 // diffSide is one of the two states that are compared.

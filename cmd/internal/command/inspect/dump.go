@@ -1,9 +1,9 @@
 package inspect
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
-	"os"
 	"runtime"
 	"syscall"
 	"time"
@@ -153,17 +153,16 @@ func followLog(targets *source.Targets, paths []string, opts dump.Options, sink 
 	if len(targets.List) != 1 || len(targets.List[0].Logs) != 1 {
 		return cli.UsageError(errors.New("--follow requires exactly one directory that contains one metadata log"), "")
 	}
-	info, err := os.Stat(paths[0])
-	isDir := err == nil && info.IsDir()
-	if !isDir && !source.IsCluster(paths[0]) {
-		return cli.UsageError(fmt.Errorf("--follow requires a directory, but %s is an archive", paths[0]),
+	target := targets.List[0]
+	if !target.IsLocal() && !source.IsCluster(paths[0]) {
+		description := cmp.Or(source.Describe(paths[0]), "a copy of a log")
+		return cli.UsageError(fmt.Errorf("--follow requires a directory, but %s is %s", paths[0], description),
 			"remove --follow")
 	}
 
 	ctx, stop := cli.Interruptible()
 	defer stop()
 
-	target := targets.List[0]
 	if view, isCluster := target.Src.FS.(*remote.View); isCluster {
 		view.Follow()
 	}

@@ -9,12 +9,10 @@
 package inspect
 
 import (
-	"os"
-	"strings"
-
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // noNodeID stands for a node ID that is unknown, or that the user has not specified.
@@ -41,7 +39,7 @@ DIR is usually a node's log directory. You can also pass:
   kraftctl inspect topics /var/lib/kafka
   kraftctl inspect topics kafka://controller1:9093`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) > 0 && looksLikePath(args[0]) {
+			if len(args) > 0 && source.LooksLikePath(args[0]) {
 				return PrintLogDirs(app, args)
 			}
 			return cli.RunGroup(cmd, args)
@@ -61,12 +59,6 @@ DIR is usually a node's log directory. You can also pass:
 	}
 	addGroup(cmd, "List cluster resources:", lists...)
 	return cmd
-}
-
-// looksLikePath reports whether arg is a path or address rather than a mistyped subcommand.
-func looksLikePath(arg string) bool {
-	_, err := os.Stat(arg)
-	return err == nil || strings.ContainsAny(arg, "/.")
 }
 
 // IncidentGroup is the ID and title of the help section about incidents.

@@ -76,6 +76,9 @@ func runLs(app *cli.App, paths []string, allTypes bool) error {
 // listTarget returns a summary of each segment and snapshot of a target.
 func listTarget(targets *source.Targets, target source.Target, opts listing.Options) ([]*listing.Summary, error) {
 	if target.File != "" {
+		if err := target.RequireRecords(); err != nil {
+			return nil, err
+		}
 		f, err := target.OpenFile()
 		if err != nil {
 			return nil, cli.UsageError(err, "")

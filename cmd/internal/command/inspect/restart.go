@@ -2,7 +2,6 @@ package inspect
 
 import (
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -105,7 +104,7 @@ func runRestart(app *cli.App, address string, flags restartFlags) error {
 		return err
 	}
 	if !source.IsCluster(address) {
-		return cli.UsageError(fmt.Errorf("argument %q is not the address of a running cluster", address),
+		return source.MismatchError(address, "the address of a running cluster",
 			"pass a controller address as kafka://HOST:PORT, or a StatefulSet as k8s://NAMESPACE/NAME")
 	}
 

@@ -42,6 +42,9 @@ func OpenStateLoader(app *cli.App, path string, version release.Release) (*State
 		return nil, err
 	}
 	l.target = targets.List[0]
+	if err := l.target.RequireRecords(); err != nil {
+		return nil, err
+	}
 	if l.target.File != "" {
 		return l, nil
 	}

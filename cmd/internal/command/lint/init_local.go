@@ -105,7 +105,7 @@ func startScriptIn(home string) string {
 		if err != nil {
 			continue
 		}
-		if _, err := os.Stat(script); err == nil {
+		if _, err := os.Stat(script); err == nil { //nolint:forbidigo // Kafka's script, not an argument
 			return script
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/validate"
 )
@@ -238,6 +239,13 @@ func (o *validateOptions) checkSources(found *validate.Found, detected kafkavers
 
 // findSources reads the configurations under paths, and renders templates if requested.
 func (o *validateOptions) findSources(app *cli.App, files fileSystem, paths []string) (*validate.Found, error) {
+	for _, path := range paths {
+		if source.IsCluster(path) || source.IsHost(path) {
+			return nil, source.MismatchError(path, "a file or directory",
+				"to check a running cluster or another host, use 'kraftctl doctor'")
+		}
+	}
+
 	// Without --resolve, the linter has no access to the environment.
 	lookupEnv := app.LookupEnv
 	if !o.resolve {

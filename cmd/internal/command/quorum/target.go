@@ -47,21 +47,26 @@ func (t *target) read(app *cli.App) (*config.Node, remote.Options, error) {
 		return nil, remote.Options{}, err
 	}
 
+	node, err := t.readConfig(app)
+	return node, remote.Options{}, source.ExplainConfigError(err, t.File, "a configuration file or a running cluster",
+		"pass the server.properties of a node on this machine, or kafka://HOST:PORT")
+}
+
+// readConfig reads a target that is not an address.
+func (t *target) readConfig(app *cli.App) (*config.Node, error) {
 	version, err := app.ReleaseOr(t.KafkaVersion, release.Newest(), t.File)
 	if err != nil {
-		return nil, remote.Options{}, err
+		return nil, err
 	}
 	if t.usesStoredNodeID {
 		if err := t.UseStoredNodeID(app, version); err != nil {
-			return nil, remote.Options{}, err
+			return nil, err
 		}
 	}
 	if t.isUsable != nil {
-		node, err := t.RunningNode(app, version, t.isUsable)
-		return node, remote.Options{}, err
+		return t.RunningNode(app, version, t.isUsable)
 	}
-	node, err := t.Node(app, version)
-	return node, remote.Options{}, err
+	return t.Node(app, version)
 }
 
 // connect returns a client for the address, or for the controllers in the configuration file.

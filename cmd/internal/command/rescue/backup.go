@@ -138,6 +138,11 @@ func runBackup(app *cli.App, dir string, flags *backupFlags) (err error) {
 	if err != nil {
 		return err
 	}
+	if paths.out != "" {
+		if err := paths.checkOutside(dirsOf([]*metalog.Log{log})...); err != nil {
+			return err
+		}
+	}
 
 	// Holding Kafka's lock also keeps the node from starting during the backup.
 	if flags.stopped {

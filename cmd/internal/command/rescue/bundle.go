@@ -29,8 +29,9 @@ type bundleFlags struct {
 const bundleLong = `Create an incident bundle: one archive with the metadata and configuration files of several nodes,
 with secrets redacted. Use it to share data with someone who is investigating an incident.
 
-DIR is a node's log directory, and CONFIG is a node's configuration file. Your original files are
-not modified.
+DIR is a node's log directory, and CONFIG is a node's configuration file. If you pass only
+configuration files, the log directories that they name are read. Your original files are not
+modified.
 
 Every inspect command can read a bundle. To select one node, extend the bundle's path, as in
 incident.tar.zst/node-1. The bundle also includes the output of the inspect commands verify,
@@ -88,11 +89,7 @@ func NewInspectBundle(app *cli.App) *cobra.Command {
 
 // runBundle creates a bundle from args, which are log directories and configuration files.
 func runBundle(app *cli.App, args []string, flags *bundleFlags) (err error) {
-	paths, configArgs, err := source.SplitConfigs(args)
-	if err != nil {
-		return err
-	}
-
+	paths, configArgs := source.SplitConfigs(args)
 	configs, err := readBundleConfigs(app, slices.Concat(flags.configs, configArgs))
 	if err != nil {
 		return err
@@ -103,6 +100,9 @@ func runBundle(app *cli.App, args []string, flags *bundleFlags) (err error) {
 
 	_, logs, err := app.Opener.OpenLogs(paths, source.MetadataDirs)
 	if err != nil {
+		return err
+	}
+	if err := flags.checkOutside(dirsOf(logs)...); err != nil {
 		return err
 	}
 

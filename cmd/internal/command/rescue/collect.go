@@ -168,9 +168,13 @@ func (o *collectOptions) splitArguments(args []string) (configs, dirs []string, 
 			return nil, nil, cli.UsageError(errors.New("'kraftctl collect' reads only the files on this machine"),
 				"run the command on the node, or pass the address directly to recover, doctor or inspect")
 		}
-		if source.IsTextFile(arg) {
+		switch source.ClassifyPath(arg) {
+		case source.Config, source.Text:
 			configs = append(configs, arg)
-		} else {
+		case source.Binary:
+			return nil, nil, source.MismatchError(arg, "a configuration file or a log directory",
+				"pass the node's server.properties; other commands can read an archive directly")
+		default:
 			dirs = append(dirs, filepath.ToSlash(arg))
 		}
 	}

@@ -42,7 +42,8 @@ Arguments:
   DIR     a controller's or broker's log directory, a directory or archive that contains several
           log directories, a backup archive, or a running cluster (kafka://HOST:PORT or
           k8s://NAMESPACE/NAME)
-  CONFIG  a node's server.properties, or a directory of such files
+  CONFIG  a node's server.properties, or a directory of such files. If you pass only
+          configuration files, the log directories that they name are read.
 
 To see which metadata has changed or gone missing since you ran 'kraftctl backup', pass that backup
 with --compare.
@@ -118,11 +119,7 @@ type migrateInput struct {
 
 // addArguments reads the positional arguments and the files that were passed with -c.
 func (m *migrateInput) addArguments(args, configs []string) error {
-	paths, configArgs, err := source.SplitConfigs(args)
-	if err != nil {
-		return err
-	}
-
+	paths, configArgs := source.SplitConfigs(args)
 	for _, file := range slices.Concat(configs, configArgs) {
 		if err := m.addConfig(file); err != nil {
 			return err
@@ -211,16 +208,11 @@ func (m *migrateInput) addPath(path string) error {
 	return nil
 }
 
-// addConfigsIn reads the *.properties files in dir, and skips those that do not configure
+// addConfigsIn reads the configuration files in dir, and skips those that do not configure
 // a Kafka node. displayPath names dir in messages.
 func (m *migrateInput) addConfigsIn(dir, displayPath string) error {
-	files, err := filepath.Glob(filepath.Join(dir, "*.properties"))
-	if err != nil {
-		return cli.UsageError(err, "")
-	}
-
 	countBefore := len(m.Configs)
-	for _, file := range files {
+	for _, file := range source.ConfigsIn(dir) {
 		if err := m.addConfig(file); err != nil && !errors.Is(err, migration.ErrNotNodeConfig) {
 			return err
 		}

@@ -56,6 +56,12 @@ func (p *outputPaths) checkOutside(sourceDirs ...string) error {
 	return nil
 }
 
+// dirsOf returns the log directory of each log. If an argument is a configuration file, these
+// directories are known only after it has been opened.
+func dirsOf(logs []*metalog.Log) []string {
+	return sliceutil.Map(logs, func(log *metalog.Log) string { return filepath.FromSlash(log.LogDir().Path) })
+}
+
 // protectedDirs returns the directories in which nothing may be written. A source can be a
 // log directory or the __cluster_metadata-0 directory inside one. Whichever was passed, the
 // result has both.

@@ -6,7 +6,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
 	"github.com/kraftctl/kraftctl/source"
 )
@@ -49,7 +48,8 @@ Arguments:
   LOG     one node's metadata log: a log directory, an archive of one, or a 'kraftctl backup' file.
           If LOG has no meta.properties, put the node ID in front, as in 3=PATH.
           LOG can also be a 'kraftctl collect' file or ssh://HOST/PATH (see 'kraftctl help ssh').
-  CONFIG  a node's server.properties, from which the plan takes paths and addresses
+  CONFIG  a node's server.properties, from which the plan takes paths and addresses.
+          Without a LOG, the plan also reads the log directories that CONFIG names.
   SEED    a new log directory that contains the recovered metadata log. Step 2 below creates it.
 
 A recovery has three steps:
@@ -181,7 +181,8 @@ func (o *recoverOptions) register(app *cli.App, cmd *cobra.Command) {
 	f.StringArrayVarP(&o.configs, "config", "c", nil,
 		"configuration `file` of a node; can also be passed as an argument (repeatable)")
 	f.StringArrayVar(&o.brokers, "broker-dir", nil,
-		"surviving log `directory` of a broker, whose replicas the plan takes into account (repeatable)")
+		"surviving log `directory` of a broker, or its configuration file; the plan takes its replicas into "+
+			"account (repeatable)")
 	f.StringSliceVar(&o.TieredTopics, "tiered-topic", nil,
 		"enable tiered storage for this `topic`, if the plan cannot tell that it was tiered (repeatable)")
 	f.Int32SliceVar(&o.AbandonedEpochs, "abandon-epoch", nil,
@@ -214,13 +215,13 @@ func (o *recoverOptions) register(app *cli.App, cmd *cobra.Command) {
 
 // runRecover creates a recovery plan. It prints the plan, or applies it if --apply is set.
 func runRecover(app *cli.App, args []string, o *recoverOptions) error {
-	paths, configs, err := o.splitArguments(args)
-	if err != nil {
-		return err
-	}
+	paths, configs := source.SplitConfigs(args)
 	o.configs = append(o.configs, configs...)
 	if err := o.prepare(app); err != nil {
 		return err
+	}
+	if hasOnlyConfigs := len(configs) == len(args); hasOnlyConfigs {
+		paths = o.selectLocalNodes(configs)
 	}
 
 	pods, logArgs, err := o.openPods(app, paths)
@@ -252,16 +253,6 @@ func runRecover(app *cli.App, args []string, o *recoverOptions) error {
 	default:
 		return o.createSeed(app, plan)
 	}
-}
-
-// splitArguments separates the paths of metadata logs from the configuration files.
-func (o *recoverOptions) splitArguments(args []string) (paths, configs []string, err error) {
-	hasOnlyConfigs := len(sliceutil.Reject(args, source.IsTextFile)) == 0
-	if len(o.brokers) > 0 && hasOnlyConfigs {
-		// All logs, if there are any, are in the --broker-dir directories.
-		return nil, args, nil
-	}
-	return source.SplitConfigs(args)
 }
 
 // planForPods sets o.Pods, so that the plan's steps use kubectl commands. If a plan cannot be

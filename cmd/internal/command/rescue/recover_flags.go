@@ -98,7 +98,9 @@ func readConfigsByNode(app *cli.App, names []string) (map[int32]config.Node, err
 		}
 		node := verdict.Node
 		if node.NodeID < 0 || len(node.Roles.Names()) == 0 {
-			return nil, cli.UsageError(fmt.Errorf("configuration file %s must set node.id and process.roles", name), "")
+			err := cli.UsageError(fmt.Errorf("configuration file %s must set node.id and process.roles", name), "")
+			return nil, source.ExplainConfigError(err, name, "a metadata log or a configuration file",
+				"pass the node's log directory or its server.properties")
 		}
 		configs[node.NodeID] = *node
 	}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"syscall"
@@ -52,7 +51,8 @@ func (o *recoverOptions) createPlan(app *cli.App, args []string, locks *nodeLock
 	sources.addConfigs(o.Configs)
 
 	// A broker's directory can contribute a metadata log as well as replicas.
-	brokerLogs := brokerLogDirs(args, sources.brokerDirs, o.rebuild.withoutMetadata)
+	brokerLogs := brokerLogDirs(slices.Concat(args, sources.configuredDirs), sources.brokerDirs,
+		o.rebuild.withoutMetadata)
 	paths, nodeIDs := source.SplitNodeIDs(slices.Concat(sources.logs, brokerLogs))
 	if len(paths) == 0 && sources.hasFailedHost {
 		return nil, errNoLogs
@@ -170,9 +170,7 @@ func lockNode(dir string) (lock io.Closer, holder string, err error) {
 func brokerLogDirs(args, brokerDirs []string, includeAll bool) []string {
 	cleanArgs := sliceutil.Map(args, filepath.Clean)
 	return sliceutil.Filter(brokerDirs, func(dir string) bool {
-		_, err := os.Stat(filepath.Join(dir, metalog.PartitionDir))
-		hasMetadataLog := err == nil
-		isWanted := hasMetadataLog || includeAll
+		isWanted := source.HasMetadataLog(dir) || includeAll
 		return isWanted && !slices.Contains(cleanArgs, filepath.Clean(dir))
 	})
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/rescue/collection"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
@@ -19,6 +20,9 @@ type recoverySources struct {
 	logs        []string                    // the arguments that have a metadata log, including collections
 	brokerDirs  []string                    // the values of --broker-dir that are not collections
 	collections []*collect.OpenedCollection // archives and ssh:// hosts, from the arguments or --broker-dir
+
+	// configuredDirs are the directories for which the configuration files in logs stand.
+	configuredDirs []string
 
 	// hasFailedHost is true if an ssh:// argument could not be collected.
 	hasFailedHost bool
@@ -60,6 +64,13 @@ func openSources(app *cli.App, args, brokerDirs []string, withoutMetadata bool) 
 			continue
 		case isCollection:
 			sources.addCollection(app, arguments[i], opened, withoutMetadata)
+		case source.ClassifyPath(path) == source.Config:
+			if err := sources.addConfigured(app, path); err != nil {
+				return nil, err
+			}
+		case isBrokerDir && source.IsTextFile(path):
+			return nil, source.MismatchError(path, "a broker's log directory for --broker-dir",
+				"pass a directory in the broker's log.dirs, or the broker's server.properties")
 		case isBrokerDir:
 			sources.brokerDirs = append(sources.brokerDirs, path)
 		default:
@@ -67,6 +78,55 @@ func openSources(app *cli.App, args, brokerDirs []string, withoutMetadata bool) 
 		}
 	}
 	return sources, nil
+}
+
+// addConfigured records the metadata log of the node with the given configuration file and, for
+// a broker, its log directories.
+func (s *recoverySources) addConfigured(app *cli.App, file string) error {
+	if slices.Contains(s.logs, file) {
+		return nil // the file is both an argument and a --broker-dir
+	}
+	node, err := app.Opener.ReadLocations(file)
+	if err != nil {
+		return err
+	}
+
+	s.logs = append(s.logs, file)
+	s.configuredDirs = append(s.configuredDirs, node.Directories()...)
+	if !node.IsBroker() {
+		return nil
+	}
+
+	// The replicas are listed with kraftctl's permissions, but the file's owner chose the paths.
+	for _, dir := range node.LogDirs {
+		if err := source.CheckConfiguredDirectory(node, dir); err != nil {
+			return err
+		}
+	}
+	s.brokerDirs = append(s.brokerDirs, node.LogDirs...)
+	return nil
+}
+
+// selectLocalNodes returns those of the configuration files that stand for their log directories.
+// The others provide only settings: their nodes are dead, run on other machines, or are covered by
+// --broker-dir.
+func (o *recoverOptions) selectLocalNodes(files []string) []string {
+	isLocal := map[string]bool{}
+	for id, node := range o.Configs {
+		storedID := collect.ReadMeta(node.Disk, node.MetadataLogDir).Value.NodeID
+		isOwnDisk := storedID != nil && *storedID == id
+		isLocal[node.File] = isOwnDisk && !slices.Contains(o.Dead, id) && !containsDir(o.brokers, node.MetadataLogDir)
+	}
+	local := sliceutil.Filter(files, func(file string) bool { return isLocal[file] })
+
+	switch {
+	case len(o.brokers) > 0 && o.rebuild.withoutMetadata:
+		return nil // the user has chosen the disks from which to rebuild the metadata
+	case len(o.brokers) == 0 && len(local) == 0:
+		return files // opening them reports what is missing
+	default:
+		return local
+	}
 }
 
 // addCollection records a collection, and also lists its argument in s.logs if it

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 
 	"github.com/spf13/cobra"
 
@@ -49,7 +48,7 @@ func NewInfo(app *cli.App) *cobra.Command {
 command to check whether a node is formatted.
 
 Pass a node's configuration file (FILE) to check all of its log directories, or pass one log
-directory (DIR).
+directory (DIR). DIR can also be an archive, or ssh://HOST/PATH (see 'kraftctl help ssh').
 
 With FILE, the standard output is the same as that of 'kafka-storage info'. kraftctl also detects
 additional problems, such as a mismatched node ID, and prints them as warnings on standard error.
@@ -64,7 +63,7 @@ Exit codes:
   kraftctl info server.properties --output json | jq -r '.directories[].clusterId'`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			// A directory or an archive has no configuration to check, so it is only summarized.
-			if _, err := os.Stat(opts.File); err == nil && !source.IsTextFile(opts.File) {
+			if source.MayHaveLogs(opts.File) {
 				return inspect.PrintLogDirs(app, []string{opts.File})
 			}
 
@@ -82,6 +81,7 @@ Exit codes:
 	}
 	opts.Register(cmd)
 	app.RegisterOutput(cmd)
+	app.RegisterHosts(cmd.Flags())
 	return cmd
 }
 
