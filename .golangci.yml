@@ -203,6 +203,23 @@ linters:
             - github.com/kraftctl/kraftctl/metaprops
             - github.com/kraftctl/kraftctl/internal
           deny: *ours
+        # A check is a pure function of the facts that package collect has gathered.
+        pure:
+          list-mode: lax
+          files: ["${base-path}/check/**", "!$test"]
+          deny:
+            - { pkg: os, desc: &noIO "checks perform no I/O; add a fact to package collect" }
+            - { pkg: io, desc: *noIO }
+            - { pkg: syscall, desc: *noIO }
+            - { pkg: golang.org/x/sys, desc: *noIO }
+            - { pkg: net$, desc: *noIO }
+            - { pkg: net/http, desc: *noIO }
+            - { pkg: crypto/tls, desc: *noIO }
+            - { pkg: context, desc: *noIO }
+            - { pkg: github.com/twmb, desc: *noIO }
+            - { pkg: github.com/kraftctl/kraftctl/internal/fsx, desc: *noIO }
+            - { pkg: github.com/kraftctl/kraftctl/internal/inputfs, desc: *noIO }
+            - { pkg: github.com/kraftctl/kraftctl/internal/stage, desc: *noIO }
         ensure:
           list-mode: lax
           files: ["${base-path}/ensure/**", "!${base-path}/cmd/**", "!$test"]
@@ -293,6 +310,8 @@ linters:
         - { pattern: '^((remote|kube)\.ParseAddress|transport\.(Parse|Scheme)|kube\.(Scheme|PodSegment))$', msg: "only source parses addresses" }
         - { pattern: '^(inputfs\.(Open|IsPacked)|config\.IsNodeConfig)$', msg: "only source recognizes an argument by its content" }
         - { pattern: '^(os\.(Stat|Lstat)|(path|filepath)\.Ext|filepath\.Glob)$', msg: "commands ask source what a path is" }
+        # The checks need these packages for their types, so depguard cannot deny them.
+        - { pattern: '^(collect\.(Collect|Read.*|Query.*|ParseConfigFile)|remote\.(Connect|OpenStores)|metalog\.(Open.*|Find)|preflight\.Check|filepath\.(Abs|EvalSymlinks|Glob|Walk.*))$', msg: "checks perform no I/O" }
     funlen:
       # Only statements count, so comments and blank lines cost nothing.
       lines: -1
@@ -355,6 +374,9 @@ linters:
       - path-except: ^cmd/internal/command/
         linters: [forbidigo]
         text: commands ask source
+      - path-except: ^check/
+        linters: [forbidigo]
+        text: checks perform no I/O
       - path: _test\.go$
         linters: [forbidigo, funlen, unparam]
 

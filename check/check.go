@@ -60,6 +60,8 @@ const (
 	// CurrentMetadata is like AnyMetadata, but turns the check's errors into warnings if
 	// the metadata comes from a node's own log.
 	CurrentMetadata
+	// ObservedMetadata skips the check unless [Pass.ObservedMetadata] has a result.
+	ObservedMetadata
 )
 
 // Check detects one kind of problem. Exactly one of EachNode and cluster is set.
@@ -73,9 +75,20 @@ type Check struct {
 	// commands that run this check. See [List.Reports].
 	Rules []*finding.Rule
 
-	// Needs lists the kinds of facts that the check reads. If one kind is unknown, the check
-	// is skipped. If one is only assumed, the check's errors become warnings.
+	// Needs lists the kinds of facts without which the check cannot run. If one kind is unknown,
+	// the check is skipped. If one is only assumed, the check's errors become warnings. A check
+	// of the whole cluster sees only the nodes about which these facts are known.
+	//
+	// Every check must set Needs or Metadata, and may read only the facts that it declares.
 	Needs collect.Kinds
+
+	// Wants lists the kinds of facts without which the check can run, but may miss a problem.
+	// If one kind is unknown, the check runs, and is also listed as not checked.
+	Wants collect.Kinds
+
+	// Optional lists the other kinds of facts that the check reads, such as those that only
+	// add evidence or refine a fix. They are collected, but the check does not depend on them.
+	Optional collect.Kinds
 
 	// Metadata says whether the check reads Pass.Metadata, and how recent it must be.
 	Metadata MetadataNeed
@@ -102,6 +115,15 @@ type Check struct {
 
 // DiskFacts are the kinds of facts that are read from a node's log directories.
 const DiskFacts = collect.KindDirectories | collect.KindReplicas | collect.KindMetadataLog
+
+// Reads returns all kinds of facts that the check declares.
+func (c *Check) Reads() collect.Kinds {
+	kinds := c.Needs | c.Wants | c.Optional
+	if c.Metadata == ObservedMetadata {
+		kinds |= observedMetadataFacts
+	}
+	return kinds
+}
 
 // concernsElection reports whether a check applies only while there is no active controller.
 func (c *Check) concernsElection() bool {

@@ -20,6 +20,7 @@
 // uncertainty:
 //
 //   - If a needed fact is unknown, the check is skipped and listed in [Report.NotChecked].
+//   - If the command did not collect a needed fact, the check is skipped without a notice.
 //   - If a needed fact is only assumed, an error is downgraded to a warning that states
 //     the assumption, and the simulation continues as if the node had not failed.
 //   - If a check panics, it is listed as not checked, and the other checks still run.

@@ -16,7 +16,7 @@ type List []*Check
 func (l List) Needs() collect.Kinds {
 	var kinds collect.Kinds
 	for _, c := range l {
-		kinds |= c.Needs
+		kinds |= c.Reads()
 	}
 	return kinds
 }

@@ -29,6 +29,9 @@ func (p *Pass) SettledMetadata(first *image.Image) *image.Image {
 	return first
 }
 
+// observedMetadataFacts are the kinds of facts that [Pass.ObservedMetadata] reads.
+const observedMetadataFacts = collect.KindLiveMetadata | collect.KindLeader | collect.KindDetached
+
 // ObservedMetadata returns the metadata of the running cluster, or of the log directories
 // that were passed without a configuration file, and where it comes from. Unlike
 // Pass.Metadata, it is never the result of a simulated election. It is nil if there is none.

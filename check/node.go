@@ -71,6 +71,14 @@ func newNode(facts *collect.Node, version release.Release) *Node {
 	return n
 }
 
+// facts returns n.Facts, or nil if n is nil.
+func (n *Node) facts() *collect.Node {
+	if n == nil {
+		return nil
+	}
+	return n.Facts
+}
+
 // Exits reports whether an earlier check has predicted that the node will exit.
 func (n *Node) Exits() bool {
 	return n.Outcome == Exits

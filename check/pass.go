@@ -48,6 +48,7 @@ type Pass struct {
 	Findings         []finding.Finding
 	Hazards          []Hazard
 	notChecked       []finding.Skipped
+	skippedScopes    []skippedScope
 	failedGuards     []FailedGuard
 	needsControllers bool
 	needsSecondLook  bool
@@ -84,8 +85,9 @@ func NewPass(cluster *collect.Cluster) *Pass {
 		}
 		p.Nodes = append(p.Nodes, n)
 
-		// An election cannot be predicted without the log of every voter.
-		if n.IsController() && !facts.MetadataLog.Known() {
+		// An election cannot be predicted without the log of every voter, and its view of the quorum.
+		certainty, _ := cluster.Certainty(facts, collect.KindMetadataLog|collect.KindVoters)
+		if n.IsController() && certainty == collect.Unknown {
 			p.IsPartial = true
 		}
 	}

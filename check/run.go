@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // Run performs checks in the order of their stages. It does not modify cluster.
@@ -23,15 +24,55 @@ func Run(cluster *collect.Cluster, checks List) *Report {
 // runCheck runs a check for the whole cluster, or for each node to which it applies.
 func (p *Pass) runCheck(c *Check) {
 	if c.Cluster != nil {
-		p.reportsOnly = false
-		p.runWithInputs(c, c.Subject, p.clusterInputs(c), func() { c.Cluster(p) })
+		p.runClusterCheck(c)
 		return
 	}
 	for _, n := range p.nodesFor(c) {
-		if c.appliesTo(n) {
-			p.reportsOnly = n.Exits() && !c.IncludeFailed
-			p.runWithInputs(c, c.Subject+" of "+n.Title(), p.nodeInputs(c, n), func() { c.EachNode(p, n) })
+		if !c.appliesTo(n) {
+			continue
 		}
+		p.reportsOnly = n.Exits() && !c.IncludeFailed
+		p.runWithInputs(scope{check: c, node: n}, p.nodeInputs(c, n), func() { c.EachNode(p, n) })
+	}
+}
+
+// runClusterCheck runs a check of the whole cluster. It hides the nodes that lack a needed
+// fact, so that one such node does not keep the others from being checked.
+func (p *Pass) runClusterCheck(c *Check) {
+	p.reportsOnly = false
+	inputs := p.nodeInputs(c, nil)
+
+	var hidden []*Node
+	if inputs.certainty != collect.Unknown {
+		for _, n := range p.nodesFor(c) {
+			certainty, reason := p.Cluster.Certainty(n.Facts, c.Needs)
+			switch {
+			case certainty == collect.Unknown:
+				hidden = append(hidden, n)
+				p.recordSkip(scope{check: c, node: n}, reason)
+			case !n.Facts.Ready:
+				inputs.lower(certainty, reason)
+			}
+		}
+	}
+
+	if len(hidden) > 0 {
+		defer p.hideNodes(hidden)()
+	}
+	p.runWithInputs(scope{check: c}, inputs, func() { c.Cluster(p) })
+}
+
+// hideNodes removes nodes from the pass, as if they had not been given, until restore is called.
+func (p *Pass) hideNodes(hidden []*Node) (restore func()) {
+	nodes, allNodes, givenNodes, isPartial := p.Nodes, p.AllNodes, p.GivenNodes, p.IsPartial
+
+	isHidden := func(n *Node) bool { return slices.Contains(hidden, n) }
+	p.Nodes = sliceutil.Reject(nodes, isHidden)
+	p.AllNodes = sliceutil.Reject(allNodes, isHidden)
+	p.GivenNodes = sliceutil.Reject(givenNodes, isHidden)
+	p.IsPartial = true
+	return func() {
+		p.Nodes, p.AllNodes, p.GivenNodes, p.IsPartial = nodes, allNodes, givenNodes, isPartial
 	}
 }
 
@@ -48,31 +89,20 @@ func (s *inputState) lower(certainty collect.Certainty, reason collect.Reason) {
 	}
 }
 
-// nodeInputs returns the state of the inputs that a check needs for one node.
+// nodeInputs returns the state of the inputs that a check needs for one node. If n is nil,
+// only the facts about the whole cluster count.
 func (p *Pass) nodeInputs(c *Check, n *Node) inputState {
 	var inputs inputState
-	inputs.certainty, inputs.reason = p.Cluster.Certainty(n.Facts, c.Needs)
-	inputs.lower(p.metadataCertainty(c.Metadata, n))
-	return inputs
-}
-
-// clusterInputs returns the state of the inputs that a check needs for the cluster and for
-// all nodes that are about to start.
-func (p *Pass) clusterInputs(c *Check) inputState {
-	var inputs inputState
-	inputs.certainty, inputs.reason = p.Cluster.Certainty(nil, c.Needs)
-	for _, n := range p.Nodes {
-		inputs.lower(p.Cluster.Certainty(n.Facts, c.Needs))
-	}
-	inputs.lower(p.metadataCertainty(c.Metadata, nil))
+	inputs.certainty, inputs.reason = p.Cluster.Certainty(n.facts(), c.Needs)
+	inputs.lower(p.metadataCertainty(c, n))
 	return inputs
 }
 
 // runWithInputs calls run, or records the check as skipped if one of its inputs is unknown.
 // If an input is only assumed, the errors that run reports become warnings.
-func (p *Pass) runWithInputs(c *Check, subject string, inputs inputState, run func()) {
+func (p *Pass) runWithInputs(s scope, inputs inputState, run func()) {
 	if inputs.certainty == collect.Unknown {
-		p.recordSkip(c, subject, inputs.reason)
+		p.recordSkip(s, inputs.reason)
 		return
 	}
 
@@ -80,40 +110,32 @@ func (p *Pass) runWithInputs(c *Check, subject string, inputs inputState, run fu
 	if inputs.certainty == collect.Assumed {
 		p.Assume(cmp.Or(inputs.reason.Message, "facts that were not observed are true"))
 	}
-	p.runProtected(c, subject, run)
+	p.listMissingWants(s)
+	p.runProtected(s, run)
 }
 
 // runProtected calls run, and records the check as skipped if it panics.
-func (p *Pass) runProtected(c *Check, subject string, run func()) {
+func (p *Pass) runProtected(s scope, run func()) {
 	defer func() {
 		if problem := recover(); problem != nil {
-			p.recordSkip(c, subject, collect.PanicReason(problem))
+			p.recordSkip(s, collect.PanicReason(problem))
 		}
 	}()
 	run()
 }
 
-// recordSkip lists a check in [Report.NotChecked], unless the command deliberately did not
-// collect the check's facts. If a problem on this machine stopped a check for hazards, the
-// check is also listed in [Report.FailedGuards].
-func (p *Pass) recordSkip(c *Check, subject string, reason collect.Reason) {
-	if reason.Cause == collect.NotCollected {
-		return
-	}
-	p.Skip(subject, reason.String())
-
-	switch reason.Cause {
-	case collect.InternalError, collect.LocalError, collect.PermissionDenied:
-		if c.FindsHazards && !p.reportsOnly {
-			p.failedGuards = append(p.failedGuards, FailedGuard{Subject: subject, Reason: reason})
-		}
-	}
-}
-
 // metadataCertainty returns the certainty of the cluster metadata for a check. n is nil
 // for a check of the whole cluster.
-func (p *Pass) metadataCertainty(need MetadataNeed, n *Node) (collect.Certainty, collect.Reason) {
+func (p *Pass) metadataCertainty(c *Check, n *Node) (collect.Certainty, collect.Reason) {
+	need := c.Metadata
 	if need == NoMetadata {
+		return collect.Observed, collect.Reason{}
+	}
+
+	if need == ObservedMetadata {
+		if metadata, _ := p.ObservedMetadata(); metadata == nil {
+			return collect.Unknown, p.whyMetadataIsUnobserved()
+		}
 		return collect.Observed, collect.Reason{}
 	}
 
@@ -121,6 +143,12 @@ func (p *Pass) metadataCertainty(need MetadataNeed, n *Node) (collect.Certainty,
 		if n != nil && p.IsPartial && n.willLoadReplicas() {
 			const message = "the node's metadata log is empty, and no controller has provided the cluster metadata"
 			return collect.Unknown, collect.Reason{Cause: collect.NotAvailable, Message: message}
+		}
+		if c.Stage >= StageDiagnosis && p.Cluster.LiveMetadata.Reason.Cause != collect.NotCollected {
+			return collect.Unknown, p.whyMetadataIsUnobserved()
+		}
+		if reason, found := p.findUnknown(p.Nodes, collect.KindMetadataLog); found {
+			return collect.Unknown, collect.Reason{Cause: collect.NotAvailable, Message: reason.String()}
 		}
 		// There is nothing to compare, or a finding already says why there is no leader.
 		return collect.Unknown, collect.Reason{Cause: collect.NotCollected}
@@ -130,6 +158,17 @@ func (p *Pass) metadataCertainty(need MetadataNeed, n *Node) (collect.Certainty,
 		return collect.Assumed, collect.Reason{Message: OwnCopyIsCurrent}
 	}
 	return collect.Observed, collect.Reason{}
+}
+
+// whyMetadataIsUnobserved returns why [Pass.ObservedMetadata] has no result.
+func (p *Pass) whyMetadataIsUnobserved() collect.Reason {
+	if reason := p.Cluster.StoredMetadata.Reason; reason.Cause != collect.NotCollected {
+		return reason
+	}
+	if _, reason := p.Cluster.Certainty(nil, collect.KindLeader); reason.Cause != collect.NotCollected {
+		return reason
+	}
+	return p.Cluster.LiveMetadata.Reason
 }
 
 // willLoadReplicas reports whether the node has replicas and will start, either as it is
@@ -145,7 +184,7 @@ func (p *Pass) buildReport() *Report {
 		Version:          1,
 		KafkaVersion:     p.Version,
 		Nodes:            []NodeOutcome{},
-		Report:           finding.NewReport(p.Findings, p.notChecked),
+		Report:           finding.NewReport(p.Findings, p.listNotChecked()),
 		Hazards:          p.Hazards,
 		FailedGuards:     p.failedGuards,
 		NeedsControllers: p.needsControllers,

@@ -18,7 +18,6 @@ import (
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
 	"github.com/kraftctl/kraftctl/internal/testkit/golden"
 	"github.com/kraftctl/kraftctl/internal/testkit/scenario"
@@ -133,41 +132,33 @@ func TestScenarios(t *testing.T) {
 // TestEveryCheckHasAScenario fails if a registered check reports no finding in any
 // scenario.
 func TestEveryCheckHasAScenario(t *testing.T) {
-	// Wrap each check to record whether it adds a finding.
 	hasReported := map[*check.Check]bool{}
-	observed := map[*check.Check]*check.Check{}
-	for _, original := range allChecks() {
-		observe := func(p *check.Pass, run func()) {
-			before := len(p.Findings)
-			run()
-			hasReported[original] = hasReported[original] || len(p.Findings) > before
+	run := func(cluster *collect.Cluster, checks check.List) *check.Report {
+		o := observe(cluster, checks, nil)
+		for c := range o.findings {
+			hasReported[c] = true
 		}
-		c := *original
-		if c.Cluster != nil {
-			c.Cluster = func(p *check.Pass) { observe(p, func() { original.Cluster(p) }) }
-		} else {
-			c.EachNode = func(p *check.Pass, n *check.Node) { observe(p, func() { original.EachNode(p, n) }) }
-		}
-		observed[original] = &c
-	}
-	runObserved := func(cluster *collect.Cluster, checks check.List) *check.Report {
-		return check.Run(cluster, sliceutil.Map(checks, func(c *check.Check) *check.Check { return observed[c] }))
+		return o.report
 	}
 
 	for _, s := range loadScenarios(t) {
 		for _, section := range s.archive.Files {
 			if !isInputFile(section.Name) {
-				s.run(t, section.Name, runObserved)
+				s.run(t, section.Name, run)
 			}
 		}
 	}
 
 	for _, c := range allChecks() {
-		onlyPrepares := c.Stage == check.StageSelection || c.Stage == check.StageElection
-		if !hasReported[c] && !onlyPrepares {
+		if !hasReported[c] && !onlyPrepares(c) {
 			t.Errorf("%s reports no finding in any scenario", functionName(c))
 		}
 	}
+}
+
+// onlyPrepares reports whether a check merely sets up the state for later ones.
+func onlyPrepares(c *check.Check) bool {
+	return c.Stage == check.StageSelection || c.Stage == check.StageElection
 }
 
 // functionName returns the name of the function that implements a check.

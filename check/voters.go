@@ -2,10 +2,8 @@ package check
 
 import (
 	"maps"
-	"net"
 	"net/netip"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -67,28 +65,9 @@ func (n *Node) RecordedAddress(id int32) (config.Voter, bool) {
 	return config.Voter{}, false
 }
 
-// anyVoterID is the ID of an entry in controller.quorum.bootstrap.servers.
-const anyVoterID = -1
-
-// ControllerAddresses returns the controller addresses in the node's configuration.
-func (n *Node) ControllerAddresses() []config.Voter {
-	var addresses []config.Voter
-	for _, server := range n.BootstrapServers {
-		host, portText, err := net.SplitHostPort(server)
-		if err != nil {
-			continue
-		}
-		if port, err := strconv.Atoi(portText); err == nil {
-			hostPort := config.HostPort{Host: host, Port: port}
-			addresses = append(addresses, config.Voter{ID: anyVoterID, HostPort: hostPort})
-		}
-	}
-	return append(addresses, n.Voters...)
-}
-
 // MayListenAt reports whether the node is a controller that an address may lead to.
 func (n *Node) MayListenAt(address config.Voter) bool {
-	isForOtherNode := address.ID != anyVoterID && address.ID != n.NodeID
+	isForOtherNode := address.ID != config.AnyVoterID && address.ID != n.NodeID
 	if !n.IsController() || isForOtherNode {
 		return false
 	}

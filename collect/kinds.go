@@ -2,15 +2,25 @@ package collect
 
 // Kinds is a set of kinds of facts. A check states which kinds it needs, and [Collect]
 // reads only the kinds that some check needs.
-type Kinds uint32
+type Kinds uint64
 
-// The kinds of facts.
+// The kinds of facts. A node's ID, its roles, the paths of its log directories and whether it
+// is ready belong to no kind, because they are always known.
+//
+// Some kinds are lists whose items can be unknown one by one, such as the answers of several
+// brokers. [Cluster.Certainty] does not examine those, so one check must list each unknown item.
 const (
 	// KindVersion is [Cluster.Version].
 	KindVersion Kinds = 1 << iota
-	// KindConfig is [Node.Config], apart from the settings that are always relied on.
+	// KindConfig is [Node.Config] and [Node.UsesJAASFile].
 	KindConfig
-	// KindDirectories is [Node.Directories], apart from [Directory.Contents].
+	// KindVoters is the part of [Node.Config] that names the controllers. Unlike the other
+	// settings, it is relied on even if the configuration is only assumed.
+	KindVoters
+	// KindDisks is the free space and the permissions of [Node.Directories]. It is read together
+	// with KindDirectories, but is known even if meta.properties cannot be read.
+	KindDisks
+	// KindDirectories is [Directory.Meta], and which other files each directory has.
 	KindDirectories
 	// KindReplicas is [Directory.Contents], for brokers.
 	KindReplicas
@@ -18,23 +28,53 @@ const (
 	KindMetadataLog
 	// KindLogComparison is [Cluster.LogComparison].
 	KindLogComparison
-	// KindStores is [Node.Stores] and [Node.DynamicStores].
+	// KindLeaderComparison is [Node.LeaderComparison].
+	KindLeaderComparison
+	// KindStores is the lists [Node.Stores] and [Node.DynamicStores].
 	KindStores
 	// KindNetwork is [Node.Network].
 	KindNetwork
-	// KindPlugins is [Node.Plugins].
+	// KindPlugins is the list [Node.Plugins].
 	KindPlugins
-	// KindLint is [ClusterSurvey.Lint].
-	KindLint
-	// KindAdvertised is [ClusterSurvey.Advertised].
-	KindAdvertised
-	// KindReadiness is [NodeSurvey.Readiness].
-	KindReadiness
-	// KindRunningConfig is [NodeSurvey.RunningConfig].
-	KindRunningConfig
 	// KindIntent is [Cluster.Intent] and [Cluster.ReportedClusterIDs], which exist only for a
 	// node that is being prepared for its start.
 	KindIntent
+	// KindLiveMetadata is [Cluster.LiveMetadata].
+	KindLiveMetadata
+	// KindLint is [ClusterSurvey.Lint].
+	KindLint
+	// KindQuorum is the list [ClusterSurvey.Quorums], with [ClusterSurvey.SplitBrain] and
+	// [NodeSurvey.IsObserver].
+	KindQuorum
+	// KindLeader is the part of KindQuorum that the active controller has answered; see
+	// [Cluster.LeaderQuery].
+	KindLeader
+	// KindAdvertised is [ClusterSurvey.Advertised].
+	KindAdvertised
+	// KindAdvertisedHosts is the list [ClusterSurvey.AdvertisedHosts].
+	KindAdvertisedHosts
+	// KindReadiness is [NodeSurvey.Readiness] and [NodeSurvey.HasProcess].
+	KindReadiness
+	// KindRunningConfig is [NodeSurvey.RunningConfig].
+	KindRunningConfig
+	// KindRemoteConfigs is the list [ClusterSurvey.RemoteConfigs].
+	KindRemoteConfigs
+	// KindBrokerProbes is the list [ClusterSurvey.BrokerProbes].
+	KindBrokerProbes
+	// KindServedCertificates is the list [ClusterSurvey.TLSListeners].
+	KindServedCertificates
+	// KindRecentChanges is [ClusterSurvey.Recent].
+	KindRecentChanges
+	// KindSecondLook is [ClusterSurvey.SecondLook].
+	KindSecondLook
+	// KindServerLogs is [NodeSurvey.ServerLog] and the list [ClusterSurvey.ServerLogs].
+	KindServerLogs
+	// KindDetached is the lists [ClusterSurvey.DetachedDirectories] and
+	// [ClusterSurvey.DetachedLogs], with [ClusterSurvey.StoredMetadata].
+	KindDetached
+
+	// AllKinds is the set of all kinds.
+	AllKinds Kinds = 1<<iota - 1
 )
 
 // Has reports whether the set includes all of the given kinds.
@@ -58,6 +98,11 @@ func (c *Cluster) Certainty(node *Node, kinds Kinds) (Certainty, Reason) {
 	consider(KindLogComparison, c.LogComparison.Certainty, c.LogComparison.Reason)
 	consider(KindLint, c.Lint.Certainty, c.Lint.Reason)
 	consider(KindAdvertised, c.Advertised.Certainty, c.Advertised.Reason)
+	consider(KindLiveMetadata, c.LiveMetadata.Certainty, c.LiveMetadata.Reason)
+	consider(KindRecentChanges, c.Recent.Certainty, c.Recent.Reason)
+	if c.LeaderQuery() == nil {
+		consider(KindLeader, Unknown, c.whyNoLeaderAnswered())
+	}
 	if node == nil {
 		return lowest, lowestReason
 	}
@@ -65,6 +110,10 @@ func (c *Cluster) Certainty(node *Node, kinds Kinds) (Certainty, Reason) {
 	consider(KindReadiness, node.Readiness.Certainty, node.Readiness.Reason)
 	consider(KindRunningConfig, node.RunningConfig.Certainty, node.RunningConfig.Reason)
 	consider(KindConfig, node.Config.Certainty, node.Config.Reason)
+	if !node.knowsVoters() {
+		consider(KindVoters, Unknown, node.Config.Reason)
+	}
+	consider(KindLeaderComparison, node.LeaderComparison.Certainty, node.LeaderComparison.Reason)
 	consider(KindMetadataLog, node.MetadataLog.Certainty, node.MetadataLog.Reason)
 	consider(KindNetwork, node.Network.Certainty, node.Network.Reason)
 	for _, dir := range node.Directories {
@@ -74,4 +123,30 @@ func (c *Cluster) Certainty(node *Node, kinds Kinds) (Certainty, Reason) {
 		}
 	}
 	return lowest, lowestReason
+}
+
+// whyNoLeaderAnswered returns the reason why [Cluster.LeaderQuery] has no result. It is short,
+// because each query has its own reason with the details.
+func (c *Cluster) whyNoLeaderAnswered() Reason {
+	if len(c.Quorums) == 0 {
+		return Reason{Cause: NotCollected}
+	}
+	return Reason{Cause: c.Quorums[0].Status.Reason.Cause, Message: "no active controller could be queried"}
+}
+
+// Each returns the kinds in the set one by one.
+func (k Kinds) Each() []Kinds {
+	var each []Kinds
+	for kind := Kinds(1); kind <= k; kind <<= 1 {
+		if k.Has(kind) {
+			each = append(each, kind)
+		}
+	}
+	return each
+}
+
+// knowsVoters reports whether the voters according to the node are known. In a dynamic quorum,
+// the metadata log takes precedence over the configuration.
+func (n *Node) knowsVoters() bool {
+	return n.Config.Known() || n.MetadataLog.Known() && len(n.MetadataLog.Value.State.Voters) > 0
 }

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -59,7 +58,9 @@ func RankReplicas(dirs []*collect.Directory, partition string, brokers []int32) 
 
 // hasReadFailure reports whether the disk returned an error for a file of a partition.
 func hasReadFailure(dir *collect.Directory, partition string) bool {
+	partitionDir := filepath.Join(dir.Path, partition)
 	return slices.ContainsFunc(dir.Contents.Value.BadFiles, func(file collect.BadFile) bool {
-		return file.Fault == collect.ReadFailed && fsx.Within(file.Path, filepath.Join(dir.Path, partition))
+		isInPartition := filepath.Clean(file.Path) == partitionDir || filepath.Dir(file.Path) == partitionDir
+		return file.Fault == collect.ReadFailed && isInPartition
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -37,9 +38,19 @@ func init() {
 	register(check.Check{
 		Subject: "the permissions of the brokers",
 		Rules:   []*finding.Rule{brokersLockedOut},
+		Needs:   collect.KindConfig,
+		Wants:   collect.KindReadiness | collect.KindLiveMetadata | collect.KindLeader,
+		Optional: collect.KindStores | collect.KindDetached | collect.KindMetadataLog |
+			collect.KindRecentChanges,
 		Cluster: checkBrokerPermissions,
 	})
-	register(check.Check{Subject: "the ACLs", Rules: []*finding.Rule{everyoneDenied}, Cluster: checkDenyAllACLs})
+	register(check.Check{
+		Subject:  "the ACLs",
+		Rules:    []*finding.Rule{everyoneDenied},
+		Optional: collect.KindRecentChanges,
+		Metadata: check.ObservedMetadata,
+		Cluster:  checkDenyAllACLs,
+	})
 }
 
 // checkBrokerPermissions reports that the ACLs deny ClusterAction to a running broker. It

@@ -24,9 +24,10 @@ var advertisedAddress = finding.Register(finding.Rule{
 
 func init() {
 	register(check.Check{
-		Subject: "advertised broker addresses",
-		Needs:   collect.KindAdvertised,
-		Cluster: checkAdvertisedAddresses,
+		Subject:  "advertised broker addresses",
+		Needs:    collect.KindAdvertised,
+		Optional: collect.KindConfig | collect.KindLiveMetadata | collect.KindSecondLook,
+		Cluster:  checkAdvertisedAddresses,
 	})
 }
 

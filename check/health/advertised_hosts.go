@@ -25,6 +25,9 @@ func init() {
 	register(check.Check{
 		Subject: "the advertised host names",
 		Rules:   []*finding.Rule{advertisedHostUnknown},
+		Needs:   collect.KindAdvertisedHosts,
+		Optional: collect.KindAdvertised | collect.KindConfig | collect.KindLiveMetadata |
+			collect.KindSecondLook,
 		Cluster: checkHostsResolve,
 	})
 }
@@ -33,6 +36,9 @@ func init() {
 // the names of most other brokers on the same listener do.
 func checkHostsResolve(p *check.Pass) {
 	for _, host := range p.Cluster.AdvertisedHosts {
+		if reason := host.Resolves.Reason; !host.Resolves.Known() && reason.Cause != collect.NotCollected {
+			p.Skip("the advertised host name "+host.Host, reason.String())
+		}
 		if !host.Resolves.Known() || host.Resolves.Value {
 			continue
 		}

@@ -36,7 +36,10 @@ func init() {
 	register(check.Check{
 		Subject: string(check.AreaPartitions),
 		Rules:   []*finding.Rule{brokerUnregistered, partitionUnavailable, leaderUnreachable},
-		Cluster: checkBrokers,
+		Optional: collect.KindAdvertised | collect.KindBrokerProbes | collect.KindConfig |
+			collect.KindReadiness | collect.KindRecentChanges | collect.KindSecondLook | collect.KindServerLogs,
+		Metadata: check.ObservedMetadata,
+		Cluster:  checkBrokers,
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -22,9 +23,12 @@ var rejectsClients = finding.Register(finding.Rule{
 
 func init() {
 	register(check.Check{
-		Subject: "the limits of the running brokers",
-		Rules:   []*finding.Rule{rejectsClients},
-		Cluster: checkClientLimits,
+		Subject:  "the limits of the running brokers",
+		Rules:    []*finding.Rule{rejectsClients},
+		Optional: collect.KindDetached,
+		Needs:    collect.KindRemoteConfigs,
+		Wants:    collect.KindRunningConfig | collect.KindLiveMetadata | collect.KindLeader,
+		Cluster:  checkClientLimits,
 	})
 }
 

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
@@ -19,7 +20,12 @@ var clockSkew = finding.Register(finding.Rule{
 })
 
 func init() {
-	register(check.Check{Subject: "the clocks", Rules: []*finding.Rule{clockSkew}, Cluster: checkClock})
+	register(check.Check{
+		Subject: "the clocks",
+		Rules:   []*finding.Rule{clockSkew},
+		Needs:   collect.KindLeader,
+		Cluster: checkClock,
+	})
 }
 
 // tolerableClockSkew is the largest clock difference that is not reported.

@@ -39,10 +39,31 @@ var damagedLeader = finding.Register(finding.Rule{
 })
 
 func init() {
-	register(check.Check{Subject: "the controllers", Cluster: checkControllersRespond})
-	register(check.Check{Subject: "the controller quorum", Cluster: checkQuorumHealth})
-	register(check.Check{Subject: "the cluster ID", EachNode: checkClusterIDOfLeader})
-	register(check.Check{Subject: "the metadata log of the active controller", Cluster: checkLeaderMetadata})
+	register(check.Check{
+		Subject:  "the controllers",
+		Needs:    collect.KindQuorum,
+		Optional: collect.KindConfig | collect.KindVoters | collect.KindReadiness | collect.KindStores,
+		Cluster:  checkControllersRespond,
+	})
+	register(check.Check{
+		Subject: "the controller quorum",
+		Needs:   collect.KindQuorum | collect.KindLeader,
+		Optional: collect.KindAdvertised | collect.KindLiveMetadata | collect.KindMetadataLog |
+			collect.KindVersion,
+		Cluster: checkQuorumHealth,
+	})
+	register(check.Check{
+		Subject:  "the cluster ID",
+		Needs:    collect.KindDirectories | collect.KindLeader,
+		EachNode: checkClusterIDOfLeader,
+	})
+	register(check.Check{
+		Subject:  "the metadata log of the active controller",
+		Needs:    collect.KindQuorum,
+		Wants:    collect.KindLeader,
+		Optional: collect.KindLiveMetadata,
+		Cluster:  checkLeaderMetadata,
+	})
 }
 
 // nodeOfQuery returns the node whose configuration kraftctl used to query the controllers. It

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -25,9 +26,11 @@ var tooManyCordons = finding.Register(finding.Rule{
 
 func init() {
 	register(check.Check{
-		Subject: "the cordoned log directories",
-		Rules:   []*finding.Rule{tooManyCordons},
-		Cluster: checkCordons,
+		Subject:  "the cordoned log directories",
+		Rules:    []*finding.Rule{tooManyCordons},
+		Optional: collect.KindConfig | collect.KindRunningConfig | collect.KindRemoteConfigs,
+		Metadata: check.ObservedMetadata,
+		Cluster:  checkCordons,
 	})
 }
 
@@ -159,6 +162,9 @@ func replicationFactor(n *check.Node, key string) (factor int, isKnown bool) {
 	if running := n.Facts.RunningConfig; running.Known() {
 		number, isNumber := numberOf(running.Value[key].Value)
 		return int(number), isNumber
+	}
+	if !n.Facts.Config.Known() {
+		return 0, false
 	}
 
 	// Controllers apply the default replication factor, but do not create internal topics.

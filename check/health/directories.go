@@ -13,12 +13,25 @@ import (
 )
 
 func init() {
-	register(check.Check{Subject: "the disks", EachNode: checkDisksAreWritable})
-	register(check.Check{Subject: "the log directories", Cluster: checkDetachedDirectories})
-	register(check.Check{Subject: "the cluster IDs of the log directories", Cluster: checkDetachedClusterIDs})
+	register(check.Check{
+		Subject:  "the disks",
+		Needs:    collect.KindDisks,
+		Optional: collect.KindDirectories,
+		EachNode: checkDisksAreWritable,
+	})
+	register(check.Check{
+		Subject: "the log directories",
+		Needs:   collect.KindDetached,
+		Cluster: checkDetachedDirectories,
+	})
+	register(check.Check{
+		Subject: "the cluster IDs of the log directories",
+		Needs:   collect.KindDetached,
+		Cluster: checkDetachedClusterIDs,
+	})
 	register(check.Check{
 		Subject: "whether the Kafka version can load the log directories",
-		Needs:   collect.KindVersion,
+		Needs:   collect.KindVersion | collect.KindDetached,
 		Cluster: checkDetachedVersions,
 	})
 }

@@ -13,7 +13,13 @@ import (
 )
 
 func init() {
-	register(check.Check{Subject: "the log directories", BrokersOnly: true, EachNode: checkDroppedDirectories})
+	register(check.Check{
+		Subject:     "the log directories",
+		Needs:       collect.KindLiveMetadata,
+		Optional:    collect.KindConfig | collect.KindDisks | collect.KindDirectories | collect.KindReplicas,
+		BrokersOnly: true,
+		EachNode:    checkDroppedDirectories,
+	})
 }
 
 // checkDroppedDirectories reports a broker that runs without some of its log directories.

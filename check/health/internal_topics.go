@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -19,7 +20,12 @@ var tooFewBrokers = finding.Register(finding.Rule{
 })
 
 func init() {
-	register(check.Check{Subject: "the internal topics", Cluster: checkInternalTopics})
+	register(check.Check{
+		Subject:  "the internal topics",
+		Needs:    collect.KindConfig,
+		Metadata: check.ObservedMetadata,
+		Cluster:  checkInternalTopics,
+	})
 }
 
 // internalTopics are created when a client first uses their feature.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/impact"
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -27,9 +28,11 @@ var blockingValue = finding.Register(finding.Rule{
 
 func init() {
 	register(check.Check{
-		Subject: "the dynamic configurations and quotas",
-		Rules:   []*finding.Rule{blockingValue},
-		Cluster: checkLimits,
+		Subject:  "the dynamic configurations and quotas",
+		Rules:    []*finding.Rule{blockingValue},
+		Optional: collect.KindRecentChanges,
+		Metadata: check.ObservedMetadata,
+		Cluster:  checkLimits,
 	})
 }
 

@@ -16,10 +16,11 @@ import (
 
 func init() {
 	register(check.Check{
-		Subject: "configurations",
-		Stage:   check.StageLint,
-		Needs:   collect.KindLint,
-		Cluster: checkLint,
+		Subject:  "configurations",
+		Stage:    check.StageLint,
+		Needs:    collect.KindLint,
+		Optional: collect.KindConfig | collect.KindLiveMetadata | collect.KindMetadataLog,
+		Cluster:  checkLint,
 	})
 }
 

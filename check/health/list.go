@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
+	"github.com/kraftctl/kraftctl/collect"
 )
 
 // registered holds the checks of this package in the order of their registration.
@@ -27,7 +28,12 @@ func Checks() check.List {
 }
 
 func init() {
-	register(check.Check{Subject: "the node IDs", Stage: check.StageSelection, Cluster: excludeUnidentifiedNodes})
+	register(check.Check{
+		Subject:  "the node IDs",
+		Stage:    check.StageSelection,
+		Optional: collect.KindConfig,
+		Cluster:  excludeUnidentifiedNodes,
+	})
 }
 
 // excludeUnidentifiedNodes removes the nodes without a valid node.id from the simulation,

@@ -25,9 +25,11 @@ var stalledReassignment = finding.Register(finding.Rule{
 
 func init() {
 	register(check.Check{
-		Subject: "the reassignments",
-		Rules:   []*finding.Rule{stalledReassignment},
-		Cluster: checkReassignments,
+		Subject:  "the reassignments",
+		Rules:    []*finding.Rule{stalledReassignment},
+		Needs:    collect.KindBrokerProbes | collect.KindLiveMetadata,
+		Optional: collect.KindSecondLook | collect.KindLeader,
+		Cluster:  checkReassignments,
 	})
 }
 

@@ -32,6 +32,10 @@ func init() {
 		Subject: "the recent changes",
 		Rules:   []*finding.Rule{suspectChange, clientChange},
 		Stage:   check.StageChanges,
+		Needs:   collect.KindRecentChanges,
+		Wants:   collect.KindLiveMetadata | collect.KindLeader,
+		Optional: collect.KindAdvertised | collect.KindDetached | collect.KindMetadataLog |
+			collect.KindReadiness | collect.KindServerLogs,
 		Cluster: checkRecentChanges,
 	})
 }

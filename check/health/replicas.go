@@ -37,6 +37,7 @@ func init() {
 		Subject:     "the replicas",
 		Rules:       []*finding.Rule{replicasDiffer},
 		Needs:       collect.KindDirectories | collect.KindReplicas,
+		Optional:    collect.KindSecondLook | collect.KindLiveMetadata,
 		Metadata:    check.AnyMetadata,
 		BrokersOnly: true,
 		EachNode:    checkReplicaInventory,

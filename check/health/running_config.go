@@ -25,7 +25,8 @@ var editedConfiguration = finding.Register(finding.Rule{
 func init() {
 	register(check.Check{
 		Subject:     "the running configuration",
-		Needs:       collect.KindRunningConfig,
+		Needs:       collect.KindRunningConfig | collect.KindConfig,
+		Optional:    collect.KindLiveMetadata,
 		BrokersOnly: true,
 		EachNode:    checkRunningConfig,
 	})

@@ -36,6 +36,10 @@ func init() {
 	register(check.Check{
 		Subject: "the dynamic configs of the running brokers",
 		Rules:   []*finding.Rule{start.DynamicConfigRejected, start.DeletedConfigReturns, dynamicConfigIgnored},
+		Optional: collect.KindRunningConfig | collect.KindQuorum | collect.KindDetached |
+			collect.KindSecondLook | collect.KindVersion,
+		Needs:   collect.KindRemoteConfigs,
+		Wants:   collect.KindLiveMetadata,
 		Cluster: checkRunningDynamicConfigs,
 	})
 }

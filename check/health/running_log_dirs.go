@@ -19,7 +19,12 @@ import (
 )
 
 func init() {
-	register(check.Check{Subject: "the disks of the brokers", Cluster: checkReportedLogDirs})
+	register(check.Check{
+		Subject:  "the disks of the brokers",
+		Needs:    collect.KindBrokerProbes | collect.KindLiveMetadata,
+		Optional: collect.KindDetached | collect.KindLeader,
+		Cluster:  checkReportedLogDirs,
+	})
 }
 
 // brokerSkips maps the ID of a broker to the reason why a check could not run for it.

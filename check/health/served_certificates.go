@@ -17,7 +17,13 @@ import (
 )
 
 func init() {
-	register(check.Check{Subject: "the served certificates", Cluster: checkServedCertificates})
+	register(check.Check{
+		Subject: "the served certificates",
+		Needs:   collect.KindServedCertificates,
+		Optional: collect.KindLiveMetadata | collect.KindRunningConfig | collect.KindStores |
+			collect.KindRemoteConfigs,
+		Cluster: checkServedCertificates,
+	})
 }
 
 // checkServedCertificates checks the certificates that running listeners present to clients.

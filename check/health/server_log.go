@@ -26,8 +26,17 @@ var nodeLog = finding.Register(finding.Rule{
 })
 
 func init() {
-	register(check.Check{Subject: "the server log", EachNode: checkServerLog})
-	register(check.Check{Subject: "the server logs", Cluster: checkUnattributedLogs})
+	register(check.Check{
+		Subject:  "the server log",
+		Needs:    collect.KindServerLogs,
+		Optional: collect.KindReadiness,
+		EachNode: checkServerLog,
+	})
+	register(check.Check{
+		Subject: "the server logs",
+		Needs:   collect.KindServerLogs,
+		Cluster: checkUnattributedLogs,
+	})
 }
 
 // checkServerLog reports the errors in the server log of a node that is not ready.

@@ -35,9 +35,11 @@ var oldTransaction = finding.Register(finding.Rule{
 
 func init() {
 	register(check.Check{
-		Subject: "the open transactions",
-		Rules:   []*finding.Rule{hangingTransaction, oldTransaction},
-		Cluster: checkTransactions,
+		Subject:  "the open transactions",
+		Rules:    []*finding.Rule{hangingTransaction, oldTransaction},
+		Needs:    collect.KindBrokerProbes | collect.KindLiveMetadata,
+		Optional: collect.KindDetached | collect.KindSecondLook | collect.KindLeader,
+		Cluster:  checkTransactions,
 	})
 }
 

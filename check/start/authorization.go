@@ -26,7 +26,9 @@ func init() {
 	register(check.Check{
 		Subject:  "the authorizer",
 		Stage:    check.StageAuthorization,
-		Needs:    collect.KindConfig,
+		Needs:    collect.KindConfig | collect.KindVoters,
+		Wants:    collect.KindMetadataLog,
+		Optional: collect.KindDirectories | collect.KindLiveMetadata | collect.KindStores,
 		EachNode: checkAuthorization,
 	})
 }

@@ -25,6 +25,7 @@ func init() {
 		Subject:  "authentication between brokers",
 		Stage:    check.StageReplicas,
 		Needs:    collect.KindConfig,
+		Optional: collect.KindStores | collect.KindLiveMetadata | collect.KindMetadataLog,
 		Metadata: check.CurrentMetadata,
 		Cluster:  checkBrokerAuthentication,
 	})

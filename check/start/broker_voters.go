@@ -15,7 +15,7 @@ func init() {
 	register(check.Check{
 		Subject:     "the controller addresses",
 		Stage:       check.StageJoin,
-		Needs:       collect.KindConfig,
+		Needs:       collect.KindConfig | collect.KindVoters,
 		Metadata:    check.CurrentMetadata,
 		BrokersOnly: true,
 		EachNode:    checkBrokerKnowsVoters,

@@ -29,6 +29,8 @@ func init() {
 		Subject:       "the certificates",
 		Stage:         check.StageSecurity,
 		Needs:         collect.KindConfig | collect.KindStores,
+		Wants:         collect.KindMetadataLog,
+		Optional:      collect.KindLiveMetadata,
 		IncludeFailed: true,
 		IncludeReady:  true,
 		EachNode:      checkCertificates,

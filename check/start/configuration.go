@@ -20,6 +20,7 @@ func init() {
 		Subject:  "the configuration",
 		Stage:    check.StageConfiguration,
 		Needs:    collect.KindConfig,
+		Optional: collect.KindVersion,
 		Linted:   true,
 		EachNode: checkConfigurationIsAccepted,
 	})

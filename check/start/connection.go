@@ -17,7 +17,7 @@ func voteRequestFailure(p *check.Pass, candidate, voter *check.Node) *check.Conn
 		return nil
 	}
 
-	if candidate.HasDynamicQuorum() {
+	if candidate.HasDynamicQuorum() && voter.Facts.Config.Known() {
 		if address, ok := candidate.RecordedAddress(voter.NodeID); ok && !voter.MayListenAt(address) {
 			return &check.ConnectionFailure{
 				Cause: "a controller's address has changed",
@@ -32,13 +32,17 @@ func voteRequestFailure(p *check.Pass, candidate, voter *check.Node) *check.Conn
 	if failure := controllerFailure(p, candidate, voter, nil); failure != nil {
 		return failure
 	}
+	if !areConfigsKnown(candidate, voter) {
+		return nil
+	}
 	return voteAuthorizationFailure(candidate, voter)
 }
 
 // controllerFailure returns why a node cannot connect to a controller, or nil. SCRAM users
 // are looked up in metadata.
 func controllerFailure(p *check.Pass, client, controller *check.Node, metadata *image.Image) *check.ConnectionFailure {
-	if !client.HasDynamicQuorum() && !slices.ContainsFunc(client.ControllerAddresses(), controller.MayListenAt) {
+	hasAddress := client.HasDynamicQuorum() || slices.ContainsFunc(client.ControllerAddresses(), controller.MayListenAt)
+	if !hasAddress && areConfigsKnown(client, controller) {
 		return &check.ConnectionFailure{
 			Cause: "wrong controller address",
 			Detail: fmt.Sprintf("none of the controller addresses in %s matches a listener of %s",
@@ -60,6 +64,9 @@ func controllerFailure(p *check.Pass, client, controller *check.Node, metadata *
 		}
 	}
 
+	if !areConfigsKnown(client, controller) {
+		return nil
+	}
 	if len(client.ControllerListenerNames) == 0 || len(controller.ControllerListenerNames) == 0 {
 		return &check.ConnectionFailure{
 			Cause: "controller.listener.names is not set",
@@ -74,6 +81,12 @@ func controllerFailure(p *check.Pass, client, controller *check.Node, metadata *
 		return failure
 	}
 	return controllerHandshakeFailure(connection)
+}
+
+// areConfigsKnown reports whether the listeners and security settings of two nodes are known.
+// If they are not, the nodes are taken to be able to connect.
+func areConfigsKnown(a, b *check.Node) bool {
+	return a.Facts.Config.Known() && b.Facts.Config.Known()
 }
 
 // link is a connection from one node to a listener of another. The two nodes can use

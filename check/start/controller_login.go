@@ -16,14 +16,17 @@ func init() {
 	register(check.Check{
 		Subject:  "the SASL mechanism",
 		Stage:    check.StageElected,
-		Needs:    collect.KindConfig,
+		Needs:    collect.KindConfig | collect.KindVoters,
+		Wants:    collect.KindMetadataLog,
+		Optional: collect.KindDirectories,
 		Linted:   true,
 		EachNode: checkSCRAMBetweenVoters,
 	})
 	register(check.Check{
 		Subject:  "the SASL credentials",
 		Stage:    check.StageJoin,
-		Needs:    collect.KindConfig,
+		Needs:    collect.KindConfig | collect.KindVoters,
+		Optional: collect.KindMetadataLog,
 		EachNode: checkOwnPLAINLogin,
 	})
 	register(check.Check{

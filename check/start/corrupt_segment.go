@@ -15,7 +15,7 @@ func init() {
 	register(check.Check{
 		Subject:      "the metadata log",
 		Stage:        check.StageMetadataLog,
-		Needs:        collect.KindMetadataLog,
+		Needs:        collect.KindMetadataLog | collect.KindVoters,
 		FindsHazards: true,
 		EachNode:     checkDiscardedLog,
 	})

@@ -32,7 +32,12 @@ var FileOwner = finding.Register(finding.Rule{
 func init() {
 	// This check does not need collect.KindDirectories, because a wrong owner is a common
 	// reason why meta.properties cannot be read.
-	register(check.Check{Subject: "the disks", Stage: check.StageDiskAccess, EachNode: checkDiskAccess})
+	register(check.Check{
+		Subject:  "the disks",
+		Stage:    check.StageDiskAccess,
+		Needs:    collect.KindDisks,
+		EachNode: checkDiskAccess,
+	})
 }
 
 // checkDiskAccess marks the log directories that Kafka cannot use as offline. The node

@@ -62,6 +62,7 @@ func init() {
 		Stage:       check.StageLoadLogs,
 		Rules:       []*finding.Rule{DynamicConfigRejected, DeletedConfigReturns, OverriddenConfiguration},
 		Needs:       collect.KindConfig | collect.KindVersion | collect.KindMetadataLog,
+		Optional:    collect.KindStores | collect.KindVoters,
 		BrokersOnly: true,
 		EachNode:    checkDynamicConfigs,
 	})

@@ -22,7 +22,8 @@ func init() {
 	register(check.Check{
 		Subject:  "the metadata log",
 		Stage:    check.StageVoters,
-		Needs:    collect.KindConfig | collect.KindMetadataLog,
+		Needs:    collect.KindConfig | collect.KindMetadataLog | collect.KindVoters,
+		Optional: collect.KindDirectories,
 		EachNode: checkEarlyObserver,
 		Rules:    []*finding.Rule{startedBeforeLeader},
 	})

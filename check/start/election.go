@@ -4,14 +4,17 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/collect"
 )
 
 func init() {
 	// The checks for hazards depend on the election, so a panic in the simulation counts as
 	// a failure of such a check.
 	register(check.Check{
-		Subject:      "the election",
-		Stage:        check.StageElection,
+		Subject: "the election",
+		Stage:   check.StageElection,
+		Optional: collect.KindConfig | collect.KindVoters | collect.KindDirectories |
+			collect.KindLiveMetadata | collect.KindMetadataLog | collect.KindReadiness | collect.KindStores,
 		FindsHazards: true,
 		Cluster:      simulateElection,
 	})
@@ -49,7 +52,7 @@ func hasUsableLog(n *check.Node) bool {
 func elect(p *check.Pass) check.Election {
 	var result check.Election
 	for _, n := range p.Nodes {
-		if !n.IsVoter() || n.Outcome == check.NeverReady || !n.Facts.MetadataLog.Known() {
+		if !n.IsVoter() || n.Outcome == check.NeverReady || !canPredictVotes(p, n) {
 			continue
 		}
 
@@ -69,6 +72,12 @@ func elect(p *check.Pass) check.Election {
 		result.Leader = best.Node
 	}
 	return result
+}
+
+// canPredictVotes reports whether a node's log and the voters that it will ask are known.
+func canPredictVotes(p *check.Pass, n *check.Node) bool {
+	certainty, _ := p.Cluster.Certainty(n.Facts, collect.KindMetadataLog|collect.KindVoters)
+	return certainty != collect.Unknown
 }
 
 // requestVotes returns the voters that would vote for n, and the first reason why n cannot

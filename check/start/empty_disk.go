@@ -34,7 +34,9 @@ func init() {
 		Subject:      "the log directories",
 		Rules:        []*finding.Rule{emptyDisk},
 		Stage:        check.StageReplicas,
-		Needs:        collect.KindDirectories | collect.KindIntent,
+		Needs:        collect.KindDirectories | collect.KindIntent | collect.KindVoters,
+		Wants:        collect.KindMetadataLog,
+		Optional:     collect.KindReplicas | collect.KindLiveMetadata,
 		FindsHazards: true,
 		// Formatting cannot be undone, even if the node then fails to start.
 		IncludeFailed: true,

@@ -14,7 +14,8 @@ func init() {
 	register(check.Check{
 		Subject:      "the metadata log",
 		Stage:        check.StageElected,
-		Needs:        collect.KindDirectories | collect.KindMetadataLog,
+		Needs:        collect.KindDirectories | collect.KindMetadataLog | collect.KindVoters,
+		Optional:     collect.KindReplicas | collect.KindIntent,
 		FindsHazards: true,
 		EachNode:     checkEmptyLogElection,
 	})

@@ -16,6 +16,7 @@ func init() {
 		Subject:      "the log directories",
 		Stage:        check.StageFormatting,
 		Needs:        collect.KindDirectories,
+		Optional:     collect.KindVoters | collect.KindVersion,
 		FindsHazards: true,
 		EachNode:     checkFormatting,
 	})

@@ -30,6 +30,8 @@ func init() {
 	register(check.Check{
 		Subject:       "the log directories",
 		Stage:         check.StageIdentity,
+		Needs:         collect.KindDisks,
+		Optional:      collect.KindDirectories | collect.KindIntent,
 		FindsHazards:  true,
 		IncludeFailed: true,
 		EachNode:      checkDirectoryOwners,
@@ -38,6 +40,7 @@ func init() {
 		Subject:       "the cluster ID",
 		Stage:         check.StageIdentity,
 		Needs:         collect.KindIntent,
+		Wants:         collect.KindDirectories,
 		FindsHazards:  true,
 		IncludeFailed: true,
 		EachNode:      checkReportedClusterIDs,
@@ -46,6 +49,7 @@ func init() {
 		Subject:  "the log directories",
 		Stage:    check.StageIdentity,
 		Needs:    collect.KindDirectories,
+		Optional: collect.KindVersion,
 		EachNode: checkDirectoryIDs,
 	})
 }
@@ -107,6 +111,9 @@ func checkReportedClusterIDs(p *check.Pass, n *check.Node) {
 	}
 
 	own := n.Facts.ClusterID()
+	if own == "" && !n.MetadataDirectory().Meta.Known() {
+		return
+	}
 	if slices.ContainsFunc(reported.Value, func(r collect.ReportedClusterID) bool { return r.ClusterID == own }) {
 		return
 	}

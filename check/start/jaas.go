@@ -25,6 +25,7 @@ func init() {
 		Subject:  "the SASL credentials",
 		Stage:    check.StageSecurity,
 		Needs:    collect.KindConfig,
+		Optional: collect.KindLiveMetadata | collect.KindMetadataLog,
 		EachNode: checkJAAS,
 	})
 }

@@ -22,7 +22,9 @@ func init() {
 	register(check.Check{
 		Subject:  "the controller connection",
 		Stage:    check.StageJoin,
-		Needs:    collect.KindConfig,
+		Needs:    collect.KindConfig | collect.KindVoters,
+		Wants:    collect.KindMetadataLog,
+		Optional: collect.KindDirectories | collect.KindReadiness | collect.KindStores,
 		EachNode: checkJoin,
 	})
 }

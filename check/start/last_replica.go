@@ -29,6 +29,7 @@ func init() {
 		Rules:       []*finding.Rule{TieredReplicaLost},
 		Stage:       check.StageReplicas,
 		Needs:       collect.KindDirectories | collect.KindReplicas,
+		Optional:    collect.KindLiveMetadata | collect.KindMetadataLog,
 		Metadata:    check.AnyMetadata,
 		BrokersOnly: true,
 		// Include a node that exits only for lack of formatting: it will start once formatted.

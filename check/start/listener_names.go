@@ -19,16 +19,18 @@ import (
 // of that name (seen on 3.9.2 and 4.3.1). Only brokers in a static quorum can use any name.
 func init() {
 	register(check.Check{
-		Subject: "the controller listener names",
-		Stage:   check.StageVoters,
-		Needs:   collect.KindConfig | collect.KindVersion,
-		Linted:  true,
-		Cluster: checkVoterListenerNames,
+		Subject:  "the controller listener names",
+		Stage:    check.StageVoters,
+		Needs:    collect.KindConfig | collect.KindVersion | collect.KindVoters,
+		Optional: collect.KindDirectories | collect.KindMetadataLog,
+		Linted:   true,
+		Cluster:  checkVoterListenerNames,
 	})
 	register(check.Check{
 		Subject:     "the controller listener name",
 		Stage:       check.StageJoin,
 		Needs:       collect.KindConfig,
+		Optional:    collect.KindVoters | collect.KindDirectories | collect.KindMetadataLog,
 		Metadata:    check.CurrentMetadata,
 		BrokersOnly: true,
 		EachNode:    checkBrokerListenerName,

@@ -32,6 +32,7 @@ func init() {
 		Subject:  "the ports",
 		Stage:    check.StagePortConflicts,
 		Needs:    collect.KindConfig,
+		Optional: collect.KindVoters | collect.KindLiveMetadata | collect.KindMetadataLog,
 		EachNode: checkPortConflicts,
 	})
 
@@ -40,6 +41,8 @@ func init() {
 		Rules:    []*finding.Rule{cannotListen},
 		Stage:    check.StageListeners,
 		Needs:    collect.KindConfig | collect.KindNetwork,
+		Wants:    collect.KindMetadataLog,
+		Optional: collect.KindVoters | collect.KindLiveMetadata,
 		EachNode: checkListeners,
 	})
 }

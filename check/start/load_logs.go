@@ -60,6 +60,7 @@ func init() {
 		Subject:     "the replicas",
 		Stage:       check.StageLoadLogs,
 		Needs:       collect.KindReplicas,
+		Optional:    collect.KindDirectories | collect.KindLiveMetadata | collect.KindMetadataLog,
 		BrokersOnly: true,
 		// The checks for hazards rely on the replicas having been read.
 		FindsHazards: true,
@@ -68,6 +69,7 @@ func init() {
 	register(check.Check{
 		Subject:     "the replicas",
 		Stage:       check.StageOfflineDirectories,
+		Needs:       collect.KindDisks,
 		BrokersOnly: true,
 		EachNode:    checkOfflineDirectories,
 	})

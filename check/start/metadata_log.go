@@ -22,9 +22,11 @@ var metadataLogShortened = finding.Register(finding.Rule{
 // version loads a metadata log.
 func init() {
 	register(check.Check{
-		Subject:  "the metadata log",
-		Stage:    check.StageMetadataLog,
-		Needs:    collect.KindMetadataLog | collect.KindVersion,
+		Subject: "the metadata log",
+		Stage:   check.StageMetadataLog,
+		Needs:   collect.KindMetadataLog | collect.KindVersion,
+		Optional: collect.KindConfig | collect.KindVoters | collect.KindDirectories |
+			collect.KindLeaderComparison | collect.KindLiveMetadata | collect.KindQuorum,
 		EachNode: checkMetadataLogIsSupported,
 	})
 	register(check.Check{

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/inspect/preflight"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -34,10 +35,13 @@ var NoVoters = finding.Register(finding.Rule{
 
 func init() {
 	register(check.Check{
-		Subject: "the election",
-		Stage:   check.StageElected,
-		Rules:   []*finding.Rule{NoVoters},
-		Cluster: checkLeaderExists,
+		Subject:  "the election",
+		Stage:    check.StageElected,
+		Rules:    []*finding.Rule{NoVoters},
+		Needs:    collect.KindVoters,
+		Wants:    collect.KindConfig | collect.KindDirectories | collect.KindMetadataLog,
+		Optional: collect.KindIntent,
+		Cluster:  checkLeaderExists,
 	})
 }
 

@@ -24,7 +24,8 @@ func init() {
 	register(check.Check{
 		Subject:  "the metadata log",
 		Stage:    check.StageQuorumState,
-		Needs:    collect.KindMetadataLog,
+		Needs:    collect.KindMetadataLog | collect.KindVoters,
+		Optional: collect.KindDirectories,
 		EachNode: checkQuorumState,
 	})
 }

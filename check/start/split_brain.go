@@ -12,11 +12,19 @@ import (
 )
 
 func init() {
-	register(check.Check{Subject: "the election", Stage: check.StageElected, Cluster: checkSeparateQuorums})
+	register(check.Check{
+		Subject:  "the election",
+		Stage:    check.StageElected,
+		Needs:    collect.KindVoters,
+		Wants:    collect.KindMetadataLog,
+		Optional: collect.KindDirectories | collect.KindLiveMetadata | collect.KindVersion,
+		Cluster:  checkSeparateQuorums,
+	})
 	register(check.Check{
 		Subject:      "the initial voters",
 		Stage:        check.StageJoin,
-		Needs:        collect.KindIntent,
+		Needs:        collect.KindIntent | collect.KindVoters,
+		Optional:     collect.KindLiveMetadata | collect.KindMetadataLog,
 		FindsHazards: true,
 		EachNode:     checkStandaloneBootstrap,
 	})

@@ -27,7 +27,10 @@ func init() {
 	register(check.Check{
 		Subject: "whether the controllers have all committed metadata records",
 		Stage:   check.StageElected,
-		Needs:   collect.KindLogComparison,
+		Needs:   collect.KindLogComparison | collect.KindVoters,
+		Wants:   collect.KindMetadataLog,
+		Optional: collect.KindConfig | collect.KindDirectories | collect.KindLeaderComparison |
+			collect.KindLiveMetadata | collect.KindQuorum | collect.KindVersion,
 		Cluster: checkElectedLog,
 	})
 }

@@ -30,6 +30,7 @@ func init() {
 		Subject:      "the replicas",
 		Stage:        check.StageReplicas,
 		Needs:        collect.KindDirectories | collect.KindReplicas,
+		Optional:     collect.KindLiveMetadata | collect.KindMetadataLog,
 		Metadata:     check.AnyMetadata,
 		BrokersOnly:  true,
 		FindsHazards: true,

@@ -34,6 +34,7 @@ func init() {
 		Rules:        []*finding.Rule{tieredEpochsMissing},
 		Stage:        check.StageReplicas,
 		Needs:        collect.KindReplicas,
+		Optional:     collect.KindDirectories | collect.KindLiveMetadata | collect.KindMetadataLog,
 		BrokersOnly:  true,
 		FindsHazards: true,
 		EachNode:     checkTieredEpochs,

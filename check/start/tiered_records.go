@@ -39,6 +39,8 @@ func init() {
 		Rules:        []*finding.Rule{tieredSettingLost},
 		Stage:        check.StageReplicas,
 		Needs:        collect.KindReplicas,
+		Wants:        collect.KindConfig,
+		Optional:     collect.KindVoters | collect.KindDirectories,
 		BrokersOnly:  true,
 		FindsHazards: true,
 		EachNode:     checkTieredSetting,

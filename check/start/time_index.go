@@ -11,6 +11,8 @@ func init() {
 		Subject:      "the replicas",
 		Stage:        check.StageReplicas,
 		Needs:        collect.KindReplicas,
+		Wants:        collect.KindConfig,
+		Optional:     collect.KindDirectories,
 		Metadata:     check.AnyMetadata,
 		BrokersOnly:  true,
 		FindsHazards: true,

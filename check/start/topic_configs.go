@@ -10,11 +10,12 @@ import (
 
 func init() {
 	register(check.Check{
-		Subject: "the topic configs",
-		Stage:   check.StageLoadLogs,
-		Rules:   []*finding.Rule{preflight.TopicConfig},
-		Needs:   collect.KindVersion,
-		Cluster: checkTopicConfigs,
+		Subject:  "the topic configs",
+		Stage:    check.StageLoadLogs,
+		Rules:    []*finding.Rule{preflight.TopicConfig},
+		Needs:    collect.KindVersion,
+		Metadata: check.AnyMetadata,
+		Cluster:  checkTopicConfigs,
 	})
 }
 
@@ -25,10 +26,6 @@ func init() {
 // Brokers that are about to start are predicted to exit. If there are none, but the version
 // may change, the finding is still reported, and no node's outcome changes.
 func checkTopicConfigs(p *check.Pass) {
-	if p.Metadata == nil {
-		return
-	}
-
 	var starting []*check.Node
 	for _, n := range p.Nodes {
 		if n.IsBroker() && n.Outcome == check.Starts {

@@ -16,6 +16,8 @@ func init() {
 		Subject:     "the replicas",
 		Stage:       check.StageReplicas,
 		Needs:       collect.KindDirectories | collect.KindReplicas,
+		Wants:       collect.KindMetadataLog,
+		Optional:    collect.KindLiveMetadata,
 		BrokersOnly: true,
 		// Formatting cannot be undone, even if the node then fails to start.
 		IncludeFailed: true,

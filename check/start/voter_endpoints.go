@@ -19,13 +19,14 @@ func init() {
 	register(check.Check{
 		Subject:  "the metadata log",
 		Stage:    check.StageVoters,
-		Needs:    collect.KindConfig | collect.KindMetadataLog,
+		Needs:    collect.KindConfig | collect.KindMetadataLog | collect.KindVoters,
 		EachNode: checkRecordedListenerName,
 	})
 	register(check.Check{
 		Subject: "the controllers' host names",
 		Stage:   check.StageElected,
-		Needs:   collect.KindConfig,
+		Needs:   collect.KindConfig | collect.KindVoters,
+		Wants:   collect.KindMetadataLog,
 		Cluster: checkRecordedHosts,
 	})
 }

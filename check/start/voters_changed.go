@@ -14,16 +14,20 @@ import (
 
 func init() {
 	register(check.Check{
-		Subject:      "the metadata log",
-		Stage:        check.StageVoters,
-		Needs:        collect.KindMetadataLog,
+		Subject: "the metadata log",
+		Stage:   check.StageVoters,
+		Needs:   collect.KindMetadataLog | collect.KindVoters,
+		Optional: collect.KindConfig | collect.KindDirectories | collect.KindIntent |
+			collect.KindLeaderComparison | collect.KindLiveMetadata | collect.KindQuorum | collect.KindVersion,
 		FindsHazards: true,
 		EachNode:     checkStaticVoters,
 	})
 	register(check.Check{
-		Subject:      "the metadata log",
-		Stage:        check.StageJoin,
-		Needs:        collect.KindMetadataLog,
+		Subject: "the metadata log",
+		Stage:   check.StageJoin,
+		Needs:   collect.KindMetadataLog | collect.KindVoters,
+		Optional: collect.KindConfig | collect.KindDirectories | collect.KindIntent |
+			collect.KindLeaderComparison | collect.KindLiveMetadata | collect.KindQuorum | collect.KindVersion,
 		FindsHazards: true,
 		EachNode:     checkLeaderHasHistory,
 	})

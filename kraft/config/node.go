@@ -2,7 +2,9 @@ package config
 
 import (
 	"fmt"
+	"net"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -124,6 +126,25 @@ func (n *Node) isControllerEndpoint(e Endpoint) bool { return n.isControllerName
 // hasListener reports whether listeners has an entry with exactly this name.
 func (n *Node) hasListener(name string) bool {
 	return slices.ContainsFunc(n.Listeners, func(e Endpoint) bool { return e.Name == name })
+}
+
+// AnyVoterID is the ID of an entry in controller.quorum.bootstrap.servers.
+const AnyVoterID = -1
+
+// ControllerAddresses returns the controller addresses in the node's configuration.
+func (n *Node) ControllerAddresses() []Voter {
+	var addresses []Voter
+	for _, server := range n.BootstrapServers {
+		host, portText, err := net.SplitHostPort(server)
+		if err != nil {
+			continue
+		}
+		if port, err := strconv.Atoi(portText); err == nil {
+			hostPort := HostPort{Host: host, Port: port}
+			addresses = append(addresses, Voter{ID: AnyVoterID, HostPort: hostPort})
+		}
+	}
+	return append(addresses, n.Voters...)
 }
 
 // VoterIDs returns the distinct IDs in controller.quorum.voters in ascending order.

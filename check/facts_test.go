@@ -1,0 +1,271 @@
+package check_test
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/txtar"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/testkit/scenario"
+)
+
+// kindNames names each kind of fact in the messages of the tests.
+var kindNames = map[collect.Kinds]string{
+	collect.KindVersion:            "KindVersion",
+	collect.KindConfig:             "KindConfig",
+	collect.KindVoters:             "KindVoters",
+	collect.KindDisks:              "KindDisks",
+	collect.KindDirectories:        "KindDirectories",
+	collect.KindReplicas:           "KindReplicas",
+	collect.KindMetadataLog:        "KindMetadataLog",
+	collect.KindLogComparison:      "KindLogComparison",
+	collect.KindLeaderComparison:   "KindLeaderComparison",
+	collect.KindStores:             "KindStores",
+	collect.KindNetwork:            "KindNetwork",
+	collect.KindPlugins:            "KindPlugins",
+	collect.KindIntent:             "KindIntent",
+	collect.KindLiveMetadata:       "KindLiveMetadata",
+	collect.KindLint:               "KindLint",
+	collect.KindQuorum:             "KindQuorum",
+	collect.KindLeader:             "KindLeader",
+	collect.KindAdvertised:         "KindAdvertised",
+	collect.KindAdvertisedHosts:    "KindAdvertisedHosts",
+	collect.KindReadiness:          "KindReadiness",
+	collect.KindRunningConfig:      "KindRunningConfig",
+	collect.KindRemoteConfigs:      "KindRemoteConfigs",
+	collect.KindBrokerProbes:       "KindBrokerProbes",
+	collect.KindServedCertificates: "KindServedCertificates",
+	collect.KindRecentChanges:      "KindRecentChanges",
+	collect.KindSecondLook:         "KindSecondLook",
+	collect.KindServerLogs:         "KindServerLogs",
+	collect.KindDetached:           "KindDetached",
+}
+
+func TestEveryCheckDeclaresFacts(t *testing.T) {
+	for _, c := range allChecks() {
+		if c.Needs == 0 && c.Metadata == check.NoMetadata && !onlyPrepares(c) {
+			t.Errorf("%s sets neither Needs nor Metadata", functionName(c))
+		}
+		if c.Needs&c.Wants != 0 || (c.Needs|c.Wants)&c.Optional != 0 {
+			t.Errorf("%s has a kind of fact in more than one of Needs, Wants and Optional", functionName(c))
+		}
+	}
+
+	var named collect.Kinds
+	for kind := range kindNames {
+		named |= kind
+	}
+	if named != collect.AllKinds {
+		t.Errorf("kindNames lacks the kinds %b; add them there and to scenario.Forgetter", collect.AllKinds&^named)
+	}
+}
+
+// TestChecksReadOnlyDeclaredFacts hides from each check the facts that it has not declared.
+// The check must report exactly what it reports with all facts.
+func TestChecksReadOnlyDeclaredFacts(t *testing.T) {
+	forEachRun(t, func(t *testing.T, cluster *collect.Cluster, checks check.List) {
+		forgetter := scenario.NewForgetter(cluster)
+		complete := check.NewPass(cluster)
+		runHiding := func(hidden func(*check.Check) collect.Kinds) observation {
+			return observe(cluster, checks, func(p *check.Pass, c *check.Check, run func()) {
+				p.UseFactsOf(check.NewPass(forgetter.Forget(hidden(c), collect.Reason{})))
+				defer p.UseFactsOf(complete)
+				run()
+			})
+		}
+		undeclared := func(c *check.Check) collect.Kinds { return collect.AllKinds &^ c.Reads() }
+
+		want := observe(cluster, checks, nil)
+		got := runHiding(undeclared)
+
+		// Later checks build on earlier ones, so only the first difference is meaningful.
+		culprit, found := sliceutil.Find(want.order, func(c *check.Check) bool { return got.text(c) != want.text(c) })
+		if !found {
+			return
+		}
+		var read []string
+		for kind, name := range kindNames {
+			hideKind := func(c *check.Check) collect.Kinds {
+				if c != culprit {
+					return 0
+				}
+				return withRelated(kind) & undeclared(c)
+			}
+			if runHiding(hideKind).text(culprit) != want.text(culprit) {
+				read = append(read, name)
+			}
+		}
+		slices.Sort(read)
+		t.Errorf("%s reads %v without declaring it; without those facts, it reports:\n%s\nwant:\n%s",
+			functionName(culprit), read, got.text(culprit), want.text(culprit))
+	})
+}
+
+// TestUnknownFacts makes each kind of fact unknown in turn. Every check must then report the
+// same problems as before, or be listed as not checked. There are two exceptions:
+//
+//   - An unknown item of a list is named once, instead of each check that reads the list.
+//   - If no active controller provides the metadata, a start is simulated from the disks. That
+//     is the normal case, and the absence of a controller is itself a finding.
+func TestUnknownFacts(t *testing.T) {
+	reason := collect.Reason{Cause: collect.NotAvailable, Message: "the test has hidden a fact"}
+
+	forEachRun(t, func(t *testing.T, cluster *collect.Cluster, checks check.List) {
+		forgetter := scenario.NewForgetter(cluster)
+		want := observe(cluster, checks, nil)
+		inOrder := slices.SortedStableFunc(slices.Values(checks), func(a, b *check.Check) int {
+			return cmp.Compare(a.Stage, b.Stage)
+		})
+
+		for kind, name := range kindNames {
+			got := observe(forgetter.Forget(withRelated(kind), reason), checks, nil)
+			mentionsReason := func(skipped finding.Skipped) bool { return skipped.Because == reason.Message }
+			hasUnknownItem := listKinds.Has(kind) && slices.ContainsFunc(got.report.NotChecked, mentionsReason)
+
+			for _, c := range inOrder {
+				isSame := slices.Equal(got.problems(c), want.problems(c))
+				usesFallback := kind == collect.KindLiveMetadata && c.Stage < check.StageDiagnosis
+				if !isSame && !got.isListed(c) && !hasUnknownItem && !usesFallback {
+					t.Errorf("without %s, %s reports %q and is not listed as not checked; want %q",
+						name, functionName(c), got.problems(c), want.problems(c))
+				}
+				if !isSame && want.stopsNode[c] {
+					break // the later checks simulate another course of events
+				}
+			}
+			for _, skipped := range got.report.NotChecked {
+				if strings.Contains(skipped.Because, "internal error") {
+					t.Errorf("without %s, the check of %s panics: %s", name, skipped.What, skipped.Because)
+				}
+			}
+		}
+	})
+}
+
+// listKinds are the lists whose items several checks read.
+const listKinds = collect.KindStores | collect.KindBrokerProbes | collect.KindRemoteConfigs
+
+// withRelated adds to a kind the one of which it is a part, or that is a part of it.
+func withRelated(kind collect.Kinds) collect.Kinds {
+	for _, pair := range []collect.Kinds{
+		collect.KindConfig | collect.KindVoters, collect.KindQuorum | collect.KindLeader,
+	} {
+		if pair.Has(kind) {
+			return pair
+		}
+	}
+	return kind
+}
+
+// forEachRun calls test with the facts and the checks of each command in each scenario.
+func forEachRun(t *testing.T, test func(*testing.T, *collect.Cluster, check.List)) {
+	for _, s := range loadScenarios(t) {
+		for command, checks := range scenarioCommands {
+			hasSection := slices.ContainsFunc(s.archive.Files, func(section txtar.File) bool {
+				return strings.HasPrefix(section.Name, command)
+			})
+			if hasSection {
+				t.Run(strings.TrimSuffix(filepath.Base(s.path), ".txtar")+"/"+command, func(t *testing.T) {
+					t.Parallel()
+					test(t, s.facts(t, command), checks())
+				})
+			}
+		}
+	}
+}
+
+// observation records what each check did in one call of [check.Run].
+type observation struct {
+	report *check.Report
+	order  check.List // the checks whose function was called
+
+	findings  map[*check.Check][]finding.Finding // those that the check added or changed
+	skipCount map[*check.Check]int
+	stopsNode map[*check.Check]bool
+	effects   map[*check.Check]string // the state of the simulation after the check
+}
+
+// observe runs checks. If around is not nil, it is called in place of each check's function.
+func observe(
+	cluster *collect.Cluster, checks check.List, around func(p *check.Pass, c *check.Check, run func()),
+) observation {
+	o := observation{
+		findings:  map[*check.Check][]finding.Finding{},
+		skipCount: map[*check.Check]int{},
+		stopsNode: map[*check.Check]bool{},
+		effects:   map[*check.Check]string{},
+	}
+	call := func(p *check.Pass, c *check.Check, run func()) {
+		o.order = append(o.order, c)
+		before := slices.Clone(p.Findings)
+		skipsBefore := p.SkipCount()
+		exitingBefore := sliceutil.Filter(p.AllNodes, (*check.Node).Exits)
+		if around != nil {
+			around(p, c, run)
+		} else {
+			run()
+		}
+
+		for _, f := range p.Findings {
+			if !slices.ContainsFunc(before, func(old finding.Finding) bool { return reflect.DeepEqual(f, old) }) {
+				o.findings[c] = append(o.findings[c], f)
+			}
+		}
+		o.skipCount[c] += p.SkipCount() - skipsBefore
+		if len(sliceutil.Filter(p.AllNodes, (*check.Node).Exits)) > len(exitingBefore) {
+			o.stopsNode[c] = true
+		}
+		o.effects[c] = fmt.Sprintf("%d hazards, %d candidates, metadata %t",
+			len(p.Hazards), len(p.Election.Candidates), p.Metadata != nil)
+	}
+
+	o.report = check.Run(cluster, sliceutil.Map(checks, func(original *check.Check) *check.Check {
+		c := *original
+		if c.Cluster != nil {
+			c.Cluster = func(p *check.Pass) { call(p, original, func() { original.Cluster(p) }) }
+		} else {
+			c.EachNode = func(p *check.Pass, n *check.Node) { call(p, original, func() { original.EachNode(p, n) }) }
+		}
+		return &c
+	}))
+	return o
+}
+
+// text describes everything that a check did. It omits line numbers, because any check may
+// point to a line of the configuration file if there is one.
+func (o observation) text(c *check.Check) string {
+	var out strings.Builder
+	for _, f := range o.findings[c] {
+		f.Place = finding.Place{File: f.File}
+		fmt.Fprintf(&out, "%s  why: %s\n  changes: %v\n", describeFinding(f), f.Why, f.Changes)
+	}
+	fmt.Fprintf(&out, "%d skipped, %s", o.skipCount[c], o.effects[c])
+	return out.String()
+}
+
+// problems returns the rules and files of a check's warnings and errors.
+func (o observation) problems(c *check.Check) []string {
+	var problems []string
+	for _, f := range o.findings[c] {
+		if f.Severity > finding.Info {
+			problems = append(problems, f.Rule+" in "+f.File)
+		}
+	}
+	slices.Sort(problems)
+	return slices.Compact(problems)
+}
+
+// isListed reports whether a check, or an item that it examines, is listed as not checked.
+func (o observation) isListed(c *check.Check) bool {
+	namesCheck := func(skipped finding.Skipped) bool { return strings.Contains(skipped.What, c.Subject) }
+	return o.skipCount[c] > 0 || slices.ContainsFunc(o.report.NotChecked, namesCheck)
+}
