@@ -47,7 +47,7 @@ To use A or B as it was at an earlier point, append @POINT, as in controller1@12
   kraftctl inspect diff controller1/ controller2/ --output unified`,
 		Args: cobra.RangeArgs(1, 3),
 		RunE: func(_ *cobra.Command, args []string) error {
-			from, to, err := flags.operands(app, args)
+			from, to, err := flags.operands(args)
 			if err != nil {
 				return err
 			}
@@ -68,7 +68,7 @@ To use A or B as it was at an earlier point, append @POINT, as in controller1@12
 
 // operands converts each accepted form of the arguments to two paths of the form DIR[@POINT].
 // In addition to the forms in the help, the points can be arguments instead of flags.
-func (f *diffFlags) operands(app *cli.App, args []string) (from, to string, err error) {
+func (f *diffFlags) operands(args []string) (from, to string, err error) {
 	dir := args[0]
 	hasFrom := f.from != ""
 	hasTo := f.to != ""

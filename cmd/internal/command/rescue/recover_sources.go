@@ -21,7 +21,9 @@ type recoverySources struct {
 	brokerDirs  []string                    // the values of --broker-dir that are not collections
 	collections []*collect.OpenedCollection // archives and ssh:// hosts, from the arguments or --broker-dir
 
-	// configuredDirs are the directories for which the configuration files in logs stand.
+	// configs are the configuration files that stand for log directories, and configuredDirs
+	// are those directories.
+	configs        []string
 	configuredDirs []string
 
 	// hasFailedHost is true if an ssh:// argument could not be collected.
@@ -65,7 +67,7 @@ func openSources(app *cli.App, args, brokerDirs []string, withoutMetadata bool) 
 		case isCollection:
 			sources.addCollection(app, arguments[i], opened, withoutMetadata)
 		case source.ClassifyPath(path) == source.Config:
-			if err := sources.addConfigured(app, path); err != nil {
+			if err := sources.addConfigured(app, path, withoutMetadata); err != nil {
 				return nil, err
 			}
 		case isBrokerDir && source.IsTextFile(path):
@@ -82,8 +84,8 @@ func openSources(app *cli.App, args, brokerDirs []string, withoutMetadata bool) 
 
 // addConfigured records the metadata log of the node with the given configuration file and, for
 // a broker, its log directories.
-func (s *recoverySources) addConfigured(app *cli.App, file string) error {
-	if slices.Contains(s.logs, file) {
+func (s *recoverySources) addConfigured(app *cli.App, file string, withoutMetadata bool) error {
+	if slices.Contains(s.configs, file) {
 		return nil // the file is both an argument and a --broker-dir
 	}
 	node, err := app.Opener.ReadLocations(file)
@@ -91,7 +93,11 @@ func (s *recoverySources) addConfigured(app *cli.App, file string) error {
 		return err
 	}
 
-	s.logs = append(s.logs, file)
+	// A broker that has lost its metadata log still contributes its replicas.
+	if !node.IsBroker() || withoutMetadata || source.HasMetadataLog(node.MetadataLogDir) {
+		s.logs = append(s.logs, file)
+	}
+	s.configs = append(s.configs, file)
 	s.configuredDirs = append(s.configuredDirs, node.Directories()...)
 	if !node.IsBroker() {
 		return nil
