@@ -311,7 +311,7 @@ linters:
         - { pattern: '^(inputfs\.(Open|IsPacked)|config\.IsNodeConfig)$', msg: "only source recognizes an argument by its content" }
         - { pattern: '^(os\.(Stat|Lstat)|(path|filepath)\.Ext|filepath\.Glob)$', msg: "commands ask source what a path is" }
         # The checks need these packages for their types, so depguard cannot deny them.
-        - { pattern: '^(collect\.(Collect|Read.*|Query.*|ParseConfigFile)|remote\.(Connect|OpenStores)|metalog\.(Open.*|Find)|preflight\.Check|filepath\.(Abs|EvalSymlinks|Glob|Walk.*))$', msg: "checks perform no I/O" }
+        - { pattern: '^(collect\.(Collect|Read.*|Query.*|ParseConfigFile)|remote\.(Connect|OpenStores)|metalog\.(Open.*|Find)|preflight\.Check|zkmigration\.Read.*|filepath\.(Abs|EvalSymlinks|Glob|Walk.*))$', msg: "checks perform no I/O" }
     funlen:
       # Only statements count, so comments and blank lines cost nothing.
       lines: -1
@@ -366,8 +366,8 @@ linters:
       - path: ^(source|conformance|internal|cmd/internal/(gen|bench))/
         linters: [forbidigo]
         text: only source parses|only source recognizes
-      # The linter searches directories for configurations, and rescue/migration also accepts those of ZooKeeper mode.
-      - path: ^(validate|rescue/migration)/
+      # The linter searches directories for configurations, and zkmigration also accepts those of ZooKeeper mode.
+      - path: ^(validate|inspect/zkmigration)/
         linters: [forbidigo]
         text: only source recognizes
       # Libraries examine files that are not arguments.

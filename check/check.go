@@ -46,6 +46,9 @@ const (
 	StageDiagnosis
 	StageLint
 	StageChanges
+
+	// StageMigration and the values after it order the checks of package migration.
+	StageMigration
 )
 
 // MetadataNeed describes which cluster metadata a check requires.

@@ -7,6 +7,7 @@
 //
 //	start     what Kafka will do when nodes start, and the decision of ensure
 //	health    what is wrong now, and which finding causes which
+//	migration what blocks the next stage of a migration from ZooKeeper
 //	impact    what becomes unavailable while nodes are down
 //	disks     comparisons of log directories with the metadata, which the others share
 //

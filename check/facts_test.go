@@ -47,6 +47,7 @@ var kindNames = map[collect.Kinds]string{
 	collect.KindRecentChanges:      "KindRecentChanges",
 	collect.KindSecondLook:         "KindSecondLook",
 	collect.KindServerLogs:         "KindServerLogs",
+	collect.KindMigration:          "KindMigration",
 	collect.KindDetached:           "KindDetached",
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/format"
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -41,6 +42,9 @@ type Cluster struct {
 	LogComparison Fact[*LogComparison] `json:"logComparison,omitzero"`
 
 	Intent Intent `json:"intent,omitzero"`
+
+	// Migration is the state of a migration from ZooKeeper; see [ReadMigration].
+	Migration Fact[*zkmigration.State] `json:"-"`
 
 	Premises Premises `json:"-"`
 

@@ -72,6 +72,8 @@ const (
 	// KindDetached is the lists [ClusterSurvey.DetachedDirectories] and
 	// [ClusterSurvey.DetachedLogs], with [ClusterSurvey.StoredMetadata].
 	KindDetached
+	// KindMigration is [Cluster.Migration].
+	KindMigration
 
 	// AllKinds is the set of all kinds.
 	AllKinds Kinds = 1<<iota - 1
@@ -99,6 +101,7 @@ func (c *Cluster) Certainty(node *Node, kinds Kinds) (Certainty, Reason) {
 	consider(KindLint, c.Lint.Certainty, c.Lint.Reason)
 	consider(KindAdvertised, c.Advertised.Certainty, c.Advertised.Reason)
 	consider(KindLiveMetadata, c.LiveMetadata.Certainty, c.LiveMetadata.Reason)
+	consider(KindMigration, c.Migration.Certainty, c.Migration.Reason)
 	consider(KindRecentChanges, c.Recent.Certainty, c.Recent.Reason)
 	if c.LeaderQuery() == nil {
 		consider(KindLeader, Unknown, c.whyNoLeaderAnswered())

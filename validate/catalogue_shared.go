@@ -9,6 +9,7 @@ import (
 
 // These rules describe faults that package check also detects, from other evidence.
 var (
+	LoginUnreadable               = &Rule{Rule: failure("login-unreadable"), file: checkLoginUnreadable}
 	AdvertisedUnroutable          = &Rule{Rule: failure("advertised-unroutable"), file: checkAdvertisedUnroutable}
 	AdvertisedLocalhost           = &Rule{Rule: failure("advertised-localhost"), cluster: checkAdvertisedLocalhost}
 	AdvertisedMissing             = &Rule{Rule: advice("advertised-missing"), cluster: checkAdvertisedMissing}
@@ -41,6 +42,13 @@ var (
 	ListenerUnmapped    = &Rule{Rule: failure("listener-unmapped")}
 	ZooKeeperAuthorizer = &Rule{Rule: failure("zookeeper-authorizer"), file: checkZooKeeperAuthorizer}
 	ZooKeeperLeftover   = &Rule{Rule: warning("zookeeper-leftover"), file: checkZooKeeperLeftover}
+	MigrationIBPTooLow  = &Rule{Rule: failure("migration-ibp-too-low"), Range: release.Migrating}
+
+	MigrationZooKeeperDiffers = &Rule{
+		Rule:    failure("migration-zookeeper-differs"),
+		Range:   release.Migrating,
+		cluster: checkMigrationZooKeeperDiffers,
+	}
 )
 
 // Package scaffold has its own advice for these rules.

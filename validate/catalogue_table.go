@@ -25,7 +25,7 @@ var catalogue = []*Rule{
 	{Rule: warning("unresolved-placeholder"), file: checkUnresolvedPlaceholder},
 	{Rule: warning("null-value"), file: checkNullValue},
 	{Rule: failure("host-check-unknown"), file: checkHostCheckUnknown},
-	{Rule: failure("login-unreadable"), file: checkLoginUnreadable},
+	LoginUnreadable,
 	RefusedAtStart,
 	{Rule: warning("listener-prefix-case"), file: checkListenerPrefixCase},
 	{Rule: warning("listener-prefix-unknown"), file: checkListenerPrefixUnknown},
@@ -46,7 +46,7 @@ var catalogue = []*Rule{
 	KafkaRejects,
 	{Rule: failure("broker-id-mismatch")},
 	ZooKeeperAuthorizer,
-	{Rule: failure("migration-ibp-too-low"), Range: release.Migrating},
+	MigrationIBPTooLow,
 	{Rule: failure("migration-unsupported"), Range: release.Since(release.V4_0), file: checkMigrationUnsupported},
 	{Rule: failure("quorum-not-configured")},
 	{Rule: failure("broker-in-voters")},
@@ -156,7 +156,7 @@ var catalogue = []*Rule{
 
 	// Migration from ZooKeeper
 	{Rule: failure("migration-inconsistent"), Range: release.Migrating, cluster: checkMigrationInconsistent},
-	{Rule: failure("migration-zookeeper-differs"), Range: release.Migrating, cluster: checkMigrationZooKeeperDiffers},
+	MigrationZooKeeperDiffers,
 	{Rule: failure("migration-incomplete-settings"), Range: release.Migrating},
 	{
 		Rule:    advice("migration-bridge"),

@@ -8,12 +8,13 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/validate"
 )
 
 var loginMissing = finding.Register(finding.Rule{
 	Slug:     "login-missing",
 	Severity: finding.Error,
-	What: "A SASL listener has no valid JAAS configuration, either in the configuration file or in the file " +
+	What: "A SASL listener has no JAAS configuration, either in the configuration file or in the file " +
 		"named by java.security.auth.login.config.",
 	Why: "The node will fail to start.",
 	Fix: "Set listener.name.NAME.MECHANISM.sasl.jaas.config. If KAFKA_OPTS points Kafka to a JAAS file, run " +
@@ -64,7 +65,7 @@ func checkJAASEntry(p *check.Pass, n *check.Node, listener, mechanism string) {
 
 	case isSet:
 		if _, err := config.ParseLogin(entry); err != nil {
-			f := loginMissing.At(n.Place(key), "cannot parse %s", key).WithEvidence(err.Error())
+			f := validate.LoginUnreadable.Finding(n.Place(key), "cannot parse %s", key).WithEvidence(err.Error())
 			f.Key = key
 			f.Fix = finding.Advice(`Write the JAAS entry as MODULE required username="..." password="..."; ` +
 				`including the semicolon. Escape quotation marks in a value as \".`)

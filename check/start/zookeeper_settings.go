@@ -21,7 +21,7 @@ func init() {
 		Stage:    check.StageAuthorization,
 		Needs:    collect.KindConfig | collect.KindMetadataLog | collect.KindVersion,
 		EachNode: checkMigrationFlag,
-		Rules:    []*finding.Rule{migrationNotPossible},
+		Rules:    []*finding.Rule{BornInKRaft},
 	})
 }
 
@@ -42,13 +42,16 @@ func checkZooKeeperAuthorizer(p *check.Pass, n *check.Node) {
 	p.Exit(n, f, "")
 }
 
-var migrationNotPossible = finding.Register(finding.Rule{
-	Slug:     "migration-enabled-too-late",
+// BornInKRaft is the rule for a migration to controllers that have already created a cluster.
+var BornInKRaft = finding.Register(finding.Rule{
+	Slug:     "born-in-kraft",
 	Severity: finding.Error,
-	What: "A controller has zookeeper.metadata.migration.enable=true, but its metadata log shows that the " +
-		"cluster was created in KRaft mode.",
-	Why: "The controller will exit as soon as it is elected leader.",
-	Fix: "Remove zookeeper.metadata.migration.enable from the controller's configuration file.",
+	What: "A node is configured for a ZooKeeper migration, but the controllers were first started without " +
+		"zookeeper.metadata.migration.enable=true. Their metadata log shows a cluster that was created in KRaft mode.",
+	Why: "A controller that has the migration enabled will exit as soon as it is elected leader, and the " +
+		"ZooKeeper cluster cannot be migrated to these controllers.",
+	Fix: "Remove zookeeper.metadata.migration.enable from the controller's configuration file. If the controllers " +
+		"are meant for a migration and are not in use yet, reformat them and enable it before their first start.",
 })
 
 // checkMigrationFlag follows ActivationRecordsGenerator.recordsForNonEmptyLog (seen on
@@ -63,7 +66,9 @@ func checkMigrationFlag(p *check.Pass, n *check.Node) {
 		return
 	}
 
-	f := migrationNotPossible.At(n.Place(key), "%s is true, but the cluster was created in KRaft mode", key)
+	f := BornInKRaft.At(n.Place(key), "%s is true, but the cluster was created in KRaft mode", key)
 	f.Key = key
+	f.Why = "The controller will exit as soon as it is elected leader."
+	f.Fix = finding.Advice("Remove " + key + " from the controller's configuration file.")
 	p.Exit(n, f, "Should not have ZK migrations enabled on a cluster that was created in KRaft mode.")
 }

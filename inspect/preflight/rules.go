@@ -58,6 +58,8 @@ var VotersChanged = finding.Register(finding.Rule{
 var (
 	// ConfigRefused is the rule for a configuration that Kafka rejects.
 	ConfigRefused = configRefused.Rule
+	// Damage is the rule for a corrupt, truncated or missing file of the metadata log.
+	Damage = damage.Rule
 	// NotFormatted is the rule for a log directory without meta.properties.
 	NotFormatted = notFormatted.Rule
 	// MetaProperties is the rule for a meta.properties file that Kafka cannot use.

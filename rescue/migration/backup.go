@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -15,11 +16,11 @@ import (
 type Comparison struct {
 	// Backup is the path of the backup. LastOffset, Time (RFC 3339) and Stage describe
 	// the end of its metadata log.
-	Backup     string `json:"backupName"`
-	LastOffset int64  `json:"lastOffset"`
-	Time       string `json:"time,omitempty"`
-	Stage      Stage  `json:"stage"`
-	Younger    bool   `json:"younger"` // the backup is newer than the current log
+	Backup     string            `json:"backupName"`
+	LastOffset int64             `json:"lastOffset"`
+	Time       string            `json:"time,omitempty"`
+	Stage      zkmigration.Stage `json:"stage"`
+	Younger    bool              `json:"younger"` // the backup is newer than the current log
 
 	// Lost lists the objects that should have survived, but are missing or different.
 	Lost []image.Change `json:"lostChanges"`
@@ -32,32 +33,32 @@ type Comparison struct {
 
 // compareWithBackup compares the current metadata with the most recent log in backup. The
 // error wraps [copies.ErrDifferentClusters] if the backup belongs to another cluster.
-func (f *facts) compareWithBackup(backup []*metalog.Log) (*Comparison, error) {
-	log, report, err := selectLatestLog(backup)
+func compareWithBackup(s *zkmigration.State, backup []*metalog.Log) (*Comparison, error) {
+	log, report, err := zkmigration.SelectLatestLog(backup)
 	if err != nil {
 		return nil, err
 	}
-	bothHaveIDs := report.ClusterID != "" && f.clusterID != ""
-	if bothHaveIDs && report.ClusterID != f.clusterID {
+	bothHaveIDs := report.ClusterID != "" && s.ClusterID != ""
+	if bothHaveIDs && report.ClusterID != s.ClusterID {
 		return nil, fmt.Errorf("%w: %s and %s (%s)",
-			copies.ErrDifferentClusters, f.clusterID, report.ClusterID, log.LogDir().Path)
+			copies.ErrDifferentClusters, s.ClusterID, report.ClusterID, log.LogDir().Path)
 	}
 
-	backupHistory, err := readHistory(log, f.input.Release)
+	backupHistory, err := zkmigration.ReadHistory(log, s.Input.Release)
 	if err != nil {
 		return nil, err
 	}
 
-	lost, added, routineCount := classifyChanges(image.Diff(backupHistory.img, f.img))
+	lost, added, routineCount := classifyChanges(image.Diff(backupHistory.Image, s.Image))
 
 	const showSecrets = false
-	end := backupHistory.img.Provenance
+	end := backupHistory.Image.Provenance
 	return &Comparison{
 		Backup:     log.LogDir().Path,
 		LastOffset: end.Offset,
 		Time:       image.FormatTime(end.Timestamp),
-		Stage:      backupHistory.currentStage(),
-		Younger:    end.Timestamp > f.img.Provenance.Timestamp,
+		Stage:      backupHistory.CurrentStage(),
+		Younger:    end.Timestamp > s.Image.Provenance.Timestamp,
 		Lost:       image.Masked(lost, showSecrets),
 		New:        image.Masked(added, showSecrets),
 		Usual:      routineCount,

@@ -8,9 +8,9 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
-	"github.com/kraftctl/kraftctl/rescue/migration"
 )
 
 // Between dual-write and the end of the real migration, topics were only added.
@@ -29,8 +29,8 @@ func TestComparisonWithRealBackup(t *testing.T) {
 	}
 
 	t.Run("older backup", func(t *testing.T) {
-		compared := examine(t, migration.Input{Logs: finalizedLogs, Backup: dualWriteLogs}).Compared
-		assertEqual(t, "compared.Stage", compared.Stage, migration.DualWrite)
+		compared := examine(t, zkmigration.Input{Logs: finalizedLogs, Backup: dualWriteLogs}).Compared
+		assertEqual(t, "compared.Stage", compared.Stage, zkmigration.DualWrite)
 		assertEqual(t, "compared.Younger", compared.Younger, false)
 		assertEqual(t, "compared.LastOffset", compared.LastOffset, dualWriteLastOffset)
 		assertEqual(t, "len(compared.Lost)", len(compared.Lost), 0)
@@ -40,7 +40,7 @@ func TestComparisonWithRealBackup(t *testing.T) {
 	})
 
 	t.Run("newer backup", func(t *testing.T) {
-		report := examine(t, migration.Input{Logs: dualWriteLogs, Backup: finalizedLogs})
+		report := examine(t, zkmigration.Input{Logs: dualWriteLogs, Backup: finalizedLogs})
 		assertEqual(t, "Compared.Younger", report.Compared.Younger, true)
 		assertEqual(t, "len(Compared.New)", len(report.Compared.New), 0)
 		assertEqual(t, "len(Compared.Lost)", len(report.Compared.Lost), len(added))
@@ -193,7 +193,7 @@ func TestComparisonListsExactlyTheLosses(t *testing.T) {
 			}
 		}
 
-		compared := examine(t, migration.Input{Logs: current.logs(), Backup: backup.logs()}).Compared
+		compared := examine(t, zkmigration.Input{Logs: current.logs(), Backup: backup.logs()}).Compared
 		got := changedPaths(compared.Lost)
 		slices.Sort(got)
 		slices.Sort(wantPrefixes)
@@ -212,7 +212,7 @@ func TestComparisonListsExactlyTheLosses(t *testing.T) {
 func TestComparisonOfLogWithItself(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		logs := logAtBackup(t, drawFates(rt)).logs()
-		compared := examine(t, migration.Input{Logs: logs, Backup: logs}).Compared
+		compared := examine(t, zkmigration.Input{Logs: logs, Backup: logs}).Compared
 		if differences := len(compared.Lost) + len(compared.New) + compared.Usual; differences != 0 {
 			rt.Fatalf("comparison = %+v, want no differences", compared)
 		}
@@ -229,7 +229,7 @@ func TestRecreatedTopicIsALoss(t *testing.T) {
 		partitionRecord(newID, 1),
 	)
 
-	compared := examine(t, migration.Input{Logs: l.logs(), Backup: backup}).Compared
+	compared := examine(t, zkmigration.Input{Logs: l.logs(), Backup: backup}).Compared
 	want := []string{"/topics/byName/a/id"}
 	if got := changedPaths(compared.Lost); !slices.Equal(got, want) {
 		t.Errorf("lost paths = %q, want %q", got, want)

@@ -10,10 +10,10 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
-	"github.com/kraftctl/kraftctl/rescue/migration"
 )
 
 // Levels of metadata.version, named after the Kafka release whose default they are.
@@ -68,17 +68,17 @@ func newLog(t testing.TB) *logBuilder {
 
 // atStage returns a log of Kafka 3.9 at the given stage. Controller 3000 is registered, and
 // from dual-write onward so is broker 1, in ZooKeeper mode.
-func atStage(t testing.TB, stage migration.Stage) *logBuilder {
+func atStage(t testing.TB, stage zkmigration.Stage) *logBuilder {
 	l := newLog(t)
-	if stage == migration.None {
+	if stage == zkmigration.None {
 		return l
 	}
 
 	l.metadataVersion(level39).state(statePreMigration).readyController(controllerID)
-	if stage != migration.PreMigration {
+	if stage != zkmigration.PreMigration {
 		l.zkBroker(1).beginCopy().topic("a", 1).state(stateMigration).end()
 	}
-	if stage == migration.Finalised {
+	if stage == zkmigration.Finalised {
 		l.state(statePostMigration)
 	}
 	return l

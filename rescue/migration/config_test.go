@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/rescue/migration"
 )
 
 // configOptions reads a file for Kafka 3.9.
@@ -20,7 +20,7 @@ func TestReadConfigIdentifiesNode(t *testing.T) {
 		name           string
 		text           string
 		wantID         int32
-		wantMode       migration.Mode
+		wantMode       zkmigration.Mode
 		wantBroker     bool
 		wantController bool
 	}{
@@ -28,56 +28,56 @@ func TestReadConfigIdentifiesNode(t *testing.T) {
 			name:       "ZooKeeper",
 			text:       "broker.id=1\nzookeeper.connect=a:1",
 			wantID:     1,
-			wantMode:   migration.ZooKeeper,
+			wantMode:   zkmigration.ZooKeeper,
 			wantBroker: true,
 		},
 		{
 			name:       "generated ID",
 			text:       "zookeeper.connect=a:1",
 			wantID:     -1,
-			wantMode:   migration.ZooKeeper,
+			wantMode:   zkmigration.ZooKeeper,
 			wantBroker: true,
 		},
 		{
 			name:       "migrating",
 			text:       "broker.id=1\nzookeeper.connect=a:1\nzookeeper.metadata.migration.enable=TRUE",
 			wantID:     1,
-			wantMode:   migration.ZooKeeperMigrating,
+			wantMode:   zkmigration.ZooKeeperMigrating,
 			wantBroker: true,
 		},
 		{
 			name:       "KRaft broker",
 			text:       "process.roles=broker\nnode.id=2",
 			wantID:     2,
-			wantMode:   migration.KRaft,
+			wantMode:   zkmigration.KRaft,
 			wantBroker: true,
 		},
 		{
 			name:           "controller",
 			text:           "process.roles=controller\nnode.id=3",
 			wantID:         3,
-			wantMode:       migration.KRaft,
+			wantMode:       zkmigration.KRaft,
 			wantController: true,
 		},
 		{
 			name:           "migrating controller",
 			text:           "process.roles=controller\nnode.id=3\nzookeeper.metadata.migration.enable=true",
 			wantID:         3,
-			wantMode:       migration.KRaftMigrating,
+			wantMode:       zkmigration.KRaftMigrating,
 			wantController: true,
 		},
 		{
 			name:       "KRaft broker ignores the migration setting",
 			text:       "process.roles=broker\nnode.id=2\nzookeeper.metadata.migration.enable=true",
 			wantID:     2,
-			wantMode:   migration.KRaft,
+			wantMode:   zkmigration.KRaft,
 			wantBroker: true,
 		},
 		{
 			name:           "combined node",
 			text:           "process.roles=broker, controller\nnode.id=4",
 			wantID:         4,
-			wantMode:       migration.KRaft,
+			wantMode:       zkmigration.KRaft,
 			wantBroker:     true,
 			wantController: true,
 		},
@@ -85,14 +85,14 @@ func TestReadConfigIdentifiesNode(t *testing.T) {
 			name:       "migration disabled",
 			text:       "broker.id=1\nzookeeper.metadata.migration.enable=false",
 			wantID:     1,
-			wantMode:   migration.ZooKeeper,
+			wantMode:   zkmigration.ZooKeeper,
 			wantBroker: true,
 		},
 	}
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			got, err := migration.ReadConfig([]byte(test.text), configOptions)
+			got, err := zkmigration.ReadConfig([]byte(test.text), configOptions)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -112,9 +112,9 @@ func TestReadConfigRejectsOtherFiles(t *testing.T) {
 	}
 	for name, text := range textByName {
 		t.Run(name, func(t *testing.T) {
-			_, err := migration.ReadConfig([]byte(text), configOptions)
-			if !errors.Is(err, migration.ErrNotNodeConfig) {
-				t.Errorf("ReadConfig(%q) error = %v, want %v", text, err, migration.ErrNotNodeConfig)
+			_, err := zkmigration.ReadConfig([]byte(text), configOptions)
+			if !errors.Is(err, zkmigration.ErrNotNodeConfig) {
+				t.Errorf("ReadConfig(%q) error = %v, want %v", text, err, zkmigration.ErrNotNodeConfig)
 			}
 		})
 	}
@@ -122,7 +122,7 @@ func TestReadConfigRejectsOtherFiles(t *testing.T) {
 
 func TestReadConfigReportsSyntaxError(t *testing.T) {
 	const want = `x.properties:2: Malformed \uxxxx encoding.`
-	_, err := migration.ReadConfig([]byte("a=1\nbroker.id=\\u12"), configOptions)
+	_, err := zkmigration.ReadConfig([]byte("a=1\nbroker.id=\\u12"), configOptions)
 	if err == nil || err.Error() != want {
 		t.Errorf("error = %v, want %s", err, want)
 	}
@@ -145,17 +145,17 @@ listener.security.protocol.map=C:PLAINTEXT,PLAINTEXT:PLAINTEXT
 			return value, ok
 		}
 
-		got, err := migration.ReadConfig([]byte(text), opts)
+		got, err := zkmigration.ReadConfig([]byte(text), opts)
 		if err != nil {
 			t.Fatal(err)
 		}
 		assertEqual(t, "ID", got.ID, 7)
 		assertEqual(t, "MigrationEnabled", got.MigrationEnabled, true)
-		assertEqual(t, "Mode", got.Mode, migration.ZooKeeperMigrating)
+		assertEqual(t, "Mode", got.Mode, zkmigration.ZooKeeperMigrating)
 	})
 
 	t.Run("without the environment", func(t *testing.T) {
-		got, err := migration.ReadConfig([]byte(text), configOptions)
+		got, err := zkmigration.ReadConfig([]byte(text), configOptions)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -180,7 +180,7 @@ func FuzzReadConfig(f *testing.F) {
 		if strings.Contains(string(text), secret) {
 			t.Skip("the input could put the secret into a setting that is printed")
 		}
-		parsed, err := migration.ReadConfig(append(text, secretSettings...), configOptions)
+		parsed, err := zkmigration.ReadConfig(append(text, secretSettings...), configOptions)
 		if err != nil {
 			return // An unreadable file does not lead to a report.
 		}
@@ -192,7 +192,7 @@ func FuzzReadConfig(f *testing.F) {
 			newLog(t).metadataVersion(level39).state(statePostMigration).logs(),
 		}
 		for _, logs := range logsByStage {
-			report := examine(t, migration.Input{Logs: logs, Configs: []*migration.Config{parsed}})
+			report := examine(t, zkmigration.Input{Logs: logs, Configs: []*zkmigration.Config{parsed}})
 			assertOmits(t, fmt.Sprintf("%+v", report), secret)
 		}
 	})

@@ -3,6 +3,7 @@ package migration_test
 import (
 	"testing"
 
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/rescue/migration"
 )
@@ -62,7 +63,7 @@ func TestConversionAdvice(t *testing.T) {
 
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			l := atStage(t, migration.DualWrite)
+			l := atStage(t, zkmigration.DualWrite)
 			if test.hasACLs {
 				l.add(aclRecord())
 			}
@@ -84,10 +85,10 @@ func conversionFix(t *testing.T, report *migration.Report) string {
 func TestConversionAdviceWithoutConfig(t *testing.T) {
 	const setAuthorizer = "set " + kraftAuthorizer
 
-	withoutACLs := conversionFix(t, examineLog(t, atStage(t, migration.DualWrite)))
+	withoutACLs := conversionFix(t, examineLog(t, atStage(t, zkmigration.DualWrite)))
 	assertOmits(t, withoutACLs, setAuthorizer)
 
-	logWithACL := atStage(t, migration.DualWrite).add(aclRecord())
+	logWithACL := atStage(t, zkmigration.DualWrite).add(aclRecord())
 	withACLs := conversionFix(t, examineLog(t, logWithACL))
 	assertEqual(t, "fix with ACLs", withACLs, withoutACLs+"; "+setAuthorizer)
 }
@@ -96,14 +97,14 @@ func TestConversionAdviceForConvertedConfig(t *testing.T) {
 	const restartOnly = "restart the broker; broker1.stage3-kraft.properties is already configured for KRaft"
 
 	t.Run("valid configuration", func(t *testing.T) {
-		report := examineLog(t, atStage(t, migration.DualWrite), configSpec{kraftBroker})
+		report := examineLog(t, atStage(t, zkmigration.DualWrite), configSpec{kraftBroker})
 		assertEqual(t, "fix", conversionFix(t, report), restartOnly)
 		assertEqual(t, "len(Blockers)", len(report.Blockers), 1)
 	})
 
 	// A broker that would fail to start must not be restarted.
 	t.Run("invalid configuration", func(t *testing.T) {
-		report := examineLog(t, atStage(t, migration.DualWrite), configSpec{kraftBroker, "num.io.threads=0"})
+		report := examineLog(t, atStage(t, zkmigration.DualWrite), configSpec{kraftBroker, "num.io.threads=0"})
 		assertOmits(t, conversionFix(t, report), restartOnly)
 	})
 }
@@ -157,7 +158,7 @@ func TestMissingMigrationSettings(t *testing.T) {
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			report := examineLog(t, atStage(t, migration.PreMigration),
+			report := examineLog(t, atStage(t, zkmigration.PreMigration),
 				append(configSpec{zkBroker}, test.brokerEdits...),
 				append(configSpec{migratingController}, test.controllerEdits...))
 			assertSuffix(t, preparationFix(t, report), "restart the broker: "+test.want)
@@ -169,13 +170,13 @@ func TestMissingMigrationSettings(t *testing.T) {
 // protocol map is assumed to contain it.
 func TestMissingMigrationSettingsWithoutControllerConfig(t *testing.T) {
 	t.Run("no protocol map", func(t *testing.T) {
-		report := examineLog(t, atStage(t, migration.PreMigration), configSpec{zkBroker})
+		report := examineLog(t, atStage(t, zkmigration.PreMigration), configSpec{zkBroker})
 		assertSuffix(t, preparationFix(t, report), listenerMapping)
 	})
 
 	t.Run("any protocol map", func(t *testing.T) {
 		withMap := configSpec{zkBroker, "listener.security.protocol.map=PLAINTEXT:PLAINTEXT"}
-		report := examineLog(t, atStage(t, migration.PreMigration), withMap)
+		report := examineLog(t, atStage(t, zkmigration.PreMigration), withMap)
 		assertOmits(t, preparationFix(t, report), listenerMapping)
 	})
 }
@@ -204,7 +205,7 @@ func TestAdviceForUnregisteredBroker(t *testing.T) {
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			report := examineLog(t, atStage(t, migration.PreMigration), configSpec{migratingBroker, test.addedLine})
+			report := examineLog(t, atStage(t, zkmigration.PreMigration), configSpec{migratingBroker, test.addedLine})
 			assertPrefix(t, requireFinding(t, report.Blockers, "broker-not-registered").Fix.Text, test.wantPrefix)
 		})
 	}
@@ -248,8 +249,8 @@ func TestAdviceForUnreadyController(t *testing.T) {
 // default of Kafka 3.8 differs from the log's metadata.version, which is 3.9.
 func TestDefaultProtocolVersionDependsOnRelease(t *testing.T) {
 	withoutProtocol := configSpec{migratingBroker, "-inter.broker.protocol.version"}
-	report := examine(t, migration.Input{
-		Logs:    atStage(t, migration.PreMigration).logs(),
+	report := examine(t, zkmigration.Input{
+		Logs:    atStage(t, zkmigration.PreMigration).logs(),
 		Configs: readConfigsFor(t, migrationCorpus(t), release.V3_8, withoutProtocol),
 		Release: release.V3_8,
 	})

@@ -4,12 +4,12 @@ import (
 	"encoding/json"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/testkit/golden"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
-	"github.com/kraftctl/kraftctl/rescue/migration"
 )
 
 // TestTextForRealDirectories compares the reports on real clusters with golden files. The
@@ -20,7 +20,7 @@ func TestTextForRealDirectories(t *testing.T) {
 	dynamicQuorum := loadCorpus(t, "dynamic-initial-controllers")
 
 	// The keys name the golden files. A leading digit is the stage of the migration.
-	inputs := map[string]migration.Input{
+	inputs := map[string]zkmigration.Input{
 		"0-formatted": {
 			Logs:    openLogs(t, fsys, stage0),
 			Configs: readConfigs(t, fsys, configSpec{zkBroker}, configSpec{plainController}),
@@ -75,7 +75,7 @@ func TestTextForRealDirectories(t *testing.T) {
 // TestJSON checks the stable JSON form of a report in dual-write mode with a backup.
 func TestJSON(t *testing.T) {
 	fsys := migrationCorpus(t)
-	report := examine(t, migration.Input{
+	report := examine(t, zkmigration.Input{
 		Logs:    openLogs(t, fsys, stage2, stage1),
 		Backup:  openLogs(t, fsys, stage2),
 		Configs: readConfigs(t, fsys, configSpec{migratingBroker}, configSpec{migratingController}),
@@ -93,7 +93,7 @@ func TestJSON(t *testing.T) {
 func TestTextForBuiltLogs(t *testing.T) {
 	// The first copy from ZooKeeper was aborted, and the second is still in progress.
 	// Topic "c" is on broker 9, which is not registered.
-	unfinished := atStage(t, migration.PreMigration).unreadyController(3001)
+	unfinished := atStage(t, zkmigration.PreMigration).unreadyController(3001)
 	unfinished.zkBroker(1).zkBroker(2).zkBroker(3)
 	unfinished.beginCopy().topic("a", 1).abort("")
 	unfinished.beginCopy().topic("b", 1).topic("c", 9)
@@ -116,7 +116,7 @@ func TestTextForBuiltLogs(t *testing.T) {
 	threeVoters := configSpec{migratingController, "controller.quorum.voters=3000@h:1,3001@h:1,3002@h:1"}
 
 	// The keys name the golden files.
-	inputs := map[string]migration.Input{
+	inputs := map[string]zkmigration.Input{
 		"unfinished": {
 			Logs:    unfinished.logs(),
 			Configs: readConfigs(t, fsys, threeVoters),

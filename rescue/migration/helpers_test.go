@@ -8,6 +8,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
@@ -99,7 +100,7 @@ type configSpec []string
 
 // readConfig reads a configuration file after applying edits. The edit "-key" removes a
 // key, and any other edit is appended as a line.
-func readConfig(t testing.TB, fsys fs.FS, name string, rel release.Release, edits ...string) *migration.Config {
+func readConfig(t testing.TB, fsys fs.FS, name string, rel release.Release, edits ...string) *zkmigration.Config {
 	t.Helper()
 	text, err := fs.ReadFile(fsys, name)
 	if err != nil {
@@ -116,7 +117,7 @@ func readConfig(t testing.TB, fsys fs.FS, name string, rel release.Release, edit
 	}
 
 	opts := config.Options{File: path.Base(name), Release: rel}
-	parsed, err := migration.ReadConfig([]byte(strings.Join(lines, "\n")), opts)
+	parsed, err := zkmigration.ReadConfig([]byte(strings.Join(lines, "\n")), opts)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,15 +125,15 @@ func readConfig(t testing.TB, fsys fs.FS, name string, rel release.Release, edit
 }
 
 // readConfigs reads configurations for Kafka 3.9.
-func readConfigs(t testing.TB, fsys fs.FS, specs ...configSpec) []*migration.Config {
+func readConfigs(t testing.TB, fsys fs.FS, specs ...configSpec) []*zkmigration.Config {
 	t.Helper()
 	return readConfigsFor(t, fsys, release.V3_9, specs...)
 }
 
 // readConfigsFor reads configurations for the given Kafka release.
-func readConfigsFor(t testing.TB, fsys fs.FS, rel release.Release, specs ...configSpec) []*migration.Config {
+func readConfigsFor(t testing.TB, fsys fs.FS, rel release.Release, specs ...configSpec) []*zkmigration.Config {
 	t.Helper()
-	var configs []*migration.Config
+	var configs []*zkmigration.Config
 	for _, spec := range specs {
 		name := spec[0]
 		edits := spec[1:]
@@ -154,7 +155,7 @@ func kraftDirectory(id int32) metaprops.Directory {
 }
 
 // examine returns the report for in. The release defaults to Kafka 3.9.
-func examine(t testing.TB, in migration.Input) *migration.Report {
+func examine(t testing.TB, in zkmigration.Input) *migration.Report {
 	t.Helper()
 	if in.Release == 0 {
 		in.Release = release.V3_9
@@ -169,7 +170,7 @@ func examine(t testing.TB, in migration.Input) *migration.Report {
 // examineLog returns the report for a built log and configurations from the corpus.
 func examineLog(t testing.TB, l *logBuilder, specs ...configSpec) *migration.Report {
 	t.Helper()
-	in := migration.Input{Logs: l.logs()}
+	in := zkmigration.Input{Logs: l.logs()}
 	if len(specs) > 0 {
 		in.Configs = readConfigs(t, migrationCorpus(t), specs...)
 	}

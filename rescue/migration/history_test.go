@@ -6,12 +6,12 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/rescue/migration"
 )
 
 // Kafka 3.4 writes state MIGRATION when its controllers begin to wait, and does not record
@@ -19,14 +19,14 @@ import (
 func TestMigrationOnKafka34(t *testing.T) {
 	t.Run("without topics", func(t *testing.T) {
 		l := newLog(t).metadataVersion(level34).state(stateMigration)
-		report := examine(t, migration.Input{Logs: l.logs(), Release: release.V3_4})
-		assertEqual(t, "Stage", report.Stage, migration.PreMigration)
+		report := examine(t, zkmigration.Input{Logs: l.logs(), Release: release.V3_4})
+		assertEqual(t, "Stage", report.Stage, zkmigration.PreMigration)
 	})
 
 	t.Run("with a topic", func(t *testing.T) {
 		l := newLog(t).metadataVersion(level34).state(stateMigration).zkBroker(1).topic("a", 1)
-		report := examine(t, migration.Input{Logs: l.logs(), Release: release.V3_4})
-		assertEqual(t, "Stage", report.Stage, migration.DualWrite)
+		report := examine(t, zkmigration.Input{Logs: l.logs(), Release: release.V3_4})
+		assertEqual(t, "Stage", report.Stage, zkmigration.DualWrite)
 		assertEqual(t, "Hybrid", report.Hybrid, true)
 	})
 }
@@ -71,7 +71,7 @@ func TestVotersMustRegisterWithMigrationEnabled(t *testing.T) {
 func TestLowMetadataVersionBlocksMigration(t *testing.T) {
 	t.Run("without a migration state", func(t *testing.T) {
 		report := examineLog(t, newLog(t).metadataVersion(level33), configSpec{zkBroker})
-		assertEqual(t, "Origin", report.Origin, migration.FromKRaft)
+		assertEqual(t, "Origin", report.Origin, zkmigration.FromKRaft)
 		assertRules(t, report.Blockers, "born-in-kraft")
 	})
 
@@ -101,8 +101,8 @@ func TestStageFromSnapshot(t *testing.T) {
 		partitionDir + "00000000000000000200.log":                   {Data: segment},
 	}
 
-	report := examine(t, migration.Input{Logs: openLogs(t, fsys, "node")})
-	assertEqual(t, "Stage", report.Stage, migration.DualWrite)
+	report := examine(t, zkmigration.Input{Logs: openLogs(t, fsys, "node")})
+	assertEqual(t, "Stage", report.Stage, zkmigration.DualWrite)
 	assertEqual(t, "Hybrid", report.Hybrid, false)
 	assertEqual(t, "Log.LastOffset", report.Log.LastOffset, snapshotEnd)
 	assertEqual(t, "Transfer", report.Transfer, nil)
@@ -141,8 +141,8 @@ func TestLogWithDeletedStart(t *testing.T) {
 	}
 	for name, fsys := range directories {
 		t.Run(name, func(t *testing.T) {
-			report := examine(t, migration.Input{Logs: openLogs(t, fsys, "node")})
-			assertEqual(t, "Stage", report.Stage, migration.DualWrite)
+			report := examine(t, zkmigration.Input{Logs: openLogs(t, fsys, "node")})
+			assertEqual(t, "Stage", report.Stage, zkmigration.DualWrite)
 			assertEqual(t, "Hybrid", report.Hybrid, false)
 			assertEqual(t, "len(Stages)", len(report.Stages), 2)
 			assertRules(t, report.Blockers)
@@ -162,16 +162,16 @@ func TestLogWithDeletedStart(t *testing.T) {
 	t.Run("no snapshot", func(t *testing.T) {
 		l := &logBuilder{t: t, nextOffset: 100}
 		fsys := fstest.MapFS{segment100: {Data: l.topic("a", 1).segment}}
-		report := examine(t, migration.Input{Logs: openLogs(t, fsys, "node")})
-		assertEqual(t, "Stage", report.Stage, migration.None)
-		assertEqual(t, "Origin", report.Origin, migration.FromUnknown)
+		report := examine(t, zkmigration.Input{Logs: openLogs(t, fsys, "node")})
+		assertEqual(t, "Stage", report.Stage, zkmigration.None)
+		assertEqual(t, "Origin", report.Origin, zkmigration.FromUnknown)
 		assertEqual(t, "Done", report.Done, false)
 		assertEqual(t, "Valid()", report.Valid(), false)
 	})
 
 	t.Run("only a snapshot, as in a backup", func(t *testing.T) {
-		report := examine(t, migration.Input{Logs: openLogs(t, fstest.MapFS{snapshot100: snapshot}, "node")})
-		assertEqual(t, "Stage", report.Stage, migration.PreMigration)
+		report := examine(t, zkmigration.Input{Logs: openLogs(t, fstest.MapFS{snapshot100: snapshot}, "node")})
+		assertEqual(t, "Stage", report.Stage, zkmigration.PreMigration)
 		assertEqual(t, "Log.LastOffset", report.Log.LastOffset, 99)
 		assertEqual(t, "len(Stages)", len(report.Stages), 1)
 	})
@@ -180,7 +180,7 @@ func TestLogWithDeletedStart(t *testing.T) {
 func TestLastOffset(t *testing.T) {
 	t.Run("empty log", func(t *testing.T) {
 		empty := openLogs(t, fstest.MapFS{partitionDir + "00000000000000000000.log": {}}, "node")
-		report := examine(t, migration.Input{Logs: empty})
+		report := examine(t, zkmigration.Input{Logs: empty})
 		assertEqual(t, "Log.LastOffset", report.Log.LastOffset, -1)
 		assertContains(t, textOf(t, report), "no records yet")
 	})
@@ -202,14 +202,14 @@ func TestDamageInRealLog(t *testing.T) {
 		t.Helper()
 		modified := maps.Clone(fsys)
 		modified[segment] = &fstest.MapFile{Data: data}
-		return examine(t, migration.Input{Logs: openLogs(t, modified, stage3)}).Blockers
+		return examine(t, zkmigration.Input{Logs: openLogs(t, modified, stage3)}).Blockers
 	}
 
 	t.Run("flipped bit", func(t *testing.T) {
 		const positionInsideBatch = 5000
 		corrupt := slices.Clone(original)
 		corrupt[positionInsideBatch] ^= 1
-		requireFinding(t, blockersWithSegment(t, corrupt), "log-damaged")
+		requireFinding(t, blockersWithSegment(t, corrupt), "damage")
 	})
 
 	t.Run("incomplete last batch", func(t *testing.T) {
@@ -232,6 +232,6 @@ func FuzzLog(f *testing.F) {
 		if err != nil {
 			t.Skip("the segment cannot be opened:", err)
 		}
-		textOf(t, examine(t, migration.Input{Logs: []*metalog.Log{log}}))
+		textOf(t, examine(t, zkmigration.Input{Logs: []*metalog.Log{log}}))
 	})
 }

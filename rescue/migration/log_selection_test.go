@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/rescue/migration"
 )
@@ -17,14 +18,14 @@ func TestMostRecentCopyIsUsed(t *testing.T) {
 	fsys := migrationCorpus(t)
 
 	t.Run("logs of different stages", func(t *testing.T) {
-		report := examine(t, migration.Input{Logs: openLogs(t, fsys, stage1, stage4, stage2)})
+		report := examine(t, zkmigration.Input{Logs: openLogs(t, fsys, stage1, stage4, stage2)})
 		assertSuffix(t, report.Log.Name, "4-finalised")
-		assertEqual(t, "Stage", report.Stage, migration.Finalised)
+		assertEqual(t, "Stage", report.Stage, zkmigration.Finalised)
 		assertEqual(t, "len(Copies)", len(report.Copies), 3)
 	})
 
 	t.Run("observer ahead of the controller", func(t *testing.T) {
-		report := examine(t, migration.Input{Logs: openLogs(t, fsys, stage2, corpusRoot+"broker1-stage2-dual-write")})
+		report := examine(t, zkmigration.Input{Logs: openLogs(t, fsys, stage2, corpusRoot+"broker1-stage2-dual-write")})
 		assertSuffix(t, report.Log.Name, "broker1-stage2-dual-write")
 		const brokerLastOffset = 94 // The controller's log ends one record earlier.
 		assertEqual(t, "Log.LastOffset", report.Log.LastOffset, brokerLastOffset)
@@ -34,7 +35,7 @@ func TestMostRecentCopyIsUsed(t *testing.T) {
 func TestLogsOfDifferentClustersAreRejected(t *testing.T) {
 	own := openLogs(t, migrationCorpus(t), stage1)
 	foreign := openLogs(t, blockedCorpus(t), "stage1-ibp38")
-	inputs := map[string]migration.Input{
+	inputs := map[string]zkmigration.Input{
 		"foreign copy":   {Logs: slices.Concat(own, foreign), Release: release.V3_9},
 		"foreign backup": {Logs: own, Backup: foreign, Release: release.V3_9},
 	}
@@ -49,7 +50,7 @@ func TestLogsOfDifferentClustersAreRejected(t *testing.T) {
 
 func TestObserverAheadOfVoters(t *testing.T) {
 	// Each copy is opened at a different point while the same log grows.
-	l := atStage(t, migration.DualWrite)
+	l := atStage(t, zkmigration.DualWrite)
 	late := l.openAt("late")
 
 	l.topic("b", 1)
@@ -60,7 +61,7 @@ func TestObserverAheadOfVoters(t *testing.T) {
 	observer := l.topic("c", 1).openAs("observer", 1)
 	furthest := l.kraftBroker(1).openAs("furthest", 2)
 
-	report := examine(t, migration.Input{Logs: slices.Concat(late, voter, same, observer, furthest)})
+	report := examine(t, zkmigration.Input{Logs: slices.Concat(late, voter, same, observer, furthest)})
 	assertEqual(t, "Log.Name", report.Log.Name, "furthest")
 	assertEqual(t, "Hybrid", report.Hybrid, false)
 	assertRules(t, report.Blockers)
@@ -74,13 +75,13 @@ func TestObserverAheadOfVoters(t *testing.T) {
 }
 
 func TestIntactCopyIsPreferredToDamagedCopy(t *testing.T) {
-	good := atStage(t, migration.DualWrite)
+	good := atStage(t, zkmigration.DualWrite)
 	position := good.topic("b", 1).lastBatchByte()
 	good.topic("c", 1).topic("d", 1)
 	bad := good.clone()
 	bad.corruptAt(position)
 
-	report := examine(t, migration.Input{Logs: slices.Concat(bad.openAt("bad"), good.openAt("good"))})
+	report := examine(t, zkmigration.Input{Logs: slices.Concat(bad.openAt("bad"), good.openAt("good"))})
 	blocker := requireFinding(t, report.Blockers, "copies-disagree")
 	assertEqual(t, "Log.Name", report.Log.Name, "good")
 	assertEqual(t, "blocker.File", blocker.File, "bad")
@@ -90,21 +91,21 @@ func TestIntactCopyIsPreferredToDamagedCopy(t *testing.T) {
 
 // Records after the damage do not make a copy more recent.
 func TestDamagedCopyEndsAtItsDamage(t *testing.T) {
-	bad := atStage(t, migration.DualWrite)
+	bad := atStage(t, zkmigration.DualWrite)
 	position := bad.topic("b", 1).lastBatchByte()
 	short := bad.clone()
 	bad.topic("c", 1).kraftBroker(1)
 	bad.corruptAt(position)
 
-	report := examine(t, migration.Input{Logs: slices.Concat(bad.openAt("bad"), short.openAt("short"))})
+	report := examine(t, zkmigration.Input{Logs: slices.Concat(bad.openAt("bad"), short.openAt("short"))})
 	assertEqual(t, "Log.Name", report.Log.Name, "short")
 	requireFinding(t, report.Blockers, "copies-disagree")
 }
 
 func TestDivergedCopyIsReported(t *testing.T) {
-	l := atStage(t, migration.DualWrite).topic("b", 1).topic("c", 1).topic("d", 1)
+	l := atStage(t, zkmigration.DualWrite).topic("b", 1).topic("c", 1).topic("d", 1)
 	common := l.logs() // opened first, because divergedCopies appends to l
-	report := examine(t, migration.Input{Logs: slices.Concat(common, divergedCopies(l))})
+	report := examine(t, zkmigration.Input{Logs: slices.Concat(common, divergedCopies(l))})
 	assertPrefix(t, requireFinding(t, report.Blockers, "copies-disagree").Message,
 		"this metadata log differs from the log that this report is based on (")
 }

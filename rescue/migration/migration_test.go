@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/rescue/migration"
 )
@@ -22,69 +23,69 @@ func TestStagesOfRealMigration(t *testing.T) {
 	tests := []struct {
 		dir string // the log directory to examine; the other fields are expected values
 
-		stage          migration.Stage
+		stage          zkmigration.Stage
 		isHybrid       bool
 		stageOffsets   []int64 // where each stage so far began
 		copiedRecords  int
-		broker1Mode    migration.Mode // empty if broker 1 has not registered
+		broker1Mode    zkmigration.Mode // empty if broker 1 has not registered
 		isValid        bool
 		readyForKafka4 bool
 		canRollBack    bool
 		nextIsFinal    bool // the next step cannot be undone
 	}{
-		{dir: stage0, stage: migration.None, isValid: true, readyForKafka4: true},
+		{dir: stage0, stage: zkmigration.None, isValid: true, readyForKafka4: true},
 		{
 			dir:          stage1,
-			stage:        migration.PreMigration,
+			stage:        zkmigration.PreMigration,
 			stageOffsets: []int64{preMigrationOffset},
 			isValid:      true,
 			canRollBack:  true,
 		},
 		{
 			dir:           stage2,
-			stage:         migration.DualWrite,
+			stage:         zkmigration.DualWrite,
 			isHybrid:      true,
 			stageOffsets:  []int64{preMigrationOffset, dualWriteOffset},
 			copiedRecords: recordsInZooKeeper,
-			broker1Mode:   migration.ZooKeeperMigrating,
+			broker1Mode:   zkmigration.ZooKeeperMigrating,
 			canRollBack:   true,
 			nextIsFinal:   true,
 		},
 		{
 			dir:           corpusRoot + "broker1-stage2-dual-write",
-			stage:         migration.DualWrite,
+			stage:         zkmigration.DualWrite,
 			isHybrid:      true,
 			stageOffsets:  []int64{preMigrationOffset, dualWriteOffset},
 			copiedRecords: recordsInZooKeeper,
-			broker1Mode:   migration.ZooKeeperMigrating,
+			broker1Mode:   zkmigration.ZooKeeperMigrating,
 			canRollBack:   true,
 			nextIsFinal:   true,
 		},
 		{
 			dir:           stage3,
-			stage:         migration.DualWrite,
+			stage:         zkmigration.DualWrite,
 			stageOffsets:  []int64{preMigrationOffset, dualWriteOffset},
 			copiedRecords: recordsInZooKeeper,
-			broker1Mode:   migration.KRaft,
+			broker1Mode:   zkmigration.KRaft,
 			isValid:       true,
 			canRollBack:   true,
 			nextIsFinal:   true,
 		},
 		{
 			dir:            stage4,
-			stage:          migration.Finalised,
+			stage:          zkmigration.Finalised,
 			stageOffsets:   []int64{preMigrationOffset, dualWriteOffset, finalizedOffset},
 			copiedRecords:  recordsInZooKeeper,
-			broker1Mode:    migration.KRaft,
+			broker1Mode:    zkmigration.KRaft,
 			isValid:        true,
 			readyForKafka4: true,
 		},
 		{
 			dir:            corpusRoot + "broker1-stage4-finalised",
-			stage:          migration.Finalised,
+			stage:          zkmigration.Finalised,
 			stageOffsets:   []int64{preMigrationOffset, dualWriteOffset, finalizedOffset},
 			copiedRecords:  recordsInZooKeeper,
-			broker1Mode:    migration.KRaft,
+			broker1Mode:    zkmigration.KRaft,
 			isValid:        true,
 			readyForKafka4: true,
 		},
@@ -93,7 +94,7 @@ func TestStagesOfRealMigration(t *testing.T) {
 	fsys := migrationCorpus(t)
 	for _, test := range tests {
 		t.Run(path.Base(test.dir), func(t *testing.T) {
-			report := examine(t, migration.Input{Logs: openLogs(t, fsys, test.dir)})
+			report := examine(t, zkmigration.Input{Logs: openLogs(t, fsys, test.dir)})
 			assertEqual(t, "Stage", report.Stage, test.stage)
 			assertEqual(t, "Hybrid", report.Hybrid, test.isHybrid)
 			assertEqual(t, "Valid()", report.Valid(), test.isValid)
@@ -115,7 +116,7 @@ func TestStagesOfRealMigration(t *testing.T) {
 
 // stageOffsets returns the offset at which each stage in the report began.
 func stageOffsets(report *migration.Report) []int64 {
-	return sliceutil.Map(report.Stages, func(stage migration.Transition) int64 { return stage.Offset })
+	return sliceutil.Map(report.Stages, func(stage zkmigration.Transition) int64 { return stage.Offset })
 }
 
 // copiedRecords returns the number of records that were copied from ZooKeeper so far.
@@ -127,7 +128,7 @@ func copiedRecords(report *migration.Report) int {
 }
 
 // runningMode returns the mode in which a node last registered, or "" if it never did.
-func runningMode(report *migration.Report, nodeID int32) migration.Mode {
+func runningMode(report *migration.Report, nodeID int32) zkmigration.Mode {
 	for _, node := range report.Nodes {
 		if node.ID == nodeID {
 			return node.Runs

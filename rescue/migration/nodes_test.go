@@ -5,15 +5,15 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/metaprops"
-	"github.com/kraftctl/kraftctl/rescue/migration"
 )
 
 // If a broker and a controller share an ID, each is checked against its own configuration.
 func TestBrokerAndControllerWithSameID(t *testing.T) {
-	l := atStage(t, migration.DualWrite)
+	l := atStage(t, zkmigration.DualWrite)
 
 	t.Run("controller has the broker's ID", func(t *testing.T) {
 		report := examineLog(t, l, configSpec{migratingController, "node.id=1"}, configSpec{migratingBroker})
@@ -37,8 +37,8 @@ func TestUnregisteredVotersAreReportedOnceInIDOrder(t *testing.T) {
 
 // The registration, configuration and directory of a node are merged into one entry.
 func TestSourcesOfOneNodeAreMerged(t *testing.T) {
-	report := examine(t, migration.Input{
-		Logs:        atStage(t, migration.PreMigration).zkBroker(0).logs(),
+	report := examine(t, zkmigration.Input{
+		Logs:        atStage(t, zkmigration.PreMigration).zkBroker(0).logs(),
 		Configs:     readConfigs(t, migrationCorpus(t), configSpec{migratingBroker, "broker.id=0"}),
 		Directories: []metaprops.Directory{zkDirectory(0, "")},
 	})
@@ -48,8 +48,8 @@ func TestSourcesOfOneNodeAreMerged(t *testing.T) {
 
 	broker := report.Nodes[0]
 	assertEqual(t, "broker.ID", broker.ID, 0)
-	assertEqual(t, "broker.Runs", broker.Runs, migration.ZooKeeperMigrating)
-	assertEqual(t, "broker.Configured", broker.Configured, migration.ZooKeeperMigrating)
+	assertEqual(t, "broker.Runs", broker.Runs, zkmigration.ZooKeeperMigrating)
+	assertEqual(t, "broker.Configured", broker.Configured, zkmigration.ZooKeeperMigrating)
 	if broker.Registered == nil {
 		t.Error("broker.Registered = nil, want the position of the registration")
 	}
@@ -61,14 +61,14 @@ func TestSourcesOfOneNodeAreMerged(t *testing.T) {
 
 func TestZeroIsAValidNodeID(t *testing.T) {
 	t.Run("in a registration", func(t *testing.T) {
-		report := examineLog(t, atStage(t, migration.DualWrite).kraftBroker(1).zkBroker(0))
+		report := examineLog(t, atStage(t, zkmigration.DualWrite).kraftBroker(1).zkBroker(0))
 		assertNodeIDs(t, report.Blockers, 0)
 		assertEqual(t, "Nodes[0].ID", report.Nodes[0].ID, 0)
 		assertContains(t, textOf(t, report), "\n  0     broker ", "restart broker 0 in KRaft mode")
 	})
 
 	t.Run("in a configuration", func(t *testing.T) {
-		report := examineLog(t, atStage(t, migration.PreMigration), configSpec{migratingBroker, "broker.id=0"})
+		report := examineLog(t, atStage(t, zkmigration.PreMigration), configSpec{migratingBroker, "broker.id=0"})
 		assertRules(t, report.Blockers, "broker-not-registered")
 		assertNodeIDs(t, report.Blockers, 0)
 	})
@@ -80,8 +80,8 @@ func TestFindingsAreReportedOncePerNode(t *testing.T) {
 
 	t.Run("unregistered brokers", func(t *testing.T) {
 		broker5 := configSpec{migratingBroker, "broker.id=5"}
-		report := examine(t, migration.Input{
-			Logs:        atStage(t, migration.PreMigration).logs(),
+		report := examine(t, zkmigration.Input{
+			Logs:        atStage(t, zkmigration.PreMigration).logs(),
 			Configs:     readConfigs(t, fsys, broker5, broker5),
 			Directories: []metaprops.Directory{zkDirectory(5, ""), zkDirectory(6, ""), zkDirectory(6, "")},
 		})
@@ -89,21 +89,21 @@ func TestFindingsAreReportedOncePerNode(t *testing.T) {
 	})
 
 	t.Run("conflicting node ID", func(t *testing.T) {
-		report := examine(t, migration.Input{
-			Logs:        atStage(t, migration.PreMigration).zkBroker(3000).logs(),
+		report := examine(t, zkmigration.Input{
+			Logs:        atStage(t, zkmigration.PreMigration).zkBroker(3000).logs(),
 			Configs:     readConfigs(t, fsys, configSpec{migratingBroker, "broker.id=3000"}),
 			Directories: []metaprops.Directory{zkDirectory(3000, "")},
 		})
 		conflicts := sliceutil.Filter(report.Blockers, func(f finding.Finding) bool {
-			return f.Rule == "node-id-taken"
+			return f.Rule == "duplicate-node-id"
 		})
-		assertEqual(t, "number of node-id-taken findings", len(conflicts), 1)
+		assertEqual(t, "number of duplicate-node-id findings", len(conflicts), 1)
 	})
 }
 
 func TestStepsListAllBrokersInIDOrder(t *testing.T) {
 	// Broker 1 is already registered. The IDs would sort differently as text.
-	l := atStage(t, migration.DualWrite)
+	l := atStage(t, zkmigration.DualWrite)
 	for _, id := range []int32{10, 9, 2} {
 		l.zkBroker(id).kraftBroker(id + 100)
 	}
@@ -116,7 +116,7 @@ func TestStepsListAllBrokersInIDOrder(t *testing.T) {
 
 // Each configuration without an ID is a separate node, listed before the nodes with IDs.
 func TestNodesWithoutID(t *testing.T) {
-	l := atStage(t, migration.PreMigration).zkBroker(1)
+	l := atStage(t, zkmigration.PreMigration).zkBroker(1)
 	report := examineLog(t, l, configSpec{migratingBroker, "-broker.id"}, configSpec{zkBroker, "-broker.id"})
 
 	var got []string

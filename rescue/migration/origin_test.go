@@ -4,10 +4,10 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
-	"github.com/kraftctl/kraftctl/rescue/migration"
 )
 
 // TestOriginWithoutMigrationStage checks whether a cluster is reported as created in
@@ -27,7 +27,7 @@ func TestOriginWithoutMigrationStage(t *testing.T) {
 		logs        []*metalog.Log
 		configFiles []string
 		dirs        []metaprops.Directory
-		wantOrigin  migration.Origin
+		wantOrigin  zkmigration.Origin
 		wantDone    bool
 		wantReason  string // a part of the explanation
 	}{
@@ -35,79 +35,79 @@ func TestOriginWithoutMigrationStage(t *testing.T) {
 			name:        "formatted log and migrating controller",
 			logs:        formattedLogs(t, level39),
 			configFiles: []string{migratingController},
-			wantOrigin:  migration.FromZooKeeper,
+			wantOrigin:  zkmigration.FromZooKeeper,
 			wantReason:  "formatted but have never started",
 		},
 		{
 			name:       "formatted log and directory of a ZooKeeper broker",
 			logs:       formattedLogs(t, level39),
 			dirs:       []metaprops.Directory{zkDirectory(1, "")},
-			wantOrigin: migration.FromZooKeeper,
+			wantOrigin: zkmigration.FromZooKeeper,
 			wantReason: "formatted but have never started",
 		},
 		{
 			name:       "only a formatted log",
 			logs:       formattedLogs(t, level39),
-			wantOrigin: migration.FromUnknown,
+			wantOrigin: zkmigration.FromUnknown,
 			wantReason: "has never started",
 		},
 		{
 			name:        "only a KRaft broker configuration",
 			configFiles: []string{kraftBroker},
-			wantOrigin:  migration.FromKRaft,
+			wantOrigin:  zkmigration.FromKRaft,
 			wantDone:    true,
 			wantReason:  "no node is configured for ZooKeeper",
 		},
 		{
 			name:        "only a ZooKeeper broker configuration",
 			configFiles: []string{zkBroker},
-			wantOrigin:  migration.FromZooKeeper,
+			wantOrigin:  zkmigration.FromZooKeeper,
 			wantReason:  "no metadata log was specified",
 		},
 		{
 			name:       "only the directory of a ZooKeeper broker",
 			dirs:       []metaprops.Directory{zkDirectory(1, "")},
-			wantOrigin: migration.FromZooKeeper,
+			wantOrigin: zkmigration.FromZooKeeper,
 			wantReason: "no metadata log was specified",
 		},
 		{
 			name:       "corrupt Kafka 3.9 log",
 			logs:       corrupted(newLog(t).metadataVersion(level39)),
-			wantOrigin: migration.FromUnknown,
+			wantOrigin: zkmigration.FromUnknown,
 			wantReason: "part of the metadata log is unreadable",
 		},
 		{
 			name:       "corrupt Kafka 4.1 log",
 			logs:       corrupted(newLog(t).metadataVersion(level41)),
-			wantOrigin: migration.FromKRaft,
+			wantOrigin: zkmigration.FromKRaft,
 			wantDone:   true,
 			wantReason: "was created in KRaft mode",
 		},
 		{
 			name:       "corrupt log with state NONE",
 			logs:       corrupted(newLog(t).metadataVersion(level39).state(stateNone)),
-			wantOrigin: migration.FromKRaft,
+			wantOrigin: zkmigration.FromKRaft,
 			wantDone:   true,
 			wantReason: "not migrated from ZooKeeper",
 		},
 		{
 			name:       "Kafka 3.9 snapshot, which would keep the state",
 			logs:       snapshotOnly(level39),
-			wantOrigin: migration.FromKRaft,
+			wantOrigin: zkmigration.FromKRaft,
 			wantDone:   true,
 			wantReason: "shows no migration",
 		},
 		{
 			name:       "Kafka 4.1 snapshot, which would omit the state",
 			logs:       snapshotOnly(level41),
-			wantOrigin: migration.FromUnknown,
+			wantOrigin: zkmigration.FromUnknown,
 			wantDone:   true,
 			wantReason: "no longer shows",
 		},
 		{
 			name:       "complete Kafka 4.1 log",
 			logs:       newLog(t).metadataVersion(level41).logs(),
-			wantOrigin: migration.FromKRaft,
+			wantOrigin: zkmigration.FromKRaft,
 			wantDone:   true,
 			wantReason: "was created in KRaft mode",
 		},
@@ -115,14 +115,14 @@ func TestOriginWithoutMigrationStage(t *testing.T) {
 			name:        "Kafka 4.1 log and ZooKeeper broker",
 			logs:        newLog(t).metadataVersion(level41).logs(),
 			configFiles: []string{zkBroker},
-			wantOrigin:  migration.FromKRaft,
+			wantOrigin:  zkmigration.FromKRaft,
 			wantReason:  "was created in KRaft mode",
 		},
 		{
 			name:        "Kafka 3.9 log with state NONE and migrating controller",
 			logs:        newLog(t).metadataVersion(level39).state(stateNone).logs(),
 			configFiles: []string{migratingController},
-			wantOrigin:  migration.FromKRaft,
+			wantOrigin:  zkmigration.FromKRaft,
 			wantReason:  "not migrated from ZooKeeper",
 		},
 	}
@@ -130,13 +130,13 @@ func TestOriginWithoutMigrationStage(t *testing.T) {
 	fsys := migrationCorpus(t)
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			in := migration.Input{Logs: test.logs, Directories: test.dirs}
+			in := zkmigration.Input{Logs: test.logs, Directories: test.dirs}
 			for _, file := range test.configFiles {
 				in.Configs = append(in.Configs, readConfig(t, fsys, file, release.V3_9))
 			}
 
 			report := examine(t, in)
-			assertEqual(t, "Stage", report.Stage, migration.None)
+			assertEqual(t, "Stage", report.Stage, zkmigration.None)
 			assertEqual(t, "Origin", report.Origin, test.wantOrigin)
 			assertEqual(t, "Done", report.Done, test.wantDone)
 			assertContains(t, report.Why, test.wantReason)
@@ -149,14 +149,14 @@ func TestOriginWithoutMigrationStage(t *testing.T) {
 func TestOriginOnKafka4(t *testing.T) {
 	fsys := loadCorpus(t, "upgrade", "snapshots")
 
-	complete := examine(t, migration.Input{Logs: openLogs(t, fsys, "upgrade/3.3.2-to-4.3.1/stage5-4.3.1")})
-	assertEqual(t, "complete.Stage", complete.Stage, migration.None)
-	assertEqual(t, "complete.Origin", complete.Origin, migration.FromKRaft)
+	complete := examine(t, zkmigration.Input{Logs: openLogs(t, fsys, "upgrade/3.3.2-to-4.3.1/stage5-4.3.1")})
+	assertEqual(t, "complete.Stage", complete.Stage, zkmigration.None)
+	assertEqual(t, "complete.Origin", complete.Origin, zkmigration.FromKRaft)
 	assertEqual(t, "complete.Kafka4.Ready", complete.Kafka4.Ready, true)
 
-	truncated := examine(t, migration.Input{Logs: openLogs(t, fsys, "snapshots/4.3.1")})
-	assertEqual(t, "truncated.Stage", truncated.Stage, migration.None)
-	assertEqual(t, "truncated.Origin", truncated.Origin, migration.FromUnknown)
+	truncated := examine(t, zkmigration.Input{Logs: openLogs(t, fsys, "snapshots/4.3.1")})
+	assertEqual(t, "truncated.Stage", truncated.Stage, zkmigration.None)
+	assertEqual(t, "truncated.Origin", truncated.Origin, zkmigration.FromUnknown)
 	assertEqual(t, "truncated.Valid()", truncated.Valid(), true)
 }
 
@@ -167,7 +167,7 @@ func TestOriginOfDamagedLogIsUnknown(t *testing.T) {
 	l.corruptAt(len(l.segment) - distanceFromEnd)
 
 	report := examineLog(t, l)
-	assertEqual(t, "Origin", report.Origin, migration.FromUnknown)
+	assertEqual(t, "Origin", report.Origin, zkmigration.FromUnknown)
 	assertEqual(t, "Done", report.Done, false)
 	assertEqual(t, "Valid()", report.Valid(), false)
 	assertEqual(t, "Kafka4.Ready", report.Kafka4.Ready, false)
@@ -182,8 +182,8 @@ func TestClusterCreatedInKRaftMode(t *testing.T) {
 
 	t.Run("no configurations", func(t *testing.T) {
 		report := examineLog(t, l)
-		assertEqual(t, "Stage", report.Stage, migration.None)
-		assertEqual(t, "Origin", report.Origin, migration.FromKRaft)
+		assertEqual(t, "Stage", report.Stage, zkmigration.None)
+		assertEqual(t, "Origin", report.Origin, zkmigration.FromKRaft)
 		assertEqual(t, "Valid()", report.Valid(), true)
 		assertEqual(t, "Next.Possible", report.Next.Possible, false)
 		assertEqual(t, "Back.Possible", report.Back.Possible, false)

@@ -1,7 +1,9 @@
 package migration
 
 import (
+	"github.com/kraftctl/kraftctl/check/migration"
 	"github.com/kraftctl/kraftctl/inspect/preflight"
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -18,15 +20,15 @@ type Readiness struct {
 
 // checkKafka4Readiness checks the metadata log and the configuration files against Kafka
 // 4.0. blockerCount is the number of blockers of the migration itself.
-func (f *facts) checkKafka4Readiness(blockerCount int) (Readiness, error) {
-	readiness := Readiness{Reached: f.runsKafka4() && f.isDone(), Obstacles: []finding.Finding{}}
+func checkKafka4Readiness(s *zkmigration.State, blockerCount int) (Readiness, error) {
+	readiness := Readiness{Reached: s.RunsKafka4() && s.IsDone(), Obstacles: []finding.Finding{}}
 	if !readiness.Reached {
-		obstacles, err := f.findMetadataObstacles()
+		obstacles, err := findMetadataObstacles(s)
 		if err != nil {
 			return readiness, err
 		}
 		readiness.Obstacles = append(readiness.Obstacles, obstacles...)
-		readiness.Obstacles = append(readiness.Obstacles, findConfigObstacles(f.input.Configs)...)
+		readiness.Obstacles = append(readiness.Obstacles, findConfigObstacles(s.Input.Configs)...)
 	}
 
 	readiness.Ready = len(readiness.Obstacles) == 0 && blockerCount == 0
@@ -34,21 +36,18 @@ func (f *facts) checkKafka4Readiness(blockerCount int) (Readiness, error) {
 }
 
 // findMetadataObstacles returns the reasons why Kafka 4.0 cannot use the cluster's metadata.
-func (f *facts) findMetadataObstacles() ([]finding.Finding, error) {
-	if f.isNotStarted() {
-		notMigrated := violation{
-			nodeID:  noNode,
-			place:   f.clusterPlace(),
-			message: "the cluster runs in ZooKeeper mode, which Kafka 4 does not support",
-			fix:     "migrate to KRaft on Kafka 3.9 first",
-		}
-		return []finding.Finding{notMigrated.toFinding(notMigratedRule.At, finding.Error)}, nil
+func findMetadataObstacles(s *zkmigration.State) ([]finding.Finding, error) {
+	if s.IsNotStarted() {
+		f := migration.NotMigrated.At(s.ClusterPlace(),
+			"the cluster runs in ZooKeeper mode, which Kafka 4 does not support")
+		f.Fix = finding.Advice("migrate to KRaft on Kafka 3.9 first")
+		return []finding.Finding{f}, nil
 	}
-	if !f.hasRecords() {
+	if !s.HasRecords() {
 		return nil, nil
 	}
 
-	report, _, err := preflight.Check(f.log, preflight.Options{Release: release.V4_0})
+	report, _, err := preflight.Check(s.Log, preflight.Options{Release: release.V4_0})
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +63,7 @@ func (f *facts) findMetadataObstacles() ([]finding.Finding, error) {
 		obstacle.Severity = finding.Error
 		obstacle.Place = finding.Place{File: result.File, Offset: result.Offset}
 		if obstacle.File == "" {
-			obstacle.File = f.logPlace().File
+			obstacle.File = s.LogPlace().File
 		}
 		if obstacle.Fix.IsEmpty() {
 			obstacle.Fix = finding.Advice("run 'kraftctl preflight --kafka-version 4.0' for details")
@@ -75,28 +74,28 @@ func (f *facts) findMetadataObstacles() ([]finding.Finding, error) {
 }
 
 // findConfigObstacles returns one finding for each file that Kafka 4.0 would reject.
-func findConfigObstacles(configs []*Config) []finding.Finding {
+func findConfigObstacles(configs []*zkmigration.Config) []finding.Finding {
 	var obstacles []finding.Finding
 	for _, c := range configs {
-		refusal := c.kafka4Verdict.Refusal
+		refusal := c.Kafka4Verdict.Refusal
+
+		var f finding.Finding
 		switch {
-		case c.isZooKeeperBroker():
-			unconverted := violation{
-				nodeID:  c.ID,
-				place:   c.placeOf(rolesKey),
-				message: "the broker is configured for ZooKeeper, which Kafka 4 does not support",
-				fix:     "migrate the broker to KRaft on Kafka 3.9",
-			}
-			obstacles = append(obstacles, unconverted.toFinding(configOnZooKeeperRule.At, finding.Error))
+		case c.IsZooKeeperBroker():
+			f = migration.ConfigOnZooKeeper.At(c.PlaceOf(zkmigration.RolesKey),
+				"the broker is configured for ZooKeeper, which Kafka 4 does not support")
+			f.Fix = finding.Advice("migrate the broker to KRaft on Kafka 3.9")
 		case refusal != nil:
-			rejected := violation{
-				nodeID:  c.ID,
-				place:   finding.Place{File: c.File, Line: refusal.Pos.Line},
-				message: "Kafka 4.0 rejects the configuration: " + refusal.Message,
-				fix:     refusal.Hint,
-			}
-			obstacles = append(obstacles, rejected.toFinding(preflight.ConfigRefused.At, finding.Error))
+			f = preflight.ConfigRefused.At(finding.Place{File: c.File, Line: refusal.Pos.Line},
+				"Kafka 4.0 rejects the configuration: %s", refusal.Message)
+			f.Fix = finding.Advice(refusal.Hint)
+		default:
+			continue
 		}
+		if c.HasID() {
+			f.NodeID = new(c.ID)
+		}
+		obstacles = append(obstacles, f)
 	}
 	return obstacles
 }

@@ -3,7 +3,7 @@ package migration_test
 import (
 	"testing"
 
-	"github.com/kraftctl/kraftctl/rescue/migration"
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 )
 
 func TestObstaclesToKafka4(t *testing.T) {
@@ -35,7 +35,7 @@ func TestObstaclesToKafka4(t *testing.T) {
 	fsys := migrationCorpus(t)
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			report := examine(t, migration.Input{
+			report := examine(t, zkmigration.Input{
 				Logs:    openLogs(t, fsys, test.dir),
 				Configs: readConfigs(t, fsys, test.configs...),
 			})

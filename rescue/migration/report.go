@@ -1,31 +1,14 @@
 package migration
 
 import (
-	"github.com/kraftctl/kraftctl/inspect/compare"
+	"fmt"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/migration"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/metaprops"
-)
-
-// Input holds the files that [Examine] reads. All of the lists may be empty.
-type Input struct {
-	Logs        []*metalog.Log        // metadata logs of nodes of one cluster
-	Directories []metaprops.Directory // log directories without a metadata log
-	Configs     []*Config             // configuration files of the nodes
-	Release     release.Release       // Kafka version that the nodes run
-	Backup      []*metalog.Log        // earlier metadata logs to compare with
-}
-
-// Origin is the mode in which a cluster was created.
-type Origin string
-
-// The origins of a cluster.
-const (
-	FromKRaft     Origin = "kraft"
-	FromZooKeeper Origin = "zookeeper"
-	FromUnknown   Origin = "unknown" // the input does not show how the cluster was created
 )
 
 // reportVersion is the version of the JSON form of [Report].
@@ -39,10 +22,10 @@ type Report struct {
 	// MetadataVersion is the name of the finalized metadata.version, if a log has one.
 	MetadataVersion string `json:"metadataVersion,omitempty"`
 
-	Stage Stage `json:"stage"`
+	Stage zkmigration.Stage `json:"stage"`
 	// Hybrid is set in the dual-write stage while any broker runs in ZooKeeper mode.
-	Hybrid bool   `json:"hybrid"`
-	Origin Origin `json:"origin"`
+	Hybrid bool               `json:"hybrid"`
+	Origin zkmigration.Origin `json:"origin"`
 	// Why explains the stage in one sentence.
 	Why string `json:"why"`
 	// State is the name of the state in the last ZkMigrationStateRecord, if there is one.
@@ -50,16 +33,16 @@ type Report struct {
 
 	// Log is the most recent metadata log, on which the report is based. It is nil if no
 	// log was given. Copies compares every given log with it.
-	Log    *LogRead   `json:"log,omitempty"`
-	Copies []CopyRead `json:"copies"`
+	Log    *LogRead               `json:"log,omitempty"`
+	Copies []zkmigration.CopyRead `json:"copies"`
 	// Stages lists the start of each stage that the log shows, oldest first.
-	Stages []Transition `json:"stages"`
+	Stages []zkmigration.Transition `json:"stages"`
 	// Transfer is the copying of the metadata from ZooKeeper, or nil if the log shows none.
 	// Aborted lists the attempts that were aborted.
-	Transfer *Transfer `json:"transfer,omitempty"`
-	Aborted  []Aborted `json:"aborted"`
+	Transfer *zkmigration.Transfer `json:"transfer,omitempty"`
+	Aborted  []zkmigration.Aborted `json:"aborted"`
 	// Nodes lists the nodes that any log, directory or configuration file shows.
-	Nodes []Node `json:"nodes"`
+	Nodes []zkmigration.Node `json:"nodes"`
 
 	// Blockers must be fixed before the next stage. Warnings do not block it.
 	Blockers []finding.Finding `json:"blockers"`
@@ -83,14 +66,6 @@ type LogRead struct {
 	Time       string `json:"time,omitempty"` // RFC 3339 in UTC
 }
 
-// CopyRead describes how one node's metadata log relates to [Report.Log].
-type CopyRead struct {
-	Name      string           `json:"name"`
-	EndOffset int64            `json:"endOffset"` // offset after the last record
-	LastEpoch int32            `json:"lastEpoch"`
-	Relation  compare.Relation `json:"relation"`
-}
-
 // Valid reports whether there are no blockers and no metadata was lost since the backup.
 func (r *Report) Valid() bool {
 	hasLostMetadata := r.Compared != nil && len(r.Compared.Lost) > 0
@@ -101,45 +76,49 @@ func (r *Report) Valid() bool {
 // read, and wraps [copies.ErrDifferentClusters] if the logs belong to different clusters.
 // If the error occurs during the Kafka 4 check or the comparison with the backup, the
 // incomplete report is returned with it.
-func Examine(input Input) (*Report, error) {
-	f, err := gatherFacts(input)
+func Examine(input zkmigration.Input) (*Report, error) {
+	cluster, err := collect.ReadMigration(input)
 	if err != nil {
 		return nil, err
 	}
+	s := cluster.Migration.Value
 
 	report := &Report{
 		Version:   reportVersion,
-		ClusterID: f.clusterID,
+		ClusterID: s.ClusterID,
 		Release:   input.Release.String(),
-		Stage:     f.stage,
-		Hybrid:    f.isHybrid(),
-		Origin:    f.origin,
-		Why:       f.explanation,
-		Log:       f.describeLog(),
-		Copies:    f.copies,
-		Stages:    append([]Transition{}, f.transitions...), // never null in JSON
-		Transfer:  f.transfer,
-		Aborted:   append([]Aborted{}, f.aborted...),
-		Nodes:     f.listNodes(),
-		Next:      f.nextStep(),
-		Back:      f.rollbackStep(),
-		Done:      f.isDone(),
+		Stage:     s.Stage,
+		Hybrid:    s.IsHybrid(),
+		Origin:    s.Origin,
+		Why:       s.Explanation,
+		Log:       describeLog(s.History),
+		Copies:    s.Copies,
+		Stages:    append([]zkmigration.Transition{}, s.Transitions...), // never null in JSON
+		Transfer:  s.Transfer,
+		Aborted:   append([]zkmigration.Aborted{}, s.Aborted...),
+		Nodes:     s.ListNodes(),
+		Next:      nextStep(s),
+		Back:      rollbackStep(s),
+		Done:      s.IsDone(),
 	}
-	if f.img.Migration != nil {
-		report.State = image.MigrationStates[*f.img.Migration]
+	if s.Image.Migration != nil {
+		report.State = image.MigrationStates[*s.Image.Migration]
 	}
-	if f.hasMetadataVersion() {
-		report.MetadataVersion = f.metadataVersionName()
+	if s.HasMetadataVersion() {
+		report.MetadataVersion = s.MetadataVersionName()
 	}
 
-	report.Blockers, report.Warnings = f.checkRules()
-	report.Kafka4, err = f.checkKafka4Readiness(len(report.Blockers))
+	report.Blockers, report.Warnings, err = runChecks(cluster)
+	if err != nil {
+		return nil, err
+	}
+	report.Kafka4, err = checkKafka4Readiness(s, len(report.Blockers))
 	if err != nil {
 		return report, err
 	}
 
 	if len(input.Backup) > 0 {
-		report.Compared, err = f.compareWithBackup(input.Backup)
+		report.Compared, err = compareWithBackup(s, input.Backup)
 		if err != nil {
 			return report, err
 		}
@@ -147,19 +126,40 @@ func Examine(input Input) (*Report, error) {
 	return report, nil
 }
 
+// runChecks runs the checks of the current stage. The lists are never nil.
+func runChecks(cluster *collect.Cluster) (blockers, warnings []finding.Finding, err error) {
+	result := check.Run(cluster, migration.Checks(cluster.Migration.Value.Stage))
+
+	// All facts are known, so a check is skipped only if it panics. It has then not passed.
+	if len(result.NotChecked) > 0 {
+		return nil, nil, fmt.Errorf("cannot check %s: %s", result.NotChecked[0].What, result.NotChecked[0].Because)
+	}
+
+	blockers = []finding.Finding{}
+	warnings = []finding.Finding{}
+	for _, f := range result.Findings {
+		if f.Severity == finding.Error {
+			blockers = append(blockers, f)
+		} else {
+			warnings = append(warnings, f)
+		}
+	}
+	return blockers, warnings, nil
+}
+
 // describeLog returns the end of the metadata log, or nil if no log was given.
-func (h *logHistory) describeLog() *LogRead {
-	if h.log == nil {
+func describeLog(h *zkmigration.History) *LogRead {
+	if h.Log == nil {
 		return nil
 	}
 
-	end := h.img.Provenance
-	if !h.hasRecords() {
+	end := h.Image.Provenance
+	if !h.HasRecords() {
 		// A node that was only formatted has no position in the log, like an empty image.
 		end = image.New().Provenance
 	}
 	return &LogRead{
-		Name:       h.log.LogDir().Path,
+		Name:       h.Log.LogDir().Path,
 		LastOffset: end.Offset,
 		LastEpoch:  end.Epoch,
 		Time:       image.FormatTime(end.Timestamp),

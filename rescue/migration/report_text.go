@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/inspect/compare"
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -16,20 +17,20 @@ import (
 
 // goals completes the phrase "to ..." in a heading, for each value of Step.To.
 var goals = map[string]string{
-	string(PreMigration): "start the migration",
-	string(DualWrite):    "reach the dual-write stage",
-	string(Finalised):    "finalize the migration",
-	targetKafka4:         "upgrade to Kafka 4",
-	targetZooKeeper:      "return to ZooKeeper",
+	string(zkmigration.PreMigration): "start the migration",
+	string(zkmigration.DualWrite):    "reach the dual-write stage",
+	string(zkmigration.Finalised):    "finalize the migration",
+	targetKafka4:                     "upgrade to Kafka 4",
+	targetZooKeeper:                  "return to ZooKeeper",
 }
 
 // modeLabels are the names of the modes in the table of nodes.
-var modeLabels = map[Mode]string{
-	"":                 "-", // the mode is unknown
-	ZooKeeper:          "ZooKeeper",
-	ZooKeeperMigrating: "ZooKeeper, migrating",
-	KRaft:              "KRaft",
-	KRaftMigrating:     "KRaft, migration on",
+var modeLabels = map[zkmigration.Mode]string{
+	"":                             "-", // the mode is unknown
+	zkmigration.ZooKeeper:          "ZooKeeper",
+	zkmigration.ZooKeeperMigrating: "ZooKeeper, migrating",
+	zkmigration.KRaft:              "KRaft",
+	zkmigration.KRaftMigrating:     "KRaft, migration on",
 }
 
 // MaxListItems limits the length of each list in text output, including the lists of findings.
@@ -86,8 +87,8 @@ func writeList[T any](out io.Writer, title, indent string, items []T, format fun
 
 // label returns the name of the stage in text output. The JSON value of the last stage
 // keeps its British spelling, because scripts compare it.
-func (s Stage) label() string {
-	if s == Finalised {
+func label(s zkmigration.Stage) string {
+	if s == zkmigration.Finalised {
 		return "finalized"
 	}
 	return string(s)
@@ -95,8 +96,8 @@ func (s Stage) label() string {
 
 // writeStage writes the current stage, its position among all stages and its explanation.
 func writeStage(out io.Writer, r *Report) {
-	label := r.Stage.label()
-	nothingToMigrate := r.Done && r.Stage == None
+	label := label(r.Stage)
+	nothingToMigrate := r.Done && r.Stage == zkmigration.None
 	switch {
 	case r.Hybrid:
 		fmt.Fprintf(out, "Migration stage: %s (hybrid: some brokers still run in ZooKeeper mode)\n", label)
@@ -116,12 +117,12 @@ func writeStage(out io.Writer, r *Report) {
 
 // formatProgress lists all stages with the current one in brackets, as in
 // "none → [pre-migration] → dual-write → finalized".
-func formatProgress(current Stage) string {
-	labels := sliceutil.Map(allStages, func(stage Stage) string {
+func formatProgress(current zkmigration.Stage) string {
+	labels := sliceutil.Map(zkmigration.Stages, func(stage zkmigration.Stage) string {
 		if stage == current {
-			return "[" + stage.label() + "]"
+			return "[" + label(stage) + "]"
 		}
-		return stage.label()
+		return label(stage)
 	})
 	return strings.Join(labels, " → ")
 }
@@ -151,7 +152,7 @@ func writeSources(out io.Writer, r *Report) {
 }
 
 // describeCopy describes how a metadata log relates to the log that the report is based on.
-func describeCopy(c CopyRead) string {
+func describeCopy(c zkmigration.CopyRead) string {
 	var relation string
 	switch c.Relation {
 	case compare.Empty:
@@ -173,17 +174,17 @@ func describeCopy(c CopyRead) string {
 }
 
 // formatTransition returns a tab-separated row for the table of stages.
-func formatTransition(t Transition) string {
+func formatTransition(t zkmigration.Transition) string {
 	since := "since"
 	if t.AtOrBefore {
 		since = "at or before"
 	}
 	return fmt.Sprintf("  %s\t%s\toffset %d\tepoch %d\t%s\t%s",
-		t.Stage.label(), since, t.Offset, t.LeaderEpoch, t.Time, t.State)
+		label(t.Stage), since, t.Offset, t.LeaderEpoch, t.Time, t.State)
 }
 
 // writeAbortedTransfers writes the aborted attempts to copy the metadata from ZooKeeper.
-func writeAbortedTransfers(out io.Writer, aborted []Aborted) {
+func writeAbortedTransfers(out io.Writer, aborted []zkmigration.Aborted) {
 	for _, a := range aborted {
 		fmt.Fprintf(out,
 			"\nThe metadata copy from ZooKeeper that began at offset %d was aborted at offset %d: %s\n",
@@ -192,7 +193,7 @@ func writeAbortedTransfers(out io.Writer, aborted []Aborted) {
 }
 
 // writeTransfer writes when the metadata was copied, and how many records of each type.
-func writeTransfer(out io.Writer, transfer *Transfer) {
+func writeTransfer(out io.Writer, transfer *zkmigration.Transfer) {
 	method := "in one metadata transaction"
 	if !transfer.Transaction {
 		method = "without a metadata transaction, so the count starts at the pre-migration stage"
@@ -204,14 +205,14 @@ func writeTransfer(out io.Writer, transfer *Transfer) {
 	fmt.Fprintf(out, "\nCOPIED FROM ZOOKEEPER: %s%s (%s)\n",
 		text.Count(transfer.Records, "metadata record"), extent, method)
 
-	types := sliceutil.Filter(transferredTypes, func(name string) bool { return transfer.Types[name] != 0 })
+	types := sliceutil.Filter(zkmigration.TransferredTypes, func(name string) bool { return transfer.Types[name] != 0 })
 	text.Table(out, "", "  RECORD TYPE\tCOUNT", types, func(name string) string {
 		return fmt.Sprintf("  %s\t%d", name, transfer.Types[name])
 	})
 }
 
 // formatNode returns a tab-separated row for the table of nodes.
-func formatNode(n Node) string {
+func formatNode(n zkmigration.Node) string {
 	id := "?"
 	if n.ID >= 0 {
 		id = fmt.Sprint(n.ID)
@@ -239,7 +240,7 @@ func formatNode(n Node) string {
 }
 
 // formatRole returns the cell for the ROLE column, such as "controller, voter".
-func formatRole(n Node) string {
+func formatRole(n zkmigration.Node) string {
 	role := "-"
 	switch {
 	case n.Broker && n.Controller:
@@ -349,7 +350,7 @@ func readinessSections(r Readiness) []finding.Section {
 // writeComparison writes the changes to the metadata since the backup.
 func writeComparison(out io.Writer, c *Comparison) {
 	fmt.Fprintf(out, "\nCHANGES SINCE THE BACKUP %s (last offset %d, %s, stage %s)\n", c.Backup, c.LastOffset,
-		cmp.Or(c.Time, "none"), c.Stage.label())
+		cmp.Or(c.Time, "none"), label(c.Stage))
 	if c.Younger {
 		fmt.Fprint(out, "  ! the backup is newer than the metadata log; you may have swapped DIR and the "+
 			"--compare value\n")

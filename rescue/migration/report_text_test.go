@@ -6,13 +6,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/rescue/migration"
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 )
 
 // The text shows the first 20 items of a list and counts the others.
 func TestLongListsAreTruncated(t *testing.T) {
 	const items = 30
-	l := atStage(t, migration.PreMigration).state(stateMigration)
+	l := atStage(t, zkmigration.PreMigration).state(stateMigration)
 	for id := range int32(items) {
 		l.zkBroker(id)
 	}
@@ -25,7 +25,7 @@ func TestLongListsAreTruncated(t *testing.T) {
 			backup.topic(strings.Repeat("t", i+1), 1)
 		}
 
-		report := examine(t, migration.Input{Logs: l.logs(), Backup: backup.logs()})
+		report := examine(t, zkmigration.Input{Logs: l.logs(), Backup: backup.logs()})
 		assertContains(t, textOf(t, report), "    ... and 40 more")
 	})
 }
@@ -39,7 +39,7 @@ func TestJSONListsAreNeverNull(t *testing.T) {
 	fsys := migrationCorpus(t)
 	for _, dir := range []string{stage0, stage1, stage2, stage3, stage4} {
 		t.Run(path.Base(dir), func(t *testing.T) {
-			report := examine(t, migration.Input{Logs: openLogs(t, fsys, dir), Backup: openLogs(t, fsys, stage2)})
+			report := examine(t, zkmigration.Input{Logs: openLogs(t, fsys, dir), Backup: openLogs(t, fsys, stage2)})
 			encoded, err := json.Marshal(report)
 			if err != nil {
 				t.Fatal(err)

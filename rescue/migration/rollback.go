@@ -1,6 +1,10 @@
 package migration
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
+)
 
 // The rollback instructions that several stages share.
 const (
@@ -9,37 +13,38 @@ const (
 		"until you do, no broker can become the controller"
 	deleteMigrationZNode = "run 'get /migration' in zookeeper-shell.sh, save the output, " +
 		"and run 'delete /migration', so that you can retry the migration later"
-	removeBrokerSettings = "remove " + migrationKey + ", " + listenerNamesKey + " and " + votersKey +
-		" (or " + bootstrapKey + ") from the brokers, and restart them one at a time"
+	removeBrokerSettings = "remove " + zkmigration.MigrationKey + ", " + zkmigration.ListenerNamesKey + " and " +
+		zkmigration.VotersKey +
+		" (or " + zkmigration.BootstrapKey + ") from the brokers, and restart them one at a time"
 
 	noDataLossNote = "a rollback loses no metadata, because ZooKeeper has all changes"
 )
 
 // rollbackStep returns the instructions for returning the cluster to ZooKeeper.
-func (f *facts) rollbackStep() Step {
+func rollbackStep(s *zkmigration.State) Step {
 	fullRollback := []string{removeControllers, deleteControllerZNode, deleteMigrationZNode, removeBrokerSettings}
-	brokersUntouched := len(f.img.Brokers) == 0 && len(f.configsInMode(ZooKeeperMigrating)) == 0
-	kraftBrokers := f.kraftBrokers()
+	brokersUntouched := len(s.Image.Brokers) == 0 && len(s.ConfigsInMode(zkmigration.ZooKeeperMigrating)) == 0
+	kraftBrokers := s.KRaftBrokers()
 
 	switch {
-	case f.isNotStarted():
+	case s.IsNotStarted():
 		return newRollback([]string{"nothing to undo: the migration has not started"})
 
-	case f.stage == None:
+	case s.Stage == zkmigration.None:
 		return noStep() // Nothing shows that the cluster ever used ZooKeeper.
 
-	case f.stage == PreMigration && brokersUntouched:
+	case s.Stage == zkmigration.PreMigration && brokersUntouched:
 		return newRollback([]string{removeControllers})
 
-	case f.stage == PreMigration:
+	case s.Stage == zkmigration.PreMigration:
 		// A controller claims the /controller znode before it copies the metadata, so the
 		// full rollback is needed as soon as a broker has been set up for the migration.
 		return newRollback(fullRollback, "no metadata was copied to KRaft, and the brokers still use ZooKeeper")
 
-	case f.stage == DualWrite && len(kraftBrokers) == 0:
+	case s.Stage == zkmigration.DualWrite && len(kraftBrokers) == 0:
 		return newRollback(fullRollback, noDataLossNote)
 
-	case f.stage == DualWrite:
+	case s.Stage == zkmigration.DualWrite:
 		return kraftBrokersRollback(kraftBrokers, fullRollback)
 
 	default: // Finalised
@@ -59,10 +64,10 @@ func (f *facts) rollbackStep() Step {
 func kraftBrokersRollback(brokers []int32, laterActions []string) Step {
 	revertBrokers := fmt.Sprintf("on %s: remove process.roles, rename node.id to broker.id, "+
 		"restore zookeeper.connect and the other zookeeper.* settings, keep %s=true, and restart",
-		describeRollingRestart(brokers), migrationKey)
+		describeRollingRestart(brokers), zkmigration.MigrationKey)
 	return newRollback(append([]string{revertBrokers}, laterActions...),
 		"in step 1, each broker deletes its own __cluster_metadata-0 directory when it restarts; this is expected",
-		"if you use ACLs, also set authorizer.class.name back to "+zookeeperAuthorizer+" in step 1",
+		"if you use ACLs, also set authorizer.class.name back to "+zkmigration.ZooKeeperAuthorizer+" in step 1",
 		noDataLossNote)
 }
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/rescue/migration"
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 )
 
 // If no broker has been set up for the migration, removing the controllers is enough.
@@ -20,7 +20,7 @@ func TestRollbackBeforeBrokersArePrepared(t *testing.T) {
 	fsys := migrationCorpus(t)
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			in := migration.Input{Logs: openLogs(t, fsys, stage1), Configs: readConfigs(t, fsys, test.configs...)}
+			in := zkmigration.Input{Logs: openLogs(t, fsys, stage1), Configs: readConfigs(t, fsys, test.configs...)}
 			if steps := examine(t, in).Back.Steps; len(steps) != 1 {
 				t.Errorf("rollback = %q, want a single step", steps)
 			}
@@ -32,7 +32,7 @@ func TestRollbackBeforeBrokersArePrepared(t *testing.T) {
 // know about the controllers, a rollback must therefore delete that znode.
 func TestRollbackAfterBrokersArePrepared(t *testing.T) {
 	fsys := migrationCorpus(t)
-	inputs := map[string]migration.Input{
+	inputs := map[string]zkmigration.Input{
 		"registered broker": {Logs: newLog(t).metadataVersion(level39).state(statePreMigration).zkBroker(1).logs()},
 		"configured broker": {
 			Logs:    openLogs(t, fsys, stage1),

@@ -32,7 +32,7 @@ var brokerCases = map[string]ruleCases{
 			},
 		},
 	},
-	"ibp-too-low": {
+	"migration-ibp-too-low": {
 		raised: []situation{
 			{name: "protocol 3.3", stages: atNone, configs: []configSpec{{zkBroker, ibpIs + "3.3"}}},
 			{
@@ -102,7 +102,7 @@ var brokerCases = map[string]ruleCases{
 				configs: []configSpec{{migratingBroker, ibpIs + "3.8"}},
 			},
 			{
-				name:    "a version that ibp-too-low reports",
+				name:    "a version that migration-ibp-too-low reports",
 				stages:  atPreMigration,
 				configs: []configSpec{{zkBroker, ibpIs + "3.3"}},
 			},

@@ -134,7 +134,7 @@ var clusterCases = map[string]ruleCases{
 			},
 		},
 	},
-	"node-id-taken": {
+	"duplicate-node-id": {
 		raised: []situation{
 			{
 				name:    "in a configuration",
@@ -195,7 +195,7 @@ var clusterCases = map[string]ruleCases{
 			},
 		},
 	},
-	"zookeeper-differs": {
+	"migration-zookeeper-differs": {
 		raised: []situation{
 			{
 				name:   "another server",

@@ -15,7 +15,7 @@ func upgradeToKafka4(l *logBuilder) {
 
 // inputCases covers the rules about the logs and configuration files themselves.
 var inputCases = map[string]ruleCases{
-	"log-damaged": {
+	"damage": {
 		raised: []situation{
 			{name: "a corrupt batch", stages: anyStage, log: corruptBatch},
 			{

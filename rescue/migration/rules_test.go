@@ -4,10 +4,10 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
-	"github.com/kraftctl/kraftctl/rescue/migration"
 )
 
 // TestRulesOnRealDirectories combines the directories of a real migration with
@@ -54,7 +54,7 @@ func TestRulesOnRealDirectories(t *testing.T) {
 				{zkBroker, "-inter.broker.protocol.version", "inter.broker.protocol.version=3.3"},
 				{migratingController},
 			},
-			wantBlockers: []string{"ibp-too-low"},
+			wantBlockers: []string{"migration-ibp-too-low"},
 			wantPlace:    "broker1.stage1-zk.properties:19",
 		},
 		"JBOD with an old protocol version": {
@@ -84,7 +84,7 @@ func TestRulesOnRealDirectories(t *testing.T) {
 		"a broker with the controller's ID": {
 			dir:          stage0,
 			configs:      []configSpec{{zkBroker, "-broker.id", "broker.id=3000"}, {migratingController}},
-			wantBlockers: []string{"configuration-refused", "node-id-taken"},
+			wantBlockers: []string{"configuration-refused", "duplicate-node-id"},
 			wantPlace:    "broker1.stage1-zk.properties:19",
 		},
 		"another cluster ID": {
@@ -100,7 +100,7 @@ func TestRulesOnRealDirectories(t *testing.T) {
 				{zkBroker, "-zookeeper.connect", "zookeeper.connect=127.0.0.1:19800/kafka"},
 				{migratingController},
 			},
-			wantBlockers: []string{"zookeeper-differs"},
+			wantBlockers: []string{"migration-zookeeper-differs"},
 			wantPlace:    "controller3000.stage1to3-migration.properties:11",
 		},
 		"Kafka 4.0 cannot migrate": {
@@ -296,7 +296,7 @@ func TestRulesOnRealDirectories(t *testing.T) {
 			if rel == 0 {
 				rel = release.V3_9
 			}
-			report := examine(t, migration.Input{
+			report := examine(t, zkmigration.Input{
 				Logs:        openLogs(t, fsys, test.dir),
 				Configs:     readConfigsFor(t, fsys, rel, test.configs...),
 				Directories: test.dirs,
@@ -322,7 +322,7 @@ func TestFailedMigrations(t *testing.T) {
 	fsys := blockedCorpus(t)
 
 	t.Run("Kafka rejected the registration", func(t *testing.T) {
-		report := examine(t, migration.Input{
+		report := examine(t, zkmigration.Input{
 			Logs:    openLogs(t, fsys, "stage1-ibp38"),
 			Configs: readConfigs(t, fsys, configSpec{"broker1-ibp38.properties"}),
 		})
@@ -330,19 +330,19 @@ func TestFailedMigrations(t *testing.T) {
 	})
 
 	t.Run("Kafka finalized the migration too early", func(t *testing.T) {
-		report := examine(t, migration.Input{
+		report := examine(t, zkmigration.Input{
 			Logs:    openLogs(t, fsys, "stage4-early"),
 			Configs: readConfigs(t, fsys, configSpec{"controller3000-without-flag.properties"}),
 		})
 		assertRules(t, report.Blockers, "broker-left-behind")
-		assertEqual(t, "Stage", report.Stage, migration.Finalised)
+		assertEqual(t, "Stage", report.Stage, zkmigration.Finalised)
 		assertEqual(t, "Kafka4.Ready", report.Kafka4.Ready, false)
 	})
 }
 
 // TestMessageVariants checks messages whose wording depends on the stage or the input.
 func TestMessageVariants(t *testing.T) {
-	preMigration := atStage(t, migration.PreMigration)
+	preMigration := atStage(t, zkmigration.PreMigration)
 	tests := []struct {
 		name    string
 		logs    []*metalog.Log
@@ -394,7 +394,7 @@ func TestMessageVariants(t *testing.T) {
 	fsys := migrationCorpus(t)
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			report := examine(t, migration.Input{Logs: test.logs, Configs: readConfigs(t, fsys, test.configs...)})
+			report := examine(t, zkmigration.Input{Logs: test.logs, Configs: readConfigs(t, fsys, test.configs...)})
 			findings := slices.Concat(report.Blockers, report.Warnings)
 			assertContains(t, requireFinding(t, findings, test.rule).Message, test.want)
 		})
@@ -402,7 +402,7 @@ func TestMessageVariants(t *testing.T) {
 }
 
 func TestReplicasOnUnregisteredBrokerCauseWarning(t *testing.T) {
-	l := atStage(t, migration.PreMigration).kraftBroker(1).state(stateMigration)
+	l := atStage(t, zkmigration.PreMigration).kraftBroker(1).state(stateMigration)
 	report := examineLog(t, l.topic("a", 1).topic("b", unregisteredBroker))
 	assertRules(t, report.Warnings, "replicas-on-unknown-broker")
 	assertNodeIDs(t, report.Warnings, unregisteredBroker)

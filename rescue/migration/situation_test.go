@@ -5,16 +5,18 @@ import (
 	"testing"
 	"testing/fstest"
 
+	checks "github.com/kraftctl/kraftctl/check/migration"
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
-	"github.com/kraftctl/kraftctl/rescue/migration"
 )
 
 // A situation is an input against which a rule is tested, once for each of its stages.
 type situation struct {
 	name   string
-	stages []migration.Stage
+	stages []zkmigration.Stage
 	// log appends to the log that atStage builds for the stage. At stage None, the input
 	// has a log only if this field is set.
 	log func(l *logBuilder)
@@ -37,10 +39,10 @@ type ruleCases struct {
 
 // Sets of stages for situations.
 var (
-	atNone          = []migration.Stage{migration.None}
-	atPreMigration  = []migration.Stage{migration.PreMigration}
-	atDualWrite     = []migration.Stage{migration.DualWrite}
-	atFinalised     = []migration.Stage{migration.Finalised}
+	atNone          = []zkmigration.Stage{zkmigration.None}
+	atPreMigration  = []zkmigration.Stage{zkmigration.PreMigration}
+	atDualWrite     = []zkmigration.Stage{zkmigration.DualWrite}
+	atFinalised     = []zkmigration.Stage{zkmigration.Finalised}
 	duringMigration = slices.Concat(atPreMigration, atDualWrite)
 	afterCopy       = slices.Concat(atDualWrite, atFinalised)
 	onceStarted     = slices.Concat(atPreMigration, atDualWrite, atFinalised)
@@ -60,10 +62,31 @@ var warningRules = []string{
 	"zookeeper-leftover",
 }
 
+// ruleInfo describes when a rule is checked and whether its findings are blockers.
+type ruleInfo struct {
+	stages []zkmigration.Stage
+	blocks bool
+}
+
+// rulesBySlug returns all rules that Examine checks.
+func rulesBySlug() map[string]ruleInfo {
+	bySlug := map[string]ruleInfo{}
+	for _, stage := range zkmigration.Stages {
+		for _, c := range checks.Checks(stage) {
+			rule := c.Rules[0]
+			bySlug[rule.Slug] = ruleInfo{
+				stages: append(bySlug[rule.Slug].stages, stage),
+				blocks: rule.Severity == finding.Error,
+			}
+		}
+	}
+	return bySlug
+}
+
 // TestEveryRule checks each rule against its cases, and that every rule has cases.
 func TestEveryRule(t *testing.T) {
 	fsys := migrationCorpus(t)
-	rules := migration.RulesBySlug()
+	rules := rulesBySlug()
 	tables := []map[string]ruleCases{inputCases, clusterCases, brokerCases, brokerModeCases, controllerCases}
 
 	tested := map[string]bool{}
@@ -89,24 +112,24 @@ func TestEveryRule(t *testing.T) {
 }
 
 // testRule checks a rule against its cases, which must raise it at each of its stages.
-func testRule(t *testing.T, fsys fstest.MapFS, rule string, info migration.RuleInfo, cases ruleCases) {
-	assertEqual(t, "Blocks", info.Blocks, !slices.Contains(warningRules, rule))
+func testRule(t *testing.T, fsys fstest.MapFS, rule string, info ruleInfo, cases ruleCases) {
+	assertEqual(t, "blocks", info.blocks, !slices.Contains(warningRules, rule))
 	assertCasesAreComplete(t, info, cases)
 
-	wantRaised := ruleListing{asBlocker: info.Blocks, asWarning: !info.Blocks}
+	wantRaised := ruleListing{asBlocker: info.blocks, asWarning: !info.blocks}
 	t.Run("raised", func(t *testing.T) { testSituations(t, fsys, rule, cases.raised, wantRaised) })
 	t.Run("not raised", func(t *testing.T) { testSituations(t, fsys, rule, cases.notRaised, ruleListing{}) })
 }
 
 // assertCasesAreComplete checks that a rule has a positive case for each of its stages, and
 // at least one negative case.
-func assertCasesAreComplete(t *testing.T, info migration.RuleInfo, cases ruleCases) {
+func assertCasesAreComplete(t *testing.T, info ruleInfo, cases ruleCases) {
 	t.Helper()
-	var covered []migration.Stage
+	var covered []zkmigration.Stage
 	for _, s := range cases.raised {
 		covered = append(covered, s.stages...)
 	}
-	for _, stage := range info.Stages {
+	for _, stage := range info.stages {
 		if !slices.Contains(covered, stage) {
 			t.Errorf("no case raises the rule at stage %s", stage)
 		}
@@ -146,9 +169,9 @@ func testSituations(t *testing.T, fsys fstest.MapFS, rule string, situations []s
 }
 
 // input builds the logs and configurations of the situation at the given stage.
-func (s situation) input(t *testing.T, fsys fstest.MapFS, stage migration.Stage) migration.Input {
+func (s situation) input(t *testing.T, fsys fstest.MapFS, stage zkmigration.Stage) zkmigration.Input {
 	t.Helper()
-	in := migration.Input{Directories: s.dirs, Release: s.release}
+	in := zkmigration.Input{Directories: s.dirs, Release: s.release}
 	if in.Release == 0 {
 		in.Release = release.V3_9
 	}
@@ -161,7 +184,7 @@ func (s situation) input(t *testing.T, fsys fstest.MapFS, stage migration.Stage)
 	switch {
 	case s.formattedLevel > 0:
 		in.Logs = formattedLogs(t, s.formattedLevel)
-	case stage != migration.None || s.log != nil:
+	case stage != zkmigration.None || s.log != nil:
 		in.Logs = l.logs()
 	}
 	if s.copies != nil {

@@ -1,11 +1,14 @@
 package migration
 
-import "github.com/kraftctl/kraftctl/internal/text"
+import (
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
 
 // Step holds the instructions for moving the cluster to another stage. Steps and Notes are
 // never nil.
 type Step struct {
-	// To is the target: a [Stage], "kafka 4" or "zookeeper". It is empty if there is
+	// To is the target: a [zkmigration.Stage], "kafka 4" or "zookeeper". It is empty if there is
 	// nothing to move to.
 	To       string   `json:"stage"`
 	Possible bool     `json:"possible"`     // To can be reached from the current stage
@@ -21,35 +24,35 @@ const (
 )
 
 // nextStep returns the instructions for continuing the migration.
-func (f *facts) nextStep() Step {
+func nextStep(s *zkmigration.State) Step {
 	switch {
-	case f.isNotStarted():
-		return startControllersStep(f.clusterID)
-	case f.stage == PreMigration:
+	case s.IsNotStarted():
+		return startControllersStep(s.ClusterID)
+	case s.Stage == zkmigration.PreMigration:
 		return registerBrokersStep()
-	case f.isHybrid():
-		return convertBrokersStep(f.zooKeeperBrokers())
-	case f.stage == DualWrite:
+	case s.IsHybrid():
+		return convertBrokersStep(s.ZooKeeperBrokers())
+	case s.Stage == zkmigration.DualWrite:
 		return finalizeStep()
-	case f.isDone():
+	case s.IsDone():
 		return noStep()
-	case f.stage == Finalised:
+	case s.Stage == zkmigration.Finalised:
 		return upgradeStep()
 	default:
-		return noStep(f.explainNoStep())
+		return noStep(explainNoStep(s))
 	}
 }
 
 // explainNoStep returns the note for a cluster that is not known to need a migration or to
 // be done with it.
-func (f *facts) explainNoStep() string {
-	isLogIntact := len(f.problems) == 0
-	neverStarted := f.origin == FromUnknown && !f.hasRecords()
+func explainNoStep(s *zkmigration.State) string {
+	isLogIntact := len(s.Problems) == 0
+	neverStarted := s.Origin == zkmigration.FromUnknown && !s.HasRecords()
 	switch {
 	case isLogIntact && neverStarted:
 		return "also pass the brokers' configuration files to check whether they use ZooKeeper. " +
-			"A controller that first starts without " + migrationKey + "=true can never migrate"
-	case isLogIntact && f.origin == FromKRaft:
+			"A controller that first starts without " + zkmigration.MigrationKey + "=true can never migrate"
+	case isLogIntact && s.Origin == zkmigration.FromKRaft:
 		return "this cluster was created in KRaft mode, so there is nothing to migrate"
 	default:
 		return "run this command again with the log directory of a node whose metadata log is not corrupt"
@@ -62,20 +65,20 @@ func noStep(notes ...string) Step {
 	return Step{Steps: []string{}, Notes: append([]string{}, notes...)}
 }
 
-// startControllersStep leads to the pre-migration stage. clusterID may be empty.
+// startControllersStep leads to the pre-migration stage. ClusterID may be empty.
 func startControllersStep(clusterID string) Step {
 	clusterIDHint := ""
 	if clusterID != "" {
 		clusterIDHint = " (" + clusterID + ")"
 	}
 	return Step{
-		To:       string(PreMigration),
+		To:       string(zkmigration.PreMigration),
 		Possible: true,
 		Steps: []string{
 			"upgrade all brokers to Kafka 3.9 with inter.broker.protocol.version=3.9, and start all of them",
 			"format the controllers with the cluster ID of the brokers" + clusterIDHint +
 				" and with node IDs that no broker uses",
-			"set " + migrationKey + "=true and zookeeper.connect on the controllers " +
+			"set " + zkmigration.MigrationKey + "=true and zookeeper.connect on the controllers " +
 				"before you start them for the first time",
 		},
 		Notes: []string{
@@ -87,11 +90,13 @@ func startControllersStep(clusterID string) Step {
 // registerBrokersStep leads from the pre-migration stage to the dual-write stage.
 func registerBrokersStep() Step {
 	return Step{
-		To:       string(DualWrite),
+		To:       string(zkmigration.DualWrite),
 		Possible: true,
 		Steps: []string{
-			"on each broker, set " + migrationKey + "=true, " + votersKey + " and " + listenerNamesKey +
-				", and add the controllers' listener to " + protocolMapKey + "; then restart the brokers one at a time",
+			"on each broker, set " + zkmigration.MigrationKey + "=true, " + zkmigration.VotersKey + " and " +
+				zkmigration.ListenerNamesKey +
+				", and add the controllers' listener to " + zkmigration.ProtocolMapKey +
+				"; then restart the brokers one at a time",
 			"wait until the active controller logs \"Completed migration of metadata from ZooKeeper to KRaft\"; " +
 				"the metadata is copied after every broker has registered",
 			"take a backup with 'kraftctl backup', so that 'kraftctl migrate --compare' can later show whether any " +
@@ -108,16 +113,17 @@ func registerBrokersStep() Step {
 // ZooKeeper mode. They must be switched to KRaft mode first.
 func convertBrokersStep(brokers []int32) Step {
 	return Step{
-		To:       string(Finalised),
+		To:       string(zkmigration.Finalised),
 		Possible: true,
 		Final:    true,
 		Steps: []string{
 			"restart " + describeRollingRestart(brokers) +
 				" in KRaft mode, with the configuration changes listed under BLOCKERS",
-			"keep " + migrationKey + "=true on the controllers until all brokers run in KRaft mode",
+			"keep " + zkmigration.MigrationKey + "=true on the controllers until all brokers run in KRaft mode",
 		},
 		Notes: []string{
-			"DO NOT remove " + migrationKey + " from the controllers yet. Removing it finalizes the migration, which " +
+			"DO NOT remove " + zkmigration.MigrationKey +
+				" from the controllers yet. Removing it finalizes the migration, which " +
 				"cannot be undone, and the brokers still in ZooKeeper mode would stop receiving metadata",
 			"you can roll back to ZooKeeper until the migration is finalized (see ROLLBACK)",
 		},
@@ -127,17 +133,18 @@ func convertBrokersStep(brokers []int32) Step {
 // finalizeStep ends the dual-write stage once all brokers run in KRaft mode.
 func finalizeStep() Step {
 	return Step{
-		To:       string(Finalised),
+		To:       string(zkmigration.Finalised),
 		Possible: true,
 		Final:    true,
 		Steps: []string{
 			"take a backup with 'kraftctl backup'; to check that no metadata is missing, run 'kraftctl migrate " +
 				"--compare' with the backup from the start of dual-write",
-			"remove " + migrationKey + " and zookeeper.connect from the controllers, and restart them one at a time",
+			"remove " + zkmigration.MigrationKey +
+				" and zookeeper.connect from the controllers, and restart them one at a time",
 		},
 		Notes: []string{
 			"POINT OF NO RETURN: step 2 finalizes the migration and cannot be undone. " +
-				"The migration is finalized as soon as a controller without " + migrationKey + "=true " +
+				"The migration is finalized as soon as a controller without " + zkmigration.MigrationKey + "=true " +
 				"becomes active, even if other controllers still have the setting. " +
 				"Until then, you can roll back to ZooKeeper (see ROLLBACK)",
 			"keep ZooKeeper running until the migration is finalized; many teams wait a week or two at this stage",

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/rescue/migration"
 )
@@ -14,12 +15,12 @@ import (
 func TestAbortedCopyHasNoEffect(t *testing.T) {
 	const reason = "Controller failover"
 	abortedLog := func(t *testing.T) *logBuilder {
-		return atStage(t, migration.PreMigration).zkBroker(1).beginCopy().topic("half", 1).abort(reason)
+		return atStage(t, zkmigration.PreMigration).zkBroker(1).beginCopy().topic("half", 1).abort(reason)
 	}
 
 	t.Run("before the next attempt", func(t *testing.T) {
 		report := examineLog(t, abortedLog(t))
-		assertEqual(t, "Stage", report.Stage, migration.PreMigration)
+		assertEqual(t, "Stage", report.Stage, zkmigration.PreMigration)
 		assertEqual(t, "Transfer", report.Transfer, nil)
 		assertRules(t, report.Warnings, "copy-given-up")
 		if len(report.Aborted) != 1 {
@@ -31,7 +32,7 @@ func TestAbortedCopyHasNoEffect(t *testing.T) {
 	t.Run("only the next attempt is counted", func(t *testing.T) {
 		l := abortedLog(t).beginCopy().topic("whole", 1).topic("other", 1).state(stateMigration).end()
 		report := examineLog(t, l)
-		assertEqual(t, "Stage", report.Stage, migration.DualWrite)
+		assertEqual(t, "Stage", report.Stage, zkmigration.DualWrite)
 		assertEqual(t, "Hybrid", report.Hybrid, true)
 		assertEqual(t, "Transfer.Records", requireTransfer(t, report).Records, 2*recordsPerTopic)
 	})
@@ -39,9 +40,9 @@ func TestAbortedCopyHasNoEffect(t *testing.T) {
 
 // A copy in progress is reported, but is not a stage of its own.
 func TestUnfinishedCopyIsNotAStage(t *testing.T) {
-	report := examineLog(t, atStage(t, migration.PreMigration).zkBroker(1).beginCopy().topic("a", 1))
+	report := examineLog(t, atStage(t, zkmigration.PreMigration).zkBroker(1).beginCopy().topic("a", 1))
 	transfer := requireTransfer(t, report)
-	assertEqual(t, "Stage", report.Stage, migration.PreMigration)
+	assertEqual(t, "Stage", report.Stage, zkmigration.PreMigration)
 	assertEqual(t, "transfer.End", transfer.End, nil)
 	assertEqual(t, "transfer.Records", transfer.Records, recordsPerTopic)
 	assertContains(t, report.Why, "not finished")
@@ -51,7 +52,7 @@ func TestUnfinishedCopyIsNotAStage(t *testing.T) {
 func TestOtherTransactionIsNotACopy(t *testing.T) {
 	l := newLog(t).metadataVersion(level39).state(stateNone)
 	report := examineLog(t, l.begin("Bootstrap records").topic("a", 1).end())
-	assertEqual(t, "Stage", report.Stage, migration.None)
+	assertEqual(t, "Stage", report.Stage, zkmigration.None)
 	assertEqual(t, "Transfer", report.Transfer, nil)
 }
 
@@ -62,9 +63,9 @@ func TestMigrationOnKafka35(t *testing.T) {
 	}
 
 	t.Run("during the copy", func(t *testing.T) {
-		report := examine(t, migration.Input{Logs: copyingLog(t).logs(), Release: release.V3_5})
+		report := examine(t, zkmigration.Input{Logs: copyingLog(t).logs(), Release: release.V3_5})
 		transfer := requireTransfer(t, report)
-		assertEqual(t, "Stage", report.Stage, migration.PreMigration)
+		assertEqual(t, "Stage", report.Stage, zkmigration.PreMigration)
 		assertEqual(t, "transfer.Transaction", transfer.Transaction, false)
 		assertEqual(t, "transfer.End", transfer.End, nil)
 		assertRules(t, report.Blockers)
@@ -72,9 +73,9 @@ func TestMigrationOnKafka35(t *testing.T) {
 
 	t.Run("after the copy", func(t *testing.T) {
 		l := copyingLog(t).state(stateMigration).topic("later", 1)
-		report := examine(t, migration.Input{Logs: l.logs(), Release: release.V3_5})
+		report := examine(t, zkmigration.Input{Logs: l.logs(), Release: release.V3_5})
 		transfer := requireTransfer(t, report)
-		assertEqual(t, "Stage", report.Stage, migration.DualWrite)
+		assertEqual(t, "Stage", report.Stage, zkmigration.DualWrite)
 		assertEqual(t, "transfer.Transaction", transfer.Transaction, false)
 		assertEqual(t, "transfer.Records", transfer.Records, recordsPerTopic)
 	})
@@ -178,7 +179,7 @@ func TestCopyWithoutTransaction(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			l := newLog(t).metadataVersion(level35).state(statePreMigration)
 			test.log(l)
-			report := examine(t, migration.Input{Logs: l.logs(), Release: release.V3_5})
+			report := examine(t, zkmigration.Input{Logs: l.logs(), Release: release.V3_5})
 			assertOmits(t, report.Why, "not finished")
 
 			transfer := requireTransfer(t, report)
@@ -196,7 +197,7 @@ func TestCopyWithoutTransaction(t *testing.T) {
 
 // The counts, offsets and time are those in the recorded log of the dual-write stage.
 func TestTransferOfRealMigration(t *testing.T) {
-	report := examine(t, migration.Input{Logs: openLogs(t, migrationCorpus(t), stage2)})
+	report := examine(t, zkmigration.Input{Logs: openLogs(t, migrationCorpus(t), stage2)})
 	transfer := requireTransfer(t, report)
 
 	wantTypes := map[string]int{
@@ -218,7 +219,7 @@ func TestTransferOfRealMigration(t *testing.T) {
 }
 
 // requireTransfer returns the copy from ZooKeeper, and ends the test if there is none.
-func requireTransfer(t *testing.T, report *migration.Report) *migration.Transfer {
+func requireTransfer(t *testing.T, report *migration.Report) *zkmigration.Transfer {
 	t.Helper()
 	if report.Transfer == nil {
 		t.Fatalf("the report shows no copy from ZooKeeper:\n%s", textOf(t, report))

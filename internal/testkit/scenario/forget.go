@@ -53,6 +53,7 @@ func (f *Forgetter) Forget(kinds collect.Kinds, reason collect.Reason) *collect.
 	forget(o, collect.KindLiveMetadata, &c.LiveMetadata)
 	forget(o, collect.KindIntent, &c.ReportedClusterIDs)
 	remove(o, collect.KindIntent, &c.Intent)
+	forget(o, collect.KindMigration, &c.Migration)
 	forgetSurvey(o, &c.ClusterSurvey)
 	return &c
 }

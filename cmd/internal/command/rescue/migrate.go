@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -86,7 +87,7 @@ func runMigrate(app *cli.App, args []string, o *migrateOptions) error {
 		return err
 	}
 
-	input := &migrateInput{app: app, Input: migration.Input{Release: version}}
+	input := &migrateInput{app: app, Input: zkmigration.Input{Release: version}}
 	if err := input.addArguments(args, o.configs); err != nil {
 		return err
 	}
@@ -113,7 +114,7 @@ func runMigrate(app *cli.App, args []string, o *migrateOptions) error {
 
 // migrateInput accumulates a migration.Input from the arguments of the command.
 type migrateInput struct {
-	migration.Input
+	zkmigration.Input
 	app *cli.App
 }
 
@@ -149,7 +150,7 @@ func (m *migrateInput) addConfig(file string) error {
 	if err != nil {
 		return err
 	}
-	nodeConfig, err := migration.ReadConfig(content.Text, content.Options(m.Release))
+	nodeConfig, err := zkmigration.ReadConfig(content.Text, content.Options(m.Release))
 	if err != nil {
 		return cli.UsageError(err, "pass the server.properties of a broker or controller")
 	}
@@ -213,7 +214,7 @@ func (m *migrateInput) addPath(path string) error {
 func (m *migrateInput) addConfigsIn(dir, displayPath string) error {
 	countBefore := len(m.Configs)
 	for _, file := range source.ConfigsIn(dir) {
-		if err := m.addConfig(file); err != nil && !errors.Is(err, migration.ErrNotNodeConfig) {
+		if err := m.addConfig(file); err != nil && !errors.Is(err, zkmigration.ErrNotNodeConfig) {
 			return err
 		}
 	}

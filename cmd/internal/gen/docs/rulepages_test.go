@@ -30,13 +30,13 @@ var reporters = []struct {
 	{
 		commands: "`kraftctl migrate`, which checks the progress of a migration from ZooKeeper to KRaft",
 		rules: []string{
-			"born-in-kraft", "broker-fenced", "broker-id-generated", "broker-left-behind", "broker-not-prepared",
+			"broker-fenced", "broker-id-generated", "broker-left-behind", "broker-not-prepared",
 			"broker-not-registered", "broker-on-zookeeper", "broker-too-early", "config-on-zookeeper",
 			"config-unresolved", "controller-authorizer-missing", "controller-combined", "controller-flag-missing",
 			"controller-not-ready", "controller-not-registered", "controller-would-finalise", "copies-disagree",
 			"copy-given-up", "copy-unfinished", "encoder-secret-missing", "finalising-has-begun", "ibp-differs",
-			"ibp-too-low", "jbod", "log-damaged", "metadata-version-too-low", "node-id-taken", "not-migrated",
-			"release-cannot-migrate", "replicas-on-unknown-broker", "zookeeper-differs",
+			"jbod", "metadata-version-too-low", "not-migrated",
+			"release-cannot-migrate", "replicas-on-unknown-broker",
 		},
 	},
 	{

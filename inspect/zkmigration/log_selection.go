@@ -1,7 +1,7 @@
 // Each node has its own copy of the metadata log. This file selects the most recent copy,
 // on which the report is based, and finds the copies that conflict with it.
 
-package migration
+package zkmigration
 
 import (
 	"slices"
@@ -11,8 +11,16 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// selectLatestLog compares logs, and returns the most recent one and the comparison.
-func selectLatestLog(logs []*metalog.Log) (*metalog.Log, *compare.Report, error) {
+// CopyRead describes how one node's metadata log relates to the most recent log.
+type CopyRead struct {
+	Name      string           `json:"name"`
+	EndOffset int64            `json:"endOffset"` // offset after the last record
+	LastEpoch int32            `json:"lastEpoch"`
+	Relation  compare.Relation `json:"relation"`
+}
+
+// SelectLatestLog compares logs, and returns the most recent one and the comparison.
+func SelectLatestLog(logs []*metalog.Log) (*metalog.Log, *compare.Report, error) {
 	logCopies, err := copies.Read(logs)
 	if err != nil {
 		return nil, nil, err

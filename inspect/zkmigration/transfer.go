@@ -1,7 +1,7 @@
 // This file finds the transfer in a metadata log: the records with which the active
 // controller copied the metadata from ZooKeeper.
 
-package migration
+package zkmigration
 
 import (
 	"slices"
@@ -15,8 +15,8 @@ import (
 // KRaftMigrationDriver copies the metadata, since metadata.version 3.6-IV1.
 const transferTransactionName = "ZK Migration"
 
-// transferredTypes are the types of the records that are copied from ZooKeeper.
-var transferredTypes = []string{
+// TransferredTypes are the types of the records that are copied from ZooKeeper.
+var TransferredTypes = []string{
 	"TOPIC_RECORD",
 	"PARTITION_RECORD",
 	"CONFIG_RECORD",
@@ -39,8 +39,8 @@ type Transfer struct {
 	Types   map[string]int `json:"types"` // number of records by type, such as TOPIC_RECORD
 }
 
-// isOpenTransaction reports whether t is a transaction that has not ended. t may be nil.
-func (t *Transfer) isOpenTransaction() bool {
+// IsOpenTransaction reports whether t is a transaction that has not ended. t may be nil.
+func (t *Transfer) IsOpenTransaction() bool {
 	return t != nil && t.Transaction && t.End == nil
 }
 
@@ -80,7 +80,7 @@ func (t *transferTracker) lastTransfer() *Transfer {
 // the record is committed. Before metadata.version 3.6-IV1 there are no transactions, and
 // the transfer consists of the records between PRE_MIGRATION and MIGRATION.
 func (t *transferTracker) observe(r *metalog.Record) {
-	inTransaction := t.current.isOpenTransaction()
+	inTransaction := t.current.IsOpenTransaction()
 
 	switch body := r.Record.(type) {
 	case *metadata.BeginTransactionRecord:
@@ -126,7 +126,7 @@ func (t *transferTracker) countTransferred(body metadata.Record) {
 	if !isOpen || t.inOtherTransaction || body == nil {
 		return
 	}
-	if name := metadata.DumpName(body.APIKey()); slices.Contains(transferredTypes, name) {
+	if name := metadata.DumpName(body.APIKey()); slices.Contains(TransferredTypes, name) {
 		t.current.Types[name]++
 		t.current.Records++
 	}

@@ -1,6 +1,6 @@
 // This file replays a metadata log and records the events of a migration.
 
-package migration
+package zkmigration
 
 import (
 	"errors"
@@ -28,6 +28,9 @@ const (
 	// Finalised means that changes are no longer written to ZooKeeper.
 	Finalised Stage = "finalised"
 )
+
+// Stages lists the stages in the order in which a migration goes through them.
+var Stages = []Stage{None, PreMigration, DualWrite, Finalised}
 
 // Values of org.apache.kafka.metadata.migration.ZkMigrationState in metadata records.
 const (
@@ -58,8 +61,8 @@ func momentOf(r *metalog.Record) *Moment {
 	}
 }
 
-// place returns m as the location of a finding.
-func (m *Moment) place() finding.Place {
+// Place returns m as the location of a finding.
+func (m *Moment) Place() finding.Place {
 	return finding.Place{File: m.File, Offset: &m.Offset}
 }
 
@@ -70,43 +73,43 @@ type Transition struct {
 	Moment
 }
 
-// logHistory is the result of replaying one metadata log.
-type logHistory struct {
-	log *metalog.Log // nil if no log was given
-	img *image.Image // state at the end of the log
+// History is the result of replaying one metadata log.
+type History struct {
+	Log   *metalog.Log // nil if no log was given
+	Image *image.Image // state at the end of the log
 
-	transitions []Transition // the start of each stage, oldest first
-	transfer    *Transfer    // the last attempt to copy the metadata that was not aborted, or nil
-	aborted     []Aborted    // the attempts that were aborted
-	problems    []string     // descriptions of corrupt or inconsistent records
+	Transitions []Transition // the start of each stage, oldest first
+	Transfer    *Transfer    // the last attempt to copy the metadata that was not aborted, or nil
+	Aborted     []Aborted    // the attempts that were aborted
+	Problems    []string     // descriptions of corrupt or inconsistent records
 
 	// The last registration of each node, by node ID.
-	brokerRegistrations     map[int32]*Moment
-	controllerRegistrations map[int32]*Moment
+	BrokerRegistrations     map[int32]*Moment
+	ControllerRegistrations map[int32]*Moment
 
-	// metadataVersion is the last level of metadata.version, even if the Kafka version
+	// MetadataVersion is the last level of metadata.version, even if the Kafka version
 	// does not support it. It is 0 if no record sets it.
-	metadataVersion int16
-	// metadataVersionSetAt is the position of the record that set that level, or nil.
-	metadataVersionSetAt *Moment
+	MetadataVersion int16
+	// MetadataVersionSetAt is the position of the record that set that level, or nil.
+	MetadataVersionSetAt *Moment
 }
 
 // newLogHistory returns the history of a cluster without a metadata log.
-func newLogHistory() *logHistory {
-	return &logHistory{
-		img:                     image.New(),
-		brokerRegistrations:     map[int32]*Moment{},
-		controllerRegistrations: map[int32]*Moment{},
+func newLogHistory() *History {
+	return &History{
+		Image:                   image.New(),
+		BrokerRegistrations:     map[int32]*Moment{},
+		ControllerRegistrations: map[int32]*Moment{},
 	}
 }
 
-// readHistory replays log as the given Kafka version would. Corruption is recorded in the
+// ReadHistory replays log as the given Kafka version would. Corruption is recorded in the
 // result. Only a failure to read is returned as an error.
-func readHistory(log *metalog.Log, version release.Release) (*logHistory, error) {
+func ReadHistory(log *metalog.Log, version release.Release) (*History, error) {
 	h := newLogHistory()
 	builder := image.NewBuilder(image.Options{Release: version, OnProblem: h.recordProblem})
-	h.log = log
-	h.img = builder.Image()
+	h.Log = log
+	h.Image = builder.Image()
 
 	// The records of a transaction are held back, and applied only when it is committed.
 	var transactions metalog.Transactions
@@ -135,72 +138,72 @@ func readHistory(log *metalog.Log, version release.Release) (*logHistory, error)
 	}
 	builder.Finish()
 
-	h.transfer = transfers.lastTransfer()
-	h.aborted = transfers.aborted
+	h.Transfer = transfers.lastTransfer()
+	h.Aborted = transfers.aborted
 	return h, nil
 }
 
 // recordDamage records corruption. It ignores an incomplete last batch, which may just be
 // a write in progress.
-func (h *logHistory) recordDamage(damage *metalog.Damage) {
+func (h *History) recordDamage(damage *metalog.Damage) {
 	if !damage.Tail {
-		h.problems = append(h.problems, damage.Describe())
+		h.Problems = append(h.Problems, damage.Describe())
 	}
 }
 
 // recordProblem records a problem from the replay. It ignores the kinds of problem that
 // also occur in an intact log.
-func (h *logHistory) recordProblem(p image.Problem) {
+func (h *History) recordProblem(p image.Problem) {
 	if p.Kind != image.UnfinishedTransaction && p.Kind != image.UnknownFeatureLevel {
-		h.problems = append(h.problems, fmt.Sprintf("offset %d: %s", p.Offset, p.Message))
+		h.Problems = append(h.Problems, fmt.Sprintf("offset %d: %s", p.Offset, p.Message))
 	}
 }
 
 // recordEvent records the position of r if the report refers to records of its type.
 // The record must already have been applied to the image.
-func (h *logHistory) recordEvent(r *metalog.Record) {
+func (h *History) recordEvent(r *metalog.Record) {
 	switch body := r.Record.(type) {
 	case *metadata.ZkMigrationStateRecord:
 		h.recordTransition(r, body.ZkMigrationState)
 	case *metadata.RegisterBrokerRecord:
-		h.brokerRegistrations[body.BrokerId] = momentOf(r)
+		h.BrokerRegistrations[body.BrokerId] = momentOf(r)
 	case *metadata.RegisterControllerRecord:
-		h.controllerRegistrations[body.ControllerId] = momentOf(r)
+		h.ControllerRegistrations[body.ControllerId] = momentOf(r)
 	case *metadata.FeatureLevelRecord:
 		if body.Name == image.MetadataVersionFeature {
-			h.metadataVersion = body.FeatureLevel
-			h.metadataVersionSetAt = momentOf(r)
+			h.MetadataVersion = body.FeatureLevel
+			h.MetadataVersionSetAt = momentOf(r)
 		}
 	}
 }
 
 // recordTransition records the start of a stage if r changed the migration state.
-func (h *logHistory) recordTransition(r *metalog.Record, state int8) {
-	if h.img.Migration == nil || *h.img.Migration != state {
+func (h *History) recordTransition(r *metalog.Record, state int8) {
+	if h.Image.Migration == nil || *h.Image.Migration != state {
 		return // The image rejected the record and reported a problem.
 	}
 
 	// A snapshot repeats the current state, which is not a transition.
 	name := image.MigrationStates[state]
-	if n := len(h.transitions); n > 0 && h.transitions[n-1].State == name {
+	if n := len(h.Transitions); n > 0 && h.Transitions[n-1].State == name {
 		return
 	}
-	h.transitions = append(h.transitions, Transition{Stage: h.currentStage(), State: name, Moment: *momentOf(r)})
+	h.Transitions = append(h.Transitions, Transition{Stage: h.CurrentStage(), State: name, Moment: *momentOf(r)})
 }
 
-// currentStage returns the stage that corresponds to the migration state of the image.
-func (h *logHistory) currentStage() Stage {
-	if h.img.Migration == nil {
+// CurrentStage returns the stage that corresponds to the migration state of the image.
+func (h *History) CurrentStage() Stage {
+	if h.Image.Migration == nil {
 		return None
 	}
 
-	switch *h.img.Migration {
+	switch *h.Image.Migration {
 	case statePreMigration:
 		return PreMigration
 	case stateMigration:
 		// Kafka 3.4 wrote this state as soon as the controllers began to wait, so only
 		// a topic shows that the metadata was copied.
-		if h.metadataVersion == release.LevelMigration && h.img.Topics.Len() == 0 {
+		if h.MetadataVersion == release.LevelMigration && h.Image.Topics.Len() == 0 {
 			return PreMigration
 		}
 		return DualWrite
@@ -211,25 +214,25 @@ func (h *logHistory) currentStage() Stage {
 	}
 }
 
-// hasMetadataVersion reports whether the log sets metadata.version.
-func (h *logHistory) hasMetadataVersion() bool {
-	return h.metadataVersion > 0
+// HasMetadataVersion reports whether the log sets metadata.version.
+func (h *History) HasMetadataVersion() bool {
+	return h.MetadataVersion > 0
 }
 
-// hasRecords reports whether there is a metadata log whose node has been started. The log
+// HasRecords reports whether there is a metadata log whose node has been started. The log
 // of a node that was only formatted has no records.
-func (h *logHistory) hasRecords() bool {
-	if h.log == nil {
+func (h *History) HasRecords() bool {
+	if h.Log == nil {
 		return false
 	}
-	hasFiles := len(h.log.Segments) > 0 || len(h.log.Snapshots) > 0
-	return hasFiles && h.img.Provenance.Offset >= 0
+	hasFiles := len(h.Log.Segments) > 0 || len(h.Log.Snapshots) > 0
+	return hasFiles && h.Image.Provenance.Offset >= 0
 }
 
 // isLogTrimmed reports whether the log has records, but no segment that starts at offset 0.
-func (h *logHistory) isLogTrimmed() bool {
-	if !h.hasRecords() {
+func (h *History) isLogTrimmed() bool {
+	if !h.HasRecords() {
 		return false
 	}
-	return len(h.log.Segments) == 0 || h.log.Segments[0].Offset > 0
+	return len(h.Log.Segments) == 0 || h.Log.Segments[0].Offset > 0
 }

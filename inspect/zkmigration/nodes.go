@@ -1,4 +1,4 @@
-package migration
+package zkmigration
 
 import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -42,11 +42,11 @@ func (s nodeSet) getOrAdd(id int32) *Node {
 	return s[id]
 }
 
-// listNodes returns all known nodes. The nodes without an ID come first, and the others are
+// ListNodes returns all known nodes. The nodes without an ID come first, and the others are
 // sorted by ID, except that dedicated controllers come last.
-func (f *facts) listNodes() []Node {
-	nodes := nodesWithoutID(f.input.Configs)
-	byID := f.nodesWithID()
+func (s *State) ListNodes() []Node {
+	nodes := nodesWithoutID(s.Input.Configs)
+	byID := s.nodesWithID()
 	for _, id := range sliceutil.SortedKeys(byID) {
 		nodes = append(nodes, *byID[id])
 	}
@@ -68,7 +68,7 @@ func isDedicatedController(node Node) bool {
 func nodesWithoutID(configs []*Config) []Node {
 	nodes := []Node{}
 	for _, c := range configs {
-		if !c.hasID() {
+		if !c.HasID() {
 			node := Node{ID: c.ID}
 			node.addConfig(c)
 			nodes = append(nodes, node)
@@ -78,19 +78,19 @@ func nodesWithoutID(configs []*Config) []Node {
 }
 
 // nodesWithID merges the registrations, voters, configurations and directories by node ID.
-func (f *facts) nodesWithID() nodeSet {
-	nodes := f.nodesInLog()
-	for _, id := range f.voters {
+func (s *State) nodesWithID() nodeSet {
+	nodes := s.nodesInLog()
+	for _, id := range s.Voters {
 		node := nodes.getOrAdd(id)
 		node.Voter = true
 		node.Controller = true
 	}
-	for _, c := range f.input.Configs {
-		if c.hasID() {
+	for _, c := range s.Input.Configs {
+		if c.HasID() {
 			nodes.getOrAdd(c.ID).addConfig(c)
 		}
 	}
-	for _, dir := range f.directories {
+	for _, dir := range s.Directories {
 		if !dir.Properties.NoNodeID {
 			nodes.getOrAdd(dir.Properties.NodeID).addDirectory(dir)
 		}
@@ -109,17 +109,17 @@ func (n *Node) addConfig(c *Config) {
 // addDirectory adds what the meta.properties file in one of the node's directories shows.
 func (n *Node) addDirectory(dir metaprops.Directory) {
 	n.MetaVersion = new(dir.Properties.Version)
-	n.Broker = n.Broker || isZooKeeperDirectory(dir)
+	n.Broker = n.Broker || IsZooKeeperDirectory(dir)
 }
 
 // nodesInLog returns the nodes that are registered at the end of the metadata log.
-func (h *logHistory) nodesInLog() nodeSet {
+func (h *History) nodesInLog() nodeSet {
 	nodes := nodeSet{}
-	for id, controller := range h.img.Controllers {
+	for id, controller := range h.Image.Controllers {
 		node := nodes.getOrAdd(id)
 		node.Controller = true
 		node.Ready = new(controller.MigrationReady)
-		node.Registered = h.controllerRegistrations[id]
+		node.Registered = h.ControllerRegistrations[id]
 		node.Runs = KRaft
 		if controller.MigrationReady {
 			node.Runs = KRaftMigrating
@@ -127,11 +127,11 @@ func (h *logHistory) nodesInLog() nodeSet {
 	}
 
 	// A node with both roles is described by its broker registration.
-	for id, broker := range h.img.Brokers {
+	for id, broker := range h.Image.Brokers {
 		node := nodes.getOrAdd(id)
 		node.Broker = true
 		node.Fenced = broker.Fenced
-		node.Registered = h.brokerRegistrations[id]
+		node.Registered = h.BrokerRegistrations[id]
 		node.Runs = KRaft
 		if broker.MigratingZK {
 			node.Runs = ZooKeeperMigrating
@@ -140,36 +140,39 @@ func (h *logHistory) nodesInLog() nodeSet {
 	return nodes
 }
 
-// zooKeeperBrokers returns the sorted IDs of the brokers registered in ZooKeeper mode.
-func (h *logHistory) zooKeeperBrokers() []int32 {
-	return sliceutil.Filter(sliceutil.SortedKeys(h.img.Brokers), h.runsOnZooKeeper)
+// ZooKeeperBrokers returns the sorted IDs of the brokers registered in ZooKeeper mode.
+func (h *History) ZooKeeperBrokers() []int32 {
+	return sliceutil.Filter(sliceutil.SortedKeys(h.Image.Brokers), h.RunsOnZooKeeper)
 }
 
-// kraftBrokers returns the sorted IDs of the brokers registered in KRaft mode.
-func (h *logHistory) kraftBrokers() []int32 {
-	return sliceutil.Reject(sliceutil.SortedKeys(h.img.Brokers), h.runsOnZooKeeper)
+// KRaftBrokers returns the sorted IDs of the brokers registered in KRaft mode.
+func (h *History) KRaftBrokers() []int32 {
+	return sliceutil.Reject(sliceutil.SortedKeys(h.Image.Brokers), h.RunsOnZooKeeper)
 }
 
-// runsOnZooKeeper reports whether the broker is registered in ZooKeeper mode.
-func (h *logHistory) runsOnZooKeeper(id int32) bool {
-	return h.isRegistered(id) && h.img.Brokers[id].MigratingZK
+// RunsOnZooKeeper reports whether the broker is registered in ZooKeeper mode.
+func (h *History) RunsOnZooKeeper(id int32) bool {
+	return h.IsRegistered(id) && h.Image.Brokers[id].MigratingZK
 }
 
-// isRegistered reports whether the broker is registered in any mode.
-func (h *logHistory) isRegistered(id int32) bool {
-	return h.img.Brokers[id] != nil
+// IsRegistered reports whether the broker is registered in any mode.
+func (h *History) IsRegistered(id int32) bool {
+	return h.Image.Brokers[id] != nil
 }
 
-// isZooKeeperDirectory reports whether dir was created by a broker in ZooKeeper mode.
+// IsZooKeeperDirectory reports whether dir was created by a broker in ZooKeeper mode.
 // Such brokers write version 0 of meta.properties, and KRaft nodes write version 1.
-func isZooKeeperDirectory(dir metaprops.Directory) bool {
+func IsZooKeeperDirectory(dir metaprops.Directory) bool {
 	return dir.Properties.Version == 0
 }
 
-// nodeIDOf returns the node ID in the meta.properties of dir, or noNode if it has none.
-func nodeIDOf(dir metaprops.Directory) int32 {
+// unknownNodeID is the ID of a node whose meta.properties has none.
+const unknownNodeID = -1
+
+// NodeIDOf returns the node ID in the meta.properties of dir, or NoNode if it has none.
+func NodeIDOf(dir metaprops.Directory) int32 {
 	if dir.Properties.NoNodeID {
-		return noNode
+		return unknownNodeID
 	}
 	return dir.Properties.NodeID
 }

@@ -3,20 +3,10 @@ package migration
 import "github.com/kraftctl/kraftctl/internal/finding"
 
 // This file registers the descriptions of the rules that apply only to a migration. The
-// checks are in the rules_*.go files, which also report some rules of packages validate
+// checks are in the other files, which also report some rules of packages validate
 // and preflight.
 
-// Rules about the logs and configuration files in the input (rules_input.go).
-
-var logDamagedRule = finding.Register(finding.Rule{
-	Slug:     "log-damaged",
-	Severity: finding.Error,
-	What: "The metadata log that 'kraftctl migrate' read to determine the progress of a ZooKeeper " +
-		"migration is corrupt.",
-	Why: "The reported migration stage and next steps may be wrong or incomplete.",
-	Fix: "Run 'kraftctl migrate' again with the log directory of another node. To locate the corruption, " +
-		"run 'kraftctl inspect verify' on the corrupt log directory.",
-})
+// Rules about the logs and configuration files in the input (input.go).
 
 var copiesDisagreeRule = finding.Register(finding.Rule{
 	Slug:     "copies-disagree",
@@ -51,7 +41,7 @@ var copyGivenUpRule = finding.Register(finding.Rule{
 		"If the attempts keep failing, look for the cause in the active controller's server log.",
 })
 
-// Rules about whether the brokers can register with the controllers (rules_brokers.go).
+// Rules about whether the brokers can register with the controllers (brokers.go).
 
 var brokerIDGeneratedRule = finding.Register(finding.Rule{
 	Slug:     "broker-id-generated",
@@ -61,17 +51,6 @@ var brokerIDGeneratedRule = finding.Register(finding.Rule{
 	Why: "The broker cannot be migrated until its configuration file sets broker.id.",
 	Fix: "Look up broker.id in the meta.properties file in the broker's log directory, and set broker.id " +
 		"to that value in the configuration file.",
-})
-
-var ibpTooLowRule = finding.Register(finding.Rule{
-	Slug:     "ibp-too-low",
-	Severity: finding.Error,
-	What: "A broker that you plan to migrate from ZooKeeper has an inter.broker.protocol.version below " +
-		"3.4.",
-	Why: "The broker cannot register with the KRaft controllers, so the migration cannot start.",
-	Fix: "Before the migration, upgrade all brokers, preferably to Kafka 3.9. Then set " +
-		"inter.broker.protocol.version on every broker to the metadata.version of the controllers, which " +
-		"must be 3.4 or later.",
 })
 
 var ibpDiffersRule = finding.Register(finding.Rule{
@@ -118,7 +97,7 @@ var brokerNotRegisteredRule = finding.Register(finding.Rule{
 		"errors in its server log.",
 })
 
-// Rules about switching the brokers to KRaft mode (rules_broker_mode.go).
+// Rules about switching the brokers to KRaft mode (broker_mode.go).
 
 var brokerTooEarlyRule = finding.Register(finding.Rule{
 	Slug:     "broker-too-early",
@@ -155,7 +134,8 @@ var brokerLeftBehindRule = finding.Register(finding.Rule{
 		"inter.broker.protocol.version.",
 })
 
-var configOnZooKeeperRule = finding.Register(finding.Rule{
+// ConfigOnZooKeeper is the rule for a configuration file that is still set up for ZooKeeper.
+var ConfigOnZooKeeper = finding.Register(finding.Rule{
 	Slug:     "config-on-zookeeper",
 	Severity: finding.Error,
 	What: "A broker's configuration file is still set up for ZooKeeper mode, but the broker needs KRaft " +
@@ -179,7 +159,7 @@ var brokerFencedRule = finding.Register(finding.Rule{
 		"server log. Continue the migration after the broker is unfenced.",
 })
 
-// Rules about the cluster as a whole (rules_cluster.go).
+// Rules about the cluster as a whole (cluster.go).
 
 var releaseCannotMigrateRule = finding.Register(finding.Rule{
 	Slug:     "release-cannot-migrate",
@@ -191,17 +171,6 @@ var releaseCannotMigrateRule = finding.Register(finding.Rule{
 		"Kafka 3.9, pass --kafka-version 3.9.",
 })
 
-var bornInKRaftRule = finding.Register(finding.Rule{
-	Slug:     "born-in-kraft",
-	Severity: finding.Error,
-	What: "The KRaft controllers that are meant to take over a ZooKeeper cluster were first started " +
-		"without zookeeper.metadata.migration.enable=true.",
-	Why: "The controllers bootstrapped a new KRaft cluster, which can never import metadata from " +
-		"ZooKeeper. Enabling the migration afterward does not help.",
-	Fix: "If the controllers hold no metadata that you need, reformat them with the cluster ID of the " +
-		"ZooKeeper cluster. Set zookeeper.metadata.migration.enable=true before you start them again.",
-})
-
 var metadataVersionTooLowRule = finding.Register(finding.Rule{
 	Slug:     "metadata-version-too-low",
 	Severity: finding.Error,
@@ -209,26 +178,6 @@ var metadataVersionTooLowRule = finding.Register(finding.Rule{
 	Why:      "The migration cannot start, because it requires metadata.version 3.4-IV0 or later.",
 	Fix: "Before the migration, reformat the controllers with a later metadata.version, for example with " +
 		"'kraftctl format --kafka-version 3.9'.",
-})
-
-var nodeIDTakenRule = finding.Register(finding.Rule{
-	Slug:     "node-id-taken",
-	Severity: finding.Error,
-	What: "During a ZooKeeper migration, the node.id of a KRaft controller is the same as the broker.id " +
-		"of an existing broker.",
-	Why: "The broker cannot be migrated, because brokers and controllers must not share an ID in KRaft " +
-		"mode.",
-	Fix: "Give the controllers node IDs that no broker uses, and reformat the controllers before the " +
-		"migration starts. Do not change the IDs of the brokers.",
-})
-
-var zookeeperDiffersRule = finding.Register(finding.Rule{
-	Slug:     "zookeeper-differs",
-	Severity: finding.Error,
-	What: "During a ZooKeeper migration, the brokers and controllers do not all have the same servers and " +
-		"chroot path in zookeeper.connect.",
-	Why: "The controllers could copy the metadata of a different cluster.",
-	Fix: "Set zookeeper.connect to the same ensemble and chroot path on all brokers and controllers.",
 })
 
 var copyUnfinishedRule = finding.Register(finding.Rule{
@@ -252,7 +201,7 @@ var replicasOnUnknownBrokerRule = finding.Register(finding.Rule{
 		"kafka-reassign-partitions.sh.",
 })
 
-// Rules about the KRaft controllers (rules_controllers.go).
+// Rules about the KRaft controllers (controllers.go).
 
 var controllerFlagMissingRule = finding.Register(finding.Rule{
 	Slug:     "controller-flag-missing",
@@ -344,7 +293,8 @@ var controllerAuthorizerMissingRule = finding.Register(finding.Rule{
 
 // Rules about the upgrade to Kafka 4 (readiness.go).
 
-var notMigratedRule = finding.Register(finding.Rule{
+// NotMigrated is the rule for a cluster that has not begun to migrate.
+var NotMigrated = finding.Register(finding.Rule{
 	Slug:     "not-migrated",
 	Severity: finding.Error,
 	What: "The cluster still runs in ZooKeeper mode and has not started a migration to KRaft. 'kraftctl " +

@@ -1,52 +1,62 @@
 // This file determines whether a cluster was created in ZooKeeper or KRaft mode, and words
 // the sentence that explains its migration stage.
 
-package migration
+package zkmigration
 
 import "slices"
 
-// explainStage returns the origin of the cluster and a sentence that explains f.stage.
-func (f *facts) explainStage() (Origin, string) {
+// Origin is the mode in which a cluster was created.
+type Origin string
+
+// The origins of a cluster.
+const (
+	FromKRaft     Origin = "kraft"
+	FromZooKeeper Origin = "zookeeper"
+	FromUnknown   Origin = "unknown" // the input does not show how the cluster was created
+)
+
+// explainStage returns the origin of the cluster and a sentence that explains s.stage.
+func (s *State) explainStage() (Origin, string) {
 	switch {
-	case f.stage == PreMigration && f.transfer.isOpenTransaction():
+	case s.Stage == PreMigration && s.Transfer.IsOpenTransaction():
 		return FromZooKeeper, "copying the metadata from ZooKeeper has started but has not finished"
-	case f.stage == PreMigration:
+	case s.Stage == PreMigration:
 		return FromZooKeeper,
 			"the controllers are waiting for the brokers to register; nothing has been copied from ZooKeeper yet"
-	case f.stage == DualWrite:
+	case s.Stage == DualWrite:
 		return FromZooKeeper,
 			"the metadata was copied from ZooKeeper, and every change is written to both KRaft and ZooKeeper"
-	case f.stage == Finalised:
+	case s.Stage == Finalised:
 		return FromZooKeeper, "the metadata was copied from ZooKeeper, and changes are no longer written to ZooKeeper"
 	default:
-		return f.explainUnmigrated()
+		return s.explainUnmigrated()
 	}
 }
 
 // explainUnmigrated returns the origin and the explanation for a cluster whose log shows no
 // migration. Evidence from the log takes precedence over the configuration files.
-func (f *facts) explainUnmigrated() (Origin, string) {
-	hasStateRecord := f.img.Migration != nil
-	isLogDamaged := len(f.problems) > 0
-	usesZooKeeper := len(f.configsUsingZooKeeper()) > 0 || slices.ContainsFunc(f.directories, isZooKeeperDirectory)
+func (s *State) explainUnmigrated() (Origin, string) {
+	hasStateRecord := s.Image.Migration != nil
+	isLogDamaged := len(s.Problems) > 0
+	usesZooKeeper := len(s.ConfigsUsingZooKeeper()) > 0 || slices.ContainsFunc(s.Directories, IsZooKeeperDirectory)
 
 	switch {
 	case hasStateRecord:
 		// The log explicitly records that there was no migration.
 		return FromKRaft, "the cluster was created in KRaft mode, not migrated from ZooKeeper"
-	case isLogDamaged && !f.runsKafka4():
+	case isLogDamaged && !s.RunsKafka4():
 		// The migration state may be in the unreadable part.
 		return FromUnknown, "part of the metadata log is unreadable, and the rest shows no migration"
-	case f.isLogTrimmed() && f.runsKafka4():
+	case s.isLogTrimmed() && s.RunsKafka4():
 		// Kafka 4 omits the migration state from snapshots.
 		return FromUnknown, "the cluster runs in KRaft mode; the metadata log no longer shows whether it was migrated"
-	case f.hasRecords():
+	case s.HasRecords():
 		return FromKRaft, "the metadata log shows no migration, so the cluster was created in KRaft mode"
-	case usesZooKeeper && f.log != nil:
+	case usesZooKeeper && s.Log != nil:
 		return FromZooKeeper, "the brokers run in ZooKeeper mode; the controllers are formatted but have never started"
 	case usesZooKeeper:
 		return FromZooKeeper, "the brokers run in ZooKeeper mode, and no metadata log was specified"
-	case f.log != nil:
+	case s.Log != nil:
 		return FromUnknown, "the node is formatted but has never started"
 	default:
 		return FromKRaft, "no node is configured for ZooKeeper"

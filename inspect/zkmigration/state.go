@@ -1,0 +1,215 @@
+package zkmigration
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/metaprops"
+)
+
+// Input holds the files that [Read] reads. All of the lists may be empty.
+type Input struct {
+	Logs        []*metalog.Log        // metadata logs of nodes of one cluster
+	Directories []metaprops.Directory // log directories without a metadata log
+	Configs     []*Config             // configuration files of the nodes
+	Release     release.Release       // Kafka version that the nodes run
+	Backup      []*metalog.Log        // earlier metadata logs to compare with
+}
+
+// State holds everything that the logs, directories and configuration files in an [Input]
+// show about the cluster. The checks and the recommended steps are derived from it and do
+// not modify it.
+type State struct {
+	// History is the replay of the most recent metadata log. It provides that log (Log),
+	// the state at its end (Image) and its MetadataVersion. It is empty if there is no log.
+	*History
+	Input Input
+
+	Stage       Stage
+	Origin      Origin
+	Explanation string // one sentence that explains the stage
+
+	ClusterID string  // empty if no meta.properties has one
+	Voters    []int32 // sorted node IDs of the voters in the metadata quorum
+
+	// Directories are the log directories that have a meta.properties file. Those with a
+	// metadata log come first.
+	Directories []metaprops.Directory
+
+	// Each node has its own copy of the metadata log. Copies describes all that were given,
+	// and ConflictingCopies those that are corrupt or contradict the most recent copy.
+	Copies            []CopyRead
+	ConflictingCopies []CopyRead
+}
+
+// Read reads the metadata logs and combines them with the rest of the input.
+func Read(input Input) (*State, error) {
+	s := &State{
+		History:     newLogHistory(),
+		Input:       input,
+		Directories: listDirectories(input),
+		Copies:      []CopyRead{},
+	}
+
+	// Without a log, the cluster ID and the voters come from the other files.
+	var votersInLogs []int32
+	if len(input.Logs) > 0 {
+		log, comparison, err := SelectLatestLog(input.Logs)
+		if err != nil {
+			return nil, err
+		}
+		s.History, err = ReadHistory(log, input.Release)
+		if err != nil {
+			return nil, err
+		}
+		s.ClusterID = comparison.ClusterID
+		s.Copies, s.ConflictingCopies = classifyCopies(comparison)
+		votersInLogs = comparison.Voters
+	}
+
+	if s.ClusterID == "" {
+		s.ClusterID = firstClusterID(s.Directories)
+	}
+	s.Voters = listVoters(votersInLogs, s.Image, input.Configs)
+
+	// The explanation comes last, because it depends on the stage and the directories.
+	s.Stage = s.CurrentStage()
+	s.Origin, s.Explanation = s.explainStage()
+	return s, nil
+}
+
+// listDirectories returns the log directories that have a readable meta.properties file.
+func listDirectories(input Input) []metaprops.Directory {
+	var dirs []metaprops.Directory
+	for _, log := range input.Logs {
+		logDir := log.LogDir()
+		properties, err := logDir.Properties()
+		if err != nil {
+			continue // The log is still examined, but its node and cluster are unknown.
+		}
+		dirs = append(dirs, metaprops.Directory{Path: logDir.Path, Properties: properties})
+	}
+	return append(dirs, input.Directories...)
+}
+
+// firstClusterID returns the first cluster ID in dirs, or "" if none of them has one.
+func firstClusterID(dirs []metaprops.Directory) string {
+	for _, dir := range dirs {
+		if id := dir.Properties.ClusterID; id != "" {
+			return id
+		}
+	}
+	return ""
+}
+
+// listVoters returns the sorted IDs of the voters in all sources, without duplicates.
+func listVoters(votersInLogs []int32, img *image.Image, configs []*Config) []int32 {
+	voters := slices.AppendSeq(slices.Clone(votersInLogs), maps.Keys(img.Voters))
+
+	// With kraft.version 0 the log has no voter set, and Kafka uses the configuration.
+	if len(img.Voters) == 0 {
+		for _, c := range configs {
+			voters = append(voters, c.Settings().VoterIDs()...)
+		}
+	}
+
+	slices.Sort(voters)
+	return slices.Compact(voters)
+}
+
+// RunsKafka4 reports whether the metadata.version requires Kafka 4.0 or later.
+func (s *State) RunsKafka4() bool {
+	return s.MetadataVersion > release.V3_9.LatestStableMetadataVersion().Level
+}
+
+// IsDone reports whether nothing is left to migrate: no node is configured for ZooKeeper,
+// and the cluster runs Kafka 4 or was created in KRaft mode.
+func (s *State) IsDone() bool {
+	if len(s.ConfigsUsingZooKeeper()) > 0 {
+		return false
+	}
+	createdInKRaft := s.Stage == None && s.Origin == FromKRaft
+	return createdInKRaft || s.RunsKafka4()
+}
+
+// IsNotStarted reports whether the cluster uses ZooKeeper and has not begun to migrate.
+func (s *State) IsNotStarted() bool {
+	return s.Stage == None && s.Origin == FromZooKeeper
+}
+
+// IsHybrid reports whether brokers still run in ZooKeeper mode during dual-write.
+func (s *State) IsHybrid() bool {
+	return s.Stage == DualWrite && len(s.ZooKeeperBrokers()) > 0
+}
+
+// MetadataVersionName returns a name such as "3.9-IV0", or "unknown".
+func (s *State) MetadataVersionName() string {
+	if name := release.MetadataVersionName(s.MetadataVersion); name != "" {
+		return name
+	}
+	return "unknown"
+}
+
+// ConfigsInMode returns the configurations that are in any of the given modes.
+func (s *State) ConfigsInMode(modes ...Mode) []*Config {
+	return sliceutil.Filter(s.Input.Configs, func(c *Config) bool { return slices.Contains(modes, c.Mode) })
+}
+
+// ConfigsUsingZooKeeper returns the configurations of the brokers and controllers that
+// connect to ZooKeeper.
+func (s *State) ConfigsUsingZooKeeper() []*Config {
+	return s.ConfigsInMode(ZooKeeper, ZooKeeperMigrating, KRaftMigrating)
+}
+
+// ZooKeeperBrokerConfigs returns the configurations of the brokers in ZooKeeper mode, with
+// or without the migration enabled.
+func (s *State) ZooKeeperBrokerConfigs() []*Config {
+	return s.ConfigsInMode(ZooKeeper, ZooKeeperMigrating)
+}
+
+// ControllerConfigs returns the configurations with the controller role, in any mode.
+func (s *State) ControllerConfigs() []*Config {
+	return sliceutil.Filter(s.Input.Configs, func(c *Config) bool { return c.Controller })
+}
+
+// BrokerConfig returns the configuration of a broker, or nil if it was not given.
+func (s *State) BrokerConfig(id int32) *Config {
+	found, _ := sliceutil.Find(s.Input.Configs, func(c *Config) bool { return c.Broker && c.ID == id })
+	return found
+}
+
+// ControllerConfig returns the configuration of a controller, or nil if it was not given.
+func (s *State) ControllerConfig(id int32) *Config {
+	found, _ := sliceutil.Find(s.Input.Configs, func(c *Config) bool { return c.Controller && c.ID == id })
+	return found
+}
+
+// LogPlace returns the path of the metadata log, or the zero Place if no log was given.
+func (s *State) LogPlace() finding.Place {
+	if s.Log == nil {
+		return finding.Place{}
+	}
+	return finding.Place{File: s.Log.Path("")}
+}
+
+// ClusterPlace returns the best available place for a finding about the whole cluster.
+func (s *State) ClusterPlace() finding.Place {
+	brokers := s.ZooKeeperBrokerConfigs()
+	switch {
+	case s.Log != nil:
+		return s.LogPlace()
+	case len(brokers) > 0:
+		return brokers[0].PlaceOf(ConnectKey)
+	case len(s.Input.Configs) > 0:
+		return s.Input.Configs[0].PlaceOf(MigrationKey)
+	case len(s.Directories) > 0:
+		return finding.Place{File: s.Directories[0].Path}
+	default:
+		return finding.Place{}
+	}
+}
