@@ -60,8 +60,7 @@ func checkRemainingBrokers(p *check.Pass, s *zkmigration.State) {
 func checkStrandedBrokers(p *check.Pass, s *zkmigration.State) {
 	for _, id := range s.ZooKeeperBrokers() {
 		f := brokerLeftBehindRule.At(s.BrokerRegistrations[id].Place(),
-			"the broker no longer receives metadata, "+
-				"because the migration was finalized while it used ZooKeeper")
+			"the broker receives no metadata, because it used ZooKeeper when the migration was finalized")
 		f.Fix = finding.Advice("restart the broker in KRaft mode: " + describeConversion(s, s.BrokerConfig(id)))
 		reportForNode(p, id, f)
 	}

@@ -34,7 +34,7 @@ func checkMigrationEnabled(p *check.Pass, s *zkmigration.State) {
 		return
 	}
 
-	message := "the migration is not enabled on this controller, and cannot be enabled after its first start"
+	message := "the migration is not enabled, and cannot be enabled after the controller's first start"
 	if s.Stage == zkmigration.PreMigration {
 		message = "the migration is not enabled on this controller, so the metadata cannot be copied from ZooKeeper"
 	}

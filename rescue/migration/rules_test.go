@@ -354,7 +354,7 @@ func TestMessageVariants(t *testing.T) {
 			name:    "before the first start",
 			configs: []configSpec{{zkBroker}, {plainController}},
 			rule:    "controller-flag-missing",
-			want:    "cannot be enabled after its first start",
+			want:    "cannot be enabled after the controller's first start",
 		},
 		{
 			name:    "before the copy",
