@@ -39,11 +39,10 @@ func GroupByCause(findings []finding.Finding, analysis Causality) []finding.Find
 	return causes
 }
 
-// isLessPreciseCopy reports whether f is the same fault as other, without the line or the
-// excerpt. This happens if both the linter and a check report the fault.
+// isLessPreciseCopy reports whether a check has reported f, and the linter has reported the
+// same fault as other. Only the linter's findings have an excerpt.
 func isLessPreciseCopy(f, other finding.Finding) bool {
-	lacksLine := f.Line == 0 && other.Line > 0
-	lacksExcerpt := f.Line == other.Line && f.Excerpt == "" && other.Excerpt != ""
-	isLessPrecise := lacksLine || lacksExcerpt
-	return f.Rule == other.Rule && f.File == other.File && isLessPrecise
+	isLessPrecise := f.Excerpt == "" && other.Excerpt != "" && (f.Line == 0 || f.Line == other.Line)
+	mayBeSameKey := f.Key == "" || other.Key == "" || f.Key == other.Key
+	return f.Rule == other.Rule && f.File == other.File && isLessPrecise && mayBeSameKey
 }

@@ -1,8 +1,10 @@
 package check
 
 import (
+	"cmp"
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -37,6 +39,9 @@ type Pass struct {
 
 	// reportsOnly is true if ReportOnly was called for the current check and node.
 	reportsOnly bool
+
+	// current is the node for which a check is running. It is nil for a check of the cluster.
+	current *Node
 
 	// remote is the evidence for MayHaveRemoteData, which sets it.
 	remote *collect.RemoteStorage
@@ -116,6 +121,7 @@ func (p *Pass) Assume(assumption string) {
 
 // Report records a finding that does not affect whether a node starts.
 func (p *Pass) Report(f finding.Finding) {
+	f = p.withSubject(f)
 	if p.Assumption != "" {
 		f.Severity = min(f.Severity, finding.Warning)
 		f = f.WithEvidence("this finding assumes that " + p.Assumption)
@@ -123,6 +129,23 @@ func (p *Pass) Report(f finding.Finding) {
 	if !slices.ContainsFunc(p.Findings, f.Duplicates) {
 		p.Findings = append(p.Findings, f)
 	}
+}
+
+// withSubject returns f with the node that is being checked as its subject, if the file of f
+// belongs to that node. If the file is in a log directory, the subject includes that directory.
+func (p *Pass) withSubject(f finding.Finding) finding.Finding {
+	n := p.current
+	if n == nil || n.NodeID < 0 || !n.Facts.Owns(f.File) {
+		return f
+	}
+
+	f.NodeID = cmp.Or(f.NodeID, new(n.NodeID))
+	for _, dir := range n.Facts.Settings().Directories() {
+		if f.File == dir || strings.HasPrefix(f.File, strings.TrimSuffix(dir, "/")+"/") {
+			f.Directory = dir
+		}
+	}
+	return f
 }
 
 // ReportOrReplace is like report, but first removes an earlier finding that f duplicates.
@@ -167,6 +190,7 @@ func (p *Pass) NeverReady(n *Node, f finding.Finding) {
 // Hazard records a finding that predicts irreversible harm. If the check rests on an
 // assumption, the finding is only a warning.
 func (p *Pass) Hazard(h Hazard) {
+	h.Finding = p.withSubject(h.Finding)
 	p.Report(h.Finding)
 	if p.Assumption == "" && !p.reportsOnly {
 		p.Hazards = append(p.Hazards, h)

@@ -121,6 +121,8 @@ func (p *Pass) runProtected(s scope, run func()) {
 			p.recordSkip(s, collect.PanicReason(problem))
 		}
 	}()
+
+	p.current = s.node
 	run()
 }
 

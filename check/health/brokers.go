@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/impact"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -123,12 +124,19 @@ func indexByBroker(partitions []impact.Partition, metadata *image.Image) map[int
 	return index
 }
 
-// describeAndMarkListed returns the evidence for some affected partitions, and adds them to h.listed.
-func (h *brokerHealth) describeAndMarkListed(partitions []impact.Partition) []string {
+// withListedPartitions returns f with some affected partitions as its evidence and subject, and
+// adds them to h.listed.
+func (h *brokerHealth) withListedPartitions(f finding.Finding, partitions []impact.Partition) finding.Finding {
 	for _, partition := range partitions {
 		h.listed[idOf(partition)] = true
 	}
-	return describeEffects(partitions)
+	f.AddTopics(topicsOf(partitions)...)
+	return f.WithEvidence(describeEffects(partitions)...)
+}
+
+// topicsOf returns the topic of each partition.
+func topicsOf(partitions []impact.Partition) []string {
+	return sliceutil.Map(partitions, func(partition impact.Partition) string { return partition.Topic })
 }
 
 // isDown reports whether a broker is unregistered, fenced or unreachable.
@@ -266,7 +274,7 @@ func downBrokerFinding(id int32, place finding.Place, health *brokerHealth) find
 	if len(affected) > 0 && affected[0].Effect > impact.LastCopy {
 		f.Severity = finding.Error
 	}
-	return f.WithEvidence(health.describeAndMarkListed(affected)...)
+	return health.withListedPartitions(f, affected)
 }
 
 // effectDescriptions are sorted with the worst effect first.

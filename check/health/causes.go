@@ -85,54 +85,49 @@ func (a causeAnalysis) rank(f finding.Finding) int {
 	return unlistedRank
 }
 
-// ownerOf returns the node to which the file of a finding belongs, or nil.
+// ownerOf returns the node to which the file of a finding belongs, or nil. Nodes on different
+// machines can have the same paths, so the node in the finding's subject takes precedence.
 func (a causeAnalysis) ownerOf(f finding.Finding) *collect.Node {
+	var first *collect.Node
 	for _, n := range a.nodes {
-		if n.Owns(f.File) {
+		if !n.Owns(f.File) {
+			continue
+		}
+		if f.NodeID == nil || *f.NodeID == n.Settings().NodeID {
 			return n
 		}
+		first = cmp.Or(first, n)
 	}
-	return nil
+	return first
 }
 
 // Explains reports whether f repeats cause or follows from it.
 func (a causeAnalysis) Explains(cause, f finding.Finding) bool {
-	// Each finding of these rules is about a different value, ACL, change or set of
-	// partitions, even if the findings share their place.
-	isAboutOneItem := check.HasRule(f, blockingValue, rejectsClients, everyoneDenied, suspectChange,
-		partitionUnavailable)
-	if isAboutOneItem && cause.Rule == f.Rule {
-		return cause.MessageWithEvidence() == f.MessageWithEvidence()
+	if cause.Rule == f.Rule {
+		return a.repeats(cause, f)
 	}
 
-	if isSameFault(cause, f) || a.haveSameConsequence(cause, f) {
-		return true
-	}
-
-	// The problems of a quorum are grouped by the file or address through which they were found.
+	// The problems of a quorum are grouped by the file or address through which they were found,
+	// unless they concern different controllers.
 	if check.HasRule(cause, quorumRules...) && check.HasRule(f, quorumRules...) {
-		return cause.File == f.File
+		return cause.File == f.File && cause.MayBeSameNode(f.Subject)
 	}
 	return cause.Severity >= finding.Error && a.errorLeadsTo(cause, f)
 }
 
-// isSameFault reports whether two findings of one rule have the same text or the same line.
-func isSameFault(x, y finding.Finding) bool {
-	if x.Rule != y.Rule {
+// repeats reports whether two findings of one rule can be printed as one. A group shows only
+// the severity, the changes and the fix of its first finding, so these must be the same.
+func (a causeAnalysis) repeats(x, y finding.Finding) bool {
+	hidesNothing := x.Severity == y.Severity && x.Fix.Equal(y.Fix) && slices.Equal(x.Changes, y.Changes)
+	if !hidesNothing || !slices.Equal(x.Topics, y.Topics) {
 		return false
 	}
-	isOnSameLine := x.Place == y.Place && x.Line > 0
-	return isOnSameLine || x.MessageWithEvidence() == y.MessageWithEvidence()
-}
 
-// haveSameConsequence reports whether two findings about one file or node have the same Why.
-// It is false for findings of one rule with different fixes, because grouping would hide a fix.
-func (a causeAnalysis) haveSameConsequence(x, y finding.Finding) bool {
-	needsOwnFix := x.Rule == y.Rule && x.Fix.Text != y.Fix.Text
-	if x.Why != y.Why || needsOwnFix {
-		return false
-	}
-	return x.File == y.File || a.areOnSameNode(x, y)
+	// One mistake in a configuration is often copied to every node, and every node finds the
+	// same problems of the quorum.
+	isSameKey := x.Key != "" && x.Key == y.Key
+	isSameQuorum := check.HasRule(x, quorumRules...) && x.Cluster == y.Cluster
+	return x.File == y.File || a.areOnSameNode(x, y) || isSameKey || isSameQuorum
 }
 
 // areOnSameNode reports whether the files of two findings belong to one node.
@@ -181,7 +176,8 @@ func (a causeAnalysis) isUsualCause(cause, f finding.Finding) bool {
 
 	switch {
 	case check.HasRule(f, quorumRules...):
-		return failedNode != nil && failedNode.Settings().IsController()
+		isController := failedNode != nil && failedNode.Settings().IsController()
+		return isController && f.MayBeSameNode(finding.Subject{NodeID: &failedNode.Settings().NodeID})
 	case check.HasRule(f, replicasNotInSync):
 		isLoginRefused := check.HasRule(cause, start.BrokerLoginRefused) && inSameCluster
 		return onSameNode || isLoginRefused

@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
 func TestGroupByCause(t *testing.T) {
@@ -16,6 +17,14 @@ func TestGroupByCause(t *testing.T) {
 		f.Severity = severity
 		return f
 	}
+
+	with := func(f finding.Finding, change func(*finding.Finding)) finding.Finding {
+		change(&f)
+		return f
+	}
+	sameWhy := func(f *finding.Finding) { f.Why = "The node will fail to start." }
+	otherFix := func(f *finding.Finding) { f.Fix = finding.Advice("Do something else.") }
+	onNode := func(id int32) func(*finding.Finding) { return func(f *finding.Finding) { f.NodeID = &id } }
 
 	tests := []struct {
 		name     string
@@ -48,6 +57,43 @@ func TestGroupByCause(t *testing.T) {
 				newFinding(leaderUnreachable, finding.Error, "c"),
 			},
 			want: []string{"partition-leader-unreachable in c", "  replicas-not-in-sync in a", "node-log in b"},
+		},
+		{
+			name: "independent faults with the same consequence",
+			findings: []finding.Finding{
+				with(newFinding(start.FileOwner, finding.Error, "a"), sameWhy),
+				with(newFinding(start.Certificate, finding.Error, "a"), sameWhy),
+			},
+			want: []string{start.FileOwner.Slug + " in a", start.Certificate.Slug + " in a"},
+		},
+		{
+			name: "a repetition is grouped only if it has the same fix",
+			findings: []finding.Finding{
+				newFinding(controllersUnavailable, finding.Error, "a"),
+				with(newFinding(controllersUnavailable, finding.Error, "a"), otherFix),
+				newFinding(controllersUnavailable, finding.Error, "b"),
+			},
+			want: []string{"controllers in a", "  controllers in b", "controllers in a"},
+		},
+		{
+			name: "the problems of different controllers",
+			findings: []finding.Finding{
+				with(newFinding(quorum.Rules[1], finding.Warning, "a"), onNode(1)),
+				with(newFinding(quorum.Rules[2], finding.Warning, "a"), onNode(2)),
+			},
+			want: []string{quorum.Rules[1].Slug + " in a", quorum.Rules[2].Slug + " in a"},
+		},
+		{
+			name: "the linter's finding replaces only a finding about the same key",
+			findings: []finding.Finding{
+				with(newFinding(start.Certificate, finding.Error, "a"), func(f *finding.Finding) {
+					f.Place = finding.Place{File: "a", Line: 1, Excerpt: "x=1"}
+					f.Key = "x"
+				}),
+				with(newFinding(start.Certificate, finding.Error, "a"), func(f *finding.Finding) { f.Key = "x" }),
+				with(newFinding(start.Certificate, finding.Error, "a"), func(f *finding.Finding) { f.Key = "y" }),
+			},
+			want: []string{start.Certificate.Slug + " in a", "  " + start.Certificate.Slug + " in a"},
 		},
 		{
 			name: "a warning explains nothing",

@@ -51,14 +51,15 @@ func reportLaggingReplicas(p *check.Pass, health *brokerHealth) {
 // partitions reject requests until the broker has caught up, the finding is an error, and
 // those partitions are marked as listed.
 func laggingBrokerFinding(
-	id int32, place finding.Place, partitions *text.Sample, health *brokerHealth,
+	id int32, place finding.Place, lag *brokerLag, health *brokerHealth,
 ) finding.Finding {
 	f := replicasNotInSync.At(place,
-		"broker %d is running but is not in the ISR of %s", id, text.Count(partitions.Len(), "partition"))
-	f = f.WithEvidence("partitions: " + partitions.String())
+		"broker %d is running but is not in the ISR of %s", id, text.Count(lag.partitions.Len(), "partition"))
+	f = f.WithEvidence("partitions: " + lag.partitions.String())
 	f.Fix = finding.Fixf("If broker %d has just started, wait. Otherwise, check its server log for disk and "+
 		"authentication errors.", id)
 	f.NodeID = &id
+	f.AddTopics(lag.topics...)
 
 	blocked := sliceutil.Filter(health.affectedBy(id), func(partition impact.Partition) bool {
 		blocksWrites := partition.Effect == impact.RefusesWrites && !slices.Contains(partition.InSync, id)
@@ -66,7 +67,7 @@ func laggingBrokerFinding(
 		return blocksWrites || blocksElection
 	})
 	if len(blocked) > 0 {
-		f = f.WithEvidence(health.describeAndMarkListed(blocked)...)
+		f = health.withListedPartitions(f, blocked)
 		f.Severity = finding.Error
 		f.Why = brokerDown.Why
 	}
@@ -79,9 +80,15 @@ func isLagging(partition *image.Partition, broker int32) bool {
 	return !slices.Contains(partition.ISR, broker) && !slices.Contains(partition.Adding, broker)
 }
 
+// brokerLag describes the partitions whose ISR lacks a broker.
+type brokerLag struct {
+	partitions text.Sample
+	topics     []string
+}
+
 // findLaggingReplicas returns, for each running broker, the partitions whose ISR lacks it.
-func findLaggingReplicas(metadata *image.Image, isDown func(broker int32) bool) map[int32]*text.Sample {
-	lagging := map[int32]*text.Sample{}
+func findLaggingReplicas(metadata *image.Image, isDown func(broker int32) bool) map[int32]*brokerLag {
+	lagging := map[int32]*brokerLag{}
 	for topic, partition := range metadata.Topics.Unsettled() {
 		for _, id := range partition.Replicas {
 			if !isLagging(&partition, id) || isDown(id) {
@@ -93,9 +100,13 @@ func findLaggingReplicas(metadata *image.Image, isDown func(broker int32) bool) 
 			}
 
 			if lagging[id] == nil {
-				lagging[id] = &text.Sample{}
+				lagging[id] = &brokerLag{}
 			}
-			lagging[id].Add(func() string { return check.PartitionName(topic, &partition) })
+			lag := lagging[id]
+			lag.partitions.Add(func() string { return check.PartitionName(topic, &partition) })
+			if len(lag.topics) == 0 || lag.topics[len(lag.topics)-1] != topic.Name {
+				lag.topics = append(lag.topics, topic.Name)
+			}
 		}
 	}
 	return lagging

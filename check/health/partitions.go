@@ -92,8 +92,7 @@ func reportUnregisteredBrokers(p *check.Pass, health *brokerHealth) {
 			f = f.WithEvidence(fmt.Sprintf("broker %d is assigned replicas of %s (%s)",
 				id, text.Count(len(names), "partition"), text.JoinFirstTen(names)))
 		}
-		effects := health.describeAndMarkListed(health.affectedBy(id))
-		p.Report(f.WithEvidence(effects...))
+		p.Report(health.withListedPartitions(f, health.affectedBy(id)))
 	}
 }
 
@@ -136,6 +135,7 @@ func reportUnavailablePartitions(p *check.Pass, health *brokerHealth) {
 		f := partitionUnavailable.At(health.source, "too few in-sync replicas for %s",
 			text.Count(len(belowMinISR), "partition"))
 		f.Why = "Writes with acks=all fail with NOT_ENOUGH_REPLICAS."
+		f.AddTopics(topicsOf(belowMinISR)...)
 		p.Report(f.WithEvidence(listPartitions(belowMinISR)))
 	}
 }
@@ -148,6 +148,7 @@ func offlinePartitionsFinding(health *brokerHealth, offline []impact.Partition) 
 
 	f := partitionUnavailable.At(health.source, "no leader for %s", text.Count(len(offline), "partition"))
 	f.Why = "Clients cannot read from or write to a partition without a leader."
+	f.AddTopics(topicsOf(offline)...)
 	f = f.WithEvidence(listPartitions(offline))
 	if len(withCandidates) > 0 {
 		f = f.WithEvidence(fmt.Sprintf("the last in-sync replicas of %s were on %s",

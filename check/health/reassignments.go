@@ -44,9 +44,10 @@ const (
 // incomingMove sums up the replicas that reassignments are copying to one broker.
 type incomingMove struct {
 	partitions      []string
-	remaining       int64 // bytes
-	hasGrown        bool  // a new replica changed its size between the two queries
-	lacksLeaderSize bool  // the size of a leader's replica is unknown
+	topics          []string // the topic of each partition
+	remaining       int64    // bytes
+	hasGrown        bool     // a new replica changed its size between the two queries
+	lacksLeaderSize bool     // the size of a leader's replica is unknown
 
 	// throttles are the quotas below suggestedRate that apply to the moving replicas.
 	throttles []throttle
@@ -152,6 +153,7 @@ func findIncomingMoves(metadata *image.Image, before, after sizesByBroker) map[i
 			move.hasGrown = move.hasGrown || after[id][name] != before[id][name]
 			move.remaining += max(0, leaderSize-after[id][name])
 			move.partitions = append(move.partitions, name.String())
+			move.topics = append(move.topics, topic.Name)
 			move.addThrottle(metadata, "leader", partition.Leader, name)
 			move.addThrottle(metadata, "follower", id, name)
 		}
@@ -228,6 +230,7 @@ func stalledMoveFinding(place finding.Place, broker int32, move *incomingMove) f
 	f := stalledReassignment.At(place, "the reassignment to broker %d is possibly stalled", broker)
 	f.Fix = finding.Fixf("Run 'kraftctl doctor' again. If the amount left to copy is unchanged, check the server log "+
 		"of broker %d for ReplicaFetcher errors.", broker)
+	f.AddTopics(move.topics...)
 	return f.WithEvidence(move.describeRemaining(), "the new replicas did not grow between two size measurements")
 }
 
@@ -241,6 +244,7 @@ func throttledMoveFinding(
 		formatBytes(suggestedRate), raiseThrottlesCommand(move.throttles, metadata))
 
 	throttles := slices.Sorted(slices.Values(text.Strings(move.throttles)))
+	f.AddTopics(move.topics...)
 	return f.WithEvidence(move.describeRemaining(), "throttles: "+text.JoinFirstTen(throttles))
 }
 

@@ -106,7 +106,9 @@ func unreportedSuspectOf(p *check.Pass, f finding.Finding) *suspect {
 // mergeCause adds cause to causes. If the same change is already listed for another broker,
 // the existing finding gets the higher of the two severities instead.
 func mergeCause(causes []finding.Finding, cause finding.Finding) []finding.Finding {
-	index := slices.IndexFunc(causes, func(other finding.Finding) bool { return other.Message == cause.Message })
+	index := slices.IndexFunc(causes, func(other finding.Finding) bool {
+		return slices.Equal(other.Changes, cause.Changes)
+	})
 	if index < 0 {
 		return append(causes, cause)
 	}
@@ -174,7 +176,7 @@ func canCause(change recentChange, f finding.Finding) bool {
 	case timeline.VoterAdded, timeline.VoterRemoved:
 		return check.HasRule(f, quorumRules...) || check.HasRule(f, notReady)
 	case timeline.ReassignmentBegun, timeline.ReassignmentEnded, timeline.ReassignmentCancelled:
-		return isReplicationFault(f) && concernsTopic(change, f)
+		return isReplicationFault(f) && change.appliesToTopicOf(f)
 	default:
 		return canSettingCause(change, f)
 	}
@@ -186,9 +188,9 @@ func canSettingCause(change recentChange, f finding.Finding) bool {
 	switch key := change.Edit.Key; {
 	case key == impact.MinISR:
 		return check.HasRule(f, partitionUnavailable, replicasNotInSync, brokerDown, nodeLog) &&
-			concernsTopic(change, f)
+			change.appliesToTopicOf(f)
 	case strings.Contains(key, "replication.throttled"):
-		return isReplicationFault(f) && concernsTopic(change, f) && change.Edit.After != nil
+		return isReplicationFault(f) && change.appliesToTopicOf(f) && change.Edit.After != nil
 	case check.HasRule(f, start.Certificate):
 		return strings.Contains(key, "ssl.")
 	case check.HasRule(f, nodeStopped, podFailed, podNotReady):
@@ -199,22 +201,11 @@ func canSettingCause(change recentChange, f finding.Finding) bool {
 	}
 }
 
-// concernsTopic reports whether a finding names a partition of a topic that a change
-// applies to. A change that names no topic applies to all of them.
-func concernsTopic(change recentChange, f finding.Finding) bool {
-	if len(change.Topics) == 0 {
-		return true
-	}
-
-	// The names of partitions have the form TOPIC-INDEX.
-	isSeparator := func(r rune) bool { return strings.ContainsRune(" ,;:()", r) }
-	for word := range strings.FieldsFuncSeq(f.MessageWithEvidence(), isSeparator) {
-		dash := strings.LastIndexByte(word, '-')
-		if dash > 0 && slices.Contains(change.Topics, word[:dash]) {
-			return true
-		}
-	}
-	return false
+// appliesToTopicOf reports whether a change applies to one of the topics of a finding. A change
+// that names no topic applies to all of them.
+func (c *recentChange) appliesToTopicOf(f finding.Finding) bool {
+	isAffected := func(topic string) bool { return slices.Contains(f.Topics, topic) }
+	return len(c.Topics) == 0 || slices.ContainsFunc(c.Topics, isAffected)
 }
 
 // isReportedAsCause reports whether an earlier finding already blames a change.

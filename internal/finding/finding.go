@@ -85,9 +85,19 @@ func (p Place) String() string {
 // Subject identifies the part of a cluster that a finding is about. Code that relates findings
 // to each other, or to changes, compares their subjects and rules, and never their text.
 type Subject struct {
-	NodeID    *int32   `json:"nodeId,omitempty"`    // the affected node, if several were checked
+	NodeID    *int32   `json:"nodeId,omitempty"`    // the affected node, if there is only one
 	Directory string   `json:"directory,omitempty"` // the affected log directory
-	Topics    []string `json:"topics,omitempty"`    // all affected topics, sorted
+	Topics    []string `json:"topics,omitempty"`    // the affected topics, if known; sorted
+}
+
+// AddTopics adds to the affected topics. names may be in any order, and may repeat a topic.
+func (s *Subject) AddTopics(names ...string) {
+	s.Topics = slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.Topics, names))))
+}
+
+// MayBeSameNode reports whether two subjects have the same node, or one of them has none.
+func (s Subject) MayBeSameNode(other Subject) bool {
+	return s.NodeID == nil || other.NodeID == nil || *s.NodeID == *other.NodeID
 }
 
 // Related is another place that supports a finding, such as the conflicting line in the

@@ -44,6 +44,9 @@ func (f Fix) String() string { return f.Text }
 // IsEmpty reports whether there is no advice.
 func (f Fix) IsEmpty() bool { return f.Text == "" }
 
+// Equal reports whether two fixes give the same advice.
+func (f Fix) Equal(other Fix) bool { return f.Text == other.Text }
+
 // Or returns f, or fallback if f has no advice.
 func (f Fix) Or(fallback Fix) Fix {
 	if f.IsEmpty() {
