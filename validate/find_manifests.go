@@ -190,12 +190,10 @@ func sourcePaths(result manifest.Result) []string {
 // addSkipped adds the nodes and settings of a manifest that could not be checked, and the
 // notes of the manifest reader.
 func (f *Found) addSkipped(result manifest.Result) {
-	for _, skipped := range result.LeftOut {
+	for _, node := range result.LeftOut {
+		skipped := node.Skipped
 		skipped.Kind = filekind.Node.Noun
-
-		// A reason may carry its own advice after a semicolon.
-		hasNextStep := skipped.Fix != "" || strings.Contains(skipped.Because, "; ")
-		if !hasNextStep {
+		if !node.HasAdvice {
 			skipped.Fix = filekind.Node.Fix
 		}
 		f.NotChecked = append(f.NotChecked, skipped)

@@ -128,15 +128,15 @@ func (c *container) identifyImage() {
 // in a way that could not be followed.
 func (c *container) reportUnclearServerStart(r *Result, cmd *command) {
 	if len(cmd.starts) > 1 {
-		r.leaveOut(c.Name, "the arguments of kafka-server-start depend on a condition in the container; %s",
-			checkGeneratedFile)
+		r.leaveOutBecause(c.Name,
+			needsGeneratedFile("the arguments of kafka-server-start depend on a condition in the container"))
 		return
 	}
 	if cmd.err == nil {
 		return
 	}
 	if slices.ContainsFunc(c.words(), mentionsServerStart) || cmd.mentions(mentionsServerStart) {
-		r.leaveOut(c.Name, "%s; %s", cmd.err, checkGeneratedFile)
+		r.leaveOutBecause(c.Name, needsGeneratedFile("%s", cmd.err))
 	}
 }
 
@@ -148,9 +148,9 @@ func (c *container) reportUnknownStartScript(r *Result, cmd *command) {
 	}
 	if c.isRunning {
 		script := strings.TrimSpace("start script " + cmd.unknownStartScript()) // the name may be empty
-		r.leaveOut(c.Name, "kraftctl cannot read the container's %s; %s", script, checkGeneratedFile)
+		r.leaveOutBecause(c.Name, needsGeneratedFile("kraftctl cannot read the container's %s", script))
 	} else if script := cmd.unknownStartScript(); script != "" {
-		r.leaveOut(c.Name, "the start script %s is not in the given files; %s", script, checkGeneratedFile)
+		r.leaveOutBecause(c.Name, needsGeneratedFile("the start script %s is not in the given files", script))
 	}
 }
 

@@ -6,7 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // readFile reads a single file that has no access to other files or to the environment.
@@ -56,7 +58,8 @@ func lookupIn(env map[string]string) lookupFunc {
 // notes returns the result's notes and the reasons for everything that was not checked.
 func (r Result) notes() string {
 	notes := strings.Join(r.Notes, "\n")
-	for _, skipped := range slices.Concat(r.LeftOut, r.Unknown) {
+	leftOut := sliceutil.Map(r.LeftOut, func(node LeftOut) finding.Skipped { return node.Skipped })
+	for _, skipped := range slices.Concat(leftOut, r.Unknown) {
 		notes += skipped.What + ": " + skipped.Because + "\n"
 	}
 	return notes

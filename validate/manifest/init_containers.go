@@ -103,7 +103,7 @@ func (w *workspace) tryAddPrepared(r *Result, c container, cmd *command) bool {
 	// so it is checked only afterwards.
 	unknownProps, err := w.writeServerConfig(&c, cmd, content, overrides)
 	if err != nil {
-		r.leaveOut(c.Name, "%s; %s", err, checkGeneratedFile)
+		r.leaveOutBecause(c.Name, needsGeneratedFile("%s", err))
 		return true
 	}
 	if !hasNodeID(c.Text) {

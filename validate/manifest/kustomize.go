@@ -172,12 +172,13 @@ func (r *Result) leaveOutPatch() {
 	if !IsAboutKafka(r.Data) {
 		return
 	}
-	r.LeftOut = append(r.LeftOut, finding.Skipped{
+	skipped := finding.Skipped{
 		File:    r.File,
 		What:    "the Kustomize patch",
 		Because: "a patch is not a complete resource",
 		Fix:     "To check the patched resources, run 'kraftctl validate --render' on the overlay's directory.",
-	})
+	}
+	r.LeftOut = append(r.LeftOut, LeftOut{Skipped: skipped, HasAdvice: true})
 }
 
 // markPatchedNodes adds an assumption to each node that all of its overlays modify.

@@ -43,7 +43,7 @@ type Result struct {
 	Nodes []Node
 
 	// LeftOut lists the nodes that could not be checked.
-	LeftOut []finding.Skipped
+	LeftOut []LeftOut
 	// Unknown lists the settings of Nodes whose values are not in the files.
 	Unknown []finding.Skipped
 	// Scattered is true if parts of the cluster are in other files, so more parts may exist.
@@ -74,8 +74,38 @@ type Result struct {
 
 // leaveOut records that the named node cannot be checked, with a formatted reason.
 func (r *Result) leaveOut(name, format string, args ...any) {
-	reason := release.HideSecrets(fmt.Sprintf(format, args...)) // it may quote a command
-	r.LeftOut = append(r.LeftOut, finding.Skipped{File: r.File, What: name, Because: reason})
+	r.leaveOutBecause(name, obstacle{reason: fmt.Sprintf(format, args...)})
+}
+
+// leaveOutBecause is like leaveOut for a reason that may come with advice.
+func (r *Result) leaveOutBecause(name string, why obstacle) {
+	because := why.reason
+	if why.advice != "" {
+		because += "; " + why.advice
+	}
+	because = release.HideSecrets(because) // it may quote a command
+
+	skipped := finding.Skipped{File: r.File, What: name, Because: because}
+	r.LeftOut = append(r.LeftOut, LeftOut{Skipped: skipped, HasAdvice: why.advice != ""})
+}
+
+// LeftOut is a node that could not be checked.
+type LeftOut struct {
+	finding.Skipped
+
+	// HasAdvice is true if the reason or the fix already tells the user what to do.
+	HasAdvice bool
+}
+
+// obstacle is why a node cannot be checked. The zero obstacle means that there is none.
+type obstacle struct {
+	reason string
+	advice string // a lowercase clause; may be empty
+}
+
+// needsGeneratedFile returns an obstacle that the user can avoid by passing the generated file.
+func needsGeneratedFile(format string, args ...any) obstacle {
+	return obstacle{reason: fmt.Sprintf(format, args...), advice: checkGeneratedFile}
 }
 
 // addNote adds a formatted note unless the result already has it.

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/manifest/shell"
 )
 
@@ -92,7 +91,7 @@ func (w *workspace) tryAddServer(r *Result, c container, cmd *command) bool {
 	unknownProps, err := w.configureFromCall(&c, cmd, call)
 	if err != nil {
 		effects := slices.Concat(cmd.initEffects, call.start.Effects)
-		r.leaveOut(c.Name, "%s", c.whyServerUnchecked(err, effects))
+		r.leaveOutBecause(c.Name, c.whyServerUnchecked(err, effects))
 		return true
 	}
 	w.recordConfigSources(r, &c, cmd, unknownProps)
@@ -109,8 +108,7 @@ func (w *workspace) configureFromCall(c *container, cmd *command, call serverCal
 		return nil, fmt.Errorf("kafka-server-start reads the file %s, whose content is unknown",
 			showPath(call.args.file))
 	case c.isTooOld:
-		return nil, fmt.Errorf("%s is older than Kafka %s, the first version with production-ready KRaft; %s",
-			c.Image, release.Oldest(), tooOldToCheck)
+		return nil, errors.New(c.describeOldImage())
 	case call.argsErr != nil:
 		return nil, call.argsErr
 	}
@@ -153,17 +151,17 @@ func (cmd *command) configuresKRaft(content string, overrides []string) bool {
 	return !shell.IsKnown(content) && cmd.mentions(mentionsRoles)
 }
 
-// whyServerUnchecked returns the message for a node that cannot be checked because of err.
+// whyServerUnchecked returns the obstacle for a node that cannot be checked because of err.
 // The effects are the commands that run before kafka-server-start.
-func (c *container) whyServerUnchecked(err error, effects [][]string) string {
+func (c *container) whyServerUnchecked(err error, effects [][]string) obstacle {
 	reason := err.Error()
 	if c.isTooOld {
-		return reason // the generated file could not be checked either
+		return obstacle{reason: reason, advice: tooOldToCheck} // the generated file could not be checked either
 	}
 	if program := lastUnknownProgram(effects); program != nil {
 		reason += " (the start command first runs " + programOf(program) + ", which may write the configuration)"
 	}
-	return reason + "; " + checkGeneratedFile
+	return needsGeneratedFile("%s", reason)
 }
 
 // runsUnknownProgram reports whether anything other than a file write precedes the start.

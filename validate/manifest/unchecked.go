@@ -39,7 +39,7 @@ func (w *workspace) addContainer(r *Result, c container) {
 		if hostConfig != "" {
 			r.addMounted(c.Name, hostConfig)
 		} else {
-			r.leaveOut(c.Name, "%s", c.whyUnchecked())
+			r.leaveOutBecause(c.Name, c.whyUnchecked())
 		}
 	}
 }
@@ -130,8 +130,10 @@ func (c *container) hasServerImage() bool {
 func (res resource) reportMisplacedContainer(title string, spec *node) {
 	c := container{Node: Node{Image: spec.text("image")}, spec: spec}
 	if len(spec.list("containers")) == 0 && c.hasServerImage() {
-		res.result.leaveOut(title, "the pod specification has an image but no containers; "+
-			"move the container's fields into a list under containers")
+		res.result.leaveOutBecause(title, obstacle{
+			reason: "the pod specification has an image but no containers",
+			advice: "move the container's fields into a list under containers",
+		})
 	}
 }
 
@@ -184,17 +186,17 @@ func (c *container) mountsNodeConfigMap() bool {
 }
 
 // whyUnchecked explains why a container that looks like a node yielded none.
-func (c *container) whyUnchecked() string {
+func (c *container) whyUnchecked() obstacle {
 	imageFamily, _ := familyOf(parseImage(c.Image), c.env)
 	switch {
 	case c.whyEnvIncomplete != "":
-		return c.whyEnvIncomplete
+		return obstacle{reason: c.whyEnvIncomplete}
 	case len(c.words()) > 0:
-		return "kraftctl cannot tell how the container's custom command configures Kafka; " + checkGeneratedFile
+		return needsGeneratedFile("kraftctl cannot tell how the container's custom command configures Kafka")
 	case imageFamily == nil && c.Image == "":
-		return "the configuration depends on the container's image, which the file does not specify"
+		return obstacle{reason: "the configuration depends on the container's image, which the file does not specify"}
 	case imageFamily == nil:
-		return "kraftctl does not know how image " + c.Image + " configures Kafka"
+		return obstacle{reason: "kraftctl does not know how image " + c.Image + " configures Kafka"}
 	}
-	return "the configuration is in the image or in a volume"
+	return obstacle{reason: "the configuration is in the image or in a volume"}
 }

@@ -21,8 +21,8 @@ func (w *workspace) addFromVariables(r *Result, c *container, cmd *command) {
 
 	props := c.deriveProperties(commandChange)
 	if len(props) == 0 {
-		if reason := c.whyNoProperties(commandChange); reason != "" {
-			r.leaveOut(c.Name, "%s", reason)
+		if why := c.whyNoProperties(commandChange); why.reason != "" {
+			r.leaveOutBecause(c.Name, why)
 		}
 		return
 	}
@@ -39,8 +39,8 @@ func (w *workspace) addFromVariables(r *Result, c *container, cmd *command) {
 		return
 	}
 
-	if reason := c.whyConfigUnknown(props, commandChange); reason != "" {
-		r.leaveOut(c.Name, "%s", reason)
+	if why := c.whyConfigUnknown(props, commandChange); why.reason != "" {
+		r.leaveOutBecause(c.Name, why)
 		return
 	}
 	w.addWithProperties(r, c, props)
@@ -68,49 +68,57 @@ func (c *container) deriveProperties(commandChange string) settings {
 	return shippedProperties(c.family.defaultFile, c.imagePlace)
 }
 
-// whyNoProperties returns why a container without properties cannot be checked, or "" if
+// whyNoProperties returns why a container without properties cannot be checked, or nothing if
 // there is nothing to report. Such a container normally has its own server.properties,
 // which is checked as a separate file.
-func (c *container) whyNoProperties(commandChange string) string {
+func (c *container) whyNoProperties(commandChange string) obstacle {
 	switch {
 	case !c.hasKnownImage:
-		return ""
+		return obstacle{}
 	case c.whyEnvIncomplete != "":
-		return c.whyEnvIncomplete
+		return obstacle{reason: c.whyEnvIncomplete}
 	case commandChange != "" && c.configMount() == nil:
 		return c.whyConfigUnknown(nil, commandChange)
 	}
-	return ""
+	return obstacle{}
 }
 
 // tooOldToCheck replaces the usual advice to pass the node's configuration file.
 const tooOldToCheck = "kraftctl does not support older versions"
 
+// describeOldImage returns the reason why an image with a KRaft configuration is too old.
+func (c *container) describeOldImage() string {
+	return fmt.Sprintf("%s is older than Kafka %s, the first version with production-ready KRaft",
+		c.Image, release.Oldest())
+}
+
 // whyConfigUnknown returns why props may differ from the configuration that the node runs
-// with, or "" if they are reliable.
-func (c *container) whyConfigUnknown(props settings, commandChange string) string {
+// with, or nothing if they are reliable.
+func (c *container) whyConfigUnknown(props settings, commandChange string) obstacle {
 	configMount := c.configMount()
 	roles := props.get("process.roles")
-	unsetKey, hasUnsetKey := sliceutil.Find(c.family.generatedKeys, func(key string) bool { return !props.has(key) })
+	unsetKey,
+		hasUnsetKey := sliceutil.Find(c.family.generatedKeys,
+		func(key string) bool { return !props.has(key) })
 
 	switch {
 	case c.isTooOld && props.has("process.roles"):
-		return fmt.Sprintf("%s is older than Kafka %s, the first version with production-ready KRaft; %s",
-			c.Image, release.Oldest(), tooOldToCheck)
+		return obstacle{reason: c.describeOldImage(), advice: tooOldToCheck}
 	case c.isTooOld:
-		return fmt.Sprintf("%s is older than Kafka %s and uses ZooKeeper; %s", c.Image, release.Oldest(), tooOldToCheck)
+		reason := fmt.Sprintf("%s is older than Kafka %s and uses ZooKeeper", c.Image, release.Oldest())
+		return obstacle{reason: reason, advice: tooOldToCheck}
 	case commandChange != "":
-		return "the container's command modifies the configuration (" + commandChange + "); " + checkGeneratedFile
+		return needsGeneratedFile("the container's command modifies the configuration (%s)", commandChange)
 	case c.whyEnvIncomplete != "":
-		return c.whyEnvIncomplete
+		return obstacle{reason: c.whyEnvIncomplete}
 	case configMount != nil:
-		return "a server.properties may be mounted at " + configMount.target
+		return obstacle{reason: "a server.properties may be mounted at " + configMount.target}
 	case hasUnsetKey && c.effectiveRelease() < release.V3_5:
-		return "images older than Kafka 3.5 generate " + unsetKey
+		return obstacle{reason: "images older than Kafka 3.5 generate " + unsetKey}
 	case roles.whyUnknown != "":
-		return "process.roles is unknown because " + roles.whyUnknown
+		return obstacle{reason: "process.roles is unknown because " + roles.whyUnknown}
 	}
-	return ""
+	return obstacle{}
 }
 
 // addWithProperties checks a container whose variables translate to props, and adds its node.
