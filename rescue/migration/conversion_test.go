@@ -78,7 +78,7 @@ func TestConversionAdvice(t *testing.T) {
 // conversionFix returns the fix for the first broker that still runs in ZooKeeper mode.
 func conversionFix(t *testing.T, report *migration.Report) string {
 	t.Helper()
-	return requireFinding(t, report.Blockers, "broker-on-zookeeper").Fix.Text
+	return requireFinding(t, report.Blockers(), "broker-on-zookeeper").Fix.Text
 }
 
 // Without a configuration, ACLs in the log show that the broker needs an authorizer.
@@ -99,7 +99,7 @@ func TestConversionAdviceForConvertedConfig(t *testing.T) {
 	t.Run("valid configuration", func(t *testing.T) {
 		report := examineLog(t, atStage(t, zkmigration.DualWrite), configSpec{kraftBroker})
 		assertEqual(t, "fix", conversionFix(t, report), restartOnly)
-		assertEqual(t, "len(Blockers)", len(report.Blockers), 1)
+		assertEqual(t, "len(Blockers)", len(report.Blockers()), 1)
 	})
 
 	// A broker that would fail to start must not be restarted.
@@ -184,7 +184,7 @@ func TestMissingMigrationSettingsWithoutControllerConfig(t *testing.T) {
 // preparationFix returns the fix for the first broker that lacks the migration settings.
 func preparationFix(t *testing.T, report *migration.Report) string {
 	t.Helper()
-	return requireFinding(t, report.Blockers, "broker-not-prepared").Fix.Text
+	return requireFinding(t, report.Blockers(), "broker-not-prepared").Fix.Text
 }
 
 // A restart is advised only if the broker can register with its current configuration.
@@ -206,7 +206,7 @@ func TestAdviceForUnregisteredBroker(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			report := examineLog(t, atStage(t, zkmigration.PreMigration), configSpec{migratingBroker, test.addedLine})
-			assertPrefix(t, requireFinding(t, report.Blockers, "broker-not-registered").Fix.Text, test.wantPrefix)
+			assertPrefix(t, requireFinding(t, report.Blockers(), "broker-not-registered").Fix.Text, test.wantPrefix)
 		})
 	}
 }
@@ -240,7 +240,7 @@ func TestAdviceForUnreadyController(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			l := newLog(t).metadataVersion(level39).state(statePreMigration).unreadyController(controllerID)
 			report := examineLog(t, l, test.configs...)
-			assertEqual(t, "fix", requireFinding(t, report.Blockers, "controller-not-ready").Fix.Text, test.want)
+			assertEqual(t, "fix", requireFinding(t, report.Blockers(), "controller-not-ready").Fix.Text, test.want)
 		})
 	}
 }
@@ -254,5 +254,5 @@ func TestDefaultProtocolVersionDependsOnRelease(t *testing.T) {
 		Configs: readConfigsFor(t, migrationCorpus(t), release.V3_8, withoutProtocol),
 		Release: release.V3_8,
 	})
-	requireFinding(t, report.Blockers, "ibp-differs")
+	requireFinding(t, report.Blockers(), "ibp-differs")
 }

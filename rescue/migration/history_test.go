@@ -62,7 +62,7 @@ func TestVotersMustRegisterWithMigrationEnabled(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			l := newLog(t).metadataVersion(level39).state(statePreMigration)
 			test.log(l)
-			assertRules(t, examineLog(t, l).Blockers, test.wantBlockers...)
+			assertRules(t, examineLog(t, l).Blockers(), test.wantBlockers...)
 		})
 	}
 }
@@ -72,12 +72,12 @@ func TestLowMetadataVersionBlocksMigration(t *testing.T) {
 	t.Run("without a migration state", func(t *testing.T) {
 		report := examineLog(t, newLog(t).metadataVersion(level33), configSpec{zkBroker})
 		assertEqual(t, "Origin", report.Origin, zkmigration.FromKRaft)
-		assertRules(t, report.Blockers, "born-in-kraft")
+		assertRules(t, report.Blockers(), "born-in-kraft")
 	})
 
 	t.Run("in pre-migration", func(t *testing.T) {
 		l := newLog(t).metadataVersion(level33).state(statePreMigration).readyController(controllerID)
-		assertRules(t, examineLog(t, l).Blockers, "metadata-version-too-low")
+		assertRules(t, examineLog(t, l).Blockers(), "metadata-version-too-low")
 	})
 }
 
@@ -145,7 +145,7 @@ func TestLogWithDeletedStart(t *testing.T) {
 			assertEqual(t, "Stage", report.Stage, zkmigration.DualWrite)
 			assertEqual(t, "Hybrid", report.Hybrid, false)
 			assertEqual(t, "len(Stages)", len(report.Stages), 2)
-			assertRules(t, report.Blockers)
+			assertRules(t, report.Blockers())
 			assertContains(t, textOf(t, report),
 				"pre-migration  at or before  offset 99 ",
 				"dual-write     since         offset 103 ",
@@ -202,7 +202,7 @@ func TestDamageInRealLog(t *testing.T) {
 		t.Helper()
 		modified := maps.Clone(fsys)
 		modified[segment] = &fstest.MapFile{Data: data}
-		return examine(t, zkmigration.Input{Logs: openLogs(t, modified, stage3)}).Blockers
+		return examine(t, zkmigration.Input{Logs: openLogs(t, modified, stage3)}).Blockers()
 	}
 
 	t.Run("flipped bit", func(t *testing.T) {

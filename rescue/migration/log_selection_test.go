@@ -64,7 +64,7 @@ func TestObserverAheadOfVoters(t *testing.T) {
 	report := examine(t, zkmigration.Input{Logs: slices.Concat(late, voter, same, observer, furthest)})
 	assertEqual(t, "Log.Name", report.Log.Name, "furthest")
 	assertEqual(t, "Hybrid", report.Hybrid, false)
-	assertRules(t, report.Blockers)
+	assertRules(t, report.Blockers())
 	assertRelations(t, report, map[string]string{
 		"late":     "behind",
 		"voter":    "behind",
@@ -82,7 +82,7 @@ func TestIntactCopyIsPreferredToDamagedCopy(t *testing.T) {
 	bad.corruptAt(position)
 
 	report := examine(t, zkmigration.Input{Logs: slices.Concat(bad.openAt("bad"), good.openAt("good"))})
-	blocker := requireFinding(t, report.Blockers, "copies-disagree")
+	blocker := requireFinding(t, report.Blockers(), "copies-disagree")
 	assertEqual(t, "Log.Name", report.Log.Name, "good")
 	assertEqual(t, "blocker.File", blocker.File, "bad")
 	assertEqual(t, "Message", blocker.Message, "this metadata log is corrupt")
@@ -99,14 +99,14 @@ func TestDamagedCopyEndsAtItsDamage(t *testing.T) {
 
 	report := examine(t, zkmigration.Input{Logs: slices.Concat(bad.openAt("bad"), short.openAt("short"))})
 	assertEqual(t, "Log.Name", report.Log.Name, "short")
-	requireFinding(t, report.Blockers, "copies-disagree")
+	requireFinding(t, report.Blockers(), "copies-disagree")
 }
 
 func TestDivergedCopyIsReported(t *testing.T) {
 	l := atStage(t, zkmigration.DualWrite).topic("b", 1).topic("c", 1).topic("d", 1)
 	common := l.logs() // opened first, because divergedCopies appends to l
 	report := examine(t, zkmigration.Input{Logs: slices.Concat(common, divergedCopies(l))})
-	assertPrefix(t, requireFinding(t, report.Blockers, "copies-disagree").Message,
+	assertPrefix(t, requireFinding(t, report.Blockers(), "copies-disagree").Message,
 		"this metadata log differs from the log that this report is based on (")
 }
 

@@ -17,13 +17,13 @@ func TestBrokerAndControllerWithSameID(t *testing.T) {
 
 	t.Run("controller has the broker's ID", func(t *testing.T) {
 		report := examineLog(t, l, configSpec{migratingController, "node.id=1"}, configSpec{migratingBroker})
-		fix := requireFinding(t, report.Blockers, "broker-on-zookeeper").Fix.Text
+		fix := requireFinding(t, report.Blockers(), "broker-on-zookeeper").Fix.Text
 		assertContains(t, fix, "(broker1.stage2-migrating.properties:1)")
 	})
 
 	t.Run("broker has the controller's ID", func(t *testing.T) {
 		report := examineLog(t, l, configSpec{migratingBroker, "broker.id=3000"}, configSpec{plainController})
-		blocker := requireFinding(t, report.Blockers, "controller-would-finalise")
+		blocker := requireFinding(t, report.Blockers(), "controller-would-finalise")
 		assertEqual(t, "blocker.File", blocker.File, "controller3000.properties")
 	})
 }
@@ -32,7 +32,7 @@ func TestUnregisteredVotersAreReportedOnceInIDOrder(t *testing.T) {
 	report := examineLog(t, newLog(t).metadataVersion(level39).state(statePreMigration),
 		configSpec{migratingController, "controller.quorum.voters=3002@h:1,3001@h:1,3000@h:1"},
 		configSpec{migratingController, "controller.quorum.voters=3001@h:1,3000@h:1,3002@h:1"})
-	assertNodeIDs(t, report.Blockers, 3000, 3001, 3002)
+	assertNodeIDs(t, report.Blockers(), 3000, 3001, 3002)
 }
 
 // The registration, configuration and directory of a node are merged into one entry.
@@ -62,15 +62,15 @@ func TestSourcesOfOneNodeAreMerged(t *testing.T) {
 func TestZeroIsAValidNodeID(t *testing.T) {
 	t.Run("in a registration", func(t *testing.T) {
 		report := examineLog(t, atStage(t, zkmigration.DualWrite).kraftBroker(1).zkBroker(0))
-		assertNodeIDs(t, report.Blockers, 0)
+		assertNodeIDs(t, report.Blockers(), 0)
 		assertEqual(t, "Nodes[0].ID", report.Nodes[0].ID, 0)
 		assertContains(t, textOf(t, report), "\n  0     broker ", "restart broker 0 in KRaft mode")
 	})
 
 	t.Run("in a configuration", func(t *testing.T) {
 		report := examineLog(t, atStage(t, zkmigration.PreMigration), configSpec{migratingBroker, "broker.id=0"})
-		assertRules(t, report.Blockers, "broker-not-registered")
-		assertNodeIDs(t, report.Blockers, 0)
+		assertRules(t, report.Blockers(), "broker-not-registered")
+		assertNodeIDs(t, report.Blockers(), 0)
 	})
 }
 
@@ -85,7 +85,7 @@ func TestFindingsAreReportedOncePerNode(t *testing.T) {
 			Configs:     readConfigs(t, fsys, broker5, broker5),
 			Directories: []metaprops.Directory{zkDirectory(5, ""), zkDirectory(6, ""), zkDirectory(6, "")},
 		})
-		assertNodeIDs(t, report.Blockers, 5, 6)
+		assertNodeIDs(t, report.Blockers(), 5, 6)
 	})
 
 	t.Run("conflicting node ID", func(t *testing.T) {
@@ -94,7 +94,7 @@ func TestFindingsAreReportedOncePerNode(t *testing.T) {
 			Configs:     readConfigs(t, fsys, configSpec{migratingBroker, "broker.id=3000"}),
 			Directories: []metaprops.Directory{zkDirectory(3000, "")},
 		})
-		conflicts := sliceutil.Filter(report.Blockers, func(f finding.Finding) bool {
+		conflicts := sliceutil.Filter(report.Blockers(), func(f finding.Finding) bool {
 			return f.Rule == "duplicate-node-id"
 		})
 		assertEqual(t, "number of duplicate-node-id findings", len(conflicts), 1)

@@ -171,7 +171,7 @@ func TestOriginOfDamagedLogIsUnknown(t *testing.T) {
 	assertEqual(t, "Done", report.Done, false)
 	assertEqual(t, "Valid()", report.Valid(), false)
 	assertEqual(t, "Kafka4.Ready", report.Kafka4.Ready, false)
-	assertEqual(t, "len(Blockers)", len(report.Blockers), 1)
+	assertEqual(t, "len(Blockers)", len(report.Blockers()), 1)
 	assertContains(t, textOf(t, report), "TO FIX FIRST")
 	assertOmits(t, textOf(t, report), "nothing to migrate")
 }
@@ -191,7 +191,7 @@ func TestClusterCreatedInKRaftMode(t *testing.T) {
 
 	t.Run("configurations that expect a migration", func(t *testing.T) {
 		report := examineLog(t, l, configSpec{migratingController}, configSpec{zkBroker})
-		assertRules(t, report.Blockers, "born-in-kraft")
-		assertEqual(t, "len(Blockers)", len(report.Blockers), 2) // one for each configuration
+		assertRules(t, report.Blockers(), "born-in-kraft")
+		assertEqual(t, "len(Blockers)", len(report.Blockers()), 2) // one for each configuration
 	})
 }

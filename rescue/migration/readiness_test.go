@@ -83,7 +83,7 @@ func TestClusterOnKafka4IsDone(t *testing.T) {
 			assertEqual(t, "Next.Possible", report.Next.Possible, false)
 			assertEqual(t, "Kafka4.Ready", report.Kafka4.Ready, true)
 			assertEqual(t, "Kafka4.Reached", report.Kafka4.Reached, true)
-			assertRules(t, report.Warnings)
+			assertRules(t, report.Warnings())
 			assertContains(t, textOf(t, report),
 				"Migration stage: "+test.wantLabel+" (",
 				"KAFKA 4 UPGRADE: not needed, because the cluster already runs Kafka 4",

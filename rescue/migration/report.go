@@ -1,13 +1,16 @@
 package migration
 
 import (
+	"bytes"
 	"fmt"
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/migration"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
+	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -44,9 +47,9 @@ type Report struct {
 	// Nodes lists the nodes that any log, directory or configuration file shows.
 	Nodes []zkmigration.Node `json:"nodes"`
 
-	// Blockers must be fixed before the next stage. Warnings do not block it.
-	Blockers []finding.Finding `json:"blockers"`
-	Warnings []finding.Finding `json:"findings"`
+	// The errors among the findings block the next stage; see [Report.Blockers].
+	finding.Report
+
 	// Next leads to the next stage, and Back is the rollback to ZooKeeper.
 	Next Step `json:"nextStage"`
 	Back Step `json:"previousStage"`
@@ -66,10 +69,34 @@ type LogRead struct {
 	Time       string `json:"time,omitempty"` // RFC 3339 in UTC
 }
 
+// Blockers returns the findings that must be fixed before the next stage. It never returns nil.
+func (r *Report) Blockers() []finding.Finding {
+	return append([]finding.Finding{}, sliceutil.Filter(r.Findings, isBlocker)...)
+}
+
+// Warnings returns the findings that do not block the next stage. It never returns nil.
+func (r *Report) Warnings() []finding.Finding {
+	return append([]finding.Finding{}, sliceutil.Reject(r.Findings, isBlocker)...)
+}
+
+func isBlocker(f finding.Finding) bool { return f.Severity == finding.Error }
+
+// MarshalJSON lists the blockers under their own key, and only the warnings as "findings".
+func (r *Report) MarshalJSON() ([]byte, error) {
+	type fields Report // has no MarshalJSON method
+	var encoded bytes.Buffer
+	err := encode.JSON(&encoded, "").Encode(struct {
+		*fields
+		Blockers []finding.Finding `json:"blockers"`
+		Warnings []finding.Finding `json:"findings"`
+	}{fields: (*fields)(r), Blockers: r.Blockers(), Warnings: r.Warnings()})
+	return encoded.Bytes(), err
+}
+
 // Valid reports whether there are no blockers and no metadata was lost since the backup.
 func (r *Report) Valid() bool {
 	hasLostMetadata := r.Compared != nil && len(r.Compared.Lost) > 0
-	return len(r.Blockers) == 0 && !hasLostMetadata
+	return !r.Reaches(finding.Error) && !hasLostMetadata
 }
 
 // Examine determines the state of the migration. It returns an error if a log cannot be
@@ -108,11 +135,11 @@ func Examine(input zkmigration.Input) (*Report, error) {
 		report.MetadataVersion = s.MetadataVersionName()
 	}
 
-	report.Blockers, report.Warnings, err = runChecks(cluster)
+	report.Report, err = runChecks(cluster)
 	if err != nil {
 		return nil, err
 	}
-	report.Kafka4, err = checkKafka4Readiness(s, len(report.Blockers))
+	report.Kafka4, err = checkKafka4Readiness(s, len(report.Blockers()))
 	if err != nil {
 		return report, err
 	}
@@ -126,25 +153,16 @@ func Examine(input zkmigration.Input) (*Report, error) {
 	return report, nil
 }
 
-// runChecks runs the checks of the current stage. The lists are never nil.
-func runChecks(cluster *collect.Cluster) (blockers, warnings []finding.Finding, err error) {
+// runChecks runs the checks of the current stage.
+func runChecks(cluster *collect.Cluster) (finding.Report, error) {
 	result := check.Run(cluster, migration.Checks(cluster.Migration.Value.Stage))
 
 	// All facts are known, so a check is skipped only if it panics. It has then not passed.
 	if len(result.NotChecked) > 0 {
-		return nil, nil, fmt.Errorf("cannot check %s: %s", result.NotChecked[0].What, result.NotChecked[0].Because)
+		skipped := result.NotChecked[0]
+		return finding.Report{}, fmt.Errorf("cannot check %s: %s", skipped.What, skipped.Because)
 	}
-
-	blockers = []finding.Finding{}
-	warnings = []finding.Finding{}
-	for _, f := range result.Findings {
-		if f.Severity == finding.Error {
-			blockers = append(blockers, f)
-		} else {
-			warnings = append(warnings, f)
-		}
-	}
-	return blockers, warnings, nil
+	return finding.Report{Findings: result.Findings}, nil
 }
 
 // describeLog returns the end of the metadata log, or nil if no log was given.

@@ -63,8 +63,8 @@ func (r *Report) Sections() []finding.Section {
 
 	migration := []finding.Section{
 		{Text: state.String()},
-		findingsSection(blockersTitle(r.Next), r.Blockers),
-		findingsSection("WARNINGS (these do not block the migration)", r.Warnings),
+		findingsSection(blockersTitle(r.Next), r.Blockers()),
+		findingsSection("WARNINGS (these do not block the migration)", r.Warnings()),
 		{Text: steps.String()},
 	}
 	return slices.Concat(migration, readinessSections(r.Kafka4), []finding.Section{{Text: comparison.String()}})
@@ -294,7 +294,7 @@ func nextStepsTitle(r *Report) string {
 	title := stepTitle("NEXT STEPS", r.Next)
 
 	// In a hybrid cluster, the next steps are themselves the fix for the blockers.
-	if len(r.Blockers) > 0 && !r.Hybrid {
+	if len(r.Blockers()) > 0 && !r.Hybrid {
 		title += ", after you fix the blockers"
 	}
 	return title

@@ -303,16 +303,16 @@ func TestRulesOnRealDirectories(t *testing.T) {
 				Release:     rel,
 			})
 
-			assertRules(t, report.Blockers, test.wantBlockers...)
-			assertRules(t, report.Warnings, test.wantWarnings...)
+			assertRules(t, report.Blockers(), test.wantBlockers...)
+			assertRules(t, report.Warnings(), test.wantWarnings...)
 			assertActionable(t, report)
 			if test.wantPlace == "" {
 				return
 			}
-			if len(report.Blockers) == 0 {
+			if len(report.Blockers()) == 0 {
 				t.Fatalf("got no blockers, want one at %s", test.wantPlace)
 			}
-			assertEqual(t, "location of the first blocker", report.Blockers[0].Place.String(), test.wantPlace)
+			assertEqual(t, "location of the first blocker", report.Blockers()[0].Place.String(), test.wantPlace)
 		})
 	}
 }
@@ -326,7 +326,7 @@ func TestFailedMigrations(t *testing.T) {
 			Logs:    openLogs(t, fsys, "stage1-ibp38"),
 			Configs: readConfigs(t, fsys, configSpec{"broker1-ibp38.properties"}),
 		})
-		assertRules(t, report.Blockers, "broker-not-registered", "ibp-differs")
+		assertRules(t, report.Blockers(), "broker-not-registered", "ibp-differs")
 	})
 
 	t.Run("Kafka finalized the migration too early", func(t *testing.T) {
@@ -334,7 +334,7 @@ func TestFailedMigrations(t *testing.T) {
 			Logs:    openLogs(t, fsys, "stage4-early"),
 			Configs: readConfigs(t, fsys, configSpec{"controller3000-without-flag.properties"}),
 		})
-		assertRules(t, report.Blockers, "broker-left-behind")
+		assertRules(t, report.Blockers(), "broker-left-behind")
 		assertEqual(t, "Stage", report.Stage, zkmigration.Finalised)
 		assertEqual(t, "Kafka4.Ready", report.Kafka4.Ready, false)
 	})
@@ -395,7 +395,7 @@ func TestMessageVariants(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			report := examine(t, zkmigration.Input{Logs: test.logs, Configs: readConfigs(t, fsys, test.configs...)})
-			findings := slices.Concat(report.Blockers, report.Warnings)
+			findings := slices.Concat(report.Blockers(), report.Warnings())
 			assertContains(t, requireFinding(t, findings, test.rule).Message, test.want)
 		})
 	}
@@ -404,6 +404,6 @@ func TestMessageVariants(t *testing.T) {
 func TestReplicasOnUnregisteredBrokerCauseWarning(t *testing.T) {
 	l := atStage(t, zkmigration.PreMigration).kraftBroker(1).state(stateMigration)
 	report := examineLog(t, l.topic("a", 1).topic("b", unregisteredBroker))
-	assertRules(t, report.Warnings, "replicas-on-unknown-broker")
-	assertNodeIDs(t, report.Warnings, unregisteredBroker)
+	assertRules(t, report.Warnings(), "replicas-on-unknown-broker")
+	assertNodeIDs(t, report.Warnings(), unregisteredBroker)
 }

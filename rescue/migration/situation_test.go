@@ -157,8 +157,8 @@ func testSituations(t *testing.T, fsys fstest.MapFS, rule string, situations []s
 				assertActionable(t, report)
 
 				got := ruleListing{
-					asBlocker: slices.Contains(rulesOf(report.Blockers), rule),
-					asWarning: slices.Contains(rulesOf(report.Warnings), rule),
+					asBlocker: slices.Contains(rulesOf(report.Blockers()), rule),
+					asWarning: slices.Contains(rulesOf(report.Warnings()), rule),
 				}
 				if got != want {
 					t.Errorf("rule %s is listed %+v, want %+v", rule, got, want)
