@@ -1,13 +1,12 @@
 package migration
 
 import (
-	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/internal/finding"
-
 	"fmt"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/validate"
 )
 

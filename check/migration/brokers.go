@@ -1,10 +1,9 @@
 package migration
 
 import (
-	"github.com/kraftctl/kraftctl/check"
-
 	"strings"
 
+	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -85,7 +84,8 @@ func checkProtocolMatches(p *check.Pass, s *zkmigration.State) {
 // whether the controllers reject the broker because of it. Such a broker announces that
 // version as the only metadata.version that it supports (kafka.server.KafkaServer).
 func mismatchedProtocol(s *zkmigration.State, c *zkmigration.Config) (protocol release.MetadataVersion,
-	isMismatched bool) {
+	isMismatched bool,
+) {
 	runsInKRaft := s.IsRegistered(c.ID) && !s.RunsOnZooKeeper(c.ID)
 	usesProtocol := c.IsZooKeeperBroker() && !runsInKRaft
 	if !usesProtocol || !s.HasMetadataVersion() {

@@ -1,12 +1,11 @@
 package migration
 
 import (
-	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/check/start"
-
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -142,8 +141,10 @@ func locateZooKeeperBrokers(s *zkmigration.State) []brokerLocation {
 		locations = append(locations, brokerLocation{id: id, place: s.BrokerRegistrations[id].Place()})
 	}
 	for _, dir := range sliceutil.Filter(s.Input.Directories, zkmigration.IsZooKeeperDirectory) {
-		locations = append(locations, brokerLocation{id: zkmigration.NodeIDOf(dir),
-			place: finding.Place{File: dir.Path}})
+		locations = append(locations, brokerLocation{
+			id:    zkmigration.NodeIDOf(dir),
+			place: finding.Place{File: dir.Path},
+		})
 	}
 	return locations
 }

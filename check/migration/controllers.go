@@ -1,10 +1,9 @@
 package migration
 
 import (
-	"github.com/kraftctl/kraftctl/check"
-
 	"fmt"
 
+	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"

@@ -1,11 +1,10 @@
 package migration
 
 import (
-	"github.com/kraftctl/kraftctl/check"
-
 	"cmp"
 	"fmt"
 
+	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/inspect/compare"
 	"github.com/kraftctl/kraftctl/inspect/preflight"
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"

@@ -137,7 +137,7 @@ func PrincipalOf(client, controller *check.Node) (principal string, isKnown bool
 }
 
 // PrincipalOn returns the principal that the server of a link assigns to the client.
-func PrincipalOn(l link) (principal string, isKnown bool) {
+func PrincipalOn(l Link) (principal string, isKnown bool) {
 	settings, err := l.client.ClientProperties(l.clientListener)
 	if err != nil || l.clientListener == "" {
 		return "", false

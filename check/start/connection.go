@@ -89,9 +89,9 @@ func areConfigsKnown(a, b *check.Node) bool {
 	return a.Facts.Config.Known() && b.Facts.Config.Known()
 }
 
-// link is a connection from one node to a listener of another. The two nodes can use
+// Link is a connection from one node to a listener of another. The two nodes can use
 // different names for the listener.
-type link struct {
+type Link struct {
 	client         *check.Node
 	server         *check.Node
 	clientListener string
@@ -99,8 +99,8 @@ type link struct {
 }
 
 // controllerLink returns the connection from a node to a controller's listener.
-func controllerLink(client, controller *check.Node) link {
-	return link{
+func controllerLink(client, controller *check.Node) Link {
+	return Link{
 		client:         client,
 		server:         controller,
 		clientListener: client.ControllerListenerName(),
@@ -109,8 +109,8 @@ func controllerLink(client, controller *check.Node) link {
 }
 
 // BrokerLink returns the connection between the inter-broker listeners of two brokers.
-func BrokerLink(client, server *check.Node) link {
-	return link{
+func BrokerLink(client, server *check.Node) Link {
+	return Link{
 		client:         client,
 		server:         server,
 		clientListener: client.InterBrokerListenerName,

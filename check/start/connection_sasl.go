@@ -15,7 +15,7 @@ import (
 // authenticationFailure returns why the server of a link rejects the client's security
 // protocol or credentials. It returns nil if the server accepts them, or if that cannot be
 // determined. metadata is nil while there is no leader.
-func authenticationFailure(p *check.Pass, l link, metadata *image.Image) *check.ConnectionFailure {
+func authenticationFailure(p *check.Pass, l Link, metadata *image.Image) *check.ConnectionFailure {
 	clientSettings, clientErr := l.client.ClientProperties(l.clientListener)
 	serverSettings, serverErr := l.server.ClientProperties(l.serverListener)
 
@@ -63,7 +63,7 @@ func authenticationFailure(p *check.Pass, l link, metadata *image.Image) *check.
 
 // callbackHandlerKey returns the setting with which either end of a link delegates
 // authentication to a plugin, or "". The credentials are then not in the JAAS entry.
-func callbackHandlerKey(l link, mechanism string) string {
+func callbackHandlerKey(l Link, mechanism string) string {
 	firstSetKey := func(n *check.Node, listener, name string) string {
 		keys := []string{mechanismPrefix(listener, mechanism) + name, ListenerPrefix(listener) + name, name}
 		for _, key := range keys {
@@ -146,7 +146,7 @@ func isWrongPassword(credential *image.Credential, mechanism scram.Mechanism, pa
 
 // plainFailure checks a client's PLAIN login against the user_NAME options in the server's
 // JAAS entry.
-func plainFailure(l link, login *config.Login, serverEntry string) *check.ConnectionFailure {
+func plainFailure(l Link, login *config.Login, serverEntry string) *check.ConnectionFailure {
 	serverLogin, err := config.ParseLogin(serverEntry)
 	if err != nil {
 		return nil // the entry is in a JAAS file, or checkJAAS has reported the error

@@ -36,7 +36,7 @@ func clientAuth(n *check.Node, listener string) string {
 
 // handshakeFailure returns why the TLS handshake on a link fails. It returns nil if the
 // handshake succeeds, or if that cannot be determined.
-func handshakeFailure(l link) *check.ConnectionFailure {
+func handshakeFailure(l Link) *check.ConnectionFailure {
 	clientStores := stores(l.client, l.clientListener)
 	serverStores := stores(l.server, l.serverListener)
 	if clientStores == nil || serverStores == nil {
@@ -91,7 +91,7 @@ func untrustedCertificate(err error, verifier, owner *check.Node, listener, role
 
 // controllerHandshakeFailure is like handshakeFailure, and also verifies the host name
 // under which the client knows the controller.
-func controllerHandshakeFailure(l link) *check.ConnectionFailure {
+func controllerHandshakeFailure(l Link) *check.ConnectionFailure {
 	if failure := handshakeFailure(l); failure != nil {
 		return failure
 	}

@@ -49,7 +49,7 @@ func examinesOnlyDisks(c *check.Check) bool {
 	concernsMetadata := c.Stage >= check.StageIdentity && c.Stage <= check.StageMetadataLog
 	concernsReplicas := c.Stage >= check.StageLoadLogs
 	isDiskStage := concernsMetadata || concernsReplicas
-	return isDiskStage && check.DiskFacts.Has(c.Needs)
+	return isDiskStage && (check.DiskFacts | collect.KindDisks | collect.KindVoters).Has(c.Needs)
 }
 
 // VersionChangeChecks returns the checks for one node that may still be running another Kafka

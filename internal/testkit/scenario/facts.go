@@ -5,7 +5,6 @@ package scenario
 import (
 	"cmp"
 	"crypto/ed25519"
-	"crypto/rand"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/json"
@@ -408,7 +407,7 @@ func namedCertificate(t testing.TB, host, expiry string) []byte {
 	issuer := &x509.Certificate{Subject: pkix.Name{CommonName: "ca"}}
 
 	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
-	der, err := x509.CreateCertificate(rand.Reader, template, issuer, key.Public(), key)
+	der, err := x509.CreateCertificate(nil, template, issuer, key.Public(), key)
 	if err != nil {
 		t.Fatal(err)
 	}
