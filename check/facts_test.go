@@ -48,7 +48,9 @@ var kindNames = map[collect.Kinds]string{
 	collect.KindSecondLook:         "KindSecondLook",
 	collect.KindServerLogs:         "KindServerLogs",
 	collect.KindMigration:          "KindMigration",
-	collect.KindDetached:           "KindDetached",
+	collect.KindStoredMetadata:     "KindStoredMetadata",
+	collect.KindDiskOwners:         "KindDiskOwners",
+	collect.KindPods:               "KindPods",
 }
 
 func TestEveryCheckDeclaresFacts(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
@@ -30,10 +31,10 @@ func (p *Pass) SettledMetadata(first *image.Image) *image.Image {
 }
 
 // observedMetadataFacts are the kinds of facts that [Pass.ObservedMetadata] reads.
-const observedMetadataFacts = collect.KindLiveMetadata | collect.KindLeader | collect.KindDetached
+const observedMetadataFacts = collect.KindLiveMetadata | collect.KindLeader | collect.KindStoredMetadata
 
 // ObservedMetadata returns the metadata of the running cluster, or of the log directories
-// that were passed without a configuration file, and where it comes from. Unlike
+// that the user has passed, and where it comes from. Unlike
 // Pass.Metadata, it is never the result of a simulated election. It is nil if there is none.
 func (p *Pass) ObservedMetadata() (*image.Image, finding.Place) {
 	if stored := p.Cluster.StoredMetadata; stored.Known() {
@@ -51,10 +52,15 @@ func (p *Pass) ObservedMetadata() (*image.Image, finding.Place) {
 	return nil, finding.Place{}
 }
 
+// Configured returns the nodes that were passed as configuration files.
+func Configured(nodes []*Node) []*Node {
+	return sliceutil.Filter(nodes, func(n *Node) bool { return n.Facts.HasConfigFile() })
+}
+
 // LocalNode returns the node with an ID if its configuration is known, and otherwise nil.
 func (p *Pass) LocalNode(id int32) *Node {
 	for _, n := range p.AllNodes {
-		if n.NodeID == id {
+		if n.NodeID == id && n.Facts.HasConfigFile() {
 			return n
 		}
 	}

@@ -51,6 +51,11 @@ func (p *Pass) recordSkip(s scope, reason collect.Reason) {
 
 // listScope adds a check to [Report.NotChecked], unless one with the same subject is listed.
 func (p *Pass) listScope(s scope, reason collect.Reason) {
+	if reason.Subject != "" {
+		p.Skip(reason.Subject, reason.String()) // one entry stands for all checks with this reason
+		return
+	}
+
 	count := len(p.notChecked)
 	p.Skip(s.String(), reason.String())
 	if len(p.notChecked) > count {

@@ -88,6 +88,13 @@ func NewPass(cluster *collect.Cluster) *Pass {
 		if facts.Ready {
 			continue
 		}
+
+		// A running node takes no part in the simulated election, although its disks are
+		// checked for its next start.
+		if facts.Running {
+			p.IsPartial = true
+			continue
+		}
 		p.Nodes = append(p.Nodes, n)
 
 		// An election cannot be predicted without the log of every voter, and its view of the quorum.

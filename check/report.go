@@ -35,10 +35,41 @@ type Report struct {
 	NeedsSecondLook bool `json:"-"`
 }
 
-// OK reports whether all nodes will start and no error was found.
+// OK reports whether all nodes will start, as far as their facts show, and no error was found.
 func (r *Report) OK() bool {
-	allStart := !slices.ContainsFunc(r.Nodes, func(n NodeOutcome) bool { return n.Outcome != Starts })
+	allStart := !slices.ContainsFunc(r.Nodes, func(n NodeOutcome) bool {
+		return n.Outcome != Starts && n.Outcome != NoFaultOnDisk
+	})
 	return allStart && !r.Reaches(finding.Error)
+}
+
+// Merge combines the reports about several clusters, of which there must be at least one. The
+// Kafka version is that of the first, and there is a Leader only if just one cluster has one.
+func Merge(reports []*Report) *Report {
+	merged := &Report{
+		Version:      reports[0].Version,
+		KafkaVersion: reports[0].KafkaVersion,
+		Nodes:        []NodeOutcome{},
+		Report:       finding.NewReport(nil, nil),
+	}
+
+	var leaders []*Leader
+	for _, report := range reports {
+		merged.Nodes = append(merged.Nodes, report.Nodes...)
+		merged.Findings = append(merged.Findings, report.Findings...)
+		for _, skipped := range report.NotChecked {
+			if !slices.ContainsFunc(merged.NotChecked, skipped.Duplicates) {
+				merged.NotChecked = append(merged.NotChecked, skipped)
+			}
+		}
+		if report.Leader != nil {
+			leaders = append(leaders, report.Leader)
+		}
+	}
+	if len(leaders) == 1 {
+		merged.Leader = leaders[0]
+	}
+	return merged
 }
 
 // Outcome is what happens to a node that is started.
@@ -50,11 +81,14 @@ const (
 	Exits          Outcome = "refuses" // the process exits
 	NeverReady     Outcome = "waits"   // the process runs, but never becomes ready
 	OutcomeUnknown Outcome = "unknown" // no problem was found, but the node's files could not be read
+
+	// NoFaultOnDisk means that no problem was found, but the node's configuration is unknown.
+	NoFaultOnDisk Outcome = "no-fault-on-disk"
 )
 
 // NodeOutcome is the prediction for one node.
 type NodeOutcome struct {
-	File    string   `json:"file"` // the node's configuration file
+	File    string   `json:"file"` // the node's configuration file, or else its first directory
 	NodeID  int32    `json:"nodeId"`
 	Roles   []string `json:"roles"`
 	Outcome Outcome  `json:"verdict"`

@@ -27,7 +27,15 @@ func (p *Pass) runCheck(c *Check) {
 		p.runClusterCheck(c)
 		return
 	}
-	for _, n := range p.nodesFor(c) {
+
+	// A check that compares the settings of nodes must not mistake a layout for a configuration.
+	nodes := p.nodesFor(c)
+	unconfigured := sliceutil.Reject(nodes, func(n *Node) bool { return n.Facts.HasConfigFile() })
+	if c.Needs.Has(collect.KindConfig) && len(unconfigured) > 0 {
+		defer p.hideNodes(unconfigured)()
+	}
+
+	for _, n := range nodes {
 		if !c.appliesTo(n) {
 			continue
 		}
@@ -150,7 +158,11 @@ func (p *Pass) metadataCertainty(c *Check, n *Node) (collect.Certainty, collect.
 			return collect.Unknown, p.whyMetadataIsUnobserved()
 		}
 		if reason, found := p.findUnknown(p.Nodes, collect.KindMetadataLog); found {
-			return collect.Unknown, collect.Reason{Cause: collect.NotAvailable, Message: reason.String()}
+			return collect.Unknown, collect.Reason{
+				Cause:   collect.NotAvailable,
+				Subject: reason.Subject,
+				Message: reason.String(),
+			}
 		}
 		// There is nothing to compare, or a finding already says why there is no leader.
 		return collect.Unknown, collect.Reason{Cause: collect.NotCollected}
@@ -215,14 +227,20 @@ func (p *Pass) buildReport() *Report {
 }
 
 // finalOutcome returns the prediction for a node. It does not promise a start if the node's
-// disks could not be read.
+// disks could not be read, or if its configuration is unknown.
 func (p *Pass) finalOutcome(n *Node) Outcome {
 	certainty, reason := p.Cluster.Certainty(n.Facts, DiskFacts)
 	failedToCollect := certainty == collect.Unknown && reason.Cause != collect.NotCollected
-	if n.Outcome == Starts && failedToCollect {
+	switch {
+	case n.Outcome != Starts:
+		return n.Outcome
+	case failedToCollect && reason.Cause != collect.NotProvided:
 		return OutcomeUnknown
+	case !n.Facts.Config.Known():
+		return NoFaultOnDisk
+	default:
+		return Starts
 	}
-	return n.Outcome
 }
 
 // nodesFor returns the nodes that a check may apply to.

@@ -30,7 +30,7 @@ type AdvertisedBroker struct {
 
 // probeAdvertised connects to each broker at its advertised address. The fact is not
 // collected if no broker is available to list the addresses.
-func (c *surveyedCluster) probeAdvertised(connector Connector) Fact[Advertised] {
+func (c *clusterInputs) probeAdvertised(connector Connector) Fact[Advertised] {
 	bootstrap, found := c.findBootstrapBroker(connector)
 	if !found {
 		return Fact[Advertised]{}
@@ -60,11 +60,11 @@ func (c *surveyedCluster) probeAdvertised(connector Connector) Fact[Advertised] 
 
 // brokersToContact omits the local nodes that are not ready, and all but the first of the
 // brokers that share an address.
-func (c *surveyedCluster) brokersToContact(brokers []*AdvertisedBroker) []*AdvertisedBroker {
+func (c *clusterInputs) brokersToContact(brokers []*AdvertisedBroker) []*AdvertisedBroker {
 	var selected []*AdvertisedBroker
 	seenAddresses := map[string]bool{}
 	for _, broker := range brokers {
-		isUnready := slices.ContainsFunc(c.nodes, func(node *surveyedNode) bool {
+		isUnready := slices.ContainsFunc(c.nodes, func(node *configuredNode) bool {
 			return node.member.ID == broker.NodeID && !node.ready
 		})
 		if isUnready || seenAddresses[broker.Address] {
@@ -84,7 +84,7 @@ type bootstrapBroker struct {
 
 // findBootstrapBroker returns a ready local broker, or else a broker whose address the
 // user passed. It returns false if there is neither.
-func (c *surveyedCluster) findBootstrapBroker(connector Connector) (bootstrapBroker, bool) {
+func (c *clusterInputs) findBootstrapBroker(connector Connector) (bootstrapBroker, bool) {
 	for _, node := range c.nodes {
 		if node.isReadyBroker() {
 			return bootstrapBroker{options: node.brokerOptions(), localID: new(node.member.ID)}, true

@@ -28,7 +28,7 @@ type AdvertisedHost struct {
 // lookUpAdvertisedHosts looks up the host of each listener of each unfenced broker. The
 // cluster metadata must be known. It returns nil for a cluster behind port-forwards,
 // whose host names are not valid on this machine.
-func (c *surveyedCluster) lookUpAdvertisedHosts(connector Connector) []*AdvertisedHost {
+func (c *clusterInputs) lookUpAdvertisedHosts(connector Connector) []*AdvertisedHost {
 	if c.leaderRoute().IsForwarded {
 		return nil
 	}

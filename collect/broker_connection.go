@@ -32,7 +32,7 @@ type BrokerQuery struct {
 // brokers, by node ID. It returns an error only if there are brokers and none has answered.
 func QueryBrokerValues(connector Connector, query BrokerQuery, keys ...string) (map[int32]map[string]string, error) {
 	leader := &route{options: query.Controllers, QuorumQuery: &QuorumQuery{Status: Observe(query.Status)}}
-	c := &surveyedCluster{routes: []*route{leader}, metadata: Observe(&Metadata{query.State})}
+	c := &clusterInputs{routes: []*route{leader}, metadata: Observe(&Metadata{query.State})}
 	access := brokerAccess{options: query.Controllers, addresses: query.Forwarded}
 	access.options.Role = remote.Broker
 
@@ -76,8 +76,8 @@ func QueryBrokerValues(connector Connector, query BrokerQuery, keys ...string) (
 // controller has answered.
 //
 // The result has no Resolve mapping, which redirects connections to a local node.
-func (s *Survey) findBrokerAccess(c *surveyedCluster, connector Connector) brokerAccess {
-	if bootstrap, found := c.findBootstrapBroker(connector); found {
+func (c *collector) findBrokerAccess(cluster *clusterInputs, connector Connector) brokerAccess {
+	if bootstrap, found := cluster.findBootstrapBroker(connector); found {
 		access := brokerAccess{options: bootstrap.options, addresses: map[int32]string{}}
 		// After an error, connectToBroker falls back to the registered listeners.
 		brokers, _ := listBrokers(connector, bootstrap.options)
@@ -88,7 +88,7 @@ func (s *Survey) findBrokerAccess(c *surveyedCluster, connector Connector) broke
 		return access
 	}
 
-	leader := c.leaderRoute()
+	leader := cluster.leaderRoute()
 	access := brokerAccess{options: leader.options, addresses: leader.forwardedBrokers}
 	access.options.Resolve = nil
 	access.options.Role = remote.Broker
@@ -97,7 +97,7 @@ func (s *Survey) findBrokerAccess(c *surveyedCluster, connector Connector) broke
 
 // connectToBroker sets the connection and the address of a target. It calls findAccess only
 // if the target is not a ready local broker.
-func (c *surveyedCluster) connectToBroker(
+func (c *clusterInputs) connectToBroker(
 	connector Connector, target *brokerTarget, findAccess func() brokerAccess,
 ) error {
 	if node := c.localNode(target.NodeID); node != nil && node.isReadyBroker() {
@@ -115,7 +115,7 @@ func (c *surveyedCluster) connectToBroker(
 // tryRegisteredListeners connects to one of the listeners that a broker has registered in
 // the cluster metadata. It uses those with the security protocol of options, or else those
 // without security.
-func (c *surveyedCluster) tryRegisteredListeners(
+func (c *clusterInputs) tryRegisteredListeners(
 	connector Connector, target *brokerTarget, options remote.Options,
 ) error {
 	// A controller's own settings may not fit any listener of the broker, but a listener
@@ -143,7 +143,7 @@ func (c *surveyedCluster) tryRegisteredListeners(
 
 // tryServers sets the connection and the address of a target to the first of servers that
 // answers as that broker.
-func (c *surveyedCluster) tryServers(
+func (c *clusterInputs) tryServers(
 	connector Connector, target *brokerTarget, options remote.Options, servers []string,
 ) error {
 	options.Servers = servers
@@ -167,7 +167,7 @@ func (c *surveyedCluster) tryServers(
 
 // verifyBroker returns an error if server may not be the broker with the given ID. An
 // address such as localhost:9092 leads to a different broker on each machine.
-func (c *surveyedCluster) verifyBroker(ctx context.Context, conn *remote.Cluster, server string, id int32) error {
+func (c *clusterInputs) verifyBroker(ctx context.Context, conn *remote.Cluster, server string, id int32) error {
 	described, err := conn.DescribeCluster(ctx, server)
 	if err != nil {
 		return err

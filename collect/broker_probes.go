@@ -64,15 +64,15 @@ func allBrokers(int32) bool { return true }
 
 // probeBrokers queries the unfenced brokers that isSelected accepts. The cluster metadata
 // must be known.
-func (s *Survey) probeBrokers(c *surveyedCluster, connector Connector, isSelected brokerFilter) []*BrokerProbe {
-	candidates := c.brokerTargets(isSelected)
+func (c *collector) probeBrokers(cluster *clusterInputs, connector Connector, isSelected brokerFilter) []*BrokerProbe {
+	candidates := cluster.brokerTargets(isSelected)
 	probes := make([]*BrokerProbe, len(candidates))
 	for i, candidate := range candidates {
 		probes[i] = candidate.BrokerProbe
 	}
 
 	limit := maxProbedBrokers
-	if c.leaderRoute().IsForwarded {
+	if cluster.leaderRoute().IsForwarded {
 		limit = source.MaxForwardedServers
 	}
 	targets, skipped := splitAtLimit(candidates, limit)
@@ -81,17 +81,17 @@ func (s *Survey) probeBrokers(c *surveyedCluster, connector Connector, isSelecte
 	}
 
 	// Finding the settings for remote brokers takes requests, so it is done only on demand.
-	access := sync.OnceValue(func() brokerAccess { return s.findBrokerAccess(c, connector) })
+	access := sync.OnceValue(func() brokerAccess { return c.findBrokerAccess(cluster, connector) })
 	forEachProbe(targets, func(target *brokerTarget) {
-		if err := c.connectToBroker(connector, target, access); err != nil {
+		if err := cluster.connectToBroker(connector, target, access); err != nil {
 			target.Failure = new(ReasonOf(classifyConnectionError(err), err))
 			return
 		}
-		if c.localNode(target.NodeID) == nil {
+		if cluster.localNode(target.NodeID) == nil {
 			target.config = new(queryBrokerConfig(target.conn, target.Address, target.NodeID))
 		}
-		target.queryLogDirs(c.metadata.Value.Image)
-		target.queryOpenTransactions(maxProbedPartitions/len(targets), s.request.Now())
+		target.queryLogDirs(cluster.metadata.Value.Image)
+		target.queryOpenTransactions(maxProbedPartitions/len(targets), c.needs.now())
 	})
 
 	// Any broker can coordinate a transaction, so this round needs the results of all brokers.
@@ -135,7 +135,7 @@ func limitReason(limit int, pluralNoun string) *Reason {
 // brokerTargets returns the unfenced brokers that isSelected accepts, in the order of
 // their IDs. Local nodes that are not ready are omitted, because they have a finding of
 // their own.
-func (c *surveyedCluster) brokerTargets(isSelected brokerFilter) []*brokerTarget {
+func (c *clusterInputs) brokerTargets(isSelected brokerFilter) []*brokerTarget {
 	metadata := c.metadata.Value.Image
 	var targets []*brokerTarget
 	byID := map[int32]*brokerTarget{}
@@ -174,16 +174,16 @@ func assignPartitions(byID map[int32]*brokerTarget, metadata *image.Image) {
 
 // probeBrokersAgain repeats the queries to the brokers that answered the first time. It
 // returns nil if no broker reported anything that may have changed since.
-func (s *Survey) probeBrokersAgain(c *surveyedCluster) []*BrokerProbe {
-	if !slices.ContainsFunc(c.facts.BrokerProbes, (*BrokerProbe).hasWorkInProgress) {
+func (c *collector) probeBrokersAgain(cluster *clusterInputs) []*BrokerProbe {
+	if !slices.ContainsFunc(cluster.facts.BrokerProbes, (*BrokerProbe).hasWorkInProgress) {
 		return nil
 	}
 
 	answered := map[int32]bool{}
-	for _, probe := range c.facts.BrokerProbes {
+	for _, probe := range cluster.facts.BrokerProbes {
 		answered[probe.NodeID] = probe.Failure == nil
 	}
-	return s.probeBrokers(c, s.request.Connector, func(id int32) bool { return answered[id] })
+	return c.probeBrokers(cluster, c.connector, func(id int32) bool { return answered[id] })
 }
 
 // hasWorkInProgress reports whether the broker has an open transaction, or has reported

@@ -27,9 +27,6 @@ type Cluster struct {
 	// and nothing is known about them.
 	Partial bool `json:"partial,omitempty"`
 
-	// Combined is true if the nodes were collected one by one on other machines; see [Combine].
-	Combined bool `json:"combined,omitempty"`
-
 	// LiveMetadata is the cluster metadata according to the active controller.
 	LiveMetadata Fact[*Metadata] `json:"liveMetadata,omitzero"`
 
@@ -61,10 +58,6 @@ type Premises struct {
 	// MayBeCopies is true if the log directories may have been copied for diagnosis, without
 	// the topic data.
 	MayBeCopies bool
-
-	// TrustsOwnConfigs is true if the dynamic configs in a node's own metadata log count as
-	// current, because the question concerns only that node.
-	TrustsOwnConfigs bool
 }
 
 // Intent is what the operator has stated about the cluster on the command line of ensure.
@@ -112,10 +105,18 @@ func (c *Cluster) AssumeFormatted(node *Node, plan *format.Plan) {
 
 // Node holds the facts about one node.
 type Node struct {
-	// Config is never unknown. It is assumed if Kafka may be started with overrides or
-	// environment variables that kraftctl does not see. The settings that identify the
-	// node, its log directories and the voters are relied on even then.
+	// Config is unknown unless the node's configuration file is on this machine. It is assumed
+	// if Kafka may be started with overrides or environment variables that kraftctl does not
+	// see. The settings that identify the node, its log directories and the voters are relied
+	// on even then.
 	Config Fact[*Config] `json:"config"`
+
+	// Layout is set if Config is unknown. It has the node's ID, roles, log directories and
+	// static voters, as 'kraftctl collect' has recorded them or as the disks show them.
+	Layout *Config `json:"layout,omitempty"`
+
+	// IsRemote is true if the paths of the directories refer to another machine.
+	IsRemote bool `json:"remote,omitempty"`
 
 	// Ready is true if the node is running and serves all of its roles. All other nodes
 	// are treated as about to start.
@@ -130,14 +131,18 @@ type Node struct {
 	Directories []*Directory `json:"directories,omitempty"`
 
 	// MayHaveOtherDirectories is true if the user listed the directories, and the node's
-	// configuration file is not available; see [FromDirectories].
+	// configuration file is not available; see [NodeOfDirectories].
 	MayHaveOtherDirectories bool `json:"mayHaveOtherDirectories,omitempty"`
 
 	// Running is true if a process held the lock of one of the directories while they were
-	// read. Only kraftctl collect determines this.
+	// read. It is determined only if Config is unknown; otherwise, see Ready.
 	Running bool `json:"running,omitempty"`
 
 	MetadataLog Fact[*MetadataLog] `json:"metadataLog,omitzero"`
+
+	// LogPath is where MetadataLog was read from, if Config is unknown. It is the name of the
+	// log directory in the user's argument, which can be an archive or an address.
+	LogPath string `json:"logPath,omitempty"`
 
 	// LeaderComparison is collected only if [Node.HasChangedVoters] is true, and an active
 	// controller has answered.
@@ -161,9 +166,29 @@ type Node struct {
 }
 
 // Settings returns the settings in the node's configuration file. If Kafka rejects the
-// file, they are the settings that could be read.
+// file, they are the settings that could be read. If the file is unknown, they are those
+// of Layout.
 func (n *Node) Settings() *config.Node {
-	return n.Config.Value.Node
+	return n.knownSettings().Node
+}
+
+// HasConfigFile reports whether the node was passed as a configuration file on this machine.
+// Only such a node is queried, and has a file that a finding can point to.
+func (n *Node) HasConfigFile() bool {
+	return n.Layout == nil
+}
+
+// knownSettings returns Layout if it is set, and otherwise the value of Config.
+func (n *Node) knownSettings() *Config {
+	if n.Layout != nil {
+		return n.Layout
+	}
+	return n.Config.Value
+}
+
+// hasMetadataLog reports whether one of the node's directories has a metadata log.
+func (n *Node) hasMetadataLog() bool {
+	return slices.ContainsFunc(n.Directories, func(dir *Directory) bool { return dir.HasMetadataLog })
 }
 
 // Directory returns the node's log directory with the given path, or nil.
@@ -209,6 +234,11 @@ func ParseConfig(text []byte, options config.Options) *Config {
 // ParseConfigFile interprets a configuration file as the given Kafka version does.
 func ParseConfigFile(file *source.ConfigFile, version release.Release, overrides []config.Property) *Config {
 	return ParseConfig(file.Text, file.Options(version, overrides...))
+}
+
+// AsSet returns the set that consists of the node with this configuration, for [Collect].
+func (c *Config) AsSet() *source.Set {
+	return source.SetOf(source.NewConfigFile(c.Text, c.options))
 }
 
 // Metadata is the state of the cluster at one offset of the metadata log.

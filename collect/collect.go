@@ -1,20 +1,40 @@
 package collect
 
 import (
+	"context"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source"
+	"github.com/kraftctl/kraftctl/validate"
 )
 
-// Request describes which facts to collect, and about which nodes.
-type Request struct {
+// Needs describes which facts to collect, and what the caller knows about the nodes.
+type Needs struct {
 	Kinds   Kinds
-	Time    time.Time
 	Version Fact[release.Release]
-	Nodes   []NodeRequest
+	Now     func() time.Time // if it is nil, [Cluster.Time] is zero
+
+	// Opener reaches running clusters. If it is nil, no server is queried. With [RunningKinds],
+	// every node and address is queried, until the opener's deadline. Otherwise, only the
+	// controllers that are not among the nodes are.
+	Opener *source.Opener
+
+	// Overrides apply to every configuration, after those of its process.
+	Overrides []config.Property
+	// ConfigAssumption makes [Node.Config] an assumed fact, unless it is empty.
+	ConfigAssumption string
+	UsesJAASFile     Fact[bool]
+	// ClassPaths lists the entries of Kafka's class path in Java's notation, by the name of the
+	// configuration file.
+	ClassPaths   map[string]Fact[[]string]
+	LintSettings *validate.Settings // may be nil
 
 	// LiveMetadata is copied to [Cluster.LiveMetadata], if the caller has already fetched it.
 	LiveMetadata Fact[*Metadata]
@@ -30,86 +50,312 @@ type Request struct {
 	SkipUnchangedReplicas bool
 }
 
-// NodeRequest identifies a node whose files are on this machine. The files are read
-// through the Disk of its configuration, which has the permissions of the node's user.
-type NodeRequest struct {
-	Config       Fact[*Config]
-	UsesJAASFile Fact[bool]
-
-	// ClassPath lists the entries of Kafka's class path, in Java's notation.
-	ClassPath Fact[[]string]
-
-	// Ready is copied to [Node.Ready]. The metadata log of a ready node is not read.
-	Ready bool
+func (n *Needs) now() time.Time {
+	if n.Now == nil {
+		return time.Time{}
+	}
+	return n.Now()
 }
 
-// Collect gathers facts from the files on this machine. It does not contact the cluster;
-// see [QueryControllers]. The caller sets [Cluster.Partial] and [Cluster.Intent].
-func Collect(request Request) *Cluster {
-	cluster := &Cluster{Time: request.Time, Version: request.Version, LiveMetadata: request.LiveMetadata}
+// Result holds the facts about a [source.Set].
+type Result struct {
+	// Clusters has an entry for each cluster. The first one has the first configured node. The
+	// last one has no nodes, and holds the facts that belong to no particular cluster.
+	Clusters []*Cluster
 
-	logs := map[*Node]*metalog.Log{}
-	for _, nodeRequest := range request.Nodes {
-		node, log := collectNode(nodeRequest, request)
-		cluster.Nodes = append(cluster.Nodes, node)
-		if log != nil {
-			logs[node] = log
+	collector *collector
+}
+
+// Collect gathers the facts about everything in set. It does not fail: whatever cannot be
+// determined is an unknown fact. If ctx ends, Collect stops waiting for nodes that
+// are not ready yet.
+//
+// Every node yields the same facts about its disks, whether it was passed as a configuration
+// file, as log directories, in an archive, or on another machine. Only [Node.Config], and the
+// facts that are found through it, depend on the form.
+func Collect(ctx context.Context, set *source.Set, needs Needs) *Result {
+	c := newCollector(set, needs)
+
+	logs := c.addConfiguredNodes()
+	lint := c.runLinter(nil)
+	c.clusters = c.groupNodes(lint.Value)
+	if c.queriesNodes() {
+		c.contactClusters(ctx)
+	}
+
+	// The disks are grouped only now, because a running cluster has to report its ID first.
+	disks := c.findDisks()
+	c.unattributed.DiskOwners = diskOwners(disks)
+	c.clusters = addDisks(c.clusters, sliceutil.Reject(disks, (*nodeDisks).isEmptyVolume))
+	c.examineClusters(logs)
+	c.addPods(disks)
+
+	result := &Result{collector: c}
+	for _, cluster := range c.clusters {
+		result.Clusters = append(result.Clusters, cluster.facts)
+	}
+	result.Clusters = append(result.Clusters, c.unattributed)
+
+	// The linter first ran to group the nodes, before their dynamic configs could be known.
+	if lint.Known() {
+		if dynamic := dynamicOverrides(result.Clusters); len(dynamic) > 0 {
+			lint = c.runLinter(dynamic)
 		}
 	}
+	distributeLint(lint, result.Clusters, c.unattributed)
+	return result
+}
+
+// collector holds the state of one call to [Collect].
+type collector struct {
+	set   *source.Set
+	needs Needs
+
+	// connector is nil if no server may be queried. halfTime returns a connector that uses at
+	// most half of the remaining time. A server that hangs then leaves time for the other queries.
+	connector Connector
+	halfTime  func() Connector
+
+	nodes        []*configuredNode
+	clusters     []*clusterInputs
+	unattributed *Cluster // receives the facts that belong to no particular cluster
+
+	// examineTime is how long the queries took after the cluster metadata was fetched.
+	examineTime time.Duration
+}
+
+func newCollector(set *source.Set, needs Needs) *collector {
+	c := &collector{
+		set:          set,
+		needs:        needs,
+		unattributed: &Cluster{Time: needs.now(), Version: needs.Version, Partial: true},
+	}
+	if opener := needs.Opener; opener != nil {
+		c.connector = opener
+		c.halfTime = func() Connector { return opener.WithHalfDeadline() }
+	}
+	for _, input := range set.Unusable {
+		c.unattributed.addUnusable(input.Name, unusableReason(input))
+	}
+	return c
+}
+
+// queriesNodes reports whether the present state of the nodes and clusters is needed.
+func (c *collector) queriesNodes() bool {
+	return c.connector != nil && c.needs.Kinds.Has(RunningKinds)
+}
+
+// clusterInputs holds the nodes of a cluster and the means to query it, which are not part of
+// its facts.
+type clusterInputs struct {
+	name     string
+	nodes    []*configuredNode // the nodes whose configuration files are on this machine
+	disks    []*nodeDisks      // the other nodes
+	routes   []*route          // the ways to reach the controllers
+	metadata Fact[*Metadata]   // from the active controller; set by collector.contact
+
+	// These fields are set by collector.readFiles.
+	facts *Cluster
+	logs  map[*Node]*metalog.Log // the metadata logs that could be opened
+}
+
+// configuredNode holds the means to query a node, and the facts that were collected so far.
+type configuredNode struct {
+	NodeSurvey
+	config    *Config
+	log       *source.ServerLog // nil if the server log was not found
+	member    quorum.Member
+	listeners []quorum.Listener
+	ready     bool
+
+	// isPassedAsDirectory is true if the user also passed one of the node's log directories.
+	isPassedAsDirectory bool
+}
+
+func (n *configuredNode) settings() *config.Node {
+	return n.config.Node
+}
+
+// optionsOf returns the options with which Kafka interprets a configuration file.
+func (c *collector) optionsOf(file *source.ConfigFile) config.Options {
+	overrides := c.needs.Overrides
+	if file.Process != nil {
+		overrides = slices.Concat(file.Process.Overrides, overrides)
+	}
+	return file.Options(c.needs.Version.Value, overrides...)
+}
+
+// addConfiguredNodes sets c.nodes. It returns the server logs that belong to none of the nodes.
+func (c *collector) addConfiguredNodes() []*source.ServerLog {
+	isLinted := c.needs.Kinds.Has(KindLint)
+	for _, file := range c.set.Configs() {
+		options := c.optionsOf(file)
+		if isLinted {
+			options.Disk = newMetaCache(options.Disk)
+		}
+		parsed := ParseConfig(file.Text, options)
+
+		// A file that Kafka rejects is still useful if it says where the directories are.
+		// Otherwise, the linter's findings are all that can be said about it.
+		settings := parsed.Node
+		namesDirectories := settings.IsSet("log.dirs") || settings.IsSet("log.dir")
+		if isLinted && parsed.Refusal != nil && !namesDirectories {
+			continue
+		}
+
+		node := &configuredNode{config: parsed}
+		node.HasProcess = file.Process != nil
+		if c.queriesNodes() {
+			node.log = findServerLog(file, settings.NodeID)
+		}
+
+		// The identity on disk is needed only to match the node with servers and with other disks.
+		// Without a meta.properties, the member is identified by its node ID alone.
+		if c.queriesNodes() || len(c.set.Nodes) > 1 {
+			node.member, _ = quorum.MemberOf(settings, "")
+		}
+		c.nodes = append(c.nodes, node)
+	}
+
+	logs := c.set.ServerLogs
+	if len(c.nodes) == 1 && len(logs) == 1 {
+		// A single log is taken to be that of the single node, whatever ID it contains.
+		c.nodes[0].log = logs[0]
+		return nil
+	}
+	return logs
+}
+
+// examineClusters sets the facts of each cluster. It assigns logs to their nodes, and records
+// the logs that belong to none as unattributed.
+func (c *collector) examineClusters(logs []*source.ServerLog) {
+	// Logs can be assigned only now that the readiness of the nodes is known.
+	remaining := attributeLogs(logs, c.nodes)
+	var group sync.WaitGroup
+	group.Go(func() {
+		for _, log := range remaining {
+			serverLog := &ServerLog{Path: log.Path, Errors: c.findErrors(log)}
+			c.unattributed.ServerLogs = append(c.unattributed.ServerLogs, serverLog)
+		}
+	})
+	defer group.Wait()
+
+	if c.queriesNodes() {
+		start := c.needs.now()
+		forEachQuery(c.clusters, c.examine)
+		c.examineTime = c.needs.now().Sub(start)
+		return
+	}
+	for _, cluster := range c.clusters {
+		c.readFiles(cluster)
+		if c.connector != nil {
+			cluster.facts.queryOtherControllers(c.connector)
+		}
+	}
+}
+
+// readFiles sets cluster.facts to the facts from the files of its nodes, together with the
+// results of [collector.contact]. The configured nodes come first, in the order of cluster.nodes.
+func (c *collector) readFiles(cluster *clusterInputs) {
+	facts := &Cluster{Time: c.needs.now(), Version: c.versionOf(cluster), LiveMetadata: c.needs.LiveMetadata}
+	facts.Name = cluster.name
+	if cluster.metadata.Known() {
+		facts.LiveMetadata = cluster.metadata
+	}
+	cluster.facts = facts
+
+	cluster.logs = map[*Node]*metalog.Log{}
+	add := func(node *Node, log *metalog.Log) {
+		facts.Nodes = append(facts.Nodes, node)
+		if log != nil {
+			cluster.logs[node] = log
+		}
+	}
+	for _, node := range cluster.nodes {
+		add(node.read(c.needs))
+	}
+	for _, disks := range cluster.disks {
+		add(disks.read(facts.Version.Value, c.needs))
+	}
+	facts.inferRoles(c.needs.Overrides)
 
 	// Dynamic configs can change a node's key stores and listeners, so these facts are
 	// collected after all metadata logs have been read.
-	if request.Kinds.Has(KindStores) {
-		state := cluster.NewestMetadata()
-		for _, node := range cluster.Nodes {
+	state := facts.NewestMetadata()
+	for _, node := range facts.Nodes[:len(cluster.nodes)] {
+		if c.needs.Kinds.Has(KindStores) {
 			node.DynamicStores = openDynamicStores(node, state)
 		}
-	}
-	if request.Kinds.Has(KindNetwork) {
-		for _, node := range cluster.Nodes {
-			listeners := node.ConfigInEffect(cluster.NewestMetadata()).Listeners()
-			node.Network = probeNetwork(node.Settings(), listeners)
+		if c.needs.Kinds.Has(KindNetwork) {
+			node.Network = probeNetwork(node.Settings(), node.ConfigInEffect(state).Listeners())
 		}
 	}
-	if request.Kinds.Has(KindLogComparison) {
-		cluster.compareMetadataLogs(logs)
+	if c.needs.Kinds.Has(KindLogComparison) {
+		facts.compareMetadataLogs(cluster.logs)
 	}
-	return cluster
+
+	// Without a configuration file, the other controllers cannot even be asked.
+	if len(cluster.nodes) == 0 {
+		facts.Partial = !facts.HasAllControllers()
+	}
 }
 
-// collectNode reads the facts about one node. It also returns the node's metadata log, or
-// nil if the log was not opened.
-func collectNode(nodeRequest NodeRequest, request Request) (*Node, *metalog.Log) {
-	node := &Node{Config: nodeRequest.Config, UsesJAASFile: nodeRequest.UsesJAASFile, Ready: nodeRequest.Ready}
+// versionOf returns the Kafka version of a cluster. If the version on this machine is only a
+// guess, the version that was recorded in a collection takes precedence.
+func (c *collector) versionOf(cluster *clusterInputs) Fact[release.Release] {
+	version := c.needs.Version
+	if len(cluster.nodes) > 0 {
+		return version // their files have been parsed for this version
+	}
+	for _, disks := range cluster.disks {
+		if disks.collection != nil && disks.collection.Version.Known() && version.Certainty != Observed {
+			version = disks.collection.Version
+		}
+	}
+	return version
+}
+
+// read returns the facts from the node's files, which are read with the permissions of the
+// node's user. It also returns the node's metadata log, or nil if the log was not opened.
+func (n *configuredNode) read(needs Needs) (*Node, *metalog.Log) {
+	node := &Node{Config: Observe(n.config), UsesJAASFile: needs.UsesJAASFile, Ready: n.ready}
+	if needs.ConfigAssumption != "" {
+		node.Config = Assume(n.config, needs.ConfigAssumption)
+	}
+
+	// A ready node has just shown that it can load its metadata log.
+	if n.ready && !n.isPassedAsDirectory {
+		needs.Kinds &^= KindMetadataLog
+	}
 
 	var log *metalog.Log
-	if request.SkipUnchangedReplicas {
-		log = collectSkippingUnchanged(node, request)
+	if needs.SkipUnchangedReplicas {
+		log = collectSkippingUnchanged(node, needs)
 	} else {
 		// The metadata log is read last, so that the metadata of a running node is not
 		// older than its replicas.
-		node.Directories = collectDirectories(node, request.Kinds, withoutSkipping)
-		log = collectMetadataLog(node, request)
+		node.Directories = collectDirectories(node, needs.Kinds, withoutSkipping)
+		log = collectMetadataLog(node, needs)
 	}
 
-	if request.Kinds.Has(KindStores) {
-		node.Stores = openStores(nodeRequest.Config)
+	if needs.Kinds.Has(KindStores) {
+		node.Stores = openStores(node.Config)
 	}
-	if request.Kinds.Has(KindPlugins) {
-		node.Plugins = findPlugins(node.Settings(), nodeRequest.ClassPath)
+	if needs.Kinds.Has(KindPlugins) {
+		node.Plugins = findPlugins(node.Settings(), needs.ClassPaths[node.Settings().File])
 	}
 	return node, log
 }
 
 // collectSkippingUnchanged sets node.MetadataLog and node.Directories as described for
-// [Request.SkipUnchangedReplicas]. It returns the metadata log, or nil if the log was
+// [Needs.SkipUnchangedReplicas]. It returns the metadata log, or nil if the log was
 // not opened.
-func collectSkippingUnchanged(node *Node, request Request) *metalog.Log {
+func collectSkippingUnchanged(node *Node, needs Needs) *metalog.Log {
 	// The first call of loadMetadata sets log and node.MetadataLog. Concurrent calls wait for it.
 	var log *metalog.Log
 	loadMetadata := sync.OnceValue(func() *brokerMetadata {
-		log = collectMetadataLog(node, request)
-		return metadataForSkipping(node, request.Time)
+		log = collectMetadataLog(node, needs)
+		return metadataForSkipping(node, needs.now())
 	})
 
 	// Replaying the metadata keeps a processor busy, while reading the log directories mostly
@@ -119,7 +365,7 @@ func collectSkippingUnchanged(node *Node, request Request) *metalog.Log {
 	var dirs []*Directory
 	readTogether(
 		func() { loadMetadata() },
-		func() { dirs = collectDirectories(node, request.Kinds, loadMetadata) },
+		func() { dirs = collectDirectories(node, needs.Kinds, loadMetadata) },
 	)
 	node.Directories = dirs
 	if log == nil || !node.MetadataLog.Known() {
@@ -154,8 +400,8 @@ func collectDirectories(node *Node, kinds Kinds, loadMetadata metadataLoader) []
 
 // collectMetadataLog sets node.MetadataLog. It returns the log, or nil if the log was
 // not opened.
-func collectMetadataLog(node *Node, request Request) *metalog.Log {
-	if !request.Kinds.Has(KindMetadataLog) || node.Ready {
+func collectMetadataLog(node *Node, needs Needs) *metalog.Log {
+	if !needs.Kinds.Has(KindMetadataLog) {
 		return nil
 	}
 
@@ -166,7 +412,23 @@ func collectMetadataLog(node *Node, request Request) *metalog.Log {
 			return nil, err
 		}
 		log = opened
-		return readMetadataLog(node, log, request.VerifyAllSegments)
+		return readMetadataLog(node, log, needs.VerifyAllSegments)
 	})
 	return log
+}
+
+// unusableReason returns why the facts about an unusable input are unknown.
+func unusableReason(input source.Unusable) Reason {
+	switch input.Problem {
+	case source.Unavailable:
+		return ReasonOf(NotAvailable, input.Err)
+	case source.CannotConnect:
+		return ReasonOf(ClientSettings, input.Err)
+	default:
+		return fileErrorReason(input.Err)
+	}
+}
+
+func (c *Cluster) addUnusable(name string, reason Reason) {
+	c.UnusableInputs = append(c.UnusableInputs, UnusableInput{Name: name, Reason: reason})
 }

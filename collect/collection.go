@@ -52,7 +52,7 @@ type Collection struct {
 	Time    time.Time             // when the node was collected
 	Version Fact[release.Release] // the node's Kafka version
 
-	// Node has only the fields Config, Directories, MayHaveOtherDirectories and Running.
+	// Node has only the fields Layout, Directories, MayHaveOtherDirectories and Running.
 	Node *Node
 }
 
@@ -95,7 +95,7 @@ func decodeCollection(files fs.FS, manifest *archive.Manifest) (*Collection, err
 		Time:    cluster.Time,
 		Version: cluster.Version,
 		Node: &Node{
-			Config:                  stored.Config,
+			Layout:                  stored.knownSettings(),
 			Directories:             stored.Directories,
 			MayHaveOtherDirectories: stored.MayHaveOtherDirectories,
 			Running:                 stored.Running,

@@ -59,11 +59,11 @@ func (c *Cluster) compareMetadataLogs(logs map[*Node]*metalog.Log) {
 }
 
 // ownsMetadataDirectory reports whether the node's metadata.log.dir is formatted with
-// the node's own ID.
+// the node's own ID. A copy of only the log's files counts, because nothing contradicts it.
 func ownsMetadataDirectory(node *Node) bool {
 	settings := node.Settings()
 	dir := node.Directory(settings.MetadataLogDir)
-	return dir != nil && dir.Meta.Value.hasNodeID(settings.NodeID)
+	return dir != nil && (dir.Meta.Value.hasNodeID(settings.NodeID) || dir.Meta.Reason.Cause == NotProvided)
 }
 
 // assessNodeLogs compares the logs of the given nodes, each of which must be in logs.

@@ -53,7 +53,8 @@ func TestDisksAreReadTogetherAfterCrash(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := &stalledDisk{countingDisk: countingDisk{opened: map[string]int{}}, resume: make(chan struct{})}
 		defer close(disk.resume)
-		go Collect(brokerRequest(t, broker, disk, skipUnchangedReplicas))
+		set, needs := brokerInputs(t, broker, disk, skipUnchangedReplicas)
+		go Collect(t.Context(), set, needs)
 		synctest.Wait()
 
 		metadataLog := filepath.Join(broker.LogDirs[0], metalog.PartitionDir)

@@ -37,7 +37,7 @@ type Contents struct {
 	// spilled is set if Replicas and Checkpoints are not in memory; see [Directory.Spill].
 	spilled *spilledReplicas
 
-	// hasInferredReplicas is true if some replicas were not read; see [Request.SkipUnchangedReplicas].
+	// hasInferredReplicas is true if some replicas were not read; see [Needs.SkipUnchangedReplicas].
 	hasInferredReplicas bool
 }
 

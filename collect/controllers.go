@@ -156,16 +156,16 @@ func QueryClusterIDs(connector Connector, settings *config.Node) Fact[[]Reported
 	return Observe(ids)
 }
 
-// QueryOtherControllers sets LiveMetadata and Partial if the quorum has voters that are not
+// queryOtherControllers sets LiveMetadata and Partial if the quorum has voters that are not
 // among the nodes. If all voters are among them, the nodes' own logs decide what happens.
-func (c *Cluster) QueryOtherControllers(connector Connector) {
+func (c *Cluster) queryOtherControllers(connector Connector) {
 	localIDs := c.controllerIDs()
 
 	// One query is enough. It uses the first valid configuration that may name another voter.
 	node, found := sliceutil.Find(c.Nodes, func(node *Node) bool {
 		settings := node.Settings()
 		areAllVotersLocal := len(settings.Voters) > 0 && containsAll(localIDs, settings.VoterIDs())
-		return node.Config.Value.Refusal == nil && !areAllVotersLocal
+		return node.Config.Known() && node.Config.Value.Refusal == nil && !areAllVotersLocal
 	})
 	if !found {
 		return
@@ -209,6 +209,15 @@ func (c *Cluster) HasAllControllers() bool {
 	localIDs := c.controllerIDs()
 	for _, node := range c.Nodes {
 		settings := node.Settings()
+
+		// Without the configuration file, the other voters cannot be queried, so those of a
+		// dynamic quorum are taken from the disk.
+		if !node.Config.Known() && len(settings.Voters) == 0 {
+			if voters, _ := node.lastVoters(); !containsAll(localIDs, voters) {
+				return false
+			}
+		}
+
 		// Bootstrap servers have no IDs, so only their number can be compared.
 		hasUnknownServers := len(settings.Voters) == 0 && len(settings.BootstrapServers) > len(localIDs)
 		if hasUnknownServers || !containsAll(localIDs, settings.VoterIDs()) {
@@ -218,11 +227,12 @@ func (c *Cluster) HasAllControllers() bool {
 	return len(localIDs) > 0
 }
 
-// controllerIDs returns the set of the IDs of the nodes that are controllers.
+// controllerIDs returns the set of the IDs of the nodes that are controllers, except those
+// whose files were read while they were running.
 func (c *Cluster) controllerIDs() map[int32]bool {
 	ids := map[int32]bool{}
 	for _, node := range c.Nodes {
-		if node.Settings().IsController() {
+		if node.Settings().IsController() && !node.Running {
 			ids[node.Settings().NodeID] = true
 		}
 	}

@@ -158,6 +158,9 @@ func (d *Directory) readFileSystemFacts(disk fsx.FS) {
 	if info, err := disk.Stat(d.Path); err == nil {
 		d.ModTime = info.ModTime().UTC()
 	}
+	if _, isUnpacked := disk.(unpackedDisk); isUnpacked {
+		return // an archive says nothing about the node's file system
+	}
 	if free, total, err := fsx.SpaceOf(disk, d.Path); err == nil {
 		d.FreeBytes = free
 		d.TotalBytes = total

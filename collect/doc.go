@@ -5,7 +5,7 @@
 // The result is a [Cluster], a plain value that package check examines without any
 // further I/O:
 //
-//	files, network ──► collect.Cluster ──► check.Run ──► findings ──► start.DecideStart
+//	source.Set ──► collect.Cluster ──► check.Run ──► findings ──► start.DecideStart
 //
 // # Observed, assumed and unknown facts
 //
@@ -25,12 +25,12 @@
 // config provider references, dynamic configurations and the stored keys of SCRAM users.
 // Key stores contribute only their certificates.
 //
-// # Surveys
+// # Forms of a node
 //
-// [Collect] covers nodes that are about to start. A [Survey] adds what doctor needs: the
-// Kafka processes on this machine, server logs, the readiness of each node, the state of
-// the quorum, and log directories without a configuration. Its inputs can belong to
-// several clusters, so it yields one [Cluster] for each.
+// [Collect] is the only way to build a Cluster. A node yields the same facts about its disks
+// whether it is a configuration file, log directories, an archive, a host or a pod. Without the
+// file, [Node.Config] is unknown, and [Node.Layout] has what the disks show in its place. The
+// inputs can belong to several clusters, so the [Result] has one Cluster for each.
 //
 // # Cost
 //

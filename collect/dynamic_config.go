@@ -16,35 +16,11 @@ func DynamicConfigs(state *image.Image, brokerID int32) config.Dynamic {
 	}
 }
 
-// NewestMetadata returns the live metadata, or else the state at the end of the most
-// up-to-date metadata log. It returns nil if neither is known. Unlike
-// [Cluster.NodeWithNewestLog], it also accepts a log that is empty or has another cluster ID.
-func (c *Cluster) NewestMetadata() *image.Image {
-	if c.LiveMetadata.Known() {
-		return c.LiveMetadata.Value.Image
-	}
-
-	var newest *MetadataLog
-	for _, node := range c.Nodes {
-		if !node.MetadataLog.Known() {
-			continue
-		}
-		log := node.MetadataLog.Value
-		if newest == nil || log.End().Compare(newest.End()) > 0 {
-			newest = log
-		}
-	}
-	if newest == nil {
-		return nil
-	}
-	return newest.State.Image
-}
-
 // ConfigAtStartup returns the configuration that a broker will run with after it has started
 // in a cluster with the given metadata, which must not be nil. It performs no I/O.
 func (n *Node) ConfigAtStartup(state *image.Image) *config.Effective {
 	startup := config.Startup{
-		File:           n.Config.Value.Verdict,
+		File:           n.knownSettings().Verdict,
 		Current:        DynamicConfigs(state, n.Settings().NodeID),
 		UnusableStores: map[string]string{},
 	}
@@ -62,7 +38,7 @@ func (n *Node) ConfigAtStartup(state *image.Image) *config.Effective {
 // ConfigInEffect returns the configuration that a ready node runs with, or that any other node
 // will run with. If state is nil, no dynamic configs apply. It performs no I/O.
 func (n *Node) ConfigInEffect(state *image.Image) *config.Effective {
-	file := n.Config.Value.Verdict
+	file := n.knownSettings().Verdict
 	switch {
 	case state == nil || file.Refusal != nil:
 		return file.WithDynamic(config.Dynamic{})

@@ -51,6 +51,10 @@ func (f Fact[T]) Known() bool {
 
 // Reason explains why a fact is unknown.
 type Reason struct {
+	// Subject names everything that cannot be checked, so that a report lists it once instead of
+	// listing each check. It is set only for the cause [NotProvided].
+	Subject string `json:"subject,omitempty"`
+
 	Cause   Cause    `json:"cause,omitempty"`
 	Message string   `json:"message,omitempty"` // a lowercase clause, such as the text of an error
 	Details []string `json:"details,omitempty"`
@@ -68,6 +72,10 @@ type Cause string
 const (
 	// NotCollected means that the fact was not requested.
 	NotCollected Cause = ""
+
+	// NotProvided means that the form in which the node was passed does not include the fact.
+	// For example, a log directory has no configuration, and a backup has no replicas.
+	NotProvided Cause = "not-provided"
 
 	// Unreachable means that every controller either cannot be reached or has never had
 	// a leader. A new cluster looks like this, but so does a cluster that is down.

@@ -44,9 +44,9 @@ func (c *Cluster) UnmarshalJSON(data []byte) error {
 		if err := validateNode(node); err != nil {
 			return fmt.Errorf("nodes[%d]: %w", i, err)
 		}
-		// The default configuration of such a node does not name its directories.
+		// The layout of such a node does not name its directories.
 		if node.MayHaveOtherDirectories && len(node.Directories) > 0 {
-			node.Config.Value.useDirectories(node.Directories)
+			node.useDirectories()
 		}
 	}
 	*c = decoded
@@ -56,7 +56,7 @@ func (c *Cluster) UnmarshalJSON(data []byte) error {
 // validateNode returns an error if a decoded node lacks a value that the checks
 // dereference.
 func validateNode(node *Node) error {
-	if node == nil || node.Config.Value == nil {
+	if node == nil || node.knownSettings() == nil {
 		return errors.New("config is missing")
 	}
 	log := node.MetadataLog.Value

@@ -69,15 +69,22 @@ const (
 	KindSecondLook
 	// KindServerLogs is [NodeSurvey.ServerLog] and the list [ClusterSurvey.ServerLogs].
 	KindServerLogs
-	// KindDetached is the lists [ClusterSurvey.DetachedDirectories] and
-	// [ClusterSurvey.DetachedLogs], with [ClusterSurvey.StoredMetadata].
-	KindDetached
 	// KindMigration is [Cluster.Migration].
 	KindMigration
+	// KindStoredMetadata is [ClusterSurvey.StoredMetadata].
+	KindStoredMetadata
+	// KindDiskOwners is the list [ClusterSurvey.DiskOwners].
+	KindDiskOwners
+	// KindPods is the list [ClusterSurvey.Pods].
+	KindPods
 
 	// AllKinds is the set of all kinds.
 	AllKinds Kinds = 1<<iota - 1
 )
+
+// RunningKinds are the facts for which [Collect] queries every node and address. They come from
+// the same round of queries, as do the other facts about running clusters.
+const RunningKinds = KindReadiness | KindQuorum | KindAdvertised
 
 // Has reports whether the set includes all of the given kinds.
 func (k Kinds) Has(kinds Kinds) bool {
@@ -151,5 +158,11 @@ func (k Kinds) Each() []Kinds {
 // knowsVoters reports whether the voters according to the node are known. In a dynamic quorum,
 // the metadata log takes precedence over the configuration.
 func (n *Node) knowsVoters() bool {
-	return n.Config.Known() || n.MetadataLog.Known() && len(n.MetadataLog.Value.State.Voters) > 0
+	// A layout has the voters if 'kraftctl collect' has recorded them, or if a disk shows them.
+	// Only the voters on a disk can show that a node is a controller.
+	settings := n.Settings()
+	isInferred := len(settings.Voters) > 0 || settings.IsController()
+	isInLayout := n.Layout != nil && (!n.MayHaveOtherDirectories || isInferred)
+	isInLog := n.MetadataLog.Known() && len(n.MetadataLog.Value.State.Voters) > 0
+	return n.Config.Known() || isInLayout || isInLog
 }

@@ -47,12 +47,12 @@ func (n *Node) HasChangedVoters() bool {
 	return !isDynamic && !slices.Equal(recorded, configured)
 }
 
-// CompareWithLeader sets [Node.LeaderComparison] for the nodes whose voters have changed. It
-// does nothing unless c.LiveMetadata is known.
+// CompareWithLeader sets [Node.LeaderComparison] for the configured nodes whose voters have
+// changed. It does nothing unless c.LiveMetadata is known.
 func (c *Cluster) CompareWithLeader(connector Connector) {
 	for _, node := range c.Nodes {
 		node.LeaderComparison = Fact[LeaderComparison]{}
-		if c.LiveMetadata.Known() && node.HasChangedVoters() {
+		if c.LiveMetadata.Known() && node.Config.Known() && node.HasChangedVoters() {
 			node.LeaderComparison = compareNodeWithLeader(connector, node)
 		}
 	}
@@ -108,7 +108,7 @@ func onlyAt(options remote.Options, status *quorum.Status) remote.Options {
 
 // compareLeaders compares the logs of two leaders. The fact is not collected unless the probes
 // have found a second leader.
-func (c *surveyedCluster) compareLeaders(connector Connector) Fact[SplitBrain] {
+func (c *clusterInputs) compareLeaders(connector Connector) Fact[SplitBrain] {
 	route := c.leaderRoute()
 	if route == nil {
 		return Fact[SplitBrain]{}

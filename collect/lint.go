@@ -16,16 +16,16 @@ import (
 //
 // The linter runs during collection because it reads the files that a configuration refers
 // to, and because it groups the nodes into clusters.
-func (s *Survey) runLinter(dynamicByFile map[string][]config.Property) Fact[*validate.Report] {
-	input := s.linterInput()
-	if len(input.Sources) == 0 {
+func (c *collector) runLinter(dynamicByFile map[string][]config.Property) Fact[*validate.Report] {
+	input := c.linterInput()
+	if !c.needs.Kinds.Has(KindLint) || len(input.Sources) == 0 {
 		return Fact[*validate.Report]{}
 	}
 
 	optionsByPath := map[string]config.Options{}
-	for _, file := range s.request.Set.Configs() {
+	for _, file := range c.set.Configs() {
 		path := file.Name
-		options := s.optionsOf(file)
+		options := c.optionsOf(file)
 		options.Overrides = slices.Concat(options.Overrides, dynamicByFile[path])
 		optionsByPath[path] = options
 	}
@@ -33,17 +33,17 @@ func (s *Survey) runLinter(dynamicByFile map[string][]config.Property) Fact[*val
 		if options, isLocalNode := optionsByPath[path]; isLocalNode {
 			return options
 		}
-		return config.Options{Overrides: s.request.Overrides}
+		return config.Options{Overrides: c.needs.Overrides}
 	}
 
 	return gather(func() (*validate.Report, error) {
-		version := s.request.Version.Value
-		onDisk := validate.ReadMetasOnDisk(linterDisk{nodes: s.nodes}, input, version, optionsFor)
+		version := c.needs.Version.Value
+		onDisk := validate.ReadMetasOnDisk(linterDisk{nodes: c.nodes}, input, version, optionsFor)
 		report := validate.Check(input.Sources, validate.Options{
 			Release:  version,
 			Reading:  optionsFor,
 			Partial:  input.Partial,
-			Settings: s.request.LintSettings,
+			Settings: c.needs.LintSettings,
 			Metas:    slices.Concat(input.Metas, onDisk),
 		})
 		report.NotChecked = append(report.NotChecked, input.NotChecked...)
@@ -53,11 +53,11 @@ func (s *Survey) runLinter(dynamicByFile map[string][]config.Property) Fact[*val
 
 // linterInput returns the configurations that were found in the targets, together with
 // those of the local nodes. For a file that is in both, the local node's text is used.
-func (s *Survey) linterInput() *validate.Found {
-	input := s.request.Set.Lint
+func (c *collector) linterInput() *validate.Found {
+	input := c.set.Lint
 	input.Sources = slices.Clone(input.Sources)
 
-	for _, file := range s.request.Set.Configs() {
+	for _, file := range c.set.Configs() {
 		path := file.Name
 		isSameFile := func(source validate.Source) bool { return source.Path == path }
 		input.Sources = slices.DeleteFunc(input.Sources, isSameFile)
@@ -84,7 +84,7 @@ func dynamicOverrides(clusters []*Cluster) map[string][]config.Property {
 // linterDisk gives the linter the meta.properties files that were read for the nodes.
 type linterDisk struct {
 	fsx.OS
-	nodes []*surveyedNode
+	nodes []*configuredNode
 }
 
 // ReadConfig reads a node's meta.properties through the node's own disk, which caches the

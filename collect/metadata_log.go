@@ -50,6 +50,9 @@ type MetadataLog struct {
 	// from starting.
 	Corruption []finding.Finding `json:"corruption,omitempty"`
 
+	// Ignored lists the metadata in the directory that the node's Kafka version will start without.
+	Ignored []finding.Finding `json:"ignored,omitempty"`
+
 	// Discarded is set if the node will delete valid records because of an older corrupt batch.
 	Discarded *load.DiscardedLog `json:"discarded,omitempty"`
 
@@ -102,9 +105,6 @@ func openMetadataLog(node *Node) (*metalog.Log, error) {
 // noEpoch is the [MetadataLog.EndEpoch] of a log without batches.
 const noEpoch = -1
 
-// verifyOnlyIfCorrupt is a value for the verifyAllSegments argument of [readMetadataLog].
-const verifyOnlyIfCorrupt = false
-
 // readMetadataLog loads a log as the node will at startup. A nil log counts as empty. Unless
 // verifyAllSegments is true, it verifies the whole log only if there is a sign of damage.
 func readMetadataLog(node *Node, log *metalog.Log, verifyAllSegments bool) (*MetadataLog, error) {
@@ -112,9 +112,14 @@ func readMetadataLog(node *Node, log *metalog.Log, verifyAllSegments bool) (*Met
 		return &MetadataLog{EndEpoch: noEpoch, State: &Metadata{image.New()}}, nil
 	}
 
+	// The directories alone do not show a node's roles reliably enough to excuse a fault.
+	var settings *config.Verdict
+	if !node.MayHaveOtherDirectories {
+		settings = node.knownSettings().Verdict
+	}
 	report, prediction, err := preflight.Check(log, preflight.Options{
 		Release:             node.Settings().Release,
-		Config:              node.Config.Value.Verdict,
+		Config:              settings,
 		VerifyOnlyIfDamaged: !verifyAllSegments,
 		LogFilesOnly:        true,
 	})
@@ -140,8 +145,8 @@ func readMetadataLog(node *Node, log *metalog.Log, verifyAllSegments bool) (*Met
 	return result, nil
 }
 
-// addLoadProblems sets Failures, Corruption and SnapshotConfigs for the node's Kafka version.
-// corruptionIsFatal is true if Kafka will exit because of the corruption in report.
+// addLoadProblems sets Failures, Corruption, Ignored and SnapshotConfigs for the node's Kafka
+// version. corruptionIsFatal is true if Kafka will exit because of the corruption in report.
 func (l *MetadataLog) addLoadProblems(node *Node, report *preflight.Report, corruptionIsFatal bool) {
 	l.SnapshotConfigs = config.Dynamic{
 		Default: report.SnapshotConfigs(""), // the cluster-wide default has no name
@@ -161,6 +166,9 @@ func (l *MetadataLog) addLoadProblems(node *Node, report *preflight.Report, corr
 			failure := LoadFailure{Finding: f, Corrupt: isCorrupt}
 			failure.KafkaMessage, _ = sliceutil.Find(found.Log, func(message string) bool { return message != "" })
 			l.Failures = append(l.Failures, failure)
+		case found.Effect == preflight.Hides:
+			f.Severity = finding.Error
+			l.Ignored = append(l.Ignored, f.WithEvidence(found.Details...))
 		}
 	}
 }

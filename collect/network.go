@@ -56,7 +56,7 @@ const (
 // whether it can open the given listeners.
 func probeNetwork(settings *config.Node, listeners []config.Endpoint) Fact[*NodeNetwork] {
 	network := &NodeNetwork{UnresolvedVoters: findUnresolvedVoters(settings)}
-	if isRunning(settings) {
+	if isLocked(settings.MetadataLogDir) {
 		return Observe(network) // the node itself holds its ports
 	}
 
@@ -85,9 +85,9 @@ func (c *Cluster) probeAddedListeners() {
 	}
 }
 
-// isRunning reports whether a Kafka process holds the lock on the node's metadata log directory.
-func isRunning(settings *config.Node) bool {
-	lock, err := fsx.OS{}.LockNode(settings.MetadataLogDir)
+// isLocked reports whether a Kafka process holds the lock on a log directory.
+func isLocked(dir string) bool {
+	lock, err := fsx.OS{}.LockNode(dir)
 	if err == nil {
 		_ = lock.Close() // nothing was written
 	}

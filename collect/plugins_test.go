@@ -62,17 +62,16 @@ func TestPluginIsLookedUpOnClassPath(t *testing.T) {
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			node := collect.NodeRequest{Config: collect.Observe(parsed)}
+			needs := collect.Needs{Kinds: collect.KindPlugins, Version: collect.Observe(parsed.Node.Release)}
 			if test.classPath != nil {
 				var entries []string
 				for _, entry := range test.classPath {
 					entries = append(entries, filepath.Join(root, entry))
 				}
-				node.ClassPath = collect.Observe(entries)
+				needs.ClassPaths = map[string]collect.Fact[[]string]{parsed.Node.File: collect.Observe(entries)}
 			}
 
-			request := collect.Request{Kinds: collect.KindPlugins, Nodes: []collect.NodeRequest{node}}
-			plugins := collect.Collect(request).Nodes[0].Plugins
+			plugins := collect.Collect(t.Context(), parsed.AsSet(), needs).Clusters[0].Nodes[0].Plugins
 			if len(plugins) != 1 {
 				t.Fatalf("Plugins = %+v, want 1 plugin", plugins)
 			}

@@ -1,9 +1,12 @@
 package collect
 
 import (
+	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/kube"
 	"github.com/kraftctl/kraftctl/source/podstatus"
 )
@@ -18,8 +21,40 @@ type Pod struct {
 	Errors     Fact[[]LogError] `json:"errors,omitzero"`
 }
 
-// NewPod returns the facts about a pod, without the secrets in its log.
-func NewPod(description *kube.Description) *Pod {
+// addPods records the pods in the cluster that has the metadata on their volumes, or else as
+// unattributed. disks are those of all nodes.
+func (c *collector) addPods(disks []*nodeDisks) {
+	if len(c.set.Pods) == 0 {
+		return
+	}
+
+	// A volume with the wrong cluster ID forms a cluster of its own, so the largest one counts.
+	owner := c.unattributed
+	mostVolumes := 0
+	for _, cluster := range c.clusters {
+		volumes := sliceutil.Filter(cluster.disks, func(d *nodeDisks) bool { return source.IsPod(d.name) })
+		if len(volumes) > mostVolumes {
+			owner = cluster.facts
+			mostVolumes = len(volumes)
+		}
+	}
+	c.unattributed.addUnusable(notReadFromPods.Subject, notReadFromPods)
+
+	for _, description := range c.set.Pods {
+		pod := newPod(description)
+		if slices.ContainsFunc(disks, func(d *nodeDisks) bool { return d.name == pod.Address && d.isEmptyVolume() }) {
+			pod.HasEmptyVolume = true
+		}
+
+		// In a pod, the image or an init container formats an empty volume. The node is not
+		// among the cluster's nodes, but may start with them.
+		owner.Partial = owner.Partial || pod.HasEmptyVolume
+		owner.Pods = append(owner.Pods, pod)
+	}
+}
+
+// newPod returns the facts about a pod, without the secrets in its log.
+func newPod(description *kube.Description) *Pod {
 	pod := &Pod{Status: description.Status}
 	if description.Err != nil {
 		pod.Errors = NotKnown[[]LogError](ReasonOf(NotAvailable, description.Err))

@@ -52,7 +52,7 @@ type route struct {
 
 // addRoute adds the controllers in a node's configuration, as a route. Nodes that list the
 // same controllers share one route.
-func (c *surveyedCluster) addRoute(settings *config.Node) {
+func (c *clusterInputs) addRoute(settings *config.Node) {
 	options := quorum.ControllerOptions(settings)
 	for _, r := range c.routes {
 		if len(options.Servers) > 0 && slices.Equal(r.options.Servers, options.Servers) {
@@ -65,7 +65,7 @@ func (c *surveyedCluster) addRoute(settings *config.Node) {
 }
 
 // leaderRoute returns the first route on which the quorum leader answered, or nil.
-func (c *surveyedCluster) leaderRoute() *route {
+func (c *clusterInputs) leaderRoute() *route {
 	for _, r := range c.routes {
 		if r.Status.Known() {
 			return r
@@ -114,7 +114,7 @@ func quorumErrorReason(err error) Reason {
 // probe queries the individual servers of a route whose Status is known. It sets Probes if
 // this is the route to the cluster's leader, and BrokerListeners if the servers are from a
 // configuration file.
-func (r *route) probe(connector Connector, cluster *surveyedCluster) {
+func (r *route) probe(connector Connector, cluster *clusterInputs) {
 	if !r.Status.Known() {
 		return
 	}

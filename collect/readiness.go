@@ -70,7 +70,7 @@ func isNotReady(check quorum.Check) bool {
 
 // queryReadiness sets the node's listeners, Readiness and ready. A node that accepts
 // connections may have just started, so it gets some time to become ready.
-func (n *surveyedNode) queryReadiness(connector Connector, now func() time.Time) {
+func (n *configuredNode) queryReadiness(ctx context.Context, connector Connector, now func() time.Time) {
 	var err error
 	n.listeners, err = quorum.Listeners(n.settings())
 	if err != nil {
@@ -98,10 +98,9 @@ func (n *surveyedNode) queryReadiness(connector Connector, now func() time.Time)
 		}
 
 		n.ready = len(readiness.UnreadyRoles) == 0
-		if n.ready || now().After(deadline) {
+		if n.ready || now().After(deadline) || !sleep(ctx, pollInterval) {
 			return
 		}
-		time.Sleep(pollInterval)
 	}
 }
 
@@ -144,7 +143,7 @@ func acceptsConnections(connector Connector, listener quorum.Listener) bool {
 // noteObserver sets IsObserver for a controller that has caught up with the metadata log but
 // is not a voter. The missing vote is a problem of the quorum, so such a node counts as ready
 // unless it is also a broker that is not ready.
-func (n *surveyedNode) noteObserver(status *quorum.Status) {
+func (n *configuredNode) noteObserver(status *quorum.Status) {
 	isThisNode := func(replica quorum.Replica) bool {
 		hasSameDisk := n.member.DirectoryID == "" || replica.DirectoryID == n.member.DirectoryID
 		return replica.ID == n.member.ID && hasSameDisk && replica.IsCaughtUp()

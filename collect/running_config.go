@@ -21,15 +21,15 @@ func remoteConfigsOf(probes []*BrokerProbe) BrokerConfigs {
 }
 
 // queryAllConfigs queries both the ready local brokers and the remote brokers.
-func (s *Survey) queryAllConfigs(c *surveyedCluster) BrokerConfigs {
-	connector := s.request.HalfTime()
+func (c *collector) queryAllConfigs(cluster *clusterInputs) BrokerConfigs {
+	connector := c.halfTime()
 	configs := BrokerConfigs{}
-	if len(c.facts.RemoteConfigs) > 0 {
-		isRemote := func(id int32) bool { return c.localNode(id) == nil }
-		configs = remoteConfigsOf(s.probeBrokers(c, connector, isRemote))
+	if len(cluster.facts.RemoteConfigs) > 0 {
+		isRemote := func(id int32) bool { return cluster.localNode(id) == nil }
+		configs = remoteConfigsOf(c.probeBrokers(cluster, connector, isRemote))
 	}
 
-	for _, node := range c.nodes {
+	for _, node := range cluster.nodes {
 		if node.isReadyBroker() {
 			configs[node.member.ID] = node.queryRunningConfig(connector)
 		}
@@ -47,7 +47,7 @@ func queryBrokerConfig(conn *remote.Cluster, address string, brokerID int32) Fac
 }
 
 // queryRunningConfig returns the configuration that a ready local broker reports.
-func (n *surveyedNode) queryRunningConfig(connector Connector) Fact[map[string]remote.BrokerConfig] {
+func (n *configuredNode) queryRunningConfig(connector Connector) Fact[map[string]remote.BrokerConfig] {
 	conn, err := connector.Connect(n.brokerOptions())
 	if err != nil {
 		return NotKnown[map[string]remote.BrokerConfig](queryErrorReason(err))

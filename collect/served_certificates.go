@@ -51,7 +51,7 @@ func Fingerprint(certificate *x509.Certificate) string {
 }
 
 // probeCertificates fetches the certificates that the cluster's TLS listeners present.
-func (c *surveyedCluster) probeCertificates(connector Connector) []*TLSListener {
+func (c *clusterInputs) probeCertificates(connector Connector) []*TLSListener {
 	var dial remote.DialFunc
 	limit := maxProbedListeners
 	if leader := c.leaderRoute(); leader != nil && leader.IsForwarded {
@@ -73,7 +73,7 @@ func (c *surveyedCluster) probeCertificates(connector Connector) []*TLSListener 
 // probeFailedAddresses fetches the certificates at the TLS addresses that the user passed,
 // but that could not be queried with the client settings. An expired certificate may be
 // the reason.
-func (c *surveyedCluster) probeFailedAddresses(connector Connector) []*TLSListener {
+func (c *clusterInputs) probeFailedAddresses(connector Connector) []*TLSListener {
 	var listeners []*TLSListener
 	for _, r := range c.routes {
 		if r.Address == "" || r.Status.Reason.Cause != ClientSettings {
@@ -97,7 +97,7 @@ func (c *surveyedCluster) probeFailedAddresses(connector Connector) []*TLSListen
 
 // localTLSListeners returns the addresses to which the local nodes are bound. It includes the
 // nodes whose readiness is unknown, because a rejected certificate has that effect.
-func (c *surveyedCluster) localTLSListeners() []*TLSListener {
+func (c *clusterInputs) localTLSListeners() []*TLSListener {
 	var listeners []*TLSListener
 	for _, node := range c.nodes {
 		if node.Readiness.Known() && !node.Readiness.Value.Listening {
@@ -118,7 +118,7 @@ func (c *surveyedCluster) localTLSListeners() []*TLSListener {
 }
 
 // registeredTLSListeners returns the advertised addresses of the other running nodes.
-func (c *surveyedCluster) registeredTLSListeners() []*TLSListener {
+func (c *clusterInputs) registeredTLSListeners() []*TLSListener {
 	if !c.metadata.Known() {
 		return nil
 	}

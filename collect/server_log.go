@@ -17,7 +17,7 @@ type ServerLog struct {
 	Path string `json:"path"`
 
 	// Errors are the most significant errors since the last start. For a ready node, they
-	// are collected only by [Survey.LookAgain].
+	// are collected only by [Result.LookAgain].
 	Errors Fact[[]LogError] `json:"errors,omitzero"`
 }
 
@@ -73,8 +73,8 @@ func authorOf(log *source.ServerLog) (string, bool) {
 //
 // A log is not assigned to a ready node. The errors in a ready node's log are not reported,
 // but the user has passed these logs in order to see their errors.
-func attributeLogs(logs []*source.ServerLog, nodes []*surveyedNode) []*source.ServerLog {
-	nodesByID := map[string][]*surveyedNode{}
+func attributeLogs(logs []*source.ServerLog, nodes []*configuredNode) []*source.ServerLog {
+	nodesByID := map[string][]*configuredNode{}
 	for _, node := range nodes {
 		id := strconv.Itoa(int(node.settings().NodeID))
 		nodesByID[id] = append(nodesByID[id], node)
@@ -111,8 +111,8 @@ func findServerLog(file *source.ConfigFile, nodeID int32) *source.ServerLog {
 	return log
 }
 
-// findErrors returns [ServerLog.Errors], with the secrets of all surveyed nodes redacted.
-func (s *Survey) findErrors(log *source.ServerLog) Fact[[]LogError] {
+// findErrors returns [ServerLog.Errors], with the secrets of all configured nodes redacted.
+func (c *collector) findErrors(log *source.ServerLog) Fact[[]LogError] {
 	return gather(func() ([]LogError, error) {
 		tail, err := log.Tail()
 		if err != nil {
@@ -120,7 +120,7 @@ func (s *Survey) findErrors(log *source.ServerLog) Fact[[]LogError] {
 		}
 
 		var nodes []*config.Node
-		for _, node := range s.nodes {
+		for _, node := range c.nodes {
 			nodes = append(nodes, node.settings())
 		}
 		return findLogErrors(tail, nodes), nil

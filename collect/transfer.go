@@ -1,5 +1,5 @@
 // This file prepares the facts about a node for the transfer to another machine, and
-// combines the transferred nodes into a cluster there.
+// validates them there.
 
 package collect
 
@@ -13,7 +13,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/source/nodeconfig"
 )
 
@@ -111,71 +110,6 @@ func (n *Node) BrokerDirectories() []*Directory {
 	})
 }
 
-// TransferredNode is a node whose facts were collected on another machine.
-type TransferredNode struct {
-	Node *Node
-	// Log is the node's metadata log. Its value is nil if the node has none.
-	Log Fact[*metalog.Log]
-}
-
-// Combine returns the facts about a cluster whose nodes were collected one by one. It loads
-// and compares their metadata logs, and interprets their settings as version does.
-//
-// The nodes are not modified. Directories of one node that were collected separately are
-// merged, and a directory that was collected twice counts once.
-func Combine(transferred []TransferredNode, version Fact[release.Release], overrides []config.Property) *Cluster {
-	nodes, sources := mergeTransferred(transferred)
-	cluster := &Cluster{Version: version, Combined: true, Nodes: nodes}
-
-	logs := map[*Node]*metalog.Log{}
-	for _, node := range cluster.Nodes {
-		node.reinterpret(version.Value, overrides)
-		source := sources[node]
-		if !source.Known() {
-			node.MetadataLog = NotKnown[*MetadataLog](source.Reason)
-			continue
-		}
-		logs[node] = source.Value
-		node.MetadataLog = gather(func() (*MetadataLog, error) {
-			return readMetadataLog(node, source.Value, verifyOnlyIfCorrupt)
-		})
-	}
-
-	cluster.compareMetadataLogs(logs)
-	cluster.Partial = !cluster.HasAllControllers()
-	return cluster
-}
-
-// mergeTransferred returns a copy of each distinct node, and the metadata log of each copy.
-func mergeTransferred(transferred []TransferredNode) ([]*Node, map[*Node]Fact[*metalog.Log]) {
-	var nodes []*Node
-	logs := map[*Node]Fact[*metalog.Log]{}
-	for _, received := range transferred {
-		node, isDuplicate := sliceutil.Find(nodes, received.Node.isSameNode)
-		if !isDuplicate {
-			clone := new(*received.Node)
-			nodes = append(nodes, clone)
-			logs[clone] = received.Log
-			continue
-		}
-
-		// The first collection that includes the metadata log provides it.
-		hadLog := slices.ContainsFunc(node.Directories, func(dir *Directory) bool { return dir.HasMetadataLog })
-		if !hadLog {
-			logs[node] = received.Log
-		}
-		node.merge(received.Node)
-	}
-	return nodes, logs
-}
-
-// isSameNode reports whether two nodes are formatted with the same node ID and cluster ID.
-func (n *Node) isSameNode(other *Node) bool {
-	id := n.StoredNodeID()
-	hasID := id >= 0
-	return hasID && id == other.StoredNodeID() && n.ClusterID() == other.ClusterID()
-}
-
 // merge adds what another collection of the same node has found.
 func (n *Node) merge(other *Node) {
 	running := n.Running || other.Running
@@ -195,27 +129,4 @@ func (n *Node) merge(other *Node) {
 		n.Directories = dirs
 	}
 	n.Running = running
-}
-
-// reinterpret parses the node's configuration again, for another version and more overrides.
-func (n *Node) reinterpret(version release.Release, overrides []config.Property) {
-	// The directories have already been read, so an override cannot move them.
-	applicable := sliceutil.Reject(overrides, func(override config.Property) bool {
-		return slices.Contains([]string{"log.dirs", "log.dir", "metadata.log.dir"}, override.Key)
-	})
-
-	options := n.Config.Value.options
-	options.Release = version
-	options.Overrides = slices.Concat(options.Overrides, applicable)
-	n.Config.Value = ParseConfig(n.Config.Value.Text, options)
-
-	if !n.MayHaveOtherDirectories {
-		return
-	}
-	n.Config.Value.useDirectories(n.Directories)
-	if len(n.BrokerDirectories()) == 0 {
-		// The default configuration is that of a broker, but this node only contributes its
-		// metadata log.
-		n.Settings().Roles = config.Roles{}
-	}
 }

@@ -1,4 +1,4 @@
-// This file implements [Request.SkipUnchangedReplicas].
+// This file implements [Needs.SkipUnchangedReplicas].
 //
 // Reading a replica takes about six disk reads, which delay the start of the broker.
 // After a clean shutdown, however, the checkpoint files say where each log ends, and the
@@ -205,7 +205,7 @@ func (m *brokerMetadata) inferReplica(parsed partitionDirectory, checkpoints map
 	}
 }
 
-// ReadSkippedReplicas reads the replicas that [Request.SkipUnchangedReplicas] has left out.
+// ReadSkippedReplicas reads the replicas that [Needs.SkipUnchangedReplicas] has left out.
 // Call it before comparing them with other metadata than the node's own copy.
 func (n *Node) ReadSkippedReplicas() {
 	for i, dir := range n.Directories {

@@ -22,6 +22,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 const segmentsPerReplica = 5
@@ -93,12 +94,12 @@ func writeBroker(t *testing.T, crashed bool) *simulate.Broker {
 func collectBroker(t *testing.T, broker *simulate.Broker, skipUnchanged bool) (*Node, map[string]int) {
 	t.Helper()
 	disk := &countingDisk{opened: map[string]int{}}
-	cluster := Collect(brokerRequest(t, broker, disk, skipUnchanged))
-	return cluster.Nodes[0], disk.opened
+	set, needs := brokerInputs(t, broker, disk, skipUnchanged)
+	return Collect(t.Context(), set, needs).Clusters[0].Nodes[0], disk.opened
 }
 
-// brokerRequest returns the request for reading a broker's files through disk.
-func brokerRequest(t *testing.T, broker *simulate.Broker, disk fsx.FS, skipUnchanged bool) Request {
+// brokerInputs returns the arguments of Collect for reading a broker's files through disk.
+func brokerInputs(t *testing.T, broker *simulate.Broker, disk fsx.FS, skipUnchanged bool) (*source.Set, Needs) {
 	t.Helper()
 	text, err := os.ReadFile(broker.ConfigFile)
 	if err != nil {
@@ -106,10 +107,10 @@ func brokerRequest(t *testing.T, broker *simulate.Broker, disk fsx.FS, skipUncha
 	}
 
 	settings := ParseConfig(text, config.Options{File: broker.ConfigFile, Release: release.Newest(), Disk: disk})
-	return Request{
+	return settings.AsSet(), Needs{
 		Kinds:                 KindDirectories | KindReplicas | KindMetadataLog,
-		Nodes:                 []NodeRequest{{Config: Observe(settings)}},
-		Time:                  time.Now(),
+		Version:               Observe(release.Newest()),
+		Now:                   time.Now,
 		SkipUnchangedReplicas: skipUnchanged,
 	}
 }

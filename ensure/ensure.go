@@ -104,7 +104,7 @@ func Run(ctx context.Context, request Request) (result Result, err error) {
 func (r *Request) attempt(ctx context.Context) (Result, error) {
 	// The broker is down while ensure runs, so a routine restart reads as little as possible.
 	isRoutine := !r.Strict && !r.Recovery.HasPlan
-	cluster := r.Node.collect(&r.Env, isRoutine)
+	cluster := r.Node.collect(ctx, &r.Env, isRoutine)
 	cluster.Intent = collect.Intent{
 		ClusterID:            r.ExplicitClusterID(),
 		FirstDeploymentUntil: r.FirstDeploymentUntil,

@@ -1,6 +1,7 @@
 package ensure
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strconv"
@@ -116,7 +117,7 @@ func rolesOfBroker(settings *config.Node) string {
 }
 
 // collect reads the node's disks, and returns a partial cluster that has only this node.
-func (n *Node) collect(env *Env, skipUnchangedReplicas bool) *collect.Cluster {
+func (n *Node) collect(ctx context.Context, env *Env, skipUnchangedReplicas bool) *collect.Cluster {
 	// This estimate affects only the speed. Collect decides which replicas are read.
 	expectsManyReads := !skipUnchangedReplicas || !collect.WasShutDownCleanly(n.Settings())
 	if expectsManyReads {
@@ -125,17 +126,15 @@ func (n *Node) collect(env *Env, skipUnchangedReplicas bool) *collect.Cluster {
 	}
 
 	const assumption = "kraftctl sees all of Kafka's settings, including --override and environment variables"
-	cluster := collect.Collect(collect.Request{
-		Kinds:   start.NodeChecks().Needs(),
-		Time:    env.Now(),
-		Version: n.version,
-		Nodes: []collect.NodeRequest{{
-			Config:       collect.Assume(n.parsed, assumption),
-			UsesJAASFile: n.input.UsesJAASFile,
-			ClassPath:    n.input.ClassPath,
-		}},
+	cluster := collect.Collect(ctx, n.parsed.AsSet(), collect.Needs{
+		Kinds:                 start.NodeChecks().Needs(),
+		Version:               n.version,
+		Now:                   env.Now,
+		ConfigAssumption:      assumption,
+		UsesJAASFile:          n.input.UsesJAASFile,
+		ClassPaths:            map[string]collect.Fact[[]string]{n.Settings().File: n.input.ClassPath},
 		SkipUnchangedReplicas: skipUnchangedReplicas,
-	})
+	}).Clusters[0]
 	cluster.Partial = true
 	return cluster
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -25,8 +26,14 @@ type ConfigFile struct {
 	// Process is the running Kafka process that uses the file, or nil. Only [Open] looks for it.
 	Process *Process
 
-	options   config.Options // for parsing Text, without the fields that Options sets
+	options   config.Options // for parsing Text; see Options
 	authority fsx.Authority  // the permissions with which references in Text are resolved
+}
+
+// NewConfigFile returns a configuration that the caller has already read. Its files are read
+// through options.Disk.
+func NewConfigFile(text []byte, options config.Options) *ConfigFile {
+	return &ConfigFile{Name: options.File, Text: text, options: options}
 }
 
 // ReadConfig reads a configuration file that the user has named; see [Opener.ReadFile]. The
@@ -115,9 +122,11 @@ func (o *Opener) ReferenceOptions(authority fsx.Authority) config.Options {
 func (c *ConfigFile) Options(version release.Release, overrides ...config.Property) config.Options {
 	options := c.options
 	options.File = c.Name
-	options.Disk = c.Disk
+	if options.Disk == nil {
+		options.Disk = c.Disk
+	}
 	options.Release = version
-	options.Overrides = overrides
+	options.Overrides = slices.Concat(options.Overrides, overrides)
 	return options
 }
 

@@ -27,6 +27,11 @@ const ArgsHint = "pass a configuration file, a log directory, a server log, or k
 type Args struct {
 	Names   []string // paths, addresses, or "-" for standard input
 	Configs []string // known to be configuration files, such as the values of --config
+
+	// OnlyNodes is for a command that has no use for server logs, manifests and the states of
+	// pods. Every text file is then a configuration, every other path must have a log directory,
+	// and the configurations may be pipes and keep their order.
+	OnlyNodes bool
 }
 
 // Open determines what each argument is, and opens it. If there are no arguments, it looks for
@@ -39,7 +44,12 @@ type Args struct {
 // Open fetches the hosts and pods, and opens the port-forwards. Call [Opener.StartDeadline]
 // afterward, so that this does not count toward the timeout.
 func Open(ctx context.Context, args Args, opener *Opener) (*Set, error) {
-	b := &setBuilder{opener: opener, configs: slices.Clone(args.Configs), stdin: opener.env.Stdin}
+	b := &setBuilder{
+		opener:    opener,
+		onlyNodes: args.OnlyNodes,
+		configs:   slices.Clone(args.Configs),
+		stdin:     opener.env.Stdin,
+	}
 
 	// A k8s:// address expands to the volumes of its pods, which are then fetched along with
 	// the ssh:// hosts.
@@ -80,9 +90,10 @@ func (s *Set) isEmpty() bool {
 
 // setBuilder holds the state of one call to [Open].
 type setBuilder struct {
-	set    Set
-	opener *Opener
-	stdin  io.Reader // yields standard input, even after that has been classified
+	set       Set
+	opener    *Opener
+	onlyNodes bool
+	stdin     io.Reader // yields standard input, even after that has been classified
 
 	// These arguments have been classified, but are opened together at the end.
 	configs   []string        // the configuration files of nodes on this machine
@@ -102,6 +113,8 @@ func (b *setBuilder) addArgument(name string) error {
 		b.addresses = append(b.addresses, name)
 	case IsHost(name):
 		b.addHost(name)
+	case b.onlyNodes:
+		return b.addNodePath(name)
 	case name == inputfs.Stdin:
 		return b.addStdin()
 	default:
@@ -141,6 +154,20 @@ func (b *setBuilder) addStdin() error {
 	} else {
 		b.lintPaths = append(b.lintPaths, validate.Stdin)
 	}
+	return nil
+}
+
+// addNodePath adds a path on this machine for [Args.OnlyNodes].
+func (b *setBuilder) addNodePath(path string) error {
+	if IsTextFile(path) {
+		b.configs = append(b.configs, path)
+		return nil
+	}
+	target, err := b.openLogDirs(path)
+	if err != nil {
+		return err
+	}
+	b.addTarget(path, target)
 	return nil
 }
 
@@ -256,9 +283,8 @@ func (b *setBuilder) addClusters() {
 		}
 
 		cluster := &Cluster{Address: address, Options: options}
-		if IsKubernetes(address) {
+		if IsKubernetes(address) && !b.onlyNodes {
 			workload, _ := b.opener.FindWorkload(address) // ClusterOptions has cached it
-			cluster.Pods = PodAddresses(workload)
 			cluster.Brokers = b.opener.ForwardToBrokers(workload)
 		}
 		b.set.Clusters = append(b.set.Clusters, cluster)

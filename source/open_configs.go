@@ -25,6 +25,13 @@ var standardConfigFiles = []string{
 // this machine. An unreadable file is an error only if the user passed it. A discovered file is
 // listed as unusable.
 func (b *setBuilder) addConfiguredNodes(shouldDiscover bool) error {
+	if b.onlyNodes {
+		files, err := b.opener.ReadNodeConfigs(b.configs)
+		b.set.Nodes = slices.Concat(SetOf(files...).Nodes, b.set.Nodes)
+		b.set.InstallationPaths = b.configs
+		return err
+	}
+
 	processes := findProcesses()
 	names := b.configs
 	if shouldDiscover {

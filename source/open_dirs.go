@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -77,6 +78,12 @@ func (d Dir) belongsTo(node *Node) bool {
 // isSame reports whether two local directories are the same, possibly by different paths.
 func (d Dir) isSame(other Dir) bool {
 	return d.IsLocal && other.IsLocal && fsx.Same(fsx.OS{}, d.Path, other.Path)
+}
+
+// IsOneOf reports whether d is one of the log directories in a node's settings.
+func (d Dir) IsOneOf(settings *config.Node) bool {
+	isSame := func(dir string) bool { return fsx.Same(fsx.OS{}, d.Path, dir) }
+	return d.IsLocal && slices.ContainsFunc(settings.Directories(), isSame)
 }
 
 // hasMetadataLog reports whether the directory has a segment or a snapshot.

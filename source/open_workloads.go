@@ -26,7 +26,9 @@ func (b *setBuilder) addWorkloads(ctx context.Context, args []string) ([]string,
 		if err != nil {
 			return nil, err
 		}
-		b.addWorkload(ctx, workload)
+		if !b.onlyNodes {
+			b.addWorkload(ctx, workload)
+		}
 
 		// An address of the form k8s://NAMESPACE/pod/NAME refers only to a pod's volumes.
 		if IsCluster(arg) && slices.ContainsFunc(workload.Members, (*kube.Member).IsKafkaRunning) {

@@ -39,6 +39,15 @@ type Set struct {
 	Unusable []Unusable
 }
 
+// SetOf returns the set that has one node for each of the files, and nothing else.
+func SetOf(files ...*ConfigFile) *Set {
+	set := &Set{}
+	for _, file := range files {
+		set.Nodes = append(set.Nodes, &Node{Name: file.Name, Config: file})
+	}
+	return set
+}
+
 // Configs returns the configuration files of the nodes that have one.
 func (s *Set) Configs() []*ConfigFile {
 	var files []*ConfigFile
@@ -86,9 +95,9 @@ type Cluster struct {
 	Address string         // kafka://HOST:PORT or k8s://NAMESPACE/NAME
 	Options remote.Options // for [Opener.Connect]
 
-	// These fields are set only for a k8s:// address.
-	Pods    []string         // the address of each pod
-	Brokers map[int32]string // by node ID, the listener of each broker to which a port-forward is open
+	// Brokers has, by node ID, the listener of each broker to which a port-forward is open. It is
+	// set only for a k8s:// address.
+	Brokers map[int32]string
 }
 
 // Unusable is an argument, or a part of one, that cannot be examined.

@@ -40,7 +40,7 @@ func init() {
 		Rules:   []*finding.Rule{brokersLockedOut},
 		Needs:   collect.KindConfig,
 		Wants:   collect.KindReadiness | collect.KindLiveMetadata | collect.KindLeader,
-		Optional: collect.KindStores | collect.KindDetached | collect.KindMetadataLog |
+		Optional: collect.KindStores | collect.KindStoredMetadata | collect.KindMetadataLog |
 			collect.KindRecentChanges,
 		Cluster: checkBrokerPermissions,
 	})
@@ -65,11 +65,11 @@ func checkBrokerPermissions(p *check.Pass) {
 		return
 	}
 
-	for _, client := range p.AllNodes {
+	for _, client := range check.Configured(p.AllNodes) {
 		if !client.IsBroker() || !client.Facts.Readiness.Value.Listening {
 			continue
 		}
-		for _, server := range p.AllNodes {
+		for _, server := range check.Configured(p.AllNodes) {
 			if principal, isDenied := deniedPrincipal(client, server, metadata); isDenied {
 				p.Report(lockoutFinding(principal, server, place, metadata, recentChanges(p)))
 				return

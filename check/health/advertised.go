@@ -58,7 +58,7 @@ func stateOfAddress(p *check.Pass, broker *collect.AdvertisedBroker) addressStat
 
 	// Without a local node, this machine may be outside the cluster's network. If the
 	// quorum leader still hears from the broker after a pause, the broker is running.
-	if len(p.GivenNodes) == 0 {
+	if len(check.Configured(p.GivenNodes)) == 0 {
 		if look := p.SecondLook(); look != nil && slices.Contains(look.ActiveBrokers, broker.NodeID) {
 			return addressNotRouted
 		}

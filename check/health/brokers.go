@@ -73,7 +73,7 @@ type brokerHealth struct {
 func newBrokerHealth(p *check.Pass, metadata *image.Image, source finding.Place) *brokerHealth {
 	unreachable := map[int32]bool{}
 	model := impact.Cluster{State: metadata, Defaults: map[string]string{}}
-	for _, n := range p.GivenNodes {
+	for _, n := range check.Configured(p.GivenNodes) {
 		model.Configure(n.Node)
 		unreachable[n.NodeID] = n.Facts.IsDown()
 	}

@@ -78,7 +78,7 @@ func (a causeAnalysis) rank(f finding.Finding) int {
 	// A rejected configuration file is a root cause, because Kafka does not touch a disk
 	// until it has accepted the configuration.
 	owner := a.ownerOf(f)
-	isConfigRejected := owner != nil && owner.Config.Value.Refusal != nil
+	isConfigRejected := owner != nil && owner.Config.Known() && owner.Config.Value.Refusal != nil
 	if isConfigRejected && f.File == owner.Settings().File {
 		return firstRootCauseRank
 	}

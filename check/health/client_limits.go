@@ -25,7 +25,7 @@ func init() {
 	register(check.Check{
 		Subject:  "the limits of the running brokers",
 		Rules:    []*finding.Rule{rejectsClients},
-		Optional: collect.KindDetached,
+		Optional: collect.KindStoredMetadata,
 		Needs:    collect.KindRemoteConfigs,
 		Wants:    collect.KindRunningConfig | collect.KindLiveMetadata | collect.KindLeader,
 		Cluster:  checkClientLimits,

@@ -69,7 +69,7 @@ func init() {
 // nodeOfQuery returns the node whose configuration kraftctl used to query the controllers. It
 // returns nil if the user passed an address instead.
 func nodeOfQuery(p *check.Pass, query *collect.QuorumQuery) *check.Node {
-	for _, n := range p.GivenNodes {
+	for _, n := range check.Configured(p.GivenNodes) {
 		if slices.Contains(query.ConfigFiles, n.File) {
 			return n
 		}
@@ -121,7 +121,7 @@ func checkControllersRespond(p *check.Pass) {
 // nodes' files show one.
 func reportMissingLeader(p *check.Pass, query *collect.QuorumQuery) {
 	var down, rejectingVotes []int32
-	for _, n := range p.AllNodes {
+	for _, n := range check.Configured(p.AllNodes) {
 		if n.IsController() && n.Facts.IsDown() {
 			down = append(down, n.NodeID)
 		}

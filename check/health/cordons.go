@@ -148,7 +148,7 @@ func highestFactor(p *check.Pass, key string) int {
 			highest = max(highest, int(number))
 		}
 	}
-	for _, n := range p.GivenNodes {
+	for _, n := range check.Configured(p.GivenNodes) {
 		if factor, isKnown := replicationFactor(n, key); isKnown {
 			highest = max(highest, factor)
 		}

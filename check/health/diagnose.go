@@ -12,8 +12,8 @@ import (
 
 // areas is the order in which areas are listed.
 var areas = []finding.Area{
-	check.AreaDirectories, check.AreaConfigurations, check.AreaCertificates, check.AreaPods, check.AreaNodes,
-	check.AreaControllers, check.AreaPartitions, check.AreaLogs,
+	check.AreaDirectories, check.AreaMetadataLogs, check.AreaConfigurations, check.AreaCertificates, check.AreaPods,
+	check.AreaNodes, check.AreaControllers, check.AreaPartitions, check.AreaLogs,
 }
 
 // Diagnosis is the report of doctor. Its JSON form is stable at Version 1.
@@ -31,7 +31,7 @@ type Diagnosis struct {
 	Unqueried bool `json:"unqueried,omitempty"`
 
 	// NeedsSecondLook is true if a finding may be a change in progress. The caller should
-	// call [collect.Survey.LookAgain], and then [Diagnose] again.
+	// call [collect.Result.LookAgain], and then [Diagnose] again.
 	NeedsSecondLook bool `json:"-"`
 }
 
@@ -47,7 +47,9 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	diagnosis := &Diagnosis{Version: 1, Report: finding.NewReport(nil, nil)}
 	diagnosis.Checked = []finding.Area{}
 	for _, cluster := range clusters {
-		report := diagnoseCluster(cluster)
+		diagnosed := *cluster
+		diagnosed.Premises.MayBeCopies = true
+		report := check.Run(&diagnosed, Checks())
 
 		// The metadata on a pod's volume may be outdated.
 		if len(pods) > 0 && cluster.StoredMetadata.Known() {
@@ -114,22 +116,4 @@ func (d *Diagnosis) SuspectsChange() bool {
 func isUnqueried(cluster *collect.Cluster) bool {
 	wasQueried := func(n *collect.Node) bool { return n.Readiness.Known() }
 	return len(cluster.Quorums) > 0 && cluster.LeaderQuery() == nil && !slices.ContainsFunc(cluster.Nodes, wasQueried)
-}
-
-// diagnoseCluster runs the checks of doctor on one cluster. Fewer checks are possible if its
-// facts were collected on other machines; see [collect.Combine].
-func diagnoseCluster(cluster *collect.Cluster) *check.Report {
-	if !cluster.Combined {
-		diagnosed := *cluster
-		diagnosed.Premises.MayBeCopies = true
-		return check.Run(&diagnosed, Checks())
-	}
-	report := runCollected(cluster)
-	if len(cluster.Nodes) > 0 {
-		report.Checked = append(report.Checked, check.AreaDirectories)
-	}
-	if len(cluster.Pods) > 0 {
-		report.Checked = append(report.Checked, check.AreaPods)
-	}
-	return report
 }

@@ -51,7 +51,7 @@ func checkInternalTopics(p *check.Pass) {
 		if metadata.Topics.ByName(topic.name) != nil {
 			continue
 		}
-		for _, n := range p.GivenNodes {
+		for _, n := range check.Configured(p.GivenNodes) {
 			factor, ok := n.Int(topic.factorKey)
 			if !ok || !n.IsBroker() || int(factor) <= brokerCount {
 				continue

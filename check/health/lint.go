@@ -73,7 +73,7 @@ func attributeLintFinding(p *check.Pass, f finding.Finding) finding.Finding {
 		return f
 	}
 
-	for _, n := range p.GivenNodes {
+	for _, n := range check.Configured(p.GivenNodes) {
 		if _, isDynamic := n.Effective.Applied[f.Key]; !isDynamic {
 			continue
 		}

@@ -36,10 +36,10 @@ func init() {
 	})
 }
 
-// excludeUnidentifiedNodes removes the nodes without a valid node.id from the simulation,
-// because no disk can be compared with them. The linter reports their configuration.
+// excludeUnidentifiedNodes removes the nodes whose files lack a valid node.id from the
+// simulation, because no disk can be compared with them. The linter reports those files.
 func excludeUnidentifiedNodes(p *check.Pass) {
-	isUnidentified := func(n *check.Node) bool { return n.NodeID < 0 }
+	isUnidentified := func(n *check.Node) bool { return n.NodeID < 0 && n.Facts.HasConfigFile() }
 	p.Nodes = slices.DeleteFunc(slices.Clone(p.Nodes), isUnidentified)
 	p.AllNodes = slices.DeleteFunc(slices.Clone(p.AllNodes), isUnidentified)
 }

@@ -1,5 +1,4 @@
-// This file diagnoses Kubernetes pods. Unlike other checks, these are not registered,
-// because they examine pods instead of nodes; runCollected and Diagnose call them.
+// This file diagnoses Kubernetes pods.
 
 package health
 
@@ -44,6 +43,31 @@ var podNotReady = finding.Register(finding.Rule{
 	Fix: "Fix any other reported problems first. " +
 		"If the pod still does not become ready, run 'kubectl describe pod'.",
 })
+
+func init() {
+	register(check.Check{
+		Subject:  "the pods",
+		Needs:    collect.KindPods,
+		Optional: collect.KindDirectories | collect.KindLeader | collect.KindMetadataLog | collect.KindVoters,
+		Cluster:  checkPodsAndVolumes,
+	})
+}
+
+// checkPodsAndVolumes reports the pods that are not ready, and the loss of their volumes.
+func checkPodsAndVolumes(p *check.Pass) {
+	if len(p.Cluster.Pods) == 0 {
+		return
+	}
+
+	findings, notChecked := checkPods(p.Cluster.Pods)
+	for _, f := range slices.Concat(findings, checkLostVolumes(p.Cluster)) {
+		p.Report(f)
+	}
+	for _, skipped := range notChecked {
+		p.Skip(skipped.What, skipped.Because)
+	}
+	p.MarkChecked(check.AreaPods)
+}
 
 // podProblem is a finding without the names of the pods that it applies to.
 type podProblem struct {

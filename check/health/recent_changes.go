@@ -34,7 +34,7 @@ func init() {
 		Stage:   check.StageChanges,
 		Needs:   collect.KindRecentChanges,
 		Wants:   collect.KindLiveMetadata | collect.KindLeader,
-		Optional: collect.KindAdvertised | collect.KindDetached | collect.KindMetadataLog |
+		Optional: collect.KindAdvertised | collect.KindStoredMetadata | collect.KindMetadataLog |
 			collect.KindReadiness | collect.KindServerLogs,
 		Cluster: checkRecentChanges,
 	})
@@ -121,7 +121,7 @@ func brokerOf(p *check.Pass, f finding.Finding) *int32 {
 	if f.NodeID != nil {
 		return f.NodeID
 	}
-	for _, n := range p.AllNodes {
+	for _, n := range check.Configured(p.AllNodes) {
 		if n.Facts.Owns(f.File) {
 			return &n.NodeID
 		}

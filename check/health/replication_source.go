@@ -168,7 +168,7 @@ func interBrokerEndpoint(p *check.Pass, broker *image.Broker) (image.Endpoint, b
 	if broker == nil {
 		return image.Endpoint{}, false
 	}
-	for _, n := range p.GivenNodes {
+	for _, n := range check.Configured(p.GivenNodes) {
 		for _, endpoint := range broker.Endpoints {
 			if n.IsBroker() && endpoint.Name == n.InterBrokerListenerName {
 				return endpoint, true

@@ -36,7 +36,7 @@ func init() {
 	register(check.Check{
 		Subject: "the dynamic configs of the running brokers",
 		Rules:   []*finding.Rule{start.DynamicConfigRejected, start.DeletedConfigReturns, dynamicConfigIgnored},
-		Optional: collect.KindRunningConfig | collect.KindQuorum | collect.KindDetached |
+		Optional: collect.KindRunningConfig | collect.KindQuorum | collect.KindStoredMetadata |
 			collect.KindSecondLook | collect.KindVersion,
 		Needs:   collect.KindRemoteConfigs,
 		Wants:   collect.KindLiveMetadata,
@@ -77,7 +77,7 @@ type runningBroker struct {
 func runningConfigs(p *check.Pass) collect.BrokerConfigs {
 	configs := collect.BrokerConfigs{}
 	maps.Copy(configs, p.Cluster.RemoteConfigs)
-	for _, n := range p.AllNodes {
+	for _, n := range check.Configured(p.AllNodes) {
 		if n.Facts.RunningConfig.Known() {
 			configs[n.NodeID] = n.Facts.RunningConfig
 		}

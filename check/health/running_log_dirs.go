@@ -22,7 +22,7 @@ func init() {
 	register(check.Check{
 		Subject:  "the disks of the brokers",
 		Needs:    collect.KindBrokerProbes | collect.KindLiveMetadata,
-		Optional: collect.KindDetached | collect.KindLeader,
+		Optional: collect.KindStoredMetadata | collect.KindLeader,
 		Cluster:  checkReportedLogDirs,
 	})
 }

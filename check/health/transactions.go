@@ -38,7 +38,7 @@ func init() {
 		Subject:  "the open transactions",
 		Rules:    []*finding.Rule{hangingTransaction, oldTransaction},
 		Needs:    collect.KindBrokerProbes | collect.KindLiveMetadata,
-		Optional: collect.KindDetached | collect.KindSecondLook | collect.KindLeader,
+		Optional: collect.KindStoredMetadata | collect.KindSecondLook | collect.KindLeader,
 		Cluster:  checkTransactions,
 	})
 }

@@ -77,8 +77,7 @@ func checkDynamicConfigs(p *check.Pass, n *check.Node) {
 
 	// The broker's own metadata log may lack later changes of the configs, so the errors
 	// below become warnings.
-	mayBeStale := p.MetadataSource == check.FromOwnCopy
-	if mayBeStale && !p.Cluster.Premises.TrustsOwnConfigs {
+	if p.MetadataSource == check.FromOwnCopy {
 		p.Assume(check.OwnCopyIsCurrent)
 	}
 

@@ -1,10 +1,9 @@
 package start
 
 import (
-	"slices"
-
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 func init() {
@@ -24,6 +23,16 @@ func init() {
 func simulateElection(p *check.Pass) {
 	if live := p.Cluster.LiveMetadata; live.Known() {
 		p.Metadata = live.Value.Image
+		p.MetadataSource = check.FromLiveCluster
+		return
+	}
+
+	// If a controller was running while it was read, its log is the best source of the metadata.
+	isRunningController := func(n *check.Node) bool {
+		return n.Facts.Running && n.IsController() && n.HasMetadataRecords()
+	}
+	if running := mostUpToDate(p.AllNodes, isRunningController); running != nil {
+		p.Metadata = running.Log.State.Image
 		p.MetadataSource = check.FromLiveCluster
 		return
 	}
@@ -65,12 +74,8 @@ func elect(p *check.Pass) check.Election {
 		}
 	}
 
-	if len(result.Candidates) > 0 {
-		best := slices.MaxFunc(result.Candidates, func(a, b check.Candidate) int {
-			return a.Log.End().Compare(b.Log.End())
-		})
-		result.Leader = best.Node
-	}
+	candidates := sliceutil.Map(result.Candidates, func(c check.Candidate) *check.Node { return c.Node })
+	result.Leader = mostUpToDate(candidates, (*check.Node).IsVoter)
 	return result
 }
 
@@ -107,14 +112,10 @@ func hasNewerLogThan(n *check.Node, other *check.Node) bool {
 // mostUpToDate returns the node with the best metadata log among those that satisfy
 // include, or nil.
 func mostUpToDate(nodes []*check.Node, include func(*check.Node) bool) *check.Node {
-	var best *check.Node
-	for _, n := range nodes {
-		if !include(n) {
-			continue
-		}
-		if best == nil || hasNewerLogThan(n, best) {
-			best = n
-		}
+	included := sliceutil.Filter(nodes, include)
+	index := collect.NewestLog(sliceutil.Map(included, func(n *check.Node) *collect.MetadataLog { return n.Log }))
+	if index < 0 {
+		return nil
 	}
-	return best
+	return included[index]
 }

@@ -122,10 +122,11 @@ func partitionsByRisk(p *check.Pass, n *check.Node) map[leadershipRisk][]string 
 }
 
 // mayBeCopyWithoutTopicData reports whether a broker's directories may have been copied for
-// diagnosis without the topic data. The indexes must be missing too, because
-// a cleanup job that deletes *.log files leaves them behind.
+// diagnosis without the topic data. That is always possible without a configuration file. The
+// indexes must be missing too, because a cleanup job that deletes *.log files leaves them behind.
 func mayBeCopyWithoutTopicData(p *check.Pass, n *check.Node) bool {
-	if !p.Cluster.Premises.MayBeCopies || p.MetadataSource != check.FromOwnCopy || len(n.Replicas()) == 0 {
+	mayBeCopy := p.Cluster.Premises.MayBeCopies || n.Facts.MayHaveOtherDirectories
+	if !mayBeCopy || p.MetadataSource != check.FromOwnCopy || len(n.Replicas()) == 0 {
 		return false
 	}
 	for _, r := range n.Replicas() {

@@ -27,7 +27,8 @@ func init() {
 		Needs:   collect.KindMetadataLog | collect.KindVersion,
 		Optional: collect.KindConfig | collect.KindVoters | collect.KindDirectories |
 			collect.KindLeaderComparison | collect.KindLiveMetadata | collect.KindQuorum,
-		EachNode: checkMetadataLogIsSupported,
+		IncludeReady: true, // its log is read only if the user has passed its directory
+		EachNode:     checkMetadataLogIsSupported,
 	})
 	register(check.Check{
 		Subject: "the metadata log",
@@ -36,12 +37,13 @@ func init() {
 		// The checks for hazards compare the disks with this log.
 		FindsHazards: true,
 		Rules:        []*finding.Rule{metadataLogShortened},
+		IncludeReady: true,
 		EachNode:     checkMetadataLogIsIntact,
 	})
 }
 
 // checkMetadataLogIsSupported predicts an exit if the Kafka version cannot load an intact
-// metadata log.
+// metadata log, and reports the metadata that the version would ignore.
 func checkMetadataLogIsSupported(p *check.Pass, n *check.Node) {
 	for _, failure := range n.Log.Failures {
 		if failure.Corrupt {
@@ -61,6 +63,10 @@ func checkMetadataLogIsSupported(p *check.Pass, n *check.Node) {
 		}
 		p.Exit(n, f, failure.KafkaMessage)
 		return
+	}
+
+	for _, f := range n.Log.Ignored {
+		p.Report(f)
 	}
 }
 

@@ -69,6 +69,8 @@ func checkLeaderExists(p *check.Pass) {
 		}
 		voters := n.EffectiveVoterIDs()
 		switch {
+		case len(voters) == 0 && !n.Facts.Config.Known():
+			// The voters may be in the settings that are unknown.
 		case len(voters) == 0:
 			f := NoVoters.At(n.QuorumPlace(),
 				"no leader can be elected: neither the configuration file nor the metadata log lists any voters")
@@ -89,7 +91,8 @@ func checkLeaderExists(p *check.Pass) {
 // itself, and no other machine can provide a leader.
 func isLoneControllerWithoutVoters(p *check.Pass, n *check.Node) bool {
 	isStartingController := n.IsController() && !n.Exits()
-	if !isStartingController || !n.Facts.MetadataLog.Known() || len(n.EffectiveVoterIDs()) > 0 {
+	isKnown := n.Facts.Config.Known() && n.Facts.MetadataLog.Known()
+	if !isStartingController || !isKnown || len(n.EffectiveVoterIDs()) > 0 {
 		return false
 	}
 

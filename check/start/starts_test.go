@@ -2,6 +2,7 @@ package start_test
 
 import (
 	"bytes"
+	"context"
 	"io"
 	"io/fs"
 	"path"
@@ -19,6 +20,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/testkit/starts"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // timingDependent lists the recorded situations whose outcome depends on which node starts
@@ -115,19 +117,19 @@ func situationFacts(t *testing.T, s *starts.Situation, bases starts.Bases) *coll
 
 // collectFacts collects what preflight would, apart from the state of the network.
 func collectFacts(version release.Release, configs ...*collect.Config) *collect.Cluster {
-	request := collect.Request{
+	needs := collect.Needs{
 		Kinds:             start.ClusterChecks().Needs() &^ collect.KindNetwork,
 		Version:           collect.Observe(version),
+		UsesJAASFile:      collect.Observe(false),
+		ClassPaths:        map[string]collect.Fact[[]string]{},
 		VerifyAllSegments: true,
 	}
+	set := &source.Set{}
 	for _, c := range configs {
-		request.Nodes = append(request.Nodes, collect.NodeRequest{
-			Config:       collect.Observe(c),
-			UsesJAASFile: collect.Observe(false),
-			ClassPath:    collect.Observe([]string{}), // the situations were recorded without plugins
-		})
+		set.Nodes = append(set.Nodes, c.AsSet().Nodes...)
+		needs.ClassPaths[c.Node.File] = collect.Observe([]string{}) // the situations were recorded without plugins
 	}
-	return collect.Collect(request)
+	return collect.Collect(context.Background(), set, needs).Clusters[0]
 }
 
 // memoryDisk is an in-memory disk. It implements only the methods of fsx.FS that read.

@@ -250,7 +250,7 @@ func metadataVersion(p *check.Pass) int16 {
 	if live := p.Cluster.LiveMetadata; live.Known() {
 		level = live.Value.Features[image.MetadataVersionFeature]
 	}
-	for _, n := range p.AllNodes {
+	for _, n := range check.Configured(p.AllNodes) {
 		level = max(level, n.Log.State.Features[image.MetadataVersionFeature])
 	}
 	return level

@@ -6,16 +6,31 @@ package copies
 import (
 	"cmp"
 	"slices"
+
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // CompareRecency compares the valid parts of two copies by last epoch and end offset. The
 // result is positive if a is more recent than b, negative if it is older, and zero
 // otherwise. A copy that no node could start from is older than any usable copy.
 func CompareRecency(a, b *Copy) int {
-	if a.isUsable() != b.isUsable() {
-		return compareBools(a.isUsable(), b.isUsable())
-	}
-	return a.logEnd().Compare(b.logEnd())
+	return a.recency().Compare(b.recency())
+}
+
+// Recency is what decides which of two metadata logs is more up to date.
+type Recency struct {
+	IsUsable bool                   // a node could start from the log
+	End      metalog.OffsetAndEpoch // the end of the log's valid part
+}
+
+// Compare returns a positive number if r is more recent than other, a negative number if it
+// is older, and zero otherwise.
+func (r Recency) Compare(other Recency) int {
+	return cmp.Or(compareBools(r.IsUsable, other.IsUsable), r.End.Compare(other.End))
+}
+
+func (c *Copy) recency() Recency {
+	return Recency{IsUsable: c.isUsable(), End: c.logEnd()}
 }
 
 // rank sorts the copies, most recent first. Among equally recent copies, it prefers

@@ -75,14 +75,6 @@ type Finding struct {
 // inSnapshot is the batchOffset of findings in a snapshot. It sorts before all offsets.
 const inSnapshot = -1
 
-// DependsOnVersion reports whether another Kafka version might not have the problem. That is
-// not the case for a corrupt or foreign file, or for a missing or invalid meta.properties.
-func (f Finding) DependsOnVersion() bool {
-	isCorrupt := f.IsAboutCorruption() || f.rule == bootstrapDamaged || f.rule == foreignSegment
-	lacksMetaProperties := f.IsAboutMetaProperties() && !f.isAboutVersion
-	return !isCorrupt && !lacksMetaProperties
-}
-
 // IsAboutMetaProperties reports whether the finding is a missing or unusable meta.properties.
 func (f Finding) IsAboutMetaProperties() bool {
 	return f.rule == notFormatted || f.rule == metaProperties

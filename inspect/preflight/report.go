@@ -190,3 +190,13 @@ func (r *Report) Add(findings []finding.Finding) {
 	}
 	_, r.Verdict = r.decisiveFinding()
 }
+
+// DowngradeDamage turns the findings about damaged files into warnings. Call it if Kafka
+// recovers from the damage at startup.
+func (r *Report) DowngradeDamage() {
+	for i := range r.Findings {
+		if r.Findings[i].Effect == Breaks {
+			r.Findings[i].Severity = finding.Warning
+		}
+	}
+}

@@ -86,45 +86,6 @@ func ReadRecent(log *metalog.Log, end image.Provenance) (*Recent, error) {
 	return collectRecent(timeline, log, end)
 }
 
-// LoadWithRecent returns the results of [image.Load] and [ReadRecent] for the end of a log,
-// from a single replay.
-//
-// It returns false if one replay cannot serve both: the log is damaged or unreadable, ends
-// inside a transaction, or has recent events before its newest snapshot. The caller must
-// then call the two functions, which also report any error.
-func LoadWithRecent(log *metalog.Log) (*image.Image, *Recent, bool) {
-	last, err := log.End()
-	if err != nil || len(log.Segments) == 0 {
-		return nil, nil, false
-	}
-
-	end := image.Provenance{Offset: last.Offset - 1, Epoch: last.Epoch, Timestamp: last.Time}
-	options := recentOptions(log, end)
-	options.trustsSnapshots = true
-	if newest, found := log.SnapshotBefore(metalog.End); found && newest.Offset > options.From {
-		return nil, nil, false
-	}
-
-	timeline, err := Read([]*metalog.Log{log}, options)
-	if err != nil {
-		return nil, nil, false
-	}
-	recent, err := collectRecent(timeline, log, end)
-	if err != nil || timeline.Damaged {
-		return nil, nil, false
-	}
-
-	// A running node may have appended records during the replay, so the state can be beyond
-	// end. That is acceptable, because it hardly shifts the period that counts as recent.
-	state := timeline.builder.Image()
-	_, isInTransaction := timeline.builder.InTransaction()
-	reachedEnd := state.Provenance == end || state.Provenance.Offset > end.Offset
-	if isInTransaction || !reachedEnd {
-		return nil, nil, false
-	}
-	return state, recent, true
-}
-
 // recentOptions selects the changes and degradations shortly before end.
 func recentOptions(log *metalog.Log, end image.Provenance) Options {
 	options := DefaultOptions()

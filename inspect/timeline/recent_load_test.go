@@ -76,37 +76,17 @@ func mustReadRecent(t *testing.T, log *metalog.Log, end image.Provenance) *Recen
 	return recent
 }
 
-func TestLoadWithRecentDeclinesIfEventsPrecedeNewestSnapshot(t *testing.T) {
-	log := openBusyLog(t).log
-	if _, _, ok := LoadWithRecent(log); ok {
-		t.Error("LoadWithRecent() succeeded for a log with two recent snapshots, want false")
-	}
-}
-
-func TestLoadWithRecentMatchesSeparateReads(t *testing.T) {
+func TestRecentReadsTheSnapshotOnce(t *testing.T) {
 	busy := openBusyLog(t)
 	log := busy.log
 	log.Snapshots = log.Snapshots[1:] // hide the older snapshot
+	end := loadState(t, log).Provenance
 	busy.counter.opened = 0
 
-	state, recent, ok := LoadWithRecent(log)
-	if !ok {
-		t.Fatal("LoadWithRecent() returned false for a log with one snapshot, want true")
-	}
 	// The snapshot is opened once for its records and once for its timestamp.
+	mustReadRecent(t, log, end)
 	if got := busy.counter.opened; got > 2 {
 		t.Errorf("the snapshot was opened %d times, want at most 2", got)
-	}
-
-	wantState := loadState(t, log)
-	if state.Provenance != wantState.Provenance {
-		t.Errorf("got the state at %+v, want %+v", state.Provenance, wantState.Provenance)
-	}
-	if changes := image.Diff(wantState, state); len(changes) > 0 {
-		t.Errorf("the state differs from that of image.Load: %v", changes)
-	}
-	if want := mustReadRecent(t, log, wantState.Provenance); !reflect.DeepEqual(recent, want) {
-		t.Errorf("recent events = %+v, want those of ReadRecent: %+v", recent, want)
 	}
 }
 
@@ -166,11 +146,5 @@ func TestRecentSkipsACorruptSnapshot(t *testing.T) {
 	}
 	if got := mustReadRecent(t, log, end).Degradations; !reflect.DeepEqual(got, want) {
 		t.Errorf("degradations after truncating the newest snapshot = %+v, want %+v", got, want)
-	}
-
-	// LoadWithRecent has no fallback, so it must decline.
-	log.Snapshots = []metalog.Name{newestSnapshot}
-	if _, _, ok := LoadWithRecent(log); ok {
-		t.Error("LoadWithRecent() succeeded with only a truncated snapshot, want false")
 	}
 }

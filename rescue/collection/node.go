@@ -1,6 +1,7 @@
 package collection
 
 import (
+	"context"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/collect"
@@ -17,11 +18,11 @@ func readNode(request Request) (*collect.Node, error) {
 		return readUnconfiguredNode(request)
 	}
 
-	cluster := collect.Collect(collect.Request{
-		Kinds: collect.KindDirectories | collect.KindReplicas,
-		Nodes: []collect.NodeRequest{{Config: collect.Observe(request.Config)}},
-	})
-	node := cluster.Nodes[0]
+	needs := collect.Needs{
+		Kinds:   collect.KindDirectories | collect.KindReplicas,
+		Version: collect.Observe(request.Config.Node.Release),
+	}
+	node := collect.Collect(context.Background(), request.Config.AsSet(), needs).Clusters[0].Nodes[0]
 	node.Config = collect.Assume(request.Config.StorageSettings(),
 		"the settings that 'kraftctl collect' omits have their default values")
 
@@ -70,13 +71,7 @@ func readUnconfiguredNode(request Request) (*collect.Node, error) {
 		metadataDir = dir
 	}
 
-	node := collect.NodeOfDirectories(dirs, request.Version.Value, nil)
-	if metadataDir == nil {
-		// The default depends on the order of request.Directories. Use the first directory
-		// in sorted order instead, as the reader does for the same archive.
-		node.Settings().MetadataLogDir = node.Directories[0].Path
-	}
-	return node, nil
+	return collect.NodeOfDirectories(dirs, request.Version.Value, nil), nil
 }
 
 // readFormattedDirectory reads a log directory and its replicas. It returns a usage error

@@ -81,9 +81,9 @@ func forgetSurvey(o omission, s *collect.ClusterSurvey) {
 		forget(o, collect.KindServerLogs, &l.Errors)
 	})
 	remove(o, collect.KindSecondLook, &s.SecondLook)
-	remove(o, collect.KindDetached, &s.DetachedDirectories)
-	remove(o, collect.KindDetached, &s.DetachedLogs)
-	forget(o, collect.KindDetached, &s.StoredMetadata)
+	remove(o, collect.KindDiskOwners, &s.DiskOwners)
+	remove(o, collect.KindPods, &s.Pods)
+	forget(o, collect.KindStoredMetadata, &s.StoredMetadata)
 }
 
 func (f *Forgetter) forgetNode(o omission, n collect.Node) *collect.Node {

@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -15,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/health"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
@@ -110,19 +110,9 @@ func (o *options) run(ctx context.Context, app *cli.App, args []string) error {
 	if err != nil {
 		return err
 	}
-	request, err := o.newRequest(app, set)
+	needs, err := o.newNeeds(app, set, health.Checks().Needs())
 	if err != nil {
 		return err
-	}
-
-	// The nodes from archives, hosts and pods are examined together, as one cluster.
-	detected, err := app.DetectKafkaVersion(kafkaversion.Sources{Flag: o.kafkaVersion})
-	if err != nil {
-		return err
-	}
-	var collectedClusters []*collect.Cluster
-	if cluster := combineCollected(app, set, detected, request.Overrides); cluster != nil {
-		collectedClusters = append(collectedClusters, cluster)
 	}
 
 	// Most allocations are cluster metadata that stays in use, so frequent garbage
@@ -130,25 +120,45 @@ func (o *options) run(ctx context.Context, app *cli.App, args []string) error {
 	restoreGC := app.CollectLessOften()
 	defer restoreGC()
 
-	diagnosis := diagnose(app, request, collectedClusters)
-	return reportDiagnosis(app, diagnosis)
-}
-
-// diagnose reads the targets of request, and checks them together with collectedClusters.
-func diagnose(app *cli.App, request collect.SurveyRequest, collectedClusters []*collect.Cluster) *health.Diagnosis {
 	app.Opener.StartDeadline()
-	survey := collect.NewSurvey(request)
-	preferLiveMetadata(request.Set, survey.Clusters)
-
-	diagnosis := health.Diagnose(slices.Concat(survey.Clusters, collectedClusters))
-	if !diagnosis.NeedsSecondLook {
-		return diagnosis
-	}
+	facts := collect.Collect(ctx, set, needs)
+	diagnosis := health.Diagnose(facts.Clusters)
 
 	// Some findings may only reflect a change that is in progress. Querying the running
 	// clusters again shows whether they persist.
-	survey.LookAgain()
-	return health.Diagnose(slices.Concat(survey.Clusters, collectedClusters))
+	if diagnosis.NeedsSecondLook {
+		facts.LookAgain(ctx)
+		diagnosis = health.Diagnose(facts.Clusters)
+	}
+	return reportDiagnosis(app, diagnosis)
+}
+
+// newNeeds describes what to collect about set, and detects the Kafka version for it.
+func (o *options) newNeeds(app *cli.App, set *source.Set, kinds collect.Kinds) (collect.Needs, error) {
+	overrides, err := o.overrides.Properties()
+	if err != nil {
+		return collect.Needs{}, err
+	}
+
+	const defaultSettingsFile = "" // .kraftctl.yaml, if it exists
+	settings, err := cli.LoadSettings(fsx.OS{}, defaultSettingsFile)
+	if err != nil {
+		return collect.Needs{}, err
+	}
+	detected, err := app.DetectKafkaVersion(kafkaversion.Sources{Flag: o.kafkaVersion, Paths: set.InstallationPaths})
+	if err != nil {
+		return collect.Needs{}, err
+	}
+
+	return collect.Needs{
+		Kinds:        kinds,
+		Version:      cli.VersionFact(detected, set.Configs(), overrides),
+		Now:          app.Now,
+		Opener:       app.Opener,
+		Overrides:    overrides,
+		UsesJAASFile: app.UsesJAASFile(),
+		LintSettings: settings,
+	}, nil
 }
 
 // reportDiagnosis prints the diagnosis, and returns an error that carries the exit code.

@@ -2,6 +2,7 @@ package inspect
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -93,13 +94,12 @@ func resolveBroker(app *cli.App, path string, version release.Release, state *im
 			"pass a file whose process.roles contains broker")
 	}
 
-	request := collect.Request{
+	needs := collect.Needs{
 		Kinds:        collect.KindMetadataLog | collect.KindStores,
 		Version:      collect.Observe(version),
-		Nodes:        []collect.NodeRequest{{Config: collect.Observe(parsed)}},
 		LiveMetadata: collect.Observe(&collect.Metadata{Image: state}),
 	}
-	node := collect.Collect(request).Nodes[0]
+	node := collect.Collect(context.Background(), parsed.AsSet(), needs).Clusters[0].Nodes[0]
 	noteMissingSnapshot(app, node, parsed.Node.MetadataLogDir)
 
 	effective := node.ConfigAtStartup(state)

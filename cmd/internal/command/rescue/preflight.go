@@ -1,9 +1,10 @@
 package rescue
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -12,11 +13,10 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/inspect/preflight"
-	"github.com/kraftctl/kraftctl/inspect/verify"
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
@@ -36,38 +36,38 @@ type preflightOptions struct {
 func NewPreflight(app *cli.App) *cobra.Command {
 	var opts preflightOptions
 	cmd := &cobra.Command{
-		Use:   "preflight -c FILE... | DIR... [-c FILE] [--kafka-version VERSION]",
+		Use:   "preflight (FILE | DIR | ADDRESS)... [--kafka-version VERSION]",
 		Short: "Check whether nodes will start, or whether an upgrade or downgrade will work",
-		Long: `Predict what will happen when Kafka starts, without starting it. The command has two modes.
+		Long: `Predict what will happen when Kafka starts, without starting it. The nodes can keep running.
 
-Before a start, pass the nodes' configuration files with -c. Run the command on the machine that has
-those nodes' disks. It simulates starting the nodes together, and queries any other controllers over
-the network. It reports:
+Pass each node in any of these forms. The same checks run on all of them.
+  FILE               the configuration file of a node whose disks are on this machine
+  DIR                a log directory, a parent of several, or an archive
+  ssh://HOST/PATH    a node on another host (see 'kraftctl help ssh')
+  k8s://NAMESPACE/NAME
+                     the volumes of Kubernetes pods (see 'kraftctl help kubernetes')
+
+The command simulates starting the nodes together. With FILE, it also checks the node's settings,
+listeners and certificates, and queries any other controllers over the network. It reports:
   - which nodes will start, which will exit (with Kafka's error), and which will wait indefinitely
   - which controller can be elected leader
   - which topics and records would be lost
   - which dynamic configs a broker would reject
   - which deleted dynamic configs a broker would load again from an old metadata snapshot
 
-Before an upgrade or downgrade, pass a log directory as DIR and the target version
-as --kafka-version. The node can keep running. The command reports:
-  - whether the target version can load the metadata in DIR
+Before an upgrade or downgrade, pass the target version as --kafka-version. For each argument other
+than FILE, and for a running cluster at kafka://HOST:PORT, the report also shows:
+  - whether the target version can load the metadata log
   - which records or feature levels prevent loading, with Kafka's error and the fix
   - which topics have a config value that the target version rejects
   - which feature levels you can upgrade afterward, and whether you can downgrade them again
 
-DIR can also be a parent of several log directories, an archive, ssh://HOST/PATH for a node on
-another host (see 'kraftctl help ssh'), or kafka://HOST:PORT for a running cluster.
-
-To also check a node's configuration file against the target version, pass -c in addition to DIR.
-The command does not simulate a start in that case.
-
-To check DIR against every supported Kafka version, pass --kafka-version all. The command also does
-this if you omit --kafka-version and no Kafka installation is detected.
+To check those metadata logs against every supported Kafka version, pass --kafka-version all. The
+command also does this if you omit --kafka-version and no Kafka installation is detected.
 
 Exit codes:
-  0  all nodes will start without data loss, or the target version can load every DIR
-  1  a problem or a corrupt file was found
+  0  no error was found; corruption that Kafka recovers from at startup is a warning
+  1  a node will not start, or would lose or ignore data
   2  invalid arguments or input`,
 		Example: `  kraftctl preflight -c server.properties
   kraftctl preflight -c controller1.properties -c controller2.properties -c controller3.properties
@@ -77,17 +77,8 @@ Exit codes:
   kraftctl preflight /var/lib/kafka
   kraftctl preflight /var/lib/kafka -c server.properties --kafka-version 4.0 ` +
 			`--output json | jq -r '.reports[].verdict'`,
-		RunE: func(_ *cobra.Command, args []string) error {
-			paths := sliceutil.Reject(args, source.IsTextFile)
-			opts.configs = append(opts.configs, sliceutil.Filter(args, source.IsTextFile)...)
-
-			switch {
-			case len(paths) == 0:
-				return runForecast(app, &opts)
-			case len(opts.configs) > 1:
-				return source.MultipleConfigsError(opts.configs)
-			}
-			return runVersionCheck(app, paths, &opts)
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return opts.run(cmd.Context(), app, args)
 		},
 	}
 
@@ -103,155 +94,167 @@ Exit codes:
 	return cmd
 }
 
-// preflightReleases returns the Kafka versions to check a directory against: the one that
-// is specified or detected, or else all of them.
-func preflightReleases(app *cli.App, opts *preflightOptions) ([]release.Release, error) {
-	if opts.kafkaVersion == allReleases {
-		return release.All(), nil
+// preflightReport is the result of preflight. Its JSON form is stable at version 1.
+type preflightReport struct {
+	*check.Report
+
+	// Loads has an entry for each metadata log that the user passed, and each Kafka version.
+	Loads []*preflight.Report `json:"reports,omitempty"`
+}
+
+// run predicts what happens when the nodes that args refer to start, and prints the result.
+func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string) error {
+	overrides, err := o.overrides.Properties()
+	if err != nil {
+		return err
+	}
+	set, err := o.open(ctx, app, args)
+	if err != nil {
+		return err
+	}
+	logs, err := passedLogs(app, set, overrides)
+	if err != nil {
+		return err
+	}
+	version, err := o.checkVersions(app, set, logs, overrides)
+	if err != nil {
+		return err
 	}
 
-	detected, err := app.DetectKafkaVersion(kafkaversion.Sources{Flag: opts.kafkaVersion, Paths: opts.configs})
+	elsewhere := removeNodesOnOtherMachines(set, logs, overrides)
+	facts := collect.Collect(ctx, set, preflightNeeds(app, set, version, overrides))
+	if err := requireArguments(facts.Clusters, args); err != nil {
+		return err
+	}
+
+	report := &preflightReport{Report: checkStarts(facts.Clusters, logs)}
+	report.NotChecked = append(report.NotChecked, elsewhere...)
+	for _, log := range logs {
+		report.Loads = append(report.Loads, log.reports...)
+	}
+
+	err = app.Print(report, cli.Text(preflightText(app, report.Report, logs, set.Configs())))
+	failsToLoad := func(log *passedLog) bool { return len(log.loadingVersions) == 0 }
+	return cli.Verdict(err, report.OK() && !slices.ContainsFunc(logs, failsToLoad))
+}
+
+// open opens the arguments. Unlike doctor, preflight fails if one of them cannot be read,
+// because a prediction without that node could be wrong.
+func (o *preflightOptions) open(ctx context.Context, app *cli.App, args []string) (*source.Set, error) {
+	if len(args) == 0 && len(o.configs) == 0 {
+		return nil, cli.UsageError(errors.New("missing configuration file or log directory"),
+			"pass the configuration file of each node to start, or a log directory: "+
+				"kraftctl preflight -c server.properties")
+	}
+	set, err := source.Open(ctx, source.Args{Names: args, Configs: o.configs, OnlyNodes: true}, app.Opener)
 	if err != nil {
 		return nil, err
 	}
-	if detected.Guess != "" {
-		return release.All(), nil
+
+	// Some pods of a workload may be unreadable, as long as something else can be checked.
+	hasInputs := len(set.Nodes)+len(set.Clusters) > 0
+	var failures []error
+	for _, input := range set.Unusable {
+		if !hasInputs || slices.Contains(args, input.Name) {
+			failures = append(failures, input.Err)
+		}
+	}
+	return set, fault.Join(failures)
+}
+
+// requireArguments returns an error if the facts in one of the arguments are invalid.
+func requireArguments(clusters []*collect.Cluster, args []string) error {
+	for _, cluster := range clusters {
+		for _, input := range cluster.UnusableInputs {
+			if slices.Contains(args, input.Name) {
+				return cli.UsageError(errors.New(input.Reason.Message), input.Reason.Hint)
+			}
+		}
+	}
+	return nil
+}
+
+// checkVersions checks logs against the Kafka version that is specified or detected, or else
+// against all versions. It returns the version with which to simulate the start.
+func (o *preflightOptions) checkVersions(
+	app *cli.App, set *source.Set, logs []*passedLog, overrides []config.Property,
+) (collect.Fact[release.Release], error) {
+	var unknown collect.Fact[release.Release]
+	if o.kafkaVersion == allReleases {
+		if len(logs) == 0 {
+			return unknown, cli.UsageError(errors.New("--kafka-version all requires a log directory"),
+				"pass a single version with --kafka-version, or pass a log directory to check against all versions")
+		}
+		return checkAllVersions(logs, overrides)
 	}
 
-	if detected.From != kafkaversion.Flag {
+	detected, err := app.DetectKafkaVersion(kafkaversion.Sources{Flag: o.kafkaVersion, Paths: set.InstallationPaths})
+	if err != nil {
+		return unknown, err
+	}
+	version := cli.VersionFact(detected, set.Configs(), overrides)
+
+	switch {
+	case len(logs) == 0:
+		// If the version is a guess, VersionFact may have chosen one that fits the files better.
+		detected.Release = version.Value
+		app.NoteAssumedVersion(detected)
+	case detected.Guess != "":
+		return checkAllVersions(logs, overrides)
+	case detected.From != kafkaversion.Flag:
 		app.Logf(
 			"kraftctl: note: checking against Kafka %s (from %s); pass --kafka-version all to check every version\n",
 			detected.Release, detected.From)
 	}
-	return []release.Release{detected.Release}, nil
+	return version, checkLogs(logs, []release.Release{version.Value}, overrides)
 }
 
-// runVersionCheck checks whether the target Kafka versions can load the metadata in paths.
-func runVersionCheck(app *cli.App, paths []string, opts *preflightOptions) error {
-	releases, err := preflightReleases(app, opts)
-	if err != nil {
-		return err
-	}
-	_, logs, err := app.Opener.OpenLogs(paths, source.AllLogDirs)
-	if err != nil {
-		return err
-	}
+// preflightNeeds describes what to collect about the nodes that are about to start.
+func preflightNeeds(
+	app *cli.App, set *source.Set, version collect.Fact[release.Release], overrides []config.Property,
+) collect.Needs {
+	needs := collect.Needs{
+		Kinds:             start.ClusterChecks().Needs(),
+		Version:           version,
+		Now:               app.Now,
+		Opener:            app.Opener,
+		Overrides:         overrides,
+		ClassPaths:        map[string]collect.Fact[[]string]{},
+		VerifyAllSegments: true,
 
-	reportsByDir, err := checkLogs(app, logs, releases, opts)
-	if err != nil {
-		return err
+		// preflight is documented to run in Kafka's environment. If KAFKA_OPTS names no JAAS file
+		// here, that is therefore an observation about Kafka and not an assumption.
+		UsesJAASFile: collect.Observe(app.UsesJAASFile().Value),
 	}
-
-	document := map[string]any{"version": 1, "reports": slices.Concat(reportsByDir...)}
-	err = app.Print(document, cli.Text(preflightText(app, reportsByDir, len(releases))))
-	return cli.Verdict(err, allDirectoriesLoad(reportsByDir))
+	for _, file := range set.Configs() {
+		needs.ClassPaths[file.Name] = app.ClassPath(file.Name, version.Value)
+	}
+	return needs
 }
 
-// directoryReports are the reports about one log directory, one for each Kafka version.
-type directoryReports []*preflight.Report
-
-// allDirectoriesLoad reports whether every directory can be loaded by at least one of the
-// versions.
-func allDirectoriesLoad(reportsByDir []directoryReports) bool {
-	loads := func(r *preflight.Report) bool { return r.Verdict == preflight.Loads }
-	for _, reports := range reportsByDir {
-		if !slices.ContainsFunc(reports, loads) {
-			return false
-		}
-	}
-	return true
-}
-
-// checkLogs checks every log against every version.
-func checkLogs(
-	app *cli.App, logs []*metalog.Log, releases []release.Release, opts *preflightOptions,
-) ([]directoryReports, error) {
-	overrides, err := opts.overrides.Properties()
-	if err != nil {
-		return nil, err
-	}
-
-	// The command accepts at most one configuration file together with directories.
-	var file *source.ConfigFile
-	if len(opts.configs) > 0 {
-		file, err = app.Opener.ReadConfig(opts.configs[0])
-		if err != nil {
-			return nil, err
-		}
-	}
-
-	var reportsByDir []directoryReports
-	for _, log := range logs {
-		reports, err := checkLog(app, log, releases, file, overrides)
-		if err != nil {
-			return nil, err
-		}
-		reportsByDir = append(reportsByDir, reports)
-	}
-	return reportsByDir, nil
-}
-
-// checkLog checks one log against every version. If file is not nil, it also checks that
-// configuration with the given overrides.
-func checkLog(
-	app *cli.App, log *metalog.Log, releases []release.Release, file *source.ConfigFile, overrides []config.Property,
-) (directoryReports, error) {
-	verified := verify.Log(log) // the same for all versions
-
-	var reports directoryReports
-	for _, version := range releases {
-		options := preflight.Options{Release: version, Verified: verified}
-		var parsed *collect.Config
-		if file != nil {
-			parsed = collect.ParseConfigFile(file, version, overrides)
-			options.Config = parsed.Verdict
-		}
-
-		report, _, err := preflight.Check(log, options)
-		if err != nil {
-			return nil, err
-		}
-		if parsed != nil {
-			addVersionChangeFindings(app, report, parsed, version)
-		}
+// checkStarts runs the checks on each cluster, and returns the combined report. It also adds
+// the errors of a node to the reports about its logs, which would otherwise suggest a safe start.
+func checkStarts(clusters []*collect.Cluster, logs []*passedLog) *check.Report {
+	var reports []*check.Report
+	for _, cluster := range clusters {
+		cluster.Premises.VersionMayChange = true
+		report := check.Run(cluster, start.ClusterChecks())
 		reports = append(reports, report)
-	}
-	return reports, nil
-}
 
-// addVersionChangeFindings adds to report what would happen if the configured node started
-// with version. The checks read the node's disks, so they are skipped if the report is
-// about a copy instead of one of the node's own directories.
-func addVersionChangeFindings(app *cli.App, report *preflight.Report, parsed *collect.Config, version release.Release) {
-	if parsed.Refusal != nil || !containsDir(parsed.Node.Directories(), report.Directory) {
-		return
-	}
-
-	cluster := collect.Collect(collect.Request{
-		Kinds:   start.VersionChangeChecks().Needs(),
-		Version: collect.Observe(version),
-		Nodes:   []collect.NodeRequest{{Config: collect.Observe(parsed), UsesJAASFile: app.UsesJAASFile()}},
-	})
-	cluster.Partial = true // the other nodes are unknown
-	cluster.Premises.TrustsOwnConfigs = true
-	report.Add(check.Run(cluster, start.VersionChangeChecks()).Findings)
-}
-
-// preflightText returns the full reports if one version was checked, and otherwise one
-// line for each directory and version.
-func preflightText(app *cli.App, reportsByDir []directoryReports, releaseCount int) string {
-	if releaseCount == 1 {
-		reports := slices.Concat(reportsByDir...)
-		format := func(r *preflight.Report) string { return app.Renderer().Sections(r.Sections()) }
-		return strings.Join(sliceutil.Map(reports, format), "\n")
-	}
-
-	var b strings.Builder
-	for _, dirReports := range reportsByDir {
-		b.WriteString(text.Escape(dirReports[0].Directory) + "\n")
-		for _, report := range dirReports {
-			b.WriteString(report.Line())
+		if live := cluster.LiveMetadata; !live.Known() && live.Reason.Cause != collect.NotCollected {
+			skipped := finding.Skipped{What: "the other controllers", Because: live.Reason.Message}
+			report.NotChecked = append(report.NotChecked, skipped)
+		}
+		for _, input := range cluster.UnusableInputs {
+			skipped := finding.Skipped{What: input.Name, Because: input.Reason.String()}
+			report.NotChecked = append(report.NotChecked, skipped)
+		}
+		for _, node := range cluster.Nodes {
+			isAboutNode := func(f finding.Finding) bool { return node.Owns(f.File) }
+			if log, found := sliceutil.Find(logs, func(log *passedLog) bool { return log.belongsTo(node) }); found {
+				log.addStartFindings(sliceutil.Filter(report.Findings, isAboutNode))
+			}
 		}
 	}
-	return b.String()
+	return check.Merge(reports)
 }

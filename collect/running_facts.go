@@ -9,7 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-// ClusterSurvey holds the facts about a cluster that only a [Survey] collects.
+// ClusterSurvey holds the facts about a cluster that a diagnosis needs.
 type ClusterSurvey struct {
 	// Name distinguishes the cluster from others on this machine. It is empty if the
 	// configuration files describe only one cluster.
@@ -41,18 +41,18 @@ type ClusterSurvey struct {
 	// Recent is what happened in the last day of the cluster's metadata log.
 	Recent Fact[*timeline.Recent] `json:"recent,omitzero"`
 
-	// SecondLook is nil unless [Survey.LookAgain] was called.
+	// SecondLook is nil unless [Result.LookAgain] was called.
 	SecondLook *SecondLook `json:"secondLook,omitempty"`
 
 	// ServerLogs are the server logs that cannot be attributed to a node.
 	ServerLogs []*ServerLog `json:"serverLogs,omitempty"`
 
-	// DetachedDirectories are the log directories that the user passed without a
-	// configuration, and DetachedLogs are the metadata logs in them or below them.
-	DetachedDirectories []*Directory   `json:"detachedDirectories,omitempty"`
-	DetachedLogs        []*DetachedLog `json:"detachedLogs,omitempty"`
+	// DiskOwners has an entry for each formatted node that was passed without a configuration
+	// file, whichever cluster it belongs to.
+	DiskOwners []DiskOwner `json:"diskOwners,omitempty"`
 
-	// StoredMetadata is the cluster metadata in the most up-to-date of the detached logs.
+	// StoredMetadata is the cluster metadata in the most up-to-date log. It is set only if the
+	// user has passed a node's disks, and no controller has provided the current metadata.
 	StoredMetadata Fact[StoredMetadata] `json:"storedMetadata,omitzero"`
 
 	// Pods is set if the nodes run on Kubernetes. It includes the pods whose volumes are unknown.
@@ -62,7 +62,7 @@ type ClusterSurvey struct {
 	UnusableInputs []UnusableInput `json:"unusableInputs,omitempty"`
 }
 
-// NodeSurvey holds the facts about a node that only a [Survey] collects.
+// NodeSurvey holds the facts about a node that a diagnosis needs.
 type NodeSurvey struct {
 	// HasProcess is true if a Kafka process on this machine uses the node's configuration.
 	HasProcess bool `json:"hasProcess,omitempty"`

@@ -1,12 +1,10 @@
 package health
 
 import (
-	"slices"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -17,16 +15,16 @@ func TestDiagnoseCollectedRunningBrokersWithEqualPaths(t *testing.T) {
 	for _, id := range []int32{4, 5} {
 		dir := &collect.Directory{
 			Path:         "/data",
-			Meta:         collect.Observe(collect.Meta{State: collect.Formatted, NodeID: &id}),
+			Meta:         collect.Observe(collect.Meta{State: collect.Formatted, ClusterID: "cluster", NodeID: &id}),
 			UsedByBroker: true,
 			TotalBytes:   1 << 40, // no bytes are free
 		}
 		node := collect.NodeOfDirectories([]*collect.Directory{dir}, release.Newest(), nil)
 		node.Running = true
+		node.IsRemote = true
 		cluster.Nodes = append(cluster.Nodes, node)
 	}
 
-	cluster.Combined = true
 	report := Diagnose([]*collect.Cluster{cluster})
 	if len(report.Findings) != 1 {
 		t.Fatalf("Diagnose() found %+v, want 1 finding", report.Findings)
@@ -37,10 +35,5 @@ func TestDiagnoseCollectedRunningBrokersWithEqualPaths(t *testing.T) {
 	}
 	if len(got.Related) != 1 {
 		t.Errorf("Related = %+v, want 1 finding about the other broker's disk", got.Related)
-	}
-
-	isBroker5 := func(skipped finding.Skipped) bool { return skipped.What == "the replicas of broker 5" }
-	if !slices.ContainsFunc(report.NotChecked, isBroker5) {
-		t.Errorf("NotChecked = %+v, want it to list the replicas of broker 5", report.NotChecked)
 	}
 }

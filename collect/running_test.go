@@ -81,13 +81,9 @@ func TestSilentServerDoesNotDelayOthers(t *testing.T) {
 
 	var readAt time.Time
 	connector := timedConnector{until: time.Now().Add(2 * time.Second), onRead: func() { readAt = time.Now() }}
-	survey := &Survey{request: SurveyRequest{
-		Now:       time.Now,
-		Connector: connector,
-		HalfTime:  func() Connector { return connector },
-	}}
+	c := &collector{connector: connector, halfTime: func() Connector { return connector }}
 	query := &QuorumQuery{ConfigFiles: []string{"a.properties"}, Status: Observe(&quorum.Status{Answered: healthy})}
-	survey.examine(&surveyedCluster{
+	c.examine(&clusterInputs{
 		routes:   []*route{{QuorumQuery: query, options: remote.Options{Servers: []string{silent, healthy}}}},
 		metadata: Observe(&Metadata{&image.Image{}}),
 	})
@@ -150,10 +146,10 @@ func TestAttributeLogs(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			verdict := &config.Verdict{Node: &config.Node{NodeID: 3}}
-			node := &surveyedNode{config: &Config{Verdict: verdict}, ready: test.ready}
+			node := &configuredNode{config: &Config{Verdict: verdict}, ready: test.ready}
 			log := source.NewServerLog("server.log", test.log)
 
-			remaining := attributeLogs([]*source.ServerLog{log}, []*surveyedNode{node})
+			remaining := attributeLogs([]*source.ServerLog{log}, []*configuredNode{node})
 			if got := node.log == log; got != test.isAttributed {
 				t.Errorf("log %q is attributed to node 3: %t, want %t", test.log, got, test.isAttributed)
 			}

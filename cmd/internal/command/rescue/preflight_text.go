@@ -1,0 +1,95 @@
+// This file formats the text output of preflight.
+
+package rescue
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/inspect/preflight"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/source"
+)
+
+// outcomeLabels describe the outcomes in the text report.
+var outcomeLabels = map[check.Outcome]string{
+	check.Starts:         "will start",
+	check.Exits:          "will fail to start",
+	check.NeverReady:     "will never become ready",
+	check.OutcomeUnknown: "unknown (see below)",
+}
+
+// preflightText formats the reports about the logs, the findings that those do not show, and
+// the outcome for each node that has one of the configuration files.
+func preflightText(app *cli.App, report *check.Report, logs []*passedLog, files []*source.ConfigFile) string {
+	var b strings.Builder
+	b.WriteString(loadsText(app, logs))
+
+	isShown := func(f finding.Finding) bool {
+		return slices.ContainsFunc(logs, func(log *passedLog) bool { return log.shows(f) })
+	}
+	rest := app.Renderer().Findings(sliceutil.Reject(report.Findings, isShown)) +
+		outcomesText(report, files) + app.Renderer().NotChecked(report.NotChecked)
+	if len(logs) > 0 && rest != "" {
+		b.WriteString("\n")
+	}
+	return b.String() + rest
+}
+
+// loadsText returns the full reports if one version was checked, and otherwise one line for
+// each directory and version.
+func loadsText(app *cli.App, logs []*passedLog) string {
+	var b strings.Builder
+	for i, log := range logs {
+		if len(log.reports) > 1 {
+			b.WriteString(text.Escape(log.reports[0].Directory) + "\n")
+			for _, report := range log.reports {
+				b.WriteString(report.Line())
+			}
+			continue
+		}
+
+		if i > 0 {
+			b.WriteString("\n")
+		}
+		b.WriteString(app.Renderer().Sections(log.reports[0].Sections()))
+	}
+	return b.String()
+}
+
+// shows reports whether the full report about l already describes the fault in f.
+func (l *passedLog) shows(f finding.Finding) bool {
+	return len(l.reports) == 1 && slices.ContainsFunc(l.reports[0].Findings, func(own preflight.Finding) bool {
+		return own.Rule == f.Rule && own.File == f.File
+	})
+}
+
+// outcomesText formats the outcomes of the configured nodes, and the result of the election.
+func outcomesText(report *check.Report, files []*source.ConfigFile) string {
+	nodes := sliceutil.Filter(report.Nodes, func(n check.NodeOutcome) bool {
+		return slices.ContainsFunc(files, func(file *source.ConfigFile) bool { return file.Name == n.File })
+	})
+	nodes = text.Escaped(nodes) // paths and messages can contain control characters
+
+	var b strings.Builder
+	header := "NODE\tROLES\tON KAFKA " + report.KafkaVersion.String() + "\tFILE"
+	text.Table(&b, "", header, nodes, func(n check.NodeOutcome) string {
+		return fmt.Sprintf("%d\t%s\t%s\t%s", n.NodeID, strings.Join(n.Roles, ","), outcomeLabels[n.Outcome], n.File)
+	})
+
+	for _, n := range text.Escaped(report.Nodes) {
+		if n.KafkaMessage != "" {
+			fmt.Fprintf(&b, "Node %d will log: %s\n", n.NodeID, n.KafkaMessage)
+		}
+	}
+	if report.Leader != nil {
+		fmt.Fprintf(&b, "Node %d can be elected quorum leader (metadata log end offset: %d).\n",
+			report.Leader.NodeID, report.Leader.EndOffset)
+	}
+	return b.String()
+}

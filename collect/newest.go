@@ -1,0 +1,98 @@
+// This file has the only choice of the most up-to-date metadata log.
+
+package collect
+
+import (
+	"slices"
+
+	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+// NewestLog returns the index of the most up-to-date of the logs, or -1 if there are none.
+// Of several equally recent logs, it returns the first. See [copies.Recency] for the order.
+func NewestLog(logs []*MetadataLog) int {
+	newest := -1
+	for i, log := range logs {
+		if newest < 0 || log.recency().Compare(logs[newest].recency()) > 0 {
+			newest = i
+		}
+	}
+	return newest
+}
+
+func (l *MetadataLog) recency() copies.Recency {
+	return copies.Recency{IsUsable: !l.isCorrupt(), End: l.End()}
+}
+
+// isCorrupt reports whether no Kafka version can load the log.
+func (l *MetadataLog) isCorrupt() bool {
+	return slices.ContainsFunc(l.Failures, func(failure LoadFailure) bool { return failure.Corrupt })
+}
+
+// NodeWithNewestLog returns the node whose own metadata log is the most up to date. It
+// returns nil if no node has a log with records. A node with the disk of another cluster
+// does not count.
+func (c *Cluster) NodeWithNewestLog() *Node {
+	clusterID := ""
+	if leader := c.LeaderQuery(); leader != nil {
+		clusterID = leader.Status.Value.ClusterID
+	}
+
+	return c.newestAmong(func(node *Node) bool {
+		isForeign := clusterID != "" && node.ClusterID() != clusterID
+		return node.MetadataLog.Value.EndOffset > 0 && !isForeign
+	})
+}
+
+// NewestMetadata returns the live metadata, or else the state at the end of the most
+// up-to-date metadata log. It returns nil if neither is known. Unlike
+// [Cluster.NodeWithNewestLog], it also accepts a log that is empty or has another cluster ID.
+func (c *Cluster) NewestMetadata() *image.Image {
+	if c.LiveMetadata.Known() {
+		return c.LiveMetadata.Value.Image
+	}
+	if node := c.newestAmong(func(*Node) bool { return true }); node != nil {
+		return node.MetadataLog.Value.State.Image
+	}
+	return nil
+}
+
+// newestAmong returns the node with the most up-to-date log among those that have a known log
+// and satisfy include, or nil.
+func (c *Cluster) newestAmong(include func(*Node) bool) *Node {
+	nodes := sliceutil.Filter(c.Nodes, func(node *Node) bool { return node.MetadataLog.Known() && include(node) })
+	index := NewestLog(sliceutil.Map(nodes, func(node *Node) *MetadataLog { return node.MetadataLog.Value }))
+	if index < 0 {
+		return nil
+	}
+	return nodes[index]
+}
+
+// StoredMetadata is the cluster metadata at the end of the log in a directory.
+type StoredMetadata struct {
+	Directory string    `json:"directory"`
+	State     *Metadata `json:"state"`
+}
+
+// storedMetadata returns the value of [ClusterSurvey.StoredMetadata].
+func (c *Cluster) storedMetadata() Fact[StoredMetadata] {
+	node := c.NodeWithNewestLog()
+	switch {
+	case node == nil:
+		return NotKnown[StoredMetadata](Reason{Cause: NotAvailable, Message: "no metadata log with records was found"})
+	case node.MetadataLog.Value.isCorrupt():
+		return NotKnown[StoredMetadata](Reason{Cause: NotAvailable, Message: "no intact metadata log was found"})
+	default:
+		return Observe(StoredMetadata{Directory: node.metadataLogPath(), State: node.MetadataLog.Value.State})
+	}
+}
+
+// metadataLogPath returns the name of the node's metadata log directory in messages.
+func (n *Node) metadataLogPath() string {
+	if n.LogPath != "" {
+		return n.LogPath
+	}
+	return n.Settings().MetadataLogDir
+}
