@@ -178,10 +178,10 @@ func TestPreflightJoining(t *testing.T) {
 	dynamicQuorum(t, leader, joiner)
 	leader.format(t, "--standalone")
 	kraftctlFormatterFor("4.2.1")(t, joiner, "--no-initial-controllers").mustSucceed(t, "format")
+	startAll(t, leader)
 	if r := runPreflight(t, joiner, "--config", joiner.conf); r.Verdict != verdictLoads {
 		t.Errorf("preflight reports %s, want loads: %v", r.Verdict, r.Findings)
 	}
-	startAll(t, leader)
 	joiner.start(t)
 	addVoter(t, leader, joiner)
 	mustHaveVoters(t, leader.address(), 1, 2)

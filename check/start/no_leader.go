@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
@@ -71,6 +72,10 @@ func checkLeaderExists(p *check.Pass) {
 		switch {
 		case len(voters) == 0 && !n.Facts.Config.Known():
 			// The voters may be in the settings that are unknown.
+		case len(voters) == 0 && waitsForOtherController(p, n):
+			f := NoLeader.At(n.QuorumPlace(), "%s will wait for a leader: no bootstrap server is reachable", n.Title())
+			f.Fix = finding.Advice("Start the controllers in controller.quorum.bootstrap.servers first.")
+			p.NeverReady(n, f)
 		case len(voters) == 0:
 			f := NoVoters.At(n.QuorumPlace(),
 				"no leader can be elected: neither the configuration file nor the metadata log lists any voters")
@@ -84,6 +89,18 @@ func checkLeaderExists(p *check.Pass) {
 			p.NeverReady(n, f.WithEvidence(describeAvailableVoters(p.Nodes, voters)))
 		}
 	}
+}
+
+// waitsForOtherController reports whether a node that has never known any voters will ask a
+// controller that is not among the nodes, as a new member of a dynamic quorum does.
+func waitsForOtherController(p *check.Pass, n *check.Node) bool {
+	isElsewhere := func(address config.Voter) bool {
+		mayBeThere := func(other *check.Node) bool { return other.MayListenAt(address) }
+		return !slices.ContainsFunc(p.Nodes, mayBeThere)
+	}
+	hasNeverRun := !n.HasMetadataRecords() && len(n.Facts.RecordedVoters()) == 0
+	isOnlyController := quorum.IsOnlyController(n.Node)
+	return hasNeverRun && !isOnlyController && slices.ContainsFunc(n.ControllerAddresses(), isElsewhere)
 }
 
 // isLoneControllerWithoutVoters reports whether a node is the cluster's only controller,
