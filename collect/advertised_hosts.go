@@ -9,7 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-// maxLookups limits the advertised hosts that a [Survey] looks up.
+// maxLookups limits the advertised hosts that [Collect] looks up.
 const maxLookups = 3 * maxProbedBrokers
 
 // AdvertisedHost is the result of looking up the host that a broker has registered for one

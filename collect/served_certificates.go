@@ -19,7 +19,7 @@ import (
 	"github.com/kraftctl/kraftctl/source"
 )
 
-// maxProbedListeners limits the TLS listeners whose certificates a [Survey] fetches.
+// maxProbedListeners limits the TLS listeners whose certificates [Collect] fetches.
 const maxProbedListeners = 600
 
 // unknownNodeID stands for the ID of a node that could not be identified.

@@ -142,7 +142,8 @@ func (s *diskScenario) compare(t *testing.T, form string, got, want answer) {
 			t.Errorf("%s: false alarm: %v", form, got.rules)
 		}
 	case !slices.Equal(got.rules, want.rules) || got.exitCode != want.exitCode:
-		t.Errorf("%s: got exit code %d and %v, want %d and %v", form, got.exitCode, got.rules, want.exitCode, want.rules)
+		t.Errorf("%s: got exit code %d and %v, want %d and %v",
+			form, got.exitCode, got.rules, want.exitCode, want.rules)
 	}
 }
 
