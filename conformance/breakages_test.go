@@ -79,7 +79,7 @@ func startBroker13(t *testing.T, c *breakageCluster) {
 var breakages = []breakage{
 	{
 		name: "fewer brokers than consumer groups need",
-		wantFirst: "internal-topic-needs-brokers: offsets.topic.replication.factor is 3, but the " +
+		wantFirst: "consumer-groups-cannot-work: offsets.topic.replication.factor is 3, but the " +
 			"cluster has only 2 brokers",
 		repair: func(t *testing.T, c *breakageCluster) {
 			c.start(t, c.lateBroker)

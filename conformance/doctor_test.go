@@ -49,8 +49,8 @@ var brokerFaults = []brokerFault{
 			n.replaceInFile(t, "data/meta.properties", clusterID, "XcZZOzUqS4yHOjhMQB6JLQ")
 		},
 		wantLog:         "INCONSISTENT_CLUSTER_ID",
-		wantWithCluster: "other-cluster: node 12 has cluster ID XcZ",
-		wantWithBroker:  "other-cluster: node 12 has cluster ID XcZ",
+		wantWithCluster: "cluster-id-differs: node 12 has cluster ID XcZ",
+		wantWithBroker:  "cluster-id-differs: node 12 has cluster ID XcZ",
 		always:          true,
 	},
 	{

@@ -1,6 +1,7 @@
 package validate
 
 import (
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -20,7 +21,7 @@ var (
 		cluster: checkControllerListenerNameDiffers,
 	}
 	DuplicateNodeID         = &Rule{Rule: failure("duplicate-node-id"), cluster: checkDuplicateNodeID}
-	KafkaRejects            = &Rule{Rule: failure("kafka-rejects")}
+	KafkaRejects            = &Rule{Rule: failure(string(config.Rejected))}
 	LogDirOverlap           = &Rule{Rule: failure("log-dir-overlap"), file: checkLogDirOverlap}
 	MetaNodeIDDiffers       = &Rule{Rule: failure("meta-node-id-differs"), cluster: checkMetaNodeIDDiffers}
 	PortConflict            = &Rule{Rule: failure("port-conflict"), cluster: checkPortConflict}
@@ -30,6 +31,14 @@ var (
 		file: checkSCRAMBetweenControllers,
 	}
 
+	ConsumerGroupsCannotWork = &Rule{
+		Rule:    failure("consumer-groups-cannot-work"),
+		cluster: checkConsumerGroupsCannotWork,
+	}
+	ReplicationFactorExceedsBrokers = &Rule{
+		Rule:    warning("replication-factor-exceeds-brokers"),
+		cluster: checkReplicationFactorExceedsBrokers,
+	}
 	DirectoryIDDuplicate = &Rule{
 		Rule:    failure("directory-id-duplicate"),
 		Range:   release.Since(release.V3_7),

@@ -138,8 +138,8 @@ var catalogue = []*Rule{
 	{Rule: failure("data-dir-shared"), cluster: checkDataDirShared},
 
 	// Replication factors and racks
-	{Rule: warning("replication-factor-exceeds-brokers"), cluster: checkReplicationFactorExceedsBrokers},
-	{Rule: failure("consumer-groups-cannot-work"), cluster: checkConsumerGroupsCannotWork},
+	ReplicationFactorExceedsBrokers,
+	ConsumerGroupsCannotWork,
 	{Rule: advice("default-replication-one"), Profile: Production, cluster: checkDefaultReplicationOne},
 	{Rule: warning("topic-defaults-differ"), cluster: checkTopicDefaultsDiffer},
 	{Rule: advice("min-isr-from-controller"), Range: release.Since(release.V4_1), cluster: checkMinISRFromController},

@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/validate"
 )
 
 var (
@@ -28,7 +29,7 @@ var (
 	// concern configurations and starts, and are sorted between the two lists.
 	rootCauseRules = []*finding.Rule{
 		quorum.TwoLeaders, serviceMissing, disks.LastReplica, start.TieredReplicaLost,
-		start.DiskFull, start.FileOwner, start.OtherCluster,
+		start.DiskFull, start.FileOwner, &validate.ClusterIDDiffers.Rule,
 		preflight.VotersChanged, start.StaleLeader, damagedLeader,
 		brokersLockedOut, blockingValue, rejectsClients, tooManyCordons, clientChange,
 	}
@@ -37,7 +38,8 @@ var (
 		quorumRules,
 		[]*finding.Rule{brokerUnregistered, leaderUnreachable, suspectChange},
 		[]*finding.Rule{nodeLog, notReady, advertisedAddress, brokerDown, advertisedHostUnknown},
-		[]*finding.Rule{tooFewBrokers, replicasNotInSync},
+		tooFewBrokersRules,
+		[]*finding.Rule{replicasNotInSync},
 		[]*finding.Rule{partitionUnavailable, hangingTransaction, oldTransaction, stalledReassignment, clockSkew},
 		[]*finding.Rule{editedConfiguration, start.OverriddenConfiguration, replicasDiffer},
 	)
@@ -103,6 +105,14 @@ func (a causeAnalysis) ownerOf(f finding.Finding) *collect.Node {
 
 // Explains reports whether f repeats cause or follows from it.
 func (a causeAnalysis) Explains(cause, f finding.Finding) bool {
+	// The linter finds these faults in the files, and another check finds them in the cluster.
+	if check.HasRule(cause, tooFewBrokersRules...) && check.HasRule(f, tooFewBrokersRules...) {
+		return cause.Key == f.Key && cause.Cluster == f.Cluster
+	}
+	if cause.Rule == f.Rule && check.HasRule(f, &validate.ClusterIDDiffers.Rule) && a.areOnSameNode(cause, f) {
+		return true
+	}
+
 	if cause.Rule == f.Rule {
 		return a.repeats(cause, f)
 	}
@@ -148,8 +158,8 @@ func (a causeAnalysis) errorLeadsTo(cause, f finding.Finding) bool {
 	case check.HasRule(cause, quorum.TwoLeaders):
 		// Each leader considers the other side's brokers to be down. Correcting the voters on
 		// one side without the advice of cause could lose the wrong side's metadata.
-		isEffect := check.HasRule(f, brokerDown, replicasNotInSync, partitionUnavailable, notReady, nodeLog,
-			tooFewBrokers)
+		isEffect := check.HasRule(f, brokerDown, replicasNotInSync, partitionUnavailable, notReady, nodeLog) ||
+			check.HasRule(f, tooFewBrokersRules...)
 		return inSameCluster && (isEffect || f.Key == start.VotersKey)
 	case check.HasRule(cause, preflight.VotersChanged) && check.HasRule(f, start.StaleLeader):
 		return inSameCluster

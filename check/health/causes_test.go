@@ -7,8 +7,11 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/check/start"
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/validate"
 )
 
 func TestGroupByCause(t *testing.T) {
@@ -24,6 +27,7 @@ func TestGroupByCause(t *testing.T) {
 	}
 	sameWhy := func(f *finding.Finding) { f.Why = "The node will fail to start." }
 	otherFix := func(f *finding.Finding) { f.Fix = finding.Advice("Do something else.") }
+	withKey := func(key string) func(*finding.Finding) { return func(f *finding.Finding) { f.Key = key } }
 	onNode := func(id int32) func(*finding.Finding) { return func(f *finding.Finding) { f.NodeID = &id } }
 
 	tests := []struct {
@@ -37,9 +41,9 @@ func TestGroupByCause(t *testing.T) {
 				newFinding(disks.LastReplica, finding.Warning, "a"),
 				newFinding(notReady, finding.Error, "b"),
 				newFinding(notReady, finding.Error, "a"),
-				newFinding(start.OtherCluster, finding.Error, "b"),
+				newFinding(&validate.ClusterIDDiffers.Rule, finding.Error, "b"),
 			},
-			want: []string{"other-cluster in b", "not-ready in a", "not-ready in b", "last-replica in a"},
+			want: []string{"cluster-id-differs in b", "not-ready in a", "not-ready in b", "last-replica in a"},
 		},
 		{
 			name: "a missing leader explains why a node is not ready",
@@ -96,6 +100,19 @@ func TestGroupByCause(t *testing.T) {
 			want: []string{start.Certificate.Slug + " in a", "  " + start.Certificate.Slug + " in a"},
 		},
 		{
+			name: "too few brokers, found by a check and by the linter",
+			findings: []finding.Finding{
+				with(newFinding(tooFewBrokersRules[1], finding.Warning, "a"), withKey("x")),
+				with(newFinding(tooFewBrokersRules[1], finding.Warning, "b"), withKey("y")),
+				with(newFinding(tooFewBrokersRules[0], finding.Error, "a"), withKey("x")),
+			},
+			want: []string{
+				"consumer-groups-cannot-work in a",
+				"  replication-factor-exceeds-brokers in a",
+				"replication-factor-exceeds-brokers in b",
+			},
+		},
+		{
 			name: "a warning explains nothing",
 			findings: []finding.Finding{
 				newFinding(notReady, finding.Warning, "a"),
@@ -119,5 +136,21 @@ func TestGroupByCause(t *testing.T) {
 				t.Errorf("groupByCause() = %q, want %q", got, test.want)
 			}
 		})
+	}
+}
+
+// The linter compares a node's cluster ID with the other disks, and a check compares it with the
+// controllers. Their fixes differ, but the fault is the same.
+func TestClusterIDOfNodeIsReportedOnce(t *testing.T) {
+	settings := collect.ParseConfig([]byte("node.id=1\nlog.dirs=/data\n"), config.Options{File: "a"})
+	n := &collect.Node{Config: collect.Observe(settings), Directories: []*collect.Directory{{Path: "/data"}}}
+
+	observed := validate.ClusterIDDiffers.Finding(finding.Place{File: "/data"}, "observed")
+	observed.Fix = finding.Advice("Mount the correct disk.")
+	linted := validate.ClusterIDDiffers.Finding(finding.Place{File: "/data/meta.properties"}, "linted")
+
+	got := check.GroupByCause([]finding.Finding{linted, observed}, causeAnalysis{nodes: []*collect.Node{n}})
+	if len(got) != 1 || got[0].Message != "observed" {
+		t.Errorf("GroupByCause() = %v, want only the observed finding", got)
 	}
 }

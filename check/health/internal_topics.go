@@ -7,17 +7,15 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/validate"
 )
 
-var tooFewBrokers = finding.Register(finding.Rule{
-	Slug:     "internal-topic-needs-brokers",
-	Severity: finding.Error,
-	What: "The replication factor for __consumer_offsets or __transaction_state is higher than the number of " +
-		"brokers, so Kafka cannot create the topic.",
-	Why: "Clients that use consumer groups or transactions wait indefinitely.",
-	Fix: "Lower offsets.topic.replication.factor and transaction.state.log.replication.factor, or add more " +
-		"brokers.",
-})
+// tooFewBrokersRules report a replication factor that exceeds the number of brokers. The linter
+// counts the brokers in the files, and checkInternalTopics counts the registered ones.
+var tooFewBrokersRules = []*finding.Rule{
+	&validate.ConsumerGroupsCannotWork.Rule,
+	&validate.ReplicationFactorExceedsBrokers.Rule,
+}
 
 func init() {
 	register(check.Check{
@@ -33,9 +31,20 @@ var internalTopics = []struct {
 	name      string
 	factorKey string // the broker setting for the topic's replication factor
 	feature   string // what fails without the topic
+	rule      *validate.Rule
 }{
-	{name: "__consumer_offsets", factorKey: "offsets.topic.replication.factor", feature: "Consumer groups"},
-	{name: "__transaction_state", factorKey: "transaction.state.log.replication.factor", feature: "Transactions"},
+	{
+		name:      "__consumer_offsets",
+		factorKey: "offsets.topic.replication.factor",
+		feature:   "Consumer groups",
+		rule:      validate.ConsumerGroupsCannotWork,
+	},
+	{
+		name:      "__transaction_state",
+		factorKey: "transaction.state.log.replication.factor",
+		feature:   "Transactions",
+		rule:      validate.ReplicationFactorExceedsBrokers,
+	},
 }
 
 // checkInternalTopics reports an internal topic that does not exist yet and cannot be
@@ -56,8 +65,9 @@ func checkInternalTopics(p *check.Pass) {
 			if !ok || !n.IsBroker() || int(factor) <= brokerCount {
 				continue
 			}
-			f := tooFewBrokers.At(n.Place(topic.factorKey),
+			f := topic.rule.Finding(n.Place(topic.factorKey),
 				"%s is %d, but the cluster has only %s", topic.factorKey, factor, text.Count(brokerCount, "broker"))
+			f.Severity = finding.Error // unlike the linter, this check knows all brokers
 			f.Key = topic.factorKey
 			f.Why = fmt.Sprintf("%s will not work, because Kafka cannot create the topic %s.",
 				topic.feature, topic.name)

@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/preflight"
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/validate"
 )
 
 // These checks report problems in the given logs and configuration files. They are listed
@@ -16,7 +17,7 @@ import (
 func init() {
 	register(stageInput, zkmigration.Stages, preflight.Damage, checkLogDamage)
 	register(stageInput, zkmigration.Stages, copiesDisagreeRule, checkLogConflicts)
-	register(stageInput, zkmigration.Stages, preflight.ConfigRefused, checkRejectedConfigs)
+	register(stageInput, zkmigration.Stages, &validate.KafkaRejects.Rule, checkRejectedConfigs)
 	register(stageInput, zkmigration.Stages, configUnresolvedRule, checkUnresolvedConfigs)
 	register(stageInput, duringMigration, copyGivenUpRule, checkAbortedTransfers)
 }
@@ -59,7 +60,7 @@ func checkRejectedConfigs(p *check.Pass, s *zkmigration.State) {
 			if c.IsUnresolved(problem.Key) {
 				continue // reported by checkUnresolvedConfigs
 			}
-			f := preflight.ConfigRefused.At(finding.Place{File: c.File, Line: problem.Pos.Line},
+			f := validate.KafkaRejects.Finding(finding.Place{File: c.File, Line: problem.Pos.Line},
 				"Kafka %s rejects the configuration: %s", s.Input.Release, problem.Message)
 			f.Fix = finding.Advice(problem.Hint)
 			reportForNode(p, c.ID, f)

@@ -1,7 +1,6 @@
 package start
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,6 +17,7 @@ func init() {
 	// picks one that accepts the file, so a rejection means that every version rejects it.
 	register(check.Check{
 		Subject:  "the configuration",
+		Rules:    []*finding.Rule{&validate.KafkaRejects.Rule},
 		Stage:    check.StageConfiguration,
 		Needs:    collect.KindConfig,
 		Optional: collect.KindVersion,
@@ -46,7 +46,7 @@ func checkConfigurationIsAccepted(p *check.Pass, n *check.Node) {
 	}
 
 	f := finding.Finding{
-		Rule:     cmp.Or(string(problem.Code), validate.KafkaRejects.Slug),
+		Rule:     problem.Rule(),
 		Severity: finding.Error,
 		Key:      problem.Key,
 		Place:    finding.Place{File: n.File, Line: problem.Pos.Line, Column: problem.Pos.Column},

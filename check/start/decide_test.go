@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/testkit/scenario"
+	"github.com/kraftctl/kraftctl/validate"
 )
 
 // healthyNode returns the facts about one node of a healthy cluster.
@@ -111,7 +112,7 @@ func TestDecideStartWithAcceptedLosses(t *testing.T) {
 func TestDecideStartWithOverrideToken(t *testing.T) {
 	stray := hazardReport(strayReplica, check.FixOrOverride, "orders-0")
 	waiting := hazardReport(emptyDisk, check.WaitOrOverride)
-	foreign := hazardReport(OtherCluster, check.FixOnly)
+	foreign := hazardReport(&validate.ClusterIDDiffers.Rule, check.FixOnly)
 	both := check.Report{Hazards: slices.Concat(waiting.Hazards, stray.Hazards)}
 
 	// The tokens are issued for the healthy node, before a test changes the facts.

@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/validate"
 )
 
 func init() {
@@ -48,7 +49,7 @@ func checkDiskOwners(p *check.Pass) {
 		return
 	}
 
-	f := OtherCluster.At(finding.Place{File: slices.Min(suspects)},
+	f := validate.ClusterIDDiffers.Finding(finding.Place{File: slices.Min(suspects)},
 		"the log directories have different cluster IDs")
 	f.Fix = finding.Advice("If these directories should belong to one cluster, find the disk that belongs to another " +
 		"cluster, and mount the correct disk in its place. Do not format the disk.")

@@ -13,22 +13,12 @@ import (
 	"github.com/kraftctl/kraftctl/validate"
 )
 
-// OtherCluster is the rule for a log directory that belongs to another cluster.
-var OtherCluster = finding.Register(finding.Rule{
-	Slug:     "other-cluster",
-	Severity: finding.Error,
-	What: "A log directory belongs to another cluster. Its cluster ID differs from that of the other nodes, of " +
-		"the controllers, or of the --cluster-id flag.",
-	Why: "The controllers reject the node with INCONSISTENT_CLUSTER_ID, so it cannot join the cluster.",
-	Fix: "Find the node that has a disk from another cluster and mount the correct disk, or correct the " +
-		"controller addresses in the node's configuration file.",
-})
-
 func init() {
 	// A directory of another cluster or node must be reported even if another directory
 	// cannot be read, so this check does not need collect.KindDirectories.
 	register(check.Check{
 		Subject:       "the log directories",
+		Rules:         []*finding.Rule{&validate.ClusterIDDiffers.Rule, &validate.MetaNodeIDDiffers.Rule},
 		Stage:         check.StageIdentity,
 		Needs:         collect.KindDisks,
 		Optional:      collect.KindDirectories | collect.KindIntent,
@@ -75,7 +65,7 @@ func checkStoredClusterID(p *check.Pass, n *check.Node, dir *collect.Directory) 
 
 	switch expected := p.Cluster.Intent.ClusterID; {
 	case expected != "" && meta.ClusterID != expected:
-		f := OtherCluster.At(place, "the log directory belongs to another cluster")
+		f := validate.ClusterIDDiffers.Finding(place, "the log directory belongs to another cluster")
 		f = f.WithEvidence(fmt.Sprintf("the directory has cluster ID %s, but --cluster-id is %s",
 			metaprops.ShowClusterID(meta.ClusterID), expected))
 		f.Why = "The node would not join the intended cluster."
@@ -127,7 +117,7 @@ func checkReportedClusterIDs(p *check.Pass, n *check.Node) {
 // OtherClusterThanControllers describes a node whose disk has the cluster ID own, while its
 // controllers have expected.
 func OtherClusterThanControllers(n *check.Node, own, expected string) finding.Finding {
-	f := OtherCluster.At(finding.Place{File: n.MetadataLogDir},
+	f := validate.ClusterIDDiffers.Finding(finding.Place{File: n.MetadataLogDir},
 		"%s has cluster ID %s, but its controllers have %s", n.Title(), own, expected)
 	f.Fix = finding.Fixf("Mount the correct disk on %s, or point the node at the controllers of its own cluster.",
 		n.Title())

@@ -43,6 +43,7 @@ func (c *checker) checkConfig(verdict *config.Verdict) {
 	}
 
 	f := configRefused.at(verdict.Node.File, "Kafka %s rejects the configuration: %v", c.rel, verdict.Refusal)
+	f.Rule = verdict.Refusal.Rule()
 	f.Fix = finding.Fixf("Fix the errors reported by: %s",
 		finding.NewCommand("kraftctl", "validate", f.File, "--kafka-version", c.rel.String()))
 	f.Log = []string{verdict.Refusal.Message}

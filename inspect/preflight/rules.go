@@ -1,6 +1,9 @@
 package preflight
 
-import "github.com/kraftctl/kraftctl/internal/finding"
+import (
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/config"
+)
 
 // A rule extends a [finding.Rule] with the defaults for its findings. A check can override
 // them for a particular finding.
@@ -56,8 +59,6 @@ var VotersChanged = finding.Register(finding.Rule{
 
 // These rules are also reported by the checks below package check.
 var (
-	// ConfigRefused is the rule for a configuration that Kafka rejects.
-	ConfigRefused = configRefused.Rule
 	// Damage is the rule for a corrupt, truncated or missing file of the metadata log.
 	Damage = damage.Rule
 	// NotFormatted is the rule for a log directory without meta.properties.
@@ -72,12 +73,13 @@ var ForeignSegment = foreignSegment.Rule
 
 // Rules about the configuration and about whole files.
 var (
-	configRefused = newRule(Stops, AnyRole, atDirectory, finding.Rule{
-		Slug: "configuration-refused",
-		What: "The Kafka version that you plan to run rejects the node's configuration file.",
-		Why:  startingStops,
-		Fix:  "Run 'kraftctl validate' on the configuration file and fix the errors that it reports.",
-	})
+	// configRefused is not registered here, because package validate documents the rule.
+	configRefused = &rule{
+		Rule:   &finding.Rule{Slug: string(config.Rejected), Severity: finding.Error, Why: startingStops},
+		effect: Stops,
+		role:   AnyRole,
+		phase:  atDirectory,
+	}
 
 	// votersRefused reuses the registered rule VotersChanged. That rule is only a warning,
 	// but Kafka 3.7 and earlier refuses to start with changed voters.

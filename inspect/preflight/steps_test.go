@@ -452,7 +452,7 @@ func TestNoteHasNoStep(t *testing.T) {
 	report := check(t, fsys, "4.1", rejectedConfig)
 	assertVerdict(t, report, preflight.Fails)
 	requireFindingCount(t, report, 2)
-	assertOnlyFix(t, report, requireFinding(t, report, "configuration-refused").Fix.Text)
+	assertOnlyFix(t, report, requireFinding(t, report, "kafka-rejects").Fix.Text)
 
 	// No upgrades are suggested for a node that fails, and JSON must encode that as [].
 	if report.Upgrades == nil || len(report.Upgrades) > 0 {
@@ -478,4 +478,16 @@ func assertOnlyFix(t *testing.T, report *preflight.Report, want string) {
 	if got := report.Steps[0].Text; got != want {
 		t.Errorf("first step = %q, want %q", got, want)
 	}
+}
+
+// A rejected configuration has the same rule as in the reports of validate and ensure.
+func TestRejectedConfigHasTheRuleOfItsProblem(t *testing.T) {
+	withoutRoles := func(opts *preflight.Options) {
+		opts.Config = &config.Verdict{
+			Node:    &config.Node{File: "server.properties"},
+			Refusal: &config.Problem{Message: "process.roles is missing", Code: config.RolesMissing},
+		}
+	}
+	fsys := newDirectory(files{bootstrapSnapshot: bootstrapSnapshotOf(1, metadataVersion(21))})
+	requireFinding(t, check(t, fsys, "4.1", withoutRoles), "process-roles-missing")
 }

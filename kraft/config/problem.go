@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -19,9 +20,15 @@ type Problem struct {
 // Error returns Kafka's message.
 func (p *Problem) Error() string { return p.Message }
 
+// Rule returns the name of the rule under which the problem is reported.
+func (p *Problem) Rule() string { return string(cmp.Or(p.Code, Rejected)) }
+
 // Code identifies a kind of Problem independently of the message, which differs between
 // Kafka versions.
 type Code string
+
+// Rejected names the rule for the problems that have no code of their own.
+const Rejected Code = "kafka-rejects"
 
 // The kinds of problem. Each code is also the name of the lint rule that explains it.
 const (

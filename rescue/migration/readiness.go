@@ -6,6 +6,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate"
 )
 
 // Readiness describes whether the cluster can be upgraded to Kafka 4.0 or later.
@@ -86,7 +87,7 @@ func findConfigObstacles(configs []*zkmigration.Config) []finding.Finding {
 				"the broker is configured for ZooKeeper, which Kafka 4 does not support")
 			f.Fix = finding.Advice("migrate the broker to KRaft on Kafka 3.9")
 		case refusal != nil:
-			f = preflight.ConfigRefused.At(finding.Place{File: c.File, Line: refusal.Pos.Line},
+			f = validate.KafkaRejects.Finding(finding.Place{File: c.File, Line: refusal.Pos.Line},
 				"Kafka 4.0 rejects the configuration: %s", refusal.Message)
 			f.Fix = finding.Advice(refusal.Hint)
 		default:

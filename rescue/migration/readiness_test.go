@@ -27,7 +27,7 @@ func TestObstaclesToKafka4(t *testing.T) {
 		"a setting that Kafka 4.0 rejects": {
 			dir:           stage4,
 			configs:       []configSpec{{kraftBroker, "log.segment.bytes=1000"}},
-			wantObstacles: []string{"configuration-refused"},
+			wantObstacles: []string{"kafka-rejects"},
 		},
 		"pre-migration": {dir: stage1, wantObstacles: []string{"migration-unfinished"}},
 	}

@@ -53,7 +53,7 @@ var inputCases = map[string]ruleCases{
 			},
 		},
 	},
-	"configuration-refused": {
+	"kafka-rejects": {
 		raised: []situation{
 			{
 				name:    "a broker on ZooKeeper",

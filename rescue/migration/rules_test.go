@@ -44,7 +44,7 @@ func TestRulesOnRealDirectories(t *testing.T) {
 		"migration enabled without zookeeper.connect": {
 			dir:          stage0,
 			configs:      []configSpec{{zkBroker}, {plainController, enableMigration}},
-			wantBlockers: []string{"configuration-refused"},
+			wantBlockers: []string{"kafka-rejects"},
 			wantWarnings: []string{"encoder-secret-missing"},
 			wantPlace:    "controller3000.properties:11",
 		},
@@ -84,7 +84,7 @@ func TestRulesOnRealDirectories(t *testing.T) {
 		"a broker with the controller's ID": {
 			dir:          stage0,
 			configs:      []configSpec{{zkBroker, "-broker.id", "broker.id=3000"}, {migratingController}},
-			wantBlockers: []string{"configuration-refused", "duplicate-node-id"},
+			wantBlockers: []string{"duplicate-node-id", "kafka-rejects"},
 			wantPlace:    "broker1.stage1-zk.properties:19",
 		},
 		"another cluster ID": {
@@ -107,7 +107,7 @@ func TestRulesOnRealDirectories(t *testing.T) {
 			dir:          stage0,
 			configs:      []configSpec{{zkBroker}},
 			release:      release.V4_0,
-			wantBlockers: []string{"configuration-refused", "release-cannot-migrate"},
+			wantBlockers: []string{"kafka-rejects", "release-cannot-migrate"},
 		},
 		"zookeeper.connect from a config provider": {
 			dir: stage0,
@@ -127,7 +127,7 @@ func TestRulesOnRealDirectories(t *testing.T) {
 		"an ID reference without a config provider": {
 			dir:          stage0,
 			configs:      []configSpec{{zkBroker, "-broker.id", "broker.id=${env:ID}"}, {migratingController}},
-			wantBlockers: []string{"configuration-refused"},
+			wantBlockers: []string{"kafka-rejects"},
 			wantPlace:    "broker1.stage1-zk.properties:19",
 		},
 		"a combined controller": {
@@ -184,7 +184,7 @@ func TestRulesOnRealDirectories(t *testing.T) {
 		"no voters": {
 			dir:          stage1,
 			configs:      []configSpec{{migratingBroker, "-controller.quorum.voters"}, {migratingController}},
-			wantBlockers: []string{"broker-not-registered", "configuration-refused"},
+			wantBlockers: []string{"broker-not-registered", "kafka-rejects"},
 		},
 		"a KRaft broker before the metadata is copied": {
 			dir:          stage1,

@@ -62,7 +62,7 @@ var reporters = []struct {
 		commands: "`kraftctl doctor`, when it diagnoses a node or a cluster",
 		rules: []string{
 			"advertised-address", "broker-down", "broker-for-controller", "controllers", "damaged-leader",
-			"edited-configuration", "endless-move", "internal-topic-needs-brokers", "node-log", "node-stopped",
+			"edited-configuration", "endless-move", "node-log", "node-stopped",
 			"not-ready", "overridden-configuration", "replicas", "replicas-not-in-sync",
 		},
 	},
@@ -74,7 +74,7 @@ var reporters = []struct {
 			"log-directory-offline", "login-missing", "meta-properties", "metadata-log-elsewhere",
 			"never-joins", "no-leader", "not-authorized", "partition-file-damaged", "partition-twice",
 			"quorum-state-contradicts", "quorum-without-voters", "replay-fails", "replica-put-aside",
-			"time-index-untrimmed", "voters-changed", "foreign-segment", "unflushed-records-lost", "other-cluster",
+			"time-index-untrimmed", "voters-changed", "foreign-segment", "unflushed-records-lost",
 		},
 	},
 	{
@@ -93,11 +93,6 @@ var reporters = []struct {
 	{
 		commands: "`kraftctl preflight`, when it checks whether a Kafka version can start from a log directory",
 		rules:    []string{"kraft-version-record", "zookeeper-broker"},
-	},
-	{
-		commands: "`kraftctl preflight` and `kraftctl migrate`, when they check a configuration file " +
-			"against a Kafka version",
-		rules: []string{"configuration-refused"},
 	},
 }
 
@@ -121,6 +116,9 @@ func reportedByValidate(rule output.RuleInfo) string {
 	text := "`kraftctl validate` and `kraftctl doctor`, when they check a node's configuration."
 	if rule.Scope == validate.ScopeCluster {
 		text = "`kraftctl validate` and `kraftctl doctor`, when they check the configuration of a cluster."
+	}
+	if start.NodeChecks().Reports(rule.Slug) {
+		text += " `kraftctl preflight` and `kraftctl ensure` also report it before you start a node."
 	}
 	if rule.Profile == validate.Production {
 		text += " The rule is enabled only in the production profile (`kraftctl validate --profile production`)."
