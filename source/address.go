@@ -21,7 +21,12 @@ func IsCluster(argument string) bool {
 // IsHost reports whether an argument refers to the disks of another machine: ssh://HOST/PATH,
 // or the volumes of a pod. The address may still be invalid.
 func IsHost(argument string) bool {
-	return strings.HasPrefix(argument, transport.Scheme) || IsPod(argument)
+	return IsSSH(argument) || IsPod(argument)
+}
+
+// IsSSH reports whether an argument has the form ssh://HOST/PATH.
+func IsSSH(argument string) bool {
+	return strings.HasPrefix(argument, transport.Scheme)
 }
 
 // IsKubernetes reports whether an argument refers to a workload or to a pod.

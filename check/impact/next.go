@@ -24,6 +24,7 @@ type Next struct {
 
 	advice advice
 	name   string // what to restart, such as "node 1 (broker)"; set only for restartNow
+	cause  string // why no node may restart; set only for waitForCluster and stopRestarting
 }
 
 // advice is the kind of a [Next].
@@ -36,21 +37,19 @@ const (
 	stopRestarting
 )
 
-// The prefixes of a [Next.Reason] that allows no restart.
-const (
-	waitPrefix = "wait: "
-	stopPrefix = "stop: "
-)
-
 // Wait returns the decision that no node may restart yet, for the given reason.
 func Wait(reason string) *Next {
-	return &Next{Version: jsonVersion, Nodes: []int32{}, Reason: waitPrefix + reason, advice: waitForCluster}
+	return &Next{
+		Version: jsonVersion, Nodes: []int32{}, Reason: "wait: " + reason,
+		advice: waitForCluster, cause: reason,
+	}
 }
 
 // stop returns the decision that the rolling restart cannot continue. report may be nil.
 func stop(reason string, report *Report) *Next {
 	return &Next{
-		Version: jsonVersion, Nodes: []int32{}, Reason: stopPrefix + reason, Report: report, advice: stopRestarting,
+		Version: jsonVersion, Nodes: []int32{}, Reason: "stop: " + reason, Report: report,
+		advice: stopRestarting, cause: reason,
 	}
 }
 

@@ -183,7 +183,7 @@ func (n *Next) listItem() string {
 	case restartNow:
 		return "restart " + text.Escape(n.name)
 	case waitForCluster:
-		return "wait before you restart any node, because " + text.Escape(strings.TrimPrefix(n.Reason, waitPrefix))
+		return "wait before you restart any node, because " + text.Escape(n.cause)
 	default:
 		return text.Escape(n.Reason)
 	}
@@ -210,9 +210,9 @@ func adviceBetweenSteps(source Source) string {
 func (n *Next) Sentence() string {
 	switch n.advice {
 	case waitForCluster:
-		return "do not restart any node yet: " + strings.TrimPrefix(n.Reason, waitPrefix)
+		return "do not restart any node yet: " + n.cause
 	case stopRestarting:
-		return "do not restart any node: " + strings.TrimPrefix(n.Reason, stopPrefix)
+		return "do not restart any node: " + n.cause
 	default:
 		return n.Reason
 	}

@@ -186,6 +186,9 @@ type Options struct {
 	Arguments   []string              // the arguments of "kraftctl recover" without --out, for the steps; optional
 	Consent     Consent               // the risks that the operator has accepted, for the steps
 
+	// ReadsOverSSH is true if Arguments include an ssh:// address.
+	ReadsOverSSH bool
+
 	// TieredTopics are topics that were tiered, although the disks may not show it (--tiered-topic).
 	TieredTopics []string
 

@@ -35,6 +35,15 @@ type Step struct {
 type Command struct {
 	Node int32  `json:"nodeId"` // the node on whose machine it is run, or -1 for any machine
 	Line string `json:"command"`
+
+	// usesSSH is true if the command connects to other hosts, so that it must run on the machine
+	// where the plan was created.
+	usesSSH bool
+}
+
+// replanCommand returns the command with a line that starts with the result of [planCommand].
+func replanCommand(node int32, line string, opts *Options) Command {
+	return Command{Node: node, Line: line, usesSSH: opts.ReadsOverSSH}
 }
 
 // anyMachine is the node ID of a command that does not have to run on a particular node.
@@ -80,12 +89,12 @@ func replanSteps(plan *Plan, opts *Options) []Step {
 				"The recovered metadata log would lack any records that a running controller writes. "+
 					"The other brokers can keep running. "+whyKill, killCommands(running)...),
 			newStep("Create the plan again", "The new plan lists the remaining steps.",
-				Command{Node: seedNode, Line: planCommand(opts)}),
+				replanCommand(seedNode, planCommand(opts), opts)),
 		}
 	case plan.Chosen.Undecided:
 		return []Step{newStep("Select a metadata log",
 			"Compare the diverged logs with 'kraftctl inspect compare', and replace NODE with the node whose log you "+
-				"want to keep.", Command{Node: seedNode, Line: planCommand(opts) + " --copy NODE"})}
+				"want to keep.", replanCommand(seedNode, planCommand(opts)+" --copy NODE", opts))}
 	case undecided != nil:
 		reason := fmt.Sprintf("kraftctl must compare the surviving replicas of %s before it can choose a leader. "+
 			"Stop %s first.", text.Count(undecided.Count, "partition"),
@@ -136,7 +145,7 @@ func collectDisksSteps(plan *Plan, opts *Options, reason, next string) []Step {
 		newStep("Collect the disks of "+brokers, reason+" "+ifLost, collect...),
 		newStep("Create the plan again",
 			"Copy the archives to the directory in which you created this plan, and run the command below there. "+next,
-			Command{Node: anyMachine, Line: replan}),
+			replanCommand(anyMachine, replan, opts)),
 	}
 }
 
@@ -195,7 +204,7 @@ func applyStep(plan *Plan, opts *Options) Step {
 		"The command below writes the log to the --out directory. "+
 			"It fails if the given disks have changed since this plan was created. "+
 			"If the command is interrupted, run it again.",
-		Command{Node: plan.Seed.NodeID, Line: applyCommand(plan, opts)})
+		replanCommand(plan.Seed.NodeID, applyCommand(plan, opts), opts))
 }
 
 // updateAddressesStep returns the step that configures the new addresses of the voters.

@@ -192,7 +192,7 @@ func writeSteps(w io.Writer, steps []Step) {
 		previousNode := int32(anyMachine)
 		for _, command := range step.Commands {
 			switch {
-			case strings.Contains(command.Line, "ssh://"):
+			case command.usesSSH:
 				// The nodes themselves may not be able to connect to each other.
 				fmt.Fprintln(w, "      # on the machine where you created this plan")
 			case command.Node != previousNode && command.Node != anyMachine:

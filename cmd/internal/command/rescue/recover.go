@@ -1,6 +1,7 @@
 package rescue
 
 import (
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -152,6 +153,8 @@ Exit codes for step 3 (--continue):
 			o.Arguments = cli.Arguments(cmd, args,
 				"apply", "out", "output", "report", "accept-data-loss", "allow-unseen-brokers")
 			o.Arguments = append(o.Arguments, app.Opener.InheritedHostFlags()...)
+			paths, _ := source.SplitNodeIDs(args)
+			o.ReadsOverSSH = slices.ContainsFunc(slices.Concat(paths, o.brokers, o.configs), source.IsSSH)
 			return runRecover(app, args, o)
 		},
 	}
