@@ -60,6 +60,12 @@ type Reason struct {
 	Details []string `json:"details,omitempty"`
 	Hint    string   `json:"hint,omitempty"` // what the user can do about it; may be empty
 
+	// HintFlag is the flag that Hint recommends; see [fault.Error].
+	HintFlag string `json:"hintFlag,omitempty"`
+
+	// Server is the HOST:PORT that sent the records. It is set only for the cause [CorruptMetadata].
+	Server string `json:"server,omitempty"`
+
 	// HasUnusableSettings is true if kraftctl cannot use the configured security settings.
 	// It is set only for the cause [Unreachable].
 	HasUnusableSettings bool `json:"hasUnusableSettings,omitempty"`
@@ -126,6 +132,7 @@ func ReasonOf(cause Cause, err error) Reason {
 	if explained, ok := errors.AsType[*fault.Error](err); ok {
 		reason.Details = explained.Details
 		reason.Hint = explained.Hint
+		reason.HintFlag = explained.HintFlag
 	}
 	return reason
 }

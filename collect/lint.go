@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/metaprops"
+	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
@@ -59,7 +60,7 @@ func (c *collector) linterInput() *validate.Found {
 
 	for _, file := range c.set.Configs() {
 		path := file.Name
-		isSameFile := func(source validate.Source) bool { return source.Path == path }
+		isSameFile := func(other validate.Source) bool { return other.Path == path }
 		input.Sources = slices.DeleteFunc(input.Sources, isSameFile)
 		input.Sources = append(input.Sources, validate.Source{Path: path, Text: file.Text})
 	}
@@ -132,6 +133,9 @@ func distributeLint(lint Fact[*validate.Report], clusters []*Cluster, unattribut
 	for _, f := range lint.Value.Findings {
 		result := lintOf(f.File)
 		result.Findings = append(result.Findings, f)
+		if source.IsKubernetes(f.File) && !slices.Contains(result.FromKubernetes, f.File) {
+			result.FromKubernetes = append(result.FromKubernetes, f.File)
+		}
 	}
 	for _, skipped := range lint.Value.NotChecked {
 		result := lintOf(skipped.File)

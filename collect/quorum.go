@@ -164,12 +164,16 @@ func findBrokerListeners(ctx context.Context, conn *remote.Cluster, servers []st
 // fetchMetadata replays the metadata log of the active controller.
 func fetchMetadata(connector Connector, options remote.Options) Fact[*Metadata] {
 	state, err := connector.ClusterState(options)
-	switch {
-	case err == nil:
+	if err == nil {
 		return Observe(&Metadata{state})
-	case errors.Is(err, remote.ErrDamaged):
-		return NotKnown[*Metadata](ReasonOf(CorruptMetadata, err))
-	default:
+	}
+
+	damage, isDamaged := errors.AsType[*remote.DamageError](err)
+	if !isDamaged {
 		return NotKnown[*Metadata](queryErrorReason(err))
 	}
+	reason := ReasonOf(CorruptMetadata, err)
+	reason.Server = damage.Server
+	reason.Message = damage.Problem
+	return NotKnown[*Metadata](reason)
 }

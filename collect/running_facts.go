@@ -108,6 +108,9 @@ type UnusableInput struct {
 type Lint struct {
 	Files []string `json:"files,omitempty"` // the files that could be read
 	finding.Report
+
+	// FromKubernetes lists the files of findings that were read from a Kubernetes cluster.
+	FromKubernetes []string `json:"fromKubernetes,omitempty"`
 }
 
 // Owns reports whether a path is the node's configuration file, its server log, or in

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	commonConfigFlag     = "--command-config"
+	commonConfigFlag     = config.ClientFileFlag
 	brokerConfigFlag     = "--broker-command-config"
 	controllerConfigFlag = "--controller-command-config"
 )

@@ -22,10 +22,6 @@ var schemePattern = regexp.MustCompile(`^"(kafka|ssh|k8s)://|^Scheme$`)
 var mayMatchSchemes = []string{
 	"source/",
 	"kraft/remote/", // parses the addresses that source has recognized
-
-	// These files examine text that kraftctl has produced, and not an argument.
-	"check/health/pod_findings.go",
-	"rescue/recovery/text.go",
 }
 
 // TestOnlySourceRecognizesSchemes complements the forbidigo rules in .golangci.yml, which see the

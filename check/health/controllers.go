@@ -2,7 +2,6 @@ package health
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
@@ -256,10 +255,9 @@ func checkLeaderMetadata(p *check.Pass) {
 
 		because := failure.String()
 		if failure.Cause == collect.CorruptMetadata {
-			// The message has the form "SERVER: PROBLEM".
-			server, problem, _ := strings.Cut(failure.Message, ": ")
-			f := damagedLeader.At(finding.Place{File: server}, "the active controller's metadata log is corrupt")
-			p.Report(f.WithEvidence(problem))
+			place := finding.Place{File: failure.Server}
+			f := damagedLeader.At(place, "the active controller's metadata log is corrupt")
+			p.Report(f.WithEvidence(failure.Message))
 			because = "the active controller's metadata log is corrupt, and no other metadata log is available"
 		}
 		if !p.Cluster.LiveMetadata.Known() {

@@ -55,11 +55,11 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 		if len(pods) > 0 && cluster.StoredMetadata.Known() {
 			removeStoredSymptoms(report)
 		}
+		warnAboutEphemeralData(report.Findings, cluster.Lint.Value, pods)
 		diagnosis.add(cluster, report)
 	}
 
 	adviseRecoveringPods(diagnosis.Findings, pods)
-	warnAboutEphemeralData(diagnosis.Findings, pods)
 	diagnosis.Findings = check.GroupByCause(diagnosis.Findings, causeAnalysis{nodes: nodes})
 
 	diagnosis.sortAndDeduplicate()

@@ -4,7 +4,6 @@ package health
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
@@ -32,12 +31,12 @@ var ephemeralDataRules = []string{manifest.DataNotOnVolume, validate.DataInPod.S
 
 // warnAboutEphemeralData amends advice that is harmless for a manifest, but destroys the only
 // copy of the data when it is applied to running pods.
-func warnAboutEphemeralData(findings []finding.Finding, pods []*collect.Pod) {
+func warnAboutEphemeralData(findings []finding.Finding, lint collect.Lint, pods []*collect.Pod) {
 	if !slices.ContainsFunc(pods, func(pod *collect.Pod) bool { return pod.State == podstatus.Ready }) {
 		return
 	}
 	for i, f := range findings {
-		if slices.Contains(ephemeralDataRules, f.Rule) && strings.HasPrefix(f.File, "k8s://") {
+		if slices.Contains(ephemeralDataRules, f.Rule) && slices.Contains(lint.FromKubernetes, f.File) {
 			findings[i].Fix = finding.Fixf("Any change to the pod template replaces the running pods and deletes "+
 				"their data. Save the data first, for example by mirroring the topics to another cluster. %s", f.Fix)
 		}

@@ -3,12 +3,12 @@ package start
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
@@ -204,7 +204,7 @@ func emptyDiskHazard(p *check.Pass, n *check.Node, reason collect.Reason) check.
 	case collect.ClientSettings:
 		f.Message = "cannot check whether it is safe to start " + n.Title() + " with " + state
 		f.Evidence = slices.Insert(f.Evidence, 0, "kraftctl itself cannot connect to the controllers")
-		f.Fix = finding.Advice(clientSettingsFix(reason.Hint))
+		f.Fix = finding.Advice(clientSettingsFix(reason))
 	case collect.LocalError, collect.InternalError:
 		f.Message = "cannot check whether it is safe to start " + n.Title() + " with " + state
 		f.Fix = finding.Advice(cmp.Or(reason.Hint, "Fix the error on this machine, then run this command again."))
@@ -282,15 +282,15 @@ func hasNeverRunOnDisks(n *check.Node) bool {
 }
 
 // clientSettingsFix returns the advice for security settings with which kraftctl cannot
-// connect. hint is the advice of the connection error, and may be empty.
-func clientSettingsFix(hint string) string {
+// connect. reason describes the connection error.
+func clientSettingsFix(reason collect.Reason) string {
 	const otherSettings = "To connect with other client settings, pass --command-config FILE."
-	if hint == "" {
+	if reason.Hint == "" {
 		return "Correct the security settings that kraftctl uses to connect. " + otherSettings
 	}
 
-	fix := text.Sentence(hint)
-	if !strings.Contains(hint, "--command-config") {
+	fix := text.Sentence(reason.Hint)
+	if reason.HintFlag != config.ClientFileFlag {
 		fix += " " + otherSettings
 	}
 	return fix

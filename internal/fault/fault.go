@@ -26,11 +26,21 @@ type Error struct {
 	Err     error    // the cause; nil if the command has already reported it
 	Details []string // further lines of explanation
 	Hint    string   // what to do next; optional
+
+	// HintFlag is the flag that Hint recommends. It needs to be set only for a flag that a caller
+	// would otherwise recommend a second time.
+	HintFlag string
 }
 
 // New returns an Error whose cause is formatted as by [fmt.Errorf].
 func New(code Kind, hint, format string, args ...any) *Error {
 	return &Error{Code: code, Err: fmt.Errorf(format, args...), Hint: hint}
+}
+
+// Recommending sets e.HintFlag, and returns e.
+func (e *Error) Recommending(flag string) *Error {
+	e.HintFlag = flag
+	return e
 }
 
 // Error returns the message of the cause, without the details and the hint.
@@ -92,6 +102,7 @@ func Join(errs []error) error {
 		joined.Code = max(joined.Code, KindOf(err))
 		if classified, ok := errors.AsType[*Error](err); ok && classified.Hint != "" {
 			joined.Hint = classified.Hint
+			joined.HintFlag = classified.HintFlag
 		}
 	}
 	return joined

@@ -9,6 +9,9 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
+// ClientFileFlag is the flag that replaces a node's client settings with those in a file.
+const ClientFileFlag = "--command-config"
+
 // ParseClientProperties reads a client.properties file as Kafka's tools do, and resolves
 // its provider references. An unresolved reference in a security setting is an error,
 // because its text would be mistaken for a password or a path. All errors have the kind
@@ -130,7 +133,7 @@ func (n *Node) checkResolved(protocol string, sourceKeys map[string]string) erro
 		if ref := n.unresolvedRefs[key]; ref != "" {
 			return fault.New(fault.Usage,
 				"run the command as the Kafka user in the node's environment, or pass --command-config",
-				"%s: %s: cannot resolve %s in this environment", n.File, key, ref)
+				"%s: %s: cannot resolve %s in this environment", n.File, key, ref).Recommending(ClientFileFlag)
 		}
 	}
 	return nil

@@ -125,7 +125,7 @@ func (jvm JVM) addLogin(properties map[string]string, sectionNames ...string) (o
 	for key, value := range login.Options {
 		expanded, err := jvm.expand(value)
 		if err != nil {
-			return "", fault.New(fault.Usage, unresolvedPropertyHint, "%s: %w", origin, err)
+			return "", unresolvedPropertyError(origin, err)
 		}
 		login.Options[key] = expanded
 	}
@@ -139,7 +139,7 @@ func (jvm JVM) jaasFilePath() (string, error) {
 	// The value starts with = in the form -Dname==FILE, which replaces the JVM's default files.
 	path, err := jvm.expand(strings.TrimPrefix(jvm.Properties[JAASFileProperty], "="))
 	if err != nil {
-		return "", fault.New(fault.Usage, unresolvedPropertyHint, "%s: %w", JAASFileProperty, err)
+		return "", unresolvedPropertyError(JAASFileProperty, err)
 	}
 
 	location, err := url.Parse(path)
@@ -175,9 +175,12 @@ var propertyReference = text.LazyRegexp(`(?s)` +
 	`\$\{\{.*?(?:\}\}|\z)` + // ${{text}}, or an unclosed ${{text, which is left unchanged
 	`|\$\{[^}]*\}`) // ${user.home}, which is replaced
 
-// unresolvedPropertyHint is the advice for an error of [JVM.expand]. It does not suggest KAFKA_OPTS,
+// unresolvedPropertyError adds advice to an error of [JVM.expand]. It does not suggest KAFKA_OPTS,
 // which is ignored if the node is running, or if root reads another user's configuration.
-const unresolvedPropertyHint = "put the credentials in a client properties file and pass --command-config FILE"
+func unresolvedPropertyError(origin string, err error) error {
+	const hint = "put the credentials in a client properties file and pass --command-config FILE"
+	return fault.New(fault.Usage, hint, "%s: %w", origin, err).Recommending(ClientFileFlag)
+}
 
 // expand replaces references to system properties (sun.security.util.PropertyExpander). The
 // error does not name the reference, which may be part of a password.

@@ -8,9 +8,15 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
-// ErrDamaged reports that the leader sent invalid batches. A leader sends its files as they
+// DamageError reports that the leader sent invalid batches. A leader sends its files as they
 // are on disk, without validating them.
-var ErrDamaged = errors.New("the quorum leader's metadata is corrupt")
+type DamageError struct {
+	Server  string // the leader's HOST:PORT
+	Problem string // what is corrupt, and where
+}
+
+// Error returns the server and the problem.
+func (e *DamageError) Error() string { return e.Server + ": " + e.Problem }
 
 // batches iterates over the batch headers in data. It does not report errors, so data must
 // consist of complete batches that validateBatches has accepted.

@@ -3,6 +3,7 @@ package remote
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -43,7 +44,7 @@ func atOffset(offset int64) logPosition {
 type logCorruption struct {
 	offset      int64 // where the invalid data starts
 	leaderEpoch int32 // identifies the leader; another one may have a valid copy
-	err         error // wraps ErrDamaged
+	err         error // wraps a *DamageError
 }
 
 // fetch returns approximately maxBytes of valid batches that start at from. Up to Kafka 4.2,
@@ -133,12 +134,13 @@ func (l *leader) checkResponse(resp *kmsg.FetchResponseTopicPartition, offset in
 	return nil
 }
 
-// corruptionError returns an [ErrDamaged]. where is the text that precedes position in the
+// corruptionError returns a [DamageError]. where is the text that precedes position in the
 // message, such as "log at offset".
 func (l *leader) corruptionError(where string, position int64, err error) error {
+	problem := fmt.Sprintf("the quorum leader's metadata is corrupt: %s %d: %v", where, position, err)
 	return fault.New(fault.Failure, "pass the log directory of another controller instead of an address; "+
 		"to locate the corruption, run 'kraftctl inspect verify' on the leader's log directory",
-		"%s: %w: %s %d: %v", l.server, ErrDamaged, where, position, err)
+		"%w", &DamageError{Server: l.server, Problem: problem})
 }
 
 // errNotServed means that the snapshot does not exist, the position is past its end, or the

@@ -25,7 +25,8 @@ var ErrUnsupported = errors.New("not supported")
 
 // unsupported returns an [ErrUnsupported] for the setting key. what describes its value.
 func unsupported(key, what string) error {
-	return unusable(key, supportedSettingsHint, fmt.Errorf("%s is %w", what, ErrUnsupported))
+	cause := &settingError{key: key, err: fmt.Errorf("%s is %w", what, ErrUnsupported)}
+	return &fault.Error{Code: fault.Usage, Err: cause, Hint: supportedSettingsHint, HintFlag: config.ClientFileFlag}
 }
 
 // settingError is an error in the value of one client setting.
@@ -73,6 +74,7 @@ func (s Settings) explainUnusable(err error) error {
 	explained := &fault.Error{Code: fault.Usage, Err: &unusableError{err: cause, message: mask(cause.Error())}}
 	if original, ok := errors.AsType[*fault.Error](err); ok {
 		explained.Hint = original.Hint
+		explained.HintFlag = original.HintFlag
 		explained.Details = original.Details
 	}
 	if explained.Hint == "" && errors.Is(cause, fs.ErrPermission) {
@@ -83,22 +85,21 @@ func (s Settings) explainUnusable(err error) error {
 	// A node's own settings may be right for Kafka, so changing them must not be the only fix.
 	isFromNode := s.Origins != nil
 	if isFromNode {
-		explained.Hint = withCommandConfigHint(explained.Hint)
+		recommendClientFile(explained)
 	}
 	return explained
 }
 
-// withCommandConfigHint adds the advice to use --command-config, unless hint already has it.
-func withCommandConfigHint(hint string) string {
-	const advice = "to connect with other client settings, pass --command-config FILE"
-	switch {
-	case hint == "":
-		return advice
-	case strings.Contains(hint, "--command-config"):
-		return hint
-	default:
-		return hint + "; " + advice
+// recommendClientFile adds the advice to use --command-config, unless err already has it.
+func recommendClientFile(err *fault.Error) {
+	if err.HintFlag == config.ClientFileFlag {
+		return
 	}
+	if err.Hint != "" {
+		err.Hint += "; "
+	}
+	err.Hint += "to connect with other client settings, pass --command-config FILE"
+	err.HintFlag = config.ClientFileFlag
 }
 
 // originOf returns the name that the setting key has in the user's file.
@@ -145,10 +146,11 @@ func (s Settings) blamePlugin(err error) error {
 		// The cause is not wrapped, so that it does not count as rejected credentials.
 		cause := fmt.Errorf("the plugin %s is %w by kraftctl", class, ErrUnsupported)
 		return s.explainUnusable(&fault.Error{
-			Code:    fault.Usage,
-			Err:     &settingError{key: plugin.key, err: cause},
-			Details: []string{"kraftctl tried to connect without the plugin, but failed: " + err.Error()},
-			Hint:    "pass --command-config FILE with client settings that work without a plugin",
+			Code:     fault.Usage,
+			Err:      &settingError{key: plugin.key, err: cause},
+			Details:  []string{"kraftctl tried to connect without the plugin, but failed: " + err.Error()},
+			Hint:     "pass --command-config FILE with client settings that work without a plugin",
+			HintFlag: config.ClientFileFlag,
 		})
 	}
 	return err

@@ -269,8 +269,8 @@ func TestCorruptBatchIsNotRequestedAgain(t *testing.T) {
 	// The second load must fail in the same way without a request.
 	for range 2 {
 		_, err := image.Load(log, image.End, nil)
-		if !errors.Is(err, remote.ErrDamaged) {
-			t.Errorf("Load error = %v, want ErrDamaged", err)
+		if damage, ok := errors.AsType[*remote.DamageError](err); !ok || damage.Server == "" {
+			t.Errorf("Load error = %v, want a DamageError that names the server", err)
 		}
 		checkError(t, err, fmt.Sprintf("at offset %d", corruptOffset))
 	}
