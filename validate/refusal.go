@@ -73,8 +73,10 @@ func explainRefusal(f *draft, problem *config.Problem) {
 		f.Fix = finding.Advice(release.HideSecrets(problem.Hint))
 	}
 
-	// Kafka's messages do not always name the key.
-	if !strings.Contains(f.Message+f.Fix.Text, problem.Key) {
+	// Kafka's messages do not always name the key. The quoted line shows the key, unless the key
+	// is not set, or a malformed escape is on a continuation line.
+	quotesKey := problem.Pos.Line > 0 && problem.Code != config.BadEscape
+	if !quotesKey && !strings.Contains(problem.Message, problem.Key) {
 		f.evidence("the affected key is %s", problem.Key)
 	}
 }

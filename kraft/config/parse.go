@@ -114,8 +114,9 @@ func (c *checker) failWrongType(def *release.ConfigKey, value, reason string) {
 
 	// Kafka copies node.id to broker.id and may report the key that is not in the file.
 	if problem.Key != def.Name {
-		hint := strings.ReplaceAll(problem.Hint, def.Name, problem.Key)
-		problem.Hint = hint + " (Kafka copies this setting to " + def.Name + ")"
+		written := *def
+		written.Name = problem.Key
+		problem.Hint = typeHint(&written, value) + " (Kafka copies this setting to " + def.Name + ")"
 	}
 }
 
