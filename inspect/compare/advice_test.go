@@ -113,8 +113,8 @@ func TestAdviceWithRunningMajority(t *testing.T) {
 			}
 			assertTextContains(t, report, test.want...)
 			assertAgreement(t, report, wantDisagreement)
-			if strings.Contains(report.Text(), "mv ") && !slices.Contains(test.want, moveAside) {
-				t.Errorf("the report advises moving a log:\n%s", report.Text())
+			if strings.Contains(textOf(report), "mv ") && !slices.Contains(test.want, moveAside) {
+				t.Errorf("the report advises moving a log:\n%s", textOf(report))
 			}
 		})
 	}

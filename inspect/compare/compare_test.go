@@ -10,6 +10,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/compare"
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/testkit/golden"
 	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -45,14 +46,17 @@ func compareLogs(t *testing.T, opts compare.Options, logs ...*metalog.Log) *comp
 	return report
 }
 
+// textOf returns the text form of the report.
+func textOf(report *compare.Report) string { return golden.Sections(report.Sections()) }
+
 // assertTextContains checks that the report contains each part, ignoring line breaks and
 // alignment.
 func assertTextContains(t *testing.T, report *compare.Report, parts ...string) {
 	t.Helper()
-	text := strings.Join(strings.Fields(report.Text()), " ")
+	text := strings.Join(strings.Fields(textOf(report)), " ")
 	for _, part := range parts {
 		if !strings.Contains(text, part) {
-			t.Errorf("the report does not contain %q:\n%s", part, report.Text())
+			t.Errorf("the report does not contain %q:\n%s", part, textOf(report))
 		}
 	}
 }
@@ -68,7 +72,7 @@ const (
 func assertAgreement(t *testing.T, report *compare.Report, want bool) {
 	t.Helper()
 	if got := report.Agree(); got != want {
-		t.Errorf("Agree() = %t, want %t:\n%s", got, want, report.Text())
+		t.Errorf("Agree() = %t, want %t:\n%s", got, want, textOf(report))
 	}
 }
 
@@ -76,7 +80,7 @@ func assertAgreement(t *testing.T, report *compare.Report, want bool) {
 func assertComplete(t *testing.T, report *compare.Report, want bool) {
 	t.Helper()
 	if got := report.Verdict.Complete; got != want {
-		t.Errorf("Verdict.Complete = %t, want %t:\n%s", got, want, report.Text())
+		t.Errorf("Verdict.Complete = %t, want %t:\n%s", got, want, textOf(report))
 	}
 }
 
@@ -274,8 +278,8 @@ func TestDamagedAndEmptyLogs(t *testing.T) {
 	}
 	assertComplete(t, report, wantIncomplete)
 	assertTextContains(t, report,
-		"node2 is incomplete: the metadata log is corrupt at offset 2",
-		"node3 is incomplete: the metadata log is empty",
+		"node2: warning: the metadata log is corrupt at offset 2",
+		"node3: warning: the metadata log is empty",
 		"would vote for any candidate",
 		"the metadata log is incomplete on nodes 2 and 3",
 	)

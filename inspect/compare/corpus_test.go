@@ -226,7 +226,7 @@ func assertComparable(t *testing.T, logs ...*metalog.Log) {
 	if len(report.Verdict.Words) == 0 {
 		t.Errorf("Verdict = %+v, want an explanation", report.Verdict)
 	}
-	if text := report.Text(); strings.TrimSpace(text) == "" {
+	if text := textOf(report); strings.TrimSpace(text) == "" {
 		t.Errorf("Text() = %q, want a report", text)
 	}
 }
@@ -251,7 +251,7 @@ func TestDamagedSegmentsAreDetected(t *testing.T) {
 			report := compareLogs(t, compare.Options{}, logs...)
 			got := []compare.Relation{report.Copies[0].Relation, report.Copies[1].Relation}
 			if !slices.Contains(got, test.want) {
-				t.Errorf("relations = %v, want one to be %s:\n%s", got, test.want, report.Text())
+				t.Errorf("relations = %v, want one to be %s:\n%s", got, test.want, textOf(report))
 			}
 		})
 	}

@@ -8,6 +8,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -16,21 +17,48 @@ import (
 // maxShownChanges limits how many state changes the text lists for each copy.
 const maxShownChanges = 10
 
-// Text formats the report for a terminal.
-func (r *Report) Text() string {
+// Sections returns the text form of the report.
+func (r *Report) Sections() []finding.Section {
 	// Names and values come from untrusted logs and may contain control characters.
-	return text.Escaped(r).format()
+	escaped := text.Escaped(r)
+	return []finding.Section{
+		{Text: alignColumns(escaped.writeOverview)},
+		escaped.findingsSection(),
+		{Text: alignColumns(escaped.writeAnalysis)},
+	}
 }
 
-// format returns the text of a report whose strings are already escaped.
-func (r *Report) format() string {
+// alignColumns returns the output of write, in which tabs separate the columns of tables.
+func alignColumns(write func(io.Writer)) string {
 	const (
 		tabWidth = 4
 		padding  = 2 // spaces between columns
 	)
 	var b strings.Builder
 	out := tabwriter.NewWriter(&b, 0, tabWidth, padding, ' ', 0)
+	write(out)
+	_ = out.Flush() // writing to a strings.Builder cannot fail
+	return b.String()
+}
 
+// findingsSection lists the reasons why copies are incomplete.
+func (r *Report) findingsSection() finding.Section {
+	var findings []finding.Finding
+	for _, c := range r.Copies {
+		for _, f := range c.Findings {
+			// The advice for a single copy could contradict the conclusion, which considers all.
+			f.Fix = finding.Fix{}
+			findings = append(findings, f)
+		}
+	}
+	if len(findings) == 0 {
+		return finding.Section{}
+	}
+	return finding.Section{Text: "\nIncomplete metadata logs\n\n", Report: finding.Report{Findings: findings}}
+}
+
+// writeOverview writes the voters and the copies.
+func (r *Report) writeOverview(out io.Writer) {
 	if r.ClusterID != "" {
 		fmt.Fprintf(out, "Cluster %s, ", r.ClusterID)
 	}
@@ -41,17 +69,18 @@ func (r *Report) format() string {
 	fmt.Fprint(out, "\n\n")
 
 	r.writeCopies(out)
+}
+
+// writeAnalysis writes how the copies differ, and what follows from that.
+func (r *Report) writeAnalysis(out io.Writer) {
 	r.writeLeaders(out)
 	r.writeDifference(out)
 	r.writeStates(out)
 	r.writeElection(out)
 	fmt.Fprintf(out, "\nConclusion\n- %s\n", strings.Join(r.Verdict.Words, "\n- "))
-
-	_ = out.Flush() // writing to a strings.Builder cannot fail
-	return b.String()
 }
 
-// writeCopies writes the table of copies, followed by their notes and findings.
+// writeCopies writes the table of copies, followed by their notes.
 func (r *Report) writeCopies(out io.Writer) {
 	fmt.Fprintln(out, "NODE\tROLE\tOFFSETS\tLAST EPOCH\tLAST RECORD\tKNOWN LEADER\tVOTED FOR\tCOMPARISON\tSOURCE")
 	for _, c := range r.Copies {
@@ -61,12 +90,6 @@ func (r *Report) writeCopies(out io.Writer) {
 	for _, c := range r.Copies {
 		for _, note := range c.Notes {
 			fmt.Fprintf(out, "- %s: %s\n", c.Name, note)
-		}
-		for _, f := range c.Findings {
-			fmt.Fprintf(out, "- %s is incomplete: %s\n", c.Name, f.Message)
-			for _, evidence := range f.Evidence {
-				fmt.Fprintf(out, "    %s\n", evidence)
-			}
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"io"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/inspect/compare"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/load"
@@ -83,7 +84,8 @@ func writeComparison(logs []*metalog.Log, asText, asJSON io.Writer) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(cli.Text(report.Text())(asText), encode.Indented(asJSON, report))
+	rendered := output.Renderer{}.Sections(report.Sections())
+	return errors.Join(cli.Text(rendered)(asText), encode.Indented(asJSON, report))
 }
 
 // writeTimeline is the reportWriter for inspect timeline.
