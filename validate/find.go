@@ -22,7 +22,7 @@ import (
 type Found struct {
 	Sources []Source
 	Metas   []Meta
-	// Notes describe the assumptions that were made. [Found.Summary] also describes NotChecked.
+	// Notes describe the assumptions that were made.
 	Notes      []string
 	NotChecked []finding.Skipped // nodes, settings and files that could not be checked
 	Partial    bool              // the only path is a file with one node, so other nodes may exist

@@ -58,8 +58,9 @@ func TestFindPaths(t *testing.T) {
 		t.Errorf("got owners %q, want %q", owners, wantOwners)
 	}
 
-	if notes := found.Summary(); len(notes) != 0 {
-		t.Errorf("Summary() = %q, want no notes on the files of other programs", notes)
+	if len(found.Notes) != 0 || len(found.NotChecked) != 0 {
+		t.Errorf("Notes = %q, NotChecked = %+v; want nothing about the files of other programs",
+			found.Notes, found.NotChecked)
 	}
 	if found.Partial {
 		t.Error("Partial = true for two directories, want false")

@@ -87,9 +87,12 @@ func TestFindContinuesAfterUnreadableFiles(t *testing.T) {
 		t.Errorf("HasUnreadableFiles() = %t for files %+v, want %t", got, report.Files, hasLockedFile)
 	}
 
-	notes := strings.Join(found.Summary(), "\n")
+	var notes string
+	for _, entry := range validate.GroupSkipped(found.NotChecked) {
+		notes += entry.What + ": " + entry.Because + "\n"
+	}
 	for name, reason := range wantReasons {
-		_, after, isListed := strings.Cut(notes, name+" (")
+		_, after, isListed := strings.Cut(notes, name)
 		if !isListed {
 			t.Errorf("the summary does not list %s:\n%s", name, notes)
 		} else if !strings.Contains(after, reason) {

@@ -49,16 +49,19 @@ func TestFindYAMLInDirectory(t *testing.T) {
 		t.Errorf("Metas = %v, want one for each of the %d nodes", found.Metas, len(wantPaths))
 	}
 
-	// The first note names the detected Kafka version, and the others list unchecked files.
-	notes := found.Summary()
-	if len(notes) != 3 {
-		t.Fatalf("Summary() = %q, want 3 notes", notes)
+	if len(found.Notes) != 1 {
+		t.Errorf("Notes = %q, want only the detected Kafka version", found.Notes)
 	}
-	if want := "d/other/broken-k.yaml (line 3"; !strings.Contains(notes[1], want) {
-		t.Errorf("second note = %q, want it to contain %q", notes[1], want)
+	skipped := GroupSkipped(found.NotChecked)
+	if len(skipped) != 2 {
+		t.Fatalf("GroupSkipped() = %+v, want 2 entries", skipped)
 	}
-	if want := "1 template was not checked: d/other/helm.yaml"; !strings.Contains(notes[2], want) {
-		t.Errorf("third note = %q, want it to contain %q", notes[2], want)
+	invalid := skipped[0]
+	if !strings.Contains(invalid.What, "d/other/broken-k.yaml") || !strings.Contains(invalid.Because, "line 3") {
+		t.Errorf("first entry = %+v, want line 3 of d/other/broken-k.yaml", invalid)
+	}
+	if want := "1 template (d/other/helm.yaml)"; skipped[1].What != want {
+		t.Errorf("second entry = %+v, want %q", skipped[1], want)
 	}
 }
 

@@ -25,7 +25,7 @@ type Report struct {
 	Files      []File           `json:"files"` // sorted by path
 	Clusters   []ClusterSummary `json:"clusters,omitempty"`
 	Suppressed []Suppressed     `json:"suppressed,omitempty"`
-	// Notes describe the linter's assumptions, and summarize NotChecked.
+	// Notes describe the linter's assumptions.
 	Notes   []string `json:"notes,omitempty"`
 	Upgrade *Upgrade `json:"upgrade,omitempty"` // nil unless Options.UpgradeTo is set
 

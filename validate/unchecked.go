@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -61,16 +60,16 @@ func (f *finder) listUnchecked(files []*inputFile) {
 // [finder.listUnchecked] does not list it.
 func (f *finder) cover(name string) { f.covered[filepath.Clean(name)] = true }
 
-// These limits keep the lines of a summary short.
+// These limits keep the entries of [GroupSkipped] short.
 const (
 	maxListedFiles       = 3
 	maxListedFileReasons = 5 // files that are each listed with their own reason
 	maxListedNodes       = 6 // nodes or settings of one file
 )
 
-// summarizeFiles returns one line for each kind of unchecked file.
-func summarizeFiles(files []finding.Skipped) []string {
-	// Files share a line if their fixes differ only in the file name. The line shows the fix
+// groupFiles returns one entry for each kind of unchecked file.
+func groupFiles(files []finding.Skipped) []finding.Skipped {
+	// Files share an entry if their fixes differ only in the file name. The entry has the fix
 	// for the first file.
 	type groupKey struct{ kind, fix string }
 	keyOf := func(s finding.Skipped) groupKey {
@@ -83,67 +82,52 @@ func summarizeFiles(files []finding.Skipped) []string {
 		return groupKey{kind: s.Kind, fix: fix.Rewrite(nil, withoutFile).Text}
 	}
 
-	var lines []string
+	var entries []finding.Skipped
 	for _, group := range sliceutil.GroupBy(files, keyOf) {
-		first := group[0]
-		subject := text.Count(len(group), first.Kind) + " " + wasOrWere(len(group)) + " not checked"
+		entry := group[0]
+		names := text.FormatEach(group, func(s finding.Skipped) string { return displayName(s.File) })
+		entry.What = text.Count(len(group), entry.Kind) + " (" + firstFew(names, maxListedFiles) + ")"
 
-		reasonsDiffer := slices.ContainsFunc(group, func(s finding.Skipped) bool { return s.Because != first.Because })
-		if reasonsDiffer {
-			names := text.FormatEach(group, func(s finding.Skipped) string { return s.File + " (" + s.Because + ")" })
-			list := firstFew(names, maxListedFileReasons)
-			lines = append(lines, fmt.Sprintf("%s: %s. %s", subject, list, first.Fix))
-		} else {
-			names := text.FormatEach(group, func(s finding.Skipped) string { return displayName(s.File) })
-			list := firstFew(names, maxListedFiles)
-			lines = append(lines, fmt.Sprintf("%s: %s (%s). %s", subject, list, first.Because, first.Fix))
+		if slices.ContainsFunc(group, func(s finding.Skipped) bool { return s.Because != entry.Because }) {
+			reasons := text.FormatEach(group, func(s finding.Skipped) string { return s.File + " (" + s.Because + ")" })
+			entry.Because = firstFew(reasons, maxListedFileReasons)
 		}
+		entries = append(entries, entry)
 	}
-	return lines
+	return entries
 }
 
-// summarizeNodes returns the lines for the unchecked nodes and settings of files that were
+// groupNodes returns the entries for the unchecked nodes and settings of files that were
 // read: one for each reason and file, or one for a reason that many files share.
-func summarizeNodes(skipped []finding.Skipped) []string {
-	var lines []string
+func groupNodes(skipped []finding.Skipped) []finding.Skipped {
+	var entries []finding.Skipped
 	for _, sameReason := range sliceutil.GroupBy(skipped, func(s finding.Skipped) string { return s.Because }) {
-		first := sameReason[0]
-		explanation := first.Because
-		if first.Fix != "" {
-			explanation = strings.TrimSuffix(explanation, ".") + ". " + first.Fix
-		}
-
 		byFile := sliceutil.GroupBy(sameReason, func(s finding.Skipped) string { return s.File })
 		if len(byFile) > maxListedFiles {
+			entry := sameReason[0]
 			files := text.FormatEach(byFile, func(group []finding.Skipped) string { return group[0].File })
-			noun := cmp.Or(first.Kind, "setting") // only unchecked settings have no Kind
-			count := text.Count(len(sameReason), noun)
-			lines = append(lines, fmt.Sprintf("%s in %s were not checked: %s",
-				count, firstFew(files, maxListedFiles), explanation))
+			noun := cmp.Or(entry.Kind, "setting") // only unchecked settings have no Kind
+			entry.What = text.Count(len(sameReason), noun) + " in " + firstFew(files, maxListedFiles)
+			entries = append(entries, entry)
 			continue
 		}
+
 		for _, sameFile := range byFile {
+			entry := sameFile[0]
 			names := text.FormatEach(sameFile, func(s finding.Skipped) string { return s.What })
-			lines = append(lines, fmt.Sprintf("%s: %s %s not checked: %s",
-				displayName(sameFile[0].File), firstFew(names, maxListedNodes), wasOrWere(len(names)), explanation))
+			entry.What = firstFew(names, maxListedNodes) + " in " + displayName(entry.File)
+			entries = append(entries, entry)
 		}
 	}
-	return lines
+	return entries
 }
 
-// displayName returns the name of an input file for use in a note.
+// displayName returns the name of an input file for use in a message.
 func displayName(file string) string {
 	if file == Stdin {
 		return "standard input"
 	}
 	return file
-}
-
-func wasOrWere(count int) string {
-	if count == 1 {
-		return "was"
-	}
-	return "were"
 }
 
 // firstFew joins up to limit names and counts the others, as in "a, b and 3 more".
@@ -190,11 +174,10 @@ func (f *Found) Ignore(settings *Settings) {
 	f.NotChecked = slices.DeleteFunc(f.NotChecked, isIgnored)
 }
 
-// Summary returns the notes, followed by a short description of what was not checked.
-func (f *Found) Summary() []string {
+// GroupSkipped shortens [Report.NotChecked] for a terminal, by merging similar entries. The
+// What of each result names its files.
+func GroupSkipped(skipped []finding.Skipped) []finding.Skipped {
 	// IsNode is true both for a whole file and for one node of a file that was read.
 	isFile := func(s finding.Skipped) bool { return s.IsNode() && s.Kind != filekind.Node.Noun }
-	files := sliceutil.Filter(f.NotChecked, isFile)
-	nodes := sliceutil.Reject(f.NotChecked, isFile)
-	return slices.Concat(f.Notes, summarizeNodes(nodes), summarizeFiles(files))
+	return slices.Concat(groupNodes(sliceutil.Reject(skipped, isFile)), groupFiles(sliceutil.Filter(skipped, isFile)))
 }

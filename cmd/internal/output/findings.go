@@ -79,11 +79,14 @@ func firstFindings(findings []finding.Finding, limit int) []finding.Finding {
 	return findings[:min(limit, len(findings))]
 }
 
-// NotChecked lists the checks that could not run, each with its reason.
+// NotChecked lists the checks that could not run, each with its reason and any fix.
 func (Renderer) NotChecked(notChecked []finding.Skipped) string {
 	var b strings.Builder
 	for _, skipped := range notChecked {
 		b.WriteString(text.Escapef("not checked: %s\n  reason: %s\n", skipped.What, skipped.Because))
+		if skipped.Fix != "" {
+			b.WriteString(text.Escapef("  fix: %s\n", skipped.Fix))
+		}
 	}
 	return b.String()
 }

@@ -104,7 +104,7 @@ func (t *textReport) writeSummary(report *validate.Report) {
 		t.printf("%s could not be read.\n", text.Count(files.unreadable, "file"))
 	}
 	if len(report.NotChecked) > 0 {
-		t.printf("The result is incomplete (%s not checked). The notes above give the reasons.\n",
+		t.printf("The result is incomplete (%s not checked). See the reasons above.\n",
 			describeUnchecked(report))
 	}
 	t.b.WriteString(Incomplete(report))

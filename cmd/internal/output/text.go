@@ -17,8 +17,8 @@ const (
 	maxExcerptWidth = 120 // characters of a source line
 )
 
-// Text writes a report in human-readable form: a block for each finding, followed by notes
-// and a summary. A block looks like this:
+// Text writes a report in human-readable form: a block for each finding, followed by notes,
+// what was not checked, and a summary. A block looks like this:
 //
 //	b2.properties:4:1: error: controller.quorum.voters differs … [voters-differ]
 //	   4 | controller.quorum.voters=1@c1:9093
@@ -43,6 +43,7 @@ func Text(out io.Writer, report *validate.Report, o Options) error {
 	for _, note := range report.Notes {
 		t.printf("note: %s\n", plain(note))
 	}
+	t.b.WriteString(Renderer{}.NotChecked(validate.GroupSkipped(report.NotChecked)))
 	t.writeNodeTable(report)
 	t.writeClusterTable(report.Clusters)
 	t.writeSummary(report)

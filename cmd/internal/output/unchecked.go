@@ -17,7 +17,7 @@ func (t *textReport) writeNoNodeFound(report *validate.Report) {
 	severity := noNodeSeverity(report)
 	t.printf("%s this run did not check any Kafka node\n", t.severity[severity](severity.String()+":"))
 	if len(report.NotChecked) > 0 {
-		t.b.WriteString("Nothing was checked. See the notes above.\n")
+		t.b.WriteString("Nothing was checked. See the reasons above.\n")
 	} else {
 		t.b.WriteString("No Kafka node configuration was found.\n")
 	}

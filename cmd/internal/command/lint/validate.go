@@ -232,7 +232,7 @@ func (o *validateOptions) checkSources(found *validate.Found, detected kafkavers
 	report.FailOnUnchecked = o.failOnUnchecked
 
 	found.Ignore(o.Settings)
-	report.Notes = append(report.Notes, found.Summary()...)
+	report.Notes = append(report.Notes, found.Notes...)
 	report.NotChecked = append(report.NotChecked, found.NotChecked...)
 	return report
 }
