@@ -80,6 +80,15 @@ func describeContent(name string, head []byte) string {
 	}
 }
 
+// isComposeFile reports whether path is a regular file that defines Compose services.
+func isComposeFile(path string) bool {
+	if ClassifyPath(path) != Text {
+		return false
+	}
+	head, err := readHead(path)
+	return err == nil && composeServices().Match(head)
+}
+
 // These patterns match the top-level keys that identify a kind of YAML file.
 var (
 	composeServices   = text.LazyRegexp(`(?m)^services:`)

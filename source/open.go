@@ -28,9 +28,9 @@ type Args struct {
 	Names   []string // paths, addresses, or "-" for standard input
 	Configs []string // known to be configuration files, such as the values of --config
 
-	// OnlyNodes is for a command that has no use for server logs, manifests and the states of
-	// pods. Every text file is then a configuration, every other path must have a log directory,
-	// and the configurations may be pipes and keep their order.
+	// OnlyNodes is for a command that has no use for server logs, Kubernetes manifests and the
+	// states of pods. Every text file is then a configuration or a Compose file, every other path
+	// must have a log directory, and the configurations may be pipes and keep their order.
 	OnlyNodes bool
 }
 
@@ -160,7 +160,11 @@ func (b *setBuilder) addStdin() error {
 // addNodePath adds a path on this machine for [Args.OnlyNodes].
 func (b *setBuilder) addNodePath(path string) error {
 	if IsTextFile(path) {
-		b.configs = append(b.configs, path)
+		if isComposeFile(path) {
+			b.lintPaths = append(b.lintPaths, path)
+		} else {
+			b.configs = append(b.configs, path)
+		}
 		return nil
 	}
 	target, err := b.openLogDirs(path)

@@ -27,6 +27,11 @@ func Checks() check.List {
 	return slices.Concat(start.ChecksAfterLint(), registered)
 }
 
+// LintChecks returns the checks that report the results of the linter.
+func LintChecks() check.List {
+	return registered.Filter(func(c *check.Check) bool { return c.Stage == check.StageLint })
+}
+
 func init() {
 	register(check.Check{
 		Subject:  "the node IDs",

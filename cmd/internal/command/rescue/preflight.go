@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/health"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
@@ -54,6 +55,9 @@ listeners and certificates, and queries any other controllers over the network. 
   - which topics and records would be lost
   - which dynamic configs a broker would reject
   - which deleted dynamic configs a broker would load again from an old metadata snapshot
+
+For a Compose file, the command checks the configuration of each Kafka service, and compares it with
+the meta.properties files in the service's bind mounts.
 
 Before an upgrade or downgrade, pass the target version as --kafka-version. For each argument other
 than FILE, and for a running cluster at kafka://HOST:PORT, the report also shows:
@@ -122,13 +126,18 @@ func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string)
 	}
 
 	elsewhere := removeNodesOnOtherMachines(set, logs, overrides)
-	facts := collect.Collect(ctx, set, preflightNeeds(app, set, version, overrides))
+	checks := start.ClusterChecks()
+	if len(set.Lint.Sources) > 0 {
+		// Only the linter knows the nodes in a Compose file.
+		checks = append(checks, health.LintChecks()...)
+	}
+	facts := collect.Collect(ctx, set, preflightNeeds(app, set, checks, version, overrides))
 	if err := requireArguments(facts.Clusters, args); err != nil {
 		return err
 	}
 
-	report := &preflightReport{Report: checkStarts(facts.Clusters, logs)}
-	report.NotChecked = append(report.NotChecked, elsewhere...)
+	report := &preflightReport{Report: checkStarts(facts.Clusters, checks, logs)}
+	report.NotChecked = slices.Concat(report.NotChecked, elsewhere, uncheckedContainers(set))
 	for _, log := range logs {
 		report.Loads = append(report.Loads, log.reports...)
 	}
@@ -209,12 +218,25 @@ func (o *preflightOptions) checkVersions(
 	return version, checkLogs(logs, []release.Release{version.Value}, overrides)
 }
 
+// uncheckedContainers returns what is not checked about the nodes in Compose files.
+func uncheckedContainers(set *source.Set) []finding.Skipped {
+	if len(set.Lint.Sources) == 0 {
+		return nil
+	}
+	return []finding.Skipped{{
+		What: "the metadata logs and replicas of the Compose services",
+		Because: "only the configuration and the meta.properties files in bind mounts were read; " +
+			"to check the rest, pass the mounted directories",
+	}}
+}
+
 // preflightNeeds describes what to collect about the nodes that are about to start.
 func preflightNeeds(
-	app *cli.App, set *source.Set, version collect.Fact[release.Release], overrides []config.Property,
+	app *cli.App, set *source.Set, checks check.List, version collect.Fact[release.Release],
+	overrides []config.Property,
 ) collect.Needs {
 	needs := collect.Needs{
-		Kinds:             start.ClusterChecks().Needs(),
+		Kinds:             checks.Needs(),
 		Version:           version,
 		Now:               app.Now,
 		Opener:            app.Opener,
@@ -234,11 +256,11 @@ func preflightNeeds(
 
 // checkStarts runs the checks on each cluster, and returns the combined report. It also adds
 // the errors of a node to the reports about its logs, which would otherwise suggest a safe start.
-func checkStarts(clusters []*collect.Cluster, logs []*passedLog) *check.Report {
+func checkStarts(clusters []*collect.Cluster, checks check.List, logs []*passedLog) *check.Report {
 	var reports []*check.Report
 	for _, cluster := range clusters {
 		cluster.Premises.VersionMayChange = true
-		report := check.Run(cluster, start.ClusterChecks())
+		report := check.Run(cluster, checks)
 		reports = append(reports, report)
 
 		if live := cluster.LiveMetadata; !live.Known() && live.Reason.Cause != collect.NotCollected {
