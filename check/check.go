@@ -37,6 +37,9 @@ const (
 	StageElected
 
 	StageJoin
+
+	// StageOwnCopy sets Pass.Metadata if the election has not, and reports nothing.
+	StageOwnCopy
 	StageLoadLogs
 	StageOfflineDirectories
 	StageReplicas

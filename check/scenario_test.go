@@ -158,7 +158,7 @@ func TestEveryCheckHasAScenario(t *testing.T) {
 
 // onlyPrepares reports whether a check merely sets up the state for later ones.
 func onlyPrepares(c *check.Check) bool {
-	return c.Stage == check.StageSelection || c.Stage == check.StageElection
+	return c.Stage == check.StageSelection || c.Stage == check.StageElection || c.Stage == check.StageOwnCopy
 }
 
 // functionName returns the name of the function that implements a check.

@@ -1,6 +1,8 @@
 package start
 
 import (
+	"slices"
+
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -16,6 +18,12 @@ func init() {
 			collect.KindLiveMetadata | collect.KindMetadataLog | collect.KindReadiness | collect.KindStores,
 		FindsHazards: true,
 		Cluster:      simulateElection,
+	})
+	register(check.Check{
+		Subject:  "the replicas",
+		Stage:    check.StageOwnCopy,
+		Optional: collect.KindDirectories | collect.KindMetadataLog,
+		Cluster:  useOwnCopy,
 	})
 }
 
@@ -47,6 +55,33 @@ func simulateElection(p *check.Pass) {
 	// Nodes that are not known here may elect a leader. Until then, the best available
 	// evidence of the cluster's state is the most up-to-date local log.
 	if best := mostUpToDate(p.Nodes, hasUsableLog); p.IsPartial && best != nil {
+		p.Metadata = best.Log.State.Image
+		p.MetadataSource = check.FromOwnCopy
+	}
+}
+
+// useOwnCopy lets the replicas be compared with the metadata on disk if another fault prevents
+// an election. Otherwise, that fault would hide a loss of records until it is fixed, and the
+// next start could make the loss permanent.
+func useOwnCopy(p *check.Pass) {
+	if p.Metadata != nil {
+		return
+	}
+
+	// If a node's disk is not mounted, the missing replicas are only a consequence of that.
+	best := mostUpToDate(p.Nodes, func(n *check.Node) bool {
+		isFaulty := len(n.Log.Failures) > 0 || n.IsFaulty(collect.KindDirectories|collect.KindMetadataLog)
+		return n.HasMetadataRecords() && !isFaulty
+	})
+	if best == nil {
+		return
+	}
+
+	// The metadata of one cluster says nothing about the replicas of another.
+	isOfOtherCluster := func(n *check.Node) bool {
+		return n.Facts.ClusterID() != "" && n.Facts.ClusterID() != best.Facts.ClusterID()
+	}
+	if !slices.ContainsFunc(p.Nodes, isOfOtherCluster) {
 		p.Metadata = best.Log.State.Image
 		p.MetadataSource = check.FromOwnCopy
 	}
