@@ -12,7 +12,9 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/migration"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/testkit/scenario"
@@ -54,7 +56,11 @@ var kindNames = map[collect.Kinds]string{
 }
 
 func TestEveryCheckDeclaresFacts(t *testing.T) {
-	for _, c := range allChecks() {
+	checks := allChecks()
+	for _, stage := range zkmigration.Stages {
+		checks = append(checks, migration.Checks(stage)...)
+	}
+	for _, c := range checks {
 		if c.Needs == 0 && c.Metadata == check.NoMetadata && !onlyPrepares(c) {
 			t.Errorf("%s sets neither Needs nor Metadata", functionName(c))
 		}
@@ -132,12 +138,13 @@ func TestUnknownFacts(t *testing.T) {
 		for kind, name := range kindNames {
 			got := observe(forgetter.Forget(withRelated(kind), reason), checks, nil)
 			mentionsReason := func(skipped finding.Skipped) bool { return skipped.Because == reason.Message }
-			hasUnknownItem := listKinds.Has(kind) && slices.ContainsFunc(got.report.NotChecked, mentionsReason)
+			namesItem := listKinds.Has(kind) && slices.ContainsFunc(got.report.NotChecked, mentionsReason)
 
 			for _, c := range inOrder {
 				isSame := slices.Equal(got.problems(c), want.problems(c))
+				hasUnknownItem := namesItem && c.Reads().Has(kind)
 				usesFallback := kind == collect.KindLiveMetadata && c.Stage < check.StageDiagnosis
-				if !isSame && !got.isListed(c) && !hasUnknownItem && !usesFallback {
+				if !isSame && !got.isListed(c, kind) && !hasUnknownItem && !usesFallback {
 					t.Errorf("without %s, %s reports %q and is not listed as not checked; want %q",
 						name, functionName(c), got.problems(c), want.problems(c))
 				}
@@ -267,8 +274,11 @@ func (o observation) problems(c *check.Check) []string {
 	return slices.Compact(problems)
 }
 
-// isListed reports whether a check, or an item that it examines, is listed as not checked.
-func (o observation) isListed(c *check.Check) bool {
+// isListed reports whether a check, or an item that it examines, is listed as not checked for
+// lack of a kind of fact. Many checks share a subject, so the entry counts only if the framework
+// can have listed it for this check.
+func (o observation) isListed(c *check.Check, kind collect.Kinds) bool {
 	namesCheck := func(skipped finding.Skipped) bool { return strings.Contains(skipped.What, c.Subject) }
-	return o.skipCount[c] > 0 || slices.ContainsFunc(o.report.NotChecked, namesCheck)
+	requiresKind := (c.Needs|c.Wants)&withRelated(kind) != 0 || c.Metadata != check.NoMetadata
+	return o.skipCount[c] > 0 || requiresKind && slices.ContainsFunc(o.report.NotChecked, namesCheck)
 }

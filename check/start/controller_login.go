@@ -26,7 +26,7 @@ func init() {
 		Subject:  "the SASL credentials",
 		Stage:    check.StageJoin,
 		Needs:    collect.KindConfig | collect.KindVoters,
-		Optional: collect.KindMetadataLog,
+		Wants:    collect.KindMetadataLog,
 		EachNode: checkOwnPLAINLogin,
 	})
 	register(check.Check{

@@ -26,7 +26,8 @@ func init() {
 		Subject:  "the SASL credentials",
 		Stage:    check.StageSecurity,
 		Needs:    collect.KindConfig,
-		Optional: collect.KindLiveMetadata | collect.KindMetadataLog,
+		Wants:    collect.KindMetadataLog,
+		Optional: collect.KindLiveMetadata,
 		EachNode: checkJAAS,
 	})
 }

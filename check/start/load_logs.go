@@ -60,7 +60,8 @@ func init() {
 		Subject:     "the replicas",
 		Stage:       check.StageLoadLogs,
 		Needs:       collect.KindReplicas,
-		Optional:    collect.KindDirectories | collect.KindLiveMetadata | collect.KindMetadataLog,
+		Wants:       collect.KindDirectories | collect.KindMetadataLog,
+		Optional:    collect.KindLiveMetadata,
 		BrokersOnly: true,
 		// The checks for hazards rely on the replicas having been read.
 		FindsHazards: true,
@@ -70,6 +71,7 @@ func init() {
 		Subject:     "the replicas",
 		Stage:       check.StageOfflineDirectories,
 		Needs:       collect.KindDisks,
+		Wants:       collect.KindReplicas,
 		BrokersOnly: true,
 		EachNode:    checkOfflineDirectories,
 	})
@@ -155,7 +157,6 @@ func reportBadFile(p *check.Pass, n *check.Node, dir *collect.Directory, file co
 		f := partitionFileDamaged.At(place, "partition.metadata is empty")
 		f.Fix = writeTopicIDFix(p, file.Path, file.Topic)
 		p.Exit(n, f, `Cannot invoke "java.lang.CharSequence.length()" because "this.text" is null`)
-		n.MarkFaulty(collect.KindReplicas)
 	case collect.NonNumericLeaderEpoch:
 		f := partitionFileDamaged.At(place, "%s", file.Error)
 		f.Fix = corruptCheckpointFix(p, n, dir, file.Path)

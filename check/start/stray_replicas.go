@@ -75,6 +75,9 @@ func checkStrayReplicas(p *check.Pass, n *check.Node) {
 				continue
 			}
 			n.MarkReplicasReported(r.Name)
+			if n.Exits() && hasEmptyTopicIDFile(stray.StoredReplica) {
+				continue // checkLoadLogs has reported the file, and repairing it restores the topic ID
+			}
 			if mayBeLastCopy(p, n, stray) {
 				lastCopies = append(lastCopies, stray)
 			} else {
@@ -93,6 +96,13 @@ func checkStrayReplicas(p *check.Pass, n *check.Node) {
 		p.RequestLiveMetadata()
 		p.Report(recoverableStraysFinding(p, n, others))
 	}
+}
+
+// hasEmptyTopicIDFile reports whether a replica's partition.metadata exists but is empty.
+func hasEmptyTopicIDFile(r check.StoredReplica) bool {
+	return slices.ContainsFunc(r.Dir.Contents.Value.BadFiles, func(file collect.BadFile) bool {
+		return file.Fault == collect.EmptyTopicIDFile && filepath.Base(filepath.Dir(file.Path)) == r.Name
+	})
 }
 
 // recoverableStraysFinding returns a warning about strays that are unlikely to be the last

@@ -1,13 +1,17 @@
 package migration_test
 
 import (
+	"reflect"
 	"slices"
 	"testing"
 	"testing/fstest"
 
+	"github.com/kraftctl/kraftctl/check"
 	checks "github.com/kraftctl/kraftctl/check/migration"
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/testkit/scenario"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -155,6 +159,7 @@ func testSituations(t *testing.T, fsys fstest.MapFS, rule string, situations []s
 					t.Fatalf("Stage = %s, want %s", report.Stage, stage)
 				}
 				assertActionable(t, report)
+				assertFactsAreDeclared(t, s.input(t, fsys, stage))
 
 				got := ruleListing{
 					asBlocker: slices.Contains(rulesOf(report.Blockers()), rule),
@@ -164,6 +169,40 @@ func testSituations(t *testing.T, fsys fstest.MapFS, rule string, situations []s
 					t.Errorf("rule %s is listed %+v, want %+v", rule, got, want)
 				}
 			})
+		}
+	}
+}
+
+// assertFactsAreDeclared verifies the two properties that package check tests with its scenarios,
+// which cannot describe a migration: a check reads only the facts that it declares, and it is
+// listed as not checked if one of them is unknown.
+func assertFactsAreDeclared(t *testing.T, input zkmigration.Input) {
+	t.Helper()
+	cluster, err := collect.ReadMigration(input)
+	if err != nil {
+		t.Fatal(err)
+	}
+	forgetter := scenario.NewForgetter(cluster)
+	unknown := collect.Reason{Cause: collect.NotAvailable, Message: "the test has hidden a fact"}
+
+	for _, c := range checks.Checks(cluster.Migration.Value.Stage) {
+		run := func(facts *collect.Cluster) finding.Report { return check.Run(facts, check.List{c}).Report }
+		want := run(cluster)
+
+		got := run(forgetter.Forget(collect.AllKinds&^c.Reads(), collect.Reason{}))
+		if !reflect.DeepEqual(got, want) {
+			t.Errorf("with only its declared facts, the check of %s reports %v, want %v", c.Rules[0].Slug, got, want)
+		}
+
+		for _, kind := range c.Reads().Each() {
+			got := run(forgetter.Forget(kind, unknown))
+			isListed := slices.ContainsFunc(got.NotChecked, func(skipped finding.Skipped) bool {
+				return skipped.Because == unknown.Message
+			})
+			if !isListed && !reflect.DeepEqual(got, want) {
+				t.Errorf("without the facts %b, the check of %s reports %v and is not listed as not checked; want %v",
+					kind, c.Rules[0].Slug, got, want)
+			}
 		}
 	}
 }
