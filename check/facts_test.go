@@ -144,7 +144,7 @@ func TestUnknownFacts(t *testing.T) {
 				isSame := slices.Equal(got.problems(c), want.problems(c))
 				hasUnknownItem := namesItem && c.Reads().Has(kind)
 				usesFallback := kind == collect.KindLiveMetadata && c.Stage < check.StageDiagnosis
-				if !isSame && !got.isListed(c, kind) && !hasUnknownItem && !usesFallback {
+				if !isSame && !got.isListed(c, kind, want) && !hasUnknownItem && !usesFallback {
 					t.Errorf("without %s, %s reports %q and is not listed as not checked; want %q",
 						name, functionName(c), got.problems(c), want.problems(c))
 				}
@@ -276,9 +276,18 @@ func (o observation) problems(c *check.Check) []string {
 
 // isListed reports whether a check, or an item that it examines, is listed as not checked for
 // lack of a kind of fact. Many checks share a subject, so the entry counts only if the framework
-// can have listed it for this check.
-func (o observation) isListed(c *check.Check, kind collect.Kinds) bool {
+// can have listed it for this check. complete is the observation with all facts.
+func (o observation) isListed(c *check.Check, kind collect.Kinds, complete observation) bool {
 	namesCheck := func(skipped finding.Skipped) bool { return strings.Contains(skipped.What, c.Subject) }
-	requiresKind := (c.Needs|c.Wants)&withRelated(kind) != 0 || c.Metadata != check.NoMetadata
+
+	// Without the voters, no election is predicted, and a node's own log replaces the leader's.
+	lacksLeader := withRelated(kind).Has(collect.KindVoters)
+	lacksMetadata := c.Metadata != check.NoMetadata && (lacksLeader || o.callCount(c) < complete.callCount(c))
+	requiresKind := (c.Needs|c.Wants)&withRelated(kind) != 0 || lacksMetadata
 	return o.skipCount[c] > 0 || requiresKind && slices.ContainsFunc(o.report.NotChecked, namesCheck)
+}
+
+// callCount returns how often a check's function was called.
+func (o observation) callCount(c *check.Check) int {
+	return len(o.order.Filter(func(called *check.Check) bool { return called == c }))
 }
