@@ -42,7 +42,7 @@ func (c *collector) findDisks() []*nodeDisks {
 			disks, err := decodeDisks(node)
 			if err != nil {
 				c.unattributed.addUnusable(node.Name, ReasonOf(NotAvailable, err))
-			} else if earlier, found := sliceutil.Find(all, disks.isSameCollectedNode); found {
+			} else if earlier, found := sliceutil.Find(all, disks.belongsWith); found {
 				earlier.merge(disks)
 			} else {
 				all = append(all, disks)
@@ -122,16 +122,21 @@ func decodeDisks(node *source.Node) (*nodeDisks, error) {
 	return disks, nil
 }
 
-// isSameCollectedNode reports whether d and other are collections of the same node.
-func (d *nodeDisks) isSameCollectedNode(other *nodeDisks) bool {
+// belongsWith reports whether d and other are collections that together show one state of a
+// node: the same argument twice, or different directories that were collected separately.
+//
+// Any other collection with the same IDs is the node at another time, or a clone on another
+// host. Merging it would hide its faults.
+func (d *nodeDisks) belongsWith(other *nodeDisks) bool {
 	areCollections := d.collection != nil && other.collection != nil
-	return areCollections && d.nodeID >= 0 && d.nodeID == other.nodeID && d.clusterID == other.clusterID
+	if !areCollections || d.nodeID < 0 || d.nodeID != other.nodeID || d.clusterID != other.clusterID {
+		return false
+	}
+	return d.name == other.name || d.collection.Node.complements(other.collection.Node)
 }
 
-// merge adds another collection of the same node. Directories that were collected separately
-// are combined, and a directory that was collected twice counts once.
+// merge adds the directories of another collection for which [nodeDisks.belongsWith] is true.
 func (d *nodeDisks) merge(other *nodeDisks) {
-	// The first collection that includes the metadata log provides it.
 	if !d.collection.Node.hasMetadataLog() {
 		d.log = other.log
 	}

@@ -110,23 +110,18 @@ func (n *Node) BrokerDirectories() []*Directory {
 	})
 }
 
-// merge adds what another collection of the same node has found.
+// complements reports whether two collected nodes can be different parts of one node. A node
+// that was collected with its configuration already has all of its directories.
+func (n *Node) complements(other *Node) bool {
+	areParts := n.MayHaveOtherDirectories && other.MayHaveOtherDirectories
+	overlap := slices.ContainsFunc(other.Directories, func(dir *Directory) bool { return n.Directory(dir.Path) != nil })
+	haveTwoLogs := n.hasMetadataLog() && other.hasMetadataLog()
+	return areParts && !overlap && !haveTwoLogs
+}
+
+// merge adds the directories of another collection of the same node, unless n already has them.
 func (n *Node) merge(other *Node) {
-	running := n.Running || other.Running
-	switch {
-	case !n.MayHaveOtherDirectories:
-		// n was collected with its configuration, so it already has all directories.
-	case !other.MayHaveOtherDirectories:
-		*n = *other // other was collected with its configuration, so it replaces n
-	default:
-		dirs := slices.Clone(n.Directories)
-		for _, dir := range other.Directories {
-			if n.Directory(dir.Path) == nil {
-				dirs = append(dirs, dir)
-			}
-		}
-		slices.SortFunc(dirs, compareByPath)
-		n.Directories = dirs
-	}
-	n.Running = running
+	added := sliceutil.Filter(other.Directories, func(dir *Directory) bool { return n.Directory(dir.Path) == nil })
+	n.Directories = slices.SortedFunc(slices.Values(slices.Concat(n.Directories, added)), compareByPath)
+	n.Running = n.Running || other.Running
 }
