@@ -142,22 +142,33 @@ func (p *Pass) Report(f finding.Finding) {
 // belongs to that node. If the file is in a log directory, the subject includes that directory.
 func (p *Pass) withSubject(f finding.Finding) finding.Finding {
 	n := p.current
-	if n == nil || n.NodeID < 0 || !n.Facts.Owns(f.File) {
+	if n == nil || !n.Facts.Owns(f.File) {
 		return f
 	}
 
-	f.NodeID = cmp.Or(f.NodeID, new(n.NodeID))
+	directory := ""
 	for _, dir := range n.Facts.Settings().Directories() {
 		if f.File == dir || strings.HasPrefix(f.File, strings.TrimSuffix(dir, "/")+"/") {
-			f.Directory = dir
+			directory = dir
 		}
+	}
+	if n.NodeID >= 0 {
+		f.NodeID = cmp.Or(f.NodeID, new(n.NodeID))
+		f.Directory = cmp.Or(directory, f.Directory)
+	}
+
+	// The nodes of a cluster usually have the same paths. Without the host, the same fault on two
+	// nodes would look like one, and the operator could run the fix on the wrong machine.
+	host := "on the host of " + n.Title()
+	if n.Facts.IsRemote && directory != "" && !slices.Contains(f.Evidence, host) {
+		f = f.WithEvidence(host)
 	}
 	return f
 }
 
 // ReportOrReplace is like report, but first removes an earlier finding that f duplicates.
 func (p *Pass) ReportOrReplace(f finding.Finding) {
-	p.Findings = slices.DeleteFunc(p.Findings, f.Duplicates)
+	p.Findings = slices.DeleteFunc(p.Findings, p.withSubject(f).Duplicates)
 	p.Report(f)
 }
 

@@ -21,10 +21,10 @@ func init() {
 func checkDisksAreWritable(p *check.Pass, n *check.Node) {
 	for _, dir := range n.Facts.Directories {
 		if f, isFull := start.FullDiskFinding(dir); isFull {
-			p.ReportOrReplace(start.OnHostOf(n, f))
+			p.ReportOrReplace(f)
 		}
 		if f, isUnusable := start.UnusableDirectoryFinding(dir); isUnusable {
-			p.ReportOrReplace(start.OnHostOf(n, f))
+			p.ReportOrReplace(f)
 		}
 
 		// If the node is not ready, the simulated start has already listed the directory.

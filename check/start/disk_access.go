@@ -47,29 +47,19 @@ func checkDiskAccess(p *check.Pass, n *check.Node) {
 		// Kafka does not notice a full disk until it has to write.
 		if f, isFull := FullDiskFinding(dir); isFull {
 			f.Severity = finding.Warning
-			p.Report(OnHostOf(n, f))
+			p.Report(f)
 		}
 
 		f, isUnusable := UnusableDirectoryFinding(dir)
 		if !isUnusable {
 			continue
 		}
-		f = OnHostOf(n, f)
 		n.Offline[dir.Path] = f
 		if dir.Path == n.MetadataLogDir {
 			p.Exit(n, f, "Could not read file "+f.File)
 			n.MarkFaulty(check.DiskFacts)
 		}
 	}
-}
-
-// OnHostOf names the node in a finding about a disk on another machine, because the nodes of a
-// cluster usually have the same paths.
-func OnHostOf(n *check.Node, f finding.Finding) finding.Finding {
-	if !n.Facts.IsRemote {
-		return f
-	}
-	return f.WithEvidence("on the host of " + n.Title())
 }
 
 // FullDiskFinding returns a finding and true if the free space is below both 1% and 1 GiB.

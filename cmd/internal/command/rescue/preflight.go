@@ -272,7 +272,9 @@ func checkStarts(clusters []*collect.Cluster, checks check.List, logs []*passedL
 			report.NotChecked = append(report.NotChecked, skipped)
 		}
 		for _, node := range cluster.Nodes {
-			isAboutNode := func(f finding.Finding) bool { return node.Owns(f.File) }
+			// Nodes on different machines can have the same paths.
+			subject := finding.Subject{NodeID: new(node.Settings().NodeID)}
+			isAboutNode := func(f finding.Finding) bool { return node.Owns(f.File) && f.MayBeSameNode(subject) }
 			if log, found := sliceutil.Find(logs, func(log *passedLog) bool { return log.belongsTo(node) }); found {
 				log.addStartFindings(sliceutil.Filter(report.Findings, isAboutNode))
 			}

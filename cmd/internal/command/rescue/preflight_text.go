@@ -65,7 +65,7 @@ func loadsText(app *cli.App, logs []*passedLog) string {
 // shows reports whether the full report about l already describes the fault in f.
 func (l *passedLog) shows(f finding.Finding) bool {
 	return len(l.reports) == 1 && slices.ContainsFunc(l.reports[0].Findings, func(own preflight.Finding) bool {
-		return own.Rule == f.Rule && own.File == f.File
+		return own.Rule == f.Rule && own.File == f.File && own.MayBeSameNode(f.Subject)
 	})
 }
 
