@@ -72,6 +72,9 @@ func (s *Source) openTar(archive Content) error {
 		if err := s.checkListing(files, header.Name, number); err != nil {
 			return err
 		}
+		if header.Typeflag == tar.TypeDir {
+			files.addDir(strings.Clone(header.Name))
+		}
 		if header.Typeflag != tar.TypeReg && header.Typeflag != tar.TypeGNUSparse {
 			continue
 		}
@@ -158,6 +161,9 @@ func (s *Source) openZip(archive Content) error {
 	for i, entry := range r.File {
 		if err := s.checkListing(files, entry.Name, i+1); err != nil {
 			return err
+		}
+		if entry.Mode().IsDir() {
+			files.addDir(entry.Name)
 		}
 		if !entry.Mode().IsRegular() {
 			continue

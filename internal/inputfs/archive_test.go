@@ -2,6 +2,7 @@ package inputfs_test
 
 import (
 	"archive/zip"
+	"bytes"
 	"io/fs"
 	"path/filepath"
 	"testing"
@@ -159,5 +160,22 @@ func TestRootIsNilOutsideAnArchive(t *testing.T) {
 				t.Errorf("Open(%s): Root = %v, want nil", path, s.Root)
 			}
 		})
+	}
+}
+
+func TestZipKeepsEmptyDirectories(t *testing.T) {
+	var archive bytes.Buffer
+	w := zip.NewWriter(&archive)
+	for _, name := range []string{"./", "../outside/", "data/meta.properties", "data/", "data/lost+found/"} {
+		if _, err := w.Create(name); err != nil {
+			t.Fatal(err)
+		}
+	}
+	checkClose(t, w)
+
+	s := openSource(t, writeTempFile(t, "data.zip", archive.Bytes()), inputfs.Options{})
+	entries, err := fs.ReadDir(s.FS, "data")
+	if err != nil || len(entries) != 2 || entries[0].Name() != "lost+found" || !entries[0].IsDir() {
+		t.Errorf("ReadDir(data) = %v, %v; want the directory lost+found and meta.properties", entries, err)
 	}
 }

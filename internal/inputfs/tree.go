@@ -52,11 +52,26 @@ func (t tree) addLazy(name string, content Content, open func() (Content, error)
 	return t.addNode(name, node{content: content, open: open})
 }
 
+// addDir adds a directory and its parents. Even an empty directory matters, because one such as
+// lost+found keeps a broker from starting. An invalid or existing path is ignored.
+func (t tree) addDir(name string) {
+	dirPath := cleanPath(name)
+	if fs.ValidPath(dirPath) && t[dirPath] == nil {
+		t[dirPath] = &node{name: path.Base(dirPath), isDir: true}
+		t.linkToParent(dirPath)
+	}
+}
+
+// cleanPath converts the name of an archive's entry to a path in a tree. Archives can contain
+// absolute paths and Windows separators.
+func cleanPath(name string) string {
+	slashed := strings.ReplaceAll(name, `\`, "/")
+	return path.Clean(strings.TrimLeft(slashed, "/"))
+}
+
 // addNode names n and stores it at the cleaned path name.
 func (t tree) addNode(name string, n node) error {
-	// Archives can contain absolute paths and Windows separators.
-	slashed := strings.ReplaceAll(name, `\`, "/")
-	filePath := path.Clean(strings.TrimLeft(slashed, "/"))
+	filePath := cleanPath(name)
 	if !fs.ValidPath(filePath) || filePath == "." {
 		return fmt.Errorf("invalid path %q in archive", name)
 	}
