@@ -3,6 +3,7 @@ package source
 import (
 	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -26,14 +27,14 @@ var standardConfigFiles = []string{
 // listed as unusable.
 func (b *setBuilder) addConfiguredNodes(shouldDiscover bool) error {
 	if b.onlyNodes {
-		files, err := b.opener.ReadNodeConfigs(b.configs)
+		files, err := b.opener.ReadNodeConfigs(withoutRepeatedPaths(b.configs))
 		b.set.Nodes = slices.Concat(SetOf(files...).Nodes, b.set.Nodes)
 		b.set.InstallationPaths = b.configs
 		return err
 	}
 
 	processes := findProcesses()
-	names := b.configs
+	names := withoutRepeatedPaths(b.configs)
 	if shouldDiscover {
 		names = discoverConfigs(processes)
 		if len(names) == 0 {
@@ -64,6 +65,21 @@ func (b *setBuilder) addConfiguredNodes(shouldDiscover bool) error {
 		}
 	}
 	return nil
+}
+
+// withoutRepeatedPaths keeps only the first spelling of each path. A file that is passed twice
+// would otherwise look like two nodes with the same ID.
+func withoutRepeatedPaths(names []string) []string {
+	var unique []string
+	seen := map[string]bool{}
+	for _, name := range names {
+		absolute, err := filepath.Abs(name)
+		if err != nil || !seen[absolute] {
+			unique = append(unique, name)
+		}
+		seen[absolute] = true
+	}
+	return unique
 }
 
 // discoverConfigs returns the files of the running Kafka processes, or else the first standard
