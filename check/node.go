@@ -188,9 +188,19 @@ func (n *Node) QuorumPlace() finding.Place {
 	return n.Place("controller.quorum.voters", "controller.quorum.bootstrap.servers")
 }
 
+// ConfigArgument returns the node's configuration file for a printed command. It returns a
+// placeholder if only directories were passed, because n.File is then one of those.
+func (n *Node) ConfigArgument() string {
+	if n.Facts.MayHaveOtherDirectories {
+		return "CONFIG_FILE"
+	}
+	return n.File
+}
+
 // EnsureCommand returns a command that formats the node's unformatted directories.
 func (n *Node) EnsureCommand() finding.Command {
-	command := finding.NewCommand("kraftctl", "ensure", n.File, "-t", "auto", "--kafka-version", n.Version.String())
+	command := finding.NewCommand("kraftctl", "ensure", n.ConfigArgument()).
+		With("-t", "auto", "--kafka-version", n.Version.String())
 	if n.IsController() && len(n.Voters) == 0 {
 		command = command.With("--no-initial-controllers")
 	}

@@ -76,7 +76,8 @@ func checkStoredClusterID(p *check.Pass, n *check.Node, dir *collect.Directory) 
 			f.Fix = f.Fix.Append(" If the node was deliberately formatted with an empty cluster ID, pass " +
 				"--cluster-id auto to keep that ID.")
 		}
-		f.Fix = f.Fix.Append(" To see the IDs on disk, run: %s", finding.NewCommand("kraftctl", "info", "-c", n.File))
+		f.Fix = f.Fix.Append(" To see the IDs on disk, run: %s",
+			finding.NewCommand("kraftctl", "info", "-c", n.ConfigArgument()))
 		rejectForeignDirectory(p, n, f, "")
 
 	case expected == "" && meta.ClusterID != n.Facts.ClusterID():

@@ -55,7 +55,7 @@ func checkSeparateQuorums(p *check.Pass) {
 			"which one has your topics. The other controller must discard its metadata log. If that is %s, run: "+
 			"%s; then start both controllers and run: %s",
 			c.Title(), metalog.MoveAsideCommand(c.MetadataLogDir, metadataVersion(p)),
-			finding.NewCommand("kraftctl", "quorum", "join", "-c", c.File))
+			finding.NewCommand("kraftctl", "quorum", "join", "-c", c.ConfigArgument()))
 		p.Report(f)
 	}
 }

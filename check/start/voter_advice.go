@@ -207,7 +207,8 @@ func stepsToAddVoters(p *check.Pass, n *check.Node, change voterChange) finding.
 	return finding.Fixf(" To add %s, start one new voter at a time with the new voters, and wait until "+
 		"'%s' lists it with a lag of 0. Then stop %s, set the new voters on it, and run "+
 		"'%s' for the next step.",
-		text.Nodes("node", change.added()), finding.NewCommand("kraftctl", "quorum", "status", "-c", n.File),
+		text.Nodes("node", change.added()),
+		finding.NewCommand("kraftctl", "quorum", "status", "-c", n.ConfigArgument()),
 		n.Title(), doctorCommand(p, n))
 }
 

@@ -83,7 +83,11 @@ func outcomesText(report *check.Report, files []*source.ConfigFile) string {
 	})
 
 	for _, n := range text.Escaped(report.Nodes) {
-		if n.KafkaMessage != "" {
+		switch {
+		case n.KafkaMessage == "":
+		case n.NodeID < 0:
+			fmt.Fprintf(&b, "The node in %s will log: %s\n", n.File, n.KafkaMessage)
+		default:
 			fmt.Fprintf(&b, "Node %d will log: %s\n", n.NodeID, n.KafkaMessage)
 		}
 	}
