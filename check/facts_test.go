@@ -136,7 +136,8 @@ func TestUnknownFacts(t *testing.T) {
 		})
 
 		for kind, name := range kindNames {
-			got := observe(forgetter.Forget(withRelated(kind), reason), checks, nil)
+			partial := forgetter.Forget(withRelated(kind), reason)
+			got := observe(partial, checks, nil)
 			mentionsReason := func(skipped finding.Skipped) bool { return skipped.Because == reason.Message }
 			namesItem := listKinds.Has(kind) && slices.ContainsFunc(got.report.NotChecked, mentionsReason)
 
@@ -144,7 +145,8 @@ func TestUnknownFacts(t *testing.T) {
 				isSame := slices.Equal(got.problems(c), want.problems(c))
 				hasUnknownItem := namesItem && c.Reads().Has(kind)
 				usesFallback := kind == collect.KindLiveMetadata && c.Stage < check.StageDiagnosis
-				if !isSame && !got.isListed(c, kind, want) && !hasUnknownItem && !usesFallback {
+				isListed := got.isListed(c, kind, want) || isListedInSummary(c, partial, got.report)
+				if !isSame && !isListed && !hasUnknownItem && !usesFallback {
 					t.Errorf("without %s, %s reports %q and is not listed as not checked; want %q",
 						name, functionName(c), got.problems(c), want.problems(c))
 				}
@@ -158,6 +160,20 @@ func TestUnknownFacts(t *testing.T) {
 				}
 			}
 		}
+	})
+}
+
+// isListedInSummary reports whether c lacks a fact whose reason has one entry in the report
+// for all checks; see [collect.Reason.Subject].
+func isListedInSummary(c *check.Check, cluster *collect.Cluster, report *check.Report) bool {
+	kinds := c.Needs | c.Wants
+	if c.Metadata == check.ObservedMetadata {
+		kinds |= collect.KindLeader
+	}
+	return slices.ContainsFunc(kinds.Each(), func(kind collect.Kinds) bool {
+		certainty, reason := cluster.Certainty(nil, kind)
+		isSummary := func(skipped finding.Skipped) bool { return skipped.What == reason.Subject }
+		return certainty == collect.Unknown && slices.ContainsFunc(report.NotChecked, isSummary)
 	})
 }
 

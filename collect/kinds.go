@@ -141,7 +141,11 @@ func (c *Cluster) whyNoLeaderAnswered() Reason {
 	if len(c.Quorums) == 0 {
 		return Reason{Cause: NotCollected}
 	}
-	return Reason{Cause: c.Quorums[0].Status.Reason.Cause, Message: "no active controller could be queried"}
+	return Reason{
+		Cause:   c.Quorums[0].Status.Reason.Cause,
+		Subject: "the present state of the cluster",
+		Message: "no active controller could be queried",
+	}
 }
 
 // Each returns the kinds in the set one by one.
