@@ -2,7 +2,9 @@ package check
 
 import (
 	"fmt"
+	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/kraftctl/kraftctl/clusterid"
@@ -181,6 +183,18 @@ func (n *Node) MarkReplicasReported(partitions ...string) {
 // IsReplicaReported reports whether [Node.MarkReplicasReported] was called for a partition.
 func (n *Node) IsReplicaReported(partition string) bool {
 	return n.reportedReplicas[partition]
+}
+
+// pathOnHost returns the original path of a file in the copy of a remote node's metadata
+// directory. It returns any other string unchanged.
+func (n *Node) pathOnHost(file string) string {
+	if !n.Facts.IsRemote || n.Facts.LogPath == "" {
+		return file
+	}
+	if rest, isInCopy := strings.CutPrefix(file, n.Facts.LogPath+"/"); isInCopy {
+		return path.Join(n.MetadataLogDir, rest)
+	}
+	return file
 }
 
 // QuorumPlace returns the place in the configuration file that names the controllers.

@@ -142,13 +142,22 @@ func (p *Pass) Report(f finding.Finding) {
 // belongs to that node. If the file is in a log directory, the subject includes that directory.
 func (p *Pass) withSubject(f finding.Finding) finding.Finding {
 	n := p.current
-	if n == nil || !n.Facts.Owns(f.File) {
+	if n == nil {
 		return f
+	}
+
+	// The metadata log of a remote node is read from a copy, but must be repaired on the host.
+	file := n.pathOnHost(f.File)
+	if !n.Facts.Owns(file) {
+		return f
+	}
+	if file != f.File {
+		f.Fix = f.Fix.Rewrite(nil, func(c finding.Command) finding.Command { return c.MapArguments(n.pathOnHost) })
 	}
 
 	directory := ""
 	for _, dir := range n.Facts.Settings().Directories() {
-		if f.File == dir || strings.HasPrefix(f.File, strings.TrimSuffix(dir, "/")+"/") {
+		if file == dir || strings.HasPrefix(file, strings.TrimSuffix(dir, "/")+"/") {
 			directory = dir
 		}
 	}

@@ -103,21 +103,21 @@ func (c Command) changeLast(change func(last *Command)) Command {
 	return c
 }
 
-// mask returns a copy of c in which mask was applied to every argument and file name.
-func (c Command) mask(mask func(string) string) Command {
-	c.Args = text.FormatEach(c.Args, mask)
-	c.OutputFile = mask(c.OutputFile)
+// MapArguments returns a copy of c in which change was applied to every argument and file name.
+func (c Command) MapArguments(change func(string) string) Command {
+	c.Args = text.FormatEach(c.Args, change)
+	c.OutputFile = change(c.OutputFile)
 	if s := c.Substitution; s != nil {
-		c.Substitution = &Substitution{Command: s.mask(mask), Suffix: mask(s.Suffix)}
+		c.Substitution = &Substitution{Command: s.MapArguments(change), Suffix: change(s.Suffix)}
 	}
 	if c.Loop != nil {
-		c.Loop = &Loop{Index: c.Loop.Index, Values: text.FormatEach(c.Loop.Values, mask)}
+		c.Loop = &Loop{Index: c.Loop.Index, Values: text.FormatEach(c.Loop.Values, change)}
 	}
 	if c.Pipe != nil {
-		c.Pipe = new(c.Pipe.mask(mask))
+		c.Pipe = new(c.Pipe.MapArguments(change))
 	}
 	if c.OnSuccess != nil {
-		c.OnSuccess = new(c.OnSuccess.mask(mask))
+		c.OnSuccess = new(c.OnSuccess.MapArguments(change))
 	}
 	return c
 }

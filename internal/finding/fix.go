@@ -101,5 +101,5 @@ func (f Fix) Rewrite(changeText func(string) string, changeCommand func(Command)
 // Mask returns a copy of f in which mask was applied to the text and to every argument. mask
 // sees the arguments before they are quoted, so that quoting cannot disguise a secret.
 func (f Fix) Mask(mask func(string) string) Fix {
-	return f.Rewrite(mask, func(command Command) Command { return command.mask(mask) })
+	return f.Rewrite(mask, func(command Command) Command { return command.MapArguments(mask) })
 }
