@@ -36,13 +36,16 @@ func oldLogSuffix(metadataVersion int16) string {
 	return suffix
 }
 
+// Command is a command line for the operator. Its String method quotes it for a shell.
+type Command = finding.Command
+
 // MoveAsideCommand returns a shell command that renames the metadata log in logDir to an
 // [OldLogName] with the current time. If logDir is empty, the command must run in the node's
 // metadata log directory.
 //
 // If the name is taken, -T makes mv fail instead of moving the log into the earlier copy. GNU
 // coreutils and BusyBox support that option.
-func MoveAsideCommand(logDir string, metadataVersion int16) finding.Command {
+func MoveAsideCommand(logDir string, metadataVersion int16) Command {
 	log := filepath.Join(logDir, PartitionDir)
 	command := finding.NewCommand("mv", "-T", log, log+".")
 	command.Substitution = &finding.Substitution{

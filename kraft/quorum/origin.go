@@ -51,7 +51,7 @@ func (o Origin) removableVoters(s *Status) []int32 {
 
 // LeaveAdvice returns a sentence that ends with the commands that remove stopped voters
 // from the quorum. The fix is empty if there is no reason to remove any voter.
-func (o Origin) LeaveAdvice(s *Status) finding.Fix {
+func (o Origin) LeaveAdvice(s *Status) Fix {
 	if gone := o.GoneVoters(s); len(gone) > 0 {
 		return finding.Fixf("If the scale-down of the StatefulSet is permanent, remove %s from the quorum: %s",
 			text.Nodes("voter", gone), o.leaveCommands(gone))

@@ -12,6 +12,8 @@ type (
 	Report = finding.Report
 	// Place is the file or address that a Finding is about.
 	Place = finding.Place
+	// Fix is advice, together with the commands in it.
+	Fix = finding.Fix
 )
 
 // The rules about the health of a quorum. Their texts appear in findings and in the rule
