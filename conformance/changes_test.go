@@ -151,6 +151,7 @@ func TestDoctorNamesChanges(t *testing.T) {
 	t.Run("a tiny quota", c.testTinyQuota)
 	t.Run("an unregistered running broker", c.testUnregisteredBroker)
 	t.Run("max.connections.per.ip=1", c.testConnectionLimit)
+	t.Run("a lost broker with the only replicas", c.testLostOnlyReplicas)
 }
 
 func (c *changedCluster) testMessageSizeLimit(t *testing.T) {
@@ -221,4 +222,43 @@ func (c *changedCluster) testConnectionLimit(t *testing.T) {
 	c.setBrokerConfig(t, "max.connections.per.ip", "1", 11)
 	c.waitUntilWritesFail(t)
 	c.pasteFix(t, c.diagnoseByAddress(t, "value-blocks-clients: max.connections.per.ip is 1"))
+}
+
+// testLostOnlyReplicas loses the broker with the only replica of two topics, one of which the
+// operator has already tried to reassign. The fix must make both writable, and must not affect a
+// replicated topic.
+func (c *changedCluster) testLostOnlyReplicas(t *testing.T) {
+	requireFullSuite(t)
+	topics := []string{"invoices", "reassigned"}
+	for _, topic := range topics {
+		createAssignedTopic(t, c.client, topic, nil, []int32{12})
+		produce(t, c.client, topic, "lost")
+	}
+	c.send(t, "stop 12")
+	const want = "broker-down: broker 12 is down"
+	c.diagnoseByAddress(t, want)
+	client := connect(t, c.node(11).address())
+	reassignPartition(t, client, "reassigned", 0, 11)
+
+	f := c.diagnoseByAddress(t, want)
+	if !strings.Contains(f.Fix, "the records of invoices-0") {
+		t.Errorf("the fix does not report the loss: %s", f.Fix)
+	}
+	_, command, _ := strings.Cut(f.Fix, "again: ")
+	runScript(t, c.kafka, command, "")
+	for _, topic := range topics {
+		produce(t, client, topic, "new")
+	}
+	if next := c.diagnoseByAddress(t, want); !strings.Contains(next.Fix, "reassign its partitions, then run") {
+		t.Errorf("the next fix is %q, want the advice for replicated partitions", next.Fix)
+	}
+
+	// As the fix warns, the records do not return with the broker.
+	c.start(t, c.node(12))
+	c.waitUntilHealthy(t)
+	for topic, wantFirst := range map[string]string{"invoices": "new", "reassigned": "new", "orders": "first"} {
+		if got := consume(t, c.node(11).address(), topic); got != wantFirst {
+			t.Errorf("the first record of %s is %q, want %q", topic, got, wantFirst)
+		}
+	}
 }

@@ -109,6 +109,11 @@ func erasureFix(isUnsettled bool, peers []int32, electable []toolPartition, meta
 // Kafka 4.3.1 never completes a reassignment to a dead broker. It also accepts, but never
 // completes, the reassignment of a partition whose last in-sync replica is on that broker.
 func LostBrokerAdvice(broker int32, metadata *image.Image) finding.Fix {
+	// A certain loss of records comes first, because it may change the decision to give up the broker.
+	if advice := onlyReplicaAdvice(broker, metadata); !advice.IsEmpty() {
+		return advice
+	}
+
 	movesToBroker := func(partition *image.Partition) bool { return slices.Contains(partition.Adding, broker) }
 	if moves := selectPartitions(metadata, movesToBroker); len(moves) > 0 {
 		return finding.Fixf("first cancel the reassignment of %s to broker %d: %s",

@@ -153,3 +153,54 @@ func TestEndlessReassignments(t *testing.T) {
 	}
 	checkContains(t, "fix", got.Fix.Text, `"partitions":[`+partition1+"]")
 }
+
+// TestLostOnlyReplica checks the advice for broker 12, which is lost and had the only replica
+// of orders-0.
+func TestLostOnlyReplica(t *testing.T) {
+	const (
+		reassignment = `{"topic":"orders","partition":0,"replicas":[11]}`
+		election     = "kafka-leader-election.sh --election-type unclean"
+	)
+	tiering := &metadata.ConfigRecord{
+		ResourceType: image.TopicConfig,
+		ResourceName: "orders",
+		Name:         "remote.storage.enable",
+		Value:        metadata.NullString{String: "true", Valid: true},
+	}
+
+	tests := []struct {
+		name           string
+		adding         []int32
+		isPeerFenced   bool
+		records        []metadata.Record
+		want, unwanted string
+	}{
+		{name: "running peer", want: reassignment, unwanted: "remote storage"},
+		{name: "already reassigned", adding: []int32{11}, want: election, unwanted: "--execute"},
+		{name: "no running peer", isPeerFenced: true, want: "start another broker", unwanted: election},
+		{name: "tiered", records: []metadata.Record{tiering}, want: "remote storage", unwanted: election},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			peer := metadata.NewRegisterBrokerRecord()
+			peer.BrokerId = 11
+			peer.Fenced = test.isPeerFenced
+
+			partition := metadata.NewPartitionRecord()
+			partition.PartitionId = 0
+			partition.TopicId = ordersTopicID
+			partition.Leader = image.NoLeader
+			partition.Replicas = append([]int32{12}, test.adding...)
+			partition.AddingReplicas = test.adding
+			partition.Isr = []int32{12}
+
+			state := imageWithOrders(append([]metadata.Record{peer, partition}, test.records...))
+			got := disks.LostBrokerAdvice(12, state).Text
+			checkContains(t, "advice", got, "records of orders-0 are lost")
+			checkContains(t, "advice", got, test.want)
+			if strings.Contains(got, test.unwanted) {
+				t.Errorf("advice = %q, want it not to contain %q", got, test.unwanted)
+			}
+		})
+	}
+}

@@ -21,8 +21,14 @@ var brokerDown = finding.Register(finding.Rule{
 	What:     "A broker is unreachable or fenced, so its replicas are unavailable.",
 	Why: "Partitions without a leader are unavailable, and partitions below min.insync.replicas reject writes " +
 		"with acks=all.",
-	Fix: "Start the broker, or reassign its partitions to other brokers.",
+	Fix: "Start the broker. " + lostBrokerFix,
 })
+
+// lostBrokerFix is the general form of [adviceForLostBroker].
+const lostBrokerFix = "If the broker is permanently lost, reassign its partitions to other brokers. A partition " +
+	"whose only replica was on that broker has lost its records, and accepts writes again only after the " +
+	"reassignment and an unclean leader election. With tiered storage, first copy the partition's records in " +
+	"remote storage, because an empty leader deletes them."
 
 var replicasNotInSync = finding.Register(finding.Rule{
 	Slug:     "replicas-not-in-sync",

@@ -21,7 +21,7 @@ var brokerUnregistered = finding.Register(finding.Rule{
 		"it.",
 	Why: "The replicas of an unregistered broker stay out of sync. " +
 		"The broker does not register again until it restarts.",
-	Fix: "Restart the broker. If the broker is permanently gone, reassign its partitions to other brokers.",
+	Fix: "Restart the broker. " + lostBrokerFix,
 })
 
 var partitionUnavailable = finding.Register(finding.Rule{
