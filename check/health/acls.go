@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
@@ -21,8 +22,7 @@ var brokersLockedOut = finding.Register(finding.Rule{
 	Severity: finding.Error,
 	What:     "The ACLs of a running cluster deny ClusterAction to the principal that the brokers use.",
 	Why:      "Brokers without ClusterAction cannot replicate partitions or send heartbeats to the controllers.",
-	Fix: "Revert the ACL change, or add the brokers' principal to super.users " +
-		"on every node and restart the nodes.",
+	Fix:      start.AddSuperUsersFix + " Then restart the nodes. Alternatively, revert the ACL change.",
 })
 
 var everyoneDenied = finding.Register(finding.Rule{
@@ -53,8 +53,8 @@ func init() {
 	})
 }
 
-// checkBrokerPermissions reports that the ACLs deny ClusterAction to a running broker. It
-// stops at the first denial.
+// checkBrokerPermissions reports that the ACLs deny ClusterAction to a running broker. The
+// finding describes the first denial, and its fix covers all of them.
 func checkBrokerPermissions(p *check.Pass) {
 	metadata, place := lastKnownMetadata(p)
 	if metadata == nil {
@@ -65,31 +65,43 @@ func checkBrokerPermissions(p *check.Pass) {
 		return
 	}
 
+	var denied []string
+	var firstServer *check.Node
 	for _, client := range check.Configured(p.AllNodes) {
 		if !client.IsBroker() || !client.Facts.Readiness.Value.Listening {
 			continue
 		}
 		for _, server := range check.Configured(p.AllNodes) {
-			if principal, isDenied := deniedPrincipal(client, server, metadata); isDenied {
-				p.Report(lockoutFinding(principal, server, place, metadata, recentChanges(p)))
-				return
+			for _, principal := range deniedPrincipals(client, server, metadata) {
+				if firstServer == nil {
+					firstServer = server
+				}
+				if !slices.Contains(denied, principal) {
+					denied = append(denied, principal)
+				}
 			}
 		}
 	}
+	if len(denied) > 0 {
+		f := lockoutFinding(denied[0], firstServer, place, recentChanges(p))
+		f.Fix = lockoutFix(denied, metadata).Or(f.Fix)
+		p.Report(f)
+	}
 }
 
-// deniedPrincipal returns the principal with which the broker client connects to server,
-// if server certainly denies ClusterAction to that principal.
-func deniedPrincipal(client, server *check.Node, metadata *image.Image) (principal string, isDenied bool) {
+// deniedPrincipals returns the principals with which the broker client connects to server,
+// and to which server certainly denies ClusterAction.
+func deniedPrincipals(client, server *check.Node, metadata *image.Image) []string {
 	hasUnknownPrincipals := server.IsSet("principal.builder.class") || server.Unresolved("super.users")
 	if !start.UsesStandardAuthorizer(server) || hasUnknownPrincipals {
-		return "", false
+		return nil
 	}
 
+	var denied []string
 	if server.IsController() {
 		controllerPrincipal, isKnown := start.PrincipalOf(client, server)
 		if isKnown && !start.AllowsClusterAction(server, controllerPrincipal, metadata) {
-			return controllerPrincipal, true
+			denied = append(denied, controllerPrincipal)
 		}
 	}
 
@@ -98,17 +110,15 @@ func deniedPrincipal(client, server *check.Node, metadata *image.Image) (princip
 	if server.IsBroker() && len(metadata.Brokers) > 1 {
 		brokerPrincipal, isKnown := start.PrincipalOn(start.BrokerLink(client, server))
 		if isKnown && !start.AllowsClusterAction(server, brokerPrincipal, metadata) {
-			return brokerPrincipal, true
+			denied = append(denied, brokerPrincipal)
 		}
 	}
-	return "", false
+	return denied
 }
 
 // lockoutFinding describes the denial of ClusterAction to principal on server, with the
-// ACL changes that may have caused it and the commands that undo it.
-func lockoutFinding(
-	principal string, server *check.Node, place finding.Place, metadata *image.Image, changes []recentChange,
-) finding.Finding {
+// ACL changes that may have caused it.
+func lockoutFinding(principal string, server *check.Node, place finding.Place, changes []recentChange) finding.Finding {
 	f := brokersLockedOut.At(place, "the ACLs deny ClusterAction to the brokers' principal (%s)", principal)
 	f = f.WithEvidence(fmt.Sprintf("the ACLs apply to %s because it is not in super.users on %s",
 		principal, server.Title()))
@@ -123,23 +133,35 @@ func lockoutFinding(
 			f.Changes = append(f.Changes, change.summary)
 		}
 	}
-
-	advice, commands := restoreClusterActionCommands(principal, metadata)
-	areAllPrintable := !slices.ContainsFunc(commands, finding.Command.IsZero)
-	if areAllPrintable {
-		f.Fix = finding.Fixf("Either add %s to super.users and restart every node, or %s: %s",
-			principal, advice, finding.Sequence(commands...))
-	}
 	return f
 }
 
-// restoreClusterActionCommands returns the commands that allow principal ClusterAction, and
-// a clause that describes them. A command is zero if it cannot be printed safely.
-func restoreClusterActionCommands(principal string, metadata *image.Image) (advice string, commands []finding.Command) {
+// lockoutFix returns the advice that allows ClusterAction to the denied principals. It is empty
+// if a command cannot be printed safely.
+func lockoutFix(denied []string, metadata *image.Image) finding.Fix {
+	// An ACL for this principal would let every unauthenticated client act as a broker.
+	if slices.Contains(denied, start.Anonymous) {
+		return finding.Advice(start.SuperUsersFix(denied) + " Restart the nodes to apply the changes.")
+	}
+
+	advice, commands := restoreClusterActionCommands(denied, metadata)
+	if slices.ContainsFunc(commands, finding.Command.IsZero) {
+		return finding.Fix{}
+	}
+	return finding.Fixf("Either add %s to super.users and restart every node, or %s: %s",
+		strings.Join(denied, ";"), advice, finding.Sequence(commands...))
+}
+
+// restoreClusterActionCommands returns the commands that allow the principals ClusterAction,
+// and a clause that describes them. A command is zero if it cannot be printed safely.
+func restoreClusterActionCommands(
+	principals []string, metadata *image.Image,
+) (advice string, commands []finding.Command) {
 	// Brokers forward ACL requests to the controller, which requires ClusterAction itself.
 	connection := controllerConnection(metadata)
 	for _, acl := range denyRules(metadata) {
-		if start.DeniesClusterAction(acl, principal) {
+		isDenied := func(principal string) bool { return start.DeniesClusterAction(acl, principal) }
+		if slices.ContainsFunc(principals, isDenied) {
 			commands = append(commands, ACLCommand(connection, acl, "--remove", "--force"))
 		}
 	}
@@ -147,15 +169,18 @@ func restoreClusterActionCommands(principal string, metadata *image.Image) (advi
 		return "remove the DENY rule", commands
 	}
 
-	grant := &image.ACL{
-		ResourceType: "CLUSTER",
-		PatternType:  "LITERAL",
-		Principal:    principal,
-		Host:         "*",
-		Operation:    "CLUSTER_ACTION",
-		Permission:   "ALLOW",
+	for _, principal := range principals {
+		grant := &image.ACL{
+			ResourceType: "CLUSTER",
+			PatternType:  "LITERAL",
+			Principal:    principal,
+			Host:         "*",
+			Operation:    "CLUSTER_ACTION",
+			Permission:   "ALLOW",
+		}
+		commands = append(commands, ACLCommand(connection, grant, "--add"))
 	}
-	return "grant ClusterAction to the brokers", []finding.Command{ACLCommand(connection, grant, "--add")}
+	return "grant ClusterAction to the brokers", commands
 }
 
 // denyRules returns the DENY rules in a stable order.

@@ -144,9 +144,7 @@ func withAuthorizerCause(f finding.Finding, controllers []int32) finding.Finding
 	f.Why = "Until a leader is elected, StandardAuthorizer cannot load the ACLs and accepts requests only from " +
 		"super users. The controllers therefore reject each other's vote requests with AuthorizerNotReadyException " +
 		"and cannot elect a leader."
-	f.Fix = finding.Advice("Add the principals of all controllers and brokers to super.users on every node, then " +
-		"start or restart the controllers. If the nodes connect as User:ANONYMOUS, first enable authentication on " +
-		"the controller listener.")
+	f.Fix = finding.Advice(start.AddSuperUsersFix + " Then start or restart the nodes.")
 	return f.WithEvidence("possible cause: StandardAuthorizer is enabled, but super.users does not list " +
 		"the controllers' principals on " + text.Nodes("node", controllers))
 }

@@ -2,6 +2,7 @@ package start
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
@@ -18,9 +19,15 @@ var NotAuthorized = finding.Register(finding.Rule{
 	What: "A controller's authorizer denies requests from other nodes, because their principal is not in " +
 		"super.users and no ACL grants it ClusterAction.",
 	Why: "A denied controller cannot take part in elections, and a denied broker exits or never becomes ready.",
-	Fix: "Add the nodes' principals to super.users on every node. If the nodes connect as User:ANONYMOUS, first " +
-		"enable authentication on the controller listener (SASL, or SSL with ssl.client.auth=required).",
+	Fix: AddSuperUsersFix,
 })
+
+// AddSuperUsersFix is the advice for nodes that deny each other's requests, if their principals
+// are not known. A broker can have another principal on the inter-broker listener than on the
+// controller listener. If only the latter is a super user, the broker starts but cannot replicate.
+const AddSuperUsersFix = "Add the principals that the nodes use on the controller listener and on the inter-broker " +
+	"listener to super.users on every node. If the nodes connect to a listener as User:ANONYMOUS, first enable " +
+	"authentication on that listener."
 
 func init() {
 	register(check.Check{
@@ -55,6 +62,15 @@ func checkAuthorization(p *check.Pass, controller *check.Node) {
 		}
 
 		f := deniedFinding(client, controller, principal)
+		f.Fix = finding.Advice(AddSuperUsersFix)
+		if principal != "" {
+			denied := append(deniedPrincipals(p.Nodes, controller), principal)
+			f.Fix = finding.Advice(SuperUsersFix(denied))
+		}
+		if principal == Anonymous {
+			f.Fix = f.Fix.Append(" If you do not need ACLs, remove authorizer.class.name instead.")
+		}
+
 		// The controller itself and its fellow voters keep running. Any other node exits.
 		if client == controller || client.IsVoterFor(controller) {
 			p.NeverReady(client, f)
@@ -112,23 +128,47 @@ func deniedFinding(client, controller *check.Node, principal string) finding.Fin
 			controller.Title(), requests, principal)
 	}
 	f.Key = "super.users"
-	f.Fix = finding.Advice(superUsersFix(principal))
 	return f
 }
 
-// superUsersFix returns advice on how to authorize principal, which is empty if not known.
-func superUsersFix(principal string) string {
-	switch principal {
-	case "":
-		return "Add the principals of all controllers and brokers to super.users on every node."
-	case Anonymous:
-		return "Enable authentication on the controller listener (SASL, or SSL with ssl.client.auth=required), " +
-			"and add the nodes' principals to super.users on every node. Alternatively, remove " +
-			"authorizer.class.name. Adding User:ANONYMOUS to super.users would give every unauthenticated " +
-			"client full access."
-	default:
-		return fmt.Sprintf("Add %s to super.users on every node.", principal)
+// deniedPrincipals returns the known principals that nodes use on the controller listener or
+// the inter-broker listener, and that the super users and ACLs of controller do not allow. Each
+// broker stands for its peers, which may not have been given.
+func deniedPrincipals(nodes []*check.Node, controller *check.Node) []string {
+	var denied []string
+	for _, n := range nodes {
+		if !n.Facts.Config.Known() || n.IsSet("principal.builder.class") {
+			continue
+		}
+
+		links := []Link{controllerLink(n, controller)}
+		if n.IsBroker() {
+			links = append(links, BrokerLink(n, n))
+		}
+		for _, link := range links {
+			principal, isKnown := PrincipalOn(link)
+			if isKnown && !AllowsClusterAction(controller, principal, controller.Log.State.Image) {
+				denied = append(denied, principal)
+			}
+		}
 	}
+	return denied
+}
+
+// SuperUsersFix returns advice on how to authorize the denied principals of nodes. It never
+// advises making [Anonymous] a super user. TestSuperUsersFix in package conformance follows the
+// advice on Kafka 4.3.1.
+func SuperUsersFix(denied []string) string {
+	if slices.Contains(denied, Anonymous) {
+		return "Enable authentication (SASL, or SSL with ssl.client.auth=required) on both the controller listener " +
+			"and the inter-broker listener, and add the nodes' principals to super.users on every node. Adding " +
+			"User:ANONYMOUS to super.users would give every unauthenticated client full access."
+	}
+
+	principals := slices.Compact(slices.Sorted(slices.Values(denied)))
+	return fmt.Sprintf("Add %s to super.users on every node. Also add any other principal that a node uses on the "+
+		"controller listener or the inter-broker listener. If that principal is User:ANONYMOUS, first enable "+
+		"authentication.", strings.Join(principals, ";"))
 }
 
 // PrincipalOf returns the principal with which a node connects to a controller.
@@ -254,8 +294,7 @@ func voteAuthorizationFailure(candidate, voter *check.Node) *check.ConnectionFai
 		Why: "Until a leader is elected, StandardAuthorizer accepts requests only from super users, even if ACLs or " +
 			"allow.everyone.if.no.acl.found would allow them. The controllers therefore reject each other's vote " +
 			"requests.",
-		Fix: "Add the principals of all controllers and brokers to super.users on every node. If the nodes " +
-			"connect as User:ANONYMOUS, first enable authentication on the controller listener.",
+		Fix: AddSuperUsersFix,
 	}
 }
 
