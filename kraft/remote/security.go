@@ -126,8 +126,7 @@ func (s *security) loadKeystore(properties map[string]string) error {
 	}
 	cert, err := keystore.keyPair(keyPassword)
 	if err != nil {
-		return unusable(keystore.settingName,
-			"check that the keystore is valid and that ssl.keystore.password and ssl.key.password are correct", err)
+		return unusable(keystore.settingName, keystoreHint(err), err)
 	}
 
 	s.hasPBES2Key = keystore.hasPBES2Key()

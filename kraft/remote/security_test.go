@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"net"
+	"os"
 	"testing"
 	"time"
 
@@ -160,6 +161,26 @@ func TestServerName(t *testing.T) {
 			}
 			_, err := describe(t, options, test.server)
 			checkError(t, err, test.wantErr)
+		})
+	}
+}
+
+// A truststore in place of the keystore must not be mistaken for a wrong password.
+func TestKeystoreWithoutPrivateKey(t *testing.T) {
+	_, trusted := newIdentity(t, time.Now().Add(time.Hour)).stores(t)
+	for storeType, file := range trusted {
+		t.Run(storeType, func(t *testing.T) {
+			properties := map[string]string{
+				"security.protocol":     "SSL",
+				"ssl.keystore.location": file,
+				"ssl.keystore.type":     storeType,
+			}
+			if storeType != "PEM" {
+				properties["ssl.keystore.password"] = password
+			}
+
+			_, err := remote.OpenStores(properties, os.ReadFile)
+			checkFault(t, err, "the keystore contains no private key", "both the private key and its certificate chain")
 		})
 	}
 }

@@ -126,6 +126,18 @@ func pkcs12Certificates(data []byte, password string) ([]*x509.Certificate, erro
 	return nil, err
 }
 
+// errNoPrivateKey is the error for a keystore that can be read, but has no private key.
+var errNoPrivateKey = errors.New("the keystore contains no private key")
+
+// keystoreHint returns the advice for an error of [store.keyPair].
+func keystoreHint(err error) string {
+	if errors.Is(err, errNoPrivateKey) {
+		return "use a keystore that contains both the private key and its certificate chain; a truststore or a " +
+			"certificate file alone is not a keystore"
+	}
+	return "check that the keystore is valid and that ssl.keystore.password and ssl.key.password are correct"
+}
+
 // keyPair returns the private key in a keystore, with its certificate chain.
 func (s *store) keyPair(keyPassword string) (tls.Certificate, error) {
 	return keyPairCache.get(s, keyPassword, func() (tls.Certificate, error) {
@@ -166,6 +178,10 @@ func (s *store) decodeKeyPair(keyPassword string) (pair tls.Certificate, err err
 func pkcs12KeyPair(data []byte, password string) (tls.Certificate, error) {
 	key, cert, issuers, err := pkcs12.DecodeChain(data, password)
 	if err != nil {
+		// The library has no error value for this case.
+		if err.Error() == "pkcs12: private key missing" {
+			err = errNoPrivateKey
+		}
 		return tls.Certificate{}, err
 	}
 	pair := tls.Certificate{PrivateKey: key, Certificate: [][]byte{cert.Raw}}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"crypto/tls"
 	"crypto/x509"
-	"errors"
 
 	"github.com/pavlo-v-chernykh/keystore-go/v4"
 
@@ -56,7 +55,7 @@ func jksKeyPair(data []byte, password, keyPassword string) (tls.Certificate, err
 	}
 	alias, found := sliceutil.Find(jks.Aliases(), jks.IsPrivateKeyEntry)
 	if !found {
-		return tls.Certificate{}, errors.New("no private key found")
+		return tls.Certificate{}, errNoPrivateKey
 	}
 
 	entry, err := jks.GetPrivateKeyEntry(alias, []byte(keyPassword))

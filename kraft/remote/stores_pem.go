@@ -81,7 +81,10 @@ func pemKeyPair(pem []byte, password string) (tls.Certificate, error) {
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	if len(keys) != 1 {
+	if len(keys) == 0 {
+		return tls.Certificate{}, errNoPrivateKey
+	}
+	if len(keys) > 1 {
 		return tls.Certificate{}, fmt.Errorf("found %s, expected exactly one", text.Count(len(keys), "private key"))
 	}
 	key, err := parsePrivateKey(keys[0], password)
