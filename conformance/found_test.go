@@ -5,6 +5,7 @@ package conformance
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 )
@@ -137,5 +138,37 @@ func mustFormOneCluster(t *testing.T, nodes []*node) {
 	}
 	if len(status.Problems) > 0 {
 		t.Fatalf("quorum status reports %+v, want no problems", status.Problems)
+	}
+}
+
+// TestNewControllerBecomesVoter prepares a controller that is not among the bootstrap servers,
+// and follows the step that ensure prints.
+func TestNewControllerBecomesVoter(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	k := fetchKafka(t, "4.3.1")
+	first := newNode(t, k, 1, "controller")
+	dynamicQuorum(t, first)
+	first.format(t, "--standalone")
+	h := newHost(t, k)
+	h.start(t, first)
+	first.mustQuery(t, exitOK, "ready", "--wait", "60s")
+
+	second := newNode(t, k, 2, "controller")
+	second.set("controller.quorum.bootstrap.servers", first.controllerAddress())
+	second.writeConf(t)
+	got := second.ensure(t, "--quorum", "auto", "--first-voter", "1").mustSucceed(t, "ensure")
+	t.Log(got)
+	if strings.Contains(got.stderr, "forwarded") {
+		t.Errorf("ensure suspects a forwarded port: %v", got)
+	}
+
+	h.start(t, second)
+	second.mustQuery(t, exitProblem, "ready") // only a voter is ready
+
+	runScript(t, k, kraftctl(t)+" "+textBetween(got.stderr, "run: kraftctl ", "\n"), "")
+	second.mustQuery(t, exitOK, "ready", "--wait", "60s")
+	if status := second.mustQuery(t, exitOK, "quorum", "status"); len(status.Voters) != 2 {
+		t.Errorf("the voters are %+v, want both controllers", status.Voters)
 	}
 }

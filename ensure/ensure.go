@@ -152,6 +152,9 @@ func (r *Request) applyDecision(
 			return Result{}, err
 		}
 		result.Changed = !r.DryRun && len(result.Plan.Directories) > 0
+		if !formatting.nextStep.IsEmpty() {
+			r.Env.Notes.Note(formatting.nextStep.Text)
+		}
 
 	case start.Start:
 		// All directories are formatted already.

@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/format"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
@@ -21,6 +22,9 @@ import (
 type plannedFormatting struct {
 	assessment  *format.Assessment // the state of each directory, and the plan unless there is a conflict
 	explanation string             // why the node bootstraps or joins the cluster; empty without "auto"
+
+	// nextStep tells the operator what to do after the node has started; it may be empty.
+	nextStep finding.Fix
 }
 
 // hasConflicts reports whether any directory prevents formatting.
@@ -71,6 +75,7 @@ func (r *Request) planFormatting(ctx context.Context, cluster *collect.Cluster) 
 		}
 	}
 	req.Now = r.Env.Now() // resolveAuto may have waited for the controllers
+	nextStep := r.stepToBecomeVoter(stored, &req)
 
 	assessment, err := format.Ensure(req)
 	if err != nil {
@@ -86,7 +91,7 @@ func (r *Request) planFormatting(ctx context.Context, cluster *collect.Cluster) 
 	if assessment.Plan != nil {
 		cluster.AssumeFormatted(stored, assessment.Plan)
 	}
-	return plannedFormatting{assessment: assessment, explanation: explanation}, nil
+	return plannedFormatting{assessment: assessment, explanation: explanation, nextStep: nextStep}, nil
 }
 
 // newFormatRequest combines the flags with the node's Kafka version and configuration. stored

@@ -11,8 +11,10 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // Auto is the value of --quorum and --cluster-id that leaves the choice to ensure.
@@ -114,6 +116,33 @@ func (r *Request) resolveAuto(
 		action = "bootstrap a new cluster"
 	}
 	return fmt.Sprintf("node %d will %s: %s", node.NodeID, action, decision.Reason), nil
+}
+
+// stepToBecomeVoter returns the step that adds a new controller of a dynamic quorum as a voter.
+// The fix is empty if the node needs no such step. stored is the node before it is formatted.
+func (r *Request) stepToBecomeVoter(stored *collect.Node, req *format.Request) finding.Fix {
+	node := req.Node
+	keepsIdentity := slices.ContainsFunc(stored.Directories, func(dir *collect.Directory) bool {
+		return dir.Path == node.MetadataLogDir && !dir.NeedsFormatting()
+	})
+	isNewObserver := isDynamicController(node) && req.NoInitialControllers && !keepsIdentity
+	joinsAutomatically := req.Release >= release.V4_2 && node.Bool("controller.quorum.auto.join.enable")
+
+	// A recovery adds the voters itself, in the order of its plan.
+	if !isNewObserver || joinsAutomatically || r.Recovery.HasPlan {
+		return finding.Fix{}
+	}
+
+	// The values of the overrides are not printed, because they may be secrets.
+	input := &r.Node.input
+	run := "run"
+	if len(input.Overrides) > 0 {
+		run = "run this command with the same --set flags"
+	}
+	join := finding.NewCommand("kraftctl", "quorum", "join", "-c", input.File.Name).
+		With("--kafka-version", req.Release.String())
+	return finding.Fixf("node %d will be an observer until it is added as a voter. After the node has started, %s: %s",
+		node.NodeID, run, join)
 }
 
 // decideBootstrap queries the other controllers if the decision depends on them. It repeats

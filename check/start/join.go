@@ -40,10 +40,11 @@ func checkJoin(p *check.Pass, n *check.Node) {
 		return
 	}
 
-	// A controller whose own address is not in its file may be reached through a forwarded
-	// port. That can be ruled out only if the configuration is known to apply unchanged.
+	// A controller whose own address is not among the static voters may be reached through a
+	// forwarded port. That can be ruled out only if the configuration is known to apply
+	// unchanged. The bootstrap servers, in contrast, need not list every controller.
 	listsOwnAddress := n.HasDynamicQuorum() || slices.ContainsFunc(n.ControllerAddresses(), n.MayListenAt)
-	mayBeForwarded := !listsOwnAddress && n.Facts.Config.Certainty == collect.Assumed
+	mayBeForwarded := len(n.Voters) > 0 && !listsOwnAddress && n.Facts.Config.Certainty == collect.Assumed
 	if n.IsController() && mayBeForwarded {
 		p.Skip("the controller address of "+n.Title(), "none of the controller addresses in "+n.File+
 			" matches the node's own listener, which is correct only if a port is forwarded to that listener")
