@@ -63,6 +63,9 @@ type Reason struct {
 	// HintFlag is the flag that Hint recommends; see [fault.Error].
 	HintFlag string `json:"hintFlag,omitempty"`
 
+	// HintCommand is the command that Hint ends with; see [fault.Error].
+	HintCommand []string `json:"hintCommand,omitempty"`
+
 	// Server is the HOST:PORT that sent the records. It is set only for the cause [CorruptMetadata].
 	Server string `json:"server,omitempty"`
 
@@ -133,6 +136,7 @@ func ReasonOf(cause Cause, err error) Reason {
 		reason.Details = explained.Details
 		reason.Hint = explained.Hint
 		reason.HintFlag = explained.HintFlag
+		reason.HintCommand = explained.HintCommand
 	}
 	return reason
 }

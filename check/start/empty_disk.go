@@ -3,6 +3,7 @@ package start
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
@@ -99,7 +100,7 @@ func AwaitCluster(cluster *collect.Cluster, reason collect.Reason) Decision {
 		hazard.Why = "kraftctl needs the cluster ID to recreate meta.properties."
 	}
 	if reason.Hint != "" {
-		hazard.Fix = hazard.Fix.Append(" %s", text.Sentence(reason.Hint))
+		hazard.Fix = hazard.Fix.Append(" %s", hintFix(reason))
 	}
 	return Decision{Action: Wait, Blockers: []Blocker{{Hazard: hazard}}}
 }
@@ -204,7 +205,7 @@ func emptyDiskHazard(p *check.Pass, n *check.Node, reason collect.Reason) check.
 	case collect.ClientSettings:
 		f.Message = "cannot check whether it is safe to start " + n.Title() + " with " + state
 		f.Evidence = slices.Insert(f.Evidence, 0, "kraftctl itself cannot connect to the controllers")
-		f.Fix = finding.Advice(clientSettingsFix(reason))
+		f.Fix = clientSettingsFix(reason)
 	case collect.LocalError, collect.InternalError:
 		f.Message = "cannot check whether it is safe to start " + n.Title() + " with " + state
 		f.Fix = finding.Advice(cmp.Or(reason.Hint, "Fix the error on this machine, then run this command again."))
@@ -283,15 +284,32 @@ func hasNeverRunOnDisks(n *check.Node) bool {
 
 // clientSettingsFix returns the advice for security settings with which kraftctl cannot
 // connect. reason describes the connection error.
-func clientSettingsFix(reason collect.Reason) string {
+func clientSettingsFix(reason collect.Reason) finding.Fix {
 	const otherSettings = "To connect with other client settings, pass --command-config FILE."
 	if reason.Hint == "" {
-		return "Correct the security settings that kraftctl uses to connect. " + otherSettings
+		return finding.Advice("Correct the security settings that kraftctl uses to connect. " + otherSettings)
 	}
 
-	fix := text.Sentence(reason.Hint)
-	if reason.HintFlag != config.ClientFileFlag {
-		fix += " " + otherSettings
+	fix := hintFix(reason)
+	switch {
+	case reason.HintFlag == config.ClientFileFlag:
+		return fix
+	case len(fix.Commands) > 0:
+		// The command comes last, so that it can be copied up to the end of the line.
+		return finding.Fixf("%s %s", otherSettings, fix)
+	default:
+		return fix.Append(" %s", otherSettings)
 	}
-	return fix
+}
+
+// hintFix returns the hint of reason, which must not be empty, as a sentence. A sentence that
+// ends with a command has no period.
+func hintFix(reason collect.Reason) finding.Fix {
+	sentence := text.Sentence(reason.Hint)
+	command := finding.Command{Args: reason.HintCommand}
+	introduction, endsWithCommand := strings.CutSuffix(sentence, command.String()+".")
+	if command.IsZero() || !endsWithCommand {
+		return finding.Advice(sentence)
+	}
+	return finding.Fixf("%s%s", introduction, command)
 }

@@ -30,6 +30,10 @@ type Error struct {
 	// HintFlag is the flag that Hint recommends. It needs to be set only for a flag that a caller
 	// would otherwise recommend a second time.
 	HintFlag string
+
+	// HintCommand is the program and the arguments of the command that Hint ends with, if any.
+	// Nothing may be appended to such a hint, because the command is meant to be pasted.
+	HintCommand []string
 }
 
 // New returns an Error whose cause is formatted as by [fmt.Errorf].
@@ -103,6 +107,7 @@ func Join(errs []error) error {
 		if classified, ok := errors.AsType[*Error](err); ok && classified.Hint != "" {
 			joined.Hint = classified.Hint
 			joined.HintFlag = classified.HintFlag
+			joined.HintCommand = classified.HintCommand
 		}
 	}
 	return joined

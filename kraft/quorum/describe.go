@@ -161,6 +161,7 @@ func combineErrors(errs []error) error {
 	for _, err := range errs {
 		if explained, ok := errors.AsType[*fault.Error](err); ok && explained.Hint != "" {
 			combined.Hint = explained.Hint
+			combined.HintCommand = explained.HintCommand
 		}
 		if detail := err.Error(); !slices.Contains(combined.Details, detail) {
 			combined.Details = append(combined.Details, detail)

@@ -2,6 +2,7 @@ package remote
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
@@ -45,10 +46,14 @@ func truncateMessage(message *string) string {
 // permissionError returns the error for a missing permission, with the command that grants it.
 func (c *Cluster) permissionError(server, operation string) error {
 	principal := c.securityFor(server).principal
-	command := "kafka-acls.sh --bootstrap-server BROKER:9092 --command-config ADMIN.properties --add --cluster " +
-		"--operation " + operation + " --allow-principal " + text.ShellQuote(principal)
-	denied := fault.New(fault.Usage, "ask an administrator to run: "+command,
+	command := []string{
+		"kafka-acls.sh", "--bootstrap-server", "BROKER:9092", "--command-config", "ADMIN.properties",
+		"--add", "--cluster", "--operation", operation, "--allow-principal", principal,
+	}
+	commandLine := strings.Join(text.FormatEach(command, text.ShellQuote), " ")
+	denied := fault.New(fault.Usage, "ask an administrator to run: "+commandLine,
 		"%s: %s lacks the %s permission on the cluster", server, principal, operation)
+	denied.HintCommand = command
 	if operation == "ClusterAction" {
 		denied.Details = []string{
 			"A principal with ClusterAction can also act as a broker. Revoke the permission after use by running " +
