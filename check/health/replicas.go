@@ -134,7 +134,9 @@ func reportStoppedInventory(p *check.Pass, n *check.Node, inventory disks.Invent
 	findings := describeEndangered(inventory)
 	if len(inventory.Missing) > 0 {
 		f := describeMissing(inventory)
-		f.Why = "At startup, the broker will create each replica and copy its records from the partition's leader."
+		// The search for lost records may have been skipped, so do not promise that a copy exists.
+		f.Why = "At startup, the broker will create each replica empty. The broker can recover the topic records " +
+			"only if another broker has them."
 		f.Fix = finding.Advice("Unless the disk was replaced or the partitions are new, " +
 			"find out what deleted the replicas.")
 		findings = append(findings, f)
