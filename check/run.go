@@ -72,7 +72,10 @@ func (p *Pass) runClusterCheck(c *Check) {
 
 // hideNodes removes nodes from the pass, as if they had not been given, until restore is called.
 func (p *Pass) hideNodes(hidden []*Node) (restore func()) {
-	nodes, allNodes, givenNodes, isPartial := p.Nodes, p.AllNodes, p.GivenNodes, p.IsPartial
+	nodes := p.Nodes
+	allNodes := p.AllNodes
+	givenNodes := p.GivenNodes
+	isPartial := p.IsPartial
 
 	isHidden := func(n *Node) bool { return slices.Contains(hidden, n) }
 	p.Nodes = sliceutil.Reject(nodes, isHidden)
@@ -80,7 +83,10 @@ func (p *Pass) hideNodes(hidden []*Node) (restore func()) {
 	p.GivenNodes = sliceutil.Reject(givenNodes, isHidden)
 	p.IsPartial = true
 	return func() {
-		p.Nodes, p.AllNodes, p.GivenNodes, p.IsPartial = nodes, allNodes, givenNodes, isPartial
+		p.Nodes = nodes
+		p.AllNodes = allNodes
+		p.GivenNodes = givenNodes
+		p.IsPartial = isPartial
 	}
 }
 
@@ -164,7 +170,7 @@ func (p *Pass) metadataCertainty(c *Check, n *Node) (collect.Certainty, collect.
 				Message: reason.String(),
 			}
 		}
-		// There is nothing to compare, or a finding already says why there is no leader.
+		// There is nothing to compare, or a finding already explains why there is no leader.
 		return collect.Unknown, collect.Reason{Cause: collect.NotCollected}
 	}
 
