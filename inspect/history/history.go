@@ -40,9 +40,10 @@ type Change struct {
 // unknownController is the value of [Change.Controller] if the leader is not known.
 const unknownController = -1
 
-// Replay replays a range of a log and calls onChange for each change at or below path. It skips
-// corrupt regions after passing them to onDamage. It returns the first I/O error, or the first
-// error that onChange returns.
+// Replay replays a range of a log and calls onChange for each change at or below path. For
+// a topic or broker, that includes the changes to its configuration. Replay skips corrupt regions
+// after passing them to onDamage. It returns the first I/O error, or the first error that
+// onChange returns.
 func Replay(
 	log *metalog.Log, path string, within metalog.Range,
 	onDamage func(*metalog.Damage), onChange func(*Change) error,

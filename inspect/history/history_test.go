@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/internal/testkit/lab"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -198,4 +199,65 @@ func TestSecretsAreRedactedByDefault(t *testing.T) {
 
 	revealed := writeHistory(t, history.Writer{ShowSecrets: true}, node.Log(t), "config/broker")
 	checkContains(t, revealed, `"hunter1" → "hunter2"`)
+}
+
+func TestHistoryIncludesConfiguration(t *testing.T) {
+	const (
+		epoch      = 1
+		controller = 1
+	)
+	set := func(resourceType int8, name, key, value string) *metadata.ConfigRecord {
+		record := &metadata.ConfigRecord{ResourceType: resourceType, ResourceName: name, Name: key}
+		record.Value.String = value
+		record.Value.Valid = true
+		return record
+	}
+	firstID := metadata.UUID{15: 7}
+	log := lab.NewNode(controller).Elect(epoch, controller, controller).Append(epoch,
+		&metadata.TopicRecord{Name: "orders", TopicId: firstID},
+		set(image.TopicConfig, "orders", "retention.ms", "1111"),
+		&metadata.PartitionRecord{TopicId: firstID, Replicas: []int32{1}, Isr: []int32{1}, Leader: 1},
+		&metadata.TopicRecord{Name: "orders2", TopicId: metadata.UUID{15: 8}},
+		set(image.TopicConfig, "orders2", "segment.ms", "2222"),
+		&metadata.RemoveTopicRecord{TopicId: firstID},
+		&metadata.TopicRecord{Name: "orders", TopicId: metadata.UUID{15: 9}},
+		set(image.TopicConfig, "orders", "flush.ms", "3333"),
+		&metadata.RegisterBrokerRecord{BrokerId: 1},
+		set(image.BrokerConfig, "1", "num.io.threads", "4"),
+		set(image.BrokerConfig, "1", "ssl.key.password", "hunter2"),
+		set(image.BrokerConfig, "11", "num.network.threads", "5"),
+	).Log(t)
+
+	tests := []struct {
+		path           string
+		want, unwanted []string
+	}{
+		{
+			path:     "orders",
+			want:     []string{`retention.ms: "1111"`, "- /configs/topic/orders/retention.ms", "flush.ms"},
+			unwanted: []string{"segment.ms"},
+		},
+		{
+			path:     "/topics/byId/" + firstID.String(),
+			want:     []string{"+ /configs/topic/orders/retention.ms"},
+			unwanted: []string{"segment.ms", "flush.ms"},
+		},
+		{path: "orders/0", want: []string{"+ /topics/byName/orders/0"}, unwanted: []string{"/configs"}},
+		{
+			path:     "broker/1",
+			want:     []string{"+ /brokers/1", "num.io.threads", "ssl.key.password: (redacted)"},
+			unwanted: []string{"num.network.threads", "hunter2"},
+		},
+	}
+	for _, test := range tests {
+		t.Run(test.path, func(t *testing.T) {
+			got := historyOf(t, log, test.path)
+			checkContains(t, got, test.want...)
+			for _, unwanted := range test.unwanted {
+				if strings.Contains(got, unwanted) {
+					t.Errorf("the history contains %q:\n%s", unwanted, got)
+				}
+			}
+		})
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -15,11 +16,17 @@ const (
 	topicsByID   = "/topics/byId"
 )
 
+// The directories that list the brokers and the dynamic configurations.
+const (
+	brokers = "/brokers"
+	configs = "/configs"
+)
+
 // directoryByAlias maps the first element of a short path to the directory that it stands for.
 var directoryByAlias = map[string]string{
 	"acl":        "/acls",
-	"broker":     "/brokers",
-	"config":     "/configs",
+	"broker":     brokers,
+	"config":     configs,
 	"controller": "/controllers",
 	"feature":    "/features",
 	"partition":  topicsByName,
@@ -136,6 +143,37 @@ func PartitionPath(path string) (string, bool) {
 		return "", false
 	}
 	return fmt.Sprintf("%s/%s/%d", topicsByName, topic, partition), true
+}
+
+// splitPath returns the directory that contains path, and the last element of path.
+func splitPath(path string) (directory, name string) {
+	slash := strings.LastIndexByte(path, '/')
+	return path[:max(slash, 0)], path[slash+1:]
+}
+
+// hasConfiguration reports whether path is that of a topic or a broker.
+func hasConfiguration(path string) bool {
+	directory, _ := splitPath(path)
+	return directory == topicsByName || directory == topicsByID || directory == brokers
+}
+
+// configPath returns the path of the dynamic configuration of the topic or broker at path. It
+// returns false for any other path, and for the ID of a topic that does not exist in state.
+func configPath(path string, state *image.Image) (string, bool) {
+	directory, name := splitPath(path)
+	switch directory {
+	case brokers:
+		return configs + "/broker/" + name, true
+	case topicsByName:
+		return configs + "/topic/" + name, true
+	case topicsByID:
+		// A configuration refers to its topic by name, which a later topic can reuse.
+		id, err := clusterid.Parse(name)
+		if topic := state.Topics.ByID(id); err == nil && topic != nil {
+			return configs + "/topic/" + topic.Name, true
+		}
+	}
+	return "", false
 }
 
 // IsAtOrBelow reports whether path is dir or a descendant of dir.

@@ -10,7 +10,8 @@ import (
 )
 
 // A watcher builds the cluster state record by record, and reports the changes at or below one
-// path in its tree, such as /topics/byName/orders.
+// path in its tree, such as /topics/byName/orders. If that is the path of a topic or broker, it
+// also reports the changes to the configuration, which the tree keeps under /configs.
 type watcher struct {
 	path     string // the watched path
 	onChange func(*Change) error
@@ -55,8 +56,19 @@ func (w *watcher) isIrrelevantType(sample metadata.Record) bool {
 		if w.overlaps("/" + topDirectory) {
 			return false
 		}
+		if "/"+topDirectory == configs && hasConfiguration(w.path) {
+			return false
+		}
 	}
 	return true
+}
+
+// watchedPaths returns the watched path, followed by the path of its configuration, if any.
+func (w *watcher) watchedPaths() []string {
+	if path, ok := configPath(w.path, w.builder.Image()); ok {
+		return []string{w.path, path}
+	}
+	return []string{w.path}
 }
 
 // overlaps reports whether a change to path can change the watched path.
@@ -155,7 +167,10 @@ func (w *watcher) reportSnapshot() error {
 	w.unreportedSnapshot = nil
 
 	state := w.builder.Image()
-	content := image.DiffNodes(w.path, nil, state.Root().Find(w.path))
+	var content []image.Change
+	for _, path := range w.watchedPaths() {
+		content = append(content, image.DiffNodes(path, nil, state.Root().Find(path))...)
+	}
 	if len(content) == 0 {
 		return nil
 	}
@@ -174,7 +189,7 @@ func (w *watcher) reportSnapshot() error {
 	})
 }
 
-// affectedPaths returns the parts of the watched subtree that a record can change.
+// affectedPaths returns the parts of the watched subtrees that a record can change.
 func (w *watcher) affectedPaths(step *metalog.Step) []string {
 	var rec any = step.Record.Record
 	if step.Control != nil {
@@ -182,14 +197,20 @@ func (w *watcher) affectedPaths(step *metalog.Step) []string {
 	}
 
 	var paths []string
+	watchedPaths := w.watchedPaths()
 	for _, touched := range w.builder.Image().AffectedPaths(rec) {
-		switch {
-		case IsAtOrBelow(touched, topicsByID) && !IsAtOrBelow(w.path, topicsByID):
-			// The tree lists each topic twice. Report the change only under the topic's name.
-		case IsAtOrBelow(touched, w.path):
-			paths = append(paths, touched)
-		case IsAtOrBelow(w.path, touched):
-			paths = append(paths, w.path)
+		// The tree lists each topic twice. Report the change only under the topic's name.
+		if IsAtOrBelow(touched, topicsByID) && !IsAtOrBelow(w.path, topicsByID) {
+			continue
+		}
+
+		for _, watched := range watchedPaths {
+			switch {
+			case IsAtOrBelow(touched, watched):
+				paths = append(paths, touched)
+			case IsAtOrBelow(watched, touched):
+				paths = append(paths, watched)
+			}
 		}
 	}
 	return paths

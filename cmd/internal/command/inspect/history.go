@@ -35,9 +35,11 @@ Examples of configuration and quota paths, with quotes for the shell:
   config/topic/orders    config/broker/1    'config/broker/<default>'
   'quota/user(alice)'    'quota/client-id(app)_user(alice)'
 
-The history of a topic includes its partitions. You can shorten partition/orders-0 to orders-0, but
-a topic named orders-0 takes precedence. PATH can also be a path that 'kraftctl inspect state'
-accepts, such as /topics/byName/orders/0.
+The history of a topic includes its partitions and its configuration. The history of a broker
+includes its own configuration, but not the cluster-wide defaults.
+
+You can shorten partition/orders-0 to orders-0, but a topic named orders-0 takes precedence. PATH
+can also be a path that 'kraftctl inspect state' accepts, such as /topics/byName/orders/0.
 
 Secrets are masked unless you pass --show-secrets. The exit code is 1 if no changes are found.`,
 		Example: `  kraftctl inspect history /var/lib/kafka partition/orders-0
