@@ -11,9 +11,10 @@
 // # Explaining text
 //
 // [Explain] finds the templates in arbitrary text, so timestamps, class names and stack frames do
-// not have to be removed first. If nothing matches, [Closest] ranks the templates by the words
-// that they share with the text. A message that reports an error code is explained by that code
-// if the catalog marks the code as decisive.
+// not have to be removed first. If nothing matches, [Search] looks for an exception name or
+// keywords, and [Closest] ranks the templates by the words that they share with the text. A
+// message that reports an error code is explained by that code if the catalog marks the code as
+// decisive.
 //
 // # Explaining a log
 //

@@ -158,14 +158,7 @@ func messagesContaining(fragment string) []*Message {
 		return nil
 	}
 
-	var found []*Message
-	messages := Messages()
-	for i := range messages {
-		if strings.Contains(normalize(messages[i].Text), fragment) {
-			found = append(found, &messages[i])
-		}
-	}
-	return found
+	return selectMessages(func(m *Message) bool { return strings.Contains(normalize(m.Text), fragment) })
 }
 
 // withLastException returns a copy of a wrapper message whose cause quotes the last exception in

@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/explain"
@@ -19,6 +20,7 @@ import (
 const (
 	maxPastedBytes     = 1 << 20 // how much explain reads from standard input
 	maxSimilarMessages = 3       // how many Kafka messages a hint suggests
+	maxSearchResults   = 5       // how many messages or rules are explained for keywords
 	maxQuotedInput     = 80      // how much of the input an error message repeats
 )
 
@@ -28,7 +30,8 @@ func NewExplain(app *cli.App) *cobra.Command {
 		Use:   "explain RULE | TEXT... | -",
 		Short: "Explain a Kafka error message or a kraftctl rule",
 		Long: `Explain a Kafka error message or a kraftctl rule. Pass one of these:
-  TEXT  lines from a Kafka log, a stack trace, or part of an error message
+  TEXT  lines from a Kafka log, a stack trace, or part of an error message; also the name of an
+        exception, an error code, or up to three keywords
   -     the same kind of text, read from standard input
   RULE  the name of one of kraftctl's checks. Commands such as 'kraftctl validate' print this name
         in brackets after each problem, as in [voters-differ].
@@ -42,6 +45,8 @@ Exit codes:
   0  the message or rule was explained
   1  no known message or rule matches`,
 		Example: `  kraftctl explain voters-differ
+  kraftctl explain InconsistentClusterIdException
+  kraftctl explain open files
   kraftctl explain "No security protocol defined for listener CONTROLLER"
   kraftctl explain "java.lang.RuntimeException: Stored node id 1 doesn't match previous node id 2 in /d/meta.properties"
   tail -n 50 server.log | kraftctl explain -`,
@@ -88,6 +93,10 @@ func explainText(app *cli.App, input string) error {
 	} else {
 		explanation.Messages = explain.Pasted(input)
 	}
+	omitted := 0
+	if len(explanation.Rules) == 0 && len(explanation.Messages) == 0 {
+		explanation, omitted = search(input)
+	}
 	if len(explanation.Rules) == 0 && len(explanation.Messages) == 0 {
 		quoted := text.Truncate(release.HideSecrets(input), maxQuotedInput)
 		return &cli.ExitError{
@@ -97,9 +106,30 @@ func explainText(app *cli.App, input string) error {
 		}
 	}
 
-	return app.Print(&explanation, func(io.Writer) error {
+	err := app.Print(&explanation, func(io.Writer) error {
 		return explanation.Text(output.Wrapped(app.Out), output.Colored(app.Out, app.LookupEnv))
 	})
+	if omitted > 0 {
+		app.Logf("kraftctl: note: omitted %s; add a keyword, or paste the complete log line\n",
+			text.Count(omitted, "more match"))
+	}
+	return err
+}
+
+// search explains the first Kafka messages for an exception name or keywords, or else the first
+// rules whose names contain the keywords. It also returns the number of further matches.
+func search(query string) (explanation output.Explanation, omitted int) {
+	explanation.Version = 1
+	if messages := explain.Search(query); len(messages) > 0 {
+		explanation.Messages = messages[:min(len(messages), maxSearchResults)]
+		return explanation, len(messages) - len(explanation.Messages)
+	}
+
+	keywords := explain.Keywords(query)
+	hasKeywords := func(r *finding.Rule) bool { return explain.HasKeywords(r.Slug, keywords) }
+	rules := sliceutil.Filter(finding.Rules(), hasKeywords)
+	explanation.Rules = sliceutil.Map(rules[:min(len(rules), maxSearchResults)], output.NewRuleInfo)
+	return explanation, len(rules) - len(explanation.Rules)
 }
 
 // noMatchHint returns the hint for input that matches nothing. It suggests similar rules or
