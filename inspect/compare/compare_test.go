@@ -345,3 +345,20 @@ func TestCopiesRejectsInvalidInput(t *testing.T) {
 		t.Errorf("dead node that is not a voter: error = %v, want %v", err, compare.ErrNotVoter)
 	}
 }
+
+func TestSharedDifferenceIsPrintedOnce(t *testing.T) {
+	const secondEpoch = 2
+	leader := newNode(1).Elect(secondEpoch, 1, allVoters...)
+	withTopic := func(id int32, name string) *metalog.Log { return newNode(id).Append(firstEpoch, topic(name)).Log(t) }
+
+	report := compareLogs(t, compare.Options{},
+		leader.Log(t), withTopic(2, "a"), withTopic(11, "a"), newNode(12).Log(t))
+	if text := textOf(report); !strings.HasPrefix(text, "Conclusion\n") {
+		t.Errorf("the report does not begin with the conclusion:\n%s", text)
+	}
+	assertTextContains(t, report,
+		"The logs of node 2 and node 11 diverge from the log of node 1 at offset 1",
+		"Latest metadata in node2 and node11 compared with node1",
+		"Latest metadata in node12 compared with node1",
+	)
+}

@@ -17,11 +17,12 @@ import (
 // maxShownChanges limits how many state changes the text lists for each copy.
 const maxShownChanges = 10
 
-// Sections returns the text form of the report.
+// Sections returns the text form of the report: the conclusion, and then the evidence.
 func (r *Report) Sections() []finding.Section {
 	// Names and values come from untrusted logs and may contain control characters.
 	escaped := text.Escaped(r)
 	return []finding.Section{
+		{Text: "Conclusion\n- " + strings.Join(escaped.Verdict.Words, "\n- ") + "\n\n"},
 		{Text: alignColumns(escaped.writeOverview)},
 		escaped.findingsSection(),
 		{Text: alignColumns(escaped.writeAnalysis)},
@@ -71,13 +72,12 @@ func (r *Report) writeOverview(out io.Writer) {
 	r.writeCopies(out)
 }
 
-// writeAnalysis writes how the copies differ, and what follows from that.
+// writeAnalysis writes how the copies differ, and who could be elected with them.
 func (r *Report) writeAnalysis(out io.Writer) {
 	r.writeLeaders(out)
 	r.writeDifference(out)
 	r.writeStates(out)
 	r.writeElection(out)
-	fmt.Fprintf(out, "\nConclusion\n- %s\n", strings.Join(r.Verdict.Words, "\n- "))
 }
 
 // writeCopies writes the table of copies, followed by their notes.
@@ -199,26 +199,48 @@ func writeSide(out io.Writer, side Side) {
 	}
 }
 
-// writeStates writes the counts and the first changes of each state difference.
+// writeStates writes the state differences. A difference that several copies share is written once.
 func (r *Report) writeStates(out io.Writer) {
-	for _, s := range r.States {
+	type sharedDifference struct {
+		sameOffset bool
+		offset     int64 // only if sameOffset is true
+		changes    string
+	}
+	groups := sliceutil.GroupBy(r.States, func(s StateDifference) sharedDifference {
+		// The key includes the changes that are not shown, because copies may differ only in those.
+		key := sharedDifference{sameOffset: s.SameOffset, changes: s.formatChanges(maxChanges)}
+		if s.SameOffset {
+			key.offset = s.Offset
+		}
+		return key
+	})
+
+	for _, group := range groups {
+		s := group[0]
+		names := text.And(sliceutil.Map(group, func(s StateDifference) string { return s.Copy }))
 		if s.SameOffset {
 			fmt.Fprintf(out, "\nThe metadata in %s should match the metadata in %s before offset %d, "+
-				"but it differs: ", s.Copy, r.Reference, s.Offset)
+				"but it differs: ", names, r.Reference, s.Offset)
 		} else {
-			fmt.Fprintf(out, "\nLatest metadata in %s compared with %s: ", s.Copy, r.Reference)
+			fmt.Fprintf(out, "\nLatest metadata in %s compared with %s: ", names, r.Reference)
 		}
-		fmt.Fprintf(out, "%s added, %d removed, %d changed\n", text.Count(s.Added, "entry"), s.Removed, s.Changed)
-
-		shown := s.Changes[:min(len(s.Changes), maxShownChanges)]
-		for _, change := range shown {
-			fmt.Fprintf(out, "  %s\n", formatChange(change))
-		}
-		if len(shown) < len(s.Changes) {
-			total := s.Added + s.Removed + s.Changed
-			fmt.Fprintf(out, "  ... and %d more\n", total-len(shown))
-		}
+		fmt.Fprint(out, s.formatChanges(maxShownChanges))
 	}
+}
+
+// formatChanges returns the counts of the changes, and a line for each of the first limit changes.
+func (d *StateDifference) formatChanges(limit int) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s added, %d removed, %d changed\n", text.Count(d.Added, "entry"), d.Removed, d.Changed)
+
+	shown := d.Changes[:min(len(d.Changes), limit)]
+	for _, change := range shown {
+		fmt.Fprintf(&b, "  %s\n", formatChange(change))
+	}
+	if total := d.Added + d.Removed + d.Changed; len(shown) < total {
+		fmt.Fprintf(&b, "  ... and %d more\n", total-len(shown))
+	}
+	return b.String()
 }
 
 // formatChange returns a change as one line that starts with "+", "-" or "~".

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -138,23 +139,37 @@ func describeUncertainOffsets(a *copies.Assessment) string {
 	}
 }
 
-// describeDivergences returns a paragraph for each copy that diverges from best. reports[i]
-// must describe all[i].
+// describeDivergences returns a paragraph for each point at which copies diverge from best.
+// reports[i] must describe all[i].
 func describeDivergences(all []*copies.Copy, reports []CopyReport, best *copies.Copy) []string {
-	var paragraphs []string
+	type divergence struct {
+		offset int64
+		epoch  int32 // of the diverged copies at offset
+	}
+	var divergences []divergence
+	titles := map[divergence][]string{}
 	for i, c := range all {
 		if reports[i].Relation != Diverged {
 			continue
 		}
-
-		offset := reports[i].AgreesUntil
-		paragraph := fmt.Sprintf("The log of %s diverges from the log of %s at offset %d "+
-			"(epoch %d versus epoch %d). If both nodes run and %s is not the leader, it will truncate its log "+
-			"at that offset and fetch the leader's records.",
-			c.Title(), best.Title(), offset, c.EpochAt(offset), best.EpochAt(offset), c.Title())
-		paragraphs = append(paragraphs, paragraph)
+		d := divergence{offset: reports[i].AgreesUntil, epoch: c.EpochAt(reports[i].AgreesUntil)}
+		if titles[d] == nil {
+			divergences = append(divergences, d)
+		}
+		titles[d] = append(titles[d], c.Title())
 	}
-	return paragraphs
+
+	return sliceutil.Map(divergences, func(d divergence) string {
+		nodes := text.And(titles[d])
+		point := fmt.Sprintf("from the log of %s at offset %d (epoch %d versus epoch %d)",
+			best.Title(), d.offset, d.epoch, best.EpochAt(d.offset))
+		if len(titles[d]) > 1 {
+			return fmt.Sprintf("The logs of %s diverge %s. If %s becomes the leader, those nodes will truncate "+
+				"their logs at that offset and fetch the leader's records.", nodes, point, best.Title())
+		}
+		return fmt.Sprintf("The log of %s diverges %s. If both nodes run and %s is not the leader, "+
+			"it will truncate its log at that offset and fetch the leader's records.", nodes, point, nodes)
+	})
 }
 
 // runningNodes returns the nodes whose log was read while Kafka was using it, in ascending order.

@@ -15,6 +15,21 @@ import (
 // maxExamples is the number of topics, partitions or details that a description names.
 const maxExamples = 3
 
+// describe builds the description of an event that consists of several records, unless it has
+// one. That of a folded event overwrites buffer, and is stored in e.line. describe returns the
+// buffer for reuse.
+func (e *Event) describe(buffer []byte) []byte {
+	switch {
+	case e.Kind == TopicCreated && e.Text == "":
+		e.Text = describeCreatedTopics(e.Topics, e.Count)
+	case len(e.partitions) > 0:
+		e.summarizePartitions()
+		buffer = e.appendDescription(buffer[:0])
+		e.line = buffer
+	}
+	return buffer
+}
+
 // describeCreatedTopics describes a TopicCreated event. An event with several topics follows
 // the separate events of the first topics in a series, so its description says "more".
 func describeCreatedTopics(topics []string, partitionCount int) string {

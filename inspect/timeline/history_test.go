@@ -77,9 +77,8 @@ func logsWithDivergedPasswords(t *testing.T) []*metalog.Log {
 func TestDivergedCopiesRedactSecretsByDefault(t *testing.T) {
 	events := readEvents(t, timeline.DefaultOptions(), logsWithDivergedPasswords(t)...)
 
-	const useColor = true
 	var out bytes.Buffer
-	if err := timeline.WriteText(&out, events.Timeline, useColor, nil); err != nil {
+	if _, err := timeline.WriteText(&out, events.Timeline, timeline.TextOptions{Colored: true}); err != nil {
 		t.Fatal(err)
 	}
 	if strings.Contains(out.String(), `secret"`) {

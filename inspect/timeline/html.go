@@ -193,15 +193,13 @@ func collectNodes(events []Event) (controllers, brokers []int32) {
 			isController[e.Controller] = true
 		}
 
-		for _, id := range e.Nodes {
-			switch e.Kind {
-			case ControllerElected, ControllerRegistered, VoterAdded, VoterRemoved, VoterUpdated, TwoLeaders:
+		if slices.Contains(controllerKinds, e.Kind) {
+			for _, id := range e.Nodes {
 				isController[id] = true
-			case SnapshotTaken:
-				// Nodes of both roles take snapshots.
-			default:
-				isBroker[id] = true
 			}
+		}
+		for _, id := range e.brokers() {
+			isBroker[id] = true
 		}
 	}
 	return sliceutil.SortedKeys(isController), sliceutil.SortedKeys(isBroker)

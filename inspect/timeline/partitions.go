@@ -19,7 +19,7 @@ import (
 // In the event's description, the partitions replace the first %s of key.format, and detail
 // replaces the second.
 func (o *observer) fold(topic *image.Topic, partitionID int32, key foldKey, detail string, nodes []int32) {
-	if !o.wants(key.kind) {
+	if !o.wants(key.kind) || !o.opts.wantsTopic(topic.Name) || !o.opts.wantsBrokers(nodes) {
 		return
 	}
 

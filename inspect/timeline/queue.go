@@ -53,7 +53,6 @@ type queue struct {
 
 	// A log can have millions of partition events, so their memory is reused.
 	recycled []*Event
-	line     []byte // the description of the last released event
 }
 
 // subjectFor returns the subject for key, creating it if necessary.
@@ -103,7 +102,7 @@ func (q *queue) releaseAll() {
 	}
 }
 
-// releaseOldest completes the oldest event and passes it to q.yield.
+// releaseOldest completes the oldest event and passes it to q.yield, without describing it.
 func (q *queue) releaseOldest() {
 	e := q.waiting[0]
 	q.waiting[0] = nil // let the garbage collector free the event
@@ -114,16 +113,6 @@ func (q *queue) releaseOldest() {
 	isFolded := e.subject != nil
 	if isFolded && e.subject.event == e {
 		e.subject.event = nil
-	}
-
-	// The description of an event with several records can be built only now.
-	if e.Kind == TopicCreated {
-		e.Text = describeCreatedTopics(e.Topics, e.Count)
-	}
-	if len(e.partitions) > 0 {
-		e.summarizePartitions()
-		q.line = e.appendDescription(q.line[:0])
-		e.line = q.line
 	}
 
 	if !q.stopped {

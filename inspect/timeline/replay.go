@@ -113,6 +113,9 @@ func (t *Timeline) reportDamage(o *observer, d *metalog.Damage) {
 		return // an incomplete last batch may still be being written
 	}
 	t.Damaged = true
+	if n := len(o.terms); n > 0 {
+		o.terms[n-1].endsInDamage = true
+	}
 
 	isInRange := d.FirstOffset >= 0 && t.opts.HasOffset(d.FirstOffset)
 	if isInRange && t.opts.wants(Damage) {

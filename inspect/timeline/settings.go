@@ -30,7 +30,7 @@ func (o *observer) reportConfig(r *metadata.ConfigRecord) {
 		// The controller writes a new topic's configurations before its partitions.
 		topic := o.state().Topics.ByName(r.ResourceName)
 		e.isTopicSetup = topic != nil && topic.Len() == 0
-	default:
+	case r.ResourceType == image.BrokerConfig:
 		// The resource name of a broker is its node ID.
 		if nodeID, err := strconv.ParseInt(r.ResourceName, 10, 32); err == nil {
 			e.Nodes = []int32{int32(nodeID)}

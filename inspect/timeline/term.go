@@ -13,6 +13,7 @@ type Term struct {
 	History int `json:"history"` // an index into [Timeline.Histories]
 
 	firstOffset, lastOffset int64 // of the first and last record
+	endsInDamage            bool  // the records after the last one are unreadable, so To may be too early
 }
 
 // trackTerm extends the latest term by the current record, or starts a new term if the
@@ -34,4 +35,5 @@ func (o *observer) trackTerm(history int) {
 	term := &o.terms[len(o.terms)-1]
 	term.To = max(term.To, step.Timestamp)
 	term.lastOffset = max(term.lastOffset, step.Offset)
+	term.endsInDamage = false
 }

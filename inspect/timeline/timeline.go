@@ -22,6 +22,11 @@ type Options struct {
 	Kinds       []Kind // the kinds to include; empty means all
 	ShowSecrets bool   // do not mask the values of sensitive configurations
 
+	// Topic is a topic name or a glob pattern, and Broker is a node ID. Unless they are empty or
+	// nil, they select the events that concern such a topic and that broker.
+	Topic  string
+	Broker *int32
+
 	trustsSnapshots bool // do not validate snapshots in advance; see [metalog.Span.Unchecked]
 }
 
@@ -77,7 +82,9 @@ func Read(logs []*metalog.Log, opts Options) (*Timeline, error) {
 		}
 	}
 
-	t.extraEvents = slices.DeleteFunc(t.extraEvents, func(e *Event) bool { return !opts.wants(e.Kind) })
+	t.extraEvents = slices.DeleteFunc(t.extraEvents, func(e *Event) bool {
+		return !opts.wants(e.Kind) || !opts.wantsSubject(e)
+	})
 	slices.SortStableFunc(t.extraEvents, func(a, b *Event) int { return cmp.Compare(a.Offset, b.Offset) })
 	return t, nil
 }
@@ -131,6 +138,22 @@ func (t *Timeline) Events() iter.Seq2[*Event, error] {
 // rawEvents is like Events, but leaves Text and Partitions unset in the events that combine
 // changes to partitions, which saves allocations. Their description is in [Event.line].
 func (t *Timeline) rawEvents() iter.Seq2[*Event, error] {
+	return func(yield func(*Event, error) bool) {
+		var line []byte // reused for each event
+		for e, err := range t.undescribedEvents() {
+			if err == nil {
+				line = e.describe(line)
+			}
+			if !yield(e, err) {
+				return
+			}
+		}
+	}
+}
+
+// undescribedEvents is like rawEvents, but leaves it to the caller to call [Event.describe] for
+// the events that it shows.
+func (t *Timeline) undescribedEvents() iter.Seq2[*Event, error] {
 	if len(t.Histories) > 1 {
 		return t.mergeHistories
 	}
@@ -154,6 +177,9 @@ func (t *Timeline) readHistory(history int) iter.Seq2[*Event, error] {
 				continue
 			}
 			wantsMore, err := t.readPart(p, func(e *Event) bool {
+				if !t.opts.wantsSubject(e) {
+					return true
+				}
 				p.annotate(e)
 				return out.send(e)
 			})

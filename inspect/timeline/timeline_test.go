@@ -289,8 +289,7 @@ func TestDamageIsAnEvent(t *testing.T) {
 // still set in a later pass over the same timeline.
 func TestJSONLines(t *testing.T) {
 	events := readEvents(t, timeline.DefaultOptions(), lab.Logs(t, corpusDir, "quorum-3c2b", "3.9.2")["controller1"])
-	const useColor = false
-	if err := timeline.WriteText(io.Discard, events.Timeline, useColor, nil); err != nil {
+	if _, err := timeline.WriteText(io.Discard, events.Timeline, timeline.TextOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	var out bytes.Buffer

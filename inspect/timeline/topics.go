@@ -32,7 +32,7 @@ func (o *observer) reportTopicCreation(r *metadata.TopicRecord) {
 
 	previous := o.openCreation()
 	switch {
-	case previous == nil:
+	case previous == nil, o.opts.Topic != "": // a selected topic must not share an event with others
 		o.startCreation(name, 1)
 	case previous.seriesIndex <= maxSeparateTopics || o.opts.Fold <= 0:
 		o.startCreation(name, previous.seriesIndex+1)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"strconv"
 	"strings"
 
@@ -36,28 +37,69 @@ var levelColors = map[Level]string{
 
 const resetColor = "\x1b[0m"
 
-// WriteText writes the notes of t, followed by one line for each event. If useColor is
-// true, events are colored by level. If wrap is not nil, each event's line is passed
-// through it, for example to fit a terminal.
-func WriteText(w io.Writer, t *Timeline, useColor bool, wrap func(line string) string) error {
+// TextOptions configure [WriteText].
+type TextOptions struct {
+	// Limit is the number of events to write, counted from the end. 0 means all.
+	Limit int
+	// Colored highlights events by level.
+	Colored bool
+	// Wrap, unless it is nil, is applied to each event's line, for example to fit a terminal.
+	Wrap func(line string) string
+}
+
+// WriteText writes the notes of t, an overview of all events, and one line for each of the
+// latest events. If there are no events, it writes only the notes. It returns the number of
+// events that it omitted because of the limit.
+//
+// Without a limit, the log is read twice, so that the events do not have to be stored until
+// the overview is complete.
+func WriteText(w io.Writer, t *Timeline, opts TextOptions) (omitted int, err error) {
+	counts := overview{byKind: map[Kind]*kindTotal{}}
+	latest := latestEvents{limit: opts.Limit}
+	for e, err := range t.undescribedEvents() {
+		if err != nil {
+			return 0, err
+		}
+		counts.add(e)
+		if opts.Limit > 0 {
+			latest.add(e)
+		}
+	}
+
 	out := bufio.NewWriterSize(w, outputBufferSize)
 	for _, note := range t.Notes {
 		fmt.Fprintf(out, "# %s\n", text.Escape(note))
 	}
+	if counts.total == 0 {
+		return 0, out.Flush()
+	}
+	counts.write(out)
+	writeLeaderGaps(out, leaderGaps(t.terms))
+	fmt.Fprint(out, "#\n")
+
+	events := t.rawEvents()
+	if opts.Limit > 0 {
+		events = latest.all
+		omitted = counts.total - len(latest.ring)
+	}
+	if omitted > 0 {
+		fmt.Fprintf(out, "# Showing the latest %d of %d events\n", len(latest.ring), counts.total)
+	}
+	return omitted, errors.Join(t.writeEvents(out, events, opts), out.Flush())
+}
+
+// writeEvents writes the legend, and one line for each event.
+func (t *Timeline) writeEvents(out *bufio.Writer, events iter.Seq2[*Event, error], opts TextOptions) error {
+	fmt.Fprint(out, legend)
 
 	// Consecutive events often have the same time, which is then formatted only once.
 	var lastTime int64
 	formattedTime := image.FormatTime(lastTime)
 
 	var line []byte // reused for each event
-	isFirstEvent := true
-	for e, err := range t.rawEvents() {
+	for e, err := range events {
 		if err != nil {
-			return errors.Join(err, out.Flush())
-		}
-		if isFirstEvent {
-			fmt.Fprint(out, legend)
-			isFirstEvent = false
+			return err
 		}
 		if e.Time != lastTime {
 			lastTime = e.Time
@@ -67,9 +109,9 @@ func WriteText(w io.Writer, t *Timeline, useColor bool, wrap func(line string) s
 		line = append(line[:0], formattedTime...)
 		line = padColumn(line, 0, timeWidth)
 		line = appendPositionColumns(line, e)
-		line = t.appendDescriptionColumns(line, e, useColor)
-		if wrap != nil {
-			line = append(line[:0], wrap(string(line))...)
+		line = t.appendDescriptionColumns(line, e, opts.Colored)
+		if opts.Wrap != nil {
+			line = append(line[:0], opts.Wrap(string(line))...)
 		}
 
 		line = append(line, '\n')
@@ -77,7 +119,7 @@ func WriteText(w io.Writer, t *Timeline, useColor bool, wrap func(line string) s
 			return err
 		}
 	}
-	return out.Flush()
+	return nil
 }
 
 // appendPositionColumns appends the offsets ("91-103") and the epoch and controller ("e5 c1").

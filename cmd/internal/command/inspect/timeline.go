@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path"
 	"slices"
 	"time"
 
@@ -22,11 +23,15 @@ import (
 // htmlToStdout is the value of --html that selects standard output.
 const htmlToStdout = "-"
 
+// defaultTimelineLimit is the number of events in the text form, unless --limit is passed.
+const defaultTimelineLimit = 200
+
 // timelineFlags holds the flags of inspect timeline.
 type timelineFlags struct {
 	timeline.Options
 	html  string   // the file to write, or htmlToStdout; empty without --html
 	kinds []string // the unvalidated form of Options.Kinds
+	limit int
 }
 
 // newInspectTimeline returns the "inspect timeline" command.
@@ -47,6 +52,10 @@ The timeline includes:
   - failed log directories, and metadata snapshots
   - changes to topics, configurations, ACLs, quotas, users, features and voters
 
+The text output begins with the number of events of each kind, and the gaps in which the quorum had
+no leader. It then lists the latest 200 events; use --limit to change that number. JSON Lines output
+and the HTML page always include all events.
+
 Each line shows the time, the offsets, the quorum's epoch and leader, the kind of event and a
 description. The epoch and leader are abbreviated, so "e3 c1" means epoch 3, controller 1.
 
@@ -55,10 +64,17 @@ interval.
 
 To get the timeline as a self-contained web page with search and filters, pass --html FILE.`,
 		Example: `  kraftctl inspect timeline /var/lib/kafka --from 1h
+  kraftctl inspect timeline /var/lib/kafka --topic orders --limit 0
   kraftctl inspect timeline controller1 controller2 controller3 --html incident.html
   kraftctl inspect timeline backup.tar.gz --kind leader-unclean,partition-offline --output jsonl`,
 		Args: cobra.MinimumNArgs(1),
-		RunE: func(_ *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
+			flags.Broker = optionalInt32(cmd.Flags(), "broker")
+			isText := app.Output == cli.OutputText && flags.html == ""
+			if cmd.Flags().Changed("limit") && flags.limit != 0 && !isText {
+				return cli.UsageError(errors.New("--limit applies only to text output"),
+					"select a period with --from and --to")
+			}
 			return runTimeline(app, args, &flags)
 		},
 	}
@@ -74,6 +90,10 @@ func (f *timelineFlags) register(app *cli.App, cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringSliceVar(&f.kinds, "kind", nil,
 		"show only events of these `kinds`, such as leader-unclean,broker-fenced")
+	flags.StringVar(&f.Topic, "topic", "", "show only events about this `topic` (name or glob)")
+	flags.Int32("broker", 0, "show only events about the broker with this `ID`")
+	flags.IntVarP(&f.limit, "limit", "n", defaultTimelineLimit,
+		"list only this `number` of the latest events in text output; 0 lists all")
 	flags.DurationVar(&f.Fold, "fold", time.Second,
 		"group similar partition changes within this interval; 0 disables grouping")
 	flags.StringVar(&f.html, "html", "", "write an HTML page to this new `FILE` (- for standard output)")
@@ -85,6 +105,12 @@ func (f *timelineFlags) register(app *cli.App, cmd *cobra.Command) {
 func (f *timelineFlags) check() error {
 	if f.Fold < 0 {
 		return cli.UsageError(fmt.Errorf("invalid value %s for --fold: must not be negative", f.Fold), "")
+	}
+	if f.limit < 0 {
+		return cli.UsageError(fmt.Errorf("invalid value %d for --limit: must not be negative", f.limit), "")
+	}
+	if _, err := path.Match(f.Topic, ""); err != nil {
+		return cli.UsageError(fmt.Errorf("invalid value %q for --topic: must be a name or a glob", f.Topic), "")
 	}
 
 	for _, name := range f.kinds {
@@ -121,7 +147,7 @@ func runTimeline(app *cli.App, paths []string, flags *timelineFlags) error {
 	writeHTML := func(w io.Writer) error { return timeline.WriteHTML(w, events) }
 	switch flags.html {
 	case "":
-		err = printEvents(app, events, logs)
+		err = printEvents(app, events, logs, flags.limit)
 	case htmlToStdout:
 		err = writeHTML(app.Out)
 	default:
@@ -130,11 +156,17 @@ func runTimeline(app *cli.App, paths []string, flags *timelineFlags) error {
 	return cli.Verdict(err, !events.Damaged)
 }
 
-// printEvents prints the timeline of logs in the format that --output selects.
-func printEvents(app *cli.App, events *timeline.Timeline, logs []*metalog.Log) (err error) {
+// printEvents prints the timeline of logs in the format that --output selects. limit is the
+// number of events in the text form, or 0 for all.
+func printEvents(app *cli.App, events *timeline.Timeline, logs []*metalog.Log, limit int) (err error) {
 	out := cli.NewStream(app)
+	omitted := 0
 	if app.Output == cli.OutputText {
-		err = timeline.WriteText(out, events, output.Colored(app.Out, app.LookupEnv), output.LineWrapper(app.Out))
+		omitted, err = timeline.WriteText(out, events, timeline.TextOptions{
+			Limit:   limit,
+			Colored: output.Colored(app.Out, app.LookupEnv),
+			Wrap:    output.LineWrapper(app.Out),
+		})
 	} else {
 		err = timeline.WriteJSONLines(out, events)
 	}
@@ -142,6 +174,11 @@ func printEvents(app *cli.App, events *timeline.Timeline, logs []*metalog.Log) (
 		return err
 	}
 
+	// The note goes to standard error, so that a user who filters the output with grep sees it.
+	if omitted > 0 {
+		app.Logf("kraftctl: note: omitted %s; pass --limit 0 to list all, "+
+			"or select events with --kind, --topic, --broker, --from and --to\n", text.Count(omitted, "earlier event"))
+	}
 	if out.Empty() {
 		noteEmpty(app, "events", logs...)
 	}

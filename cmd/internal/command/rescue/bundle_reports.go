@@ -108,6 +108,6 @@ func writeTimeline(logs []*metalog.Log, asText, asJSON io.Writer) error {
 			"events before offset %d are omitted; run 'kraftctl inspect timeline' on the bundle to see them",
 			opts.From))
 	}
-	const useColor = false
-	return errors.Join(timeline.WriteText(asText, report, useColor, nil), timeline.WriteJSONLines(asJSON, report))
+	_, err = timeline.WriteText(asText, report, timeline.TextOptions{})
+	return errors.Join(err, timeline.WriteJSONLines(asJSON, report))
 }

@@ -1,0 +1,175 @@
+package timeline
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+// This file writes the overview with which the text form begins. Each of its lines starts with
+// "#", so that scripts can tell it from the events.
+
+// maxListedGaps is the number of periods without a leader that the overview lists.
+const maxListedGaps = 5
+
+// An overview counts events without storing them.
+type overview struct {
+	total       int
+	first, last int64 // the earliest and the latest known time, or 0
+	byKind      map[Kind]*kindTotal
+}
+
+// A kindTotal summarizes the events of one kind.
+type kindTotal struct {
+	count  int
+	latest int64 // the time of the latest event
+}
+
+// add counts e.
+func (o *overview) add(e *Event) {
+	o.total++
+	if e.Time > 0 {
+		o.first = min(cmp.Or(o.first, e.Time), e.Time)
+		o.last = max(o.last, e.Time, e.LastTime)
+	}
+
+	total := o.byKind[e.Kind]
+	if total == nil {
+		total = new(kindTotal)
+		o.byKind[e.Kind] = total
+	}
+	total.count++
+	total.latest = max(total.latest, e.Time)
+}
+
+// write writes the number of events of each kind, the most severe kind first.
+func (o *overview) write(out io.Writer) {
+	title := "# " + text.Count(o.total, "event")
+	if o.first > 0 {
+		title += fmt.Sprintf(" from %s to %s", image.FormatTime(o.first), image.FormatTime(o.last))
+	}
+
+	bySeverity := []Level{Bad, Warn, Good, Info}
+	present := sliceutil.Filter(kinds, func(kind Kind) bool { return o.byKind[kind] != nil })
+	slices.SortStableFunc(present, func(a, b Kind) int {
+		return cmp.Compare(slices.Index(bySeverity, levels[a]), slices.Index(bySeverity, levels[b]))
+	})
+	text.Table(out, title+"\n", "#   KIND\tCOUNT\tLATEST", present, func(kind Kind) string {
+		total := o.byKind[kind]
+		return fmt.Sprintf("#   %s\t%d\t%s", kind, total.count, cmp.Or(image.FormatTime(total.latest), "-"))
+	})
+}
+
+// A leaderGap is the period between the last record of one quorum leader and the first record of
+// the next. The quorum had no working leader for at most that long.
+type leaderGap struct{ before, after Term }
+
+func (g leaderGap) duration() time.Duration {
+	return time.Duration(g.after.From-g.before.To) * time.Millisecond
+}
+
+// leaderGaps returns the gaps between the terms of the main history, oldest first.
+func leaderGaps(terms []Term) []leaderGap {
+	terms = sliceutil.Filter(terms, func(term Term) bool { return term.History == mainHistory && term.From > 0 })
+
+	var gaps []leaderGap
+	for i := 1; i < len(terms); i++ {
+		gap := leaderGap{before: terms[i-1], after: terms[i]}
+
+		// A term that is read from two copies appears twice. If the clocks of the leaders differ,
+		// a term can seem to begin before the previous term has ended.
+		isElection := gap.before.Epoch != gap.after.Epoch
+		if isElection && !gap.before.endsInDamage && gap.duration() > 0 {
+			gaps = append(gaps, gap)
+		}
+	}
+	return gaps
+}
+
+// writeLeaderGaps writes the longest gaps in order of time. It writes nothing if there are none.
+func writeLeaderGaps(out io.Writer, gaps []leaderGap) {
+	var total time.Duration
+	for _, gap := range gaps {
+		total += gap.duration()
+	}
+	title := fmt.Sprintf("#\n# %s without a quorum leader, up to %s in total",
+		text.Count(len(gaps), "gap"), formatGap(total))
+
+	if len(gaps) > maxListedGaps {
+		title += fmt.Sprintf("; the longest %d:", maxListedGaps)
+		slices.SortStableFunc(gaps, func(a, b leaderGap) int { return cmp.Compare(b.duration(), a.duration()) })
+		gaps = gaps[:maxListedGaps]
+		slices.SortFunc(gaps, func(a, b leaderGap) int { return cmp.Compare(a.after.Epoch, b.after.Epoch) })
+	}
+	text.Table(out, title+"\n", "#   FROM\tUP TO\tENDED BY", gaps, func(gap leaderGap) string {
+		election := fmt.Sprintf("epoch %d", gap.after.Epoch)
+		if gap.after.Leader >= 0 {
+			election = fmt.Sprintf("controller %d in %s", gap.after.Leader, election)
+		}
+		return fmt.Sprintf("#   %s\t%s\t%s", image.FormatTime(gap.before.To), formatGap(gap.duration()), election)
+	})
+}
+
+// formatGap formats a duration with a precision that suits its length.
+func formatGap(d time.Duration) string {
+	switch {
+	case d >= time.Minute:
+		d = d.Round(time.Second)
+	case d >= time.Second:
+		d = d.Round(time.Second / 10)
+	}
+	return d.String()
+}
+
+// latestEvents is a ring buffer with the last events. Most of its entries are overwritten, so an
+// event is described only when it is taken out.
+type latestEvents struct {
+	limit int
+	ring  []Event
+	added int // the number of events so far, including the dropped ones
+}
+
+// add stores a copy of e, which may lack its description, in place of the oldest event.
+func (l *latestEvents) add(e *Event) {
+	if len(l.ring) < l.limit {
+		l.ring = append(l.ring, Event{})
+	}
+	entry := &l.ring[l.added%l.limit]
+	l.added++
+
+	// An event can have a million partitions or topics, which take more memory than its
+	// description. Such events are rare, because each consists of many records.
+	if len(e.partitions) > maxRecycledPartitions || len(e.Topics) > maxRecycledPartitions {
+		e.describe(nil)
+		e.Text += string(e.line)
+		e.line = nil
+		e.partitions = nil
+		e.Topics = nil
+	}
+
+	// The slices of e will be reused for later events. The text form does not need the nodes.
+	partitions := append(entry.partitions[:0], e.partitions...)
+	topics := append(entry.Topics[:0], e.Topics...)
+	*entry = *e
+	entry.partitions = partitions
+	entry.Topics = topics
+	entry.Nodes = nil
+}
+
+// all yields the stored events with their descriptions, oldest first. It never yields an error.
+func (l *latestEvents) all(yield func(*Event, error) bool) {
+	var line []byte
+	for i := range l.ring {
+		e := &l.ring[(l.added+i)%len(l.ring)]
+		line = e.describe(line)
+		if !yield(e, nil) {
+			return
+		}
+	}
+}

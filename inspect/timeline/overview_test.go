@@ -1,0 +1,143 @@
+package timeline_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+)
+
+// renderText returns the text form of events with the given limit.
+func renderText(t *testing.T, events *eventLog, limit int) string {
+	t.Helper()
+	var out strings.Builder
+	if _, err := timeline.WriteText(&out, events.Timeline, timeline.TextOptions{Limit: limit}); err != nil {
+		t.Fatal(err)
+	}
+	return out.String()
+}
+
+// eventLines returns the lines of the text form that are not comments.
+func eventLines(text string) []string {
+	lines := strings.Split(strings.TrimSpace(text), "\n")
+	return sliceutil.Reject(lines, func(line string) bool { return strings.HasPrefix(line, "#") })
+}
+
+// TestLimitKeepsTheLatestLines compares the events that are stored and described later with
+// those that are written at once.
+func TestLimitKeepsTheLatestLines(t *testing.T) {
+	manyTopics := newSingleVoter()
+	for i := range 40 {
+		id := metadata.UUID{0: 1, 15: byte(i)}
+		manyTopics.Append(epoch1, &metadata.TopicRecord{Name: fmt.Sprint("t", i), TopicId: id})
+	}
+	timelines := map[string]*eventLog{
+		"real cluster":  readEvents(t, timeline.DefaultOptions(), quorumLog(t)),
+		"diverged logs": readAllControllers(t, "restored-voter"),
+		"many topics":   readEvents(t, timeline.DefaultOptions(), manyTopics.Log(t)),
+	}
+
+	for name, events := range timelines {
+		all := eventLines(renderText(t, events, 0))
+		for _, limit := range []int{1, 7, len(all) - 1, len(all), len(all) + 1} {
+			text := renderText(t, events, limit)
+			checkContains(t, text, fmt.Sprintf("# %d events from ", len(all)))
+
+			got := strings.Join(eventLines(text), "\n")
+			want := strings.Join(all[max(len(all)-limit, 0):], "\n")
+			if got != want {
+				t.Errorf("%s with limit %d: got\n%s\nwant\n%s", name, limit, got, want)
+			}
+		}
+	}
+}
+
+func TestOverviewListsLeaderGaps(t *testing.T) {
+	// The active controller of the recorded cluster was stopped three times.
+	text := renderText(t, readEvents(t, timeline.DefaultOptions(), quorumLog(t)), 1)
+	checkContains(t, text, "# 3 gaps without a quorum leader")
+	checkContains(t, text, "2026-11-21T06:22:00.612Z  319ms  controller 1 in epoch 5")
+}
+
+func TestDamageIsNotALeaderGap(t *testing.T) {
+	const (
+		nodeID       = 1
+		bytesFromEnd = 3
+	)
+	for _, isDamaged := range []bool{false, true} {
+		node := newSingleVoter().Append(epoch1, &metadata.NoOpRecord{})
+		if isDamaged {
+			node.FlipBit(bytesFromEnd)
+		}
+		node.Elect(epoch2, nodeID, nodeID)
+
+		text := renderText(t, readEvents(t, timeline.DefaultOptions(), node.Log(t)), 1)
+		if hasGap := strings.Contains(text, "1 gap without"); hasGap == isDamaged {
+			t.Errorf("damaged: %t; got a gap: %t, want %t:\n%s", isDamaged, hasGap, !isDamaged, text)
+		}
+	}
+}
+
+func TestSelectTopic(t *testing.T) {
+	opts := timeline.DefaultOptions()
+	opts.Topic = "t-uncl*"
+	events := readEvents(t, opts, quorumLog(t))
+
+	checkContains(t, events.String(),
+		"topic t-unclean was created with 2 partitions",
+		"topic t-unclean: unclean.leader.election.enable changed",
+		"321 isr-shrunk broker 12 left the ISR of 2 partitions (t-unclean-0, t-unclean-1)",
+	)
+	for _, e := range events.Events {
+		if len(e.Topics) != 1 || e.Topics[0] != "t-unclean" {
+			t.Errorf("event %q has topics %q, want only t-unclean", e.Text, e.Topics)
+		}
+	}
+}
+
+func TestSelectTopicIncludesItsACLs(t *testing.T) {
+	// The values of Kafka's ResourceType and PatternType.
+	const (
+		topic, group      = 2, 3
+		literal, prefixed = 3, 4
+	)
+	node := newSingleVoter()
+	for i, acl := range []metadata.AccessControlEntryRecord{
+		{ResourceType: topic, PatternType: literal, ResourceName: "orders", Principal: "User:applies"},
+		{ResourceType: topic, PatternType: literal, ResourceName: "*", Principal: "User:applies"},
+		{ResourceType: topic, PatternType: prefixed, ResourceName: "ord", Principal: "User:applies"},
+		{ResourceType: topic, PatternType: literal, ResourceName: "ord", Principal: "User:other"},
+		{ResourceType: group, PatternType: literal, ResourceName: "orders", Principal: "User:other"},
+	} {
+		acl.Id = metadata.UUID{0: 1, 15: byte(i)}
+		node.Append(epoch1, &acl)
+	}
+
+	opts := timeline.DefaultOptions()
+	opts.Topic = "orders"
+	got := readEvents(t, opts, node.Log(t)).String()
+	if strings.Count(got, "User:applies") != 3 || strings.Contains(got, "User:other") {
+		t.Errorf("got\n%swant only the 3 ACLs of User:applies", got)
+	}
+}
+
+func TestSelectBroker(t *testing.T) {
+	opts := timeline.DefaultOptions()
+	opts.Broker = new(int32(12))
+	got := readEvents(t, opts, quorumLog(t)).String()
+	checkContains(t, got, "broker 12 was fenced", "broker 12 left the ISR", "from broker 11 to broker 12")
+	for _, unwanted := range []string{"broker 11 was fenced", "broker 11 left the ISR", "elected", "was created"} {
+		if strings.Contains(got, unwanted) {
+			t.Errorf("the events of broker 12 contain %q:\n%s", unwanted, got)
+		}
+	}
+
+	// Node 1 is only a controller.
+	opts.Broker = new(int32(1))
+	if got := readEvents(t, opts, quorumLog(t)).String(); got != "" {
+		t.Errorf("got events for broker 1, want none:\n%s", got)
+	}
+}

@@ -1,0 +1,65 @@
+package timeline
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+// This file selects the events of one topic or broker. Changes of partitions are selected
+// before they are folded, so that an event neither names nor counts other partitions.
+
+// unreliableLogKinds are the kinds that show that events may be missing or contradictory, which
+// concerns every topic and broker.
+var unreliableLogKinds = []Kind{Damage, HistoryDiverged, TwoLeaders}
+
+// controllerKinds are the kinds of events whose nodes are controllers.
+var controllerKinds = []Kind{
+	ControllerElected, ControllerRegistered, VoterAdded, VoterRemoved, VoterUpdated, TwoLeaders,
+}
+
+// wantsTopic reports whether [Options.Topic] selects the topic with the given name.
+func (o *Options) wantsTopic(name string) bool {
+	if o.Topic == "" {
+		return true
+	}
+	matches, err := path.Match(o.Topic, name)
+	return err == nil && matches
+}
+
+// wantsBrokers reports whether [Options.Broker] selects a change that affects the given brokers.
+func (o *Options) wantsBrokers(ids []int32) bool {
+	return o.Broker == nil || slices.Contains(ids, *o.Broker)
+}
+
+// wantsSubject reports whether e concerns the selected topic and the selected broker.
+func (o *Options) wantsSubject(e *Event) bool {
+	selectsAll := o.Topic == "" && o.Broker == nil
+	isFolded := e.subject != nil
+	if selectsAll || isFolded || slices.Contains(unreliableLogKinds, e.Kind) {
+		return true
+	}
+
+	hasTopic := o.Topic == "" || slices.ContainsFunc(e.Topics, o.wantsTopic) || o.coversTopic(e.Edit.ACL)
+	return hasTopic && o.wantsBrokers(e.brokers())
+}
+
+// coversTopic reports whether acl, which may be nil, applies to the selected topic.
+func (o *Options) coversTopic(acl *image.ACL) bool {
+	if acl == nil || acl.ResourceType != "TOPIC" {
+		return false
+	}
+	coversByPrefix := acl.PatternType == "PREFIXED" && strings.HasPrefix(o.Topic, acl.ResourceName)
+	return acl.ResourceName == "*" || coversByPrefix || o.wantsTopic(acl.ResourceName)
+}
+
+// brokers returns the nodes that e affects in their role as brokers.
+func (e *Event) brokers() []int32 {
+	// Nodes of both roles take snapshots.
+	if e.Kind == SnapshotTaken || slices.Contains(controllerKinds, e.Kind) {
+		return nil
+	}
+	return e.Nodes
+}
