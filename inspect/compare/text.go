@@ -29,6 +29,16 @@ func (r *Report) Sections() []finding.Section {
 	}
 }
 
+// DifferenceText returns the notes about the copies, and where the logs stop agreeing. Unlike
+// [Report.Sections], it gives no advice, so it does not depend on which nodes are running.
+func (r *Report) DifferenceText() string {
+	var b strings.Builder
+	escaped := text.Escaped(r)
+	escaped.writeNotes(&b)
+	escaped.writeDifference(&b)
+	return b.String()
+}
+
 // alignColumns returns the output of write, in which tabs separate the columns of tables.
 func alignColumns(write func(io.Writer)) string {
 	const (
@@ -82,11 +92,15 @@ func (r *Report) writeAnalysis(out io.Writer) {
 
 // writeCopies writes the table of copies, followed by their notes.
 func (r *Report) writeCopies(out io.Writer) {
-	fmt.Fprintln(out, "NODE\tROLE\tOFFSETS\tLAST EPOCH\tLAST RECORD\tKNOWN LEADER\tVOTED FOR\tCOMPARISON\tSOURCE")
+	fmt.Fprintln(out, strings.Join(Headings(), "\t"))
 	for _, c := range r.Copies {
-		fmt.Fprintln(out, strings.Join(tableRow(c), "\t"))
+		fmt.Fprintln(out, strings.Join(c.Row(), "\t"))
 	}
+	r.writeNotes(out)
+}
 
+// writeNotes writes the problems with individual files.
+func (r *Report) writeNotes(out io.Writer) {
 	for _, c := range r.Copies {
 		for _, note := range c.Notes {
 			fmt.Fprintf(out, "- %s: %s\n", c.Name, note)
@@ -94,8 +108,15 @@ func (r *Report) writeCopies(out io.Writer) {
 	}
 }
 
-// tableRow returns the cells of a copy's row in the table of copies.
-func tableRow(c CopyReport) []string {
+// Headings returns the headings of the table of copies.
+func Headings() []string {
+	return []string{
+		"NODE", "ROLE", "OFFSETS", "LAST EPOCH", "LAST RECORD", "KNOWN LEADER", "VOTED FOR", "COMPARISON", "SOURCE",
+	}
+}
+
+// Row returns the cells of the copy's row in the table of copies. They are not escaped.
+func (c *CopyReport) Row() []string {
 	node := "?"
 	if c.NodeID != nil {
 		node = fmt.Sprint(*c.NodeID)

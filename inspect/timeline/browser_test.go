@@ -9,14 +9,31 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/testkit/browser"
 	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // The tests in this file open the HTML page in headless Chromium. Their offsets and times
 // come from the recorded logs in the corpus. The scripts that they evaluate use the
 // global functions and variables of page.js and page_lanes.js.
+
+// openPage opens the page for events and waits until its first row is visible.
+func openPage(t *testing.T, events *eventLog) *browser.Tab {
+	t.Helper()
+	return browser.Open(t, renderPage(t, events), "#rows .row")
+}
+
+// checkEventCount checks the counter of shown events.
+func checkEventCount(t *testing.T, page *browser.Tab, when string, shown, total int) {
+	t.Helper()
+	want := fmt.Sprintf("%d of %d events", shown, total)
+	if got := page.Text("#count"); got != want {
+		t.Errorf("%s: got %q, want %q", when, got, want)
+	}
+}
 
 // readAllControllers returns the combined events of a scenario's three controllers.
 func readAllControllers(t *testing.T, scenario string) *eventLog {
@@ -31,19 +48,19 @@ func TestPageInBrowser(t *testing.T) {
 	events := readAllControllers(t, "quorum-3c2b")
 	total := len(events.Events)
 	page := openPage(t, events)
-	page.checkEventCount("after loading", total, total)
+	checkEventCount(t, page, "after loading", total, total)
 
 	checkChartIsDrawn(t, page)
 	checkSearchAndDetails(t, page, total)
 	checkFilters(t, page, events)
 
-	page.do(chromedp.Click(chromedp.CSS("#reset")))
-	page.checkEventCount("after resetting", total, total)
+	page.Do(chromedp.Click(chromedp.CSS("#reset")))
+	checkEventCount(t, page, "after resetting", total, total)
 }
 
-func checkChartIsDrawn(t *testing.T, page *tab) {
+func checkChartIsDrawn(t *testing.T, page *browser.Tab) {
 	t.Helper()
-	hasDrawing := eval[bool](page, `(() => {
+	hasDrawing := browser.Eval[bool](page, `(() => {
 		const canvas = $("lanes");
 		const rgba = canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height).data;
 		const isAlpha = (i) => i % 4 === 3;
@@ -56,20 +73,20 @@ func checkChartIsDrawn(t *testing.T, page *tab) {
 }
 
 // checkSearchAndDetails searches for the election at offset 127, and opens its details.
-func checkSearchAndDetails(t *testing.T, page *tab, total int) {
+func checkSearchAndDetails(t *testing.T, page *browser.Tab, total int) {
 	t.Helper()
-	page.do(chromedp.SendKeys(chromedp.CSS("#search"), "Elected 127"))
-	page.checkEventCount("after searching", 1, total)
-	checkContains(t, page.text("#rows .row"), "controller 2 was elected leader for epoch 4 "+
+	page.Do(chromedp.SendKeys(chromedp.CSS("#search"), "Elected 127"))
+	checkEventCount(t, page, "after searching", 1, total)
+	checkContains(t, page.Text("#rows .row"), "controller 2 was elected leader for epoch 4 "+
 		"(votes from [2,3] of voters [1,2,3]; previous leader: controller 1)")
 
 	const electionTime = "2026-11-21T06:20:33.974Z"
-	page.do(chromedp.Click(chromedp.CSS("#rows .row")))
-	checkContains(t, page.text("#detail"), electionTime)
+	page.Do(chromedp.Click(chromedp.CSS("#rows .row")))
+	checkContains(t, page.Text("#detail"), electionTime)
 }
 
 // checkFilters clears the search, and filters first by severity and then by node.
-func checkFilters(t *testing.T, page *tab, events *eventLog) {
+func checkFilters(t *testing.T, page *browser.Tab, events *eventLog) {
 	t.Helper()
 	// The values of the severity menu.
 	const (
@@ -78,12 +95,12 @@ func checkFilters(t *testing.T, page *tab, events *eventLog) {
 	)
 	total := len(events.Events)
 
-	page.run(`$("search").value = ""; $("level").value = ` + criticalOnly + `; filter()`)
+	page.Run(`$("search").value = ""; $("level").value = ` + criticalOnly + `; filter()`)
 	critical := events.count(timeline.LeaderUnclean) + events.count(timeline.PartitionOffline)
-	page.checkEventCount("with only critical events", critical, total)
+	checkEventCount(t, page, "with only critical events", critical, total)
 
-	page.run(`$("level").value = ` + allSeverities + `; $("node").value = "2"; filter()`)
-	shown := eval[int](page, `parseInt($("count").textContent)`)
+	page.Run(`$("level").value = ` + allSeverities + `; $("node").value = "2"; filter()`)
+	shown := browser.Eval[int](page, `parseInt($("count").textContent)`)
 	if shown == 0 || shown == total {
 		t.Errorf("got %d events for node 2, want some but not all of %d", shown, total)
 	}
@@ -92,12 +109,12 @@ func checkFilters(t *testing.T, page *tab, events *eventLog) {
 // TestPageZooms verifies that the mouse wheel narrows the period and the list of events.
 func TestPageZooms(t *testing.T) {
 	page := openPage(t, readEvents(t, timeline.DefaultOptions(), quorumLog(t)))
-	before := page.text("#count")
+	before := page.Text("#count")
 
-	page.run(`for (let i = 0; i < 8; i++) {
+	page.Run(`for (let i = 0; i < 8; i++) {
 		$("lanes").dispatchEvent(new WheelEvent("wheel", {deltaY: -1, clientX: 600, clientY: 150, cancelable: true}));
 	}`)
-	if !eventually(func() bool { return page.text("#count") != before }) {
+	if !browser.Eventually(func() bool { return page.Text("#count") != before }) {
 		t.Errorf("after zooming in, the page still shows %s", before)
 	}
 }
@@ -142,9 +159,9 @@ func TestPageWithManyEvents(t *testing.T) {
 	events := readManyEvents(t)
 	total := len(events.Events)
 	page := openPage(t, events)
-	page.checkEventCount("after loading", total, total)
+	checkEventCount(t, page, "after loading", total, total)
 
-	elapsedMs := eval[float64](page, `(() => {
+	elapsedMs := browser.Eval[float64](page, `(() => {
 		const start = performance.now();
 		$("search").value = "elected epoch e1";
 		filter();
@@ -154,15 +171,15 @@ func TestPageWithManyEvents(t *testing.T) {
 	if elapsedMs > maxFilterMs {
 		t.Errorf("filtering took %.0f ms, want at most %d", elapsedMs, maxFilterMs)
 	}
-	checkContains(t, page.text("#rows .row .text"), "was elected leader for epoch 1 ")
+	checkContains(t, page.Text("#rows .row .text"), "was elected leader for epoch 1 ")
 
-	page.run(`$("search").value = ""; filter()`)
-	page.run(fmt.Sprintf(`$("list").scrollTop = %d * rowHeight(); rows()`, scrolledTo))
-	if got := eval[int](page, `document.querySelectorAll("#rows .row").length`); got > maxRowElements {
+	page.Run(`$("search").value = ""; filter()`)
+	page.Run(fmt.Sprintf(`$("list").scrollTop = %d * rowHeight(); rows()`, scrolledTo))
+	if got := browser.Eval[int](page, `document.querySelectorAll("#rows .row").length`); got > maxRowElements {
 		t.Errorf("got %d row elements, want at most %d", got, maxRowElements)
 	}
-	got := eval[string](page, `document.querySelector("#rows .row .text").textContent`)
-	want := eval[string](page, fmt.Sprintf(`events[%d][TEXT]`, scrolledTo-rowsAbove))
+	got := browser.Eval[string](page, `document.querySelector("#rows .row .text").textContent`)
+	want := browser.Eval[string](page, fmt.Sprintf(`events[%d][TEXT]`, scrolledTo-rowsAbove))
 	if got != want {
 		t.Errorf("after scrolling to event %d, the first row element is %q, want %q", scrolledTo, got, want)
 	}
@@ -173,21 +190,22 @@ func TestPageWithDivergingCopies(t *testing.T) {
 	page := openPage(t, readAllControllers(t, "restored-voter"))
 
 	const wantLanes = "history 1,history 2,controller 1,controller 2,controller 3,"
-	lanes := eval[string](page, `lanes.map((l) => l.role + " " + l.name).join()`)
+	lanes := browser.Eval[string](page, `lanes.map((l) => l.role + " " + l.name).join()`)
 	if !strings.HasPrefix(lanes, wantLanes) {
 		t.Errorf("got lanes %q, want prefix %q", lanes, wantLanes)
 	}
-	checkContains(t, page.text("#histories"), "controller2, controller3, starting at offset 493")
+	checkContains(t, page.Text("#histories"), "controller2, controller3, starting at offset 493")
 
 	// The browser follows a link asynchronously.
-	page.do(chromedp.Click(chromedp.CSS("#histories a:last-of-type")))
-	if !eventually(func() bool { return eval[bool](page, `picked >= 0`) }) {
+	page.Run(`picked = -1; $("detail").textContent = ""`)
+	page.Do(chromedp.Click(chromedp.CSS("#histories a:last-of-type")))
+	if !browser.Eventually(func() bool { return browser.Eval[bool](page, `picked >= 0`) }) {
 		t.Error("the link to the second history did not select an event")
 	}
-	checkContains(t, page.text("#detail"), "diverged from the log of", "2026-12-17T06:06:10.436Z")
+	checkContains(t, page.Text("#detail"), "diverged from the log of", "2026-12-17T06:06:10.436Z")
 
 	// Selecting an event updates the URL, so that it can be shared.
-	hash := eval[string](page, `pick(events.findIndex((e) => e[OFFSET] === 489), true); location.hash`)
+	hash := browser.Eval[string](page, `pick(events.findIndex((e) => e[OFFSET] === 489), true); location.hash`)
 	if want := "#offset=489"; hash != want {
 		t.Errorf("got URL fragment %q, want %q", hash, want)
 	}
@@ -198,15 +216,19 @@ func TestPageWithDivergingCopies(t *testing.T) {
 func TestPageCompressesIdlePeriods(t *testing.T) {
 	page := openPage(t, readAllControllers(t, "restored-voter"))
 
-	busy := eval[float64](page, `x(Date.parse("2026-11-21T06:22:00Z")) - x(Date.parse("2026-11-21T06:18:00Z"))`)
-	idle := eval[float64](page, `x(Date.parse("2026-12-17T06:03:27Z")) - x(Date.parse("2026-11-21T06:22:01Z"))`)
+	pixelsBetween := func(from, to string) float64 {
+		return browser.Eval[float64](page, fmt.Sprintf(`x(Date.parse(%q)) - x(Date.parse(%q))`, to, from))
+	}
+	busy := pixelsBetween("2026-11-21T06:18:00Z", "2026-11-21T06:22:00Z")
+	idle := pixelsBetween("2026-11-21T06:22:01Z", "2026-12-17T06:03:27Z")
 	if idle <= 0 {
 		t.Errorf("26 idle days take %.0f pixels, want more than 0", idle)
 	}
 	if idle > busy/3 {
 		t.Errorf("26 idle days take %.0f pixels, want at most a third of the %.0f for 4 busy minutes", idle, busy)
 	}
-	if !eval[bool](page, `terms.every((t) => t.to < Date.parse("2026-11-22") || t.from > Date.parse("2026-12-17"))`) {
+	const avoidsIdlePeriod = `terms.every((t) => t.to < Date.parse("2026-11-22") || t.from > Date.parse("2026-12-17"))`
+	if !browser.Eval[bool](page, avoidsIdlePeriod) {
 		t.Error("a leader's term extends into the period without records")
 	}
 }
@@ -224,13 +246,13 @@ func TestPageSearchesAllPartitions(t *testing.T) {
 		for topic, ranges := range e.Partitions {
 			// The last ID in "0-11,14" is 14.
 			lastID := ranges[strings.LastIndexAny(ranges, "-,")+1:]
-			if !eval[bool](page, fmt.Sprintf(searchFindsEvent, topic, lastID, e.Offset, e.Kind)) {
+			if !browser.Eval[bool](page, fmt.Sprintf(searchFindsEvent, topic, lastID, e.Offset, e.Kind)) {
 				t.Errorf("a search for %s-%s misses offset %d: %s", topic, lastID, e.Offset, e.Text)
 			}
 		}
 	}
 
-	if got := eval[int](page, `$("search").value = "t-rf2-99"; filter(); shown.length`); got != 0 {
+	if got := browser.Eval[int](page, `$("search").value = "t-rf2-99"; filter(); shown.length`); got != 0 {
 		t.Errorf("got %d events for a nonexistent partition, want 0", got)
 	}
 }
@@ -242,13 +264,13 @@ func TestPageOnNarrowScreens(t *testing.T) {
 		minTextWidth = 300
 	)
 	page := openPage(t, readEvents(t, timeline.DefaultOptions(), quorumLog(t)))
-	page.do(chromedp.EmulateViewport(width, height))
-	page.run(`rows()`)
+	page.Do(chromedp.EmulateViewport(width, height))
+	page.Run(`rows()`)
 
 	// measure returns one side or dimension of the first element that selector matches.
 	measure := func(selector, property string) float64 {
 		const script = `document.querySelector(%q).getBoundingClientRect().%s`
-		return eval[float64](page, fmt.Sprintf(script, selector, property))
+		return browser.Eval[float64](page, fmt.Sprintf(script, selector, property))
 	}
 	const tolerance = 1 // pixel
 	textBottom := measure("#rows .row .text", "bottom")
@@ -258,11 +280,72 @@ func TestPageOnNarrowScreens(t *testing.T) {
 	if got := measure("#rows .row .text", "width"); got <= minTextWidth {
 		t.Errorf("the description is %v pixels wide, want more than %d", got, minTextWidth)
 	}
-	spacing := eval[float64](page, `rowHeight()`)
+	spacing := browser.Eval[float64](page, `rowHeight()`)
 	if got := measure("#rows .row", "height"); got != spacing {
 		t.Errorf("a row is %v pixels high, want the row spacing of %v", got, spacing)
 	}
-	if got := eval[int](page, `document.documentElement.scrollWidth`); got > width {
+	if got := browser.Eval[int](page, `document.documentElement.scrollWidth`); got > width {
 		t.Errorf("the page is %d pixels wide, want at most %d", got, width)
+	}
+}
+
+// TestPageOpensAtTheIncident uses a log in which partitions stay offline after broker 12 begins
+// its last shutdown.
+func TestPageOpensAtTheIncident(t *testing.T) {
+	page := openPage(t, readEvents(t, timeline.DefaultOptions(), quorumLog(t)))
+	checkContains(t, page.Text("#rows .picked"), "2026-11-21T06:21:56.386Z", "broker 12")
+
+	isVisible := browser.Eval[bool](page, `(() => {
+		const row = document.querySelector("#rows .picked").getBoundingClientRect();
+		const list = $("list").getBoundingClientRect();
+		return row.top >= list.top && row.bottom <= list.bottom;
+	})()`)
+	if !isVisible {
+		t.Error("the selected event is outside the visible part of the table")
+	}
+
+	// Each heading is directly above its column.
+	checkContains(t, page.Text("#headings"), "TIME (UTC)", "OFFSETS", "KIND", "DESCRIPTION")
+	const leftEdges = `[...document.querySelector(%q).children].map((c) => c.getBoundingClientRect().left).join()`
+	headings := browser.Eval[string](page, fmt.Sprintf(leftEdges, "#headings"))
+	if cells := browser.Eval[string](page, fmt.Sprintf(leftEdges, "#rows .row")); cells != headings {
+		t.Errorf("the headings start at x=%s, want x=%s as for the cells", headings, cells)
+	}
+}
+
+// TestPageEscapesHostileText puts markup and a control character into every string of the page.
+func TestPageEscapesHostileText(t *testing.T) {
+	const (
+		markup  = `"></script></pre><b class="injected">`
+		hostile = markup + "\u202e" // reverses the text that follows
+	)
+	node := newSingleVoter().Append(epoch1, &metadata.TopicRecord{Name: hostile})
+	events := readEvents(t, timeline.DefaultOptions(), node.Log(t))
+	events.Notes = []string{hostile}
+	events.Copies = []string{hostile}
+	events.ClusterID = hostile
+
+	block := timeline.Block{Level: hostile, Heading: hostile, Lines: []string{hostile}}
+	table := timeline.Table{Headings: []string{hostile}, Rows: []timeline.Row{{Cells: []string{hostile}}}}
+	incident := &timeline.Incident{
+		Title:    hostile,
+		Subtitle: hostile,
+		Verdict:  block,
+		Sections: []timeline.Section{{ID: hostile, Title: hostile, Table: table, Blocks: []timeline.Block{block}}},
+	}
+	var html strings.Builder
+	if err := timeline.WriteHTML(&html, events.Timeline, incident); err != nil {
+		t.Fatal(err)
+	}
+
+	page := browser.Open(t, html.String(), "#rows .row")
+	if got := browser.Eval[int](page, `document.querySelectorAll("b, .injected").length`); got != 0 {
+		t.Errorf("the page has %d injected elements, want 0", got)
+	}
+	for _, selector := range []string{"h1", "#title pre", "td", ".note", "#rows .picked", "#detail"} {
+		checkContains(t, page.Text(selector), markup)
+	}
+	if strings.Contains(page.Text("body"), "\u202e") {
+		t.Error("the page shows an unescaped control character")
 	}
 }

@@ -37,35 +37,77 @@ type pageData struct {
 	Health      []Health  `json:"health"`
 	Fenced      []*Fence  `json:"fenced"`
 	Topics      []string  `json:"topics"` // events refer to topics by their index in this list
+	Start       int       `json:"start"`  // the index of the event at which the table opens, or -1
 }
 
-// WriteHTML writes the timeline as an interactive page that needs neither the network nor
-// other files. If there are too many events, frequent ones are grouped.
-func WriteHTML(w io.Writer, t *Timeline) error {
+// pageText is the data of the page's template. Either of Incident and Timeline may be nil.
+type pageText struct {
+	Incident *Incident
+	Timeline *timelineText
+}
+
+// timelineText is what the page states about a [Timeline] outside its script.
+type timelineText struct {
+	ClusterID string
+	Copies    []string
+	Histories []History
+	Notes     []string
+}
+
+// WriteHTML writes an interactive page that needs neither the network nor other files. The page
+// shows incident, followed by the timeline t, either of which may be nil. If there are too many
+// events, frequent ones are grouped.
+//
+// Nothing is written before the log has been read, so w is unchanged if reading fails.
+func WriteHTML(w io.Writer, t *Timeline, incident *Incident) error {
+	page := pageText{Incident: incident}
+	var events []Event
+	if t != nil {
+		grouper, err := t.readPageEvents()
+		if err != nil {
+			return err
+		}
+		events = grouper.events
+
+		page.Timeline = &timelineText{ClusterID: t.ClusterID, Copies: t.Copies, Histories: t.Histories, Notes: t.Notes}
+		if grouper.bucketMinutes > 0 {
+			page.Timeline.Notes = append(slices.Clip(t.Notes), grouper.note())
+		}
+	}
+
+	// The template escapes markup. Control characters, which can reorder text, are escaped here.
+	out := bufio.NewWriterSize(w, outputBufferSize)
+	if err := parsePage().Execute(out, text.Escaped(page)); err != nil {
+		return err
+	}
+	if t != nil {
+		var offset *int64
+		if incident != nil {
+			offset = incident.Offset
+		}
+		if err := t.writeScript(out, events, findIncident(events, t.health.samples, offset)); err != nil {
+			return err
+		}
+	}
+	fmt.Fprint(out, "</body>\n</html>\n")
+	return out.Flush()
+}
+
+// readPageEvents reads the log, and samples the health of the partitions meanwhile.
+func (t *Timeline) readPageEvents() (*eventGrouper, error) {
 	t.tracksHealth = true
 	grouper := newEventGrouper()
 	for e, err := range t.Events() {
 		if err != nil {
-			return err
+			return nil, err
 		}
 		grouper.add(e)
 	}
 
-	// The note about grouping belongs to this page only, so it is added to a copy of t.
-	templateData := *t
 	if grouper.bucketMinutes > 0 {
 		grouper.group() // includes the events that were added since the last grouping
-		templateData.Notes = append(slices.Clip(t.Notes), grouper.note())
 	}
-
-	out := bufio.NewWriterSize(w, outputBufferSize)
-	if err := parsePage().Execute(out, templateData); err != nil {
-		return err
-	}
-	if err := t.writeScript(out, grouper.events); err != nil {
-		return err
-	}
-	return out.Flush()
+	return grouper, nil
 }
 
 // parsePage returns the template of everything that precedes the script.
@@ -78,9 +120,9 @@ func parsePage() *template.Template {
 	return template.Must(template.New("page").Funcs(funcs).Parse(pageHTML))
 }
 
-// writeScript writes the data and code of the page, and the closing tags. The data is safe
-// inside a script element because encoding/json escapes '<', '>' and '&'.
-func (t *Timeline) writeScript(out *bufio.Writer, events []Event) error {
+// writeScript writes the data and code of the page, whose table opens at events[start]. The data
+// is safe inside a script element because encoding/json escapes '<', '>' and '&'.
+func (t *Timeline) writeScript(out *bufio.Writer, events []Event, start int) error {
 	topics, topicIndexes := indexTopics(events)
 	controllers, brokers := collectNodes(events)
 
@@ -89,12 +131,13 @@ func (t *Timeline) writeScript(out *bufio.Writer, events []Event) error {
 		Kinds:       kinds,
 		Controllers: append([]int32{}, controllers...),
 		Brokers:     append([]int32{}, brokers...),
-		Copies:      t.Copies,
+		Copies:      sliceutil.Map(t.Copies, text.Escape),
 		Histories:   append([]History{}, t.Histories...),
 		Terms:       append([]Term{}, t.terms...),
 		Health:      append([]Health{}, t.health.samples...),
 		Fenced:      append([]*Fence{}, t.health.fences...),
 		Topics:      topics,
+		Start:       start,
 	}
 
 	// out retains the first write error, so the last write reports those of the Fprint calls.
@@ -111,7 +154,7 @@ func (t *Timeline) writeScript(out *bufio.Writer, events []Event) error {
 	if err := encoder.Encode(data); err != nil {
 		return err
 	}
-	_, err := out.WriteString(lanesScript + pageScript + "</script>\n</body>\n</html>\n")
+	_, err := out.WriteString(lanesScript + pageScript + "</script>\n")
 	return err
 }
 
@@ -124,7 +167,7 @@ func indexTopics(events []Event) (topics []string, indexes map[string]int) {
 		for _, name := range events[i].Topics {
 			if _, exists := indexes[name]; !exists {
 				indexes[name] = len(topics)
-				topics = append(topics, name)
+				topics = append(topics, text.Escape(name))
 			}
 		}
 	}
@@ -154,7 +197,7 @@ func pageRow(e *Event, topicIndexes map[string]int, allCopies []string) []any {
 		e.Epoch,
 		e.Controller,
 		slices.Index(kinds, e.Kind),
-		description,
+		text.Escape(description),
 		append([]int32{}, e.Nodes...),
 		topics,
 		e.Count,

@@ -16,7 +16,7 @@ import (
 func renderPage(t *testing.T, events *eventLog) string {
 	t.Helper()
 	var page strings.Builder
-	if err := timeline.WriteHTML(&page, events.Timeline); err != nil {
+	if err := timeline.WriteHTML(&page, events.Timeline, nil); err != nil {
 		t.Fatal(err)
 	}
 	return page.String()

@@ -10,10 +10,18 @@ function only(e) {
   return missing.length < e[COPIES].length ? " [not in " + missing.join(", ") + "]" : " [only in " + e[COPIES].map((i) => DATA.copies[i]).join(", ") + "]";
 }
 
-function rows() {
-  const list = $("list"), h = rowHeight(), from = Math.max(0, Math.floor(list.scrollTop / h) - 5), to = Math.min(shown.length, from + Math.ceil(list.clientHeight / h) + 10);
-  const box = $("rows");
+let drawnTop = 0; // the scroll position for which the rows were created
+
+// rows creates the visible rows. If index is given, it first scrolls to that element of shown, and keeps a few earlier rows in view.
+function rows(index) {
+  const list = $("list"), box = $("rows"), h = rowHeight();
   $("space").style.height = shown.length * h + "px";
+  if (index !== undefined) {
+    box.style.transform = ""; // the old rows may lie beyond the end of a shorter list
+    list.scrollTop = Math.max(0, index - Math.floor(list.clientHeight / h / 4)) * h;
+  }
+  drawnTop = list.scrollTop;
+  const from = Math.max(0, Math.floor(drawnTop / h) - 5), to = Math.min(shown.length, from + Math.ceil(list.clientHeight / h) + 10);
   box.style.transform = "translateY(" + from * h + "px)";
   box.replaceChildren(...shown.slice(from, to).map(row));
 }
@@ -37,14 +45,18 @@ function row(i) {
 
 // pick selects an event and stores a link to it in the URL fragment.
 function pick(i, scroll) {
+  const e = events[i], link = "#offset=" + e[OFFSET] + (e[HISTORY] ? "&history=" + e[HISTORY] : "");
+  if (location.hash !== link) history.replaceState(null, "", link);
+  select(i, scroll);
+}
+
+// select highlights an event and shows its details.
+function select(i, scroll) {
   picked = i;
   const e = events[i];
-  if (scroll) $("list").scrollTop = Math.max(0, shown.indexOf(i) * rowHeight() - $("list").clientHeight / 2);
   const partitions = e[PARTITIONS].length ? e[TOPICS].map((t, j) => DATA.topics[t] + (e[PARTITIONS][j] === "*" ? "" : " (" + e[PARTITIONS][j] + ")")) : e[TOPICS].map((t) => DATA.topics[t]);
   $("detail").textContent = time(e[TIME]) + (e[LASTTIME] > e[TIME] ? " to " + time(e[LASTTIME]) : "") + "\n" + e[TEXT] + only(e) + (partitions.length ? "\ntopics: " + partitions.join(", ") : "");
-  const link = "#offset=" + e[OFFSET] + (e[HISTORY] ? "&history=" + e[HISTORY] : "");
-  if (location.hash !== link) history.replaceState(null, "", link);
-  rows();
+  rows(scroll ? shown.indexOf(i) : undefined);
   draw();
 }
 
@@ -94,7 +106,7 @@ function filter() {
     if (words.every((w) => w(i))) shown.push(i);
   }
   $("count").textContent = shown.length + " of " + events.length + " events";
-  rows();
+  rows(shown.indexOf(picked)); // the top of the list if the selected event is hidden
   draw();
 }
 
@@ -163,9 +175,10 @@ function reset() {
 
 build();
 $("search").oninput = $("level").onchange = $("node").onchange = filter;
-$("list").onscroll = rows;
+$("list").onscroll = () => { if ($("list").scrollTop !== drawnTop) rows(); };
 $("reset").onclick = reset;
 onresize = () => { rows(); draw(); };
 onhashchange = follow;
 filter();
+if (DATA.start >= 0) select(DATA.start, true);
 follow();

@@ -2,6 +2,7 @@ package timeline
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -84,6 +85,24 @@ func ReadRecent(log *metalog.Log, end image.Provenance) (*Recent, error) {
 		return nil, err
 	}
 	return collectRecent(timeline, log, end)
+}
+
+// ReadLatest is like [Read], but limits the work as [ReadRecent] does, by the end of the first log.
+// It selects all kinds of events, and masks secrets.
+func ReadLatest(logs []*metalog.Log) (*Timeline, error) {
+	end, err := logs[0].End()
+	if err != nil {
+		return nil, err
+	}
+	options := DefaultOptions()
+	options.From = recentStart(logs[0], end.Offset)
+
+	timeline, err := Read(logs, options)
+	if err == nil && options.From > 0 {
+		timeline.Notes = append(timeline.Notes, "events before offset "+strconv.FormatInt(options.From, 10)+
+			" are omitted; run 'kraftctl inspect timeline' to see any that are still in the log")
+	}
+	return timeline, err
 }
 
 // recentOptions selects the changes and degradations shortly before end.

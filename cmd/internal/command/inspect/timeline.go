@@ -13,15 +13,10 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
-	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/source"
 )
-
-// htmlToStdout is the value of --html that selects standard output.
-const htmlToStdout = "-"
 
 // defaultTimelineLimit is the number of events in the text form, unless --limit is passed.
 const defaultTimelineLimit = 200
@@ -29,7 +24,7 @@ const defaultTimelineLimit = 200
 // timelineFlags holds the flags of inspect timeline.
 type timelineFlags struct {
 	timeline.Options
-	html  string   // the file to write, or htmlToStdout; empty without --html
+	html  cli.HTMLFile
 	kinds []string // the unvalidated form of Options.Kinds
 	limit int
 }
@@ -70,7 +65,7 @@ To get the timeline as a self-contained web page with search and filters, pass -
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			flags.Broker = optionalInt32(cmd.Flags(), "broker")
-			isText := app.Output == cli.OutputText && flags.html == ""
+			isText := app.Output == cli.OutputText && !flags.html.IsRequested()
 			if cmd.Flags().Changed("limit") && flags.limit != 0 && !isText {
 				return cli.UsageError(errors.New("--limit applies only to text output"),
 					"select a period with --from and --to")
@@ -96,12 +91,12 @@ func (f *timelineFlags) register(app *cli.App, cmd *cobra.Command) {
 		"list only this `number` of the latest events in text output; 0 lists all")
 	flags.DurationVar(&f.Fold, "fold", time.Second,
 		"group similar partition changes within this interval; 0 disables grouping")
-	flags.StringVar(&f.html, "html", "", "write an HTML page to this new `FILE` (- for standard output)")
 	flags.BoolVar(&f.ShowSecrets, "show-secrets", false, "print secrets instead of masking them")
+	f.html.Register(cmd, "the timeline")
+	cmd.MarkFlagsMutuallyExclusive("overwrite", "show-secrets")
 }
 
-// check validates the flags and sets f.Kinds. It checks the HTML file now, so that the user
-// does not wait for a long log to be read only to learn that the file cannot be created.
+// check validates the flags and sets f.Kinds.
 func (f *timelineFlags) check() error {
 	if f.Fold < 0 {
 		return cli.UsageError(fmt.Errorf("invalid value %s for --fold: must not be negative", f.Fold), "")
@@ -122,10 +117,7 @@ func (f *timelineFlags) check() error {
 		f.Kinds = append(f.Kinds, kind)
 	}
 
-	if f.html == "" || f.html == htmlToStdout {
-		return nil
-	}
-	return stage.CheckFile(fsx.OS{}, f.html)
+	return f.html.Check()
 }
 
 // runTimeline prints the events in the logs at paths, or writes them as an HTML page. The exit
@@ -144,14 +136,12 @@ func runTimeline(app *cli.App, paths []string, flags *timelineFlags) error {
 		return err
 	}
 
-	writeHTML := func(w io.Writer) error { return timeline.WriteHTML(w, events) }
-	switch flags.html {
-	case "":
+	if flags.html.IsRequested() {
+		err = flags.html.Write(app, flags.ShowSecrets, func(w io.Writer) error {
+			return timeline.WriteHTML(w, events, nil)
+		})
+	} else {
 		err = printEvents(app, events, logs, flags.limit)
-	case htmlToStdout:
-		err = writeHTML(app.Out)
-	default:
-		err = cli.NewFile(flags.html, flags.ShowSecrets, writeHTML)
 	}
 	return cli.Verdict(err, !events.Damaged)
 }

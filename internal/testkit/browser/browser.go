@@ -1,8 +1,9 @@
-package timeline_test
+// Package browser opens HTML pages in headless Chromium. A test fails if its page throws an
+// exception or requests another resource, and is skipped if Chromium is not installed.
+package browser
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,8 +18,6 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// This file has the helpers that open the HTML page in headless Chromium.
-
 // findChromium returns the path of the browser, or skips the test if there is none.
 func findChromium(t *testing.T) string {
 	t.Helper()
@@ -31,8 +30,8 @@ func findChromium(t *testing.T) string {
 	return ""
 }
 
-// A tab is a page that is open in the browser. Its methods fail the test on any error.
-type tab struct {
+// A Tab is a page that is open in the browser. Its methods fail the test on any error.
+type Tab struct {
 	t   *testing.T
 	ctx context.Context
 }
@@ -89,13 +88,13 @@ func watchForFaults(ctx context.Context, t *testing.T, pageURL string) {
 	})
 }
 
-// openPage opens the page for events and waits until its first row is visible.
-func openPage(t *testing.T, events *eventLog) *tab {
+// Open opens a page and waits until an element that matches the CSS selector is visible.
+func Open(t *testing.T, html, selector string) *Tab {
 	t.Helper()
 	ctx := startBrowser(t)
 
 	file := filepath.Join(t.TempDir(), "page.html")
-	if err := os.WriteFile(file, []byte(renderPage(t, events)), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte(html), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	pageURL := "file://" + file
@@ -108,19 +107,21 @@ func openPage(t *testing.T, events *eventLog) *tab {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	t.Cleanup(cancel)
 
-	page := &tab{t: t, ctx: ctx}
-	page.do(enableNetworkEvents, chromedp.Navigate(pageURL), chromedp.WaitVisible(chromedp.CSS("#rows .row")))
+	page := &Tab{t: t, ctx: ctx}
+	page.Do(enableNetworkEvents, chromedp.Navigate(pageURL), chromedp.WaitVisible(chromedp.CSS(selector)))
 	return page
 }
 
-func (page *tab) do(steps ...chromedp.Action[chromedp.Void]) {
+// Do performs actions, such as clicks.
+func (page *Tab) Do(steps ...chromedp.Action[chromedp.Void]) {
 	page.t.Helper()
 	if err := chromedp.Do(page.ctx, steps...); err != nil {
 		page.t.Fatal(err)
 	}
 }
 
-func (page *tab) text(selector string) string {
+// Text returns the visible text of the first element that matches the CSS selector.
+func (page *Tab) Text(selector string) string {
 	page.t.Helper()
 	text, err := chromedp.Run(page.ctx, chromedp.Text(chromedp.CSS(selector)))
 	if err != nil {
@@ -129,17 +130,8 @@ func (page *tab) text(selector string) string {
 	return text
 }
 
-// checkEventCount checks the counter of shown events.
-func (page *tab) checkEventCount(when string, shown, total int) {
-	page.t.Helper()
-	want := fmt.Sprintf("%d of %d events", shown, total)
-	if got := page.text("#count"); got != want {
-		page.t.Errorf("%s: got %q, want %q", when, got, want)
-	}
-}
-
-// eval runs script in the page and returns the value of its last expression.
-func eval[T any](page *tab, script string) T {
+// Eval runs script in the page and returns the value of its last expression.
+func Eval[T any](page *Tab, script string) T {
 	page.t.Helper()
 	value, err := chromedp.Run(page.ctx, chromedp.Evaluate[T](script))
 	if err != nil {
@@ -148,14 +140,14 @@ func eval[T any](page *tab, script string) T {
 	return value
 }
 
-// run runs script in the page for its side effects.
-func (page *tab) run(script string) {
+// Run runs script in the page for its side effects.
+func (page *Tab) Run(script string) {
 	page.t.Helper()
-	eval[int](page, script+"; 0") // Evaluate needs a value to decode.
+	Eval[int](page, script+"; 0") // Evaluate needs a value to decode.
 }
 
-// eventually reports whether condition becomes true within 20 seconds.
-func eventually(condition func() bool) bool {
+// Eventually reports whether condition becomes true within 20 seconds.
+func Eventually(condition func() bool) bool {
 	deadline := time.Now().Add(20 * time.Second)
 	for !condition() {
 		if time.Now().After(deadline) {

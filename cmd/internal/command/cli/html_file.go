@@ -1,0 +1,91 @@
+package cli
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/stage"
+)
+
+// htmlPrefix is how every page that kraftctl writes begins.
+const htmlPrefix = "<!DOCTYPE html>"
+
+// HTMLFile holds the flags --html and --overwrite.
+type HTMLFile struct {
+	path      string
+	overwrite bool
+
+	// previous is the content of the page that will be replaced, or nil if the file is new.
+	previous []byte
+}
+
+// Register adds the flags to cmd. what names the content of the page, as in "the timeline".
+func (f *HTMLFile) Register(cmd *cobra.Command, what string) {
+	cmd.Flags().StringVar(&f.path, "html", "",
+		"write "+what+" as an HTML page to this new `FILE` (- for standard output)")
+	cmd.Flags().BoolVar(&f.overwrite, "overwrite", false, "replace the page in --html if it already exists")
+}
+
+// IsRequested reports whether --html was passed.
+func (f *HTMLFile) IsRequested() bool { return f.path != "" }
+
+// IsStdout reports whether the page takes the place of the command's usual output.
+func (f *HTMLFile) IsStdout() bool { return f.path == "-" }
+
+// Check must be called before [HTMLFile.Write], and before the work begins, so that the user does
+// not wait only to learn that the file cannot be created.
+func (f *HTMLFile) Check() error {
+	switch {
+	case f.overwrite && !f.IsRequested():
+		return UsageError(errors.New("--overwrite requires --html"), "")
+	case !f.IsRequested() || f.IsStdout():
+		return nil
+	}
+
+	err := stage.CheckFile(fsx.OS{}, f.path)
+	if !f.overwrite || !errors.Is(err, stage.ErrExists) {
+		return err
+	}
+
+	// In "--overwrite --html server.properties", the user has forgotten the name of the page.
+	notPage := &ExitError{
+		Code: ExitConflict,
+		Err:  fmt.Errorf("%s is not a regular file with an HTML page, and will not be overwritten", f.path),
+		Hint: "pass another name to --html",
+	}
+	if info, err := (fsx.OS{}).Lstat(f.path); err != nil || info.Mode()&fs.ModeType != 0 {
+		return notPage
+	}
+	f.previous, err = fsx.OS{}.ReadFile(f.path)
+	if err != nil {
+		return stage.WrapError("read", err)
+	}
+	if !bytes.HasPrefix(f.previous, []byte(htmlPrefix)) {
+		return notPage
+	}
+	return nil
+}
+
+// Write creates or replaces the file atomically with the page that write produces. If hasSecrets
+// is true, only the owner can read a new file. A replaced file keeps its permissions, so a command
+// must not accept --overwrite for a page with secrets.
+func (f *HTMLFile) Write(app *App, hasSecrets bool, write func(io.Writer) error) error {
+	switch {
+	case f.IsStdout():
+		return write(app.Out)
+	case f.previous == nil:
+		return NewFile(f.path, hasSecrets, write)
+	}
+
+	var page bytes.Buffer
+	if err := write(&page); err != nil {
+		return err
+	}
+	return stage.Replace(fsx.OS{}, f.path, f.previous, page.Bytes())
+}

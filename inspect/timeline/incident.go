@@ -1,0 +1,111 @@
+package timeline
+
+import (
+	"slices"
+	"time"
+)
+
+// This file has what the HTML page shows of an incident: the report above the timeline, and the
+// event at which the table opens.
+
+// maxTroublePause is the longest pause between two alarming events of one incident.
+const maxTroublePause = 5 * time.Minute
+
+// An Incident is a report that [WriteHTML] places above the timeline. Its strings are plain text
+// that may come from untrusted sources.
+type Incident struct {
+	Title    string
+	Subtitle string
+	Verdict  Block
+	Sections []Section
+
+	// Offset is that of the record with which the incident began. If it is nil, the beginning
+	// is derived from the events.
+	Offset *int64
+}
+
+// A Section is a part of an [Incident], with an optional table that is followed by blocks of text.
+type Section struct {
+	ID     string // the URL fragment that links to the section
+	Title  string
+	Table  Table
+	Blocks []Block
+}
+
+// A Table is omitted if it has no rows.
+type Table struct {
+	Headings []string
+	Rows     []Row
+}
+
+// A Row is a row of a [Table].
+type Row struct {
+	Level Level // determines the color; may be empty
+	Cells []string
+}
+
+// A Block is a heading and preformatted lines, either of which may be empty.
+type Block struct {
+	Level   Level // determines the color; may be empty
+	Heading string
+	Lines   []string
+}
+
+// findIncident returns the index of the event with which the latest incident began, or -1 if there
+// are no events. offset is [Incident.Offset]. If nothing is alarming, it returns the last event.
+func findIncident(events []Event, health []Health, offset *int64) int {
+	candidates := []func(Event) bool{
+		func(e Event) bool { return offset != nil && e.History == mainHistory && e.Offset == *offset },
+		func(e Event) bool { return slices.Contains(unreliableLogKinds, e.Kind) },
+	}
+
+	// Partitions that were already unhealthy before the first event do not point to any event.
+	if since, ok := unhealthySince(health); ok && len(events) > 0 && since >= events[0].Time {
+		candidates = append(candidates, func(e Event) bool { return e.LastTime >= since && e.isAlarming() })
+	}
+	for _, isBeginning := range candidates {
+		if index := slices.IndexFunc(events, isBeginning); index >= 0 {
+			return index
+		}
+	}
+
+	if index, ok := lastTrouble(events); ok {
+		return index
+	}
+	return len(events) - 1
+}
+
+// unhealthySince returns the time since which there have been offline or under-replicated
+// partitions without interruption. It returns false if all partitions are healthy in the end.
+func unhealthySince(samples []Health) (since int64, ok bool) {
+	for _, sample := range slices.Backward(samples) {
+		if sample.UnderReplicated == 0 && sample.Offline == 0 {
+			break
+		}
+		since = sample.Time
+		ok = true
+	}
+	return since, ok
+}
+
+// lastTrouble returns the index of the first event in the last run of alarming events.
+func lastTrouble(events []Event) (index int, ok bool) {
+	for i, e := range slices.Backward(events) {
+		if !e.isAlarming() {
+			continue
+		}
+		if ok && events[index].Time-e.LastTime > maxTroublePause.Milliseconds() {
+			break
+		}
+		index = i
+		ok = true
+	}
+	return index, ok
+}
+
+// isAlarming reports whether e may be part of an incident. The election that creates a cluster is not.
+func (e *Event) isAlarming() bool {
+	// A running cluster may not serve offset 0.
+	isFirstElection := e.Kind == ControllerElected && e.Offset <= 1
+	return (e.Level == Warn || e.Level == Bad) && !isFirstElection
+}

@@ -1,0 +1,63 @@
+package timeline
+
+import (
+	"testing"
+	"time"
+)
+
+func TestFindIncident(t *testing.T) {
+	minute := time.Minute.Milliseconds()
+	// at returns an event whose offset is its time in minutes.
+	at := func(minutes int64, kind Kind) Event {
+		ms := minutes * minute
+		return Event{Offset: minutes, Time: ms, LastTime: ms, Kind: kind, Level: levels[kind]}
+	}
+	twoIncidents := []Event{
+		at(0, ControllerElected), at(2, TopicCreated),
+		at(10, BrokerFenced), at(11, BrokerUnfenced),
+		at(50, ConfigChanged), at(60, ISRShrunk), at(63, ControllerElected), at(66, PartitionOffline),
+		at(70, ISRExpanded),
+	}
+
+	tests := []struct {
+		name       string
+		events     []Event
+		health     []Health
+		offset     *int64
+		wantOffset int64
+	}{
+		{name: "nothing is alarming", events: twoIncidents[:2], wantOffset: 2},
+		{name: "last run of alarming events", events: twoIncidents, wantOffset: 60},
+		{name: "given offset", events: twoIncidents, offset: new(int64(50)), wantOffset: 50},
+		{name: "given offset without an event", events: twoIncidents, offset: new(int64(51)), wantOffset: 60},
+		{
+			name:       "partitions are still unhealthy",
+			events:     twoIncidents,
+			health:     []Health{{Time: 10 * minute, UnderReplicated: 1}, {Time: 66 * minute, Offline: 1}},
+			wantOffset: 10,
+		},
+		{
+			name:       "partitions have recovered",
+			events:     twoIncidents,
+			health:     []Health{{Time: 10 * minute, UnderReplicated: 1}, {Time: 70 * minute}},
+			wantOffset: 60,
+		},
+		{
+			name:       "partitions were unhealthy before the first event",
+			events:     twoIncidents[2:],
+			health:     []Health{{Time: minute, UnderReplicated: 1}},
+			wantOffset: 60,
+		},
+		{name: "diverged logs", events: []Event{at(5, HistoryDiverged), at(60, ISRShrunk)}, wantOffset: 5},
+	}
+	for _, test := range tests {
+		index := findIncident(test.events, test.health, test.offset)
+		if got := test.events[index].Offset; got != test.wantOffset {
+			t.Errorf("%s: got the event at offset %d, want offset %d", test.name, got, test.wantOffset)
+		}
+	}
+
+	if got := findIncident(nil, nil, nil); got != -1 {
+		t.Errorf("without events: got index %d, want -1", got)
+	}
+}
