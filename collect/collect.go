@@ -39,6 +39,11 @@ type Needs struct {
 	// LiveMetadata is copied to [Cluster.LiveMetadata], if the caller has already fetched it.
 	LiveMetadata Fact[*Metadata]
 
+	// OnlyState is used in place of Kinds. It collects only [ClusterSurvey.Quorums] without the
+	// probes, [Cluster.LiveMetadata] and [ClusterSurvey.StoredMetadata]. The clusters then have no
+	// nodes, at most one metadata log of each is replayed, and the opener needs no deadline.
+	OnlyState bool
+
 	// VerifyAllSegments decodes every file of each metadata log. Otherwise, only what Kafka
 	// checks or loads at startup is read, unless that turns out to be corrupt.
 	VerifyAllSegments bool
@@ -79,7 +84,7 @@ func Collect(ctx context.Context, set *source.Set, needs Needs) *Result {
 	logs := c.addConfiguredNodes()
 	lint := c.runLinter(nil)
 	c.clusters = c.groupNodes(lint.Value)
-	if c.queriesNodes() {
+	if c.queriesQuorum() {
 		c.contactClusters(ctx)
 	}
 
@@ -132,7 +137,12 @@ func newCollector(set *source.Set, needs Needs) *collector {
 	}
 	if opener := needs.Opener; opener != nil {
 		c.connector = opener
-		c.halfTime = func() Connector { return opener.WithHalfDeadline() }
+		c.halfTime = func() Connector {
+			if needs.OnlyState {
+				return opener
+			}
+			return opener.WithHalfDeadline()
+		}
 	}
 	for _, input := range set.Unusable {
 		c.unattributed.addUnusable(input.Name, unusableReason(input))
@@ -143,6 +153,11 @@ func newCollector(set *source.Set, needs Needs) *collector {
 // queriesNodes reports whether the present state of the nodes and clusters is needed.
 func (c *collector) queriesNodes() bool {
 	return c.connector != nil && c.needs.Kinds.Has(RunningKinds)
+}
+
+// queriesQuorum reports whether the active controller of each cluster must be found.
+func (c *collector) queriesQuorum() bool {
+	return c.queriesNodes() || (c.connector != nil && c.needs.OnlyState)
 }
 
 // clusterInputs holds the nodes of a cluster and the means to query it, which are not part of
@@ -229,6 +244,13 @@ func (c *collector) addConfiguredNodes() []*source.ServerLog {
 // examineClusters sets the facts of each cluster. It assigns logs to their nodes, and records
 // the logs that belong to none as unattributed.
 func (c *collector) examineClusters(logs []*source.ServerLog) {
+	if c.needs.OnlyState {
+		for _, cluster := range c.clusters {
+			cluster.facts = c.stateFacts(cluster)
+		}
+		return
+	}
+
 	// Logs can be assigned only now that the readiness of the nodes is known.
 	remaining := attributeLogs(logs, c.nodes)
 	var group sync.WaitGroup

@@ -27,7 +27,7 @@ func (c *collector) groupNodes(lint *validate.Report) []*clusterInputs {
 			clusters = append(clusters, cluster)
 		}
 		cluster.nodes = append(cluster.nodes, node)
-		if c.queriesNodes() {
+		if c.queriesQuorum() {
 			cluster.addRoute(node.settings())
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // NewestLog returns the index of the most up-to-date of the logs, or -1 if there are none.
@@ -74,14 +75,21 @@ func (c *Cluster) newestAmong(include func(*Node) bool) *Node {
 type StoredMetadata struct {
 	Directory string    `json:"directory"`
 	State     *Metadata `json:"state"`
+
+	// These fields are set only for [Needs.OnlyState], which leaves out the nodes that have them.
+	ClusterID   string          `json:"clusterId,omitempty"`
+	QuorumState *metalog.Quorum `json:"quorumState,omitempty"` // nil if the file is missing or corrupt
 }
+
+// noStoredRecords is why the stored metadata of nodes that have never run is unknown.
+var noStoredRecords = Reason{Cause: NotAvailable, Message: "no metadata log with records was found"}
 
 // storedMetadata returns the value of [ClusterSurvey.StoredMetadata].
 func (c *Cluster) storedMetadata() Fact[StoredMetadata] {
 	node := c.NodeWithNewestLog()
 	switch {
 	case node == nil:
-		return NotKnown[StoredMetadata](Reason{Cause: NotAvailable, Message: "no metadata log with records was found"})
+		return NotKnown[StoredMetadata](noStoredRecords)
 	case node.MetadataLog.Value.isCorrupt():
 		return NotKnown[StoredMetadata](Reason{Cause: NotAvailable, Message: "no intact metadata log was found"})
 	default:

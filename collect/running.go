@@ -39,7 +39,9 @@ func (c *collector) addAddresses() {
 func (c *collector) contact(ctx context.Context, cluster *clusterInputs, firstRound Connector) {
 	var group sync.WaitGroup
 	group.Go(func() { forEachQuery(cluster.routes, func(r *route) { r.queryStatus(firstRound, c.needs.now) }) })
-	forEachQuery(cluster.nodes, func(node *configuredNode) { node.queryReadiness(ctx, firstRound, c.needs.now) })
+	if c.queriesNodes() {
+		forEachQuery(cluster.nodes, func(node *configuredNode) { node.queryReadiness(ctx, firstRound, c.needs.now) })
+	}
 	group.Wait()
 
 	leader := cluster.leaderRoute()

@@ -43,6 +43,7 @@ func TestStaticQuorum(t *testing.T) {
 			broker := nodes[3]
 			mustHaveVoters(t, broker.address(), 1, 2, 3)
 			mustRoundTripRecord(t, broker.address())
+			runCommand(t, broker.dir, kraftctl(t), "status", broker.conf, "--wait", "1m").mustSucceed(t, "status")
 			mustLogIn(t, broker)
 		})
 	}
@@ -87,7 +88,8 @@ func TestStandaloneThenJoin(t *testing.T) {
 }
 
 // TestInitialControllers verifies that three controllers formatted with
-// --initial-controllers form a working cluster.
+// --initial-controllers form a working cluster, and that status follows the cluster through
+// the crash of a node.
 func TestInitialControllers(t *testing.T) {
 	for _, version := range []string{"4.1.2", "4.3.1"} {
 		t.Run(version, func(t *testing.T) {
@@ -95,7 +97,7 @@ func TestInitialControllers(t *testing.T) {
 			k := fetchKafka(t, version)
 			nodes := []*node{
 				newNode(t, k, 1, combinedRoles),
-				newNode(t, k, 2, "controller"),
+				newNode(t, k, 2, combinedRoles),
 				newNode(t, k, 3, "controller"),
 			}
 			dynamicQuorum(t, nodes...)
@@ -106,6 +108,9 @@ func TestInitialControllers(t *testing.T) {
 
 			broker := nodes[0]
 			mustHaveVoters(t, broker.address(), 1, 2, 3)
+			if version == "4.3.1" || isFullSuite() {
+				mustFollowCrashInStatus(t, broker, nodes[1])
+			}
 			mustRoundTripRecord(t, broker.address())
 			mustLogIn(t, broker)
 		})

@@ -32,6 +32,10 @@ type Args struct {
 	// states of pods. Every text file is then a configuration or a Compose file, every other path
 	// must have a log directory, and the configurations may be pipes and keep their order.
 	OnlyNodes bool
+
+	// SkipVolumes makes k8s://NAMESPACE/NAME stand only for the running cluster, so that no helper
+	// container is needed.
+	SkipVolumes bool
 }
 
 // Open determines what each argument is, and opens it. If there are no arguments, it looks for
@@ -53,7 +57,7 @@ func Open(ctx context.Context, args Args, opener *Opener) (*Set, error) {
 
 	// A k8s:// address expands to the volumes of its pods, which are then fetched along with
 	// the ssh:// hosts.
-	names, err := b.addWorkloads(ctx, args.Names)
+	names, err := b.addWorkloads(ctx, args.Names, args.SkipVolumes)
 	if err != nil {
 		return nil, err
 	}

@@ -26,7 +26,7 @@ var standardConfigFiles = []string{
 // this machine. An unreadable file is an error only if the user passed it. A discovered file is
 // listed as unusable.
 func (b *setBuilder) addConfiguredNodes(shouldDiscover bool) error {
-	if b.onlyNodes {
+	if b.onlyNodes && !shouldDiscover {
 		files, err := b.opener.ReadNodeConfigs(withoutRepeatedPaths(b.configs))
 		b.set.Nodes = slices.Concat(SetOf(files...).Nodes, b.set.Nodes)
 		b.set.InstallationPaths = b.configs
@@ -38,7 +38,8 @@ func (b *setBuilder) addConfiguredNodes(shouldDiscover bool) error {
 	if shouldDiscover {
 		names = discoverConfigs(processes)
 		if len(names) == 0 {
-			return fault.New(fault.Usage, "pass the node's configuration file: kraftctl doctor -c server.properties",
+			return fault.New(fault.Usage,
+				"pass the node's configuration file with -c server.properties, or pass kafka://HOST:PORT",
 				"cannot find a Kafka node on this machine")
 		}
 	}

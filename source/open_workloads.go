@@ -15,7 +15,7 @@ import (
 
 // addWorkloads reads the specifications, states and logs of the pods that args refer to. It
 // returns args with each k8s:// address replaced by the addresses of the volumes to read.
-func (b *setBuilder) addWorkloads(ctx context.Context, args []string) ([]string, error) {
+func (b *setBuilder) addWorkloads(ctx context.Context, args []string, skipVolumes bool) ([]string, error) {
 	var expanded []string
 	for _, arg := range args {
 		if !IsKubernetes(arg) {
@@ -25,6 +25,10 @@ func (b *setBuilder) addWorkloads(ctx context.Context, args []string) ([]string,
 		workload, err := b.opener.FindWorkload(arg)
 		if err != nil {
 			return nil, err
+		}
+		if skipVolumes && IsWorkload(arg) {
+			b.addresses = append(b.addresses, arg)
+			continue
 		}
 		if !b.onlyNodes {
 			b.addWorkload(ctx, workload)

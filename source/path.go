@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -83,6 +84,26 @@ func HasMetadataLog(dir string) bool {
 // LooksLikePath reports whether an argument is a path or an address rather than a mistyped word.
 func LooksLikePath(argument string) bool {
 	return ClassifyPath(argument) != Missing || strings.ContainsAny(argument, "/.")
+}
+
+// MayBeSource reports whether an argument is meant as an address or a path on this machine, rather
+// than as a name or a path in the metadata, such as orders or /brokers. A mistyped path counts as
+// long as its first element exists.
+func MayBeSource(argument string) bool {
+	path, _ := SplitPoint(argument)
+	if path == inputfs.Stdin || IsCluster(path) || IsHost(path) || IsBareAddress(path) {
+		return true
+	}
+
+	path = filepath.ToSlash(path)
+	first, _, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
+	if first == "" {
+		return false // the root of the metadata
+	}
+	if strings.HasPrefix(path, "/") {
+		first = "/" + first
+	}
+	return ClassifyPath(first) != Missing
 }
 
 // readHead returns the first configSniffBytes bytes of a file.

@@ -83,6 +83,19 @@ func New() *Image {
 	}
 }
 
+// MetadataVersionName returns the name of the finalized metadata.version, or its level if no
+// known Kafka version has that level. It returns "" if the feature is not finalized.
+func (img *Image) MetadataVersionName() string {
+	level, ok := img.Features[MetadataVersionFeature]
+	if !ok {
+		return ""
+	}
+	if name := release.MetadataVersionName(level); name != "" {
+		return name
+	}
+	return strconv.Itoa(int(level))
+}
+
 // clone returns a copy that is independent of img during replay. The copy has all topics,
 // but only the partitions of those for which keepPartitions returns true.
 func (img *Image) clone(keepPartitions func(topic metadata.UUID) bool) *Image {

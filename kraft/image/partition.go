@@ -53,6 +53,28 @@ func (p *Partition) UnderReplicated() bool {
 // Offline reports whether the partition has no leader.
 func (p *Partition) Offline() bool { return p.Leader < 0 }
 
+// PartitionCounts counts partitions, and those in each abnormal condition.
+type PartitionCounts struct {
+	All             int `json:"partitionCount"`
+	Offline         int `json:"offlineCount"`
+	UnderReplicated int `json:"underReplicatedCount"`
+	Reassigning     int `json:"reassigningCount"`
+}
+
+// Add counts p.
+func (c *PartitionCounts) Add(p *Partition) {
+	c.All++
+	if p.Offline() {
+		c.Offline++
+	}
+	if p.UnderReplicated() {
+		c.UnderReplicated++
+	}
+	if p.Reassigning() {
+		c.Reassigning++
+	}
+}
+
 // InSync returns the replicas that can be elected without data loss: the ISR and the ELR.
 // The result is a new slice.
 func (p *Partition) InSync() []int32 { return slices.Concat([]int32{}, p.ISR, p.ELR) }

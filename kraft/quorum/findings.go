@@ -88,7 +88,7 @@ func assessNonVoters(s *Status, nonVoters []int32, place Place) []Finding {
 	var findings []Finding
 	for _, id := range nonVoters {
 		// The leader lists a removed voter as an observer for some minutes after it has stopped.
-		if observer := findReplica(s.Observers, id, anyDirectory); observer != nil && !observer.hasStopped() {
+		if observer := findReplica(s.Observers, id, anyDirectory); observer != nil && !observer.HasStopped() {
 			f := ruleNeverVotes.At(place, "controller %d is an observer, not a voter", id)
 			f.Fix = ruleNeverVotes.FixGiven(s.observed())
 			findings = append(findings, aboutNode(id, f))

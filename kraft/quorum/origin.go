@@ -40,9 +40,9 @@ func (o Origin) removableVoters(s *Status) []int32 {
 	}
 	var ids []int32
 	for _, voter := range s.Voters {
-		// hasStopped alone is not enough: a node with a new disk no longer fetches as a
+		// HasStopped alone is not enough: a node with a new disk no longer fetches as a
 		// voter, but still does as an observer.
-		isDown := voter.hasStopped() && s.IsSilent(voter.ID)
+		isDown := voter.HasStopped() && s.IsSilent(voter.ID)
 		if isDown && !slices.Contains(o.Expected, voter.ID) {
 			ids = append(ids, voter.ID)
 		}

@@ -165,7 +165,7 @@ func checkUnlistedBroker(ctx context.Context, c *remote.Cluster, server string, 
 	var ids, running []int32
 	for _, suspect := range suspects {
 		ids = append(ids, suspect.ID)
-		if !suspect.hasStopped() {
+		if !suspect.HasStopped() {
 			running = append(running, suspect.ID)
 		}
 	}

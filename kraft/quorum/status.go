@@ -66,8 +66,8 @@ func (r *Replica) IsCaughtUp() bool {
 	return r.CaughtUpAgo >= 0 && r.CaughtUpAgo <= maxLagMillis
 }
 
-// hasStopped reports whether the replica no longer fetches from the leader, or never did.
-func (r *Replica) hasStopped() bool {
+// HasStopped reports whether the replica no longer fetches from the leader, or never did.
+func (r *Replica) HasStopped() bool {
 	return r.FetchedAgo < 0 || r.FetchedAgo > maxLagMillis
 }
 

@@ -8,7 +8,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/source/archive"
 )
 
@@ -204,18 +203,6 @@ func countObjects(state *image.Image) Objects {
 		Users:       len(state.Users),
 		Tokens:      len(state.Tokens),
 	}
-}
-
-// metadataVersionName returns the value of [Details.MetadataVersion] for state.
-func metadataVersionName(state *image.Image) string {
-	level, ok := state.Features[image.MetadataVersionFeature]
-	if !ok {
-		return ""
-	}
-	if name := release.MetadataVersionName(level); name != "" {
-		return name
-	}
-	return fmt.Sprint(level)
 }
 
 // listVoters returns the voters in state, sorted by ID. The log of a static quorum has no

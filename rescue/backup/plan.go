@@ -181,7 +181,7 @@ func assemblePlan(node *nodeReader, identity *nodeIdentity, files *logFiles, log
 
 // describeRecords sets the details that describe the valid part of a log.
 func (d *Details) describeRecords(files *logFiles, log *examinedLog) {
-	d.MetadataVersion = metadataVersionName(log.state)
+	d.MetadataVersion = log.state.MetadataVersionName()
 	d.KRaftVersion = log.state.KRaftVersion
 	d.Objects = countObjects(log.state)
 

@@ -26,8 +26,8 @@ Inspecting the bundle
   kraftctl inspect ls BUNDLE
   kraftctl inspect timeline BUNDLE
   kraftctl inspect compare BUNDLE
-  kraftctl inspect state BUNDLE            uses the most recent metadata log
-  kraftctl inspect state BUNDLE/node-1     uses the metadata log of node 1
+  kraftctl status BUNDLE                   uses the most recent metadata log
+  kraftctl inspect topics BUNDLE/node-1    uses the metadata log of node 1
   kraftctl inspect dump BUNDLE --type ConfigRecord
   kraftctl inspect verify BUNDLE
   tar -xf BUNDLE                           requires tar with zstd support

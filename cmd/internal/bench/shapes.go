@@ -121,8 +121,8 @@ var shapes = []shape{
 		size:        1_000_000,
 		generate:    writePartitions,
 		jobs: []job{
-			{args: "inspect DIR"},
-			{args: "inspect state DIR"},
+			{args: "info DIR"},
+			{args: "status DIR", exitCode: 1}, // some partitions are under-replicated
 			{args: "inspect state DIR /topics -o json"},
 			{args: "inspect topics DIR"},
 			{args: "inspect partitions DIR"},

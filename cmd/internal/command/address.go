@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/source"
 )
 
@@ -15,10 +16,11 @@ var commandsWithoutAddress = []string{"ensure", "plan", "apply", "continue", "qu
 
 // acceptKafkaAddresses makes every command that takes kafka://HOST:PORT also accept the
 // notations of Kafka's own tools: HOST:PORT, --bootstrap-controller and --bootstrap-server.
+// Some commands also get a default address from the environment.
 // The commands themselves only ever see the kafka:// form.
-func acceptKafkaAddresses(cmd *cobra.Command) {
+func acceptKafkaAddresses(app *cli.App, cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
-		acceptKafkaAddresses(sub)
+		acceptKafkaAddresses(app, sub)
 	}
 
 	// Every command that connects to a cluster has the flag --command-config.
@@ -27,7 +29,7 @@ func acceptKafkaAddresses(cmd *cobra.Command) {
 		return
 	}
 
-	normalizer := newAddressNormalizer(cmd)
+	normalizer := newAddressNormalizer(app, cmd)
 	cmd.Args = normalizer.wrap(cmd.Args)
 	cmd.PreRunE = normalizer.wrap(cmd.PreRunE)
 	cmd.RunE = normalizer.wrap(cmd.RunE)
@@ -35,8 +37,14 @@ func acceptKafkaAddresses(cmd *cobra.Command) {
 
 // An addressNormalizer rewrites the addresses of one command to the kafka:// form.
 type addressNormalizer struct {
+	app *cli.App
+
 	controllers string // the value of --bootstrap-controller
 	servers     string // the value of --bootstrap-server
+
+	// defaultAddress is nil until the first hook runs. That hook decides for all of them, because
+	// a hook can set flags.
+	defaultAddress *string
 
 	addressIndex int  // the index of the argument that is the address
 	takesNames   bool // the arguments after the first are names, never addresses
@@ -44,8 +52,10 @@ type addressNormalizer struct {
 
 // newAddressNormalizer adds the --bootstrap flags to cmd, and returns a normalizer that
 // receives their values.
-func newAddressNormalizer(cmd *cobra.Command) *addressNormalizer {
+func newAddressNormalizer(app *cli.App, cmd *cobra.Command) *addressNormalizer {
 	n := &addressNormalizer{
+		app: app,
+
 		// The names that inspect takes can look like an address, as in User:1000.
 		takesNames: strings.HasPrefix(cmd.CommandPath(), cmd.Root().Name()+" inspect "),
 	}
@@ -74,24 +84,30 @@ func (n *addressNormalizer) wrap(next commandHook) commandHook {
 		return nil
 	}
 	return func(cmd *cobra.Command, args []string) error {
-		return next(cmd, n.normalize(args))
+		return next(cmd, n.normalize(cmd, args))
 	}
 }
 
 // normalize returns a copy of args in which the address has the kafka:// form, whether the
-// user passed it in a flag or as an argument.
-func (n *addressNormalizer) normalize(args []string) []string {
+// user passed it in a flag, as an argument or in the environment.
+func (n *addressNormalizer) normalize(cmd *cobra.Command, args []string) []string {
 	switch {
 	case n.controllers != "":
 		return n.insertAddress(args, n.controllers)
 	case n.servers != "":
 		return n.insertAddress(args, n.servers)
-	default:
-		return n.addSchemes(args)
 	}
+
+	if n.defaultAddress == nil {
+		n.defaultAddress = new(useDefaultAddress(n.app, cmd, args))
+	}
+	if *n.defaultAddress != "" {
+		return n.insertAddress(args, *n.defaultAddress)
+	}
+	return n.addSchemes(args)
 }
 
-// insertAddress returns a copy of args that includes the address from a --bootstrap flag.
+// insertAddress returns a copy of args that includes an address that is not among them.
 func (n *addressNormalizer) insertAddress(args []string, address string) []string {
 	// The arguments have not been validated yet, so there may be too few.
 	index := min(n.addressIndex, len(args))

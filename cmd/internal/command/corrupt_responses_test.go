@@ -144,6 +144,7 @@ log.dirs=%[2]s
 			"-c", config, "-t", "auto", "--quorum", "auto", "--first-voter", "1", "--kafka-version", "4.3", "--dry-run",
 		},
 		"export":              {"all", cluster},
+		"status":              {cluster},
 		"inspect bundle":      {cluster, "--out", filepath.Join(dir, "bundle.tar.zst")},
 		"inspect compare":     {cluster, cluster},
 		"inspect diff":        {cluster, "1000", "2000"}, // two offsets in the served log

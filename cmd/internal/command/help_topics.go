@@ -33,6 +33,13 @@ When kraftctl is run under the name of a Kafka tool, such as kafka-storage, it u
 
 const environmentHelp = `kraftctl reads these environment variables.
 
+Default cluster:
+  KRAFTCTL_ADDRESS        Address of a running cluster, as kafka://HOST:PORT, HOST:PORT or k8s://NAMESPACE/NAME.
+                          'kraftctl status', 'doctor', 'inspect' and 'quorum status' use it if you pass no
+                          address, file or directory, and then print a note. All other commands ignore it.
+  KRAFTCTL_COMMAND_CONFIG Client properties file for that cluster. Used only together with KRAFTCTL_ADDRESS.
+                          --command-config overrides it.
+
 Kafka installation:
   KRAFTCTL_KAFKA_VERSION  Kafka version that you run. Overrides the version in .kraftctl.yaml.
                           The --kafka-version flag overrides this variable.
@@ -64,8 +71,8 @@ and ${NAME} and COMPOSE_PROFILES for a Docker Compose file. 'kraftctl validate' 
 variables only if you pass --resolve.
 `
 
-const sshHelp = `'kraftctl recover', 'doctor', 'preflight' and 'inspect' can read the disks of nodes on other hosts.
-Pass an address in place of a log directory:
+const sshHelp = `'kraftctl recover', 'doctor', 'status', 'preflight' and 'inspect' can read the disks of nodes on other
+hosts. Pass an address in place of a log directory:
 
   ssh://[USER@]HOST[:PORT]/PATH
 
@@ -140,6 +147,7 @@ Required permissions in the namespace:
 kraftctl never reads Secrets through the Kubernetes API.
 
 Examples:
+  kraftctl status k8s://prod/kafka
   kraftctl doctor k8s://prod/kafka
   kraftctl quorum status k8s://prod/kafka
   kraftctl backup k8s://prod/kafka --out kafka.tar.zst

@@ -37,6 +37,7 @@ var configCommands = []string{
 	"kraftctl recover continue $LOG -c $CONFIG --dry-run",
 	"kraftctl recover plan $LOG -c $CONFIG --dead 2,3",
 	"kraftctl restart --next kafka://127.0.0.1:1 -c $CONFIG --from 1m --timeout 1ms",
+	"kraftctl status -c $CONFIG --timeout 1ms",
 	"kraftctl validate $CONFIG $PEER --kafka-version 4.3 --cluster --profile production",
 	"kafka-storage info -c $CONFIG",
 }

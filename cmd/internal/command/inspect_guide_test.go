@@ -23,6 +23,7 @@ var inspectGuides = []string{
 	"guides/inspect-timeline.md",
 	"guides/inspect-history.md",
 	"guides/inspect-state.md",
+	"guides/status.md",
 }
 
 // sessionBlock matches a session: a fenced console block with one command after a "$ "

@@ -59,6 +59,7 @@ var logReaders = []struct {
 	{line: "inspect voters DIR"},
 	{line: "migrate DIR", alwaysTested: true},
 	{line: "preflight DIR --kafka-version 4.3", alwaysTested: true},
+	{line: "status DIR", alwaysTested: true},
 	{line: "recover DIR --dead 100,102 --out DIR-seed"},
 }
 

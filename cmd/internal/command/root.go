@@ -37,7 +37,7 @@ var commandGroups = []struct {
 	},
 	{
 		title:    "Troubleshoot:",
-		commands: []constructor{doctor.NewDoctor},
+		commands: []constructor{doctor.NewStatus, doctor.NewDoctor},
 	},
 	{
 		title:    "Work with a running cluster:",
@@ -137,7 +137,7 @@ func addSharedBehavior(app *cli.App, root *cobra.Command) {
 	// An address from a --bootstrap flag is thus in place before the arguments are counted.
 	wrapErrors(root)
 	acceptKubernetesAddresses(app, root)
-	acceptKafkaAddresses(root)
+	acceptKafkaAddresses(app, root)
 }
 
 // Tree returns all commands, including cobra's help and completion commands. It is for

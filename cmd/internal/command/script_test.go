@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
@@ -145,6 +146,7 @@ func setExamplesDir(env *testscript.Env) error {
 // serveCluster implements "cluster DIR [CLUSTER_ID [HIGH_WATERMARK]]". It starts a controller
 // that serves the metadata log in DIR, which is a log directory or an archive. By default,
 // the whole log is committed. It sets $SERVER to HOST:PORT and $CLUSTER to kafka://HOST:PORT.
+// The controller lists the node IDs in $OBSERVERS as observers.
 func serveCluster(ts *testscript.TestScript, _ bool, args []string) {
 	if len(args) == 0 {
 		ts.Fatalf("usage: cluster DIR [CLUSTER_ID [HIGH_WATERMARK]]")
@@ -162,6 +164,12 @@ func serveCluster(ts *testscript.TestScript, _ bool, args []string) {
 	if len(args) > 2 {
 		quorum.HighWatermark, err = strconv.ParseInt(args[2], 10, 64)
 		ts.Check(err)
+	}
+
+	for field := range strings.FieldsSeq(ts.Getenv("OBSERVERS")) {
+		id, err := strconv.ParseInt(field, 10, 32)
+		ts.Check(err)
+		quorum.Observers = append(quorum.Observers, int32(id))
 	}
 
 	listener, err := net.Listen("tcp", "127.0.0.1:0")

@@ -24,6 +24,8 @@ type Quorum struct {
 	ClusterID string
 	// Host is the host that the controllers advertise. The default is their real address.
 	Host string
+	// Observers are the nodes without a vote that the leader lists. They are caught up.
+	Observers []int32
 	// MaxSnapshotChunk limits the snapshot bytes in one response. If it is 0, only the request does.
 	MaxSnapshotChunk int64
 	// Lie, if not nil, modifies each response before it is sent.
@@ -171,14 +173,17 @@ func (q *Quorum) describeQuorum(id int32) kmsg.Response {
 	}
 
 	resp := kmsg.NewPtrDescribeQuorumResponse()
-	now := leaderTime()
+	caughtUp := kmsg.NewDescribeQuorumResponseTopicPartitionReplicaState()
+	caughtUp.LogEndOffset = q.HighWatermark
+	caughtUp.LastFetchTimestamp = leaderTime()
+	caughtUp.LastCaughtUpTimestamp = caughtUp.LastFetchTimestamp
+	for _, observerID := range q.Observers {
+		caughtUp.ReplicaID = observerID
+		partition.Observers = append(partition.Observers, caughtUp)
+	}
 	for voterID, address := range q.addresses {
-		state := kmsg.NewDescribeQuorumResponseTopicPartitionReplicaState()
-		state.ReplicaID = voterID
-		state.LogEndOffset = q.HighWatermark
-		state.LastFetchTimestamp = now
-		state.LastCaughtUpTimestamp = now
-		partition.CurrentVoters = append(partition.CurrentVoters, state)
+		caughtUp.ReplicaID = voterID
+		partition.CurrentVoters = append(partition.CurrentVoters, caughtUp)
 
 		host, port := q.advertisedEndpoint(address)
 		resp.Nodes = append(resp.Nodes, quorumNode(voterID, host, port))

@@ -1,4 +1,4 @@
-// Package doctor implements the doctor command. It uses package collect to read the
+// Package doctor implements the doctor and status commands. It uses package collect to read the
 // configurations, disks and running clusters that the arguments refer to, and package
 // check to turn the results into a diagnosis.
 package doctor
@@ -53,8 +53,9 @@ Pass any combination of these arguments. The more you pass, the more doctor can 
                      state, logs and volumes, and queries the controllers that are running (see
                      'kraftctl help kubernetes').
 
-Without arguments, doctor looks for a running Kafka process on this machine. If there is none, it
-looks for a configuration file in the standard locations.
+Without arguments, doctor uses $KRAFTCTL_ADDRESS (see 'kraftctl help environment'). If that is not
+set, doctor looks for a running Kafka process on this machine, and then for a configuration file in
+the standard locations.
 
 doctor cannot see the --override options of a stopped node. If you start Kafka with --override,
 pass the same settings with --set.
@@ -92,6 +93,12 @@ Exit codes:
 			return o.run(cmd.Context(), app, args)
 		},
 	}
+	o.register(app, cmd)
+	return cmd
+}
+
+// register adds the flags that doctor and status share.
+func (o *options) register(app *cli.App, cmd *cobra.Command) {
 	cmd.Flags().StringArrayVarP(&o.configs, "config", "c", nil,
 		"server.properties `file` of a node on this machine, same as the FILE argument (repeatable)")
 	o.overrides.Register(cmd)
@@ -100,7 +107,6 @@ Exit codes:
 	app.RegisterRemote(cmd.Flags())
 	app.RegisterRoleConfigs(cmd.Flags())
 	app.RegisterHosts(cmd.Flags())
-	return cmd
 }
 
 // run examines everything that args refer to, and prints the diagnosis.

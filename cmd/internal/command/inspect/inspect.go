@@ -9,9 +9,12 @@
 package inspect
 
 import (
+	"fmt"
+
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/source"
 )
 
@@ -21,31 +24,32 @@ const noNodeID = -1
 // NewInspect returns the inspect command and its subcommands.
 func NewInspect(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:     "inspect [DIR...]",
-		Aliases: []string{"get", "show", "describe", "status"},
+		Use:     "inspect COMMAND",
+		Aliases: []string{"get", "show", "describe"},
 		Short:   "Inspect metadata logs and snapshots",
 		Long: `Inspect a node's KRaft metadata log, snapshots and related files. These commands do not modify or
 lock the node's files, so they are safe to use while the node is running.
 
-Without a subcommand, inspect prints a summary of DIR. The summary shows the cluster ID, the node
-ID, the offset range of the metadata log, and any corrupt files. The exit code is 1 if a file is
-corrupt.
+For an overview of the cluster, run 'kraftctl status'. To see which node a log directory belongs to,
+run 'kraftctl info DIR'.
 
-DIR is usually a node's log directory. You can also pass:
+The commands usually read DIR, a node's log directory. You can also pass:
   - a single file, such as a log segment or snapshot, or - for standard input
   - an archive, or a path inside an archive, such as incident.tar.zst/node-1
-  - the controllers of a running cluster, as kafka://HOST:PORT[,HOST:PORT] or k8s://NAMESPACE/NAME`,
-		Example: `  kraftctl inspect /var/lib/kafka
+  - the controllers of a running cluster, as kafka://HOST:PORT[,HOST:PORT] or k8s://NAMESPACE/NAME
+
+If you omit DIR, the commands use $KRAFTCTL_ADDRESS (see 'kraftctl help environment').`,
+		Example: `  kraftctl inspect timeline /var/lib/kafka
   kraftctl inspect topics /var/lib/kafka
   kraftctl inspect topics kafka://controller1:9093`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 && source.LooksLikePath(args[0]) {
-				return PrintLogDirs(app, args)
+				return cli.UsageError(fmt.Errorf("missing command before %q", args[0]),
+					"for an overview of the cluster, run: kraftctl status "+text.ShellQuote(args[0]))
 			}
 			return cli.RunGroup(cmd, args)
 		},
 	}
-	app.RegisterOutput(cmd)
 
 	addGroup(cmd, IncidentGroup, newInspectTimeline(app), newInspectHistory(app), newInspectDiff(app))
 	addGroup(cmd, "Check health and risk:",

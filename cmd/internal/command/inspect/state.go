@@ -34,8 +34,8 @@ the latest state. To see an earlier state, pass an offset or a time with --at.
 DIR is a node's log directory, a backup archive, or a running cluster (kafka://HOST:PORT or
 k8s://NAMESPACE/NAME).
 
-Without PATH, the command prints an overview. PATH selects a part of the metadata:
-  /                              everything
+For an overview, run 'kraftctl status'. PATH selects a part of the metadata:
+  /                              everything (the default)
   /topics/byName/NAME/PARTITION  topics and partitions; you can also write just orders or orders-0
   /topics/byId/ID/PARTITION      topics and partitions, by topic ID
   /brokers/ID, /controllers/ID   registered nodes
@@ -53,7 +53,7 @@ Omit the end of a path to select more. For example, /brokers shows all brokers.
 
 If the log contains inconsistent records, such as a change to a partition that does not exist, the
 command reports them on standard error.`,
-		Example: `  kraftctl inspect state /var/lib/kafka
+		Example: `  kraftctl inspect state /var/lib/kafka /quorum
   kraftctl inspect state /var/lib/kafka /topics/byName/orders --at 2026-01-31T12:00:00Z
   kraftctl inspect state /var/lib/kafka /brokers --output json`,
 		Args:              cobra.RangeArgs(1, 2),
@@ -67,16 +67,12 @@ command reports them on standard error.`,
 	return cmd
 }
 
-// runState prints an overview for the arguments DIR, or a subtree for DIR PATH.
+// runState prints the subtree that the arguments DIR [PATH] select.
 func runState(app *cli.App, args []string, flags *stateFlags) error {
-	if len(args) == 1 {
-		return withState(app, args[0], flags, func(_ *StateLoader, img *image.Image) error {
-			report := newOverview(img)
-			return app.Print(report, func(out io.Writer) error { return writeOverview(out, img, &report) })
-		})
+	path := "/"
+	if len(args) > 1 {
+		path = history.ExpandPath(args[1])
 	}
-
-	path := history.ExpandPath(args[1])
 
 	// Loading the partitions is expensive, so they are skipped if path cannot contain any.
 	overlapsTopics := history.IsAtOrBelow("/topics", path) || history.IsAtOrBelow(path, "/topics")

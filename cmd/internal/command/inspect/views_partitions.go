@@ -18,12 +18,12 @@ import (
 func topicRows(img *image.Image, f *viewFlags, add func(...any)) {
 	var p image.Partition // declared here so that it is not allocated for each partition
 	for _, topic := range TopicsNamed(img, f.topic) {
-		var counts partitionCounts
+		var counts image.PartitionCounts
 		minReplicas := math.MaxInt
 		maxReplicas := 0
 		hasMatch := false
 		for p = range topic.Partitions() {
-			counts.count(&p)
+			counts.Add(&p)
 			minReplicas = min(minReplicas, len(p.Replicas))
 			maxReplicas = max(maxReplicas, len(p.Replicas))
 			hasMatch = hasMatch || f.matchesPartition(&p)

@@ -164,7 +164,7 @@ func featureRows(img *image.Image, _ *viewFlags, add func(...any)) {
 		if name == "kraft.version" {
 			level = img.KRaftVersion // stored in a control record, unlike the other features
 		}
-		versionName := cellIf(metadataVersionName(img), name == image.MetadataVersionFeature)
+		versionName := cellIf(img.MetadataVersionName(), name == image.MetadataVersionFeature)
 		add(name, level, versionName, commonLevels(brokers, name), commonLevels(controllers, name))
 	}
 }

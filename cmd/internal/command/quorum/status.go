@@ -50,7 +50,8 @@ func newStatus(app *cli.App) *cobra.Command {
 such as a lagging voter, a controller whose directory ID differs from its voter entry, or a second
 cluster with the same cluster ID.
 
-Pass a node's configuration file with -c, or the address of any broker or controller.
+Pass a node's configuration file with -c, or the address of any broker or controller. The default is
+$KRAFTCTL_ADDRESS (see 'kraftctl help environment').
 
 How the command reports a controller that it cannot reach depends on what you pass:
   -c FILE     The controller always counts as a problem.

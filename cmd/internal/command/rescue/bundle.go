@@ -64,7 +64,7 @@ func NewInspectBundle(app *cli.App) *cobra.Command {
 		Long:  bundleLong,
 		Example: `  kraftctl inspect bundle /var/lib/kafka /etc/kafka/server.properties --out incident.tar.zst
   kraftctl inspect bundle controller1 controller2 controller3 --out incident.tar.zst --dry-run
-  kraftctl inspect state incident.tar.zst/node-2`,
+  kraftctl status incident.tar.zst/node-2`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			return runBundle(app, args, &flags)

@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/cmd/internal/command/inspect"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -64,7 +63,7 @@ Exit codes:
 		RunE: func(_ *cobra.Command, args []string) error {
 			// A directory or an archive has no configuration to check, so it is only summarized.
 			if source.MayHaveLogs(opts.File) {
-				return inspect.PrintLogDirs(app, []string{opts.File})
+				return printLogDirs(app, opts.File)
 			}
 
 			detected, err := detectVersion(app, opts)

@@ -1,4 +1,4 @@
-package inspect
+package setup
 
 import (
 	"fmt"
@@ -6,11 +6,13 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
-// This file writes the text form of the summary that "kraftctl inspect DIR" prints.
+// This file writes the text form of the summary that "kraftctl info DIR" prints.
 
 // writeLogDirs writes the text form of the reports, separated by blank lines.
 func writeLogDirs(out io.Writer, reports []*logDirReport) error {
@@ -79,4 +81,15 @@ func writeProperty(out io.Writer, name, value string) {
 	if value != "" {
 		fmt.Fprintf(out, "  %s\t%s\n", name, value)
 	}
+}
+
+// featureTexts formats each feature other than metadata.version as "NAME LEVEL".
+func featureTexts(features []format.NamedLevel) []string {
+	var texts []string
+	for _, f := range features {
+		if f.Name != image.MetadataVersionFeature {
+			texts = append(texts, fmt.Sprintf("%s %d", f.Name, f.Level))
+		}
+	}
+	return texts
 }

@@ -1,4 +1,4 @@
-package inspect
+package setup
 
 import (
 	"errors"
@@ -18,7 +18,7 @@ import (
 	"github.com/kraftctl/kraftctl/source"
 )
 
-// This file implements the summary that "kraftctl inspect DIR" prints.
+// This file implements the summary that "kraftctl info DIR" prints.
 
 // logDirsReport is the JSON form of the summary.
 type logDirsReport struct {
@@ -53,10 +53,10 @@ type logExtent struct {
 	NewestSnapshot int64  `json:"newestSnapshotEndOffset"` // -1 if there is no snapshot
 }
 
-// PrintLogDirs prints a summary of each log directory in or below the paths. The exit code is 1
+// printLogDirs prints a summary of each log directory in or below path. The exit code is 1
 // if a file is corrupt.
-func PrintLogDirs(app *cli.App, paths []string) error {
-	_, logs, err := app.Opener.OpenLogs(paths, source.AllLogDirs)
+func printLogDirs(app *cli.App, path string) error {
+	_, logs, err := app.Opener.OpenLogs([]string{path}, source.AllLogDirs)
 	if err != nil {
 		return err
 	}
@@ -177,8 +177,10 @@ func (r *logDirReport) addRolesAndFeatures(log *metalog.Log) error {
 		return err
 	}
 
-	r.Metadata = metadataVersionName(img)
-	r.Features = featureList(img)
+	r.Metadata = img.MetadataVersionName()
+	for _, name := range sliceutil.SortedKeys(img.Features) {
+		r.Features = append(r.Features, format.NamedLevel{Name: name, Level: img.Features[name]})
+	}
 	r.Releases = describeSupportingVersions(img.Features[image.MetadataVersionFeature])
 	if r.NodeID == nil {
 		return nil
