@@ -62,6 +62,7 @@ Output:
   CLICOLOR                Set to 0 to disable color.
   TERM                    The value "dumb" disables color.
   COLUMNS                 Width at which to wrap text on a terminal (default: the terminal width).
+                          doctor also wraps its report in a pipe or a file (default: 100).
 
 Temporary files:
   TMPDIR                  Directory for unpacked archives and other data that is too large for memory.

@@ -21,6 +21,10 @@ type Renderer struct {
 	// MaxListed is the number that are printed at all. 0 means that there is no limit.
 	MaxDetailed, MaxListed int
 
+	// Width is the number of columns to which text is wrapped, or 0 for no wrapping. Commands
+	// are never wrapped.
+	Width int
+
 	// RelatedHeading is printed before the related places of a finding, unless it is empty.
 	RelatedHeading string
 }
@@ -48,7 +52,7 @@ func (r Renderer) Findings(findings []finding.Finding) string {
 	listed := firstFindings(findings, r.MaxListed)
 	detailed := r.Detailed(findings)
 
-	t := textReport{palette: newPalette(r.Colored)}
+	t := textReport{palette: newPalette(r.Colored), width: r.Width}
 	for _, f := range detailed {
 		// The related places follow the evidence.
 		if r.RelatedHeading != "" && len(f.Related) > 0 {
@@ -80,29 +84,36 @@ func firstFindings(findings []finding.Finding, limit int) []finding.Finding {
 }
 
 // NotChecked lists the checks that could not run, each with its reason and any fix.
-func (Renderer) NotChecked(notChecked []finding.Skipped) string {
+func (r Renderer) NotChecked(notChecked []finding.Skipped) string {
 	var b strings.Builder
 	for _, skipped := range notChecked {
-		b.WriteString(text.Escapef("not checked: %s\n  reason: %s\n", skipped.What, skipped.Because))
+		b.WriteString(Paragraph(text.Escapef("not checked: %s", skipped.What), r.Width))
+		b.WriteString(Paragraph(text.Escapef("  reason: %s", skipped.Because), r.Width))
 		if skipped.Fix != "" {
-			b.WriteString(text.Escapef("  fix: %s\n", skipped.Fix))
+			b.WriteString(Paragraph(text.Escapef("  fix: %s", skipped.Fix), r.Width))
 		}
 	}
 	return b.String()
 }
 
+// writeParagraph writes a line that may contain the given commands; see [Paragraph].
+func (t *textReport) writeParagraph(line string, commands ...string) {
+	t.b.WriteString(Paragraph(line, t.width, commands...))
+}
+
 // writeHeadline writes the first line of a finding.
 func (t *textReport) writeHeadline(f finding.Finding) {
+	place := ""
 	if f.File != "" {
-		t.printf("%s ", t.place(position(f.Place)+":"))
+		place = t.place(position(f.Place)+":") + " "
 	}
 	severity := t.severity[f.Severity](f.Severity.String() + ":")
-	t.printf("%s %s %s\n", severity, plain(f.Message), t.rule("["+f.Rule+"]"))
+	t.writeParagraph(fmt.Sprintf("%s%s %s %s", place, severity, plain(f.Message), t.rule("["+f.Rule+"]")))
 }
 
 func (t *textReport) writeEvidence(f finding.Finding) {
 	for _, line := range f.Evidence {
-		t.printf("  %s\n", plain(line))
+		t.writeParagraph("  " + plain(line))
 	}
 }
 
@@ -114,7 +125,7 @@ func (t *textReport) writeFinding(f finding.Finding, otherPositions []string) {
 	t.writeEvidence(f)
 
 	for _, related := range f.Related {
-		t.printf("  %s %s\n", t.place(position(related.Place)+":"), plain(related.Message))
+		t.writeParagraph(fmt.Sprintf("  %s %s", t.place(position(related.Place)+":"), plain(related.Message)))
 		t.writeExcerpt(related.Place, f.Key)
 	}
 	if count := len(otherPositions); count > 0 {
@@ -122,17 +133,20 @@ func (t *textReport) writeFinding(f finding.Finding, otherPositions []string) {
 		t.printf("  also found in %d other places, including %s\n", count, examples)
 	}
 	for _, change := range f.Changes {
-		t.printf("  %s %s %s\n", t.dim("possibly related change:"), plain(change.Time), plain(change.Text))
+		label := t.dim("possibly related change:")
+		t.writeParagraph(fmt.Sprintf("  %s %s %s", label, plain(change.Time), plain(change.Text)))
 		if change.Revert != "" && !f.Fix.HasCommand(change.Revert) {
-			t.printf("    %s %s\n", t.dim("revert that change only if it was a mistake:"), plain(change.Revert))
+			revert := plain(change.Revert)
+			t.writeParagraph("    "+t.dim("revert that change only if it was a mistake:")+" "+revert, revert)
 		}
 	}
 
 	if f.Why != "" {
-		t.printf("  %s %s\n", t.dim("why:"), plain(f.Why))
+		t.writeParagraph("  " + t.dim("why:") + " " + plain(f.Why))
 	}
 	if !f.Fix.IsEmpty() {
-		t.printf("  %s %s\n", t.dim("fix:"), plain(f.Fix.Text))
+		commands := text.FormatEach(f.Fix.Commands, func(c finding.Command) string { return plain(c.String()) })
+		t.writeParagraph("  "+t.dim("fix:")+" "+plain(f.Fix.Text), commands...)
 	}
 	t.b.WriteByte('\n')
 }
@@ -151,8 +165,9 @@ func (t *textReport) writeExcerpt(place finding.Place, key string) {
 	if length == 0 {
 		length = tokenLength(string(line[:start]), string(line[start:]), key)
 	}
-	shown, caretOffset := shortenLine(line, start)
-	columnsLeft := maxExcerptWidth - caretOffset
+	width := t.excerptWidth()
+	shown, caretOffset := shortenLine(line, start, width)
+	columnsLeft := width - caretOffset
 	caretCount := max(1, min(length, columnsLeft))
 
 	number := fmt.Sprintf("%4d", place.Line)
@@ -162,24 +177,31 @@ func (t *textReport) writeExcerpt(place finding.Place, key string) {
 	t.printf("  %s %s%s\n", t.dim(gutter+" |"), strings.Repeat(" ", caretOffset), carets)
 }
 
-// shortenLine cuts a long line to about maxExcerptWidth characters that include line[focus],
+// excerptWidth returns the number of characters that are shown of a source line.
+func (t *textReport) excerptWidth() int {
+	if t.width == 0 {
+		return maxExcerptWidth
+	}
+	const margins = len("  1234 | ") + 2 // the line number, and an ellipsis at each end
+	return min(max(t.width-margins, minTextWidth), maxExcerptWidth)
+}
+
+// shortenLine cuts a long line to about width characters that include line[focus],
 // and marks each cut with an ellipsis. shownFocus is the index of that character in shown.
-func shortenLine(line []rune, focus int) (shown string, shownFocus int) {
-	if len(line) <= maxExcerptWidth {
+func shortenLine(line []rune, focus, width int) (shown string, shownFocus int) {
+	if len(line) <= width {
 		return string(line), focus
 	}
 
-	const (
-		ellipsis        = "…"
-		keptBeforeFocus = maxExcerptWidth / 3
-	)
+	const ellipsis = "…"
+	keptBeforeFocus := width / 3
 	start := 0
 	prefix := ""
-	if focus > maxExcerptWidth/2 {
+	if focus > width/2 {
 		start = focus - keptBeforeFocus
 		prefix = ellipsis
 	}
-	end := min(start+maxExcerptWidth, len(line))
+	end := min(start+width, len(line))
 
 	shown = prefix + string(line[start:end])
 	if end < len(line) {

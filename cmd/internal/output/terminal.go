@@ -33,8 +33,7 @@ func Width(out io.Writer, lookupEnv func(string) (string, bool)) int {
 		return 0
 	}
 
-	columns, _ := lookupEnv("COLUMNS")
-	if width, err := strconv.Atoi(columns); err == nil && width > 0 {
+	if width := RequestedWidth(lookupEnv); width > 0 {
 		return width
 	}
 	width, _, err := term.GetSize(int(file.Fd()))
@@ -42,6 +41,16 @@ func Width(out io.Writer, lookupEnv func(string) (string, bool)) int {
 		return 0
 	}
 	return width
+}
+
+// RequestedWidth returns the value of the variable COLUMNS, or 0 if it is not a positive number.
+func RequestedWidth(lookupEnv func(string) (string, bool)) int {
+	columns, _ := lookupEnv("COLUMNS")
+	width, err := strconv.Atoi(columns)
+	if err != nil {
+		return 0
+	}
+	return max(width, 0)
 }
 
 // Colored reports whether output to out should be colored. In order of precedence,

@@ -55,7 +55,8 @@ func Text(out io.Writer, report *validate.Report, o Options) error {
 // textReport accumulates human-readable output.
 type textReport struct {
 	palette
-	b bytes.Buffer
+	width int // see [Renderer.Width]
+	b     bytes.Buffer
 }
 
 func (t *textReport) printf(format string, args ...any) {

@@ -69,3 +69,44 @@ func TestWrap(t *testing.T) {
 		})
 	}
 }
+
+func TestParagraph(t *testing.T) {
+	const (
+		width   = 30
+		command = "kubectl -n kafka delete pod kafka-0"
+	)
+	tests := []struct{ name, line, want string }{
+		{
+			name: "a short line is unchanged",
+			line: "a  b",
+			want: "a  b\n",
+		},
+		{
+			name: "a headline does not continue like evidence",
+			line: "one two three four five six seven eight",
+			want: "one two three four five six\n    seven eight\n",
+		},
+		{
+			name: "a sentence can start with the name of a program",
+			line: "  why: kraftctl does not recognize this message.",
+			want: "  why: kraftctl does not\n       recognize this message.\n",
+		},
+		{
+			name: "a command has a line of its own, without punctuation",
+			line: "  fix: Run " + command + ". Then wait.",
+			want: "  fix: Run\n         " + command + "\n       Then wait.\n",
+		},
+		{
+			name: "a mentioned command stays with its flags",
+			line: "  fix: First run kraftctl ready -c F now.",
+			want: "  fix: First run\n       kraftctl ready -c F\n       now.\n",
+		},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			if got := output.Paragraph(test.line, width, command); got != test.want {
+				t.Errorf("Paragraph(%q, %d) = %q, want %q", test.line, width, got, test.want)
+			}
+		})
+	}
+}
