@@ -256,7 +256,7 @@ func (c *collector) examineClusters(logs []*source.ServerLog) {
 	var group sync.WaitGroup
 	group.Go(func() {
 		for _, log := range remaining {
-			serverLog := &ServerLog{Path: log.Path, Errors: c.findErrors(log)}
+			serverLog := &ServerLog{Path: log.Path, Errors: c.findErrors(log), Recurring: c.findRecurring(log, 0)}
 			c.unattributed.ServerLogs = append(c.unattributed.ServerLogs, serverLog)
 		}
 	})

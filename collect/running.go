@@ -139,9 +139,13 @@ func (c *collector) examineNode(node *configuredNode) {
 		return
 	}
 
+	// A node that has recovered may log nothing afterwards, so only the age of the file shows
+	// that a message has stopped.
+	recurring := c.findRecurring(node.log, node.log.IdleTime(c.needs.now()))
+	node.ServerLog = &ServerLog{Path: node.log.Path, Recurring: recurring}
+
 	// Searching a log is expensive, and the errors of a ready node matter only if
 	// [Result.LookAgain] confirms a problem.
-	node.ServerLog = &ServerLog{Path: node.log.Path}
 	if !node.ready {
 		node.ServerLog.Errors = c.findErrors(node.log)
 	}

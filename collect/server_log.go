@@ -3,7 +3,9 @@ package collect
 import (
 	"strconv"
 	"strings"
+	"time"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -19,19 +21,29 @@ type ServerLog struct {
 	// Errors are the most significant errors since the last start. For a ready node, they
 	// are collected only by [Result.LookAgain].
 	Errors Fact[[]LogError] `json:"errors,omitzero"`
+
+	// Recurring are the messages that the nodes keep logging, whether or not they are ready.
+	Recurring Fact[[]LogError] `json:"recurring,omitzero"`
 }
 
-// LogError is an error in a server log.
+// LogError is an error in a server log, or a message that recurs there.
 type LogError struct {
 	// Source names the container, if the log combines the output of several.
 	Source string `json:"source,omitempty"`
 	// Message is the logged line and its exception. Secrets are redacted.
 	Message string `json:"message"`
+	// Exit is the error with which the node exited, if Message is a warning that explains it.
+	Exit string `json:"exit,omitempty"`
+
+	// Count is the number of occurrences of a recurring message, and Seconds is the time from
+	// the first to the last. Both are 0 in [ServerLog.Errors].
+	Count   int `json:"count,omitempty"`
+	Seconds int `json:"seconds,omitempty"`
 
 	// Cause and Fix are empty unless package explain recognizes the message.
 	Cause string `json:"cause,omitempty"`
 	Fix   string `json:"fix,omitempty"`
-	// Harmless is true if only the log level suggests a problem.
+	// Harmless is true if the message may not be a problem at all.
 	Harmless bool `json:"harmless,omitempty"`
 	// NonFatal is true if the log does not show that the error stopped the node.
 	NonFatal bool `json:"nonFatal,omitempty"`
@@ -118,13 +130,49 @@ func (c *collector) findErrors(log *source.ServerLog) Fact[[]LogError] {
 		if err != nil {
 			return nil, err
 		}
-
-		var nodes []*config.Node
-		for _, node := range c.nodes {
-			nodes = append(nodes, node.settings())
-		}
-		return findLogErrors(tail, nodes), nil
+		return findLogErrors(tail, c.allSettings()), nil
 	})
+}
+
+// findRecurring returns [ServerLog.Recurring], with the secrets of all configured nodes redacted.
+// idle is the time since the log was last written, or 0 if the log may be a copy.
+func (c *collector) findRecurring(log *source.ServerLog, idle time.Duration) Fact[[]LogError] {
+	return gather(func() ([]LogError, error) {
+		tail, err := log.Tail()
+		if err != nil {
+			return nil, err
+		}
+
+		var recurring []LogError
+		for _, recurrence := range explain.ReadRecurrences(tail, idle, remote.ClientID) {
+			entry := newLogError(recurrence.Blame, c.allSettings())
+			entry.Count = recurrence.Count
+			entry.Seconds = int(recurrence.Period.Seconds())
+			recurring = append(recurring, entry)
+		}
+		return recurring, nil
+	})
+}
+
+// allSettings returns the configurations of all configured nodes.
+func (c *collector) allSettings() []*config.Node {
+	return sliceutil.Map(c.nodes, (*configuredNode).settings)
+}
+
+// newLogError converts an explained entry, and removes the secrets of nodes from it.
+func newLogError(logged explain.Blame, nodes []*config.Node) LogError {
+	entry := LogError{
+		Source:   logged.Source,
+		Message:  redact(logged.Quote, nodes),
+		Exit:     redact(logged.Exit, nodes),
+		Harmless: logged.Harmless,
+		NonFatal: !logged.Fatal,
+	}
+	if logged.Known != nil {
+		entry.Cause = logged.Known.Cause
+		entry.Fix = logged.Known.Fix
+	}
+	return entry
 }
 
 // findLogErrors returns the most significant errors in a log, without the secrets of nodes.
@@ -135,16 +183,7 @@ func findLogErrors(log string, nodes []*config.Node) []LogError {
 
 	var fatal, nonFatal []LogError
 	for _, logged := range loggedErrors {
-		entry := LogError{
-			Source:   logged.Source,
-			Message:  redact(logged.Quote, nodes),
-			Harmless: logged.Harmless,
-			NonFatal: !logged.Fatal,
-		}
-		if logged.Known != nil {
-			entry.Cause = logged.Known.Cause
-			entry.Fix = logged.Known.Fix
-		}
+		entry := newLogError(logged, nodes)
 		if logged.Fatal {
 			fatal = append(fatal, entry)
 		} else {

@@ -56,6 +56,12 @@ func runTests(m *testing.M) int {
 		return code
 	}
 
+	// The tests look for whole sentences in the output, which doctor would otherwise wrap.
+	if err := os.Setenv("COLUMNS", "10000"); err != nil {
+		printBanner("%v", err)
+		return 1
+	}
+
 	var err error
 	scratchDir, err = os.MkdirTemp("", "kraftctl-conformance-")
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"io"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/validate/explain"
@@ -53,6 +54,19 @@ func readTail(disk fsx.FS, path string) (string, error) {
 	}
 	data, err := io.ReadAll(io.LimitReader(file, logTailBytes))
 	return string(data), err
+}
+
+// IdleTime returns the time from the last change of the file to now. It returns 0 if that time
+// is unknown.
+func (l *ServerLog) IdleTime(now time.Time) time.Duration {
+	if l.disk == nil {
+		return 0
+	}
+	info, err := l.disk.Stat(l.Path)
+	if err != nil {
+		return 0 // [ServerLog.Tail] reports the error
+	}
+	return max(0, now.Sub(info.ModTime()))
 }
 
 // Head returns the start of the log. It is empty for standard input, whose tail has everything.

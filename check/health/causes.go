@@ -32,6 +32,9 @@ var (
 		start.DiskFull, start.FileOwner, &validate.ClusterIDDiffers.Rule,
 		preflight.VotersChanged, start.StaleLeader, damagedLeader,
 		brokersLockedOut, blockingValue, rejectsClients, tooManyCordons, clientChange,
+
+		// These are observed faults, so they come before the linter's warnings.
+		repeatedElections, repeatedFencing, repeatedLogMessage, repeatedISRChanges,
 	}
 	symptomRules = slices.Concat(
 		[]*finding.Rule{brokerForController, start.Certificate, nodeStopped, podFailed, podNotReady},
@@ -218,7 +221,7 @@ func (a causeAnalysis) isUsualCause(cause, f finding.Finding) bool {
 		return check.HasRule(cause, start.StaleLeader) || lostItsBroker
 	case check.HasRule(f, nodeStopped, advertisedAddress):
 		return onSameNode
-	case check.HasRule(f, nodeLog, notReady):
+	case check.HasRule(f, nodeLog, repeatedLogMessage, notReady):
 		isLeaderless := check.HasRule(cause, leaderlessRules...) && inSameCluster
 		return onSameNode || isLeaderless
 	case check.HasRule(f, brokerDown):

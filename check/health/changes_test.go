@@ -270,8 +270,6 @@ func TestChangesThatCanFailClients(t *testing.T) {
 	)
 	set := func(key, value string) timeline.Change { return brokerConfigChange(1, key, nil, &value) }
 	compact := set("log.cleanup.policy", "compact")
-	compactNewTopic := compact
-	compactNewTopic.IsTopicSetup = true
 	allow := aclChange(1, timeline.ACLAdded, "ALLOW")
 	deny := aclChange(1, timeline.ACLAdded, "DENY")
 	deletedUser := timeline.Change{Kind: timeline.UserChanged, Edit: timeline.Edit{Before: new(""), IsSecret: true}}
@@ -282,7 +280,6 @@ func TestChangesThatCanFailClients(t *testing.T) {
 		want    string // part of the risk of the newest change that can fail clients; "" if there is none
 	}{
 		{name: "compaction", changes: changes{compact}, want: "without a key"},
-		{name: "a new compacted topic", changes: changes{compactNewTopic}, want: ""},
 		{
 			name:    "compaction, undone",
 			changes: changes{compact, brokerConfigChange(2, compact.Edit.Key, new("compact"), nil)},

@@ -92,7 +92,7 @@ func canFailClients(change timeline.Change, metadata *image.Image) bool {
 		isStillMissing := func(topic string) bool { return metadata.Topics.ByName(topic) == nil }
 		return slices.ContainsFunc(change.Topics, isStillMissing)
 	case timeline.ConfigChanged, timeline.QuotaChanged:
-		return !change.IsTopicSetup && canValueFailClients(change.Edit)
+		return canValueFailClients(change.Edit)
 	default:
 		return false
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // areas is the order in which areas are listed.
@@ -111,6 +112,23 @@ func (d *Diagnosis) add(cluster *collect.Cluster, report *check.Report) {
 // SuspectsChange reports whether a recent change is named as a possible cause of client failures.
 func (d *Diagnosis) SuspectsChange() bool {
 	return slices.ContainsFunc(d.Findings, func(f finding.Finding) bool { return check.HasRule(f, clientChange) })
+}
+
+// Cause returns one sentence about the first finding that can explain why clients fail, or false
+// if there is none. Every error can, and so can a warning about an observed fault. A warning about
+// a configuration cannot.
+func (d *Diagnosis) Cause() (string, bool) {
+	cause, found := sliceutil.Find(d.Findings, func(f finding.Finding) bool {
+		isObservedFault := isBrokerFault(f) || check.HasRule(f, repeatedElections, repeatedFencing, suspectChange)
+		return f.Severity == finding.Error || f.Severity == finding.Warning && isObservedFault
+	})
+
+	// The headline of a finding about a server log does not say what the logged message means.
+	if check.HasRule(cause, nodeLog, nodeStopped, repeatedLogMessage) && cause.Why != unknownMessage {
+		sentence, _, _ := strings.Cut(cause.Why, ". ")
+		return strings.TrimSuffix(sentence, ".") + " (logged in " + cause.File + ")", true
+	}
+	return cause.Message, found
 }
 
 // isUnqueried reports whether a cluster has controller addresses, but neither a leader nor

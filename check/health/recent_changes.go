@@ -152,13 +152,13 @@ func relevantChanges(f finding.Finding, broker *int32, changes []recentChange) [
 
 // isReplicationFault reports whether f is about replicas that are unavailable or do not catch up.
 func isReplicationFault(f finding.Finding) bool {
-	return check.HasRule(f, replicasNotInSync, partitionUnavailable, stalledReassignment)
+	return check.HasRule(f, replicasNotInSync, repeatedISRChanges, partitionUnavailable, stalledReassignment)
 }
 
 // isBrokerFault reports whether f is about a broker that does not work, or about its replicas.
 func isBrokerFault(f finding.Finding) bool {
 	return isReplicationFault(f) || check.HasRule(f, brokerDown, notReady, nodeLog, advertisedAddress,
-		leaderUnreachable)
+		leaderUnreachable, repeatedLogMessage)
 }
 
 // canCause reports whether a change that is in effect can lead to a finding.

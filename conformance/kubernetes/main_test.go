@@ -44,6 +44,11 @@ func runTests(m *testing.M) error {
 			"or set KRAFTCTL_KUBERNETES_IMAGE to use the cluster in KUBECONFIG")
 	}
 
+	// The tests look for whole sentences in the output, which doctor would otherwise wrap.
+	if err := os.Setenv("COLUMNS", "10000"); err != nil {
+		return err
+	}
+
 	dir, err := os.MkdirTemp("", "kraftctl-kubernetes-")
 	if err != nil {
 		return err

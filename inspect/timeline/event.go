@@ -41,6 +41,8 @@ type Event struct {
 	Edit Edit `json:"-"`
 	// isTopicSetup is true for a configuration that is set as part of creating its topic.
 	isTopicSetup bool
+	// endsReassignment is true if brokers left an ISR because they are no longer replicas.
+	endsReassignment bool
 
 	// For TopicCreated only.
 	seriesIndex   int   // the 1-based position in a series of consecutive topic creations

@@ -41,8 +41,6 @@ func (n *newestChanges) add(event *Event) (dropped bool) {
 		Nodes:  append(entry.Nodes[:0], event.Nodes...),
 		Topics: append(entry.Topics[:0], event.Topics[:min(len(event.Topics), maxRecentTopics)]...),
 		Edit:   event.Edit,
-
-		IsTopicSetup: event.isTopicSetup,
 	}
 	return dropped
 }

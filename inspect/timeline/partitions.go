@@ -28,6 +28,7 @@ func (o *observer) fold(topic *image.Topic, partitionID int32, key foldKey, deta
 		s.event = o.startEvent(o.allocateEvent(), key.kind)
 		s.event.subject = s
 		s.event.isOpen = true
+		s.event.endsReassignment = key.group == reassignedGroup
 		s.event.foldWindow = o.opts.Fold.Milliseconds()
 	}
 	change := partitionChange{topic: topic.Name, partition: partitionID, detail: detail}
@@ -72,12 +73,18 @@ func (o *observer) observePartitionChange(r *metadata.PartitionChangeRecord) {
 	}
 }
 
+// reassignedGroup is the [foldKey.group] of brokers that leave an ISR because they are no longer replicas.
+const reassignedGroup = "reassigned"
+
 // reportISRChange reports the brokers that left or joined the in-sync replicas (ISR).
 // These events have no detail, so the second %s of their formats stays empty.
 func (o *observer) reportISRChange(topic *image.Topic, before, after *image.Partition) {
 	o.scratchIDs = appendWithout(o.scratchIDs[:0], before.ISR, after.ISR)
 	if left := o.scratchIDs; len(left) > 0 && o.wants(ISRShrunk) {
 		key := foldKey{kind: ISRShrunk, format: brokerNames(left) + " left the ISR of %s%s"}
+		if !slices.Contains(after.Replicas, left[0]) {
+			key.group = reassignedGroup
+		}
 		o.fold(topic, after.ID, key, "", left)
 	}
 

@@ -3,7 +3,6 @@ package timeline
 import (
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -16,7 +15,7 @@ const (
 	// maxRecentRecords limits how far back [ReadRecent] reads. An idle cluster writes about
 	// 173,000 records a day.
 	maxRecentRecords = 200_000
-	// maxRecentEvents limits the length of each of the two lists in [Recent].
+	// maxRecentEvents limits the length of the lists of changes and degradations in [Recent].
 	maxRecentEvents = 1000
 	// maxRecentText limits the characters of [Change.Text].
 	maxRecentText = 300
@@ -39,11 +38,17 @@ type Recent struct {
 	// Since is the time from which the lists are complete. It is zero if the log was read
 	// from its first record.
 	Since image.Timestamp `json:"since,omitzero"`
+	// End is the time of the log's last record.
+	End image.Timestamp `json:"end,omitzero"`
 
-	// Changes are what operators and their tools did. Degradations are the events in which
-	// a broker or a partition became less available. Both are sorted oldest first.
+	// Changes are what operators and their tools did, except for the configurations with which
+	// topics were created. Degradations are the events in which a broker or a partition became
+	// less available. Both are sorted oldest first.
 	Changes      []Change `json:"changes,omitempty"`
 	Degradations []Change `json:"degradations,omitempty"`
+
+	// Interruptions are sorted oldest first.
+	Interruptions []Interruption `json:"interruptions,omitempty"`
 }
 
 // Change is the summary of an [Event]. Its strings come from the log and are not escaped.
@@ -55,9 +60,6 @@ type Change struct {
 	Nodes  []int32         `json:"nodeIds,omitempty"`
 	Topics []string        `json:"topics,omitempty"`
 	Edit   Edit            `json:"edit,omitzero"`
-
-	// IsTopicSetup is true for a configuration with which a topic was created.
-	IsTopicSetup bool `json:"topicSetup,omitempty"`
 }
 
 // ReadRecent returns the events of the last day of a log. end is the log's last record.
@@ -105,10 +107,10 @@ func ReadLatest(logs []*metalog.Log) (*Timeline, error) {
 	return timeline, err
 }
 
-// recentOptions selects the changes and degradations shortly before end.
+// recentOptions selects the events that make up [Recent] shortly before end.
 func recentOptions(log *metalog.Log, end image.Provenance) Options {
 	options := DefaultOptions()
-	options.Kinds = slices.Concat(changeKinds, degradationKinds)
+	options.Kinds = slices.Concat(changeKinds, degradationKinds, interruptionKinds)
 	options.From = recentStart(log, end.Offset)
 	return options
 }
@@ -126,15 +128,22 @@ func collectRecent(timeline *Timeline, log *metalog.Log, end image.Provenance) (
 	// can register. Those records do not change a running cluster.
 	isBootstrapping := timeline.opts.From == 0
 	var changes, degradations newestChanges
+	interruptions := newInterruptionFinder()
 	for event, err := range timeline.rawEvents() {
 		if err != nil {
 			return nil, err
+		}
+		interruptions.observe(event)
+
+		isDegradation := slices.Contains(degradationKinds, event.Kind)
+		if !isDegradation && !slices.Contains(changeKinds, event.Kind) {
+			continue
 		}
 		if isBootstrapping && slices.Contains(bootstrapKinds, event.Kind) {
 			continue
 		}
 		isBootstrapping = false
-		if isInternalTopicSetup(event) || changesNothing(event) {
+		if event.isTopicSetup || changesNothing(event) {
 			continue
 		}
 
@@ -142,7 +151,7 @@ func collectRecent(timeline *Timeline, log *metalog.Log, end image.Provenance) (
 		case event.Time < cutoff:
 			// The event is omitted, so the lists are complete only from the cutoff.
 			since = max(since, image.Timestamp(cutoff))
-		case slices.Contains(degradationKinds, event.Kind):
+		case isDegradation:
 			degradations.add(event)
 		default:
 			if dropped := changes.add(event); dropped {
@@ -150,7 +159,13 @@ func collectRecent(timeline *Timeline, log *metalog.Log, end image.Provenance) (
 			}
 		}
 	}
-	return &Recent{Since: since, Changes: changes.list(), Degradations: degradations.list()}, nil
+	return &Recent{
+		Since:         since,
+		End:           image.Timestamp(end.Timestamp),
+		Changes:       changes.list(),
+		Degradations:  degradations.list(),
+		Interruptions: interruptions.since(image.Timestamp(cutoff)),
+	}, nil
 }
 
 // completeSince returns the initial value of [Recent.Since] for a replay of the events from
@@ -192,12 +207,6 @@ func recentStart(log *metalog.Log, end int64) int64 {
 		}
 	}
 	return earliest
-}
-
-// isInternalTopicSetup reports whether event is a setting with which Kafka creates one of
-// its own topics, such as __consumer_offsets.
-func isInternalTopicSetup(event *Event) bool {
-	return event.isTopicSetup && strings.HasPrefix(event.Edit.Resource.Name, "__")
 }
 
 // changesNothing reports whether event sets a configuration or a quota to the value that it

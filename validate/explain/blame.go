@@ -19,8 +19,10 @@ type Blame struct {
 
 	// Fatal is true if the log shows that the error stopped the node.
 	Fatal bool
-	// Harmless is true if the entry may not be a problem at all: it is not in the catalog,
-	// has no exception, and did not stop the node.
+	// Exit quotes the error with which the node exited, if Quote is a warning that explains it.
+	Exit string
+	// Harmless is true if the entry may not be a problem at all. It did not stop the node, and
+	// it is either a warning with a lasting effect, or an unknown error without an exception.
 	Harmless bool
 
 	entry entry // the entry that Quote is taken from
@@ -52,6 +54,9 @@ var (
 	lastingError = text.LazyRegexp(`OutOfMemoryError|Too many open files|Uncaught exception in thread|` +
 		`\]:? Error due to|Encountered metadata \w+ fault|` +
 		`Unexpected error occurred (while processing|during truncation)`)
+
+	// lastingWarning matches the warnings that are logged once, and whose effect remains.
+	lastingWarning = text.LazyRegexp(`marked (as )?stray and renamed to`)
 
 	// invalidRequest matches the errors for a request that Kafka cannot parse. Any client or
 	// port scanner can cause them.
@@ -103,6 +108,7 @@ func blameRun(entries []entry) (Blame, bool) {
 	// Until a node has started, any of its errors may be what it is stuck on.
 	isUp := slices.ContainsFunc(entries, lineContains(serverStarted))
 	isStarting := !isUp && strings.Contains(entries[0].line, processStarted)
+	wholeRun := entries
 	if !isStarting {
 		entries = withoutSurvivedErrors(entries)
 	}
@@ -119,7 +125,7 @@ func blameRun(entries []entry) (Blame, bool) {
 		return blame, true
 	}
 	if isUp {
-		return Blame{}, false
+		return blameLastingWarning(wholeRun)
 	}
 
 	// Without an error, the warnings show what is wrong, or else what the node waits for.
@@ -127,6 +133,19 @@ func blameRun(entries []entry) (Blame, bool) {
 		return blame, true
 	}
 	return blameLatest(entries, levelInfo, explained)
+}
+
+// blameLastingWarning returns the first warning whose effect remains although the node works.
+func blameLastingWarning(entries []entry) (Blame, bool) {
+	warning, found := sliceutil.Find(entries, func(e entry) bool {
+		return e.level == levelWarn && lastingWarning().MatchString(e.line)
+	})
+	if !found {
+		return Blame{}, false
+	}
+	blame, _ := warning.blame()
+	blame.Harmless = true
+	return blame, true
 }
 
 // blameMissingLeader returns a warning about the other voters if the node's last state has
@@ -175,7 +194,7 @@ func findFatalEntry(entries []entry) int {
 func blameFatal(fatal entry, earlier []entry) Blame {
 	own, ownRelevance := fatal.blame()
 
-	var suspects []entry
+	var suspects, warnings []entry
 	switch {
 	case dirFailureExit().MatchString(fatal.line):
 		// The storage error can precede the exit by up to log.dir.failure.timeout.ms.
@@ -187,12 +206,19 @@ func blameFatal(fatal entry, earlier []entry) Blame {
 	case strings.Contains(fatal.line, notRegistered) || fatal.hidesCause():
 		// The node may have waited for a timeout after the error.
 		suspects = errorsBefore(fatal, earlier, recentSeconds)
+		warnings = explainedWarningsBefore(fatal, earlier)
 	case ownRelevance == wrapperOnly:
 		// The entry gives no reason, so an error just before it is the likely cause.
 		suspects = errorsBefore(fatal, earlier, immediateSeconds)
 	}
 
 	if cause, ok := blameLatest(suspects, levelError, explained); ok {
+		return cause
+	}
+
+	// A node that cannot reach the controllers logs the reason only as a warning.
+	if cause, ok := blameLatest(warnings, levelWarn, explained); ok {
+		cause.Exit = own.Quote
 		return cause
 	}
 
@@ -219,6 +245,28 @@ func errorsBefore(last entry, earlier []entry, maxSeconds int) []entry {
 	}
 	slices.Reverse(found)
 	return found
+}
+
+// explainedWarningsBefore returns the warnings in the catalog that may show what a node was
+// waiting for when it gave up with the entry last.
+func explainedWarningsBefore(last entry, earlier []entry) []entry {
+	// A node retries several times per second, so the last warnings include every cause that persists.
+	const maxWarnings = 50
+
+	var found []entry
+	for _, e := range slices.Backward(earlier) {
+		if e.secondsUntil(last) > recentSeconds || len(found) == maxWarnings {
+			break
+		}
+		if e.level == levelWarn {
+			found = append(found, e)
+		}
+	}
+	slices.Reverse(found)
+	return sliceutil.Filter(found, func(e entry) bool {
+		blame, _ := e.blame()
+		return blame.Known != nil
+	})
 }
 
 // blocksElection reports whether a controller rejected a vote because its authorizer was not

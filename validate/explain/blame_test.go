@@ -58,7 +58,7 @@ func TestRecordedFatalErrors(t *testing.T) {
 		{"keystore-4.3.1", "NoSuchFileException: /mnt/kafka/missing.jks", "cannot load the keystore"},
 		{"lost-directory-4.3.1", "Not a directory", "log directory offline"},
 		{"metric-reporter-4.3.1", "no.such.Class", "classpath"},
-		{"no-controller-4.3.1", "unable to register", "controller"},
+		{"no-controller-4.3.1", "could not be established", "Nothing is accepting connections"},
 		{"no-super-users-4.3.1", "AuthorizerNotReadyException", "only super users"},
 		{"port-in-use-4.3.1", "127.0.0.1:9094", "using the port"},
 		{"quorum-state-4.3.1", "JsonEOFException", "quorum-state"},

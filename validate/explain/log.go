@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -29,16 +30,9 @@ var (
 // end of the log, if any. Entries caused by clients with the given IDs are ignored.
 // isLog reports whether the text is a log at all.
 func ReadLog(log string, ignoredClientIDs ...string) (blames []Blame, isLog bool) {
-	isFromIgnoredClient := func(e entry) bool {
-		return slices.ContainsFunc(ignoredClientIDs, func(id string) bool {
-			return strings.Contains(e.line, "clientId="+id)
-		})
-	}
-
 	for _, run := range splitByNode(log) {
 		isLog = isLog || run.isLog
-		entries := slices.DeleteFunc(run.entries, isFromIgnoredClient)
-		if blame, ok := blameRun(entries); ok {
+		if blame, ok := blameRun(run.entriesWithout(ignoredClientIDs)); ok {
 			blame.Source = run.source
 			blames = append(blames, blame)
 		}
@@ -89,6 +83,13 @@ type nodeRun struct {
 	source  string // the name of the node, or "" if the log does not name its nodes
 	entries []entry
 	isLog   bool // at least one line could only come from a log; see provesLog
+}
+
+// entriesWithout returns the entries that were not caused by a client with one of the given IDs.
+func (r *nodeRun) entriesWithout(clientIDs []string) []entry {
+	return sliceutil.Reject(r.entries, func(e entry) bool {
+		return slices.ContainsFunc(clientIDs, func(id string) bool { return strings.Contains(e.line, "clientId="+id) })
+	})
 }
 
 // splitByNode returns the last run of each node in a log, in the order of the nodes' first lines.

@@ -71,6 +71,7 @@ func TestScripts(t *testing.T) {
 		Setup: func(env *testscript.Env) error {
 			env.Setenv(notesDirVariable, notesDir)
 			env.Setenv("GORACE", os.Getenv("GORACE")) // otherwise -race delays each exit by a second
+			env.Setenv("COLUMNS", "10000")            // patterns match whole sentences, which doctor would wrap
 			env.Setenv("CONTROLLERS", controllers)
 			env.Setenv("SCALED_DOWN", scaledDown)
 			return setExamplesDir(env)

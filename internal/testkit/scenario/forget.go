@@ -79,6 +79,7 @@ func forgetSurvey(o omission, s *collect.ClusterSurvey) {
 	})
 	forgetItems(o, collect.KindServerLogs, &s.ServerLogs, func(l *collect.ServerLog) {
 		forget(o, collect.KindServerLogs, &l.Errors)
+		forget(o, collect.KindServerLogs, &l.Recurring)
 	})
 	remove(o, collect.KindSecondLook, &s.SecondLook)
 	remove(o, collect.KindDiskOwners, &s.DiskOwners)
@@ -113,13 +114,22 @@ func (f *Forgetter) forgetNode(o omission, n collect.Node) *collect.Node {
 	remove(o, collect.KindQuorum, &n.IsObserver)
 	forget(o, collect.KindRunningConfig, &n.RunningConfig)
 	if o.kinds.Has(collect.KindServerLogs) {
-		n.ServerLog = nil
+		n.ServerLog = forgetServerLog(o, &n)
 	}
 
 	n.Directories = sliceutil.Map(n.Directories, func(dir *collect.Directory) *collect.Directory {
 		return forgetDirectory(o, *dir)
 	})
 	return &n
+}
+
+// forgetServerLog returns the server log of a node without its facts. The log of a ready node is
+// optional, so it becomes unreadable instead of missing.
+func forgetServerLog(o omission, n *collect.Node) *collect.ServerLog {
+	if !n.Ready || n.ServerLog == nil {
+		return nil
+	}
+	return &collect.ServerLog{Path: n.ServerLog.Path, Recurring: collect.NotKnown[[]collect.LogError](o.reason)}
 }
 
 func forgetDirectory(o omission, dir collect.Directory) *collect.Directory {

@@ -73,12 +73,13 @@ doctor checks for:
   - dynamic configurations, quotas and ACLs that prevent clients or brokers from working
   - broker limits that would reject a client that uses default settings
   - cordoned log directories that leave too few brokers for new topics
-  - known error messages in server logs
+  - elections, fencing and ISR changes that keep recurring
+  - errors in server logs, and warnings or failed authentications that keep recurring
 
-doctor also lists the last day's metadata changes, such as changes to ACLs, configurations and
-quotas, with the commands that revert them. It highlights a change that was made directly before a
-problem began. If doctor finds no errors, it also highlights the latest change that could make
-clients fail, if there was one in the last hour.
+doctor also reads the last day's metadata changes, such as changes to ACLs, configurations and
+quotas. If it finds a cause, it shows only the changes that relate to the cause. Otherwise, it
+lists the changes that can affect clients, with the commands that revert them. The JSON output has
+all recent changes. The report ends with the verdict.
 
 Exit codes:
   0  no problems were found

@@ -1,11 +1,13 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check/health"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -16,20 +18,36 @@ const (
 	maxListedFindings   = 18 // findings that are printed at all
 )
 
-// printDiagnosis writes the text output: the findings, the skipped checks, a summary, and
-// the recent changes.
+// pipedWidth is the number of columns of a report that is not written to a terminal. Such a report
+// is read in a ticket, a pager or a CI log, which do not wrap lines at spaces.
+const pipedWidth = 100
+
+// printDiagnosis writes the text output: the findings, the recent changes, the skipped checks, and
+// last the verdict, which is what remains visible on a terminal.
 func printDiagnosis(app *cli.App, diagnosis *health.Diagnosis) error {
+	width := cmp.Or(app.Width, output.Width(app.Out, app.LookupEnv), output.RequestedWidth(app.LookupEnv), pipedWidth)
+
 	renderer := app.Renderer()
+	renderer.Width = width
 	renderer.MaxDetailed = maxDetailedFindings
 	renderer.MaxListed = maxListedFindings
 	renderer.RelatedHeading = "related to this problem:"
-	detailed := renderer.Detailed(diagnosis.Findings)
 
 	var b strings.Builder
-	b.WriteString(renderer.Report(diagnosis.Report))
-	b.WriteString(formatSummary(diagnosis))
-	for _, history := range diagnosis.Histories {
-		b.WriteString(formatHistory(history, detailed, diagnosis.SuspectsChange()))
+	b.WriteString(renderer.Findings(diagnosis.Findings))
+
+	// A finding lists the changes that relate to it. Other changes would distract from a cause.
+	cause, foundCause := diagnosis.Cause()
+	if !foundCause {
+		for _, history := range diagnosis.Histories {
+			b.WriteString(formatHistory(history, renderer.Detailed(diagnosis.Findings), width))
+		}
+	}
+
+	b.WriteString(renderer.NotChecked(diagnosis.NotChecked))
+	b.WriteString(output.Paragraph(formatSummary(diagnosis), width))
+	if foundCause {
+		b.WriteString(output.Paragraph("Most likely cause: "+text.Escape(cause), width))
 	}
 	return cli.Text(b.String())(app.Out)
 }
@@ -59,5 +77,5 @@ func formatSummary(diagnosis *health.Diagnosis) string {
 	}
 
 	checked := sliceutil.Map(diagnosis.Checked, func(area finding.Area) string { return string(area) })
-	return fmt.Sprintf("%s (checked: %s)\n", summary, strings.Join(checked, ", "))
+	return fmt.Sprintf("%s (checked: %s)", summary, strings.Join(checked, ", "))
 }

@@ -1,0 +1,100 @@
+package timeline
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// interruptionsOf returns the interruptions in a list of events such as "broker-fenced 1", in
+// the same form. The kind "reassigned" stands for a broker that a reassignment removes from an ISR.
+func interruptionsOf(t *testing.T, events []string) []string {
+	t.Helper()
+	finder := newInterruptionFinder()
+	for i, description := range events {
+		kind, nodeText, _ := strings.Cut(description, " ")
+		node, err := strconv.ParseInt(nodeText, 10, 32)
+		if err != nil {
+			t.Fatal(err)
+		}
+		event := &Event{Time: int64(i), Kind: Kind(kind), Nodes: []int32{int32(node)}}
+		if kind == reassignedGroup {
+			event.Kind = ISRShrunk
+			event.endsReassignment = true
+		}
+		finder.observe(event)
+	}
+
+	var found []string
+	for _, interruption := range finder.since(0) {
+		found = append(found, fmt.Sprint(interruption.Kind, " ", interruption.Node))
+	}
+	return found
+}
+
+func TestInterruptions(t *testing.T) {
+	tests := []struct {
+		name         string
+		events, want []string
+	}{
+		{
+			name:   "the first election",
+			events: []string{"controller-elected 1"},
+		},
+		{
+			name: "a rolling restart of the controllers",
+			events: []string{
+				"controller-elected 1", "controller-elected 2", "controller-registered 1",
+				"controller-elected 1", "controller-registered 2",
+			},
+		},
+		{
+			name:   "a restart of the only voter",
+			events: []string{"controller-elected 1", "controller-elected 1", "broker-registered 1"},
+		},
+		{
+			name: "one restart explains only one election",
+			events: []string{
+				"controller-elected 1", "controller-elected 2", "controller-elected 1", "controller-elected 2",
+				"controller-registered 1", "broker-registered 1",
+			},
+			want: []string{"controller-elected 1", "controller-elected 2"},
+		},
+		{
+			name: "a broker restarts",
+			events: []string{
+				"isr-shrunk 1", "broker-fenced 1", "broker-registered 1", "broker-unfenced 1", "isr-expanded 1",
+			},
+		},
+		{
+			name:   "a broker pauses",
+			events: []string{"isr-shrunk 1", "broker-fenced 1", "broker-unfenced 1", "isr-expanded 1"},
+			want:   []string{"broker-fenced 1"},
+		},
+		{
+			name:   "one stall affects the partitions of several leaders",
+			events: []string{"isr-shrunk 1", "isr-shrunk 1", "isr-expanded 1", "isr-expanded 1"},
+			want:   []string{"isr-shrunk 1"},
+		},
+		{
+			name:   "reassignments remove and add a broker",
+			events: []string{"reassigned 1", "isr-expanded 1"},
+		},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			if got := interruptionsOf(t, test.events); !slices.Equal(got, test.want) {
+				t.Errorf("the events %q have the interruptions %q, want %q", test.events, got, test.want)
+			}
+		})
+	}
+}
+
+func TestInterruptionsAreBounded(t *testing.T) {
+	events := slices.Repeat([]string{"broker-fenced 1", "broker-unfenced 1"}, 10*maxRecentEvents)
+	if got := len(interruptionsOf(t, events)); got < maxRecentEvents || got > 2*maxRecentEvents {
+		t.Errorf("got %d interruptions, want %d to %d", got, maxRecentEvents, 2*maxRecentEvents)
+	}
+}
