@@ -148,6 +148,7 @@ log.dirs=%[2]s
 		"inspect bundle":      {cluster, "--out", filepath.Join(dir, "bundle.tar.zst")},
 		"inspect compare":     {cluster, cluster},
 		"inspect diff":        {cluster, "1000", "2000"}, // two offsets in the served log
+		"inspect state":       {cluster, "/"},
 		"inspect history":     {cluster, "/brokers/1"},
 		"inspect impact":      {cluster, "--down", "1"},
 		"inspect shell":       {cluster, "ls", "/"},

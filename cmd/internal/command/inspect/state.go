@@ -35,7 +35,7 @@ DIR is a node's log directory, a backup archive, or a running cluster (kafka://H
 k8s://NAMESPACE/NAME).
 
 For an overview, run 'kraftctl status'. PATH selects a part of the metadata:
-  /                              everything (the default)
+  /                              everything
   /topics/byName/NAME/PARTITION  topics and partitions; you can also write just orders or orders-0
   /topics/byId/ID/PARTITION      topics and partitions, by topic ID
   /brokers/ID, /controllers/ID   registered nodes
@@ -47,7 +47,7 @@ For an overview, run 'kraftctl status'. PATH selects a part of the metadata:
   /acls/ID, /tokens/ID           ACLs and delegation tokens
   /producerIds                   producer ID allocation
   /migration                     the state of the ZooKeeper migration
-  /provenance                    the offset, epoch and time of the state that is shown
+  /provenance                    the offset, epoch and time of the state that is shown (the default)
 
 Omit the end of a path to select more. For example, /brokers shows all brokers.
 
@@ -69,7 +69,8 @@ command reports them on standard error.`,
 
 // runState prints the subtree that the arguments DIR [PATH] select.
 func runState(app *cli.App, args []string, flags *stateFlags) error {
-	path := "/"
+	// The whole tree can have millions of entries, so it is printed only on request.
+	path := "/provenance"
 	if len(args) > 1 {
 		path = history.ExpandPath(args[1])
 	}
@@ -78,6 +79,9 @@ func runState(app *cli.App, args []string, flags *stateFlags) error {
 	overlapsTopics := history.IsAtOrBelow("/topics", path) || history.IsAtOrBelow(path, "/topics")
 	flags.skipPartitions = !overlapsTopics
 	return withState(app, args[0], flags, func(_ *StateLoader, img *image.Image) error {
+		if len(args) == 1 && app.Output == cli.OutputText {
+			app.Notes().Note("to see more, pass a path such as /brokers or /; for an overview, run 'kraftctl status'")
+		}
 		return printState(app, img, path, flags.showSecrets)
 	})
 }
