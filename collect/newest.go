@@ -76,7 +76,6 @@ type StoredMetadata struct {
 	Directory string    `json:"directory"`
 	State     *Metadata `json:"state"`
 
-	// These fields are set only for [Needs.OnlyState], which leaves out the nodes that have them.
 	ClusterID   string          `json:"clusterId,omitempty"`
 	QuorumState *metalog.Quorum `json:"quorumState,omitempty"` // nil if the file is missing or corrupt
 }
@@ -93,7 +92,12 @@ func (c *Cluster) storedMetadata() Fact[StoredMetadata] {
 	case node.MetadataLog.Value.isCorrupt():
 		return NotKnown[StoredMetadata](Reason{Cause: NotAvailable, Message: "no intact metadata log was found"})
 	default:
-		return Observe(StoredMetadata{Directory: node.metadataLogPath(), State: node.MetadataLog.Value.State})
+		return Observe(StoredMetadata{
+			Directory:   node.metadataLogPath(),
+			State:       node.MetadataLog.Value.State,
+			ClusterID:   node.ClusterID(),
+			QuorumState: node.MetadataLog.Value.QuorumState,
+		})
 	}
 }
 

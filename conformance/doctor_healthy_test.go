@@ -5,6 +5,7 @@ package conformance
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -52,6 +53,7 @@ func TestDoctorIsSilent(t *testing.T) {
 	h.start(t, single)
 	waitForBroker(t, single)
 	mustBeSilent(t, "a node that has just started", []*node{single})
+	checkIncidentPage(t, single)
 
 	h.start(t, append(slices.Clone(secured), forwarded)...)
 	olderHost.start(t, oldController, oldBroker)
@@ -82,6 +84,21 @@ func mustBeSilent(t *testing.T, description string, nodes []*node, addresses ...
 	// Checks may be skipped only when doctor is given an address instead of files.
 	if len(addresses) == 0 && len(report.NotChecked) > 0 {
 		t.Errorf("%s: doctor skipped the checks %v, want none", description, report.NotChecked)
+	}
+}
+
+// checkIncidentPage checks that the page for a running node, which is the only voter, has all
+// parts, whether the node is passed as a file or as an address.
+func checkIncidentPage(t *testing.T, n *node) {
+	t.Helper()
+	wantRow := fmt.Sprintf("<td>%d</td><td>broker,controller</td><td>up</td>", n.id)
+	wantEvent := fmt.Sprintf("broker %d was unfenced", n.id)
+	for _, source := range []string{n.conf, "kafka://" + n.controllerAddress(), "kafka://" + n.address()} {
+		got := runCommand(t, "", kraftctl(t), "doctor", source, "--html", "-")
+		page, _, _ := strings.Cut(got.stdout, "const DATA")
+		if !strings.Contains(page, wantRow) || !strings.Contains(page, wantEvent) {
+			t.Errorf("doctor %s: got the page\n%s\nwant %q and %q", source, page, wantRow, wantEvent)
+		}
 	}
 }
 

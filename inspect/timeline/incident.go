@@ -49,6 +49,9 @@ type Block struct {
 	Level   Level // determines the color; may be empty
 	Heading string
 	Lines   []string
+
+	// IsCollapsed hides the lines until the reader clicks the heading.
+	IsCollapsed bool
 }
 
 // findIncident returns the index of the event with which the latest incident began, or -1 if there

@@ -154,9 +154,11 @@ func (l *latestEvents) add(e *Event) {
 	}
 
 	// The slices of e will be reused for later events. The text form does not need the nodes.
-	partitions := append(entry.partitions[:0], e.partitions...)
-	topics := append(entry.Topics[:0], e.Topics...)
+	partitions := entry.partitions[:0]
+	topics := entry.Topics[:0]
 	*entry = *e
+	partitions = append(partitions, e.partitions...)
+	topics = append(topics, e.Topics...)
 	entry.partitions = partitions
 	entry.Topics = topics
 	entry.Nodes = nil

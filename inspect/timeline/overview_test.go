@@ -7,7 +7,9 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // renderText returns the text form of events with the given limit.
@@ -140,4 +142,18 @@ func TestSelectBroker(t *testing.T) {
 	if got := readEvents(t, opts, quorumLog(t)).String(); got != "" {
 		t.Errorf("got events for broker 1, want none:\n%s", got)
 	}
+}
+
+// TestReadLatestUsesOlderRecordsOfOtherLogs passes a log that starts at a snapshot first, as the
+// log of a running leader does.
+func TestReadLatestUsesOlderRecordsOfOtherLogs(t *testing.T) {
+	const snapshotEnd = 2
+	disk := newSingleVoter().Append(epoch1, &metadata.TopicRecord{Name: "old"}).Append(epoch1, &metadata.NoOpRecord{})
+	leader := lab.NewNode(2).StartAt(snapshotEnd).Snapshot(snapshotEnd, epoch1).Append(epoch1, &metadata.NoOpRecord{})
+
+	latest, err := timeline.ReadLatest([]*metalog.Log{leader.Log(t), disk.Log(t)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	checkContains(t, renderText(t, &eventLog{Timeline: latest}, 0), "topic old was created")
 }

@@ -164,8 +164,9 @@ function highest(c, w, y, value) {
 }
 
 function plot(c, w, y, points, value, fill, until) {
-  let most = 1;
-  for (const p of points) most = Math.max(most, value(p));
+  let peak = 0;
+  for (const p of points) peak = Math.max(peak, value(p));
+  const most = Math.max(peak, 1);
   c.fillStyle = colour("line");
   c.fillRect(LEFT, y + PLOT - 1, w - LEFT, 1);
   c.fillStyle = fill;
@@ -182,7 +183,7 @@ function plot(c, w, y, points, value, fill, until) {
     if (high[px] >= 0) now = ends[px];
     if (h > 0) c.fillRect(px, y + PLOT - 1 - h, 1, h);
   }
-  highest(c, w, y, most);
+  highest(c, w, y, peak);
   return most;
 }
 

@@ -97,7 +97,10 @@ func ReadLatest(logs []*metalog.Log) (*Timeline, error) {
 		return nil, err
 	}
 	options := DefaultOptions()
-	options.From = recentStart(logs[0], end.Offset)
+	options.From = end.Offset
+	for _, log := range logs { // a disk can reach back further than a running leader serves
+		options.From = min(options.From, recentStart(log, end.Offset))
+	}
 
 	timeline, err := Read(logs, options)
 	if err == nil && options.From > 0 {

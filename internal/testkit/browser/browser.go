@@ -148,12 +148,13 @@ func (page *Tab) Run(script string) {
 
 // Eventually reports whether condition becomes true within 20 seconds.
 func Eventually(condition func() bool) bool {
-	deadline := time.Now().Add(20 * time.Second)
+	timeout := time.After(20 * time.Second)
 	for !condition() {
-		if time.Now().After(deadline) {
+		select {
+		case <-timeout:
 			return false
+		case <-time.After(20 * time.Millisecond):
 		}
-		time.Sleep(20 * time.Millisecond)
 	}
 	return true
 }

@@ -23,11 +23,14 @@ import (
 // pod's volumes, so that a volume that cannot be mounted does not delay the diagnosis for long.
 const helperStartTimeout = 15 * time.Second
 
+var errUnqueried = errors.New("cannot tell whether the cluster works, because no broker or controller could be queried")
+
 // options holds the flags of the doctor command.
 type options struct {
 	configs      []string
 	kafkaVersion string
 	overrides    cli.Overrides
+	html         cli.HTMLFile // only for doctor
 }
 
 // NewDoctor returns the doctor command.
@@ -81,6 +84,10 @@ quotas. If it finds a cause, it shows only the changes that relate to the cause.
 lists the changes that can affect clients, with the commands that revert them. The JSON output has
 all recent changes. The report ends with the verdict.
 
+With --html FILE, doctor also writes a self-contained web page for a ticket. The page has the verdict,
+the findings, the nodes, a comparison of their metadata logs, and the timeline around the incident.
+Secrets are masked.
+
 Exit codes:
   0  no problems were found
   1  problems were found
@@ -88,13 +95,14 @@ Exit codes:
 		Example: `  kraftctl doctor
   kraftctl doctor /etc/kafka/server.properties
   kraftctl doctor configs/ kafka://broker1:9092
-  kraftctl doctor k8s://prod/kafka
+  kraftctl doctor k8s://prod/kafka --html incident.html
   kraftctl doctor server.properties /var/log/kafka/server.log`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return o.run(cmd.Context(), app, args)
 		},
 	}
 	o.register(app, cmd)
+	o.html.Register(cmd, "an incident report")
 	return cmd
 }
 
@@ -112,6 +120,10 @@ func (o *options) register(app *cli.App, cmd *cobra.Command) {
 
 // run examines everything that args refer to, and prints the diagnosis.
 func (o *options) run(ctx context.Context, app *cli.App, args []string) error {
+	if err := o.html.Check(); err != nil {
+		return err
+	}
+
 	app.Opener.Kubernetes.StartTimeout = helperStartTimeout
 	set, err := source.Open(ctx, source.Args{Names: args, Configs: o.configs}, app.Opener)
 	if err != nil {
@@ -137,7 +149,7 @@ func (o *options) run(ctx context.Context, app *cli.App, args []string) error {
 		facts.LookAgain(ctx)
 		diagnosis = health.Diagnose(facts.Clusters)
 	}
-	return reportDiagnosis(app, diagnosis)
+	return o.report(app, facts, diagnosis)
 }
 
 // newNeeds describes what to collect about set, and detects the Kafka version for it.
@@ -168,13 +180,25 @@ func (o *options) newNeeds(app *cli.App, set *source.Set, kinds collect.Kinds) (
 	}, nil
 }
 
-// reportDiagnosis prints the diagnosis, and returns an error that carries the exit code.
-func reportDiagnosis(app *cli.App, diagnosis *health.Diagnosis) error {
+// report prints the diagnosis, writes the page if --html asks for one, and returns an error that
+// carries the exit code.
+func (o *options) report(app *cli.App, facts *collect.Result, diagnosis *health.Diagnosis) error {
 	if len(diagnosis.Checked) == 0 && len(diagnosis.Findings) == 0 {
 		return nothingCheckedError(diagnosis)
 	}
-	if err := app.Print(diagnosis, func(io.Writer) error { return printDiagnosis(app, diagnosis) }); err != nil {
-		return err
+
+	// The diagnosis comes first, because reading the logs for the page takes time.
+	if !o.html.IsStdout() {
+		if err := app.Print(diagnosis, func(io.Writer) error { return printDiagnosis(app, diagnosis) }); err != nil {
+			return err
+		}
+	}
+	if o.html.IsRequested() {
+		const hasSecrets = false
+		write := func(out io.Writer) error { return writePage(out, app, facts, diagnosis) }
+		if err := o.html.Write(app, hasSecrets, write); err != nil {
+			return err
+		}
 	}
 
 	switch {
@@ -183,7 +207,7 @@ func reportDiagnosis(app *cli.App, diagnosis *health.Diagnosis) error {
 	case diagnosis.Unqueried:
 		return &cli.ExitError{
 			Code: cli.ExitUsage,
-			Err:  errors.New("cannot tell whether the cluster works, because no broker or controller could be queried"),
+			Err:  errUnqueried,
 			Hint: `fix the causes that the report lists under "not checked", then run the command again`,
 		}
 	default:

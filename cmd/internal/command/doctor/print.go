@@ -18,6 +18,9 @@ const (
 	maxListedFindings   = 18 // findings that are printed at all
 )
 
+// relatedHeading precedes the other findings that a finding has caused.
+const relatedHeading = "related to this problem:"
+
 // pipedWidth is the number of columns of a report that is not written to a terminal. Such a report
 // is read in a ticket, a pager or a CI log, which do not wrap lines at spaces.
 const pipedWidth = 100
@@ -31,7 +34,7 @@ func printDiagnosis(app *cli.App, diagnosis *health.Diagnosis) error {
 	renderer.Width = width
 	renderer.MaxDetailed = maxDetailedFindings
 	renderer.MaxListed = maxListedFindings
-	renderer.RelatedHeading = "related to this problem:"
+	renderer.RelatedHeading = relatedHeading
 
 	var b strings.Builder
 	b.WriteString(renderer.Findings(diagnosis.Findings))

@@ -91,13 +91,9 @@ func formatNodes(s *status.Summary) string {
 		listed = listed[:maxNodeRows-1]
 	}
 
-	rows := []string{"NODE\tROLE\tSTATE\tLAG"}
+	rows := []string{strings.Join(nodeHeadings, "\t")}
 	for _, node := range listed {
-		lag := "-"
-		if node.Lag != nil {
-			lag = fmt.Sprint(*node.Lag)
-		}
-		rows = append(rows, fmt.Sprintf("%d\t%s\t%s\t%s", node.ID, formatRoles(node), node.State, lag))
+		rows = append(rows, strings.Join(nodeRow(node), "\t"))
 	}
 	if len(omitted) == 0 {
 		return alignColumns(rows)
@@ -109,6 +105,18 @@ func formatNodes(s *status.Summary) string {
 	})
 	return alignColumns(rows) + fmt.Sprintf("... and %d more nodes (%s); --output json lists all nodes\n",
 		len(omitted), strings.Join(counts, ", "))
+}
+
+// nodeHeadings are the headings for the cells of [nodeRow].
+var nodeHeadings = []string{"NODE", "ROLE", "STATE", "LAG"}
+
+// nodeRow returns the cells of a node's row in the table of nodes.
+func nodeRow(node status.Node) []string {
+	lag := "-"
+	if node.Lag != nil {
+		lag = fmt.Sprint(*node.Lag)
+	}
+	return []string{fmt.Sprint(node.ID), formatRoles(node), string(node.State), lag}
 }
 
 // formatRoles returns the roles of a node, and marks a controller that does not vote.
