@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -35,7 +36,9 @@ const unknownTime = -1
 type entry struct {
 	level level
 	// second is the time of day in seconds since midnight, or unknownTime.
-	second     int
+	second int
+	// date is the midnight before the entry. It is zero if the timestamp has no date.
+	date       time.Time
 	line       string   // the first line, including the timestamp and level
 	exceptions []string // from the outermost to the deepest cause
 
@@ -50,7 +53,11 @@ func (e entry) secondsUntil(later entry) int {
 		return 0
 	}
 
-	// The later entry may be from the next day.
+	if !e.date.IsZero() && later.date.After(e.date) {
+		return int(later.date.Sub(e.date).Seconds()) + later.second - e.second
+	}
+
+	// Without dates, the later entry may be from the next day.
 	seconds := (later.second - e.second + day) % day
 
 	// Threads can write their entries slightly out of order, which looks like almost a day.
@@ -103,8 +110,8 @@ var (
 		// A command in the script fails.
 		`error in executing the command: |(mkdir|cp|mv|sed|touch): .*: (Permission denied|Read-only file system))`)
 
-	// timeOfDay captures the hours, minutes and seconds in "20:08:49" or "2026-03-02T20:08:49".
-	timeOfDay = text.LazyRegexp(`(?:\b|T)(\d\d):(\d\d):(\d\d)\b`)
+	// timestamp captures the date, hours, minutes and seconds in "20:08:49" or "2026-03-02T20:08:49".
+	timestamp = text.LazyRegexp(`(?:(\d{4}-\d\d-\d\d)[ T]|\b|T)(\d\d):(\d\d):(\d\d)\b`)
 )
 
 // parseEntry parses a line, and reports whether the line begins a new entry. For a line without a
@@ -141,21 +148,22 @@ func parseEntry(line string) (e entry, beginsEntry bool) {
 	if e.level == levelError {
 		e.isFatal = levelName == "FATAL" || fatalLine().MatchString(line) || dirFailureExit().MatchString(line)
 	}
-	e.second = parseTimeOfDay(line)
+	e.date, e.second = parseTimestamp(line)
 	return e, true
 }
 
-// parseTimeOfDay returns the first time in a line as seconds since midnight, or unknownTime.
-func parseTimeOfDay(line string) int {
-	groups := timeOfDay().FindStringSubmatch(line)
+// parseTimestamp returns the first time in a line as seconds since midnight, or unknownTime. date
+// is zero unless a date such as 2026-03-02 precedes that time.
+func parseTimestamp(line string) (date time.Time, seconds int) {
+	groups := timestamp().FindStringSubmatch(line)
 	if groups == nil {
-		return unknownTime
+		return time.Time{}, unknownTime
 	}
 
-	seconds := 0
-	for _, digits := range groups[1:] {
+	date, _ = time.Parse(time.DateOnly, groups[1]) // a missing or invalid date is zero
+	for _, digits := range groups[2:] {
 		number, _ := strconv.Atoi(digits) // the pattern allows only two digits
 		seconds = seconds*60 + number
 	}
-	return seconds
+	return date, seconds
 }

@@ -142,7 +142,9 @@ func (r *nodeRun) addLine(line string) {
 
 	// An entry without a timestamp is assumed to follow the previous entry immediately.
 	if e.second == unknownTime && len(r.entries) > 0 {
-		e.second = r.entries[len(r.entries)-1].second
+		previous := r.entries[len(r.entries)-1]
+		e.date = previous.date
+		e.second = previous.second
 	}
 	r.entries = append(r.entries, e)
 }

@@ -158,11 +158,14 @@ func groupByMessage(entries []entry, idleSeconds int) []*repetitions {
 	var groups []*repetitions
 	bySignature := map[string]*repetitions{}
 
-	// Entries have only a time of day, so the age is the sum of the gaps to the end of the log.
+	// Some entries have only a time of day, so the age is the sum of the gaps to the end of the
+	// log. Each gap ends at the oldest entry so far, because threads write slightly out of order.
 	age := idleSeconds
-	for i, e := range slices.Backward(entries) {
-		if i+1 < len(entries) {
-			age += e.secondsUntil(entries[i+1])
+	oldest := entry{second: unknownTime}
+	for _, e := range slices.Backward(entries) {
+		if gap := e.secondsUntil(oldest); gap > 0 || oldest.second == unknownTime {
+			age += gap
+			oldest = e
 		}
 
 		// What a node logs before it has started or after it began to stop is not about its work.

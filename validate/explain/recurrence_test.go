@@ -60,6 +60,11 @@ func TestReadRecurrences(t *testing.T) {
 		{name: "an unknown warning", log: newLog().repeat(unknown, 20, 5*time.Second), wantCount: 20},
 		{name: "a brief unknown warning", log: newLog().repeat(unknown, 20, time.Second)},
 		{name: "one burst", log: newLog().repeat(staleEpoch, 500, time.Millisecond)},
+		{name: "a nightly job", log: newLog().repeat(badLogin, 12, 24*time.Hour+5*time.Second)},
+		{
+			name: "the log continues days later at the same time of day",
+			log:  newLog().repeat(staleEpoch, 65, time.Second).repeat(routine, 1, 72*time.Hour),
+		},
 		{name: "routine messages", log: newLog().repeat(routine, 100, time.Second)},
 		{name: "HTTP health checks", log: newLog().repeat(probe, 100, 10*time.Second)},
 		{name: "another node restarts", log: newLog().repeat(peerDown, 120, time.Second)},
@@ -110,6 +115,19 @@ func TestReadRecurrences(t *testing.T) {
 				t.Errorf("Cause = %q, want it to contain %q", found[0].Known.Cause, test.wantCause)
 			}
 		})
+	}
+}
+
+func TestEntriesOutOfOrderDoNotLengthenPeriod(t *testing.T) {
+	log := new(logBuilder)
+	for range 31 {
+		log.repeat("WARN Broker 3 sent a heartbeat request but received error STALE_BROKER_EPOCH.", 1, 3*time.Second)
+		log.repeat("INFO Rolled new log segment", 1, -time.Second)
+	}
+
+	found := explain.ReadRecurrences(log.String(), 0)
+	if len(found) != 1 || (found[0].Period-time.Minute).Abs() > time.Second {
+		t.Errorf("ReadRecurrences() = %+v, want one message with a period of one minute", found)
 	}
 }
 
