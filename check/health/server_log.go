@@ -99,7 +99,8 @@ func reportLogErrors(p *check.Pass, rule *finding.Rule, log *collect.ServerLog, 
 	}
 
 	for _, logged := range log.Errors.Value {
-		f := explainLogged(rule.At(finding.Place{File: log.Path}, "%s reports a problem", logName(logged, owner)), logged)
+		f := rule.At(finding.Place{File: log.Path}, "%s reports a problem", logName(logged, owner))
+		f = explainLogged(f, logged)
 		if rule == nodeStopped && logged.NonFatal {
 			f.Why = whyNoFatalError(logged)
 		}

@@ -65,7 +65,8 @@ var (
 		`timed out before|Unable to resolve address|Bootstrap broker .* disconnected`)
 
 	// peerName matches the part of such a message that identifies the other node.
-	peerName = text.LazyRegexp(`(Connection to|Error connecting to) node \S+|ReplicaFetcher replicaId=\d+, leaderId=\d+`)
+	peerName = text.LazyRegexp(`(Connection to|Error connecting to) node \S+|` +
+		`ReplicaFetcher replicaId=\d+, leaderId=\d+`)
 )
 
 // ReadRecurrences returns up to three recurring messages for each node in a log, the most
