@@ -140,6 +140,29 @@ func TestGroupByCause(t *testing.T) {
 	}
 }
 
+func TestCauseAmongWarnings(t *testing.T) {
+	unknown := repeatedLogMessage.At(finding.Place{}, "an unknown message recurs")
+	unknown.Why = unknownMessage
+	quota := blockingValue.At(finding.Place{}, "a quota is too low")
+	quota.Severity = finding.Warning
+	isr := repeatedISRChanges.At(finding.Place{}, "a broker keeps leaving the ISR")
+
+	tests := []struct {
+		findings []finding.Finding
+		want     string // empty if there is no cause
+	}{
+		{findings: []finding.Finding{unknown}},
+		{findings: []finding.Finding{unknown, isr}, want: isr.Message},
+		{findings: []finding.Finding{quota, isr}, want: quota.Message},
+	}
+	for _, test := range tests {
+		diagnosis := Diagnosis{Report: finding.Report{Findings: test.findings}}
+		if got, found := diagnosis.Cause(); got != test.want || found != (test.want != "") {
+			t.Errorf("Cause() of %v = %q, %t, want %q", test.findings, got, found, test.want)
+		}
+	}
+}
+
 // The linter compares a node's cluster ID with the other disks, and a check compares it with the
 // controllers. Their fixes differ, but the fault is the same.
 func TestClusterIDOfNodeIsReportedOnce(t *testing.T) {

@@ -116,11 +116,16 @@ func (d *Diagnosis) SuspectsChange() bool {
 
 // Cause returns one sentence about the first finding that can explain why clients fail, or false
 // if there is none. Every error can, and so can a warning about an observed fault. A warning about
-// a configuration cannot.
+// a configuration can only if the value blocks clients.
 func (d *Diagnosis) Cause() (string, bool) {
 	cause, found := sliceutil.Find(d.Findings, func(f finding.Finding) bool {
+		// Many healthy nodes keep logging some warning, which must not hide the recent changes.
+		if check.HasRule(f, repeatedLogMessage) && f.Why == unknownMessage {
+			return false
+		}
 		isObservedFault := isBrokerFault(f) || check.HasRule(f, repeatedElections, repeatedFencing, suspectChange)
-		return f.Severity == finding.Error || f.Severity == finding.Warning && isObservedFault
+		blocksClients := check.HasRule(f, blockingValue, everyoneDenied)
+		return f.Severity == finding.Error || f.Severity == finding.Warning && (isObservedFault || blocksClients)
 	})
 
 	// The headline of a finding about a server log does not say what the logged message means.
