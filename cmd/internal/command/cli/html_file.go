@@ -49,8 +49,15 @@ func (f *HTMLFile) Check() error {
 	}
 
 	err := stage.CheckFile(fsx.OS{}, f.path)
-	if !f.overwrite || !errors.Is(err, stage.ErrExists) {
+	if !errors.Is(err, stage.ErrExists) {
 		return err
+	}
+	if !f.overwrite {
+		return &ExitError{
+			Code: ExitConflict,
+			Err:  fmt.Errorf("path %s %w", f.path, stage.ErrExists),
+			Hint: "pass another name to --html, or pass --overwrite to replace an earlier page",
+		}
 	}
 
 	// In "--overwrite --html server.properties", the user has forgotten the name of the page.

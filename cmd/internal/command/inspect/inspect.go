@@ -24,7 +24,7 @@ const noNodeID = -1
 // NewInspect returns the inspect command and its subcommands.
 func NewInspect(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:     "inspect COMMAND",
+		Use:     "inspect",
 		Aliases: []string{"get", "show", "describe"},
 		Short:   "Inspect metadata logs and snapshots",
 		Long: `Inspect a node's KRaft metadata log, snapshots and related files. These commands do not modify or

@@ -104,6 +104,9 @@ func (f *timelineFlags) check() error {
 	if f.limit < 0 {
 		return cli.UsageError(fmt.Errorf("invalid value %d for --limit: must not be negative", f.limit), "")
 	}
+	if f.Broker != nil && *f.Broker < 0 {
+		return cli.UsageError(fmt.Errorf("invalid value %d for --broker: must not be negative", *f.Broker), "")
+	}
 	if _, err := path.Match(f.Topic, ""); err != nil {
 		return cli.UsageError(fmt.Errorf("invalid value %q for --topic: must be a name or a glob", f.Topic), "")
 	}
