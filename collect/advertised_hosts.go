@@ -12,7 +12,7 @@ import (
 // maxLookups limits the advertised hosts that [Collect] looks up.
 const maxLookups = 3 * maxProbedBrokers
 
-// AdvertisedHost is the result of looking up the host that a broker has registered for one
+// AdvertisedHost is the result of trying the address that a broker has registered for one
 // of its listeners. Unlike [Advertised], it does not depend on any client settings.
 type AdvertisedHost struct {
 	NodeID   int32  `json:"nodeId"`
@@ -23,9 +23,20 @@ type AdvertisedHost struct {
 	// Resolves is true if Host is an IP address or a name that resolves. It is unknown if
 	// the lookup had no clear result.
 	Resolves Fact[bool] `json:"resolves,omitzero"`
+
+	// AcceptsConnections is true if a TCP connection succeeded, and Unreachable is the error if the
+	// network or the host rejected or ignored it. Neither is set if the attempt proves nothing.
+	AcceptsConnections bool   `json:"acceptsConnections,omitempty"`
+	Unreachable        string `json:"unreachable,omitempty"`
 }
 
-// lookUpAdvertisedHosts looks up the host of each listener of each unfenced broker. The
+// Address returns the advertised HOST:PORT.
+func (h *AdvertisedHost) Address() string { return remote.Server(h.Host, h.Port) }
+
+// IsLoopback reports whether the address leads to whichever machine uses it.
+func (h *AdvertisedHost) IsLoopback() bool { return isLoopback(h.Address()) }
+
+// lookUpAdvertisedHosts looks up and connects to each listener of each unfenced broker. The
 // cluster metadata must be known. It returns nil for a cluster behind port-forwards,
 // whose host names are not valid on this machine.
 func (c *clusterInputs) lookUpAdvertisedHosts(connector Connector) []*AdvertisedHost {
@@ -50,7 +61,27 @@ func (c *clusterInputs) lookUpAdvertisedHosts(connector Connector) []*Advertised
 	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
 	defer cancel()
 	forEachProbe(hosts, func(host *AdvertisedHost) { host.Resolves = host.lookUp(ctx, connector) })
+	forEachProbe(hosts, func(host *AdvertisedHost) {
+		if host.Resolves.Value {
+			host.connect(connector)
+		}
+	})
 	return hosts
+}
+
+// connect sets AcceptsConnections or Unreachable. It sends no data.
+func (h *AdvertisedHost) connect(connector Connector) {
+	conn, err := connector.Connect(remote.Options{Servers: []string{h.Address()}})
+	if err != nil {
+		return // the other queries report the invalid flag or client file
+	}
+	defer conn.Close()
+
+	err = conn.Probe(context.Background(), h.Address())
+	h.AcceptsConnections = err == nil
+	if remote.IsUnreachable(err) && !remote.IsUnknownHost(err) {
+		h.Unreachable = err.Error()
+	}
 }
 
 // lookUp reports whether the host resolves. The fact is unknown if the lookup fails for
@@ -65,7 +96,7 @@ func (h *AdvertisedHost) lookUp(ctx context.Context, connector Connector) Fact[b
 	}
 
 	// The user may have mapped the name with --resolve, which only a connection applies.
-	server := remote.Server(h.Host, h.Port)
+	server := h.Address()
 	conn, err := connector.Connect(remote.Options{Servers: []string{server}})
 	if err != nil {
 		return NotKnown[bool](queryErrorReason(err))

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -144,9 +145,13 @@ type Node struct {
 	// log directory in the user's argument, which can be an archive or an address.
 	LogPath string `json:"logPath,omitempty"`
 
-	// LeaderComparison is collected only if [Node.HasChangedVoters] is true, and an active
-	// controller has answered.
+	// LeaderComparison is collected only if an active controller has answered, and either
+	// [Node.HasChangedVoters] is true or the live metadata does not show a common history.
 	LeaderComparison Fact[LeaderComparison] `json:"leaderComparison,omitzero"`
+
+	// UnrecordedTopics are the topics of stray replicas that the node's metadata log has never had,
+	// although it is complete from offset 0. They are part of [KindReplicas].
+	UnrecordedTopics []clusterid.ID `json:"unrecordedTopics,omitempty"`
 
 	// Stores has an entry for each listener that uses TLS, keyed by the listener's name
 	// in upper case.

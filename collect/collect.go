@@ -271,7 +271,7 @@ func (c *collector) examineClusters(logs []*source.ServerLog) {
 	for _, cluster := range c.clusters {
 		c.readFiles(cluster)
 		if c.connector != nil {
-			cluster.facts.queryOtherControllers(c.connector)
+			cluster.facts.queryOtherControllers(c.connector, cluster.logs)
 		}
 	}
 }
@@ -358,6 +358,12 @@ func (n *configuredNode) read(needs Needs) (*Node, *metalog.Log) {
 		// older than its replicas.
 		node.Directories = collectDirectories(node, needs.Kinds, withoutSkipping)
 		log = collectMetadataLog(node, needs)
+
+		// The log of a ready node has not been opened. An error leaves the strays unexplained.
+		if len(strayTopicIDs(node.Directories)) > 0 {
+			ownLog, _ := openMetadataLog(node)
+			node.UnrecordedTopics = findUnrecordedTopics(ownLog, node.Directories)
+		}
 	}
 
 	if needs.Kinds.Has(KindStores) {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -49,6 +50,9 @@ type InactiveReplica struct {
 
 	// Bytes is the total size of the files in the directory, as far as they can be listed.
 	Bytes int64 `json:"size,omitempty"`
+
+	// TopicID is read only for a stray replica. It is zero if partition.metadata is unusable.
+	TopicID clusterid.ID `json:"topicId,omitzero"`
 }
 
 // BadFile is a file in a log directory that Kafka will fail to load.
@@ -213,6 +217,12 @@ func (r *contentsReader) readInactiveReplica(parsed partitionDirectory) Inactive
 	for _, entry := range entries {
 		if info, err := entry.Info(); err == nil {
 			replica.Bytes += info.Size()
+		}
+	}
+	if parsed.suffix == "stray" {
+		data, _ := fs.ReadFile(r.files, filepath.ToSlash(filepath.Join(parsed.name, topicIDFile)))
+		if id, err := metalog.ParsePartitionMetadata(data); err == nil {
+			replica.TopicID = id
 		}
 	}
 	return replica

@@ -158,7 +158,7 @@ func QueryClusterIDs(connector Connector, settings *config.Node) Fact[[]Reported
 
 // queryOtherControllers sets LiveMetadata and Partial if the quorum has voters that are not
 // among the nodes. If all voters are among them, the nodes' own logs decide what happens.
-func (c *Cluster) queryOtherControllers(connector Connector) {
+func (c *Cluster) queryOtherControllers(connector Connector, logs map[*Node]*metalog.Log) {
 	localIDs := c.controllerIDs()
 
 	// One query is enough. It uses the first valid configuration that may name another voter.
@@ -180,6 +180,7 @@ func (c *Cluster) queryOtherControllers(connector Connector) {
 	if live.Known() {
 		c.probeAddedListeners()
 		c.CompareWithLeader(connector)
+		c.compareOtherLogsWithLeader(connector, quorum.ControllerOptions(node.Settings()), logs)
 	}
 
 	// These failures are kraftctl's own, so the other controllers may well be running.

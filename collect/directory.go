@@ -43,6 +43,9 @@ type Directory struct {
 	// FreeBytes and TotalBytes describe the file system. Both are 0 if they are unknown.
 	FreeBytes  uint64 `json:"freeBytes,omitempty"`
 	TotalBytes uint64 `json:"totalBytes,omitempty"`
+	// TopicBytes is the size of the segments in the directory, by topic. It includes the metadata
+	// log and the inactive replicas, and is set only if [Directory.IsFull] is true.
+	TopicBytes map[string]int64 `json:"topicBytes,omitempty"`
 
 	// InaccessibleFile is the first file found that Kafka's user cannot use, or nil.
 	InaccessibleFile *InaccessibleFile `json:"inaccessibleFile,omitempty"`
@@ -133,6 +136,9 @@ func readDirectory(disk fsx.FS, path string, readReplicas bool, loadMetadata met
 
 	files := fsx.Dir(disk, path)
 	dir.summarize(files, entries)
+	if dir.IsFull() {
+		dir.TopicBytes = measureTopics(files, entries)
+	}
 
 	owners := newOwnershipScan(disk, path, entries)
 	if readReplicas {

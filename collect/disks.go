@@ -173,6 +173,7 @@ func (d *nodeDisks) read(version release.Release, needs Needs) (*Node, *metalog.
 	}
 	if log.Value != nil {
 		node.LogPath = log.Value.LogDir().Path
+		node.UnrecordedTopics = findUnrecordedTopics(log.Value, node.Directories)
 	}
 	node.MetadataLog = gather(func() (*MetadataLog, error) {
 		return readMetadataLog(node, log.Value, needs.VerifyAllSegments)

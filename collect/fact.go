@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
 // Certainty describes how well a fact is established. A greater value is more certain.
@@ -68,6 +69,9 @@ type Reason struct {
 
 	// Server is the HOST:PORT that sent the records. It is set only for the cause [CorruptMetadata].
 	Server string `json:"server,omitempty"`
+
+	// Rejection is set if a handshake failed although it used a node's own settings.
+	Rejection *remote.Rejection `json:"rejection,omitempty"`
 
 	// HasUnusableSettings is true if kraftctl cannot use the configured security settings.
 	// It is set only for the cause [Unreachable].
@@ -131,7 +135,7 @@ func (r Reason) String() string {
 
 // ReasonOf returns a reason with the text, details and hint of err.
 func ReasonOf(cause Cause, err error) Reason {
-	reason := Reason{Cause: cause, Message: err.Error()}
+	reason := Reason{Cause: cause, Message: err.Error(), Rejection: remote.RejectionOf(err)}
 	if explained, ok := errors.AsType[*fault.Error](err); ok {
 		reason.Details = explained.Details
 		reason.Hint = explained.Hint

@@ -1,5 +1,5 @@
 // This file compares metadata logs with the log of the active controller. That fetches the
-// leader's whole log, so it is done only if the voters of a static quorum have changed.
+// leader's whole log, so it is omitted if the live metadata already shows a common history.
 
 package collect
 
@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -72,31 +73,89 @@ func compareNodeWithLeader(connector Connector, node *Node) Fact[LeaderCompariso
 		if err != nil {
 			return LeaderComparison{}, err
 		}
-		return compareWithLeader(connector, options, status.Value, log)
+		return compareOneWithLeader(connector, options, status.Value, log)
 	})
+}
+
+// compareOtherLogsWithLeader sets [Node.LeaderComparison] for the nodes that have none yet, and
+// whose history the leader may lack. options lead to the leader, and logs has each node's log.
+func (c *Cluster) compareOtherLogsWithLeader(connector Connector, options remote.Options, logs map[*Node]*metalog.Log) {
+	nodes := sliceutil.Filter(c.Nodes, func(node *Node) bool {
+		isCompared := node.LeaderComparison.Known() || node.LeaderComparison.Reason.Cause != NotCollected
+		return !isCompared && logs[node] != nil && node.mayHaveOtherHistory(c.LiveMetadata.Value)
+	})
+	if len(nodes) == 0 {
+		return
+	}
+
+	status := describeQuorum(connector, options)
+	comparisons := NotKnown[[]LeaderComparison](status.Reason)
+	if status.Known() {
+		// Another cluster is expected to have another history, and has a finding of its own.
+		id := status.Value.ClusterID
+		nodes = sliceutil.Filter(nodes, func(node *Node) bool { return id == "" || node.ClusterID() == id })
+		comparisons = gather(func() ([]LeaderComparison, error) {
+			nodeLogs := sliceutil.Map(nodes, func(node *Node) *metalog.Log { return logs[node] })
+			return compareWithLeader(connector, options, status.Value, nodeLogs...)
+		})
+	}
+	for i, node := range nodes {
+		node.LeaderComparison = NotKnown[LeaderComparison](comparisons.Reason)
+		if comparisons.Known() {
+			node.LeaderComparison = Observe(comparisons.Value[i])
+		}
+	}
+}
+
+// mayHaveOtherHistory reports whether the leader, whose metadata is live, may lack the history of
+// the node. Topic IDs are random, so a leader that has all of the node's topics does not.
+func (n *Node) mayHaveOtherHistory(live *Metadata) bool {
+	if n.Ready || !n.MetadataLog.Known() || n.MetadataLog.Value.EndOffset == 0 {
+		return false
+	}
+	own := n.MetadataLog.Value.State
+	hasTopics := own.Topics.Partitions() > 0
+	return !hasTopics || len(own.TopicsMissingFrom(live)) > 0
 }
 
 // errLeaderChanged is returned if a log was fetched from another leader than was expected.
 var errLeaderChanged = errors.New("the quorum leader changed while its metadata log was being fetched")
 
-// compareWithLeader compares log with the log of the leader that has reported status.
+// compareWithLeader compares logs with the log of the leader that has reported status, which it
+// fetches once. The results are in the order of logs.
 func compareWithLeader(
-	connector Connector, options remote.Options, status *quorum.Status, log *metalog.Log,
-) (LeaderComparison, error) {
-	comparison := LeaderComparison{Leader: *status}
-	err := connector.ReadClusterLog(onlyAt(options, status), func(leaderLog *metalog.Log) error {
-		both, err := copies.Read([]*metalog.Log{leaderLog, log})
+	connector Connector, options remote.Options, status *quorum.Status, logs ...*metalog.Log,
+) (comparisons []LeaderComparison, err error) {
+	err = connector.ReadClusterLog(onlyAt(options, status), func(leaderLog *metalog.Log) error {
+		all, err := copies.Read(append([]*metalog.Log{leaderLog}, logs...))
 		if err != nil {
 			return err
 		}
-		leader, other := both[0], both[1]
+		leader := all[0]
 		if leader.NodeID != status.LeaderID {
 			return errLeaderChanged
 		}
-		comparison.Inclusion, err = copies.CompareWithLeader(leader, other)
-		return err
+		for _, other := range all[1:] {
+			inclusion, err := copies.CompareWithLeader(leader, other)
+			if err != nil {
+				return err
+			}
+			comparisons = append(comparisons, LeaderComparison{Leader: *status, Inclusion: inclusion})
+		}
+		return nil
 	})
-	return comparison, err
+	return comparisons, err
+}
+
+// compareOneWithLeader is [compareWithLeader] for a single log.
+func compareOneWithLeader(
+	connector Connector, options remote.Options, status *quorum.Status, log *metalog.Log,
+) (LeaderComparison, error) {
+	comparisons, err := compareWithLeader(connector, options, status, log)
+	if err != nil {
+		return LeaderComparison{}, err
+	}
+	return comparisons[0], nil
 }
 
 // onlyAt returns options that reach only the server that has reported status. The other
@@ -128,7 +187,7 @@ func (c *clusterInputs) compareLeaders(connector Connector) Fact[SplitBrain] {
 			if state, err := rivalLog.Quorum(); err != nil || state.LeaderID != rival.LeaderID {
 				return errLeaderChanged
 			}
-			split.LeaderComparison, err = compareWithLeader(connector, route.options, leader, rivalLog)
+			split.LeaderComparison, err = compareOneWithLeader(connector, route.options, leader, rivalLog)
 			return err
 		})
 		return split, err

@@ -84,7 +84,7 @@ func (c *collector) examine(cluster *clusterInputs) {
 	group.Go(func() { forEachQuery(cluster.nodes, c.examineNode) })
 	if cluster.metadata.Known() {
 		group.Go(func() { advertised = cluster.probeAdvertised(connector) })
-		group.Go(func() { advertisedHosts = cluster.lookUpAdvertisedHosts(connector) })
+		group.Go(func() { advertisedHosts = cluster.lookUpAdvertisedHosts(c.halfTime()) })
 		group.Go(func() { brokerProbes = c.probeBrokers(cluster, c.halfTime(), allBrokers) })
 	}
 	group.Go(func() { tlsListeners = cluster.probeCertificates(c.halfTime()) })
@@ -95,6 +95,9 @@ func (c *collector) examine(cluster *clusterInputs) {
 	cluster.completeFromFiles()
 	cluster.facts.Recent = c.readRecentChanges(cluster)
 	cluster.facts.CompareWithLeader(connector)
+	if cluster.metadata.Known() {
+		cluster.facts.compareOtherLogsWithLeader(connector, cluster.leaderRoute().options, cluster.logs)
+	}
 	group.Wait()
 
 	cluster.facts.SplitBrain = cluster.compareLeaders(connector)
@@ -186,9 +189,9 @@ func (r *Result) LookAgain(ctx context.Context) {
 func (c *collector) takeSecondLook(cluster *clusterInputs, leader *route) *SecondLook {
 	look := &SecondLook{Metadata: fetchMetadata(c.connector, leader.options)}
 	if status := describeQuorum(c.connector, leader.options); status.Known() {
-		for _, broker := range cluster.facts.Advertised.Value.Brokers {
-			if !status.Value.IsSilent(broker.NodeID) {
-				look.ActiveBrokers = append(look.ActiveBrokers, broker.NodeID)
+		for _, replica := range slices.Concat(status.Value.Voters, status.Value.Observers) {
+			if replica.ID == status.Value.LeaderID || !status.Value.IsSilent(replica.ID) {
+				look.ActiveBrokers = append(look.ActiveBrokers, replica.ID)
 			}
 		}
 	}

@@ -85,7 +85,7 @@ type NodeSurvey struct {
 type SecondLook struct {
 	Metadata Fact[*Metadata] `json:"metadata,omitzero"`
 
-	// ActiveBrokers are the brokers from which the quorum leader has just heard.
+	// ActiveBrokers are the quorum leader and the nodes from which it has just heard.
 	ActiveBrokers []int32 `json:"activeBrokers,omitempty"`
 
 	// BrokerConfigs covers both local and remote brokers.

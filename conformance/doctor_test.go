@@ -409,4 +409,63 @@ func TestDoctorCertificates(t *testing.T) {
 			}
 		})
 	}
+
+	// On the broker's own machine, only the handshake shows that the two sides do not match.
+	onlyBroker := []*node{broker}
+	t.Run("without the controller's file", func(t *testing.T) {
+		otherKeystore, otherTruststore := keyStores(t)
+		broker.useStore("controller", "keystore", otherKeystore)
+		broker.writeConf(t)
+		waitForFirstFinding(t, onlyBroker, "connection-rejected: "+controller.controllerAddress()+" does not accept")
+
+		broker.useStore("controller", "truststore", otherTruststore)
+		broker.writeConf(t)
+		waitForFirstFinding(t, onlyBroker, "connection-rejected: node 11 does not trust the certificate of")
+
+		// A client file says nothing about the node's own settings.
+		client := filepath.Join(t.TempDir(), "client.properties")
+		mustWriteFile(t, client, "security.protocol=PLAINTEXT\n", 0o600)
+		for _, f := range runDoctor(t, onlyBroker, "--command-config", client).Findings {
+			if f.Rule == "connection-rejected" {
+				t.Errorf("with --command-config, doctor reports %+v", f)
+			}
+		}
+	})
+}
+
+// TestDoctorUnreachableAddress runs three brokers, one of which advertises the wrong port to clients.
+// All of them also advertise a listener that is unreachable from here, as in another network.
+func TestDoctorUnreachableAddress(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	k := fetchKafka(t, "4.3.1")
+	nodes := newNodes(t, k, combinedRoles, 1, 2, 3)
+	staticQuorum(t, nodes...)
+	var bootstrap, wrong string
+	for _, n := range nodes {
+		bound := loopback(freePort(t))
+		advertised := bound
+		switch n.id {
+		case 1:
+			bootstrap = bound
+		case 3:
+			wrong = loopback(freePort(t))
+			advertised = wrong
+		}
+		n.set("listeners", n.property("listeners")+",CLIENT://"+bound+",NAT://"+loopback(freePort(t)))
+		n.set("advertised.listeners", "PLAINTEXT://"+n.address()+",CLIENT://"+advertised+",NAT://"+loopback(freePort(t)))
+		n.set("listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,CLIENT:PLAINTEXT,NAT:PLAINTEXT")
+		n.format(t)
+	}
+	newHost(t, k).start(t, nodes...)
+	for _, n := range nodes {
+		waitForBroker(t, n)
+	}
+
+	want := "advertised-address: broker 3 is running, but is unreachable at its advertised address " + wrong
+	waitForFirstFinding(t, nodes[2:], want)
+	waitForFirstFinding(t, nil, want, "kafka://"+bootstrap)
+	if findings := runDoctor(t, nil, "kafka://"+bootstrap).Findings; len(findings) != 1 {
+		t.Errorf("the findings are %+v, want only the one about listener CLIENT", findings)
+	}
 }

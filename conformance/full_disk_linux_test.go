@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -51,6 +52,21 @@ func TestDoctorFullDisk(t *testing.T) {
 	createTopic(t, client, "small", 1)
 	produce(t, client, "small", "kept")
 	produce(t, client, "large", "newest")
+
+	const wantTopics = "largest topics: large (40."
+	if got := runDoctor(t, []*node{n}).firstFinding(); !strings.Contains(got, wantTopics) {
+		t.Errorf("the first finding is %q, want one with %q", got, wantTopics)
+	}
+
+	// Without the broker's help, doctor measures the directory. It does so only below 1% of free space.
+	rest := filepath.Join(n.logDir, "rest")
+	mustWriteFile(t, rest, strings.Repeat("x", wantFreeBytes*2/3), 0o644)
+	if got := runCommand(t, "", kraftctl(t), "doctor", n.logDir); !strings.Contains(got.stdout, wantTopics) {
+		t.Errorf("doctor on the log directory does not print %q: %v", wantTopics, got)
+	}
+	if err := os.Remove(rest); err != nil {
+		t.Fatal(err)
+	}
 
 	follows(t, risky.ReduceRetention)
 	diagnoseAndFix(t, []*node{n}, "disk-full: the disk of broker 1 is 98% full")

@@ -27,6 +27,7 @@ type Orphan struct {
 	Partition string // TOPIC-PARTITION
 	Kind      string // "stray", "delete" or "future"
 	Bytes     int64
+	TopicID   clusterid.ID // set only for a stray replica
 }
 
 // TakeInventory is like [Compare], but also lists the missing and inactive replicas.
@@ -72,6 +73,7 @@ func findOrphans(dir *collect.Directory) []Orphan {
 			Partition: replica.Partition,
 			Kind:      replica.Suffix,
 			Bytes:     replica.Bytes,
+			TopicID:   replica.TopicID,
 		})
 	}
 	return orphans

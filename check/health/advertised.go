@@ -24,10 +24,11 @@ var advertisedAddress = finding.Register(finding.Rule{
 
 func init() {
 	register(check.Check{
-		Subject:  "advertised broker addresses",
-		Needs:    collect.KindAdvertised,
-		Optional: collect.KindConfig | collect.KindLiveMetadata | collect.KindSecondLook,
-		Cluster:  checkAdvertisedAddresses,
+		Subject: "advertised broker addresses",
+		Needs:   collect.KindAdvertised,
+		Optional: collect.KindConfig | collect.KindVoters | collect.KindStores | collect.KindAdvertisedHosts |
+			collect.KindLiveMetadata | collect.KindSecondLook,
+		Cluster: checkAdvertisedAddresses,
 	})
 }
 
@@ -92,6 +93,10 @@ func checkAdvertisedAddresses(p *check.Pass) {
 		}
 		firstByAddress[broker.Address] = broker
 
+		if reportRejectedHandshake(p, broker) || isOutlier(p, broker) {
+			continue
+		}
+
 		subject := fmt.Sprintf("the advertised address of broker %d", broker.NodeID)
 		switch stateOfAddress(p, broker) {
 		case addressNotChecked:
@@ -112,6 +117,23 @@ func checkAdvertisedAddresses(p *check.Pass) {
 	if len(rejecting) > 0 && p.FindingOf(start.BrokerLoginRefused) == nil {
 		reportRejectedLogins(p, rejecting)
 	}
+}
+
+// reportRejectedHandshake is [reportRejection] for the connection to an advertised address.
+func reportRejectedHandshake(p *check.Pass, broker *collect.AdvertisedBroker) bool {
+	clientID := p.Cluster.Advertised.Value.ClientID
+	if broker.Failure == nil || clientID == nil {
+		return false
+	}
+	client := p.LocalNode(*clientID)
+	return client != nil && reportRejection(p, client, client.InterBrokerListenerName, *broker.Failure)
+}
+
+// isOutlier reports whether checkHostsAreReachable reports the address of a broker.
+func isOutlier(p *check.Pass, broker *collect.AdvertisedBroker) bool {
+	return slices.ContainsFunc(p.Cluster.AdvertisedHosts, func(host *collect.AdvertisedHost) bool {
+		return host.NodeID == broker.NodeID && host.Address() == broker.Address && len(reachablePeers(p, host)) > 0
+	})
 }
 
 func unreachableBrokerFinding(broker *collect.AdvertisedBroker, place finding.Place) finding.Finding {

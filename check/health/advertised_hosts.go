@@ -8,7 +8,6 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
 var advertisedHostUnknown = finding.Register(finding.Rule{
@@ -30,6 +29,12 @@ func init() {
 			collect.KindSecondLook,
 		Cluster: checkHostsResolve,
 	})
+	register(check.Check{
+		Subject:  "the advertised addresses",
+		Needs:    collect.KindAdvertisedHosts,
+		Optional: collect.KindConfig | collect.KindLiveMetadata | collect.KindSecondLook,
+		Cluster:  checkHostsAreReachable,
+	})
 }
 
 // checkHostsResolve reports an advertised host name that does not resolve, provided that
@@ -49,7 +54,7 @@ func checkHostsResolve(p *check.Pass) {
 			continue
 		}
 
-		address := remote.Server(host.Host, host.Port)
+		address := host.Address()
 		hasWrongAddress := func(broker *collect.AdvertisedBroker) bool {
 			return broker.Address == address && stateOfAddress(p, broker) == addressWrong
 		}
@@ -83,4 +88,60 @@ func splitByLookup(hosts []*collect.AdvertisedHost, listener string) (resolving,
 		}
 	}
 	return resolving, failing
+}
+
+// checkHostsAreReachable reports a running broker that is unreachable at the address of a
+// listener, although other brokers are reachable on that listener.
+func checkHostsAreReachable(p *check.Pass) {
+	for _, host := range p.Cluster.AdvertisedHosts {
+		peers := reachablePeers(p, host)
+		if len(peers) == 0 {
+			continue
+		}
+
+		place := advertisedPlace(p, &collect.AdvertisedBroker{NodeID: host.NodeID, Address: host.Address()})
+		f := advertisedAddress.At(place, "broker %d is running, but is unreachable at its advertised address %s",
+			host.NodeID, host.Address())
+		f.Fix = finding.Fixf("Correct listener %s in advertised.listeners on broker %d and restart the broker. If the "+
+			"address is already correct, check the firewall and any port mapping.", host.Listener, host.NodeID)
+		p.Report(f.WithEvidence(host.Unreachable,
+			fmt.Sprintf("this machine can reach listener %s of %s", host.Listener, text.Nodes("broker", peers))))
+	}
+}
+
+// reachablePeers returns the brokers which show that an address is unreachable because of its
+// broker, and not because of where kraftctl runs. It returns nil if there is no such evidence.
+func reachablePeers(p *check.Pass, host *collect.AdvertisedHost) []int32 {
+	if host.Unreachable == "" {
+		return nil
+	}
+
+	// Behind NAT, a machine often cannot reach its own public address, although it reaches others.
+	mayLackHairpin := p.LocalNode(host.NodeID) != nil && !host.IsLoopback()
+
+	var peers []int32
+	failing := 0
+	hasRemotePeer := false
+	for _, other := range p.Cluster.AdvertisedHosts {
+		switch {
+		case other.Listener != host.Listener:
+		case !other.AcceptsConnections:
+			failing++
+		case !mayLackHairpin || p.LocalNode(other.NodeID) != nil:
+			peers = append(peers, other.NodeID)
+			hasRemotePeer = hasRemotePeer || !other.IsLoopback()
+		}
+	}
+
+	// A single loopback address may be a port-forward, or the own listener in a container.
+	isMinority := len(peers) > failing || (len(peers) == failing && hasRemotePeer)
+	if !isMinority {
+		return nil
+	}
+
+	// A broker that has just stopped is not fenced yet.
+	if look := p.SecondLook(); look == nil || !slices.Contains(look.ActiveBrokers, host.NodeID) {
+		return nil
+	}
+	return peers
 }

@@ -30,14 +30,14 @@ var (
 	rootCauseRules = []*finding.Rule{
 		quorum.TwoLeaders, serviceMissing, disks.LastReplica, start.TieredReplicaLost,
 		start.DiskFull, start.FileOwner, &validate.ClusterIDDiffers.Rule,
-		preflight.VotersChanged, start.StaleLeader, damagedLeader,
+		preflight.VotersChanged, start.MetadataLost, start.StaleLeader, damagedLeader,
 		brokersLockedOut, blockingValue, rejectsClients, tooManyCordons, clientChange,
 
 		// These are observed faults, so they come before the linter's warnings.
 		repeatedElections, repeatedFencing, repeatedLogMessage, repeatedISRChanges,
 	}
 	symptomRules = slices.Concat(
-		[]*finding.Rule{brokerForController, start.Certificate, nodeStopped, podFailed, podNotReady},
+		[]*finding.Rule{brokerForController, start.Certificate, connectionRejected, nodeStopped, podFailed, podNotReady},
 		quorumRules,
 		[]*finding.Rule{brokerUnregistered, leaderUnreachable, suspectChange},
 		[]*finding.Rule{nodeLog, notReady, advertisedAddress, brokerDown, advertisedHostUnknown},
@@ -182,13 +182,22 @@ func (a causeAnalysis) errorLeadsTo(cause, f finding.Finding) bool {
 		isEffect := check.HasRule(f, brokerDown, replicasNotInSync, partitionUnavailable, notReady, nodeLog) ||
 			check.HasRule(f, tooFewBrokersRules...)
 		return inSameCluster && (isEffect || f.Key == start.VotersKey)
-	case check.HasRule(cause, preflight.VotersChanged) && check.HasRule(f, start.StaleLeader):
+	case check.HasRule(cause, preflight.VotersChanged) && check.HasRule(f, start.StaleLeader, start.MetadataLost):
 		return inSameCluster
+	case check.HasRule(cause, start.MetadataLost):
+		// The usual fix for a node that is down is to start it, which would destroy its copy.
+		isEffect := check.HasRule(f, start.StrayReplica, replicasDiffer, notReady, nodeStopped, nodeLog,
+			repeatedLogMessage, brokerDown, controllersUnavailable) || check.HasRule(f, quorum.Rules...) ||
+			check.HasRule(f, tooFewBrokersRules...)
+		return inSameCluster && isEffect
 	case check.HasRule(cause, brokersLockedOut):
 		isEffect := check.HasRule(f, start.NotAuthorized, nodeLog, notReady, brokerDown, replicasNotInSync,
 			partitionUnavailable)
 		return isEffect && inSameCluster
-	case check.HasRule(cause, leaderUnreachable) && check.HasRule(f, replicasNotInSync):
+	case check.HasRule(f, connectionRejected):
+		// The files of both sides give a more precise finding.
+		return inSameCluster && check.HasRule(cause, start.Certificate)
+	case check.HasRule(cause, leaderUnreachable, connectionRejected) && check.HasRule(f, replicasNotInSync):
 		return inSameCluster
 	case check.HasRule(cause, advertisedHostUnknown):
 		// The name may fail only on this machine, so it must not hide another finding.

@@ -111,6 +111,8 @@ func checkControllersRespond(p *check.Pass) {
 		case reason.Cause == collect.NoLeader || isConnectionClosed:
 			p.MarkChecked(check.AreaControllers)
 			reportMissingLeader(p, query)
+		case usedNodeSettings && reportRejection(p, client, client.ControllerListenerName(), reason):
+			p.MarkChecked(check.AreaControllers)
 		default:
 			p.Skip("the controllers", reason.String())
 		}

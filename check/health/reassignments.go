@@ -223,7 +223,7 @@ func (m *incomingMove) lowestRate() int64 {
 func (m *incomingMove) describeRemaining() string {
 	partitions := slices.Sorted(slices.Values(m.partitions))
 	return fmt.Sprintf("%s left to copy for %s (%s)",
-		formatBytes(m.remaining), text.Count(len(partitions), "partition"), text.JoinFirstTen(partitions))
+		text.ByteSize(m.remaining), text.Count(len(partitions), "partition"), text.JoinFirstTen(partitions))
 }
 
 func stalledMoveFinding(place finding.Place, broker int32, move *incomingMove) finding.Finding {
@@ -239,9 +239,9 @@ func throttledMoveFinding(
 ) finding.Finding {
 	f := stalledReassignment.At(place,
 		"the reassignment to broker %d is held back by a replication throttle of %s/s",
-		broker, formatBytes(move.lowestRate()))
+		broker, text.ByteSize(move.lowestRate()))
 	f.Fix = finding.Fixf("Raise the throttle, for example to %s/s: %s",
-		formatBytes(suggestedRate), raiseThrottlesCommand(move.throttles, metadata))
+		text.ByteSize(suggestedRate), raiseThrottlesCommand(move.throttles, metadata))
 
 	throttles := slices.Sorted(slices.Values(text.Strings(move.throttles)))
 	f.AddTopics(move.topics...)

@@ -8,7 +8,9 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/disks"
+	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
@@ -98,7 +100,7 @@ func reportRunningInventory(p *check.Pass, n *check.Node, dir *collect.Directory
 	for _, f := range findings {
 		p.Report(f)
 	}
-	reportStrayDirectories(p, inventory)
+	reportStrayDirectories(p, n, inventory)
 }
 
 // isInventoryChanging reports whether a directory had other differences when it was read
@@ -159,7 +161,7 @@ func reportStoppedInventory(p *check.Pass, n *check.Node, inventory disks.Invent
 		}
 		p.Report(f)
 	}
-	reportStrayDirectories(p, inventory)
+	reportStrayDirectories(p, n, inventory)
 }
 
 // hasLastCopyInLeftover reports whether a *-delete or *-future directory is all that a broker has
@@ -198,7 +200,7 @@ func describeMissing(inventory disks.Inventory) finding.Finding {
 }
 
 // reportStrayDirectories reports the replicas that the broker has already marked as stray.
-func reportStrayDirectories(p *check.Pass, inventory disks.Inventory) {
+func reportStrayDirectories(p *check.Pass, n *check.Node, inventory disks.Inventory) {
 	strays := describeOrphans(inventory, "stray")
 	if len(strays) == 0 {
 		return
@@ -209,7 +211,42 @@ func reportStrayDirectories(p *check.Pass, inventory disks.Inventory) {
 	f.Why = "The broker does not serve a stray replica, which may be the only copy of its records."
 	f.Fix = finding.Advice("Read docs/runbooks/stray-replicas.md before you delete a *-stray directory or rename it " +
 		"back.")
-	p.Report(f.WithEvidence(text.JoinFirstTen(strays)))
+	f = f.WithEvidence(text.JoinFirstTen(strays))
+
+	// A topic that exists again under its name has been restored or recreated.
+	var missing, unrecorded []string
+	for _, orphan := range inventory.Orphans {
+		topic, _, _ := history.SplitTopicPartition(orphan.Partition)
+		if orphan.Kind != "stray" || p.Metadata.Topics.ByName(topic) != nil || slices.Contains(missing, topic) {
+			continue
+		}
+		missing = append(missing, topic)
+		if slices.Contains(n.Facts.UnrecordedTopics, orphan.TopicID) {
+			unrecorded = append(unrecorded, topic)
+		}
+	}
+
+	switch {
+	case len(unrecorded) > 0:
+		p.Report(resetFinding(n, f.Place, unrecorded))
+	case len(missing) > 0:
+		f = f.WithEvidence("the cluster metadata lacks " + copies.FormatTopics(missing) + "; unless you deleted " +
+			"topics while the broker was down, the controllers have lost metadata")
+	}
+	p.Report(f)
+}
+
+// resetFinding describes a broker whose stray replicas belong to topics that its metadata log has
+// never had. The broker has therefore replaced its log with that of another history.
+func resetFinding(n *check.Node, place finding.Place, topics []string) finding.Finding {
+	f := start.MetadataLost.At(place, "the cluster metadata was reset, and %s has marked its replicas as stray",
+		n.Title())
+	f.Why = "This happens if controllers with empty disks elect a leader. The stray directories still have the " +
+		"topic records, but this node no longer has the old metadata."
+	f.Fix = finding.Advice("Do not delete the *-stray directories, recreate the topics or start a stopped node. If a " +
+		"stopped node or a backup still has the old metadata, pass it to 'kraftctl recover plan'. Otherwise, follow " +
+		"docs/runbooks/stray-replicas.md.")
+	return f.WithEvidence("the metadata log is complete from offset 0, and has never had " + copies.FormatTopics(topics))
 }
 
 // describeOrphans returns the name and size of each leftover directory of the given kinds.
@@ -217,7 +254,7 @@ func describeOrphans(inventory disks.Inventory, kinds ...string) []string {
 	var descriptions []string
 	for _, orphan := range inventory.Orphans {
 		if slices.Contains(kinds, orphan.Kind) {
-			descriptions = append(descriptions, fmt.Sprintf("%s (%s)", orphan.Name, formatBytes(orphan.Bytes)))
+			descriptions = append(descriptions, fmt.Sprintf("%s (%s)", orphan.Name, text.ByteSize(orphan.Bytes)))
 		}
 	}
 	return descriptions

@@ -13,7 +13,6 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -109,7 +108,7 @@ func reportOfflineLogDir(p *check.Pass, probe *collect.BrokerProbe, dir remote.L
 // fullDiskErrorPercent is the usage from which a nearly full disk is an error, not a warning.
 const fullDiskErrorPercent = 97
 
-// reportFullLogDir reports a nearly full disk together with its largest replicas.
+// reportFullLogDir reports a nearly full disk together with its largest topics.
 func reportFullLogDir(p *check.Pass, probe *collect.BrokerProbe, dir remote.LogDir) {
 	place := placeOfProbe(p, probe)
 	if p.LocalNode(probe.NodeID) != nil {
@@ -123,19 +122,23 @@ func reportFullLogDir(p *check.Pass, probe *collect.BrokerProbe, dir remote.LogD
 	usedPercent := 100 * float64(dir.TotalBytes-dir.FreeBytes) / float64(dir.TotalBytes)
 	f := start.DiskFull.At(place, "the disk of broker %d is %.0f%% full", probe.NodeID, usedPercent)
 	f = f.WithEvidence(fmt.Sprintf("%s has %s free of %s",
-		dir.Path, formatBytes(dir.FreeBytes), formatBytes(dir.TotalBytes)))
+		dir.Path, text.ByteSize(dir.FreeBytes), text.ByteSize(dir.TotalBytes)))
 	if usedPercent < fullDiskErrorPercent {
 		f.Severity = finding.Warning
 	}
 
-	largest := slices.SortedFunc(slices.Values(dir.Replicas), largestFirst)
-	if len(largest) > 0 {
-		const maxListed = 3
-		listed := sliceutil.Map(largest[:min(maxListed, len(largest))], describeReplicaSize)
-		f = f.WithEvidence("largest replicas: " + strings.Join(listed, ", "))
-	}
-	f.Fix = freeSpaceAdvice(p.Cluster.LiveMetadata.Value.Image, probe.NodeID, dir, largest)
+	f = start.WithLargestTopics(f, bytesByTopic(dir), dir.TotalBytes)
+	f.Fix = freeSpaceAdvice(p.Cluster.LiveMetadata.Value.Image, probe.NodeID, dir)
 	p.Report(f)
+}
+
+// bytesByTopic adds up the sizes of each topic's replicas in a log directory.
+func bytesByTopic(dir remote.LogDir) map[string]int64 {
+	topicBytes := map[string]int64{}
+	for _, replica := range dir.Replicas {
+		topicBytes[replica.Topic] += replica.Bytes
+	}
+	return topicBytes
 }
 
 // largestFirst orders replicas by descending size, and then by name.
@@ -143,21 +146,12 @@ func largestFirst(a, b remote.ReplicaSize) int {
 	return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 }
 
-func describeReplicaSize(replica remote.ReplicaSize) string {
-	return fmt.Sprintf("%s-%d (%s)", replica.Topic, replica.Partition, formatBytes(replica.Bytes))
-}
-
 // freeSpaceAdvice returns the fix for a nearly full disk. It suggests halving the size of a
-// topic's replica only if the topic takes up at least a tenth of the disk. largest holds
-// the replicas of dir, sorted by descending size.
-func freeSpaceAdvice(metadata *image.Image, broker int32, dir remote.LogDir, largest []remote.ReplicaSize) finding.Fix {
-	topicBytes := map[string]int64{}
-	for _, replica := range largest {
-		topicBytes[replica.Topic] += replica.Bytes
-	}
-
+// topic's replica only if the topic takes up at least a tenth of the disk.
+func freeSpaceAdvice(metadata *image.Image, broker int32, dir remote.LogDir) finding.Fix {
+	topicBytes := bytesByTopic(dir)
 	tenthOfDisk := dir.TotalBytes / 10
-	for _, replica := range largest {
+	for _, replica := range slices.SortedFunc(slices.Values(dir.Replicas), largestFirst) {
 		if topicBytes[replica.Topic] < tenthOfDisk || !canHalveRetention(metadata, replica) {
 			continue
 		}
@@ -194,26 +188,4 @@ func canHalveRetention(metadata *image.Image, replica remote.ReplicaSize) bool {
 		return false
 	}
 	return replica.Bytes/2 >= segmentBytes
-}
-
-// formatBytes returns a size such as "512 B" or "1.5 GiB".
-func formatBytes(bytes int64) string {
-	const (
-		kib = 1 << 10
-		mib = 1 << 20
-		gib = 1 << 30
-		tib = 1 << 40
-	)
-	switch size := float64(bytes); {
-	case size < kib:
-		return fmt.Sprintf("%d B", bytes)
-	case size < mib:
-		return fmt.Sprintf("%.1f KiB", size/kib)
-	case size < gib:
-		return fmt.Sprintf("%.1f MiB", size/mib)
-	case size < tib:
-		return fmt.Sprintf("%.1f GiB", size/gib)
-	default:
-		return fmt.Sprintf("%.1f TiB", size/tib)
-	}
 }

@@ -58,7 +58,7 @@ func TestDecideStart(t *testing.T) {
 		Report: finding.Report{Findings: []finding.Finding{NoLeader.At(finding.Place{}, "failure")}},
 	}
 	advice := check.Report{Report: finding.Report{Findings: []finding.Finding{{Severity: finding.Info}}}}
-	stray := hazardReport(strayReplica, check.FixOrOverride, "orders-0")
+	stray := hazardReport(StrayReplica, check.FixOrOverride, "orders-0")
 	waiting := hazardReport(emptyDisk, check.WaitOrOverride)
 	both := check.Report{Hazards: slices.Concat(waiting.Hazards, stray.Hazards)}
 
@@ -101,7 +101,7 @@ func TestDecideStartWithAcceptedLosses(t *testing.T) {
 		},
 		{
 			name:       "another kind of loss",
-			report:     hazardReport(strayReplica, check.FixOrOverride, "orders-0"),
+			report:     hazardReport(StrayReplica, check.FixOrOverride, "orders-0"),
 			policy:     accepted,
 			want:       Refuse,
 			wantTokens: 1,
@@ -110,7 +110,7 @@ func TestDecideStartWithAcceptedLosses(t *testing.T) {
 }
 
 func TestDecideStartWithOverrideToken(t *testing.T) {
-	stray := hazardReport(strayReplica, check.FixOrOverride, "orders-0")
+	stray := hazardReport(StrayReplica, check.FixOrOverride, "orders-0")
 	waiting := hazardReport(emptyDisk, check.WaitOrOverride)
 	foreign := hazardReport(&validate.ClusterIDDiffers.Rule, check.FixOnly)
 	both := check.Report{Hazards: slices.Concat(waiting.Hazards, stray.Hazards)}
@@ -170,7 +170,7 @@ func TestDecideStartWithOverrideToken(t *testing.T) {
 		{name: "token of another rule", report: stray, policy: allow(waiting), want: Refuse, wantTokens: 1},
 		{
 			name:       "token of another partition",
-			report:     hazardReport(strayReplica, check.FixOrOverride, "orders-1"),
+			report:     hazardReport(StrayReplica, check.FixOrOverride, "orders-1"),
 			policy:     printed,
 			want:       Refuse,
 			wantTokens: 1,

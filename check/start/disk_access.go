@@ -1,11 +1,17 @@
 package start
 
 import (
+	"cmp"
+	"fmt"
+	"maps"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // DiskFull is the rule for a log directory without free space.
@@ -16,8 +22,7 @@ var DiskFull = finding.Register(finding.Rule{
 		"reports at least 95% of the disk as used (a warning), or at least 97% (an error). When kraftctl reads " +
 		"the disk directly, it means that less than 1% and less than 1 GiB is free.",
 	Why: "Kafka takes a log directory offline when a write fails, and shuts down if no log directory is left.",
-	Fix: "Enlarge the disk, or remove unrelated files from it. If the node has stopped, restart " +
-		"it. For a running broker, 'kraftctl doctor' lists the largest replicas.",
+	Fix: "Enlarge the disk, or remove unrelated files from it. If the node has stopped, restart it.",
 })
 
 // FileOwner is the rule for a file that Kafka's user cannot access.
@@ -63,20 +68,44 @@ func checkDiskAccess(p *check.Pass, n *check.Node) {
 	}
 }
 
-// FullDiskFinding returns a finding and true if the free space is below both 1% and 1 GiB.
+// FullDiskFinding returns a finding and true if the disk of a directory is full.
 func FullDiskFinding(dir *collect.Directory) (finding.Finding, bool) {
-	const (
-		mebibyte = 1 << 20
-		gibibyte = 1 << 30
-	)
-	onePercent := dir.TotalBytes / 100
-	if dir.FreeBytes >= min(onePercent, gibibyte) {
+	const mebibyte = 1 << 20
+	if !dir.IsFull() {
 		return finding.Finding{}, false
 	}
 
 	f := DiskFull.At(finding.Place{File: dir.Path}, "the disk is full (%d MiB free of %d MiB)",
 		dir.FreeBytes/mebibyte, dir.TotalBytes/mebibyte)
-	return f, true
+	return WithLargestTopics(f, dir.TopicBytes, int64(dir.TotalBytes)), true
+}
+
+// WithLargestTopics returns f, a finding about a full disk of diskBytes, with the topics that
+// fill it. topicBytes has the size of each topic in one log directory.
+func WithLargestTopics(f finding.Finding, topicBytes map[string]int64, diskBytes int64) finding.Finding {
+	const maxListed = 3
+	if len(topicBytes) == 0 {
+		return f
+	}
+	describeSize := func(bytes int64) string {
+		return fmt.Sprintf("%s, %.0f%% of the disk", text.ByteSize(bytes), 100*float64(bytes)/float64(diskBytes))
+	}
+
+	topics := slices.SortedFunc(maps.Keys(topicBytes), func(a, b string) int {
+		return cmp.Or(cmp.Compare(topicBytes[b], topicBytes[a]), cmp.Compare(a, b))
+	})
+	var listed []string
+	var total int64
+	for _, topic := range topics {
+		total += topicBytes[topic]
+		if len(listed) < maxListed {
+			listed = append(listed, fmt.Sprintf("%s (%s)", topic, text.ByteSize(topicBytes[topic])))
+		}
+	}
+
+	// The total shows whether Kafka's data fills the disk at all.
+	return f.WithEvidence("largest topics: "+strings.Join(listed, ", "),
+		"all topics in this directory: "+describeSize(total))
 }
 
 // UnusableDirectoryFinding returns a finding and true if a directory is read-only or has a

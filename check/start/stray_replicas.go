@@ -14,7 +14,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-var strayReplica = finding.Register(finding.Rule{
+// StrayReplica is the rule for a replica that a broker will mark as stray.
+var StrayReplica = finding.Register(finding.Rule{
 	Slug:     "replica-put-aside",
 	Severity: finding.Error,
 	What: "A broker's log directory contains a replica that does not match the cluster metadata, and the metadata " +
@@ -228,7 +229,7 @@ func mayBeLastCopy(p *check.Pass, n *check.Node, stray strayCandidate) bool {
 
 // describeStrays returns a finding about some replicas. verb is "will" or "may".
 func describeStrays(p *check.Pass, n *check.Node, strays []strayCandidate, verb string) finding.Finding {
-	f := strayReplica.At(finding.Place{File: n.File},
+	f := StrayReplica.At(finding.Place{File: n.File},
 		"%s %s mark %s as stray", n.Title(), verb, text.Count(len(strays), "replica"))
 
 	names := map[strayCause][]string{}

@@ -183,8 +183,9 @@ func withVoterAdvice(p *check.Pass, f finding.Finding, n *check.Node) finding.Fi
 			Risky(risky.DiscardDivergedLog, observed)
 
 	case leaderStartedEmpty:
-		f.Why = fmt.Sprintf("The new voters have elected a leader with an empty log. If %s follows that leader, "+
-			"the cluster will lose all of its earlier topics.", n.Title())
+		f.Why = fmt.Sprintf("The new voters have elected a leader with an empty log, so %s may hold the only copy "+
+			"of the metadata. If that node follows the leader, the cluster will lose all of its earlier topics. If "+
+			"the old voters cannot be restored, 'kraftctl recover' can use the node's log.", n.Title())
 		f.Fix = finding.Fixf("Keep %s stopped, and keep its quorum-state. %s Then %s.%s", n.Title(),
 			stepsToDiscardQuorum(p, comparison, change.added()), restoreOld, stepsToAddVoters(p, n, change)).
 			Risky(risky.DiscardDivergedLog, observed).

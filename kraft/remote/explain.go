@@ -38,7 +38,7 @@ func (c *Cluster) explain(ctx context.Context, server string, err error) error {
 	explained := c.describeFailure(server, err, timeIsUp)
 
 	// Keep err in the chain, so that IsUnreachable and related functions can classify it.
-	explained.Err = &describedError{message: explained.Error(), cause: err}
+	explained.Err = &describedError{message: explained.Error(), cause: c.securityFor(server).markRejection(server, err)}
 	return explained
 }
 
@@ -161,17 +161,21 @@ func (e *partialResponseError) explain(server string) *fault.Error {
 
 // explain identifies the protocol that server speaks, if possible.
 func (e *notKafkaError) explain(server string) *fault.Error {
-	const tlsAlertPrefix = "\x15\x03" // the record type and the major version
-
 	switch {
 	case bytes.HasPrefix(e.head[:], []byte("HTTP")):
 		return fault.New(fault.Usage, "specify the port of a Kafka listener", "%s is a web server, not Kafka", server)
-	case bytes.HasPrefix(e.head[:], []byte(tlsAlertPrefix)):
+	case e.isTLSAlert():
 		return fault.New(fault.Usage, "set security.protocol to SSL or SASL_SSL in the --command-config file",
 			"%s requires TLS", server).Recommending(config.ClientFileFlag)
 	}
 	return fault.New(fault.Usage, "specify the port of a Kafka listener",
 		"%s did not respond with the Kafka protocol: %w", server, e)
+}
+
+// isTLSAlert reports whether the response came from a listener that requires TLS.
+func (e *notKafkaError) isTLSAlert() bool {
+	const tlsAlertPrefix = "\x15\x03" // the record type and the major version
+	return bytes.HasPrefix(e.head[:], []byte(tlsAlertPrefix))
 }
 
 // explainTLSFailure returns the error for a failed TLS handshake with server.

@@ -1,0 +1,109 @@
+// This file reports the handshakes that failed although kraftctl used a node's own settings.
+// Unlike checkMutualTrust, it needs the configuration of only one side.
+
+package health
+
+import (
+	"slices"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/start"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+var connectionRejected = finding.Register(finding.Rule{
+	Slug:     "connection-rejected",
+	Severity: finding.Error,
+	What: "A TLS handshake with a controller or broker fails, although kraftctl uses the keystore, truststore and " +
+		"security protocol in a node's own configuration.",
+	Why: "The node's own connections to that server fail in the same way. Existing connections keep working " +
+		"until they are closed, so the fault may appear only after a restart.",
+	Fix: "Correct the certificate, the truststore or listener.security.protocol.map, and restart the node that " +
+		"you changed.",
+})
+
+// reportRejection reports that a connection failed for the given reason, if client would fail in
+// the same way, and returns whether it did. client is the node whose settings for listener were
+// used, or nil.
+func reportRejection(p *check.Pass, client *check.Node, listener string, reason collect.Reason) bool {
+	rejection := reason.Rejection
+	if client == nil || rejection == nil || mayNotAffect(client, rejection.Server) {
+		return false
+	}
+
+	node := client.Title()
+	server := rejection.Server
+	place := func(key string) finding.Place { return client.Place(start.ListenerPrefix(listener)+key, key) }
+	var f finding.Finding
+	switch rejection.Kind {
+	case remote.UntrustedServer:
+		f = connectionRejected.At(place("ssl.truststore.location"),
+			"%s does not trust the certificate of %s", node, server)
+		f.Fix = finding.Fixf("Add the CA that signed the certificate of %s to the truststore of %s, or give that "+
+			"server a certificate from a trusted CA. Then restart the node that you changed.", server, node)
+	case remote.WrongHostName:
+		f = connectionRejected.At(client.Place(), "%s rejects the certificate of %s, which is for another host",
+			node, server)
+		f.Fix = finding.Fixf("Reissue the certificate of %s with that host as a subject alternative name, or use a "+
+			"host name that the certificate contains.", server)
+	case remote.UntrustedClient:
+		f = connectionRejected.At(place(start.KeystoreKey), "%s does not accept the certificate of %s", server, node)
+		f.Fix = finding.Fixf("Give %s a valid certificate from a CA in the truststore of %s, or add the CA to that "+
+			"truststore. Then restart the node that you changed.", node, server)
+	default:
+		f = connectionRejected.At(client.Place("listener.security.protocol.map"),
+			"%s and %s use different security protocols", node, server)
+		f.Fix = finding.Fixf("Give listener %s the same protocol in listener.security.protocol.map on all nodes. "+
+			"Then restart the nodes that you changed.", listener)
+	}
+	f.NodeID = new(client.NodeID)
+	p.Report(f.WithEvidence(reason.Message))
+	return true
+}
+
+// mayNotAffect reports whether a node may work although its file does not suit server.
+func mayNotAffect(n *check.Node, server string) bool {
+	// kraftctl connects with the stores in the file, which dynamic configs can replace.
+	if len(n.Facts.DynamicStores) > 0 {
+		return true
+	}
+
+	// A dedicated controller never connects to itself, so it need not trust its own certificate.
+	return !n.IsBroker() && slices.ContainsFunc(n.ControllerAddresses(), func(address config.Voter) bool {
+		return address.HostPort.String() == server && n.MayListenAt(address)
+	})
+}
+
+// checkOwnBrokerListener reports a broker whose settings do not suit its own inter-broker
+// listener. The other brokers normally connect with the same settings.
+func checkOwnBrokerListener(p *check.Pass, n *check.Node) {
+	reason := n.Facts.Readiness.Reason
+	if reason.Rejection == nil {
+		return
+	}
+	isServer := func(endpoint config.Endpoint) bool {
+		return endpoint.Name == n.InterBrokerListenerName && endpoint.HostPort.String() == reason.Rejection.Server
+	}
+
+	// A single broker has no replication connections, and its clients have their own settings.
+	live := p.Cluster.LiveMetadata
+	hasPeers := live.Known() && len(live.Value.Brokers) > 1
+	if hasPeers && slices.ContainsFunc(n.AdvertisedListeners, isServer) {
+		reportRejection(p, n, n.InterBrokerListenerName, reason)
+	}
+}
+
+func init() {
+	register(check.Check{
+		Subject: "the inter-broker listener",
+		Rules:   []*finding.Rule{connectionRejected},
+		Needs:   collect.KindLeader,
+		Optional: collect.KindConfig | collect.KindVoters | collect.KindLiveMetadata |
+			collect.KindReadiness | collect.KindStores,
+		BrokersOnly: true,
+		EachNode:    checkOwnBrokerListener,
+	})
+}

@@ -1,0 +1,117 @@
+// This file reports the nodes that have metadata which the running quorum has lost.
+
+package start
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/inspect/preflight"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// MetadataLost is the rule for a running quorum that lacks metadata which the cluster once had.
+var MetadataLost = finding.Register(finding.Rule{
+	Slug:     "metadata-lost",
+	Severity: finding.Error,
+	What: "The controllers have started a new metadata history, or have lost topics that a node still has. This " +
+		"happens if a majority of the voters starts with empty disks, or is restored from an old backup.",
+	Why: "A node that follows the controllers discards its own metadata log, which may be the only copy. A broker " +
+		"then marks the replicas of the missing topics as stray.",
+	Fix: "Do not start or restart any node, and do not recreate the topics. Run 'kraftctl doctor' on each node to " +
+		"find a metadata log that still has the topics, and pass that log or a backup to 'kraftctl recover plan'.",
+})
+
+func init() {
+	register(check.Check{
+		Subject: "the metadata log",
+		Stage:   check.StageJoin,
+		Rules:   []*finding.Rule{MetadataLost},
+		Needs:   collect.KindMetadataLog,
+		Optional: collect.KindDirectories | collect.KindReplicas | collect.KindConfig | collect.KindVoters |
+			collect.KindLeaderComparison | collect.KindLiveMetadata,
+		Cluster: checkLostHistory,
+	})
+}
+
+// checkLostHistory reports, in one finding, the nodes whose history the quorum leader lacks.
+func checkLostHistory(p *check.Pass) {
+	var holders []*check.Node
+	for _, n := range p.AllNodes {
+		comparison := n.Facts.LeaderComparison
+		if hasVoterAdvice(n) {
+			continue
+		}
+
+		subject := "whether the quorum leader has the metadata of " + n.Title()
+		result := comparison.Value
+		switch {
+		case !comparison.Known():
+			if comparison.Reason.Cause != collect.NotCollected {
+				p.Skip(subject, comparison.Reason.String())
+			}
+		case result.Coverage == copies.OtherHistory || (result.LacksHistory() && hasReplicaOfLostTopic(n)):
+			holders = append(holders, n)
+		case len(result.NodeOnlyTopics) > 0 && !n.Facts.Running:
+			// A topic may never have been committed, or may have been deleted long ago.
+			p.Skip(subject, result.Describe(leaderTitle(result), n.Title()))
+		}
+	}
+	if len(holders) > 0 {
+		p.Report(lostHistoryFinding(holders))
+	}
+}
+
+// hasVoterAdvice reports whether the finding about a node's changed voters has the comparison.
+func hasVoterAdvice(n *check.Node) bool {
+	exitsForVoters := slices.ContainsFunc(n.Log.Failures, func(failure collect.LoadFailure) bool {
+		return check.HasRule(failure.Finding, preflight.VotersChanged)
+	})
+	return n.Facts.HasChangedVoters() && (n.IsController() || exitsForVoters)
+}
+
+// hasReplicaOfLostTopic reports whether a topic that the leader lacks was committed. A metadata log
+// can end with uncommitted records, but a broker creates a replica only after the commit.
+func hasReplicaOfLostTopic(n *check.Node) bool {
+	lost := n.Facts.LeaderComparison.Value.NodeOnlyTopics
+	return slices.ContainsFunc(n.Facts.Directories, func(dir *collect.Directory) bool {
+		return dir.Contents.Known() && slices.ContainsFunc(dir.Contents.Value.Replicas, func(r *collect.Replica) bool {
+			return slices.Contains(lost, r.Topic)
+		})
+	})
+}
+
+func leaderTitle(comparison collect.LeaderComparison) string {
+	return fmt.Sprintf("node %d", comparison.Leader.LeaderID)
+}
+
+// lostHistoryFinding describes the nodes that still have the metadata which the leader lacks.
+func lostHistoryFinding(holders []*check.Node) finding.Finding {
+	first := holders[0]
+	comparison := first.Facts.LeaderComparison.Value
+	ids := sliceutil.Map(holders, func(n *check.Node) int32 { return n.NodeID })
+	nodes := text.Nodes("node", ids)
+
+	headline := "the controllers have lost topics that are still in the metadata log of %s"
+	if comparison.Coverage == copies.OtherHistory {
+		headline = "the controllers have a new metadata history, without the records of %s"
+	}
+	f := MetadataLost.At(finding.Place{File: first.MetadataLogDir}, headline, nodes)
+	f = f.WithEvidence(comparison.Describe(leaderTitle(comparison)+" (the quorum leader)", first.Title()))
+	f.Why = fmt.Sprintf("Unless another node or a backup has the old metadata, the only copy is on %s. A node that "+
+		"follows this leader discards its copy, and marks its replicas as stray.", nodes)
+
+	lost := sliceutil.Reject(comparison.Leader.VoterIDs(), func(id int32) bool { return slices.Contains(ids, id) })
+	recovery := QuorumRecovery{LostVoters: lost, HasSurvivingVoter: len(lost) < len(comparison.Leader.Voters)}
+	for _, n := range holders {
+		recovery.Sources = append(recovery.Sources, n.MetadataLogDir)
+	}
+	f.Fix = finding.Fixf("Do not start or restart %s. Stop the controllers, and recover the old metadata. %s",
+		nodes, recovery.Advice())
+	return f
+}

@@ -1,0 +1,78 @@
+//go:build conformance
+
+package conformance
+
+import (
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// TestDoctorMetadataReset gives the only controller an empty disk while both brokers are stopped.
+// One broker then starts and loses its metadata log. doctor must explain the stray replicas of
+// that broker, and identify the log of the other broker as the copy from which to recover.
+func TestDoctorMetadataReset(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	k := fetchKafka(t, "4.3.1")
+	controller := newNode(t, k, 1, "controller")
+	brokers := newNodes(t, k, "broker", 11, 12)
+	kept := brokers[0]
+	started := brokers[1]
+	nodes := []*node{controller, kept, started}
+	staticQuorum(t, nodes...)
+	for _, n := range nodes {
+		n.format(t)
+	}
+	h := newHost(t, k)
+	h.start(t, nodes...)
+	waitForBroker(t, kept)
+	waitForBroker(t, started)
+	writeOrders(t, kept, 11, 12)
+	h.send(t, "stop 12")
+	h.send(t, "stop 11")
+
+	// A stopped broker alone is no reset.
+	if got := runDoctor(t, nodes[1:2]).firstFinding(); strings.HasPrefix(got, "metadata-lost") {
+		t.Errorf("before the reset, the first finding is %q", got)
+	}
+
+	h.send(t, "stop 1")
+	if err := os.RemoveAll(controller.logDir); err != nil {
+		t.Fatal(err)
+	}
+	controller.format(t)
+	h.start(t, controller)
+
+	const want = "metadata-lost: the controllers have a new metadata history, without the records of node 11"
+	waitForFirstFinding(t, nil, want, kept.logDir, controllersURL(controller))
+	command := waitForFirstFinding(t, nodes[1:2], want).fixCommand(t)
+
+	// A broker ignores a leader whose epoch is lower than its own, so the epoch must catch up first.
+	for range 3 {
+		h.send(t, "stop 1")
+		h.start(t, controller)
+	}
+	h.start(t, started)
+	waitForBroker(t, started)
+	waitForFirstFinding(t, nodes[2:], "metadata-lost: the cluster metadata was reset, and node 12 has marked")
+
+	h.send(t, "stop 12")
+	h.send(t, "stop 1")
+
+	dir := t.TempDir()
+	args := strings.Fields(command)[3:]
+	plan := runCommand(t, dir, kraftctl(t), append([]string{"recover", "plan"}, args...)...)
+	t.Log(plan)
+	hash := regexp.MustCompile(`--hash \w+`).FindString(plan.stdout)
+	args = slices.Concat([]string{"recover", "apply", "--out", "seed"}, args, strings.Fields(hash))
+	runCommand(t, dir, kraftctl(t), args...).mustSucceed(t, "recover apply")
+	for _, n := range nodes[:2] {
+		t.Log(runCommand(t, dir, kraftctl(t), "recover", "continue", "seed", "-c", n.conf, "--kafka-version", "4.3"))
+		h.start(t, n)
+	}
+	waitForBroker(t, kept)
+	checkOrders(t, kept)
+}
