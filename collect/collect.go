@@ -288,6 +288,7 @@ func (c *collector) readFiles(cluster *clusterInputs) {
 
 	cluster.logs = map[*Node]*metalog.Log{}
 	add := func(node *Node, log *metalog.Log) {
+		node.forgetReplicasOfOtherDistribution()
 		facts.Nodes = append(facts.Nodes, node)
 		if log != nil {
 			cluster.logs[node] = log

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
@@ -53,7 +54,7 @@ func (f Fact[T]) Known() bool {
 // Reason explains why a fact is unknown.
 type Reason struct {
 	// Subject names everything that cannot be checked, so that a report lists it once instead of
-	// listing each check. It is set only for the cause [NotProvided].
+	// listing each check. It is set only for the causes [NotProvided] and [OtherDistribution].
 	Subject string `json:"subject,omitempty"`
 
 	Cause   Cause    `json:"cause,omitempty"`
@@ -113,6 +114,10 @@ const (
 	// CorruptMetadata means that the active controller sent records that cannot be decoded.
 	CorruptMetadata Cause = "corrupt-metadata"
 
+	// OtherDistribution means that the metadata is not that of Apache Kafka; see
+	// [metalog.DistributionError].
+	OtherDistribution Cause = "other-distribution"
+
 	// NotAvailable means that Kafka may have access to something that kraftctl lacks,
 	// such as a secret that only Kafka's container mounts.
 	NotAvailable Cause = "not-available"
@@ -147,6 +152,13 @@ func ReasonOf(cause Cause, err error) Reason {
 
 // fileErrorReason classifies an error that occurred while reading local files.
 func fileErrorReason(err error) Reason {
+	if unsupported, ok := errors.AsType[*metalog.DistributionError](err); ok {
+		return Reason{
+			Cause:   OtherDistribution,
+			Subject: "everything that depends on the cluster metadata",
+			Message: unsupported.Error(),
+		}
+	}
 	if !errors.Is(err, fs.ErrPermission) {
 		return ReasonOf(LocalError, err)
 	}

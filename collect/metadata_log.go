@@ -139,10 +139,30 @@ func readMetadataLog(node *Node, log *metalog.Log, verifyAllSegments bool) (*Met
 	}
 	corruptionIsFatal := prediction.Failure != nil
 	result.addLoadProblems(node, report, corruptionIsFatal)
+	if err := result.checkDistribution(log); err != nil {
+		return nil, err
+	}
 	if err := result.addDeletedTopics(log, node.Directories); err != nil {
 		return nil, err
 	}
 	return result, nil
+}
+
+// checkDistribution returns a [*metalog.DistributionError] if l was read from the log of another
+// distribution. It reads log again only if a fault may have kept the features from being loaded.
+func (l *MetadataLog) checkDistribution(log *metalog.Log) error {
+	if len(l.Failures) > 0 || len(l.Corruption) > 0 || l.EndOffset == 0 {
+		return log.CheckDistribution()
+	}
+	return metalog.CheckFeatures(log.LogDir().Path, l.State.Features)
+}
+
+// forgetReplicasOfOtherDistribution makes the node's replicas unknown if its metadata log is from
+// another distribution, which may keep topic records elsewhere or in another layout.
+func (n *Node) forgetReplicasOfOtherDistribution() {
+	if reason := n.MetadataLog.Reason; reason.Cause == OtherDistribution {
+		n.forgetReplicas(reason)
+	}
 }
 
 // addLoadProblems sets Failures, Corruption, Ignored and SnapshotConfigs for the node's Kafka

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
@@ -165,7 +166,9 @@ func findBrokerListeners(ctx context.Context, conn *remote.Cluster, servers []st
 func fetchMetadata(connector Connector, options remote.Options) Fact[*Metadata] {
 	state, err := connector.ClusterState(options)
 	if err == nil {
-		return Observe(&Metadata{state})
+		return gather(func() (*Metadata, error) {
+			return &Metadata{state}, metalog.CheckFeatures("the cluster", state.Features)
+		})
 	}
 
 	damage, isDamaged := errors.AsType[*remote.DamageError](err)

@@ -65,7 +65,18 @@ func loadState(disks *nodeDisks) Fact[StoredMetadata] {
 			}
 		})
 	})
+
+	// Damage can hide the features from the replay.
+	var unsupported error
+	if damage != nil {
+		unsupported = log.CheckDistribution()
+	} else if state.Known() {
+		unsupported = metalog.CheckFeatures(log.LogDir().Path, state.Value.Features)
+	}
+
 	switch {
+	case unsupported != nil:
+		return NotKnown[StoredMetadata](fileErrorReason(unsupported))
 	case damage != nil:
 		return NotKnown[StoredMetadata](Reason{Cause: LocalError, Message: damage.Describe()})
 	case !state.Known():

@@ -2,6 +2,7 @@ package source
 
 import (
 	"fmt"
+	"path"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -209,4 +210,22 @@ func (t Target) singleFileError() error {
 	err := fmt.Errorf("path %s is a single file, but this command requires a complete metadata log",
 		t.Src.Path(t.File))
 	return fault.AsUsage(err, "specify a node's log directory, or an archive of that directory")
+}
+
+// CheckDistribution returns a [*metalog.DistributionError] if t has the metadata of another
+// distribution than Apache Kafka. A single file is judged by the log in its directory.
+func (t Target) CheckDistribution() error {
+	logs := t.Logs
+	if t.File != "" {
+		dir := path.Dir(t.File)
+		if log, err := metalog.OpenLog(t.Src.FS, dir, t.Src.Path(dir)); err == nil {
+			logs = []*metalog.Log{log}
+		}
+	}
+	for _, log := range logs {
+		if err := log.CheckDistribution(); err != nil {
+			return err
+		}
+	}
+	return nil
 }

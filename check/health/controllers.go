@@ -257,6 +257,9 @@ func checkLeaderMetadata(p *check.Pass) {
 		}
 
 		because := failure.String()
+		if failure.Cause == collect.OtherDistribution {
+			p.Report(start.DistributionFinding(placeOfQuery(p, query), *failure))
+		}
 		if failure.Cause == collect.CorruptMetadata {
 			place := finding.Place{File: failure.Server}
 			f := damagedLeader.At(place, "the active controller's metadata log is corrupt")

@@ -44,7 +44,15 @@ func examineLog(node *nodeReader, files *logFiles) (*examinedLog, error) {
 	}
 
 	examined := &examinedLog{extent: extents[0], damage: findDamage(node, log, extents[0])}
-	return examined, examined.replay()
+	err = examined.replay()
+
+	// The records of another distribution can look corrupt, and must not be cut off.
+	if examined.damage != nil {
+		if unsupported := node.log.CheckDistribution(); unsupported != nil {
+			return nil, unsupported
+		}
+	}
+	return examined, err
 }
 
 // replay sets l.state. It also sets l.damage if an intact batch has a malformed record.

@@ -82,6 +82,7 @@ func TestScripts(t *testing.T) {
 			"mask":             maskFile,
 			"cmpnorm":          compareMasked,
 			"cluster":          serveCluster,
+			"distribution":     imitateDistribution,
 			"faultycontroller": serveFaultyController,
 		},
 	})

@@ -27,6 +27,11 @@ type StateLoader struct {
 	target source.Target
 	point  string // the POINT of DIR@POINT; empty for the end of the log
 	quiet  bool   // suppresses reports when the log is read a second time
+
+	// The first report checks whether the log is from another distribution, whose valid records
+	// would be reported as faults.
+	isDistributionChecked bool
+	unsupported           error
 }
 
 // OpenStateLoader opens the log or single file at path, which may have the form DIR@POINT. If
@@ -209,6 +214,15 @@ func (l *StateLoader) reportProblem(p image.Problem) {
 // and is then silent.
 func (l *StateLoader) Report(format string, args ...any) {
 	if l.quiet {
+		return
+	}
+	if !l.isDistributionChecked {
+		l.isDistributionChecked = true
+		if l.unsupported = l.target.CheckDistribution(); l.unsupported != nil {
+			l.app.Logf("kraftctl: warning: %v; the result may be incomplete\n", l.unsupported)
+		}
+	}
+	if l.unsupported != nil {
 		return
 	}
 

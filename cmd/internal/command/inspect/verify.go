@@ -59,6 +59,9 @@ func runVerify(app *cli.App, paths []string, flags verifyFlags) error {
 
 	report := verify.NewReport()
 	for _, target := range targets.List {
+		if err := target.CheckDistribution(); err != nil {
+			return err
+		}
 		if target.File != "" {
 			result, err := verify.SingleFile(target.Src.FS, target.File, target.Src.Path(target.File))
 			if err != nil {

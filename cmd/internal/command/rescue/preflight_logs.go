@@ -65,6 +65,12 @@ func passedLogs(app *cli.App, set *source.Set, overrides []config.Property) ([]*
 			logs = append(logs, &passedLog{log: log, config: onlyConfig})
 		}
 	}
+
+	for _, passed := range logs {
+		if err := passed.log.CheckDistribution(); err != nil {
+			return nil, err
+		}
+	}
 	return logs, nil
 }
 

@@ -1,0 +1,103 @@
+package metalog
+
+// This file recognizes the logs of products that extend Apache Kafka's metadata records. Their
+// valid records can look corrupt, so nothing may be concluded from such a log.
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/record"
+)
+
+// distributions lists the features that only another distribution finalizes.
+var distributions = []DistributionError{
+	{Name: "Confluent Server", Feature: "confluent.metadata.version"},
+	{Name: "AutoMQ", Feature: "automq.version"},
+}
+
+// DistributionError reports metadata that another distribution than Apache Kafka has written.
+type DistributionError struct {
+	Name    string // the name of the product
+	Feature string // the feature by which it was recognized
+	Source  string // the path or address of the metadata
+}
+
+// Error names the source, the distribution and the feature.
+func (e *DistributionError) Error() string {
+	return fmt.Sprintf("%s has metadata of %s (feature %s), which kraftctl does not support",
+		e.Source, e.Name, e.Feature)
+}
+
+// As makes the error a usage error with a hint.
+func (e *DistributionError) As(target any) bool {
+	return fault.As(target, fault.Usage, e, "use the tools of "+e.Name+" to examine or repair the metadata")
+}
+
+// CheckFeatures returns a [*DistributionError] if the finalized feature levels of source are those
+// of another distribution, and otherwise nil.
+func CheckFeatures(source string, levels map[string]int16) error {
+	for _, distribution := range distributions {
+		if levels[distribution.Feature] > 0 {
+			distribution.Source = source
+			return &distribution
+		}
+	}
+	return nil
+}
+
+// CheckDistribution is like [CheckFeatures] for the features in the log's files. It reads all
+// snapshots and segments, and skips what it cannot read.
+func (l *Log) CheckDistribution() error {
+	if l.IsTopic {
+		return nil
+	}
+
+	levels := map[string]int16{}
+	hasRecords := false
+	for _, name := range slices.Concat(l.Snapshots, l.Segments) {
+		hasBatches := l.readDistributionFeatures(name, levels)
+		hasRecords = hasRecords || (hasBatches && (name.Kind == Segment || name.Offset > 0))
+	}
+
+	// The bootstrap records apply only until the log has records of its own.
+	if !hasRecords && l.Bootstrap.Kind == Bootstrap {
+		l.readDistributionFeatures(l.Bootstrap, levels)
+	}
+	return CheckFeatures(l.LogDir().Path, levels)
+}
+
+// readDistributionFeatures adds to levels the features of other distributions in a file. It
+// reports whether the file has an intact batch.
+func (l *Log) readDistributionFeatures(name Name, levels map[string]int16) (hasBatches bool) {
+	f, err := l.Open(name)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+
+	var records record.Iterator
+	for b, err := range f.Batches(0) {
+		if err != nil {
+			continue
+		}
+		hasBatches = true
+
+		// Searching the bytes is much faster than decoding. Kafka does not compress metadata.
+		isMentioned := func(d DistributionError) bool { return bytes.Contains(b.Data, []byte(d.Feature)) }
+		if b.Control() || !slices.ContainsFunc(distributions, isMentioned) {
+			continue
+		}
+		for records.Start(&b.Batch, b.Data); records.Next(); {
+			decoded, _, err := metadata.Decode(records.Record().Value)
+			if feature, ok := decoded.(*metadata.FeatureLevelRecord); ok && err == nil {
+				levels[strings.Clone(feature.Name)] = feature.FeatureLevel
+			}
+		}
+	}
+	return hasBatches
+}
