@@ -2,6 +2,7 @@ package source
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 
@@ -64,6 +65,8 @@ func (b *setBuilder) addWorkload(ctx context.Context, workload *kube.Workload) {
 	}
 	b.set.Pods = append(b.set.Pods, pods...)
 
+	b.addUnreadClaims(workload)
+
 	name := "the configuration of " + workload.Address.String()
 	isStrimzi := workload.Members[0].IsStrimzi() // the same for all members
 	switch {
@@ -75,6 +78,16 @@ func (b *setBuilder) addWorkload(ctx context.Context, workload *kube.Workload) {
 		b.addUnusable(name, Unavailable, manifestsErr)
 	default:
 		b.addManifests(manifests)
+	}
+}
+
+// addUnreadClaims records the claims of a workload that will not be read as the volume of a member.
+func (b *setBuilder) addUnreadClaims(workload *kube.Workload) {
+	if workload.ClaimsErr != nil {
+		b.addUnusable("the claims of "+workload.Address.String(), Unavailable, workload.ClaimsErr)
+	}
+	for _, name := range workload.LeftoverClaims() {
+		b.addUnusable("claim "+name, Unavailable, errors.New("no current node of the Strimzi cluster uses the claim"))
 	}
 }
 

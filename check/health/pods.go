@@ -152,19 +152,29 @@ func explainPod(pod *collect.Pod) podProblem {
 		}
 		return podProblem{rule: podFailed, summary: summary, evidence: []string{pod.Message}, fix: describe}
 	case podstatus.Absent:
-		return podProblem{
-			rule:    podNotReady,
-			summary: "not found",
-			why: "The StatefulSet may be scaled down, may be waiting for another pod, or may be unable to create " +
-				"pods.",
-			fix: finding.Fixf("See the StatefulSet's replica count and the events with: %s", pod.DescribeCommand),
-		}
+		return explainAbsence(pod)
 	case podstatus.Terminating:
 		wait := finding.Advice("Wait until the pod has been replaced.")
 		return podProblem{rule: podNotReady, summary: "terminating", fix: wait}
 	default:
 		return explainSlowStart(pod)
 	}
+}
+
+// explainAbsence describes a pod that does not exist.
+func explainAbsence(pod *collect.Pod) podProblem {
+	problem := podProblem{
+		rule:    podNotReady,
+		summary: "not found",
+		why:     "The StatefulSet may be scaled down, may be waiting for another pod, or may be unable to create pods.",
+		fix:     finding.Fixf("See the StatefulSet's replica count and the events with: %s", pod.DescribeCommand),
+	}
+	if pod.IsStrimzi {
+		problem.why = "The Strimzi operator may not be running or may be unable to create pods, " +
+			"or the cluster may have been stopped."
+		problem.fix = finding.Fixf("See the conditions of the Kafka resource with: %s", pod.DescribeCommand)
+	}
+	return problem
 }
 
 // explainSlowStart describes a pod in which nothing has failed yet.

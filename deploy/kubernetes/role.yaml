@@ -25,6 +25,10 @@ rules:
   - apiGroups: [""]
     resources: [pods/exec, pods/portforward]
     verbs: [get, create]
+  # Only for Strimzi.
+  - apiGroups: [kafka.strimzi.io]
+    resources: [kafkas, kafkanodepools]
+    verbs: [get, list]
   # Only for reading the volume of a pod in which no container with kraftctl is running.
   - apiGroups: [""]
     resources: [pods/ephemeralcontainers]

@@ -8,8 +8,8 @@
 //	                                        ├─► the state and the logs of its containers
 //	                                        └─► its volumes, through a Session
 //
-// A member need not have a pod. The claims of a StatefulSet outlive their pods, and a
-// recovery reads them while the StatefulSet has no replicas.
+// A member need not have a pod. Claims outlive their pods, and a recovery reads them while
+// the StatefulSet has no replicas or the Strimzi cluster is stopped.
 //
 // Only a process in the cluster can read a volume. A [Session] therefore runs the hidden
 // command "kraftctl agent" with kubectl exec, in the first of these places that works:

@@ -47,7 +47,7 @@ func (w *Workload) ControllerListeners() []Listener {
 		if settings != nil && !settings.IsController() {
 			continue
 		}
-		if member.pod.Metadata.Labels["strimzi.io/controller-role"] == "false" {
+		if member.pod.Metadata.Labels[strimziControllerLabel] == "false" {
 			continue
 		}
 

@@ -9,9 +9,6 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
-// strimziClusterLabel names the Kafka cluster of a pod that the Strimzi operator manages.
-const strimziClusterLabel = "strimzi.io/cluster"
-
 // noOrdinal is the [Member.Ordinal] of a pod whose name does not end in a number.
 const noOrdinal = -1
 
@@ -20,7 +17,7 @@ type Member struct {
 	Address Address // has the form k8s://NAMESPACE/pod/NAME
 	Ordinal int     // the number at the end of the pod's name, or -1 if there is none
 
-	// HasPod is false if only the template and the claims of a StatefulSet describe the node.
+	// HasPod is false if only the claims and a StatefulSet or a KafkaNodePool describe the node.
 	HasPod bool
 
 	// Config is the configuration that the pod's specification and its ConfigMaps give to
@@ -28,7 +25,7 @@ type Member struct {
 	// it cannot be determined.
 	Config *config.Node
 
-	pod   *pod       // derived from the StatefulSet's template unless HasPod is true
+	pod   *pod       // derived from a template unless HasPod is true
 	kafka *container // the container of pod that runs Kafka
 
 	// claims has the claims of the namespace by name. It is nil if they were not listed.

@@ -40,6 +40,20 @@ func (p *pod) UnmarshalJSON(data []byte) error {
 	return json.Unmarshal(data, (*fields)(p))
 }
 
+// newPod returns a pod that exists only in kraftctl.
+func newPod(metadata objectMeta, spec map[string]any) (*pod, error) {
+	// Encode and decode the pod, which also fills in its raw field.
+	data, err := json.Marshal(map[string]any{"metadata": metadata, "spec": spec})
+	if err != nil {
+		return nil, err
+	}
+	p := &pod{}
+	if err := json.Unmarshal(data, p); err != nil {
+		return nil, err
+	}
+	return p, nil
+}
+
 type podSpec struct {
 	InitContainers      []container     `json:"initContainers"`
 	Containers          []container     `json:"containers"`
@@ -280,6 +294,15 @@ type claim struct {
 	Status struct {
 		Phase string `json:"phase"` // "Pending", "Bound" or "Lost"
 	} `json:"status"`
+}
+
+// claimsByName indexes claims. The result is never nil.
+func claimsByName(claims []*claim) map[string]*claim {
+	byName := map[string]*claim{}
+	for _, c := range claims {
+		byName[c.Metadata.Name] = c
+	}
+	return byName
 }
 
 // isMountable reports whether the claim is bound to a volume and is not being deleted.

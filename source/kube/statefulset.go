@@ -85,10 +85,7 @@ func memberOfSet(set *statefulSet, ordinal int, p *pod, claims []*claim) (*Membe
 	}
 	member.HasPod = hasPod
 	member.Ordinal = ordinal
-	member.claims = map[string]*claim{}
-	for _, claim := range claims {
-		member.claims[claim.Metadata.Name] = claim
-	}
+	member.claims = claimsByName(claims)
 	return member, nil
 }
 
@@ -147,15 +144,5 @@ func podFromTemplate(set *statefulSet, ordinal int) (*pod, error) {
 	spec := map[string]any{}
 	maps.Copy(spec, template.Spec)
 	spec["volumes"] = append(volumes, templateVolumes...)
-
-	// Encode and decode the pod, which also fills in its raw field.
-	data, err := json.Marshal(map[string]any{"metadata": metadata, "spec": spec})
-	if err != nil {
-		return nil, err
-	}
-	p := &pod{}
-	if err := json.Unmarshal(data, p); err != nil {
-		return nil, err
-	}
-	return p, nil
+	return newPod(metadata, spec)
 }

@@ -48,11 +48,14 @@ func (w *Workload) Describe(ctx context.Context, member *Member, now time.Time) 
 	namespace := member.Address.Namespace
 
 	isAbsent := summary.State == podstatus.Absent
-	if isAbsent {
-		setName, _, _ := splitPodName(member.Name()) // an absent pod always belongs to a StatefulSet
-		summary.DescribeCommand = w.client.ShellCommand(namespace, "describe", "statefulset", setName)
-	} else {
+	switch {
+	case !isAbsent:
 		summary.DescribeCommand = w.client.ShellCommand(namespace, "describe", "pod", member.Name())
+	case w.Strimzi != nil:
+		summary.DescribeCommand = w.client.ShellCommand(namespace, "describe", kafkaResources, w.Strimzi.Name)
+	default:
+		setName, _, _ := splitPodName(member.Name())
+		summary.DescribeCommand = w.client.ShellCommand(namespace, "describe", "statefulset", setName)
 	}
 
 	awaitsSandbox := summary.State == podstatus.Starting && member.lacksSandbox()
@@ -157,6 +160,7 @@ func (m *Member) summarizeStatus(now time.Time) *Description {
 		Name:       m.Name(),
 		Address:    m.Address.String(),
 		HasFSGroup: m.pod.Spec.SecurityContext.FSGroup != nil,
+		IsStrimzi:  m.IsStrimzi(),
 	}}
 	if m.Config != nil {
 		summary.NodeID = &m.Config.NodeID

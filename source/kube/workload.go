@@ -1,9 +1,7 @@
 package kube
 
 import (
-	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -29,9 +27,19 @@ type Workload struct {
 	Kind    Kind
 	Members []*Member // never empty; sorted by ordinal
 
+	// Strimzi holds the custom resources of the members. It is nil unless Strimzi manages them.
+	Strimzi *StrimziCluster
+
+	// ClaimsErr is set if the claims of a Strimzi cluster could not be listed. A node that has
+	// no pod may then be missing from Members.
+	ClaimsErr error
+
 	client     *Client
 	set        *statefulSet // nil unless a StatefulSet manages the pods
 	configMaps []*configMap // the ConfigMaps that the pods refer to
+
+	// claims has the claims of the namespace by name, if they were listed for a Strimzi cluster.
+	claims map[string]*claim
 
 	// lacksService is true if [Workload.Manifests] has found that the StatefulSet's Service
 	// does not exist.
@@ -45,9 +53,9 @@ type Workload struct {
 // of the same name, and a pod over a Strimzi cluster.
 func (c *Client) Find(ctx context.Context, address Address) (*Workload, error) {
 	type finder func(context.Context, Address) (*Workload, error)
-	finders := []finder{c.findStatefulSet, c.findPod, c.findStrimzi}
+	finders := []finder{c.findStatefulSet, c.findPod, c.findStrimzi, c.findAbsentStrimziPod}
 	if address.IsPod {
-		finders = []finder{c.findPod}
+		finders = []finder{c.findPod, c.findAbsentStrimziPod}
 	}
 
 	// A user may have permissions for only some kinds of objects, so a denied request is
@@ -64,6 +72,7 @@ func (c *Client) Find(ctx context.Context, address Address) (*Workload, error) {
 			workload.Address = address
 			workload.client = c
 			workload.readConfigurations(ctx)
+			workload.dropRemovedNodes()
 			return workload, nil
 		}
 	}
@@ -133,7 +142,11 @@ func (c *Client) findPod(ctx context.Context, address Address) (*Workload, error
 	if err != nil {
 		return nil, err
 	}
-	return &Workload{Kind: SinglePod, Members: []*Member{member}}, nil
+	workload := &Workload{Kind: SinglePod, Members: []*Member{member}}
+	if cluster := p.Metadata.Labels[strimziClusterLabel]; objectName().MatchString(cluster) {
+		workload.Strimzi = c.readStrimziCluster(ctx, address.Namespace, cluster)
+	}
+	return workload, nil
 }
 
 // findAbsentPod returns the workload of a pod that its StatefulSet does not currently run. It
@@ -161,27 +174,6 @@ func (c *Client) findAbsentPod(ctx context.Context, address Address) (*Workload,
 		return nil, nil
 	}
 	return &Workload{Kind: SinglePod, Members: []*Member{member}}, nil
-}
-
-// findStrimzi returns the Strimzi cluster at an address, or nil if it has no pods.
-func (c *Client) findStrimzi(ctx context.Context, address Address) (*Workload, error) {
-	// The second label excludes the cluster's other pods, such as the entity operator.
-	selector := fmt.Sprintf("--selector=%s=%s,strimzi.io/name=%[2]s-kafka", strimziClusterLabel, address.Name)
-	pods, err := getAll[pod](ctx, c, address.Namespace, "pods", selector)
-	if err != nil || len(pods) == 0 {
-		return nil, err
-	}
-
-	workload := &Workload{Kind: Strimzi}
-	for _, p := range pods {
-		member, err := newMember(p)
-		if err != nil {
-			return nil, err
-		}
-		workload.Members = append(workload.Members, member)
-	}
-	slices.SortStableFunc(workload.Members, func(a, b *Member) int { return cmp.Compare(a.Ordinal, b.Ordinal) })
-	return workload, nil
 }
 
 // Replicas returns the replica count of a StatefulSet, and 0 for other kinds.

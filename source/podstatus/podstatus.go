@@ -16,6 +16,9 @@ type Status struct {
 	Workload     string   `json:"workload"`
 	ClusterFlags []string `json:"clusterFlags,omitempty"`
 
+	// IsStrimzi is true if the Strimzi operator manages the pod.
+	IsStrimzi bool `json:"isStrimzi,omitempty"`
+
 	// Container is the one to which State applies: Kafka's, or an init container.
 	Container   string `json:"container,omitempty"`
 	IsInit      bool   `json:"isInit,omitempty"`      // Container is an init container
@@ -39,7 +42,7 @@ type Status struct {
 	HasEmptyVolume bool `json:"hasEmptyVolume,omitempty"`
 
 	// LogCommand prints the container's log, and DescribeCommand the events of the pod or, if
-	// it does not exist, of its StatefulSet.
+	// it does not exist, of its StatefulSet or Kafka resource.
 	LogCommand      finding.Command `json:"logCommand,omitzero"`
 	DescribeCommand finding.Command `json:"describeCommand,omitzero"`
 }
@@ -49,7 +52,7 @@ type State string
 
 // The states of a pod.
 const (
-	Absent      State = "absent"      // the StatefulSet has not created the pod
+	Absent      State = "absent"      // the StatefulSet or Strimzi has not created the pod
 	Unscheduled State = "unscheduled" // no Kubernetes node can run the pod
 	Blocked     State = "blocked"     // the pod or a container cannot be created
 	Exited      State = "exited"      // a container has failed, and may be restarting

@@ -142,6 +142,7 @@ Required permissions in the namespace:
   get, list       pods
   list            persistentvolumeclaims, events
   get, create     pods/exec, pods/portforward
+  get, list       kafkas, kafkanodepools (only for Strimzi)
   patch           pods/ephemeralcontainers (only for ephemeral containers)
   create, delete  pods (only for temporary pods)
 
