@@ -16,4 +16,12 @@
 //
 // The tests deploy Kafka by running the commands in docs/guides/deploy.md. They write and read
 // topic records with the program in the client directory, which runs in a pod.
+//
+// The tests named TestStrimzi run the real Strimzi operator, and are not part of the short run.
+// They are skipped unless KRAFTCTL_STRIMZI_CLONE is the path of a clone of
+// strimzi/strimzi-kafka-operator. For the local cluster, the operator is compiled from that
+// clone, which requires JDK 21 or later. The tests install the operator and its cluster-wide
+// resources for the namespace kraftctl-test-strimzi, and do not uninstall them. To use an
+// operator that is already installed, set KRAFTCTL_STRIMZI_NAMESPACE to its namespace, which it
+// must watch. Some tests stop the operator for a while.
 package kubernetes

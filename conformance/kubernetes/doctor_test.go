@@ -30,10 +30,11 @@ func (ns *namespace) awaitFailure(t *testing.T, pod string) {
 }
 
 // checkFirstFinding runs doctor once, and checks its first finding against a pattern.
-func (ns *namespace) checkFirstFinding(t *testing.T, pattern string) {
+// It returns doctor's output.
+func (ns *namespace) checkFirstFinding(t *testing.T, pattern string, flags ...string) string {
 	t.Helper()
 	started := time.Now()
-	doctor := kraftctl("doctor", ns.address(), allowHelpers)
+	doctor := kraftctl(append([]string{"doctor", ns.address(), allowHelpers}, flags...)...)
 	t.Logf("doctor took %s\n%s", time.Since(started).Round(time.Second/10), doctor)
 
 	if doctor.code != exitFindings {
@@ -43,6 +44,7 @@ func (ns *namespace) checkFirstFinding(t *testing.T, pattern string) {
 	if !regexp.MustCompile(pattern).MatchString(first) {
 		t.Errorf("doctor's first finding is\n%s\nwant a match for %q", first, pattern)
 	}
+	return doctor.stdout
 }
 
 // TestDoctorOnBrokenDeployments breaks the example manifest in several ways and verifies
@@ -129,7 +131,6 @@ func TestDoctorOnRunningCluster(t *testing.T) {
 	ns.awaitReplicated(t)
 
 	t.Run("healthy", func(t *testing.T) { testHealthyCluster(t, ns) })
-	t.Run("Strimzi labels", func(t *testing.T) { testStrimziLabels(t, ns) })
 	t.Run("wrong cluster ID", func(t *testing.T) { testWrongClusterID(t, ns) })
 	t.Run("image that cannot be pulled", func(t *testing.T) { testUnpullableImage(t, ns) })
 	t.Run("minimal Role", func(t *testing.T) { testMinimalRole(t, ns) })
@@ -141,20 +142,6 @@ func testHealthyCluster(t *testing.T, ns *namespace) {
 	t.Log(kraftctl("doctor", ns.address()).mustSucceed(t))
 	kraftctl("inspect", "compare", ns.address()).mustSucceed(t)
 	kraftctl("inspect", "verify", ns.address()).mustSucceed(t)
-}
-
-// testStrimziLabels checks that pods with the labels of a Strimzi cluster are found under the
-// name of that cluster.
-func testStrimziLabels(t *testing.T, ns *namespace) {
-	labelPods := []string{"label", "pods", "--selector=app=kafka"}
-	ns.kubectl(append(labelPods, "strimzi.io/cluster=events", "strimzi.io/name=events-kafka")...).mustSucceed(t)
-	// A name that ends in "-" removes the label.
-	defer ns.kubectl(append(labelPods, "strimzi.io/cluster-", "strimzi.io/name-")...)
-
-	compared := kraftctl("inspect", "compare", "k8s://"+ns.name+"/events").mustSucceed(t)
-	if !strings.Contains(compared, "voters [0,1,2]") {
-		t.Errorf("inspect compare printed\n%s\nwant three voters", compared)
-	}
 }
 
 // testWrongClusterID changes the cluster ID on the volume of kafka-2, and checks that doctor

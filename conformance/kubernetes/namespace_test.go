@@ -17,6 +17,10 @@ type namespace struct {
 	name string
 	dir  string // the working directory of the documented commands; has a copy of deploy/kubernetes
 
+	workload  string // the name of the StatefulSet or of the Strimzi cluster
+	bootstrap string // the brokers' addresses, separated by commas
+	replicas  int    // the replication factor of the topic
+
 	hasClient bool // whether the pod that writes and reads records exists
 	records   int  // the number of acknowledged topic records
 }
@@ -59,7 +63,13 @@ var (
 // newNamespace creates an empty namespace that enforces the "restricted" Pod Security Standard.
 func newNamespace(t *testing.T) *namespace {
 	t.Helper()
-	ns := &namespace{name: "kraftctl-test-" + strings.ToLower(rand.Text()[:8]), dir: t.TempDir()}
+	ns := &namespace{
+		name:      "kraftctl-test-" + strings.ToLower(rand.Text()[:8]),
+		dir:       t.TempDir(),
+		workload:  "kafka",
+		bootstrap: "kafka-0.kafka:9092,kafka-1.kafka:9092,kafka-2.kafka:9092",
+		replicas:  exampleReplicas,
+	}
 	if err := os.CopyFS(filepath.Join(ns.dir, "deploy"), os.DirFS(repositoryRoot+"/deploy")); err != nil {
 		t.Fatal(err)
 	}
@@ -115,9 +125,9 @@ func (ns *namespace) apply(t *testing.T, edits ...edit) {
 	ns.runDocumented(t, applyManifestBlock)
 }
 
-// address returns the k8s:// address of the example's StatefulSet.
+// address returns the k8s:// address of the Kafka cluster.
 func (ns *namespace) address() string {
-	return "k8s://" + ns.name + "/kafka"
+	return "k8s://" + ns.name + "/" + ns.workload
 }
 
 // kubectl runs kubectl in the namespace.

@@ -17,7 +17,7 @@ import (
 const clientPod = `
 apiVersion: v1
 kind: Pod
-metadata: {name: client}
+metadata: {name: %s}
 spec:
   terminationGracePeriodSeconds: 0
   securityContext: {runAsNonRoot: true, runAsUser: 1000, seccompProfile: {type: RuntimeDefault}}
@@ -36,14 +36,24 @@ func (ns *namespace) clientCommand(t *testing.T, args ...string) *exec.Cmd {
 		ns.createClient(t)
 		ns.hasClient = true
 	}
-	return ns.kubectlCommand(append([]string{"exec", "--stdin", "client", "--", "/tmp/client"}, args...)...)
+	prefix := []string{
+		"exec", "--stdin", ns.clientName(), "--",
+		"/tmp/client", "-bootstrap=" + ns.bootstrap, "-replicas=" + strconv.Itoa(ns.replicas),
+	}
+	return ns.kubectlCommand(append(prefix, args...)...)
+}
+
+// clientName returns the name of the client pod.
+func (ns *namespace) clientName() string {
+	return "client-of-" + ns.workload
 }
 
 // createClient starts the client pod, and copies the client binary into it.
 func (ns *namespace) createClient(t *testing.T) {
 	t.Helper()
-	ns.create(t, clientPod)
-	ns.kubectl("wait", "pod/client", "--for=condition=Ready", "--timeout="+waitTimeout.String()).mustSucceed(t)
+	ns.create(t, fmt.Sprintf(clientPod, ns.clientName()))
+	ns.kubectl("wait", "pod/"+ns.clientName(), "--for=condition=Ready",
+		"--timeout="+waitTimeout.String()).mustSucceed(t)
 
 	binary, err := os.Open(clientBinary)
 	if err != nil {
@@ -51,13 +61,13 @@ func (ns *namespace) createClient(t *testing.T) {
 	}
 	defer binary.Close()
 	const save = "cat >/tmp/client; chmod +x /tmp/client"
-	upload := ns.kubectlCommand("exec", "--stdin", "client", "--", "sh", "-ec", save)
+	upload := ns.kubectlCommand("exec", "--stdin", ns.clientName(), "--", "sh", "-ec", save)
 	upload.Stdin = binary
 	run(upload).mustSucceed(t)
 }
 
 // writeRecords writes more records with acks=all. The first call creates the topic "records"
-// with 6 partitions and 3 replicas.
+// with 6 partitions.
 func (ns *namespace) writeRecords(t *testing.T, count int) {
 	t.Helper()
 	run(ns.clientCommand(t, "write", strconv.Itoa(ns.records), strconv.Itoa(count))).mustSucceed(t)

@@ -1,7 +1,7 @@
 //go:build kubernetes
 
 // Command client writes and checks numbered topic records for the Kubernetes tests. It runs in
-// a pod next to the cluster from deploy/kubernetes/kafka.yaml.
+// a pod next to the Kafka cluster. The flags -bootstrap and -replicas precede each command.
 //
 //	client write FIRST COUNT   write COUNT records with acks=all, numbered from FIRST
 //	client stream FIRST        write records until standard input is closed, and print how many
@@ -12,11 +12,13 @@ package main
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"log"
 	"os"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -27,15 +29,20 @@ import (
 const (
 	topic      = "records"
 	partitions = 6
-	replicas   = 3
 
 	// timeout limits each operation, including its retries.
 	timeout = 2 * time.Minute
 )
 
+var (
+	bootstrap = flag.String("bootstrap", "", "addresses of the brokers, separated by commas")
+	replicas  = flag.Int("replicas", 0, "replication factor of the topic")
+)
+
 func main() {
 	log.SetFlags(0)
-	if err := run(os.Args[1], os.Args[2:]); err != nil {
+	flag.Parse()
+	if err := run(flag.Arg(0), flag.Args()[1:]); err != nil {
 		log.Fatal(err)
 	}
 }
@@ -53,7 +60,7 @@ func run(command string, args []string) error {
 	}
 
 	client, err := kgo.NewClient(
-		kgo.SeedBrokers("kafka-0.kafka:9092", "kafka-1.kafka:9092", "kafka-2.kafka:9092"),
+		kgo.SeedBrokers(strings.Split(*bootstrap, ",")...),
 		kgo.DefaultProduceTopic(topic),
 		kgo.RequiredAcks(kgo.AllISRAcks()),
 		kgo.DialTimeout(2*time.Second),
@@ -88,7 +95,7 @@ func write(client *kgo.Client, first, count int) error {
 	defer cancel()
 
 	if first == 0 {
-		_, err := kadm.NewClient(client).CreateTopic(ctx, partitions, replicas, nil, topic)
+		_, err := kadm.NewClient(client).CreateTopic(ctx, partitions, int16(*replicas), nil, topic)
 		if err != nil && !errors.Is(err, kerr.TopicAlreadyExists) {
 			return fmt.Errorf("cannot create the topic: %w", err)
 		}
@@ -180,7 +187,7 @@ func checkReplicated(client *kgo.Client) error {
 		return err
 	}
 	for _, partition := range topics[topic].Partitions {
-		if len(partition.ISR) < replicas {
+		if len(partition.ISR) < *replicas {
 			return fmt.Errorf("partition %d has ISR %v", partition.Partition, partition.ISR)
 		}
 	}

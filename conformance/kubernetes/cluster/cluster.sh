@@ -7,14 +7,15 @@
 #   cluster.sh down            stop the cluster, and delete its state and volumes
 #   cluster.sh push NAME TAR   serve an OCI archive ("make image") under a name, such as example.com/kraftctl:1
 #   cluster.sh kafka VERSION   serve a stand-in for the image apache/kafka:VERSION
+#   cluster.sh strimzi CLONE   serve stand-ins for Strimzi's images, compiled from a clone of its repository
 #   cluster.sh run COMMAND...  run a command in the cluster's network, with kubectl and KUBECONFIG
 #
 # All files are in $KRAFTCTL_CLUSTER_DIR (default: ~/.cache/kraftctl-conformance/kubernetes).
 #
 # The cluster has its own network, mount, PID, IPC, UTS and cgroup namespaces. Its network has no route to
-# the outside, and it cannot change the machine's sysctls. There is no kube-proxy, so only headless Services
-# work. The PersistentVolumes are "local" volumes, to which fsGroup applies, and each has a lost+found
-# directory like a new ext4 disk.
+# the outside, and it cannot change the machine's sysctls. Instead of kube-proxy, services.py serves the
+# cluster IPs. The PersistentVolumes are "local" volumes, to which fsGroup applies, and each has a
+# lost+found directory like a new ext4 disk.
 set -euo pipefail
 
 self=$(realpath "$0")
@@ -23,6 +24,7 @@ dir=$(realpath -m "${KRAFTCTL_CLUSTER_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/kraft
 state=$dir/state
 
 readonly node_ip=10.88.0.1 api_port=31443 registry_port=31500 volume_count=100
+readonly service_range=10.96.0.0/16 api_service_ip=10.96.0.1
 readonly cgroup_controllers=(cpu cpuacct cpuset memory devices freezer blkio pids systemd unified)
 
 export PATH=$dir/conda/bin:$dir/debian/usr/bin:$dir/debian/usr/sbin:$PATH
@@ -30,6 +32,8 @@ export KUBECONFIG=$state/kubeconfig KUBECACHEDIR=$state/kubectl-cache
 
 # shellcheck source=images.sh
 source "$here/images.sh"
+# shellcheck source=strimzi.sh
+source "$here/strimzi.sh"
 
 fail() {
   echo "$*" >&2
@@ -88,8 +92,8 @@ write_credentials() {
   local token
   token=$(openssl rand -hex 16)
   openssl ecparam -name prime256v1 -genkey -noout -out "$state/key.pem"
-  openssl req -x509 -key "$state/key.pem" -subj /CN=kubernetes -addext subjectAltName=IP:127.0.0.1 -days 30 \
-    -out "$state/cert.pem"
+  openssl req -x509 -key "$state/key.pem" -subj /CN=kubernetes -days 30 -out "$state/cert.pem" \
+    -addext "subjectAltName=IP:127.0.0.1,IP:$api_service_ip,DNS:kubernetes.default.svc"
   echo "$token,admin,admin,system:masters" >"$state/tokens"
 
   cat >"$KUBECONFIG" <<END
@@ -244,6 +248,7 @@ create_network() {
   ip link add pods type bridge
   ip link set pods address 02:00:00:00:00:01 up # otherwise, the address changes as pods come and go
   ip address add "$node_ip/16" dev pods
+  ip route add local "$service_range" dev lo
 }
 
 start_daemon() {
@@ -266,7 +271,7 @@ node() {
     --tls-cert-file "$state/cert.pem" --tls-private-key-file "$state/key.pem" \
     --token-auth-file "$state/tokens" --authorization-mode RBAC \
     --service-account-key-file "$state/key.pem" --service-account-signing-key-file "$state/key.pem" \
-    --service-account-issuer https://kubernetes.default.svc --service-cluster-ip-range 10.96.0.0/16 \
+    --service-account-issuer https://kubernetes.default.svc --service-cluster-ip-range "$service_range" \
     --kubelet-preferred-address-types Hostname --enable-priority-and-fairness=false --watch-cache=false
   await "the API server" kubectl get --raw /readyz
 
@@ -277,6 +282,7 @@ node() {
   start_daemon kubelet --config "$state/kubelet.yaml" --kubeconfig "$KUBECONFIG" --node-ip "$node_ip" \
     --housekeeping-interval 60s
   start_daemon coredns -conf "$state/Corefile"
+  python3 "$here/services.py" "$state" "$api_port" >"$state/log/services.log" 2>&1 &
 
   # Process 1 must keep reaping orphaned processes.
   while :; do
@@ -364,6 +370,7 @@ case ${1:-} in
   check | install | up | down | run | node) "$@" ;;
   push) python3 "$here/registry.py" push "$dir/registry" "$2" "$3" ;;
   kafka) build_kafka_image "$2" ;;
+  strimzi) build_strimzi_images "$2" ;;
   *)
     sed -n '2,/^set /s/^# \?//p' "$self" >&2
     exit 2
