@@ -191,4 +191,5 @@ var catalogue = []*Rule{
 	{Rule: warning(manifest.StrimziNoController)},
 	{Rule: failure(manifest.StrimziMetadataVersion)},
 	{Rule: warning(manifest.StrimziIgnoredKey)},
+	{Rule: failure(manifest.StrimziReference)},
 }

@@ -15,10 +15,6 @@ import (
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
-// strimziConfigKey is the key of server.properties in the ConfigMap that Strimzi creates for
-// each pod.
-const strimziConfigKey = "server.config"
-
 // essentialSettings must be known before a configuration can be used to read a node's disks.
 var essentialSettings = []string{"process.roles", "node.id", "log.dirs", "log.dir", "metadata.log.dir"}
 
@@ -125,7 +121,7 @@ func (m *Member) deriveConfig(configMaps []*configMap) *config.Node {
 func (m *Member) deriveNode(configMaps []*configMap) *manifest.Node {
 	if m.IsStrimzi() {
 		for _, cm := range configMaps {
-			if properties, ok := cm.Data[strimziConfigKey]; ok && cm.Metadata.Name == m.Name() {
+			if properties, ok := cm.Data[manifest.StrimziConfigKey]; ok && cm.Metadata.Name == m.Name() {
 				return &manifest.Node{Text: []byte(properties)}
 			}
 		}

@@ -96,7 +96,8 @@ func (res resource) readConfigMap() {
 // isNodeConfigEntry reports whether an entry of a ConfigMap is the properties file of a
 // KRaft node.
 func isNodeConfigEntry(entry field) bool {
-	return strings.HasSuffix(entry.key.value, ".properties") && entry.value.isServerProperties()
+	name := entry.key.value
+	return (strings.HasSuffix(name, ".properties") || name == StrimziConfigKey) && entry.value.isServerProperties()
 }
 
 // isServerProperties reports whether a scalar is the configuration of a KRaft node.

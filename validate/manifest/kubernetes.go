@@ -143,11 +143,11 @@ func (res resource) read() {
 		res.readStrimziCluster()
 	case kind == "KafkaNodePool":
 		// A pool is read as a part of its Kafka resource.
-		cluster := res.text("metadata", "labels", "strimzi.io/cluster")
-		if len(res.findResources("Kafka", cluster)) > 0 {
+		clusters := res.findResources("Kafka", res.text("metadata", "labels", "strimzi.io/cluster"))
+		if slices.ContainsFunc(clusters, func(kafka resource) bool { return kafka.owns(res) }) {
 			res.result.Merged = true
 		} else {
-			res.result.leaveOut("KafkaNodePool/"+res.name(), "its Kafka resource is not in the given files")
+			res.result.leaveOut("KafkaNodePool/"+res.name(), "its Kafka resource is not in the given files, or is ambiguous")
 		}
 	case operatorKind().MatchString(kind):
 		res.result.Unread = append(res.result.Unread, kind+" of "+group)

@@ -4,6 +4,7 @@ package manifest
 
 import (
 	"fmt"
+	"path"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -30,14 +31,17 @@ func (res resource) readStrimziCluster() {
 	if slices.ContainsFunc(pools, func(pool resource) bool { return pool.File != res.File }) {
 		res.result.Scattered = true
 	}
+	generated := res.generatedConfigMaps()
 
 	switch {
-	case len(pools) == 0:
-		res.result.leaveOut("Kafka/"+cluster, "its KafkaNodePool resources are not in the given files")
+	case len(generated) > 0:
+		res.addGeneratedNodes(generated, pools)
 	case slices.ContainsFunc(pods, func(p strimziPod) bool { return p.Controller }):
 		res.addStrimziNodes(pods)
 	case res.usesZooKeeper():
 		res.result.leaveOut("Kafka/"+cluster, "it uses ZooKeeper")
+	case len(pools) == 0:
+		res.result.leaveOut("Kafka/"+cluster, "its KafkaNodePool resources are not in the given files")
 	default:
 		res.addClusterWithoutControllers(pools[0])
 	}
@@ -64,46 +68,89 @@ func strimziPods(cluster string, pools []resource) []strimziPod {
 
 // strimziPools returns the node pools of a Kafka resource. It starts with the pools in the
 // nearest files. If those lack controllers or brokers, it adds the nearest pools that have
-// the missing role, unless they are closer to another Kafka resource of the same name.
+// the missing role.
 func (res resource) strimziPools() []resource {
-	isPool := func(pool resource) bool {
-		return pool.is("KafkaNodePool", "", res.namespace()) &&
-			pool.text("metadata", "labels", "strimzi.io/cluster") == res.name()
-	}
-	isThisCluster := func(kafka resource) bool { return kafka.node == res.node }
+	isPool := func(pool resource) bool { return pool.is("KafkaNodePool", "", res.namespace()) && res.owns(pool) }
 	pools := res.nearest(isPool)
 
 	for _, role := range []string{"controller", "broker"} {
 		hasRole := func(pool resource) bool { return slices.Contains(pool.texts("spec", "roles"), role) }
-		if slices.ContainsFunc(pools, hasRole) {
-			continue
+		if !slices.ContainsFunc(pools, hasRole) {
+			pools = append(pools, res.nearest(func(pool resource) bool { return isPool(pool) && hasRole(pool) })...)
 		}
-		additional := res.nearest(func(pool resource) bool {
-			return isPool(pool) && hasRole(pool) &&
-				slices.ContainsFunc(pool.findResources("Kafka", res.name()), isThisCluster)
-		})
-		pools = append(pools, additional...)
 	}
 	return pools
 }
 
+// owns reports whether another resource is a part of the cluster of a Kafka resource.
+//
+// Unrelated examples in one repository often use the same cluster name. The part therefore belongs
+// to the nearest Kafka resource with that name. Across directories, that resource must be the only
+// one so near, and must not be a ZooKeeper cluster, which has no need for node pools.
+func (res resource) owns(part resource) bool {
+	if part.text("metadata", "labels", "strimzi.io/cluster") != res.name() {
+		return false
+	}
+	candidates := part.findResources("Kafka", res.name())
+	if !slices.ContainsFunc(candidates, func(kafka resource) bool { return kafka.node == res.node }) {
+		return false
+	}
+	isInSameDirectory := path.Dir(part.File) == path.Dir(res.File)
+	return isInSameDirectory || len(candidates) == 1 && !res.usesZooKeeper()
+}
+
+// StrimziConfigKey is the key of server.properties in the ConfigMap that the operator generates for
+// each node.
+const StrimziConfigKey = "server.config"
+
+// generatedConfigMaps returns the ConfigMaps that the operator has generated for the nodes of a
+// Kafka resource. The files have them if they were read from a running cluster.
+func (res resource) generatedConfigMaps() []resource {
+	return res.nearest(func(configMap resource) bool {
+		return configMap.is("ConfigMap", "", res.namespace()) && res.owns(configMap) &&
+			configMap.get("data", StrimziConfigKey).isServerProperties()
+	})
+}
+
+// addGeneratedNodes adds a node for each generated ConfigMap. They take the place of the nodes that
+// the pools describe, because they have the real node IDs and listeners.
+func (res resource) addGeneratedNodes(configMaps, pools []resource) {
+	for i, configMap := range configMaps {
+		file := configMap.get("data", StrimziConfigKey)
+		res.used[file] = true
+		configMap.result.Merged = true
+
+		n := res.newStrimziNode("ConfigMap/" + configMap.name())
+		n.Text = []byte(file.value)
+		n.Lines = configMap.textLines(file)
+		if i == 0 {
+			res.checkStrimziCluster(&n)
+			for _, pool := range pools {
+				res.checkStrimziHeap(&n, pool)
+			}
+		}
+		res.result.Nodes = append(res.result.Nodes, n)
+	}
+}
+
+// newStrimziNode returns a node with the Kafka version of a Kafka resource.
+func (res resource) newStrimziNode(name string) Node {
+	version := res.text("spec", "kafka", "version")
+	n := Node{Name: name, Patch: release.PatchOf(version)}
+	n.Release, _ = apacheFamily.releaseOf(version)
+	if version != "" {
+		n.Image = "Kafka " + version
+	}
+	return n
+}
+
 // addStrimziNodes adds a node for each pod of a Kafka resource.
 func (res resource) addStrimziNodes(pods []strimziPod) {
-	version := res.text("spec", "kafka", "version")
-	kafkaRelease, _ := apacheFamily.releaseOf(version)
 	voters := res.strimziVoters(pods)
-
 	for i, p := range pods {
 		props := res.strimziProperties(p, voters)
-		n := Node{
-			Name:    fmt.Sprintf("KafkaNodePool/%s[%d]", p.name(), p.index),
-			Release: kafkaRelease,
-			Patch:   release.PatchOf(version),
-			Storage: p.storage(props.value("log.dirs")),
-		}
-		if version != "" {
-			n.Image = "Kafka " + version
-		}
+		n := res.newStrimziNode(fmt.Sprintf("KafkaNodePool/%s[%d]", p.name(), p.index))
+		n.Storage = p.storage(props.value("log.dirs"))
 		n.writeProperties(n.Name+" of Kafka/"+res.name(), p.Place, props, res.result)
 
 		// Faults of the cluster or of a pool are reported only for its first node.

@@ -13,9 +13,10 @@ import (
 
 // The IDs of the rules that report faults of Strimzi resources.
 const (
-	StrimziNoController    = "strimzi-no-controller"    // the cluster has no controller pool
-	StrimziMetadataVersion = "strimzi-metadata-version" // the operator rejects the metadata version
-	StrimziIgnoredKey      = "strimzi-ignored-key"      // the operator drops a key
+	StrimziNoController    = "strimzi-no-controller"     // the cluster has no controller pool
+	StrimziMetadataVersion = "strimzi-metadata-version"  // the operator rejects the metadata version
+	StrimziIgnoredKey      = "strimzi-ignored-key"       // the operator drops a key
+	StrimziReference       = "strimzi-numeric-reference" // the operator rejects a reference in place of a number
 )
 
 // usesZooKeeper reports whether a Kafka resource describes a cluster in ZooKeeper mode.
@@ -46,12 +47,27 @@ func (res resource) checkStrimziCluster(n *Node) {
 	res.checkMetadataVersion(n)
 
 	for _, f := range res.pairs("spec", "kafka", "config") {
-		if key := f.key.value; isForbiddenByStrimzi(key) {
-			at := f.key.Place
-			at.Excerpt = "" // the value is not part of the node, so it would not be masked
+		key := f.key.value
+		at := f.key.Place
+		at.Excerpt = "" // the value may not be part of the node, so it would not be masked
+
+		switch {
+		case res.dropsKey(key):
 			n.addFault(StrimziIgnoredKey, key, at, "Strimzi ignores "+key+" in spec.kafka.config", "")
+		case providerReference().MatchString(f.value.value) && isNumericKey(n.effectiveRelease(), key):
+			n.addFault(StrimziReference, key, at, "Strimzi does not accept a config provider's value for "+key, "")
 		}
 	}
+}
+
+// providerReference matches a value such as ${strimzienv:NAME}.
+var providerReference = text.LazyRegexp(`^\$\{\w+:[^-=?+}][^}]*\}$`)
+
+// isNumericKey reports whether Kafka defines key as a number.
+func isNumericKey(version release.Release, key string) bool {
+	definition, isDefined := release.LookupConfigKey(version, key)
+	numericTypes := []release.ConfigType{release.TypeShort, release.TypeInt, release.TypeLong, release.TypeDouble}
+	return isDefined && slices.Contains(numericTypes, definition.Type)
 }
 
 // metadataVersionForm matches a metadata version such as 4.1, 4.1-IV1 or 4.1.0. Kafka

@@ -4,11 +4,12 @@ package manifest
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
 // The ports and names of the listeners that the operator adds.
@@ -19,27 +20,13 @@ const (
 	replicationListener  = "REPLICATION-" + replicationPort
 )
 
-// strimziForbiddenPrefixes are the prefixes of keys that the operator sets itself and drops
-// from spec.kafka.config.
-//
-// Source: KafkaClusterSpec.FORBIDDEN_PREFIXES of Strimzi.
-var strimziForbiddenPrefixes = []string{
-	"listeners", "advertised.", "broker.", "listener.", "host.name", "port",
-	"inter.broker.listener.name", "sasl.", "ssl.", "security.", "password.", "log.dir",
-	"zookeeper.connect", "zookeeper.set.acl", "zookeeper.ssl", "zookeeper.clientCnxnSocket",
-	"authorizer.", "super.user", "cruise.control.metrics.topic", "cruise.control.metrics.reporter.bootstrap.servers",
-	"node.id", "process.roles", "controller.", "metadata.log.dir",
-}
-
-// strimziAllowedKeys are the exceptions to strimziForbiddenPrefixes.
-var strimziAllowedKeys = []string{
-	"zookeeper.connection.timeout.ms", "sasl.server.max.receive.size", "ssl.cipher.suites",
-	"ssl.protocol", "ssl.enabled.protocols", "ssl.secure.random.implementation",
-	"controller.quorum.election.backoff.max.ms", "controller.quorum.election.timeout.ms",
-	"controller.quorum.fetch.timeout.ms", "cruise.control.metrics.topic.num.partitions",
-	"cruise.control.metrics.topic.replication.factor", "cruise.control.metrics.topic.retention.ms",
-	"cruise.control.metrics.topic.auto.create.retries", "cruise.control.metrics.topic.auto.create.timeout.ms",
-	"cruise.control.metrics.topic.min.insync.replicas",
+// strimziProviders are the config providers that the operator declares, by name. It declares the
+// last two only on brokers, and old versions declare fewer. To assume them all avoids false findings.
+var strimziProviders = settings{
+	{name: "strimzienv", value: "org.apache.kafka.common.config.provider.EnvVarConfigProvider"},
+	{name: "strimzisecrets", value: "io.strimzi.kafka.KubernetesSecretConfigProvider"},
+	{name: "strimzifile", value: "org.apache.kafka.common.config.provider.FileConfigProvider"},
+	{name: "strimzidir", value: "org.apache.kafka.common.config.provider.DirectoryConfigProvider"},
 }
 
 // strimziVoters returns controller.quorum.voters, positioned at the replica count of the
@@ -75,11 +62,27 @@ func (res resource) strimziProperties(p strimziPod, voters setting) settings {
 	props = append(props, res.strimziListeners(p)...)
 
 	for _, f := range res.pairs("spec", "kafka", "config") {
-		if f.value.kind == yaml.ScalarNode && !f.value.null && !isForbiddenByStrimzi(f.key.value) {
+		if f.value.kind == yaml.ScalarNode && !f.value.null && !res.dropsKey(f.key.value) {
 			props.set(setting{name: f.key.value, value: f.value.value, place: f.key.Place})
 		}
 	}
+	addStrimziProviders(&props, at)
 	return props
+}
+
+// addStrimziProviders declares the operator's config providers after those of the user.
+func addStrimziProviders(props *settings, at finding.Place) {
+	const key = "config.providers"
+
+	var names []string
+	if own := props.value(key); own != "" {
+		names = append(names, own)
+	}
+	for _, provider := range strimziProviders {
+		names = append(names, provider.name)
+		props.set(setting{name: key + "." + provider.name + ".class", value: provider.value, place: at})
+	}
+	props.set(setting{name: key, value: strings.Join(names, ","), place: at})
 }
 
 // strimziListeners returns the listener properties of a pod. They cover the TLS listeners
@@ -135,10 +138,4 @@ func strimziProtocol(listener *node) string {
 		return "SASL_" + protocol
 	}
 	return protocol
-}
-
-// isForbiddenByStrimzi reports whether the operator drops key from spec.kafka.config.
-func isForbiddenByStrimzi(key string) bool {
-	isPrefix := func(prefix string) bool { return strings.HasPrefix(key, prefix) }
-	return slices.ContainsFunc(strimziForbiddenPrefixes, isPrefix) && !slices.Contains(strimziAllowedKeys, key)
 }

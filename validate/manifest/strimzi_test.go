@@ -69,15 +69,92 @@ spec: {kafka: {version: 4.1.0}}
 	}
 }
 
-func TestIsForbiddenByStrimzi(t *testing.T) {
-	tests := map[string]bool{
-		"controller.quorum.voters":           true,
-		"controller.quorum.fetch.timeout.ms": false,
-		"num.partitions":                     false,
+func TestStrimziPoolsOfOtherExamples(t *testing.T) {
+	const kafka = "{apiVersion: kafka.strimzi.io/v1, kind: Kafka, metadata: {name: my}, spec: {kafka: {}}}\n"
+	pool := nodePool("p", "my", "broker, controller")
+
+	// In each case, the first file must not get any nodes.
+	tests := map[string][]File{
+		"the pool is next to another cluster": {
+			{Name: "a/kafka.yaml", Data: []byte(kafka)},
+			{Name: "b/kafka.yaml", Data: []byte(kafka)},
+			{Name: "b/pool.yaml", Data: []byte(pool)},
+		},
+		"the pool is in the file of another cluster": {
+			{Name: "a.yaml", Data: []byte(kafka)},
+			{Name: "b.yaml", Data: []byte(kafka + pool)},
+		},
+		"two clusters are equally far away": {
+			{Name: "a/kafka.yaml", Data: []byte(kafka)},
+			{Name: "b/kafka.yaml", Data: []byte(kafka)},
+			{Name: "c/pool.yaml", Data: []byte(pool)},
+		},
+		"the cluster uses ZooKeeper": {
+			{Name: "a/kafka.yaml", Data: []byte(strings.Replace(kafka, "spec: {", "spec: {zookeeper: {}, ", 1))},
+			{Name: "b/pool.yaml", Data: []byte(pool)},
+		},
 	}
-	for key, want := range tests {
-		if got := isForbiddenByStrimzi(key); got != want {
-			t.Errorf("isForbiddenByStrimzi(%q) = %t, want %t", key, got, want)
+	for name, files := range tests {
+		if nodes := Read(files, Surroundings{})[0].Nodes; len(nodes) > 0 {
+			t.Errorf("%s: got %d nodes, want none", name, len(nodes))
+		}
+	}
+}
+
+func TestStrimziGeneratedConfigMap(t *testing.T) {
+	const configMap = `---
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: my-p-7, labels: {strimzi.io/cluster: my}}
+data:
+  server.config: |
+    node.id=7
+    process.roles=broker,controller
+`
+	for name, data := range map[string]string{
+		"alone":              configMap,
+		"with its resources": strimziKafka + nodePool("p", "my", "broker, controller") + configMap,
+	} {
+		if text := string(onlyNode(t, mustRead(t, data)).Text); !strings.Contains(text, "node.id=7") {
+			t.Errorf("%s: got the properties %q, want those of the ConfigMap", name, text)
+		}
+	}
+}
+
+func TestStrimziProviders(t *testing.T) {
+	config := "config: {config.providers: vault, log.retention.ms: '${strimzienv:X}', ssl.protocol: '${vault:Y}'}, "
+	kafka := strings.Replace(strimziKafka, "listeners:", config+"listeners:", 1)
+	n := onlyNode(t, mustRead(t, kafka+nodePool("p", "my", "broker, controller")))
+
+	if want := "config.providers=vault,strimzienv,"; !strings.Contains(string(n.Text), want) {
+		t.Errorf("properties do not contain %q:\n%s", want, n.Text)
+	}
+	if len(n.Faults) != 1 || n.Faults[0].Rule != StrimziReference || n.Faults[0].Key != "log.retention.ms" {
+		t.Errorf("Faults = %+v, want only %s for log.retention.ms", n.Faults, StrimziReference)
+	}
+}
+
+func TestStrimziDropsKey(t *testing.T) {
+	tests := []struct {
+		key, kafkaVersion string
+		want              bool
+	}{
+		{"num.partitions", "4.3.1", false},
+		{"controller.quorum.voters", "4.3.1", true},
+		{"controller.quorum.fetch.timeout.ms", "3.7.0", false},
+		{"broker.session.timeout.ms", "3.9.0", true},
+		{"broker.session.timeout.ms", "4.0.0", false}, // some of the possible operators pass it on
+		{"broker.session.timeout.ms", "", false},
+		{"cordoned.log.dirs", "4.3.1", true},
+		{"cordoned.log.dirs", "9.9.9", true},
+		{"listener.name.plain-9092.max.connections", "4.3.1", false},
+		{"listener.name.plain-9092.max.connections", "4.0.0", true},
+		{"listener.name.plain-9092.ssl.client.auth", "4.3.1", true},
+		{"listener.name.replication-9091.max.connections", "4.3.1", true},
+	}
+	for _, test := range tests {
+		if got := StrimziDropsKey(test.key, test.kafkaVersion, []string{"plain-9092"}); got != test.want {
+			t.Errorf("StrimziDropsKey(%q, %q) = %t, want %t", test.key, test.kafkaVersion, got, test.want)
 		}
 	}
 }

@@ -1,0 +1,148 @@
+package manifest
+
+// This file knows which keys of spec.kafka.config each version of the Strimzi operator passes on
+// to Kafka. A Kafka resource does not name the operator's version, but each operator supports only
+// a few Kafka versions.
+//
+// Source: KafkaClusterSpec and kafka-versions.yaml of each Strimzi release.
+
+import (
+	"slices"
+	"strings"
+)
+
+// strimziVersion is the release line MAJOR.MINOR of the operator, as 100*MAJOR + MINOR.
+type strimziVersion int
+
+// strimziRelease is a release line of the operator, with the Kafka versions that it supports.
+type strimziRelease struct {
+	version strimziVersion
+	kafka   string // separated by spaces
+}
+
+// strimziReleases are sorted oldest first.
+var strimziReleases = []strimziRelease{
+	{36, "3.4.0 3.4.1 3.5.0 3.5.1"},
+	{37, "3.4.0 3.4.1 3.5.0 3.5.1"},
+	{38, "3.5.0 3.5.1 3.6.0"},
+	{39, "3.5.0 3.5.1 3.5.2 3.6.0 3.6.1"},
+	{40, "3.6.0 3.6.1 3.7.0"},
+	{41, "3.6.0 3.6.1 3.6.2 3.7.0"},
+	{42, "3.6.0 3.6.1 3.6.2 3.7.0 3.7.1"},
+	{43, "3.7.0 3.7.1 3.8.0"},
+	{44, "3.7.0 3.7.1 3.8.0"},
+	{45, "3.8.0 3.8.1 3.9.0 3.9.1 3.9.2"},
+	{46, "3.9.0 4.0.0"},
+	{47, "3.9.0 3.9.1 4.0.0"},
+	{48, "4.0.0 4.1.0"},
+	{49, "4.0.0 4.0.1 4.1.0 4.1.1"},
+	{50, "4.0.0 4.0.1 4.1.0 4.1.1"},
+	{51, "4.1.0 4.1.1 4.2.0"},
+	{100, "4.1.0 4.1.1 4.1.2 4.2.0"},
+	{101, "4.2.0 4.2.1 4.3.0"},
+	{102, "4.2.0 4.2.1 4.3.0 4.3.1"},
+}
+
+// strimziKeyChange is what one version of the operator added to its lists of keys.
+type strimziKeyChange struct {
+	since strimziVersion
+
+	forbiddenPrefixes []string // the operator drops the keys that start with these
+	allowedKeys       []string // the exceptions to the prefixes
+	listenerKeys      []string // the exceptions after "listener.name.NAME-PORT." for the user's listeners
+}
+
+var strimziKeyChanges = []strimziKeyChange{
+	{
+		since: 36,
+		forbiddenPrefixes: []string{
+			"listeners", "advertised.", "broker.", "listener.", "host.name", "port",
+			"inter.broker.listener.name", "sasl.", "ssl.", "security.", "password.", "log.dir",
+			"zookeeper.connect", "zookeeper.set.acl", "zookeeper.ssl", "zookeeper.clientCnxnSocket",
+			"authorizer.", "super.user", "node.id", "process.roles", "controller.",
+			"cruise.control.metrics.topic", "cruise.control.metrics.reporter.bootstrap.servers",
+		},
+		allowedKeys: []string{
+			"zookeeper.connection.timeout.ms", "sasl.server.max.receive.size", "ssl.cipher.suites",
+			"ssl.protocol", "ssl.enabled.protocols", "ssl.secure.random.implementation",
+			"controller.quorum.election.backoff.max.ms", "controller.quorum.election.timeout.ms",
+			"controller.quorum.fetch.timeout.ms", "cruise.control.metrics.topic.num.partitions",
+			"cruise.control.metrics.topic.replication.factor", "cruise.control.metrics.topic.retention.ms",
+			"cruise.control.metrics.topic.auto.create.retries", "cruise.control.metrics.topic.auto.create.timeout.ms",
+			"cruise.control.metrics.topic.min.insync.replicas",
+		},
+	},
+	{since: 37, forbiddenPrefixes: []string{"metadata.log.dir"}},
+	{since: 40, forbiddenPrefixes: []string{"zookeeper.metadata.migration.enable"}},
+	{
+		since: 42,
+		forbiddenPrefixes: []string{
+			"client.quota.callback.static.excluded.principal.name.list", "client.quota.callback.static.fetch",
+			"client.quota.callback.static.kafka.admin.", "client.quota.callback.static.produce",
+			"client.quota.callback.static.storage.per.volume.limit.min.available.",
+		},
+	},
+	{since: 47, forbiddenPrefixes: []string{"prometheus.metrics.reporter."}},
+	{
+		since: 48,
+		allowedKeys: []string{
+			"broker.heartbeat.interval.ms", "broker.session.timeout.ms", "controller.socket.timeout.ms",
+		},
+	},
+	{since: 51, listenerKeys: []string{"connections.max.reauth.ms", "max.connections", "max.connection.creation.rate"}},
+	{since: 102, forbiddenPrefixes: []string{"cordoned.log.dirs"}},
+}
+
+// StrimziDropsKey reports whether the operator removes key from spec.kafka.config, whichever of its
+// versions runs the given Kafka version. If kafkaVersion is empty or unknown, the newest operator
+// decides. listeners are the names of the user's listeners in the form NAME-PORT.
+func StrimziDropsKey(key, kafkaVersion string, listeners []string) bool {
+	passesOn := func(version strimziVersion) bool { return !version.drops(key, listeners) }
+	return !slices.ContainsFunc(strimziVersionsFor(kafkaVersion), passesOn)
+}
+
+// strimziVersionsFor returns the operator versions that support a Kafka version, or else the newest.
+func strimziVersionsFor(kafkaVersion string) []strimziVersion {
+	var versions []strimziVersion
+	for _, operator := range strimziReleases {
+		if slices.Contains(strings.Fields(operator.kafka), kafkaVersion) {
+			versions = append(versions, operator.version)
+		}
+	}
+	if len(versions) == 0 {
+		return []strimziVersion{strimziReleases[len(strimziReleases)-1].version}
+	}
+	return versions
+}
+
+// drops is [StrimziDropsKey] for one version of the operator.
+func (v strimziVersion) drops(key string, listeners []string) bool {
+	isPrefix := func(prefix string) bool { return strings.HasPrefix(key, prefix) }
+
+	isForbidden := false
+	for _, change := range strimziKeyChanges {
+		if change.since > v {
+			break
+		}
+		if slices.Contains(change.allowedKeys, key) {
+			return false
+		}
+		for _, listener := range listeners {
+			suffix, isForListener := strings.CutPrefix(key, "listener.name."+listener+".")
+			if isForListener && slices.Contains(change.listenerKeys, suffix) {
+				return false
+			}
+		}
+		isForbidden = isForbidden || slices.ContainsFunc(change.forbiddenPrefixes, isPrefix)
+	}
+	return isForbidden
+}
+
+// dropsKey is [StrimziDropsKey] for a Kafka resource.
+func (res resource) dropsKey(key string) bool {
+	var listeners []string
+	for _, listener := range res.list("spec", "kafka", "listeners") {
+		listeners = append(listeners, listener.text("name")+"-"+listener.text("port"))
+	}
+	return StrimziDropsKey(key, res.text("spec", "kafka", "version"), listeners)
+}
