@@ -20,6 +20,9 @@ type Kubernetes struct {
 
 	workloads map[kube.Address]*kube.Workload // the last state that was read from each address
 
+	// identities return the client properties of Strimzi clusters, which contain a private key.
+	identities map[kube.Address]func() (map[string]string, error)
+
 	forwarder    *kube.Forwarder // nil until a running cluster is queried
 	stopWatching func()          // removes the signal handler that closes forwarder
 	prepared     []kube.Address  // the workloads whose first port-forwards have been opened

@@ -46,19 +46,23 @@ type Console interface {
 	// ConfirmHelpers reports whether the user allows the listed changes to a Kubernetes cluster.
 	// It stops waiting for an answer when interrupted is closed.
 	ConfirmHelpers(interrupted <-chan struct{}, changes []string) bool
+	// ConfirmIdentity is like ConfirmHelpers for the use of the Strimzi operator's identity, which
+	// is read from the named Secrets.
+	ConfirmIdentity(interrupted <-chan struct{}, secrets []string) bool
 }
 
 // noConsole is the [Console] of an [Env] that has none.
 type noConsole struct{}
 
-func (noConsole) Note(string, ...string)                        {}
-func (noConsole) WarnAbout(error, string)                       {}
-func (noConsole) LogCommand([]string)                           {}
-func (noConsole) LogDial(string, string, error)                 {}
-func (noConsole) TrackReads(fsys fs.FS) fs.FS                   { return fsys }
-func (noConsole) PauseProgress() func()                         { return func() {} }
-func (noConsole) IsInteractive() bool                           { return false }
-func (noConsole) ConfirmHelpers(<-chan struct{}, []string) bool { return false }
+func (noConsole) Note(string, ...string)                         {}
+func (noConsole) WarnAbout(error, string)                        {}
+func (noConsole) LogCommand([]string)                            {}
+func (noConsole) LogDial(string, string, error)                  {}
+func (noConsole) TrackReads(fsys fs.FS) fs.FS                    { return fsys }
+func (noConsole) PauseProgress() func()                          { return func() {} }
+func (noConsole) IsInteractive() bool                            { return false }
+func (noConsole) ConfirmHelpers(<-chan struct{}, []string) bool  { return false }
+func (noConsole) ConfirmIdentity(<-chan struct{}, []string) bool { return false }
 
 // withDefaults returns env with a value for each optional field.
 func (env Env) withDefaults() Env {

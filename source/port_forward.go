@@ -1,9 +1,11 @@
 package source
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -19,11 +21,13 @@ const MaxForwardedServers = 16
 // ForwardTo returns the connection options for some servers of a workload, and opens their
 // port-forwards. The restrictions of [Opener.ClusterOptions] apply.
 func (o *Opener) ForwardTo(workload *kube.Workload, role remote.Role, servers []string) (remote.Options, error) {
+	options := remote.Options{Servers: servers, Role: role}
 	hasClientFile := o.Connection.clientFileFor(role).name != ""
-	if workload.Members[0].IsStrimzi() && !hasClientFile {
-		return remote.Options{}, fault.AsUsage(
-			errors.New("the internal listeners of a Strimzi cluster require TLS with a client certificate"),
-			"pass --command-config with a client properties file that sets a keystore and truststore for this cluster")
+	if !hasClientFile && workload.NeedsOperatorIdentity() {
+		var err error
+		if options.Properties, err = o.operatorIdentity(workload); err != nil {
+			return remote.Options{}, err
+		}
 	}
 
 	state := o.Kubernetes
@@ -40,7 +44,37 @@ func (o *Opener) ForwardTo(workload *kube.Workload, role remote.Role, servers []
 		state.prepared = append(state.prepared, workload.Address)
 		o.noteAssumedPort(workload)
 	}
-	return remote.Options{Servers: servers, Role: role, Dial: workload.Dialer(state.forwarder)}, nil
+	options.Dial = workload.Dialer(state.forwarder)
+	return options, nil
+}
+
+// operatorIdentity returns the client properties for a Strimzi cluster. It asks for the user's
+// consent and reads the Secrets only once for each workload.
+func (o *Opener) operatorIdentity(workload *kube.Workload) (map[string]string, error) {
+	state := o.Kubernetes
+	if state.identities == nil {
+		state.identities = map[kube.Address]func() (map[string]string, error){}
+	}
+	if state.identities[workload.Address] == nil {
+		state.identities[workload.Address] = sync.OnceValues(func() (map[string]string, error) {
+			return o.readOperatorIdentity(workload)
+		})
+	}
+	return state.identities[workload.Address]()
+}
+
+// readOperatorIdentity is [kube.Workload.OperatorIdentity] with the user's consent.
+func (o *Opener) readOperatorIdentity(workload *kube.Workload) (map[string]string, error) {
+	ctx, stop := o.env.Interruptible(context.Background())
+	defer stop()
+
+	caSecret, identitySecret := workload.IdentitySecrets()
+	if !o.env.Console.ConfirmIdentity(ctx.Done(), []string{caSecret, identitySecret}) {
+		return nil, fault.AsUsage(
+			errors.New("the internal listeners of a Strimzi cluster require TLS with a client certificate"),
+			"pass "+kube.IdentityFlag+" to connect as the operator, which is a super user, or pass --command-config")
+	}
+	return workload.OperatorIdentity(ctx)
 }
 
 // ForwardToBrokers opens port-forwards to at most [MaxForwardedServers] running brokers of a

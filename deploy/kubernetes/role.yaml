@@ -29,6 +29,13 @@ rules:
   - apiGroups: [kafka.strimzi.io]
     resources: [kafkas, kafkanodepools]
     verbs: [get, list]
+  # To connect to the Strimzi cluster NAME as its operator, which is a super user, also add:
+  #
+  #   - apiGroups: [""]
+  #     resources: [secrets]
+  #     resourceNames: [NAME-cluster-ca-cert, NAME-cluster-operator-certs]
+  #     verbs: [get]
+  #
   # Only for reading the volume of a pod in which no container with kraftctl is running.
   - apiGroups: [""]
     resources: [pods/ephemeralcontainers]

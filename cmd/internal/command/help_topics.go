@@ -115,8 +115,12 @@ kraftctl accesses Kubernetes by running your kubectl. What it reads depends on t
 
 To query the running cluster, kraftctl opens a port-forward to each pod that it needs. Port-forwards
 are reopened when a pod is replaced, and closed on exit. If the controller listener requires TLS or
-SASL, as it does with Strimzi, pass --command-config. A port-forward cannot reach a listener that is
-bound only to the pod's IP address or host name.
+SASL, pass --command-config. A port-forward cannot reach a listener that is bound only to the pod's IP
+address or host name.
+
+For a Strimzi cluster, kraftctl can instead read the cluster's CA certificate and the operator's
+identity from two Secrets. That identity is a super user, so kraftctl asks for confirmation. It keeps
+the private key only in memory.
 
 To read a pod's volume, kraftctl must run in a container that mounts the volume:
   - If a running container of the pod has the kraftctl binary, kraftctl uses that container.
@@ -132,7 +136,9 @@ Flags:
   --context, --kubeconfig    Select the Kubernetes cluster, as in kubectl.
   --allow-helper-containers  Add ephemeral containers and temporary pods without asking. This flag is
                              required if kraftctl does not run on a terminal.
-  --image                    kraftctl image for those containers. The default is the kraftctl image
+  --allow-operator-identity  Connect to a Strimzi cluster as its operator without asking. This flag or
+                             --command-config is required if kraftctl does not run on a terminal.
+  --image                    kraftctl image for helper containers. The default is the kraftctl image
                              that the pod already uses, for example in an init container.
   --remote-timeout           Maximum time to read the volumes of one pod (default 5m).
   --verbose                  Show the kubectl commands.
@@ -143,10 +149,11 @@ Required permissions in the namespace:
   list            persistentvolumeclaims, events
   get, create     pods/exec, pods/portforward
   get, list       kafkas, kafkanodepools (only for Strimzi)
+  get             secrets NAME-cluster-ca-cert and NAME-cluster-operator-certs (only for Strimzi)
   patch           pods/ephemeralcontainers (only for ephemeral containers)
   create, delete  pods (only for temporary pods)
 
-kraftctl never reads Secrets through the Kubernetes API.
+kraftctl reads no other Secrets through the Kubernetes API.
 
 Examples:
   kraftctl status k8s://prod/kafka

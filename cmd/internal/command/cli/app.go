@@ -44,6 +44,8 @@ type App struct {
 	// allowHelpers is true once the user has agreed to helper containers, with a flag or at a
 	// prompt. All scopes share it.
 	allowHelpers *bool
+	// allowIdentity is the flag that allows the use of the Strimzi operator's identity.
+	allowIdentity *bool
 
 	verbose *verboseLog // nil without --verbose
 
@@ -74,6 +76,7 @@ func (app *App) Scope() (scope *App, end func()) {
 	scope = new(*app)
 	if isOutermost := app.Opener == nil; isOutermost {
 		scope.allowHelpers = new(bool)
+		scope.allowIdentity = new(bool)
 		scope.Opener, end = source.NewOpener(scope.sourceEnv())
 	} else {
 		scope.Opener, end = app.Opener.Scope(scope.sourceEnv())

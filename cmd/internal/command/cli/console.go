@@ -84,20 +84,32 @@ func (c console) ConfirmHelpers(interrupted <-chan struct{}, changes []string) b
 		fmt.Fprintf(app.Err, "  - %s\n", text.Escape(change))
 	}
 	if !*app.allowHelpers {
-		*app.allowHelpers = app.promptForHelpers(interrupted)
+		*app.allowHelpers = app.confirm(interrupted, "kraftctl deletes its temporary pods afterward.\n"+
+			"An ephemeral container exits by itself, but stays listed until its pod is deleted.")
 	}
 	return *app.allowHelpers
 }
 
-// promptForHelpers asks on the terminal whether to start helpers. It returns false if
+// ConfirmIdentity reports whether the user allows kraftctl to connect as the Strimzi operator,
+// either with a flag or at a prompt.
+func (c console) ConfirmIdentity(interrupted <-chan struct{}, secrets []string) bool {
+	app := c.app
+	if *app.allowIdentity || !app.isInteractive() {
+		return *app.allowIdentity
+	}
+	app.Logf("kraftctl: note: to connect to the cluster, kraftctl will read the Secrets %s\n", text.And(secrets))
+	return app.confirm(interrupted, "They have the identity of the Strimzi operator, which is a super user.\n"+
+		"kraftctl keeps the private key only in memory.")
+}
+
+// confirm prints an explanation on the terminal, and asks whether to continue. It returns false if
 // interrupted is closed before the user answers.
-func (app *App) promptForHelpers(interrupted <-chan struct{}) bool {
+func (app *App) confirm(interrupted <-chan struct{}, explanation string) bool {
 	resume := app.Progress.Pause()
 	defer resume()
 
 	// The prompt has no line break, so it must bypass the writer that wraps complete lines.
-	fmt.Fprint(app.rawErr, "kraftctl deletes its temporary pods afterward.\n"+
-		"An ephemeral container exits by itself, but stays listed until its pod is deleted.\nContinue? [y/N] ")
+	fmt.Fprint(app.rawErr, explanation+"\nContinue? [y/N] ")
 	answers := make(chan string, 1)
 	go func() {
 		line, _ := bufio.NewReader(app.In).ReadString('\n') // the end of the input means no

@@ -41,11 +41,13 @@ func (app *App) RegisterHosts(flags *pflag.FlagSet) {
 		"maximum time to read the disks of one host or pod")
 }
 
-// RegisterKubernetes adds the flags that select a Kubernetes cluster.
+// RegisterKubernetes adds the flags that select a Kubernetes cluster and connect to Kafka in it.
 func (app *App) RegisterKubernetes(flags *pflag.FlagSet) {
 	client := &app.Opener.Kubernetes.Client
 	flags.StringVar(&client.Context, "context", "", "kubeconfig `context` for k8s:// addresses")
 	flags.StringVar(&client.Kubeconfig, "kubeconfig", "", "kubeconfig `file` for k8s:// addresses")
+	flags.BoolVar(app.allowIdentity, strings.TrimPrefix(kube.IdentityFlag, "--"), false,
+		"do not ask before connecting to a Strimzi cluster as its operator, which is a super user")
 }
 
 // registerHelpers adds the flags for reading the volumes of pods.

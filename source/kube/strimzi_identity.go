@@ -1,0 +1,107 @@
+// This file reads the TLS identity with which kraftctl connects to a Strimzi cluster. It is the
+// only place that reads Secrets.
+
+package kube
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+)
+
+// IdentityFlag is the flag that allows kraftctl to use the operator's identity without a
+// confirmation prompt.
+const IdentityFlag = "--allow-operator-identity"
+
+// secret is a Kubernetes Secret. Its values must not be printed or stored.
+type secret struct {
+	Data map[string][]byte `json:"data"`
+}
+
+// strimziName returns the name of the Kafka resource, or "" unless Strimzi manages the workload.
+func (w *Workload) strimziName() string {
+	return w.Members[0].pod.Metadata.Labels[strimziClusterLabel] // the same for all members
+}
+
+// NeedsOperatorIdentity reports whether the workload is a Strimzi cluster whose internal listeners
+// require a client certificate. That is Strimzi's default, so it is assumed unless the nodes'
+// configuration shows otherwise.
+func (w *Workload) NeedsOperatorIdentity() bool {
+	listeners := slices.Concat(w.ControllerListeners(), w.BrokerListeners())
+	mayUseTLS := func(listener Listener) bool { return listener.Protocol != "PLAINTEXT" }
+	return w.strimziName() != "" && slices.ContainsFunc(listeners, mayUseTLS)
+}
+
+// IdentitySecrets returns the names of the Secrets that [Workload.OperatorIdentity] reads. The
+// private keys of the CAs are in other Secrets.
+func (w *Workload) IdentitySecrets() (caCertificate, identity string) {
+	return w.strimziName() + "-cluster-ca-cert", w.strimziName() + "-cluster-operator-certs"
+}
+
+// OperatorIdentity returns the properties of a Kafka client that trusts a Strimzi cluster's CA, and
+// authenticates as the cluster operator, which is a super user. The properties contain the private
+// key, so they must stay in memory.
+func (w *Workload) OperatorIdentity(ctx context.Context) (map[string]string, error) {
+	caName, identityName := w.IdentitySecrets()
+	ca, err := w.readSecret(ctx, caName)
+	if err != nil {
+		return nil, err
+	}
+	identity, err := w.readSecret(ctx, identityName)
+	if err != nil {
+		return nil, err
+	}
+
+	// While the CA is being replaced, the Secret also has the old certificate, as ca-TIME.crt.
+	var trusted strings.Builder
+	for _, key := range slices.Sorted(maps.Keys(ca.Data)) {
+		if strings.HasSuffix(key, ".crt") {
+			trusted.WriteString(string(ca.Data[key]) + "\n")
+		}
+	}
+	certificate := identity.Data["cluster-operator.crt"]
+	privateKey := identity.Data["cluster-operator.key"]
+	if trusted.Len() == 0 || len(certificate) == 0 || len(privateKey) == 0 {
+		return nil, fault.New(fault.Failure, ownIdentityHint,
+			"Secrets %s and %s do not have the expected certificates and key", caName, identityName)
+	}
+
+	return map[string]string{
+		"security.protocol":              "SSL",
+		"ssl.truststore.type":            "PEM",
+		"ssl.truststore.certificates":    trusted.String(),
+		"ssl.keystore.type":              "PEM",
+		"ssl.keystore.certificate.chain": string(certificate),
+		"ssl.keystore.key":               string(privateKey),
+	}, nil
+}
+
+const ownIdentityHint = "pass --command-config with a certificate from the cluster CA"
+
+// readSecret returns a Secret in the workload's namespace.
+func (w *Workload) readSecret(ctx context.Context, name string) (*secret, error) {
+	if !objectName().MatchString(name) {
+		return nil, fmt.Errorf("invalid Secret name %q", name)
+	}
+
+	namespace := w.Address.Namespace
+	found, err := getOne[secret](ctx, w.client, namespace, "secrets", name)
+	switch {
+	case isDenied(err):
+		return nil, fault.New(fault.Usage,
+			`add the verb "get" for the resource "secrets" with the resource name `+name+" to your Role, or "+
+				ownIdentityHint,
+			"Kubernetes denied the permission to get Secret %s in namespace %s", name, namespace)
+	case err != nil:
+		return nil, err
+	case found == nil:
+		return nil, fault.AsUsage(errors.New("Secret "+name+" does not exist in namespace "+namespace), ownIdentityHint)
+	default:
+		return found, nil
+	}
+}
