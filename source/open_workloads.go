@@ -6,7 +6,6 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/source/kube"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
@@ -67,18 +66,11 @@ func (b *setBuilder) addWorkload(ctx context.Context, workload *kube.Workload) {
 
 	b.addUnreadClaims(workload)
 
-	name := "the configuration of " + workload.Address.String()
-	isStrimzi := workload.Members[0].IsStrimzi() // the same for all members
-	switch {
-	case isStrimzi:
-		const hint = "pass the Kafka and KafkaNodePool resources to 'kraftctl validate'"
-		err := fault.New(fault.Usage, hint, "the Strimzi operator generates the configuration")
-		b.addUnusable(name, Unavailable, err)
-	case manifestsErr != nil:
-		b.addUnusable(name, Unavailable, manifestsErr)
-	default:
-		b.addManifests(manifests)
+	if manifestsErr != nil {
+		b.addUnusable("the configuration of "+workload.Address.String(), Unavailable, manifestsErr)
+		return
 	}
+	b.addManifests(manifests)
 }
 
 // addUnreadClaims records the claims of a workload that will not be read as the volume of a member.

@@ -28,16 +28,18 @@ var (
 	// a rule comes before the rules whose problems it can cause. The rules in neither list
 	// concern configurations and starts, and are sorted between the two lists.
 	rootCauseRules = []*finding.Rule{
-		quorum.TwoLeaders, serviceMissing, disks.LastReplica, start.TieredReplicaLost,
+		quorum.TwoLeaders, serviceMissing, strimziClusterID, disks.LastReplica, start.TieredReplicaLost,
 		start.DiskFull, start.FileOwner, &validate.ClusterIDDiffers.Rule,
 		preflight.VotersChanged, start.MetadataLost, start.StaleLeader, damagedLeader,
+		strimziRejected,
 		brokersLockedOut, blockingValue, rejectsClients, tooManyCordons, clientChange,
 
 		// These are observed faults, so they come before the linter's warnings.
 		repeatedElections, repeatedFencing, repeatedLogMessage, repeatedISRChanges,
 	}
 	symptomRules = slices.Concat(
-		[]*finding.Rule{brokerForController, start.Certificate, connectionRejected, nodeStopped, podFailed, podNotReady},
+		[]*finding.Rule{brokerForController, start.Certificate, connectionRejected},
+		[]*finding.Rule{nodeStopped, podFailed, podNotReady, strimziCondition},
 		quorumRules,
 		[]*finding.Rule{brokerUnregistered, leaderUnreachable, suspectChange},
 		[]*finding.Rule{nodeLog, notReady, advertisedAddress, brokerDown, advertisedHostUnknown},
@@ -182,6 +184,10 @@ func (a causeAnalysis) errorLeadsTo(cause, f finding.Finding) bool {
 		isEffect := check.HasRule(f, brokerDown, replicasNotInSync, partitionUnavailable, notReady, nodeLog) ||
 			check.HasRule(f, tooFewBrokersRules...)
 		return inSameCluster && (isEffect || f.Key == start.VotersKey)
+	case check.HasRule(cause, strimziClusterID):
+		isEffect := check.HasRule(f, podNotReady, strimziCondition, controllersUnavailable) && f.Severity > finding.Info
+		isSameExit := check.HasRule(f, podFailed) && clusterIDMismatch().MatchString(f.MessageWithEvidence())
+		return isEffect || isSameExit
 	case check.HasRule(cause, preflight.VotersChanged) && check.HasRule(f, start.StaleLeader, start.MetadataLost):
 		return inSameCluster
 	case check.HasRule(cause, start.MetadataLost):

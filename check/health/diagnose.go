@@ -61,6 +61,7 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	}
 
 	adviseRecoveringPods(diagnosis.Findings, pods)
+	adviseForStrimzi(diagnosis.Findings, pods)
 	analysis := causeAnalysis{nodes: nodes}
 	diagnosis.Findings = check.GroupByCause(diagnosis.Findings, analysis)
 	analysis.postponeRepairs(diagnosis.Findings)

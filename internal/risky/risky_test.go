@@ -16,13 +16,15 @@ const repository = "../.."
 
 func TestEveryProcedureIsFollowedOnRealKafka(t *testing.T) {
 	isFollowed := map[string]bool{}
-	inspectFiles(t, filepath.Join(repository, "conformance", "*_test.go"), func(node ast.Node) {
+	recordFollowed := func(node ast.Node) {
 		if call, ok := node.(*ast.CallExpr); ok && types.ExprString(call.Fun) == "follows" {
 			for _, argument := range call.Args[1:] {
 				isFollowed[types.ExprString(argument)] = true
 			}
 		}
-	})
+	}
+	inspectFiles(t, filepath.Join(repository, "conformance", "*_test.go"), recordFollowed)
+	inspectFiles(t, filepath.Join(repository, "conformance", "kubernetes", "*_test.go"), recordFollowed)
 
 	variables := procedureVariables(t)
 	if len(variables) != len(risky.Procedures()) {

@@ -25,5 +25,5 @@
 // A running cluster is reached through a [Forwarder], which manages "kubectl port-forward"
 // processes. [Workload.Dialer] maps each address that Kafka advertises to a pod and a port.
 //
-// The package never reads Secrets.
+// The package reads Secrets only in [Workload.OperatorIdentity], which requires the user's consent.
 package kube

@@ -22,6 +22,10 @@ import (
 //
 // Manifests also records whether the Service exists, for [Workload.MissingService].
 func (w *Workload) Manifests(ctx context.Context) ([]manifest.File, error) {
+	if w.strimziName() != "" {
+		return w.strimziManifests()
+	}
+
 	files := configMapFiles(w.configMaps)
 	if w.set == nil {
 		for _, member := range w.Members {
@@ -128,11 +132,11 @@ func configMapFiles(configMaps []*configMap) []manifest.File {
 // newManifestFile encodes an object as YAML, so that a finding can quote a single line of it.
 // The annotations are left out, because one of them repeats the whole object on one line.
 func newManifestFile(apiVersion, kind string, metadata objectMeta, fields map[string]any) manifest.File {
-	object := map[string]any{
-		"apiVersion": apiVersion,
-		"kind":       kind,
-		"metadata":   map[string]any{"name": metadata.Name, "namespace": metadata.Namespace},
+	identity := map[string]any{"name": metadata.Name, "namespace": metadata.Namespace}
+	if cluster := metadata.Labels[strimziClusterLabel]; cluster != "" {
+		identity["labels"] = map[string]string{strimziClusterLabel: cluster}
 	}
+	object := map[string]any{"apiVersion": apiVersion, "kind": kind, "metadata": identity}
 	maps.Copy(object, fields)
 
 	var data strings.Builder

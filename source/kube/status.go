@@ -45,6 +45,7 @@ func (w *Workload) Describe(ctx context.Context, member *Member, now time.Time) 
 	summary := member.summarizeStatus(now)
 	summary.Workload = w.Address.String()
 	summary.ClusterFlags = w.ClusterFlags()
+	summary.Strimzi = w.describeStrimzi()
 	namespace := member.Address.Namespace
 
 	isAbsent := summary.State == podstatus.Absent

@@ -18,6 +18,8 @@ type Status struct {
 
 	// IsStrimzi is true if the Strimzi operator manages the pod.
 	IsStrimzi bool `json:"isStrimzi,omitempty"`
+	// Strimzi is the cluster to which the pod belongs. It is nil unless the operator manages the pod.
+	Strimzi *Strimzi `json:"strimzi,omitempty"`
 
 	// Container is the one to which State applies: Kafka's, or an init container.
 	Container   string `json:"container,omitempty"`
@@ -45,6 +47,35 @@ type Status struct {
 	// it does not exist, of its StatefulSet or Kafka resource.
 	LogCommand      finding.Command `json:"logCommand,omitzero"`
 	DescribeCommand finding.Command `json:"describeCommand,omitzero"`
+}
+
+// Strimzi is the state of the resources that define a Strimzi cluster.
+type Strimzi struct {
+	Name string `json:"name"` // of the Kafka resource
+
+	// Kubectl is the start of a kubectl command for the cluster's namespace.
+	Kubectl finding.Command `json:"kubectl"`
+
+	// IsPartial is true if only some of the cluster's pods were examined.
+	IsPartial bool `json:"isPartial,omitempty"`
+
+	// Conditions are those of the Kafka resource and its pools that currently hold. Unknown is
+	// why some of those resources could not be read, or "".
+	Conditions []Condition `json:"conditions,omitempty"`
+	Unknown    string      `json:"unknown,omitempty"`
+}
+
+// Condition is an entry of status.conditions of a Strimzi resource.
+type Condition struct {
+	Kind string `json:"kind"` // "Kafka" or "KafkaNodePool"
+	Name string `json:"name"` // of the resource
+
+	Type    string `json:"type"` // such as Ready, NotReady, Warning or ReconciliationPaused
+	Reason  string `json:"reason,omitempty"`
+	Message string `json:"message,omitempty"`
+
+	// IsStale is true if the resource has changed since the operator wrote its status.
+	IsStale bool `json:"isStale,omitempty"`
 }
 
 // State summarizes the status of a pod and its containers.

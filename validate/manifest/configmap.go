@@ -85,7 +85,9 @@ func (res resource) readConfigMap() {
 		}
 
 		n := Node{Name: "ConfigMap/" + res.name() + " " + name, Text: []byte(file.value), Lines: res.textLines(file)}
-		if reason := whyIncomplete(n.Text); reason != "" {
+
+		// Strimzi's file is complete. Its references to config providers only look like a template.
+		if reason := whyIncomplete(n.Text); reason != "" && name != StrimziConfigKey {
 			res.result.leaveOut(n.Name, "%s", reason)
 			continue
 		}

@@ -110,6 +110,7 @@ data:
   server.config: |
     node.id=7
     process.roles=broker,controller
+    ssl.keystore.key=${strimzisecrets:kafka/my-p-7:my-p-7.key}
 `
 	for name, data := range map[string]string{
 		"alone":              configMap,

@@ -1,0 +1,197 @@
+// This file diagnoses the resources of a Strimzi cluster.
+
+package health
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/source/podstatus"
+)
+
+var strimziRejected = finding.Register(finding.Rule{
+	Slug:     "strimzi-resource-rejected",
+	Severity: finding.Error,
+	What:     "The Strimzi operator has rejected a Kafka or KafkaNodePool resource. The finding quotes its reason.",
+	Why: "The running pods keep their old settings. The operator applies no further changes until the resource is " +
+		"valid.",
+	Fix: "Correct the resource that the finding names.",
+})
+
+var strimziCondition = finding.Register(finding.Rule{
+	Slug:     "strimzi-condition",
+	Severity: finding.Warning,
+	What: "The status of a Strimzi resource has the condition NotReady. The operator's own warnings and a paused " +
+		"reconciliation are reported with the severity info.",
+	Why: "The operator could not bring the cluster into the state that the resource describes.",
+	Fix: "Fix any other reported problems first. Then read the log of the Strimzi operator.",
+})
+
+var strimziClusterID = finding.Register(finding.Rule{
+	Slug:     "strimzi-cluster-id",
+	Severity: finding.Error,
+	What: "The volume of a Strimzi node has a different cluster ID than the operator expects. This happens when the " +
+		"Kafka resource and its pools are created again over their old claims.",
+	Why: "The operator generates a new cluster ID without reading the volumes. Kafka does not start with another " +
+		"ID, and does not change the volume.",
+	Fix: "Run 'kraftctl doctor' on the cluster. If all volumes have the same ID, it prints the commands that " +
+		"restore that ID.",
+})
+
+func init() {
+	register(check.Check{
+		Subject: "the Strimzi resources",
+		Rules:   []*finding.Rule{strimziRejected, strimziCondition, strimziClusterID},
+		Needs:   collect.KindPods,
+		Cluster: checkStrimzi,
+	})
+}
+
+// checkStrimzi reports the conditions and the cluster ID of each Strimzi cluster among the pods.
+func checkStrimzi(p *check.Pass) {
+	managed := sliceutil.Filter(p.Cluster.Pods, func(pod *collect.Pod) bool { return pod.Strimzi != nil })
+	byWorkload := map[string][]*collect.Pod{}
+	for _, pod := range managed {
+		byWorkload[pod.Workload] = append(byWorkload[pod.Workload], pod)
+	}
+
+	for _, workload := range sliceutil.SortedKeys(byWorkload) {
+		pods := byWorkload[workload]
+		cluster := pods[0].Strimzi
+		place := finding.Place{File: workload}
+
+		if cluster.Unknown != "" {
+			p.Skip("the Strimzi resources of "+workload, cluster.Unknown)
+		}
+		for _, condition := range cluster.Conditions {
+			if f, isReported := conditionFinding(cluster, condition, place); isReported {
+				p.Report(f)
+			}
+		}
+		if f, isReported := clusterIDFinding(cluster, pods, place); isReported {
+			p.Report(f)
+		}
+	}
+}
+
+// conditionFinding returns the finding for a condition, or false if the condition is normal.
+func conditionFinding(
+	cluster *podstatus.Strimzi, condition podstatus.Condition, place finding.Place,
+) (finding.Finding, bool) {
+	resource := condition.Kind + " " + condition.Name
+	object := strings.ToLower(condition.Kind) + "s.kafka.strimzi.io/" + condition.Name
+	isNotReady := condition.Type == "NotReady"
+
+	var f finding.Finding
+	switch {
+	case isNotReady && condition.Reason == "Creating":
+		return finding.Finding{}, false
+	case isNotReady && rejectionReason().MatchString(condition.Reason):
+		f = strimziRejected.At(place, "Strimzi rejected the resource %s (%s)", resource, condition.Reason)
+		f.Fix = finding.Fixf("Correct the resource in your manifests, or with: %s", cluster.Kubectl.With("edit", object))
+	case isNotReady:
+		f = strimziCondition.At(place, "the Strimzi resource %s is not ready (%s)", resource, condition.Reason)
+	case condition.Type == "ReconciliationPaused":
+		f = strimziCondition.At(place, "the reconciliation of the Strimzi resource %s is paused", resource)
+		f.Severity = finding.Info
+		f.Why = "The operator does not apply changes or renew certificates while the resource is paused."
+		f.Fix = finding.Advice("When the maintenance or recovery is complete, remove the annotation " +
+			pauseAnnotation + ".")
+	case condition.Type == "Warning":
+		f = strimziCondition.At(place, "Strimzi has a warning about the resource %s (%s)", resource, condition.Reason)
+		f.Severity = finding.Info
+		f.Why = "The operator has applied the resource despite the warning."
+		f.Fix = finding.Advice("Change the resource if the warning applies to your use of the cluster.")
+	default:
+		return finding.Finding{}, false
+	}
+
+	if condition.Message != "" {
+		f = f.WithEvidence(condition.Message)
+	}
+	if condition.IsStale && isNotReady {
+		f = f.WithEvidence("the operator has not finished processing the latest change of the resource")
+	}
+	return f, true
+}
+
+// pauseAnnotation keeps the operator from reconciling a resource.
+const pauseAnnotation = "strimzi.io/pause-reconciliation"
+
+var (
+	// rejectionReason matches the exceptions with which the operator rejects a resource, such as
+	// InvalidResourceException and UnsupportedKafkaVersionException.
+	rejectionReason = text.LazyRegexp(`^(Invalid|Unsupported|KafkaUpgrade)\w*Exception$`)
+
+	// clusterIDMismatch matches the error of kafka-storage, and captures the expected ID and the
+	// ID on the volume.
+	clusterIDMismatch = text.LazyRegexp(`Invalid cluster\.id in: .* Expected ([\w-]{22}), but read ([\w-]{22})`)
+)
+
+// clusterIDFinding returns the finding for pods that exit because of their cluster ID, or false.
+func clusterIDFinding(cluster *podstatus.Strimzi, pods []*collect.Pod, place finding.Place) (finding.Finding, bool) {
+	// The result is about the pods that report the same ID as the first one.
+	var expectedID, storedID string
+	var names []string
+	for _, pod := range pods {
+		logged := firstLogError(pod)
+		if pod.State != podstatus.Exited || logged == nil {
+			continue
+		}
+		ids := clusterIDMismatch().FindStringSubmatch(logged.Message)
+		if ids == nil || storedID != "" && ids[2] != storedID {
+			continue
+		}
+		expectedID = ids[1]
+		storedID = ids[2]
+		names = append(names, pod.Name)
+	}
+	if len(names) == 0 {
+		return finding.Finding{}, false
+	}
+
+	f := strimziClusterID.At(place, "Strimzi expects cluster ID %s, but the data has %s", expectedID, storedID)
+	f = f.WithEvidence(fmt.Sprintf("%d of %s reported that ID: %s",
+		len(names), text.Count(len(pods), "pod"), text.JoinFirstTen(names)))
+
+	// If only some volumes have the other ID, they belong to another cluster, or the other nodes
+	// have already formed a new one. A change of the ID would then stop those nodes.
+	isOnAllVolumes := len(names) == len(pods) && !cluster.IsPartial
+	f.Fix = finding.Fixf("Pause the reconciliation, restore status.clusterId of the Kafka resource, and resume. "+
+		"The first wait can take 5 minutes, and must not be skipped: %s",
+		restoreClusterIDCommand(cluster, storedID, names),
+	).Risky(risky.RestoreStrimziClusterID, risky.Observed{risky.AllVolumesHaveOneClusterID: isOnAllVolumes})
+	return f, true
+}
+
+// restoreClusterIDCommand returns the command line that makes the operator use clusterID, and then
+// restarts the pods.
+func restoreClusterIDCommand(cluster *podstatus.Strimzi, clusterID string, pods []string) finding.Command {
+	kubectl := cluster.Kubectl
+	kafka := "kafkas.kafka.strimzi.io/" + cluster.Name
+
+	// Each pod has a ConfigMap with its own name.
+	configMaps := sliceutil.Map(pods, func(pod string) string { return "configmap/" + pod })
+
+	return finding.Sequence(
+		kubectl.With("annotate", kafka, pauseAnnotation+"=true", "--overwrite"),
+
+		// A reconciliation that waits for a crashing pod runs for 5 minutes. When it ends, it
+		// erases an ID that was set in the meantime.
+		kubectl.With("wait", kafka, "--for=condition=ReconciliationPaused", "--timeout=10m"),
+
+		kubectl.With("patch", kafka, "--subresource=status", "--type=merge",
+			`--patch={"status":{"clusterId":"`+clusterID+`"}}`),
+		kubectl.With("annotate", kafka, pauseAnnotation+"-"),
+
+		// Deleting the pods skips the kubelet's back-off.
+		kubectl.With("wait", `--for=jsonpath={.data.cluster\.id}=`+clusterID, "--timeout=5m").With(configMaps...),
+		kubectl.With("delete", "pods", "--ignore-not-found").With(pods...),
+	)
+}

@@ -1,0 +1,82 @@
+// This file gives each fix the form that works under the Strimzi operator. The checks write their
+// fixes for a plain host, and do not know the platform.
+
+package health
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source"
+	"github.com/kraftctl/kraftctl/validate/manifest"
+)
+
+// strimziPhrases translates the places in a pod's specification to the fields from which the
+// operator generates them.
+var strimziPhrases = strings.NewReplacer(
+	"-Xmx in KAFKA_HEAP_OPTS", "-Xmx in jvmOptions of the KafkaNodePool",
+	"securityContext.fsGroup in the pod's spec", "template.pod.securityContext.fsGroup in the KafkaNodePool",
+)
+
+// restartAdvice matches the advice to restart one node.
+var restartAdvice = text.LazyRegexp(`(?i)\brestart (the |this )?(node|broker|controller)\b`)
+
+// adviseForStrimzi rewrites the fixes for a cluster, if all pods belong to one Strimzi cluster.
+func adviseForStrimzi(findings []finding.Finding, pods []*collect.Pod) {
+	isOfOtherCluster := func(pod *collect.Pod) bool { return pod.Strimzi == nil || pod.Workload != pods[0].Workload }
+	if len(pods) == 0 || slices.ContainsFunc(pods, isOfOtherCluster) {
+		return
+	}
+
+	for i, f := range findings {
+		isAboutCluster := source.IsKubernetes(f.File) || source.IsCluster(f.File)
+		hasStrimziFix := strings.HasPrefix(f.Rule, "strimzi-")
+		if isAboutCluster && !hasStrimziFix && !f.Fix.IsEmpty() {
+			findings[i].Fix = strimziFix(f, pods)
+		}
+	}
+}
+
+// strimziFix returns the fix of a finding about the nodes in pods.
+func strimziFix(f finding.Finding, pods []*collect.Pod) finding.Fix {
+	cluster := pods[0].Strimzi
+	fix := f.Fix.Rewrite(strimziPhrases.Replace, nil)
+
+	// A fix can end with a command, so the additions go in front.
+	_, isKafkaKey := release.LookupConfigKey(release.Newest(), f.Key)
+	isServerSetting := (isKafkaKey || strings.HasPrefix(f.Key, "listener.name.")) && !changesOnlyTopics(fix)
+	switch {
+	case isServerSetting && manifest.StrimziDropsKey(f.Key, "", nil):
+		fix = finding.Fixf("Strimzi generates %s, so make this change through the listeners, storage or other fields "+
+			"of the Kafka and KafkaNodePool resources. %s", f.Key, fix)
+	case isServerSetting || slices.ContainsFunc(fix.Commands, changesBrokerConfig):
+		fix = finding.Fixf("Make this change in spec.kafka.config of the Kafka resource %s, because Strimzi undoes "+
+			"edits to its ConfigMaps and to some dynamic broker configurations. %s", cluster.Name, fix)
+	}
+
+	pod, hasPod := sliceutil.Find(pods, func(pod *collect.Pod) bool {
+		return pod.NodeID != nil && f.NodeID != nil && *pod.NodeID == *f.NodeID
+	})
+	if hasPod && restartAdvice().MatchString(f.Fix.Text) {
+		fix = finding.Fixf("To restart node %d, annotate pod %s with strimzi.io/manual-rolling-update=true. %s",
+			*f.NodeID, pod.Name, fix)
+	}
+	return fix
+}
+
+// changesBrokerConfig reports whether a command alters the dynamic configuration of brokers.
+func changesBrokerConfig(command finding.Command) bool {
+	return slices.Contains(command.Args, "--alter") && slices.Contains(command.Args, "brokers")
+}
+
+// changesOnlyTopics reports whether a fix has commands for topics, and none for brokers. Topics and
+// brokers have some keys in common, such as min.insync.replicas.
+func changesOnlyTopics(fix finding.Fix) bool {
+	isForTopics := func(command finding.Command) bool { return slices.Contains(command.Args, "topics") }
+	return slices.ContainsFunc(fix.Commands, isForTopics) && !slices.ContainsFunc(fix.Commands, changesBrokerConfig)
+}

@@ -1,0 +1,46 @@
+package health
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/source/podstatus"
+)
+
+func TestStrimziFix(t *testing.T) {
+	nodeID := new(int32(3))
+	pod := &collect.Pod{Status: podstatus.Status{
+		Name:     "shop-dual-3",
+		NodeID:   nodeID,
+		ExitCode: exitAfterSIGKILL,
+		Reason:   "OOMKilled",
+		Strimzi:  &podstatus.Strimzi{Name: "shop"},
+	}}
+	alter := func(entityType string) finding.Fix {
+		return finding.Fixf("Run: %s", finding.NewCommand("kafka-configs.sh", "--alter", "--entity-type", entityType))
+	}
+
+	tests := []struct {
+		name, key string
+		fix       finding.Fix
+		want      string // a part of the result; "" if the fix must not change
+	}{
+		{"a broker setting", "num.io.threads", finding.Advice("Set it."), "in spec.kafka.config"},
+		{"a generated setting", "advertised.listeners", finding.Advice("Set it."), "Strimzi generates"},
+		{"a dynamic broker configuration", "", alter("brokers"), "in spec.kafka.config"},
+		{"a topic configuration", "min.insync.replicas", alter("topics"), ""},
+		{"a restart", "", finding.Advice("Restart the broker."), "pod shop-dual-3 with strimzi.io/manual-rolling-update"},
+		{"the heap", "", explainExit(pod).fix, "jvmOptions of the KafkaNodePool"},
+		{"other advice", "", finding.Advice("Wait."), ""},
+	}
+	for _, test := range tests {
+		f := finding.Finding{Key: test.key, Fix: test.fix}
+		f.NodeID = nodeID
+		got := strimziFix(f, []*collect.Pod{pod}).Text
+		if test.want == "" && got != test.fix.Text || !strings.Contains(got, test.want) {
+			t.Errorf("%s: the fix %q became %q, want %q", test.name, test.fix, got, test.want)
+		}
+	}
+}
