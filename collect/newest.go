@@ -85,6 +85,12 @@ var noStoredRecords = Reason{Cause: NotAvailable, Message: "no metadata log with
 
 // storedMetadata returns the value of [ClusterSurvey.StoredMetadata].
 func (c *Cluster) storedMetadata() Fact[StoredMetadata] {
+	for _, node := range c.Nodes {
+		if node.MetadataLog.Reason.Cause == OtherDistribution {
+			return NotKnown[StoredMetadata](node.MetadataLog.Reason)
+		}
+	}
+
 	node := c.NodeWithNewestLog()
 	switch {
 	case node == nil:

@@ -453,8 +453,11 @@ func TestDoctorUnreachableAddress(t *testing.T) {
 			advertised = wrong
 		}
 		n.set("listeners", n.property("listeners")+",CLIENT://"+bound+",NAT://"+loopback(freePort(t)))
-		n.set("advertised.listeners", "PLAINTEXT://"+n.address()+",CLIENT://"+advertised+",NAT://"+loopback(freePort(t)))
-		n.set("listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,CLIENT:PLAINTEXT,NAT:PLAINTEXT")
+		n.set("advertised.listeners",
+			"PLAINTEXT://"+n.address()+",CLIENT://"+advertised+",NAT://"+loopback(freePort(t)))
+		const protocolMap = "listener.security.protocol.map"
+		n.set(protocolMap, n.property(protocolMap)+",CLIENT:PLAINTEXT,NAT:PLAINTEXT")
+		n.writeConf(t)
 		n.format(t)
 	}
 	newHost(t, k).start(t, nodes...)

@@ -43,6 +43,10 @@ func TestDoctorMetadataReset(t *testing.T) {
 	if err := os.RemoveAll(controller.logDir); err != nil {
 		t.Fatal(err)
 	}
+
+	// Without NoOpRecords, the first epoch of the new log ends before the old log has any topic.
+	controller.set("metadata.max.idle.interval.ms", "0")
+	controller.writeConf(t)
 	controller.format(t)
 	h.start(t, controller)
 
@@ -50,11 +54,9 @@ func TestDoctorMetadataReset(t *testing.T) {
 	waitForFirstFinding(t, nil, want, kept.logDir, controllersURL(controller))
 	command := waitForFirstFinding(t, nodes[1:2], want).fixCommand(t)
 
-	// A broker ignores a leader whose epoch is lower than its own, so the epoch must catch up first.
-	for range 3 {
-		h.send(t, "stop 1")
-		h.start(t, controller)
-	}
+	// In a later epoch, the broker truncates its log to the end of the leader's first epoch.
+	h.send(t, "stop 1")
+	h.start(t, controller)
 	h.start(t, started)
 	waitForBroker(t, started)
 	waitForFirstFinding(t, nodes[2:], "metadata-lost: the cluster metadata was reset, and node 12 has marked")
@@ -63,7 +65,7 @@ func TestDoctorMetadataReset(t *testing.T) {
 	h.send(t, "stop 1")
 
 	dir := t.TempDir()
-	args := strings.Fields(command)[3:]
+	args := append(strings.Fields(command)[3:], "--allow-unseen-brokers") // broker 12 has only strays
 	plan := runCommand(t, dir, kraftctl(t), append([]string{"recover", "plan"}, args...)...)
 	t.Log(plan)
 	hash := regexp.MustCompile(`--hash \w+`).FindString(plan.stdout)

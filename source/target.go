@@ -222,10 +222,5 @@ func (t Target) CheckDistribution() error {
 			logs = []*metalog.Log{log}
 		}
 	}
-	for _, log := range logs {
-		if err := log.CheckDistribution(); err != nil {
-			return err
-		}
-	}
-	return nil
+	return metalog.CheckDistributions(logs)
 }

@@ -98,11 +98,11 @@ func checkOwnBrokerListener(p *check.Pass, n *check.Node) {
 
 func init() {
 	register(check.Check{
-		Subject: "the inter-broker listener",
-		Rules:   []*finding.Rule{connectionRejected},
-		Needs:   collect.KindLeader,
-		Optional: collect.KindConfig | collect.KindVoters | collect.KindLiveMetadata |
-			collect.KindReadiness | collect.KindStores,
+		Subject:     "the readiness",
+		Rules:       []*finding.Rule{connectionRejected},
+		Needs:       collect.KindLeader,
+		Wants:       collect.KindConfig | collect.KindVoters | collect.KindLiveMetadata | collect.KindReadiness,
+		Optional:    collect.KindStores,
 		BrokersOnly: true,
 		EachNode:    checkOwnBrokerListener,
 	})

@@ -21,6 +21,9 @@ type CopyRead struct {
 
 // SelectLatestLog compares logs, and returns the most recent one and the comparison.
 func SelectLatestLog(logs []*metalog.Log) (*metalog.Log, *compare.Report, error) {
+	if err := metalog.CheckDistributions(logs); err != nil {
+		return nil, nil, err
+	}
 	logCopies, err := copies.Read(logs)
 	if err != nil {
 		return nil, nil, err

@@ -101,3 +101,13 @@ func (l *Log) readDistributionFeatures(name Name, levels map[string]int16) (hasB
 	}
 	return hasBatches
 }
+
+// CheckDistributions returns the first error of [Log.CheckDistribution] for logs.
+func CheckDistributions(logs []*Log) error {
+	for _, log := range logs {
+		if err := log.CheckDistribution(); err != nil {
+			return err
+		}
+	}
+	return nil
+}

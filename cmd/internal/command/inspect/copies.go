@@ -21,10 +21,8 @@ const inUseByNode = "by a running node"
 // ReadCopies reads logs, which must be the result of targets.Logs, as copies of one metadata log.
 // nodeIDs has the node ID for each target, or -1 to use the ID in meta.properties.
 func ReadCopies(app *cli.App, targets *source.Targets, logs []*metalog.Log, nodeIDs []int32) ([]*copies.Copy, error) {
-	for _, log := range logs {
-		if err := log.CheckDistribution(); err != nil {
-			return nil, err
-		}
+	if err := metalog.CheckDistributions(logs); err != nil {
+		return nil, err
 	}
 	logCopies, err := copies.Read(logs)
 	if err != nil {

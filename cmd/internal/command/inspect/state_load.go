@@ -28,10 +28,10 @@ type StateLoader struct {
 	point  string // the POINT of DIR@POINT; empty for the end of the log
 	quiet  bool   // suppresses reports when the log is read a second time
 
-	// The first report checks whether the log is from another distribution, whose valid records
-	// would be reported as faults.
+	// Unsupported is set by the first report if the log is from another distribution, whose valid
+	// records would be reported as faults.
+	Unsupported           error
 	isDistributionChecked bool
-	unsupported           error
 }
 
 // OpenStateLoader opens the log or single file at path, which may have the form DIR@POINT. If
@@ -218,11 +218,11 @@ func (l *StateLoader) Report(format string, args ...any) {
 	}
 	if !l.isDistributionChecked {
 		l.isDistributionChecked = true
-		if l.unsupported = l.target.CheckDistribution(); l.unsupported != nil {
-			l.app.Logf("kraftctl: warning: %v; the result may be incomplete\n", l.unsupported)
+		if l.Unsupported = l.target.CheckDistribution(); l.Unsupported != nil {
+			l.app.Logf("kraftctl: warning: %v; the result may be incomplete\n", l.Unsupported)
 		}
 	}
-	if l.unsupported != nil {
+	if l.Unsupported != nil {
 		return
 	}
 

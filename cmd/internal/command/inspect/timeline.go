@@ -134,6 +134,9 @@ func runTimeline(app *cli.App, paths []string, flags *timelineFlags) error {
 	if err != nil {
 		return err
 	}
+	if err := metalog.CheckDistributions(logs); err != nil {
+		return err
+	}
 	events, err := timeline.Read(logs, flags.Options)
 	if err != nil {
 		return err

@@ -56,7 +56,11 @@ type reportWriter func(logs []*metalog.Log, asText, asJSON io.Writer) error
 // contains the error instead, because the bundle is still useful without the report.
 func addReport(b *bundle.Bundle, name, jsonSuffix string, logs []*metalog.Log, write reportWriter) {
 	var asText, asJSON bytes.Buffer
-	if err := write(logs, &asText, &asJSON); err != nil {
+	err := metalog.CheckDistributions(logs)
+	if err == nil {
+		err = write(logs, &asText, &asJSON)
+	}
+	if err != nil {
 		b.AddReport(name+".txt", fmt.Appendf(nil, "This report could not be generated: %v\n", err))
 		return
 	}

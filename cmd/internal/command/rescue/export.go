@@ -1,6 +1,7 @@
 package rescue
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -226,7 +227,7 @@ func runExport(app *cli.App, objectType, path string, f *exportFlags) error {
 		return err
 	}
 	if options.DamagedParts > 0 {
-		return incompleteExportError(loader.Path)
+		return cmp.Or(loader.Unsupported, incompleteExportError(loader.Path))
 	}
 	return nil
 }

@@ -79,6 +79,10 @@ func newLogDirReport(dir metalog.LogDir) *logDirReport {
 	r := &logDirReport{Directory: dir.Path, Roles: []string{}, Notes: []string{}}
 	r.addIdentity(dir) // sets r.NodeID, which addRolesAndFeatures needs
 	r.Valid, r.Damaged = countFiles(dir.Log)
+	if unsupported := dir.Log.CheckDistribution(); unsupported != nil {
+		r.Damaged = 0 // the files may be valid for that distribution
+		r.Notes = append(r.Notes, unsupported.Error())
+	}
 
 	switch {
 	case !dir.HasMetadata():
