@@ -137,7 +137,7 @@ func (f *Found) addNodes(result manifest.Result) {
 		if deployments[key] == nil {
 			deployments[key] = &Deployment{
 				File:      result.File,
-				LeftOut:   isIncomplete || n.MayHavePeers,
+				LeftOut:   isIncomplete,
 				Scattered: result.Scattered,
 				Isolated:  n.Group != "",
 			}
@@ -160,7 +160,7 @@ func (f *Found) addNodes(result manifest.Result) {
 // deploymentKey returns a key that is equal for the nodes of a file that start together.
 func deploymentKey(n manifest.Node) string {
 	if n.Group != "" {
-		return n.Group // a job of a CI file, or a part of a script
+		return n.Group // a job of a GitHub workflow
 	}
 
 	// The files do not show which Compose profiles run together, so each profile counts as

@@ -128,8 +128,7 @@ func isNodeProperties(content []byte) bool {
 
 // mayBeManifest reports whether a file is worth passing to the manifest reader.
 func mayBeManifest(name string, content []byte, kind *filekind.Kind) bool {
-	isSupported := manifest.IsYAML(name) || manifest.IsScript(name)
-	if !isSupported || !manifest.MentionsKafka(content) {
+	if !manifest.IsYAML(name) || !manifest.MentionsKafka(content) {
 		return false
 	}
 	return kind != nil || containsAny(content, containerWords) || containsAny(content, nodeWords)
@@ -212,7 +211,7 @@ func readNamed(fsys fsx.Reader, stdin io.Reader, file *inputFile) {
 		// The classifier depends on the file name, so classify the text again as YAML.
 		file.format = manifestFormat
 		file.kind = new(filekind.Classifier).Classify("stdin.yaml", file.text)
-	case manifest.IsYAML(file.name) || manifest.IsScript(file.name) || byName == filekind.JSON:
+	case manifest.IsYAML(file.name) || byName == filekind.JSON:
 		file.format = manifestFormat
 	case file.kind == nil || file.kind == filekind.Properties || file.kind == filekind.Config:
 		file.format = propertiesFormat

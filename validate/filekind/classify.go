@@ -63,6 +63,17 @@ var (
 	// kafkaImage matches a common image of Kafka, as in "image: apache/kafka:4.1.0".
 	kafkaImage = text.LazyRegexp(`\bimage:\s*["']?\S*(apache/kafka|/cp-kafka|/cp-server|bitnami\w*/kafka)([:@"']|$)`)
 
+	// runsContainer matches a command that starts a container, such as "docker run".
+	runsContainer = text.LazyRegexp(`(docker|podman|nerdctl)\s+(container\s+)?(run|create)\s`)
+
+	// serverImage matches the name of a common image of Kafka anywhere in a line.
+	serverImage = text.LazyRegexp(`(apache/kafka(-native)?|/cp-kafka|/cp-server|bitnami\w*/kafka|/confluent-local)` +
+		`([:@"'\],\s]|$)`)
+
+	// serverOption matches an argument that a container needs only if it runs a node. The
+	// same images are also used to run Kafka's tools.
+	serverOption = text.LazyRegexp(`\s(-[a-z]*p|--publish|--env-file)[\s=]|kafka_(cfg_)?(node_id|listeners)=`)
+
 	// ansiblePath matches file paths such as "roles/kafka/main.yml" and "playbook.yml".
 	ansiblePath = text.LazyRegexp(`(^|/)(ansible|roles|playbooks?|group_vars|host_vars|inventor(y|ies))[/.]`)
 )
@@ -73,7 +84,7 @@ const maxLine = 16 << 10
 
 // fileWords are a quick filter: a file is searched only if it contains one of them, or
 // has "kafka" in its path.
-var fileWords = []string{"kafka", "quorum", "process.roles", "kraft", "\ncontroller:"}
+var fileWords = []string{"kafka", "quorum", "process.roles", "kraft", "\ncontroller:", "confluent-local"}
 
 // Classifier classifies files by their content. Regular expressions are slow, so it applies
 // each pattern only to text that contains a word that the pattern requires.
@@ -113,7 +124,8 @@ func (c *Classifier) Classify(name string, content []byte) *Kind {
 			return Template
 		}
 	}
-	if !setsNodeKey(c.lower) && !installsKafkaChart(c.lower) {
+	isContainerScript := kind == Script && startsKafkaContainer(lowerName, c.lower)
+	if !isContainerScript && !setsNodeKey(c.lower) && !installsKafkaChart(c.lower) {
 		return nil
 	}
 
@@ -167,7 +179,7 @@ func classifyYAML(name string, lower []byte) *Kind {
 
 	// A template may take all its settings from elsewhere, so the image is sufficient.
 	isKafkaTemplate := isTemplate && hasLine(lower, kafkaImage())
-	if !isKafkaTemplate && !setsNodeKey(lower) {
+	if !isKafkaTemplate && !setsNodeKey(lower) && !startsKafkaContainer(name, lower) {
 		return nil
 	}
 
@@ -204,6 +216,15 @@ func setsNodeKey(lower []byte) bool {
 	return containsAny(lower, setsKeyWords) && hasLine(lower, setsKey())
 }
 
+// startsKafkaContainer reports whether a script or a GitLab pipeline starts a node from an
+// image. The image may supply all KRaft keys, so the file need not have any.
+func startsKafkaContainer(lowerName string, lower []byte) bool {
+	isGitLabService := strings.Contains(lowerName, "gitlab-ci") && contains(lower, "services:")
+	runsServer := containsAny(lower, []string{"docker ", "podman ", "nerdctl "}) &&
+		runsContainer().Match(lower) && serverOption().Match(lower)
+	return (isGitLabService || runsServer) && hasLine(lower, serverImage())
+}
+
 // installsKafkaChart reports whether a line refers to a Helm chart named kafka.
 func installsKafkaChart(lower []byte) bool {
 	hasWord := contains(lower, "chart") || contains(lower, "helm")
@@ -211,7 +232,7 @@ func installsKafkaChart(lower []byte) bool {
 }
 
 // lineWords are a quick filter: every match of a line pattern contains one of them.
-var lineWords = []string{"kafka", "kraft", "roles", "quorum", "cp-server"}
+var lineWords = []string{"kafka", "kraft", "roles", "quorum", "cp-server", "confluent-local"}
 
 // hasLine reports whether a line that is not a comment matches the pattern.
 func hasLine(lower []byte, pattern *regexp.Regexp) bool {

@@ -13,6 +13,10 @@ var examples = []struct {
 }{
 	{name: "start.sh", content: "bin/kafka-storage.sh format -t $ID -c $FILE", want: Script},
 	{name: "bin/entrypoint", content: "#!/bin/sh\necho process.roles=broker >> $FILE", want: Script},
+	{name: "up.sh", content: "docker run -d \\\n -p 9092:9092 apache/kafka:4.1.0", want: Script},
+	{name: "up.sh", content: "podman run --env-file e confluentinc/confluent-local", want: Script},
+	{name: "topics.sh", content: "docker run --rm apache/kafka:4.1.0 kafka-topics.sh --list"},
+	{name: ".gitlab-ci.yml", content: "test:\n  services: [apache/kafka]", want: YAML},
 	{name: "run.ps1", content: "docker run -e KAFKA_PROCESS_ROLES=broker x", want: Windows},
 	{name: "Makefile", content: "up:\n\tdocker run -e KAFKA_CFG_PROCESS_ROLES=broker x", want: Makefile},
 	{name: "Dockerfile.dev", content: "ENV KAFKA_PROCESS_ROLES broker,controller", want: Dockerfile},

@@ -2,8 +2,7 @@
 // that each node would run with.
 //
 // It reads Compose files, Kubernetes workloads and ConfigMaps, the Kafka and KafkaNodePool
-// resources of Strimzi, the output of "docker inspect", CI pipelines, and shell scripts
-// that call "docker run".
+// resources of Strimzi, the output of "docker inspect", and the services of GitHub Actions.
 //
 // # Data flow
 //

@@ -18,8 +18,6 @@ metadata: {name: kafka}
 data:
   server.properties: |
     process.roles=broker
-    node.id=@ID@
-    broker.rack=${RACK}
 ---
 apiVersion: v1
 kind: Pod
@@ -38,8 +36,9 @@ spec:
 `
 
 const (
-	// renderTemplate is an init script that fills in the ID and the rack of the template.
-	renderTemplate = `sed "s/@ID@/${HOSTNAME##*-}/" /in/server.properties | envsubst > /out/server.properties`
+	// renderTemplate is an init script that adds the ID and the rack to the template.
+	renderTemplate = `cp /in/server.properties /out; ` +
+		`printf 'node.id=%s\nbroker.rack=%s\n' ${HOSTNAME##*-} "$RACK" >> /out/server.properties`
 	// startPrepared is a command that starts Kafka with the file that renderTemplate writes.
 	startPrepared = "command: [kafka-server-start.sh, /mnt/shared/config/server.properties]"
 )
@@ -92,8 +91,10 @@ func TestInitContainerFiles(t *testing.T) {
 }
 
 func TestInitContainerNotFollowed(t *testing.T) {
-	result := mustRead(t, preparedManifest(renderTemplate+"; perl -pi -e x /out/server.properties", startPrepared))
-	checkNoNode(t, result, "perl")
+	for program, options := range map[string]string{"perl": "-pi -e x", "sed": "-i s/a/b/"} {
+		initScript := renderTemplate + "; " + program + " " + options + " /out/server.properties"
+		checkNoNode(t, mustRead(t, preparedManifest(initScript, startPrepared)), program)
+	}
 }
 
 func TestKeysSetByBitnamiChart(t *testing.T) {
@@ -102,8 +103,6 @@ func TestKeysSetByBitnamiChart(t *testing.T) {
 		"apache/kafka:4.1.1", "bitnamilegacy/kafka:4.0.0",
 		"/mnt/shared/config", "/opt/bitnami/kafka/config",
 		"env: [{", `env: [{name: KAFKA_MIN_ID, value: "100"}, {`,
-		"node.id=@ID@", "",
-		"broker.rack=${RACK}", "",
 	)
 	result := mustRead(t, toBitnamiChart.Replace(preparedManifest(initScript, "")))
 
@@ -133,7 +132,7 @@ configs:
 // serviceScripts are the files in the directory that scriptedService mounts. kraft.sh is
 // the workaround that lets cp-kafka 7.3 start without ZooKeeper.
 var serviceScripts = map[string]string{
-	"d/scripts/start.sh": "#!/bin/sh\nexport KAFKA_NODE_ID=$(hostname | cut -d- -f2)\nexec /etc/confluent/docker/run\n",
+	"d/scripts/start.sh": "#!/bin/sh\nexport KAFKA_NODE_ID=${HOSTNAME##*-}\nexec /etc/confluent/docker/run\n",
 	"d/scripts/kraft.sh": `sed -i '/KAFKA_ZOOKEEPER_CONNECT/d' /etc/confluent/docker/configure
 sed -i 's/cub zk-ready/true/' /etc/confluent/docker/ensure
 echo "kafka-storage format -t $(kafka-storage random-uuid) -c /etc/kafka/kafka.properties" \

@@ -17,12 +17,6 @@ func IsYAML(name string) bool {
 	return extension == ".yml" || extension == ".yaml" || filepath.Base(name) == "Kustomization"
 }
 
-// IsScript reports whether name is the name of a shell script, which [Read] also accepts.
-func IsScript(name string) bool {
-	extension := strings.ToLower(filepath.Ext(name))
-	return extension == ".sh" || extension == ".bash"
-}
-
 // kafkaMarkers are strings that occur only in files about Kafka nodes or clients.
 var kafkaMarkers = []string{"KAFKA_", "kafka.strimzi.io", "process.roles"}
 

@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -16,6 +15,41 @@ import (
 
 // githubExpression matches an expression such as ${{ matrix.version }}.
 var githubExpression = text.LazyRegexp(`(?s)\$\{\{.*?\}\}`)
+
+// roleVariable matches the variables that set process.roles.
+var roleVariable = text.LazyRegexp(`KAFKA_(CFG_)?PROCESS_ROLES`)
+
+// maxJobs limits the jobs that are read from one file. YAML aliases make jobs cheap to write.
+const maxJobs = 500
+
+// readWorkflows reads the GitHub Actions workflows. Each job is a separate deployment.
+func (w *workspace) readWorkflows(results []Result) {
+	for i := range results {
+		r := &results[i]
+		if r.parsed == nil {
+			continue
+		}
+		for _, doc := range r.parsed.docs {
+			w.readWorkflow(r, doc)
+		}
+	}
+}
+
+// readWorkflow adds the Kafka nodes of a YAML document to r if the document is a workflow.
+func (w *workspace) readWorkflow(r *Result, doc *node) {
+	if isKubernetesResource := doc.get("apiVersion") != nil; isKubernetesResource {
+		return
+	}
+
+	jobs := doc.pairs("jobs")
+	if len(jobs) > maxJobs {
+		r.Err = errTooLarge
+		return
+	}
+	for _, job := range jobs {
+		w.readGitHubJob(r, doc, job)
+	}
+}
 
 // withoutExpressions replaces each ${{ ... }} with the placeholder for an unknown value.
 func withoutExpressions(value string) string {
@@ -62,17 +96,15 @@ func (w *workspace) readGitHubJob(r *Result, workflow *node, job field) {
 	}
 
 	w.readGitHubJobContainer(r, job, env)
-	w.readGitHubSteps(r, name, job.value.list("steps"), env)
+	r.leaveOutSteps(job.value.list("steps"))
 }
 
 // githubContainer reads a service or the container of a job. The runner passes the
-// definition to docker create, so the options are those of docker run.
+// definition to docker create, with the options.
 func (w *workspace) githubContainer(entry field) container {
 	definition := entry.value
 
-	// No script precedes the container, so no file has a known content.
-	readUnknownFile := func(string) string { return shell.Computed }
-	run := &dockerRun{workspace: w, call: shell.Call{ReadFile: readUnknownFile}}
+	run := &dockerOptions{workspace: w}
 	if options := definition.get("options"); options != nil {
 		run.place = options.Place
 		run.lastLine = options.Line + strings.Count(options.value, " ") // YAML may fold at every space
@@ -139,22 +171,13 @@ func (w *workspace) readGitHubJobContainer(r *Result, job field, env map[string]
 	}
 }
 
-// readGitHubSteps adds the Kafka nodes that the steps of a job start with docker run.
-func (w *workspace) readGitHubSteps(r *Result, job string, steps []*node, env map[string]string) {
+// leaveOutSteps lists the steps whose scripts configure a node. Otherwise they would be
+// skipped silently in a workflow that also has a Kafka service.
+func (r *Result) leaveOutSteps(steps []*node) {
 	for _, step := range steps {
-		commands := step.text("run")
-		program, _, _ := strings.Cut(step.text("shell"), " ")
-		usesPOSIXShell := program == "" || shellName().MatchString(program)
-
-		switch {
-		case usesPOSIXShell && runCommand().MatchString(commands):
-			script := newJobScript(step.get("run"), job, githubEnv(env, step.get("env")))
-			script.text = withoutExpressions(script.text)
-			script.dir = filepath.Join(script.dir, step.text("working-directory"))
-			w.readDockerRuns(r, script)
-		case roleVariable().MatchString(commands):
+		if roleVariable().MatchString(step.text("run")) {
 			r.leaveOut(fmt.Sprintf("the step on line %d", step.Line),
-				"kraftctl can check only steps that start Kafka with 'docker run' in a POSIX shell")
+				"the configuration is known only when the step runs")
 		}
 	}
 }

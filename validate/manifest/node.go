@@ -80,11 +80,9 @@ type Node struct {
 	// lower case and have no trailing dot.
 	Routes map[string]Route
 
-	// Group separates the clusters of a CI file or a script, such as those of different jobs.
+	// Group separates the clusters of the different jobs in a GitHub workflow.
 	// It is empty for other files.
 	Group string
-	// MayHavePeers is true if other commands or scripts may start more nodes of the cluster.
-	MayHavePeers bool
 
 	// Assumptions are the guesses on which the configuration rests.
 	Assumptions []Assumption

@@ -150,7 +150,7 @@ func Read(files []File, around Surroundings) []Result {
 	}
 
 	w.readComposeFiles(results)
-	w.readPipelines(results)
+	w.readWorkflows(results)
 	w.readResources()
 	overlays.markPatchedNodes(results)
 
@@ -160,22 +160,18 @@ func Read(files []File, around Surroundings) []Result {
 	return results
 }
 
-// load parses the file of r if it may define a Kafka node. A shell script refers to no other
-// input file, so its nodes are added right away.
+// load parses the file of r if it may define a Kafka node.
 func (w *workspace) load(r *Result, o *overlays) {
 	if !MentionsKafka(r.Data) {
 		return
 	}
 	r.substitutionBudget = &w.substitutionBudget
 	r.PatchOf = o.patchedBy[path.Clean(r.File)]
-	switch {
-	case r.PatchOf != "":
+	if r.PatchOf != "" {
 		r.leaveOutPatch()
-	case IsScript(r.File):
-		w.readShellScript(r)
-	default:
-		w.parseFile(r)
+		return
 	}
+	w.parseFile(r)
 }
 
 // readResources adds the nodes of the Kubernetes resources to the results of their files.
@@ -225,17 +221,12 @@ func (w *workspace) parseFile(r *Result) {
 	w.collectResources(r)
 }
 
-// readReferencedFile is like readFileIn for the directory of the file referrer.
+// readReferencedFile reads the named file, resolving a relative name against the directory of
+// the file referrer. It returns the resolved path and the lines, which are nil if the file cannot be read.
 func (w *workspace) readReferencedFile(referrer, name string) (file string, lines []string) {
-	return w.readFileIn(filepath.Dir(referrer), name)
-}
-
-// readFileIn reads the named file, resolving a relative name against dir. It returns the
-// resolved path and the lines, which are nil if the file cannot be read.
-func (w *workspace) readFileIn(dir, name string) (file string, lines []string) {
 	file = name
 	if !filepath.IsAbs(name) {
-		file = filepath.Join(dir, name)
+		file = filepath.Join(filepath.Dir(referrer), name)
 	}
 	if w.lines[file] == nil && w.around.ReadFile != nil {
 		if data, err := w.around.ReadFile(file); err == nil {

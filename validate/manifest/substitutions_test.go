@@ -27,8 +27,6 @@ func TestSubstitutionIsLimited(t *testing.T) {
 			"{name: A, value: " + value + "}, {name: KAFKA_BROKER_RACK, value: $(A)$(A)$(A)}]}]}",
 		"command.yaml": "apiVersion: v1\nkind: Pod\nmetadata: {name: k}\nspec: {containers: [{image: apache/kafka, " +
 			"env: [{name: A, value: " + value + "}], command: [echo, $(A), $(A), $(A)]}]}",
-		".gitlab-ci.yml": "job:\n  script: [test]\n  services: [apache/kafka]\n" +
-			"  variables: {A: " + value + ", KAFKA_BROKER_RACK: $A$A$A}",
 	}
 	readDotenv := func(string) ([]byte, error) { return []byte("A=" + value), nil }
 

@@ -33,11 +33,6 @@ func (in *interpreter) call(args []string) status {
 	if body := in.functions[args[0]]; body != nil {
 		return in.callFunction(body, args[1:])
 	}
-	if in.shouldRecord != nil && in.shouldRecord(args) {
-		in.recordCall(args)
-		in.print(Computed + "\n")
-		return eitherStatus
-	}
 	if in.container.IsTarget(args) {
 		in.start(args)
 		return eitherStatus

@@ -50,7 +50,8 @@ func (in *interpreter) binaryTest(test *syntax.BinaryTest) status {
 	case "=", "==":
 		return in.match(in.literal(left), right)
 	case "=~":
-		return in.matchRegexp(in.literal(left), right)
+		in.assign("BASH_REMATCH", Computed) // regular expressions are not evaluated
+		return eitherStatus
 	case "!=":
 		return in.match(in.literal(left), right).negate()
 	default:
@@ -80,47 +81,6 @@ func (in *interpreter) match(value string, word *syntax.Word) status {
 		return eitherStatus
 	}
 	return statusOf(matches)
-}
-
-// matchRegexp interprets [[ VALUE =~ PATTERN ]], which sets BASH_REMATCH.
-func (in *interpreter) matchRegexp(value string, word *syntax.Word) status {
-	const groupsVariable = "BASH_REMATCH"
-	in.assign(groupsVariable, Computed) // remains if the match cannot be determined
-
-	expression, ok := in.expandRegexp(word)
-	if !ok {
-		return eitherStatus
-	}
-	compiled := in.compile(expression, extendedRegexp)
-	if compiled == nil || !IsKnown(value) {
-		return eitherStatus
-	}
-	if !in.spend(len(value) * len(expression)) {
-		return eitherStatus
-	}
-
-	groups := compiled.FindStringSubmatch(value)
-	in.assignArray(groupsVariable, groups)
-	return statusOf(groups != nil)
-}
-
-// expandRegexp expands the variables in the right operand of =~. It returns false if the
-// result is too long, or if the word has other parts, such as quoted text.
-func (in *interpreter) expandRegexp(word *syntax.Word) (expression string, ok bool) {
-	for _, part := range word.Parts {
-		switch part := part.(type) {
-		case *syntax.Lit:
-			expression += part.Value
-		case *syntax.ParamExp:
-			expression += in.literal(&syntax.Word{Parts: []syntax.WordPart{part}})
-		default:
-			return "", false
-		}
-		if len(expression) > maxPattern {
-			return "", false
-		}
-	}
-	return expression, true
 }
 
 // The number of arguments in the expressions of the test command.

@@ -45,7 +45,6 @@ func (in *interpreter) callFunction(body *syntax.Stmt, args []string) status {
 // simpleCommand interprets assignments, followed by an optional command.
 func (in *interpreter) simpleCommand(call *syntax.CallExpr) status {
 	args := in.fields(call.Args)
-	in.line = int(call.Pos().Line()) //nolint:gosec // bounded by maxScript
 	if len(args) == 0 {
 		return in.assignments(call.Assigns)
 	}

@@ -42,12 +42,6 @@ type interpreter struct {
 	effects  [][]string          // see [Start.Effects]
 	starts   []Start             // the starts of the target program on all paths so far
 
-	// shouldRecord, if set, selects commands that are added to recorded instead of being
-	// interpreted.
-	shouldRecord func(args []string) bool
-	recorded     []Call
-	line         int // the line of the current simple command
-
 	work  int   // see [Result.Work]
 	depth int   // the current nesting of statements and calls
 	err   error // once set, nothing more is interpreted

@@ -16,8 +16,7 @@
 // # Assumptions
 //
 // A program that is not interpreted changes only the files that its arguments name. Simple
-// file operations such as mkdir succeed. The patterns of sed and grep do not match inside the
-// unknown value of a KEY=VALUE line. In ${NAME:-default}, a variable that the caller did not
+// file operations such as mkdir succeed. In ${NAME:-default}, a variable that the caller did not
 // pass is unset, unless [Container.HasMoreEnv] is true.
 package shell
 

@@ -120,18 +120,12 @@ var fileTests = []struct{ script, want string }{
 	{`echo a=1 > /f; (check && exit 0; echo b=2 >> /f)`, "a=1\nb=?\n"},
 	{`cp /config/base /f; chmod 600 /f; kafka-storage.sh format -c /f`, "a=1\nb=2\n"},
 
-	// Edits with sed
-	{`cp /config/base /f; sed -i s/a/b/ /f`, "b=1\nb=2\n"},
-	{`cp /config/base /f; sed -i 1d /f`, "?"},
-	{`cp /config/base /f; sed -i "s/$SECRET/b/" /f`, "?"},
-	{`cp /config/base /f; sed -i "s/1/$SECRET/" /f; sed -i s/2/3/ /f`, "a=?\nb=3\n"},
-	{`echo "a=$SECRET" > /f; sed -i 's/^a=.*/a=1/' /f`, "a=1\n"},
-	{`cp /config/base /f; check && sed -i s/1/3/ /f`, "b=2\na=?\na=?\n"},
-
-	// Templates and unknown files
-	{`echo 'a=$SECRET,${MISSING}' | envsubst > /f`, "a=?,?\n"},
+	// Programs that are not interpreted, and unknown files
+	{`cp /config/base /f; sed -i s/a/b/ /f`, "?"},
+	{`cp /config/base /f; sed -i -e s/a/b/ $SECRET`, "?"},
+	{`cp /config/base /f; echo id=$(hostname | sed 's/.*-//') >> /f`, "a=1\nb=2\nid=?\n"},
 	{`cp /config/base /f; echo c=3 >> $SECRET`, "?"},
-	{`envsubst < /config/base > /f`, "a=1\nb=2\n"},
+	{`envsubst < /config/base > /f`, "?\n"},
 	{`echo a=1 >> /f`, "?a=1\n"},
 }
 
@@ -141,15 +135,6 @@ func TestInterpretTracksFileContent(t *testing.T) {
 		if got != test.want {
 			t.Errorf("script %q: got file %q, want %q", test.script, got, test.want)
 		}
-	}
-}
-
-func TestEnvsubstReplacesOnlyListedVariables(t *testing.T) {
-	const script = `A=1; export B=2; echo '$A ${B} $GIVEN' | envsubst '$A ${B}' > /f; target`
-	// A is not exported, so it is replaced with nothing. GIVEN is not listed, so it remains.
-	const want = " 2 $GIVEN\n"
-	if got := startOf(t, script).ReadFile("/f"); got != want {
-		t.Errorf("script %q: got file %q, want %q", script, got, want)
 	}
 }
 

@@ -38,22 +38,30 @@ func (in *interpreter) utility(name string, args []string) (result status, ok bo
 		in.tee(args)
 	case "cp", "mv": // the source of mv is not removed
 		return success, in.copyFiles(operands(args))
-	case "sed":
-		return success, in.sed(args)
-	case "awk":
-		return success, in.awk(args)
-	case "envsubst":
-		return success, in.envsubst(args)
 	case "sleep", "mkdir", "chmod", "chown", "chgrp", "touch", "sync":
 		// These are assumed to succeed and do not change the content of files.
-	case "grep", "ls", "date", "id", "cut", "tr", "rev", "head", "tail", "wc", "seq", "expr", "nc", "getent",
-		"nslookup", "basename", "dirname", "printenv", "uname", "stat", "ping", "diff", "whoami", "pwd":
-		// These only read and print, so they change no files even if their output is unknown.
-		return in.filter(name, args), true
 	default:
-		return eitherStatus, false
+		if !onlyPrints(name, args) {
+			return eitherStatus, false
+		}
+		in.print(Computed + "\n")
+		return eitherStatus, true
 	}
 	return success, true
+}
+
+// onlyPrints reports whether a program changes no files. Its output is not predicted.
+func onlyPrints(name string, args []string) bool {
+	switch name {
+	case "grep", "ls", "date", "id", "cut", "tr", "rev", "head", "tail", "wc", "seq", "expr", "nc", "getent",
+		"nslookup", "basename", "dirname", "printenv", "uname", "stat", "ping", "diff", "whoami", "pwd", "envsubst":
+		return true
+	case "sed", "awk":
+		// Both can edit the files that they are given, but not their standard input. The
+		// only operand is then the script.
+		return len(operands(args)) == 1
+	}
+	return false
 }
 
 // hostname returns the name that the hostname command prints.

@@ -66,7 +66,7 @@ that found it. For more about a rule, run 'kraftctl explain RULE'.
 PATH is a file, a directory, a glob pattern, or - for standard input. These inputs are supported:
   - *.properties files
   - Docker Compose files, and the output of 'docker inspect'
-  - GitHub Actions and GitLab CI services, and 'docker run' commands in scripts
+  - the services of GitHub Actions workflows
   - Kubernetes manifests, Strimzi resources, and the output of 'kubectl get -o yaml'
   - Helm charts and Kustomize overlays, if you pass --render
 
