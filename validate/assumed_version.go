@@ -59,7 +59,7 @@ func softenVersionDependent(nodes []*node, clusters []*cluster, opts Options) {
 	}
 
 	for _, n := range nodes {
-		if n.src.Container.ExitsBeforeKafka { // such a node is in no cluster
+		if n.isInNoCluster() {
 			alone := []*node{n}
 			softenInGroup(alone, func(version release.Release) []*node { return recheckNodes(alone, version, opts) })
 		}

@@ -116,6 +116,10 @@ func (n *node) check(profile Profile) {
 	if n.src.Container.ExitsBeforeKafka {
 		return
 	}
+	if n.src.Container.IsFragment {
+		n.checkFragment(profile)
+		return
+	}
 
 	for _, rule := range Rules() {
 		if rule.file == nil || !rule.appliesTo(n.Release, profile) {

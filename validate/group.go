@@ -11,7 +11,7 @@ import (
 )
 
 // clustersOf divides nodes into clusters, sorted by the path of their first node. A container
-// that exits before Kafka starts belongs to no cluster.
+// that exits before Kafka starts belongs to no cluster, and neither does a fragment.
 //
 // Properties files are split only if they certainly belong to several clusters, because a
 // wrong split would hide a disagreement between nodes.
@@ -19,7 +19,7 @@ import (
 // Two Compose files or manifests are usually alternatives, so they are joined only if each
 // one has just a part of the same cluster.
 func clustersOf(all []*node, opts Options) []*cluster {
-	nodes := sliceutil.Reject(all, func(n *node) bool { return n.src.Container.ExitsBeforeKafka })
+	nodes := sliceutil.Reject(all, (*node).isInNoCluster)
 	if len(nodes) == 0 {
 		return nil
 	}

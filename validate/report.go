@@ -136,6 +136,8 @@ func (n *node) describe() File {
 
 	if len(n.verdict.Problems) > 0 {
 		file.Kafka = n.describeRejection()
+	} else if n.src.Container.IsFragment {
+		file.Kafka = nil // Kafka may reject the other settings
 	}
 
 	for _, u := range n.verdict.Unresolved {

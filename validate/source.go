@@ -44,6 +44,10 @@ func (s *Source) isGenerated() bool { return s.Container.Lines != nil }
 // spelling returns the name under which the user sets key in this source. That is the name of
 // an environment variable if the source is configured through variables, and otherwise key.
 func (s *Source) spelling(key string) string {
+	if variable, isSpecial := s.Container.Variables[key]; isSpecial {
+		return variable
+	}
+
 	prefix := s.Container.Prefix
 	if prefix == "" || !strings.Contains(key, ".") {
 		return key

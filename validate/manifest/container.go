@@ -105,6 +105,9 @@ func (w *workspace) readContainer(r *Result, c container) {
 		return
 	}
 
+	if c.debeziumUsesZooKeeper() {
+		return
+	}
 	if len(c.env) > maxVariables || len(r.Nodes) >= maxNodes {
 		r.Err = errTooLarge
 		return
@@ -120,7 +123,9 @@ func (c *container) identifyImage() {
 		return
 	}
 	c.Release, c.isTooOld = c.family.releaseOf(c.image.tag)
-	c.Patch = release.PatchOf(c.image.tag)
+	if c.family.kafkaVersions == nil {
+		c.Patch = release.PatchOf(c.image.tag)
+	}
 	c.isReleaseCertain = c.Release != nil || c.image.tag == "latest" || c.image.tag == ""
 }
 

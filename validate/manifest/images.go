@@ -27,6 +27,9 @@ type family struct {
 	// isConfluent is true for Confluent's images, whose tags are versions of Confluent
 	// Platform instead of Kafka.
 	isConfluent bool
+	// kafkaVersions maps the MAJOR.MINOR of a tag to the version of Kafka, if the tags are the
+	// versions of another product.
+	kafkaVersions map[string]string
 
 	// clusterIDVariables hold the cluster ID. The first one that is set wins.
 	clusterIDVariables []string
@@ -40,6 +43,8 @@ type family struct {
 	generatedKeys []string
 	// prefix starts the names of the variables that become properties.
 	prefix string
+	// variables maps the keys that are not set with prefix to their variables.
+	variables map[string]string
 	// translate converts variables to properties. Properties that the image adds by itself
 	// get the given position.
 	translate func(env settings, at finding.Place) settings
@@ -118,6 +123,13 @@ func (f *family) releaseOf(tag string) (r *release.Release, tooOld bool) {
 	match := tagVersion().FindStringSubmatch(tag)
 	if match == nil {
 		return nil, false
+	}
+
+	if f.kafkaVersions != nil {
+		match = tagVersion().FindStringSubmatch(f.kafkaVersions[match[1]+"."+match[2]])
+		if match == nil {
+			return nil, false
+		}
 	}
 
 	// Atoi fails only on overflow, and release.Parse then rejects the result.

@@ -10,7 +10,7 @@ import (
 // Sources: KIP-975 and core/src/main/scala/kafka/docker/KafkaDockerWrapper.scala of
 // apache/kafka; confluentinc/kafka-images and dub.py of confluent-docker-utils;
 // libkafka.sh and kafka-env.sh of bitnami/containers, 3.x and 4.0.
-var families = []*family{apacheFamily, confluentFamily, bitnamiFamily, confluentLocalFamily}
+var families = []*family{apacheFamily, confluentFamily, bitnamiFamily, confluentLocalFamily, debeziumFamily}
 
 var apacheFamily = &family{
 	names:              []string{"apache/kafka", "apache/kafka-native"},
@@ -69,6 +69,21 @@ var confluentLocalFamily = &family{
 	volumes:            []string{"/var/lib/kafka/data", "/etc/kafka/secrets"},
 	lastZooKeeperTag:   "7.9.1",
 	user:               1000,
+}
+
+var debeziumFamily = &family{
+	names:              []string{"debezium/kafka"},
+	scripts:            []string{"/docker-entrypoint.sh start"},
+	configDirs:         []string{"/kafka/config"},
+	kafkaVersions:      debeziumVersions,
+	clusterIDVariables: []string{"CLUSTER_ID"},
+	defaultClusterID:   "ldlg5yhkQeWtnUrZrC6edg",
+	translate:          debeziumProperties,
+	variables:          map[string]string{"node.id": "NODE_ID"},
+	prefix:             "KAFKA_",
+	volumes:            []string{"/kafka/data", "/kafka/logs", "/kafka/config"},
+	lastZooKeeperTag:   "3.1",
+	user:               1001,
 }
 
 // launcherVariables start with KAFKA_ but do not become properties. They are read by

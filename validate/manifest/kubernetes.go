@@ -151,6 +151,9 @@ func (res resource) read() {
 		}
 	case operatorKind().MatchString(kind):
 		res.result.Unread = append(res.result.Unread, kind+" of "+group)
+		if group == confluentGroup {
+			res.readConfluentOverrides()
+		}
 	}
 }
 

@@ -22,6 +22,10 @@ type Node struct {
 	// access to the comments in those files.
 	Origins map[string][]string
 
+	// IsFragment is true if Text has only some of the node's settings, and an operator generates
+	// the others. Nothing can be concluded from a key that a fragment lacks.
+	IsFragment bool
+
 	// Image is the container image or the version of a Strimzi resource, if the file has one.
 	Image string
 	// Release is the Kafka release of the image, or nil if the tag names no known release.
@@ -44,6 +48,8 @@ type Node struct {
 	// Prefix is the prefix of the variables that become properties, such as "KAFKA_". It is
 	// empty if the properties do not come from variables.
 	Prefix string
+	// Variables maps a key to its variable if the name does not follow from Prefix.
+	Variables map[string]string
 
 	// Faults are problems of the container rather than of the properties. The rules of
 	// package validate report them. The Key of a fault is a variable or a YAML field, and

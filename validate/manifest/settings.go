@@ -69,6 +69,14 @@ func (s settings) value(name string) string {
 	return s.get(name).value
 }
 
+// firstSet returns the first of the named settings that is set, or else fallback.
+func (s settings) firstSet(fallback setting, names ...string) setting {
+	if i := slices.IndexFunc(names, s.isSet); i >= 0 {
+		return s.get(names[i])
+	}
+	return fallback
+}
+
 // isSet reports whether the named setting has a non-empty or unknown value.
 func (s settings) isSet(name string) bool {
 	entry := s.get(name)

@@ -27,6 +27,9 @@ func (c *container) startsKafka(args []string) bool {
 	if isBitnami && usesShortName {
 		return true
 	}
+	if c.family == debeziumFamily && slices.Equal(args, []string{"start"}) {
+		return true // the argument of the image's entry point
+	}
 	return c.family.startedBy(args[0])
 }
 

@@ -50,6 +50,9 @@ func (w *workspace) addFromVariables(r *Result, c *container, cmd *command) {
 // nothing configures the node, they are the properties of the image's default file.
 func (c *container) deriveProperties(commandChange string) settings {
 	props := c.family.translate(c.env, c.imagePlace)
+	if c.family == debeziumFamily {
+		c.setDebeziumQuorum(&props)
+	}
 	if !c.hasKnownImage {
 		// An unknown image need not share the default directory of its presumed family.
 		if isImageDefault := props.get("log.dirs").place == c.imagePlace; isImageDefault {
@@ -128,6 +131,7 @@ func (w *workspace) addWithProperties(r *Result, c *container, props settings) {
 	}
 	c.Resolved = w.resolved
 	c.Prefix = c.family.prefix
+	c.Variables = c.family.variables
 	c.readClusterID()
 
 	if c.hasKnownImage {

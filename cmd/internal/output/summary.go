@@ -123,15 +123,14 @@ type fileCounts struct {
 func countFiles(files []validate.File) fileCounts {
 	var counts fileCounts
 	for _, file := range files {
-		verdict := file.Kafka
-		if verdict == nil {
+		if file.Error != "" {
 			counts.unreadable++
 			continue
 		}
 		counts.read++
 
 		// A rejection that rests on an assumption is not certain.
-		if !verdict.Accepted && verdict.Assumption == "" {
+		if verdict := file.Kafka; verdict != nil && !verdict.Accepted && verdict.Assumption == "" {
 			counts.rejected++
 		}
 	}
@@ -152,7 +151,7 @@ func checkedNoun(files []validate.File) string {
 // describeRelease names the Kafka version that the files were checked against, and its source.
 func describeRelease(report *validate.Report) string {
 	version := report.Release.String()
-	hasOwnVersion := func(file validate.File) bool { return file.Kafka != nil && file.KafkaVersion != version }
+	hasOwnVersion := func(file validate.File) bool { return file.Error == "" && file.KafkaVersion != version }
 
 	description := "Kafka " + version
 	if slices.ContainsFunc(report.Files, hasOwnVersion) {
