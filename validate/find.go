@@ -16,6 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/filekind"
 	"github.com/kraftctl/kraftctl/validate/manifest"
+	"github.com/kraftctl/kraftctl/validate/recipe"
 )
 
 // Found is the result of [Find].
@@ -90,7 +91,6 @@ type finder struct {
 	fsys fsx.Reader
 	env  func(string) (string, bool) // may be nil; see [Find]
 
-	roots      []string              // the directories among the paths, and those of the named files
 	named      map[string]*inputFile // the files that were passed as paths, by name
 	candidates []string              // the files in directories that are worth opening
 	consumed   map[string]bool       // the inputs of charts and overlays, which are not read separately
@@ -102,8 +102,9 @@ type finder struct {
 
 	kustomizations []string // the kustomization files, which often do not mention Kafka
 
-	unchecked []finding.Skipped // whole files that are not checked
-	covered   map[string]bool   // files that were checked or reported, possibly through another file
+	unchecked []finding.Skipped  // whole files that are not checked
+	covered   map[string]bool    // files that were checked or reported, possibly through another file
+	recipes   *recipe.Repository // nil until a file is listed as not checked
 }
 
 // allNames returns the names of the candidates, followed by those of the named files.
@@ -168,7 +169,7 @@ func (f *finder) addPropertiesFile(file *inputFile) {
 	source := Source{Path: file.name, Text: file.text, Authority: file.authority}
 	if !file.named {
 		if isTemplate(file.text) {
-			f.unchecked = append(f.unchecked, uncheckedFile(file.name, filekind.Template, ""))
+			f.listWithRecipe(file.name, filekind.Template)
 			return
 		}
 		source.Container.Assumptions = assumeComplete(file.text)

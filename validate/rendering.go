@@ -8,7 +8,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/validate/filekind"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 	"github.com/kraftctl/kraftctl/validate/render"
@@ -136,19 +135,15 @@ func (f *finder) coverProject(project render.Project) {
 	}
 }
 
-// listUnrendered lists projects of the same kind, with one command that renders them all.
+// listUnrendered lists projects, each with the command that renders and checks it.
 func (f *finder) listUnrendered(projects []render.Project) {
-	// To keep the command short, many projects are replaced with the paths that contain them.
-	const maxTargets = 3
-	targets := text.FormatEach(projects, render.Project.Dir)
-	if len(targets) > maxTargets {
-		targets = slices.Compact(slices.Clone(f.roots))
-	}
-
-	command := finding.NewCommand("kraftctl", "validate", "--render").With(text.FormatEach(targets, render.Argument)...)
-	fix := finding.Fixf("Run: %s", command)
 	for _, project := range projects {
-		f.listProject(project, "the manifests must be generated first, which requires --render", fix)
+		command := project.Command(nil).PipeTo(finding.NewCommand("kraftctl", "validate", "-"))
+		fix := finding.Fixf("Run: %s", command)
+		if project.Tool == render.Helm {
+			fix = finding.Fixf("Run this command, with --values for each values file that you deploy: %s", command)
+		}
+		f.listProject(project, "the manifests must be generated first", fix)
 	}
 }
 

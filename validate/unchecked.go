@@ -5,12 +5,13 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/validate/filekind"
-	"github.com/kraftctl/kraftctl/validate/render"
+	"github.com/kraftctl/kraftctl/validate/recipe"
 )
 
 // NotCheckedRule is the pseudo rule name under which unchecked files and nodes are reported
@@ -26,6 +27,17 @@ func uncheckedFile(name string, kind *filekind.Kind, reason string) finding.Skip
 		Kind:    kind.Noun,
 		Because: cmp.Or(reason, kind.Reason),
 	}.WithFix(kind.FixFor(name))
+}
+
+// listWithRecipe lists a file as not checked, with the command that renders it if there is one.
+func (f *finder) listWithRecipe(name string, kind *filekind.Kind) {
+	if f.recipes == nil {
+		f.recipes = recipe.NewRepository(f.allNames(), func(name string) []byte {
+			content, _, _ := readFile(f.fsys, strings.NewReader(""), name) // an unreadable file has no arguments
+			return content
+		})
+	}
+	f.unchecked = append(f.unchecked, uncheckedFile(name, kind, "").WithFix(f.recipes.Fix(name, kind)))
 }
 
 // listUnchecked adds to f.NotChecked every file that configures a node but was neither checked
@@ -47,7 +59,7 @@ func (f *finder) listUnchecked(files []*inputFile) {
 		case f.covered[filepath.Clean(file.name)]:
 			continue
 		case file.kind != nil:
-			f.unchecked = append(f.unchecked, uncheckedFile(file.name, file.kind, ""))
+			f.listWithRecipe(file.name, file.kind)
 		case file.named:
 			f.Notes = append(f.Notes, "found no Kafka node in "+displayName(file.name))
 		}
@@ -64,26 +76,17 @@ func (f *finder) cover(name string) { f.covered[filepath.Clean(name)] = true }
 const (
 	maxListedFiles       = 3
 	maxListedFileReasons = 5 // files that are each listed with their own reason
+	maxListedCommands    = 5 // files of one kind that are each listed with their own command
 	maxListedNodes       = 6 // nodes or settings of one file
 )
 
-// groupFiles returns one entry for each kind of unchecked file.
+// groupFiles returns one entry for the unchecked files that have the same kind and fix.
 func groupFiles(files []finding.Skipped) []finding.Skipped {
-	// Files share an entry if their fixes differ only in the file name. The entry has the fix
-	// for the first file.
 	type groupKey struct{ kind, fix string }
-	keyOf := func(s finding.Skipped) groupKey {
-		isFile := func(arg string) bool { return arg == render.Argument(s.File) }
-		withoutFile := func(command finding.Command) finding.Command {
-			command.Args = sliceutil.Reject(command.Args, isFile)
-			return command
-		}
-		fix := finding.Fix{Text: s.Fix, Commands: s.FixCommands}
-		return groupKey{kind: s.Kind, fix: fix.Rewrite(nil, withoutFile).Text}
-	}
+	keyOf := func(s finding.Skipped) groupKey { return groupKey{kind: s.Kind, fix: s.Fix} }
 
 	var entries []finding.Skipped
-	for _, group := range sliceutil.GroupBy(files, keyOf) {
+	for _, group := range sliceutil.GroupBy(withFewFixes(files), keyOf) {
 		entry := group[0]
 		names := text.FormatEach(group, func(s finding.Skipped) string { return displayName(s.File) })
 		entry.What = text.Count(len(group), entry.Kind) + " (" + firstFew(names, maxListedFiles) + ")"
@@ -95,6 +98,22 @@ func groupFiles(files []finding.Skipped) []finding.Skipped {
 		entries = append(entries, entry)
 	}
 	return entries
+}
+
+// withFewFixes limits the number of different fixes for each kind of file, because a repository
+// of examples can have dozens of inventories or releases with a command each.
+func withFewFixes(files []finding.Skipped) []finding.Skipped {
+	shown := map[string][]string{} // the fixes by kind
+	return sliceutil.Map(files, func(s finding.Skipped) finding.Skipped {
+		switch {
+		case len(s.FixCommands) == 0 || slices.Contains(shown[s.Kind], s.Fix):
+		case len(shown[s.Kind]) < maxListedCommands:
+			shown[s.Kind] = append(shown[s.Kind], s.Fix)
+		default:
+			return s.WithFix(finding.Advice("To see the command for each file, pass --output json."))
+		}
+		return s
+	})
 }
 
 // groupNodes returns the entries for the unchecked nodes and settings of files that were

@@ -26,10 +26,8 @@ func (f *finder) addPath(arg string) error {
 	case arg == "":
 		return errors.New("PATH must not be empty")
 	case statErr == nil && info.IsDir():
-		f.roots = append(f.roots, arg)
 		f.walk(strings.TrimSuffix(arg, "/"), visibleDir)
 	case statErr == nil:
-		f.roots = append(f.roots, path.Dir(arg))
 		f.addNamed(arg, nil)
 	case strings.ContainsAny(arg, globChars):
 		return f.glob(arg)

@@ -50,8 +50,13 @@ var (
 		`kafka\.run(container)?\(|kafka::default\(`)
 
 	// installsChart matches "chart: kafka" and "helm install NAME bitnami/kafka".
-	installsChart = text.LazyRegexp(`\bchart["']?\s*[:=]\s*["']?(\S*/)?kafka["']?,?$` +
+	installsChart = text.LazyRegexp(`\bchart["']?\s*[:=]\s*["']?(\S*/)?kafka["']?\s*([,}#]|$)` +
 		`|helm\s+(install|upgrade)\s.*/kafka(\s|$)`)
+
+	// refersToChart matches the chart in a registry that Flux or Argo CD installs, as in
+	// "chartref: {kind: ocirepository, name: kafka}". It is applied to a whole file.
+	refersToChart = text.LazyRegexp(`(?m)(chartref:(.*\n){0,3}?.*\bname: *|repourl: *["']?oci://\S+/)` +
+		`["']?kafka["']? *([,}#]|\r?$)`)
 
 	// chartSection matches the values for a Kafka subchart: a top-level "kafka:" with a key
 	// such as "controller:" in the next lines. It is applied to a whole file.
@@ -133,7 +138,7 @@ func (c *Classifier) Classify(name string, content []byte) *Kind {
 	if kind == Config && bytes.HasPrefix(content, []byte("#!")) {
 		return Script
 	}
-	if kind == Config && ansiblePath().MatchString(lowerName) {
+	if kind == Config && isAnsible(lowerName, c.lower) {
 		return Ansible
 	}
 	return kind
@@ -173,8 +178,11 @@ func classifyYAML(name string, lower []byte) *Kind {
 	isResource := bytes.HasPrefix(lower, []byte("apiversion:")) || contains(lower, "\napiversion:")
 	isValues := isValuesPath(name) && !isResource
 	hasSubchartValues := isValues && contains(lower, "kafka:") && chartSection().Match(lower)
-	if hasSubchartValues || installsKafkaChart(lower) {
+	if hasSubchartValues {
 		return HelmValues
+	}
+	if installsKafkaChart(lower) || contains(lower, "kind:") && refersToChart().Match(lower) {
+		return HelmRelease
 	}
 
 	// A template may take all its settings from elsewhere, so the image is sufficient.
@@ -199,9 +207,12 @@ func isValuesPath(name string) bool {
 	return strings.Contains(path.Base(name), "values") || path.Base(path.Dir(name)) == "values"
 }
 
-// isAnsible reports whether a YAML file has the path or the keys of an Ansible file.
+// ansibleWords occur in playbooks, and in the inventories for Confluent's roles.
+var ansibleWords = []string{"- hosts:", "ansible.builtin", "kafka_controller:", "[kafka_controller]"}
+
+// isAnsible reports whether a file has the path or the keys of an Ansible file.
 func isAnsible(name string, lower []byte) bool {
-	return ansiblePath().MatchString(name) || contains(lower, "- hosts:") || contains(lower, "ansible.builtin")
+	return ansiblePath().MatchString(name) || containsAny(lower, ansibleWords)
 }
 
 // setsKeyWords are a quick filter that rejects the many files of Kafka clients. Every

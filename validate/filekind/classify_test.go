@@ -34,8 +34,12 @@ var examples = []struct {
 	{
 		name:    "release.yaml",
 		content: "apiVersion: x/v2\nspec:\n  chart:\n    spec:\n      chart: kafka\n",
-		want:    HelmValues,
+		want:    HelmRelease,
 	},
+	{name: "app.yaml", content: "source: {chart: kafka, targetRevision: 31.5.0}", want: HelmRelease},
+	{name: "app.yaml", content: "kind: Application\nrepoURL: oci://example.com/charts/kafka\n", want: HelmRelease},
+	{name: "hr.yaml", content: "kind: HelmRelease\nchartRef:\n  kind: X\n  name: kafka\n", want: HelmRelease},
+	{name: "job.nomad", content: `KAFKA_PROCESS_ROLES = "broker"`, want: HCL},
 	{name: "cluster.yaml", content: "apiVersion: x/v1\nkind: KafkaCluster\n", want: Operator},
 	{name: "job.yaml", content: "env:\n  - name: KAFKA_PROCESS_ROLES\n", want: YAML},
 	{

@@ -36,7 +36,6 @@ func (k *Kind) FixFor(file string) finding.Fix {
 
 // Fixes and reasons that several kinds share.
 const (
-	fixGenerated = "Pass the generated server.properties to 'kraftctl validate'."
 	fixContainer = "Start the container and run 'docker inspect NAME | kraftctl validate -'."
 	fixGeneric   = "Pass the node's server.properties, or the output of 'docker inspect', to 'kraftctl validate'."
 
@@ -74,13 +73,22 @@ var (
 		Reason: "the final configuration is known only when the container runs",
 		Fix:    fixContainer,
 	}
-	Terraform = &Kind{Noun: "Terraform or HCL file", Reason: unsupportedFormat, Fix: fixGeneric}
-	Nix       = &Kind{Noun: "Nix file", Reason: unsupportedFormat, Fix: fixGenerated}
-	Unit      = &Kind{Noun: "systemd or Quadlet unit", Reason: unsupportedFormat, Fix: fixGeneric}
-	Ansible   = &Kind{
+	Terraform = &Kind{
+		Noun:   "Terraform file",
+		Reason: unsupportedFormat,
+		Fix:    "Render one file per node and check the directory. For the steps, run 'kraftctl help terraform'.",
+	}
+	HCL = &Kind{Noun: "HCL file", Reason: unsupportedFormat, Fix: fixGeneric}
+	Nix = &Kind{
+		Noun:   "Nix file",
+		Reason: unsupportedFormat,
+		Fix:    "Pass the generated server.properties to 'kraftctl validate'.",
+	}
+	Unit    = &Kind{Noun: "systemd or Quadlet unit", Reason: unsupportedFormat, Fix: fixGeneric}
+	Ansible = &Kind{
 		Noun:   "Ansible file",
 		Reason: "the configuration is known only when the playbook runs",
-		Fix:    fixGenerated,
+		Fix:    "Render one file per host and check the directory. For the steps, run 'kraftctl help ansible'.",
 	}
 	Source = &Kind{
 		Noun:   "source file",
@@ -108,16 +116,22 @@ var (
 	Template = &Kind{
 		Noun:   "template",
 		Reason: "placeholders have not been replaced with values yet",
-		Fix:    "Render the template and pass the result to 'kraftctl validate -'.",
+		Fix: "Render the template into a directory with one .properties or .yaml file per node, and pass the " +
+			"directory to 'kraftctl validate'.",
 	}
 	HelmValues = &Kind{
 		Noun:   "Helm values file",
 		Reason: "the chart generates the configuration",
-		Fix:    "For Bitnami's chart, run: %s",
+		Fix:    "Replace CHART with the chart that these values are for, and run: %s",
 		command: func(file string) finding.Command {
-			return finding.NewCommand("helm", "template", render.BitnamiChart, "--values", file).
+			return finding.NewCommand("helm", "template", "CHART", "--values", file).
 				PipeTo(finding.NewCommand("kraftctl", "validate", "-"))
 		},
+	}
+	HelmRelease = &Kind{
+		Noun:   "Helm release",
+		Reason: "the chart generates the configuration",
+		Fix:    "Install the release, and run 'helm get manifest RELEASE | kraftctl validate -'.",
 	}
 	Operator = &Kind{
 		Noun:   "operator manifest",
@@ -203,8 +217,10 @@ func byExtension(extension string) *Kind {
 		return Build
 	case ".dockerfile", ".containerfile":
 		return Dockerfile
-	case ".tf", ".tfvars", ".hcl", ".nomad":
+	case ".tf", ".tfvars":
 		return Terraform
+	case ".hcl", ".nomad":
+		return HCL
 	case ".nix":
 		return Nix
 	case ".service", ".container":

@@ -80,6 +80,9 @@ func (p Project) Command(values []string) finding.Command {
 	for _, name := range values {
 		command = command.With("--values", Argument(name))
 	}
+	if p.hasDependencies {
+		return finding.Sequence(finding.NewCommand("helm", "dependency", "update", Argument(dir)), command)
+	}
 	return command
 }
 

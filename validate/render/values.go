@@ -9,9 +9,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// BitnamiChart is the chart that most values files for Kafka are written for.
-const BitnamiChart = "oci://registry-1.docker.io/bitnamicharts/kafka"
-
 var (
 	// kafkaValuesKey captures a top-level key of the values of Bitnami's chart.
 	kafkaValuesKey = text.LazyRegexp(

@@ -59,6 +59,9 @@ func printFullHelp(help *cobra.Command, args []string) error {
 	out := output.Wrapped(help.OutOrStdout())
 	if len(args) == 1 {
 		if topic, ok := helpTopics[args[0]]; ok {
+			if topic == ansibleHelp || topic == terraformHelp {
+				out = help.OutOrStdout() // wrapping would break the code
+			}
 			_, err := fmt.Fprint(out, topic)
 			return err
 		}

@@ -1,5 +1,17 @@
 package command
 
+import _ "embed"
+
+var (
+	// ansibleHelp is a playbook whose comments explain it, so that users can redirect it to a file.
+	//
+	//go:embed help_ansible.yml
+	ansibleHelp string
+
+	//go:embed help_terraform.txt
+	terraformHelp string
+)
+
 // helpTopics maps the name of each topic of "kraftctl help TOPIC" to its text. usage.tmpl
 // lists the topics in the top-level help.
 var helpTopics = map[string]string{
@@ -7,6 +19,8 @@ var helpTopics = map[string]string{
 	"environment": environmentHelp,
 	"ssh":         sshHelp,
 	"kubernetes":  kubernetesHelp,
+	"ansible":     ansibleHelp,
+	"terraform":   terraformHelp,
 }
 
 const rootHelp = `kraftctl formats, validates, inspects and recovers the storage of Apache Kafka nodes that run in

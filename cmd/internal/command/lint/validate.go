@@ -76,7 +76,8 @@ file: a values file, template, base or patch. Pass a chart's values files with -
 
 The command cannot check other files that configure a KRaft node, such as non-Helm templates,
 Dockerfiles and Terraform files. The report lists each such file as not checked, with the reason and
-the next step. To exit with code 1 in that case, pass --fail-on-unchecked.
+the next step. To exit with code 1 in that case, pass --fail-on-unchecked. To check templates, render
+one file per node into a directory; see 'kraftctl help ansible' and 'kraftctl help terraform'.
 
 The command reads the start scripts of containers, but never runs them. If a script computes a
 setting at run time, the report lists that setting as not checked.
