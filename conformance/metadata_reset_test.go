@@ -3,6 +3,7 @@
 package conformance
 
 import (
+	"fmt"
 	"os"
 	"regexp"
 	"slices"
@@ -71,8 +72,23 @@ func TestDoctorMetadataReset(t *testing.T) {
 	hash := regexp.MustCompile(`--hash \w+`).FindString(plan.stdout)
 	args = slices.Concat([]string{"recover", "apply", "--out", "seed"}, args, strings.Fields(hash))
 	runCommand(t, dir, kraftctl(t), args...).mustSucceed(t, "recover apply")
+
+	// The controller's log has a later epoch than the source, so the operator must give it up explicitly.
+	refusal := runCommand(t, dir, kraftctl(t), "recover", "continue", "seed", "-c", controller.conf)
+	move := regexp.MustCompile(`To move the log, run: (mv .*)`).FindStringSubmatch(refusal.stderr)
+	if move == nil {
+		t.Fatalf("recover continue does not print how to move the new history aside: %v", refusal)
+	}
+	runCommand(t, dir, "sh", "-c", move[1]).mustSucceed(t, "mv")
+
 	for _, n := range nodes[:2] {
-		t.Log(runCommand(t, dir, kraftctl(t), "recover", "continue", "seed", "-c", n.conf, "--kafka-version", "4.3"))
+		eventually(t, "recover continue tells the node to start", func() error {
+			step := runCommand(t, dir, kraftctl(t), "recover", "continue", "seed", "-c", n.conf)
+			if !strings.Contains(step.stdout, "Start Kafka") {
+				return fmt.Errorf("node %d: %v", n.id, step)
+			}
+			return nil
+		})
 		h.start(t, n)
 	}
 	waitForBroker(t, kept)
