@@ -42,6 +42,11 @@ type BrokerProbe struct {
 	// the permission to describe some transactions.
 	HidesTransactions bool `json:"hidesTransactions,omitempty"`
 
+	// MaxTimestamps has, by topic, the largest record timestamp of one partition that the broker
+	// leads. TimestampsFailure is set if some topics are missing.
+	MaxTimestamps     map[string]image.Timestamp `json:"maxTimestamps,omitempty"`
+	TimestampsFailure *Reason                    `json:"timestampsFailure,omitempty"`
+
 	// config is the configuration that the broker reports. It is nil for a local node, and
 	// for a broker that has not answered.
 	config *Fact[map[string]remote.BrokerConfig]
@@ -95,13 +100,21 @@ func (c *collector) probeBrokers(cluster *clusterInputs, connector Connector, is
 	})
 
 	// Any broker can coordinate a transaction, so this round needs the results of all brokers.
-	queryCoordinatorsAndClose(targets)
+	queryCoordinators(targets)
+
+	// This query can make a broker read from its disks, so it must not delay the others.
+	forEachProbe(targets, func(target *brokerTarget) {
+		if target.conn != nil {
+			defer target.conn.Close()
+			target.queryMaxTimestamps()
+		}
+	})
 	return probes
 }
 
-// queryCoordinatorsAndClose queries each connected target about the producers that have an
-// open transaction on any target, and then closes its connection.
-func queryCoordinatorsAndClose(targets []*brokerTarget) {
+// queryCoordinators queries each connected target about the producers that have an open
+// transaction on any target.
+func queryCoordinators(targets []*brokerTarget) {
 	var producerIDs []int64
 	for _, target := range targets {
 		for _, transaction := range target.OpenTransactions {
@@ -110,11 +123,7 @@ func queryCoordinatorsAndClose(targets []*brokerTarget) {
 	}
 
 	forEachProbe(targets, func(target *brokerTarget) {
-		if target.conn == nil {
-			return
-		}
-		defer target.conn.Close()
-		if len(producerIDs) > 0 {
+		if target.conn != nil && len(producerIDs) > 0 {
 			target.queryCoordinator(producerIDs)
 		}
 	})

@@ -155,3 +155,26 @@ func (n *configuredNode) noteObserver(status *quorum.Status) {
 		n.ready = true
 	}
 }
+
+// isSlowLeaderLikely reports whether a lack of time is the likely reason if a node has not passed
+// on the quorum leader's answer. That is so if the leader has just heard from the node, or if
+// kraftctl's own queries of the leader ran out of time.
+func (c *clusterInputs) isSlowLeaderLikely(node *configuredNode) bool {
+	if leader := c.leaderRoute(); leader != nil {
+		return !leader.Status.Value.IsSilent(node.member.ID)
+	}
+	return slices.ContainsFunc(c.routes, func(r *route) bool { return r.Status.Reason.Cause == TimedOut })
+}
+
+// discountSlowLeader makes a node's readiness unknown if the only sign of a fault is that the
+// quorum leader did not respond through the node in time. Healthy nodes on a busy machine show that.
+func (c *clusterInputs) discountSlowLeader() {
+	isConclusive := func(check quorum.Check) bool { return !check.IsLate && !check.LacksLeader }
+	for _, node := range c.nodes {
+		unready := node.Readiness.Value.UnreadyRoles
+		if len(unready) > 0 && !slices.ContainsFunc(unready, isConclusive) && c.isSlowLeaderLikely(node) {
+			reason := Reason{Cause: TimedOut, Message: unready[0].Reason, Hint: remote.TimeoutHint}
+			node.Readiness = NotKnown[Readiness](reason)
+		}
+	}
+}

@@ -43,6 +43,7 @@ func (c *collector) contact(ctx context.Context, cluster *clusterInputs, firstRo
 		forEachQuery(cluster.nodes, func(node *configuredNode) { node.queryReadiness(ctx, firstRound, c.needs.now) })
 	}
 	group.Wait()
+	cluster.discountSlowLeader()
 
 	leader := cluster.leaderRoute()
 	if leader == nil {
@@ -146,6 +147,10 @@ func (c *collector) examineNode(node *configuredNode) {
 	// that a message has stopped.
 	recurring := c.findRecurring(node.log, node.log.IdleTime(c.needs.now()))
 	node.ServerLog = &ServerLog{Path: node.log.Path, Recurring: recurring}
+	for _, log := range node.log.Companions() {
+		companion := &ServerLog{Path: log.Path, Recurring: c.findRecurring(log, log.IdleTime(c.needs.now()))}
+		node.ServerLog.Companions = append(node.ServerLog.Companions, companion)
+	}
 
 	// Searching a log is expensive, and the errors of a ready node matter only if
 	// [Result.LookAgain] confirms a problem.

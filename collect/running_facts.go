@@ -116,7 +116,8 @@ type Lint struct {
 // Owns reports whether a path is the node's configuration file, its server log, or in
 // one of its log directories.
 func (n *Node) Owns(path string) bool {
-	isServerLog := n.ServerLog != nil && path == n.ServerLog.Path
+	hasPath := func(log *ServerLog) bool { return log.Path == path }
+	isServerLog := n.ServerLog != nil && (hasPath(n.ServerLog) || slices.ContainsFunc(n.ServerLog.Companions, hasPath))
 	if path == n.Settings().File || isServerLog {
 		return true
 	}

@@ -1,6 +1,7 @@
 package collect
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -22,8 +23,12 @@ type ServerLog struct {
 	// are collected only by [Result.LookAgain].
 	Errors Fact[[]LogError] `json:"errors,omitzero"`
 
-	// Recurring are the messages that the nodes keep logging, whether or not they are ready.
+	// Recurring are the messages that the nodes keep logging, whether or not they are ready,
+	// and those whose effect lasts.
 	Recurring Fact[[]LogError] `json:"recurring,omitzero"`
+
+	// Companions are the node's other log files, such as kafka-authorizer.log. They have no Errors.
+	Companions []*ServerLog `json:"companions,omitempty"`
 }
 
 // LogError is an error in a server log, or a message that recurs there.
@@ -36,7 +41,8 @@ type LogError struct {
 	Exit string `json:"exit,omitempty"`
 
 	// Count is the number of occurrences of a recurring message, and Seconds is the time from
-	// the first to the last. Both are 0 in [ServerLog.Errors].
+	// the first to the last. Both are 0 in [ServerLog.Errors], and for a message that
+	// matters because its effect lasts.
 	Count   int `json:"count,omitempty"`
 	Seconds int `json:"seconds,omitempty"`
 
@@ -45,8 +51,16 @@ type LogError struct {
 	Fix   string `json:"fix,omitempty"`
 	// Harmless is true if the message may not be a problem at all.
 	Harmless bool `json:"harmless,omitempty"`
+	// LacksReplicas is true if the message is about a write that other brokers did not replicate.
+	LacksReplicas bool `json:"lacksReplicas,omitempty"`
 	// NonFatal is true if the log does not show that the error stopped the node.
 	NonFatal bool `json:"nonFatal,omitempty"`
+}
+
+// IsSameMessage reports whether two messages are from the same node and have the same
+// explanation. Messages without an explanation count as the same.
+func (e LogError) IsSameMessage(other LogError) bool {
+	return other.Source == e.Source && other.Cause == e.Cause
 }
 
 // loggedNodeID matches the prefix with which a node logs, such as "[BrokerServer id=12]"
@@ -83,8 +97,8 @@ func authorOf(log *source.ServerLog) (string, bool) {
 // attributeLogs assigns to each node that is not ready the first log with its node ID, and
 // returns the remaining logs.
 //
-// A log is not assigned to a ready node. The errors in a ready node's log are not reported,
-// but the user has passed these logs in order to see their errors.
+// A ready node gets a log only if the node is known to write to that file. The errors in a ready
+// node's log are not reported, but the user has passed any other log in order to see its errors.
 func attributeLogs(logs []*source.ServerLog, nodes []*configuredNode) []*source.ServerLog {
 	nodesByID := map[string][]*configuredNode{}
 	for _, node := range nodes {
@@ -94,6 +108,12 @@ func attributeLogs(logs []*source.ServerLog, nodes []*configuredNode) []*source.
 
 	var remaining []*source.ServerLog
 	for _, log := range logs {
+		isWriter := func(node *configuredNode) bool { return node.log != nil && node.log.IsSameFile(log) }
+		if writer, found := sliceutil.Find(nodes, isWriter); found && writer.ready {
+			writer.log = log // the report then uses the user's name for the file
+			continue
+		}
+
 		id, found := authorOf(log)
 		owners := nodesByID[id]
 		hasSingleOwner := found && len(owners) == 1
@@ -150,6 +170,12 @@ func (c *collector) findRecurring(log *source.ServerLog, idle time.Duration) Fac
 			entry.Seconds = int(recurrence.Period.Seconds())
 			recurring = append(recurring, entry)
 		}
+		for _, fault := range explain.ReadLastingFaults(tail, idle, remote.ClientID) {
+			entry := newLogError(fault, c.allSettings())
+			if !slices.ContainsFunc(recurring, entry.IsSameMessage) {
+				recurring = append(recurring, entry)
+			}
+		}
 		return recurring, nil
 	})
 }
@@ -171,6 +197,7 @@ func newLogError(logged explain.Blame, nodes []*config.Node) LogError {
 	if logged.Known != nil {
 		entry.Cause = logged.Known.Cause
 		entry.Fix = logged.Known.Fix
+		entry.LacksReplicas = logged.Known.LacksReplicas
 	}
 	return entry
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/source"
 )
 
@@ -35,5 +37,30 @@ func TestNodeIDOfFloodedLog(t *testing.T) {
 				t.Errorf("authorOf(log) = %q, want %q", got, test.want)
 			}
 		})
+	}
+}
+
+// TestPassedLogOfReadyNode checks that a log is not examined a second time if the user passes it
+// under another name, and that the authorizer log next to it is found.
+func TestPassedLogOfReadyNode(t *testing.T) {
+	dir := t.TempDir()
+	for _, name := range []string{"server.log", "kafka-authorizer.log"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte("12:00:00 INFO text\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	open := func(path string) *source.ServerLog {
+		file := &source.ConfigFile{Disk: fsx.OS{}, Process: &source.Process{LogFile: path}}
+		return file.FindServerLog()
+	}
+	node := &configuredNode{config: ParseConfig([]byte("node.id=1"), config.Options{}), ready: true}
+	node.log = open(dir + "/server.log")
+
+	passed := []*source.ServerLog{open(dir + "/./server.log")}
+	if remaining := attributeLogs(passed, []*configuredNode{node}); remaining != nil {
+		t.Errorf("attributeLogs() left %v unattributed, want none", remaining)
+	}
+	if got := node.log.Companions(); len(got) != 1 || filepath.Base(got[0].Path) != "kafka-authorizer.log" {
+		t.Errorf("Companions() = %v, want only kafka-authorizer.log", got)
 	}
 }

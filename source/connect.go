@@ -32,10 +32,10 @@ func (o *Opener) StartDeadline() {
 func (o *Opener) WithHalfDeadline() *Opener {
 	remaining := o.until.Sub(o.env.Now())
 	const precision = 100 * time.Millisecond
-	half := (remaining / 2).Round(precision)
+	half := max(precision, (remaining / 2).Round(precision))
 
 	limited := *o
-	limited.until = o.env.Now().Add(half)
+	limited.until = o.env.Now().Add(min(half, remaining))
 	limited.Connection.Timeout = min(half, o.Connection.Timeout)
 	return &limited
 }

@@ -84,6 +84,28 @@ func (l *ServerLog) Head() (string, error) {
 	return string(data), err
 }
 
+// IsSameFile reports whether l and other were read from the same file, under any names.
+func (l *ServerLog) IsSameFile(other *ServerLog) bool {
+	return l.disk != nil && other.disk != nil && fsx.Same(other.disk, l.Path, other.Path)
+}
+
+// Companions returns the files next to a node's log in which Kafka's default Log4j configuration
+// records denied requests and the work of the log cleaner.
+func (l *ServerLog) Companions() []*ServerLog {
+	if l.disk == nil || filepath.Base(l.Path) != serverLogName {
+		return nil
+	}
+
+	var logs []*ServerLog
+	for _, name := range []string{"kafka-authorizer.log", "log-cleaner.log"} {
+		path := filepath.Join(filepath.Dir(l.Path), name)
+		if info, err := l.disk.Stat(path); err == nil && info.Mode().IsRegular() && info.Size() > 0 {
+			logs = append(logs, &ServerLog{disk: l.disk, Path: path})
+		}
+	}
+	return logs
+}
+
 // isServerLog recognizes a log by its content, because users save logs under any name.
 func (l *ServerLog) isServerLog() bool {
 	// A NUL byte near the start identifies a binary file, such as an archive.

@@ -35,7 +35,8 @@ var (
 		brokersLockedOut, blockingValue, rejectsClients, tooManyCordons, clientChange,
 
 		// These are observed faults, so they come before the linter's warnings.
-		repeatedElections, repeatedFencing, repeatedLogMessage, repeatedISRChanges,
+		internalTopicChanged, repeatedDeletion, uncleanElection, wrongTimestamps,
+		repeatedElections, repeatedFencing, loggedFault, repeatedLogMessage, repeatedISRChanges,
 	}
 	symptomRules = slices.Concat(
 		[]*finding.Rule{brokerForController, start.Certificate, connectionRejected},
@@ -46,6 +47,7 @@ var (
 		tooFewBrokersRules,
 		[]*finding.Rule{replicasNotInSync},
 		[]*finding.Rule{partitionUnavailable, hangingTransaction, oldTransaction, stalledReassignment, clockSkew},
+		[]*finding.Rule{writesNotReplicated},
 		[]*finding.Rule{editedConfiguration, start.OverriddenConfiguration, replicasDiffer},
 	)
 )
@@ -73,6 +75,11 @@ func (a causeAnalysis) rank(f finding.Finding) int {
 	const firstRootCauseRank = 0
 	unlistedRank := len(rootCauseRules)
 	firstSymptomRank := unlistedRank + 1
+
+	// Many healthy nodes keep logging some warning.
+	if check.HasRule(f, repeatedLogMessage) && isUnknownMessage(f) {
+		return firstSymptomRank + len(symptomRules)
+	}
 
 	isRuleOfFinding := func(rule *finding.Rule) bool { return check.HasRule(f, rule) }
 	if index := slices.IndexFunc(rootCauseRules, isRuleOfFinding); index >= 0 {
@@ -127,7 +134,30 @@ func (a causeAnalysis) Explains(cause, f finding.Finding) bool {
 	if check.HasRule(cause, quorumRules...) && check.HasRule(f, quorumRules...) {
 		return cause.File == f.File && cause.MayBeSameNode(f.Subject)
 	}
-	return cause.Severity >= finding.Error && a.errorLeadsTo(cause, f)
+	return observedFaultLeadsTo(cause, f) || cause.Severity >= finding.Error && a.errorLeadsTo(cause, f)
+}
+
+// observedFaultLeadsTo reports whether f is a symptom of cause, which may be only a warning.
+func observedFaultLeadsTo(cause, f finding.Finding) bool {
+	// A log that belongs to no known node has no cluster.
+	if cause.Cluster != f.Cluster && f.Cluster != "" {
+		return false
+	}
+
+	switch {
+	case check.HasRule(f, writesNotReplicated):
+		// An error often has the unavailable replicas among its own symptoms.
+		isReplicaMissing := isReplicationFault(cause) || check.HasRule(cause, brokerDown, repeatedFencing)
+		return isReplicaMissing || cause.Severity >= finding.Error
+	case check.HasRule(f, loggedFault):
+		// Of the lasting faults, only the deletion of new records has the same remedy.
+		return check.HasRule(cause, wrongTimestamps) && cause.Fix.Equal(f.Fix)
+	case check.HasRule(f, replicasNotInSync, repeatedISRChanges) && f.Key != throttleKey:
+		isSameBroker := cause.NodeID != nil && f.NodeID != nil && *cause.NodeID == *f.NodeID
+		return isSameBroker && check.HasRule(cause, repeatedFencing, repeatedISRChanges)
+	default:
+		return false
+	}
 }
 
 // postponeRepairs adds a warning to the fixes of a node that has lost the last in-sync replica of
@@ -236,7 +266,7 @@ func (a causeAnalysis) isUsualCause(cause, f finding.Finding) bool {
 		return check.HasRule(cause, start.StaleLeader) || lostItsBroker
 	case check.HasRule(f, nodeStopped, advertisedAddress):
 		return onSameNode
-	case check.HasRule(f, nodeLog, repeatedLogMessage, notReady):
+	case check.HasRule(f, nodeLog, repeatedLogMessage, loggedFault, notReady):
 		isLeaderless := check.HasRule(cause, leaderlessRules...) && inSameCluster
 		return onSameNode || isLeaderless
 	case check.HasRule(f, brokerDown):

@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/explain"
 )
 
 func TestGroupByCause(t *testing.T) {
@@ -146,6 +147,9 @@ func TestCauseAmongWarnings(t *testing.T) {
 	quota := blockingValue.At(finding.Place{}, "a quota is too low")
 	quota.Severity = finding.Warning
 	isr := repeatedISRChanges.At(finding.Place{}, "a broker keeps leaving the ISR")
+	throttled := replicasNotInSync.At(finding.Place{}, "a broker is out of sync")
+	throttled.Key = throttleKey
+	throttled.Why = "A throttle is left over. Nothing needs it."
 
 	tests := []struct {
 		findings []finding.Finding
@@ -154,6 +158,7 @@ func TestCauseAmongWarnings(t *testing.T) {
 		{findings: []finding.Finding{unknown}},
 		{findings: []finding.Finding{unknown, isr}, want: isr.Message},
 		{findings: []finding.Finding{quota, isr}, want: quota.Message},
+		{findings: []finding.Finding{throttled}, want: "A throttle is left over"},
 	}
 	for _, test := range tests {
 		diagnosis := Diagnosis{Report: finding.Report{Findings: test.findings}}
@@ -198,5 +203,67 @@ func TestFaultNextToLastReplicaKeepsItsFix(t *testing.T) {
 	want := "Resolve the node's last-replica error before you start or restart the node. " + start.Certificate.Fix
 	if got[1].Fix.Text != want {
 		t.Errorf("fix = %q, want %q", got[1].Fix, want)
+	}
+}
+
+// The deletion of new records is grouped under the wrong timestamps because both have the same fix.
+func TestCatalogHasFixForWrongTimestamps(t *testing.T) {
+	const logged = "due to retention time 1000ms breach based on the largest record timestamp in the segment"
+	if got := explain.Explain(logged)[0].Fix; got != wrongTimestamps.Fix {
+		t.Errorf("the fix for %q is %q, want %q", logged, got, wrongTimestamps.Fix)
+	}
+}
+
+func TestObservedFaultsAreGrouped(t *testing.T) {
+	broker := int32(3)
+	at := func(rule *finding.Rule, file string) finding.Finding {
+		f := rule.At(finding.Place{File: file}, "%s", rule.Slug)
+		f.NodeID = &broker
+		return f
+	}
+	unknown := at(repeatedLogMessage, "1.log")
+	unknown.Why = unknownMessage
+	deletion := at(loggedFault, "1.log")
+	deletion.Fix = finding.Advice(wrongTimestamps.Fix)
+
+	tests := []struct {
+		name     string
+		findings []finding.Finding
+		want     []string // the rules of the findings that remain
+	}{
+		{
+			name:     "failed writes follow from a broker that is down",
+			findings: []finding.Finding{at(writesNotReplicated, "1.log"), at(brokerDown, "kafka")},
+			want:     []string{"broker-down"},
+		},
+		{
+			name:     "two nodes log the same fault",
+			findings: []finding.Finding{at(repeatedLogMessage, "1.log"), at(repeatedLogMessage, "2.log")},
+			want:     []string{"repeated-log-message"},
+		},
+		{
+			name:     "an unknown message comes last",
+			findings: []finding.Finding{unknown, at(replicasNotInSync, "node3"), at(repeatedISRChanges, "kafka")},
+			want:     []string{"repeated-isr-changes", "repeated-log-message"},
+		},
+		{
+			name:     "wrong timestamps explain only the deletion",
+			findings: []finding.Finding{deletion, at(wrongTimestamps, "kafka")},
+			want:     []string{"record-timestamps"},
+		},
+		{
+			name:     "another lasting fault",
+			findings: []finding.Finding{at(loggedFault, "1.log"), at(wrongTimestamps, "kafka")},
+			want:     []string{"record-timestamps", "logged-fault"},
+		},
+	}
+	for _, test := range tests {
+		var got []string
+		for _, f := range check.GroupByCause(mergeLoggedWarnings(test.findings), causeAnalysis{}) {
+			got = append(got, f.Rule)
+		}
+		if !slices.Equal(got, test.want) {
+			t.Errorf("%s: the findings are %q, want %q", test.name, got, test.want)
+		}
 	}
 }

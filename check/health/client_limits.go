@@ -107,6 +107,32 @@ func checkClientLimits(p *check.Pass) {
 			p.Report(bound.rejectionFinding(limit, brokers, place))
 		}
 	}
+	reportLowStaticLimits(p, configs, clusterPlace)
+}
+
+// reportLowStaticLimits reports the values in the brokers' files that checkLimits would report
+// as dynamic configs. It reports each key once.
+func reportLowStaticLimits(p *check.Pass, configs collect.BrokerConfigs, clusterPlace finding.Place) {
+	reported := map[string]bool{}
+	for _, id := range slices.Sorted(maps.Keys(configs)) {
+		for _, key := range slices.Sorted(maps.Keys(configs[id].Value)) {
+			running := configs[id].Value[key]
+			isFromFile := running.File != nil && !running.Dynamic && sameValue(running.File, running.Value)
+			if !isFromFile || reported[key] {
+				continue
+			}
+
+			f := assessLimit(storedValue{owner: fmt.Sprintf("broker %d", id), key: key, value: *running.File})
+			if f == nil {
+				continue
+			}
+			f.Place = p.PlaceOfNode(id, clusterPlace, key)
+			f.Key = key
+			f.Fix = finding.Fixf("Increase %s in the configuration files of the brokers, and restart them.", key)
+			p.Report(*f)
+			reported[key] = true
+		}
+	}
 }
 
 // rejectionFinding reports that the brokers with the given limit reject default clients.

@@ -63,7 +63,7 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	adviseRecoveringPods(diagnosis.Findings, pods)
 	adviseForStrimzi(diagnosis.Findings, pods)
 	analysis := causeAnalysis{nodes: nodes}
-	diagnosis.Findings = check.GroupByCause(diagnosis.Findings, analysis)
+	diagnosis.Findings = check.GroupByCause(mergeLoggedWarnings(diagnosis.Findings), analysis)
 	analysis.postponeRepairs(diagnosis.Findings)
 
 	diagnosis.sortAndDeduplicate()
@@ -121,20 +121,26 @@ func (d *Diagnosis) SuspectsChange() bool {
 func (d *Diagnosis) Cause() (string, bool) {
 	cause, found := sliceutil.Find(d.Findings, func(f finding.Finding) bool {
 		// Many healthy nodes keep logging some warning, which must not hide the recent changes.
-		if check.HasRule(f, repeatedLogMessage) && f.Why == unknownMessage {
+		if check.HasRule(f, repeatedLogMessage) && isUnknownMessage(f) {
 			return false
 		}
-		isObservedFault := isBrokerFault(f) || check.HasRule(f, repeatedElections, repeatedFencing, suspectChange)
+		isObservedFault := isBrokerFault(f) || check.HasRule(f, repeatedElections, repeatedFencing, suspectChange,
+			internalTopicChanged, repeatedDeletion, uncleanElection, wrongTimestamps)
 		blocksClients := check.HasRule(f, blockingValue, everyoneDenied)
 		return f.Severity == finding.Error || f.Severity == finding.Warning && (isObservedFault || blocksClients)
 	})
 
-	// The headline of a finding about a server log does not say what the logged message means.
-	if check.HasRule(cause, nodeLog, nodeStopped, repeatedLogMessage) && cause.Why != unknownMessage {
-		sentence, _, _ := strings.Cut(cause.Why, ". ")
-		return strings.TrimSuffix(sentence, ".") + " (logged in " + cause.File + ")", true
+	// These headlines have only the symptom: a logged message, or a replica that lags.
+	sentence, _, _ := strings.Cut(cause.Why, ". ")
+	sentence = strings.TrimSuffix(sentence, ".")
+	switch {
+	case check.HasRule(cause, logRules...) && !isUnknownMessage(cause):
+		return sentence + " (logged in " + cause.File + ")", true
+	case check.HasRule(cause, replicasNotInSync) && cause.Key == throttleKey:
+		return sentence, true
+	default:
+		return cause.Message, found
 	}
-	return cause.Message, found
 }
 
 // isUnqueried reports whether a cluster has controller addresses, but neither a leader nor

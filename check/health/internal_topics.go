@@ -31,18 +31,21 @@ var internalTopics = []struct {
 	name      string
 	factorKey string // the broker setting for the topic's replication factor
 	feature   string // what fails without the topic
+	content   string // what the topic stores
 	rule      *validate.Rule
 }{
 	{
 		name:      "__consumer_offsets",
 		factorKey: "offsets.topic.replication.factor",
 		feature:   "Consumer groups",
+		content:   "committed offsets",
 		rule:      validate.ConsumerGroupsCannotWork,
 	},
 	{
 		name:      "__transaction_state",
 		factorKey: "transaction.state.log.replication.factor",
 		feature:   "Transactions",
+		content:   "transaction states",
 		rule:      validate.ReplicationFactorExceedsBrokers,
 	},
 }

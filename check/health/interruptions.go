@@ -107,12 +107,7 @@ func checkInterruptions(p *check.Pass) {
 		return
 	}
 
-	// Files may be a copy from long ago. In a running cluster, the log ends long ago if
-	// metadata.max.idle.interval.ms disables the no-op records.
-	now := p.Cluster.Recent.Value.End
-	if p.Cluster.LiveMetadata.Known() {
-		now = image.Timestamp(clusterTime(p).UnixMilli())
-	}
+	now := presentTime(p)
 	recent := func(kind timeline.Kind) series {
 		return sliceutil.Filter(p.Cluster.Recent.Value.Interruptions, func(i timeline.Interruption) bool {
 			return i.Kind == kind && timeBetween(i.Time, now) <= repetitionPeriod
@@ -128,6 +123,16 @@ func checkInterruptions(p *check.Pass) {
 	if f, found := brokersFinding(repeatedISRChanges, "left the ISR", recent(timeline.ISRShrunk), now, source); found {
 		p.Report(withTimeouts(p, f, "replica.lag.time.max.ms", "replica.fetch.wait.max.ms"))
 	}
+}
+
+// presentTime returns the time from which the ages of recent events are measured. Files may be a
+// copy from long ago. In a running cluster, the log ends long ago if metadata.max.idle.interval.ms
+// disables the no-op records.
+func presentTime(p *check.Pass) image.Timestamp {
+	if p.Cluster.LiveMetadata.Known() {
+		return image.Timestamp(clusterTime(p).UnixMilli())
+	}
+	return p.Cluster.Recent.Value.End
 }
 
 // electionsFinding returns the finding for elections that keep recurring, or false.

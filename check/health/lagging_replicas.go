@@ -16,6 +16,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
+// throttleKey is the key of a finding that blames a leftover replication throttle.
+const throttleKey = "follower.replication.throttled.rate"
+
 // reportLaggingReplicas reports running brokers whose replicas do not catch up.
 func reportLaggingReplicas(p *check.Pass, health *brokerHealth) {
 	lagging := findLaggingReplicas(health.metadata, health.isDown)
@@ -35,6 +38,7 @@ func reportLaggingReplicas(p *check.Pass, health *brokerHealth) {
 		case mayBeThrottled && !hasOtherCause:
 			f.Why = "A leftover replication throttle may be slowing down the replicas. The throttle is still set, " +
 				"although no reassignment is in progress."
+			f.Key = throttleKey
 			f.Fix = finding.Fixf("Remove the replication throttle: %s", removeThrottle)
 		case rejectedLogin != nil:
 			f.Place = rejectedLogin.Place
@@ -146,7 +150,7 @@ func findThrottledBrokers(metadata *image.Image) map[int32]bool {
 func leftoverThrottleCommand(metadata *image.Image) finding.Command {
 	anyEntity := func(string) bool { return true }
 	command := deleteBrokerConfigsCommand(metadata, anyEntity,
-		"leader.replication.throttled.rate", "follower.replication.throttled.rate")
+		"leader.replication.throttled.rate", throttleKey)
 	if command.IsZero() {
 		return finding.Command{}
 	}

@@ -20,7 +20,7 @@ import (
 var blockingValue = finding.Register(finding.Rule{
 	Slug:     "value-blocks-clients",
 	Severity: finding.Error,
-	What: "A dynamic config or a quota is set so low that clients cannot work normally, such as " +
+	What: "A config or a quota of a running cluster is so low that clients cannot work normally, such as " +
 		"message.max.bytes=10. If some clients may still work, the finding is a warning instead of an error.",
 	Why: "Kafka accepts the value and the cluster looks healthy, but clients fail, stall or lose records.",
 	Fix: "Use kafka-configs.sh to restore the previous value, or to delete the config or quota.",

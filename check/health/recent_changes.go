@@ -143,7 +143,9 @@ func relevantChanges(f finding.Finding, broker *int32, changes []recentChange) [
 		if change.mayBeAtFault() && !isOtherBroker && canCause(change, f) {
 			relevant = append(relevant, change.summary)
 		}
-		if len(relevant) == maxChangesPerFinding {
+
+		// A throttle consists of several changes, and the finding's fix already lifts it.
+		if len(relevant) == maxChangesPerFinding || len(relevant) > 0 && f.Key == throttleKey {
 			break
 		}
 	}
@@ -158,7 +160,7 @@ func isReplicationFault(f finding.Finding) bool {
 // isBrokerFault reports whether f is about a broker that does not work, or about its replicas.
 func isBrokerFault(f finding.Finding) bool {
 	return isReplicationFault(f) || check.HasRule(f, brokerDown, notReady, nodeLog, advertisedAddress,
-		leaderUnreachable, repeatedLogMessage)
+		leaderUnreachable, repeatedLogMessage, loggedFault, writesNotReplicated)
 }
 
 // canCause reports whether a change that is in effect can lead to a finding.
@@ -187,7 +189,7 @@ func canCause(change recentChange, f finding.Finding) bool {
 func canSettingCause(change recentChange, f finding.Finding) bool {
 	switch key := change.Edit.Key; {
 	case key == impact.MinISR:
-		return check.HasRule(f, partitionUnavailable, replicasNotInSync, brokerDown, nodeLog) &&
+		return check.HasRule(f, partitionUnavailable, replicasNotInSync, brokerDown, nodeLog, writesNotReplicated) &&
 			change.appliesToTopicOf(f)
 	case strings.Contains(key, "replication.throttled"):
 		return isReplicationFault(f) && change.appliesToTopicOf(f) && change.Edit.After != nil

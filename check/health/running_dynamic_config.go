@@ -85,6 +85,17 @@ func runningConfigs(p *check.Pass) collect.BrokerConfigs {
 	return configs
 }
 
+// runningValues returns the values of a key on the brokers that have reported one, in no particular order.
+func runningValues(p *check.Pass, key string) []string {
+	var values []string
+	for _, configs := range runningConfigs(p) {
+		if value := configs.Value[key].Value; value != nil {
+			values = append(values, *value)
+		}
+	}
+	return values
+}
+
 // checkRunningDynamicConfigs reports the running brokers whose settings do not match the
 // dynamic configs in the cluster metadata.
 func checkRunningDynamicConfigs(p *check.Pass) {

@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 var nodeStopped = finding.Register(finding.Rule{
@@ -38,6 +39,26 @@ var repeatedLogMessage = finding.Register(finding.Rule{
 	Fix: "Pass the message to 'kraftctl explain' to see its cause and fix.",
 })
 
+var loggedFault = finding.Register(finding.Rule{
+	Slug:     "logged-fault",
+	Severity: finding.Warning,
+	What: "A running node has logged a fault whose effect remains: it ran out of memory, its log cleaner failed, " +
+		"or retention deleted new records because of their timestamps.",
+	Why: "The node looks healthy, but has lost records or has stopped some of its work.",
+	Fix: "Pass the message to 'kraftctl explain' to see its cause and fix.",
+})
+
+var writesNotReplicated = finding.Register(finding.Rule{
+	Slug:     "writes-not-replicated",
+	Severity: finding.Warning,
+	What:     "A server log shows writes that failed because the partition's other replicas were down or slow.",
+	Why:      "Producers with acks=all and consumers that commit offsets receive errors.",
+	Fix:      "Run 'kraftctl doctor' on the running cluster to find the brokers that are down or out of sync.",
+})
+
+// logRules are the rules whose findings quote a logged message, and explain it in their Why.
+var logRules = []*finding.Rule{nodeStopped, nodeLog, repeatedLogMessage, loggedFault, writesNotReplicated}
+
 // unknownMessage is the explanation of a logged message that is not in the catalog of explain.
 const unknownMessage = "kraftctl does not recognize this message."
 
@@ -50,7 +71,7 @@ func init() {
 	})
 	register(check.Check{
 		Subject: "the server logs",
-		Rules:   []*finding.Rule{repeatedLogMessage},
+		Rules:   []*finding.Rule{repeatedLogMessage, loggedFault, writesNotReplicated},
 		Needs:   collect.KindServerLogs,
 		Cluster: checkUnattributedLogs,
 	})
@@ -100,6 +121,9 @@ func reportLogErrors(p *check.Pass, rule *finding.Rule, log *collect.ServerLog, 
 
 	for _, logged := range log.Errors.Value {
 		f := rule.At(finding.Place{File: log.Path}, "%s reports a problem", logName(logged, owner))
+		if rule == nodeLog && logged.NonFatal && logged.LacksReplicas {
+			f = failedWritesFinding(log, logged, owner)
+		}
 		f = explainLogged(f, logged)
 		if rule == nodeStopped && logged.NonFatal {
 			f.Why = whyNoFatalError(logged)
@@ -107,7 +131,7 @@ func reportLogErrors(p *check.Pass, rule *finding.Rule, log *collect.ServerLog, 
 		if logged.Harmless {
 			f.Severity = finding.Warning
 		}
-		if recurring, found := sliceutil.Find(log.Recurring.Value, isSameMessageAs(logged)); found {
+		if recurring, found := sliceutil.Find(log.Recurring.Value, logged.IsSameMessage); found && recurring.Count > 0 {
 			f = f.WithEvidence("the message appears " + describeRepetition(recurring))
 		}
 		p.Report(f)
@@ -126,13 +150,67 @@ func reportRecurringMessages(p *check.Pass, log *collect.ServerLog, owner string
 	p.MarkChecked(check.AreaLogs)
 
 	for _, recurring := range log.Recurring.Value {
-		if slices.ContainsFunc(reported, isSameMessageAs(recurring)) {
+		if slices.ContainsFunc(reported, recurring.IsSameMessage) {
 			continue
 		}
-		f := repeatedLogMessage.At(finding.Place{File: log.Path}, "%s has the same message %s",
-			logName(recurring, owner), describeRepetition(recurring))
+		place := finding.Place{File: log.Path}
+		name := logName(recurring, owner)
+
+		var f finding.Finding
+		switch {
+		case recurring.Count == 0:
+			f = loggedFault.At(place, "%s reports a lasting problem", name)
+		case recurring.LacksReplicas:
+			f = failedWritesFinding(log, recurring, owner)
+			f.Message += " " + describeRepetition(recurring)
+		default:
+			f = repeatedLogMessage.At(place, "%s has the same message %s", name, describeRepetition(recurring))
+		}
 		p.Report(explainLogged(f, recurring))
 	}
+	for _, companion := range log.Companions {
+		reportRecurringMessages(p, companion, owner, nil)
+	}
+}
+
+// failedWritesFinding returns the finding for a message about writes that were not replicated.
+func failedWritesFinding(log *collect.ServerLog, logged collect.LogError, owner string) finding.Finding {
+	return writesNotReplicated.At(finding.Place{File: log.Path}, "%s reports failed writes", logName(logged, owner))
+}
+
+// isUnknownMessage reports whether f quotes a logged message that kraftctl cannot explain.
+func isUnknownMessage(f finding.Finding) bool {
+	return check.HasRule(f, logRules...) && f.Why == unknownMessage
+}
+
+// mergeLoggedWarnings keeps one finding for a fault that several nodes log, and adds the other
+// logs to its evidence. It removes the quote from a finding that will be listed under its cause.
+func mergeLoggedWarnings(findings []finding.Finding) []finding.Finding {
+	var merged []finding.Finding
+	otherLogs := map[int][]string{} // by the index in merged
+	for _, f := range findings {
+		isMergeable := check.HasRule(f, repeatedLogMessage, loggedFault, writesNotReplicated) && !isUnknownMessage(f)
+		index := slices.IndexFunc(merged, func(first finding.Finding) bool {
+			return isMergeable && first.Rule == f.Rule && first.Why == f.Why && first.Cluster == f.Cluster
+		})
+		switch {
+		case index < 0:
+			merged = append(merged, f)
+		case f.File != merged[index].File:
+			otherLogs[index] = append(otherLogs[index], f.File)
+		}
+	}
+
+	for i, f := range merged {
+		isCause := func(cause finding.Finding) bool { return observedFaultLeadsTo(cause, f) }
+		if check.HasRule(f, logRules...) && slices.ContainsFunc(merged, isCause) {
+			merged[i].Evidence = nil
+		}
+		if logs := otherLogs[i]; len(logs) > 0 {
+			merged[i] = merged[i].WithEvidence("also in " + text.JoinFirstTen(logs))
+		}
+	}
+	return merged
 }
 
 // explainLogged adds a logged message, its cause and its fix to f.
@@ -156,13 +234,7 @@ func logName(logged collect.LogError, owner string) string {
 
 // describeRepetition returns a phrase such as "65 times in 2m8s".
 func describeRepetition(recurring collect.LogError) string {
-	return fmt.Sprintf("%d times in %s", recurring.Count, time.Duration(recurring.Seconds)*time.Second)
-}
-
-// isSameMessageAs returns a test for whether a message is from the same node as logged, and has
-// the same explanation. Messages without an explanation count as the same.
-func isSameMessageAs(logged collect.LogError) func(collect.LogError) bool {
-	return func(other collect.LogError) bool { return other.Source == logged.Source && other.Cause == logged.Cause }
+	return fmt.Sprintf("%d times in %s", recurring.Count, time.Duration(max(1, recurring.Seconds))*time.Second)
 }
 
 // whyNoFatalError explains the last error of a node that stopped without a fatal error.

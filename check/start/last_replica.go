@@ -30,7 +30,7 @@ func init() {
 		Rules:       []*finding.Rule{TieredReplicaLost},
 		Stage:       check.StageReplicas,
 		Needs:       collect.KindDirectories | collect.KindReplicas,
-		Optional:    collect.KindLiveMetadata | collect.KindMetadataLog,
+		Optional:    collect.KindLiveMetadata | collect.KindMetadataLog | collect.KindReadiness,
 		Metadata:    check.AnyMetadata,
 		BrokersOnly: true,
 		// Include a node that exits only for lack of formatting: it will start once formatted.
@@ -59,6 +59,12 @@ const (
 // checkLastReplicas finds the partitions for which a broker can be elected leader although
 // it lacks committed records.
 func checkLastReplicas(p *check.Pass, n *check.Node) {
+	// The brokers' files are read at different moments, so a working broker can seem to be behind.
+	if n.Facts.HasProcess && !n.Facts.Readiness.Known() && n.Facts.Readiness.Reason.Cause != collect.NotCollected {
+		p.Skip("whether "+n.Title()+" is missing topic records", n.Facts.Readiness.Reason.String())
+		return
+	}
+
 	if n.Outcome != check.Starts && !n.IsUnformatted {
 		if n.IsFaulty(collect.KindDirectories | collect.KindReplicas) {
 			p.Skip("whether "+n.Title()+" is missing topic records",

@@ -35,6 +35,9 @@ type Check struct {
 
 	// IsLate is true if the state is NotReady only because kraftctl ran out of time.
 	IsLate bool `json:"-"`
+	// LacksLeader is true if the state is NotReady only because the quorum leader did not answer a
+	// request that the broker forwarded.
+	LacksLeader bool `json:"-"`
 }
 
 func newCheck(state State, format string, args ...any) Check {
@@ -131,6 +134,7 @@ func checkBroker(ctx context.Context, c *remote.Cluster, server string, self Mem
 		return Check{}, err
 	case err != nil:
 		check := newCheck(NotReady, "the broker responds, but no quorum leader responded through it")
+		check.LacksLeader = true
 		return check, nil //nolint:nilerr // the failure is the result of the check
 	case self.ID < 0:
 		return checkUnlistedBroker(ctx, c, server, possiblyFenced(status, isUnfenced)), nil

@@ -104,6 +104,9 @@ func serverFailure(server, hint, format string, args ...any) *fault.Error {
 	return fault.New(fault.Failure, hint, "%s %w", server, fmt.Errorf(format, args...))
 }
 
+// TimeoutHint is the hint of an error for a request that needed more time.
+const TimeoutHint = "increase --timeout"
+
 // explainTimeout returns the error for a server that made no progress within timeout.
 func explainTimeout(server string, failedStage stage, err error, timeout time.Duration) *fault.Error {
 	if failedStage == stageDial {
@@ -119,7 +122,7 @@ func explainTimeout(server string, failedStage stage, err error, timeout time.Du
 	if partial, ok := errors.AsType[*partialResponseError](err); ok {
 		return partial.explain(server)
 	}
-	return serverFailure(server, "increase --timeout", "did not respond within %s", timeout)
+	return serverFailure(server, TimeoutHint, "did not respond within %s", timeout)
 }
 
 // explainBrokenConnection returns the error for a server that accepted the connection, and

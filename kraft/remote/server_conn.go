@@ -71,7 +71,7 @@ func (s *serverConn) use(ctx context.Context, do func(*conn) error) error {
 
 	// A request that had almost no time proves nothing about the server; see IsLate.
 	if startedLate && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return fault.New(fault.Failure, "increase --timeout", "%s %w", s.server, errLate)
+		return fault.New(fault.Failure, TimeoutHint, "%s %w", s.server, errLate)
 	}
 	return err
 }

@@ -26,6 +26,9 @@ type Message struct {
 	// Wrapper is true if the message only reports that something failed. The reason is in an
 	// accompanying message or exception.
 	Wrapper bool `json:"-"`
+	// LacksReplicas is true if the message reports a write that failed because other replicas are
+	// down or slow. The fault is then on another broker.
+	LacksReplicas bool `json:"-"`
 
 	// isDecisive is true if the message is an error code, such as BROKER_ID_NOT_REGISTERED,
 	// that explains a failure better than the surrounding message does.
@@ -96,6 +99,8 @@ func parseAttributes(attributes string) Message {
 			message.Rules = strings.Fields(value)
 		case "wrapper":
 			message.Wrapper = true
+		case "lacks-replicas":
+			message.LacksReplicas = true
 		case "decisive":
 			message.isDecisive = true
 		case "transient":

@@ -22,6 +22,7 @@
 // began to exit, and searches earlier errors only if that entry does not contain its cause.
 // In the log of a node that has not exited, an error counts only if it is recent or has a
 // lasting effect. [ReadRecurrences] counts the messages that a node keeps logging, at any level.
+// [ReadLastingFaults] finds the few messages that matter on a working node even if they occur once.
 //
 // A message alone does not establish any fact about the disks or the cluster, so the fixes in
 // the catalog are never risky (see package risky). They name the command that observes those

@@ -76,6 +76,11 @@ func TestExplainPastedLines(t *testing.T) {
 			wantRule: "security-protocol-differs",
 		},
 		{
+			name:     "TLS alert on a plaintext listener",
+			text:     "Invalid receive (size = 352518912 larger than 104857600)",
+			wantRule: "security-protocol-differs",
+		},
+		{
 			name:     "fragment with a typographic apostrophe",
 			text:     "doesn’t match previous node id",
 			wantRule: "meta-node-id-differs",

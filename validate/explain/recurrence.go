@@ -31,6 +31,10 @@ const (
 	// least minQuietSeconds.
 	quietIntervals  = 3
 	minQuietSeconds = 30
+
+	// minFloodCount is the count from which a known fault is reported whatever its period. A client
+	// that retries in a loop fills the part of a log that is read within a second.
+	minFloodCount = 1000
 )
 
 // A threshold is the least repetition that is reported.
@@ -39,6 +43,9 @@ type threshold struct {
 	// often produces a message for each partition.
 	moments int
 	seconds int // from the first occurrence to the last
+
+	// maxInterval is the longest average time between two moments, or 0 for no limit.
+	maxInterval int
 }
 
 var (
@@ -47,13 +54,32 @@ var (
 
 	// restartThreshold applies to the messages that healthy nodes log while another node restarts.
 	restartThreshold = threshold{moments: 10, seconds: 5 * 60}
+
+	// rebalanceThreshold applies to the rebalances of one group. Deployments and autoscaling also
+	// cause rebalances, but not at this rate.
+	rebalanceThreshold = threshold{moments: 12, seconds: 60, maxInterval: 15}
 )
+
+// memberLoss is a pattern for the ways in which a consumer loses its group membership.
+const memberLoss = `has failed, removing it from the group|consumer poll timeout has expired|` +
+	`fenced from the group because|is fenced by existing member`
 
 var (
 	// infoSymptom matches the faults that Kafka logs as INFO.
 	infoSymptom = text.LazyRegexp(`Failed (re-)?authentication with|Rejected connection from|is Denied operation|` +
 		`Closing connection due to error during produce|Auto topic creation failed|` +
-		`has failed, removing it from the group|consumer poll timeout has expired`)
+		`Completed rollback of ongoing transaction|` + memberLoss)
+
+	// lostMember matches the messages that give the reason why a consumer group rebalances.
+	lostMember = text.LazyRegexp(memberLoss)
+
+	// rebalance matches the start of a rebalance, up to the name of the group.
+	rebalance = text.LazyRegexp(`Preparing to rebalance group \S+`)
+
+	// clientMistake matches the messages that are normal once, for example after a client has
+	// crashed, and that a broker's restart does not make recur.
+	clientMistake = text.LazyRegexp(`Completed rollback of ongoing transaction|smaller than the last seen epoch|` +
+		memberLoss)
 
 	// httpProbe matches the warning for an HTTP request, which is usually a health check.
 	httpProbe = text.LazyRegexp(`Invalid receive \(size = 1195725856 `)
@@ -97,11 +123,14 @@ func findRecurrences(entries []entry, idleSeconds int) []Recurrence {
 	var found []Recurrence
 	for _, group := range groupByMessage(entries, idleSeconds) {
 		// Looking up a message in the catalog is expensive, so the lowest threshold comes first.
-		if !group.reaches(explainedThreshold) || group.hasStopped() {
+		isFlood := group.count >= minFloodCount
+		if !isFlood && !group.reaches(explainedThreshold) || group.hasStopped() {
 			continue
 		}
 		blame, rank := group.last.blame()
-		if !group.reaches(thresholdFor(group.last, rank)) {
+		needed := thresholdFor(group.last, rank)
+		isKnownFlood := isFlood && blame.Known != nil && needed == explainedThreshold
+		if !isKnownFlood && !group.reaches(needed) {
 			continue
 		}
 
@@ -113,6 +142,13 @@ func findRecurrences(entries []entry, idleSeconds int) []Recurrence {
 			period := time.Duration(group.oldestAge-group.newestAge) * time.Second
 			found = append(found, Recurrence{Blame: blame, Count: group.count, Period: period})
 		}
+	}
+
+	// The rebalances add nothing to a message that gives their reason.
+	if slices.ContainsFunc(found, func(r Recurrence) bool { return r.entry.matches(lostMember()) }) {
+		found = slices.DeleteFunc(found, func(r Recurrence) bool {
+			return r.entry.matches(rebalance()) && !r.entry.matches(lostMember())
+		})
 	}
 
 	slices.SortStableFunc(found, func(a, b Recurrence) int { return cmp.Compare(b.usefulness(), a.usefulness()) })
@@ -134,6 +170,10 @@ func (r Recurrence) usefulness() int {
 // thresholdFor returns the repetition from which a message with the given relevance is reported.
 func thresholdFor(e entry, rank relevance) threshold {
 	switch {
+	case e.matches(clientMistake()):
+		return explainedThreshold
+	case e.matches(rebalance()):
+		return rebalanceThreshold
 	case rank == transient || e.matches(peerUnavailable()):
 		return restartThreshold
 	case rank == unexplained:
@@ -144,12 +184,14 @@ func thresholdFor(e entry, rank relevance) threshold {
 }
 
 func (r *repetitions) reaches(t threshold) bool {
-	return r.moments >= t.moments && r.oldestAge-r.newestAge >= t.seconds
+	period := r.oldestAge - r.newestAge
+	isFrequent := t.maxInterval == 0 || period <= t.maxInterval*(r.moments-1)
+	return r.moments >= t.moments && period >= t.seconds && isFrequent
 }
 
-// hasStopped reports whether the message is overdue. It must have at least two moments.
+// hasStopped reports whether the message is overdue.
 func (r *repetitions) hasStopped() bool {
-	interval := (r.oldestAge - r.newestAge) / (r.moments - 1)
+	interval := (r.oldestAge - r.newestAge) / max(1, r.moments-1)
 	return r.newestAge > max(quietIntervals*interval, minQuietSeconds)
 }
 
@@ -189,9 +231,9 @@ func groupByMessage(entries []entry, idleSeconds int) []*repetitions {
 		}
 
 		// Only an unbroken run of failed connections counts, so that the restarts of several
-		// nodes do not add up to one long outage.
+		// nodes do not add up to one long outage. The same goes for rebalances.
 		followsPause := age-group.oldestAge > minQuietSeconds
-		if !followsPause || !e.matches(peerUnavailable()) {
+		if !followsPause || !e.matches(peerUnavailable()) && !e.matches(rebalance()) {
 			group.add(age)
 		}
 	}
@@ -201,7 +243,7 @@ func groupByMessage(entries []entry, idleSeconds int) []*repetitions {
 // mayShowFault reports whether an entry shows a fault if it recurs.
 func (e entry) mayShowFault() bool {
 	if e.level < levelWarn {
-		return infoSymptom().MatchString(e.line)
+		return infoSymptom().MatchString(e.line) || rebalance().MatchString(e.line)
 	}
 	return !e.matches(httpProbe())
 }
@@ -224,6 +266,11 @@ func (e entry) signature() string {
 	// The failed connections to different nodes are different messages.
 	if peer := peerName().FindString(e.line); peer != "" && e.matches(peerUnavailable()) {
 		return peer
+	}
+
+	// So are the rebalances of different groups, whose names often differ only in digits.
+	if group := rebalance().FindString(e.line); group != "" && !e.matches(lostMember()) {
+		return group
 	}
 
 	words := strings.Fields(e.line)

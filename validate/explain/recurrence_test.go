@@ -35,6 +35,11 @@ func TestReadRecurrences(t *testing.T) {
 		routine  = "INFO Rolled new log segment at offset #"
 		probe    = "WARN Unexpected error from /10.0.0.#; closing connection\n" +
 			"a.InvalidReceiveException: Invalid receive (size = 1195725856 larger than 104857600)"
+		tooLarge = "WARN Unexpected error from /10.0.0.#; closing connection\n" +
+			"a.InvalidReceiveException: Invalid receive (size = 2000131 larger than 1048576)"
+		rebalance   = "INFO Preparing to rebalance group app in state PreparingRebalance with old generation #"
+		pollTimeout = "INFO Member m# has left group; client reason: consumer poll timeout has expired."
+		rollback    = "INFO Completed rollback of ongoing transaction for transactionalId tx# due to timeout"
 	)
 	newLog := func() *logBuilder { return new(logBuilder) }
 
@@ -59,6 +64,13 @@ func TestReadRecurrences(t *testing.T) {
 		},
 		{name: "an unknown warning", log: newLog().repeat(unknown, 20, 5*time.Second), wantCount: 20},
 		{name: "a brief unknown warning", log: newLog().repeat(unknown, 20, time.Second)},
+		{
+			name:      "a client that retries in a loop",
+			log:       newLog().repeat(badLogin, 1000, 100*time.Microsecond),
+			wantCount: 1000,
+			wantCause: "password",
+		},
+		{name: "a flood while another node restarts", log: newLog().repeat(peerDown, 1000, time.Millisecond)},
 		{name: "one burst", log: newLog().repeat(staleEpoch, 500, time.Millisecond)},
 		{name: "a nightly job", log: newLog().repeat(badLogin, 12, 24*time.Hour+5*time.Second)},
 		{
@@ -95,6 +107,35 @@ func TestReadRecurrences(t *testing.T) {
 			log: newLog().
 				repeat(staleEpoch, 65, time.Second).
 				repeat("INFO Terminating process due to signal SIGTERM", 1, 0),
+		},
+		{
+			name:      "requests that are too large",
+			log:       newLog().repeat(tooLarge, 30, time.Second),
+			wantCount: 30,
+			wantCause: "socket.request.max.bytes",
+		},
+		{
+			name:      "transactions that time out",
+			log:       newLog().repeat(rollback, 6, 10*time.Second),
+			wantCount: 6,
+			wantCause: "transaction.timeout.ms",
+		},
+		{
+			name:      "a group that keeps rebalancing",
+			log:       newLog().repeat(rebalance, 20, 5*time.Second),
+			wantCount: 20,
+			wantCause: "keep restarting",
+		},
+		{
+			name:      "rebalances with a logged reason",
+			log:       newLog().repeat(rebalance, 20, 5*time.Second).repeat(pollTimeout, 6, 4*time.Second),
+			wantCount: 6,
+			wantCause: "max.poll.interval.ms",
+		},
+		{name: "a slow deployment of consumers", log: newLog().repeat(rebalance, 30, 25*time.Second)},
+		{
+			name: "several groups rebalance",
+			log:  newLog().repeat(strings.Replace(rebalance, "app", "app-#", 1), 20, 5*time.Second),
 		},
 		{name: "an ignored client", log: newLog().repeat(staleEpoch+" clientId=kraftctl", 65, time.Second)},
 	}

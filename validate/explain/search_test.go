@@ -35,7 +35,7 @@ func TestSearch(t *testing.T) {
 		{query: "OFFSET_OUT_OF_RANGE", want: "OFFSET_OUT_OF_RANGE"},
 		{query: "open files", want: "Too many open files"},
 		{query: "Nonroutable", want: "advertised.listeners cannot use the nonroutable meta-address 0.0.0.0"},
-		{query: "TLS plaintext listener", want: "Invalid receive (size = … larger than …)"},
+		{query: "TLS plaintext listener", want: "Invalid receive (size = 369295… larger than …)"},
 
 		{query: "PurpleTeapotException"},
 		{query: "purple broker"},

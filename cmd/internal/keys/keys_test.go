@@ -35,6 +35,7 @@ var nonReportPaths = []string{
 	"kraft/quorum/origin.go",
 	"kraft/quorum/probe.go",
 	"kraft/remote/logdirs.go",
+	"kraft/remote/rejection.go",
 	"kraft/remote/token_endpoint.go",
 	"kraft/remote/transactions.go",
 	"rescue/export/",

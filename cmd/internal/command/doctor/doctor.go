@@ -76,8 +76,10 @@ doctor checks for:
   - dynamic configurations, quotas and ACLs that prevent clients or brokers from working
   - broker limits that would reject a client that uses default settings
   - cordoned log directories that leave too few brokers for new topics
-  - elections, fencing and ISR changes that keep recurring
-  - errors in server logs, and warnings or failed authentications that keep recurring
+  - elections, fencing, ISR changes and topic deletions that keep recurring
+  - unclean elections, changes to internal topics, and record timestamps that break retention
+  - brokers that lead no partitions
+  - errors in server logs, and warnings, rebalances or denied requests that keep recurring
 
 doctor also reads the last day's metadata changes, such as changes to ACLs, configurations and
 quotas. If it finds a cause, it shows only the changes that relate to the cause. Otherwise, it

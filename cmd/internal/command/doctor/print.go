@@ -3,6 +3,7 @@ package doctor
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check/health"
@@ -11,11 +12,13 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
 const (
 	maxDetailedFindings = 6  // findings that are printed with their reason and fix
 	maxListedFindings   = 18 // findings that are printed at all
+	maxSeparateSkips    = 4  // skipped checks that are listed without merging them
 )
 
 // relatedHeading precedes the other findings that a finding has caused.
@@ -47,12 +50,40 @@ func printDiagnosis(app *cli.App, diagnosis *health.Diagnosis) error {
 		}
 	}
 
-	b.WriteString(renderer.NotChecked(diagnosis.NotChecked))
+	b.WriteString(renderer.NotChecked(mergeByReason(diagnosis.NotChecked)))
 	b.WriteString(output.Paragraph(formatSummary(diagnosis), width))
 	if foundCause {
 		b.WriteString(output.Paragraph("Most likely cause: "+text.Escape(cause), width))
 	}
 	return cli.Text(b.String())(app.Out)
+}
+
+// mergeByReason shortens a long list of skipped checks to one entry for each reason. All timeouts
+// count as one reason. A slow cluster has so many that they would push the findings off the screen.
+func mergeByReason(notChecked []finding.Skipped) []finding.Skipped {
+	if len(notChecked) <= maxSeparateSkips {
+		return notChecked
+	}
+
+	isTimeout := func(skipped finding.Skipped) bool { return strings.HasSuffix(skipped.Because, remote.TimeoutHint) }
+	var merged []finding.Skipped
+	for _, skipped := range notChecked {
+		index := slices.IndexFunc(merged, func(first finding.Skipped) bool {
+			hasSameReason := first.Because == skipped.Because || isTimeout(first) && isTimeout(skipped)
+			return hasSameReason && first.Fix == skipped.Fix
+		})
+		if index < 0 {
+			merged = append(merged, skipped)
+			continue
+		}
+
+		first := &merged[index]
+		first.What += "; " + skipped.What
+		if first.Because != skipped.Because {
+			first.Because = "the servers did not respond in time; " + remote.TimeoutHint
+		}
+	}
+	return merged
 }
 
 // formatSummary returns the line with the number of problems and the checked areas.

@@ -1,0 +1,164 @@
+// This file reports the changes to topics that lose data although every node stays healthy.
+
+package health
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/impact"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+var internalTopicChanged = finding.Register(finding.Rule{
+	Slug:     "internal-topic-changed",
+	Severity: finding.Warning,
+	What: "The topic __consumer_offsets or __transaction_state was deleted or given more partitions in the last " +
+		"hour, or its cleanup.policy includes delete.",
+	Why: "The coordinators lose committed offsets or the state of transactions.",
+	Fix: "Find the tool that changes the topic, and exclude Kafka's internal topics from it.",
+})
+
+var repeatedDeletion = finding.Register(finding.Rule{
+	Slug:     "repeated-topic-deletion",
+	Severity: finding.Warning,
+	What: "A topic was deleted at least 3 times in the last hour, most recently in the last 15 minutes. For files, " +
+		"the times are measured from the end of the metadata log.",
+	Why: "Each deletion discards the topic's records and committed offsets. Usually one tool deletes the topic, " +
+		"and a client or another tool creates it again.",
+	Fix: "Find the tool that deletes the topic, such as a topic operator or a cleanup job. If clients create the " +
+		"topic by accident, set auto.create.topics.enable=false.",
+})
+
+var uncleanElection = finding.Register(finding.Rule{
+	Slug:     "unclean-election",
+	Severity: finding.Warning,
+	What: "A replica that was out of sync became a partition's leader in the last hour, and " +
+		"unclean.leader.election.enable is true for the topic in the running cluster.",
+	Why: "Acknowledged records that the new leader lacked are lost, and consumers may have reset their offsets.",
+	Fix: "Unless availability matters more than the records, set unclean.leader.election.enable=false. Run " +
+		"'kraftctl inspect timeline' to see why the in-sync replicas were unavailable.",
+})
+
+func init() {
+	register(check.Check{
+		Subject: "the changes to topics",
+		Rules:   []*finding.Rule{internalTopicChanged, repeatedDeletion, uncleanElection},
+		Needs:   collect.KindRecentChanges,
+		Wants:   collect.KindLiveMetadata | collect.KindLeader,
+		Optional: collect.KindStoredMetadata | collect.KindMetadataLog | collect.KindRemoteConfigs |
+			collect.KindRunningConfig,
+		Cluster: checkTopicChanges,
+	})
+}
+
+// minDeletions is the number of deletions of one topic that is reported.
+const minDeletions = 3
+
+// checkTopicChanges reports the harmful changes to topics in the last hour.
+func checkTopicChanges(p *check.Pass) {
+	metadata, source := lastKnownMetadata(p)
+	if !p.Cluster.Recent.Known() || metadata == nil {
+		return
+	}
+	now := presentTime(p)
+	deletions := changeTimes(p, timeline.TopicDeleted, now)
+	extensions := changeTimes(p, timeline.PartitionsAdded, now)
+
+	for _, topic := range internalTopics {
+		policy := metadata.Configs[image.Resource{Type: image.TopicConfig, Name: topic.name}]["cleanup.policy"]
+		var f finding.Finding
+		switch {
+		case len(deletions[topic.name]) > 0:
+			f = internalTopicChanged.At(source, "topic %s was deleted", topic.name)
+			f = withRepetition(f, deletions[topic.name])
+			f.Why = fmt.Sprintf("Each deletion discards all %s.", topic.content)
+		case len(extensions[topic.name]) > 0:
+			f = internalTopicChanged.At(source, "partitions were added to topic %s", topic.name)
+			f = withRepetition(f, extensions[topic.name])
+			f.Why = fmt.Sprintf("Brokers that restart will look for the %s in the wrong partitions.", topic.content)
+		case strings.Contains(policy, "delete"):
+			f = internalTopicChanged.At(source, "cleanup.policy is %s for topic %s", policy, topic.name)
+			f.Key = "cleanup.policy"
+			f.Why = fmt.Sprintf("Retention deletes %s that are still in use.", topic.content)
+			f.Fix = finding.Fixf("Set cleanup.policy=compact on topic %s.", topic.name)
+		default:
+			continue
+		}
+		f.AddTopics(topic.name)
+		p.Report(f)
+		delete(deletions, topic.name)
+	}
+
+	recurring := sliceutil.Filter(sliceutil.SortedKeys(deletions), func(topic string) bool {
+		return deletions[topic].isRecurring(minDeletions, now)
+	})
+	if len(recurring) > 0 {
+		f := repeatedDeletion.At(source, "topic %s was deleted", recurring[0])
+		p.Report(withOtherTopics(withRepetition(f, deletions[recurring[0]]), recurring))
+	}
+
+	// Without the setting, an operator has requested the election and knows about the loss.
+	elections := changeTimes(p, timeline.LeaderUnclean, now)
+	automatic := sliceutil.Filter(sliceutil.SortedKeys(elections), func(topic string) bool {
+		return allowsUncleanElection(p, metadata, topic)
+	})
+	if len(automatic) > 0 {
+		f := uncleanElection.At(source, "an out-of-sync replica of topic %s was elected leader", automatic[0])
+		f.Key = impact.Unclean
+		p.Report(withOtherTopics(withRepetition(f, elections[automatic[0]]), automatic))
+	}
+}
+
+// changeTimes returns, by topic, the changes of one kind within repetitionPeriod before now.
+func changeTimes(p *check.Pass, kind timeline.Kind, now image.Timestamp) map[string]series {
+	byTopic := map[string]series{}
+	for _, change := range p.Cluster.Recent.Value.Changes {
+		if change.Kind != kind || timeBetween(change.Time, now) > repetitionPeriod {
+			continue
+		}
+		for _, topic := range change.Topics {
+			byTopic[topic] = append(byTopic[topic], timeline.Interruption{Time: change.Time, Kind: kind})
+		}
+	}
+	return byTopic
+}
+
+// withRepetition completes the headline of f with when or how often its event happened.
+func withRepetition(f finding.Finding, events series) finding.Finding {
+	last := events[len(events)-1].Time
+	if events.period() == 0 {
+		f.Message += " at " + last.String()
+		return f
+	}
+	f.Message += fmt.Sprintf(" %d times in %s", len(events), events.period())
+	return f.WithEvidence("the last time was at " + last.String())
+}
+
+// withOtherTopics makes topics the subject of f, whose headline names the first of them.
+func withOtherTopics(f finding.Finding, topics []string) finding.Finding {
+	f.AddTopics(topics...)
+	if len(topics) == 1 {
+		return f
+	}
+	return f.WithEvidence("other affected topics: " + text.JoinFirstTen(topics[1:]))
+}
+
+// allowsUncleanElection reports whether a topic, or else a running broker, enables unclean elections.
+// It is false for files, which show neither the brokers' defaults nor the present setting.
+func allowsUncleanElection(p *check.Pass, metadata *image.Image, topic string) bool {
+	if !p.Cluster.LiveMetadata.Known() {
+		return false
+	}
+	if value, isSet := metadata.Configs[image.Resource{Type: image.TopicConfig, Name: topic}][impact.Unclean]; isSet {
+		return strings.EqualFold(value, "true")
+	}
+	return slices.Contains(runningValues(p, impact.Unclean), "true")
+}
