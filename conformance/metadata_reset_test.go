@@ -66,7 +66,8 @@ func TestDoctorMetadataReset(t *testing.T) {
 	h.send(t, "stop 1")
 
 	dir := t.TempDir()
-	args := append(strings.Fields(command)[3:], "--allow-unseen-brokers") // broker 12 has only strays
+	args := strings.Fields(command)[3:]
+	args = append(args, "--allow-unseen-brokers") // broker 12 has only strays
 	plan := runCommand(t, dir, kraftctl(t), append([]string{"recover", "plan"}, args...)...)
 	t.Log(plan)
 	hash := regexp.MustCompile(`--hash \w+`).FindString(plan.stdout)

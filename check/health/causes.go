@@ -235,6 +235,9 @@ func (a causeAnalysis) errorLeadsTo(cause, f finding.Finding) bool {
 		return inSameCluster && check.HasRule(cause, start.Certificate)
 	case check.HasRule(cause, leaderUnreachable, connectionRejected) && check.HasRule(f, replicasNotInSync):
 		return inSameCluster
+	case check.HasRule(cause, &validate.AdvertisedCollision.Rule) && check.HasRule(f, replicasNotInSync):
+		// The followers connect to the wrong leader, as the clients do.
+		return inSameCluster
 	case check.HasRule(cause, advertisedHostUnknown):
 		// The name may fail only on this machine, so it must not hide another finding.
 		return false

@@ -223,6 +223,8 @@ func TestObservedFaultsAreGrouped(t *testing.T) {
 	}
 	unknown := at(repeatedLogMessage, "1.log")
 	unknown.Why = unknownMessage
+	collision := at(&validate.AdvertisedCollision.Rule, "node1")
+	collision.Severity = finding.Error
 	deletion := at(loggedFault, "1.log")
 	deletion.Fix = finding.Advice(wrongTimestamps.Fix)
 
@@ -235,6 +237,11 @@ func TestObservedFaultsAreGrouped(t *testing.T) {
 			name:     "failed writes follow from a broker that is down",
 			findings: []finding.Finding{at(writesNotReplicated, "1.log"), at(brokerDown, "kafka")},
 			want:     []string{"broker-down"},
+		},
+		{
+			name:     "followers reach the wrong broker",
+			findings: []finding.Finding{at(replicasNotInSync, "node3"), collision},
+			want:     []string{"advertised-collision"},
 		},
 		{
 			name:     "two nodes log the same fault",

@@ -23,11 +23,12 @@ var idleBroker = finding.Register(finding.Rule{
 
 func init() {
 	register(check.Check{
-		Subject:  "the distribution of the leaders",
-		Rules:    []*finding.Rule{idleBroker},
-		Needs:    collect.KindLiveMetadata,
-		Optional: collect.KindStoredMetadata | collect.KindLeader | collect.KindRemoteConfigs | collect.KindRunningConfig,
-		Cluster:  checkLeadership,
+		Subject: "the distribution of the leaders",
+		Rules:   []*finding.Rule{idleBroker},
+		Needs:   collect.KindLiveMetadata,
+		Optional: collect.KindStoredMetadata | collect.KindLeader | collect.KindRemoteConfigs |
+			collect.KindRunningConfig,
+		Cluster: checkLeadership,
 	})
 }
 

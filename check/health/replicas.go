@@ -246,7 +246,8 @@ func resetFinding(n *check.Node, place finding.Place, topics []string) finding.F
 	f.Fix = finding.Advice("Do not delete the *-stray directories, recreate the topics or start a stopped node. If a " +
 		"stopped node or a backup still has the old metadata, pass it to 'kraftctl recover plan'. Otherwise, follow " +
 		"docs/runbooks/stray-replicas.md.")
-	return f.WithEvidence("the metadata log is complete from offset 0, and has never had " + copies.FormatTopics(topics))
+	return f.WithEvidence("the metadata log is complete from offset 0, and has never had " +
+		copies.FormatTopics(topics))
 }
 
 // describeOrphans returns the name and size of each leftover directory of the given kinds.
