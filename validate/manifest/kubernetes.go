@@ -147,7 +147,8 @@ func (res resource) read() {
 		if slices.ContainsFunc(clusters, func(kafka resource) bool { return kafka.owns(res) }) {
 			res.result.Merged = true
 		} else {
-			res.result.leaveOut("KafkaNodePool/"+res.name(), "its Kafka resource is not in the given files, or is ambiguous")
+			res.result.leaveOut("KafkaNodePool/"+res.name(),
+				"its Kafka resource is not in the given files, or is ambiguous")
 		}
 	case operatorKind().MatchString(kind):
 		res.result.Unread = append(res.result.Unread, kind+" of "+group)

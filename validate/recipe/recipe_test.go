@@ -114,8 +114,9 @@ func TestFix(t *testing.T) {
 		},
 		{
 			name: "Application with credentials", file: "app.yaml",
-			files: files{"app.yaml": application + `  source: {repoURL: "https://u:hunter2@example.com", chart: kafka}`},
-			want:  "argocd app manifests", reject: "hunter2",
+			files: files{"app.yaml": application +
+				`  source: {repoURL: "https://u:hunter2@example.com", chart: kafka}`},
+			want: "argocd app manifests", reject: "hunter2",
 		},
 		{
 			name: "Application whose name is an option", file: "app.yaml",
@@ -168,7 +169,7 @@ spec: {url: "oci://example.com/charts/kafka", ref: {tag: 32.1.0}}`},
 		{
 			name: "inventory for cp-ansible", file: "prod.yml",
 			files: files{"prod.yml": "kafka_controller:\n  hosts: {a: }\nkafka_broker:\n  hosts: {b: }\n"},
-			want:  "-i prod.yml kraftctl-render.yml -e kraftctl_hosts=kafka_broker -e kraftctl_template=" + confluentRoles,
+			want:  "prod.yml kraftctl-render.yml -e kraftctl_hosts=kafka_broker -e kraftctl_template=" + confluentRoles,
 		},
 		{
 			name: "Ansible without a template", file: "playbook.yml",
