@@ -134,7 +134,10 @@ func (a causeAnalysis) Explains(cause, f finding.Finding) bool {
 	if check.HasRule(cause, quorumRules...) && check.HasRule(f, quorumRules...) {
 		return cause.File == f.File && cause.MayBeSameNode(f.Subject)
 	}
-	return observedFaultLeadsTo(cause, f) || cause.Severity >= finding.Error && a.errorLeadsTo(cause, f)
+
+	// Even a suspected loss of the metadata must replace the advice to start a node.
+	isSerious := cause.Severity >= finding.Error || check.HasRule(cause, start.MetadataLost)
+	return observedFaultLeadsTo(cause, f) || isSerious && a.errorLeadsTo(cause, f)
 }
 
 // observedFaultLeadsTo reports whether f is a symptom of cause, which may be only a warning.
@@ -223,8 +226,8 @@ func (a causeAnalysis) errorLeadsTo(cause, f finding.Finding) bool {
 	case check.HasRule(cause, start.MetadataLost):
 		// The usual fix for a node that is down is to start it, which would destroy its copy.
 		isEffect := check.HasRule(f, start.StrayReplica, replicasDiffer, notReady, nodeStopped, nodeLog,
-			repeatedLogMessage, brokerDown, controllersUnavailable) || check.HasRule(f, quorum.Rules...) ||
-			check.HasRule(f, tooFewBrokersRules...)
+			repeatedLogMessage, brokerDown, controllersUnavailable, podNotReady) ||
+			check.HasRule(f, quorum.Rules...) || check.HasRule(f, tooFewBrokersRules...)
 		return inSameCluster && isEffect
 	case check.HasRule(cause, brokersLockedOut):
 		isEffect := check.HasRule(f, start.NotAuthorized, nodeLog, notReady, brokerDown, replicasNotInSync,

@@ -169,7 +169,7 @@ func explainAbsence(pod *collect.Pod) podProblem {
 		why:     "The StatefulSet may be scaled down, may be waiting for another pod, or may be unable to create pods.",
 		fix:     finding.Fixf("See the StatefulSet's replica count and the events with: %s", pod.DescribeCommand),
 	}
-	if pod.IsStrimzi {
+	if pod.Strimzi != nil {
 		problem.why = "The Strimzi operator may not be running or may be unable to create pods, " +
 			"or the cluster may have been stopped."
 		problem.fix = finding.Fixf("See the conditions of the Kafka resource with: %s", pod.DescribeCommand)

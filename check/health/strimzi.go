@@ -49,11 +49,13 @@ func init() {
 		Subject: "the Strimzi resources",
 		Rules:   []*finding.Rule{strimziRejected, strimziCondition, strimziClusterID},
 		Needs:   collect.KindPods,
+		Optional: collect.KindConfig | collect.KindMetadataLog | collect.KindLeaderComparison |
+			collect.KindLiveMetadata,
 		Cluster: checkStrimzi,
 	})
 }
 
-// checkStrimzi reports the conditions and the cluster ID of each Strimzi cluster among the pods.
+// checkStrimzi reports the conditions, cluster ID and claims of each Strimzi cluster among the pods.
 func checkStrimzi(p *check.Pass) {
 	managed := sliceutil.Filter(p.Cluster.Pods, func(pod *collect.Pod) bool { return pod.Strimzi != nil })
 	byWorkload := map[string][]*collect.Pod{}
@@ -77,6 +79,7 @@ func checkStrimzi(p *check.Pass) {
 		if f, isReported := clusterIDFinding(cluster, pods, place); isReported {
 			p.Report(f)
 		}
+		checkLastMetadataCopy(p, pods)
 	}
 }
 
@@ -94,7 +97,8 @@ func conditionFinding(
 		return finding.Finding{}, false
 	case isNotReady && rejectionReason().MatchString(condition.Reason):
 		f = strimziRejected.At(place, "Strimzi rejected the resource %s (%s)", resource, condition.Reason)
-		f.Fix = finding.Fixf("Correct the resource in your manifests, or with: %s", cluster.Kubectl.With("edit", object))
+		f.Fix = finding.Fixf("Correct the resource in your manifests, or with: %s",
+			cluster.Kubectl.With("edit", object))
 	case isNotReady:
 		f = strimziCondition.At(place, "the Strimzi resource %s is not ready (%s)", resource, condition.Reason)
 	case condition.Type == "ReconciliationPaused":
@@ -102,7 +106,7 @@ func conditionFinding(
 		f.Severity = finding.Info
 		f.Why = "The operator does not apply changes or renew certificates while the resource is paused."
 		f.Fix = finding.Advice("When the maintenance or recovery is complete, remove the annotation " +
-			pauseAnnotation + ".")
+			podstatus.PauseAnnotation + ".")
 	case condition.Type == "Warning":
 		f = strimziCondition.At(place, "Strimzi has a warning about the resource %s (%s)", resource, condition.Reason)
 		f.Severity = finding.Info
@@ -120,9 +124,6 @@ func conditionFinding(
 	}
 	return f, true
 }
-
-// pauseAnnotation keeps the operator from reconciling a resource.
-const pauseAnnotation = "strimzi.io/pause-reconciliation"
 
 var (
 	// rejectionReason matches the exceptions with which the operator rejects a resource, such as
@@ -180,7 +181,7 @@ func restoreClusterIDCommand(cluster *podstatus.Strimzi, clusterID string, pods 
 	configMaps := sliceutil.Map(pods, func(pod string) string { return "configmap/" + pod })
 
 	return finding.Sequence(
-		kubectl.With("annotate", kafka, pauseAnnotation+"=true", "--overwrite"),
+		kubectl.With("annotate", kafka, podstatus.PauseAnnotation+"=true", "--overwrite"),
 
 		// A reconciliation that waits for a crashing pod runs for 5 minutes. When it ends, it
 		// erases an ID that was set in the meantime.
@@ -188,7 +189,7 @@ func restoreClusterIDCommand(cluster *podstatus.Strimzi, clusterID string, pods 
 
 		kubectl.With("patch", kafka, "--subresource=status", "--type=merge",
 			`--patch={"status":{"clusterId":"`+clusterID+`"}}`),
-		kubectl.With("annotate", kafka, pauseAnnotation+"-"),
+		kubectl.With("annotate", kafka, podstatus.PauseAnnotation+"-"),
 
 		// Deleting the pods skips the kubelet's back-off.
 		kubectl.With("wait", `--for=jsonpath={.data.cluster\.id}=`+clusterID, "--timeout=5m").With(configMaps...),

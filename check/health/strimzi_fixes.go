@@ -12,7 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/source"
+	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
@@ -34,7 +34,7 @@ func adviseForStrimzi(findings []finding.Finding, pods []*collect.Pod) {
 	}
 
 	for i, f := range findings {
-		isAboutCluster := source.IsKubernetes(f.File) || source.IsCluster(f.File)
+		isAboutCluster := strings.HasPrefix(f.File, "k8s://") || strings.HasPrefix(f.File, remote.Scheme)
 		hasStrimziFix := strings.HasPrefix(f.Rule, "strimzi-")
 		if isAboutCluster && !hasStrimziFix && !f.Fix.IsEmpty() {
 			findings[i].Fix = strimziFix(f, pods)

@@ -31,7 +31,10 @@ func TestStrimziFix(t *testing.T) {
 		{"a generated setting", "advertised.listeners", finding.Advice("Set it."), "Strimzi generates"},
 		{"a dynamic broker configuration", "", alter("brokers"), "in spec.kafka.config"},
 		{"a topic configuration", "min.insync.replicas", alter("topics"), ""},
-		{"a restart", "", finding.Advice("Restart the broker."), "pod shop-dual-3 with strimzi.io/manual-rolling-update"},
+		{
+			"a restart", "", finding.Advice("Restart the broker."),
+			"pod shop-dual-3 with strimzi.io/manual-rolling-update",
+		},
 		{"the heap", "", explainExit(pod).fix, "jvmOptions of the KafkaNodePool"},
 		{"other advice", "", finding.Advice("Wait."), ""},
 	}

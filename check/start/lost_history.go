@@ -20,7 +20,8 @@ var MetadataLost = finding.Register(finding.Rule{
 	Slug:     "metadata-lost",
 	Severity: finding.Error,
 	What: "The controllers have started a new metadata history, or have lost topics that a node still has. This " +
-		"happens if a majority of the voters starts with empty disks, or is restored from an old backup.",
+		"happens if a majority of the voters starts with empty disks, or is restored from an old backup. " +
+		"For Strimzi, the finding is a warning if only the ages of the claims suggest the loss.",
 	Why: "A node that follows the controllers discards its own metadata log, which may be the only copy. A broker " +
 		"then marks the replicas of the missing topics as stray.",
 	Fix: "Do not start or restart any node, and do not recreate the topics. Run 'kraftctl doctor' on each node to " +

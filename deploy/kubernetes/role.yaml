@@ -29,6 +29,9 @@ rules:
   - apiGroups: [kafka.strimzi.io]
     resources: [kafkas, kafkanodepools]
     verbs: [get, list]
+  - apiGroups: [core.strimzi.io]
+    resources: [strimzipodsets]
+    verbs: [list]
   # To connect to the Strimzi cluster NAME as its operator, which is a super user, also add:
   #
   #   - apiGroups: [""]

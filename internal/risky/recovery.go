@@ -97,6 +97,14 @@ var (
 		ReliesOn: []*Fact{OldVotersStayStopped, PlanHasEveryLog, PlanWasReviewed},
 	})
 
+	// RecoverStrimzi is 'kraftctl recover apply' for a Strimzi cluster.
+	RecoverStrimzi = register(Procedure{
+		Name: "recover-strimzi",
+		Action: "Stop a Strimzi cluster, install the recovered metadata log on every controller's volume, and move " +
+			"aside the data of a cluster that was bootstrapped on empty volumes.",
+		ReliesOn: []*Fact{MajorityIsLost, PlanHasEveryLog, PlanHasEveryBroker, OldVotersStayStopped, PlanWasReviewed},
+	})
+
 	// RestoreBackup is a recovery whose most recent metadata log is a backup.
 	RestoreBackup = register(Procedure{
 		Name:     "restore-backup",

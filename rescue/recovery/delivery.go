@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -27,22 +28,26 @@ const DeliveryPrefix = "recovery-"
 
 // Delivery holds the files that the nodes receive. It is safe for concurrent use.
 type Delivery struct {
-	seedNode int32      // the only node that receives work.Files
-	work     stage.Work // the files of the seed, and the reports
+	seedNodes []int32    // the nodes that receive work.Files
+	work      stage.Work // the files of the seed, and the reports
 }
 
-// Delivery returns the files of the plan. The logs that the plan was created from must stay
-// open while the result is used.
-func (p *Plan) Delivery() *Delivery {
-	// The name includes the hash, so that a second recovery overwrites nothing.
-	name := fmt.Sprintf("%s%.12s", DeliveryPrefix, p.Hash)
-	return &Delivery{seedNode: p.Seed.NodeID, work: p.Work(name, name)}
+// Delivery returns the files of the plan, with the seed for the given nodes. The logs that the
+// plan was created from must stay open while the result is used.
+func (p *Plan) Delivery(seedNodes ...int32) *Delivery {
+	return &Delivery{seedNodes: seedNodes, work: p.Work(p.DeliveryName(), p.DeliveryName())}
+}
+
+// DeliveryName returns the name of the seed's directory in a delivery. It includes the hash, so
+// that a second recovery overwrites nothing.
+func (p *Plan) DeliveryName() string {
+	return fmt.Sprintf("%s%.12s", DeliveryPrefix, p.Hash)
 }
 
 // Write writes the stream for a node to w.
 func (d *Delivery) Write(w io.Writer, nodeID int32) error {
 	archive := tar.NewWriter(w)
-	if nodeID == d.seedNode {
+	if slices.Contains(d.seedNodes, nodeID) {
 		for _, file := range d.work.Files {
 			if err := addToArchive(archive, path.Join(d.work.Dir, file.Path), file); err != nil {
 				return err

@@ -52,7 +52,7 @@ func receivedPlans(t *testing.T, dir string) []string {
 func TestTruncatedDeliveryHasNoEffect(t *testing.T) {
 	plan := mustPlan(t, Options{Dead: []int32{2, 3}, Node: defaultSeedNode}, staticQuorumOfThree()[0])
 	var stream bytes.Buffer
-	if err := plan.Delivery().Write(&stream, plan.Seed.NodeID); err != nil {
+	if err := plan.Delivery(plan.Seed.NodeID).Write(&stream, plan.Seed.NodeID); err != nil {
 		t.Fatal(err)
 	}
 

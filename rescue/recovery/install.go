@@ -29,7 +29,11 @@ func (p *Plan) InstallSeed(ctx context.Context, machine *Machine, seedDir string
 	if err != nil {
 		return err
 	}
+	return p.installFiles(ctx, machine, files)
+}
 
+// installFiles is [Plan.InstallSeed] for the files of a seed. An existing meta.properties is kept.
+func (p *Plan) installFiles(ctx context.Context, machine *Machine, files []stage.File) error {
 	dir := machine.Node.MetadataLogDir
 	switch machine.Disk {
 	case UnformattedEmpty:

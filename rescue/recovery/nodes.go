@@ -70,6 +70,9 @@ func listNodes(e *evidence, quorum newQuorum, assigned []int32, comparisons []di
 			return inventory.BrokerID == id && !inventory.Running
 		})
 		node.Task = describeTask(&node, quorum, isStopped)
+		if e.opts.isOffline() && node.wasVoter {
+			node.Task = "receives the recovered metadata log"
+		}
 		nodes = append(nodes, node)
 	}
 	return nodes

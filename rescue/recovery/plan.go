@@ -74,6 +74,9 @@ type Plan struct {
 	// AbandonedEpochs are the seed epochs of the earlier recoveries that this plan replaces.
 	AbandonedEpochs []int32 `json:"abandonedEpochs,omitempty"`
 
+	// Resets are the nodes that ran in a cluster which was bootstrapped after the disaster.
+	Resets []Reset `json:"resetNodes,omitzero"`
+
 	originalQuorum *OriginalQuorum
 }
 

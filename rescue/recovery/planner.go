@@ -23,6 +23,8 @@ type evidence struct {
 	validLog *metalog.Log
 	// chosen explains why source was selected.
 	chosen Chosen
+	// resets are the nodes whose data from a later cluster is not among the evidence.
+	resets []Reset
 	// replayed is the state at the end of validLog.
 	*replayed
 }
@@ -77,7 +79,11 @@ func NewPlan(logs []*copies.Copy, opts Options) (*Plan, error) {
 
 // gatherEvidence compares the logs, chooses the source log and replays it.
 func gatherEvidence(all []*copies.Copy, opts Options) (*evidence, error) {
-	logs, err := copies.Assess(all, opts.Dead)
+	original, later, err := separateLaterCluster(all, &opts)
+	if err != nil {
+		return nil, err
+	}
+	logs, err := copies.Assess(original, opts.Dead)
 	if err != nil {
 		return nil, err
 	}
@@ -99,6 +105,10 @@ func gatherEvidence(all []*copies.Copy, opts Options) (*evidence, error) {
 
 	e := &evidence{opts: opts, logs: logs, source: source, validLog: valid, chosen: chosen, replayed: end}
 	e.opts = dropSupersededBackups(e)
+	e.resets, e.opts.Inventories, err = findResets(e, later)
+	if err != nil {
+		return nil, err
+	}
 	return e, nil
 }
 
@@ -209,6 +219,7 @@ func assemblePlan(e *evidence, d *decisions) *Plan {
 		Steps:       []Step{},
 
 		AbandonedEpochs: opts.AbandonedEpochs,
+		Resets:          e.resets,
 	}
 	plan.Replicas.Unclean = d.recovered.uncleanDisabled
 	if opts.isClone() {

@@ -59,6 +59,9 @@ func listSteps(plan *Plan, opts *Options) []Step {
 	if opts.isClone() {
 		return append([]Step{applyStep(plan, opts)}, cloneSteps(plan, opts)...)
 	}
+	if pods, isOffline := opts.Pods.(OfflinePods); isOffline {
+		return listOfflineSteps(plan, opts, pods)
+	}
 	if opts.Pods != nil {
 		return listPodSteps(plan, opts)
 	}

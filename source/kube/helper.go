@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -23,6 +24,9 @@ const (
 	// mounts of Kafka's container cannot be copied, because an ephemeral container may not use
 	// subPath.
 	helperVolumes = "/volumes/"
+
+	// managedByLabel has the value "kraftctl" on a temporary pod.
+	managedByLabel = "app.kubernetes.io/managed-by"
 
 	// DefaultStartTimeout leaves time to attach a volume and to pull the image.
 	DefaultStartTimeout = 2 * time.Minute
@@ -169,7 +173,7 @@ func (m *Member) temporaryPod(name string, h *helper) map[string]any {
 		spec["nodeName"] = m.pod.Spec.NodeName
 	}
 
-	labels := map[string]string{"app.kubernetes.io/managed-by": "kraftctl"}
+	labels := map[string]string{managedByLabel: "kraftctl"}
 	return map[string]any{
 		"apiVersion": "v1",
 		"kind":       "Pod",
@@ -191,8 +195,9 @@ func (m *Member) lacksSandbox() bool {
 	return m.pod.condition("PodReadyToStartContainers").Status == "False"
 }
 
-// checkHelperCanStart returns why a helper cannot reach the member's volumes, or nil.
-func (m *Member) checkHelperCanStart() error {
+// checkHelperCanStart returns why a helper cannot reach the member's volumes, or nil. If
+// mayProvision is true, a claim that waits for its first pod is no obstacle.
+func (m *Member) checkHelperCanStart(mayProvision bool) error {
 	mounts := m.dataMounts()
 	if len(mounts) == 0 {
 		return fmt.Errorf("pod %s does not store Kafka's data on a volume", m.Name())
@@ -207,7 +212,11 @@ func (m *Member) checkHelperCanStart() error {
 
 	// An ephemeral container shares all volumes of its pod, but a temporary pod can mount
 	// only claims that are bound.
-	if unbound := m.unboundClaims(); len(unbound) > 0 {
+	unbound := sliceutil.Reject(m.unboundClaims(), func(name string) bool {
+		c := m.claims[name]
+		return mayProvision && c != nil && c.Status.Phase == "Pending" && c.Metadata.DeletionTimestamp == nil
+	})
+	if len(unbound) > 0 {
 		return fmt.Errorf("pod %s has no volume, because PersistentVolumeClaim %s does not exist or is not bound",
 			m.Name(), text.And(unbound))
 	}

@@ -19,6 +19,8 @@ type objectMeta struct {
 	Labels      map[string]string `json:"labels,omitempty"`
 	Annotations map[string]string `json:"annotations,omitempty"`
 
+	CreationTimestamp time.Time `json:"creationTimestamp,omitzero"`
+
 	// DeletionTimestamp is set while the object is terminating. For a pod, it is the end of
 	// the grace period.
 	DeletionTimestamp *time.Time `json:"deletionTimestamp,omitempty"`
@@ -312,8 +314,12 @@ func (c *claim) isMountable() bool {
 
 // mayBindToData reports whether a pending claim refers to an existing volume or to a snapshot.
 func (c *claim) mayBindToData() bool {
-	hasSource := c.Spec.VolumeName != "" || c.Spec.DataSource != nil || c.Spec.DataSourceRef != nil
-	return c.Status.Phase == "Pending" && hasSource
+	return c.Status.Phase == "Pending" && (c.Spec.VolumeName != "" || c.hasDataSource())
+}
+
+// hasDataSource reports whether the claim's volume starts as a copy of a snapshot or a claim.
+func (c *claim) hasDataSource() bool {
+	return c.Spec.DataSource != nil || c.Spec.DataSourceRef != nil
 }
 
 type configMap struct {

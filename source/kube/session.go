@@ -65,7 +65,7 @@ func (s *Session) Run(ctx context.Context, tasks []*Task) error {
 		if !errors.Is(task.Err, errNeedsHelper) {
 			continue
 		}
-		if err := s.checkHelper(task.Member); err != nil {
+		if err := s.checkHelper(task); err != nil {
 			task.Err = err
 			continue
 		}
@@ -155,16 +155,21 @@ func (s *Session) imageFor(member *Member) string {
 	return cmp.Or(s.Image, member.KraftctlImage())
 }
 
-// checkHelper returns why no helper can be started for a member, or nil.
-func (s *Session) checkHelper(member *Member) error {
-	if err := member.checkHelperCanStart(); err != nil {
+// checkHelper returns why no helper can be started for a task, or nil.
+func (s *Session) checkHelper(task *Task) error {
+	member := task.Member
+	if err := member.checkHelperCanStart(task.mayProvision); err != nil {
 		return err
 	}
 
 	// There is no default image, because whoever controlled its name could read the volumes.
 	if s.imageFor(member) == "" {
+		owner := member.Name()
+		if claims := member.claimNames(); len(claims) > 0 {
+			owner += " (claim " + text.And(claims) + ")"
+		}
 		return fault.New(fault.Usage, "pass --image with a kraftctl image that the cluster can pull",
-			"cannot access the volumes of %s without a container image of kraftctl", member.Name())
+			"cannot access the volumes of %s without a container image of kraftctl", owner)
 	}
 	return nil
 }
@@ -175,6 +180,11 @@ func (s *Session) runInHelper(ctx context.Context, task *Task) error {
 	name, err := s.newHelperName()
 	if err != nil {
 		return err
+	}
+	if task.access == writeAccess && member.needsTemporaryPod() {
+		if err := s.awaitUnmount(ctx, member); err != nil {
+			return err
+		}
 	}
 	lifetime := s.StartTimeout + s.Timeout
 	h := member.newHelper(name, s.imageFor(member), task.access, lifetime)
@@ -200,6 +210,33 @@ func (s *Session) runInHelper(ctx context.Context, task *Task) error {
 			"kraftctl in image %s is too old to access the volumes of pod %s", s.imageFor(member), member.Name())
 	}
 	return err
+}
+
+// awaitUnmount waits until no deleted temporary pod mounts a claim of the member, but at most for
+// StartTimeout. The kubelet applies fsGroup to a local volume only if no other pod has mounted it, so
+// a new volume would stay unwritable (observed on Kubernetes 1.34).
+func (s *Session) awaitUnmount(ctx context.Context, member *Member) error {
+	isMembersClaim := func(v volume) bool {
+		return v.PersistentVolumeClaim != nil && slices.Contains(member.claimNames(), v.PersistentVolumeClaim.ClaimName)
+	}
+	isUnmounting := func(p *pod) bool {
+		return p.Metadata.DeletionTimestamp != nil && slices.ContainsFunc(p.Spec.Volumes, isMembersClaim)
+	}
+
+	for started := s.Now(); s.Now().Sub(started) < s.StartTimeout; {
+		const selector = "--selector=" + managedByLabel + "=kraftctl"
+		pods, err := getAll[pod](ctx, s.Client, member.Address.Namespace, "pods", selector)
+		if err != nil || !slices.ContainsFunc(pods, isUnmounting) {
+			return err
+		}
+
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(pollInterval):
+		}
+	}
+	return nil
 }
 
 // newHelperName returns a random name such as kraftctl-1a2b3c4d.

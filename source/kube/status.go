@@ -161,10 +161,12 @@ func (m *Member) summarizeStatus(now time.Time) *Description {
 		Name:       m.Name(),
 		Address:    m.Address.String(),
 		HasFSGroup: m.pod.Spec.SecurityContext.FSGroup != nil,
-		IsStrimzi:  m.IsStrimzi(),
+		VoterClaim: m.describeVoterClaim(),
 	}}
 	if m.Config != nil {
 		summary.NodeID = &m.Config.NodeID
+	} else if m.IsStrimzi() && m.Ordinal != noOrdinal {
+		summary.NodeID = new(int32(m.Ordinal)) //nolint:gosec // the name of the pod ends with the node ID
 	}
 	for _, mount := range m.kafka.VolumeMounts {
 		if m.pod.isClaim(mount) {

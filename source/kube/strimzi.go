@@ -15,6 +15,8 @@ import (
 const (
 	// strimziClusterLabel names the Kafka resource to which a pool, a pod or a claim belongs.
 	strimziClusterLabel = "strimzi.io/cluster"
+	// strimziNameLabel is CLUSTER-kafka on the objects of the Kafka nodes.
+	strimziNameLabel = "strimzi.io/name"
 	// strimziPoolLabel names the KafkaNodePool of a pod or a claim.
 	strimziPoolLabel = "strimzi.io/pool-name"
 	// strimziControllerLabel is "true" or "false" on each pod.
@@ -23,8 +25,9 @@ const (
 
 // The resources are qualified with their group, because other operators also define a Kafka.
 const (
-	kafkaResources = "kafkas.kafka.strimzi.io"
-	poolResources  = "kafkanodepools.kafka.strimzi.io"
+	kafkaResources  = "kafkas.kafka.strimzi.io"
+	poolResources   = "kafkanodepools.kafka.strimzi.io"
+	podSetResources = "strimzipodsets.core.strimzi.io"
 )
 
 // StrimziCluster holds the custom resources from which the Strimzi operator creates the nodes
@@ -78,9 +81,12 @@ type StrimziCondition struct {
 
 // strimziStorage is the storage of a pool, or one of its JBOD volumes.
 type strimziStorage struct {
-	Type    string           `json:"type"` // "persistent-claim", "ephemeral" or "jbod"
-	ID      int              `json:"id"`
-	Volumes []strimziStorage `json:"volumes"`
+	Type     string            `json:"type"` // "persistent-claim", "ephemeral" or "jbod"
+	ID       int               `json:"id"`
+	Size     string            `json:"size"`
+	Class    string            `json:"class"`
+	Selector map[string]string `json:"selector"`
+	Volumes  []strimziStorage  `json:"volumes"`
 }
 
 // strimziTemplate has the fields that the operator copies to a pod and to Kafka's container.

@@ -51,6 +51,12 @@ func parseStrimziClaim(c *claim) (node strimziNode, volumeName string, ok bool) 
 	return node, volumeName, hasID && hasPodName && strimziVolumeName().MatchString(volumeName)
 }
 
+// strimziNodeSelector returns the option that selects the pods or pod sets of a cluster's nodes. The
+// second label excludes the cluster's other pods, such as the entity operator.
+func strimziNodeSelector(cluster string) string {
+	return fmt.Sprintf("--selector=%s=%s,%s=%[2]s-kafka", strimziClusterLabel, cluster, strimziNameLabel)
+}
+
 // findStrimzi returns the Strimzi cluster at an address, or nil if there is none.
 func (c *Client) findStrimzi(ctx context.Context, address Address) (*Workload, error) {
 	workload := &Workload{Kind: Strimzi}
@@ -62,9 +68,7 @@ func (c *Client) findStrimzi(ctx context.Context, address Address) (*Workload, e
 		claims, workload.ClaimsErr = getAll[claim](ctx, c, address.Namespace, "persistentvolumeclaims")
 	})
 
-	// The second label excludes the cluster's other pods, such as the entity operator.
-	selector := fmt.Sprintf("--selector=%s=%s,strimzi.io/name=%[2]s-kafka", strimziClusterLabel, address.Name)
-	pods, err := getAll[pod](ctx, c, address.Namespace, "pods", selector)
+	pods, err := getAll[pod](ctx, c, address.Namespace, "pods", strimziNodeSelector(address.Name))
 	group.Wait()
 	if err != nil {
 		return nil, err
@@ -285,24 +289,40 @@ func (s *StrimziCluster) templateFor(pool *StrimziResource) strimziTemplate {
 // strimziVolumeNames returns the persistent volumes of a node: those that its pool declares, or
 // those of its claims if pool is nil.
 func strimziVolumeNames(node strimziNode, pool *StrimziResource, claims []*claim) []string {
-	const persistent = "persistent-claim"
-
 	var names []string
-	switch {
-	case pool == nil:
-		for _, c := range claims {
-			if owner, name, ok := parseStrimziClaim(c); ok && owner == node {
-				names = append(names, name)
-			}
+	if pool != nil {
+		for _, v := range pool.storage.persistentVolumes() {
+			names = append(names, v.volumeName)
 		}
-	case pool.storage.Type == persistent:
-		names = append(names, "data")
-	default:
-		for _, v := range pool.storage.Volumes {
-			if v.Type == persistent {
-				names = append(names, "data-"+strconv.Itoa(v.ID))
-			}
+		return names
+	}
+
+	for _, c := range claims {
+		if owner, name, ok := parseStrimziClaim(c); ok && owner == node {
+			names = append(names, name)
 		}
 	}
 	return names
+}
+
+// strimziVolume is a persistent volume that each node of a pool has.
+type strimziVolume struct {
+	strimziStorage
+	volumeName string
+}
+
+// persistentVolumes returns the volumes of a pool's storage that have claims.
+func (s strimziStorage) persistentVolumes() []strimziVolume {
+	const persistent = "persistent-claim"
+	if s.Type == persistent {
+		return []strimziVolume{{strimziStorage: s, volumeName: "data"}}
+	}
+
+	var volumes []strimziVolume
+	for _, v := range s.Volumes {
+		if v.Type == persistent {
+			volumes = append(volumes, strimziVolume{strimziStorage: v, volumeName: "data-" + strconv.Itoa(v.ID)})
+		}
+	}
+	return volumes
 }

@@ -44,6 +44,38 @@ func (w *Workload) describeStrimzi() *podstatus.Strimzi {
 	return status
 }
 
+// describeVoterClaim returns the value of [podstatus.Status.VoterClaim].
+func (m *Member) describeVoterClaim() *podstatus.Claim {
+	isController := m.pod.Metadata.Labels[strimziControllerLabel] == "true"
+	if m.Config != nil {
+		isController = m.Config.IsController()
+	}
+	names := m.claimNames()
+	if !m.IsStrimzi() || !isController || m.claims == nil || len(names) == 0 {
+		return nil
+	}
+
+	// By default, the metadata log is on the first volume.
+	name := names[0]
+	if m.Config != nil {
+		location, _ := m.locate(m.kafka, m.Config.MetadataLogDir)
+		if source := m.pod.volume(location.volume).PersistentVolumeClaim; source != nil {
+			name = source.ClaimName
+		}
+	}
+
+	c := m.claims[name]
+	if c == nil {
+		return &podstatus.Claim{Name: name, IsMissing: true}
+	}
+	return &podstatus.Claim{
+		Name:          name,
+		Created:       c.Metadata.CreationTimestamp,
+		IsBound:       c.Status.Phase == "Bound",
+		HasDataSource: c.hasDataSource(),
+	}
+}
+
 // describeConditions returns the conditions of a resource whose status is "True".
 func (r *StrimziResource) describeConditions(kind string) []podstatus.Condition {
 	var conditions []podstatus.Condition

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"slices"
 )
 
 // Task is one run of the agent on the volumes of a member.
@@ -17,6 +18,10 @@ type Task struct {
 	Err error
 
 	access accessMode // how a helper mounts the volumes
+
+	// mayProvision allows a helper to mount a pending claim. Many storage classes create the
+	// volume only then.
+	mayProvision bool
 
 	// prepare returns the agent's arguments and streams for one attempt in container c. It
 	// returns errUnsuitable if c lacks the mounts that the task needs.
@@ -68,4 +73,29 @@ func DeliverTask(member *Member, plan PlanLocation, mustBeStopped bool, open fun
 		return &invocation{args: args, stdin: open(), stdout: io.Discard}, nil
 	}
 	return &Task{Member: member, access: writeAccess, prepare: prepare}
+}
+
+// InstallRequest describes the changes that "kraftctl agent install" makes to a stopped node. The
+// paths are those that Kafka's container uses.
+type InstallRequest struct {
+	Delivery  string   // the name under which the files arrive
+	MoveAside []string // the log directories to rename
+}
+
+// InstallTask returns a task that stores files as [DeliverTask] does, and then carries out their
+// recovery plan. The member's configuration must be known.
+func InstallTask(member *Member, request InstallRequest, open func() io.Reader) *Task {
+	prepare := func(c *container) (*invocation, error) {
+		args := []string{"install", fmt.Sprintf("--node-id=%d", member.Config.NodeID), "--delivery=" + request.Delivery}
+		for _, dir := range slices.Concat([]string{member.Config.MetadataLogDir}, request.MoveAside) {
+			location, isOnVolume := member.locate(member.kafka, dir)
+			actual, isWritable := member.pathIn(c, location, writeAccess)
+			if !isOnVolume || !isWritable {
+				return nil, errUnsuitable
+			}
+			args = append(args, actual)
+		}
+		return &invocation{args: args, stdin: open(), stdout: io.Discard}, nil
+	}
+	return &Task{Member: member, access: writeAccess, mayProvision: true, prepare: prepare}
 }

@@ -2,7 +2,11 @@
 // them, and the checks read them without depending on kubectl.
 package podstatus
 
-import "github.com/kraftctl/kraftctl/internal/finding"
+import (
+	"time"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+)
 
 // Status is what Kubernetes reports about the pod of one node. It contains no secrets.
 type Status struct {
@@ -16,10 +20,11 @@ type Status struct {
 	Workload     string   `json:"workload"`
 	ClusterFlags []string `json:"clusterFlags,omitempty"`
 
-	// IsStrimzi is true if the Strimzi operator manages the pod.
-	IsStrimzi bool `json:"isStrimzi,omitempty"`
 	// Strimzi is the cluster to which the pod belongs. It is nil unless the operator manages the pod.
 	Strimzi *Strimzi `json:"strimzi,omitempty"`
+	// VoterClaim is the claim for the metadata log of a Strimzi controller. It is nil for other
+	// nodes, and if the claims are unknown.
+	VoterClaim *Claim `json:"voterClaim,omitempty"`
 
 	// Container is the one to which State applies: Kafka's, or an init container.
 	Container   string `json:"container,omitempty"`
@@ -47,6 +52,20 @@ type Status struct {
 	// it does not exist, of its StatefulSet or Kafka resource.
 	LogCommand      finding.Command `json:"logCommand,omitzero"`
 	DescribeCommand finding.Command `json:"describeCommand,omitzero"`
+}
+
+// PauseAnnotation keeps the Strimzi operator from reconciling a resource.
+const PauseAnnotation = "strimzi.io/pause-reconciliation"
+
+// Claim is the state of a PersistentVolumeClaim.
+type Claim struct {
+	Name      string    `json:"name"`
+	IsMissing bool      `json:"isMissing,omitempty"` // if true, the other fields are zero
+	Created   time.Time `json:"created,omitzero"`
+	IsBound   bool      `json:"isBound,omitempty"`
+
+	// HasDataSource is true if the volume was filled from a snapshot or from another claim.
+	HasDataSource bool `json:"hasDataSource,omitempty"`
 }
 
 // Strimzi is the state of the resources that define a Strimzi cluster.

@@ -112,6 +112,7 @@ func hostileInvocations(t *testing.T, parent, node1, node2 string) map[string][]
 		"agent":               {{hostile("idle")}},
 		"agent idle":          {{hostile("1s")}},
 		"agent backup":        {{hostile("request")}},
+		"agent install":       {{node1}},
 		"agent receive":       {{node1}},
 	}
 }

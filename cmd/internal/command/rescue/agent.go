@@ -17,9 +17,11 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/rescue/backup"
+	"github.com/kraftctl/kraftctl/rescue/planfile"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
 	"github.com/kraftctl/kraftctl/source/kube"
 )
@@ -56,7 +58,37 @@ func NewAgent(app *cli.App) *cobra.Command {
 		Args:   cobra.ArbitraryArgs,
 		RunE:   cli.RunGroup,
 	}
-	cmd.AddCommand(idle, backUpNode, receive)
+	cmd.AddCommand(idle, backUpNode, receive, newAgentInstall(app))
+	return cmd
+}
+
+// newAgentInstall returns the command that recovers a node whose pod does not run ensure.
+func newAgentInstall(app *cli.App) *cobra.Command {
+	var nodeID int32
+	var delivery string
+	cmd := &cobra.Command{
+		Use:   "install LOG_DIR [DIR_TO_MOVE_ASIDE...]",
+		Short: "Read recovery files from standard input and carry out their plan on a stopped node",
+		Args:  cobra.MinimumNArgs(1),
+		RunE: func(_ *cobra.Command, args []string) error {
+			logDir := args[0]
+			const requireStopped = true
+			if err := receivePlan(app, logDir, requireStopped); err != nil {
+				return err
+			}
+			plan, seedDir, err := planfile.Read(fsx.Join(fsx.Parent(logDir), delivery) + stage.JSONReportSuffix)
+			if err != nil {
+				return err
+			}
+
+			ctx, stop := cli.Interruptible()
+			defer stop()
+			node := recovery.OfflineNode{ID: nodeID, MetadataLogDir: logDir, MoveAside: args[1:], Rand: app.Rand}
+			return plan.InstallOffline(ctx, fsx.OS{}, node, seedDir)
+		},
+	}
+	cli.RegisterNodeID(cmd.Flags(), &nodeID, "node-id", "`ID` of the node")
+	cmd.Flags().StringVar(&delivery, "delivery", "", "`name` of the directory with the recovered metadata log")
 	return cmd
 }
 

@@ -1,6 +1,7 @@
 package rescue
 
 import (
+	"context"
 	"errors"
 	"slices"
 
@@ -266,7 +267,16 @@ func (o *recoverOptions) planForPods(app *cli.App, pods podNodes) error {
 		app.Warn(err, "The recovery plan is only a preview. You cannot apply it.")
 		return nil
 	}
-	o.Pods = pods
+	if !pods.areOneStrimziCluster() {
+		o.Pods = pods
+		return nil
+	}
+
+	isStopped, err := pods[0].workload.IsStrimziStopped(context.Background())
+	if err != nil {
+		return err
+	}
+	o.Pods = strimziNodes{podNodes: pods, isStopped: isStopped}
 	return nil
 }
 

@@ -29,10 +29,12 @@ func newRecoverApply(app *cli.App) *cobra.Command {
 		Short: "Create the recovered metadata log from a plan that you have reviewed",
 		Long: `Create the seed, which is a new log directory with the recovered metadata log. Run this command as
 'kraftctl recover plan' printed it. It creates the plan again from the same arguments, and writes
-nothing unless the plan still has the hash that you reviewed. The sources are not modified.
+nothing unless the plan still has the hash that you reviewed. The sources are not modified, except
+on Strimzi.
 
 The seed is written to --out, and the plan is saved next to it. For k8s:// addresses, both are written
-to the volumes of the pods.
+to the volumes of the pods. For a Strimzi cluster, the command also installs the seed on every
+controller's volume, and renames the data that it replaces.
 
 If the plan has one of the following risks, you must accept that risk with its flag:
   --accept-data-loss      the loss of topic records is rated certain. Some possible losses also need

@@ -1,6 +1,6 @@
 // This file reads the pods that were passed to recover as k8s:// addresses. The plan is
 // created from the pods' volumes and written back to them, and each pod's init container
-// then carries it out. A workload is a StatefulSet, a single pod or a Strimzi cluster.
+// then carries it out, except on Strimzi. A workload is a StatefulSet, a single pod or a Strimzi cluster.
 
 package rescue
 
@@ -27,6 +27,7 @@ type podNode struct {
 	isController bool
 	logDir       string // the metadata log directory; empty if it is unknown
 	isEmpty      bool   // the node has no volume, or an empty one
+	readErr      error  // why the node's volumes could not be read, or nil
 
 	// deadline is the --first-deployment-until of the pod's ensure command. Unless it is
 	// known to have passed, the node may bootstrap a new cluster on an empty disk.
@@ -59,15 +60,14 @@ func (o *recoverOptions) openPods(app *cli.App, args []string) (podNodes, []stri
 		// it has to be readable unless its node was declared dead.
 		address := node.Address.String()
 		isDead := node.id != noNodeID && slices.Contains(o.Dead, node.id)
-		readErr := app.Collections.HostError(address)
 		switch {
 		case node.isEmpty:
 			if !isDead {
 				app.Warn(errors.New(address+" has no volume with a formatted log directory"),
 					"If this pod's data is permanently lost, add its node ID to --dead.")
 			}
-		case readErr != nil && !isDead:
-			failures = append(failures, readErr)
+		case node.readErr != nil && !isDead:
+			failures = append(failures, node.readErr)
 		default:
 			withData = append(withData, address)
 		}
@@ -151,7 +151,8 @@ func (n *podNode) identify(app *cli.App) error {
 
 	address := n.Address.String()
 	n.isEmpty = app.Collections.IsEmptyPod(address)
-	if app.Collections.HostError(address) != nil {
+	n.readErr = app.Collections.HostError(address)
+	if n.readErr != nil {
 		return nil //nolint:nilerr // the caller reports the error
 	}
 	opened, err := app.Collections.Open(address)

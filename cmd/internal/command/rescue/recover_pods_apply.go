@@ -25,12 +25,15 @@ type delivery struct {
 
 // applyToPods writes the plan to the volumes of the pods.
 func (o *recoverOptions) applyToPods(app *cli.App, nodes podNodes, plan *recovery.Plan) error {
-	if obstacle := nodes.FindObstacle(plan); obstacle != nil {
+	if obstacle := o.Pods.FindObstacle(plan); obstacle != nil {
 		return fault.New(obstacle.Code, obstacle.Hint,
 			"cannot apply the recovery plan: %s; nothing was written", obstacle.Error())
 	}
 	if err := plan.CheckApplicable(o.hash, o.Consent); err != nil {
 		return err
+	}
+	if cluster, isStrimzi := o.Pods.(strimziNodes); isStrimzi {
+		return cluster.install(app, plan)
 	}
 
 	seed, others, skipped := nodes.planDeliveries(plan)
@@ -59,7 +62,7 @@ func (o *recoverOptions) applyToPods(app *cli.App, nodes podNodes, plan *recover
 // planDeliveries returns the deliveries for the seed node and for the others, and a warning for
 // each broker that will not receive the plan. FindObstacle must have returned nil for plan.
 func (nodes podNodes) planDeliveries(plan *recovery.Plan) (seed delivery, others []delivery, skipped []error) {
-	files := plan.Delivery()
+	files := plan.Delivery(plan.Seed.NodeID)
 	for _, node := range nodes {
 		isSeed := node.id == plan.Seed.NodeID
 		isRequired := isSeed || node.isUnsafeWithout(plan)
@@ -74,13 +77,8 @@ func (nodes podNodes) planDeliveries(plan *recovery.Plan) (seed delivery, others
 			continue
 		}
 
-		streamFiles := func() io.Reader {
-			reader, writer := io.Pipe()
-			go func() { writer.CloseWithError(files.Write(writer, node.id)) }()
-			return reader
-		}
 		mustBeStopped := node.isControllerIn(plan)
-		task := kube.DeliverTask(node.Member, location, mustBeStopped, streamFiles)
+		task := kube.DeliverTask(node.Member, location, mustBeStopped, streamTo(node, files))
 		if isSeed {
 			seed = delivery{Task: task, isRequired: true}
 		} else {
@@ -88,6 +86,15 @@ func (nodes podNodes) planDeliveries(plan *recovery.Plan) (seed delivery, others
 		}
 	}
 	return seed, others, skipped
+}
+
+// streamTo returns a function that opens the stream of files for a node.
+func streamTo(node *podNode, files *recovery.Delivery) func() io.Reader {
+	return func() io.Reader {
+		reader, writer := io.Pipe()
+		go func() { writer.CloseWithError(files.Write(writer, node.id)) }()
+		return reader
+	}
 }
 
 // isUnsafeWithout reports whether the node could form a second quorum unless it receives plan.

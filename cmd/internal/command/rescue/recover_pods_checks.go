@@ -15,17 +15,12 @@ import (
 
 // checkCanApply returns an error unless recover apply can write to the pods.
 func (nodes podNodes) checkCanApply() error {
-	switch {
-	case slices.ContainsFunc(nodes, func(n *podNode) bool { return n.IsStrimzi() }):
-		return fault.New(fault.Usage,
-			"you can still view the plan with 'kraftctl recover plan', or diagnose the cluster with 'kraftctl doctor'",
-			"cannot apply a recovery plan to a Strimzi cluster: kraftctl does not support recovery on Strimzi")
-	case !nodes.areWholeStatefulSets():
-		return fault.New(fault.Usage, "pass the k8s:// address of the StatefulSet instead of individual pods",
-			"cannot apply a recovery plan to individual pods")
-	default:
+	if nodes.areWholeStatefulSets() || nodes.areOneStrimziCluster() {
 		return nil
 	}
+	return fault.New(fault.Usage,
+		"pass the k8s:// address of the StatefulSet or of one Strimzi cluster instead of individual pods",
+		"cannot apply a recovery plan to individual pods")
 }
 
 // areWholeStatefulSets reports whether there are pods, and all of them were passed by the

@@ -1,0 +1,151 @@
+//go:build kubernetes
+
+package kubernetes
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kraftctl/kraftctl/internal/risky"
+)
+
+// printedCommand captures a command in the steps of a recovery plan.
+var printedCommand = regexp.MustCompile(`(?m)^ +((?:kubectl|kraftctl recover|echo) .*)$`)
+
+// startAdvice matches a fix that tells the user to start a node.
+var startAdvice = regexp.MustCompile(`\b(Start|Restart) .*`)
+
+// printedCommands returns the commands that "kraftctl recover" tells the user to run next.
+func printedCommands(t *testing.T, output result) []string {
+	t.Helper()
+	t.Log(output)
+	var commands []string
+	for _, match := range printedCommand.FindAllStringSubmatch(output.stdout, -1) {
+		commands = append(commands, match[1])
+	}
+	if len(commands) == 0 {
+		t.Fatal("the output has no commands")
+	}
+	return commands
+}
+
+// TestStrimziRecoverFromEmptyCluster loses two of three volumes while the third node has no pod.
+// The two empty nodes form a new cluster, in which a client creates the topic again.
+func TestStrimziRecoverFromEmptyCluster(t *testing.T) {
+	follows(t, risky.RecoverStrimzi)
+	c := startStrimzi(t, pool{name: "dual", roles: dualRole, replicas: 3})
+	claimsAreOld := time.After(time.Minute) // doctor takes claims of the same age for a first deployment
+	c.writeRecords(t, 3000)
+	c.awaitReplicated(t)
+	c.stopOperator(t)
+	<-claimsAreOld
+
+	survivor := c.pod("dual", 0)
+	c.replaceVolumes(t, c.pod("dual", 1), c.pod("dual", 2))
+	emptyCluster := *c.namespace
+	emptyCluster.records = 0
+	emptyCluster.replicas = 2
+	emptyCluster.writeRecords(t, 10)
+
+	// The cause must come first whether or not doctor can read the volumes and query the cluster.
+	image := "--image=" + kraftctlImage
+	cause := `^.*(claim data-` + survivor + `|records of node 0).*\[metadata-lost\]`
+	var diagnosis string
+	for _, flags := range [][]string{{allowIdentity, image}, {image}, {allowIdentity}, nil} {
+		diagnosis = c.checkFirstFinding(t, cause, flags...)
+		if advice := startAdvice.FindString(diagnosis); advice != "" {
+			t.Errorf("doctor %s advises %q, want no advice to start a node", flags, advice)
+		}
+	}
+
+	planCommand := regexp.MustCompile(`kraftctl recover plan .* --dead 1,2`).FindString(diagnosis)
+	c.followRecovery(t, c.paste(t, planCommand+" "+image+" "+allowHelpers))
+}
+
+// TestStrimziRecoverWithoutClaims recovers dedicated controllers after two of their claims were
+// deleted. The broker keeps its JBOD volumes, and is running when the recovery begins.
+func TestStrimziRecoverWithoutClaims(t *testing.T) {
+	follows(t, risky.RecoverStrimzi)
+	c := startStrimzi(t,
+		pool{name: "broker", roles: brokerRole, replicas: 1, volumes: 2},
+		pool{name: "controller", roles: controllerRole, replicas: 3})
+	c.writeRecords(t, 1000)
+	c.stopOperator(t)
+
+	c.kubectl("delete", "pods", c.selector()+",strimzi.io/pool-name=controller", "--now").mustSucceed(t)
+	c.kubectl("delete", "pvc", "data-"+c.pod("controller", 1), "data-"+c.pod("controller", 2)).mustSucceed(t)
+	c.checkFirstFinding(t, `data-`+c.pod("controller", 3)+`.*\[metadata-lost\]`)
+
+	// The runbook has the command that starts the recovery.
+	section := readSection(t, "docs/runbooks/strimzi.md", "## Recover the quorum")
+	variables := fmt.Sprintf("NAMESPACE=%s CLUSTER=%s KRAFTCTL_IMAGE=%s; ", c.name, c.cluster, kraftctlImage)
+	c.followRecovery(t, c.paste(t, variables+shellBlock.FindStringSubmatch(section)[1]))
+}
+
+// replaceVolumes deletes all pods, and creates some of them again with new, empty claims. It does
+// the work of the operator, which is stopped because it would also create the other pods.
+func (c *strimziCluster) replaceVolumes(t *testing.T, pods ...string) {
+	t.Helper()
+	const claim = `
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: data-%s, labels: %s}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
+`
+	definitions := c.kubectl(append([]string{"get", "pods", "--output=json"}, pods...)...).mustSucceed(t)
+	c.kubectl("delete", "pods", c.selector(), "--now").mustSucceed(t)
+	for _, pod := range pods {
+		labels := c.kubectl("get", "pvc", "data-"+pod, "--output=jsonpath={.metadata.labels}").mustSucceed(t)
+		c.kubectl("delete", "pvc", "data-"+pod).mustSucceed(t)
+		c.create(t, fmt.Sprintf(claim, pod, labels))
+	}
+	c.create(t, definitions)
+	c.kubectl("wait", "pods", c.selector(), "--for=condition=Ready", "--timeout="+waitTimeout.String()).mustSucceed(t)
+}
+
+// followRecovery runs the commands of a plan, and of each plan that follows from them, until the
+// cluster is resumed. It then checks the records.
+//
+// A surviving broker may have left the ISRs when its pod was deleted. The plan then rightly has
+// --accept-data-loss, although no record was written afterward.
+func (c *strimziCluster) followRecovery(t *testing.T, plan result) {
+	t.Helper()
+	const maxPlans = 3 // to stop the cluster, to create the claims, and to apply
+	for range maxPlans {
+		for _, command := range printedCommands(t, plan) {
+			switch {
+			case strings.HasPrefix(command, "kraftctl recover plan"):
+				plan = c.paste(t, command)
+				continue
+			case strings.Contains(command, "ReconciliationPaused"):
+				c.startOperator(t) // as the plan says, if the operator is not running
+			}
+			t.Log(c.paste(t, command).mustSucceed(t))
+		}
+		if c.kubectl("get", "strimzipodsets", c.selector(), "--output=name").stdout != "" {
+			c.checkRecovered(t)
+			return
+		}
+	}
+	t.Fatalf("the cluster is still stopped after %d plans", maxPlans)
+}
+
+// checkRecovered checks that the cluster has all records, accepts new ones, and is healthy.
+func (c *strimziCluster) checkRecovered(t *testing.T) {
+	t.Helper()
+	c.awaitCondition(t, "Ready")
+	c.awaitReplicated(t)
+	c.checkRecords(t)
+	c.writeRecords(t, 100)
+	c.checkRecords(t)
+	c.awaitNoTemporaryPods(t)
+
+	image := "--image=" + kraftctlImage
+	t.Log(kraftctl("inspect", "compare", c.address(), allowHelpers, image).mustSucceed(t))
+	eventually(t, "doctor reports no problems", func() error {
+		return kraftctl("doctor", c.address(), allowIdentity, allowHelpers, image).err()
+	})
+}
