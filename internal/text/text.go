@@ -11,16 +11,17 @@ import (
 // Count returns n followed by noun in the singular or plural, such as "1 batch", "2
 // batches" or "3 directories".
 //
-// The plural rules cover only the nouns that kraftctl counts: a final "y" becomes "ies", a
-// final "ch" becomes "ches", and any other noun gets an "s".
+// The plural rules cover only the nouns that kraftctl counts: a final "y" after a consonant
+// becomes "ies", a final "ch" becomes "ches", and any other noun gets an "s".
 func Count[N int | int64](n N, noun string) string {
 	if n == 1 {
 		return "1 " + noun
 	}
 
+	stem, endsInY := strings.CutSuffix(noun, "y")
 	switch {
-	case strings.HasSuffix(noun, "y"):
-		noun = strings.TrimSuffix(noun, "y") + "ies"
+	case endsInY && strings.TrimRight(stem, "aeiou") == stem:
+		noun = stem + "ies"
 	case strings.HasSuffix(noun, "ch") && noun != "epoch": // the plural of epoch is regular
 		noun += "es"
 	default:

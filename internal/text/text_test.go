@@ -15,6 +15,7 @@ func TestCount(t *testing.T) {
 		{n: 0, noun: "file", want: "0 files"},
 		{n: 1, noun: "batch", want: "1 batch"},
 		{n: 2, noun: "batch", want: "2 batches"},
+		{n: 2, noun: "other key", want: "2 other keys"},
 		{n: 3, noun: "epoch", want: "3 epochs"},
 		{n: 1, noun: "directory", want: "1 directory"},
 		{n: 3, noun: "partition directory", want: "3 partition directories"},
