@@ -82,3 +82,60 @@ func TestSuperUsersFix(t *testing.T) {
 		t.Errorf("the first record is %q, want %q", first, "first")
 	}
 }
+
+// TestNodesAreDenied starts new clusters whose nodes are not super users. Kafka must deny them
+// if, and only if, validate reports an error.
+func TestNodesAreDenied(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	k := fetchKafka(t, "4.3.1")
+	tests := []struct {
+		name           string
+		roles          string
+		ids            []int
+		usesSASL       bool
+		allowsEveryone bool
+		denial         string // what Kafka logs; empty if the cluster starts
+	}{
+		{name: "anonymous", roles: "broker,controller", ids: []int{1}, denial: "CLUSTER_AUTHORIZATION_FAILED"},
+		{
+			name: "authenticated", roles: "broker,controller", ids: []int{1}, usesSASL: true,
+			denial: "CLUSTER_AUTHORIZATION_FAILED",
+		},
+		{name: "one voter allows everyone", roles: "broker,controller", ids: []int{1}, allowsEveryone: true},
+		{
+			name: "two voters allow everyone", roles: "controller", ids: []int{1, 2}, allowsEveryone: true,
+			denial: "AuthorizerNotReadyException",
+		},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			nodes := newNodes(t, k, test.roles, test.ids...)
+			validate := []string{"validate", "--kafka-version", k.version}
+			for _, n := range nodes {
+				n.set("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
+				n.set("super.users", "User:admin")
+				n.set("allow.everyone.if.no.acl.found", fmt.Sprint(test.allowsEveryone))
+				if test.usesSASL {
+					n.useSASL(t)
+				}
+				validate = append(validate, n.conf)
+			}
+			staticQuorum(t, nodes...)
+			for _, n := range nodes {
+				n.format(t)
+				n.start(t)
+			}
+
+			if test.denial == "" {
+				nodes[0].waitUntilReady(t)
+			} else {
+				nodes[0].waitForLog(t, test.denial)
+			}
+			got := runCommand(t, "", kraftctl(t), validate...)
+			if want := test.denial != ""; strings.Contains(got.stdout, "[not-authorized]") != want {
+				t.Errorf("validate reports not-authorized = %t, want %t: %v", !want, want, got)
+			}
+		})
+	}
+}

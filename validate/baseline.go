@@ -23,19 +23,26 @@ type Baseline struct {
 type Accepted struct {
 	Rule string `json:"rule"`
 	File string `json:"file"`
+	Node string `json:"node,omitempty"` // one of [finding.Finding.NodeNames]
 	Key  string `json:"key,omitempty"`
 }
 
-// identityOf returns the fields that identify f.
-func identityOf(f *finding.Finding) Accepted {
-	return Accepted{Rule: f.Rule, File: f.File, Key: f.Key}
+// identitiesOf returns an identity of f for each of its nodes. file replaces the name of its file.
+func identitiesOf(f *finding.Finding, file string) []Accepted {
+	if len(f.NodeNames) == 0 {
+		return []Accepted{{Rule: f.Rule, File: file, Key: f.Key}}
+	}
+	return sliceutil.Map(f.NodeNames, func(name string) Accepted {
+		return Accepted{Rule: f.Rule, File: file, Node: name, Key: f.Key}
+	})
 }
 
 // Baseline returns the JSON content of a baseline file that accepts all findings of the report.
-func (r *Report) Baseline() []byte {
+// canonical must return the same name for every spelling of a file's path.
+func (r *Report) Baseline(canonical func(file string) string) []byte {
 	b := Baseline{Version: baselineVersion, Findings: []Accepted{}}
 	for _, f := range r.Findings {
-		b.Findings = append(b.Findings, identityOf(&f))
+		b.Findings = append(b.Findings, identitiesOf(&f, canonical(f.File))...)
 	}
 
 	text, _ := json.MarshalIndent(b, "", "  ") // strings and integers cannot fail
@@ -58,9 +65,9 @@ func ParseBaseline(text []byte) (*Baseline, error) {
 	return &b, nil
 }
 
-// Apply suppresses the accepted findings in report. It returns the entries of the baseline
-// that no longer match any finding.
-func (b *Baseline) Apply(report *Report) (stale []Accepted) {
+// Apply suppresses the findings in report that are accepted for all their nodes. It returns the
+// entries of the baseline that no longer match any finding. For canonical, see [Report.Baseline].
+func (b *Baseline) Apply(report *Report, canonical func(file string) string) (stale []Accepted) {
 	isAccepted := map[Accepted]bool{}
 	for _, entry := range b.Findings {
 		isAccepted[entry] = true
@@ -68,12 +75,12 @@ func (b *Baseline) Apply(report *Report) (stale []Accepted) {
 
 	matched := map[Accepted]bool{}
 	report.moveSuppressed(func(f *finding.Finding) (suppression, bool) {
-		entry := identityOf(f)
-		if !isAccepted[entry] {
-			return suppression{}, false
+		isNew := false
+		for _, entry := range identitiesOf(f, canonical(f.File)) {
+			matched[entry] = true
+			isNew = isNew || !isAccepted[entry]
 		}
-		matched[entry] = true
-		return suppression{by: "baseline"}, true
+		return suppression{by: "baseline"}, !isNew
 	})
 	return sliceutil.Reject(b.Findings, func(entry Accepted) bool { return matched[entry] })
 }

@@ -24,6 +24,7 @@ var (
 	KafkaRejects            = &Rule{Rule: failure(string(config.Rejected))}
 	LogDirOverlap           = &Rule{Rule: failure("log-dir-overlap"), file: checkLogDirOverlap}
 	MetaNodeIDDiffers       = &Rule{Rule: failure("meta-node-id-differs"), cluster: checkMetaNodeIDDiffers}
+	NotAuthorized           = &Rule{Rule: failure("not-authorized"), cluster: checkNotAuthorized}
 	PortConflict            = &Rule{Rule: failure("port-conflict"), cluster: checkPortConflict}
 	RefusedAtStart          = &Rule{Rule: failure("refused-at-start"), file: checkRefusedAtStart}
 	SCRAMBetweenControllers = &Rule{

@@ -28,7 +28,7 @@ var catalogue = []*Rule{
 	LoginUnreadable,
 	RefusedAtStart,
 	{Rule: warning("listener-prefix-case"), file: checkListenerPrefixCase},
-	{Rule: warning("listener-prefix-unknown"), file: checkListenerPrefixUnknown},
+	{Rule: warning("listener-prefix-unknown"), cluster: checkListenerPrefixUnknown},
 
 	// Keys that Kafka ignores
 	{Rule: warning("unknown-key"), file: checkUnknownKey},
@@ -122,6 +122,7 @@ var catalogue = []*Rule{
 	{Rule: failure("security-protocol-differs"), cluster: checkSecurityProtocolDiffers},
 	{Rule: failure("sasl-mechanism-differs"), cluster: checkSASLMechanismDiffers},
 	SCRAMBetweenControllers,
+	NotAuthorized,
 
 	// Node and cluster IDs
 	DuplicateNodeID,
@@ -153,6 +154,18 @@ var catalogue = []*Rule{
 	{Rule: warning("delegation-secret-differs"), cluster: checkDelegationSecretDiffers},
 	{Rule: warning("session-timeout-too-short"), cluster: checkSessionTimeoutTooShort},
 	{Rule: warning("quorum-timeouts-differ"), cluster: checkQuorumTimeoutsDiffer},
+
+	// Tiered storage
+	{
+		Rule:  warning("tiered-metadata-unreachable"),
+		Range: release.Range{Since: release.V3_6, Until: release.V4_1},
+		file:  checkTieredMetadataUnreachable,
+	},
+	{
+		Rule:    warning("controller-without-tiering"),
+		Range:   release.Since(release.V3_6),
+		cluster: checkControllerWithoutTiering,
+	},
 
 	// Migration from ZooKeeper
 	{Rule: failure("migration-inconsistent"), Range: release.Migrating, cluster: checkMigrationInconsistent},

@@ -117,7 +117,7 @@ type subject struct {
 
 // subject returns the key by which duplicates of f are recognized.
 func (f *draft) subject() subject {
-	s := subject{Accepted: identityOf(&f.Finding)}
+	s := subject{Accepted: Accepted{Rule: f.Rule, File: f.File, Key: f.Key}}
 	if f.node.src.isGenerated() {
 		s.line = f.Line
 	}

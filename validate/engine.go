@@ -201,11 +201,25 @@ func collectFindings(nodes []*node) []finding.Finding {
 	maskAll := newValueMasker(nodes)
 	for _, duplicates := range sliceutil.GroupBy(drafts, (*draft).subject) {
 		worst := slices.MaxFunc(duplicates, func(a, b *draft) int { return cmp.Compare(a.Severity, b.Severity) })
-		findings = append(findings, worst.finish(maskAll))
+		f := worst.finish(maskAll)
+		f.NodeNames = nodeNames(duplicates)
+		findings = append(findings, f)
 	}
 
 	slices.SortStableFunc(findings, func(a, b finding.Finding) int {
 		return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line), cmp.Compare(b.Severity, a.Severity))
 	})
 	return findings
+}
+
+// nodeNames returns the sorted names that the nodes of drafts have in their manifests. Several
+// nodes share a line if they are replicas, or if they use the same YAML anchor or env_file.
+func nodeNames(drafts []*draft) []string {
+	var names []string
+	for _, d := range drafts {
+		if !d.node.isPropertiesFile() {
+			names = append(names, afterLast(d.node.src.Path, '#'))
+		}
+	}
+	return sortedSet(names)
 }

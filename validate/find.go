@@ -74,6 +74,7 @@ func FindAndRender(
 	f.readProjects(renderer)
 	files := f.load(stdin)
 	f.addPropertiesAndErrors(files)
+	f.assumeUnedited(files)
 	f.addManifestFiles(files)
 	f.listUnchecked(files)
 

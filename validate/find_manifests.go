@@ -107,22 +107,26 @@ func looksLikeNodeYAML(file *inputFile) bool {
 }
 
 // addMounted reports the nodes whose configuration is a mounted file that is not among the
-// checked sources.
+// checked sources, or that the container may change.
 func (f *Found) addMounted(result manifest.Result, checked []Source) {
 	for _, mounted := range result.Mounted {
 		isChecked := slices.ContainsFunc(checked, func(s Source) bool {
 			name := filepath.Clean(s.Path)
 			return name == mounted.File || strings.HasPrefix(name, mounted.File+string(filepath.Separator))
 		})
-		if !isChecked {
-			f.NotChecked = append(f.NotChecked, finding.Skipped{
-				File:    result.File,
-				What:    mounted.Node,
-				Kind:    filekind.Node.Noun,
-				Because: "its configuration is mounted from " + mounted.File,
-				Fix:     "Also pass that path to 'kraftctl validate'.",
-			})
+
+		skipped := finding.Skipped{File: result.File, What: mounted.Node, Kind: filekind.Node.Noun}
+		switch {
+		case !isChecked:
+			skipped.Because = "its configuration is mounted from " + mounted.File
+			skipped.Fix = "Also pass that path to 'kraftctl validate'."
+		case mounted.Doubt != "":
+			skipped.Because = mounted.Doubt + "; " + mounted.File + " was checked as it is stored"
+			skipped.Fix = filekind.Node.Fix
+		default:
+			continue
 		}
+		f.NotChecked = append(f.NotChecked, skipped)
 	}
 }
 

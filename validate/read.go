@@ -1,6 +1,7 @@
 package validate
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -9,7 +10,10 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 )
 
-var errNotText = errors.New("not a text file")
+var (
+	errNotText = errors.New("not a text file")
+	errEmpty   = errors.New("the input is empty; if a command produced it, check whether that command failed")
+)
 
 // readFile reads a text file, and returns errNotText for a binary one. If name is [Stdin]
 // and stdin is not nil, the text comes from stdin. authority identifies the users who can
@@ -29,6 +33,17 @@ func readFile(fsys fsx.Reader, stdin io.Reader, name string) (text []byte, autho
 		return nil, authority, errNotText
 	}
 	return text, authority, err
+}
+
+// isBlank reports whether text has nothing but blank lines, comments and YAML document separators.
+func isBlank(text []byte) bool {
+	for line := range bytes.Lines(text) {
+		line = bytes.TrimSpace(line)
+		if len(line) > 0 && line[0] != '#' && string(line) != "---" {
+			return false
+		}
+	}
+	return true
 }
 
 // configReader is a file system whose files have owners, such as fsx.OS.

@@ -47,6 +47,7 @@ func (r *Report) locateRendered(sources []Source) {
 		// Duplicates are merged into the first finding, which lists all their origins.
 		key := f.String()
 		if i, isDuplicate := indexOf[key]; isDuplicate {
+			located[i].NodeNames = sortedSet(slices.Concat(located[i].NodeNames, f.NodeNames))
 			if !slices.Contains(located[i].Evidence, origin) {
 				located[i].Evidence = append(located[i].Evidence, origin)
 			}

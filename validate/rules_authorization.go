@@ -2,11 +2,14 @@ package validate
 
 import (
 	"cmp"
+	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
 // This file has the rules about authorizers and super users.
@@ -70,10 +73,16 @@ func checkAuthorizerMissing(n *node, r *Rule) {
 
 // checkAllowEveryone reports nodes that allow any access to resources without ACLs.
 func checkAllowEveryone(n *node, r *Rule) {
-	const key = "allow.everyone.if.no.acl.found"
-	if value, _ := n.ExplicitValue(key); strings.EqualFold(value, "true") {
-		r.at(n, key, "allow.everyone.if.no.acl.found is true").edit(finding.DeleteKey, key, "")
+	if n.allowsEveryone() {
+		r.at(n, allowEveryoneKey, "%s is true", allowEveryoneKey).edit(finding.DeleteKey, allowEveryoneKey, "")
 	}
+}
+
+const allowEveryoneKey = "allow.everyone.if.no.acl.found"
+
+func (n *node) allowsEveryone() bool {
+	value, _ := n.ExplicitValue(allowEveryoneKey)
+	return strings.EqualFold(value, "true")
 }
 
 // superUsers returns the super users of a node as a [trait]. They are compared only on
@@ -84,7 +93,7 @@ func superUsers(n *node) string {
 	if !hasAuthorizer || n.isUnknown(superUsersKey) {
 		return ""
 	}
-	return cmp.Or(asSet(java.List(n.text(superUsersKey), ";")), none)
+	return cmp.Or(asSet(n.SuperUsers()), none)
 }
 
 // checkSuperUsersDiffer reports nodes whose super users differ from those of the majority.
@@ -109,4 +118,113 @@ func checkSuperUsersSeparator(n *node, r *Rule) {
 
 	r.at(n, superUsersKey, "super.users is separated by commas instead of semicolons").
 		edit(finding.SetValue, superUsersKey, fixed)
+}
+
+// AddSuperUsersFix is the advice for nodes that deny each other's requests, if their principals
+// are not known. A broker can have another principal on the inter-broker listener than on the
+// controller listener. If only the latter is a super user, the broker starts but cannot replicate.
+const AddSuperUsersFix = "Add the principals that the nodes use on the controller listener and on the inter-broker " +
+	"listener to super.users on every node. If the nodes connect to a listener as User:ANONYMOUS, first enable " +
+	"authentication on that listener."
+
+// SuperUsersFix returns advice on how to authorize the denied principals of nodes. It never
+// advises making [config.Anonymous] a super user. TestSuperUsersFix in package conformance follows the
+// advice on Kafka 4.3.1.
+func SuperUsersFix(denied []string) string {
+	if slices.Contains(denied, config.Anonymous) {
+		return "Enable authentication (SASL, or SSL with ssl.client.auth=required) on both the controller listener " +
+			"and the inter-broker listener, and add the nodes' principals to super.users on every node. Adding " +
+			"User:ANONYMOUS to super.users would give every unauthenticated client full access."
+	}
+
+	principals := slices.Compact(slices.Sorted(slices.Values(denied)))
+	return fmt.Sprintf("Add %s to super.users on every node. Also add any other principal that a node uses on the "+
+		"controller listener or the inter-broker listener. If that principal is User:ANONYMOUS, first enable "+
+		"authentication.", strings.Join(principals, ";"))
+}
+
+// checkNotAuthorized reports controllers whose authorizer denies the nodes of a new cluster,
+// which has no ACLs.
+func checkNotAuthorized(c *cluster, r *Rule) {
+	for _, controller := range c.controllers {
+		if !controller.UsesStandardAuthorizer() || controller.isUnknown(superUsersKey) {
+			continue
+		}
+
+		// Until there is a leader, StandardAuthorizer accepts only super users, whatever
+		// allow.everyone.if.no.acl.found is. A single voter needs no requests to be elected.
+		// A dynamic quorum may begin with one voter, and then fails only after a full restart.
+		isDynamic := len(controller.voters) == 0
+		needsVotes := len(controller.voters) > 1 || isDynamic && len(c.controllers) > 1
+		mayAllowEveryone := controller.allowsEveryone() || controller.isUnknown(allowEveryoneKey)
+		candidates := c.controllers // if only this controller was given, it stands for its peers
+		if len(candidates) > 1 {
+			candidates = sliceutil.Reject(candidates, func(n *node) bool { return n == controller })
+		}
+		if denied := deniedPrincipals(candidates, controller); needsVotes && len(denied) > 0 {
+			reportDenied(r, controller, denied, "the controllers").
+				severityIf(isDynamic && mayAllowEveryone, finding.Warning).
+				because("Until a leader is elected, the authorizer accepts only super users, regardless of ACLs and " +
+					"allow.everyone.if.no.acl.found. The controllers will reject each other's vote requests.")
+			continue
+		}
+
+		if mayAllowEveryone {
+			continue
+		}
+		denied := deniedPrincipals(c.brokers, controller)
+		if len(c.brokers) == 0 && len(controller.listeners) == 1 {
+			// Brokers that were not given have their own credentials, if the listener needs any.
+			hasOwnCredentials := func(principal string) bool { return principal != config.Anonymous }
+			denied = slices.DeleteFunc(deniedPrincipals([]*node{controller}, controller), hasOwnCredentials)
+		}
+		if len(denied) > 0 {
+			reportDenied(r, controller, denied, "the brokers").
+				because("A new cluster has no ACLs, so the controller will deny each broker's registration with " +
+					"CLUSTER_AUTHORIZATION_FAILED, and the broker will exit.")
+		}
+	}
+}
+
+// deniedPrincipals returns the principals with which clients connect to a controller, and that are
+// certainly not among its super users. An empty string stands for an unknown principal.
+func deniedPrincipals(clients []*node, controller *node) []string {
+	var denied []string
+	for _, client := range clients {
+		principal := principalAt(client, controller)
+		isDenied := principal != "" && !controller.IsSuperUser(principal)
+		if isDenied || len(controller.SuperUsers()) == 0 {
+			denied = append(denied, principal)
+		}
+	}
+	return sortedSet(denied)
+}
+
+// principalAt returns the principal of a client on a controller's listener, or "" if it is unknown.
+func principalAt(client, controller *node) string {
+	listener := client.controllerName()
+	protocol := controller.protocol(listener)
+	_, builder := controller.listenerSetting(listener, "principal.builder.class")
+	hasDefaultBuilder := builder == "" || strings.HasSuffix(builder, ".DefaultKafkaPrincipalBuilder")
+	if protocol == "" || protocol != client.protocol(listener) || !hasDefaultBuilder {
+		return ""
+	}
+
+	principal, _ := client.PrincipalAt(listener, controller.Node, listener)
+	return principal
+}
+
+// reportDenied records that a controller denies principals. clients describes their nodes.
+func reportDenied(r *Rule, controller *node, principals []string, clients string) *draft {
+	if slices.Contains(principals, "") {
+		return r.at(controller, superUsersKey, "the authorizer will deny %s because super.users is empty", clients)
+	}
+
+	// With commas, the cause has its own rule and automatic fix, whose severity this finding shares.
+	hasCommas := commaBeforePrincipal().MatchString(controller.text(superUsersKey))
+	isListedWithComma := hasCommas && strings.Contains(controller.text(superUsersKey), principals[0])
+	return r.at(controller, superUsersKey, "the authorizer will deny %s because they are not in super.users", clients).
+		evidence("%s connect to the controller listener as %s", clients, text.And(principals)).
+		severityIf(isListedWithComma, finding.Warning).
+		advise("%s", SuperUsersFix(principals))
 }

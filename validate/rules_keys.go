@@ -236,7 +236,16 @@ func (n *node) splitListenerKey(key string) (listener, setting string) {
 func (n *node) listenerNames() []string {
 	endpoints := slices.Concat(n.listeners, n.advertised)
 	names := sliceutil.Map(endpoints, func(e config.Endpoint) string { return e.Name })
-	return append(names, n.controllerNames...)
+	names = append(names, n.controllerNames...)
+
+	// Deployment tools give a dedicated controller the settings of the brokers' listeners too.
+	if n.onlyController() && n.IsSet(protocolsKey) {
+		names = append(names, sliceutil.SortedKeys(n.ProtocolMap)...)
+	}
+	if n.onlyController() && n.IsSet(interBrokerKey) {
+		names = append(names, n.text(interBrokerKey))
+	}
+	return names
 }
 
 // checkListenerPrefixCase reports listener-specific keys that Kafka ignores because the
@@ -252,13 +261,28 @@ func checkListenerPrefixCase(n *node, r *Rule) {
 	}
 }
 
-// checkListenerPrefixUnknown reports listener-specific keys for a listener that the node
-// does not have.
-func checkListenerPrefixUnknown(n *node, r *Rule) {
-	if n.isUnknown(listenersKey) || n.isUnknown(controllerKey) {
-		return
+// checkListenerPrefixUnknown reports listener-specific keys for a listener that a node does not
+// have. A dedicated controller may have the keys of any broker's listeners.
+func checkListenerPrefixUnknown(c *cluster, r *Rule) {
+	var brokerListeners []string
+	for _, broker := range c.brokers {
+		brokerListeners = append(brokerListeners, broker.listenerNames()...)
 	}
+	brokerListeners = sortedSet(brokerListeners)
 
+	for _, n := range c.nodes {
+		switch {
+		case n.isUnknown(listenersKey) || n.isUnknown(controllerKey) || !n.canBeCheckedBy(r):
+		case !n.onlyController():
+			reportUnknownListeners(n, r, n.listenerNames())
+		case !n.isUnknown(protocolsKey):
+			reportUnknownListeners(n, r, slices.Concat(n.listenerNames(), brokerListeners))
+		}
+	}
+}
+
+// reportUnknownListeners reports the node's keys for listeners other than the known ones.
+func reportUnknownListeners(n *node, r *Rule, known []string) {
 	for _, e := range n.entries {
 		name, _ := n.splitListenerKey(e.Key)
 		if name == "" || name != strings.ToLower(name) {
@@ -266,7 +290,7 @@ func checkListenerPrefixUnknown(n *node, r *Rule) {
 		}
 
 		hasName := func(listener string) bool { return strings.EqualFold(listener, name) }
-		if !slices.ContainsFunc(n.listenerNames(), hasName) {
+		if !slices.ContainsFunc(known, hasName) {
 			r.at(n, e.Key, "%s refers to unknown listener %s", e.Key, strings.ToUpper(name))
 		}
 	}

@@ -73,7 +73,7 @@ func checkReplicationFactorExceedsBrokers(c *cluster, r *Rule) {
 		// Prefer a broker that sets the key, because its file has a line to point at.
 		explicit := sliceutil.Filter(c.brokers, func(n *node) bool { return n.IsSet(topic.key) })
 		if n, factor := findNodeWith(explicit, topic.key, c.hasFewerBrokers); n != nil {
-			reportExcessiveFactor(c, r, n, topic, strconv.FormatInt(factor, 10))
+			reportExcessiveFactor(c, r, n, topic, factor)
 			continue
 		}
 
@@ -81,14 +81,19 @@ func checkReplicationFactorExceedsBrokers(c *cluster, r *Rule) {
 			continue
 		}
 		if n, factor := findNodeWith(c.brokers, topic.key, c.hasFewerBrokers); n != nil {
-			reportExcessiveFactor(c, r, n, topic, strconv.FormatInt(factor, 10)+" by default")
+			reportExcessiveFactor(c, r, n, topic, factor)
 		}
 	}
+
+	checkRemoteMetadataFactor(c, r)
 }
 
-// reportExcessiveFactor records the finding for a replication factor of broker n. value
-// describes the factor, as in "3" or "3 by default".
-func reportExcessiveFactor(c *cluster, r *Rule, n *node, topic topicFactor, value string) {
+// reportExcessiveFactor records the finding for a replication factor of broker n.
+func reportExcessiveFactor(c *cluster, r *Rule, n *node, topic topicFactor, factor int64) {
+	value := strconv.FormatInt(factor, 10)
+	if !n.IsSet(topic.key) {
+		value += " by default"
+	}
 	r.at(n, topic.key, "%s is %s, but the cluster has only %s",
 		topic.key, value, text.Count(len(c.brokers), "broker")).
 		because(topic.why).

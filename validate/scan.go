@@ -36,6 +36,9 @@ type inputFile struct {
 	// kind is set if the content shows that the file configures a node.
 	kind *filekind.Kind
 
+	// script is the content of a file whose commands may edit a properties file.
+	script string
+
 	text      []byte        // nil for noReader
 	authority fsx.Authority // the users who can write to the file
 	err       error         // why the file could not be read
@@ -98,6 +101,8 @@ func (s *scanner) scan(name string) *inputFile {
 	kind := s.classifier.Classify(name, content)
 	isUnreadable := err != nil || len(content) > fsx.MaxRead
 
+	script := editingScript(name, content)
+
 	fileFormat := noReader
 	switch {
 	case path.Base(name) == metaprops.Name:
@@ -108,11 +113,11 @@ func (s *scanner) scan(name string) *inputFile {
 		fileFormat = propertiesFormat
 	case mayBeManifest(name, content, kind):
 		fileFormat = manifestFormat
-	case kind == nil:
+	case kind == nil && script == "":
 		return nil
 	}
 
-	file := &inputFile{name: name, format: fileFormat, kind: kind}
+	file := &inputFile{name: name, format: fileFormat, kind: kind, script: script}
 	if fileFormat != noReader {
 		// Read the file again, because its text and its authority must come from the same
 		// open file.
@@ -124,6 +129,11 @@ func (s *scanner) scan(name string) *inputFile {
 // isNodeProperties reports whether a properties file configures a Kafka node.
 func isNodeProperties(content []byte) bool {
 	return containsAny(content, propertyWords) && config.IsNodeConfig(content)
+}
+
+// isOtherProgramProperties reports whether a properties file is not even a part of a node's configuration.
+func isOtherProgramProperties(content []byte) bool {
+	return !config.IsNodeConfig(content) && config.HasOtherProgramKeys(content)
 }
 
 // mayBeManifest reports whether a file is worth passing to the manifest reader.
@@ -202,8 +212,16 @@ func readNamed(fsys fsx.Reader, stdin io.Reader, file *inputFile) {
 
 	file.text, file.authority, file.err = readFile(fsys, stdin, file.name)
 	file.kind = new(filekind.Classifier).Classify(file.name, file.text)
+	file.script = editingScript(file.name, file.text)
 
+	// A command that fails in a pipeline prints nothing. An empty YAML file, in contrast, is
+	// normal among the files that a pattern matches, and Kafka itself rejects an empty properties file.
 	byName := filekind.ByName(file.name)
+	mayBeEmpty := manifest.IsYAML(file.name) || byName == filekind.Script || byName == filekind.Properties
+	if file.err == nil && !mayBeEmpty && isBlank(file.text) {
+		file.err = errEmpty
+	}
+
 	switch {
 	case path.Base(file.name) == metaprops.Name:
 		file.format = metaFormat
@@ -213,6 +231,8 @@ func readNamed(fsys fsx.Reader, stdin io.Reader, file *inputFile) {
 		file.kind = new(filekind.Classifier).Classify("stdin.yaml", file.text)
 	case manifest.IsYAML(file.name) || byName == filekind.JSON:
 		file.format = manifestFormat
+	case byName == filekind.Properties && file.kind == nil && isOtherProgramProperties(file.text):
+		file.format = noReader // such as the kafka.properties of a client
 	case file.kind == nil || file.kind == filekind.Properties || file.kind == filekind.Config:
 		file.format = propertiesFormat
 	case file.kind == filekind.Template && config.IsNodeConfig(file.text) && !isTemplate(file.text):

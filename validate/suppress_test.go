@@ -1,6 +1,7 @@
 package validate_test
 
 import (
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -165,7 +166,7 @@ func TestIgnoredPaths(t *testing.T) {
 
 func TestBaseline(t *testing.T) {
 	report := checkDevFile(tmpDirConfig, nil)
-	text := report.Baseline()
+	text := report.Baseline(path.Clean)
 	if strings.Contains(string(text), "/tmp/x") {
 		t.Fatalf("the baseline contains a configuration value:\n%s", text)
 	}
@@ -177,7 +178,7 @@ func TestBaseline(t *testing.T) {
 
 	t.Run("moved lines stay suppressed", func(t *testing.T) {
 		moved := checkDevFile("# a line more\n"+tmpDirConfig+"acme.x=1\n", nil)
-		if stale := baseline.Apply(moved); len(stale) > 0 {
+		if stale := baseline.Apply(moved, path.Clean); len(stale) > 0 {
 			t.Errorf("got stale entries %v, want none", stale)
 		}
 		if len(moved.Findings) != 1 {
@@ -190,7 +191,7 @@ func TestBaseline(t *testing.T) {
 
 	t.Run("fixed finding becomes stale", func(t *testing.T) {
 		fixed := checkDevFile(strings.Replace(tmpDirConfig, "/tmp/x", "/data", 1), nil)
-		stale := baseline.Apply(fixed)
+		stale := baseline.Apply(fixed, path.Clean)
 		if len(stale) != 1 {
 			t.Fatalf("got stale entries %v, want one", stale)
 		}

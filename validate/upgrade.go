@@ -37,13 +37,17 @@ func (r *Report) findingsAfterUpgrade(sources []Source, opts Options) []finding.
 
 	current := map[Accepted]finding.Severity{}
 	for _, f := range r.Findings {
-		current[identityOf(&f)] = f.Severity
+		for _, id := range identitiesOf(&f, f.File) {
+			current[id] = f.Severity
+		}
 	}
 
 	upgraded := Check(sources, opts)
 	return slices.DeleteFunc(upgraded.Findings, func(f finding.Finding) bool {
-		severity, exists := current[identityOf(&f)]
-		return exists && f.Severity <= severity
+		return !slices.ContainsFunc(identitiesOf(&f, f.File), func(id Accepted) bool {
+			severity, exists := current[id]
+			return !exists || f.Severity > severity
+		})
 	})
 }
 

@@ -14,7 +14,9 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/validate"
 )
 
 var brokersLockedOut = finding.Register(finding.Rule{
@@ -22,7 +24,7 @@ var brokersLockedOut = finding.Register(finding.Rule{
 	Severity: finding.Error,
 	What:     "The ACLs of a running cluster deny ClusterAction to the principal that the brokers use.",
 	Why:      "Brokers without ClusterAction cannot replicate partitions or send heartbeats to the controllers.",
-	Fix:      start.AddSuperUsersFix + " Then restart the nodes. Alternatively, revert the ACL change.",
+	Fix:      validate.AddSuperUsersFix + " Then restart the nodes. Alternatively, revert the ACL change.",
 })
 
 var everyoneDenied = finding.Register(finding.Rule{
@@ -61,7 +63,7 @@ func checkBrokerPermissions(p *check.Pass) {
 		return
 	}
 	// Without any ACL, the fault is in the configuration, which the simulated start reports.
-	if p.FindingOf(start.NotAuthorized) != nil && len(metadata.ACLs) == 0 {
+	if p.FindingOf(&validate.NotAuthorized.Rule) != nil && len(metadata.ACLs) == 0 {
 		return
 	}
 
@@ -93,7 +95,7 @@ func checkBrokerPermissions(p *check.Pass) {
 // and to which server certainly denies ClusterAction.
 func deniedPrincipals(client, server *check.Node, metadata *image.Image) []string {
 	hasUnknownPrincipals := server.IsSet("principal.builder.class") || server.Unresolved("super.users")
-	if !start.UsesStandardAuthorizer(server) || hasUnknownPrincipals {
+	if !server.UsesStandardAuthorizer() || hasUnknownPrincipals {
 		return nil
 	}
 
@@ -122,8 +124,8 @@ func lockoutFinding(principal string, server *check.Node, place finding.Place, c
 	f := brokersLockedOut.At(place, "the ACLs deny ClusterAction to the brokers' principal (%s)", principal)
 	f = f.WithEvidence(fmt.Sprintf("the ACLs apply to %s because it is not in super.users on %s",
 		principal, server.Title()))
-	if principal == start.Anonymous {
-		f = f.WithEvidence("every unauthenticated client is also " + start.Anonymous +
+	if principal == config.Anonymous {
+		f = f.WithEvidence("every unauthenticated client is also " + config.Anonymous +
 			", and gets the same permissions as the brokers")
 	}
 
@@ -140,8 +142,8 @@ func lockoutFinding(principal string, server *check.Node, place finding.Place, c
 // if a command cannot be printed safely.
 func lockoutFix(denied []string, metadata *image.Image) finding.Fix {
 	// An ACL for this principal would let every unauthenticated client act as a broker.
-	if slices.Contains(denied, start.Anonymous) {
-		return finding.Advice(start.SuperUsersFix(denied) + " Restart the nodes to apply the changes.")
+	if slices.Contains(denied, config.Anonymous) {
+		return finding.Advice(validate.SuperUsersFix(denied) + " Restart the nodes to apply the changes.")
 	}
 
 	advice, commands := restoreClusterActionCommands(denied, metadata)

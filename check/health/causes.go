@@ -230,7 +230,7 @@ func (a causeAnalysis) errorLeadsTo(cause, f finding.Finding) bool {
 			check.HasRule(f, quorum.Rules...) || check.HasRule(f, tooFewBrokersRules...)
 		return inSameCluster && isEffect
 	case check.HasRule(cause, brokersLockedOut):
-		isEffect := check.HasRule(f, start.NotAuthorized, nodeLog, notReady, brokerDown, replicasNotInSync,
+		isEffect := check.HasRule(f, &validate.NotAuthorized.Rule, nodeLog, notReady, brokerDown, replicasNotInSync,
 			partitionUnavailable)
 		return isEffect && inSameCluster
 	case check.HasRule(f, connectionRejected):

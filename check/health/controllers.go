@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/validate"
 )
 
 var controllersUnavailable = finding.Register(finding.Rule{
@@ -147,7 +148,7 @@ func withAuthorizerCause(f finding.Finding, controllers []int32) finding.Finding
 	f.Why = "Until a leader is elected, StandardAuthorizer cannot load the ACLs and accepts requests only from " +
 		"super users. The controllers therefore reject each other's vote requests with AuthorizerNotReadyException " +
 		"and cannot elect a leader."
-	f.Fix = finding.Advice(start.AddSuperUsersFix + " Then start or restart the nodes.")
+	f.Fix = finding.Advice(validate.AddSuperUsersFix + " Then start or restart the nodes.")
 	return f.WithEvidence("possible cause: StandardAuthorizer is enabled, but super.users does not list " +
 		"the controllers' principals on " + text.Nodes("node", controllers))
 }

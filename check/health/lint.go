@@ -47,6 +47,9 @@ func checkLint(p *check.Pass) {
 	}
 
 	for _, f := range lint.Findings {
+		if check.HasRule(f, &validate.NotAuthorized.Rule) && knowsACLs(p, f.File) {
+			continue // the linter assumes that there are no ACLs
+		}
 		if cannotExplainOutage(p, f) {
 			f.Severity = min(f.Severity, finding.Warning)
 		}
@@ -54,6 +57,13 @@ func checkLint(p *check.Pass) {
 			p.ReportOrReplace(attributeLintFinding(p, f))
 		}
 	}
+}
+
+// knowsACLs reports whether other checks can read the ACLs of the node that a file configures.
+func knowsACLs(p *check.Pass, file string) bool {
+	return p.Cluster.LiveMetadata.Known() || slices.ContainsFunc(p.Cluster.Nodes, func(n *collect.Node) bool {
+		return n.Owns(file) && (n.Ready || n.MetadataLog.Known())
+	})
 }
 
 // cannotExplainOutage reports whether a finding of the linter is about a node that is ready

@@ -2,7 +2,6 @@ package start
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
@@ -10,28 +9,13 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/validate"
 )
-
-// NotAuthorized is the rule for a node whose requests the authorizer denies.
-var NotAuthorized = finding.Register(finding.Rule{
-	Slug:     "not-authorized",
-	Severity: finding.Error,
-	What: "A controller's authorizer denies requests from other nodes, because their principal is not in " +
-		"super.users and no ACL grants it ClusterAction.",
-	Why: "A denied controller cannot take part in elections, and a denied broker exits or never becomes ready.",
-	Fix: AddSuperUsersFix,
-})
-
-// AddSuperUsersFix is the advice for nodes that deny each other's requests, if their principals
-// are not known. A broker can have another principal on the inter-broker listener than on the
-// controller listener. If only the latter is a super user, the broker starts but cannot replicate.
-const AddSuperUsersFix = "Add the principals that the nodes use on the controller listener and on the inter-broker " +
-	"listener to super.users on every node. If the nodes connect to a listener as User:ANONYMOUS, first enable " +
-	"authentication on that listener."
 
 func init() {
 	register(check.Check{
 		Subject:  "the authorizer",
+		Rules:    []*finding.Rule{&validate.NotAuthorized.Rule},
 		Stage:    check.StageAuthorization,
 		Needs:    collect.KindConfig | collect.KindVoters,
 		Wants:    collect.KindMetadataLog,
@@ -40,12 +24,9 @@ func init() {
 	})
 }
 
-// Anonymous is the principal of a connection that is not authenticated.
-const Anonymous = "User:ANONYMOUS"
-
 // checkAuthorization finds the nodes whose requests a voter's authorizer will deny.
 func checkAuthorization(p *check.Pass, controller *check.Node) {
-	if !controller.IsVoter() || !UsesStandardAuthorizer(controller) || controller.Unresolved("super.users") {
+	if !controller.IsVoter() || !controller.UsesStandardAuthorizer() || controller.Unresolved("super.users") {
 		return
 	}
 
@@ -62,12 +43,12 @@ func checkAuthorization(p *check.Pass, controller *check.Node) {
 		}
 
 		f := deniedFinding(client, controller, principal)
-		f.Fix = finding.Advice(AddSuperUsersFix)
+		f.Fix = finding.Advice(validate.AddSuperUsersFix)
 		if principal != "" {
 			denied := append(deniedPrincipals(p.Nodes, controller), principal)
-			f.Fix = finding.Advice(SuperUsersFix(denied))
+			f.Fix = finding.Advice(validate.SuperUsersFix(denied))
 		}
-		if principal == Anonymous {
+		if principal == config.Anonymous {
 			f.Fix = f.Fix.Append(" If you do not need ACLs, remove authorizer.class.name instead.")
 		}
 
@@ -78,13 +59,6 @@ func checkAuthorization(p *check.Pass, controller *check.Node) {
 			p.Exit(client, f, "Received cluster authorization error in response")
 		}
 	}
-}
-
-// UsesStandardAuthorizer reports whether the node uses Kafka's own authorizer, which is the
-// only one whose decisions can be predicted.
-func UsesStandardAuthorizer(n *check.Node) bool {
-	class, _ := n.Text("authorizer.class.name")
-	return strings.HasSuffix(class, ".StandardAuthorizer")
 }
 
 // predictDenial reports whether a controller will certainly deny the requests of a client.
@@ -121,10 +95,10 @@ func deniedFinding(client, controller *check.Node, principal string) finding.Fin
 
 	var f finding.Finding
 	if principal == "" {
-		f = NotAuthorized.At(place, "the authorizer on %s will deny %s (super.users is not set)",
+		f = validate.NotAuthorized.Finding(place, "the authorizer on %s will deny %s (super.users is not set)",
 			controller.Title(), requests)
 	} else {
-		f = NotAuthorized.At(place, "the authorizer on %s will deny %s (principal %s)",
+		f = validate.NotAuthorized.Finding(place, "the authorizer on %s will deny %s (principal %s)",
 			controller.Title(), requests, principal)
 	}
 	f.Key = "super.users"
@@ -155,22 +129,6 @@ func deniedPrincipals(nodes []*check.Node, controller *check.Node) []string {
 	return denied
 }
 
-// SuperUsersFix returns advice on how to authorize the denied principals of nodes. It never
-// advises making [Anonymous] a super user. TestSuperUsersFix in package conformance follows the
-// advice on Kafka 4.3.1.
-func SuperUsersFix(denied []string) string {
-	if slices.Contains(denied, Anonymous) {
-		return "Enable authentication (SASL, or SSL with ssl.client.auth=required) on both the controller listener " +
-			"and the inter-broker listener, and add the nodes' principals to super.users on every node. Adding " +
-			"User:ANONYMOUS to super.users would give every unauthenticated client full access."
-	}
-
-	principals := slices.Compact(slices.Sorted(slices.Values(denied)))
-	return fmt.Sprintf("Add %s to super.users on every node. Also add any other principal that a node uses on the "+
-		"controller listener or the inter-broker listener. If that principal is User:ANONYMOUS, first enable "+
-		"authentication.", strings.Join(principals, ";"))
-}
-
 // PrincipalOf returns the principal with which a node connects to a controller.
 func PrincipalOf(client, controller *check.Node) (principal string, isKnown bool) {
 	return PrincipalOn(controllerLink(client, controller))
@@ -178,36 +136,20 @@ func PrincipalOf(client, controller *check.Node) (principal string, isKnown bool
 
 // PrincipalOn returns the principal that the server of a link assigns to the client.
 func PrincipalOn(l Link) (principal string, isKnown bool) {
-	settings, err := l.client.ClientProperties(l.clientListener)
-	if err != nil || l.clientListener == "" {
-		return "", false
-	}
-
-	switch protocol := settings["security.protocol"]; {
-	case strings.HasPrefix(protocol, "SASL"):
-		login, parseErr := config.ParseLogin(settings["sasl.jaas.config"])
-		if parseErr != nil || login.Options["username"] == "" {
-			return "", false
+	principal, usesCertificate := l.client.PrincipalAt(l.clientListener, l.server.Node, l.serverListener)
+	if usesCertificate && !l.server.IsSet("ssl.principal.mapping.rules") {
+		if stores := stores(l.client, l.clientListener); stores != nil {
+			principal = stores.Principal()
 		}
-		return "User:" + login.PrintableUsername(), true
-
-	case protocol == "SSL" && clientAuth(l.server, l.serverListener) != "none":
-		stores := stores(l.client, l.clientListener)
-		if stores == nil || l.server.IsSet("ssl.principal.mapping.rules") {
-			return "", false
-		}
-		return stores.Principal(), stores.Principal() != ""
-
-	default:
-		return Anonymous, true
 	}
+	return principal, principal != ""
 }
 
 // AllowsClusterAction reports whether a server allows principal the ClusterAction operation.
 // It follows Kafka's StandardAuthorizerData.authorize, and assumes that the client's host
 // matches every ALLOW rule, and no DENY rule for a single host.
 func AllowsClusterAction(server *check.Node, principal string, metadata *image.Image) bool {
-	if isSuperUser(server, principal) {
+	if server.IsSuperUser(principal) {
 		return true
 	}
 
@@ -244,18 +186,6 @@ func coversPrincipal(acl *image.ACL, principal string) bool {
 	return acl.Principal == principal || acl.Principal == "User:*"
 }
 
-// isSuperUser reports whether principal is in the server's super.users, which is separated
-// by semicolons.
-func isSuperUser(server *check.Node, principal string) bool {
-	superUsers, _ := server.ExplicitValue("super.users")
-	for user := range strings.SplitSeq(superUsers, ";") {
-		if strings.TrimSpace(user) == principal {
-			return true
-		}
-	}
-	return false
-}
-
 // RejectsVotesAtStart reports whether n is one of several controllers and rejects the votes
 // of the others until the quorum has a leader. It assumes that they connect with the same
 // principal as n.
@@ -269,14 +199,14 @@ func RejectsVotesAtStart(n *check.Node) bool {
 // Until there is a leader, StandardAuthorizer cannot load the ACLs and accepts only super
 // users, even with allow.everyone.if.no.acl.found=true (seen on 4.3.1).
 func rejectsBeforeLoadingACLs(controller, client *check.Node) bool {
-	if !UsesStandardAuthorizer(controller) || controller.Unresolved("super.users") {
+	if !controller.UsesStandardAuthorizer() || controller.Unresolved("super.users") {
 		return false
 	}
 	if !controller.IsSet("super.users") {
 		return true
 	}
 	principal, isKnown := PrincipalOf(client, controller)
-	return isKnown && !controller.IsSet("principal.builder.class") && !isSuperUser(controller, principal)
+	return isKnown && !controller.IsSet("principal.builder.class") && !controller.IsSuperUser(principal)
 }
 
 // voteAuthorizationFailure returns why a voter's authorizer will reject a candidate's vote
@@ -294,7 +224,7 @@ func voteAuthorizationFailure(candidate, voter *check.Node) *check.ConnectionFai
 		Why: "Until a leader is elected, StandardAuthorizer accepts requests only from super users, even if ACLs or " +
 			"allow.everyone.if.no.acl.found would allow them. The controllers therefore reject each other's vote " +
 			"requests.",
-		Fix: AddSuperUsersFix,
+		Fix: validate.AddSuperUsersFix,
 	}
 }
 

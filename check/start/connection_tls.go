@@ -19,21 +19,6 @@ func stores(n *check.Node, listener string) *remote.Stores {
 	return n.Facts.Stores[strings.ToUpper(listener)].Value.Opened
 }
 
-// clientAuth returns the effective ssl.client.auth of a listener: "required", "requested"
-// or "none". A SASL listener uses only the setting with its own prefix (KIP-684).
-func clientAuth(n *check.Node, listener string) string {
-	const key = "ssl.client.auth"
-	value, _ := n.ExplicitValue(ListenerPrefix(listener) + key)
-	usesSASL := strings.HasPrefix(n.ProtocolMap[strings.ToUpper(listener)], "SASL")
-	if value == "" && !usesSASL {
-		value, _ = n.ExplicitValue(key)
-	}
-	if value == "" {
-		return "none"
-	}
-	return strings.ToLower(value)
-}
-
 // handshakeFailure returns why the TLS handshake on a link fails. It returns nil if the
 // handshake succeeds, or if that cannot be determined.
 func handshakeFailure(l Link) *check.ConnectionFailure {
@@ -49,7 +34,7 @@ func handshakeFailure(l Link) *check.ConnectionFailure {
 			Fix:    "Set ssl.keystore.location on " + l.server.Title() + ".",
 		}
 	}
-	clientAuth := clientAuth(l.server, l.serverListener)
+	clientAuth := l.server.ClientAuth(l.serverListener)
 	if clientAuth == "required" && len(clientStores.Own) == 0 {
 		return &check.ConnectionFailure{
 			Detail: fmt.Sprintf("%s has no certificate, but %s has ssl.client.auth=required",

@@ -1,12 +1,14 @@
 package start
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -20,7 +22,26 @@ var tieredStorageOff = finding.Register(finding.Rule{
 		"remote.log.* settings from the other brokers.",
 })
 
+var remoteMetadataPartitions = finding.Register(finding.Rule{
+	Slug:     "tiered-metadata-partitions",
+	Severity: finding.Error,
+	What: "The __remote_log_metadata topic has a different number of partitions than a broker with tiered storage " +
+		"expects (50 by default).",
+	Why: "Since Kafka 4.2, the broker shuts down right after it starts. Earlier versions run without tiered storage.",
+	Fix: "Set rlmm.config.remote.log.metadata.topic.num.partitions to the topic's partition count on every broker.",
+})
+
 func init() {
+	register(check.Check{
+		Subject:      "the replicas",
+		Rules:        []*finding.Rule{remoteMetadataPartitions},
+		Stage:        check.StageReplicas,
+		Needs:        collect.KindConfig,
+		Metadata:     check.AnyMetadata,
+		BrokersOnly:  true,
+		IncludeReady: true,
+		EachNode:     checkRemoteMetadataPartitions,
+	})
 	register(check.Check{
 		Subject:      "the replicas",
 		Rules:        []*finding.Rule{tieredStorageOff},
@@ -57,4 +78,33 @@ func checkTieredStorage(p *check.Pass, n *check.Node) {
 		brokerKey, n.Title(), text.Count(len(topics), "topic"))
 	f.Key = brokerKey
 	p.Report(f.WithEvidence("topics: " + text.JoinFirstTen(topics)))
+}
+
+// checkRemoteMetadataPartitions reports a broker that expects another partition count than
+// __remote_log_metadata has. Kafka compares the counts only when the broker starts.
+func checkRemoteMetadataPartitions(p *check.Pass, n *check.Node) {
+	key, expected, ok := n.RemoteMetadataPartitions()
+	topic := p.Metadata.Topics.ByName(coordinator.RemoteLogTopic)
+	if !ok || topic == nil || int64(topic.Len()) == expected {
+		return
+	}
+
+	f := remoteMetadataPartitions.At(n.Place(key, collect.RemoteStorageSystemKey), "%s has %s, but %s expects %d",
+		topic.Name, text.Count(topic.Len(), "partition"), n.Title(), expected)
+	f.Key = key
+	f.Fix = finding.Fixf("Set %s=%d on every broker. Do not add partitions to the topic or delete it, because it "+
+		"lists the segments in remote storage.", key, topic.Len())
+
+	if !n.ExitsWithoutRemoteMetadata() {
+		f.Why = "A broker that starts with this setting cannot read or write segments in remote storage."
+		p.Report(f)
+		return
+	}
+	f.Why = "The broker will shut down right after its next start."
+	if n.Facts.Ready {
+		p.Report(f)
+		return
+	}
+	p.Exit(n, f, fmt.Sprintf("Existing topic partition count %d is not same as the expected partition count %d",
+		topic.Len(), expected))
 }

@@ -1,11 +1,13 @@
 package start_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/health"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -61,5 +63,46 @@ controller.quorum.voters=1@c1:9093
 				t.Errorf("got %d findings, want %d: %+v", len(got), test.wantFindings, got)
 			}
 		})
+	}
+}
+
+// TestRemoteMetadataPartitions compares a broker's setting with a topic of 3 partitions.
+func TestRemoteMetadataPartitions(t *testing.T) {
+	const broker = `process.roles=broker
+node.id=11
+listeners=PLAINTEXT://:9092
+controller.listener.names=CONTROLLER
+controller.quorum.voters=1@c1:9093
+remote.log.storage.system.enable=true
+`
+	builder := image.NewBuilder(image.Options{})
+	topicID := metadata.UUID{1}
+	builder.Apply(&metalog.Record{Record: &metadata.TopicRecord{Name: "__remote_log_metadata", TopicId: topicID}})
+	for partition := range int32(3) {
+		builder.Apply(&metalog.Record{Record: &metadata.PartitionRecord{TopicId: topicID, PartitionId: partition}})
+	}
+
+	tests := map[string]bool{
+		"": true,
+		"rlmm.config.remote.log.metadata.topic.num.partitions=4": true,
+		"rlmm.config.remote.log.metadata.topic.num.partitions=3": false,
+		"remote.log.metadata.manager.class.name=com.example.Own": false,
+	}
+	for setting, want := range tests {
+		options := config.Options{File: "broker.properties", Release: release.Newest()}
+		parsed := collect.ParseConfig([]byte(broker+setting), options)
+		cluster := &collect.Cluster{
+			Version:      collect.Observe(release.Newest()),
+			Nodes:        []*collect.Node{{Config: collect.Observe(parsed), Ready: true}},
+			LiveMetadata: collect.Observe(&collect.Metadata{Image: builder.Image()}),
+		}
+
+		findings := check.Run(cluster, health.Checks()).Findings
+		got := slices.ContainsFunc(findings, func(f finding.Finding) bool {
+			return f.Rule == "tiered-metadata-partitions"
+		})
+		if got != want {
+			t.Errorf("with %q, reported = %t, want %t: %+v", setting, got, want, findings)
+		}
 	}
 }

@@ -159,6 +159,9 @@ type Finding struct {
 	Key     string    `json:"key,omitempty"` // the affected configuration key, if any
 	Related []Related `json:"related,omitempty"`
 
+	// NodeNames are the services or pods to which the finding applies, if a file defines them.
+	NodeNames []string `json:"nodeNames,omitempty"`
+
 	// Changes are the recent changes to the cluster that concern the finding, newest first.
 	Changes []Change `json:"recentChanges,omitempty"`
 

@@ -6,7 +6,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // LateFailure is a setting that passes KafkaConfig's validation, but that a component of
@@ -65,12 +64,12 @@ func (n *Node) componentProblems() []*Problem {
 // Source: StandardAuthorizer.getConfiguredSuperUsers.
 func (n *Node) superUserProblems() []*Problem {
 	// Other authorizers may accept other forms.
-	if !strings.HasSuffix(n.value("authorizer.class.name"), ".StandardAuthorizer") {
+	if !n.UsesStandardAuthorizer() {
 		return nil
 	}
 
 	lacksType := func(user string) bool { return !strings.Contains(user, ":") }
-	user, found := sliceutil.Find(java.List(n.original("super.users"), ";"), lacksType)
+	user, found := sliceutil.Find(n.SuperUsers(), lacksType)
 	if !found {
 		return nil
 	}
@@ -155,37 +154,6 @@ func (n *Node) builtInClassProblems() []*Problem {
 			Key:     builtIn.key,
 			Message: "ClassNotFoundException: " + class,
 			Hint:    "correct the class name in " + builtIn.key + "; Kafka's built-in class is " + builtIn.class,
-		})
-	}
-	return problems
-}
-
-// tieredStorageProblems checks the settings that a broker needs if tiered storage is enabled.
-func (n *Node) tieredStorageProblems() []*Problem {
-	const listenerKey = "remote.log.metadata.manager.listener.name"
-
-	if !n.Bool(tieredKey) || !n.IsBroker() {
-		return nil
-	}
-
-	var problems []*Problem
-	if n.Release >= release.V3_6 && !n.IsSet("remote.log.storage.manager.class.name") {
-		problems = append(problems, &Problem{
-			Key:     tieredKey,
-			Message: "java.lang.NullPointerException",
-			Hint: "set remote.log.storage.manager.class.name to the tiered storage plugin's class, and " +
-				"remote.log.storage.manager.class.path to its JAR files",
-		})
-	}
-
-	// The remote log metadata manager must connect to a broker listener.
-	brokerListeners := sliceutil.Reject(n.Listeners, n.isControllerEndpoint)
-	hasConfiguredName := func(e Endpoint) bool { return strings.EqualFold(e.Name, n.original(listenerKey)) }
-	if !slices.ContainsFunc(brokerListeners, hasConfiguredName) {
-		problems = append(problems, &Problem{
-			Key:     listenerKey,
-			Message: "Should be set as a listener name within valid broker listener name list",
-			Hint:    "set " + listenerKey + " to a broker listener, such as " + n.InterBrokerListenerName,
 		})
 	}
 	return problems

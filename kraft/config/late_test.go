@@ -184,7 +184,8 @@ func TestLateFailures(t *testing.T) {
 		{
 			name: "tiered storage with plugin",
 			text: internalTLS + keystore + "remote.log.storage.system.enable=true\n" +
-				"remote.log.storage.manager.class.name=com.example.Own\n",
+				"remote.log.storage.manager.class.name=com.example.Own\n" +
+				"rlmm.config.remote.log.metadata.common.client.bootstrap.servers=kafka1:9092\n",
 		},
 		{
 			name: "tiered metadata on controller listener",

@@ -43,12 +43,10 @@ func IsNodeConfig(text []byte) bool {
 	}
 
 	nodeKeyCount := countSetKeys(props, nodeKeys...)
-	listeners, _ := props.Get(listenersKey)
-	servesHTTP := strings.HasPrefix(listeners, "http://") || strings.HasPrefix(listeners, "https://")
 	switch {
 	case nodeKeyCount == 0:
 		return false
-	case servesHTTP: // such as Schema Registry
+	case servesHTTP(props):
 		return false
 	case nodeKeyCount >= conclusiveNodeKeys:
 		return true
@@ -62,6 +60,35 @@ func IsNodeConfig(text []byte) bool {
 		return hasNumericNodeID(props) || countSetKeys(props, "broker.id", listenersKey, logDirsKey) > 0
 	}
 	return broker >= minBrokerKeys && broker > foreign
+}
+
+// HasOtherProgramKeys reports whether a properties file has the keys of a client or of another
+// program. Among the files for which [IsNodeConfig] returns false, it tells those of other
+// programs from fragments with a few settings of a node.
+func HasOtherProgramKeys(text []byte) bool {
+	props, err := java.ParseProperties(text)
+	if err != nil {
+		return false // the part that cannot be parsed may have the keys of a node
+	}
+
+	// Frameworks add their own prefix, as in spring.kafka.bootstrap-servers.
+	isClientKey := func(e java.Entry) bool {
+		return slices.Contains(clientKeys, e.Key) || e.Key == "security.protocol" ||
+			strings.HasSuffix(e.Key, "bootstrap.servers") || strings.HasSuffix(e.Key, "bootstrap-servers")
+	}
+	if slices.ContainsFunc(props.EffectiveEntries(), isClientKey) || servesHTTP(props) {
+		return true
+	}
+
+	// A single unknown key may be a misspelled key of a node.
+	broker, foreign := countBrokerKeys(props)
+	return foreign > max(broker, 1)
+}
+
+// servesHTTP reports whether the listeners are those of a web server, such as Schema Registry.
+func servesHTTP(props *java.Properties) bool {
+	listeners, _ := props.Get(listenersKey)
+	return strings.HasPrefix(listeners, "http://") || strings.HasPrefix(listeners, "https://")
 }
 
 // countSetKeys returns how many of keys are set in props.

@@ -135,8 +135,8 @@ func (c *checker) checkLogRetention() {
 // durationKey returns the key that takes effect when several keys express one duration in
 // different units. That is the first key with a value, or else the last key, which is the
 // one that has a default.
-func (c *checker) durationKey(keys ...string) string {
-	if key, ok := sliceutil.Find(keys, c.hasValue); ok {
+func (n *Node) durationKey(keys ...string) string {
+	if key, ok := sliceutil.Find(keys, n.hasValue); ok {
 		return key
 	}
 	return keys[len(keys)-1]

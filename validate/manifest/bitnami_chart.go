@@ -37,6 +37,9 @@ func (c *container) completeLikeBitnamiChart(firstID int) settings {
 	}
 	c.appendProperty(setting{name: "node.id", value: strconv.Itoa(nodeID), place: p.Place})
 
+	// The chart always writes logs.dir, which Kafka ignores, so it is not the user's mistake.
+	c.Extensions = append(c.Extensions, "logs.dir")
+
 	unknown := p.keysSetByBitnamiChart()
 	for _, property := range unknown {
 		c.appendProperty(setting{name: property.name, value: unknownValue, place: property.place})

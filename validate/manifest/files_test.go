@@ -108,6 +108,9 @@ func TestKeysSetByBitnamiChart(t *testing.T) {
 
 	// The pod is not in a StatefulSet, so its ID is KAFKA_MIN_ID without an ordinal.
 	const want = "process.roles=broker node.id=100 ssl.key.password=${unknown}"
+	if got := onlyNode(t, result).Extensions; !slices.Contains(got, "logs.dir") {
+		t.Errorf("extensions = %q, want the key logs.dir, which the chart always writes", got)
+	}
 	if got := effectiveSettings(onlyNode(t, result)); got != want {
 		t.Errorf("settings = %q, want %q", got, want)
 	}

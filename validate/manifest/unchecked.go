@@ -16,6 +16,10 @@ import (
 type Mounted struct {
 	Node string // the name of the node
 	File string // the mounted file or directory
+
+	// Doubt explains why the node may not run with the file as it is. It is empty if the
+	// container is known to use the file unchanged.
+	Doubt string
 }
 
 // addContainer puts a container in the result if it is a Kafka node. A node that cannot be
@@ -34,10 +38,10 @@ func (w *workspace) addContainer(r *Result, c container) {
 		// The mounted file is the whole configuration, so the node can be checked through
 		// that file and need not be left out after all.
 		r.LeftOut = r.LeftOut[:leftOutBefore]
-		r.addMounted(c.Name, hostConfig)
+		r.addMounted(c.Name, hostConfig, "")
 	case wasIgnored && c.looksLikeNode() && !c.mountsNodeConfigMap():
 		if hostConfig != "" {
-			r.addMounted(c.Name, hostConfig)
+			r.addMounted(c.Name, hostConfig, c.whyMountMayChange())
 		} else {
 			r.leaveOutBecause(c.Name, c.whyUnchecked())
 		}
@@ -48,8 +52,18 @@ func (w *workspace) addContainer(r *Result, c container) {
 func (r *Result) containerCount() int { return len(r.Nodes) + len(r.LeftOut) + len(r.Mounted) }
 
 // addMounted records a node whose configuration is at a path relative to the Compose file.
-func (r *Result) addMounted(name, source string) {
-	r.Mounted = append(r.Mounted, Mounted{Node: name, File: filepath.Join(filepath.Dir(r.File), source)})
+func (r *Result) addMounted(name, source, doubt string) {
+	file := filepath.Join(filepath.Dir(r.File), source)
+	r.Mounted = append(r.Mounted, Mounted{Node: name, File: file, Doubt: doubt})
+}
+
+// whyMountMayChange explains why the container may edit or ignore its mounted configuration. It
+// returns "" for a known image, and for a command that only starts Kafka with that file.
+func (c *container) whyMountMayChange() string {
+	if isKnownImage(c.Image) || c.onlyStartsServer() {
+		return ""
+	}
+	return c.whyUnchecked().reason
 }
 
 var (

@@ -35,7 +35,7 @@ func (w *workspace) addFromVariables(r *Result, c *container, cmd *command) {
 	configMount := c.configMount()
 	mountsHostFile := configMount != nil && configMount.isRelativeBind()
 	if mountsHostFile && !c.isTooOld && commandChange == "" {
-		r.addMounted(c.Name, configMount.source)
+		r.addMounted(c.Name, configMount.source, c.whyMountMayChange())
 		return
 	}
 

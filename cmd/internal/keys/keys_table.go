@@ -294,6 +294,7 @@ var Table = []Key{
 	{"nodeCommands", Objects, "the command lines to run on each node"},
 	{"nodeId", Number, "the ID of a node"},
 	{"nodeIds", Numbers, "the IDs of nodes"},
+	{"nodeNames", Texts, "the services or pods of a Compose file or manifest to which a finding applies"},
 	{"nodes", Objects, "the nodes that a report covers"},
 	{"notChecked", Objects, "the checks that could not run"},
 	{"notes", Texts, "additional information"},

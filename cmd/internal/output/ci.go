@@ -72,6 +72,7 @@ func fingerprint(f finding.Finding) string {
 	const fingerprintBytes = 16
 
 	parts := []string{f.Rule, filepath.ToSlash(f.File), f.Key, f.MessageWithEvidence()}
+	parts = append(parts, f.NodeNames...)
 	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))
 	return hex.EncodeToString(sum[:fingerprintBytes])
 }

@@ -58,7 +58,7 @@ func (r Renderer) Findings(findings []finding.Finding) string {
 		if r.RelatedHeading != "" && len(f.Related) > 0 {
 			f = f.WithEvidence(r.RelatedHeading)
 		}
-		t.writeFinding(f, nil)
+		t.writeFinding(f, "")
 	}
 	for _, f := range listed[len(detailed):] {
 		t.writeHeadline(f)
@@ -117,9 +117,9 @@ func (t *textReport) writeEvidence(f finding.Finding) {
 	}
 }
 
-// writeFinding writes the block of a finding. The otherPositions are further occurrences
-// that get no block of their own.
-func (t *textReport) writeFinding(f finding.Finding, otherPositions []string) {
+// writeFinding writes the block of a finding. Unless it is empty, nodes is the line that
+// lists the nodes to which the finding applies.
+func (t *textReport) writeFinding(f finding.Finding, nodes string) {
 	t.writeHeadline(f)
 	t.writeExcerpt(f.Place, f.Key)
 	t.writeEvidence(f)
@@ -128,9 +128,8 @@ func (t *textReport) writeFinding(f finding.Finding, otherPositions []string) {
 		t.writeParagraph(fmt.Sprintf("  %s %s", t.place(position(related.Place)+":"), plain(related.Message)))
 		t.writeExcerpt(related.Place, f.Key)
 	}
-	if count := len(otherPositions); count > 0 {
-		examples := strings.Join(otherPositions[:min(count, maxRepetitions)], ", ")
-		t.printf("  also found in %d other places, including %s\n", count, examples)
+	if nodes != "" {
+		t.writeParagraph("  " + nodes)
 	}
 	for _, change := range f.Changes {
 		label := t.dim("possibly related change:")

@@ -128,7 +128,7 @@ func TestTextCollapsesRepeatedFindings(t *testing.T) {
 	}
 
 	const want = `n1:2: warning: no such key [unknown-key]
-  also found in 4 other places, including n2:2, n3:2, n4:2
+  applies to 5 nodes: n1:2, n2:2, n3:2, n4:2, n5:2
 
 wrong:2: error: no such voter [unknown-key]
 

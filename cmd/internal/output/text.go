@@ -6,14 +6,17 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
 // Limits that keep a report about many files readable.
 const (
-	maxRepetitions  = 3   // identical findings that are shown separately
+	maxRepetitions  = 3   // identical findings above which the errors move to the end
+	maxListedNodes  = 10  // nodes that are named for one finding
 	maxExcerptWidth = 120 // characters of a source line
 )
 
@@ -64,44 +67,74 @@ func (t *textReport) printf(format string, args ...any) {
 }
 
 // findingIdentity is equal for findings that differ only in their position.
-type findingIdentity struct{ rule, key, message string }
-
-func identityOf(f finding.Finding) findingIdentity {
-	return findingIdentity{rule: f.Rule, key: f.Key, message: f.MessageWithEvidence()}
+type findingIdentity struct {
+	severity                     finding.Severity
+	rule, key, message, why, fix string
 }
 
-// writeFindings writes a block for each finding. A finding that occurs more than
-// maxRepetitions times gets a single block, because one mistake may have been copied into
-// hundreds of files.
+func identityOf(f finding.Finding) findingIdentity {
+	return findingIdentity{
+		severity: f.Severity,
+		rule:     f.Rule,
+		key:      f.Key,
+		message:  f.MessageWithEvidence(),
+		why:      f.Why,
+		fix:      f.Fix.Text,
+	}
+}
+
+// writeFindings writes one block for each group of identical findings, because one mistake is
+// often copied to every node.
 func (t *textReport) writeFindings(findings []finding.Finding) {
-	positions := map[findingIdentity][]string{}
-	isRepetitive := false
-	for _, f := range findings {
-		id := identityOf(f)
-		positions[id] = append(positions[id], position(f.Place))
-		if len(positions[id]) > maxRepetitions {
-			isRepetitive = true
-		}
-	}
+	groups := sliceutil.GroupBy(findings, identityOf)
 
-	// A report with repeated findings tends to be long. Move its errors to the end, which
+	// A report with many repetitions tends to be long. Move its errors to the end, which
 	// stays visible in the terminal.
-	ordered := findings
-	if isRepetitive {
-		ordered = slices.Clone(findings)
-		slices.SortStableFunc(ordered, func(a, b finding.Finding) int { return cmp.Compare(a.Severity, b.Severity) })
+	if slices.ContainsFunc(groups, func(group []finding.Finding) bool { return len(group) > maxRepetitions }) {
+		slices.SortStableFunc(groups, func(a, b []finding.Finding) int {
+			return cmp.Compare(a[0].Severity, b[0].Severity)
+		})
 	}
 
-	for _, f := range ordered {
-		occurrences := positions[identityOf(f)]
+	for _, group := range groups {
+		t.writeFinding(group[0], describeNodes(group))
+	}
+}
+
+// describeNodes returns the line that lists the nodes of identical findings, or "" if there is
+// only one node. The node of a properties file is identified by the position alone.
+func describeNodes(group []finding.Finding) string {
+	var entries []string
+	total := 0
+	listed := 0
+	for _, f := range group {
+		count := max(len(f.NodeNames), 1)
+		total += count
+		if listed >= maxListedNodes {
+			continue
+		}
+
+		shown := min(count, maxListedNodes-listed)
+		listed += shown
+		place := position(finding.Place{File: f.File, Line: f.Line})
 		switch {
-		case len(occurrences) <= maxRepetitions:
-			t.writeFinding(f, nil)
-		case occurrences[0] == position(f.Place):
-			// The first occurrence stands for all the others.
-			t.writeFinding(f, occurrences[1:])
+		case len(f.NodeNames) == 0:
+			entries = append(entries, place)
+		case len(group) == 1:
+			entries = append(entries, plain(strings.Join(f.NodeNames[:shown], ", ")))
+		default:
+			entries = append(entries, plain(strings.Join(f.NodeNames[:shown], ", "))+" ("+place+")")
 		}
 	}
+	if total < 2 {
+		return ""
+	}
+
+	list := strings.Join(entries, ", ")
+	if total > listed {
+		list += fmt.Sprintf(" and %d more (use --output json to list all)", total-listed)
+	}
+	return fmt.Sprintf("applies to %d nodes: %s", total, list)
 }
 
 // writeUpgrade writes the findings and changed defaults that --upgrade-to predicts.
@@ -112,9 +145,7 @@ func (t *textReport) writeUpgrade(upgrade *validate.Upgrade) {
 	}
 
 	t.printf("After an upgrade to Kafka %s:\n\n", upgrade.To)
-	for _, f := range upgrade.Findings {
-		t.writeFinding(f, nil)
-	}
+	t.writeFindings(upgrade.Findings)
 	if len(upgrade.Defaults) == 0 {
 		return
 	}

@@ -42,13 +42,43 @@ func applyBaseline(app *cli.App, o *validateOptions, report *validate.Report) er
 		return cli.UsageError(err, hint)
 	}
 
-	obsolete := baseline.Apply(report)
+	obsolete := baseline.Apply(report, namesInBaseline(name))
 	if len(obsolete) > 0 {
 		report.Notes = append(report.Notes, fmt.Sprintf(
 			"baseline %s lists %s that this run did not report; pass --write-baseline to update the file",
 			name, text.Count(len(obsolete), "finding")))
 	}
 	return nil
+}
+
+// namesInBaseline returns a function that makes a path relative to the directory of the baseline
+// file, so that the result does not depend on the working directory or the spelling of the path.
+// For a baseline that comes from a pipe, the paths are relative to the working directory.
+func namesInBaseline(baseline string) func(file string) string {
+	base := realDirectory(filepath.Dir(baseline))
+	if info, err := (fsx.OS{}).Stat(baseline); err == nil && !info.Mode().IsRegular() {
+		base = realDirectory(".")
+	}
+
+	return func(file string) string {
+		path := filepath.Join(realDirectory(filepath.Dir(file)), filepath.Base(file))
+		relative, err := filepath.Rel(base, path)
+		if err != nil || file == validate.Stdin {
+			return file
+		}
+		return filepath.ToSlash(relative)
+	}
+}
+
+// realDirectory returns the absolute path of dir without symbolic links, as far as that is possible.
+func realDirectory(dir string) string {
+	if absolute, err := filepath.Abs(dir); err == nil {
+		dir = absolute
+	}
+	if resolved, err := (fsx.OS{}).Resolve(dir); err == nil {
+		return resolved
+	}
+	return dir
 }
 
 // writeBaseline records the findings of report in the baseline file, and prints their number.
@@ -62,7 +92,7 @@ func writeBaseline(app *cli.App, o *validateOptions, report *validate.Report) er
 	ctx, stop := cli.Interruptible()
 	defer stop()
 
-	err = saveBaseline(ctx, files, name, report.Baseline())
+	err = saveBaseline(ctx, files, name, report.Baseline(namesInBaseline(name)))
 	if errors.Is(err, errNotBaseline) {
 		return fault.New(fault.Conflict,
 			"set --baseline to a new file name, or to a file that --write-baseline created",

@@ -72,7 +72,7 @@ var reporters = []struct {
 			"broker-login-refused", "certificate", "directory-not-formatted", "disk-full", "file-owner",
 			"foreign-directory", "last-replica", "leader-epoch-ahead", "leader-lacks-metadata",
 			"log-directory-offline", "login-missing", "meta-properties", "metadata-log-elsewhere",
-			"never-joins", "no-leader", "not-authorized", "partition-file-damaged", "partition-twice",
+			"never-joins", "no-leader", "partition-file-damaged", "partition-twice",
 			"quorum-state-contradicts", "quorum-without-voters", "replay-fails", "replica-put-aside",
 			"time-index-untrimmed", "voters-changed", "foreign-segment", "unflushed-records-lost",
 		},

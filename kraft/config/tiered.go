@@ -1,0 +1,168 @@
+package config
+
+// This file has the settings of tiered storage (KIP-405) that Kafka examines only after it has
+// accepted the configuration.
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+const (
+	// RemoteMetadataListenerKey names the listener to which the remote log metadata manager connects.
+	RemoteMetadataListenerKey = "remote.log.metadata.manager.listener.name"
+
+	// topicBasedManager is the default manager. It stores its state in __remote_log_metadata.
+	topicBasedManager = "org.apache.kafka.server.log.remote.metadata.storage.TopicBasedRemoteLogMetadataManager"
+)
+
+// usesTieredStorage reports whether the node is a broker with tiered storage.
+func (n *Node) usesTieredStorage() bool { return n.Bool(tieredKey) && n.IsBroker() }
+
+// usesRemoteMetadataTopic reports whether the node is a broker that needs __remote_log_metadata.
+func (n *Node) usesRemoteMetadataTopic() bool {
+	return n.usesTieredStorage() && n.value("remote.log.metadata.manager.class.name") == topicBasedManager
+}
+
+// ExitsWithoutRemoteMetadata reports whether a broker shuts down if it cannot use
+// __remote_log_metadata. Before Kafka 4.2, it keeps running without tiered storage.
+func (n *Node) ExitsWithoutRemoteMetadata() bool { return n.Release >= release.V4_2 }
+
+// remoteMetadataKey returns the key that passes a setting to the remote log metadata manager.
+func (n *Node) remoteMetadataKey(setting string) string {
+	return n.value("remote.log.metadata.manager.impl.prefix") + "remote.log.metadata." + setting
+}
+
+// RemoteMetadataPartitions returns the number of partitions that a broker expects in
+// __remote_log_metadata, and the key that sets it. ok is false if the node does not use that
+// topic or the number is unknown.
+func (n *Node) RemoteMetadataPartitions() (key string, count int64, ok bool) {
+	const defaultCount = 50
+	return n.remoteMetadataNumber("topic.num.partitions", defaultCount)
+}
+
+// RemoteMetadataReplicas is like [Node.RemoteMetadataPartitions], for the replication factor
+// with which a broker creates the topic.
+func (n *Node) RemoteMetadataReplicas() (key string, count int64, ok bool) {
+	const defaultCount = 3
+	return n.remoteMetadataNumber("topic.replication.factor", defaultCount)
+}
+
+func (n *Node) remoteMetadataNumber(setting string, defaultValue int64) (key string, value int64, ok bool) {
+	key = n.remoteMetadataKey(setting)
+	if !n.usesRemoteMetadataTopic() || HasReference(key) {
+		return key, 0, false
+	}
+	if !n.IsSet(key) {
+		return key, defaultValue, true
+	}
+
+	const intBits = 32
+	value, ok = parseInteger(n.original(key), intBits)
+	return key, value, ok
+}
+
+// LacksRemoteMetadataAddress reports whether the node is a broker whose remote log metadata
+// manager has no address at which it could reach __remote_log_metadata.
+func (n *Node) LacksRemoteMetadataAddress() bool {
+	serversKey := n.remoteMetadataKey("common.client.bootstrap.servers")
+	mayHaveAddress := n.IsSet(RemoteMetadataListenerKey) || n.IsSet(serversKey) || HasReference(serversKey)
+	return n.usesRemoteMetadataTopic() && !mayHaveAddress
+}
+
+// tieredStorageProblems checks the settings that a broker needs if tiered storage is enabled.
+func (n *Node) tieredStorageProblems() []*Problem {
+	if !n.usesTieredStorage() {
+		return nil
+	}
+
+	problems := n.localRetentionProblems()
+	if n.Release >= release.V3_6 && !n.IsSet("remote.log.storage.manager.class.name") {
+		return append(problems, &Problem{
+			Key:     tieredKey,
+			Message: "java.lang.NullPointerException",
+			Hint: "set remote.log.storage.manager.class.name to the tiered storage plugin's class, and " +
+				"remote.log.storage.manager.class.path to its JAR files",
+		})
+	}
+
+	// The remote log metadata manager must connect to a broker listener.
+	listenerHint := "set " + RemoteMetadataListenerKey + " to a broker listener, such as " + n.InterBrokerListenerName
+	if n.LacksRemoteMetadataAddress() && n.ExitsWithoutRemoteMetadata() {
+		return append(problems, &Problem{
+			Key:     tieredKey,
+			Message: "Stopping the server as it failed to initialize topic-based RLMM resources",
+			Hint:    listenerHint,
+		})
+	}
+
+	brokerListeners := sliceutil.Reject(n.Listeners, n.isControllerEndpoint)
+	hasConfiguredName := func(e Endpoint) bool {
+		return strings.EqualFold(e.Name, n.original(RemoteMetadataListenerKey))
+	}
+	if !slices.ContainsFunc(brokerListeners, hasConfiguredName) {
+		problems = append(problems, &Problem{
+			Key:     RemoteMetadataListenerKey,
+			Message: "Should be set as a listener name within valid broker listener name list",
+			Hint:    listenerHint,
+		})
+	}
+	return problems
+}
+
+// retentionUnits holds the length of one unit of each key for the retention time.
+var retentionUnits = map[string]time.Duration{
+	"log.retention.ms":      time.Millisecond,
+	"log.retention.minutes": time.Minute,
+	"log.retention.hours":   time.Hour,
+}
+
+// localRetentionProblems finds local retention limits that exceed the total retention.
+//
+// Source: LogConfig.validateBrokerLogConfigValues.
+func (n *Node) localRetentionProblems() []*Problem {
+	timeKey := n.durationKey("log.retention.ms", "log.retention.minutes", "log.retention.hours")
+	limits := []struct {
+		topicKey string // Kafka's message names the topic setting
+		totalKey string
+		unit     int64 // converts the value of totalKey to the unit of topicKey
+	}{
+		{topicKey: "retention.bytes", totalKey: "log.retention.bytes", unit: 1},
+		{topicKey: "retention.ms", totalKey: timeKey, unit: retentionUnits[timeKey].Milliseconds()},
+	}
+
+	var problems []*Problem
+	for _, limit := range limits {
+		localKey := "log.local." + limit.topicKey
+		local, hasLocal := n.Int(localKey)
+		configured, hasTotal := n.Int(limit.totalKey)
+		total := configured * limit.unit
+		isTotalKnown := hasTotal && !n.unparsable[limit.totalKey] && !HasReference(n.original(limit.totalKey))
+		if !hasLocal || !isTotalKnown || total < 0 {
+			continue
+		}
+
+		const unlimited = -1
+		var reason string
+		switch {
+		case local == unlimited:
+			reason = fmt.Sprintf("Value must not be -1 as %s value is set as %d.", limit.topicKey, total)
+		case local > total:
+			reason = fmt.Sprintf("Value must not be more than %s property value: %d", limit.topicKey, total)
+		default:
+			continue
+		}
+		problems = append(problems, &Problem{
+			Key:     localKey,
+			Message: fmt.Sprintf("Invalid value %d for configuration local.%s: %s", local, limit.topicKey, reason),
+			Hint: fmt.Sprintf("increase %s, which also covers the records in remote storage, or set %s to at "+
+				"most %d", limit.totalKey, localKey, total),
+		})
+	}
+	return problems
+}

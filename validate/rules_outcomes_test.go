@@ -1,0 +1,138 @@
+package validate_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+// combined is a valid single-node cluster.
+const combined = "process.roles=broker,controller\n" +
+	"node.id=1\n" +
+	"controller.quorum.voters=1@c1:9093\n" +
+	"controller.listener.names=CONTROLLER\n" +
+	"listeners=PLAINTEXT://c1:9092,CONTROLLER://c1:9093\n" +
+	"log.dirs=/data\n" + singleBrokerFactors
+
+// mustHaveSeverity checks the highest severity of a rule's findings in a directory. want is
+// empty if the rule must not report anything.
+func mustHaveSeverity(t *testing.T, files memoryFS, rule, want string) {
+	t.Helper()
+	found, err := validate.Find(files.fs(), nil, nil, []string{"."})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	got := ""
+	report := validate.Check(found.Sources, validate.Options{Release: release.V4_3})
+	if findings := findingsOfRule(report.Findings, rule); len(findings) > 0 {
+		worst := slices.MaxFunc(findings, func(a, b finding.Finding) int { return int(a.Severity - b.Severity) })
+		got = worst.Severity.String()
+	}
+	if got != want {
+		t.Errorf("severity of %s = %q, want %q\nfiles: %v\nfindings: %v", rule, got, want, files, report.Findings)
+	}
+}
+
+func TestNotAuthorized(t *testing.T) {
+	const (
+		authorizer = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer\n" +
+			"super.users=User:admin\n"
+		everyone  = "allow.everyone.if.no.acl.found=true\n"
+		tls       = "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:SSL\n"
+		mutualTLS = tls + "ssl.client.auth=required\n"
+	)
+	tests := map[string]string{
+		combined + authorizer:                                        "error",
+		combined + authorizer + tls:                                  "error",
+		combined + authorizer + mutualTLS:                            "",
+		combined + authorizer + mutualTLS + "super.users=\n":         "error",
+		combined + authorizer + everyone:                             "",
+		combined + authorizer + "super.users=User:ANONYMOUS\n":       "",
+		combined + authorizer + "super.users=${env:USERS}\n":         "",
+		combined + authorizer + "principal.builder.class=acme.Own\n": "",
+		combined + authorizer + "authorizer.class.name=acme.Own\n":   "",
+		controller + authorizer:                                      "error",
+		broker + authorizer:                                          "",
+
+		combined + authorizer + everyone + "controller.quorum.voters=1@c1:9093,2@c2:9093\n": "error",
+	}
+	for text, want := range tests {
+		mustHaveSeverity(t, memoryFS{"server.properties": text}, "not-authorized", want)
+	}
+}
+
+func TestTieredSettings(t *testing.T) {
+	const tiered = combined + "remote.log.storage.system.enable=true\n" +
+		"remote.log.storage.manager.class.name=com.example.Own\n"
+	const listener = "remote.log.metadata.manager.listener.name=PLAINTEXT\n"
+	tests := []struct{ settings, rule, want string }{
+		{settings: "", rule: "refused-at-start", want: "error"},
+		{settings: "remote.log.metadata.manager.class.name=com.example.Own\n", rule: "refused-at-start"},
+		{settings: listener + "log.local.retention.ms=604800000\n", rule: "refused-at-start"},
+		{settings: listener + "log.local.retention.ms=604800001\n", rule: "refused-at-start", want: "error"},
+		{settings: listener + "log.local.retention.ms=-1\n", rule: "refused-at-start", want: "error"},
+		{settings: listener + "log.local.retention.ms=-1\nlog.retention.hours=-1\n", rule: "refused-at-start"},
+		{
+			settings: listener + "log.local.retention.ms=60001\nlog.retention.minutes=1\n",
+			rule:     "refused-at-start",
+			want:     "error",
+		},
+		{settings: listener + "log.local.retention.bytes=9\n", rule: "refused-at-start"},
+		{
+			settings: listener + "log.local.retention.bytes=9\nlog.retention.bytes=8\n",
+			rule:     "refused-at-start",
+			want:     "error",
+		},
+		{settings: listener, rule: "replication-factor-exceeds-brokers", want: "warning"},
+		{
+			settings: listener + "rlmm.config.remote.log.metadata.topic.replication.factor=1\n",
+			rule:     "replication-factor-exceeds-brokers",
+		},
+	}
+	for _, test := range tests {
+		mustHaveSeverity(t, memoryFS{"server.properties": tiered + test.settings}, test.rule, test.want)
+	}
+}
+
+func TestListenerSettingsOnController(t *testing.T) {
+	const rule = "listener-prefix-unknown"
+	const withSetting = controller + "listener.name.client.ssl.client.auth=required\n"
+	const mapped = "listener.security.protocol.map=CONTROLLER:PLAINTEXT,CLIENT:SSL\n"
+
+	mustHaveSeverity(t, memoryFS{"c.properties": withSetting}, rule, "warning")
+	mustHaveSeverity(t, memoryFS{"c.properties": withSetting + mapped}, rule, "")
+	mustHaveSeverity(t, memoryFS{
+		"c.properties": withSetting,
+		"b.properties": broker + mapped + "listeners=CLIENT://b11:9092\n",
+	}, rule, "")
+}
+
+func TestFileThatScriptEdits(t *testing.T) {
+	const setID = `sed -i "s/^node\.id=.*/node.id=$ID/" `
+	tests := []struct{ name, script, want string }{
+		{name: "a/start.sh", script: setID + "/etc/kafka/server.properties", want: "warning"},
+		{name: "bin/start.sh", script: "F=conf/server.properties\n" + setID + `"${F}"`, want: "warning"},
+		{name: "start.sh", script: "cp server.properties k.properties\n" + setID + "k.properties", want: "warning"},
+		{name: "a/start.sh", script: "cat >> server.properties <<END\nnode.id=1\nEND", want: "warning"},
+		{name: "a/Dockerfile", script: "RUN " + setID + "server.properties", want: "warning"},
+		{name: "a/start.sh", script: "kafka-server-start.sh server.properties --override node.id=1", want: "warning"},
+		{name: "a/start.sh", script: "kafka-server-start.sh server.properties >> kafka.log", want: "error"},
+		{name: "a/start.sh", script: "sed -n /node.id/p server.properties", want: "error"},
+		{name: "a/start.sh", script: "echo num.partitions=3 >> server.properties", want: "error"},
+		{name: "a/start.sh", script: "# " + setID + "server.properties", want: "error"},
+		{name: "a/start.sh", script: setID + "other.properties", want: "error"},
+		{name: "b/c/start.sh", script: setID + "server.properties", want: "error"},
+	}
+	for _, test := range tests {
+		files := memoryFS{
+			"a/server.properties": strings.Replace(combined, "node.id=1", "node.id=0", 1),
+			test.name:             test.script,
+		}
+		mustHaveSeverity(t, files, "controller-not-a-voter", test.want)
+	}
+}
