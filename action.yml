@@ -13,8 +13,8 @@ inputs:
     description: The Kafka release of the nodes, such as 3.9; empty to let kraftctl find out
     default: ""
   profile:
-    description: default, or production
-    default: default
+    description: default, or production; empty to use the profile in .kraftctl.yaml
+    default: ""
   fail-level:
     description: The least severity that fails the job, error, warning or info
     default: error

@@ -92,6 +92,15 @@ func TestAction(t *testing.T) {
 	}{
 		{name: "valid", files: validFiles},
 		{name: "broken", files: brokenFiles, wantCode: 1, wantOutput: "::error file=conf/server.properties,line="},
+		{
+			name: "profile from the settings file",
+			files: map[string]string{
+				".kraftctl.yaml":         "profile: production\n",
+				"conf/server.properties": brokenFiles["conf/server.properties"],
+			},
+			wantCode:   1,
+			wantOutput: "title=auto-create-topics",
+		},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {

@@ -4,7 +4,9 @@ package main
 
 import (
 	"maps"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -69,6 +71,79 @@ func TestHooks(t *testing.T) {
 				out, err := cmd.CombinedOutput()
 				if code := exitCode(t, err); code != test.wantCode {
 					t.Errorf("exit code = %d, want %d; output:\n%s", code, test.wantCode, out)
+				}
+			})
+		}
+	}
+}
+
+// prepareHookRepository is a shell script that continues prepareReleases. It tags the checkout,
+// and replaces the released binaries with one that runs $KRAFTCTL. The checkout has no source
+// code, so a hook can succeed only with a released binary.
+const prepareHookRepository = `
+cd ../v1.0.0
+printf '#!/bin/sh\necho released >&2\nexec "%s" "$@"\n' "$KRAFTCTL" >kraftctl
+for archive in *.tar.gz; do tar -czf "$archive" kraftctl; done
+$(command -v sha256sum || echo shasum -a 256) *.tar.gz >checksums.txt
+cd ../../checkout
+cp "$HOOKS" .
+git init -q
+git add .
+git commit -qm release
+git tag -am release v1.0.0
+git commit -qm later --allow-empty
+`
+
+// installAndCommit is a shell script that commits all files of a new repository with a hook.
+const installAndCommit = `
+git init -q
+printf 'repos: [{repo: "%s", rev: v1.0.0, hooks: [{id: %s}]}]\n' "$REPOSITORY" "$HOOK" >.pre-commit-config.yaml
+pre-commit install
+git add .
+git commit -qm change
+`
+
+// TestHooksWithPreCommit commits files through the real pre-commit, which makes a shallow clone
+// without tags. The script .ci/hooks installs pre-commit and runs this test.
+func TestHooksWithPreCommit(t *testing.T) {
+	requirePrograms(t, "pre-commit", "git", "bash", "curl", "tar")
+	dir := t.TempDir()
+	binary := filepath.Join(dir, "kraftctl")
+	if out, err := exec.Command("go", "build", "-o", binary, ".").CombinedOutput(); err != nil {
+		t.Fatalf("building kraftctl: %v\n%s", err, out)
+	}
+
+	env := append(os.Environ(),
+		"SCRIPT="+repoPath(t, ".ci/kraftctl"), "HOOKS="+repoPath(t, ".pre-commit-hooks.yaml"), "KRAFTCTL="+binary,
+		"REPOSITORY=file://"+dir+"/checkout", "KRAFTCTL_RELEASES=file://"+dir+"/releases",
+		"PRE_COMMIT_HOME="+dir+"/cache", "GIT_CONFIG_GLOBAL="+os.DevNull,
+		"GIT_AUTHOR_NAME=test", "GIT_AUTHOR_EMAIL=test@example.com",
+		"GIT_COMMITTER_NAME=test", "GIT_COMMITTER_EMAIL=test@example.com")
+	prepare := exec.Command("bash", "-ec", prepareReleases+prepareHookRepository)
+	prepare.Dir = dir
+	prepare.Env = env
+	if out, err := prepare.CombinedOutput(); err != nil {
+		t.Fatalf("preparing the release: %v\n%s", err, out)
+	}
+
+	clientFiles := map[string]string{"kafka.properties": "bootstrap.servers=kafka1:9092\n"}
+	tests := []struct {
+		name     string
+		files    map[string]string
+		wantCode int
+	}{
+		{name: "client", files: clientFiles, wantCode: 0},
+		{name: "broken node", files: brokenFiles, wantCode: 1},
+	}
+	for _, id := range []string{"kraftctl-validate", "kraftctl-validate-files"} {
+		for _, test := range tests {
+			t.Run(id+" "+test.name, func(t *testing.T) {
+				cmd := exec.Command("bash", "-ec", installAndCommit)
+				cmd.Dir = newWorkspace(t, test.files)
+				cmd.Env = append(slices.Clip(env), "HOOK="+id)
+				out, err := cmd.CombinedOutput()
+				if code := exitCode(t, err); code != test.wantCode || !strings.Contains(string(out), "released\n") {
+					t.Errorf("exit code = %d, want %d from the released binary; output:\n%s", code, test.wantCode, out)
 				}
 			})
 		}
