@@ -12,6 +12,9 @@ var comparedScripts = []string{
 	// Parameter expansion
 	`echo ${HOSTNAME##*-} ${HOSTNAME%-*} ${HOSTNAME//[!0-9]/} ${HOSTNAME: -1} ${HOSTNAME#my-kafka-}`,
 
+	// tr
+	`hostname | tr -dc 0-9; hostname | tr a-z A-Z; hostname | tr - '\n'; hostname | tr -d '-'`,
+
 	// Arithmetic
 	`N=1; ((N += 2)); let N++ "M = N * 2"; if ((M > 7)); then echo $N $M; fi`,
 

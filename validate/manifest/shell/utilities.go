@@ -38,6 +38,12 @@ func (in *interpreter) utility(name string, args []string) (result status, ok bo
 		in.tee(args)
 	case "cp", "mv": // the source of mv is not removed
 		return success, in.copyFiles(operands(args))
+	case "tr":
+		output, isPredicted := in.tr(args)
+		if !isPredicted || !in.spend(len(in.stdin)) {
+			output = Computed + "\n"
+		}
+		in.print(output)
 	case "sleep", "mkdir", "chmod", "chown", "chgrp", "touch", "sync":
 		// These are assumed to succeed and do not change the content of files.
 	default:
@@ -53,7 +59,7 @@ func (in *interpreter) utility(name string, args []string) (result status, ok bo
 // onlyPrints reports whether a program changes no files. Its output is not predicted.
 func onlyPrints(name string, args []string) bool {
 	switch name {
-	case "grep", "ls", "date", "id", "cut", "tr", "rev", "head", "tail", "wc", "seq", "expr", "nc", "getent",
+	case "grep", "ls", "date", "id", "cut", "rev", "head", "tail", "wc", "seq", "expr", "nc", "getent",
 		"nslookup", "basename", "dirname", "printenv", "uname", "stat", "ping", "diff", "whoami", "pwd", "envsubst":
 		return true
 	case "sed", "awk":
