@@ -33,12 +33,15 @@ const (
 var (
 	// setsKey matches a line that sets a KRaft key, formats or starts a node, or enables
 	// KRaft mode in a chart, an Ansible role or a NixOS module.
-	setsKey = text.LazyRegexp(keyPattern + valuePattern + `|` + formatPattern + `|` + resourcePattern +
+	setsKey = text.LazyRegexp(keyPattern + valuePattern + `|` + formatPattern +
 		`|kafka-server-start.*(kraft|--override)` + // kafka-server-start.sh config/kraft/server.properties
 		`|(enable|use)[._-]?kraft\b` + // kafka_enable_kraft
 		`|kraft[._-]?(enabled?|mode)["']?\s*[:=]` + // kraft.enabled=true
 		`|services\.apache-kafka\b` + // the NixOS module
 		`|^kafka_controller:|^\[kafka_controller\]`) // a group in an Ansible inventory
+
+	// namesResource matches the kind of an operator's KRaft resource anywhere in a line.
+	namesResource = text.LazyRegexp(resourcePattern)
 
 	// codeSetsKey is the stricter form of setsKey for source code. Programs also read and
 	// test these keys, so a property counts only if it has a literal value.
@@ -79,8 +82,10 @@ var (
 	// same images are also used to run Kafka's tools.
 	serverOption = text.LazyRegexp(`\s(-[a-z]*p|--publish|--env-file)[\s=]|kafka_(cfg_)?(node_id|listeners)=`)
 
-	// ansiblePath matches file paths such as "roles/kafka/main.yml" and "playbook.yml".
-	ansiblePath = text.LazyRegexp(`(^|/)(ansible|roles|playbooks?|group_vars|host_vars|inventor(y|ies))[/.]`)
+	// ansiblePath matches file paths such as "roles/kafka/main.yml" and "playbook.yml", and the
+	// variables of a role that is not under a roles directory.
+	ansiblePath = text.LazyRegexp(`(^|/)(ansible|roles|playbooks?|group_vars|host_vars|inventor(y|ies))[/.]` +
+		`|(^|/)(defaults|vars)/main\.ya?ml$`)
 )
 
 // maxLine is the length of the longest line that is searched. Longer lines are generated
@@ -125,12 +130,12 @@ func (c *Classifier) Classify(name string, content []byte) *Kind {
 	case Template:
 		// A template may take all its settings from elsewhere. Without an operator's
 		// resource or a Kafka image, it is checked like any other file below.
-		if hasLine(c.lower, operatorKind()) || hasLine(c.lower, kafkaImage()) {
+		if definesOperatorResource(c.lower) || hasLine(c.lower, kafkaImage()) {
 			return Template
 		}
 	}
 	isContainerScript := kind == Script && startsKafkaContainer(lowerName, c.lower)
-	if !isContainerScript && !setsNodeKey(c.lower) && !installsKafkaChart(c.lower) {
+	if !isContainerScript && !setsNodeKey(c.lower) && !embedsResource(c.lower) && !installsKafkaChart(c.lower) {
 		return nil
 	}
 
@@ -167,7 +172,7 @@ func classifyYAML(name string, lower []byte) *Kind {
 	}
 
 	isTemplate := contains(lower, "{{") || contains(lower, "{%")
-	if contains(lower, "kind:") && hasLine(lower, operatorKind()) {
+	if contains(lower, "kind:") && definesOperatorResource(lower) {
 		if isTemplate {
 			return Template
 		}
@@ -202,6 +207,47 @@ func classifyYAML(name string, lower []byte) *Kind {
 	return YAML
 }
 
+// definesOperatorResource reports whether YAML has an operator's resource at any depth. The
+// target of an autoscaler, a patch or a metrics exporter has the same kind, but no spec.
+func definesOperatorResource(lower []byte) bool {
+	if !contains(lower, "kind:") {
+		return false
+	}
+
+	lines := bytes.Split(lower, []byte("\n"))
+	for i, line := range lines {
+		key, depth := splitIndentation(line)
+		if !bytes.HasPrefix(key, []byte("kind:")) || !operatorKind().Match(key) {
+			continue
+		}
+		if depth == 0 || hasSpecKey(lines[i+1:], depth) {
+			return true
+		}
+	}
+	return false
+}
+
+// hasSpecKey reports whether the lines continue a mapping at the given depth with the key spec.
+func hasSpecKey(lines [][]byte, depth int) bool {
+	for _, line := range lines {
+		key, ownDepth := splitIndentation(line)
+		switch {
+		case len(key) == 0 || key[0] == '#' || key[0] == '{': // a template's directive has any depth
+		case ownDepth < depth:
+			return false
+		case ownDepth == depth && (bytes.HasPrefix(key, []byte("spec:")) || bytes.HasPrefix(key, []byte("kind:"))):
+			return key[0] == 's' // another kind belongs to the next item of a list
+		}
+	}
+	return false
+}
+
+// splitIndentation returns a line of YAML without its indentation and list markers, and their width.
+func splitIndentation(line []byte) (rest []byte, depth int) {
+	rest = bytes.TrimLeft(line, " \t-")
+	return bytes.TrimSpace(rest), len(line) - len(rest)
+}
+
 // isValuesPath reports whether a lower-case path is typical of a Helm values file.
 func isValuesPath(name string) bool {
 	return strings.Contains(path.Base(name), "values") || path.Base(path.Dir(name)) == "values"
@@ -212,19 +258,25 @@ var ansibleWords = []string{"- hosts:", "ansible.builtin", "kafka_controller:", 
 
 // isAnsible reports whether a file has the path or the keys of an Ansible file.
 func isAnsible(name string, lower []byte) bool {
-	return ansiblePath().MatchString(name) || containsAny(lower, ansibleWords)
+	isTaskList := path.Base(path.Dir(name)) == "tasks" &&
+		(bytes.HasPrefix(lower, []byte("- name:")) || contains(lower, "\n- name:"))
+	return isTaskList || ansiblePath().MatchString(name) || containsAny(lower, ansibleWords)
 }
 
 // setsKeyWords are a quick filter that rejects the many files of Kafka clients. Every
 // match of setsKey contains one of them.
 var setsKeyWords = []string{
-	"roles", "quorum", "kraft", "kafka-storage", "kafka-server-start", "kafkanodepool", "apache-kafka",
-	"kafka_controller",
+	"roles", "quorum", "kraft", "kafka-storage", "kafka-server-start", "apache-kafka", "kafka_controller",
 }
 
 // setsNodeKey reports whether a line sets a key, or runs a command, that only a KRaft node has.
 func setsNodeKey(lower []byte) bool {
 	return containsAny(lower, setsKeyWords) && hasLine(lower, setsKey())
+}
+
+// embedsResource reports whether a file in another language than YAML has an operator's KRaft resource.
+func embedsResource(lower []byte) bool {
+	return containsAny(lower, []string{"kafkanodepool", "kraftcontroller"}) && hasLine(lower, namesResource())
 }
 
 // startsKafkaContainer reports whether a script or a GitLab pipeline starts a node from an

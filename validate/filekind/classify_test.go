@@ -53,8 +53,13 @@ var examples = []struct {
 	{name: "e2e/Pools.java", content: "var pool = \"\"\"\n  kind: KafkaNodePool\n\"\"\";", want: Source},
 	{name: "pool.tf", content: `manifest = { kind = "KafkaNodePool" }`, want: Terraform},
 	{name: "apply.sh", content: "kubectl apply -f - <<EOF\nkind: KRaftController\nEOF", want: Script},
+	{name: "defaults/main.yaml", content: "kafka_process_roles: broker", want: Ansible},
+	{name: "kafka/tasks/format.yaml", content: "- name: Format\n  shell: kafka-storage.sh format", want: Ansible},
+	{name: "list.yaml", content: "objects:\n- kind: KafkaNodePool\n  metadata: {}\n  spec: {}\n", want: Operator},
 
 	// Files that do not configure a node
+	{name: "hpa.yaml", content: "spec:\n  scaleTargetRef:\n    kind: KafkaNodePool\n    name: a\n---\nspec: {}\n"},
+	{name: "metrics.yaml", content: "resources:\n  - groupVersionKind:\n      kind: Kafka\n    metrics: []\n"},
 	{name: "pom.xml", content: "<artifactId>kafka-clients</artifactId>", want: nil},
 	{name: "wait.sh", content: "kubectl get kafkanodepool", want: nil},
 	{name: "README.md", content: "process.roles=broker", want: nil},
