@@ -56,8 +56,9 @@ func (r *Repository) isAnsibleTemplate(name string) bool {
 }
 
 var (
-	// propertiesName matches names such as server.properties.j2 and kafka.conf.j2.
-	propertiesName = text.LazyRegexp(`\.(properties|conf)\b|^(server|kafka|kraft|broker|controller)\.j2$`)
+	// propertiesName matches names such as server.properties.j2, kafka.conf.j2 and kraft-server.j2.
+	propertiesName = text.LazyRegexp(`\.(properties|conf)\b|` +
+		`^((server|kafka|kraft|broker|controller|config|properties)[._-])+j2$`)
 	// yamlName matches names such as compose.yaml.j2.
 	yamlName = text.LazyRegexp(`\.ya?ml(\.j2)?$`)
 	// setsRoles matches the line for process.roles, and captures a single literal role.
@@ -154,18 +155,26 @@ func (r *Repository) ansibleFix(name string) finding.Fix {
 	inventory, hasInventory := r.inventoryFor(name, r.playOf(templates[0]))
 
 	commands := []finding.Command{finding.NewCommand("kraftctl", "help", "ansible").WriteTo(playbook)}
+	var computed []string
 	for _, t := range templates {
+		variables, missing := r.variablesSetFor(t, r.playOf(t))
+		computed = append(computed, missing...)
+
 		command := r.ansiblePlaybook(dir).With("-i", render.Argument(inventory.file), playbook)
-		commands = append(commands, command.With(r.extraVariables(t, dir, inventory)...))
+		commands = append(commands, command.With(r.extraVariables(t, dir, inventory, variables)...))
 	}
+	computed = slices.Compact(slices.Sorted(slices.Values(computed)))
 	commands = append(commands, validate(render.Argument(path.Join(dir, outputName))))
 
 	const purpose = "render one file per host without connecting to the hosts"
+	var steps []string
 	if !hasInventory {
-		return finding.Fixf("To %s, replace %s with your inventory and run: %s",
-			purpose, inventory.file, finding.Sequence(commands...))
+		steps = append(steps, "replace "+inventory.file+" with your inventory")
 	}
-	return finding.Fixf("To %s, run: %s", purpose, finding.Sequence(commands...))
+	if len(computed) > 0 {
+		steps = append(steps, "add -e NAME=VALUE for what your tasks compute ("+strings.Join(computed, ", ")+")")
+	}
+	return finding.Fixf("To %s, %s: %s", purpose, text.And(append(steps, "run")), finding.Sequence(commands...))
 }
 
 // playbookDir returns the directory of the user's playbook, in which Ansible looks for group_vars.
@@ -198,8 +207,9 @@ func (r *Repository) ansiblePlaybook(dir string) finding.Command {
 // plainValue matches a value that Ansible accepts in -e NAME=VALUE without further quoting.
 var plainValue = text.LazyRegexp(`^[\w./:,@+-]+$`)
 
-// extraVariables returns the -e options with which the playbook in dir renders a template.
-func (r *Repository) extraVariables(t template, dir string, hosts inventory) []string {
+// extraVariables returns the -e options with which the playbook in dir renders a template. It adds
+// to structured, which has the variables that are passed as JSON.
+func (r *Repository) extraVariables(t template, dir string, hosts inventory, structured map[string]any) []string {
 	p := r.playOf(t)
 	source := t.file
 	if relative, err := filepath.Rel(dir, source); err == nil && !strings.HasPrefix(source, confluentRoles) {
@@ -207,7 +217,6 @@ func (r *Repository) extraVariables(t template, dir string, hosts inventory) []s
 	}
 
 	var options []string
-	structured := r.variablesSetFor(t, p)
 	for _, v := range [][2]string{{"kraftctl_hosts", hosts.patternFor(t, p)}, {"kraftctl_template", source}} {
 		if plainValue().MatchString(v[1]) {
 			options = append(options, "-e", v[0]+"="+v[1])

@@ -4,6 +4,7 @@ package recipe
 
 import (
 	"encoding/json"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -88,8 +89,9 @@ var jinjaCode = text.LazyRegexp(`(?s)\{[{%].*?[%}]\}`)
 
 // variablesSetFor returns the variables that a template needs and that the play or a set_fact task
 // defines. The rendering playbook runs neither, so it must get them as extra variables. Ansible
-// evaluates their expressions for each host.
-func (r *Repository) variablesSetFor(t template, p play) map[string]any {
+// evaluates their expressions for each host. The user must supply the computed variables, which
+// only running the tasks would yield.
+func (r *Repository) variablesSetFor(t template, p play) (variables map[string]any, computed []string) {
 	role := roleDirOf(t.file)
 	definitions := r.factsSetBy(role, p)
 	entry, _ := p.roleEntry(t)
@@ -103,9 +105,14 @@ func (r *Repository) variablesSetFor(t template, p play) map[string]any {
 	pending := []string{string(r.read(t.file))}
 	for _, name := range r.filesUnder(path.Join(role, "defaults")) {
 		pending = append(pending, string(r.read(name)))
+
+		// A default takes the place of a computed value.
+		for _, defaults := range parseYAML(r.read(name)) {
+			maps.DeleteFunc(definitions, func(name string, v value) bool { return v.node == nil && defaults.has(name) })
+		}
 	}
 
-	variables := map[string]any{}
+	variables = map[string]any{}
 	for ; len(pending) > 0; pending = pending[1:] {
 		code := strings.Join(jinjaCode().FindAllString(pending[0], -1), " ")
 		for _, name := range identifier().FindAllString(code, -1) {
@@ -114,17 +121,21 @@ func (r *Repository) variablesSetFor(t template, p play) map[string]any {
 				continue
 			}
 			delete(definitions, name)
+			if definition.node == nil {
+				computed = append(computed, name)
+				continue
+			}
 			variables[name] = definition.export(name)
 
 			encoded, _ := json.Marshal(variables[name]) // export returns only types that JSON has
 			pending = append(pending, string(encoded))
 		}
 	}
-	return variables
+	return variables, computed
 }
 
-// factsSetBy returns the variables that the set_fact tasks of a role and a play define. It omits
-// a variable whose value depends on a loop or on the order of several tasks.
+// factsSetBy returns the variables that the set_fact tasks of a role and a play define. The value
+// is missing if it depends on a condition, a loop or the order of several tasks.
 func (r *Repository) factsSetBy(role string, p play) map[string]value {
 	tasks := p.tasks()
 	for _, name := range r.filesUnder(path.Join(role, "tasks")) {
@@ -144,7 +155,7 @@ func (r *Repository) factsSetBy(role string, p play) map[string]value {
 			facts[name] = arguments.get(name)
 			isRecursive := slices.Contains(identifier().FindAllString(arguments.text(name), -1), name)
 			if isConditional || isRecursive || isSeen[name] {
-				delete(facts, name)
+				facts[name] = value{}
 			}
 			isSeen[name] = true
 		}

@@ -67,7 +67,7 @@ func (r *Repository) Fix(name string, kind *filekind.Kind) finding.Fix {
 	case filekind.HelmValues:
 		fix = r.valuesFix(name)
 	case filekind.HelmRelease, filekind.Script, filekind.Makefile:
-		fix = r.releasesFix(name)
+		fix = r.releasesFix(name).Or(r.strimziFix(name))
 	}
 	return fix.Or(kind.FixFor(name))
 }
@@ -82,6 +82,16 @@ func (r *Repository) templateFix(name string) finding.Fix {
 		return filekind.Terraform.FixFor(name)
 	}
 	return finding.Fix{}
+}
+
+// strimziFix returns the next step for a script that applies Strimzi's resources, and nothing for
+// any other file.
+func (r *Repository) strimziFix(name string) finding.Fix {
+	if !r.mentions(name, "kind: KafkaNodePool") {
+		return finding.Fix{}
+	}
+	command := finding.NewCommand("kubectl", "get", "kafkas,kafkanodepools", "--all-namespaces", "--output", "yaml")
+	return finding.Fixf("To check the deployed resources, run: %s", command.PipeTo(validate("-")))
 }
 
 // isTerraformTemplate reports whether a file has the extension of Terraform's templates, or is

@@ -167,6 +167,21 @@ spec: {url: "oci://example.com/charts/kafka", ref: {tag: 32.1.0}}`},
 			want: "replace INVENTORY with your inventory",
 		},
 		{
+			name: "template that needs the result of a loop", file: "kafka/templates/kraft-server.j2",
+			files: files{
+				"kafka/templates/kraft-server.j2": "process.roles={{ roles }}\ncontroller.quorum.voters={{ voters }}\n",
+				"kafka/defaults/main.yml":         "roles: broker\n",
+				"kafka/tasks/main.yml": "- {set_fact: {voters: '{{ item }}', unused: 1}, loop: [a]}\n" +
+					"- {set_fact: {roles: controller}, when: small}\n",
+			},
+			want: "add -e NAME=VALUE for what your tasks compute (voters) and run: kraftctl help ansible",
+		},
+		{
+			name: "script that applies Strimzi's resources", file: "up.sh",
+			files: files{"up.sh": "kubectl apply -f - <<EOF\nkind: KafkaNodePool\nEOF\n"},
+			want:  "kubectl get kafkas,kafkanodepools --all-namespaces --output yaml | kraftctl validate -",
+		},
+		{
 			name: "inventory for cp-ansible", file: "prod.yml",
 			files: files{"prod.yml": "kafka_controller:\n  hosts: {a: }\nkafka_broker:\n  hosts: {b: }\n"},
 			want:  "prod.yml kraftctl-render.yml -e kraftctl_hosts=kafka_broker -e kraftctl_template=" + confluentRoles,
