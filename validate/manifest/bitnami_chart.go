@@ -24,6 +24,15 @@ func (p pod) bitnamiFirstNodeID() (int, bool) {
 	return 0, false
 }
 
+// isFromBitnamiChart reports whether the user configures the container through that chart's values.
+func (c *container) isFromBitnamiChart() bool {
+	if c.pod == nil {
+		return false
+	}
+	_, found := c.pod.bitnamiFirstNodeID()
+	return found
+}
+
 // completeLikeBitnamiChart edits the node's text as the init container of Bitnami's chart
 // does: it fills in the host name and numbers the nodes from firstID. It returns the other
 // properties that the init container sets, whose values are unknown.

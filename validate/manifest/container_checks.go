@@ -20,9 +20,13 @@ var withdrawnImage = text.LazyRegexp(`^((index\.|registry-1\.)?docker\.io/)?bitn
 func (c *container) checkKnownImage(props settings) {
 	if withdrawnImage().MatchString(c.image.name) {
 		replacement := strings.Replace(c.Image, "bitnami/", "bitnamilegacy/", 1)
-		c.addFault(ImageGone, "image", c.imagePlace,
-			"image "+c.Image+" is no longer available on Docker Hub",
-			"Use "+replacement+" as a temporary replacement (it receives no updates), or switch to another image.")
+		fix := "Use " + replacement + " as a temporary replacement (it receives no updates), " +
+			"or switch to another image."
+		if c.isFromBitnamiChart() {
+			// Some versions of the chart refuse to render another image without the second value.
+			fix += " In the chart's values, set image.repository and global.security.allowInsecureImages=true."
+		}
+		c.addFault(ImageGone, "image", c.imagePlace, "image "+c.Image+" is no longer available on Docker Hub", fix)
 	}
 
 	// After either of the next two faults, the container exits before the remaining

@@ -2,6 +2,7 @@ package manifest
 
 import (
 	"fmt"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -113,6 +114,25 @@ func TestKeysSetByBitnamiChart(t *testing.T) {
 	}
 	if got := effectiveSettings(onlyNode(t, result)); got != want {
 		t.Errorf("settings = %q, want %q", got, want)
+	}
+}
+
+func TestFixesNameTheValuesOfBitnamiChart(t *testing.T) {
+	chart, err := os.ReadFile("testdata/kubernetes/chart.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const entry = "        - name: kafka\n"
+	limited := strings.Replace(string(chart), entry, entry+"          resources: {limits: {memory: 768Mi}}\n", 1)
+
+	var fixes string
+	for _, fault := range mustRead(t, limited).Nodes[0].Faults {
+		fixes += fault.Fix.Text + "\n"
+	}
+	for _, want := range []string{"global.security.allowInsecureImages=true", "controller.heapOpts"} {
+		if !strings.Contains(fixes, want) {
+			t.Errorf("fixes = %q, want them to contain %q", fixes, want)
+		}
 	}
 }
 

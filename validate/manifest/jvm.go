@@ -60,10 +60,14 @@ func (c *container) checkHeap() {
 	if limit == 0 || parseBytes(heap) < limit {
 		return
 	}
+
+	where := "KAFKA_HEAP_OPTS"
+	if c.isFromBitnamiChart() {
+		where = "the chart's controller.heapOpts or broker.heapOpts"
+	}
 	c.addFault(HeapTooLarge, "KAFKA_HEAP_OPTS", c.memory.Place,
 		fmt.Sprintf("the JVM heap can grow to %s, but the container's memory limit is %s", heap, c.memory.value),
-		"Set the heap in KAFKA_HEAP_OPTS to half of the memory limit (-Xmx512m -Xms512m for 1Gi), or "+
-			"raise the limit.")
+		"Set the heap in "+where+" to half of the memory limit (-Xmx512m -Xms512m for 1Gi), or raise the limit.")
 }
 
 // javaVariables are the variables that Kafka's start script passes to Java as options.

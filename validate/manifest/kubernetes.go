@@ -147,8 +147,10 @@ func (res resource) read() {
 		if slices.ContainsFunc(clusters, func(kafka resource) bool { return kafka.owns(res) }) {
 			res.result.Merged = true
 		} else {
-			res.result.leaveOut("KafkaNodePool/"+res.name(),
-				"its Kafka resource is not in the given files, or is ambiguous")
+			res.result.leaveOutBecause("KafkaNodePool/"+res.name(), obstacle{
+				reason: "its Kafka resource is not in the given files, or is ambiguous",
+				advice: passOneCluster,
+			})
 		}
 	case operatorKind().MatchString(kind):
 		res.result.Unread = append(res.result.Unread, kind+" of "+group)

@@ -39,12 +39,33 @@ func (res resource) readStrimziCluster() {
 	case slices.ContainsFunc(pods, func(p strimziPod) bool { return p.Controller }):
 		res.addStrimziNodes(pods)
 	case res.usesZooKeeper():
-		res.result.leaveOut("Kafka/"+cluster, "it uses ZooKeeper")
-	case len(pools) == 0:
-		res.result.leaveOut("Kafka/"+cluster, "its KafkaNodePool resources are not in the given files")
+		res.result.leaveOutBecause("Kafka/"+cluster,
+			obstacle{reason: "it uses ZooKeeper", advice: "kraftctl checks only Strimzi clusters in KRaft mode"})
+	case len(pools) == 0 || res.mayHaveControllersElsewhere(pools):
+		res.result.leaveOutBecause("Kafka/"+cluster, obstacle{
+			reason: "its KafkaNodePool resources are not in the given files, or are ambiguous",
+			advice: passOneCluster,
+		})
 	default:
 		res.addClusterWithoutControllers(pools[0])
 	}
+}
+
+// passOneCluster is the advice for a Kafka resource or a node pool whose counterpart was not found.
+const passOneCluster = "pass one Kafka resource together with its node pools"
+
+// mayHaveControllersElsewhere reports whether the pools were collected from other directories,
+// and the files also have a pool of controllers for a cluster with the same name. That pool went to
+// another variant of the Kafka resource, but may be deployed with this variant too.
+func (res resource) mayHaveControllersElsewhere(pools []resource) bool {
+	if slices.ContainsFunc(pools, func(pool resource) bool { return path.Dir(pool.File) == path.Dir(res.File) }) {
+		return false
+	}
+	return slices.ContainsFunc(res.resources, func(pool resource) bool {
+		return pool.is("KafkaNodePool", "", res.namespace()) && !res.owns(pool) &&
+			pool.text("metadata", "labels", "strimzi.io/cluster") == res.name() &&
+			slices.Contains(pool.texts("spec", "roles"), "controller")
+	})
 }
 
 // strimziPods returns a pod for each replica in the node pools of the named cluster.

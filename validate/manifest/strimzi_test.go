@@ -89,6 +89,11 @@ func TestStrimziPoolsOfOtherExamples(t *testing.T) {
 			{Name: "b/kafka.yaml", Data: []byte(kafka)},
 			{Name: "c/pool.yaml", Data: []byte(pool)},
 		},
+		"the controllers are next to another variant of the cluster": {
+			{Name: "b/kafka/kafka.yaml", Data: []byte(kafka)},
+			{Name: "b/pools/brokers.yaml", Data: []byte(nodePool("b", "my", "broker"))},
+			{Name: "a/kafka.yaml", Data: []byte(kafka + pool)},
+		},
 		"the cluster uses ZooKeeper": {
 			{Name: "a/kafka.yaml", Data: []byte(strings.Replace(kafka, "spec: {", "spec: {zookeeper: {}, ", 1))},
 			{Name: "b/pool.yaml", Data: []byte(pool)},
