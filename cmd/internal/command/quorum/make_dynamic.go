@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/mattn/go-isatty"
@@ -15,6 +16,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/source"
+	"github.com/kraftctl/kraftctl/source/kube"
 )
 
 // makeDynamicFlags holds the flags of quorum make-dynamic.
@@ -39,6 +42,7 @@ Requirements:
   - All controllers run Kafka 4.1 or later. The command refuses to run on Kafka 3.9 and 4.0, because
     those versions report success without converting the quorum.
   - All controllers still have controller.quorum.voters set.
+  - Strimzi does not manage the cluster. The command can detect this only from a k8s:// address.
   - You have the Alter permission on the cluster.
 
 After the conversion, the command lists the nodes that you must reconfigure and restart, in order.
@@ -53,6 +57,9 @@ Exit codes:
 		Example: `  kraftctl quorum make-dynamic -c /etc/kafka/server.properties --dry-run
   kraftctl quorum make-dynamic kafka://broker1:9092`,
 		RunE: func(*cobra.Command, []string) error {
+			if err := refuseStrimzi(app, f.File); err != nil {
+				return err
+			}
 			return f.run(app, func(ctx context.Context, c *remote.Cluster, _ *config.Node) (*quorum.Change, error) {
 				return f.makeDynamic(ctx, app, c)
 			})
@@ -61,6 +68,26 @@ Exit codes:
 	f.register(app, cmd)
 	cmd.Flags().BoolVar(&f.yes, "yes", false, "skip the confirmation prompt")
 	return cmd
+}
+
+// refuseStrimzi returns an error if target is the k8s:// address of a Strimzi cluster.
+//
+// Kafka accepts the conversion, but the operator keeps managing a static quorum. A controller whose
+// volume it replaces then returns as an observer, while the Kafka resource stays Ready (observed
+// with Strimzi 1.2.0 and Kafka 4.3.1).
+func refuseStrimzi(app *cli.App, target string) error {
+	if !source.IsKubernetes(target) || !source.IsCluster(target) {
+		return nil
+	}
+	workload, err := app.Opener.FindWorkload(target)
+	if err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(workload.Members, (*kube.Member).IsStrimzi) {
+		return nil
+	}
+	return cli.UsageError(errors.New("cannot convert the quorum of a cluster that Strimzi manages"),
+		"keep the static quorum. In a dynamic quorum, a controller would stop voting when Strimzi replaces its volume")
 }
 
 // makeDynamic converts the quorum after the user has confirmed. It starts with a dry run, so
