@@ -35,7 +35,8 @@ func checkLastMetadataCopy(p *check.Pass, pods []*collect.Pod) {
 		replaced := sliceutil.Filter(voters, func(other *collect.Pod) bool {
 			return isReplacedSince(other.VoterClaim, voter.VoterClaim)
 		})
-		if !awaitsStart(voter) || !check.IsMajority(len(replaced), len(voters)) {
+		// A voter with another cluster ID cannot join the others, and has its own finding.
+		if !awaitsStart(voter) || loggedClusterIDs(voter) != nil || !check.IsMajority(len(replaced), len(voters)) {
 			continue
 		}
 
@@ -57,9 +58,10 @@ func checkLastMetadataCopy(p *check.Pass, pods []*collect.Pod) {
 	}
 }
 
-// awaitsStart reports whether a voter has a claim with data, on which Kafka has yet to start.
+// awaitsStart reports whether a voter has a claim with data, on which Kafka has yet to start. A
+// container that keeps exiting counts, because it can fail before it contacts the other voters.
 func awaitsStart(pod *collect.Pod) bool {
-	heldBack := []podstatus.State{podstatus.Absent, podstatus.Unscheduled, podstatus.Blocked}
+	heldBack := []podstatus.State{podstatus.Absent, podstatus.Unscheduled, podstatus.Blocked, podstatus.Exited}
 	return slices.Contains(heldBack, pod.State) && pod.VoterClaim.IsBound && !pod.HasEmptyVolume
 }
 

@@ -135,17 +135,22 @@ var (
 	clusterIDMismatch = text.LazyRegexp(`Invalid cluster\.id in: .* Expected ([\w-]{22}), but read ([\w-]{22})`)
 )
 
+// loggedClusterIDs returns the match of [clusterIDMismatch] if a pod exited with that error, or nil.
+func loggedClusterIDs(pod *collect.Pod) []string {
+	logged := firstLogError(pod)
+	if pod.State != podstatus.Exited || logged == nil {
+		return nil
+	}
+	return clusterIDMismatch().FindStringSubmatch(logged.Message)
+}
+
 // clusterIDFinding returns the finding for pods that exit because of their cluster ID, or false.
 func clusterIDFinding(cluster *podstatus.Strimzi, pods []*collect.Pod, place finding.Place) (finding.Finding, bool) {
 	// The result is about the pods that report the same ID as the first one.
 	var expectedID, storedID string
 	var names []string
 	for _, pod := range pods {
-		logged := firstLogError(pod)
-		if pod.State != podstatus.Exited || logged == nil {
-			continue
-		}
-		ids := clusterIDMismatch().FindStringSubmatch(logged.Message)
+		ids := loggedClusterIDs(pod)
 		if ids == nil || storedID != "" && ids[2] != storedID {
 			continue
 		}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -33,11 +35,21 @@ func adviseForStrimzi(findings []finding.Finding, pods []*collect.Pod) {
 		return
 	}
 
+	mayLoseMetadata := slices.ContainsFunc(findings, func(f finding.Finding) bool {
+		return check.HasRule(f, start.MetadataLost)
+	})
+
 	for i, f := range findings {
 		isAboutCluster := strings.HasPrefix(f.File, "k8s://") || strings.HasPrefix(f.File, remote.Scheme)
 		hasStrimziFix := strings.HasPrefix(f.Rule, "strimzi-")
 		if isAboutCluster && !hasStrimziFix && !f.Fix.IsEmpty() {
 			findings[i].Fix = strimziFix(f, pods)
+		}
+
+		// A repaired pod starts by itself, and can then truncate the last copy of the metadata.
+		if mayLoseMetadata && check.HasRule(f, podFailed) {
+			findings[i].Fix = finding.Fixf("Resolve the %s finding before you repair a controller's pod. %s",
+				start.MetadataLost.Slug, findings[i].Fix)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/source/podstatus"
@@ -44,6 +45,22 @@ func TestStrimziFix(t *testing.T) {
 		got := strimziFix(f, []*collect.Pod{pod}).Text
 		if test.want == "" && got != test.fix.Text || !strings.Contains(got, test.want) {
 			t.Errorf("%s: the fix %q became %q, want %q", test.name, test.fix, got, test.want)
+		}
+	}
+}
+
+func TestStrimziPodRepairWaitsForLostMetadata(t *testing.T) {
+	pods := []*collect.Pod{{Status: podstatus.Status{Strimzi: &podstatus.Strimzi{Name: "shop"}}}}
+	place := finding.Place{File: "k8s://kafka/pod/shop-dual-0"}
+
+	for _, isLost := range []bool{false, true} {
+		findings := []finding.Finding{podFailed.At(place, "scheduling failed")}
+		if isLost {
+			findings = append(findings, start.MetadataLost.At(place, "the claim may hold the last copy"))
+		}
+		adviseForStrimzi(findings, pods)
+		if fix := findings[0].Fix.Text; strings.HasPrefix(fix, "Resolve the metadata-lost finding") != isLost {
+			t.Errorf("with lost metadata %t, the fix is %q, want a warning only for lost metadata", isLost, fix)
 		}
 	}
 }
