@@ -99,6 +99,11 @@ func (w *Workload) readSecret(ctx context.Context, name string) (*secret, error)
 			"Kubernetes denied the permission to get Secret %s in namespace %s", name, namespace)
 	case err != nil:
 		return nil, err
+	case found == nil && !slices.ContainsFunc(w.Members, (*Member).IsKafkaRunning):
+		// The Secrets are deleted with the Kafka resource, but the claims remain.
+		return nil, fault.New(fault.Usage,
+			"to read a node's volume, pass an address such as "+w.Members[0].Address.String(),
+			"no node of %s is running, and Secret %s does not exist", w.Address, name)
 	case found == nil:
 		return nil, fault.AsUsage(errors.New("Secret "+name+" does not exist in namespace "+namespace), ownIdentityHint)
 	default:
