@@ -7,6 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
 // This file turns the errors with which Kafka itself rejects a configuration into findings.
@@ -18,6 +19,7 @@ import (
 var supersedingRules = map[string]bool{
 	inlineCommentRule.Slug:     true,
 	ipv6UnbracketedRule.Slug:   true,
+	manifest.StrimziReference:  true,
 	quotedValueRule.Slug:       true,
 	trailingBackslashRule.Slug: true,
 }

@@ -79,8 +79,8 @@ func checkQuorumTooLarge(c *cluster, r *Rule) {
 func resizeAdvice(controller *node, count string) string {
 	// Strimzi generates the voter list from its node pools.
 	if strings.HasPrefix(controller.src.Container.Name, "KafkaNodePool/") {
-		return "Change replicas in the KafkaNodePool so that the cluster has " + count + " controllers. " +
-			"Strimzi then updates " + votersKey + "."
+		return "For a new cluster, set replicas in the KafkaNodePool so that the cluster has " + count +
+			" controllers. Strimzi does not support changing " + votersKey + " later."
 	}
 	return "Run " + count + " controllers, and list them in " + quorumKey(controller) + "."
 }

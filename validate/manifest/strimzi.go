@@ -177,6 +177,8 @@ func (res resource) addStrimziNodes(pods []strimziPod) {
 		// Faults of the cluster or of a pool are reported only for its first node.
 		if i == 0 {
 			res.checkStrimziCluster(&n)
+		} else {
+			res.checkStrimziReferences(&n) // these faults replace Kafka's error on every node
 		}
 		if p.index == 0 {
 			res.checkStrimziHeap(&n, p.resource)

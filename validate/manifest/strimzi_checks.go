@@ -16,7 +16,7 @@ const (
 	StrimziNoController    = "strimzi-no-controller"     // the cluster has no controller pool
 	StrimziMetadataVersion = "strimzi-metadata-version"  // the operator rejects the metadata version
 	StrimziIgnoredKey      = "strimzi-ignored-key"       // the operator drops a key
-	StrimziReference       = "strimzi-numeric-reference" // the operator rejects a reference in place of a number
+	StrimziReference       = "strimzi-numeric-reference" // the operator rejects a reference to a config provider
 )
 
 // usesZooKeeper reports whether a Kafka resource describes a cluster in ZooKeeper mode.
@@ -47,14 +47,23 @@ func (res resource) checkStrimziCluster(n *Node) {
 	res.checkMetadataVersion(n)
 
 	for _, f := range res.pairs("spec", "kafka", "config") {
-		key := f.key.value
-		at := f.key.Place
-		at.Excerpt = "" // the value may not be part of the node, so it would not be masked
-
-		switch {
-		case res.dropsKey(key):
+		if key := f.key.value; res.dropsKey(key) {
+			at := f.key.Place
+			at.Excerpt = "" // the value is not part of the node, so it would not be masked
 			n.addFault(StrimziIgnoredKey, key, at, "Strimzi ignores "+key+" in spec.kafka.config", "")
-		case providerReference().MatchString(f.value.value) && isNumericKey(n.effectiveRelease(), key):
+		}
+	}
+	res.checkStrimziReferences(n)
+}
+
+// checkStrimziReferences reports the references to config providers that the operator rejects.
+func (res resource) checkStrimziReferences(n *Node) {
+	for _, f := range res.pairs("spec", "kafka", "config") {
+		key := f.key.value
+		isReference := providerReference().MatchString(f.value.value)
+		if isReference && !res.dropsKey(key) && requiresLiteral(n.effectiveRelease(), key) {
+			at := f.key.Place
+			at.Excerpt = "" // the value may not be part of the node, so it would not be masked
 			n.addFault(StrimziReference, key, at, "Strimzi does not accept a config provider's value for "+key, "")
 		}
 	}
@@ -63,11 +72,14 @@ func (res resource) checkStrimziCluster(n *Node) {
 // providerReference matches a value such as ${strimzienv:NAME}.
 var providerReference = text.LazyRegexp(`^\$\{\w+:[^-=?+}][^}]*\}$`)
 
-// isNumericKey reports whether Kafka defines key as a number.
-func isNumericKey(version release.Release, key string) bool {
+// requiresLiteral reports whether the operator checks that the value of key is a number, a Boolean
+// or one of a list of values.
+func requiresLiteral(version release.Release, key string) bool {
 	definition, isDefined := release.LookupConfigKey(version, key)
-	numericTypes := []release.ConfigType{release.TypeShort, release.TypeInt, release.TypeLong, release.TypeDouble}
-	return isDefined && slices.Contains(numericTypes, definition.Type)
+	checkedTypes := []release.ConfigType{
+		release.TypeShort, release.TypeInt, release.TypeLong, release.TypeDouble, release.TypeBoolean,
+	}
+	return isDefined && (slices.Contains(checkedTypes, definition.Type) || definition.Values != "")
 }
 
 // metadataVersionForm matches a metadata version such as 4.1, 4.1-IV1 or 4.1.0. Kafka
