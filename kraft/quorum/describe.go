@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -17,8 +18,9 @@ import (
 // Describe returns the state of the quorum according to its leader. It queries all servers
 // concurrently. Each may be the leader, another controller or a broker.
 func Describe(ctx context.Context, c *remote.Cluster, servers ...string) (*Status, error) {
+	shared := &sharedQueries{cluster: c}
 	answers := remote.First(ctx, servers, func(ctx context.Context, server string) (*Status, error) {
-		return describeVia(ctx, c, server)
+		return describeVia(ctx, shared, server)
 	})
 
 	var serverErrs []error
@@ -41,12 +43,27 @@ func Describe(ctx context.Context, c *remote.Cluster, servers ...string) (*Statu
 	return nil, noLeaderError(serverErrs)
 }
 
+// sharedQueries sends at most one DescribeQuorum request to each server. All followers refer
+// to the same leader, and the requests to one server run in sequence. If the leader hangs,
+// a second request would wait for the timeout again, or start too late to prove anything.
+type sharedQueries struct {
+	cluster *remote.Cluster
+	results sync.Map // a func() (*Status, error) for each HOST:PORT
+}
+
+// status returns the result of [queryStatus] for server.
+func (q *sharedQueries) status(ctx context.Context, server string) (*Status, error) {
+	query := sync.OnceValues(func() (*Status, error) { return queryStatus(ctx, q.cluster, server) })
+	result, _ := q.results.LoadOrStore(server, query)
+	return result.(func() (*Status, error))()
+}
+
 // describeVia obtains the status from server or, if server is a follower, from its leader.
 // If ctx ends first, the error is ctx.Err().
-func describeVia(ctx context.Context, c *remote.Cluster, server string) (*Status, error) {
-	status, err := queryStatus(ctx, c, server)
+func describeVia(ctx context.Context, shared *sharedQueries, server string) (*Status, error) {
+	status, err := shared.status(ctx, server)
 	if _, isFollower := errors.AsType[*notLeaderError](err); isFollower {
-		status, err = queryLeaderOf(ctx, c, server)
+		status, err = queryLeaderOf(ctx, shared, server)
 	}
 	if err != nil && ctx.Err() != nil {
 		return nil, ctx.Err()
@@ -86,7 +103,8 @@ func hasLoadedMetadata(versions *kmsg.ApiVersionsResponse) bool {
 
 // queryLeaderOf asks the controller at follower for the leader, and returns the status from
 // that leader. If the follower cannot report a leader, the error is a *notLeaderError.
-func queryLeaderOf(ctx context.Context, c *remote.Cluster, follower string) (*Status, error) {
+func queryLeaderOf(ctx context.Context, shared *sharedQueries, follower string) (*Status, error) {
+	c := shared.cluster
 	notLeader := &notLeaderError{server: follower}
 
 	// A controller that has no metadata yet would log an error for DescribeCluster.
@@ -107,7 +125,7 @@ func queryLeaderOf(ctx context.Context, c *remote.Cluster, follower string) (*St
 		return nil, notLeader
 	}
 
-	status, err := queryStatus(ctx, c, remote.Server(leader.Host, leader.Port))
+	status, err := shared.status(ctx, remote.Server(leader.Host, leader.Port))
 	if remote.IsUnknownHost(err) {
 		cause := fmt.Errorf("%s reports node %d as the quorum leader, but %w", follower, leader.NodeID, err)
 		return nil, fault.New(fault.Failure,

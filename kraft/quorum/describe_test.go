@@ -67,3 +67,33 @@ func TestRequestsEndAtDeadline(t *testing.T) {
 		t.Errorf("the requests took %v, want at most 10s", elapsed)
 	}
 }
+
+// A leader that hangs is a missing leader, however many followers refer to it.
+func TestDescribeWithFrozenLeader(t *testing.T) {
+	frozen, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer frozen.Close()
+
+	leader := replica(1, 'a', 0)
+	leader.Host = "127.0.0.1"
+	leader.Port = uint16(frozen.Addr().(*net.TCPAddr).Port)
+	followers := &simulate.Controllers{Voters: []simulate.Replica{leader}}
+
+	// Only a request that starts in the last 500 ms is late.
+	cluster, err := remote.Connect(remote.Options{
+		Servers: []string{frozen.Addr().String(), followers.Serve(t), followers.Serve(t)},
+		Timeout: time.Second,
+		Until:   time.Now().Add(2400 * time.Millisecond),
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer cluster.Close()
+
+	const want = "no quorum leader responded"
+	if _, err := quorum.Describe(t.Context(), cluster, cluster.Servers()...); err == nil || err.Error() != want {
+		t.Errorf("Describe error = %v, want %q", err, want)
+	}
+}
