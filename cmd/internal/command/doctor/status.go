@@ -93,6 +93,7 @@ func (o *statusOptions) run(ctx context.Context, app *cli.App, args []string, do
 
 	deadline := app.Now().Add(o.wait)
 	var previous *status.Summary
+	var pause time.Duration
 	for {
 		start := app.Now()
 		summary, err := o.summarize(ctx, app, args, previous != nil)
@@ -109,13 +110,25 @@ func (o *statusOptions) run(ctx context.Context, app *cli.App, args []string, do
 			return exitError(summary)
 		}
 
-		pause := min(max(minPollPause, pauseFactor*now.Sub(start)), maxPollPause)
+		pause = nextPause(pause, now.Sub(start), summary.Verdict)
 		if o.wait > 0 {
 			pause = min(pause, deadline.Sub(now))
 		}
 		time.Sleep(pause)
 		previous = summary
 	}
+}
+
+// nextPause returns the pause after a query that took the given time and led to verdict.
+func nextPause(lastPause, took time.Duration, verdict status.Verdict) time.Duration {
+	pause := max(minPollPause, pauseFactor*took)
+
+	// The usual reason for an unknown state is that a server rejects the client settings. The
+	// server logs a warning for each attempt, so frequent attempts would flood its log.
+	if verdict == status.Unknown {
+		pause = max(pause, pauseFactor*lastPause)
+	}
+	return min(pause, maxPollPause)
 }
 
 // isFinished reports whether the command ends with summary. hasTime is true until --wait has elapsed.
