@@ -68,7 +68,8 @@ type Reason struct {
 	// HintCommand is the command that Hint ends with; see [fault.Error].
 	HintCommand []string `json:"hintCommand,omitempty"`
 
-	// Server is the HOST:PORT that sent the records. It is set only for the cause [CorruptMetadata].
+	// Server is the HOST:PORT of the server at fault. It is set only for the causes
+	// [CorruptMetadata] and [LoginRefusedByBroker].
 	Server string `json:"server,omitempty"`
 
 	// Rejection is set if a handshake failed although it used a node's own settings.
@@ -104,6 +105,9 @@ const (
 	ClientSettings Cause = "client-settings"
 	// LoginRefused means that a server rejected the credentials.
 	LoginRefused Cause = "login-refused"
+	// LoginRefusedByBroker replaces LoginRefused in a query of the controllers if the server
+	// is a broker listener.
+	LoginRefusedByBroker Cause = "login-refused-by-broker"
 	// ConnectionClosed means that a server closed the connection without an answer, as it
 	// does if it expects another security protocol.
 	ConnectionClosed Cause = "connection-closed"

@@ -96,7 +96,12 @@ func describeQuorum(connector Connector, options remote.Options) Fact[*quorum.St
 // quorumErrorReason classifies an error of describeQuorum.
 func quorumErrorReason(err error) Reason {
 	explained, isExplained := errors.AsType[*fault.Error](err)
+	broker := remote.RefusingBroker(err)
 	switch {
+	case broker != "":
+		reason := ReasonOf(LoginRefusedByBroker, err)
+		reason.Server = broker
+		return reason
 	case remote.IsAuthenticationFailure(err):
 		return ReasonOf(LoginRefused, err)
 	case remote.IsLate(err):

@@ -101,13 +101,18 @@ func checkControllersRespond(p *check.Pass) {
 
 		switch {
 		case query.Status.Known():
-			reportBrokerListeners(p, query)
+			reportBrokerListeners(p, query, query.BrokerListeners...)
+		case usedNodeSettings && reason.Cause == collect.LoginRefusedByBroker:
+			// The settings for the controller listener rarely suit a broker listener, so
+			// the failed login is only a symptom of the wrong address.
+			p.MarkChecked(check.AreaControllers)
+			reportBrokerListeners(p, query, reason.Server)
 		case isLoginRefused:
 			p.MarkChecked(check.AreaControllers)
 			f := controllersUnavailable.At(client.QuorumPlace(),
 				"%s cannot authenticate to the controllers", client.Title())
 			f.Why = "A node that cannot authenticate to the controllers cannot join the cluster."
-			f.Fix = finding.Advice(reason.Hint)
+			f.Fix = finding.Advice(text.Sentence(reason.Hint))
 			p.Report(f.WithEvidence(reason.Message))
 		case reason.Cause == collect.NoLeader || isConnectionClosed:
 			p.MarkChecked(check.AreaControllers)
@@ -165,14 +170,22 @@ func startControllersFix(down []int32, hint string) finding.Fix {
 }
 
 // reportBrokerListeners reports configured controller addresses that lead to a broker.
-func reportBrokerListeners(p *check.Pass, query *collect.QuorumQuery) {
+func reportBrokerListeners(p *check.Pass, query *collect.QuorumQuery, brokers ...string) {
+	// If the query has failed, the configuration of another node may lead to the controllers.
+	var servers string
+	if query.Status.Known() {
+		servers = query.Status.Value.BootstrapServers()
+	} else if leader := p.Cluster.LeaderQuery(); leader != nil {
+		servers = leader.Status.Value.BootstrapServers()
+	}
+
 	client := nodeOfQuery(p, query)
-	for _, server := range query.BrokerListeners {
+	for _, server := range brokers {
 		f := brokerForController.At(placeOfQuery(p, query),
 			"%s expects a controller at %s, but that address is a broker listener", client.Title(), server)
 		f.Fix = finding.Advice("Configure the addresses of the controllers instead. " +
 			"Controllers usually listen on port 9093.")
-		if servers := query.Status.Value.BootstrapServers(); servers != "" {
+		if servers != "" {
 			f.Fix = finding.Advice("Configure the addresses of the controllers instead: " +
 				"controller.quorum.bootstrap.servers=" + servers)
 		}

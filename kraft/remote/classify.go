@@ -119,7 +119,19 @@ func dialError(err error) error {
 }
 
 // IsAuthenticationFailure reports whether a server rejected the SASL mechanism or the credentials.
-func IsAuthenticationFailure(err error) bool { return errors.Is(err, errLogin) }
+func IsAuthenticationFailure(err error) bool {
+	_, ok := errors.AsType[*refusedLoginError](err)
+	return ok
+}
+
+// RefusingBroker returns the HOST:PORT of the server if err is an authentication failure at a
+// broker listener, and otherwise "".
+func RefusingBroker(err error) string {
+	if refused, ok := errors.AsType[*refusedLoginError](err); ok && refused.isBroker {
+		return refused.server
+	}
+	return ""
+}
 
 // IsLate reports whether a request started so close to [Options.Until] that the lack of a
 // response proves nothing about the server.

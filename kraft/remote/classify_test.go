@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/kraftctl/kraftctl/internal/fault"
 )
 
@@ -34,6 +36,7 @@ func TestClassifyErrors(t *testing.T) {
 		client       = classes{client: true}
 		unclassified = classes{}
 	)
+	unauthenticated := &conn{versions: kmsg.NewPtrApiVersionsResponse()}
 
 	tests := []struct {
 		name string
@@ -53,7 +56,7 @@ func TestClassifyErrors(t *testing.T) {
 		{name: "no answer", err: &stageError{stage: stageVersions, error: os.ErrDeadlineExceeded}, want: unclassified},
 		{name: "closed", err: &stageError{stage: stageVersions, error: io.EOF}, want: unclassified},
 		{name: "TLS", err: &stageError{stage: stageTLS, error: errors.New("bad certificate")}, want: client},
-		{name: "authentication", err: loginError("", "wrong password"), want: client},
+		{name: "authentication", err: unauthenticated.loginError("", "wrong password"), want: client},
 		{name: "settings", err: fault.New(fault.Usage, "", "unreadable key store"), want: client},
 	}
 

@@ -26,9 +26,14 @@ func (c *Cluster) Supports(ctx context.Context, server string, key kmsg.Key) (bo
 	if err != nil {
 		return false, err
 	}
+	return listsRequest(versions, key), nil
+}
+
+// listsRequest reports whether an ApiVersions response lists a type of request.
+func listsRequest(versions *kmsg.ApiVersionsResponse, key kmsg.Key) bool {
 	return slices.ContainsFunc(versions.ApiKeys, func(api kmsg.ApiVersionsResponseApiKey) bool {
 		return api.ApiKey == int16(key)
-	}), nil
+	})
 }
 
 // IsBroker reports whether server is a broker listener. Controller listeners do not support

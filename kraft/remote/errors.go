@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/kraftctl/kraftctl/internal/fault"
 )
 
@@ -53,15 +55,23 @@ type describedError struct {
 func (e *describedError) Error() string { return e.message }
 func (e *describedError) Unwrap() error { return e.cause }
 
-var (
-	// errLogin marks an error for [IsAuthenticationFailure].
-	errLogin = errors.New("authentication failed")
+// errLate marks an error for [IsLate]. Its text follows the name of the server.
+var errLate = errors.New("could not be queried before the timeout expired")
 
-	// errLate marks an error for [IsLate]. Its text follows the name of the server.
-	errLate = errors.New("could not be queried before the timeout expired")
-)
+// refusedLoginError reports that a server rejected the SASL mechanism or the credentials.
+type refusedLoginError struct {
+	message  string
+	server   string
+	isBroker bool // known without a login, because ApiVersions precedes authentication
+}
+
+func (e *refusedLoginError) Error() string { return e.message }
 
 // loginError returns a usage error that satisfies [IsAuthenticationFailure].
-func loginError(hint, format string, args ...any) error {
-	return fault.New(fault.Usage, hint, "%w", &describedError{message: fmt.Sprintf(format, args...), cause: errLogin})
+func (c *conn) loginError(hint, format string, args ...any) error {
+	return fault.New(fault.Usage, hint, "%w", &refusedLoginError{
+		message:  fmt.Sprintf(format, args...),
+		server:   c.server,
+		isBroker: listsRequest(c.versions, kmsg.Metadata),
+	})
 }

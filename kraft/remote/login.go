@@ -13,7 +13,7 @@ const saslHandshakeVersion = 1
 
 // login negotiates the SASL mechanism and exchanges messages until authentication is complete.
 func (c *conn) login(ctx context.Context, s *security) error {
-	if err := c.selectMechanism(s.login.Name()); err != nil {
+	if err := c.selectMechanism(s); err != nil {
 		return err
 	}
 
@@ -35,7 +35,8 @@ func (c *conn) login(ctx context.Context, s *security) error {
 }
 
 // selectMechanism announces the SASL mechanism, and fails if the server does not support it.
-func (c *conn) selectMechanism(mechanism string) error {
+func (c *conn) selectMechanism(s *security) error {
+	mechanism := s.login.Name()
 	req := kmsg.NewPtrSASLHandshakeRequest()
 	req.Version = saslHandshakeVersion
 	req.Mechanism = mechanism
@@ -49,9 +50,13 @@ func (c *conn) selectMechanism(mechanism string) error {
 		return nil
 	}
 	if len(offer.SupportedMechanisms) == 0 {
-		return loginError("set security.protocol to PLAINTEXT or SSL", "%s does not use SASL authentication", c.server)
+		hint := "set security.protocol to PLAINTEXT or SSL"
+		if isFromNode := s.settings.Origins != nil; isFromNode {
+			hint = "give the listener the same protocol in listener.security.protocol.map on all nodes"
+		}
+		return c.loginError(hint, "%s does not use SASL authentication", c.server)
 	}
-	return loginError("set sasl.mechanism to a mechanism that the server supports",
+	return c.loginError("set "+s.settings.originOf("sasl.mechanism")+" to a mechanism that the server supports",
 		"%s does not support SASL mechanism %s; it supports %s",
 		c.server, mechanism, strings.Join(offer.SupportedMechanisms, ", "))
 }
@@ -72,7 +77,7 @@ func (c *conn) sendSASLMessage(s *security, message []byte) (challenge []byte, e
 	// Kafka rejects a token with a challenge instead of an error code (RFC 7628, section 3.2.2).
 	mechanism := s.login.Name()
 	if mechanism == "OAUTHBEARER" && len(result.SASLAuthBytes) > 0 {
-		return nil, loginError("check that the token has not expired, and has the issuer, audience and scope that "+
+		return nil, c.loginError("check that the token has not expired, and has the issuer, audience and scope that "+
 			"the listener expects", "%s rejected the OAUTHBEARER token", c.server)
 	}
 	if result.ErrorCode != 0 {
@@ -80,7 +85,7 @@ func (c *conn) sendSASLMessage(s *security, message []byte) (challenge []byte, e
 		if reason == "" {
 			reason = "no reason given"
 		}
-		return nil, loginError("check the username and password in "+s.settings.originOf("sasl.jaas.config"),
+		return nil, c.loginError("check the username and password in "+s.settings.originOf("sasl.jaas.config"),
 			"%s rejected the %s credentials: %s", c.server, mechanism, reason)
 	}
 	return result.SASLAuthBytes, nil

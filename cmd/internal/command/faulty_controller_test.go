@@ -18,9 +18,11 @@ import (
 //	denies      answers with an authorization failure
 //	new         has never had a leader
 //	leaderless  belongs to a cluster that lost its leader
+//	no-sasl     rejects a SASL handshake, like a PLAINTEXT listener
+//	broker      does the same, and is a broker listener
 func serveFaultyController(ts *testscript.TestScript, _ bool, args []string) {
 	if len(args) != 2 {
-		ts.Fatalf("usage: faultycontroller VARIABLE closes|denies|new|leaderless")
+		ts.Fatalf("usage: faultycontroller VARIABLE closes|denies|new|leaderless|no-sasl|broker")
 	}
 	variable := args[0]
 	behavior := args[1]
@@ -36,6 +38,15 @@ func serveFaultyController(ts *testscript.TestScript, _ bool, args []string) {
 	switch behavior {
 	case "closes":
 		go closeConnections(listener)
+		return
+	case "no-sasl", "broker":
+		server := simulate.Server{int16(kmsg.SASLHandshake): func(kmsg.Request) kmsg.Response {
+			return &kmsg.SASLHandshakeResponse{ErrorCode: kerr.IllegalSaslState.Code}
+		}}
+		if behavior == "broker" {
+			server[int16(kmsg.Metadata)] = func(kmsg.Request) kmsg.Response { return nil }
+		}
+		go server.Serve(listener)
 		return
 	case "denies":
 		fetch.ErrorCode = kerr.ClusterAuthorizationFailed.Code
