@@ -233,6 +233,9 @@ func (a causeAnalysis) errorLeadsTo(cause, f finding.Finding) bool {
 		isEffect := check.HasRule(f, &validate.NotAuthorized.Rule, nodeLog, notReady, brokerDown, replicasNotInSync,
 			partitionUnavailable)
 		return isEffect && inSameCluster
+	case check.HasRule(cause, blockingValue) && check.HasRule(f, controllersUnavailable):
+		// The missing leader remains a finding, so that it groups the symptoms of the other nodes.
+		return false
 	case check.HasRule(f, connectionRejected):
 		// The files of both sides give a more precise finding.
 		return inSameCluster && check.HasRule(cause, start.Certificate)

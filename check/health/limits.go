@@ -30,9 +30,20 @@ func init() {
 	register(check.Check{
 		Subject:  "the dynamic configurations and quotas",
 		Rules:    []*finding.Rule{blockingValue},
-		Optional: collect.KindRecentChanges,
+		Optional: collect.KindRecentChanges | collect.KindReadiness,
 		Metadata: check.ObservedMetadata,
 		Cluster:  checkLimits,
+	})
+	register(check.Check{
+		Subject: "the readiness",
+		Rules:   []*finding.Rule{blockingValue},
+		Needs:   collect.KindReadiness,
+		Wants:   collect.KindLeader | collect.KindLiveMetadata,
+		Optional: collect.KindStoredMetadata | collect.KindMetadataLog | collect.KindConfig |
+			collect.KindRecentChanges,
+		BrokersOnly:   true,
+		IncludeFailed: true,
+		EachNode:      checkConnectionLimit,
 	})
 }
 
@@ -56,6 +67,12 @@ func checkLimits(p *check.Pass) {
 	}
 
 	problems := slices.Concat(assessConfigs(metadata), assessQuotas(metadata))
+	problems = slices.DeleteFunc(problems, func(problem valueProblem) bool {
+		// checkConnectionLimit reports these values.
+		return slices.ContainsFunc(p.Nodes, func(n *check.Node) bool {
+			return listensButIsUnready(n) && isConnectionLimitOf(n, problem.stored, metadata)
+		})
+	})
 	slices.SortFunc(problems, func(a, b valueProblem) int {
 		return cmp.Or(cmp.Compare(b.Severity, a.Severity), cmp.Compare(a.Message, b.Message))
 	})
@@ -68,6 +85,54 @@ func checkLimits(p *check.Pass) {
 		problem.Place = place
 		p.Report(withValueFix(problem.Finding, problem.stored, recentChanges(p), metadata))
 	}
+}
+
+// checkConnectionLimit reports a low max.connections as the reason why a node is not ready. The
+// limit can make the active controller unreachable, so a node's copy of the metadata is enough.
+func checkConnectionLimit(p *check.Pass, n *check.Node) {
+	if !listensButIsUnready(n) {
+		return
+	}
+	metadata, _ := lastKnownMetadata(p)
+	if metadata == nil {
+		p.Skip("the connection limit of "+n.Title(), "no metadata log could be read")
+		return
+	}
+	for _, problem := range assessConfigs(metadata) {
+		if isConnectionLimitOf(n, problem.stored, metadata) {
+			p.Report(connectionsUsedUp(n, withValueFix(problem.Finding, problem.stored, recentChanges(p), metadata)))
+		}
+	}
+}
+
+// listensButIsUnready reports whether a node has the symptoms of a used-up connection limit.
+func listensButIsUnready(n *check.Node) bool {
+	readiness := n.Facts.Readiness.Value
+	return !n.Facts.Ready && readiness.Listening && readiness.LoginError == ""
+}
+
+// isConnectionLimitOf reports whether stored is the max.connections that applies to a node.
+func isConnectionLimitOf(n *check.Node, stored storedValue, metadata *image.Image) bool {
+	resource := image.Resource{Type: image.BrokerConfig, Name: strconv.Itoa(int(n.NodeID))}
+	if _, hasOwnValue := metadata.Configs[resource][stored.key]; !hasOwnValue {
+		resource.Name = "" // the cluster-wide default
+	}
+	return stored.key == "max.connections" && n.IsBroker() && sameArguments(configEntity(resource), stored.entity)
+}
+
+// connectionsUsedUp turns a finding about max.connections into the cause of a node's problems.
+func connectionsUsedUp(n *check.Node, f finding.Finding) finding.Finding {
+	f.Place = n.Place()
+	f.Severity = finding.Error
+	f.Why = "A node that has reached the limit stops responding to new connections."
+
+	// The limit also applies to the controller listener of a combined node. The connections of
+	// the other voters stay open, so such a node can remain the leader.
+	if n.IsController() {
+		f.Why += " If the node is the active controller, brokers and admin tools cannot reach the quorum " +
+			"until the node is stopped and another controller is elected."
+	}
+	return f
 }
 
 // valueProblem is a finding together with the value that it is about.
