@@ -1,9 +1,9 @@
 package check
 
 import (
-	"fmt"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -45,13 +45,13 @@ type Node struct {
 	faulty collect.Kinds  // see MarkFaulty
 	exits  map[string]int // the number of calls of [Pass.Exit], by rule
 
-	replicaIndex     map[string]StoredReplica // see Replicas
-	reportedReplicas map[string]bool          // see MarkReplicasReported
+	replicaIndex     *collect.ReplicaIndex // see indexOfReplicas
+	reportedReplicas map[string]bool       // see MarkReplicasReported
 }
 
 // StoredReplica is a replica together with its log directory.
 type StoredReplica struct {
-	*collect.Replica
+	collect.Replica
 	Dir *collect.Directory
 }
 
@@ -152,21 +152,31 @@ func (n *Node) DirectoryWithID(id clusterid.ID) *collect.Directory {
 	return nil
 }
 
-// Replicas returns the replicas in all of the node's log directories, keyed by
-// TOPIC-PARTITION.
-func (n *Node) Replicas() map[string]StoredReplica {
+// FindReplica returns the node's replica with a name such as "orders-0", and whether there is one.
+// If several log directories have the replica, it returns that of the last one.
+func (n *Node) FindReplica(name string) (StoredReplica, bool) {
+	var found StoredReplica
+	found.Dir = n.indexOfReplicas().Find(name, &found.Replica)
+	return found, found.Dir != nil
+}
+
+// indexOfReplicas returns the index of the replicas in all of the node's log directories.
+func (n *Node) indexOfReplicas() *collect.ReplicaIndex {
 	if n.replicaIndex == nil {
-		n.replicaIndex = map[string]StoredReplica{}
-		for _, dir := range n.Facts.Directories {
-			if !dir.Contents.Known() {
-				continue
-			}
-			for _, r := range dir.Contents.Value.Replicas {
-				n.replicaIndex[r.Name] = StoredReplica{Replica: r, Dir: dir}
-			}
-		}
+		n.replicaIndex = collect.NewReplicaIndex(n.Facts.Directories)
 	}
 	return n.replicaIndex
+}
+
+// ReplicaCount returns the number of replicas in all of the node's log directories.
+func (n *Node) ReplicaCount() int {
+	count := 0
+	for _, dir := range n.Facts.Directories {
+		if dir.Contents.Known() {
+			count += dir.Contents.Value.Replicas.Len()
+		}
+	}
+	return count
 }
 
 // MarkReplicasReported records that a finding already describes the node's replicas of some
@@ -213,7 +223,7 @@ func (n *Node) ConfigArgument() string {
 
 // PartitionName returns the name of a partition in the form TOPIC-PARTITION.
 func PartitionName(topic *image.Topic, partition *image.Partition) string {
-	return fmt.Sprintf("%s-%d", topic.Name, partition.ID)
+	return topic.Name + "-" + strconv.Itoa(int(partition.ID))
 }
 
 // ReplacedStores returns the keystores and truststores that dynamic configs make a broker

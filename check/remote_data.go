@@ -78,5 +78,5 @@ func (p *Pass) WithRemoteData(names []string) []string {
 // TieredCheckpoint returns what a replica's own log-start-offset-checkpoint shows. The boolean
 // is false unless the file lists the replica as a tiered one.
 func (r StoredReplica) TieredCheckpoint() (collect.TieredReplica, bool) {
-	return r.Dir.Contents.Value.Tiering.Find(r.Replica)
+	return r.Dir.Contents.Value.Tiering.Find(&r.Replica)
 }

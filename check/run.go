@@ -194,7 +194,7 @@ func (p *Pass) whyMetadataIsUnobserved() collect.Reason {
 // willLoadReplicas reports whether the node has replicas and will start, either as it is
 // or after its directories are formatted.
 func (n *Node) willLoadReplicas() bool {
-	return len(n.Replicas()) > 0 && n.StartsOnceFormatted()
+	return n.ReplicaCount() > 0 && n.StartsOnceFormatted()
 }
 
 // buildReport returns the results of all checks. Its slices are empty instead of nil, so
@@ -221,7 +221,7 @@ func (p *Pass) buildReport() *Report {
 			NodeID:       n.NodeID,
 			Roles:        n.Roles.Names(),
 			Outcome:      p.finalOutcome(n),
-			Empty:        n.Log.EndOffset == 0 && len(n.Replicas()) == 0,
+			Empty:        n.Log.EndOffset == 0 && n.ReplicaCount() == 0,
 			KafkaMessage: n.kafkaMessage,
 		})
 	}

@@ -21,7 +21,7 @@ const (
 )
 
 // readCheckpoints reads the checkpoint files at the top of the log directory, and sets
-// [Contents.Checkpoints]. Only two of the files provide offsets for a [Checkpoint].
+// r.checkpoints. Only two of the files provide offsets for a [Checkpoint].
 // The log start offsets identify tiered partitions, and the cleaner's file is parsed only to
 // detect corruption.
 func (r *contentsReader) readCheckpoints() error {
@@ -49,6 +49,6 @@ func (r *contentsReader) readCheckpoints() error {
 		checkpoint.HighWatermark = offset
 		checkpoints[partition] = checkpoint
 	}
-	r.contents.Checkpoints = checkpoints
+	r.checkpoints = checkpoints
 	return nil
 }

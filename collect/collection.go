@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"slices"
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/encode"
@@ -19,44 +18,22 @@ import (
 )
 
 const (
-	// ReplicasName is the name of the entry that lists the replicas. The list is much larger than
-	// the other facts, so it has its own entry and its own version.
-	ReplicasName = "kraftctl-replicas.json"
-
-	// replicasVersion is the only version of that entry that can be read and written.
-	replicasVersion = 1
-
-	// maxFactsSize, in bytes, limits each entry. It is enough for about 150,000 replicas on one node.
+	// maxFactsSize, in bytes, limits each entry. It is enough for [maxListedReplicas].
 	maxFactsSize = 64 * mebibyte
 	mebibyte     = 1 << 20
 )
 
-// The limits on the content of both entries. They are above what fits into maxFactsSize for a
+// The limits on the content of the JSON entries. They are above what fits into maxFactsSize for a
 // real node, and keep a crafted file from using much more memory than a real one.
 var (
 	factsLimit = &encode.Limit{Items: 20_000, Bytes: mebibyte, Parts: map[string]*encode.Limit{
 		"nodes.directories.contents": contentsLimit,
 	}}
-	replicaListLimit = &encode.Limit{Items: 20_000, Bytes: mebibyte, Parts: map[string]*encode.Limit{
-		"directories.contents": contentsLimit,
-	}}
 	contentsLimit = &encode.Limit{Items: 1_000_000, Parts: map[string]*encode.Limit{"replicas": replicasLimit}}
-	replicasLimit = &encode.Limit{Items: 500_000, OfStructs: true, Parts: map[string]*encode.Limit{
-		"epochs": {Items: 2_500_000, OfStructs: true},
+	replicasLimit = &encode.Limit{Items: maxListedReplicas, OfStructs: true, Parts: map[string]*encode.Limit{
+		"epochs": {Items: maxListedEpochs, OfStructs: true},
 	}}
 )
-
-// replicaList is the content of the entry [ReplicasName].
-type replicaList struct {
-	Version     int                 `json:"version"`
-	Directories []directoryReplicas `json:"directories"`
-}
-
-// directoryReplicas holds the contents of the log directory with the given path.
-type directoryReplicas struct {
-	Path     string    `json:"path"`
-	Contents *Contents `json:"contents"`
-}
 
 // CollectionDetails are the details in the manifest of a backup that concern the facts.
 type CollectionDetails struct {
@@ -84,12 +61,12 @@ type Collection struct {
 func (c *Collection) Files() (archive.Files, error) {
 	node := *c.Node
 	node.Directories = nil
-	list := replicaList{Version: replicasVersion, Directories: []directoryReplicas{}}
 	for _, dir := range c.Node.Directories {
 		stored := *dir
 		if dir.Contents.Known() {
-			list.Directories = append(list.Directories, directoryReplicas{Path: dir.Path, Contents: dir.Contents.Value})
-			stored.Contents = Fact[*Contents]{}
+			withoutReplicas := *dir.Contents.Value
+			withoutReplicas.Replicas = ReplicaList{}
+			stored.Contents.Value = &withoutReplicas
 		}
 		node.Directories = append(node.Directories, &stored)
 	}
@@ -99,15 +76,11 @@ func (c *Collection) Files() (archive.Files, error) {
 	if err != nil {
 		return nil, err
 	}
-	replicas, err := json.Marshal(list)
-	if err != nil {
-		return nil, err
-	}
 
 	const mode = 0o600
 	return archive.Files{
 		{Name: archive.FactsName, Mode: mode, Content: inputfs.Bytes(facts, c.Time)},
-		{Name: ReplicasName, Mode: mode, Content: inputfs.Bytes(replicas, c.Time)},
+		{Name: ReplicasName, Mode: mode, Content: inputfs.Bytes(encodeReplicas(c.Node.Directories), c.Time)},
 	}, nil
 }
 
@@ -124,16 +97,21 @@ func ReadCollection(files fs.FS, manifest *archive.Manifest, displayName string)
 		return nil, invalid(archive.FactsName, err)
 	}
 
-	// In the earlier kind of archive, the replicas are part of the facts.
-	replicasEntry := archive.FactsName
-	if manifest.Kind != archive.Collection {
-		replicasEntry = ReplicasName
-		if err := addReplicas(collection.Node, files); err != nil {
-			return nil, invalid(replicasEntry, err)
-		}
+	replicasEntry := ReplicasName
+	switch {
+	case manifest.Kind == archive.Collection:
+		// In the earliest kind of archive, the replicas are part of the facts.
+	case hasEntry(files, jsonReplicasName):
+		replicasEntry = jsonReplicasName
+		err = addJSONReplicas(collection.Node, files)
+	default:
+		err = addReplicas(collection.Node, files)
+	}
+	if err != nil {
+		return nil, invalid(replicasEntry, err)
 	}
 	if err := collection.Node.CheckInventory(); err != nil {
-		return nil, invalid(replicasEntry, err)
+		return nil, invalid(archive.FactsName, err)
 	}
 	return collection, nil
 }
@@ -176,40 +154,6 @@ func decodeFacts(files fs.FS, manifest *archive.Manifest) (*Collection, error) {
 	return collection, nil
 }
 
-// addReplicas sets the contents of node's directories from the entry [ReplicasName].
-func addReplicas(node *Node, files fs.FS) error {
-	data, err := readEntry(files, ReplicasName)
-	if err != nil {
-		return err
-	}
-	if err := replicaListLimit.Check(data); err != nil {
-		return err
-	}
-
-	// The version is decoded even if a later version has keys that are unknown here.
-	var list replicaList
-	err = decodeStrictly(data, &list)
-	if list.Version > replicasVersion || (err == nil && list.Version != replicasVersion) {
-		return fmt.Errorf("the list has version %d, but this kraftctl supports only version %d",
-			list.Version, replicasVersion)
-	}
-	if err != nil {
-		return err
-	}
-
-	for _, listed := range list.Directories {
-		dir := node.Directory(listed.Path)
-		switch {
-		case dir == nil || dir.Contents.Known():
-			return fmt.Errorf("log directory %q is unknown or listed twice", listed.Path)
-		case listed.Contents == nil || slices.Contains(listed.Contents.Replicas, nil):
-			return fmt.Errorf("the contents and replicas of directory %q must not be null", listed.Path)
-		}
-		dir.Contents = Observe(listed.Contents)
-	}
-	return nil
-}
-
 // readEntry returns the content of the named entry, unless it exceeds maxFactsSize.
 func readEntry(files fs.FS, name string) ([]byte, error) {
 	file, err := files.Open(name)
@@ -218,19 +162,29 @@ func readEntry(files fs.FS, name string) ([]byte, error) {
 	}
 	defer file.Close()
 
-	// The extra byte shows whether the file exceeds the limit.
-	data, err := io.ReadAll(io.LimitReader(file, maxFactsSize+1))
+	info, err := file.Stat()
 	if err != nil {
 		return nil, err
 	}
-	if len(data) > maxFactsSize {
+	if info.Size() > maxFactsSize {
 		return nil, fmt.Errorf("the file is larger than %d MiB", maxFactsSize/mebibyte)
+	}
+
+	// The replicas stay in this buffer, so it has no spare capacity.
+	data := make([]byte, info.Size())
+	if _, err := io.ReadFull(file, data); err != nil {
+		return nil, err
 	}
 	return data, nil
 }
 
-// spill moves the replica lists of all directories from memory to spool, because those of
-// a large cluster need gigabytes. Call [Directory.Load] before reading them again.
+// hasEntry reports whether an archive has the named entry.
+func hasEntry(files fs.FS, name string) bool {
+	_, err := fs.Stat(files, name)
+	return err == nil
+}
+
+// spill moves the replica lists of all directories from memory to spool; see [Directory.Spill].
 func (c *Collection) spill(spool *inputfs.Spool) error {
 	for _, dir := range c.Node.Directories {
 		if err := dir.Spill(spool); err != nil {

@@ -33,14 +33,14 @@ func TestReadCollectionLimitsEveryList(t *testing.T) {
 
 	inList := func(members string) string { return `{"version":1,"directories":[{"contents":{` + members + `}}]}` }
 	lists := map[string]string{
-		"directories": `{"directories":` + list("{}", replicaListLimit.Items) + `}`,
+		"directories": `{"directories":` + list("{}", jsonReplicasLimit.Items) + `}`,
 		"replicas":    inList(`"replicas":` + list("{}", replicasLimit.Items)),
 		"bad files":   inList(`"badFiles":` + list("{}", contentsLimit.Items)),
 	}
 	for name, replicas := range lists {
-		err := addReplicas(&Node{}, fstest.MapFS{ReplicasName: {Data: []byte(replicas)}})
+		err := addJSONReplicas(&Node{}, fstest.MapFS{jsonReplicasName: {Data: []byte(replicas)}})
 		if err == nil || !strings.Contains(err.Error(), "has more than") {
-			t.Errorf("addReplicas with too many %s: error = %v, want an exceeded limit", name, err)
+			t.Errorf("addJSONReplicas with too many %s: error = %v, want an exceeded limit", name, err)
 		}
 	}
 }

@@ -3,9 +3,9 @@ package collect
 import (
 	"errors"
 	"io/fs"
+	"maps"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -14,15 +14,15 @@ import (
 // Contents is what a broker finds in a log directory when it loads its logs
 // (kafka.log.LogManager.loadLogs).
 type Contents struct {
-	Replicas []*Replica `json:"replicas,omitempty"` // sorted by name
+	Replicas ReplicaList `json:"replicas,omitzero"`
 
 	// Inactive are the replicas that are deleted, stray, or being moved from another
 	// log directory.
 	Inactive []InactiveReplica `json:"inactive,omitempty"`
 
-	// Checkpoints are keyed by TOPIC-PARTITION. They can include partitions whose
-	// directories no longer exist.
-	Checkpoints map[string]Checkpoint `json:"checkpoints,omitempty"`
+	// UnmatchedCheckpoints are the checkpoints of the partitions that are not among Replicas,
+	// keyed by TOPIC-PARTITION.
+	UnmatchedCheckpoints map[string]Checkpoint `json:"checkpoints,omitempty"`
 
 	// ForeignDirectories are the names of the subdirectories that are not partitions.
 	ForeignDirectories []string `json:"foreignDirectories,omitempty"`
@@ -35,11 +35,30 @@ type Contents struct {
 	// [Directory.ExamineStopped] determines it completely.
 	HighestProducerID int64 `json:"highestProducerId,omitempty"`
 
-	// spilled is set if Replicas and Checkpoints are not in memory; see [Directory.Spill].
+	// spilled is set if Replicas are not in memory; see [Directory.Spill].
 	spilled *spilledReplicas
 
 	// hasInferredReplicas is true if some replicas were not read; see [Needs.SkipUnchangedReplicas].
 	hasInferredReplicas bool
+}
+
+// setReplicas sets Replicas and UnmatchedCheckpoints. It moves each of the checkpoints, which are
+// keyed by TOPIC-PARTITION, to its replica if there is one, and so modifies both arguments.
+func (c *Contents) setReplicas(replicas []Replica, checkpoints map[string]Checkpoint) {
+	for i := range replicas {
+		replica := &replicas[i]
+		if checkpoint, exists := checkpoints[replica.Name]; exists {
+			replica.Checkpoint = checkpoint
+			delete(checkpoints, replica.Name)
+		}
+	}
+	c.Replicas = NewReplicaList(replicas...)
+
+	// A map does not shrink, so the few remaining entries are copied.
+	c.UnmatchedCheckpoints = nil
+	if len(checkpoints) > 0 {
+		c.UnmatchedCheckpoints = maps.Collect(maps.All(checkpoints))
+	}
 }
 
 // InactiveReplica is a partition directory that a broker does not serve.
@@ -111,6 +130,10 @@ type contentsReader struct {
 	// nil if that file is missing, empty or corrupt.
 	logStartOffsets map[string]int64
 
+	// replicas and checkpoints are added to contents once all partitions have been read.
+	replicas    []Replica
+	checkpoints map[string]Checkpoint // by TOPIC-PARTITION
+
 	contents Contents
 }
 
@@ -122,6 +145,7 @@ func (r *contentsReader) read(entries []fs.DirEntry) (*Contents, error) {
 	}
 
 	partitions := r.listPartitions(entries)
+	r.replicas = make([]Replica, 0, len(partitions))
 	if r.inferFrom != nil {
 		partitions = r.inferReplicas(partitions)
 	}
@@ -131,11 +155,11 @@ func (r *contentsReader) read(entries []fs.DirEntry) (*Contents, error) {
 		}
 	}
 
-	slices.SortFunc(r.contents.Replicas, func(a, b *Replica) int { return strings.Compare(a.Name, b.Name) })
-	for _, replica := range r.contents.Replicas {
-		r.noteTiering(replica)
+	r.contents.setReplicas(r.replicas, r.checkpoints)
+	for replica := range r.contents.Replicas.All() {
+		r.noteTiering(&replica)
 	}
-	return &r.contents, nil
+	return new(r.contents), nil // a pointer into r would keep the unpacked replicas in memory
 }
 
 // listPartitions returns the partition directories that Kafka loads, and records the
@@ -168,12 +192,12 @@ func (r *contentsReader) listPartitions(entries []fs.DirEntry) []partitionDirect
 // inferReplicas adds the replicas that need not be read, and returns the other partitions.
 func (r *contentsReader) inferReplicas(partitions []partitionDirectory) (remaining []partitionDirectory) {
 	for _, parsed := range partitions {
-		replica := r.inferFrom.inferReplica(parsed, r.contents.Checkpoints)
+		replica := r.inferFrom.inferReplica(parsed, r.checkpoints)
 		if replica == nil || !parsed.isActive() {
 			remaining = append(remaining, parsed)
 			continue
 		}
-		r.contents.Replicas = append(r.contents.Replicas, replica)
+		r.replicas = append(r.replicas, *replica)
 		r.contents.hasInferredReplicas = true
 		r.owners.skip(parsed.name)
 	}
@@ -199,7 +223,7 @@ func (r *contentsReader) addPartitions(partitions []partitionDirectory) error {
 		if result.err != nil {
 			return result.err
 		}
-		r.contents.Replicas = append(r.contents.Replicas, result.replica)
+		r.replicas = append(r.replicas, *result.replica)
 		r.contents.BadFiles = append(r.contents.BadFiles, result.badFiles...)
 	}
 	return nil

@@ -23,9 +23,9 @@ func UnknownTopicIDs(dirs []*Directory, state *image.Image) map[clusterid.ID]boo
 		if !dir.Contents.Known() {
 			continue
 		}
-		for _, replica := range dir.Contents.Value.Replicas {
-			if replica.TopicID != clusterid.Zero && state.Topics.ByID(replica.TopicID) == nil {
-				unknown[replica.TopicID] = true
+		for id := range dir.Contents.Value.Replicas.TopicIDs() {
+			if id != clusterid.Zero && state.Topics.ByID(id) == nil {
+				unknown[id] = true
 			}
 		}
 	}

@@ -144,14 +144,14 @@ func TestReadDirectory(t *testing.T) {
 	}
 
 	want := &Contents{
-		Replicas: []*Replica{{
+		Replicas: NewReplicaList(Replica{
 			Name: "orders-0", Topic: "orders", TopicID: ordersID,
 			EndOffset: 2, HasRecords: true,
 			HasNoIndex: true, LastBatchEpoch: 3, LatestEpoch: 4,
-			Epochs: []metalog.EpochStart{{Epoch: 3, Offset: 0}, {Epoch: 4, Offset: 2}},
-		}},
+			Epochs:     []metalog.EpochStart{{Epoch: 3, Offset: 0}, {Epoch: 4, Offset: 2}},
+			Checkpoint: Checkpoint{RecoveryPoint: 1, HighWatermark: 2},
+		}),
 		Inactive:           []InactiveReplica{{Directory: "old-0.0123-delete", Partition: "old-0", Suffix: "delete"}},
-		Checkpoints:        map[string]Checkpoint{"orders-0": {RecoveryPoint: 1, HighWatermark: 2}},
 		ForeignDirectories: []string{"lost+found"},
 	}
 	if got := dir.Contents.Value; !reflect.DeepEqual(got, want) {
@@ -317,7 +317,7 @@ func TestEndOfReplica(t *testing.T) {
 			files := brokerFiles()
 			files["orders-0/"+test.file] = test.content
 
-			got := ReadDirectory(newTestDisk(files), "/data", withReplicas).Contents.Value.Replicas[0]
+			got, _ := ReadDirectory(newTestDisk(files), "/data", withReplicas).Contents.Value.Replicas.Find("orders-0")
 			if got.EndOffset != test.wantEnd {
 				t.Errorf("EndOffset = %d, want %d", got.EndOffset, test.wantEnd)
 			}

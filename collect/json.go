@@ -72,13 +72,35 @@ func validateNode(node *Node) error {
 	}
 
 	for _, dir := range node.Directories {
-		if !dir.Contents.Known() {
-			continue
-		}
-		if contents := dir.Contents.Value; contents == nil || slices.Contains(contents.Replicas, nil) {
-			return fmt.Errorf("the contents and replicas of directory %q must not be null", dir.Path)
+		if dir.Contents.Known() && dir.Contents.Value == nil {
+			return fmt.Errorf("the contents of directory %q must not be null", dir.Path)
 		}
 	}
+	return nil
+}
+
+// UnmarshalJSON decodes untrusted input. It also accepts the checkpoints of existing replicas in
+// "checkpoints", where earlier backups have them.
+func (c *Contents) UnmarshalJSON(data []byte) error {
+	type fields Contents // has no UnmarshalJSON method
+	var decoded struct {
+		fields
+		Replicas []Replica `json:"replicas"`
+	}
+	if err := decodeStrictly(data, &decoded); err != nil {
+		return err
+	}
+
+	previousName := ""
+	for i := range decoded.Replicas {
+		if err := checkReplica(&decoded.Replicas[i], previousName); err != nil {
+			return err
+		}
+		previousName = decoded.Replicas[i].Name
+	}
+
+	*c = Contents(decoded.fields)
+	c.setReplicas(decoded.Replicas, c.UnmatchedCheckpoints)
 	return nil
 }
 

@@ -125,7 +125,7 @@ func (c *Cluster) inferRoles(overrides []config.Property) {
 // lacksPartitions reports whether the node's directories are known to have no partition.
 func (n *Node) lacksPartitions() bool {
 	return !slices.ContainsFunc(n.Directories, func(dir *Directory) bool {
-		return !dir.Contents.Known() || len(dir.Contents.Value.Replicas)+len(dir.Contents.Value.Inactive) > 0
+		return !dir.Contents.Known() || dir.Contents.Value.Replicas.Len()+len(dir.Contents.Value.Inactive) > 0
 	})
 }
 

@@ -47,6 +47,9 @@ type Replica struct {
 	LacksEpochFile    bool `json:"lacksEpochFile,omitempty"`
 	HasEmptyEpochFile bool `json:"hasEmptyEpochFile,omitempty"`
 
+	// Checkpoint is zero if the checkpoint files of the log directory do not list the partition.
+	Checkpoint
+
 	// Bytes is the total size of the segments, and OldestTime is the timestamp of the first
 	// batch in Unix milliseconds. Only [Directory.ExamineStopped] sets them. If Bytes is 0
 	// although the replica has records, both are unknown.

@@ -25,15 +25,17 @@ func (d *Directory) ExamineStopped(disk fsx.FS) {
 
 	files := fsx.Dir(disk, d.Path)
 	contents := d.Contents.Value
-	producerIDs := make([]int64, len(contents.Replicas))
-	forEachRead(len(contents.Replicas), func(i int) {
-		replica := contents.Replicas[i]
+	replicas := slices.Collect(contents.Replicas.All())
+	producerIDs := make([]int64, len(replicas))
+	forEachRead(len(replicas), func(i int) {
+		replica := &replicas[i]
 
 		// ReadDirectory has reported a directory that cannot be listed.
 		entries, _ := fs.ReadDir(files, replica.Name)
 		measureReplica(files, replica, entries)
 		producerIDs[i] = highestSnapshotProducerID(files, replica.Name, entries)
 	})
+	contents.Replicas = NewReplicaList(replicas...)
 	contents.HighestProducerID = slices.Max(append(producerIDs, contents.HighestProducerID))
 }
 

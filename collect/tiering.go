@@ -107,8 +107,17 @@ func (r *contentsReader) noteTiering(replica *Replica) {
 // lacksTiering reports whether c has a replica of __remote_log_metadata but no catalog, as in
 // the archives of earlier versions. Such contents make tiered topics look like ordinary ones.
 func (c *Contents) lacksTiering() bool {
-	isCatalog := func(replica *Replica) bool { return replica.Topic == coordinator.RemoteLogTopic }
-	return len(c.Tiering.Catalogs) == 0 && slices.ContainsFunc(c.Replicas, isCatalog)
+	if len(c.Tiering.Catalogs) > 0 {
+		return false
+	}
+	for name := range c.Replicas.Names() {
+		if number, hasPrefix := strings.CutPrefix(name, coordinator.RemoteLogTopic+"-"); hasPrefix {
+			if !strings.Contains(number, "-") {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // ReadSegmentCatalogs reads the directory's replicas of __remote_log_metadata, if it has any.

@@ -4,15 +4,12 @@
 package collect
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/source/nodeconfig"
 )
 
@@ -37,49 +34,11 @@ func (n *Node) CheckInventory() error {
 		if meta := dir.Meta.Value; meta.NodeID != nil && meta.State != Formatted {
 			return fmt.Errorf("log directory %q has a node ID but is not formatted", dir.Path)
 		}
-		if !dir.Contents.Known() {
-			continue
-		}
-		if err := checkReplicas(dir.Contents.Value.Replicas); err != nil {
-			return fmt.Errorf("log directory %q: %w", dir.Path, err)
-		}
-		if dir.Contents.Value.lacksTiering() {
+		if dir.Contents.Known() && dir.Contents.Value.lacksTiering() {
 			return fmt.Errorf("log directory %q uses tiered storage, but its remote segments are not listed", dir.Path)
 		}
 	}
 	return nil
-}
-
-// checkReplicas returns an error unless the replicas are sorted and each is consistent
-// with its name.
-func checkReplicas(replicas []*Replica) error {
-	previous := ""
-	for _, replica := range replicas {
-		if replica.Name <= previous {
-			return fmt.Errorf("replica %q is unnamed, listed twice or out of order", replica.Name)
-		}
-		previous = replica.Name
-
-		if !hasConsistentName(replica) {
-			return fmt.Errorf("replica %q does not match its topic and partition number", replica.Name)
-		}
-
-		byEpoch := func(a, b metalog.EpochStart) int { return cmp.Compare(a.Epoch, b.Epoch) }
-		if !slices.IsSortedFunc(replica.Epochs, byEpoch) {
-			return fmt.Errorf("the leader epochs of replica %q are out of order", replica.Name)
-		}
-	}
-	return nil
-}
-
-// hasConsistentName reports whether a replica's name is a plain directory name that stands
-// for its topic and partition number.
-func hasConsistentName(replica *Replica) bool {
-	parsed, ok := parsePartitionDirectory(replica.Name)
-	if !ok || !parsed.isActive() || strings.ContainsAny(replica.Name, "/\x00") {
-		return false
-	}
-	return parsed.topic == replica.Topic && parsed.number == replica.Partition
 }
 
 // StoredNodeID returns the first node ID in the node's directories, or -1 if none has one.

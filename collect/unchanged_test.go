@@ -118,7 +118,9 @@ func brokerInputs(t *testing.T, broker *simulate.Broker, disk fsx.FS, skipUnchan
 func allReplicas(node *Node) []*Replica {
 	var replicas []*Replica
 	for _, dir := range node.Directories {
-		replicas = append(replicas, dir.Contents.Value.Replicas...)
+		for replica := range dir.Contents.Value.Replicas.All() {
+			replicas = append(replicas, &replica)
+		}
 	}
 	return replicas
 }
@@ -273,7 +275,7 @@ func TestLastInSyncReplicaIsAlwaysRead(t *testing.T) {
 	if !ok {
 		t.Fatalf("parsePartitionDirectory(%q) failed", replica.Name)
 	}
-	checkpoints := node.Directories[0].Contents.Value.Checkpoints
+	checkpoints := map[string]Checkpoint{replica.Name: replica.Checkpoint}
 
 	tests := []struct {
 		name     string
@@ -340,10 +342,10 @@ func TestBadFilesAreInTheOrderOfPartitions(t *testing.T) {
 	node, _ := collectBroker(t, broker, skipUnchangedReplicas)
 	for _, dir := range node.Directories {
 		contents := dir.Contents.Value
-		isOfReplica := func(file BadFile, replica *Replica) bool {
-			return strings.HasSuffix(file.Path, filepath.Join(replica.Name, topicIDFile))
+		isOfReplica := func(file BadFile, name string) bool {
+			return strings.HasSuffix(file.Path, filepath.Join(name, topicIDFile))
 		}
-		if !slices.EqualFunc(contents.BadFiles, contents.Replicas, isOfReplica) {
+		if !slices.EqualFunc(contents.BadFiles, slices.Collect(contents.Replicas.Names()), isOfReplica) {
 			t.Errorf("%s has bad files %v, want one for each replica, in order", dir.Path, contents.BadFiles)
 		}
 	}

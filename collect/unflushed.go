@@ -27,7 +27,9 @@ func (d *Directory) ValidateUnflushed(disk fsx.FS, isSelected func(*Replica) boo
 
 	reader := contentsReader{files: fsx.Dir(disk, d.Path), dir: d, contents: *d.Contents.Value}
 	d.Contents = gather(func() (*Contents, error) {
-		for _, replica := range reader.contents.Replicas {
+		replicas := slices.Collect(reader.contents.Replicas.All())
+		for i := range replicas {
+			replica := &replicas[i]
 			if !replica.HasRecords || !isSelected(replica) {
 				continue
 			}
@@ -35,6 +37,7 @@ func (d *Directory) ValidateUnflushed(disk fsx.FS, isSelected func(*Replica) boo
 				return nil, err
 			}
 		}
+		reader.contents.Replicas = NewReplicaList(replicas...)
 		return &reader.contents, nil
 	})
 }
@@ -48,11 +51,9 @@ func (r *contentsReader) validateUnflushed(replica *Replica) error {
 
 	segments, _ := listSegments(entries) // ReadDirectory has reported the misnamed files
 
-	// The recovery point of a partition without a checkpoint is 0.
-	recoveryPoint := r.contents.Checkpoints[replica.Name].RecoveryPoint
 	for i, segment := range segments {
-		// A segment ends where the next one begins.
-		isFlushed := i+1 < len(segments) && segments[i+1].Offset <= recoveryPoint
+		// A segment ends where the next one begins. Without a checkpoint, the recovery point is 0.
+		isFlushed := i+1 < len(segments) && segments[i+1].Offset <= replica.RecoveryPoint
 		if isFlushed {
 			continue
 		}

@@ -115,7 +115,7 @@ func TestValidateUnflushed(t *testing.T) {
 			dir := ReadDirectory(disk, "/data", withReplicas)
 			dir.ExamineStopped(disk)
 
-			got := dir.Contents.Value.Replicas[0]
+			got, _ := dir.Contents.Value.Replicas.Find("orders-0")
 			if got.EndOffset != test.wantEnd {
 				t.Errorf("EndOffset = %d, want %d", got.EndOffset, test.wantEnd)
 			}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
@@ -24,7 +25,7 @@ type toolPartition struct {
 }
 
 func (p toolPartition) String() string {
-	return fmt.Sprintf("%s-%d", p.Topic, p.Partition)
+	return p.Topic + "-" + strconv.Itoa(int(p.Partition))
 }
 
 // partitionName returns the name of a partition, such as "orders-0".

@@ -133,7 +133,7 @@ func Compare(dir *collect.Directory, metadata *image.Image, siblings ...*collect
 		Directory:  dir.Path,
 		NodeID:     broker,
 		Registered: metadata.Brokers[broker] != nil,
-		Partitions: len(replicas),
+		Partitions: replicas.Len(),
 		Endangered: []Endangered{},
 		Unreadable: []string{},
 	}
@@ -141,12 +141,12 @@ func Compare(dir *collect.Directory, metadata *image.Image, siblings ...*collect
 		result.DirectoryID = id.String()
 	}
 
-	for _, replica := range replicas {
+	for replica := range replicas.All() {
 		if replica.TopicID == clusterid.Zero {
-			result.Unreadable = append(result.Unreadable, replica.Name)
+			result.Unreadable = append(result.Unreadable, strings.Clone(replica.Name))
 			continue
 		}
-		if mismatch := CompareReplica(replica, broker, metadata); mismatch.Danger != NoDanger {
+		if mismatch := CompareReplica(&replica, broker, metadata); mismatch.Danger != NoDanger {
 			result.Endangered = append(result.Endangered, mismatch)
 		}
 	}
@@ -160,20 +160,25 @@ func Compare(dir *collect.Directory, metadata *image.Image, siblings ...*collect
 
 // findDuplicates returns the replicas in dir that another directory in siblings also has.
 func findDuplicates(dir *collect.Directory, siblings []*collect.Directory) []Endangered {
+	replicas := dir.Contents.Value.Replicas
+	var names []string
+	for _, other := range siblings {
+		if other.Path != dir.Path && other.Contents.Known() {
+			names = append(names, replicas.SharedNames(other.Contents.Value.Replicas)...)
+		}
+	}
+	slices.Sort(names)
+
 	var duplicates []Endangered
-	for _, replica := range dir.Contents.Value.Replicas {
-		hasDuplicate := func(other *collect.Directory) bool {
-			return other.Path != dir.Path && findReplica(other, replica.Name) != nil
-		}
-		if slices.ContainsFunc(siblings, hasDuplicate) {
-			duplicates = append(duplicates, newEndangered(replica, InTwoDirectories))
-		}
+	for _, name := range slices.Compact(names) {
+		replica, _ := replicas.Find(name)
+		duplicates = append(duplicates, newEndangered(&replica, InTwoDirectories))
 	}
 	return duplicates
 }
 
-// CompareReplica compares one of a broker's replicas with the metadata. The Danger of the
-// result is [NoDanger] if they match.
+// CompareReplica compares one of a broker's replicas with the metadata. If they match, the result
+// is the zero value, whose Danger is [NoDanger].
 func CompareReplica(replica *collect.Replica, broker int32, metadata *image.Image) Endangered {
 	// A topic that was deleted and recreated has the same name but a new ID.
 	topic := metadata.Topics.ByID(replica.TopicID)
@@ -184,28 +189,25 @@ func CompareReplica(replica *collect.Replica, broker int32, metadata *image.Imag
 		return newEndangered(replica, UnknownTopic)
 	}
 
-	result := newEndangered(replica, NoDanger)
-	result.ExpectedTopicID = topic.ID.String()
-	if topic.ID != replica.TopicID {
-		result.Danger = OtherTopicID
-		return result
-	}
-
+	var result Endangered
 	partition, exists := topic.Partition(replica.Partition)
-	if !exists {
-		result.Danger = UnknownTopic
-		return result
-	}
-	result.Replicas = append(result.Replicas, partition.Replicas...)
-
 	switch {
+	case topic.ID != replica.TopicID:
+		result = newEndangered(replica, OtherTopicID)
+	case !exists:
+		result = newEndangered(replica, UnknownTopic)
 	case !slices.Contains(partition.Replicas, broker):
-		result.Danger = NotReplica
+		result = newEndangered(replica, NotReplica)
+		result.Replicas = append(result.Replicas, partition.Replicas...)
 	case replica.LatestEpoch > partition.LeaderEpoch:
-		result.Danger = LaterLeaderEpoch
+		result = newEndangered(replica, LaterLeaderEpoch)
+		result.Replicas = append(result.Replicas, partition.Replicas...)
 		result.LeaderEpoch = replica.LatestEpoch
 		result.KnownLeaderEpoch = partition.LeaderEpoch
+	default:
+		return Endangered{}
 	}
+	result.ExpectedTopicID = topic.ID.String()
 	return result
 }
 
@@ -213,28 +215,11 @@ func CompareReplica(replica *collect.Replica, broker int32, metadata *image.Imag
 // Replicas are empty rather than nil, so that they appear as [] in JSON.
 func newEndangered(replica *collect.Replica, danger Danger) Endangered {
 	return Endangered{
-		Partition:        replica.Name,
+		Partition:        strings.Clone(replica.Name),
 		Danger:           danger,
 		TopicID:          replica.TopicID.String(),
 		Replicas:         []int32{},
 		LeaderEpoch:      noEpoch,
 		KnownLeaderEpoch: noEpoch,
 	}
-}
-
-// findReplica returns the replica with a name such as "orders-0". It returns nil if dir
-// has no such replica, or if the contents of dir are unknown.
-func findReplica(dir *collect.Directory, name string) *collect.Replica {
-	if !dir.Contents.Known() {
-		return nil
-	}
-
-	replicas := dir.Contents.Value.Replicas // sorted by name
-	index, found := slices.BinarySearchFunc(replicas, name, func(replica *collect.Replica, target string) int {
-		return strings.Compare(replica.Name, target)
-	})
-	if !found {
-		return nil
-	}
-	return replicas[index]
 }

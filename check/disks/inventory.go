@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -30,31 +31,43 @@ type Orphan struct {
 	TopicID   clusterid.ID // set only for a stray replica
 }
 
-// TakeInventory is like [Compare], but also lists the missing and inactive replicas.
-func TakeInventory(dir *collect.Directory, metadata *image.Image, siblings ...*collect.Directory) (Inventory, error) {
-	comparison, err := Compare(dir, metadata, siblings...)
-	if err != nil {
-		return Inventory{}, err
+// TakeInventories is like [Compare] for each of a broker's known directories, but also lists the
+// missing and inactive replicas. The inventory of a directory that [CheckComparable] rejects is
+// empty.
+func TakeInventories(dirs []*collect.Directory, metadata *image.Image) []Inventory {
+	missing := findMissing(dirs, metadata)
+
+	inventories := make([]Inventory, len(dirs))
+	for i, dir := range dirs {
+		if comparison, err := Compare(dir, metadata, dirs...); err == nil {
+			inventories[i] = Inventory{Comparison: comparison, Missing: missing[dir], Orphans: findOrphans(dir)}
+		}
 	}
-	return Inventory{
-		Comparison: comparison,
-		Missing:    findMissing(dir, metadata, siblings),
-		Orphans:    findOrphans(dir),
-	}, nil
+	return inventories
 }
 
-// findMissing returns the value of [Inventory.Missing], which is never nil.
-func findMissing(dir *collect.Directory, metadata *image.Image, siblings []*collect.Directory) []string {
-	// A broker serves a replica from whichever directory has it (seen on 4.3.1).
-	present := replicaNames(append([]*collect.Directory{dir}, siblings...))
+// findMissing returns the value of [Inventory.Missing] for each directory that has one.
+func findMissing(dirs []*collect.Directory, metadata *image.Image) map[*collect.Directory][]string {
+	usable := sliceutil.Filter(dirs, func(dir *collect.Directory) bool { return CheckComparable(dir) == nil })
+	isOnBroker := func(placement *image.Partition) bool {
+		return slices.ContainsFunc(usable, func(dir *collect.Directory) bool {
+			return slices.Contains(placement.Replicas, *dir.Meta.Value.NodeID)
+		})
+	}
 
-	missing := []string{}
-	for topic, partition := range metadata.Topics.All() {
-		if !isAssignedTo(dir, &partition, metadata) {
+	// A broker serves a replica from whichever directory has it (seen on 4.3.1).
+	present := collect.NewReplicaIndex(dirs)
+
+	missing := map[*collect.Directory][]string{}
+	for topic, partition := range metadata.Topics.WithPlacement(isOnBroker) {
+		name := partitionName(topic, &partition)
+		if present.Contains(name) {
 			continue
 		}
-		if name := partitionName(topic, &partition); !present[name] {
-			missing = append(missing, name)
+		for _, dir := range usable {
+			if isAssignedTo(dir, &partition, metadata) {
+				missing[dir] = append(missing[dir], name)
+			}
 		}
 	}
 	return missing
@@ -118,18 +131,4 @@ func FindOfflinePartitions(dirs []*collect.Directory, metadata *image.Image) []O
 		}
 	}
 	return offline
-}
-
-// replicaNames returns the set of TOPIC-PARTITION names of the replicas in dirs.
-func replicaNames(dirs []*collect.Directory) map[string]bool {
-	names := map[string]bool{}
-	for _, dir := range dirs {
-		if !dir.Contents.Known() {
-			continue
-		}
-		for _, replica := range dir.Contents.Value.Replicas {
-			names[replica.Name] = true
-		}
-	}
-	return names
 }

@@ -33,10 +33,7 @@ func TestOrphansHaveSizesAndExcludeTheOldMetadataLog(t *testing.T) {
 
 	const withReplicas = true
 	dir := collect.ReadDirectory(fsx.OS{}, root, withReplicas)
-	inventory, err := disks.TakeInventory(dir, image.New())
-	if err != nil {
-		t.Fatalf("TakeInventory() failed: %v", err)
-	}
+	inventory := disks.TakeInventories([]*collect.Directory{dir}, image.New())[0]
 	want := []disks.Orphan{
 		{Name: "orders-0.b60ebbf9-stray", Partition: "orders-0", Kind: "stray", Bytes: logBytes + indexBytes},
 	}
@@ -53,7 +50,7 @@ func TestRankReplicasPutsMostCompleteFirst(t *testing.T) {
 		return &collect.Directory{
 			Path:     "data",
 			Meta:     collect.Observe(collect.Meta{State: collect.Formatted, NodeID: &broker}),
-			Contents: collect.Observe(&collect.Contents{Replicas: []*collect.Replica{&replica}, BadFiles: badFiles}),
+			Contents: collect.Observe(&collect.Contents{Replicas: collect.NewReplicaList(replica), BadFiles: badFiles}),
 		}
 	}
 	dirs := []*collect.Directory{

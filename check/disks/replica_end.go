@@ -35,11 +35,11 @@ func RankReplicas(dirs []*collect.Directory, partition string, brokers []int32) 
 	ends := []ReplicaEnd{}
 	for _, dir := range dirs {
 		broker := dir.Meta.Value.NodeID
-		if broker == nil || !slices.Contains(brokers, *broker) {
+		if broker == nil || !slices.Contains(brokers, *broker) || !dir.Contents.Known() {
 			continue
 		}
-		replica := findReplica(dir, partition)
-		if replica == nil || hasReadFailure(dir, partition) {
+		replica, exists := dir.Contents.Value.Replicas.Find(partition)
+		if !exists || hasReadFailure(dir, partition) {
 			continue
 		}
 

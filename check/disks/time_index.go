@@ -24,16 +24,19 @@ import (
 func FindUntrimmedIndexes(
 	dir *collect.Directory, broker int32, settings *config.Node, metadata *image.Image,
 ) (*finding.Finding, []string) {
+	if !dir.Contents.Value.Summary().HasUntrimmedSegment {
+		return nil, nil
+	}
 	configs := brokerConfigs{broker: broker, file: settings, metadata: metadata}
 
 	var partitions, indexFiles []string
-	for _, replica := range dir.Contents.Value.Replicas {
+	for replica := range dir.Contents.Value.Replicas.All() {
 		if replica.UntrimmedSegment == "" {
 			continue
 		}
 
 		// Retention does not apply to a replica that the broker marks as stray.
-		danger := CompareReplica(replica, broker, metadata).Danger
+		danger := CompareReplica(&replica, broker, metadata).Danger
 		isServed := danger == NoDanger || danger == LaterLeaderEpoch
 		if !isServed || !configs.deletesByAge(replica.Topic) {
 			continue

@@ -61,8 +61,10 @@ func checkReplicaInventory(p *check.Pass, n *check.Node) {
 		return // a running broker follows metadata that is newer than any stored copy
 	}
 
-	for _, dir := range n.DataDirectories() {
-		inventory, err := disks.TakeInventory(dir, p.Metadata, n.DataDirectories()...)
+	dirs := n.DataDirectories()
+	for i, inventory := range disks.TakeInventories(dirs, p.Metadata) {
+		dir := dirs[i]
+		err := disks.CheckComparable(dir)
 		switch {
 		case err != nil && n.Facts.Ready:
 			p.Skip("the replicas in "+dir.Path, err.Error())
@@ -117,10 +119,10 @@ func isInventoryChanging(p *check.Pass, n *check.Node, dir *collect.Directory, f
 		dir = later
 	}
 	siblings := slices.DeleteFunc(n.DataDirectories(), isSameDirectory)
-	second, err := disks.TakeInventory(dir, p.SettledMetadata(p.Metadata), siblings...)
-	if err != nil {
+	if disks.CheckComparable(dir) != nil {
 		return false
 	}
+	second := disks.TakeInventories(slices.Insert(siblings, 0, dir), p.SettledMetadata(p.Metadata))[0]
 	return !slices.Equal(first.Missing, second.Missing) ||
 		!slices.Equal(first.Unreadable, second.Unreadable) ||
 		!reflect.DeepEqual(first.Endangered, second.Endangered)
@@ -168,7 +170,7 @@ func reportStoppedInventory(p *check.Pass, n *check.Node, inventory disks.Invent
 // of a partition that is assigned to it.
 func hasLastCopyInLeftover(p *check.Pass, n *check.Node, inventory disks.Inventory) bool {
 	return slices.ContainsFunc(inventory.Orphans, func(orphan disks.Orphan) bool {
-		if _, hasReplica := n.Replicas()[orphan.Partition]; hasReplica || orphan.Kind == "stray" {
+		if _, hasReplica := n.FindReplica(orphan.Partition); hasReplica || orphan.Kind == "stray" {
 			return false
 		}
 		topic, number, _ := history.SplitTopicPartition(orphan.Partition)

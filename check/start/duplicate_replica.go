@@ -32,13 +32,13 @@ func exitOnDuplicatePartition(p *check.Pass, n *check.Node, partition string, fi
 
 	kept := first
 	outdated := second
-	if !isPrefixOf(outdated.Replica, kept.Replica) {
+	if !isPrefixOf(&outdated.Replica, &kept.Replica) {
 		kept, outdated = outdated, kept
 	}
 	f.Fix = finding.Fixf("Keep the copy in %s, and set the other copy aside until the broker has rejoined the "+
 		"ISR: %s", kept.Dir.Path, setReplicaAside(p, outdated, "duplicate")).
 		Risky(risky.SetDuplicateReplicaAside,
-			risky.Observed{risky.DuplicateIsPrefix: isPrefixOf(outdated.Replica, kept.Replica)})
+			risky.Observed{risky.DuplicateIsPrefix: isPrefixOf(&outdated.Replica, &kept.Replica)})
 
 	p.Exit(n, f, fmt.Sprintf("Duplicate log directories for %s are found in both %s and %s.",
 		partition, replicaPath(first), replicaPath(second)))

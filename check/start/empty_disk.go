@@ -118,8 +118,8 @@ func evidenceOfLostLog(n *check.Node) string {
 	switch earlierLeader := evidenceOfEarlierLeader(n); {
 	case earlierLeader != "":
 		return earlierLeader
-	case len(n.Replicas()) > 0:
-		return "the node has " + text.Count(len(n.Replicas()), "replica") + " from an earlier run"
+	case n.ReplicaCount() > 0:
+		return "the node has " + text.Count(n.ReplicaCount(), "replica") + " from an earlier run"
 	default:
 		return evidenceOfRemovedLog(n)
 	}
@@ -265,7 +265,7 @@ func hasAssignedReplicas(n *check.Node, metadata *image.Image) bool {
 		if !slices.Contains(partition.Replicas, n.NodeID) {
 			continue
 		}
-		if _, ok := n.Replicas()[check.PartitionName(topic, &partition)]; !ok {
+		if _, ok := n.FindReplica(check.PartitionName(topic, &partition)); !ok {
 			return false
 		}
 	}

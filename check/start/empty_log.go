@@ -59,7 +59,7 @@ func checkEmptyLogElection(p *check.Pass, n *check.Node) {
 
 	default:
 		// The earlier run may have ended before the first election, so this is only a warning.
-		if removedLog := evidenceOfRemovedLog(n); removedLog != "" && len(n.Replicas()) == 0 {
+		if removedLog := evidenceOfRemovedLog(n); removedLog != "" && n.ReplicaCount() == 0 {
 			f.Severity = finding.Warning
 			p.Report(f.WithEvidence(removedLog))
 		}

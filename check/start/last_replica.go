@@ -113,7 +113,7 @@ func partitionsByRisk(p *check.Pass, n *check.Node) map[leadershipRisk][]string 
 			continue
 		}
 		if lacksTopicData {
-			if _, isPresent := n.Replicas()[check.PartitionName(topic, &partition)]; isPresent {
+			if _, isPresent := n.FindReplica(check.PartitionName(topic, &partition)); isPresent {
 				continue
 			}
 		}
@@ -135,12 +135,17 @@ func partitionsByRisk(p *check.Pass, n *check.Node) map[leadershipRisk][]string 
 // indexes must be missing too, because a cleanup job that deletes *.log files leaves them behind.
 func mayBeCopyWithoutTopicData(p *check.Pass, n *check.Node) bool {
 	mayBeCopy := p.Cluster.Premises.MayBeCopies || n.Facts.MayHaveOtherDirectories
-	if !mayBeCopy || p.MetadataSource != check.FromOwnCopy || len(n.Replicas()) == 0 {
+	if !mayBeCopy || p.MetadataSource != check.FromOwnCopy || n.ReplicaCount() == 0 {
 		return false
 	}
-	for _, r := range n.Replicas() {
-		if !r.HasNoSegment || !r.HasNoIndex {
-			return false
+	for _, dir := range n.Facts.Directories {
+		if !dir.Contents.Known() {
+			continue
+		}
+		for r := range dir.Contents.Value.Replicas.All() {
+			if !r.HasNoSegment || !r.HasNoIndex {
+				return false
+			}
 		}
 	}
 	return true

@@ -29,8 +29,8 @@ func checkLeaderEpochs(p *check.Pass, n *check.Node) {
 
 	for _, dir := range n.LoadedDirectories() {
 		var ahead []string
-		for _, r := range dir.Contents.Value.Replicas {
-			mismatch := disks.CompareReplica(r, n.NodeID, p.Metadata)
+		for r := range dir.Contents.Value.Replicas.All() {
+			mismatch := disks.CompareReplica(&r, n.NodeID, p.Metadata)
 			if mismatch.Danger == disks.LaterLeaderEpoch {
 				ahead = append(ahead, fmt.Sprintf("%s (epoch %d on disk, epoch %d in the metadata)",
 					r.Name, mismatch.LeaderEpoch, mismatch.KnownLeaderEpoch))

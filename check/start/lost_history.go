@@ -80,11 +80,17 @@ func hasVoterAdvice(n *check.Node) bool {
 // can end with uncommitted records, but a broker creates a replica only after the commit.
 func hasReplicaOfLostTopic(n *check.Node) bool {
 	lost := n.Facts.LeaderComparison.Value.NodeOnlyTopics
-	return slices.ContainsFunc(n.Facts.Directories, func(dir *collect.Directory) bool {
-		return dir.Contents.Known() && slices.ContainsFunc(dir.Contents.Value.Replicas, func(r *collect.Replica) bool {
-			return slices.Contains(lost, r.Topic)
-		})
-	})
+	for _, dir := range n.Facts.Directories {
+		if !dir.Contents.Known() {
+			continue
+		}
+		for r := range dir.Contents.Value.Replicas.All() {
+			if slices.Contains(lost, r.Topic) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func leaderTitle(comparison collect.LeaderComparison) string {

@@ -195,7 +195,7 @@ func isUnusedCluster(nodes []*check.Node, reference *check.Node) bool {
 		}
 	}
 	return !slices.ContainsFunc(nodes, func(n *check.Node) bool {
-		hasData := n.HasMetadataRecords() || len(n.Replicas()) > 0
+		hasData := n.HasMetadataRecords() || n.ReplicaCount() > 0
 		return !n.Facts.MetadataLog.Known() || hasData || evidenceOfEarlierLeader(n) != ""
 	})
 }

@@ -23,10 +23,12 @@ const (
 // broker and the other known brokers have recorded.
 func findRecordGap(p *check.Pass, n *check.Node, topic *image.Topic, partition *image.Partition) recordGap {
 	name := check.PartitionName(topic, partition)
-	offsets := collectOffsets(p, n, name, topic, partition)
-	if own, isPresent := n.Replicas()[name]; isPresent {
+	own, isPresent := n.FindReplica(name)
+	if isPresent {
+		offsets := collectOffsets(p, n, own.Checkpoint, name, topic, partition)
 		return gapOfPresentReplica(n, own, topic, offsets)
 	}
+	offsets := collectOffsets(p, n, checkpoint(n, name), name, topic, partition)
 	return gapOfMissingReplica(p, n, name, partition, offsets)
 }
 
@@ -37,18 +39,18 @@ type knownOffsets struct {
 	othersEnd int64              // the highest end offset among the other replicas
 }
 
-// collectOffsets returns the offsets of the partition with the given name, as seen from n.
+// collectOffsets returns the offsets of the partition with the given name, as seen from n, whose
+// checkpoint is own.
 func collectOffsets(
-	p *check.Pass, n *check.Node, name string, topic *image.Topic, partition *image.Partition,
+	p *check.Pass, n *check.Node, own collect.Checkpoint, name string, topic *image.Topic, partition *image.Partition,
 ) knownOffsets {
-	own := checkpoint(n, name)
 	offsets := knownOffsets{own: own, committed: own.HighWatermark}
 	for _, other := range p.Nodes {
 		if other == n || !slices.Contains(partition.Replicas, other.NodeID) {
 			continue
 		}
-		if r, isPresent := other.Replicas()[name]; isPresent && r.TopicID == topic.ID {
-			offsets.committed = max(offsets.committed, checkpoint(other, name).HighWatermark)
+		if r, isPresent := other.FindReplica(name); isPresent && r.TopicID == topic.ID {
+			offsets.committed = max(offsets.committed, r.HighWatermark)
 			offsets.othersEnd = max(offsets.othersEnd, r.EndOffset)
 		}
 	}
@@ -116,11 +118,11 @@ func gapOfPresentReplica(n *check.Node, own check.StoredReplica, topic *image.To
 // checkpoint returns the offsets that the broker last recorded for a partition.
 func checkpoint(n *check.Node, partition string) collect.Checkpoint {
 	// Another directory can have outdated offsets from before the replica was moved.
-	if r, ok := n.Replicas()[partition]; ok {
-		return r.Dir.Contents.Value.Checkpoints[partition]
+	if r, ok := n.FindReplica(partition); ok {
+		return r.Checkpoint
 	}
 	for _, dir := range n.LoadedDirectories() {
-		if checkpoint, ok := dir.Contents.Value.Checkpoints[partition]; ok {
+		if checkpoint, ok := dir.Contents.Value.UnmatchedCheckpoints[partition]; ok {
 			return checkpoint
 		}
 	}

@@ -69,7 +69,7 @@ var strayEvidence = map[strayCause]string{
 func checkStrayReplicas(p *check.Pass, n *check.Node) {
 	var lastCopies, others []strayCandidate
 	for _, dir := range n.LoadedDirectories() {
-		for _, r := range dir.Contents.Value.Replicas {
+		for r := range dir.Contents.Value.Replicas.All() {
 			stray := strayCandidate{StoredReplica: check.StoredReplica{Replica: r, Dir: dir}}
 			stray.cause = strayCauseOf(p, n, stray.StoredReplica)
 			if stray.cause == notStray {
@@ -132,7 +132,7 @@ type strayCandidate struct {
 
 // strayCauseOf compares a replica with the cluster metadata.
 func strayCauseOf(p *check.Pass, n *check.Node, r check.StoredReplica) strayCause {
-	if !r.HasRecords && !p.DependsOnRemoteData(r.Replica) {
+	if !r.HasRecords && !p.DependsOnRemoteData(&r.Replica) {
 		return notStray // nothing can be lost
 	}
 	if r.TopicID == clusterid.Zero {

@@ -58,9 +58,9 @@ const (
 func checkTieredEpochs(p *check.Pass, n *check.Node) {
 	affected := map[epochLoss][]check.StoredReplica{}
 	for _, dir := range n.LoadedDirectories() {
-		for _, found := range dir.Contents.Value.Replicas {
+		for found := range dir.Contents.Value.Replicas.All() {
 			r := check.StoredReplica{Replica: found, Dir: dir}
-			if loss := epochLossOf(r); loss != epochsIntact && p.DependsOnRemoteData(found) && staysOn(p, n, r) {
+			if loss := epochLossOf(r); loss != epochsIntact && p.DependsOnRemoteData(&found) && staysOn(p, n, r) {
 				affected[loss] = append(affected[loss], r)
 			}
 		}
@@ -139,11 +139,9 @@ func describeEpochLoss(p *check.Pass, n *check.Node, replicas []check.StoredRepl
 
 // corruptCheckpointFix returns the repair of a checkpoint file that Kafka cannot parse.
 func corruptCheckpointFix(p *check.Pass, n *check.Node, dir *collect.Directory, file string) finding.Fix {
-	found, isOfReplica := sliceutil.Find(dir.Contents.Value.Replicas, func(r *collect.Replica) bool {
-		return r.Name == filepath.Base(filepath.Dir(file))
-	})
+	found, isOfReplica := dir.Contents.Value.Replicas.Find(filepath.Base(filepath.Dir(file)))
 	isEpochFile := isOfReplica && filepath.Base(file) == collect.LeaderEpochFile
-	if isDispensable := !isEpochFile || !p.DependsOnRemoteData(found); isDispensable {
+	if isDispensable := !isEpochFile || !p.DependsOnRemoteData(&found); isDispensable {
 		return finding.Fixf("Rename the corrupt file so that Kafka recreates it: %s", finding.MoveAside(file)).
 			Risky(risky.RenameCorruptCheckpoint, risky.Observed{risky.CheckpointIsDispensable: isDispensable})
 	}
@@ -197,11 +195,11 @@ func restoreEpochsFix(p *check.Pass, n *check.Node, r check.StoredReplica, isCor
 // epochs, and those epochs. It returns nil if there is none.
 func findEqualReplica(p *check.Pass, n *check.Node, r check.StoredReplica) (*check.Node, []metalog.EpochStart) {
 	for _, other := range p.Nodes {
-		peer, exists := other.Replicas()[r.Name]
+		peer, exists := other.FindReplica(r.Name)
 		if other == n || !exists || len(peer.Epochs) == 0 || epochLossOf(peer) != epochsIntact {
 			continue
 		}
-		hasSameLastEpoch := !r.HasRecords || r.LastBatchEpoch == epochBefore(peer.Replica, peer.EndOffset)
+		hasSameLastEpoch := !r.HasRecords || r.LastBatchEpoch == epochBefore(&peer.Replica, peer.EndOffset)
 		if peer.TopicID == r.TopicID && peer.EndOffset == r.EndOffset && hasSameLastEpoch {
 			return other, peer.Epochs
 		}

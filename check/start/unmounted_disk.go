@@ -87,7 +87,7 @@ func possibleMountPoints(n *check.Node) []string {
 // directory that is gone, while one of its log directories may be an empty mount point.
 func mayHaveOnUnmountedDisk(n *check.Node, topic *image.Topic, partition *image.Partition, metadata *image.Image) bool {
 	name := check.PartitionName(topic, partition)
-	if _, isPresent := n.Replicas()[name]; isPresent {
+	if _, isPresent := n.FindReplica(name); isPresent {
 		return false
 	}
 	hasMountPoint := len(possibleMountPoints(n)) > 0 && !n.Facts.MayHaveOtherDirectories

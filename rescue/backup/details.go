@@ -108,7 +108,7 @@ func (d *Details) addFacts(facts *collect.Collection) {
 	d.Disks = &Disks{Running: node.Running, Directories: []DiskDirectory{}}
 	for _, dir := range inventory.Directories {
 		d.Disks.Directories = append(d.Disks.Directories,
-			DiskDirectory{Path: dir.Path, Replicas: len(dir.Contents.Value.Replicas)})
+			DiskDirectory{Path: dir.Path, Replicas: dir.Contents.Value.Replicas.Len()})
 	}
 	for _, unusable := range inventory.Unusable {
 		d.warnf("the replicas of a directory are not listed: %v", unusable)

@@ -3,11 +3,13 @@ package backup
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -198,13 +200,13 @@ func fileNames(opened *archive.Archive) string {
 }
 
 // replicasOf returns the replicas in the only log directory of a collection.
-func replicasOf(t *testing.T, collection *collect.Collection) []*collect.Replica {
+func replicasOf(t *testing.T, collection *collect.Collection) []collect.Replica {
 	t.Helper()
 	dirs := InventoryOf(collection).Directories
 	if len(dirs) != 1 {
 		t.Fatalf("the inventory has %d directories, want 1", len(dirs))
 	}
-	return dirs[0].Contents.Value.Replicas
+	return slices.Collect(dirs[0].Contents.Value.Replicas.All())
 }
 
 // readEntry returns the text of a file in the archive.
@@ -281,7 +283,7 @@ func TestReadsOnlyTheEndOfEachLog(t *testing.T) {
 		t.Errorf("opened %d old segments, want none", count)
 	}
 
-	want := "meta.properties 00000000000000000000.index " + firstSegment + " kraftctl-facts.json kraftctl-replicas.json"
+	want := "meta.properties 00000000000000000000.index " + firstSegment + " kraftctl-facts.json kraftctl-replicas.bin"
 	if got := fileNames(opened); got != want {
 		t.Errorf("files = %q, want %q", got, want)
 	}
@@ -454,7 +456,13 @@ func TestSecretsInsideStorageSettingsAreHidden(t *testing.T) {
 
 // decodeFacts decodes an archive that has the given entries.
 func decodeFacts(facts, replicas string) (*collect.Collection, error) {
-	files := fstest.MapFS{archive.FactsName: {Data: []byte(facts)}, collect.ReplicasName: {Data: []byte(replicas)}}
+	return decodeEntries(fstest.MapFS{
+		archive.FactsName:    {Data: []byte(facts)},
+		collect.ReplicasName: {Data: []byte(replicas)},
+	})
+}
+
+func decodeEntries(files fstest.MapFS) (*collect.Collection, error) {
 	manifest := &archive.Manifest{Kind: archive.Backup, Details: json.RawMessage("{}")}
 	return collect.ReadCollection(files, manifest, "test")
 }
@@ -486,6 +494,41 @@ func TestReadRejectsHostileFacts(t *testing.T) {
 			t.Errorf("facts with the defect %q were accepted, want an error", name)
 		}
 	}
+}
+
+// decodeEarlierFacts is like decodeFacts for an archive that lists its replicas as JSON.
+func decodeEarlierFacts(facts, replicas string) (*collect.Collection, error) {
+	return decodeEntries(fstest.MapFS{
+		archive.FactsName: {Data: []byte(facts)},
+		earlierReplicas:   {Data: []byte(replicas)},
+	})
+}
+
+const earlierReplicas = "kraftctl-replicas.json"
+
+// validEarlierFacts returns the entries of [validFacts] as earlier versions wrote them.
+func validEarlierFacts(t testing.TB) (facts, replicas string) {
+	t.Helper()
+	collection, err := decodeFacts(validFacts(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	dir := collection.Node.Directories[0]
+	contents, contentsErr := json.Marshal(dir.Contents)
+	dir.Contents = collect.Fact[*collect.Contents]{}
+	cluster, clusterErr := json.Marshal(&collect.Cluster{Nodes: []*collect.Node{collection.Node}})
+	if err := errors.Join(contentsErr, clusterErr); err != nil {
+		t.Fatal(err)
+	}
+	return string(cluster), fmt.Sprintf(`{"version":1,"directories":[{"path":%q,"contents":%s}]}`, dir.Path, contents)
+}
+
+func TestReadRejectsHostileJSONReplicas(t *testing.T) {
+	facts, replicas := validEarlierFacts(t)
+	if _, err := decodeEarlierFacts(facts, replicas); err != nil {
+		t.Fatal(err)
+	}
 
 	replace := func(old, replacement string) string { return strings.Replace(replicas, old, replacement, 1) }
 	beforeContents, _, _ := strings.Cut(replicas, `"contents":`)
@@ -505,7 +548,7 @@ func TestReadRejectsHostileFacts(t *testing.T) {
 			`"__remote_log_metadata-0","topic":"__remote_log_metadata"`),
 	}
 	for name, hostile := range replicasByDefect {
-		if _, err := decodeFacts(facts, hostile); err == nil {
+		if _, err := decodeEarlierFacts(facts, hostile); err == nil {
 			t.Errorf("replicas with the defect %q were accepted, want an error", name)
 		}
 	}
@@ -513,10 +556,13 @@ func TestReadRejectsHostileFacts(t *testing.T) {
 
 // FuzzReadCollection checks that facts which are accepted can be used and written again.
 func FuzzReadCollection(f *testing.F) {
-	facts, replicas := validFacts(f)
-	f.Add(facts, replicas)
+	f.Add(validFacts(f))
+	f.Add(validEarlierFacts(f))
 	f.Fuzz(func(t *testing.T, facts, replicas string) {
 		collection, err := decodeFacts(facts, replicas)
+		if err != nil {
+			collection, err = decodeEarlierFacts(facts, replicas)
+		}
 		if err != nil {
 			return
 		}

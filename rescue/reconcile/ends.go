@@ -12,25 +12,27 @@ type Ends map[string][]PartitionEnd
 
 // Find returns the end of a partition, if it is known.
 func (e Ends) Find(topic string, number int32) (PartitionEnd, bool) {
-	index, exists := searchEnds(e[topic], number)
-	if !exists {
-		return PartitionEnd{}, false
+	if end := FindEnd(e[topic], number); end != nil {
+		return *end, true
 	}
-	return e[topic][index], true
+	return PartitionEnd{}, false
 }
 
-// RaiseStart makes the start offset of a partition at least offset. It ignores a partition
-// whose end is not known.
-func (e Ends) RaiseStart(topic string, number int32, offset int64) {
-	if index, exists := searchEnds(e[topic], number); exists {
-		end := &e[topic][index]
-		end.startOffset = max(end.startOffset, offset)
+// FindEnd returns a partition's element of the ends of one topic, or nil if there is none.
+func FindEnd(ends []PartitionEnd, number int32) *PartitionEnd {
+	if index, exists := searchEnds(ends, number); exists {
+		return &ends[index]
 	}
+	return nil
 }
 
 // searchEnds returns the position of a partition in a sorted list, or where it would be
 // inserted.
 func searchEnds(ends []PartitionEnd, number int32) (index int, exists bool) {
+	// Usually, every partition of the topic is listed.
+	if number >= 0 && int(number) < len(ends) && ends[number].number == number {
+		return int(number), true
+	}
 	return slices.BinarySearchFunc(ends, number, func(end PartitionEnd, number int32) int {
 		return cmp.Compare(end.number, number)
 	})
@@ -47,30 +49,6 @@ func (e Ends) All() iter.Seq2[string, PartitionEnd] {
 			}
 		}
 	}
-}
-
-// Ends returns the positions that the partitions must have reached after the recovery. It
-// covers each partition whose best (most up-to-date) replica has data and is on a stopped
-// broker, provided that an equally good replica is in sync in the new state.
-//
-// The result can be large, so it is computed on each call instead of being stored.
-func (r *Result) Ends() Ends {
-	builder := endsBuilder{ends: Ends{}, leaderLists: map[string]*[]int32{}}
-	if len(r.cluster.index.topics) == 0 {
-		return builder.ends // No replica was found, so there is no need to visit the partitions.
-	}
-
-	for topic, ev := range r.allEvidence {
-		if !ev.hasData() || ev.bestReplica().isRunning {
-			continue
-		}
-		partition := newPartition(topic, ev, ev.decide())
-		if slices.ContainsFunc(partition.InSync(), ev.isBest) {
-			partitionCount := len(ev.index.topics[ev.id.Topic].partitions)
-			builder.add(&partition, ev.bestReplica().end, partitionCount)
-		}
-	}
-	return builder.ends
 }
 
 // endsBuilder fills an [Ends].
@@ -92,9 +70,16 @@ func (b *endsBuilder) intern(leaders []int32) *[]int32 {
 	return shared
 }
 
-// add sets the end of a partition. partitionCount is the expected number of partitions in
-// the topic, and is only used to size the topic's list.
-func (b *endsBuilder) add(partition *Partition, end Position, partitionCount int) {
+// add sets the end of a partition, if [Result.Ends] covers it.
+func (b *endsBuilder) add(partition *Partition, ev *partitionEvidence) {
+	if !ev.hasData() || ev.bestReplica().isRunning {
+		return
+	}
+	if !slices.ContainsFunc(partition.ISR, ev.isBest) && !slices.ContainsFunc(partition.ELR, ev.isBest) {
+		return
+	}
+
+	end := ev.bestReplica().end
 	added := PartitionEnd{
 		number:      partition.ID,
 		leaderEpoch: end.LeaderEpoch,
@@ -105,7 +90,7 @@ func (b *endsBuilder) add(partition *Partition, end Position, partitionCount int
 
 	ends := b.ends[partition.Topic]
 	if ends == nil {
-		ends = make([]PartitionEnd, 0, partitionCount)
+		ends = make([]PartitionEnd, 0, len(ev.index.topics[ev.id.Topic].partitions))
 	}
 	if index, exists := searchEnds(ends, partition.ID); exists {
 		ends[index] = added

@@ -49,8 +49,8 @@ func (c *cluster) futuresWithoutActiveReplica() (map[int32]map[string]bool, erro
 		if err != nil {
 			return nil, err
 		}
-		for _, active := range loaded.Contents.Value.Replicas {
-			delete(names, active.Name)
+		for active := range loaded.Contents.Value.Replicas.Names() {
+			delete(names, active)
 		}
 	}
 	return futures, nil

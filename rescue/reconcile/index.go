@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"iter"
 	"slices"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/varint"
@@ -74,26 +75,26 @@ func (x *replicaIndex) addDirectory(dir *examinedDirectory, topics *image.Topics
 		return err
 	}
 
-	contents := loaded.Contents.Value
-	for _, replica := range contents.Replicas {
+	for replica := range loaded.Contents.Value.Replicas.All() {
 		if replica.TopicID == clusterid.Zero {
 			if replica.HasRecords && !dir.isRunning {
-				x.unidentified = append(x.unidentified, unidentifiedReplica{Replica: replica, dir: dir})
+				x.unidentified = append(x.unidentified, newUnidentifiedReplica(&replica, dir))
 			}
 			continue
 		}
 
-		// A directory that was copied by hand has the topic's ID but not its name.
-		if inMetadata := topics.ByID(replica.TopicID); inMetadata != nil && inMetadata.Name != replica.Topic {
-			continue
-		}
-
 		topic := x.topics[replica.TopicID]
+		if topic == nil || topic.name != replica.Topic {
+			// A directory that was copied by hand has the topic's ID but not its name.
+			if inMetadata := topics.ByID(replica.TopicID); inMetadata != nil && inMetadata.Name != replica.Topic {
+				continue
+			}
+		}
 		if topic == nil {
-			topic = &indexedTopic{name: replica.Topic}
+			topic = &indexedTopic{name: strings.Clone(replica.Topic)}
 			x.topics[replica.TopicID] = topic
 		}
-		found := newFoundReplica(replica, dir, contents.Checkpoints[replica.Name])
+		found := newFoundReplica(&replica, dir)
 		topic.appendUnranked(&found)
 	}
 	return nil
@@ -104,8 +105,9 @@ func (x *replicaIndex) addDirectory(dir *examinedDirectory, topics *image.Topics
 // best replica of a partition whose divergence depends on that replica's epoch history.
 func (x *replicaIndex) rankPartitions() (needsHistory []bool) {
 	needsHistory = make([]bool, len(x.directories))
+	var unranked []foundReplica
 	for _, topic := range x.topics {
-		unranked := x.readUnranked(topic)
+		unranked = x.readUnranked(topic, unranked)
 		topic.packed = topic.packed[:0]
 
 		for replicas := range groupByPartition(unranked) {
@@ -151,7 +153,7 @@ func (x *replicaIndex) compareHistories(dir *examinedDirectory) error {
 		return err
 	}
 
-	for _, replica := range loaded.Contents.Value.Replicas {
+	for replica := range loaded.Contents.Value.Replicas.All() {
 		id := PartitionID{Topic: replica.TopicID, Number: replica.Partition}
 		ranked, verdict := x.find(id, nil)
 		if verdict != mayHaveDiverged {
@@ -177,7 +179,6 @@ func (x *replicaIndex) find(id PartitionID, buffer []foundReplica) ([]foundRepli
 		return replicas, notDiverged
 	}
 
-	const usualReplicationFactor = 3
 	replicas = slices.Grow(replicas, usualReplicationFactor)
 	previousEnd := absoluteOffsets
 	for unread := packed.replicas(); len(unread) > 0; {

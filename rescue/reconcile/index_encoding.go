@@ -29,9 +29,10 @@ func (t *indexedTopic) appendUnranked(replica *foundReplica) {
 	t.pack(replica, absoluteOffsets)
 }
 
-// readUnranked returns the replicas that [indexedTopic.appendUnranked] has appended.
-func (x *replicaIndex) readUnranked(topic *indexedTopic) []foundReplica {
-	var replicas []foundReplica
+// readUnranked returns the replicas that [indexedTopic.appendUnranked] has appended. It
+// overwrites buffer, which may be nil.
+func (x *replicaIndex) readUnranked(topic *indexedTopic, buffer []foundReplica) []foundReplica {
+	replicas := buffer[:0]
 	for unread := varint.Reader(topic.packed); len(unread) > 0; {
 		number := unread.Int32()
 		replicas = append(replicas, x.unpack(&unread, topic, number, absoluteOffsets))

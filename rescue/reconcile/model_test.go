@@ -160,7 +160,7 @@ func commonPrefix(a, b []int32) int {
 func (m *partitionModel) inventory(broker int32) reconcile.Inventory {
 	contents := &collect.Contents{}
 	if log, ok := m.logs[broker]; ok {
-		replica := &collect.Replica{Name: "t-0", Topic: "t", TopicID: modelTopicID, EndOffset: int64(len(log))}
+		replica := collect.Replica{Name: "t-0", Topic: "t", TopicID: modelTopicID, EndOffset: int64(len(log))}
 		for offset, epoch := range log {
 			if offset == 0 || epoch != log[offset-1] {
 				replica.Epochs = append(replica.Epochs, metalog.EpochStart{Epoch: epoch, Offset: int64(offset)})
@@ -169,8 +169,8 @@ func (m *partitionModel) inventory(broker int32) reconcile.Inventory {
 			replica.LastBatchEpoch = epoch
 			replica.LatestEpoch = epoch
 		}
-		contents.Replicas = []*collect.Replica{replica}
-		contents.Checkpoints = map[string]collect.Checkpoint{"t-0": {HighWatermark: int64(m.highWatermarks[broker])}}
+		replica.HighWatermark = int64(m.highWatermarks[broker])
+		contents.Replicas = collect.NewReplicaList(replica)
 	}
 	return reconcile.Inventory{
 		BrokerID:          broker,

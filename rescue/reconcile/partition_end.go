@@ -19,7 +19,7 @@ type PartitionEnd struct {
 	number      int32
 	leaderEpoch int32
 	endOffset   int64
-	startOffset int64    // noStartOffset unless [Ends.RaiseStart] has set it
+	startOffset int64    // noStartOffset unless [PartitionEnd.RaiseStart] has set it
 	leaders     *[]int32 // shared by the partitions that have the same list
 }
 
@@ -30,6 +30,11 @@ const noStartOffset = -1
 // recovery must verify it.
 func (e PartitionEnd) StartOffset() (offset int64, isExpected bool) {
 	return e.startOffset, e.startOffset != noStartOffset
+}
+
+// RaiseStart makes the start offset at least offset.
+func (e *PartitionEnd) RaiseStart(offset int64) {
+	e.startOffset = max(e.startOffset, offset)
 }
 
 // Position returns the end of the best replica.

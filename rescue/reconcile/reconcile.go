@@ -19,6 +19,16 @@ type Result struct {
 	// remote data, each partition is listed under at most one cause.
 	Losses []Loss
 
+	// Ends are the positions that the partitions must have reached after the recovery. They cover
+	// each partition whose best (most up-to-date) replica has data and is on a stopped broker,
+	// provided that an equally good replica is in sync in the new state.
+	Ends Ends
+
+	// PartitionCount is the number of partitions that [Result.Partitions] yields, and
+	// HighestEpoch is their highest leader epoch or partition epoch.
+	PartitionCount int
+	HighestEpoch   int32
+
 	// ShrunkCount is the number of partitions in which a replica is no longer eligible to
 	// become leader.
 	ShrunkCount int
@@ -71,17 +81,21 @@ func Reconcile(in *Input) (*Result, error) {
 	return result, nil
 }
 
-// summarize decides every partition, and stores the losses, counts and broker lists in r.
+// summarize decides every partition, and stores the losses, ends, counts and broker lists in r.
 // setAside names the partitions that have records in a stray or future directory.
 func (r *Result) summarize(setAside []string) {
 	losses := map[Cause]*Loss{}
 	assigned := map[int32]bool{}
 	leading := map[int32]bool{}
+	ends := endsBuilder{ends: Ends{}, leaderLists: map[string]*[]int32{}}
 
 	for topic, ev := range r.allEvidence {
 		decided := ev.decide()
 		partition := newPartition(topic, ev, decided)
+		ends.add(&partition, ev)
 
+		r.PartitionCount++
+		r.HighestEpoch = max(r.HighestEpoch, partition.LeaderEpoch, partition.Epoch)
 		if decided.removedFromISR {
 			r.ShrunkCount++
 		}
@@ -98,7 +112,7 @@ func (r *Result) summarize(setAside []string) {
 		if partition.Loss != "" {
 			addLoss(losses, partition.Loss, partition.Name())
 		}
-		if r.isTiered(topic) {
+		if r.IsTiered(topic) {
 			if cause := ev.remoteLoss(&decided.partition); cause != "" {
 				addLoss(losses, cause, partition.Name())
 			}
@@ -120,6 +134,7 @@ func (r *Result) summarize(setAside []string) {
 			r.Losses = append(r.Losses, *loss)
 		}
 	}
+	r.Ends = ends.ends
 	r.LeadingBrokers = sliceutil.SortedKeys(leading)
 	r.AssignedBrokers = sliceutil.SortedKeys(assigned)
 	r.UnseenBrokers = r.cluster.unseenBrokers(assigned)

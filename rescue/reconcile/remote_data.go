@@ -166,8 +166,8 @@ func (r *Result) tieringRecords() []metadata.Record {
 	return records
 }
 
-// isTiered reports whether a topic has remote.storage.enable=true in the recovered metadata.
-func (r *Result) isTiered(name string) bool {
+// IsTiered reports whether a topic has remote.storage.enable=true in the recovered metadata.
+func (r *Result) IsTiered(name string) bool {
 	byName := func(topic TieredTopic, name string) int { return cmp.Compare(topic.Topic, name) }
 	index, exists := slices.BinarySearchFunc(r.TieredTopics, name, byName)
 	return exists && r.TieredTopics[index].State != TieringUnknown
@@ -178,7 +178,7 @@ func (r *Result) isTiered(name string) bool {
 func (r *Result) checkDeclaredTopics() error {
 	for _, name := range r.cluster.in.TieredTopics {
 		switch {
-		case r.isTiered(name):
+		case r.IsTiered(name):
 		case r.cluster.in.MetadataIsComplete:
 			return fault.New(fault.Usage, "remove --tiered-topic",
 				"invalid value %q for --tiered-topic: the source log is complete and has no such tiered topic", name)

@@ -54,8 +54,8 @@ func TestTieringOfTopicInMetadata(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			state := metadataWithTopic("ledger", topicID, test.policy)
-			replica := &collect.Replica{Name: "ledger-0", Topic: "ledger", TopicID: topicID, EndOffset: 50}
-			contents := &collect.Contents{Replicas: []*collect.Replica{replica}, Tiering: test.tiering}
+			replica := collect.Replica{Name: "ledger-0", Topic: "ledger", TopicID: topicID, EndOffset: 50}
+			contents := &collect.Contents{Replicas: collect.NewReplicaList(replica), Tiering: test.tiering}
 			dirs := []*collect.Directory{{Contents: collect.Observe(contents)}}
 
 			result, err := reconcile.Reconcile(&reconcile.Input{

@@ -12,6 +12,9 @@ import (
 // noEpoch is the leader epoch of a log without records. It is below every real epoch.
 const noEpoch = -1
 
+// usualReplicationFactor is the initial capacity of a list of a partition's replicas.
+const usualReplicationFactor = 3
+
 // Position is the end of a replica's log.
 type Position struct {
 	// LeaderEpoch is the epoch of the last record batch, or -1 if the log has none.
@@ -57,7 +60,7 @@ type foundReplica struct {
 	highWatermark int64
 }
 
-func newFoundReplica(replica *collect.Replica, dir *examinedDirectory, checkpoint collect.Checkpoint) foundReplica {
+func newFoundReplica(replica *collect.Replica, dir *examinedDirectory) foundReplica {
 	found := foundReplica{
 		examinedDirectory: dir,
 		topic:             replica.Topic,
@@ -66,9 +69,9 @@ func newFoundReplica(replica *collect.Replica, dir *examinedDirectory, checkpoin
 		hasRecords:        replica.HasRecords,
 		latestEpoch:       max(replica.LatestEpoch, replica.LastBatchEpoch),
 		lacksEpochs:       replica.LacksEpochs(),
-		highWatermark:     checkpoint.HighWatermark,
+		highWatermark:     replica.HighWatermark,
 	}
-	if replica.Name != found.name() {
+	if number := replica.Name[len(replica.Topic)+len("-"):]; number != strconv.Itoa(int(replica.Partition)) {
 		found.nonstandardName = replica.Name
 	}
 	return found
@@ -102,10 +105,10 @@ func rankReplicas(replicas []foundReplica) []foundReplica {
 	})
 
 	ranked := replicas[:0]
-	seenBrokers := map[int32]bool{}
+	seenBrokers := make([]int32, 0, usualReplicationFactor)
 	for _, replica := range replicas {
-		if !seenBrokers[replica.brokerID] {
-			seenBrokers[replica.brokerID] = true
+		if !slices.Contains(seenBrokers, replica.brokerID) {
+			seenBrokers = append(seenBrokers, replica.brokerID)
 			ranked = append(ranked, replica)
 		}
 	}

@@ -6,6 +6,7 @@ package reconcile
 import (
 	"fmt"
 	"path"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
@@ -15,8 +16,20 @@ import (
 
 // unidentifiedReplica is a replica without a topic ID.
 type unidentifiedReplica struct {
-	*collect.Replica
-	dir *examinedDirectory
+	name  string // of the replica's directory
+	topic string
+	end   Position
+	dir   *examinedDirectory
+}
+
+// newUnidentifiedReplica copies what is needed of a replica, so that its list can be released.
+func newUnidentifiedReplica(replica *collect.Replica, dir *examinedDirectory) unidentifiedReplica {
+	return unidentifiedReplica{
+		name:  strings.Clone(replica.Name),
+		topic: strings.Clone(replica.Topic),
+		end:   PositionOf(replica),
+		dir:   dir,
+	}
 }
 
 // checkTopicIDs returns an error if a replica without a topic ID is ahead of every replica
@@ -31,10 +44,10 @@ func (c *cluster) checkTopicIDs() error {
 	}
 
 	for _, replica := range c.index.unidentified {
-		topic := c.in.Metadata.Topics.ByName(replica.Topic)
+		topic := c.in.Metadata.Topics.ByName(replica.topic)
 		isTopicDeleted := topic == nil && c.in.MetadataIsComplete
-		best, hasIdentified := bestEnds[replica.Name]
-		isRedundant := hasIdentified && best.Compare(PositionOf(replica.Replica)) >= 0
+		best, hasIdentified := bestEnds[replica.name]
+		isRedundant := hasIdentified && best.Compare(replica.end) >= 0
 		if !isTopicDeleted && !isRedundant {
 			return missingTopicIDError(replica, topic)
 		}
@@ -52,7 +65,7 @@ func missingTopicIDError(replica unidentifiedReplica, topic *image.Topic) error 
 	return fault.New(fault.Conflict,
 		hint+", or move the directory away if you do not need its records; then create the plan again",
 		"%s on broker %d has records that no other replica has, but its partition.metadata is missing or corrupt",
-		path.Join(replica.dir.Path, replica.Name), replica.dir.brokerID)
+		path.Join(replica.dir.Path, replica.name), replica.dir.brokerID)
 }
 
 // findIdentifiedEnds maps the directory name of an unidentified replica to the end of the
@@ -60,7 +73,7 @@ func missingTopicIDError(replica unidentifiedReplica, topic *image.Topic) error 
 func (c *cluster) findIdentifiedEnds() (map[string]Position, error) {
 	wantedNames := map[string]bool{}
 	for _, replica := range c.index.unidentified {
-		wantedNames[replica.Name] = true
+		wantedNames[replica.name] = true
 	}
 
 	bestEnds := map[string]Position{}
@@ -69,13 +82,13 @@ func (c *cluster) findIdentifiedEnds() (map[string]Position, error) {
 		if err != nil {
 			return nil, err
 		}
-		for _, replica := range loaded.Contents.Value.Replicas {
+		for replica := range loaded.Contents.Value.Replicas.All() {
 			if !wantedNames[replica.Name] || replica.TopicID == clusterid.Zero {
 				continue
 			}
-			end := PositionOf(replica)
+			end := PositionOf(&replica)
 			if best, exists := bestEnds[replica.Name]; !exists || end.Compare(best) > 0 {
-				bestEnds[replica.Name] = end
+				bestEnds[strings.Clone(replica.Name)] = end
 			}
 		}
 	}

@@ -63,7 +63,7 @@ func (a Advance) Warnings() []string {
 
 // planAdvance decides how far to advance the counters of state, which is the end of a log
 // in Raft epoch lastEpoch that continues in newEpoch.
-func planAdvance(state *image.Image, partitions iter.Seq[reconcile.Partition], lastEpoch, newEpoch int32) Advance {
+func planAdvance(state *image.Image, reconciled *reconcile.Result, lastEpoch, newEpoch int32) Advance {
 	// A controller writes the bootstrap records only to a log without metadata records,
 	// so such a log must stay empty.
 	if isUninitialized(state) && state.ProducerIDs == nil {
@@ -83,11 +83,16 @@ func planAdvance(state *image.Image, partitions iter.Seq[reconcile.Partition], l
 		advance.Limited++
 	}
 
-	for part := range partitions {
-		advance.Partitions++
+	advance.Partitions = reconciled.PartitionCount
+	isLimited := func(epoch int32) bool {
+		return int64(advanceEpoch(epoch, advance.EpochMargin))-int64(epoch) < advance.EpochMargin
+	}
+	if !isLimited(reconciled.HighestEpoch) {
+		return advance // no need to visit every partition
+	}
+	for part := range reconciled.Partitions() {
 		for _, epoch := range [...]int32{part.LeaderEpoch, part.Epoch} {
-			increase := int64(advanceEpoch(epoch, advance.EpochMargin)) - int64(epoch)
-			if increase < advance.EpochMargin {
+			if isLimited(epoch) {
 				advance.Limited++
 			}
 		}
@@ -139,19 +144,23 @@ func (a Advance) records(state *image.Image, partitions iter.Seq[reconcile.Parti
 
 		// The epochs of a changed partition must increase even if there is no margin.
 		margin := max(a.EpochMargin, 1)
+		record := new(metadata.PartitionRecord) // reused, because it escapes to the heap
+		var framed []byte
 		for part := range partitions {
 			if a.EpochMargin == 0 && !part.Changed {
 				continue
 			}
 
-			record, version := partitionRecord(part.TopicID, &part.Partition)
+			var version int16
+			*record, version = partitionRecord(part.TopicID, &part.Partition)
 			record.LeaderEpoch = advanceEpoch(part.LeaderEpoch, margin)
 			record.PartitionEpoch = advanceEpoch(part.Epoch, margin)
 			areEpochsAtMaximum := record.LeaderEpoch == part.LeaderEpoch && record.PartitionEpoch == part.Epoch
 			if areEpochsAtMaximum && !part.Changed {
 				continue
 			}
-			if !yield(metadata.AppendFramed(nil, record, version)) {
+			framed = metadata.AppendFramed(framed[:0], record, version)
+			if !yield(slices.Clone(framed)) {
 				return
 			}
 		}
@@ -177,8 +186,8 @@ const (
 //
 // The version is the oldest that holds the state. The cluster has already written the
 // fields of that version, so its metadata.version supports them.
-func partitionRecord(topic metadata.UUID, part *image.Partition) (r *metadata.PartitionRecord, version int16) {
-	r = &metadata.PartitionRecord{
+func partitionRecord(topic metadata.UUID, part *image.Partition) (r metadata.PartitionRecord, version int16) {
+	r = metadata.PartitionRecord{
 		TopicId:             topic,
 		PartitionId:         part.ID,
 		Replicas:            part.Replicas,

@@ -26,7 +26,7 @@ type contradiction struct {
 
 // localReplica is a replica together with its log directory.
 type localReplica struct {
-	*collect.Replica
+	collect.Replica
 	dir *collect.Directory
 }
 
@@ -74,8 +74,8 @@ func (p *Plan) findReplicaContradiction(machine *Machine) *contradiction {
 
 	var longer, unknown []localReplica
 	for _, replica := range p.usableReplicas(machine) {
-		if p.hasPartition(replica.Replica) {
-			if p.wouldTruncate(brokerID, replica.Replica, expectedEmpty[replica.Name]) {
+		if p.hasPartition(&replica.Replica) {
+			if p.wouldTruncate(brokerID, &replica.Replica, expectedEmpty[replica.Name]) {
 				longer = append(longer, replica)
 			}
 			continue
@@ -134,7 +134,7 @@ func (p *Plan) findShorterReplicas(machine *Machine) []localReplica {
 		// Retention does not lower the end offset, even if it deletes all records.
 		switch replica, exists := replicas[name]; {
 		case !exists:
-			shorter = append(shorter, localReplica{Replica: &collect.Replica{Name: name}})
+			shorter = append(shorter, localReplica{Replica: collect.Replica{Name: name}})
 		case replica.EndOffset < expected.Position().EndOffset:
 			shorter = append(shorter, replica)
 		}
@@ -149,7 +149,7 @@ func (p *Plan) findShorterReplicas(machine *Machine) []localReplica {
 func (p *Plan) longestReplicas(machine *Machine) map[string]localReplica {
 	longest := map[string]localReplica{}
 	for _, dir := range machine.LogDirs {
-		for _, replica := range dir.Contents.Value.Replicas {
+		for replica := range dir.Contents.Value.Replicas.All() {
 			if p.hasOtherID(replica.Topic, replica.TopicID) {
 				continue
 			}
@@ -212,12 +212,14 @@ func (p *Plan) hasFollowedSeed(machine *Machine, cluster *Cluster) bool {
 
 	// The metadata log may have been removed since, but the advanced leader epochs remain.
 	firstAdvancedEpoch := int64(p.Seed.Epoch/epochStep) * epochMargin
-	hasAdvancedEpoch := func(replica *collect.Replica) bool {
-		return int64(max(replica.LatestEpoch, replica.LastBatchEpoch)) >= firstAdvancedEpoch
+	for _, dir := range machine.LogDirs {
+		for replica := range dir.Contents.Value.Replicas.All() {
+			if int64(max(replica.LatestEpoch, replica.LastBatchEpoch)) >= firstAdvancedEpoch {
+				return true
+			}
+		}
 	}
-	return slices.ContainsFunc(machine.LogDirs, func(dir *collect.Directory) bool {
-		return slices.ContainsFunc(dir.Contents.Value.Replicas, hasAdvancedEpoch)
-	})
+	return false
 }
 
 // usableReplicas returns the replicas with records that a new plan would take into account.
@@ -227,9 +229,9 @@ func (p *Plan) usableReplicas(machine *Machine) []localReplica {
 		if id := dir.Meta.Value.DirectoryID; id != nil && slices.Contains(p.Replicas.DeadDirectories, id.String()) {
 			continue
 		}
-		for _, replica := range dir.Contents.Value.Replicas {
+		for replica := range dir.Contents.Value.Replicas.All() {
 			// All records of an idle tiered partition can be in remote storage.
-			tiered, _ := dir.Contents.Value.Tiering.Find(replica)
+			tiered, _ := dir.Contents.Value.Tiering.Find(&replica)
 			hasRecords := replica.HasRecords || tiered.HasRemoteOnlyRecords()
 			if hasRecords && replica.TopicID != clusterid.Zero {
 				replicas = append(replicas, localReplica{Replica: replica, dir: dir})

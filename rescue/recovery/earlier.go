@@ -34,15 +34,18 @@ type earlierRecoveries struct {
 func findEarlierRecoveries(state *image.Image, inventories []reconcile.Inventory) (earlierRecoveries, error) {
 	var earlier earlierRecoveries
 	for _, dir := range directoriesOf(inventories) {
+		contents := dir.Contents.Value
+		earlier.highestProducerID = max(earlier.highestProducerID, contents.HighestProducerID)
+		if contents.Summary().HighestEpoch < epochMargin {
+			continue // the usual case, which does not need the replicas
+		}
+
 		loaded, err := dir.Load()
 		if err != nil {
 			return earlierRecoveries{}, err
 		}
-
-		contents := loaded.Contents.Value
-		earlier.highestProducerID = max(earlier.highestProducerID, contents.HighestProducerID)
-		for _, replica := range contents.Replicas {
-			earlier.count = max(earlier.count, marginsAhead(state, replica))
+		for replica := range loaded.Contents.Value.Replicas.All() {
+			earlier.count = max(earlier.count, marginsAhead(state, &replica))
 		}
 	}
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -189,7 +190,7 @@ func (s *turnScenario) addReplica(args []string) {
 
 	topic, partition, _ := strings.Cut(name, "-")
 	contents := s.machine.LogDirs[0].Contents.Value
-	contents.Replicas = append(contents.Replicas, &collect.Replica{
+	replicas := append(slices.Collect(contents.Replicas.All()), collect.Replica{
 		Name:           name,
 		Topic:          topic,
 		Partition:      s.number(partition),
@@ -198,6 +199,7 @@ func (s *turnScenario) addReplica(args []string) {
 		EndOffset:      endOffset,
 		HasRecords:     endOffset != 0,
 	})
+	contents.Replicas = collect.NewReplicaList(replicas...)
 }
 
 // addLeader applies "leader ID VOTERS OBSERVERS".

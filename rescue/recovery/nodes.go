@@ -155,7 +155,7 @@ func hasSurvivingDirectory(e *evidence, brokerID int32) bool {
 				return true
 			}
 		}
-		return dir.Contents.Value.ReplicaCount() > 0
+		return dir.Contents.Value.Summary().Count > 0
 	})
 }
 

@@ -219,7 +219,10 @@ func hashJSON(hash io.Writer, value any) error {
 	// Marshal writes a byte that is not valid UTF-8, as a path may contain, as an escaped
 	// replacement character. Once decoded, the same character is written unescaped.
 	// Escape it in both cases, so that the hash survives a round trip through a file.
-	_, err = hash.Write(bytes.ReplaceAll(data, []byte("\ufffd"), []byte(`\ufffd`)))
+	if replacement := []byte("\ufffd"); bytes.Contains(data, replacement) {
+		data = bytes.ReplaceAll(data, replacement, []byte(`\ufffd`))
+	}
+	_, err = hash.Write(data)
 	return err
 }
 

@@ -39,7 +39,6 @@ type decisions struct {
 	loss        Loss
 	reconciled  *reconcile.Result  // the new state of the partitions
 	comparisons []disks.Comparison // the brokers' log directories, compared with that state
-	mayBeStale  bool               // the brokers may have used metadata that the source log lacks
 	retention   Retention
 	existing    nodeFiles
 	recovered   *recoveredLog
@@ -59,11 +58,6 @@ func NewPlan(logs []*copies.Copy, opts Options) (*Plan, error) {
 		return nil, err
 	}
 	plan := assemblePlan(e, decided)
-	if decided.mayBeStale {
-		if err := expectStartOffsets(e, &plan.TopicData); err != nil {
-			return nil, err
-		}
-	}
 
 	// The steps quote the hash, so they are added after it.
 	plan.Hash, err = plan.computeHash()
@@ -167,7 +161,6 @@ func decideRecovery(e *evidence) (*decisions, error) {
 		loss:        loss,
 		reconciled:  reconciled,
 		comparisons: comparisons,
-		mayBeStale:  mayBeStale,
 		retention:   retention,
 		existing:    existing,
 		recovered:   recovered,

@@ -148,7 +148,7 @@ func (r *Rebuild) checkMetadataVersion(isDynamicQuorum bool, opts *Options) erro
 func countDirsWithReplicas(inventory reconcile.Inventory) int {
 	count := 0
 	for _, dir := range inventory.Directories {
-		if dir.Contents.Value.ReplicaCount() > 0 {
+		if dir.Contents.Value.Summary().Count > 0 {
 			count++
 		}
 	}

@@ -73,7 +73,7 @@ func buildRecoveredLog(
 	}
 	// A clone has no brokers whose data could be ahead of its metadata.
 	if !e.opts.isClone() {
-		tail.Advance = planAdvance(e.state, reconciled.Partitions(), e.source.LastEpoch, epoch)
+		tail.Advance = planAdvance(e.state, reconciled, e.source.LastEpoch, epoch)
 		tail.Advance.skipProducerID(earlier.highestProducerID)
 	}
 

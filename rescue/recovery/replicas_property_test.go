@@ -108,13 +108,14 @@ func equalReplicas(template *collect.Directory, state *image.Image, opts *Option
 				continue
 			}
 
-			contents := &collect.Contents{}
-			for _, replica := range template.Contents.Value.Replicas {
+			var replicas []collect.Replica
+			for replica := range template.Contents.Value.Replicas.All() {
 				partition, exists := state.Topics.ByName("t").Partition(replica.Partition)
 				if exists && slices.Contains(partition.Directories, directoryID) {
-					contents.Replicas = append(contents.Replicas, replica)
+					replicas = append(replicas, replica)
 				}
 			}
+			contents := &collect.Contents{Replicas: collect.NewReplicaList(replicas...)}
 
 			dir := *template
 			dir.Path = directoryID.String()

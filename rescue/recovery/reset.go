@@ -107,7 +107,7 @@ func findResets(e *evidence, later []*copies.Copy) ([]Reset, []reconcile.Invento
 func separateLaterDirectories(
 	inventory reconcile.Inventory, state *image.Image,
 ) (kept []*collect.Directory, moved []string, err error) {
-	isOriginal := func(replica *collect.Replica) bool { return state.Topics.ByID(replica.TopicID) != nil }
+	isOriginal := func(replica collect.Replica) bool { return state.Topics.ByID(replica.TopicID) != nil }
 
 	for _, dir := range inventory.Directories {
 		loaded, err := dir.Load()
@@ -115,7 +115,7 @@ func separateLaterDirectories(
 			return nil, nil, err
 		}
 		contents := loaded.Contents.Value
-		later := sliceutil.Reject(contents.Replicas, isOriginal)
+		later := sliceutil.Reject(slices.Collect(contents.Replicas.All()), isOriginal)
 
 		isRegistered := false
 		if id := dir.Meta.Value.DirectoryID; id != nil {
@@ -123,11 +123,11 @@ func separateLaterDirectories(
 		}
 
 		switch {
-		case !isRegistered && len(later) == len(contents.Replicas):
+		case !isRegistered && len(later) == contents.Replicas.Len():
 			moved = append(moved, dir.Path)
 		case len(later) > 0:
 			// The planner would mistake such a topic for the successor of the original topic.
-			names := sliceutil.Map(later, func(replica *collect.Replica) string { return replica.Name })
+			names := sliceutil.Map(later, func(replica collect.Replica) string { return replica.Name })
 			return nil, nil, conflictError(
 				`see "If a broker has joined the empty cluster" in docs/runbooks/strimzi.md`,
 				"log directory %s of broker %d has replicas that the original cluster does not have: %s",

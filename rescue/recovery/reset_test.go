@@ -43,10 +43,11 @@ func resetQuorum() []*node {
 
 // directoryWithTopics returns a broker's log directory with one replica of each topic.
 func directoryWithTopics(brokerID int32, path string, topics ...clusterid.ID) *collect.Directory {
-	contents := &collect.Contents{}
+	var replicas []collect.Replica
 	for _, id := range topics {
-		contents.Replicas = append(contents.Replicas, &collect.Replica{Name: "t-0", Topic: "t", TopicID: id})
+		replicas = append(replicas, collect.Replica{Name: "t-0", Topic: "t", TopicID: id})
 	}
+	contents := &collect.Contents{Replicas: collect.NewReplicaList(replicas...)}
 	dir := &collect.Directory{Path: path, Contents: collect.Observe(contents)}
 	dir.Meta.Value.NodeID = &brokerID
 	return dir

@@ -3,8 +3,10 @@ package recovery
 import (
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -59,18 +61,78 @@ const (
 // retentionPlanner collects the topics whose retention must be suspended.
 type retentionPlanner struct {
 	*evidence
-	reasons map[string]SuspensionReason // by topic name
-	// assumedDefaults maps a topic to the brokers on which its retention is only assumed.
-	assumedDefaults map[string][]int32
+	reconciled *reconcile.Result
+	topics     map[string]*examinedTopic // by name
+
+	// isFullyExamined has the stopped brokers of which every log directory was passed.
+	isFullyExamined map[int32]bool
 }
 
-// planRetention decides which topics of a possibly stale source log lose their retention.
-// The error comes from [collect.Directory.Load].
+// examinedTopic holds what is known and decided about the topic of one name. A cluster can have
+// millions of replicas, so each replica needs only one lookup.
+type examinedTopic struct {
+	id       clusterid.ID // zero if the source log has no topic of the name
+	isTiered bool
+	ends     []reconcile.PartitionEnd
+
+	// policy applies on the broker that was examined last, which has the given defaults.
+	policy   retentionPolicy
+	defaults retentionPolicy
+
+	reason    SuspensionReason // empty unless the retention is suspended
+	assumedOn []int32          // the brokers on which the retention is only assumed
+}
+
+// owns reports whether a replica has the ID that the topic has in the source log.
+func (t *examinedTopic) owns(replica *collect.Replica) bool {
+	return t.id != clusterid.Zero && t.id == replica.TopicID
+}
+
+// suspend suspends the retention. A deletion that is certain takes precedence over other reasons.
+func (t *examinedTopic) suspend(reason SuspensionReason) {
+	if t.reason != RecordsExpire {
+		t.reason = reason
+	}
+}
+
+// noteAssumption records that the retention on a broker is only assumed.
+func (t *examinedTopic) noteAssumption(brokerID int32) {
+	if !slices.Contains(t.assumedOn, brokerID) {
+		t.assumedOn = append(t.assumedOn, brokerID)
+	}
+}
+
+// examineTopic returns the entry for a topic name, with the policy on a broker that has the given
+// defaults.
+func (p *retentionPlanner) examineTopic(name string, defaults retentionPolicy) *examinedTopic {
+	topic, exists := p.topics[name]
+	if !exists {
+		topic = &examinedTopic{isTiered: p.reconciled.IsTiered(name), ends: p.reconciled.Ends[name]}
+		if inLog := p.state.Topics.ByName(name); inLog != nil {
+			topic.id = inLog.ID
+		}
+		p.topics[strings.Clone(name)] = topic
+	}
+	if !exists || topic.defaults != defaults {
+		topic.defaults = defaults
+		topic.policy = defaults.withTopicConfigs(topicConfigs(p.state, name))
+	}
+	return topic
+}
+
+// planRetention decides which topics of a possibly stale source log lose their retention, and
+// adds the start offsets to reconciled.Ends. The error comes from [collect.Directory.Load].
 func planRetention(e *evidence, reconciled *reconcile.Result) (Retention, error) {
 	p := &retentionPlanner{
 		evidence:        e,
-		reasons:         map[string]SuspensionReason{},
-		assumedDefaults: map[string][]int32{},
+		reconciled:      reconciled,
+		topics:          map[string]*examinedTopic{},
+		isFullyExamined: map[int32]bool{},
+	}
+	for _, inventory := range e.opts.Inventories {
+		if !inventory.Running && !slices.Contains(reconciled.UnseenBrokers, inventory.BrokerID) {
+			p.isFullyExamined[inventory.BrokerID] = true
+		}
 	}
 
 	unexamined := slices.Clone(reconciled.UnseenBrokers)
@@ -91,8 +153,7 @@ func planRetention(e *evidence, reconciled *reconcile.Result) (Retention, error)
 	// A topic that is replaced by one from the brokers' disks gets unlimited retention anyway.
 	for _, adoption := range reconciled.Adoptions {
 		if adoption.ReplacesID != "" {
-			delete(p.reasons, adoption.Topic)
-			delete(p.assumedDefaults, adoption.Topic)
+			delete(p.topics, adoption.Topic)
 		}
 	}
 	return p.result(), nil
@@ -108,7 +169,8 @@ func runsWithSourceSettings(e *evidence, brokerID int32) bool {
 	return wasCompared && !isAheadOfSource(e, brokerID)
 }
 
-// checkStoppedBroker finds the topics from which a broker would delete records.
+// checkStoppedBroker finds the topics from which a broker would delete records, and notes where
+// its replicas start.
 func (p *retentionPlanner) checkStoppedBroker(inventory *reconcile.Inventory) error {
 	// The time is rounded up, so that recover apply computes the same plan as the review did.
 	deadline := p.opts.Now.Truncate(time.Hour).Add(time.Hour + retentionHorizon)
@@ -119,17 +181,25 @@ func (p *retentionPlanner) checkStoppedBroker(inventory *reconcile.Inventory) er
 		if err != nil {
 			return err
 		}
-		for _, replica := range loaded.Contents.Value.Replicas {
-			topic := p.state.Topics.ByID(replica.TopicID)
-			if topic == nil || !replica.HasRecords {
+		for replica := range loaded.Contents.Value.Replicas.All() {
+			topic := p.examineTopic(replica.Topic, defaults)
+			p.expectStartOffset(&replica, topic)
+			if !replica.HasRecords {
 				continue
 			}
 
-			policy := defaults.withTopicConfigs(topicConfigs(p.state, topic.Name))
-			if reason, mustSuspend := checkReplicaRetention(replica, policy, deadline); mustSuspend {
-				p.suspend(topic.Name, reason)
-			} else if policy.isAssumed() {
-				p.noteAssumption(topic.Name, inventory.BrokerID)
+			// The retention is that of the topic with the replica's ID, whatever its name is.
+			if !topic.owns(&replica) {
+				owner := p.state.Topics.ByID(replica.TopicID)
+				if owner == nil {
+					continue
+				}
+				topic = p.examineTopic(owner.Name, defaults)
+			}
+			if reason, mustSuspend := checkReplicaRetention(&replica, topic.policy, deadline); mustSuspend {
+				topic.suspend(reason)
+			} else if topic.policy.isAssumed() {
+				topic.noteAssumption(inventory.BrokerID)
 			}
 		}
 	}
@@ -169,11 +239,11 @@ func (p *retentionPlanner) checkUnexaminedBrokers(brokerIDs []int32) {
 			}
 			previous = topic
 
-			policy := defaults.withTopicConfigs(topicConfigs(p.state, topic.Name))
-			if policy.isLimited() {
-				p.suspend(topic.Name, ReplicaUnknown)
-			} else if policy.isAssumed() {
-				p.noteAssumption(topic.Name, id)
+			examined := p.examineTopic(topic.Name, defaults)
+			if examined.policy.isLimited() {
+				examined.suspend(ReplicaUnknown)
+			} else if examined.policy.isAssumed() {
+				examined.noteAssumption(id)
 			}
 		}
 	}
@@ -183,21 +253,10 @@ func (p *retentionPlanner) checkUnexaminedBrokers(brokerIDs []int32) {
 func (p *retentionPlanner) checkTieredTopics(tiered []reconcile.TieredTopic) {
 	for _, topic := range tiered {
 		if p.state.Topics.ByName(topic.Topic) != nil && !hasUnlimitedRetention(p.state, topic.Topic) {
-			p.suspend(topic.Topic, HasRemoteData)
+			var anyDefaults retentionPolicy // the policy is not used
+			p.examineTopic(topic.Topic, anyDefaults).suspend(HasRemoteData)
 		}
 	}
-}
-
-// suspend adds a topic. A deletion that is certain takes precedence over other reasons.
-func (p *retentionPlanner) suspend(topic string, reason SuspensionReason) {
-	if p.reasons[topic] != RecordsExpire {
-		p.reasons[topic] = reason
-	}
-}
-
-// noteAssumption records that a topic's retention on a broker is only assumed.
-func (p *retentionPlanner) noteAssumption(topic string, brokerID int32) {
-	p.assumedDefaults[topic] = union(p.assumedDefaults[topic], []int32{brokerID})
 }
 
 // result groups the suspended topics, in the order of the first topic of each group.
@@ -209,10 +268,19 @@ func (p *retentionPlanner) result() Retention {
 
 	var retention Retention
 	groupIndex := map[groupKey]int{}
-	for _, topic := range slices.Sorted(maps.Keys(p.reasons)) {
+	unconfigured := map[int32]bool{}
+	for _, topic := range slices.Sorted(maps.Keys(p.topics)) {
+		examined := p.topics[topic]
+		if examined.reason == "" {
+			for _, id := range examined.assumedOn {
+				unconfigured[id] = true
+			}
+			continue
+		}
+
 		configs := topicConfigs(p.state, topic)
 		key := groupKey{
-			reason:       p.reasons[topic],
+			reason:       examined.reason,
 			milliseconds: configs[retentionMsKey],
 			bytes:        configs[retentionBytesKey],
 		}
@@ -227,11 +295,7 @@ func (p *retentionPlanner) result() Retention {
 		retention.Suspended[index].Topics = append(retention.Suspended[index].Topics, topic)
 	}
 
-	for topic, brokerIDs := range p.assumedDefaults {
-		if _, isSuspended := p.reasons[topic]; !isSuspended {
-			retention.UnconfiguredBrokers = union(retention.UnconfiguredBrokers, brokerIDs)
-		}
-	}
+	retention.UnconfiguredBrokers = slices.Sorted(maps.Keys(unconfigured))
 	return retention
 }
 

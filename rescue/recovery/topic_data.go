@@ -102,7 +102,7 @@ func describeTopicData(result *reconcile.Result, inventories []reconcile.Invento
 		OutdatedCount:  result.OutdatedCount,
 		UnseenBrokers:  result.UnseenBrokers,
 		LeadingBrokers: result.LeadingBrokers,
-		Ends:           result.Ends(),
+		Ends:           result.Ends,
 		TopicIDs:       result.TopicIDs(),
 	}
 

@@ -8,7 +8,7 @@
 //	__cluster_metadata-0/00000000000000000000.log
 //	...
 //	kraftctl-facts.json
-//	kraftctl-replicas.json
+//	kraftctl-replicas.bin
 //	kraftctl-manifest.json
 //
 // The [Manifest] lists the SHA-256 checksum of every other file, and has a digest of its

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -137,8 +138,13 @@ func (o *options) run(ctx context.Context, app *cli.App, args []string) error {
 	}
 
 	// Most allocations are cluster metadata that stays in use, so frequent garbage
-	// collection would free little.
-	restoreGC := app.CollectLessOften()
+	// collection would free little. The replicas in archives are different: the checks create
+	// garbage for each of them, and the collector does not have to scan their packed lists.
+	tuneGC := app.CollectLessOften
+	if slices.ContainsFunc(set.Nodes, func(node *source.Node) bool { return node.Collection != nil }) {
+		tuneGC = app.LimitMemory
+	}
+	restoreGC := tuneGC()
 	defer restoreGC()
 
 	app.Opener.StartDeadline()

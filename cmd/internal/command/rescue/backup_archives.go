@@ -21,6 +21,7 @@ import (
 
 // newBackupLs returns the backup ls command.
 func newBackupLs(app *cli.App) *cobra.Command {
+	var withReplicas bool
 	cmd := &cobra.Command{
 		Use:   "ls FILE...",
 		Short: "List the contents of backup archives",
@@ -38,12 +39,14 @@ Exit codes:
   2  an archive is truncated, corrupt or modified, or FILE is not a backup archive
   4  an archive could not be read`,
 		Example: `  kraftctl backup ls controller1.tar.zst
+  kraftctl backup ls broker4.tar.zst --replicas --output json
   kraftctl backup ls *.tar.zst --output json | jq -r '.backups[] | [.file, .details.endOffset] | @tsv'`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			return runBackupLs(app, args)
+			return runBackupLs(app, args, withReplicas)
 		},
 	}
+	cmd.Flags().BoolVar(&withReplicas, "replicas", false, "also list the replicas in each log directory")
 	app.RegisterOutput(cmd)
 	return cmd
 }
@@ -52,6 +55,7 @@ Exit codes:
 type listedBackup struct {
 	File string `json:"file"`
 	*archive.Manifest
+	Replicas []listedReplica `json:"storedReplicas,omitzero"` // nil without --replicas
 }
 
 // listedBackups is the JSON output of backup ls. The format is stable within a Version.
@@ -61,7 +65,7 @@ type listedBackups struct {
 }
 
 // runBackupLs lists the archives that can be opened, and then reports the others as errors.
-func runBackupLs(app *cli.App, paths []string) error {
+func runBackupLs(app *cli.App, paths []string, withReplicas bool) error {
 	list := listedBackups{Version: 1, Backups: []listedBackup{}}
 	var failures []error
 	for _, path := range paths {
@@ -71,7 +75,13 @@ func runBackupLs(app *cli.App, paths []string) error {
 			continue
 		}
 
-		list.Backups = append(list.Backups, listedBackup{File: path, Manifest: &opened.Manifest})
+		listed := listedBackup{File: path, Manifest: &opened.Manifest}
+		if withReplicas {
+			if listed.Replicas, err = listReplicas(opened); err != nil {
+				failures = append(failures, err)
+			}
+		}
+		list.Backups = append(list.Backups, listed)
 		if err := opened.Close(); err != nil {
 			failures = append(failures, err)
 		}
@@ -107,6 +117,9 @@ func (l listedBackups) writeText(w io.Writer) error {
 		fmt.Fprintf(out, "FILE\tMODE\tMODIFIED\tSIZE\tSHA-256\n")
 		for _, f := range text.Escaped(listed.Files) {
 			fmt.Fprintf(out, "%s\t%s\t%s\t%s\t%s\n", f.Name, f.Mode, f.Modified, inspect.ByteSize(f.Size), f.SHA256)
+		}
+		if len(listed.Replicas) > 0 {
+			writeReplicas(out, listed.Replicas)
 		}
 	}
 	return out.Flush()

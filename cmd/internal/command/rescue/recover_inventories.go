@@ -63,7 +63,7 @@ func readInventories(logs []*metalog.Log, brokerDirs, lockHolders []string) ([]r
 
 // hasBrokerData reports whether dir contains replicas and identifies their broker.
 func hasBrokerData(dir *collect.Directory) bool {
-	hasReplicas := dir.Contents.Known() && len(dir.Contents.Value.Replicas) > 0
+	hasReplicas := dir.Contents.Known() && dir.Contents.Value.Replicas.Len() > 0
 	return hasReplicas && dir.Meta.Value.NodeID != nil
 }
 
@@ -101,8 +101,8 @@ func checkNoDifferingCopy(inventories []reconcile.Inventory, dir *collect.Direct
 		return nil
 	}
 
-	isSameReplica := func(a, b *collect.Replica) bool {
-		return a.Name == b.Name && a.TopicID == b.TopicID && reconcile.PositionOf(a) == reconcile.PositionOf(b)
+	isSameReplica := func(a, b collect.Replica) bool {
+		return a.Name == b.Name && a.TopicID == b.TopicID && reconcile.PositionOf(&a) == reconcile.PositionOf(&b)
 	}
 	for _, inventory := range inventories {
 		for _, other := range inventory.Directories {
@@ -112,7 +112,8 @@ func checkNoDifferingCopy(inventories []reconcile.Inventory, dir *collect.Direct
 			if !isCopy || !other.Contents.Known() {
 				continue
 			}
-			if !slices.EqualFunc(other.Contents.Value.Replicas, dir.Contents.Value.Replicas, isSameReplica) {
+			replicas := slices.Collect(dir.Contents.Value.Replicas.All())
+			if !slices.EqualFunc(slices.Collect(other.Contents.Value.Replicas.All()), replicas, isSameReplica) {
 				return fault.New(fault.Conflict, "pass only the directory with which the broker will start",
 					"log directories %q and %q have the same directory ID %s, but their replicas differ",
 					other.Path, dir.Path, *id)

@@ -114,7 +114,7 @@ func (o *recoverOptions) isBrokerDirectory(path string) bool {
 	case dir.HasMetadataLog:
 		// A copy without the topic data has no replicas either. Unlike an unused disk, it has no
 		// checkpoint files, or those files list the partitions that were left out.
-		return dir.UsedByBroker && dir.Contents.Known() && len(dir.Contents.Value.Checkpoints) == 0
+		return dir.UsedByBroker && dir.Contents.Known() && len(dir.Contents.Value.UnmatchedCheckpoints) == 0
 	default:
 		// A directory that no broker has used is a new disk, or has lost a controller's log.
 		node, isConfigured := o.Configs[*id]

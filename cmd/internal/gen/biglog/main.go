@@ -25,6 +25,7 @@ import (
 	"github.com/docker/go-units"
 
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
+	"github.com/kraftctl/kraftctl/internal/testkit/simulate/backups"
 )
 
 const segmentSize = 1 << 30
@@ -40,10 +41,10 @@ func main() {
 	flag.IntVar(&tenants.Topics, "topics", 0, "number of small topics with configurations; replaces --partitions")
 	flag.IntVar(&tenants.ACLs, "acls", 0, "number of ACLs for those topics")
 
-	var collections collectionOptions
-	flag.StringVar(&collections.dir, "collections", "", "directory for a 'kraftctl backup' archive of each broker")
-	flag.IntVar(&collections.logCount, "collected-logs", 2, "number of those archives that include the metadata log")
-	flag.IntVar(&collections.epochsAhead, "epochs-ahead", 0, "leader epochs by which the replicas are ahead of the log")
+	var collections backups.Options
+	flag.StringVar(&collections.Dir, "collections", "", "directory for a 'kraftctl backup' archive of each broker")
+	flag.IntVar(&collections.LogCount, "collected-logs", 2, "number of those archives that include the metadata log")
+	flag.IntVar(&collections.EpochsAhead, "epochs-ahead", 0, "leader epochs by which the replicas are ahead of the log")
 
 	var broker simulate.BrokerOptions
 	flag.IntVar(&broker.Segments, "broker-segments", 0, "write a broker whose replicas have this number of segments")
@@ -87,12 +88,12 @@ func writeBroker(out string, opts simulate.BrokerOptions) error {
 }
 
 // writeLog writes the metadata log to out, and then the brokers' archives if requested.
-func writeLog(out string, opts simulate.Options, collections collectionOptions) error {
+func writeLog(out string, opts simulate.Options, collections backups.Options) error {
 	if err := simulate.Write(out, opts); err != nil {
 		return err
 	}
-	if collections.dir == "" {
+	if collections.Dir == "" {
 		return nil
 	}
-	return writeCollections(out, collections)
+	return backups.Write(out, collections)
 }

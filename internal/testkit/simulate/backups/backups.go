@@ -1,7 +1,8 @@
-package main
+// Package backups writes the archives that 'kraftctl backup' would create on the brokers of a
+// simulated cluster. It is separate from package simulate, because it imports package collect.
+package backups
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -26,19 +27,19 @@ const (
 	epochsPerReplica = 3 // the greatest length of the leader epoch history
 )
 
-// collectionOptions describe the archives of 'kraftctl backup' to generate.
-type collectionOptions struct {
-	dir string // the output directory
-	// logCount is the number of brokers whose archive includes the metadata log. These
-	// are the brokers with the IDs 0 to logCount-1.
-	logCount int
-	// epochsAhead is the number of leader elections in each partition after the end of the log.
-	epochsAhead int
+// Options describe the archives of 'kraftctl backup' to generate.
+type Options struct {
+	Dir string // the output directory
+	// LogCount is the number of brokers whose archive includes the metadata log. These
+	// are the brokers with the IDs 0 to LogCount-1.
+	LogCount int
+	// EpochsAhead is the number of leader elections in each partition after the end of the log.
+	EpochsAhead int
 }
 
-// writeCollections writes an archive for each broker in the metadata log in logDir. The
+// Write writes an archive for each broker in the metadata log in logDir. The
 // brokers are stopped, and have every replica that is assigned to them.
-func writeCollections(logDir string, opts collectionOptions) error {
+func Write(logDir string, opts Options) error {
 	dirs, err := metalog.Find(os.DirFS(logDir), ".", logDir)
 	if err != nil {
 		return err
@@ -56,22 +57,22 @@ func writeCollections(logDir string, opts collectionOptions) error {
 		return err
 	}
 
-	if err := os.MkdirAll(opts.dir, 0o750); err != nil {
+	if err := os.MkdirAll(opts.Dir, 0o750); err != nil {
 		return err
 	}
 	for id, broker := range state.Brokers {
 		disks := newDisks(broker, clusterID)
-		addReplicas(disks, broker, state, opts.epochsAhead)
+		addReplicas(disks, broker, state, opts.EpochsAhead)
 
 		var files archive.Files
-		if int(id) < opts.logCount {
+		if int(id) < opts.LogCount {
 			// The metadata log is on the broker's first disk.
 			disks[0].HasMetadataLog = true
 			files = append(slices.Clone(logFiles), newMetaProperties(broker, clusterID))
 		}
 
 		node := collect.NodeOfDirectories(disks, release.Newest(), nil)
-		path := filepath.Join(opts.dir, fmt.Sprintf("broker%d.tar.zst", id))
+		path := filepath.Join(opts.Dir, fmt.Sprintf("broker%d.tar.zst", id))
 		if err := writeArchive(path, node, files); err != nil {
 			return err
 		}
@@ -140,15 +141,16 @@ func newDisks(broker *image.Broker, clusterID string) []*collect.Directory {
 			}),
 			HasData:      true,
 			UsedByBroker: true,
-			Contents:     collect.Observe(&collect.Contents{Checkpoints: map[string]collect.Checkpoint{}}),
+			Contents:     collect.Observe(&collect.Contents{}),
 		})
 	}
 	return disks
 }
 
-// addReplicas adds to the disks of a broker the replicas that state assigns to it, sorted
-// by name. The leader epochs of the replicas exceed those in state by epochsAhead.
+// addReplicas adds to the disks of a broker the replicas that state assigns to it. The leader
+// epochs of the replicas exceed those in state by epochsAhead.
 func addReplicas(disks []*collect.Directory, broker *image.Broker, state *image.Image, epochsAhead int) {
+	byDisk := make([][]collect.Replica, len(disks))
 	for topic, partition := range state.Topics.All() {
 		replicaIndex := slices.Index(partition.Replicas, broker.ID)
 		if replicaIndex < 0 {
@@ -157,30 +159,22 @@ func addReplicas(disks []*collect.Directory, broker *image.Broker, state *image.
 
 		// A replica goes on the first disk if its directory is not one of the broker's.
 		diskIndex := max(0, slices.Index(broker.Directories, partition.Directories[replicaIndex]))
-		contents := disks[diskIndex].Contents.Value
-
 		replica := newReplica(topic.Name, topic.ID, partition.ID, partition.LeaderEpoch+int32(epochsAhead))
-		contents.Replicas = append(contents.Replicas, replica)
-		contents.Checkpoints[replica.Name] = collect.Checkpoint{
-			RecoveryPoint: replica.EndOffset,
-			HighWatermark: replica.EndOffset,
-		}
+		byDisk[diskIndex] = append(byDisk[diskIndex], replica)
 	}
 
-	for _, disk := range disks {
-		slices.SortFunc(disk.Contents.Value.Replicas, func(a, b *collect.Replica) int {
-			return cmp.Compare(a.Name, b.Name)
-		})
+	for i, disk := range disks {
+		disk.Contents.Value.Replicas = collect.NewReplicaList(byDisk[i]...)
 	}
 }
 
 // newReplica returns a replica with about a billion records. All replicas of a partition
 // are equal.
-func newReplica(topic string, topicID clusterid.ID, partition, leaderEpoch int32) *collect.Replica {
+func newReplica(topic string, topicID clusterid.ID, partition, leaderEpoch int32) collect.Replica {
 	// An arbitrary byte of the topic ID makes the end offsets differ between topics.
 	topicVariation := 1000 * int64(topicID[1])
 
-	replica := &collect.Replica{
+	replica := collect.Replica{
 		Name:           fmt.Sprintf("%s-%d", topic, partition),
 		Topic:          topic,
 		Partition:      partition,
@@ -190,6 +184,7 @@ func newReplica(topic string, topicID clusterid.ID, partition, leaderEpoch int32
 		LastBatchEpoch: leaderEpoch,
 		LatestEpoch:    leaderEpoch,
 	}
+	replica.Checkpoint = collect.Checkpoint{RecoveryPoint: replica.EndOffset, HighWatermark: replica.EndOffset}
 
 	oldestEpoch := max(0, leaderEpoch-epochsPerReplica+1)
 	for epoch := oldestEpoch; epoch <= leaderEpoch; epoch++ {

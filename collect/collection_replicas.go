@@ -1,0 +1,144 @@
+// This file encodes and decodes the entry of a backup that lists the replicas.
+//
+// The entry begins with replicasMagic and a version of two bytes. The rest has, for each log
+// directory whose contents are known, its path and its packed [ReplicaList]. Both are preceded by
+// their length, as Kafka's compact strings and bytes are. The other [Contents] are in the facts.
+
+package collect
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+
+	"github.com/kraftctl/kraftctl/internal/encode"
+	"github.com/kraftctl/kraftctl/internal/wire"
+)
+
+const (
+	// ReplicasName is the name of the entry that lists the replicas. The list is much larger than
+	// the other facts, so it has its own entry, a binary format and its own version.
+	ReplicasName = "kraftctl-replicas.bin"
+
+	replicasMagic = "kraftctl replicas\n"
+
+	// replicasVersion is the only version of that entry that can be read and written.
+	replicasVersion = 2
+
+	// The limits on the replicas of one node. They keep a crafted list from using much more
+	// memory than a real one.
+	maxListedReplicas = 500_000
+	maxListedEpochs   = 2_500_000
+)
+
+// encodeReplicas returns the entry [ReplicasName] for the directories of a node.
+func encodeReplicas(dirs []*Directory) []byte {
+	data := wire.AppendUint16([]byte(replicasMagic), replicasVersion)
+	for _, dir := range dirs {
+		if dir.Contents.Known() {
+			data = wire.AppendString(data, storedPath(dir))
+			data = wire.AppendBytes(data, dir.Contents.Value.Replicas.packed)
+		}
+	}
+	return data
+}
+
+// storedPath returns the path of a directory as it is read back from the facts. JSON replaces each
+// byte that is not valid UTF-8, as the conversion to runes does.
+func storedPath(dir *Directory) string {
+	return string([]rune(dir.Path))
+}
+
+// addReplicas adds the replicas in the entry [ReplicasName] to the contents of node's directories.
+func addReplicas(node *Node, files fs.FS) error {
+	data, err := readEntry(files, ReplicasName)
+	if err != nil {
+		return err
+	}
+	data, hasMagic := bytes.CutPrefix(data, []byte(replicasMagic))
+	reader := wire.NewReader(data)
+	version := reader.Uint16()
+	if !hasMagic || reader.Failed() {
+		return errors.New("the file is not a list of replicas")
+	}
+	if version != replicasVersion {
+		return fmt.Errorf("the list has version %d, but this kraftctl supports only version %d",
+			version, replicasVersion)
+	}
+
+	// Every directory must be listed, because one that is omitted would look empty.
+	budget := listBudget{replicas: maxListedReplicas, epochs: maxListedEpochs}
+	for _, dir := range node.Directories {
+		if !dir.Contents.Known() {
+			continue
+		}
+		path := reader.CompactString("path")
+		packed := reader.CompactBytes("replicas")
+		contents := dir.Contents.Value
+		if reader.Failed() || path != dir.Path || contents.Replicas.Len() > 0 {
+			return fmt.Errorf("the replicas of log directory %q are missing, truncated or listed twice", dir.Path)
+		}
+
+		contents.Replicas, err = parseReplicaList(packed, &budget)
+		if err != nil {
+			return fmt.Errorf("log directory %q: %w", dir.Path, err)
+		}
+	}
+	if reader.Remaining() > 0 {
+		return errors.New("the list has an unknown log directory")
+	}
+	return nil
+}
+
+// Earlier backups have version 1 of the list, in an entry of this name. It is JSON, and has the
+// whole [Contents] of each directory.
+const (
+	jsonReplicasName    = "kraftctl-replicas.json"
+	jsonReplicasVersion = 1
+)
+
+// jsonReplicasLimit limits the content of the entry [jsonReplicasName].
+var jsonReplicasLimit = &encode.Limit{Items: 20_000, Bytes: mebibyte, Parts: map[string]*encode.Limit{
+	"directories.contents": contentsLimit,
+}}
+
+// addJSONReplicas sets the contents of node's directories from the entry [jsonReplicasName].
+func addJSONReplicas(node *Node, files fs.FS) error {
+	data, err := readEntry(files, jsonReplicasName)
+	if err != nil {
+		return err
+	}
+	if err := jsonReplicasLimit.Check(data); err != nil {
+		return err
+	}
+
+	var list struct {
+		Version     int                 `json:"version"`
+		Directories []directoryContents `json:"directories"`
+	}
+	if err := decodeStrictly(data, &list); err != nil {
+		return err
+	}
+	if list.Version != jsonReplicasVersion {
+		return fmt.Errorf("the list has version %d, expected %d", list.Version, jsonReplicasVersion)
+	}
+
+	for _, listed := range list.Directories {
+		dir := node.Directory(listed.Path)
+		switch {
+		case dir == nil || dir.Contents.Known():
+			return fmt.Errorf("log directory %q is unknown or listed twice", listed.Path)
+		case listed.Contents == nil:
+			return fmt.Errorf("the contents of directory %q must not be null", listed.Path)
+		}
+		dir.Contents = Observe(listed.Contents)
+	}
+	return nil
+}
+
+// directoryContents holds the contents of the log directory with the given path.
+type directoryContents struct {
+	Path     string    `json:"path"`
+	Contents *Contents `json:"contents"`
+}
