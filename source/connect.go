@@ -46,6 +46,7 @@ func (o *Opener) Connect(opts remote.Options) (*remote.Cluster, error) {
 	opts.Timeout = o.Connection.Timeout
 	opts.Until = o.until
 	opts.OnDial = o.env.Console.LogDial
+	opts.OnQuery = func(server string) func() { return o.env.Console.BeginStep("Querying " + server) }
 
 	if err := o.applyResolveFlags(&opts); err != nil {
 		return nil, err

@@ -51,6 +51,8 @@ func (o *Opener) RefreshWorkload(address kube.Address) (*kube.Workload, error) {
 		state.workloads = map[kube.Address]*kube.Workload{}
 		state.Client.OnRun = o.env.Console.LogCommand
 	}
+	endStep := o.env.Console.BeginStep("Querying Kubernetes")
+	defer endStep()
 	workload, err := state.Client.Find(ctx, address)
 	if err != nil {
 		return nil, err

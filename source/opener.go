@@ -38,6 +38,9 @@ type Console interface {
 
 	// TrackReads returns a view of fsys through which the progress of reading can be shown.
 	TrackReads(fsys fs.FS) fs.FS
+	// BeginStep shows what the command is doing, such as "Querying kafka1:9093", until end is
+	// called. It may be called concurrently.
+	BeginStep(description string) (end func())
 	// PauseProgress frees the terminal for a prompt, until resume is called.
 	PauseProgress() (resume func())
 
@@ -59,6 +62,7 @@ func (noConsole) WarnAbout(error, string)                        {}
 func (noConsole) LogCommand([]string)                            {}
 func (noConsole) LogDial(string, string, error)                  {}
 func (noConsole) TrackReads(fsys fs.FS) fs.FS                    { return fsys }
+func (noConsole) BeginStep(string) func()                        { return func() {} }
 func (noConsole) PauseProgress() func()                          { return func() {} }
 func (noConsole) IsInteractive() bool                            { return false }
 func (noConsole) ConfirmHelpers(<-chan struct{}, []string) bool  { return false }

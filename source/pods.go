@@ -31,6 +31,9 @@ func (o *Opener) RunOnVolumes(ctx context.Context, tasks []*kube.Task) error {
 		defer stopOnHangup()
 	}
 
+	endStep := o.env.Console.BeginStep("Accessing the volumes of the pods")
+	defer endStep()
+
 	session := &kube.Session{
 		StartTimeout: cmp.Or(o.Kubernetes.StartTimeout, kube.DefaultStartTimeout),
 		Client:       &o.Kubernetes.Client,

@@ -99,6 +99,8 @@ func (o *Opener) attemptDownload(ctx context.Context, d *download, options trans
 	if err := d.spool.Reset(); err != nil {
 		return err
 	}
+	endStep := o.env.Console.BeginStep("Reading the disks of " + d.endpoint.Machine())
+	defer endStep()
 	if options.Interactive {
 		resume := o.env.Console.PauseProgress() // ssh may prompt on the terminal
 		defer resume()

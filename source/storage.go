@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/source/archive"
 )
@@ -44,6 +45,13 @@ func (o *Opener) openSource(path, hint string) (*inputfs.Source, error) {
 // openLocalPath opens a path on this machine. If the path is an archive, it caches the result
 // in o.archives. hint is shown if the path does not exist.
 func (o *Opener) openLocalPath(path, hint string) *openedArchive {
+	description := "Opening " + path
+	if len(o.archives) > 0 {
+		description = fmt.Sprintf("Read %s; opening %s", text.Count(len(o.archives), "archive"), path)
+	}
+	endStep := o.env.Console.BeginStep(description)
+	defer endStep()
+
 	src, err := inputfs.Open(path, inputfs.Options{Stdin: o.env.Stdin, Part: metalog.PartitionDir})
 	if err != nil {
 		return &openedArchive{err: explainOpenError(path, err, hint)}

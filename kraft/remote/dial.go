@@ -47,6 +47,9 @@ func cancellationCause(ctx context.Context, err error) error {
 // Probe opens a TCP connection to a server and closes it again. It sends nothing, so it
 // does not depend on the security settings.
 func (c *Cluster) Probe(ctx context.Context, server string) error {
+	done := c.options.beginQuery(server)
+	defer done()
+
 	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
 	defer cancel()
 	raw, err := c.dial(ctx, server)

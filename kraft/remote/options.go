@@ -56,6 +56,18 @@ type Options struct {
 	// OnDial, if it is not nil, is called after every attempt to open a TCP connection,
 	// possibly concurrently. The address differs from the server if Resolve maps the server.
 	OnDial func(server, address string, err error)
+
+	// OnQuery, if it is not nil, is called before every request or probe, possibly concurrently.
+	// Its result is called when the client no longer waits for the server.
+	OnQuery func(server string) (done func())
+}
+
+// beginQuery calls OnQuery, if it is set.
+func (o *Options) beginQuery(server string) (done func()) {
+	if o.OnQuery == nil {
+		return func() {}
+	}
+	return o.OnQuery(server)
 }
 
 // addressOf returns the address to dial for server, taking Resolve into account.

@@ -43,6 +43,9 @@ func (s *serverConn) close() error {
 
 // Request implements [kmsg.Requestor]. It does not send a request that the server does not support.
 func (s *serverConn) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+	done := s.cluster.options.beginQuery(s.server)
+	defer done()
+
 	var resp kmsg.Response
 	err := s.use(ctx, func(conn *conn) (err error) {
 		if err := conn.negotiateVersion(req); err != nil {

@@ -25,7 +25,6 @@ func (inv *invocation) delegateToKafka(reason error) int {
 			reason, kafkaversion.Home))
 	}
 
-	inv.Progress.Stop() // The tool may prompt on the terminal.
 	cmd := exec.Command(script, append([]string{inv.tool().mainClass}, inv.args...)...)
 	cmd.Stdin = inv.In
 	cmd.Stdout = inv.Out

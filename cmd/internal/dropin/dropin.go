@@ -49,6 +49,7 @@ func Run(app *cli.App, program string, args []string) (code int, ok bool) {
 	if _, isTool := tools[name]; !isTool {
 		return 0, false
 	}
+	app.RemoveProgress() // Kafka's tools show no progress, and those that run instead may prompt.
 	inv := &invocation{App: app, name: name, args: args}
 	return inv.main(), true
 }

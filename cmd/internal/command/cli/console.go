@@ -50,7 +50,7 @@ func (c console) LogDial(server, address string, err error) {
 	c.app.verbose.printf("connected to %s", destination)
 }
 
-// TrackReads returns a file system whose reads count toward the progress bar.
+// TrackReads returns a file system whose reads count toward the progress line.
 func (c console) TrackReads(fsys fs.FS) fs.FS {
 	c.app.yieldToKafka()
 	return c.app.Progress.count(fsys)
@@ -61,14 +61,17 @@ func (c console) TrackReads(fsys fs.FS) fs.FS {
 func (app *App) yieldToKafka() {
 	if app.OwnsProcess {
 		collectMoreOften()
-		time.AfterFunc(progressDelay, lowerPriority) // short commands keep their priority
+		time.AfterFunc(time.Second, lowerPriority) // short commands keep their priority
 	}
 }
 
 // IsInteractive reports whether the user can answer prompts.
 func (c console) IsInteractive() bool { return c.app.isInteractive() }
 
-// PauseProgress hides the progress bar until resume is called.
+// BeginStep shows description on the progress line until end is called.
+func (c console) BeginStep(description string) (end func()) { return c.app.Progress.Begin(description) }
+
+// PauseProgress hides the progress line until resume is called.
 func (c console) PauseProgress() (resume func()) { return c.app.Progress.Pause() }
 
 // ConfirmHelpers lists the changes to the Kubernetes cluster, and reports whether the user

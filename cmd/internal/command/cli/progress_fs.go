@@ -3,11 +3,12 @@ package cli
 import (
 	"io"
 	"io/fs"
+	"sync/atomic"
 )
 
-// This file counts the bytes that a command reads, for the progress bar.
+// This file counts the bytes that a command reads, for the progress line.
 
-// count returns a file system that adds the bytes read from fsys to the progress bar.
+// count returns a file system that adds the bytes read from fsys to the progress line.
 func (p *progress) count(fsys fs.FS) fs.FS {
 	if p == nil {
 		return fsys
@@ -15,13 +16,13 @@ func (p *progress) count(fsys fs.FS) fs.FS {
 	return countedFS{FS: fsys, progress: p}
 }
 
-// countedFS is a file system whose opened files count toward the progress bar.
+// countedFS is a file system whose opened files count toward the progress line.
 type countedFS struct {
 	fs.FS
 	progress *progress
 }
 
-// Open opens a file and, if it is a regular file, adds its size to the total.
+// Open opens a file, whose reads are counted if it is a regular file.
 func (c countedFS) Open(name string) (fs.File, error) {
 	f, err := c.FS.Open(name)
 	if err != nil {
@@ -37,8 +38,7 @@ func (c countedFS) Open(name string) (fs.File, error) {
 		return f, nil
 	}
 
-	c.progress.size.Add(info.Size())
-	return countedFile{File: f, readerAt: readerAt, progress: c.progress}, nil
+	return &countedFile{File: f, readerAt: readerAt, progress: c.progress, name: info.Name(), size: info.Size()}, nil
 }
 
 // Stat implements [fs.StatFS]. Without it, [fs.Stat] would open the file, which requires
@@ -56,18 +56,34 @@ type countedFile struct {
 	fs.File
 	readerAt io.ReaderAt // the same file as File
 	progress *progress
+
+	name string
+	size int64        // when the file was opened
+	read atomic.Int64 // the number of bytes read from this file
 }
 
 // Read implements [io.Reader].
-func (f countedFile) Read(b []byte) (int, error) {
+func (f *countedFile) Read(b []byte) (int, error) {
 	n, err := f.File.Read(b)
-	f.progress.read.Add(int64(n))
+	f.add(n)
 	return n, err
 }
 
 // ReadAt implements [io.ReaderAt].
-func (f countedFile) ReadAt(b []byte, pos int64) (int, error) {
+func (f *countedFile) ReadAt(b []byte, pos int64) (int, error) {
 	n, err := f.readerAt.ReadAt(b, pos)
-	f.progress.read.Add(int64(n))
+	f.add(n)
 	return n, err
+}
+
+// add counts n bytes.
+func (f *countedFile) add(n int) {
+	f.read.Add(int64(n))
+	f.progress.lastFile.Store(f) // first, so that it is set whenever the total is positive
+	f.progress.read.Add(int64(n))
+}
+
+// percentRead returns how much of the file has been read, from 0 to 100.
+func (f *countedFile) percentRead() int64 {
+	return min(100*f.read.Load()/max(f.size, 1), 100)
 }

@@ -5,19 +5,27 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/fstest"
 	"testing/synctest"
 	"time"
+
+	"github.com/kraftctl/kraftctl/internal/fsx"
 )
 
 // screen is a fake terminal that records what the progress draws.
 type screen struct {
 	mu   sync.Mutex
 	text string
+
+	hasPager atomic.Bool
 }
+
+func (s *screen) columns() int        { return 80 }
+func (s *screen) acquire(func()) bool { return !s.hasPager.Load() }
 
 func (s *screen) Write(text []byte) (int, error) {
 	s.mu.Lock()
@@ -47,8 +55,7 @@ func testProgress(t *testing.T) {
 	const erased = "\r\x1b[K" // what is drawn to remove the progress line
 
 	var terminal screen
-	var hasPager atomic.Bool
-	p := startProgress(&terminal, func() bool { return !hasPager.Load() })
+	p := startProgress(&terminal)
 	defer p.Stop()
 
 	out, err := os.Create(filepath.Join(t.TempDir(), "out"))
@@ -73,20 +80,21 @@ func testProgress(t *testing.T) {
 		}
 	}
 
-	// The spinner appears only after progressDelay.
-	expect("short command", progressDelay-refreshInterval, "")
-	expect("computing", refreshInterval, "/ Working (1s)\x1b[K\r")
+	// The line appears only after two seconds.
+	expect("short command", 2*time.Second-refreshInterval, "")
+	expect("computing", refreshInterval, "- 2s Working\x1b[K\r")
 
-	// A bar replaces the spinner while files are read. 64 MiB is shown as 0.1 GiB.
-	fsys := p.count(fstest.MapFS{"a.log": {Data: make([]byte, 64<<20)}})
+	// The bytes read are shown until readingPeriod after the last read.
+	fsys := p.count(fstest.MapFS{"a.log": {Data: make([]byte, 4<<20)}})
 	readLog(t, fsys)
-	expect("reading", refreshInterval, "[==============================] 0.1 of 0.1 GiB read\x1b[K\r")
-	expect("computing after reading", refreshInterval, "\\ Working (1s)\x1b[K\r")
+	expect("reading", refreshInterval, "\\ 2s Reading metadata: 1.0 MiB read, 25% of a.log\x1b[K\r")
+	terminal.after(readingPeriod - refreshInterval)
+	expect("computing after reading", refreshInterval, "| 3s Working\x1b[K\r")
 
-	// Output erases the line and restarts the delay.
+	// Output erases the line and starts the quiet period.
 	write("a line\n")
-	expect("just printed", progressDelay-refreshInterval, erased)
-	expect("silent again", refreshInterval, "| Working (2s)\x1b[K\r")
+	expect("just printed", quietPeriod-refreshInterval, erased)
+	expect("silent again", refreshInterval, "/ 4s Working\x1b[K\r")
 
 	// An incomplete line may be a prompt, so nothing is drawn over it.
 	write("half a line")
@@ -101,16 +109,16 @@ func testProgress(t *testing.T) {
 	resume()
 
 	// After the pause, the spinner returns as soon as no pager is using the terminal.
-	hasPager.Store(true)
+	terminal.hasPager.Store(true)
 	expect("pager", 2*progressDelay, "")
-	hasPager.Store(false)
-	expect("prompt answered", refreshInterval, "\\ Working (8s)\x1b[K\r")
+	terminal.hasPager.Store(false)
+	expect("prompt answered", refreshInterval, "- 16s Working\x1b[K\r")
 
 	p.Stop()
 	expect("stopped", 2*progressDelay, erased)
 }
 
-// readLog reads a.log through Open, because ReadFile does not count as progress.
+// readLog reads 1 MiB of a.log through Open, because ReadFile does not count as progress.
 func readLog(t *testing.T, fsys fs.FS) {
 	t.Helper()
 	f, err := fsys.Open("a.log")
@@ -119,7 +127,98 @@ func readLog(t *testing.T, fsys fs.FS) {
 	}
 	defer f.Close()
 
-	if _, err := io.Copy(io.Discard, f); err != nil {
+	if _, err := io.CopyN(io.Discard, f, 1<<20); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// TestProgressShowsLatestStep ends the steps in another order than they began, as concurrent
+// queries do.
+func TestProgressShowsLatestStep(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "server.properties")
+	if err := os.WriteFile(file, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	synctest.Test(t, func(t *testing.T) {
+		var terminal screen
+		app := &App{Progress: startProgress(&terminal)}
+		defer app.Progress.Stop()
+		expect := func(want string) {
+			t.Helper()
+			if got := terminal.after(refreshInterval); !strings.HasSuffix(got, "s "+want+"\x1b[K\r") {
+				t.Errorf("drew %q, want the activity %q", got, want)
+			}
+		}
+		terminal.after(progressDelay)
+
+		endSearch := app.BeginReadingFiles("Searching")
+		defer endSearch()
+		endFirst := app.Progress.Begin("Querying a")
+		endSecond := app.Progress.Begin("Querying b")
+		expect("Querying b")
+		endFirst()
+		expect("Querying b")
+		endSecond()
+
+		for range 2 {
+			if _, err := (fsx.OS{}).ReadFile(file); err != nil {
+				t.Fatal(err)
+			}
+		}
+		expect("Searching: 1 file read")
+	})
+}
+
+func TestStatusLineFitsAndEscapes(t *testing.T) {
+	tests := []struct {
+		activity string
+		columns  int
+		want     string
+	}{
+		{activity: "Opening a", columns: 15, want: "| 4s Opening a"},
+		{activity: "Opening ab", columns: 15, want: "| 4s Opening a"},
+		{activity: "Opening 日本語", columns: 17, want: "| 4s Opening 日"},
+		{activity: "Opening a", columns: 1, want: ""},
+		{activity: "Opening \x1b[2J\n", columns: 80, want: `| 4s Opening \u001b[2J\n`},
+	}
+	for _, tt := range tests {
+		if got := statusLine(4*time.Second, tt.activity, tt.columns); got != tt.want {
+			t.Errorf("statusLine(%q, %d) = %q, want %q", tt.activity, tt.columns, got, tt.want)
+		}
+	}
+}
+
+func TestRemoveProgressRestoresStreams(t *testing.T) {
+	p := startProgress(&screen{})
+	app := &App{
+		Progress: p,
+		Out:      progressTerminal{file: os.Stdout, p: p},
+		Err:      progressTerminal{file: os.Stderr, p: p},
+	}
+	app.RemoveProgress()
+	if app.Out != os.Stdout || app.Err != os.Stderr || !p.stopped {
+		t.Errorf("got the streams %T and %T and stopped = %t, want files and true", app.Out, app.Err, p.stopped)
+	}
+}
+
+func TestPipesMayReachTerminal(t *testing.T) {
+	reader, pipe, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer reader.Close()
+	defer pipe.Close()
+	file, err := os.Create(filepath.Join(t.TempDir(), "out"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+
+	if !mayReachTerminal(pipe) {
+		t.Error("output to a pipe would not erase the progress line")
+	}
+	if mayReachTerminal(file) {
+		t.Error("output to a file would hide the progress line")
 	}
 }

@@ -43,13 +43,7 @@ func withInterrupt(parent context.Context) (ctx context.Context, stop context.Ca
 // handles the signal itself, the forwarder stays open until the command returns. The
 // caller must call stop to remove the handler.
 func closeOnSignal(forwarder io.Closer) (stop func()) {
-	signals := make(chan os.Signal, 1)
-	for _, sig := range []os.Signal{os.Interrupt, syscall.SIGTERM} {
-		if !signal.Ignored(sig) {
-			signal.Notify(signals, sig)
-		}
-	}
-
+	signals := notifyInterrupts()
 	stopped := make(chan struct{})
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
@@ -74,13 +68,52 @@ func closeOnSignal(forwarder io.Closer) (stop func()) {
 	}
 }
 
+// runBeforeSignal calls cleanUp at the first Ctrl-C or SIGTERM. The signal then has the effect
+// that it would have had otherwise.
+func runBeforeSignal(cleanUp func()) {
+	signals := notifyInterrupts()
+	go func() {
+		sig := <-signals
+		isHandled := signalHandlers.Load() > 0
+
+		// A terminal that is stuck can block cleanUp, and must not keep the process alive.
+		finish := sync.OnceFunc(func() {
+			signal.Stop(signals)
+
+			// Unlike raise, this leaves [closeOnSignal] as much time as it needs.
+			if !isHandled && signalSelf(sig) != nil {
+				os.Exit(int(ExitFailure))
+			}
+		})
+		time.AfterFunc(time.Second, finish)
+		cleanUp()
+		finish()
+	}()
+}
+
+// notifyInterrupts returns a channel that receives Ctrl-C and SIGTERM, unless they are ignored.
+func notifyInterrupts() chan os.Signal {
+	signals := make(chan os.Signal, 1)
+	for _, sig := range []os.Signal{os.Interrupt, syscall.SIGTERM} {
+		if !signal.Ignored(sig) {
+			signal.Notify(signals, sig)
+		}
+	}
+	return signals
+}
+
+// signalSelf sends a signal to this process.
+func signalSelf(sig os.Signal) error {
+	self, err := os.FindProcess(os.Getpid())
+	if err != nil {
+		return err
+	}
+	return self.Signal(sig)
+}
+
 // raise ends the process with a signal, so that a calling shell sees the interrupt.
 func raise(sig os.Signal) {
-	self, err := os.FindProcess(os.Getpid())
-	if err == nil {
-		err = self.Signal(sig)
-	}
-	if err == nil {
+	if signalSelf(sig) == nil {
 		time.Sleep(time.Second) // the signal is delivered asynchronously
 	}
 

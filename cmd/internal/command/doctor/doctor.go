@@ -148,7 +148,12 @@ func (o *options) run(ctx context.Context, app *cli.App, args []string) error {
 	defer restoreGC()
 
 	app.Opener.StartDeadline()
+	endCollecting := app.Progress.Begin("Examining the nodes")
 	facts := collect.Collect(ctx, set, needs)
+	endCollecting()
+
+	endChecking := app.Progress.Begin("Running the checks")
+	defer endChecking()
 	diagnosis := health.Diagnose(facts.Clusters)
 
 	// Some findings may only reflect a change that is in progress. Querying the running

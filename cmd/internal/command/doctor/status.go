@@ -101,6 +101,8 @@ func (o *statusOptions) run(ctx context.Context, app *cli.App, args []string, do
 			return err
 		}
 
+		app.Progress.Stop() // --watch and --wait print their own messages from here on
+
 		now := app.Now()
 		isLast := o.isFinished(summary, previous == nil, now.Before(deadline))
 		if err := o.print(app, previous, summary, doctor, isLast); err != nil {

@@ -56,6 +56,9 @@ type rollingRestart struct {
 // run polls the cluster until a node can be restarted or --wait has elapsed, and prints the
 // result.
 func (r *rollingRestart) run() error {
+	endStep := r.app.Progress.Begin("Waiting until a node can be restarted")
+	defer endStep()
+
 	deadline := r.app.Now().Add(r.wait)
 	for {
 		next, err := r.pollUntilConfirmed()

@@ -204,6 +204,8 @@ func runValidate(app *cli.App, o *validateOptions, isFlagSet func(name string) b
 		return err
 	}
 
+	endStep := app.Progress.Begin("Checking " + text.Count(len(found.Sources), "node"))
+	defer endStep()
 	report := o.checkSources(found, detected)
 	if o.writeBaseline {
 		return writeBaseline(app, o, report)
@@ -257,6 +259,8 @@ func (o *validateOptions) findSources(app *cli.App, files fileSystem, paths []st
 		return nil, err
 	}
 
+	endStep := app.BeginReadingFiles("Searching for configurations")
+	defer endStep()
 	found, err := validate.FindAndRender(files, lookupEnv, app.In, paths, renderer)
 	if o.rendering.interrupted { // takes precedence over any error that the interrupt caused
 		return nil, errors.New("rendering was interrupted")

@@ -98,6 +98,9 @@ func runReady(app *cli.App, t *target, wait time.Duration) error {
 		return err
 	}
 
+	endStep := app.Progress.Begin("Waiting for the node to become ready")
+	defer endStep()
+
 	deadline := app.Now().Add(wait)
 	for {
 		report, err := t.checkReady(app, node, options)

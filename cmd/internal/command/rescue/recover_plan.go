@@ -43,6 +43,9 @@ func (o *recoverOptions) openPlan(app *cli.App, args []string) (plan *recovery.P
 
 // createPlan does the work of openPlan. It adds the locks that it keeps to locks.
 func (o *recoverOptions) createPlan(app *cli.App, args []string, locks *nodeLocks) (*recovery.Plan, error) {
+	endReading := app.Progress.Begin("Examining the nodes")
+	defer endReading()
+
 	sources, err := o.openSources(app, args)
 	if err != nil {
 		return nil, o.hintAtExistingSeed(err)
@@ -83,6 +86,9 @@ func (o *recoverOptions) createPlan(app *cli.App, args []string, locks *nodeLock
 		return nil, err
 	}
 	o.Inventories, o.Backups = sources.addInventories(app, localInventories)
+
+	endPlanning := app.Progress.Begin("Planning the recovery")
+	defer endPlanning()
 	return o.rebuild.newPlan(copies, o.Options)
 }
 
