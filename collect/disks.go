@@ -29,6 +29,8 @@ type nodeDisks struct {
 
 	// log is the node's metadata log. Its value is nil if the node has none.
 	log Fact[*metalog.Log]
+
+	isStrimzi bool // the disks are the volumes of a pod that Strimzi manages
 }
 
 // findDisks returns the nodes in the set that have no configuration file. It records an
@@ -45,6 +47,7 @@ func (c *collector) findDisks() []*nodeDisks {
 			} else if earlier, found := sliceutil.Find(all, disks.belongsWith); found {
 				earlier.merge(disks)
 			} else {
+				disks.isStrimzi = c.isStrimziPod(disks.name)
 				all = append(all, disks)
 			}
 		case node.Config == nil:
@@ -254,18 +257,25 @@ func (d *nodeDisks) collectedNode(version release.Release, overrides []config.Pr
 	return node
 }
 
-// notReadFromPods is why facts about the node in a pod are unknown. The configuration is not
+// notReadFromPods returns why facts about the node in a pod are unknown. The configuration is not
 // part of its subject, because the linter checks that in the pod's specification.
-var notReadFromPods = Reason{
-	Cause:   NotProvided,
-	Subject: "the certificates of the pods, and the partition replicas of running brokers",
-	Message: "these checks work only inside a pod",
-	Hint:    "run 'kraftctl doctor' in each pod's Kafka container",
+func notReadFromPods(isStrimzi bool) Reason {
+	reason := Reason{
+		Cause:   NotProvided,
+		Subject: "the certificates of the pods, and the partition replicas of running brokers",
+		Message: "these checks work only inside a pod",
+	}
+	if isStrimzi {
+		reason.Message += ", and Strimzi's image does not include kraftctl"
+	} else {
+		reason.Hint = "run 'kraftctl doctor' in each pod's Kafka container"
+	}
+	return reason
 }
 
 func (d *nodeDisks) whyConfigWasNotCollected() Reason {
 	if source.IsPod(d.name) {
-		return notReadFromPods
+		return notReadFromPods(d.isStrimzi)
 	}
 	return Reason{
 		Cause:   NotProvided,
@@ -277,7 +287,7 @@ func (d *nodeDisks) whyConfigWasNotCollected() Reason {
 
 func (d *nodeDisks) whyRunningReplicasAreUnknown() Reason {
 	if source.IsPod(d.name) {
-		return notReadFromPods
+		return notReadFromPods(d.isStrimzi)
 	}
 	return Reason{
 		Cause:   NotProvided,

@@ -21,6 +21,15 @@ type Pod struct {
 	Errors     Fact[[]LogError] `json:"errors,omitzero"`
 }
 
+func isManagedByStrimzi(pod *kube.Description) bool { return pod.Status.Strimzi != nil }
+
+// isStrimziPod reports whether address is that of a pod that Strimzi manages.
+func (c *collector) isStrimziPod(address string) bool {
+	return slices.ContainsFunc(c.set.Pods, func(pod *kube.Description) bool {
+		return pod.Status.Address == address && isManagedByStrimzi(pod)
+	})
+}
+
 // addPods records the pods in the cluster that has the metadata on their volumes, or else as
 // unattributed. disks are those of all nodes.
 func (c *collector) addPods(disks []*nodeDisks) {
@@ -38,7 +47,10 @@ func (c *collector) addPods(disks []*nodeDisks) {
 			mostVolumes = len(volumes)
 		}
 	}
-	c.unattributed.addUnusable(notReadFromPods.Subject, notReadFromPods)
+	for _, sameKind := range sliceutil.GroupBy(c.set.Pods, isManagedByStrimzi) {
+		reason := notReadFromPods(isManagedByStrimzi(sameKind[0]))
+		c.unattributed.addUnusable(reason.Subject, reason)
+	}
 
 	for _, description := range c.set.Pods {
 		pod := newPod(description)

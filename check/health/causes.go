@@ -180,6 +180,20 @@ func (a causeAnalysis) postponeRepairs(findings []finding.Finding) {
 	}
 }
 
+// promoteSuspectedLoss moves a warning about lost metadata to the position that it would have as an
+// error. A repaired pod starts by itself, so the user must read the warning before any such fix.
+//
+// The findings must already be grouped, or else the warning would absorb errors as its effects.
+func (a causeAnalysis) promoteSuspectedLoss(findings []finding.Finding) {
+	promote := func(f finding.Finding) finding.Finding {
+		if f.Severity == finding.Warning && check.HasRule(f, start.MetadataLost) {
+			f.Severity = finding.Error
+		}
+		return f
+	}
+	slices.SortStableFunc(findings, func(x, y finding.Finding) int { return a.Compare(promote(x), promote(y)) })
+}
+
 // repeats reports whether two findings of one rule can be printed as one. A group shows only
 // the severity, the changes and the fix of its first finding, so these must be the same.
 func (a causeAnalysis) repeats(x, y finding.Finding) bool {

@@ -21,7 +21,8 @@ var areas = []finding.Area{
 type Diagnosis struct {
 	Version int `json:"version"`
 
-	// The findings are sorted by severity, and then with each cause before its effects.
+	// The findings are sorted by severity, and then with each cause before its effects. If there
+	// are pods, a suspected loss of the metadata is sorted like an error.
 	finding.Report
 
 	// Histories has an entry for each cluster whose metadata log could be read.
@@ -65,6 +66,9 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	analysis := causeAnalysis{nodes: nodes}
 	diagnosis.Findings = check.GroupByCause(mergeLoggedWarnings(diagnosis.Findings), analysis)
 	analysis.postponeRepairs(diagnosis.Findings)
+	if len(pods) > 0 {
+		analysis.promoteSuspectedLoss(diagnosis.Findings)
+	}
 
 	diagnosis.sortAndDeduplicate()
 	return diagnosis

@@ -40,8 +40,8 @@ var strimziClusterID = finding.Register(finding.Rule{
 		"Kafka resource and its pools are created again over their old claims.",
 	Why: "The operator generates a new cluster ID without reading the volumes. Kafka does not start with another " +
 		"ID, and does not change the volume.",
-	Fix: "Run 'kraftctl doctor' on the cluster. If all volumes have the same ID, it prints the commands that " +
-		"restore that ID.",
+	Fix: "Run 'kraftctl doctor' on the cluster. If all volumes have the same ID, and the pools include all the " +
+		"old controllers, it prints the commands that restore that ID.",
 })
 
 func init() {
@@ -166,13 +166,23 @@ func clusterIDFinding(cluster *podstatus.Strimzi, pods []*collect.Pod, place fin
 	f = f.WithEvidence(fmt.Sprintf("%d of %s reported that ID: %s",
 		len(names), text.Count(len(pods), "pod"), text.JoinFirstTen(names)))
 
+	if unused := cluster.UnusedControllerClaims; len(unused) > 0 {
+		f = f.WithEvidence("unused claims that may belong to controllers: " + text.JoinFirstTen(unused))
+	}
+	if cluster.AreClaimsUnknown && !cluster.IsPartial {
+		f = f.WithEvidence("the claims could not be listed, so the cluster may have had more controllers")
+	}
+
 	// If only some volumes have the other ID, they belong to another cluster, or the other nodes
 	// have already formed a new one. A change of the ID would then stop those nodes.
-	isOnAllVolumes := len(names) == len(pods) && !cluster.IsPartial
+	observed := risky.Observed{
+		risky.AllVolumesHaveOneClusterID:  len(names) == len(pods) && !cluster.IsPartial,
+		risky.AllControllerClaimsAreInUse: !cluster.AreClaimsUnknown && len(cluster.UnusedControllerClaims) == 0,
+	}
 	f.Fix = finding.Fixf("Pause the reconciliation, restore status.clusterId of the Kafka resource, and resume. "+
 		"The first wait can take 5 minutes, and must not be skipped: %s",
 		restoreClusterIDCommand(cluster, storedID, names),
-	).Risky(risky.RestoreStrimziClusterID, risky.Observed{risky.AllVolumesHaveOneClusterID: isOnAllVolumes})
+	).Risky(risky.RestoreStrimziClusterID, observed)
 	return f, true
 }
 

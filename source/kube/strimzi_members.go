@@ -220,6 +220,15 @@ func (w *Workload) LeftoverClaims() []string {
 	return names
 }
 
+// unusedControllerClaims returns those of [Workload.LeftoverClaims] that may hold the metadata log
+// of a controller. A claim has no label for its roles, so only a pool of brokers rules that out.
+func (w *Workload) unusedControllerClaims() []string {
+	return slices.DeleteFunc(w.LeftoverClaims(), func(name string) bool {
+		pool := w.Strimzi.pool(w.claims[name].Metadata.Labels[strimziPoolLabel])
+		return pool != nil && !slices.Contains(pool.Roles, "controller")
+	})
+}
+
 // absentMember returns the member for a node without a pod. Its pod has those fields of the
 // operator's pod that determine the node's configuration and how its volumes are accessed.
 func (s *StrimziCluster) absentMember(namespace string, node strimziNode, claims []*claim) (*Member, error) {

@@ -26,6 +26,10 @@ func (w *Workload) describeStrimzi() *podstatus.Strimzi {
 		Kubectl:   w.client.ShellCommand(w.Address.Namespace),
 		IsPartial: w.Kind != Strimzi,
 	}
+	status.AreClaimsUnknown = status.IsPartial || w.ClaimsErr != nil
+	if !status.AreClaimsUnknown {
+		status.UnusedControllerClaims = w.unusedControllerClaims()
+	}
 
 	cluster := w.Strimzi
 	if cluster == nil {

@@ -191,3 +191,25 @@ status:
 		t.Errorf("explainNoMembers() = %v, want the reason without the password", err)
 	}
 }
+
+func TestUnusedControllerClaims(t *testing.T) {
+	objects := loadStrimziObjects(t)
+	objects.addClaim("data-0-shop-broker-2", "shop", "broker")
+	objects.addClaim("data-shop-controller-3", "shop", "controller")
+	objects.addClaim("data-7-shop-controller-1", "shop", "controller")
+	objects.addClaim("data-shop-gone-4", "shop", "gone")
+	objects.addClaim("data-other-controller-5", "other", "controller")
+	w := objects.workload(t)
+	w.client = &Client{}
+
+	got := w.describeStrimzi()
+	want := []string{"data-7-shop-controller-1", "data-shop-controller-3", "data-shop-gone-4"}
+	if got.AreClaimsUnknown || !slices.Equal(got.UnusedControllerClaims, want) {
+		t.Errorf("describeStrimzi() = %+v, want the unused claims %q", got, want)
+	}
+
+	w.ClaimsErr = errors.New("denied")
+	if got := w.describeStrimzi(); !got.AreClaimsUnknown {
+		t.Errorf("describeStrimzi() = %+v, want unknown claims if they cannot be listed", got)
+	}
+}

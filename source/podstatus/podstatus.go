@@ -78,6 +78,11 @@ type Strimzi struct {
 	// IsPartial is true if only some of the cluster's pods were examined.
 	IsPartial bool `json:"isPartial,omitempty"`
 
+	// UnusedControllerClaims are the claims of the cluster that no node uses, and that may hold a
+	// controller's metadata log. They are unknown if AreClaimsUnknown is true.
+	UnusedControllerClaims []string `json:"unusedControllerClaims,omitempty"`
+	AreClaimsUnknown       bool     `json:"areClaimsUnknown,omitempty"`
+
 	// Conditions are those of the Kafka resource and its pools that currently hold. Unknown is
 	// why some of those resources could not be read, or "".
 	Conditions []Condition `json:"conditions,omitempty"`
