@@ -202,6 +202,7 @@ var catalogue = []*Rule{
 
 	// Strimzi
 	{Rule: warning(manifest.StrimziNoController)},
+	{Rule: warning(manifest.StrimziNoBroker)},
 	{Rule: failure(manifest.StrimziMetadataVersion)},
 	{Rule: warning(manifest.StrimziIgnoredKey)},
 	{Rule: failure(manifest.StrimziReference)},

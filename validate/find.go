@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/filekind"
 	"github.com/kraftctl/kraftctl/validate/manifest"
@@ -165,10 +166,16 @@ func (f *finder) addUnreadable(file *inputFile) {
 }
 
 // addPropertiesFile adds the configuration of a node. A named file is checked as it is,
-// whereas a file that was found in a directory may be a template or a fragment.
+// whereas a file that was found in a directory may be a backup, a template or a fragment.
 func (f *finder) addPropertiesFile(file *inputFile) {
 	source := Source{Path: file.name, Text: file.text, Authority: file.authority}
 	if !file.named {
+		// Without its original, a file that is named like a copy may be the one in use.
+		original := filekind.OriginalOf(file.name)
+		if original != "" && slices.Contains(f.allNames(), original) {
+			f.unchecked = append(f.unchecked, uncheckedFile(file.name, filekind.Backup, ""))
+			return
+		}
 		if isTemplate(file.text) {
 			f.listWithRecipe(file.name, filekind.Template)
 			return
@@ -221,4 +228,19 @@ func (f *Found) CommonRelease() *release.Release {
 		common = s.Release
 	}
 	return common
+}
+
+// ReleaseOrigin names what specifies [Found.CommonRelease], such as "image tags".
+func (f *Found) ReleaseOrigin() string {
+	var origins []string
+	for _, s := range f.Sources {
+		switch {
+		case s.Release == nil:
+		case s.Container.IsStrimzi:
+			origins = append(origins, "the Strimzi resources")
+		default:
+			origins = append(origins, "image tags")
+		}
+	}
+	return text.And(sortedSet(origins))
 }

@@ -246,6 +246,10 @@ func checkDataInPod(c *cluster, r *Rule) {
 				f.because("A recreated controller will have no topic metadata, so the brokers, which keep "+
 					"their data, will mark all replicas as stray.").
 					advise("Mount a persistent volume at %s.", dir)
+				if n.src.Container.IsStrimzi {
+					f.advise("Keep the metadata log on a volume of type persistent-claim. With JBOD storage, that " +
+						"log is on the volume with kraftMetadata: shared, or else on the volume with the lowest ID.")
+				}
 			} else if n.src.Container.InPod {
 				reportEphemeralDir(n, r, key, dir)
 			}

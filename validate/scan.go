@@ -233,7 +233,7 @@ func readNamed(fsys fsx.Reader, stdin io.Reader, file *inputFile) {
 		file.format = manifestFormat
 	case byName == filekind.Properties && file.kind == nil && isOtherProgramProperties(file.text):
 		file.format = noReader // such as the kafka.properties of a client
-	case file.kind == nil || file.kind == filekind.Properties || file.kind == filekind.Config:
+	case slices.Contains([]*filekind.Kind{nil, filekind.Properties, filekind.Config, filekind.Backup}, file.kind):
 		file.format = propertiesFormat
 	case file.kind == filekind.Template && config.IsNodeConfig(file.text) && !isTemplate(file.text):
 		file.format = propertiesFormat // the file only looked like a template

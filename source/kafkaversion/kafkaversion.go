@@ -4,7 +4,7 @@
 //  1. the --kafka-version flag
 //  2. the environment variable KRAFTCTL_KAFKA_VERSION
 //  3. kafka-version in .kraftctl.yaml
-//  4. the image tags in the manifests that contain the configurations
+//  4. the image tags or Strimzi resources in the manifests that contain the configurations
 //  5. the kafka-clients JAR of the installation that contains the program or configuration
 //  6. the kafka-clients JAR in $KAFKA_HOME
 //  7. the kafka-clients JAR of the installation whose kafka-server-start is on the PATH
@@ -33,7 +33,7 @@ type Sources struct {
 	LookupEnv    func(key string) (string, bool) // like [os.LookupEnv]
 	Settings     string                          // the value of kafka-version in the settings file
 	SettingsName string                          // the name of the settings file
-	Images       *release.Release                // the version that all image tags agree on
+	Manifests    Result                          // the version that all manifests agree on, or the zero Result
 
 	// Paths lists files that may be part of a Kafka installation: the configurations, and
 	// the program if it replaces one of Kafka's tools.
@@ -84,8 +84,8 @@ func (s Sources) Find() (Result, error) {
 		return Result{Release: version, Patch: release.PatchOf(setting.value), From: setting.source}, nil
 	}
 
-	if s.Images != nil {
-		return Result{Release: *s.Images, From: "image tags"}, nil
+	if s.Manifests.isFound() {
+		return s.Manifests, nil
 	}
 	if result := s.findInstallation(); result.isFound() {
 		return result, nil

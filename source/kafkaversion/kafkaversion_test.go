@@ -199,8 +199,10 @@ func TestFindPrecedence(t *testing.T) {
 			wantFrom: ".kraftctl.yaml",
 		},
 		{
-			name:     "images",
-			add:      func(s *kafkaversion.Sources, _ map[string]string) { s.Images = new(release.V3_8) },
+			name: "manifests",
+			add: func(s *kafkaversion.Sources, _ map[string]string) {
+				s.Manifests = kafkaversion.Result{Release: release.V3_8, From: "image tags"}
+			},
 			want:     release.V3_8,
 			wantFrom: "image tags",
 		},

@@ -82,6 +82,14 @@ var (
 	// same images are also used to run Kafka's tools.
 	serverOption = text.LazyRegexp(`\s(-[a-z]*p|--publish|--env-file)[\s=]|kafka_(cfg_)?(node_id|listeners)=`)
 
+	// containerModule matches an Ansible task that runs a container. It is applied to a whole file.
+	containerModule = text.LazyRegexp(`(?m)^[ -]*(\w+\.\w+\.)?(docker_container|podman_container):\s*$`)
+
+	// nodeVariable matches a container variable that only a node needs, or an image that is given
+	// by an Ansible variable such as kafka_image.
+	nodeVariable = text.LazyRegexp(`^["']?kafka_(cfg_)?(node_id|listeners|advertised_listeners)["']?:` +
+		`|^image:.*\{\{ *\w*kafka_((broker|controller|docker|container)_)?image`)
+
 	// ansiblePath matches file paths such as "roles/kafka/main.yml" and "playbook.yml", and the
 	// variables of a role that is not under a roles directory.
 	ansiblePath = text.LazyRegexp(`(^|/)(ansible|roles|playbooks?|group_vars|host_vars|inventor(y|ies))[/.]` +
@@ -190,6 +198,10 @@ func classifyYAML(name string, lower []byte) *Kind {
 		return HelmRelease
 	}
 
+	if deploysKafkaContainer(lower) {
+		return Ansible
+	}
+
 	// A template may take all its settings from elsewhere, so the image is sufficient.
 	isKafkaTemplate := isTemplate && hasLine(lower, kafkaImage())
 	if !isKafkaTemplate && !setsNodeKey(lower) && !startsKafkaContainer(name, lower) {
@@ -286,6 +298,15 @@ func startsKafkaContainer(lowerName string, lower []byte) bool {
 	runsServer := containsAny(lower, []string{"docker ", "podman ", "nerdctl "}) &&
 		runsContainer().Match(lower) && serverOption().Match(lower)
 	return (isGitLabService || runsServer) && hasLine(lower, serverImage())
+}
+
+// deploysKafkaContainer reports whether an Ansible task runs a container that may be a KRaft node.
+// The task may take the KRaft keys from the image or from a variable in another file.
+func deploysKafkaContainer(lower []byte) bool {
+	if !contains(lower, "_container:") || contains(lower, "zookeeper_connect") || !containerModule().Match(lower) {
+		return false
+	}
+	return hasLine(lower, kafkaImage()) || hasLine(lower, nodeVariable())
 }
 
 // installsKafkaChart reports whether a line refers to a Helm chart named kafka.

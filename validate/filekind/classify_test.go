@@ -56,11 +56,17 @@ var examples = []struct {
 	{name: "defaults/main.yaml", content: "kafka_process_roles: broker", want: Ansible},
 	{name: "kafka/tasks/format.yaml", content: "- name: Format\n  shell: kafka-storage.sh format", want: Ansible},
 	{name: "list.yaml", content: "objects:\n- kind: KafkaNodePool\n  metadata: {}\n  spec: {}\n", want: Operator},
+	{name: "server.properties.bak", content: "process.roles=broker", want: Backup},
+	{name: "server.properties.old-2024", content: "process.roles=broker", want: Backup},
+	{name: "server.properties.prod", content: "process.roles=broker", want: Config},
+	{name: "site.yml", content: "- docker_container:\n    image: apache/kafka:4.1.0\n", want: Ansible},
+	{name: "run.yml", content: "- podman_container:\n    env:\n      KAFKA_NODE_ID: 1\n", want: Ansible},
 
 	// Files that do not configure a node
 	{name: "hpa.yaml", content: "spec:\n  scaleTargetRef:\n    kind: KafkaNodePool\n    name: a\n---\nspec: {}\n"},
 	{name: "metrics.yaml", content: "resources:\n  - groupVersionKind:\n      kind: Kafka\n    metrics: []\n"},
 	{name: "pom.xml", content: "<artifactId>kafka-clients</artifactId>", want: nil},
+	{name: "ui.yml", content: "- docker_container:\n    image: '{{ kafka_ui_image }}'\n"},
 	{name: "wait.sh", content: "kubectl get kafkanodepool", want: nil},
 	{name: "README.md", content: "process.roles=broker", want: nil},
 	{name: "README", content: "process.roles=broker", want: nil},

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/validate/render"
 )
 
@@ -113,6 +114,11 @@ var (
 		Fix:     "If the file is a Kafka properties file that is used as is, run '%s'.",
 		command: func(file string) finding.Command { return finding.NewCommand("kraftctl", "validate", file) },
 	}
+	Backup = &Kind{
+		Noun:   "backup file",
+		Reason: "the file name suggests a copy that Kafka does not use",
+		Fix:    "If Kafka does use the file, pass it to 'kraftctl validate' by name.",
+	}
 	Template = &Kind{
 		Noun:   "template",
 		Reason: "placeholders have not been replaced with values yet",
@@ -157,6 +163,9 @@ var (
 func ByName(name string) *Kind {
 	base := strings.ToLower(path.Base(name))
 	extension := path.Ext(base)
+	if extension != ".properties" && OriginalOf(base) != "" {
+		return Backup
+	}
 	if isDocumentation(base, extension) {
 		return nil
 	}
@@ -169,6 +178,32 @@ func ByName(name string) *Kind {
 		return kind
 	}
 	return byBaseName(base, extension)
+}
+
+// backupMark matches what people and editors add to the name of a copy, with an optional date.
+const backupMark = `(?:[._-](?:bak|bk|bkp|backup|old|orig|original|save)(?:[._-]?\d[\d._-]*)?|~)`
+
+var (
+	// markedAtEnd matches names such as server.properties.bak and server.properties.old-2024.
+	markedAtEnd = text.LazyRegexp(`(?i)^(.+\.properties)` + backupMark + `$`)
+	// markedInside matches names such as server.bak.properties and "server copy.properties". It has
+	// fewer words, because kafka-backup.properties may well configure a standby cluster.
+	markedInside = text.LazyRegexp(`(?i)^(.+?)(?:[._-](?:bak|bkp|orig)|(?: -)? copy(?: \d+)?)(\.properties)$`)
+)
+
+// OriginalOf returns the name of the properties file of which name appears to be a backup copy,
+// or "" if name does not look like a copy.
+func OriginalOf(name string) string {
+	if !strings.Contains(name, ".properties") {
+		return ""
+	}
+	if match := markedAtEnd().FindStringSubmatch(name); match != nil {
+		return match[1]
+	}
+	if match := markedInside().FindStringSubmatch(name); match != nil {
+		return match[1] + match[2]
+	}
+	return ""
 }
 
 // byBaseName returns the kind for a lower-case file name whose extension is not known, or

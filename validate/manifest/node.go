@@ -26,6 +26,9 @@ type Node struct {
 	// the others. Nothing can be concluded from a key that a fragment lacks.
 	IsFragment bool
 
+	// IsStrimzi is true if the node belongs to a Kafka resource of Strimzi.
+	IsStrimzi bool
+
 	// Image is the container image or the version of a Strimzi resource, if the file has one.
 	Image string
 	// Release is the Kafka release of the image, or nil if the tag names no known release.

@@ -3,10 +3,12 @@ package manifest
 // This file expands a Kafka resource of Strimzi and its KafkaNodePool resources into nodes.
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -32,16 +34,28 @@ func (res resource) readStrimziCluster() {
 		res.result.Scattered = true
 	}
 	generated := res.generatedConfigMaps()
+	hasController := slices.ContainsFunc(pods, func(p strimziPod) bool { return p.Controller })
+	hasBroker := slices.ContainsFunc(pods, func(p strimziPod) bool { return p.Broker })
+	unfinished := slices.IndexFunc(pools, resource.hasUnfilledRole)
 
 	switch {
 	case len(generated) > 0:
 		res.addGeneratedNodes(generated, pools)
-	case slices.ContainsFunc(pods, func(p strimziPod) bool { return p.Controller }):
+	case unfinished >= 0 && (!hasController || !hasBroker):
+		res.result.leaveOutBecause("Kafka/"+cluster, obstacle{
+			reason: "spec.roles of KafkaNodePool/" + pools[unfinished].name() + " has a blank or a placeholder",
+			advice: "fill in the roles before you apply the resource, and check it again",
+		})
+	case hasController:
+		first := len(res.result.Nodes)
 		res.addStrimziNodes(pods)
+		if !hasBroker && !res.mayHaveRoleElsewhere(pools, "broker") {
+			res.reportMissingRole(&res.result.Nodes[first], StrimziNoBroker, "broker", pools[0])
+		}
 	case res.usesZooKeeper():
 		res.result.leaveOutBecause("Kafka/"+cluster,
 			obstacle{reason: "it uses ZooKeeper", advice: "kraftctl checks only Strimzi clusters in KRaft mode"})
-	case len(pools) == 0 || res.mayHaveControllersElsewhere(pools):
+	case len(pools) == 0 || res.mayHaveRoleElsewhere(pools, "controller"):
 		res.result.leaveOutBecause("Kafka/"+cluster, obstacle{
 			reason: "its KafkaNodePool resources are not in the given files, or are ambiguous",
 			advice: passOneCluster,
@@ -54,17 +68,24 @@ func (res resource) readStrimziCluster() {
 // passOneCluster is the advice for a Kafka resource or a node pool whose counterpart was not found.
 const passOneCluster = "pass one Kafka resource together with its node pools"
 
-// mayHaveControllersElsewhere reports whether the pools were collected from other directories,
-// and the files also have a pool of controllers for a cluster with the same name. That pool went to
+// hasUnfilledRole reports whether a node pool is a skeleton, whose roles have yet to be filled in.
+func (res resource) hasUnfilledRole() bool {
+	return slices.ContainsFunc(res.texts("spec", "roles"), func(role string) bool {
+		return role == "" || TemplateMarker(role) != ""
+	})
+}
+
+// mayHaveRoleElsewhere reports whether the pools were collected from other directories,
+// and the files also have a pool with the role for a cluster with the same name. That pool went to
 // another variant of the Kafka resource, but may be deployed with this variant too.
-func (res resource) mayHaveControllersElsewhere(pools []resource) bool {
+func (res resource) mayHaveRoleElsewhere(pools []resource, role string) bool {
 	if slices.ContainsFunc(pools, func(pool resource) bool { return path.Dir(pool.File) == path.Dir(res.File) }) {
 		return false
 	}
 	return slices.ContainsFunc(res.resources, func(pool resource) bool {
 		return pool.is("KafkaNodePool", "", res.namespace()) && !res.owns(pool) &&
 			pool.text("metadata", "labels", "strimzi.io/cluster") == res.name() &&
-			slices.Contains(pool.texts("spec", "roles"), "controller")
+			slices.Contains(pool.texts("spec", "roles"), role)
 	})
 }
 
@@ -157,7 +178,7 @@ func (res resource) addGeneratedNodes(configMaps, pools []resource) {
 // newStrimziNode returns a node with the Kafka version of a Kafka resource.
 func (res resource) newStrimziNode(name string) Node {
 	version := res.text("spec", "kafka", "version")
-	n := Node{Name: name, Patch: release.PatchOf(version)}
+	n := Node{Name: name, IsStrimzi: true, Patch: release.PatchOf(version)}
 	n.Release, _ = apacheFamily.releaseOf(version)
 	if version != "" {
 		n.Image = "Kafka " + version
@@ -171,7 +192,7 @@ func (res resource) addStrimziNodes(pods []strimziPod) {
 	for i, p := range pods {
 		props := res.strimziProperties(p, voters)
 		n := res.newStrimziNode(fmt.Sprintf("KafkaNodePool/%s[%d]", p.name(), p.index))
-		n.Storage = p.storage(props.value("log.dirs"))
+		n.Storage = p.storage()
 		n.writeProperties(n.Name+" of Kafka/"+res.name(), p.Place, props, res.result)
 
 		// Faults of the cluster or of a pool are reported only for its first node.
@@ -187,19 +208,50 @@ func (res resource) addStrimziNodes(pods []strimziPod) {
 	}
 }
 
-// storage returns the volume of the pod's data directory, or nil if its type is unknown.
-// If the pool has several volumes, the first one is used.
-func (p strimziPod) storage(dir string) map[string]Volume {
-	volume := p.get("spec", "storage")
-	if volumes := volume.list("volumes"); len(volumes) > 0 {
-		volume = volumes[0]
+// strimziVolume is a volume of a pod, with the log directory on it.
+type strimziVolume struct {
+	*node
+	logDir string
+}
+
+// volumes returns the volumes of the pod. The first one holds the metadata log: that with
+// kraftMetadata: shared, or else that with the lowest ID.
+func (p strimziPod) volumes() []strimziVolume {
+	storage := p.get("spec", "storage")
+	declared := slices.Clone(storage.list("volumes"))
+	if len(declared) == 0 {
+		return []strimziVolume{{node: storage, logDir: fmt.Sprintf("/var/lib/kafka/data/kafka-log%d", p.id)}}
 	}
 
-	switch volume.text("type") {
-	case "ephemeral":
-		return map[string]Volume{dir: {Place: volume.Place}}
-	case "persistent-claim":
-		return map[string]Volume{dir: {Source: dir, Size: parseBytes(volume.text("size")), Place: volume.Place}}
+	slices.SortStableFunc(declared, func(a, b *node) int {
+		return cmp.Or(
+			sliceutil.CompareTrueFirst(a.text("kraftMetadata") == "shared", b.text("kraftMetadata") == "shared"),
+			cmp.Compare(a.number(0, "id"), b.number(0, "id")),
+		)
+	})
+
+	var volumes []strimziVolume
+	for _, volume := range declared {
+		logDir := fmt.Sprintf("/var/lib/kafka/data-%d/kafka-log%d", volume.number(0, "id"), p.id)
+
+		// IDs that are placeholders must not look like a repeated log directory.
+		if !slices.ContainsFunc(volumes, func(v strimziVolume) bool { return v.logDir == logDir }) {
+			volumes = append(volumes, strimziVolume{node: volume, logDir: logDir})
+		}
 	}
-	return nil
+	return volumes
+}
+
+// storage returns the volume of each log directory of the pod, except those of an unknown type.
+func (p strimziPod) storage() map[string]Volume {
+	storage := map[string]Volume{}
+	for _, v := range p.volumes() {
+		switch v.text("type") {
+		case "ephemeral":
+			storage[v.logDir] = Volume{Place: v.Place}
+		case "persistent-claim":
+			storage[v.logDir] = Volume{Source: v.logDir, Size: parseBytes(v.text("size")), Place: v.Place}
+		}
+	}
+	return storage
 }

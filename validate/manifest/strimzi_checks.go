@@ -14,6 +14,7 @@ import (
 // The IDs of the rules that report faults of Strimzi resources.
 const (
 	StrimziNoController    = "strimzi-no-controller"     // the cluster has no controller pool
+	StrimziNoBroker        = "strimzi-no-broker"         // the cluster has no broker pool
 	StrimziMetadataVersion = "strimzi-metadata-version"  // the operator rejects the metadata version
 	StrimziIgnoredKey      = "strimzi-ignored-key"       // the operator drops a key
 	StrimziReference       = "strimzi-numeric-reference" // the operator rejects a reference to a config provider
@@ -27,19 +28,25 @@ func (res resource) usesZooKeeper() bool {
 // addClusterWithoutControllers reports a Kafka resource whose pools have no controller. The
 // finding is a warning, because another repository may define the missing pool.
 func (res resource) addClusterWithoutControllers(pool resource) {
-	n := Node{Name: "Kafka/" + res.name(), ExitsBeforeKafka: true}
+	n := Node{Name: "Kafka/" + res.name(), IsStrimzi: true, ExitsBeforeKafka: true}
 	n.Release, _ = apacheFamily.releaseOf(res.text("spec", "kafka", "version"))
 	n.writeProperties(n.Name, res.Place, nil, res.result)
-	n.Faults = append(n.Faults, finding.Finding{
-		Rule:     StrimziNoController,
-		Key:      "roles",
-		Place:    pool.at("spec", "roles"),
-		Message:  "no KafkaNodePool of " + n.Name + " has both the controller role and at least 1 replica",
-		Evidence: []string{"this finding assumes that the given files contain all node pools of the cluster"},
-	})
+	res.reportMissingRole(&n, StrimziNoController, "controller", pool)
 	res.checkStrimziCluster(&n)
 	res.checkStrimziHeap(&n, pool)
 	res.result.Nodes = append(res.result.Nodes, n)
+}
+
+// reportMissingRole adds to n the fault that no node of a Kafka resource has the role.
+func (res resource) reportMissingRole(n *Node, rule, role string, pool resource) {
+	n.Faults = append(n.Faults, finding.Finding{
+		Rule:  rule,
+		Key:   "roles",
+		Place: pool.at("spec", "roles"),
+		Message: fmt.Sprintf("no KafkaNodePool of Kafka/%s has both the %s role and at least 1 replica",
+			res.name(), role),
+		Evidence: []string{"this finding assumes that the given files contain all node pools of the cluster"},
+	})
 }
 
 // checkStrimziCluster adds the faults of the Kafka resource itself to one of its nodes.

@@ -10,6 +10,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // The ports and names of the listeners that the operator adds.
@@ -49,13 +50,16 @@ func (res resource) strimziVoters(pods []strimziPod) setting {
 // strimziProperties returns the configuration that the operator writes for a pod, limited
 // to the keys that the rules read.
 func (res resource) strimziProperties(p strimziPod, voters setting) settings {
+	// Without metadata.log.dir, the first log directory holds the metadata log.
+	logDirs := sliceutil.Map(p.volumes(), func(v strimziVolume) string { return v.logDir })
+
 	at := p.at("spec", "roles")
 	props := settings{
 		{name: "process.roles", value: strings.Join(p.Names(), ","), place: at},
 		{name: "node.id", value: strconv.Itoa(p.id), place: at},
 		voters,
 		{name: "controller.listener.names", value: controlPlaneListener, place: at},
-		{name: "log.dirs", value: fmt.Sprintf("/var/lib/kafka/data-0/kafka-log%d", p.id), place: at},
+		{name: "log.dirs", value: strings.Join(logDirs, ","), place: at},
 		{name: "ssl.keystore.location", value: "/tmp/kafka/cluster.keystore.p12", place: at},
 		{name: "ssl.keystore.password", value: "(of the operator)", place: at},
 	}

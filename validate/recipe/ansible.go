@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/validate/filekind"
 	"github.com/kraftctl/kraftctl/validate/render"
 )
 
@@ -74,7 +75,7 @@ func (r *Repository) findNodeTemplates() []template {
 	var templates []template
 	for _, name := range r.names {
 		base := path.Base(name)
-		if !propertiesName().MatchString(base) || !r.isAnsibleTemplate(name) {
+		if !propertiesName().MatchString(base) || filekind.OriginalOf(base) != "" || !r.isAnsibleTemplate(name) {
 			continue
 		}
 
@@ -140,6 +141,20 @@ func (r *Repository) confluentTemplatesFor(name string) []template {
 		templates = append(templates, template{file: file, processRole: processRole})
 	}
 	return templates
+}
+
+// configuresContainer matches a container variable for a KRaft key, or a module that runs a container.
+var configuresContainer = text.LazyRegexp(
+	`\bKAFKA_(CFG_)?(PROCESS_ROLES|CONTROLLER_QUORUM_\w+)\b|\b(docker|podman)_container:`)
+
+// containerFix returns the next step for an Ansible file that configures a node through the
+// variables of a container, for which there is no file to render. It returns nothing for other files.
+func (r *Repository) containerFix(name string) finding.Fix {
+	if !configuresContainer().Match(r.read(name)) {
+		return finding.Fix{}
+	}
+	return finding.Advice("The node runs in a container, and no template for a properties file was found. " +
+		"On a host where the playbook has run, run 'docker inspect NAME | kraftctl validate -'.")
 }
 
 // ansibleFix returns the commands that render and check the nodes that a file of an Ansible

@@ -61,7 +61,7 @@ func (r *Repository) Fix(name string, kind *filekind.Kind) finding.Fix {
 	var fix finding.Fix
 	switch kind {
 	case filekind.Ansible:
-		fix = r.ansibleFix(name)
+		fix = r.ansibleFix(name).Or(r.containerFix(name))
 	case filekind.Template:
 		fix = r.templateFix(name)
 	case filekind.HelmValues:
@@ -77,7 +77,7 @@ func (r *Repository) Fix(name string, kind *filekind.Kind) finding.Fix {
 func (r *Repository) templateFix(name string) finding.Fix {
 	switch {
 	case r.isAnsibleTemplate(name):
-		return r.ansibleFix(name).Or(filekind.Ansible.FixFor(name))
+		return r.ansibleFix(name).Or(r.containerFix(name)).Or(filekind.Ansible.FixFor(name))
 	case r.isTerraformTemplate(name):
 		return filekind.Terraform.FixFor(name)
 	}

@@ -159,8 +159,10 @@ func (o *validateOptions) detectRelease(
 	hints := kafkaversion.Sources{
 		Flag:      o.kafkaVersion,
 		LookupEnv: app.LookupEnv,
-		Images:    found.CommonRelease(),
 		Paths:     paths,
+	}
+	if common := found.CommonRelease(); common != nil {
+		hints.Manifests = kafkaversion.Result{Release: *common, From: found.ReleaseOrigin()}
 	}
 	if o.Settings != nil {
 		hints.Settings = o.Settings.KafkaVersion
