@@ -14,7 +14,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
@@ -40,7 +39,7 @@ func adviseForStrimzi(findings []finding.Finding, pods []*collect.Pod) {
 	})
 
 	for i, f := range findings {
-		isAboutCluster := strings.HasPrefix(f.File, "k8s://") || strings.HasPrefix(f.File, remote.Scheme)
+		isAboutCluster := collect.IsClusterAddress(f.File)
 		hasStrimziFix := strings.HasPrefix(f.Rule, "strimzi-")
 		if isAboutCluster && !hasStrimziFix && !f.Fix.IsEmpty() {
 			findings[i].Fix = strimziFix(f, pods)
