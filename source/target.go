@@ -212,15 +212,14 @@ func (t Target) singleFileError() error {
 	return fault.AsUsage(err, "specify a node's log directory, or an archive of that directory")
 }
 
-// CheckDistribution returns a [*metalog.DistributionError] if t has the metadata of another
-// distribution than Apache Kafka. A single file is judged by the log in its directory.
-func (t Target) CheckDistribution() error {
-	logs := t.Logs
+// EnclosingLogs returns the logs of t or, if t is a single file, the log in the file's directory.
+// They show which distribution has written t; see [metalog.CheckDistributions].
+func (t Target) EnclosingLogs() []*metalog.Log {
 	if t.File != "" {
 		dir := path.Dir(t.File)
 		if log, err := metalog.OpenLog(t.Src.FS, dir, t.Src.Path(dir)); err == nil {
-			logs = []*metalog.Log{log}
+			return []*metalog.Log{log}
 		}
 	}
-	return metalog.CheckDistributions(logs)
+	return t.Logs
 }

@@ -218,7 +218,7 @@ func (l *StateLoader) Report(format string, args ...any) {
 	}
 	if !l.isDistributionChecked {
 		l.isDistributionChecked = true
-		if l.Unsupported = l.target.CheckDistribution(); l.Unsupported != nil {
+		if l.Unsupported = metalog.CheckDistributions(l.target.EnclosingLogs()); l.Unsupported != nil {
 			l.app.Logf("kraftctl: warning: %v; the result may be incomplete\n", l.Unsupported)
 		}
 	}

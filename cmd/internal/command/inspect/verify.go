@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/inspect/verify"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/source"
 )
 
@@ -58,10 +59,14 @@ func runVerify(app *cli.App, paths []string, flags verifyFlags) error {
 	}
 
 	report := verify.NewReport()
+	var allLogs []*metalog.Log
 	for _, target := range targets.List {
-		if err := target.CheckDistribution(); err != nil {
+		logs := target.EnclosingLogs()
+		if err := metalog.PeekDistributions(logs); err != nil {
 			return err
 		}
+		allLogs = append(allLogs, logs...)
+
 		if target.File != "" {
 			result, err := verify.SingleFile(target.Src.FS, target.File, target.Src.Path(target.File))
 			if err != nil {
@@ -82,7 +87,12 @@ func runVerify(app *cli.App, paths []string, flags verifyFlags) error {
 	}
 
 	hasProblems := func(r *verify.Replay) bool { return len(r.Problems) > 0 }
-	isConsistent := !slices.ContainsFunc(report.Replays, hasProblems)
+	isHealthy := report.Valid && !slices.ContainsFunc(report.Replays, hasProblems)
+	if !isHealthy {
+		if err := metalog.CheckDistributions(allLogs); err != nil {
+			return err
+		}
+	}
 	err = app.Print(report, cli.Text(report.Text(flags.quiet)))
-	return cli.Verdict(err, report.Valid && isConsistent)
+	return cli.Verdict(err, isHealthy)
 }
