@@ -121,7 +121,7 @@ type OfflinePartition struct {
 // FindOfflinePartitions returns the partitions without a leader that have a replica in dirs.
 func FindOfflinePartitions(dirs []*collect.Directory, metadata *image.Image) []OfflinePartition {
 	offline := []OfflinePartition{}
-	for topic, partition := range metadata.Topics.All() {
+	for topic, partition := range metadata.Topics.Unsettled() {
 		if !partition.Offline() {
 			continue
 		}

@@ -66,6 +66,13 @@ type Cluster struct {
 	evaluations *int
 }
 
+// countEvaluation records that the effect on a partition is computed.
+func (c *Cluster) countEvaluation() {
+	if c.evaluations != nil {
+		*c.evaluations++
+	}
+}
+
 // The configs that determine the effect on a partition.
 const (
 	MinISR  = "min.insync.replicas"
@@ -143,7 +150,7 @@ type Report struct {
 func (r *Report) Loss() bool { return !r.losses().isZero() }
 
 // AssumesMinISR reports whether the prediction rests on Kafka's default for [MinISR].
-func (r *Report) AssumesMinISR() bool { return slices.Contains(r.Assumed, MinISR+"="+defaultMinISR) }
+func (r *Report) AssumesMinISR() bool { return slices.Contains(r.Assumed, assumedMinISR) }
 
 // PredictOutage predicts the outage of the nodes in down.
 func (c *Cluster) PredictOutage(down []int32) *Report {

@@ -243,7 +243,7 @@ func TestRollingRestartsFencedBrokerFirst(t *testing.T) {
 	cluster := newCluster(newPartition([]int32{11, fencedBroker}, []int32{11}), nil, fencedBroker)
 
 	var order []int32
-	for _, step := range cluster.Rolling() {
+	for _, step := range cluster.Rolling(impact.AllReports) {
 		order = append(order, step.Node)
 		if step.Report.Loss() {
 			t.Errorf("restarting node %d affects %+v, want no loss", step.Node, step.Report.Partitions)
@@ -255,7 +255,7 @@ func TestRollingRestartsFencedBrokerFirst(t *testing.T) {
 }
 
 func TestRollingRestartsOnlyReplicaLast(t *testing.T) {
-	steps := newInSyncCluster(11).Rolling()
+	steps := newInSyncCluster(11).Rolling(impact.AllReports)
 	last := steps[len(steps)-1]
 	if last.Node != 11 {
 		t.Errorf("the last step restarts node %d, want 11", last.Node)

@@ -12,8 +12,8 @@ import (
 // nodes times partitions.
 //
 // The effect on a healthy partition is independent of earlier restarts, so it is computed once
-// for each replica. A degraded partition is evaluated again only when the node of one of its
-// replicas restarts.
+// for each replica. A degraded partition is evaluated again only when a restart brings one
+// of its replicas back into the ISR.
 type outlook struct {
 	Cluster                        // a copy, in which the restarts are recorded
 	nodes   map[int32]*nodeOutlook // by node ID
@@ -28,9 +28,13 @@ type outlook struct {
 
 // nodeOutlook is the effect of stopping a node on the partitions that have a replica on it.
 type nodeOutlook struct {
+	broker brokerState // before the first restart
+
 	// healthy holds the effects on the partitions whose replicas are all available and in
 	// sync. Restarts of other nodes do not change it.
 	healthy *scenario
+	// assumesMinISR is true if the effect on a healthy partition rests on Kafka's default.
+	assumesMinISR bool
 	// degraded lists the node's other partitions.
 	degraded []*degradedPartition
 	// countByEffect counts the degraded partitions by their effect while the node is
@@ -46,13 +50,26 @@ type degradedPartition struct {
 	// time the partition is evaluated.
 	configs map[string]string
 
+	minISR            int
+	isUnderReplicated bool
+
 	// effect is the partition's state after the restarts so far, while no node is stopped.
 	effect Effect
 	// isAlreadyAffected is true if [outlook.alreadyAffected] includes the partition.
 	isAlreadyAffected bool
-	// afterStop has an element for each replica: the effect while that replica's node is
-	// stopped, or None if the stop does not make the partition worse.
-	afterStop []Effect
+
+	replicas []replicaOutlook
+}
+
+// replicaOutlook is the state of a replica after the restarts so far.
+type replicaOutlook struct {
+	node     *nodeOutlook // nil if the node is not registered
+	isOnline bool         // the replica is on a working disk of a registered broker
+	isInSync bool         // the replica is in the ISR and available
+
+	// afterStop is the effect on the partition while the node is stopped, or None if the stop
+	// does not make the partition worse.
+	afterStop Effect
 }
 
 // partition returns the metadata of d.
@@ -61,97 +78,158 @@ func (d *degradedPartition) partition() image.Partition {
 	return p
 }
 
+// countInSync returns the size of the ISR without the replicas on the node down, which may be nil.
+func countInSync(replicas []replicaOutlook, down *nodeOutlook) int {
+	count := 0
+	for i := range replicas {
+		if replicas[i].isInSync && replicas[i].node != down {
+			count++
+		}
+	}
+	return count
+}
+
 // newOutlook evaluates all partitions for the state before the first restart.
 func (c *Cluster) newOutlook() *outlook {
 	o := &outlook{Cluster: *c, nodes: map[int32]*nodeOutlook{}}
 	o.evaluator = o.newScenario()
 	for _, step := range c.Nodes() {
-		o.nodes[step.Node] = &nodeOutlook{healthy: o.newScenarioWith(o.evaluator.brokers, step.Node)}
+		o.nodes[step.Node] = &nodeOutlook{
+			broker:  o.evaluator.brokers[step.Node],
+			healthy: o.newScenarioWith(o.evaluator.brokers, step.Node),
+		}
 	}
 
+	var replicas []replicaOutlook // reused for each partition
 	for topic, p := range c.State.Topics.All() {
-		if !o.isHealthy(&p) {
-			o.addDegraded(topic, &p)
-			continue
-		}
-		for _, id := range p.Replicas {
-			o.nodes[id].healthy.add(topic.Name, &p, None)
+		replicas = o.appendReplicas(replicas[:0], &p)
+		isHealthy := len(p.ISR) == len(replicas) && countInSync(replicas, nil) == len(replicas)
+		if isHealthy {
+			o.addHealthy(topic, &p, replicas)
+		} else {
+			o.addDegraded(topic, &p, slices.Clone(replicas))
 		}
 	}
 	return o
 }
 
-// isHealthy reports whether all replicas of a partition are available and in sync.
-func (o *outlook) isHealthy(p *image.Partition) bool {
-	cannotServe := func(id int32) bool { return !o.evaluator.brokers[id].canServe(p) }
-	return len(p.ISR) == len(p.Replicas) && !slices.ContainsFunc(p.Replicas, cannotServe)
+// appendReplicas appends the replicas of p, in their state before the first restart.
+func (o *outlook) appendReplicas(dst []replicaOutlook, p *image.Partition) []replicaOutlook {
+	for _, id := range p.Replicas {
+		replica := replicaOutlook{node: o.nodes[id]}
+		if node := replica.node; node != nil && node.broker.Broker != nil {
+			replica.isOnline = node.broker.HasOnlineReplica(p)
+			replica.isInSync = replica.isOnline && node.broker.isUp && slices.Contains(p.ISR, id)
+		}
+		dst = append(dst, replica)
+	}
+	return dst
+}
+
+// addHealthy records the effect of stopping each node of a partition whose replicas are all in sync.
+func (o *outlook) addHealthy(topic *image.Topic, p *image.Partition, replicas []replicaOutlook) {
+	minISR, isAssumed := o.evaluator.lookUpMinISR(topic.Name, p)
+
+	for _, replica := range replicas {
+		node := replica.node
+		remaining := countInSync(replicas, node)
+		if remaining == 0 || effectOfISR(remaining, minISR, len(replicas)) > None {
+			node.healthy.add(topic.Name, p, None)
+			continue
+		}
+
+		// This is the usual case, in which the report only counts the partition.
+		node.healthy.Pausing++
+		node.assumesMinISR = node.assumesMinISR || isAssumed
+	}
 }
 
 // addDegraded registers a degraded partition with the nodes of its replicas, and evaluates it.
-func (o *outlook) addDegraded(topic *image.Topic, p *image.Partition) {
+func (o *outlook) addDegraded(topic *image.Topic, p *image.Partition, replicas []replicaOutlook) {
+	minISR, _ := o.evaluator.lookUpMinISR(topic.Name, p)
 	degraded := &degradedPartition{
-		topic:     topic,
-		id:        p.ID,
-		configs:   o.State.Configs[image.Resource{Type: image.TopicConfig, Name: topic.Name}],
-		afterStop: make([]Effect, len(p.Replicas)),
+		topic:             topic,
+		id:                p.ID,
+		configs:           o.evaluator.topicConfigs, // selected by lookUpMinISR
+		minISR:            minISR,
+		isUnderReplicated: len(p.ISR) < len(p.Replicas),
+		replicas:          replicas,
 	}
-	for _, id := range p.Replicas {
-		node := o.nodes[id]
-		if node == nil {
-			continue // the broker is not registered
+	for _, replica := range replicas {
+		if node := replica.node; node != nil {
+			node.degraded = append(node.degraded, degraded)
+			node.countByEffect[None]++ // matches the initial value of afterStop
 		}
-		node.degraded = append(node.degraded, degraded)
-		node.countByEffect[None]++ // matches the initial value of afterStop
 	}
 	o.evaluate(degraded)
 }
 
 // restart records that a node is up and in sync again.
-func (o *outlook) restart(node int32) {
-	o.restarted = append(o.restarted, node)
+func (o *outlook) restart(id int32) {
+	o.restarted = append(o.restarted, id)
 	o.evaluator = o.newScenario()
-	for _, degraded := range o.nodes[node].degraded {
-		o.evaluate(degraded)
+
+	node := o.nodes[id]
+	for _, degraded := range node.degraded {
+		hasChanged := false
+		for i := range degraded.replicas {
+			if replica := &degraded.replicas[i]; replica.node == node && replica.isOnline && !replica.isInSync {
+				replica.isInSync = true
+				hasChanged = true
+			}
+		}
+		if hasChanged {
+			o.evaluate(degraded)
+		}
 	}
 }
 
 // evaluate recomputes the effects on a degraded partition. In each count that includes the
 // partition, it replaces the old result with the new one.
 func (o *outlook) evaluate(degraded *degradedPartition) {
-	p := degraded.partition()
-
 	// Update the effect while no node is stopped, which is the baseline for the stops below.
 	if degraded.isAlreadyAffected {
 		o.alreadyAffected--
 	}
-	degraded.effect = o.effectWhileDown(degraded, &p)
-	degraded.isAlreadyAffected = degraded.effect > None && len(p.ISR) < len(p.Replicas)
+	degraded.effect = o.effectWhileDown(degraded, nil)
+	degraded.isAlreadyAffected = degraded.effect > None && degraded.isUnderReplicated
 	if degraded.isAlreadyAffected {
 		o.alreadyAffected++
 	}
 
 	// Update the effect of stopping the node of each replica.
-	for i, id := range p.Replicas {
-		node := o.nodes[id]
-		if node == nil {
-			continue // the broker is not registered
+	for i := range degraded.replicas {
+		replica := &degraded.replicas[i]
+		if replica.node == nil {
+			continue
 		}
-		effect := o.effectWhileDown(degraded, &p, id)
+		effect := o.effectWhileDown(degraded, replica.node)
 		if effect <= degraded.effect {
 			effect = None // the stop does not make the partition worse
 		}
-		node.countByEffect[degraded.afterStop[i]]--
-		node.countByEffect[effect]++
-		degraded.afterStop[i] = effect
+		replica.node.countByEffect[replica.afterStop]--
+		replica.node.countByEffect[effect]++
+		replica.afterStop = effect
 	}
 }
 
-// effectWhileDown returns the effect on a degraded partition, whose metadata is p, while the
-// nodes in down are stopped. It reuses o.evaluator to avoid creating a scenario per call.
-func (o *outlook) effectWhileDown(degraded *degradedPartition, p *image.Partition, down ...int32) Effect {
-	o.evaluator.Down = down
+// effectWhileDown returns the effect on a degraded partition while the node down is stopped, or
+// while no node is stopped if down is nil.
+func (o *outlook) effectWhileDown(degraded *degradedPartition, down *nodeOutlook) Effect {
+	if inSync := countInSync(degraded.replicas, down); inSync > 0 {
+		o.countEvaluation()
+		return effectOfISR(inSync, degraded.minISR, len(degraded.replicas))
+	}
+
+	// Without an ISR, the effect depends on an election, which needs all of the partition's
+	// metadata. o.evaluator is reused to avoid creating a scenario per call.
+	o.evaluator.Down = nil
+	if down != nil {
+		o.evaluator.Down = down.healthy.Down
+	}
+	p := degraded.partition()
 	o.evaluator.selectTopic(degraded.topic.Name, degraded.configs)
-	return o.evaluator.predict(degraded.topic.Name, p).Effect
+	return o.evaluator.predict(degraded.topic.Name, &p).Effect
 }
 
 // lossesIfStopped summarizes the result of [outlook.reportIfStopped] from the stored counts,
@@ -180,6 +258,9 @@ func (o *outlook) reportIfStopped(id int32) *Report {
 	s.Pausing = node.healthy.Pausing
 	s.Already = o.alreadyAffected
 	maps.Copy(s.assumed, node.healthy.assumed)
+	if node.assumesMinISR {
+		s.assumed[assumedMinISR] = true
+	}
 
 	for _, degraded := range node.degraded {
 		// s.add decides anew whether the partition belongs in Already, so do not count it twice.

@@ -44,6 +44,22 @@ func TestOutlookMatchesFullEvaluation(t *testing.T) {
 	})
 }
 
+// The text form omits the reports of harmless steps, and must not differ otherwise.
+func TestRollingWithLossReports(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		cluster := &Cluster{State: drawImage(t, []int32{0, 1, 2, 3}), Voters: []int32{0, 1, 7}}
+		want := cluster.Rolling(AllReports)
+		for i := range want {
+			if !want[i].Loss() {
+				want[i].Report = nil
+			}
+		}
+		if got := cluster.Rolling(LossReports); !reflect.DeepEqual(got, want) {
+			t.Fatalf("steps = %+v, want %+v", got, want)
+		}
+	})
+}
+
 // checkOutlookForNode compares the outlook for stopping a node with a full evaluation.
 func checkOutlookForNode(t *rapid.T, o *outlook, cluster *Cluster, node int32) {
 	got := o.reportIfStopped(node)
@@ -154,7 +170,7 @@ func TestWorkPerPartitionDoesNotGrowWithBrokers(t *testing.T) {
 		plan       func(*Cluster)
 		limit      int // evaluations per partition; far below the number of brokers
 	}{
-		{name: "Rolling", isDegraded: true, plan: func(c *Cluster) { c.Rolling() }, limit: 9},
+		{name: "Rolling", isDegraded: true, plan: func(c *Cluster) { c.Rolling(AllReports) }, limit: 9},
 		{name: "Next", plan: func(c *Cluster) { c.Next(nil, byRacks) }, limit: 4},
 		{name: "Parallel", plan: func(c *Cluster) { c.Parallel() }, limit: 4},
 	}

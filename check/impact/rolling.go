@@ -2,6 +2,7 @@ package impact
 
 import (
 	"slices"
+	"sync"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -15,17 +16,28 @@ type Step struct {
 	Roles  []string `json:"roles"`
 	Active bool     `json:"isLeader"` // whether the node is the active controller
 	Down   bool     `json:"isDown"`   // whether the node is already down
-	Report *Report  `json:"impact"`   // the impact until the node is back
+	Report *Report  `json:"impact"`   // the impact until the node is back; see [Detail]
 }
 
 // Loss reports whether the step affects availability or can lose records.
-func (s Step) Loss() bool { return s.Report.Loss() }
+func (s Step) Loss() bool { return s.Report != nil && s.Report.Loss() }
+
+// A Detail selects the steps of a rolling restart that get a report.
+type Detail int
+
+const (
+	// AllReports sets the report of every step.
+	AllReports Detail = iota
+	// LossReports leaves the report of a step nil unless the step causes a loss. That is much
+	// faster if many partitions are under-replicated.
+	LossReports
+)
 
 // Rolling returns an order in which to restart all nodes one at a time, assuming that each
 // node is back in sync before the next one stops. Nodes that are already down come first,
 // and the active controller comes as late as possible. A step causes a loss only if no
 // order avoids it.
-func (c *Cluster) Rolling() []Step {
+func (c *Cluster) Rolling(detail Detail) []Step {
 	pending := c.nodesInService()
 	forecast := c.newOutlook()
 
@@ -35,7 +47,9 @@ func (c *Cluster) Rolling() []Step {
 		// other nodes rejoin the ISRs.
 		next := indexOfSafest(pending, forecast)
 		step := pending[next]
-		step.Report = forecast.reportIfStopped(step.Node)
+		if detail == AllReports || !forecast.lossesIfStopped(step.Node).isZero() {
+			step.Report = forecast.reportIfStopped(step.Node)
+		}
 		steps = append(steps, step)
 		forecast.restart(step.Node)
 		pending = slices.Delete(pending, next, next+1)
@@ -122,24 +136,27 @@ func (c *Cluster) Nodes() []Step {
 // registered: fenced brokers without replicas, and controllers that are neither voters
 // nor fetching from the active controller.
 func (c *Cluster) nodesInService() []Step {
-	hasReplicas := map[int32]bool{}
-	for _, p := range c.State.Topics.All() {
-		for _, id := range p.Replicas {
-			hasReplicas[id] = true
+	// This visits all partitions, which most clusters do not need.
+	nodesWithReplicas := sync.OnceValue(func() map[int32]bool {
+		nodes := map[int32]bool{}
+		for _, p := range c.State.Topics.All() {
+			for _, id := range p.Replicas {
+				nodes[id] = true
+			}
 		}
-	}
+		return nodes
+	})
 
 	voters := c.voters()
 	isDecommissioned := func(s Step) bool {
 		broker := c.State.Brokers[s.Node]
 		isUnfenced := broker != nil && !broker.Fenced
-		servesAsBroker := hasReplicas[s.Node] || isUnfenced
 
 		// If the voters are unknown, any controller may be a voter.
 		isNonVoter := len(voters) > 0 && !slices.Contains(voters, s.Node)
 		leftQuorum := isNonVoter && slices.Contains(c.Silent, s.Node)
 		servesAsController := slices.Contains(s.Roles, "controller") && !leftQuorum
-		return !servesAsBroker && !servesAsController
+		return !isUnfenced && !servesAsController && !nodesWithReplicas()[s.Node]
 	}
 	return slices.DeleteFunc(c.Nodes(), isDecommissioned)
 }

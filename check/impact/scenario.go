@@ -19,9 +19,9 @@ type scenario struct {
 
 	// These fields cache the lookups of [scenario.topicConfig], which would otherwise be
 	// repeated per partition.
-	topic        string                // most recently used topic
-	topicConfigs map[string]string     // configs of that topic
-	inherited    map[nodeConfig]string // values for topics that do not override them
+	topic        string                     // most recently used topic
+	topicConfigs map[string]string          // configs of that topic
+	inherited    map[nodeConfig]configValue // values for topics that do not override them
 }
 
 // brokerState is a registered broker. The zero value is a broker that is not registered.
@@ -57,7 +57,7 @@ func (c *Cluster) newScenarioWith(brokers map[int32]brokerState, down ...int32) 
 		Report:    Report{Version: jsonVersion, Down: down, Partitions: []Partition{}, Quorum: c.quorum(down)},
 		brokers:   brokers,
 		assumed:   map[string]bool{},
-		inherited: map[nodeConfig]string{},
+		inherited: map[nodeConfig]configValue{},
 	}
 }
 
@@ -99,9 +99,7 @@ func (s *scenario) report() *Report {
 // predict returns the state of a partition during the outage. To avoid an allocation, it
 // leaves InSync empty if the partition is not affected.
 func (s *scenario) predict(topic string, p *image.Partition) Partition {
-	if s.cluster.evaluations != nil {
-		*s.cluster.evaluations++
-	}
+	s.cluster.countEvaluation()
 
 	var buffer [8]int32 // keeps the ISR on the stack for common replication factors
 	inSync := s.appendInSync(buffer[:0], p)
@@ -124,25 +122,34 @@ func (s *scenario) predict(topic string, p *image.Partition) Partition {
 		inSync = append(inSync, result.Leader)
 	}
 
-	switch {
-	case len(inSync) == 0:
-		if leader, ok := s.electUncleanly(topic, p); ok {
-			result.Effect = LosesRecords
-			result.Leader = leader
-			inSync = append(inSync, leader)
-		} else {
-			result.Effect = Offline
-			result.WaitsFor = leaderCandidates(p)
-		}
-	case len(inSync) < result.MinISR:
-		result.Effect = RefusesWrites
-	case len(inSync) == 1 && len(p.Replicas) > 1:
-		result.Effect = LastCopy
-	default:
-		return result
+	if len(inSync) > 0 {
+		result.Effect = effectOfISR(len(inSync), result.MinISR, len(p.Replicas))
+	} else if leader, ok := s.electUncleanly(topic, p); ok {
+		result.Effect = LosesRecords
+		result.Leader = leader
+		inSync = append(inSync, leader)
+	} else {
+		result.Effect = Offline
+		result.WaitsFor = leaderCandidates(p)
 	}
-	result.InSync = append(result.InSync, inSync...)
+
+	if result.Effect > None {
+		result.InSync = append(result.InSync, inSync...)
+	}
 	return result
+}
+
+// effectOfISR returns the effect on a partition that still has inSync replicas in its ISR, which
+// must be at least 1.
+func effectOfISR(inSync, minISR, replicas int) Effect {
+	switch {
+	case inSync < minISR:
+		return RefusesWrites
+	case inSync == 1 && replicas > 1:
+		return LastCopy
+	default:
+		return None
+	}
 }
 
 // serves reports whether a broker can serve its replica of a partition during the outage.

@@ -152,7 +152,7 @@ func RollingText(steps []Step, source Source) string {
 		}
 		b.WriteByte('\n')
 
-		if s.Report.Loss() {
+		if s.Loss() {
 			for _, line := range s.Report.lines() {
 				fmt.Fprintf(&b, "       %s\n", line)
 			}

@@ -117,7 +117,11 @@ func runImpact(app *cli.App, args []string, flags *impactFlags) error {
 		case flags.parallel:
 			return printRestartOrder(app, cluster.Parallel(), impact.ParallelText, path)
 		case flags.rolling:
-			return printRestartOrder(app, cluster.Rolling(), impact.RollingText, path)
+			detail := impact.AllReports
+			if app.Output == cli.OutputText {
+				detail = impact.LossReports
+			}
+			return printRestartOrder(app, cluster.Rolling(detail), impact.RollingText, path)
 		default:
 			return printOutage(app, cluster, flags.down)
 		}
