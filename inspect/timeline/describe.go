@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -44,12 +45,21 @@ func describeCreatedTopics(topics []string, partitionCount int) string {
 // summarizePartitions sets Count and Topics from e.partitions, which must not be empty.
 func (e *Event) summarizePartitions() {
 	e.Count = len(e.partitions)
-	e.Topics = append(e.Topics, e.partitions[0].topic)
+	e.Topics = e.Topics[:0]
 
-	// Most events have one topic, so comparing with the first topic usually avoids the map.
+	// Most events have few partitions, for which a search is faster than a map.
+	if len(e.partitions) <= maxRecycledPartitions {
+		for _, p := range e.partitions {
+			if !slices.Contains(e.Topics, p.topic) {
+				e.Topics = append(e.Topics, p.topic)
+			}
+		}
+		return
+	}
+
 	seen := map[string]bool{}
 	for _, p := range e.partitions {
-		if p.topic != e.Topics[0] && !seen[p.topic] {
+		if !seen[p.topic] {
 			seen[p.topic] = true
 			e.Topics = append(e.Topics, p.topic)
 		}
@@ -138,49 +148,61 @@ func (e *Event) fillExportedFields() {
 		e.Text = string(e.line)
 	}
 
-	// A single partition is named in the text, so Partitions stays nil.
-	if len(e.partitions) <= 1 {
+	if !e.listsPartitions() {
 		return
 	}
-
-	idsByTopic := map[string][]int32{}
-	for _, p := range e.partitions {
-		idsByTopic[p.topic] = append(idsByTopic[p.topic], p.partition)
-	}
-	e.Partitions = make(map[string]string, len(idsByTopic))
-	for topic, ids := range idsByTopic {
-		e.Partitions[topic] = formatRanges(ids)
+	e.Partitions = make(map[string]string, len(e.Topics))
+	for topic, changes := range e.partitionsByTopic {
+		e.Partitions[topic] = string(appendRanges(nil, changes))
 	}
 }
 
-// formatRanges sorts ids in place and formats them as ranges, such as "0-11,14".
-func formatRanges(ids []int32) string {
-	slices.Sort(ids)
+// listsPartitions reports whether [Event.Partitions] is set. The text names a single partition.
+func (e *Event) listsPartitions() bool { return len(e.partitions) > 1 }
 
-	var b []byte
-	for remaining := ids; len(remaining) > 0; {
+// partitionsByTopic yields the changes of each topic, sorted by topic and partition. It reorders
+// e.partitions, so e must have been described before.
+func (e *Event) partitionsByTopic(yield func(topic string, changes []partitionChange) bool) {
+	slices.SortFunc(e.partitions, func(a, b partitionChange) int {
+		return cmp.Or(strings.Compare(a.topic, b.topic), cmp.Compare(a.partition, b.partition))
+	})
+
+	for remaining := e.partitions; len(remaining) > 0; {
+		topic := remaining[0].topic
+		count := 1
+		for count < len(remaining) && remaining[count].topic == topic {
+			count++
+		}
+		if !yield(topic, remaining[:count]) {
+			return
+		}
+		remaining = remaining[count:]
+	}
+}
+
+// appendRanges appends the partition IDs of sorted changes as ranges, such as "0-11,14".
+func appendRanges(dst []byte, changes []partitionChange) []byte {
+	separator := ""
+	for remaining := changes; len(remaining) > 0; {
 		run := leadingRun(remaining)
 		remaining = remaining[len(run):]
 
-		if len(b) > 0 {
-			b = append(b, ',')
+		first := run[0].partition
+		dst = strconv.AppendInt(append(dst, separator...), int64(first), 10)
+		if last := run[len(run)-1].partition; last > first {
+			dst = strconv.AppendInt(append(dst, '-'), int64(last), 10)
 		}
-		first := run[0]
-		b = strconv.AppendInt(b, int64(first), 10)
-		if last := run[len(run)-1]; last > first {
-			b = append(b, '-')
-			b = strconv.AppendInt(b, int64(last), 10)
-		}
+		separator = ","
 	}
-	return string(b)
+	return dst
 }
 
-// leadingRun returns the longest prefix of sorted IDs that has no gap. IDs may repeat.
-func leadingRun(ids []int32) []int32 {
-	for i := 1; i < len(ids); i++ {
-		if ids[i] > ids[i-1]+1 {
-			return ids[:i]
+// leadingRun returns the longest prefix of sorted changes whose partition IDs have no gap. IDs may repeat.
+func leadingRun(changes []partitionChange) []partitionChange {
+	for i := 1; i < len(changes); i++ {
+		if changes[i].partition > changes[i-1].partition+1 {
+			return changes[:i]
 		}
 	}
-	return ids
+	return changes
 }

@@ -37,15 +37,17 @@ type Event struct {
 	// History is an index into [Timeline.Histories]. It is 0 unless the copies diverge.
 	History int `json:"history,omitempty"`
 
-	// Edit is set for events that replace a value. It never contains a secret.
-	Edit Edit `json:"-"`
+	// edit is set for events that replace a value, if [Options.needsEdits]. It never contains a secret.
+	edit *Edit
 	// isTopicSetup is true for a configuration that is set as part of creating its topic.
 	isTopicSetup bool
 	// endsReassignment is true if brokers left an ISR because they are no longer replicas.
 	endsReassignment bool
+	// isOpen is true while later records can still join the event.
+	isOpen bool
 
 	// For TopicCreated only.
-	seriesIndex   int   // the 1-based position in a series of consecutive topic creations
+	seriesIndex   int32 // the 1-based position in a series of consecutive topic creations
 	nextPartition int32 // the partition ID that is expected next for the last topic
 
 	// For folded events, which combine the same change to several partitions.
@@ -53,9 +55,19 @@ type Event struct {
 	partitions []partitionChange
 	line       []byte // the description before it is copied to Text; valid until the next event
 
-	isOpen     bool  // later records can still join the event
 	foldWindow int64 // how long after LastTime a record can join, in milliseconds
-	absorbed   int   // the number of other events that this event represents on an HTML page
+
+	// For the rows of an HTML page, of which there are too many to give each a map of Partitions.
+	absorbed int    // the number of other events that this event represents
+	ranges   string // the values of Partitions in the order of Topics, separated by spaces
+}
+
+// editOrZero returns the edit of e, or the zero Edit if e has none.
+func (e *Event) editOrZero() Edit {
+	if e.edit == nil {
+		return Edit{}
+	}
+	return *e.edit
 }
 
 // accepts reports whether a record with the given timestamp and epoch can still join e.

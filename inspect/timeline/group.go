@@ -21,29 +21,56 @@ const (
 // An eventGrouper collects the events for the HTML page. When there are too many, it merges
 // the events of each frequent kind that fall into the same bucket of time.
 type eventGrouper struct {
-	events        []Event
+	events        []*Event
 	total         int          // the number of events added
 	countByKind   map[Kind]int // the number of events added, by kind
 	bucketMinutes int64        // the width of a bucket, or 0 if nothing has been grouped
+
+	// Once there are buckets, a frequent event joins its group as soon as it is added, which saves
+	// the time and memory for its description.
+	indexByKey map[groupKey]int // the index in events of the latest event of each group
+	joined     int              // the number of such events since the last call of group
+
+	line []byte // reused for each description
+}
+
+// A groupKey identifies the events that can share a row.
+type groupKey struct {
+	bucket  int64
+	kind    Kind
+	level   Level
+	history int
 }
 
 func newEventGrouper() *eventGrouper {
-	return &eventGrouper{countByKind: map[Kind]int{}}
+	return &eventGrouper{countByKind: map[Kind]int{}, indexByKey: map[groupKey]int{}}
 }
 
-// add stores a copy of e, and groups the events if they exceed maxPageEvents.
+// add adds e, which may lack its description, and groups the events if they exceed maxPageEvents.
 func (g *eventGrouper) add(e *Event) {
 	g.total++
 	g.countByKind[e.Kind]++
 
-	// The slices of e will be reused for later events.
-	stored := *e
-	stored.Nodes = slices.Clone(e.Nodes)
-	stored.Topics = slices.Clone(e.Topics)
-	stored.partitions = nil
-	stored.line = nil
-	g.events = append(g.events, stored)
-	if len(g.events) <= maxPageEvents {
+	if row := g.findGroup(e); row != nil {
+		if len(e.partitions) > 0 {
+			e.summarizePartitions()
+		}
+		row.absorb(e)
+		g.joined++
+	} else {
+		g.line = e.describe(g.line)
+
+		// The slices of e will be reused for later events.
+		stored := *e
+		stored.Text += string(e.line)
+		stored.ranges = e.rangesOfTopics()
+		stored.Nodes = slices.Clone(e.Nodes)
+		stored.Topics = slices.Clone(e.Topics)
+		stored.partitions = nil
+		stored.line = nil
+		g.store(&stored)
+	}
+	if len(g.events)+g.joined <= maxPageEvents {
 		return
 	}
 
@@ -64,32 +91,62 @@ func (g *eventGrouper) note() string {
 		text.Count(g.total, "event"), text.Count(g.bucketMinutes, "minute"), maxGroupTopics)
 }
 
-// group merges events in place, using the current bucket width.
-func (g *eventGrouper) group() {
-	type groupKey struct {
-		bucket  int64
-		kind    Kind
-		level   Level
-		history int
-	}
+// keyOf returns the group of e. The bucket width must not be 0.
+func (g *eventGrouper) keyOf(e *Event) groupKey {
 	bucketWidth := g.bucketMinutes * time.Minute.Milliseconds()
+	return groupKey{bucket: e.Time / bucketWidth, kind: e.Kind, level: e.Level, history: e.History}
+}
 
-	kept := g.events[:0]
-	indexByKey := map[groupKey]int{}
-	for _, e := range g.events {
-		key := groupKey{bucket: e.Time / bucketWidth, kind: e.Kind, level: e.Level, history: e.History}
-		index, exists := indexByKey[key]
-		isFrequent := g.countByKind[e.Kind] > maxRareEvents
-		if exists && isFrequent {
-			kept[index].absorb(&e)
-			continue
+// findGroup returns the row that should absorb e, or nil if e needs a row of its own.
+func (g *eventGrouper) findGroup(e *Event) *Event {
+	if g.bucketMinutes == 0 || g.countByKind[e.Kind] <= maxRareEvents {
+		return nil
+	}
+	if index, exists := g.indexByKey[g.keyOf(e)]; exists {
+		return g.events[index]
+	}
+	return nil
+}
+
+// store adds a row.
+func (g *eventGrouper) store(e *Event) {
+	if g.bucketMinutes > 0 {
+		g.indexByKey[g.keyOf(e)] = len(g.events)
+	}
+	g.events = append(g.events, e)
+}
+
+// group merges the events, using the current bucket width.
+func (g *eventGrouper) group() {
+	events := g.events
+	g.events = nil
+	g.joined = 0
+	clear(g.indexByKey)
+
+	for _, e := range events {
+		if row := g.findGroup(e); row != nil {
+			row.absorb(e)
+		} else {
+			g.store(e)
 		}
-		indexByKey[key] = len(kept)
-		kept = append(kept, e)
+	}
+}
+
+// rangesOfTopics returns the value of [Event.ranges] for an event that has been described.
+func (e *Event) rangesOfTopics() string {
+	if !e.listsPartitions() {
+		return ""
+	}
+	byTopic := map[string][]partitionChange{}
+	for topic, changes := range e.partitionsByTopic {
+		byTopic[topic] = changes
 	}
 
-	clear(g.events[len(kept):]) // let the garbage collector free the absorbed events
-	g.events = kept
+	var ranges []byte
+	for _, topic := range e.Topics {
+		ranges = append(appendRanges(ranges, byTopic[topic]), ' ')
+	}
+	return string(ranges)
 }
 
 // absorb merges other into e.
@@ -103,7 +160,7 @@ func (e *Event) absorb(other *Event) {
 	e.Nodes = appendMissing(e.Nodes, other.Nodes, noLimit)
 	e.Topics = e.Topics[:min(len(e.Topics), maxGroupTopics)]
 	e.Topics = appendMissing(e.Topics, other.Topics, maxGroupTopics)
-	e.Partitions = nil // a group does not list partition IDs
+	e.ranges = "" // a group does not list partition IDs
 }
 
 // appendMissing appends the items that list does not contain, until list has limit elements.

@@ -196,14 +196,15 @@ func (t *Timeline) prependOlderRecords(assessment *copies.Assessment) error {
 func (p *part) annotate(e *Event) {
 	e.History = p.history
 
-	var names []string
-	for _, extent := range p.extents {
-		if extent.until > e.LastOffset {
-			names = append(names, extent.name)
-		}
+	// Most events are in all copies, which leaves Copies empty.
+	lacksEvent := func(extent copyExtent) bool { return extent.until <= e.LastOffset }
+	if !slices.ContainsFunc(p.extents, lacksEvent) {
+		return
 	}
-	if len(names) < len(p.extents) {
-		e.Copies = names
+	for _, extent := range p.extents {
+		if !lacksEvent(extent) {
+			e.Copies = append(e.Copies, extent.name)
+		}
 	}
 }
 

@@ -61,7 +61,7 @@ type timelineText struct {
 // Nothing is written before the log has been read, so w is unchanged if reading fails.
 func WriteHTML(w io.Writer, t *Timeline, incident *Incident) error {
 	page := pageText{Incident: incident}
-	var events []Event
+	var events []*Event
 	if t != nil {
 		grouper, err := t.readPageEvents()
 		if err != nil {
@@ -97,7 +97,7 @@ func WriteHTML(w io.Writer, t *Timeline, incident *Incident) error {
 func (t *Timeline) readPageEvents() (*eventGrouper, error) {
 	t.tracksHealth = true
 	grouper := newEventGrouper()
-	for e, err := range t.Events() {
+	for e, err := range t.undescribedEvents() {
 		if err != nil {
 			return nil, err
 		}
@@ -122,7 +122,7 @@ func parsePage() *template.Template {
 
 // writeScript writes the data and code of the page, whose table opens at events[start]. The data
 // is safe inside a script element because encoding/json escapes '<', '>' and '&'.
-func (t *Timeline) writeScript(out *bufio.Writer, events []Event, start int) error {
+func (t *Timeline) writeScript(out *bufio.Writer, events []*Event, start int) error {
 	topics, topicIndexes := indexTopics(events)
 	controllers, brokers := collectNodes(events)
 
@@ -144,7 +144,7 @@ func (t *Timeline) writeScript(out *bufio.Writer, events []Event, start int) err
 	encoder := json.NewEncoder(out)
 	fmt.Fprint(out, "<script>\n\"use strict\";\nconst EVENTS = [\n")
 	for i := range events {
-		if err := encoder.Encode(pageRow(&events[i], topicIndexes, t.Copies)); err != nil {
+		if err := encoder.Encode(pageRow(events[i], topicIndexes, t.Copies)); err != nil {
 			return err
 		}
 		fmt.Fprint(out, ",")
@@ -160,7 +160,7 @@ func (t *Timeline) writeScript(out *bufio.Writer, events []Event, start int) err
 
 // indexTopics returns the distinct topics of events in order of appearance, and the index
 // of each topic in that list. The list is never nil.
-func indexTopics(events []Event) (topics []string, indexes map[string]int) {
+func indexTopics(events []*Event) (topics []string, indexes map[string]int) {
 	topics = []string{}
 	indexes = map[string]int{}
 	for i := range events {
@@ -214,24 +214,19 @@ func pageRow(e *Event, topicIndexes map[string]int, allCopies []string) []any {
 func partitionRanges(e *Event) []string {
 	const anyPartition = "*"
 
-	ranges := []string{}
-	for _, topic := range e.Topics {
-		switch {
-		case e.absorbed > 0:
-			ranges = append(ranges, anyPartition) // grouping has discarded the partition IDs
-		case e.Partitions != nil:
-			ranges = append(ranges, e.Partitions[topic])
-		}
+	if e.absorbed > 0 {
+		// Grouping has discarded the partition IDs.
+		return slices.Repeat([]string{anyPartition}, len(e.Topics))
 	}
-	return ranges
+	return append([]string{}, strings.Fields(e.ranges)...)
 }
 
 // collectNodes returns the sorted IDs of the controllers and brokers that events mention.
-func collectNodes(events []Event) (controllers, brokers []int32) {
+func collectNodes(events []*Event) (controllers, brokers []int32) {
 	isController := map[int32]bool{}
 	isBroker := map[int32]bool{}
 	for i := range events {
-		e := &events[i]
+		e := events[i]
 		if e.Controller >= 0 {
 			isController[e.Controller] = true
 		}

@@ -56,15 +56,15 @@ type Block struct {
 
 // findIncident returns the index of the event with which the latest incident began, or -1 if there
 // are no events. offset is [Incident.Offset]. If nothing is alarming, it returns the last event.
-func findIncident(events []Event, health []Health, offset *int64) int {
-	candidates := []func(Event) bool{
-		func(e Event) bool { return offset != nil && e.History == mainHistory && e.Offset == *offset },
-		func(e Event) bool { return slices.Contains(unreliableLogKinds, e.Kind) },
+func findIncident(events []*Event, health []Health, offset *int64) int {
+	candidates := []func(*Event) bool{
+		func(e *Event) bool { return offset != nil && e.History == mainHistory && e.Offset == *offset },
+		func(e *Event) bool { return slices.Contains(unreliableLogKinds, e.Kind) },
 	}
 
 	// Partitions that were already unhealthy before the first event do not point to any event.
 	if since, ok := unhealthySince(health); ok && len(events) > 0 && since >= events[0].Time {
-		candidates = append(candidates, func(e Event) bool { return e.LastTime >= since && e.isAlarming() })
+		candidates = append(candidates, func(e *Event) bool { return e.LastTime >= since && e.isAlarming() })
 	}
 	for _, isBeginning := range candidates {
 		if index := slices.IndexFunc(events, isBeginning); index >= 0 {
@@ -92,7 +92,7 @@ func unhealthySince(samples []Health) (since int64, ok bool) {
 }
 
 // lastTrouble returns the index of the first event in the last run of alarming events.
-func lastTrouble(events []Event) (index int, ok bool) {
+func lastTrouble(events []*Event) (index int, ok bool) {
 	for i, e := range slices.Backward(events) {
 		if !e.isAlarming() {
 			continue

@@ -8,11 +8,11 @@ import (
 func TestFindIncident(t *testing.T) {
 	minute := time.Minute.Milliseconds()
 	// at returns an event whose offset is its time in minutes.
-	at := func(minutes int64, kind Kind) Event {
+	at := func(minutes int64, kind Kind) *Event {
 		ms := minutes * minute
-		return Event{Offset: minutes, Time: ms, LastTime: ms, Kind: kind, Level: levels[kind]}
+		return &Event{Offset: minutes, Time: ms, LastTime: ms, Kind: kind, Level: levels[kind]}
 	}
-	twoIncidents := []Event{
+	twoIncidents := []*Event{
 		at(0, ControllerElected), at(2, TopicCreated),
 		at(10, BrokerFenced), at(11, BrokerUnfenced),
 		at(50, ConfigChanged), at(60, ISRShrunk), at(63, ControllerElected), at(66, PartitionOffline),
@@ -21,7 +21,7 @@ func TestFindIncident(t *testing.T) {
 
 	tests := []struct {
 		name       string
-		events     []Event
+		events     []*Event
 		health     []Health
 		offset     *int64
 		wantOffset int64
@@ -48,7 +48,7 @@ func TestFindIncident(t *testing.T) {
 			health:     []Health{{Time: minute, UnderReplicated: 1}},
 			wantOffset: 60,
 		},
-		{name: "diverged logs", events: []Event{at(5, HistoryDiverged), at(60, ISRShrunk)}, wantOffset: 5},
+		{name: "diverged logs", events: []*Event{at(5, HistoryDiverged), at(60, ISRShrunk)}, wantOffset: 5},
 	}
 	for _, test := range tests {
 		index := findIncident(test.events, test.health, test.offset)

@@ -40,7 +40,7 @@ func (n *newestChanges) add(event *Event) (dropped bool) {
 		Text:   strings.Clone(text.Truncate(event.Text, maxRecentText)),
 		Nodes:  append(entry.Nodes[:0], event.Nodes...),
 		Topics: append(entry.Topics[:0], event.Topics[:min(len(event.Topics), maxRecentTopics)]...),
-		Edit:   event.Edit,
+		Edit:   event.editOrZero(),
 	}
 	return dropped
 }

@@ -16,8 +16,10 @@ type observer struct {
 	queue
 	builder *image.Builder
 	opts    *Options
+	history int // the index of the history that is being read
 
 	step       *metalog.Step // the current record
+	consumed   metalog.Step  // the storage for step in observeTransition
 	isSelected bool          // the record is in the requested range and not in a snapshot
 
 	lastCreated *Event  // the latest TopicCreated event, whose partitions may follow
@@ -38,29 +40,28 @@ func (o *observer) apply() { o.builder.Step(o.step) }
 // wants reports whether the current record should produce events of the given kind.
 func (o *observer) wants(kind Kind) bool { return o.isSelected && o.opts.wants(kind) }
 
-// startEvent resets e to an event of the current record, keeping the capacity of its slices,
-// and returns e. It queues e only if the kind is wanted. The caller can complete e in either
-// case, because an event that is not queued is never shown.
-func (o *observer) startEvent(e *Event, kind Kind) *Event {
-	r := o.step.Record
-	*e = Event{
-		Offset:     r.Offset,
-		LastOffset: r.Offset,
-		Time:       r.Timestamp,
-		LastTime:   r.Timestamp,
-		Epoch:      r.Epoch,
-		Controller: o.state().Leader.ID,
-		Kind:       kind,
-		Level:      levels[kind],
-		Count:      1,
-		Nodes:      e.Nodes[:0],
-		Topics:     e.Topics[:0],
-		partitions: e.partitions[:0],
-	}
+// startEvent returns a new event of the current record. It queues the event only if the kind is
+// wanted. The caller can complete the event in either case, because an event that is not queued
+// is never shown.
+func (o *observer) startEvent(kind Kind) *Event {
+	e := &Event{Kind: kind, Level: levels[kind]}
+	o.setPosition(e)
 	if o.wants(kind) {
-		o.waiting = append(o.waiting, e)
+		o.push(e)
 	}
 	return e
+}
+
+// setPosition makes the current record the first and last record of e.
+func (o *observer) setPosition(e *Event) {
+	r := o.step.Record
+	e.Offset = r.Offset
+	e.LastOffset = r.Offset
+	e.Time = r.Timestamp
+	e.LastTime = r.Timestamp
+	e.Epoch = r.Epoch
+	e.Controller = o.state().Leader.ID
+	e.Count = 1
 }
 
 // emit queues an event that consists of the current record only, if it is wanted.
@@ -68,27 +69,55 @@ func (o *observer) emit(kind Kind, nodes []int32, format string, args ...any) {
 	if !o.wants(kind) {
 		return
 	}
-	e := o.startEvent(new(Event), kind)
+	e := o.startEvent(kind)
 	e.Nodes = nodes
 	e.Text = fmt.Sprintf(format, args...)
 }
 
-// attachEdit sets the Edit of the last event, if the current record has produced that event.
-// edit is called only then, because most records produce no event.
+// attachEdit sets the edit of the last event, if the current record has produced that event.
+// edit is called only then, because most records produce no event, and only if edits are needed.
 func (o *observer) attachEdit(edit func() Edit) {
-	if !o.isSelected || len(o.waiting) == 0 {
+	if !o.isSelected || len(o.waiting) == 0 || !o.opts.needsEdits() {
 		return
 	}
 	if last := o.waiting[len(o.waiting)-1]; last.Offset == o.step.Offset {
-		last.Edit = edit()
+		last.edit = new(edit())
 	}
 }
 
-// observe applies a record and, if isSelected is true, queues its events.
-func (o *observer) observe(step *metalog.Step, isSelected bool) {
+// advance makes step the current record, and releases the events that it can no longer join.
+func (o *observer) advance(step *metalog.Step, isSelected bool) {
 	o.releaseComplete(step.Timestamp, step.Epoch)
 	o.step = step
 	o.isSelected = isSelected
+}
+
+// observeTransition is like observe, for a record that the builder has applied without decoding it.
+func (o *observer) observeTransition(t *image.Transition, isSelected bool) {
+	o.consumed.Record = &t.Record
+	o.advance(&o.consumed, isSelected)
+	if t.IsNew {
+		o.reportNewPartition(t.Topic, &t.After)
+	} else {
+		o.reportTransition(t)
+	}
+	o.trackTerm()
+}
+
+// catchUp observes the transitions that the builder still holds back.
+func (o *observer) catchUp() { o.builder.Image() }
+
+// observe applies a record and, if isSelected is true, queues its events.
+func (o *observer) observe(step *metalog.Step, isSelected bool) {
+	// A quiet cluster writes a NoOpRecord twice a second. It must not force the builder to apply
+	// its pending changes, which is faster in groups.
+	if _, isNoOp := step.Record.Record.(*metadata.NoOpRecord); isNoOp && isSelected && o.continuesTerm(step.Record) {
+		o.builder.Step(step)
+		o.extendTerm(step.Record)
+		return
+	}
+	o.catchUp()
+	o.advance(step, isSelected)
 
 	decoded := step.Record.Record
 	switch r := decoded.(type) {
@@ -116,6 +145,7 @@ func (o *observer) observe(step *metalog.Step, isSelected bool) {
 		o.attachEdit(func() Edit { return editOf(r, o.state()) })
 		o.apply()
 	}
+	o.trackTerm()
 }
 
 // observeACL applies and reports a new ACL.

@@ -19,30 +19,36 @@ import (
 // In the event's description, the partitions replace the first %s of key.format, and detail
 // replaces the second.
 func (o *observer) fold(topic *image.Topic, partitionID int32, key foldKey, detail string, nodes []int32) {
-	if !o.wants(key.kind) || !o.opts.wantsTopic(topic.Name) || !o.opts.wantsBrokers(nodes) {
-		return
+	if o.wantsChange(key.kind, topic, nodes) {
+		o.join(o.subjectFor(key), partitionChange{topic: topic.Name, partition: partitionID, detail: detail}, nodes)
 	}
+}
 
-	s := o.subjectFor(key)
+// wantsChange reports whether a change to a partition of topic, which affects nodes, is selected.
+func (o *observer) wantsChange(kind Kind, topic *image.Topic, nodes []int32) bool {
+	return o.wants(kind) && o.opts.wantsTopic(topic.Name) && o.opts.wantsBrokers(nodes)
+}
+
+// join adds a change to the open event of s, which it starts if necessary.
+func (o *observer) join(s *subject, change partitionChange, nodes []int32) {
 	if s.event == nil || !s.event.accepts(o.step.Timestamp, o.step.Epoch) {
-		s.event = o.startEvent(o.allocateEvent(), key.kind)
-		s.event.subject = s
-		s.event.isOpen = true
-		s.event.endsReassignment = key.group == reassignedGroup
-		s.event.foldWindow = o.opts.Fold.Milliseconds()
+		e := o.allocateEvent()
+		o.setPosition(e)
+		e.Kind = s.kind
+		e.Level = s.level
+		e.subject = s
+		e.isOpen = true
+		e.endsReassignment = s.endsReassignment
+		e.foldWindow = o.opts.Fold.Milliseconds()
+		o.push(e)
+		s.event = e
 	}
-	change := partitionChange{topic: topic.Name, partition: partitionID, detail: detail}
 	s.event.addPartition(o.step, change, nodes)
 }
 
 // observePartitionChange applies the current record, and reports how it changed the
 // partition that r identifies.
 func (o *observer) observePartitionChange(r *metadata.PartitionChangeRecord) {
-	if !o.isSelected && !o.tracksHealth {
-		o.apply()
-		return
-	}
-
 	topic := o.state().Topics.ByID(r.TopicId)
 	before, ok := topic.Partition(r.PartitionId)
 	o.apply()
@@ -51,48 +57,96 @@ func (o *observer) observePartitionChange(r *metadata.PartitionChangeRecord) {
 	}
 	after, _ := topic.Partition(r.PartitionId) // a change never removes the partition
 
+	// A PartitionChangeRecord has nil for the fields that it leaves unchanged.
+	changesReassignment := r.AddingReplicas != nil || r.RemovingReplicas != nil
+	o.reportTransition(&image.Transition{
+		Topic:           topic,
+		Before:          before,
+		After:           after,
+		ChangesReplicas: r.Replicas != nil || r.Directories != nil || changesReassignment,
+	})
+}
+
+// reportTransition reports how the current record has changed an existing partition.
+func (o *observer) reportTransition(t *image.Transition) {
+	before := &t.Before
+	after := &t.After
 	if o.tracksHealth {
-		o.health.remove(&before)
-		o.health.add(&after)
+		o.health.remove(before)
+		o.health.add(after)
 		o.sampleHealth()
 	}
 	if !o.isSelected {
 		return
 	}
 
-	o.reportISRChange(topic, &before, &after)
+	o.reportISRChange(t.Topic, before, after)
 	if before.Leader != after.Leader {
-		o.reportLeaderChange(topic, &before, &after)
+		o.reportLeaderChange(t.Topic, before, after)
 	}
-
-	// A PartitionChangeRecord has nil for the fields that it leaves unchanged.
-	changesReplicas := r.Replicas != nil || r.AddingReplicas != nil || r.RemovingReplicas != nil
-	if changesReplicas || r.Directories != nil {
-		o.reportReassignment(topic, &before, &after)
-		o.reportDirectoryMoves(topic, &before, &after)
+	if t.ChangesReplicas {
+		o.reportReassignment(t.Topic, before, after)
+		o.reportDirectoryMoves(t.Topic, before, after)
 	}
 }
+
+// An isrChange is the way in which brokers enter or leave the in-sync replicas (ISR).
+type isrChange int32
+
+const (
+	joinedISR    isrChange = iota
+	leftISR                // the brokers are still replicas
+	leftReplicas           // a reassignment has removed the brokers
+)
 
 // reassignedGroup is the [foldKey.group] of brokers that leave an ISR because they are no longer replicas.
 const reassignedGroup = "reassigned"
 
-// reportISRChange reports the brokers that left or joined the in-sync replicas (ISR).
-// These events have no detail, so the second %s of their formats stays empty.
+// foldKey returns the key of the events in which brokers make this change. These events have no
+// detail, so the second %s of their formats stays empty.
+func (c isrChange) foldKey(brokers []int32) foldKey {
+	if c == joinedISR {
+		return foldKey{kind: ISRExpanded, format: brokerNames(brokers) + " joined the ISR of %s%s"}
+	}
+	key := foldKey{kind: ISRShrunk, format: brokerNames(brokers) + " left the ISR of %s%s"}
+	if c == leftReplicas {
+		key.group = reassignedGroup
+	}
+	return key
+}
+
+// reportISRChange reports the brokers that left or joined the ISR.
 func (o *observer) reportISRChange(topic *image.Topic, before, after *image.Partition) {
+	partition := partitionChange{topic: topic.Name, partition: after.ID}
+
 	o.scratchIDs = appendWithout(o.scratchIDs[:0], before.ISR, after.ISR)
-	if left := o.scratchIDs; len(left) > 0 && o.wants(ISRShrunk) {
-		key := foldKey{kind: ISRShrunk, format: brokerNames(left) + " left the ISR of %s%s"}
+	if left := o.scratchIDs; len(left) > 0 && o.wantsChange(ISRShrunk, topic, left) {
+		change := leftISR
 		if !slices.Contains(after.Replicas, left[0]) {
-			key.group = reassignedGroup
+			change = leftReplicas
 		}
-		o.fold(topic, after.ID, key, "", left)
+		o.join(o.isrSubject(change, left), partition, left)
 	}
 
 	o.scratchIDs = appendWithout(o.scratchIDs[:0], after.ISR, before.ISR)
-	if joined := o.scratchIDs; len(joined) > 0 && o.wants(ISRExpanded) {
-		key := foldKey{kind: ISRExpanded, format: brokerNames(joined) + " joined the ISR of %s%s"}
-		o.fold(topic, after.ID, key, "", joined)
+	if joined := o.scratchIDs; len(joined) > 0 && o.wantsChange(ISRExpanded, topic, joined) {
+		o.join(o.isrSubject(joinedISR, joined), partition, joined)
 	}
+}
+
+// isrSubject returns the subject of the events in which brokers make the given change.
+func (o *observer) isrSubject(change isrChange, brokers []int32) *subject {
+	key := isrKey{count: int32(len(brokers)), change: change} //nolint:gosec // the length of an ISR
+	if copy(key.brokers[:], brokers) < len(brokers) {
+		return o.subjectFor(change.foldKey(brokers))
+	}
+
+	s := o.isrSubjects[key]
+	if s == nil {
+		s = o.subjectFor(change.foldKey(brokers))
+		o.isrSubjects[key] = s
+	}
+	return s
 }
 
 // reportLeaderChange reports a clean or unclean election, or the loss of the leader.

@@ -34,9 +34,21 @@ type partitionChange struct {
 	detail    string // may differ between the partitions of an event, such as the new leader
 }
 
-// A subject holds what all events with the same foldKey share: the fixed words of their
-// description, and the event that the next change can join.
+// An isrKey identifies the subject of one or two brokers that leave or join ISRs. Nearly all
+// changes are of this kind, and an isrKey is much faster to build and look up than a foldKey.
+type isrKey struct {
+	brokers [2]int32
+	count   int32 // the number of brokers
+	change  isrChange
+}
+
+// A subject holds what all events with the same foldKey share: their kind, the fixed words of
+// their description, and the event that the next change can join.
 type subject struct {
+	kind             Kind
+	level            Level
+	endsReassignment bool
+
 	// These are the parts of foldKey.format before, between and after its two %s verbs.
 	prefix, infix, suffix string
 
@@ -45,8 +57,11 @@ type subject struct {
 
 // A queue holds each event until the event and all older events are complete.
 type queue struct {
-	waiting  []*Event // oldest first
-	subjects map[foldKey]*subject
+	waiting []*Event // oldest first
+	storage []*Event // the whole array behind waiting, from which released events are sliced off
+
+	subjects    map[foldKey]*subject
+	isrSubjects map[isrKey]*subject // a cache of entries of subjects
 
 	yield   func(*Event) bool // receives complete events, and returns false to stop
 	stopped bool              // yield has returned false
@@ -63,16 +78,39 @@ func (q *queue) subjectFor(key foldKey) *subject {
 
 	if len(q.subjects) > maxSubjects {
 		maps.DeleteFunc(q.subjects, func(_ foldKey, s *subject) bool { return s.event == nil })
+		clear(q.isrSubjects)
 	}
 
 	prefix, remainder, _ := strings.Cut(key.format, "%s")
 	infix, suffix, _ := strings.Cut(remainder, "%s")
-	s := &subject{prefix: prefix, infix: infix, suffix: suffix}
+	s := &subject{
+		kind:             key.kind,
+		level:            levels[key.kind],
+		endsReassignment: key.group == reassignedGroup,
+		prefix:           prefix,
+		infix:            infix,
+		suffix:           suffix,
+	}
 	q.subjects[key] = s
 	return s
 }
 
-// allocateEvent returns a new or recycled event, which the caller must initialize.
+// push adds e to the end of the queue.
+func (q *queue) push(e *Event) {
+	// At the end of the array, move the events to its beginning, which saves an allocation.
+	if len(q.waiting) == cap(q.waiting) {
+		const minSize = 1024
+		if size := max(2*len(q.waiting), minSize); len(q.storage) < size {
+			q.storage = make([]*Event, size)
+		}
+		count := copy(q.storage, q.waiting)
+		clear(q.waiting) // the two ranges do not overlap, because at most half of storage is used
+		q.waiting = q.storage[:count]
+	}
+	q.waiting = append(q.waiting, e)
+}
+
+// allocateEvent returns an empty event, whose slices may have capacity from an earlier use.
 func (q *queue) allocateEvent() *Event {
 	n := len(q.recycled)
 	if n == 0 {
@@ -80,6 +118,14 @@ func (q *queue) allocateEvent() *Event {
 	}
 	e := q.recycled[n-1]
 	q.recycled = q.recycled[:n-1]
+
+	nodes := e.Nodes[:0]
+	topics := e.Topics[:0]
+	partitions := e.partitions[:0]
+	*e = Event{}
+	e.Nodes = nodes
+	e.Topics = topics
+	e.partitions = partitions
 	return e
 }
 

@@ -115,6 +115,7 @@ func recentOptions(log *metalog.Log, end image.Provenance) Options {
 	options := DefaultOptions()
 	options.Kinds = slices.Concat(changeKinds, degradationKinds, interruptionKinds)
 	options.From = recentStart(log, end.Offset)
+	options.recordsEdits = true
 	return options
 }
 
@@ -215,7 +216,7 @@ func recentStart(log *metalog.Log, end int64) int64 {
 // changesNothing reports whether event sets a configuration or a quota to the value that it
 // already has. Tools that reconcile a desired state write many such records.
 func changesNothing(event *Event) bool {
-	edit := event.Edit
+	edit := event.editOrZero()
 	if event.Kind != ConfigChanged && event.Kind != QuotaChanged {
 		return false
 	}

@@ -15,13 +15,16 @@ import (
 // newObserver returns an observer that passes the events of p to yield.
 func (t *Timeline) newObserver(p *part, yield func(*Event) bool) *observer {
 	o := &observer{
-		queue:        queue{subjects: map[foldKey]*subject{}, yield: yield},
-		builder:      image.NewBuilder(image.Options{}),
+		queue:        queue{subjects: map[foldKey]*subject{}, isrSubjects: map[isrKey]*subject{}, yield: yield},
 		opts:         &t.opts,
 		health:       healthTracker{openFences: map[int32]*Fence{}},
 		tracksHealth: t.tracksHealth,
 		isFirstPart:  p.from == 0,
+		history:      p.history,
 	}
+	o.builder = image.NewBuilder(image.Options{OnTransition: func(transition *image.Transition) {
+		o.observeTransition(transition, t.selects(p, &transition.Record))
+	}})
 
 	// Continue the samples of the previous part. The counts start from zero, because
 	// this part rebuilds the state.
@@ -39,9 +42,9 @@ func (t *Timeline) needsSnapshotRecords() bool {
 	return t.tracksHealth || t.opts.wants(TopicCreated)
 }
 
-// replaySpan returns the span of p, set up to avoid decoding the partition records that the
-// selected events do not need. builder will receive the records.
-func (t *Timeline) replaySpan(p *part, builder *image.Builder) metalog.Span {
+// replaySpan returns the span of p, set up so that partition records are skipped if the selected
+// events do not need them, and otherwise passed to o without being decoded.
+func (t *Timeline) replaySpan(p *part, o *observer) metalog.Span {
 	span := p.span
 	needsPartitions := t.tracksHealth || slices.ContainsFunc(partitionKinds, t.opts.wants)
 	if !needsPartitions {
@@ -49,21 +52,34 @@ func (t *Timeline) replaySpan(p *part, builder *image.Builder) metalog.Span {
 	}
 
 	// An observer that needs the records of the snapshot also needs all later records.
-	if !t.needsSnapshotRecords() {
-		firstSelected := max(p.from, t.opts.From)
-		span.Consume = func(r *metalog.Record, value []byte) bool {
-			// The observer needs even the PartitionRecords before the selected range, to tell
-			// the remaining partitions of a new topic from added partitions.
-			isEarlierChange := r.Offset < firstSelected && metadata.IsPartitionChange(value)
-			needsObserver := !r.InSnapshot() && !isEarlierChange
-			if needsObserver || !builder.Consume(r, value) {
-				return false
-			}
-			t.trackSharedRecord(p, r)
-			return true
+	needsAllRecords := t.needsSnapshotRecords()
+	firstSelected := max(p.from, t.opts.From)
+	span.Consume = func(r *metalog.Record, value []byte) bool {
+		// The observer needs even the PartitionRecords before the selected range, to tell
+		// the remaining partitions of a new topic from added partitions.
+		isEarlierChange := r.Offset < firstSelected && metadata.IsPartitionChange(value)
+		needsObserver := needsAllRecords || (!r.InSnapshot() && !isEarlierChange)
+
+		var isConsumed bool
+		switch {
+		case o.stopped:
+			// Only the loop in readPart can end the replay.
+		case needsObserver:
+			isConsumed = o.builder.ConsumeObserved(r, value)
+		default:
+			isConsumed = o.builder.Consume(r, value)
 		}
+		if isConsumed {
+			t.trackSharedRecord(p, r)
+		}
+		return isConsumed
 	}
 	return span
+}
+
+// selects reports whether r produces events. The records that precede p only rebuild the state.
+func (t *Timeline) selects(p *part, r *metalog.Record) bool {
+	return !r.InSnapshot() && r.Offset >= p.from && t.opts.Contains(r.Offset, r.Timestamp)
 }
 
 // readPart passes the events of p to yield, and stores the resulting state, terms and health
@@ -73,8 +89,9 @@ func (t *Timeline) readPart(p *part, yield func(*Event) bool) (wantsMore bool, e
 	t.builder = o.builder
 	observesSnapshot := t.needsSnapshotRecords()
 
-	for step, err := range p.log.Replay(t.replaySpan(p, o.builder)) {
+	for step, err := range p.log.Replay(t.replaySpan(p, o)) {
 		if damage, ok := errors.AsType[*metalog.Damage](err); ok {
+			o.catchUp()
 			t.reportDamage(o, damage)
 			continue
 		}
@@ -86,18 +103,13 @@ func (t *Timeline) readPart(p *part, yield func(*Event) bool) (wantsMore bool, e
 			continue
 		}
 
-		// The records that precede the part only rebuild the state.
-		isInPart := !step.InSnapshot() && step.Offset >= p.from
-		isSelected := isInPart && t.opts.Contains(step.Offset, step.Timestamp)
-		o.observe(step, isSelected)
+		o.observe(step, t.selects(p, step.Record))
 		if o.stopped {
 			return false, nil
 		}
-		if isSelected {
-			o.trackTerm(p.history)
-		}
 		t.trackSharedRecord(p, step.Record)
 	}
+	o.catchUp()
 	o.releaseAll()
 
 	t.terms = append(t.terms, o.terms...)
@@ -121,6 +133,6 @@ func (t *Timeline) reportDamage(o *observer, d *metalog.Damage) {
 	if isInRange && t.opts.wants(Damage) {
 		state := o.state()
 		e := newDamageEvent(d, d.FirstOffset, state.Provenance.Timestamp, state.Provenance.Epoch, state.Leader.ID)
-		o.waiting = append(o.waiting, e)
+		o.push(e)
 	}
 }

@@ -42,7 +42,7 @@ func (o *Options) wantsSubject(e *Event) bool {
 		return true
 	}
 
-	hasTopic := o.Topic == "" || slices.ContainsFunc(e.Topics, o.wantsTopic) || o.coversTopic(e.Edit.ACL)
+	hasTopic := o.Topic == "" || slices.ContainsFunc(e.Topics, o.wantsTopic) || o.coversTopic(e.editOrZero().ACL)
 	return hasTopic && o.wantsBrokers(e.brokers())
 }
 

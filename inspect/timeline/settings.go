@@ -19,7 +19,7 @@ func (o *observer) reportConfig(r *metadata.ConfigRecord) {
 		return
 	}
 
-	e := o.startEvent(new(Event), ConfigChanged)
+	e := o.startEvent(ConfigChanged)
 	e.Text = o.describeConfigChange(r)
 
 	switch {
@@ -55,8 +55,8 @@ func (o *observer) describeConfigChange(r *metadata.ConfigRecord) string {
 	if resourceName == "" {
 		resourceName = "defaults (cluster-wide)"
 	}
-	return fmt.Sprintf("%s %s: %s changed from %s to %s",
-		image.NameOrNumber(image.ConfigTypes, r.ResourceType), resourceName, r.Name, before, after)
+	resourceType := image.NameOrNumber(image.ConfigTypes, r.ResourceType)
+	return resourceType + " " + resourceName + ": " + r.Name + " changed from " + before + " to " + after
 }
 
 // formatConfigValue returns the quoted value, or a placeholder if it is unset or masked.

@@ -1,5 +1,7 @@
 package timeline
 
+import "github.com/kraftctl/kraftctl/kraft/metalog"
+
 // A Term is the period in which one controller was the leader.
 type Term struct {
 	Epoch  int32 `json:"epoch"`
@@ -17,23 +19,35 @@ type Term struct {
 }
 
 // trackTerm extends the latest term by the current record, or starts a new term if the
-// record begins another epoch. history is the index of the history that is being read.
-func (o *observer) trackTerm(history int) {
+// record begins another epoch.
+func (o *observer) trackTerm() {
+	if !o.isSelected {
+		return
+	}
+
 	step := o.step
-	isNewEpoch := len(o.terms) == 0 || o.terms[len(o.terms)-1].Epoch != step.Epoch
-	if isNewEpoch {
+	if !o.continuesTerm(step.Record) {
 		o.terms = append(o.terms, Term{
 			Epoch:       step.Epoch,
 			Leader:      o.state().Leader.ID,
 			From:        step.Timestamp,
 			To:          step.Timestamp,
-			History:     history,
+			History:     o.history,
 			firstOffset: step.Offset,
 		})
 	}
+	o.extendTerm(step.Record)
+}
 
+// continuesTerm reports whether r belongs to the latest term.
+func (o *observer) continuesTerm(r *metalog.Record) bool {
+	return len(o.terms) > 0 && o.terms[len(o.terms)-1].Epoch == r.Epoch
+}
+
+// extendTerm includes r in the latest term.
+func (o *observer) extendTerm(r *metalog.Record) {
 	term := &o.terms[len(o.terms)-1]
-	term.To = max(term.To, step.Timestamp)
-	term.lastOffset = max(term.lastOffset, step.Offset)
+	term.To = max(term.To, r.Timestamp)
+	term.lastOffset = max(term.lastOffset, r.Offset)
 	term.endsInDamage = false
 }

@@ -28,6 +28,7 @@ type Options struct {
 	Broker *int32
 
 	trustsSnapshots bool // do not validate snapshots in advance; see [metalog.Span.Unchecked]
+	recordsEdits    bool // the caller needs the [Edit] of each event
 }
 
 // DefaultOptions returns options that select all events and fold changes within one second.
@@ -38,6 +39,10 @@ func DefaultOptions() Options {
 func (o *Options) wants(kind Kind) bool {
 	return len(o.Kinds) == 0 || slices.Contains(o.Kinds, kind)
 }
+
+// needsEdits reports whether events need their [Edit], which takes time to build. The selection
+// of a topic uses it to find the topic's ACLs.
+func (o *Options) needsEdits() bool { return o.recordsEdits || o.Topic != "" }
 
 // A Timeline produces the events of one cluster. It does not store them: each call of
 // [Timeline.Events] reads the log again.

@@ -1,7 +1,6 @@
 package timeline
 
 import (
-	"fmt"
 	"strings"
 	"time"
 
@@ -47,8 +46,8 @@ func (o *observer) reportTopicCreation(r *metadata.TopicRecord) {
 
 // startCreation starts a TopicCreated event. seriesIndex is the topic's position in its
 // series, starting at 1.
-func (o *observer) startCreation(name string, seriesIndex int) {
-	e := o.startEvent(new(Event), TopicCreated)
+func (o *observer) startCreation(name string, seriesIndex int32) {
+	e := o.startEvent(TopicCreated)
 	e.Topics = []string{name}
 	e.Count = 0 // each PartitionRecord increments it
 	e.seriesIndex = seriesIndex
@@ -72,10 +71,10 @@ func (o *observer) reportTopicDeletion(r *metadata.RemoveTopicRecord) {
 		o.sampleHealth()
 	}
 
-	e := o.startEvent(new(Event), TopicDeleted)
+	e := o.startEvent(TopicDeleted)
 	e.Topics = []string{topic.Name}
 	e.Count = topic.Len()
-	e.Text = fmt.Sprintf("topic %s was deleted (%s)", topic.Name, text.Count(topic.Len(), "partition"))
+	e.Text = "topic " + topic.Name + " was deleted (" + text.Count(topic.Len(), "partition") + ")"
 }
 
 // observePartition applies and reports a PartitionRecord, which may still be encoded.
@@ -89,16 +88,19 @@ func (o *observer) observePartition(topicID metadata.UUID, partitionID int32) {
 	}
 
 	o.apply()
-	p, ok := topic.Partition(partitionID)
-	if !ok {
-		return
+	if p, ok := topic.Partition(partitionID); ok {
+		o.reportNewPartition(topic, &p)
 	}
+}
+
+// reportNewPartition reports a partition that the current record has created.
+func (o *observer) reportNewPartition(topic *image.Topic, p *image.Partition) {
 	if o.tracksHealth {
-		o.health.add(&p)
+		o.health.add(p)
 		o.sampleHealth()
 	}
 
-	if o.continuesCreation(topic, partitionID) {
+	if o.continuesCreation(topic, p.ID) {
 		created := o.lastCreated
 		created.Count++
 		created.nextPartition++
@@ -108,7 +110,7 @@ func (o *observer) observePartition(topicID metadata.UUID, partitionID int32) {
 	}
 
 	key := foldKey{kind: PartitionsAdded, format: "added %s to topic %s", group: topic.Name}
-	o.fold(topic, partitionID, key, topic.Name, nil)
+	o.fold(topic, p.ID, key, topic.Name, nil)
 }
 
 // continuesCreation reports whether a partition is the next one of the topic that is being

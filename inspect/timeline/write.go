@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -185,28 +184,4 @@ func (t *Timeline) describeCopies(e *Event) string {
 		return " [not in " + strings.Join(missing, ", ") + "]"
 	}
 	return " [only in " + strings.Join(e.Copies, ", ") + "]"
-}
-
-// WriteJSONLines writes each event as a JSON object on its own line.
-func WriteJSONLines(w io.Writer, t *Timeline) error {
-	out := bufio.NewWriterSize(w, outputBufferSize)
-	const noIndent = ""
-	encoder := encode.JSON(out, noIndent)
-	for e, err := range t.Events() {
-		if err != nil {
-			return errors.Join(err, out.Flush())
-		}
-		line := eventJSON{Time: image.Timestamp(e.Time), LastTime: image.Timestamp(e.LastTime), Event: e}
-		if err := encoder.Encode(line); err != nil {
-			return errors.Join(err, out.Flush())
-		}
-	}
-	return out.Flush()
-}
-
-// eventJSON adds the formatted times to the JSON form of an Event.
-type eventJSON struct {
-	Time     image.Timestamp `json:"time,omitzero"`
-	LastTime image.Timestamp `json:"lastTime,omitzero"`
-	*Event
 }

@@ -222,18 +222,23 @@ var needsEncoder = func() (table [256]bool) {
 	return table
 }()
 
-// writeString writes a JSON string, directly if it needs no escaping.
-func (w *writer) writeString(s string) {
+// writeString writes a JSON string.
+func (w *writer) writeString(s string) { w.buf = AppendString(w.buf, s) }
+
+// AppendString appends s to dst as a JSON string, exactly as the encoder from [JSON] writes it.
+// It does not allocate unless s needs escaping.
+func AppendString[S string | []byte](dst []byte, s S) []byte {
 	for i := range len(s) {
 		if needsEncoder[s[i]] {
-			w.writeWithEncoder(s, 0)
-			return
+			out := bytes.NewBuffer(dst)
+			_ = JSON(out, "").Encode(string(s)) //nolint:errchkjson // every string can be encoded
+			return bytes.TrimSuffix(out.Bytes(), []byte("\n"))
 		}
 	}
 
-	w.buf = append(w.buf, '"')
-	w.buf = append(w.buf, s...)
-	w.buf = append(w.buf, '"')
+	dst = append(dst, '"')
+	dst = append(dst, s...)
+	return append(dst, '"')
 }
 
 // writeWithEncoder writes a value with encoding/json, or null if that fails.

@@ -22,6 +22,9 @@ type pendingChange struct {
 	number  int32
 	change  *partitionChange
 
+	isObserved bool // the change is passed to [Options.OnTransition]
+	position   recordPosition
+
 	// [Builder.applyPendingChanges] sets the remaining fields.
 	topic  *Topic     // nil if the topic does not exist
 	target *partition // nil if the partition does not exist
@@ -40,6 +43,18 @@ type pendingChange struct {
 // problem of a PartitionChangeRecord can be reported out of order, with the offset of a later
 // record.
 func (b *Builder) Consume(r *metalog.Record, value []byte) bool {
+	const isObserved = false
+	return b.consume(r, value, isObserved)
+}
+
+// ConsumeObserved is like [Builder.Consume], but also passes the effect of the record to
+// [Options.OnTransition]. That call may be delayed until the next call of [Builder.Image].
+func (b *Builder) ConsumeObserved(r *metalog.Record, value []byte) bool {
+	const isObserved = true
+	return b.consume(r, value, isObserved)
+}
+
+func (b *Builder) consume(r *metalog.Record, value []byte, isObserved bool) bool {
 	topicID, number, isPartitionRecord := metadata.PartitionOf(value)
 	if !isPartitionRecord || b.inTransaction {
 		return false
@@ -48,9 +63,9 @@ func (b *Builder) Consume(r *metalog.Record, value []byte) bool {
 	b.current = r
 	var isConsumed bool
 	if metadata.IsPartitionChange(value) {
-		isConsumed = b.consumeChange(topicID, number, value)
+		isConsumed = b.consumeChange(topicID, number, value, isObserved)
 	} else {
-		isConsumed = b.consumeNewPartition(topicID, number, value)
+		isConsumed = b.consumeNewPartition(topicID, number, value, isObserved)
 	}
 	if isConsumed {
 		b.advanceProvenance()
@@ -60,7 +75,7 @@ func (b *Builder) Consume(r *metalog.Record, value []byte) bool {
 
 // consumeNewPartition applies an encoded PartitionRecord, if it is valid and creates a partition
 // in an existing topic.
-func (b *Builder) consumeNewPartition(topicID metadata.UUID, number int32, value []byte) bool {
+func (b *Builder) consumeNewPartition(topicID metadata.UUID, number int32, value []byte, isObserved bool) bool {
 	b.applyPendingChanges()
 	topic := b.img.Topics.ByID(topicID)
 	if topic == nil || topic.find(number) != nil {
@@ -80,11 +95,14 @@ func (b *Builder) consumeNewPartition(topicID metadata.UUID, number int32, value
 	p := topic.put(number)
 	*p = state
 	b.checkLeader(topic, number, p)
+	if isObserved {
+		b.reportCreation(topic, number, p)
+	}
 	return true
 }
 
 // consumeChange adds an encoded PartitionChangeRecord to the pending changes, if it is valid.
-func (b *Builder) consumeChange(topicID metadata.UUID, number int32, value []byte) bool {
+func (b *Builder) consumeChange(topicID metadata.UUID, number int32, value []byte, isObserved bool) bool {
 	change, isCached := b.changeCache.Get(value)
 	if !isCached {
 		r, ok := decodeAs[*metadata.PartitionChangeRecord](&b.decoder, value)
@@ -95,7 +113,13 @@ func (b *Builder) consumeChange(topicID metadata.UUID, number int32, value []byt
 		b.changeCache.Put(value, func() *partitionChange { return change })
 	}
 
-	b.pending = append(b.pending, pendingChange{topicID: topicID, number: number, change: change})
+	b.pending = append(b.pending, pendingChange{
+		topicID:    topicID,
+		number:     number,
+		change:     change,
+		isObserved: isObserved,
+		position:   positionOf(b.current),
+	})
 	if len(b.pending) == maxPendingChanges {
 		b.applyPendingChanges()
 	}
@@ -137,6 +161,10 @@ func (b *Builder) applyPendingChanges() {
 			b.reportUnknownPartition(c.topic, c.topicID, c.number)
 			continue
 		}
+		before := *c.target
 		b.changePartition(c.topic, c.number, c.target, c.change)
+		if c.isObserved {
+			b.reportChange(c, &before)
+		}
 	}
 }

@@ -167,3 +167,54 @@ func TestConsumeDoesNotAllocateForRepeatedChanges(t *testing.T) {
 		t.Errorf("10,000 repeated changes made %v allocations, want 0", allocations)
 	}
 }
+
+// TestTransitionsMatchTheImage compares each transition with the states of the partition in a
+// builder that applies one record at a time.
+func TestTransitionsMatchTheImage(t *testing.T) {
+	describe := func(offset int64, p image.Partition, exists bool) string {
+		p.Directories = nil // most transitions omit them
+		if !exists {
+			p = image.Partition{}
+		}
+		return fmt.Sprintf("offset %d: %+v", offset, p)
+	}
+
+	total := 0
+	for seed := range uint64(300) {
+		var got, want []string
+		observed := image.NewBuilder(image.Options{OnTransition: func(t *image.Transition) {
+			got = append(got, describe(t.Record.Offset, t.Before, !t.IsNew), describe(t.Record.Offset, t.After, true))
+		}})
+		reference := image.NewBuilder(image.Options{})
+
+		r := rand.New(rand.NewPCG(seed, 4))
+		inTransaction := false
+		for offset := range int64(100) {
+			rec := randomRecord(r, inTransaction)
+			inTransaction = isInTransactionAfter(rec, inTransaction)
+			recordType, _ := metadata.TypeOf(rec.APIKey())
+			record := &metalog.Record{Offset: offset, Record: rec, Version: recordType.Highest()}
+			value := metadata.AppendFramed(nil, rec, record.Version)
+
+			topicID, number, _ := metadata.PartitionOf(value)
+			before, existed := reference.Image().Topics.ByID(topicID).Partition(number)
+			reference.Apply(record)
+			after, exists := reference.Image().Topics.ByID(topicID).Partition(number)
+
+			if !observed.ConsumeObserved(&metalog.Record{Offset: offset}, value) {
+				observed.Apply(record)
+			} else if exists {
+				want = append(want, describe(offset, before, existed), describe(offset, after, exists))
+			}
+		}
+
+		observed.Finish()
+		if !slices.Equal(got, want) {
+			t.Fatalf("seed %d: got states\n%q\nwant\n%q", seed, got, want)
+		}
+		total += len(got)
+	}
+	if total == 0 {
+		t.Error("the random records caused no transition")
+	}
+}

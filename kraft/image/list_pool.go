@@ -87,20 +87,23 @@ func isSuffix(list, arena []partition) bool {
 
 // view converts the stored form p to a [Partition] that shares its lists with the pool.
 func (l *listPool) view(id int32, p *partition) (v Partition) {
-	v = Partition{
+	l.viewWithoutDirectories(&v, id, p)
+	v.Directories = l.directories(p)
+	return v
+}
+
+// viewWithoutDirectories is like view, but stores the result in v and leaves its Directories nil.
+// Few partitions share their list of directories, so that list is the slowest to look up.
+func (l *listPool) viewWithoutDirectories(v *Partition, id int32, p *partition) {
+	*v = Partition{
 		ID:          id,
 		Leader:      p.leader,
 		LeaderEpoch: p.leaderEpoch,
 		Epoch:       p.epoch,
 		Recovery:    p.recovery,
-		Replicas:    l.ids.list(p.replicas),
-		ISR:         l.ids.list(p.isr),
-		Directories: l.dirs.list(p.dirs),
 	}
-	if p.dirs == emptyList {
-		// Each replica has the zero ID, which means that its directory is unassigned.
-		v.Directories = make([]metadata.UUID, len(v.Replicas))
-	}
+	v.Replicas = l.ids.list(p.replicas)
+	v.ISR = l.ids.list(p.isr)
 	if p.rare != emptyList {
 		rare := l.rare.list(p.rare)
 		v.Removing = l.ids.list(rare[removing])
@@ -108,7 +111,15 @@ func (l *listPool) view(id int32, p *partition) (v Partition) {
 		v.ELR = l.ids.list(rare[elr])
 		v.LastKnownELR = l.ids.list(rare[lastKnownELR])
 	}
-	return v
+}
+
+// directories returns the directory of each replica of p.
+func (l *listPool) directories(p *partition) []metadata.UUID {
+	if p.dirs == emptyList {
+		// Each replica has the zero ID, which means that its directory is unassigned.
+		return make([]metadata.UUID, len(l.ids.list(p.replicas)))
+	}
+	return l.dirs.list(p.dirs)
 }
 
 // isUnsettled reports whether p has no leader, is being reassigned, or has a replica

@@ -17,6 +17,10 @@ type Options struct {
 
 	// IgnoreLeaders omits [LeaderNotReplica], the only problem whose detection slows a replay down.
 	IgnoreLeaders bool
+
+	// OnTransition is called, in log order, for the records that [Builder.ConsumeObserved] has
+	// applied. It must not retain its argument or pass records to the builder.
+	OnTransition func(*Transition)
 }
 
 // Builder replays records into an [Image]. It is not safe for concurrent use.
@@ -39,6 +43,7 @@ type Builder struct {
 	partitionCache metadata.PartitionCache[partition]
 	changeCache    metadata.PartitionCache[*partitionChange]
 	pending        []pendingChange
+	transition     Transition
 }
 
 // NewBuilder returns a builder that starts with an empty image.

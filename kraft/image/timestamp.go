@@ -8,23 +8,27 @@ const unknownTime = -1
 // FormatTime formats milliseconds since the Unix epoch as RFC 3339 in UTC, with three
 // fractional digits. It returns "" for -1, which means that the time is unknown.
 func FormatTime(ms int64) string {
+	const bufferSize = 32 // enough for "2006-01-02T15:04:05.000Z"
+	return string(AppendTime(make([]byte, 0, bufferSize), ms))
+}
+
+// AppendTime appends the result of [FormatTime] to dst.
+func AppendTime(dst []byte, ms int64) []byte {
 	if ms == unknownTime {
-		return ""
+		return dst
 	}
 
 	// Package time has a fast path for RFC3339 but not for custom layouts, so the
 	// milliseconds are inserted before the final "Z" by hand.
-	const bufferSize = 32 // enough for "2006-01-02T15:04:05.000Z"
 	at := time.UnixMilli(ms).UTC()
-	b := at.AppendFormat(make([]byte, 0, bufferSize), time.RFC3339)
-	b = b[:len(b)-1]
+	dst = at.AppendFormat(dst, time.RFC3339)
+	dst = dst[:len(dst)-1]
 
 	millis := at.Nanosecond() / int(time.Millisecond)
 	hundreds := byte(millis / 100)
 	tens := byte(millis / 10 % 10)
 	ones := byte(millis % 10)
-	b = append(b, '.', '0'+hundreds, '0'+tens, '0'+ones, 'Z')
-	return string(b)
+	return append(dst, '.', '0'+hundreds, '0'+tens, '0'+ones, 'Z')
 }
 
 // Timestamp is a time in milliseconds since the Unix epoch that is encoded as RFC 3339

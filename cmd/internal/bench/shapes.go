@@ -116,6 +116,16 @@ var shapes = []shape{
 		},
 	},
 	{
+		name:        "history",
+		description: "SIZE MiB log",
+		size:        256,
+		generate:    writeLog,
+		jobs: []job{
+			{args: "inspect timeline DIR"},
+			{args: "inspect timeline DIR -o jsonl"},
+		},
+	},
+	{
 		name:        "partitions",
 		description: "SIZE partitions",
 		size:        1_000_000,
@@ -130,6 +140,7 @@ var shapes = []shape{
 			// The three logs belong to the same node, which compare reports.
 			{label: "`inspect compare` of 3 logs", args: "inspect compare DIR DIR DIR", exitCode: 1},
 			{args: "inspect timeline DIR"},
+			{label: "`inspect timeline --html`", args: "inspect timeline DIR --html -"},
 			{args: "inspect dump DIR"},
 			{args: "inspect verify DIR"},
 			{args: "export all DIR"},
@@ -236,6 +247,11 @@ func writeNodeData(dir string) error {
 func writeSegment(dir string, mebibytes int) error {
 	opts := simulate.Options{Size: int64(mebibytes) * mib, SegmentSize: tib, Seed: 1}
 	return simulate.Write(filepath.Join(dir, segmentName), opts)
+}
+
+// writeLog writes a log directory whose metadata log has no snapshot.
+func writeLog(dir string, mebibytes int) error {
+	return simulate.Write(dir, simulate.Options{Size: int64(mebibytes) * mib, SegmentSize: gib, Seed: 1})
 }
 
 // writeTopics writes a snapshot with many small topics and ACLs, followed by a 16 MiB log.

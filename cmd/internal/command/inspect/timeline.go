@@ -134,7 +134,7 @@ func runTimeline(app *cli.App, paths []string, flags *timelineFlags) error {
 	if err != nil {
 		return err
 	}
-	if err := metalog.CheckDistributions(logs); err != nil {
+	if err := metalog.PeekDistributions(logs); err != nil {
 		return err
 	}
 	events, err := timeline.Read(logs, flags.Options)
@@ -149,12 +149,18 @@ func runTimeline(app *cli.App, paths []string, flags *timelineFlags) error {
 	} else {
 		err = printEvents(app, events, logs, flags.limit)
 	}
+	if err == nil && events.Damaged {
+		err = metalog.CheckDistributions(logs)
+	}
 	return cli.Verdict(err, !events.Damaged)
 }
 
 // printEvents prints the timeline of logs in the format that --output selects. limit is the
 // number of events in the text form, or 0 for all.
 func printEvents(app *cli.App, events *timeline.Timeline, logs []*metalog.Log, limit int) (err error) {
+	restoreGC := app.CollectLessOften() // the events are not kept
+	defer restoreGC()
+
 	out := cli.NewStream(app)
 	omitted := 0
 	if app.Output == cli.OutputText {

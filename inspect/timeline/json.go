@@ -1,0 +1,97 @@
+package timeline
+
+import (
+	"bufio"
+	"errors"
+	"io"
+	"strconv"
+
+	"github.com/kraftctl/kraftctl/internal/encode"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+// WriteJSONLines writes each event as a JSON object on its own line.
+func WriteJSONLines(w io.Writer, t *Timeline) error {
+	out := bufio.NewWriterSize(w, outputBufferSize)
+	var line []byte // reused for each event
+	for e, err := range t.rawEvents() {
+		if err != nil {
+			return errors.Join(err, out.Flush())
+		}
+		line = append(e.appendJSON(line[:0]), '\n')
+		if _, err := out.Write(line); err != nil {
+			return err
+		}
+	}
+	return out.Flush()
+}
+
+// appendJSON appends the JSON form of an event from [Timeline.rawEvents]: its times, followed by
+// the fields that the tags of [Event] name. A log has millions of events, for which encoding/json
+// would take longer than everything else together.
+func (e *Event) appendJSON(dst []byte) []byte {
+	dst = append(dst, '{')
+	dst = appendTimeMember(dst, `"time":"`, e.Time)
+	dst = appendTimeMember(dst, `"lastTime":"`, e.LastTime)
+	dst = strconv.AppendInt(append(dst, `"offset":`...), e.Offset, 10)
+	dst = strconv.AppendInt(append(dst, `,"lastOffset":`...), e.LastOffset, 10)
+	dst = strconv.AppendInt(append(dst, `,"epoch":`...), int64(e.Epoch), 10)
+	dst = strconv.AppendInt(append(dst, `,"controllerId":`...), int64(e.Controller), 10)
+	dst = encode.AppendString(append(dst, `,"kind":`...), string(e.Kind))
+	dst = encode.AppendString(append(dst, `,"rating":`...), string(e.Level))
+
+	dst = append(dst, `,"text":`...)
+	if len(e.line) > 0 {
+		dst = encode.AppendString(dst, e.line)
+	} else {
+		dst = encode.AppendString(dst, e.Text)
+	}
+
+	appendID := func(dst []byte, id int32) []byte { return strconv.AppendInt(dst, int64(id), 10) }
+	dst = appendListMember(dst, `,"nodeIds":[`, e.Nodes, appendID)
+	dst = appendListMember(dst, `,"topics":[`, e.Topics, encode.AppendString)
+	dst = e.appendPartitionsMember(dst)
+	dst = strconv.AppendInt(append(dst, `,"count":`...), int64(e.Count), 10)
+	dst = appendListMember(dst, `,"copyNames":[`, e.Copies, encode.AppendString)
+	if e.History != mainHistory {
+		dst = strconv.AppendInt(append(dst, `,"history":`...), int64(e.History), 10)
+	}
+	return append(dst, '}')
+}
+
+// appendTimeMember appends opening, the time and a comma, unless the time is unknown.
+func appendTimeMember(dst []byte, opening string, ms int64) []byte {
+	if image.Timestamp(ms).IsZero() {
+		return dst
+	}
+	dst = image.AppendTime(append(dst, opening...), ms)
+	return append(dst, `",`...)
+}
+
+// appendListMember appends opening and the elements of a list, unless the list is empty.
+func appendListMember[E any](dst []byte, opening string, list []E, appendElement func([]byte, E) []byte) []byte {
+	if len(list) == 0 {
+		return dst
+	}
+	separator := opening
+	for _, element := range list {
+		dst = appendElement(append(dst, separator...), element)
+		separator = ","
+	}
+	return append(dst, ']')
+}
+
+// appendPartitionsMember appends the value of [Event.Partitions], unless it is empty.
+func (e *Event) appendPartitionsMember(dst []byte) []byte {
+	if !e.listsPartitions() {
+		return dst
+	}
+	separator := `,"partitionsByTopic":{`
+	for topic, changes := range e.partitionsByTopic {
+		dst = encode.AppendString(append(dst, separator...), topic)
+		dst = appendRanges(append(dst, `:"`...), changes)
+		dst = append(dst, '"')
+		separator = ","
+	}
+	return append(dst, '}')
+}

@@ -1,0 +1,65 @@
+package image
+
+import "github.com/kraftctl/kraftctl/kraft/metalog"
+
+// A Transition is the effect of a record on one partition. See [Builder.ConsumeObserved].
+type Transition struct {
+	// Record has only the file, offset, epoch and timestamp of the record.
+	Record metalog.Record
+	Topic  *Topic
+
+	// Before and After are the states of the partition. Before is not valid if IsNew is true.
+	// Their Directories may be nil unless the record replaces those of an existing partition.
+	Before, After Partition
+
+	IsNew           bool // the record creates the partition
+	ChangesReplicas bool // the record sets the replicas, their directories, or a reassignment
+}
+
+// recordPosition holds the fields of [Transition.Record].
+type recordPosition struct {
+	file              *metalog.File
+	offset, timestamp int64
+	epoch             int32
+}
+
+func positionOf(r *metalog.Record) recordPosition {
+	return recordPosition{file: r.File, offset: r.Offset, timestamp: r.Timestamp, epoch: r.Epoch}
+}
+
+// startTransition sets the fields of the builder's reusable transition that all records have.
+func (b *Builder) startTransition(at recordPosition, topic *Topic, number int32, after *partition) *Transition {
+	t := &b.transition
+	t.Record.File = at.file
+	t.Record.Offset = at.offset
+	t.Record.Timestamp = at.timestamp
+	t.Record.Epoch = at.epoch
+	t.Topic = topic
+	topic.lists.viewWithoutDirectories(&t.After, number, after)
+	return t
+}
+
+// reportCreation passes the partition that the current record has created to the observer.
+func (b *Builder) reportCreation(topic *Topic, number int32, p *partition) {
+	t := b.startTransition(positionOf(b.current), topic, number, p)
+	t.IsNew = true
+	t.ChangesReplicas = true
+	b.opts.OnTransition(t)
+}
+
+// reportChange passes a change that has been applied to the observer.
+func (b *Builder) reportChange(c *pendingChange, before *partition) {
+	lists := c.topic.lists
+	t := b.startTransition(c.position, c.topic, c.number, c.target)
+	t.IsNew = false
+	lists.viewWithoutDirectories(&t.Before, c.number, before)
+
+	changesDirectories := c.change.dirs != noListChange
+	if changesDirectories {
+		t.Before.Directories = lists.directories(before)
+		t.After.Directories = lists.directories(c.target)
+	}
+	changesReassignment := c.change.rare[adding] != noListChange || c.change.rare[removing] != noListChange
+	t.ChangesReplicas = c.change.replicas != noListChange || changesDirectories || changesReassignment
+	b.opts.OnTransition(t)
+}
