@@ -192,7 +192,7 @@ func TestDropInMetadataQuorum(t *testing.T) {
 
 	tools := quorumTools{controller: first}
 	for _, n := range nodes[1:] {
-		n.mustQuery(t, exitOK, "quorum", "join")
+		n.mustQuery(t, exitOK, "quorum", "add-controller")
 	}
 	waitForRegistrations(t, second, 1, 2, 3, 4)
 	tools.compare(t, "describe", "--status")

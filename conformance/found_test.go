@@ -126,7 +126,7 @@ func mustFormOneCluster(t *testing.T, nodes []*node) {
 	t.Helper()
 	clusters := map[string]bool{}
 	for _, n := range nodes {
-		n.mustQuery(t, exitOK, "quorum", "join", "--wait", "60s")
+		n.mustQuery(t, exitOK, "quorum", "add-controller", "--wait", "60s")
 		clusters[n.metaProperty(t, "cluster.id")] = true
 	}
 	status := nodes[0].mustQuery(t, exitOK, "quorum", "status")

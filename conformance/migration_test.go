@@ -30,13 +30,13 @@ type migratingCluster struct {
 	topics             []string // each has one record, whose value is the topic's name
 }
 
-// migrationStep is a list of instructions in the report of "kraftctl migrate".
+// migrationStep is a list of instructions in the report of "kraftctl migration".
 type migrationStep struct {
 	Actions        []string
 	RiskyProcedure string
 }
 
-// migrationReport is the output of "kraftctl migrate --output json".
+// migrationReport is the output of "kraftctl migration --output json".
 type migrationReport struct {
 	Stage                    string
 	NextStage, PreviousStage migrationStep
@@ -58,7 +58,7 @@ func TestMigrationFixes(t *testing.T) {
 	c.controller.stop(t)
 	got := c.runMigrate(t)
 	if !strings.Contains(got.stdout, `"`+risky.ReformatMigrationControllers.Name+`"`) {
-		t.Fatalf("migrate does not advise reformatting the controller: %v", got)
+		t.Fatalf("migration does not advise reformatting the controller: %v", got)
 	}
 	c.moveControllerAside(t, "unused")
 	c.migrateToKRaft(t)
@@ -156,7 +156,7 @@ func (c *migratingCluster) migrateToKRaft(t *testing.T) {
 
 	report := c.waitForReport(t, func(r migrationReport) bool { return r.Stage == "dual-write" })
 	if report.NextStage.RiskyProcedure != "" {
-		t.Errorf("migrate advises %s while the broker runs in ZooKeeper mode", report.NextStage.RiskyProcedure)
+		t.Errorf("migration advises %s while the broker runs in ZooKeeper mode", report.NextStage.RiskyProcedure)
 	}
 	c.reconfigure(t, c.broker, map[string]string{"process.roles": "broker", "node.id": "1"},
 		"broker.id", "zookeeper.connect", "inter.broker.protocol.version", migrationKey)
@@ -195,15 +195,15 @@ func (c *migratingCluster) rollBack(t *testing.T) {
 
 func (c *migratingCluster) runMigrate(t *testing.T) commandResult {
 	t.Helper()
-	return runCommand(t, c.controller.dir, kraftctl(t), "migrate", c.controller.logDir, c.controller.conf,
+	return runCommand(t, c.controller.dir, kraftctl(t), "migration", c.controller.logDir, c.controller.conf,
 		c.broker.conf, "--kafka-version", "3.9", "--output", "json")
 }
 
-// waitForReport repeats "kraftctl migrate" until isDone accepts the report, and returns that report.
+// waitForReport repeats "kraftctl migration" until isDone accepts the report, and returns that report.
 func (c *migratingCluster) waitForReport(t *testing.T, isDone func(migrationReport) bool) migrationReport {
 	t.Helper()
 	var report migrationReport
-	eventually(t, "migrate reports the next stage", func() error {
+	eventually(t, "migration reports the next stage", func() error {
 		report = migrationReport{}
 		got := c.runMigrate(t)
 		if json.Unmarshal([]byte(got.stdout), &report) != nil || !isDone(report) {

@@ -102,9 +102,9 @@ func testThrottledReassignment(t *testing.T, first *node, nodes []*node) {
 		t.Fatal(err)
 	}
 
-	restart := runCommand(t, first.dir, kraftctl(t), "restart", "--next", controllersURL(first))
+	restart := runCommand(t, first.dir, kraftctl(t), "restart-order", "--next", controllersURL(first))
 	if want := "a reassignment is still copying 1 partition (moving-0)"; !strings.Contains(restart.stderr, want) {
-		t.Errorf("restart --next printed %q, want %q", restart.stderr, want)
+		t.Errorf("restart-order --next printed %q, want %q", restart.stderr, want)
 	}
 	diagnoseAndFix(t, nodes,
 		"stalled-reassignment: the reassignment to broker 2 is held back by a replication throttle of 1.0 KiB/s")
@@ -115,12 +115,12 @@ func testThrottledReassignment(t *testing.T, first *node, nodes []*node) {
 func testRestartWithImpact(t *testing.T, first, second *node) {
 	createTopicOn(t, second, "single", nil)
 	r := runCommand(t, first.dir, kraftctl(t),
-		"restart", "--next", "--wait", "1m", controllersURL(first))
+		"restart-order", "--next", "--wait", "1m", controllersURL(first))
 	if r.code != exitProblem || !strings.Contains(r.stderr, "would affect availability") {
-		t.Errorf("restart --next must stop because of the impact, got %v", r)
+		t.Errorf("restart-order --next must stop because of the impact, got %v", r)
 	}
 	if r.stdout != "" {
-		t.Errorf("restart --next printed %q, want no node to restart", r.stdout)
+		t.Errorf("restart-order --next printed %q, want no node to restart", r.stdout)
 	}
 }
 

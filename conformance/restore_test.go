@@ -134,7 +134,7 @@ func restoreNextToStoppedVoters(t *testing.T, c *disasterCluster) {
 		return nil
 	})
 	if c.usesDynamicQuorum() {
-		c.run(t, nodeCommand{Node: 1, Line: "kraftctl quorum join -c " + lost.conf})
+		c.run(t, nodeCommand{Node: 1, Line: "kraftctl quorum add-controller -c " + lost.conf})
 	}
 	mustHaveUserWithACL(t, c)
 }

@@ -346,7 +346,7 @@ func countDistinctRecords(t *testing.T, seeds []string, topic string, enough int
 	return len(seen)
 }
 
-// TestRestartNextStops checks the reasons for which "restart --next" prints no node: a
+// TestRestartNextStops checks the reasons for which "restart-order --next" prints no node: a
 // min.insync.replicas that only the brokers' files set, and a dedicated controller whose
 // restart leaves no record. It then finishes the rolling restart with the printed flags.
 func TestRestartNextStops(t *testing.T) {
@@ -371,14 +371,14 @@ func TestRestartNextStops(t *testing.T) {
 
 	started := time.Now().UTC().Format(time.RFC3339Nano)
 	next := func(flags ...string) commandResult {
-		args := []string{"restart", "--next", controllersURL(controller), "--from", started, "--wait", "2m"}
+		args := []string{"restart-order", "--next", controllersURL(controller), "--from", started, "--wait", "2m"}
 		got := runCommand(t, "", kraftctl(t), append(args, flags...)...)
 		t.Log(got)
 		return got
 	}
 	mustStop := func(got commandResult, reason string) {
 		if got.code != exitProblem || got.stdout != "" || !strings.Contains(got.stderr, reason) {
-			t.Fatalf("restart --next must stop with %q, got %v", reason, got)
+			t.Fatalf("restart-order --next must stop with %q, got %v", reason, got)
 		}
 	}
 	mustStop(next(), "pass --skip 1 ")

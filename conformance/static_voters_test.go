@@ -349,7 +349,7 @@ func TestCompareWithRunningMajority(t *testing.T) {
 	h.start(t, nodes...)
 	for _, n := range nodes {
 		waitForBroker(t, n)
-		n.mustQuery(t, exitOK, "quorum", "join")
+		n.mustQuery(t, exitOK, "quorum", "add-controller")
 	}
 	bad := nodes[2]
 	writeOrders(t, bad, int32(bad.id))

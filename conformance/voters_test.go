@@ -81,9 +81,9 @@ func votersComeAndGo(t *testing.T, version string) {
 
 	// A controller is ready only after it has become a voter.
 	second.mustQuery(t, exitProblem, "ready")
-	mustChangeQuorumOnce(t, second, "join")
+	mustChangeQuorumOnce(t, second, "add-controller")
 	second.mustQuery(t, exitOK, "ready", "--wait", "60s")
-	third.mustQuery(t, exitOK, "quorum", "join")
+	third.mustQuery(t, exitOK, "quorum", "add-controller")
 	status := broker.mustQuery(t, exitOK, "quorum", "status")
 	if len(status.Voters) != 3 || status.FaultTolerance != 1 {
 		t.Errorf("status is %+v, want 3 voters and fault tolerance 1", status)
@@ -97,7 +97,7 @@ func votersComeAndGo(t *testing.T, version string) {
 	h.start(t, broker)
 	broker.mustQuery(t, exitOK, "ready", "--wait", "60s")
 
-	mustChangeQuorumOnce(t, first, "leave")
+	mustChangeQuorumOnce(t, first, "remove-controller")
 	third.mustQuery(t, exitOK, "ready", "--wait", "60s") // another leader was elected
 	waitForObserverFinding(t, broker)
 
@@ -138,7 +138,7 @@ func waitUntilNotReady(t *testing.T, n *node) {
 	})
 }
 
-// mustChangeQuorumOnce runs "quorum join" or "quorum leave" twice, and checks that only the
+// mustChangeQuorumOnce runs "quorum add-controller" or "quorum remove-controller" twice, and checks that only the
 // first run changes the quorum.
 func mustChangeQuorumOnce(t *testing.T, n *node, command string) {
 	t.Helper()
@@ -160,7 +160,7 @@ func replaceVoterDisk(t *testing.T, h *jvmHost, voter *node) {
 	h.start(t, voter)
 
 	// One step removes the voter with the old directory ID, and one adds the new one.
-	if report := voter.mustQuery(t, exitOK, "quorum", "join"); len(report.Steps) != 2 {
+	if report := voter.mustQuery(t, exitOK, "quorum", "add-controller"); len(report.Steps) != 2 {
 		t.Errorf("joining with a replaced disk took the steps %q, want 2 steps", report.Steps)
 	}
 	voter.mustQuery(t, exitOK, "ready", "--wait", "60s")
@@ -200,7 +200,7 @@ func TestUpgradeQuorum(t *testing.T) {
 			for _, n := range nodes {
 				n.mustQuery(t, exitOK, "ready", "--wait", "60s")
 			}
-			first.mustQuery(t, exitUsage, "quorum", "leave")
+			first.mustQuery(t, exitUsage, "quorum", "remove-controller")
 			if !tt.supported {
 				first.mustQuery(t, exitUsage, "quorum", "make-dynamic", "--yes")
 				return
@@ -236,7 +236,7 @@ func convertToDynamicQuorum(t *testing.T, h *jvmHost, nodes []*node, broker *nod
 	if report := first.mustQuery(t, exitOK, "quorum", "make-dynamic", "--yes"); report.Next != nil {
 		t.Errorf("the remaining steps are %q, want none", report.Next)
 	}
-	for _, command := range []string{"leave", "join"} {
+	for _, command := range []string{"remove-controller", "add-controller"} {
 		if report := first.mustQuery(t, exitOK, "quorum", command); !report.Changed {
 			t.Errorf("quorum %s of node 1 did not change the quorum", command)
 		}

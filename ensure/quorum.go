@@ -145,7 +145,7 @@ func (r *Request) stepToBecomeVoter(stored *collect.Node, req *format.Request) f
 	if len(input.Overrides) > 0 {
 		run = "run this command with the same --set flags"
 	}
-	join := finding.NewCommand("kraftctl", "quorum", "join", "-c", input.File.Name).
+	join := finding.NewCommand("kraftctl", "quorum", "add-controller", "-c", input.File.Name).
 		With("--kafka-version", req.Release.String())
 	return finding.Fixf("node %d will be an observer until it is added as a voter. After the node has started, %s: %s",
 		node.NodeID, run, join).

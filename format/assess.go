@@ -46,7 +46,7 @@ func (r *Request) assessDirectories(clusterID string) []Directory {
 // secondBootstrapReason explains the conflict for a node that has lost its metadata log.
 const secondBootstrapReason = "the metadata log directory is empty, but the node's other log directories are " +
 	"formatted. Bootstrapping the quorum again would cause a split brain; use --no-initial-controllers, then " +
-	"run 'kraftctl quorum join'"
+	"run 'kraftctl quorum add-controller'"
 
 // wouldBootstrapQuorum reports whether formatting dir would start a new quorum.
 func (r *Request) wouldBootstrapQuorum(dir Directory) bool {

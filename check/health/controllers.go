@@ -237,7 +237,8 @@ func attributeToLocalNode(p *check.Pass, f finding.Finding) finding.Finding {
 	if n.Facts.IsObserver {
 		isDynamic := len(n.Voters) == 0 || n.HasDynamicQuorum()
 		f.Fix = finding.Fixf("%s",
-			finding.NewCommand("kraftctl", "quorum", "join", "-c", n.File, "--kafka-version", p.Version.String())).
+			finding.NewCommand("kraftctl", "quorum", "add-controller", "-c", n.File,
+				"--kafka-version", p.Version.String())).
 			Risky(risky.AddVoter, risky.Observed{risky.QuorumIsDynamic: isDynamic})
 	}
 	return f

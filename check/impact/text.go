@@ -203,7 +203,7 @@ func adviceBetweenSteps(source Source) string {
 		"  kraftctl quorum status " + cluster + "\n" +
 		"  kraftctl inspect partitions " + source.Arguments + " --under-replicated\n" +
 		"The order can change after each restart. " +
-		"To get the next step from the live cluster, run 'kraftctl restart --next " + cluster + "'.\n"
+		"To get the next step from the live cluster, run 'kraftctl restart-order --next " + cluster + "'.\n"
 }
 
 // Sentence returns the reason in a form that can be printed on its own.

@@ -14,7 +14,7 @@ import (
 var copiesDisagreeRule = finding.Register(finding.Rule{
 	Slug:     "copies-disagree",
 	Severity: finding.Error,
-	What: "You passed the log directories of several nodes to 'kraftctl migrate', and their metadata logs " +
+	What: "You passed the log directories of several nodes to 'kraftctl migration', and their metadata logs " +
 		"have diverged or one of the logs is corrupt.",
 	Why: "The migration report is based on only one of the metadata logs, so it may not be true for the " +
 		"other nodes.",
@@ -26,10 +26,10 @@ var configUnresolvedRule = finding.Register(finding.Rule{
 	Slug:     "config-unresolved",
 	Severity: finding.Warning,
 	What: "A setting in a node's configuration file refers to a config provider, as in ${file:...}, and " +
-		"'kraftctl migrate' cannot resolve the reference on this machine.",
+		"'kraftctl migration' cannot resolve the reference on this machine.",
 	Why: "The ZooKeeper migration checks that depend on the setting were skipped, so the report may miss " +
 		"a problem.",
-	Fix: "Run 'kraftctl migrate' on the node that uses the configuration file. Alternatively, pass a copy " +
+	Fix: "Run 'kraftctl migration' on the node that uses the configuration file. Alternatively, pass a copy " +
 		"of the file in which you have replaced the reference with its value.",
 })
 
@@ -40,7 +40,7 @@ var copyGivenUpRule = finding.Register(finding.Rule{
 		"ZooKeeper to the KRaft metadata log, but the attempt was aborted.",
 	Why: "The records of an aborted attempt are discarded. The migration cannot continue until a later " +
 		"attempt succeeds.",
-	Fix: "The active controller retries automatically, so wait and then run 'kraftctl migrate' again. " +
+	Fix: "The active controller retries automatically, so wait and then run 'kraftctl migration' again. " +
 		"If the attempts keep failing, look for the cause in the active controller's server log.",
 })
 
@@ -110,7 +110,7 @@ var brokerTooEarlyRule = finding.Register(finding.Rule{
 	Why: "The broker cannot register, because the controllers reject KRaft brokers until they have copied " +
 		"the metadata from ZooKeeper.",
 	Fix: "Keep the broker in ZooKeeper mode with zookeeper.metadata.migration.enable=true. Switch it to " +
-		"KRaft mode only after 'kraftctl migrate' reports the dual-write stage, which begins when the " +
+		"KRaft mode only after 'kraftctl migration' reports the dual-write stage, which begins when the " +
 		"metadata has been copied.",
 })
 
@@ -167,7 +167,7 @@ var brokerFencedRule = finding.Register(finding.Rule{
 var releaseCannotMigrateRule = finding.Register(finding.Rule{
 	Slug:     "release-cannot-migrate",
 	Severity: finding.Error,
-	What: "A cluster still depends on ZooKeeper, but the Kafka version that 'kraftctl migrate' detected " +
+	What: "A cluster still depends on ZooKeeper, but the Kafka version that 'kraftctl migration' detected " +
 		"or was given with --kafka-version cannot migrate to KRaft.",
 	Why: "Only Kafka 3.4 to 3.9 can migrate a cluster from ZooKeeper to KRaft.",
 	Fix: "Run brokers and controllers on Kafka 3.9 until the migration is finalized. If they already run " +
@@ -190,7 +190,7 @@ var copyUnfinishedRule = finding.Register(finding.Rule{
 	What: "During a ZooKeeper migration, the active controller has started to copy the metadata from " +
 		"ZooKeeper to the KRaft metadata log, but has not finished.",
 	Why: "The migration cannot continue until the controllers have all of the metadata from ZooKeeper.",
-	Fix: "If the controllers are running, wait and then run 'kraftctl migrate' again. If there is no " +
+	Fix: "If the controllers are running, wait and then run 'kraftctl migration' again. If there is no " +
 		"active controller, start the controllers; copying then restarts automatically.",
 })
 
@@ -302,8 +302,8 @@ var NotMigrated = finding.Register(finding.Rule{
 	Slug:     "not-migrated",
 	Severity: finding.Error,
 	What: "The cluster still runs in ZooKeeper mode and has not started a migration to KRaft. 'kraftctl " +
-		"migrate' reports this when it checks whether the cluster is ready for Kafka 4.",
+		"migration' reports this when it checks whether the cluster is ready for Kafka 4.",
 	Why: "You cannot upgrade the cluster to Kafka 4, which does not support ZooKeeper.",
-	Fix: "Migrate the cluster to KRaft on Kafka 3.9 before you upgrade to Kafka 4. 'kraftctl migrate' " +
+	Fix: "Migrate the cluster to KRaft on Kafka 3.9 before you upgrade to Kafka 4. 'kraftctl migration' " +
 		"lists the steps.",
 })

@@ -74,7 +74,7 @@ func mergeQuorumsFix(p *check.Pass, kept, discarded *check.Node) finding.Fix {
 		}
 	}
 
-	join := finding.NewCommand("kraftctl", "quorum", "join", "-c", discarded.ConfigArgument())
+	join := finding.NewCommand("kraftctl", "quorum", "add-controller", "-c", discarded.ConfigArgument())
 	fix := finding.Fixf("The log of %s has no topic that %s lacks. If you do not need its users, ACLs and configs, "+
 		"stop %s, and make sure that the controller addresses in each configuration include %[2]s. To move each "+
 		"metadata log aside, %[4]s; then start %[2]s before the other nodes, and run: %[5]s",

@@ -49,7 +49,7 @@ func testForwardedQueries(t *testing.T, ns *namespace) {
 			want: "kafka-2.kafka." + ns.name,
 		},
 		{
-			args: []string{"inspect", "impact", ns.address(), "--rolling", "--config", ns.address()},
+			args: []string{"restart-order", ns.address(), "--config", ns.address()},
 			want: "the active controller",
 		},
 		{
@@ -91,14 +91,14 @@ func testDeniedPortForward(t *testing.T, ns *namespace) {
 }
 
 // testLeaveAfterScaleDown leaves node 3 behind as a stopped voter. It checks that restart and
-// doctor both suggest "quorum leave", and that the suggested command works.
+// doctor both suggest "quorum remove-controller", and that the suggested command works.
 func testLeaveAfterScaleDown(t *testing.T, ns *namespace) {
 	for _, replicas := range []int{exampleReplicas + 1, exampleReplicas} {
 		ns.kubectl("scale", "statefulset/kafka", fmt.Sprintf("--replicas=%d", replicas)).mustSucceed(t)
 		ns.awaitReady(t, replicas)
 	}
 
-	ns.awaitLeaveSuggestion(t, "restart", "--next", ns.address())
+	ns.awaitLeaveSuggestion(t, "restart-order", "--next", ns.address())
 	leaveArgs := ns.awaitLeaveSuggestion(t, "doctor", ns.address())
 
 	kraftctl(leaveArgs...).mustSucceed(t)
@@ -109,8 +109,8 @@ func testLeaveAfterScaleDown(t *testing.T, ns *namespace) {
 // removing node 3 from the quorum. It returns the arguments of the suggested command.
 func (ns *namespace) awaitLeaveSuggestion(t *testing.T, args ...string) []string {
 	t.Helper()
-	leave := "quorum leave " + ns.address() + " --node 3"
-	eventually(t, args[0]+" names 'quorum leave'", func() error {
+	leave := "quorum remove-controller " + ns.address() + " --node 3"
+	eventually(t, args[0]+" names 'quorum remove-controller'", func() error {
 		got := kraftctl(args...)
 		suggestsLeave := strings.Contains(got.stdout+got.stderr, "kraftctl "+leave+"\n")
 		if !suggestsLeave || got.code != exitFindings {
@@ -121,14 +121,14 @@ func (ns *namespace) awaitLeaveSuggestion(t *testing.T, args ...string) []string
 	return strings.Fields(leave)
 }
 
-// testForwardedRollingRestart checks that "restart --next" names each node exactly once. It
+// testForwardedRollingRestart checks that "restart-order --next" names each node exactly once. It
 // does not wait for a deleted pod to be replaced, so the command must handle a pod that is
 // absent, is initializing, or is not listening yet.
 func testForwardedRollingRestart(t *testing.T, ns *namespace) {
 	started := time.Now().UTC().Format(time.RFC3339Nano)
 	var restarted []string
 	for {
-		next := kraftctl("restart", "--next", ns.address(), "--from", started, "--wait=4m")
+		next := kraftctl("restart-order", "--next", ns.address(), "--from", started, "--wait=4m")
 		node := strings.TrimSpace(next.mustSucceed(t))
 		if node == "" {
 			break // all nodes have been restarted

@@ -37,7 +37,7 @@ func (s *scanner) checkMigrationState(r *metalog.Record, state int8) {
 		"the cluster will lose the brokers that are still in ZooKeeper mode, and you cannot roll back to ZooKeeper",
 	}
 	f.Fix = finding.Advice("Finish the ZooKeeper migration on Kafka 3.9 first. " +
-		"Run 'kraftctl migrate DIR' to see the remaining steps.")
+		"Run 'kraftctl migration DIR' to see the remaining steps.")
 	s.addFinding(r, "ZkMigrationStateRecord", f)
 }
 

@@ -237,7 +237,7 @@ var (
 			"does not support migration.",
 		Why: "The cluster will lose the brokers that are still in ZooKeeper mode, and the migration " +
 			"cannot be rolled back.",
-		Fix: "Finish the migration on Kafka 3.9 first. Run 'kraftctl migrate' to see the remaining steps.",
+		Fix: "Finish the migration on Kafka 3.9 first. Run 'kraftctl migration' to see the remaining steps.",
 	})
 
 	zkBroker = newRule(Note, ControllerRole, atReplay, finding.Rule{

@@ -341,7 +341,7 @@ var stepCases = []struct {
 		fsys:    newDirectory(nil, batch(1, metadataVersion(8), migrationState(dualWrite))),
 		want: []string{
 			"safe Finish the ZooKeeper migration on Kafka 3.9 first. " +
-				"Run 'kraftctl migrate DIR' to see the remaining steps.",
+				"Run 'kraftctl migration DIR' to see the remaining steps.",
 			checkAgain,
 		},
 	},

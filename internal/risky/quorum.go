@@ -86,14 +86,15 @@ var AcceptNewVoters = register(Procedure{
 // AddVoter also replaces a voter whose disk is new.
 var AddVoter = register(Procedure{
 	Name:     "add-voter",
-	Action:   "Make a running controller a voter with 'kraftctl quorum join'.",
+	Action:   "Make a running controller a voter with 'kraftctl quorum add-controller'.",
 	ReliesOn: []*Fact{QuorumIsDynamic},
 })
 
 // RemoveVoter shrinks a dynamic quorum.
 var RemoveVoter = register(Procedure{
-	Name:     "remove-voter",
-	Action:   "If a controller has been removed permanently, remove its vote with 'kraftctl quorum leave'.",
+	Name: "remove-voter",
+	Action: "If a controller has been removed permanently, remove its vote with " +
+		"'kraftctl quorum remove-controller'.",
 	ReliesOn: []*Fact{QuorumIsDynamic},
 })
 
@@ -241,7 +242,7 @@ var (
 			"and 'kraftctl inspect diff' to see whether that leader has the node's metadata.",
 	}
 
-	// QuorumIsDynamic is enough for 'kraftctl quorum join' and 'kraftctl quorum leave', which
+	// QuorumIsDynamic is enough for 'kraftctl quorum add-controller' and 'kraftctl quorum remove-controller', which
 	// check the majority themselves.
 	QuorumIsDynamic = &Fact{
 		Statement:    "The quorum is dynamic (kraft.version 1).",

@@ -177,13 +177,13 @@ var (
 	// AllBrokersUseKRaft matters because finalizing cuts off a broker in ZooKeeper mode.
 	AllBrokersUseKRaft = &Fact{
 		Statement:    "The migration is in the dual-write stage, and every broker has registered in KRaft mode.",
-		HowToFindOut: "Run 'kraftctl migrate' on the active controller to see the mode of each broker.",
+		HowToFindOut: "Run 'kraftctl migration' on the active controller to see the mode of each broker.",
 	}
 
 	// MigrationIsNotFinalized matters because ZooKeeper receives no changes afterward.
 	MigrationIsNotFinalized = &Fact{
 		Statement:    "The migration has not been finalized.",
-		HowToFindOut: "Run 'kraftctl migrate' on the active controller to see the stage of the migration.",
+		HowToFindOut: "Run 'kraftctl migration' on the active controller to see the stage of the migration.",
 	}
 )
 
@@ -219,7 +219,7 @@ var (
 		ReliesOn: []*Fact{AssignmentsAreCurrent, BrokerHasNoReplicas},
 	})
 
-	// RestartNode is the advice of "restart --next" and "inspect impact".
+	// RestartNode is the advice of "restart-order" and "inspect impact".
 	RestartNode = register(Procedure{
 		Name:     "restart-node",
 		Action:   "Restart the node that a rolling restart can take down next.",

@@ -61,7 +61,7 @@ func TestAssessUnreachableEndpoints(t *testing.T) {
 	}
 }
 
-// A controller that is not a voter is a finding only while it runs. After "quorum leave",
+// A controller that is not a voter is a finding only while it runs. After "quorum remove-controller",
 // the leader lists the removed controller as an observer even if it has stopped.
 func TestAssessControllerThatIsNotAVoter(t *testing.T) {
 	tests := []struct {

@@ -143,7 +143,7 @@ func (d *deployment) violatesAssumption(node *controller, peers []quorum.Peer) b
 	return mayBootstrap && clusterExists && !hasEvidence
 }
 
-// converge lets the controllers follow the leader and become voters, as 'quorum join' does.
+// converge lets the controllers follow the leader and become voters, as 'quorum add-controller' does.
 func (d *deployment) converge() {
 	leader := d.leader()
 	if leader == nil {

@@ -26,13 +26,13 @@ type Origin struct {
 }
 
 // GoneVoters returns the voters that have stopped because of a scale-down, and that
-// 'kraftctl quorum leave' can remove.
+// 'kraftctl quorum remove-controller' can remove.
 func (o Origin) GoneVoters(s *Status) []int32 {
 	return sliceutil.Filter(o.removableVoters(s), func(id int32) bool { return slices.Contains(o.ScaledDown, id) })
 }
 
 // removableVoters returns the stopped voters that may have been shut down on purpose. It
-// returns nil if 'kraftctl quorum leave' cannot be suggested, because the quorum is static
+// returns nil if 'kraftctl quorum remove-controller' cannot be suggested, because the quorum is static
 // or the command's arguments are unknown.
 func (o Origin) removableVoters(s *Status) []int32 {
 	if !s.IsDynamic() || len(o.Arguments) == 0 {
@@ -73,7 +73,7 @@ func (o Origin) conditionalLeaveAdvice(s *Status, id int32) finding.Fix {
 
 // leaveCommands returns a shell command line that removes the voters one after another.
 func (o Origin) leaveCommands(ids []int32) finding.Command {
-	leave := finding.NewCommand("kraftctl", "quorum", "leave").With(o.Arguments...)
+	leave := finding.NewCommand("kraftctl", "quorum", "remove-controller").With(o.Arguments...)
 	commands := sliceutil.Map(ids, func(id int32) finding.Command { return leave.With("--node", fmt.Sprint(id)) })
 	return finding.Sequence(commands...)
 }

@@ -108,7 +108,7 @@ func TestCheckListener(t *testing.T) {
 			server:     follower,
 			self:       member(4, 'd'),
 			want:       quorum.NotReady,
-			wantReason: "kraftctl quorum join",
+			wantReason: "kraftctl quorum add-controller",
 		},
 		{
 			name:       "follower by address",

@@ -29,7 +29,7 @@ var (
 			"quorum has recorded for that voter. This happens when the controller's disk is replaced or " +
 			"reformatted.",
 		Why:   "The controller replicates the metadata log but cannot vote, so the quorum tolerates fewer failures.",
-		Fix:   "Run 'kraftctl quorum join' on the controller.",
+		Fix:   "Run 'kraftctl quorum add-controller' on the controller.",
 		Risky: risky.AddVoter,
 	})
 
@@ -40,7 +40,7 @@ var (
 			"the metadata log, as an observer.",
 		Why: "An observer adds no fault tolerance. If the quorum has a single voter and its disk is lost, no " +
 			"leader can be elected.",
-		Fix:   "Run 'kraftctl quorum join' on the controller, or stop the controller if it is not needed.",
+		Fix:   "Run 'kraftctl quorum add-controller' on the controller, or stop the controller if it is not needed.",
 		Risky: risky.AddVoter,
 	})
 

@@ -103,7 +103,7 @@ func registerBrokersStep() Step {
 				"; then restart the brokers one at a time",
 			"wait until the active controller logs \"Completed migration of metadata from ZooKeeper to KRaft\"; " +
 				"the metadata is copied after every broker has registered",
-			"take a backup with 'kraftctl backup', so that 'kraftctl migrate --compare' can later show whether any " +
+			"take a backup with 'kraftctl backup', so that 'kraftctl migration --compare' can later show whether any " +
 				"metadata is missing",
 		},
 		Notes: []string{
@@ -142,7 +142,7 @@ func finalizeStep() Step {
 		Final:    true,
 		Risky:    risky.FinalizeMigration,
 		Steps: []string{
-			"take a backup with 'kraftctl backup'; to check that no metadata is missing, run 'kraftctl migrate " +
+			"take a backup with 'kraftctl backup'; to check that no metadata is missing, run 'kraftctl migration " +
 				"--compare' with the backup from the start of dual-write",
 			"remove " + zkmigration.MigrationKey +
 				" and zookeeper.connect from the controllers, and restart them one at a time",

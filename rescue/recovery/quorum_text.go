@@ -66,7 +66,7 @@ func refuseUnneededRecovery(logs *copies.Assessment, isStatic bool, survived str
 	}
 
 	howToReplace := "format the new disk with 'kraftctl format --no-initial-controllers', start the node, and run " +
-		"'kraftctl quorum join' on it"
+		"'kraftctl quorum add-controller' on it"
 	if isStatic {
 		howToReplace = "keep the node ID and start the node with an empty, formatted log directory (static quorum)"
 	}

@@ -122,7 +122,7 @@ func podCheckStep(plan *Plan, pods Pods) Step {
 	if plan.Mode == Standalone {
 		check += fmt.Sprintf(" The recovered quorum starts with node %d as its only voter. "+
 			"If controller.quorum.auto.join.enable is true, the other controllers join automatically. "+
-			"Otherwise, add each controller with 'kraftctl quorum join'.", plan.Seed.NodeID)
+			"Otherwise, add each controller with 'kraftctl quorum add-controller'.", plan.Seed.NodeID)
 	}
 
 	if len(plan.Retention.Suspended) > 0 {

@@ -136,7 +136,7 @@ var shapes = []shape{
 			{args: "inspect state DIR /topics -o json"},
 			{args: "inspect topics DIR"},
 			{args: "inspect partitions DIR"},
-			{args: "inspect impact DIR --rolling"},
+			{args: "restart-order DIR"},
 			// The three logs belong to the same node, which compare reports.
 			{label: "`inspect compare` of 3 logs", args: "inspect compare DIR DIR DIR", exitCode: 1},
 			{args: "inspect timeline DIR"},
@@ -177,7 +177,7 @@ var shapes = []shape{
 		generate:    writeWideCluster,
 		jobs: []job{
 			// With so many replicas out of sync, restarts affect availability.
-			{args: "inspect impact DIR --rolling", exitCode: 1},
+			{args: "restart-order DIR", exitCode: 1},
 			{args: "doctor DIR", exitCode: 1},
 		},
 	},

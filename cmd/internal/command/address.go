@@ -12,7 +12,7 @@ import (
 
 // commandsWithoutAddress lists the commands that connect to a cluster but do not take
 // its address as an argument.
-var commandsWithoutAddress = []string{"ensure", "plan", "apply", "continue", "quorum", "join"}
+var commandsWithoutAddress = []string{"ensure", "plan", "apply", "continue", "quorum", "add-controller"}
 
 // acceptKafkaAddresses makes every command that takes kafka://HOST:PORT also accept the
 // notations of Kafka's own tools: HOST:PORT, --bootstrap-controller and --bootstrap-server.

@@ -51,6 +51,9 @@ func lacksSource(cmd *cobra.Command, args []string) bool {
 	switch {
 	case slices.Contains(commandsWithDefaultAddress, cmd.CommandPath()):
 		return len(args) == 0 && !cmd.Flags().Changed("config")
+	case cmd.Name() == "restart-order":
+		// A script restarts the node that --next prints.
+		return len(args) == 0 && !selectsNextRestart(cmd)
 	case !isInspectCommand(cmd) || cmd.HasSubCommands():
 		return false
 	case len(args) == 0:

@@ -28,7 +28,7 @@ const maxHeadline = 100
 
 var (
 	// findingLine matches "LOCATION: SEVERITY: HEADLINE [RULE]", and captures the headline
-	// and the rule. The severity is optional, because migrate omits it.
+	// and the rule. The severity is optional, because migration omits it.
 	findingLine = regexp.MustCompile(`^.*?: (?:(?:error|warning|info): )?(.*) \[([a-z0-9-]+)\]$`)
 
 	// uncontrolledText matches the parts of a headline whose length kraftctl does not control.

@@ -49,8 +49,9 @@ const environmentHelp = `kraftctl reads these environment variables.
 
 Default cluster:
   KRAFTCTL_ADDRESS        Address of a running cluster, as kafka://HOST:PORT, HOST:PORT or k8s://NAMESPACE/NAME.
-                          'kraftctl status', 'doctor', 'inspect' and 'quorum status' use it if you pass no
-                          address, file or directory, and then print a note. All other commands ignore it.
+                          'kraftctl status', 'doctor', 'inspect', 'quorum status' and 'restart-order' (without
+                          --next) use it if you pass no address, file or directory, and then print a note.
+                          All other commands ignore it.
   KRAFTCTL_COMMAND_CONFIG Client properties file for that cluster. Used only together with KRAFTCTL_ADDRESS.
                           --command-config overrides it.
 

@@ -34,8 +34,11 @@ func acceptKubernetesAddresses(app *cli.App, cmd *cobra.Command) {
 		resolveBeforeRun(cmd, func(args []string) ([]string, error) {
 			return expandWorkloads(app, args)
 		})
-	case isInspectCommand(cmd):
+	case isInspectCommand(cmd), cmd.Name() == "restart-order":
 		resolveBeforeRun(cmd, func(args []string) ([]string, error) {
+			if selectsNextRestart(cmd) {
+				return args, nil // The command connects to the pod, and does not read its volumes.
+			}
 			return resolveSinglePods(app, args)
 		})
 	}
@@ -47,6 +50,12 @@ func isInspectCommand(cmd *cobra.Command) bool {
 		return true
 	}
 	return cmd.HasParent() && cmd.Parent().Name() == "inspect"
+}
+
+// selectsNextRestart reports whether cmd runs as "restart-order --next".
+func selectsNextRestart(cmd *cobra.Command) bool {
+	next, err := cmd.Flags().GetBool("next")
+	return err == nil && next
 }
 
 // resolveBeforeRun makes cmd run with the arguments that resolve returns.

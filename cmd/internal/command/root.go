@@ -21,30 +21,28 @@ var commandGroups = []struct {
 	commands []constructor
 }{
 	{
-		title: "Set up a node:",
+		title: "Set up:",
 		commands: []constructor{
-			setup.NewFormat, setup.NewEnsure, setup.NewRandomUUID, setup.NewInfo, setup.NewInstall,
+			setup.NewRandomUUID, lint.NewInit, setup.NewFormat, setup.NewInfo, setup.NewEnsure, setup.NewInstall,
 			setup.NewVersionMapping, setup.NewFeatureDependencies,
 		},
 	},
 	{
-		title:    "Check configurations:",
-		commands: []constructor{lint.NewValidate, lint.NewExplain, lint.NewInit},
+		title:    "Check:",
+		commands: []constructor{lint.NewValidate, rescue.NewPreflight, lint.NewExplain},
 	},
 	{
-		title:    "Inspect metadata:",
-		commands: []constructor{newInspect, rescue.NewPreflight, rescue.NewMigrate, rescue.NewExport},
+		title: "Operate:",
+		commands: []constructor{
+			doctor.NewStatus, quorum.NewReady, quorum.NewQuorum, inspect.NewRestartOrder, rescue.NewMigration,
+		},
 	},
 	{
-		title:    "Troubleshoot:",
-		commands: []constructor{doctor.NewStatus, doctor.NewDoctor},
+		title:    "Investigate:",
+		commands: []constructor{doctor.NewDoctor, newInspect, rescue.NewExport},
 	},
 	{
-		title:    "Work with a running cluster:",
-		commands: []constructor{quorum.NewReady, quorum.NewQuorum, inspect.NewRestart},
-	},
-	{
-		title:    "Back up and recover:",
+		title:    "Recover:",
 		commands: []constructor{rescue.NewBackup, rescue.NewRecover},
 	},
 }

@@ -17,8 +17,8 @@ const (
 		`mv|cp|rm|chown|chmod|mkdir|printf|echo|du|df|ss) \S`
 
 	// kraftctl matches a command of kraftctl, but not a sentence such as "kraftctl cannot".
-	kraftctl = `kraftctl (?:backup|collect|doctor|ensure|explain|export|format|info|inspect|migrate|preflight|` +
-		`quorum|ready|recover|restart|restore|validate)\b`
+	kraftctl = `kraftctl (?:backup|doctor|ensure|explain|export|format|info|inspect|migration|preflight|` +
+		`quorum|ready|recover|restart-order|status|validate)\b`
 
 	invocation = `(?:` + program + `|` + kraftctl + `)`
 )

@@ -18,7 +18,7 @@ import (
 func TestFindCommand(t *testing.T) {
 	tests := map[string]bool{
 		"Rename the file: mv a a.damaged":                        true,
-		"kraftctl quorum join -c %s":                             true,
+		"kraftctl quorum add-controller -c %s":                   true,
 		"Run mkdir -p data before the first start.":              true,
 		"Wait until 'kraftctl quorum status -c %s' lists it.":    true,
 		"Delete the config: kafka-configs.sh --alter":            true,

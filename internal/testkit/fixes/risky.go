@@ -28,7 +28,7 @@ var riskyAdvice = regexp.MustCompile(`(?i)` + strings.Join([]string{
 // riskyCommand matches a command line that changes stored data or the voters.
 var riskyCommand = regexp.MustCompile(`(?m)(?:^|&& |; do |-exec )\s*(?:sudo )?(?:` + strings.Join([]string{
 	`(?:rm|mv) `,
-	`kraftctl (?:quorum (?:join|leave|make-dynamic)|recover (?:apply|continue))\b`,
+	`kraftctl (?:quorum (?:add-controller|remove-controller|make-dynamic)|recover (?:apply|continue))\b`,
 	`kafka-cluster\.sh unregister`,
 	`kafka-leader-election\.sh .*(?i:unclean)`,
 	`kubectl .*delete (?:pvc|persistentvolumeclaim)`,

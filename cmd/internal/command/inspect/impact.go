@@ -11,40 +11,33 @@ import (
 
 	"github.com/kraftctl/kraftctl/check/impact"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/source"
 )
 
-// brokerConfigUsage is the help of --config in inspect impact and restart.
+// brokerConfigUsage is the help of --config in inspect impact and restart-order.
 const brokerConfigUsage = "read static broker settings, such as min.insync.replicas, from this `source`: " +
 	"a server.properties file, or a running broker as kafka://HOST:PORT or k8s://NAMESPACE/NAME"
 
 // impactFlags holds the flags of inspect impact.
 type impactFlags struct {
 	stateFlags
-	config   string   // the file or address with the brokers' static settings
-	down     []string // the nodes to treat as stopped, each as ID or rack=NAME
-	rolling  bool     // plan a rolling restart
-	parallel bool     // restart the brokers of a rack together
+	config string   // the file or address with the brokers' static settings
+	down   []string // the nodes to treat as stopped, each as ID or rack=NAME
 }
 
 // newInspectImpact returns the "inspect impact" command.
 func newInspectImpact(app *cli.App) *cobra.Command {
 	var flags impactFlags
 	cmd := &cobra.Command{
-		Use:   "impact DIR [CONFIG] (--down NODE... | --rolling)",
-		Short: "Predict the impact of stopping nodes, or plan a rolling restart",
+		Use:   "impact DIR [CONFIG] --down NODE...",
+		Short: "Predict the impact of stopping nodes",
 		Long: `Predict what would happen if you stopped some nodes. Use this command before maintenance. It does
-not stop any node.
+not stop any node. To plan a restart of all nodes, use 'kraftctl restart-order'.
 
-With --down, the command reports:
+The command reports:
   - whether the controller quorum would keep its majority
   - which partitions would go offline, reject writes with acks=all, or have only one in-sync replica
-
-With --rolling, the command prints the restart order that has the least impact, and what to wait for
-between restarts. With --parallel, one step restarts all brokers of a rack at the same time. If that
-step would affect availability and a single node is safer, the step restarts only that node.
 
 DIR is a node's log directory, or a running cluster as kafka://HOST:PORT or k8s://NAMESPACE/NAME. If
 you pass a directory, prefer the active controller's, which has the most recent metadata. The
@@ -57,8 +50,7 @@ CONFIG, the command assumes Kafka's defaults and lists them in the report.
 The exit code is 1 if the quorum would lose its majority, or if a partition would go offline, reject
 writes or risk losing records.`,
 		Example: `  kraftctl inspect impact /var/lib/kafka --down 3
-  kraftctl inspect impact /var/lib/kafka --down rack=b -c server.properties
-  kraftctl inspect impact /var/lib/kafka --rolling`,
+  kraftctl inspect impact /var/lib/kafka --down rack=b -c server.properties`,
 		Args: cobra.RangeArgs(1, 2),
 		RunE: func(_ *cobra.Command, args []string) error {
 			return runImpact(app, args, &flags)
@@ -69,34 +61,48 @@ writes or risk losing records.`,
 	app.RegisterOutput(cmd)
 	cmd.Flags().StringSliceVar(&flags.down, "down", nil,
 		"`nodes` to treat as stopped: node IDs, or rack=NAME for all brokers in a rack")
-	cmd.Flags().BoolVar(&flags.rolling, "rolling", false, "print the order for a rolling restart of all nodes")
-	cmd.Flags().BoolVar(&flags.parallel, "parallel", false,
-		"group the brokers of a rack into one step (requires --rolling)")
 	cmd.Flags().StringVarP(&flags.config, "config", "c", "", brokerConfigUsage)
 	return cmd
 }
 
-// runImpact predicts an outage or plans a rolling restart. args are DIR and an optional CONFIG.
+// runImpact predicts an outage. args are DIR and an optional CONFIG.
 func runImpact(app *cli.App, args []string, flags *impactFlags) error {
-	hasDown := len(flags.down) > 0
-	hasExactlyOneMode := hasDown != flags.rolling
-	isParallelMisused := flags.parallel && !flags.rolling
-	if !hasExactlyOneMode || isParallelMisused {
-		return cli.UsageError(errors.New("specify either --down or --rolling (--parallel requires --rolling)"),
-			"for example, pass --down 3 or --down rack=b")
+	if len(flags.down) == 0 {
+		return cli.UsageError(errors.New("missing --down"),
+			"pass the nodes to treat as stopped, such as --down 3 or --down rack=b; "+
+				"to plan a rolling restart, run 'kraftctl restart-order'")
 	}
 
-	paths, brokerConfig, err := source.ExtractConfig(args, flags.config)
+	path, brokerConfig, err := splitImpactArguments(args, flags.config)
 	if err != nil {
 		return err
 	}
+	return withImpactCluster(app, path, brokerConfig, &flags.stateFlags, func(cluster *impact.Cluster) error {
+		return printOutage(app, cluster, flags.down)
+	})
+}
+
+// splitImpactArguments returns the source of the metadata and the source of the brokers' static
+// settings. The latter is either among args or is config, the value of --config.
+func splitImpactArguments(args []string, config string) (path, brokerConfig string, err error) {
+	paths, brokerConfig, err := source.ExtractConfig(args, config)
+	if err != nil {
+		return "", "", err
+	}
 	if len(paths) > 1 {
-		return cli.UsageError(fmt.Errorf("unexpected argument %q: only one metadata log can be analyzed", paths[1]),
+		return "", "", cli.UsageError(
+			fmt.Errorf("unexpected argument %q: only one metadata log can be analyzed", paths[1]),
 			"pass only one log directory; the only other argument allowed is a broker's server.properties")
 	}
+	return paths[0], brokerConfig, nil
+}
 
-	path := paths[0]
-	return withState(app, path, &flags.stateFlags, func(loader *StateLoader, img *image.Image) error {
+// withImpactCluster loads the state that flags select from path, and calls use with a model
+// of the cluster. If path is a running cluster, the model includes its live status.
+func withImpactCluster(
+	app *cli.App, path, brokerConfig string, flags *stateFlags, use func(*impact.Cluster) error,
+) error {
+	return withState(app, path, flags, func(loader *StateLoader, img *image.Image) error {
 		cluster, err := loader.impactCluster(img, brokerConfig)
 		if err != nil {
 			return err
@@ -112,19 +118,7 @@ func runImpact(app *cli.App, args []string, flags *impactFlags) error {
 				cluster.UseBrokerValues(values)
 			}
 		}
-
-		switch {
-		case flags.parallel:
-			return printRestartOrder(app, cluster.Parallel(), impact.ParallelText, path)
-		case flags.rolling:
-			detail := impact.AllReports
-			if app.Output == cli.OutputText {
-				detail = impact.LossReports
-			}
-			return printRestartOrder(app, cluster.Rolling(detail), impact.RollingText, path)
-		default:
-			return printOutage(app, cluster, flags.down)
-		}
+		return use(cluster)
 	})
 }
 
@@ -165,27 +159,4 @@ func selectNodes(img *image.Image, selector string) []int32 {
 		}
 	}
 	return nodes
-}
-
-// A restartStep restarts one node or, with --parallel, several brokers of a rack.
-type restartStep interface {
-	// Loss reports whether the step would affect availability.
-	Loss() bool
-}
-
-// printRestartOrder prints the steps of a rolling restart of the cluster at dir. describe
-// returns their text form. The exit code is 1 if any step would affect availability.
-func printRestartOrder[S restartStep](
-	app *cli.App, steps []S, describe func([]S, impact.Source) string, dir string,
-) error {
-	origin := impact.Source{Arguments: app.Opener.Arguments(dir), IsCluster: source.IsCluster(dir)}
-	items := encode.Items(func(add func(any)) {
-		for _, step := range steps {
-			add(step)
-		}
-	})
-
-	report := encode.Sorted(map[string]any{"version": 1, "steps": items})
-	err := app.Print(report, cli.Text(describe(steps, origin)))
-	return cli.Verdict(err, !slices.ContainsFunc(steps, S.Loss))
 }

@@ -1,5 +1,5 @@
 // Package inspect implements the read-only commands that examine metadata logs: the
-// subcommands of "kraftctl inspect", and "kraftctl restart".
+// subcommands of "kraftctl inspect", and "kraftctl restart-order".
 //
 // Commands that work on records or files (dump, ls, verify, compare, timeline) open their
 // arguments with package cli, and pass the logs to a library package such as inspect/dump.

@@ -27,7 +27,7 @@ const (
 	sessionPolls = 10
 )
 
-// rollingRestart is one run of "restart --next". It polls the cluster until it can select a
+// rollingRestart is one run of "restart-order --next". It polls the cluster until it can select a
 // node, and remembers what earlier polls have observed.
 type rollingRestart struct {
 	restartFlags
@@ -260,11 +260,11 @@ func (r *rollingRestart) selectNext(cluster *impact.Cluster) *impact.Next {
 		r.down[id] = true
 	}
 
-	next := cluster.Next(restarted, r.racks)
+	next := cluster.Next(restarted, r.parallel)
 	if next.Done {
 		// A node may have been unresponsive without restarting, so only new registrations
 		// prove that the rolling restart is complete.
-		next = cluster.Next(registered, r.racks)
+		next = cluster.Next(registered, r.parallel)
 	}
 	return next
 }

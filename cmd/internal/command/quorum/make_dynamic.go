@@ -34,7 +34,7 @@ func newMakeDynamic(app *cli.App) *cobra.Command {
 		Aliases: []string{"upgrade"}, // the former name, which users mistook for a Kafka upgrade
 		Short:   "Convert a static quorum to a dynamic quorum",
 		Long: `Convert a static quorum to a dynamic quorum (kraft.version 1), so that you can add and remove voters
-with 'kraftctl quorum join' and 'kraftctl quorum leave'.
+with 'kraftctl quorum add-controller' and 'kraftctl quorum remove-controller'.
 
 The conversion cannot be undone, so the command asks for confirmation. Pass --yes in scripts.
 

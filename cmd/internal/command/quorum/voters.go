@@ -1,4 +1,4 @@
-// This file implements the commands that add and remove voters: quorum join and quorum leave.
+// This file implements the commands that add and remove voters: quorum add-controller and quorum remove-controller.
 
 package quorum
 
@@ -15,11 +15,11 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-// newJoin returns the quorum join command.
-func newJoin(app *cli.App) *cobra.Command {
+// newAddController returns the quorum add-controller command.
+func newAddController(app *cli.App) *cobra.Command {
 	f := &changeFlags{}
 	cmd := &cobra.Command{
-		Use:   "join -c FILE",
+		Use:   "add-controller -c FILE",
 		Short: "Add a running controller as a voter, or re-add it after a disk replacement",
 		Long: `Add a running controller as a voter of a dynamic quorum. Run this command on that controller's
 machine, and pass its configuration file with -c.
@@ -39,20 +39,20 @@ Exit codes:
   1  the command timed out; run it again
   2  invalid arguments or configuration
   3  the controller belongs to a different cluster, or too few of the other voters are caught up`,
-		Example: `  kraftctl quorum join -c /etc/kafka/server.properties
-  kraftctl quorum join -c server.properties --output json | jq .changed`,
-		RunE: func(*cobra.Command, []string) error { return f.run(app, f.join) },
+		Example: `  kraftctl quorum add-controller -c /etc/kafka/server.properties
+  kraftctl quorum add-controller -c server.properties --output json | jq .changed`,
+		RunE: func(*cobra.Command, []string) error { return f.run(app, f.add) },
 	}
 	f.register(app, cmd)
 	return cmd
 }
 
-// join is the [changeFunc] of quorum join.
-func (f *changeFlags) join(ctx context.Context, cluster *remote.Cluster, node *config.Node) (*quorum.Change, error) {
+// add is the [changeFunc] of quorum add-controller.
+func (f *changeFlags) add(ctx context.Context, cluster *remote.Cluster, node *config.Node) (*quorum.Change, error) {
 	if node == nil {
 		return nil, cli.UsageError(
-			errors.New("'quorum join' requires the controller's configuration file, not an address"),
-			"run 'kraftctl quorum join -c FILE' on the controller's machine")
+			errors.New("'quorum add-controller' requires the controller's configuration file, not an address"),
+			"run 'kraftctl quorum add-controller -c FILE' on the controller's machine")
 	}
 	if !node.IsController() {
 		return nil, cli.UsageError(fmt.Errorf("%s: process.roles does not include controller", f.File),
@@ -66,17 +66,17 @@ func (f *changeFlags) join(ctx context.Context, cluster *remote.Cluster, node *c
 	return quorum.Join(ctx, cluster, member, f.dryRun)
 }
 
-// leaveFlags holds the flags of quorum leave.
-type leaveFlags struct {
+// removeFlags holds the flags of quorum remove-controller.
+type removeFlags struct {
 	changeFlags
 	nodeID int32 // -1 if --node was not passed
 }
 
-// newLeave returns the quorum leave command.
-func newLeave(app *cli.App) *cobra.Command {
-	f := &leaveFlags{}
+// newRemoveController returns the quorum remove-controller command.
+func newRemoveController(app *cli.App) *cobra.Command {
+	f := &removeFlags{}
 	cmd := &cobra.Command{
-		Use:   "leave -c FILE | (kafka://HOST:PORT | k8s://NAMESPACE/NAME) --node ID",
+		Use:   "remove-controller -c FILE | (kafka://HOST:PORT | k8s://NAMESPACE/NAME) --node ID",
 		Short: "Remove a controller from the voters of a dynamic quorum",
 		Long: `Remove a controller from the voters of a dynamic quorum. Use this command before you decommission a
 controller, or after one is permanently lost. A removed controller that is still running becomes an
@@ -105,10 +105,10 @@ Exit codes:
   1  the command timed out; run it again
   2  invalid arguments or configuration
   3  the controller was not removed, because the remaining voters would not form a majority`,
-		Example: `  kraftctl quorum leave -c /etc/kafka/server.properties
-  kraftctl quorum leave kafka://controller1:9093 --node 3
-  kraftctl quorum leave k8s://prod/kafka --node 3`,
-		RunE: func(*cobra.Command, []string) error { return f.run(app, f.leave) },
+		Example: `  kraftctl quorum remove-controller -c /etc/kafka/server.properties
+  kraftctl quorum remove-controller kafka://controller1:9093 --node 3
+  kraftctl quorum remove-controller k8s://prod/kafka --node 3`,
+		RunE: func(*cobra.Command, []string) error { return f.run(app, f.remove) },
 	}
 	f.register(app, cmd)
 	cli.RegisterNodeID(cmd.Flags(), &f.nodeID, "node",
@@ -116,9 +116,9 @@ Exit codes:
 	return cmd
 }
 
-// leave is the [changeFunc] of quorum leave. --node takes precedence over the node ID in
+// remove is the [changeFunc] of quorum remove-controller. --node takes precedence over the node ID in
 // the configuration file.
-func (f *leaveFlags) leave(ctx context.Context, cluster *remote.Cluster, node *config.Node) (*quorum.Change, error) {
+func (f *removeFlags) remove(ctx context.Context, cluster *remote.Cluster, node *config.Node) (*quorum.Change, error) {
 	switch {
 	case f.nodeID >= 0:
 		return quorum.Leave(ctx, cluster, f.nodeID, f.dryRun)

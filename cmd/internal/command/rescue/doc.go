@@ -1,5 +1,5 @@
 // Package rescue implements the commands that save, restore and recover KRaft metadata:
-// backup, export, inspect bundle, migrate, preflight and recover.
+// backup, export, inspect bundle, migration, preflight and recover.
 //
 // Each command parses its flags, opens its inputs through package cli, and prints the
 // result. The decisions are made by the libraries in the top-level rescue, inspect and

@@ -28,7 +28,7 @@ var reporters = []struct {
 	rules    []string
 }{
 	{
-		commands: "`kraftctl migrate`, which checks the progress of a migration from ZooKeeper to KRaft",
+		commands: "`kraftctl migration`, which checks the progress of a migration from ZooKeeper to KRaft",
 		rules: []string{
 			"broker-fenced", "broker-id-generated", "broker-left-behind", "broker-not-prepared",
 			"broker-not-registered", "broker-on-zookeeper", "broker-too-early", "config-on-zookeeper",

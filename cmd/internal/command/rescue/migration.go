@@ -18,18 +18,18 @@ import (
 	"github.com/kraftctl/kraftctl/source"
 )
 
-// migrateOptions holds the flags of the migrate command.
-type migrateOptions struct {
+// migrationOptions holds the flags of the migration command.
+type migrationOptions struct {
 	kafkaVersion string
 	backup       string // the value of --compare
 	configs      []string
 }
 
-// NewMigrate returns the migrate command.
-func NewMigrate(app *cli.App) *cobra.Command {
-	var o migrateOptions
+// NewMigration returns the migration command.
+func NewMigration(app *cli.App) *cobra.Command {
+	var o migrationOptions
 	cmd := &cobra.Command{
-		Use:   "migrate DIR... [CONFIG...]",
+		Use:   "migration DIR... [CONFIG...]",
 		Short: "Show the progress and blockers of a ZooKeeper to KRaft migration",
 		Long: `Show the status of a ZooKeeper to KRaft migration. The command only reports. It does not migrate
 anything, modify or lock files, or connect to ZooKeeper.
@@ -54,13 +54,13 @@ Exit codes:
   1  the next stage is blocked, or --compare found missing or changed metadata
   2  invalid arguments
   4  the input could not be read`,
-		Example: `  kraftctl migrate /var/lib/kafka/metadata /etc/kafka/*.properties
-  kraftctl migrate controller1/ controller2/ controller3/ configs/
-  kraftctl migrate /var/lib/kafka/metadata --compare before.tar.zst
-  kraftctl migrate log-dirs.tar.gz configs/ --output json | jq -r '.blockers[] | "\(.rule): \(.message): \(.fix)"'`,
+		Example: `  kraftctl migration /var/lib/kafka/metadata /etc/kafka/*.properties
+  kraftctl migration controller1/ controller2/ controller3/ configs/
+  kraftctl migration /var/lib/kafka/metadata --compare before.tar.zst
+  kraftctl migration log-dirs.tar.gz configs/ --output json | jq -r '.blockers[] | "\(.rule): \(.message): \(.fix)"'`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			return runMigrate(app, args, &o)
+			return runMigration(app, args, &o)
 		},
 	}
 
@@ -76,9 +76,9 @@ Exit codes:
 	return cmd
 }
 
-// runMigrate examines the log directories and configuration files in args, and prints the
+// runMigration examines the log directories and configuration files in args, and prints the
 // status of the migration.
-func runMigrate(app *cli.App, args []string, o *migrateOptions) error {
+func runMigration(app *cli.App, args []string, o *migrationOptions) error {
 	configs := slices.Concat(o.configs, sliceutil.Filter(args, source.IsTextFile))
 
 	// The default is Kafka 3.9, which is the last version that supports ZooKeeper.
