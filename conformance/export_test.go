@@ -233,7 +233,7 @@ func waitForReplicas(t *testing.T, client *kgo.Client) {
 // that the only things the script cannot recreate are the SCRAM credential and topic IDs.
 func exportScript(t *testing.T, k *kafkaRelease, n *node) string {
 	t.Helper()
-	r := runCommand(t, n.dir, kraftctl(t), "export", "all", n.logDir, "--format", "commands", "--show-secrets",
+	r := runCommand(t, n.dir, kraftctl(t), "export", "all", n.logDir, "--output", "commands", "--show-secrets",
 		"--kafka-version", k.version)
 	r.mustSucceed(t, "export")
 

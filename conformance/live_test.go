@@ -178,12 +178,12 @@ func TestLiveFollow(t *testing.T) {
 // recordFields is the jq expression for the fields that TestLiveFollow compares.
 const recordFields = "[.offset, .epoch, .type, .data]"
 
-// followLog starts "inspect dump --follow". The returned function interrupts the command and
+// followLog starts "inspect dump --watch". The returned function interrupts the command and
 // returns its output, which has one line per record.
 func followLog(t *testing.T, url string) (stop func() string) {
 	t.Helper()
 	var stdout, stderr bytes.Buffer
-	cmd := exec.Command(kraftctl(t), "inspect", "dump", url, "--follow", "--from", "1",
+	cmd := exec.Command(kraftctl(t), "inspect", "dump", url, "--watch", "--from", "1",
 		"--output", "jsonl", "--jq", recordFields)
 	cmd.Stdout = &stdout
 	cmd.Stderr = &stderr
@@ -197,7 +197,7 @@ func followLog(t *testing.T, url string) (stop func() string) {
 			t.Fatal(err)
 		}
 		if err := cmd.Wait(); err != nil || stderr.Len() > 0 {
-			t.Errorf("inspect dump --follow ended with error %v and stderr %q, want neither", err, &stderr)
+			t.Errorf("inspect dump --watch ended with error %v and stderr %q, want neither", err, &stderr)
 		}
 		return stdout.String()
 	}

@@ -136,7 +136,7 @@ func TestLiveLarge(t *testing.T) {
 			}{
 				{command: "inspect dump --limit 20", maxBytes: smallFetch},
 				{command: "inspect dump --limit 20 --reverse", maxBytes: smallFetch},
-				{command: "inspect dump --at " + middle, maxBytes: smallFetch},
+				{command: "inspect dump --only-at " + middle, maxBytes: smallFetch},
 				{command: "inspect dump --limit 20 --from " + middle, maxBytes: smallFetch},
 				{command: "inspect dump --limit 20 --to " + middle + " --reverse", maxBytes: smallFetch},
 				{command: "inspect dump --to 2h", maxBytes: smallFetch},

@@ -46,7 +46,7 @@ func TestRestoreForStaging(t *testing.T) {
 
 			const stagingClusterID = "b3Nlcy1zdGFnaW5nLTAwMQ"
 			archive := backUp(t, production)
-			continueCommand := mustRestore(t, archive, staging, "--cluster-id", stagingClusterID,
+			continueCommand := mustRestore(t, archive, staging, "--new-cluster-id", stagingClusterID,
 				"--set-endpoint", fmt.Sprintf("1=CONTROLLER://127.0.0.1:%d", staging.controllerPort))
 
 			startAll(t, staging)

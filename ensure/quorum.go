@@ -58,8 +58,9 @@ func (r *Request) checkAutoFlags(node *config.Node, joinsQuorum bool) error {
 			"remove --quorum auto")
 	case !r.AutoQuorum && needsQuorumMode:
 		return usageError(
-			errors.New("--cluster-id auto requires --quorum auto on the controllers of a dynamic quorum"),
-			"add --quorum auto, or add --no-initial-controllers to join an existing cluster")
+			errors.New("--cluster-id auto requires --first-voter on the controllers of a dynamic quorum"),
+			"add --first-voter, which implies --quorum auto, or add --no-initial-controllers to join an "+
+				"existing cluster")
 	case r.FirstVoter == node.NodeID && !node.IsController():
 		return usageError(
 			fmt.Errorf("invalid --first-voter: node %d does not have the controller role in process.roles",

@@ -26,9 +26,9 @@ func TestCloneHasNewIdentity(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			opts := Options{
-				Node:      defaultSeedNode,
-				ClusterID: otherCluster,
-				Endpoints: []Endpoint{newEndpoint(1, "CONTROLLER", "staging", 9093)},
+				Node:         defaultSeedNode,
+				NewClusterID: otherCluster,
+				Endpoints:    []Endpoint{newEndpoint(1, "CONTROLLER", "staging", 9093)},
 			}
 
 			plan := mustPlan(t, opts, test.nodes[0])
@@ -105,7 +105,7 @@ func TestCloneRejectsInvalidOptions(t *testing.T) {
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			opts := Options{ClusterID: test.clusterID, Node: defaultSeedNode}
+			opts := Options{NewClusterID: test.clusterID, Node: defaultSeedNode}
 			_, err := NewPlan(copiesOf(t, dynamicQuorumOfThree()[0]), opts)
 			refusal := mustRefusal(t, err)
 			if refusal.Code != fault.Usage {

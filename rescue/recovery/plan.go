@@ -176,7 +176,9 @@ type Options struct {
 	Dead            []int32        // the IDs of permanently lost nodes (--dead)
 	DeadDirectories []clusterid.ID // the IDs of permanently lost log directories (--dead)
 
-	ClusterID string     // the ID of a clone, or the ID that a backup lacks (--cluster-id)
+	ClusterID    string // the ID of the original cluster, which a backup can lack (--cluster-id)
+	NewClusterID string // the ID of a clone (--new-cluster-id)
+
 	Endpoints []Endpoint // new addresses of voters (--set-endpoint)
 	From      string     // the name or node ID of a copy to use instead of the best one (--copy)
 
@@ -219,7 +221,7 @@ type Options struct {
 
 // isClone reports whether the seed starts a separate cluster, for example for staging.
 func (o *Options) isClone() bool {
-	return o.ClusterID != ""
+	return o.NewClusterID != ""
 }
 
 // IsClone reports whether the plan starts a separate cluster. The original cluster stays intact, so

@@ -129,7 +129,7 @@ func (p *Plan) validate() error {
 	}
 
 	// The legacy hash does not cover the node list, and a voter that is missing from the
-	// list would start with its old metadata log. A plan for a new cluster (--cluster-id),
+	// list would start with its old metadata log. A plan for a new cluster (--new-cluster-id),
 	// the only kind without in-sync replicas, does not list the original voters.
 	controllers := []int32{p.Seed.NodeID}
 	isClone := p.InSync == nil

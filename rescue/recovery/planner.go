@@ -81,7 +81,10 @@ func gatherEvidence(all []*copies.Copy, opts Options) (*evidence, error) {
 	if err != nil {
 		return nil, err
 	}
-	logs.ClusterID, opts = resolveClusterID(logs, opts)
+	logs.ClusterID, err = resolveClusterID(logs, opts)
+	if err != nil {
+		return nil, err
+	}
 	if opts.isClone() {
 		// A new cluster has no topic data.
 		opts.Inventories = nil
@@ -197,7 +200,7 @@ func assemblePlan(e *evidence, d *decisions) *Plan {
 		HashVersion: currentHashVersion,
 		Mode:        d.quorum.mode,
 		Out:         opts.Out,
-		ClusterID:   cmp.Or(opts.ClusterID, e.logs.ClusterID),
+		ClusterID:   cmp.Or(opts.NewClusterID, e.logs.ClusterID),
 		Quorum:      describeQuorum(e.logs, e.state),
 		Copies:      describeLogs(e.logs),
 		Chosen:      e.chosen,

@@ -119,7 +119,7 @@ func decideMode(logs *copies.Assessment, kraftVersion int16, opts *Options) (Mod
 
 	isStatic := kraftVersion == 0
 	if opts.isClone() {
-		return decideCloneMode(opts.ClusterID, logs.ClusterID, isStatic)
+		return decideCloneMode(opts.NewClusterID, logs.ClusterID, isStatic)
 	}
 
 	majoritySurvives := len(logs.Surviving) >= logs.Majority
@@ -149,7 +149,7 @@ func decideMode(logs *copies.Assessment, kraftVersion int16, opts *Options) (Mod
 func decideCloneMode(cloneID, originalID string, isStatic bool) (Mode, error) {
 	if cloneID == originalID {
 		return "", usageError("generate a new cluster ID with 'kraftctl random-uuid'",
-			"--cluster-id %s must differ from the ID of the original cluster", cloneID)
+			"--new-cluster-id %s must differ from the ID of the original cluster", cloneID)
 	}
 	if isStatic {
 		return Static, nil

@@ -132,7 +132,7 @@ func describeSeed(
 // generateProperties returns a new meta.properties for the seed node. The directory ID is
 // derived from the source log, so that recover apply computes the same plan as the review did.
 func generateProperties(e *evidence, nodeID, epoch int32) (data []byte, directoryID string, err error) {
-	clusterID := cmp.Or(e.opts.ClusterID, e.logs.ClusterID)
+	clusterID := cmp.Or(e.opts.NewClusterID, e.logs.ClusterID)
 	if clusterID == "" {
 		return nil, "", usageError("pass a log directory that includes its meta.properties file, or pass the original "+
 			"ID with --cluster-id; you can find that ID at the start of a broker's server.log",

@@ -19,26 +19,34 @@ import (
 // differences: a backup may lack the cluster ID, and it does not show which nodes are lost or
 // still running.
 
-// resolveClusterID returns the ID of the cluster that logs belong to, and the options without a
-// ClusterID that only supplies that ID. The result is empty if the ID is unknown.
+// resolveClusterID returns the ID of the cluster that logs belong to, or "" if the ID is unknown.
 //
 // A backup that was taken over the network lacks the ID if the controller did not report it. The
-// ID then comes from --cluster-id or from a broker's disk. Such a backup cannot be cloned, because
-// nothing would prove that the clone's ID differs from the original one.
-func resolveClusterID(logs *copies.Assessment, opts Options) (string, Options) {
-	if logs.ClusterID != "" {
-		return logs.ClusterID, opts
-	}
+// ID then comes from --cluster-id or from a broker's disk. Without the ID, such a backup cannot be
+// cloned, because nothing would show that the clone's ID differs from the original one.
+func resolveClusterID(logs *copies.Assessment, opts Options) (string, error) {
+	const cloneHint = "to clone the cluster, pass the ID of the clone as --new-cluster-id"
+	isRestore := hasBackup(logs) || len(opts.Dead) > 0
+	dirs := directoriesOf(opts.Inventories)
 
-	if opts.ClusterID != "" && (hasBackup(logs) || len(opts.Dead) > 0) {
-		original := opts.ClusterID
-		opts.ClusterID = ""
-		return original, opts
+	switch {
+	case logs.ClusterID != "" && opts.ClusterID != "" && opts.ClusterID != logs.ClusterID:
+		return "", usageError(cloneHint+"; otherwise, correct or remove --cluster-id",
+			"the metadata log belongs to cluster %s, but --cluster-id is %s", logs.ClusterID, opts.ClusterID)
+	case logs.ClusterID != "":
+		return logs.ClusterID, nil
+	case opts.ClusterID != "" && !isRestore && !opts.isClone():
+		return "", usageError(cloneHint+"; otherwise, pass log directories that include meta.properties",
+			"--cluster-id requires a backup or --dead")
+	case opts.ClusterID != "":
+		return opts.ClusterID, nil
+	case len(dirs) > 0:
+		return dirs[0].Meta.Value.ClusterID, nil // checkInventories compares the other directories
+	case opts.isClone() && isRestore:
+		return "", usageError("also pass the original ID with --cluster-id",
+			"cannot clone the cluster because none of the given paths contains its cluster ID")
 	}
-	if dirs := directoriesOf(opts.Inventories); len(dirs) > 0 {
-		return dirs[0].Meta.Value.ClusterID, opts // checkInventories compares the other directories
-	}
-	return "", opts
+	return "", nil
 }
 
 // hasBackup reports whether any of the logs is a backup.

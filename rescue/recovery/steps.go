@@ -276,7 +276,7 @@ func explainDisks(plan *Plan, ids []int32) sentences {
 	return advice
 }
 
-// cloneSteps returns the steps that start a new cluster (--cluster-id) from the seed.
+// cloneSteps returns the steps that start a new cluster (--new-cluster-id) from the seed.
 func cloneSteps(plan *Plan, opts *Options) []Step {
 	const file = "/path/to/copy.properties"
 	node := plan.Seed.NodeID

@@ -87,7 +87,7 @@ func TestStepsOmitUnsafeHostNames(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			opts := Options{Dead: []int32{2, 3}, Node: defaultSeedNode, ClusterID: test.clusterID}
+			opts := Options{Dead: []int32{2, 3}, Node: defaultSeedNode, NewClusterID: test.clusterID}
 			p := mustPlan(t, opts, staticQuorumOfThree()[0].addLatestVersion(1, controller))
 
 			commands := strings.Join(commandLines(p), "\n")

@@ -151,7 +151,7 @@ var (
 	Outside     = &Kind{
 		Noun:   "symbolic link",
 		Reason: "the target is outside the given paths or in .git, or cannot be resolved",
-		Fix:    "If you trust the link, also pass the directory of its target, or pass --resolve.",
+		Fix:    "If you trust the link, also pass the directory of its target, or pass --resolve-references.",
 	}
 
 	// Node is not a file, but one node in a file that was read. Its reason varies.

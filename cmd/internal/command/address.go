@@ -64,14 +64,10 @@ func newAddressNormalizer(app *cli.App, cmd *cobra.Command) *addressNormalizer {
 	}
 
 	cmd.Flags().StringVar(&n.controllers, "bootstrap-controller", "",
-		"connect to a running cluster at `HOST:PORT` (same as the argument kafka://HOST:PORT)")
-
-	// export has its own --bootstrap-server, for the commands that it generates.
-	if cmd.Flag("bootstrap-server") == nil {
-		cmd.Flags().StringVar(&n.servers, "bootstrap-server", "",
-			"connect to a controller or broker at `HOST:PORT` (alias of --bootstrap-controller)")
-		cmd.MarkFlagsMutuallyExclusive("bootstrap-controller", "bootstrap-server")
-	}
+		"connect to a running cluster through the controller at `HOST:PORT` (same as the argument kafka://HOST:PORT)")
+	cmd.Flags().StringVar(&n.servers, "bootstrap-server", "",
+		"connect to a running cluster through the broker at `HOST:PORT` (same as the argument kafka://HOST:PORT)")
+	cmd.MarkFlagsMutuallyExclusive("bootstrap-controller", "bootstrap-server")
 	return n
 }
 

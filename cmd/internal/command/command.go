@@ -4,7 +4,7 @@
 // package cli. A command only parses flags, calls a library package and prints the result.
 //
 // This package assembles the commands into a tree and adds the behavior that they have in
-// common: help, shell completion, flag aliases, address notations and error reporting.
+// common: help, shell completion, address notations and error reporting.
 // [Main] is the entry point.
 package command
 
@@ -64,7 +64,7 @@ func execute(app *cli.App, args []string) int {
 	}
 
 	explained := cli.ExplainFlagError(cmd, err)
-	printError(app, explained, typedAliases(cmd, args))
+	printError(app, explained)
 	return cli.ExitCode(explained)
 }
 

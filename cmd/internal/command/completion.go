@@ -20,7 +20,7 @@ import (
 var flagValues = map[string]func() []string{
 	"kafka-version":   kafkaVersions,
 	"release-version": kafkaVersions,
-	"upgrade-to":      kafkaVersions,
+	"upgrade-from":    kafkaVersions,
 	"type":            recordTypes,
 	"kind":            eventKinds,
 	"ignore":          validate.Slugs,

@@ -98,18 +98,18 @@ func formatRequiredArguments(n int) string {
 
 // printError writes err to standard error. err must contain a [cli.ExitError], as
 // [cli.ExplainFlagError] guarantees. Each message, detail and hint takes one line, even if
-// it quotes a name with a line break. Flags are spelled as the user typed them.
-func printError(app *cli.App, err error, aliases flagAliases) {
+// it quotes a name with a line break.
+func printError(app *cli.App, err error) {
 	exit, ok := errors.AsType[*cli.ExitError](err)
 	if !ok || exit.Err == nil {
 		return // An ExitError without a cause means that the problem has been printed.
 	}
 
 	for _, message := range errorMessages(err) {
-		fmt.Fprintf(app.Err, "kraftctl: %s\n", aliases.respell(message))
+		fmt.Fprintf(app.Err, "kraftctl: %s\n", message)
 	}
 	for _, line := range exit.Details {
-		fmt.Fprintf(app.Err, "  %s\n", text.Escape(aliases.respell(line)))
+		fmt.Fprintf(app.Err, "  %s\n", text.Escape(line))
 	}
 
 	hint := exit.Hint
@@ -117,7 +117,7 @@ func printError(app *cli.App, err error, aliases flagAliases) {
 		hint = fsx.PermissionHintFor(err)
 	}
 	if hint != "" {
-		fmt.Fprintf(app.Err, "  hint: %s\n", text.Escape(aliases.respell(hint)))
+		fmt.Fprintf(app.Err, "  hint: %s\n", text.Escape(hint))
 	}
 }
 

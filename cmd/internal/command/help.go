@@ -39,10 +39,19 @@ func configureHelp(root *cobra.Command) {
 	})
 }
 
+// usage returns the usage line, the examples and the command's own flags.
+func usage(cmd *cobra.Command) string {
+	if !HasConnectionFlags(cmd) {
+		return cmd.UsageString()
+	}
+	hideConnectionFlags(cmd)
+	return cmd.UsageString() + "\nFor connection flags, such as --command-config, run 'kraftctl help connection'.\n"
+}
+
 // printBriefHelp implements --help.
 func printBriefHelp(cmd *cobra.Command, _ []string) {
 	out := output.Wrapped(cmd.OutOrStdout())
-	fmt.Fprintf(out, "%s\n\n%s", cmd.Short, cmd.UsageString())
+	fmt.Fprintf(out, "%s\n\n%s", cmd.Short, usage(cmd))
 
 	switch {
 	case cmd.HasAvailableSubCommands():
@@ -78,7 +87,7 @@ func printFullHelp(help *cobra.Command, args []string) error {
 
 	// Join the lines of each paragraph, so that out can wrap them at the terminal width.
 	description := softLineBreak().ReplaceAllString(cmd.Long, "$1 ")
-	_, err = fmt.Fprintf(out, "%s\n\n%s", description, cmd.UsageString())
+	_, err = fmt.Fprintf(out, "%s\n\n%s", description, usage(cmd))
 	return err
 }
 

@@ -15,6 +15,7 @@ var (
 // helpTopics maps the name of each topic of "kraftctl help TOPIC" to its text. usage.tmpl
 // lists the topics in the top-level help.
 var helpTopics = map[string]string{
+	"connection":  ConnectionHelp,
 	"exit-codes":  exitCodesHelp,
 	"environment": environmentHelp,
 	"ssh":         sshHelp,
@@ -84,7 +85,7 @@ Temporary files:
 
 kraftctl also reads the variables that your files refer to, such as ${env:NAME} in a Kafka configuration file,
 and ${NAME} and COMPOSE_PROFILES for a Docker Compose file. 'kraftctl validate' reads those
-variables only if you pass --resolve.
+variables only if you pass --resolve-references.
 `
 
 const sshHelp = `'kraftctl recover', 'doctor', 'status', 'preflight' and 'inspect' can read the disks of nodes on other

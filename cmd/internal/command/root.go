@@ -127,7 +127,6 @@ func newEmptyRoot(app *cli.App) *cobra.Command {
 // commands in root share.
 func addSharedBehavior(app *cli.App, root *cobra.Command) {
 	app.RegisterVerbose(root)
-	root.SetGlobalNormalizationFunc(normalizeFlagName)
 	configureHelp(root)
 	registerPathCompletions(root)
 
@@ -147,5 +146,6 @@ func Tree() *cobra.Command {
 	root := newRoot(app)
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()
+	hideConnectionFlags(root)
 	return root
 }

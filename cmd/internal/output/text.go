@@ -137,7 +137,7 @@ func describeNodes(group []finding.Finding) string {
 	return fmt.Sprintf("applies to %d nodes: %s", total, list)
 }
 
-// writeUpgrade writes the findings and changed defaults that --upgrade-to predicts.
+// writeUpgrade writes the findings and changed defaults that --upgrade-from predicts.
 func (t *textReport) writeUpgrade(upgrade *validate.Upgrade) {
 	if len(upgrade.Findings) == 0 && len(upgrade.Defaults) == 0 {
 		t.printf("An upgrade to Kafka %s would not cause any new findings.\n\n", upgrade.To)

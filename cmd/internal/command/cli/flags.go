@@ -64,12 +64,10 @@ func RegisterChoice(cmd *cobra.Command, into *string, name, shorthand, usage str
 	cmd.Flags().VarP(&Value{Choices: choices, text: choices[0], parse: parse}, name, shorthand, usage)
 }
 
-// RegisterClusterID adds the --cluster-id flag of commands that can clone a cluster. It
-// rejects an empty value, as from an unset shell variable, because the clone would then
-// keep the ID of the original cluster.
-func RegisterClusterID(cmd *cobra.Command, into *string) {
-	const usage = "create an independent clone of the cluster with this new cluster `ID`"
-	RegisterFunc(cmd, "cluster-id", usage, func(value string) error {
+// RegisterClusterID adds a flag for a cluster ID. It rejects an empty value, as from an unset
+// shell variable, because a clone would then keep the ID of the original cluster.
+func RegisterClusterID(cmd *cobra.Command, into *string, name, usage string) {
+	RegisterFunc(cmd, name, usage, func(value string) error {
 		if value == "" {
 			return errors.New("must not be empty; generate a cluster ID with 'kraftctl random-uuid'")
 		}

@@ -16,7 +16,7 @@ import (
 // RegisterKafkaVersion adds the --kafka-version flag, whose value is stored in into.
 func RegisterKafkaVersion(cmd *cobra.Command, into *string) {
 	cmd.Flags().StringVar(into, "kafka-version", "",
-		fmt.Sprintf("Kafka `version` that you run, from %s to %s (default: auto-detect)",
+		fmt.Sprintf("Kafka `version` that the nodes run or will run, from %s to %s (default: auto-detect)",
 			release.Oldest(), release.Newest()))
 }
 

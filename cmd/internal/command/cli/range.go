@@ -12,7 +12,7 @@ import (
 
 // This file selects a range of a metadata log from flags and DIR@POINT arguments.
 
-// RegisterRange adds the flags --from, --to and --at, which narrow *r. It initializes *r to
+// RegisterRange adds the flags --from, --to and --only-at, which narrow *r. It initializes *r to
 // the whole log.
 func RegisterRange(app *App, cmd *cobra.Command, r *metalog.Range) {
 	*r = metalog.Whole()
@@ -29,8 +29,8 @@ func RegisterRange(app *App, cmd *cobra.Command, r *metalog.Range) {
 
 	add("from", "start at this `position`: an offset, an RFC 3339 time, or an age (15m is 15 minutes ago)", setStart)
 	add("to", "stop after this `position`: an offset, an RFC 3339 time, or an age (15m is 15 minutes ago)", setEnd)
-	add("at", "show only what was written at this `position`: an offset, an RFC 3339 time, or an age such as 15m "+
-		"(a time or an age selects one second of the log)", narrowTo)
+	add("only-at", "show only what was written at this `position`: an offset, an RFC 3339 time, or an age "+
+		"such as 15m (a time or an age selects one second of the log)", narrowTo)
 }
 
 // setStart makes r start at p.

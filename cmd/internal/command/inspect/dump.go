@@ -17,7 +17,7 @@ import (
 	"github.com/kraftctl/kraftctl/source"
 )
 
-// followInterval is how often --follow checks for new records.
+// followInterval is how often --watch checks for new records.
 const followInterval = 200 * time.Millisecond
 
 // streamFormats are the --output formats of commands that print through a [cli.Stream].
@@ -52,7 +52,7 @@ code 1.`,
 		Example: `  kraftctl inspect dump /var/lib/kafka
   kraftctl inspect dump /var/lib/kafka --from 15m --type partition-change --output jsonl
   kraftctl inspect dump backup.tar.gz --topic orders --reverse --limit 20
-  kraftctl inspect dump kafka://controller1:9093 --follow --type partition-change
+  kraftctl inspect dump kafka://controller1:9093 --watch --type partition-change
   kraftctl inspect dump /var/lib/kafka/__consumer_offsets-7 --output jsonl
   kraftctl inspect dump /var/lib/kafka --group billing --topic orders
   kraftctl inspect dump /var/lib/kafka --output jsonl --jq 'select(.data.leader == 3) | .offset'`,
@@ -151,13 +151,13 @@ func (r *damageReporter) report(damage *metalog.Damage) {
 // appended, until the process is interrupted.
 func followLog(targets *source.Targets, paths []string, opts dump.Options, sink dump.Sink) error {
 	if len(targets.List) != 1 || len(targets.List[0].Logs) != 1 {
-		return cli.UsageError(errors.New("--follow requires exactly one directory that contains one metadata log"), "")
+		return cli.UsageError(errors.New("--watch requires exactly one directory that contains one metadata log"), "")
 	}
 	target := targets.List[0]
 	if !target.IsLocal() && !source.IsCluster(paths[0]) {
 		description := cmp.Or(source.Describe(paths[0]), "a copy of a log")
-		return cli.UsageError(fmt.Errorf("--follow requires a directory, but %s is %s", paths[0], description),
-			"remove --follow")
+		return cli.UsageError(fmt.Errorf("--watch requires a directory, but %s is %s", paths[0], description),
+			"remove --watch")
 	}
 
 	ctx, stop := cli.Interruptible()

@@ -27,13 +27,13 @@ const outputCompact = "compact"
 type dumpFlags struct {
 	dump.Options
 
-	within      metalog.Range // --from, --to and --at
+	within      metalog.Range // --from, --to and --only-at
 	types       []string      // --type
 	topic       string        // --topic, or the topic of --partition TOPIC-PARTITION
 	partition   string        // --partition: a number or TOPIC-PARTITION
 	grep        string        // --grep: a regular expression
 	jq          string        // --jq: a jq expression
-	follow      bool          // --follow
+	follow      bool          // --watch
 	uncommitted bool          // --uncommitted
 }
 
@@ -65,7 +65,7 @@ func (f *dumpFlags) register(app *cli.App, cmd *cobra.Command) {
 
 	flags.Int64VarP(&f.Limit, "limit", "n", 0, "maximum `number` of records to print")
 	flags.BoolVar(&f.Reverse, "reverse", false, "print the newest record first")
-	flags.BoolVarP(&f.follow, "follow", "f", false, "keep printing new records as they are appended")
+	flags.BoolVarP(&f.follow, "watch", "w", false, "keep printing new records as they are appended")
 	flags.BoolVar(&f.uncommitted, "uncommitted", false,
 		"also print a running cluster's uncommitted records, and mark them (output from files always includes "+
 			"uncommitted records)")
@@ -155,11 +155,11 @@ func optionalInt32(flags *pflag.FlagSet, name string) *int32 {
 func (f *dumpFlags) check(app *cli.App) error {
 	switch {
 	case f.follow && f.Reverse:
-		return cli.UsageError(errors.New("--follow and --reverse cannot be used together"), "")
+		return cli.UsageError(errors.New("--watch and --reverse cannot be used together"), "")
 	case f.follow && f.uncommitted:
-		return cli.UsageError(errors.New("--follow and --uncommitted cannot be used together"), "")
+		return cli.UsageError(errors.New("--watch and --uncommitted cannot be used together"), "")
 	case f.follow && app.Output == cli.OutputJSON:
-		return cli.UsageError(errors.New("--follow cannot be used with --output json"), "use --output jsonl")
+		return cli.UsageError(errors.New("--watch cannot be used with --output json"), "use --output jsonl")
 	case f.Limit < 0:
 		return cli.UsageError(fmt.Errorf("invalid value %d for --limit: must not be negative", f.Limit), "")
 	}

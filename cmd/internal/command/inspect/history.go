@@ -120,7 +120,7 @@ func writeHistory(
 func noChangesError(log *metalog.Log, path string, within metalog.Range) error {
 	hint := "check the name with 'kraftctl inspect state DIR /'; changes in deleted log segments cannot be shown"
 	if within != metalog.Whole() {
-		hint = "only part of the log was read; try again without --from, --to and --at"
+		hint = "only part of the log was read; try again without --from, --to and --only-at"
 	}
 	err := fmt.Errorf("%s: the metadata log contains no changes to %s", log.LogDir().Path, path)
 	return &cli.ExitError{Code: cli.ExitFindings, Err: err, Hint: hint}

@@ -39,14 +39,14 @@ The STATE column shows one of:
   partial  the snapshot is incomplete
   damaged  the file is corrupt`,
 		Example: `  kraftctl inspect ls /var/lib/kafka
-  kraftctl inspect ls /var/lib/kafka --types`,
+  kraftctl inspect ls /var/lib/kafka --all-types`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			return runLs(app, args, allTypes)
 		},
 	}
 	app.RegisterOutput(cmd)
-	cmd.Flags().BoolVar(&allTypes, "types", false,
+	cmd.Flags().BoolVar(&allTypes, "all-types", false,
 		"show counts for all record types instead of the three most frequent")
 	return cmd
 }
@@ -171,7 +171,7 @@ func ByteSize(n int64) string {
 	return fmt.Sprintf("%.1f %ciB", value, prefixes[prefix])
 }
 
-// defaultTypeCount is the number of record types that are listed without --types.
+// defaultTypeCount is the number of record types that are listed without --all-types.
 const defaultTypeCount = 3
 
 // formatTypeCounts lists record types with their counts, the most frequent first. Unless

@@ -109,7 +109,7 @@ func NewRestartOrder(app *cli.App) *cobra.Command {
 	app.RegisterOutput(cmd)
 	flags := cmd.Flags()
 	flags.BoolVar(&opts.next, "next", false, "print only the ID of the next node to restart in a running cluster")
-	flags.StringVar(&opts.since, "since", "",
+	flags.StringVar(&opts.since, "from", "",
 		"`time` when the rolling restart began, such as 2026-01-31T12:00:00Z; pass the same time on every run")
 	flags.DurationVar(&opts.wait, "wait", 0, "how long to wait until a node can be restarted (default: check once)")
 	flags.BoolVar(&opts.allowImpact, "allow-impact", false,

@@ -35,7 +35,7 @@ type validateOptions struct {
 
 	// Selection of rules.
 	kafkaVersion string
-	upgradeTo    string
+	upgradeFrom  string
 	profile      string
 
 	// Treatment of the findings.
@@ -91,7 +91,11 @@ To treat all nodes as one cluster, pass --cluster.
 
 By default, only the files under PATH are read, except for those in .git. A symbolic link that leads
 elsewhere is listed as not checked. If you trust the configurations, and they refer to environment
-variables, config providers or other local files, pass --resolve to read those too.
+variables, config providers or other local files, pass --resolve-references to read those too.
+
+Before an upgrade, pass the new version as --kafka-version and the current one as --upgrade-from. The
+report then lists the findings for the current version, followed by the settings that the new version
+would reject or ignore, and the defaults that change.
 
 If you start Kafka with --override, pass the same settings with --set. They apply to every
 .properties file.
@@ -114,7 +118,7 @@ Exit codes:
   docker inspect my-kafka | kraftctl validate -
   kraftctl validate --render --values production.yaml charts/kafka
   kraftctl validate --profile production --kafka-version 3.9 configs/
-  kraftctl validate --upgrade-to 4.3 --kafka-version 3.9 configs/
+  kraftctl validate --upgrade-from 3.9 --kafka-version 4.3 configs/
   kraftctl validate --output sarif configs/ > findings.sarif
   kraftctl validate --list-rules`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -138,8 +142,8 @@ Exit codes:
 func (o *validateOptions) register(app *cli.App, cmd *cobra.Command) {
 	flags := cmd.Flags()
 	cli.RegisterKafkaVersion(cmd, &o.kafkaVersion)
-	flags.StringVar(&o.upgradeTo, "upgrade-to", "",
-		"report settings that this newer Kafka `version` would reject or ignore")
+	flags.StringVar(&o.upgradeFrom, "upgrade-from", "",
+		"report what changes in an upgrade from this `version` to --kafka-version (\"auto\" detects the version)")
 	cli.RegisterChoice(cmd, &o.profile, "profile", "",
 		"rule `set` to apply: default, or production to add best-practice checks", "default", "production")
 	cli.RegisterChoice(cmd, &o.failLevel, "fail-level", "",
@@ -160,7 +164,7 @@ func (o *validateOptions) register(app *cli.App, cmd *cobra.Command) {
 	o.overrides.Register(cmd)
 	o.rendering.register(cmd)
 	flags.BoolVar(&o.OneCluster, "cluster", false, "treat all files as one cluster")
-	flags.BoolVar(&o.resolve, "resolve", false,
+	flags.BoolVar(&o.resolve, "resolve-references", false,
 		"resolve references to local environment variables, config providers and files outside PATH")
 	flags.BoolVar(&o.Partial, "partial", false,
 		"treat the files as part of a larger cluster, and do not report missing nodes")
@@ -174,6 +178,9 @@ func (o *validateOptions) checkFlags(app *cli.App) error {
 	switch {
 	case o.writeBaseline && o.baseline == "":
 		return cli.UsageError(errors.New("--write-baseline requires --baseline FILE"), "")
+	case o.upgradeFrom != "" && o.kafkaVersion == "":
+		return cli.UsageError(errors.New("--upgrade-from requires --kafka-version"),
+			"pass the version that you are upgrading to as --kafka-version")
 	case o.write && !o.fix:
 		return cli.UsageError(errors.New("--write requires --fix"), "")
 	case o.fix && app.Output != cli.OutputText:
@@ -249,7 +256,7 @@ func (o *validateOptions) findSources(app *cli.App, files fileSystem, paths []st
 		}
 	}
 
-	// Without --resolve, the linter has no access to the environment.
+	// Without --resolve-references, the linter has no access to the environment.
 	lookupEnv := app.LookupEnv
 	if !o.resolve {
 		lookupEnv = nil

@@ -12,7 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/validate/render"
 )
 
-// fileSystem is [fsx.Confined], or [fsx.OS] if the user passed --resolve.
+// fileSystem is [fsx.Confined], or [fsx.OS] if the user passed --resolve-references.
 type fileSystem interface {
 	render.Disk
 

@@ -50,8 +50,8 @@ func (o *validateOptions) configureLinter(
 	o.ReleaseAssumed = detected.Guess != ""
 	adjustSourceReleases(found, detected)
 
-	if o.upgradeTo != "" {
-		o.UpgradeTo, err = parseUpgradeTarget(o.upgradeTo, detected.Release)
+	if o.upgradeFrom != "" {
+		o.UpgradeTo, err = parseUpgradeTarget(o.kafkaVersion, detected.Release)
 		if err != nil {
 			return kafkaversion.Result{}, err
 		}
@@ -110,7 +110,7 @@ func parseProfile(name string) (validate.Profile, error) {
 	}
 }
 
-// newReadingOptions returns the value of [validate.Options.Reading] that applies --resolve
+// newReadingOptions returns the value of [validate.Options.Reading] that applies --resolve-references
 // and --set to each file, or nil if neither flag was passed. Where a flag has only a limited
 // effect, it adds a note to found.
 func (o *validateOptions) newReadingOptions(
@@ -156,8 +156,12 @@ func isFromManifest(source validate.Source) bool {
 func (o *validateOptions) detectRelease(
 	app *cli.App, found *validate.Found, paths []string,
 ) (kafkaversion.Result, error) {
+	current, err := o.currentVersion()
+	if err != nil {
+		return kafkaversion.Result{}, err
+	}
 	hints := kafkaversion.Sources{
-		Flag:      o.kafkaVersion,
+		Flag:      current,
 		LookupEnv: app.LookupEnv,
 		Paths:     paths,
 	}
@@ -199,16 +203,31 @@ func adjustSourceReleases(found *validate.Found, detected kafkaversion.Result) {
 	}
 }
 
-// parseUpgradeTarget parses the value of --upgrade-to, which must be newer than current.
+// currentVersion returns the Kafka version that the nodes run now according to the flags, or ""
+// if the version must be detected.
+func (o *validateOptions) currentVersion() (string, error) {
+	switch o.upgradeFrom {
+	case "":
+		return o.kafkaVersion, nil
+	case "auto":
+		return "", nil
+	}
+	if _, err := release.Parse(o.upgradeFrom); err != nil {
+		return "", cli.UsageError(fmt.Errorf("--upgrade-from: %w", err), "")
+	}
+	return o.upgradeFrom, nil
+}
+
+// parseUpgradeTarget parses the value of --kafka-version for an upgrade from current.
 func parseUpgradeTarget(value string, current release.Release) (*release.Release, error) {
 	target, err := release.Parse(value)
 	if err != nil {
-		return nil, cli.UsageError(fmt.Errorf("--upgrade-to: %w", err), "")
+		return nil, cli.UsageError(fmt.Errorf("--kafka-version: %w", err), "")
 	}
 	if target <= current {
 		return nil, cli.UsageError(
-			fmt.Errorf("--upgrade-to %s must be newer than the current Kafka version, %s", target, current),
-			"pass a newer version to --upgrade-to, or correct the current version with --kafka-version")
+			fmt.Errorf("--kafka-version %s must be newer than the current Kafka version, %s", target, current),
+			"pass the current version as --upgrade-from, and the new version as --kafka-version")
 	}
 	return &target, nil
 }

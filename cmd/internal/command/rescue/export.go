@@ -76,8 +76,8 @@ as 'orders-*'.
 
 With --output commands, the output is a shell script that runs Kafka's tools to create the objects
 in another cluster, the target cluster:
-  - Pass the target cluster's address to kraftctl export as --bootstrap-server, and its version
-    as --kafka-version. The cluster that you export from is always DIR.
+  - Pass the target cluster's address to kraftctl export as --target-server, its version as
+    --kafka-version, and its client properties file as --target-command-config.
   - The target cluster must have the same broker IDs, unless you pass --replication-factor-only.
   - The script cannot recreate everything, and has comments where something is left out. For
     example, topics get new IDs, and SCRAM users are not created. To preserve topic IDs and SCRAM
@@ -105,7 +105,12 @@ Exit codes:
 			}
 			return exportObjectTypes, cobra.ShellCompDirectiveNoFileComp
 		},
-		RunE: func(_ *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if cmd.Flags().Changed("bootstrap-server") && countSources(args) > 1 {
+				return cli.UsageError(
+					errors.New("--bootstrap-server is the cluster to export from, so it cannot be used with DIR"),
+					"to set the cluster that the generated script connects to, use --target-server")
+			}
 			if len(args) == 1 {
 				return runExport(app, "all", args[0], &flags)
 			}
@@ -122,6 +127,18 @@ Exit codes:
 	return cmd
 }
 
+// countSources returns the number of args that are addresses or existing paths.
+func countSources(args []string) int {
+	count := 0
+	for i, arg := range args {
+		isObjectType := i == 0 && exportKinds[arg] != nil
+		if !isObjectType && source.MayBeSource(arg) {
+			count++
+		}
+	}
+	return count
+}
+
 // register defines the flags on cmd.
 func (f *exportFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
@@ -132,9 +149,11 @@ func (f *exportFlags) register(cmd *cobra.Command) {
 	flags.StringVar(&f.at, "at", "", inspect.AtUsage)
 	flags.StringVar(&f.kafkaVersion, "kafka-version", "",
 		"Kafka `version` of the target cluster (default: the version on this machine, or else the latest)")
-	flags.StringVar(&f.Bootstrap, "bootstrap-server", "",
+	flags.StringVar(&f.Bootstrap, "target-server", "",
 		"make the script connect to the broker at `HOST:PORT`; requires --output commands (default: the script "+
 			"reads $BOOTSTRAP_SERVER when it runs)")
+	flags.StringVar(&f.CommandConfig, "target-command-config", "",
+		"make the script connect with the TLS and SASL settings in this client properties `file`")
 	flags.BoolVar(&f.FactorOnly, "replication-factor-only", false,
 		"make the script set only the replication factor, so that the target cluster assigns the replicas")
 	flags.BoolVar(&f.IncludeInternal, "include-internal", false, "make the script also create internal topics")
@@ -161,13 +180,11 @@ func (f *exportFlags) check(objectType string) error {
 // rejectScriptFlags returns an error if a flag is set that affects only a generated script.
 func (f *exportFlags) rejectScriptFlags() error {
 	const hint = "add --output commands, or remove the flag"
-	const clusterHint = hint + "; to export from a running cluster, pass kafka://HOST:PORT instead of a directory"
 	switch {
 	case f.Bootstrap != "":
-		return cli.UsageError(errors.New("--bootstrap-server requires --output commands"), clusterHint)
+		return cli.UsageError(errors.New("--target-server requires --output commands"), hint)
 	case f.CommandConfig != "":
-		return cli.UsageError(errors.New("--command-config requires --output commands or a running cluster"),
-			clusterHint)
+		return cli.UsageError(errors.New("--target-command-config requires --output commands"), hint)
 	case f.FactorOnly:
 		return cli.UsageError(errors.New("--replication-factor-only requires --output commands"), hint)
 	case f.IncludeInternal:
@@ -180,10 +197,9 @@ func (f *exportFlags) rejectScriptFlags() error {
 // runExport exports the objects of objectType from the metadata at path. An export from
 // corrupt metadata is still written, but results in exit code 1.
 func runExport(app *cli.App, objectType, path string, f *exportFlags) error {
-	// For a running cluster, --command-config is for kraftctl's own connection. Otherwise,
-	// the generated script passes it to Kafka's tools.
-	if !source.IsCluster(path) {
-		f.CommandConfig = app.Opener.Connection.ClientFile
+	if app.Opener.Connection.ClientFile != "" && !source.IsCluster(path) {
+		return cli.UsageError(errors.New("--command-config requires a running cluster to export from"),
+			"to pass the file to Kafka's tools in the generated script, use --target-command-config")
 	}
 	if err := f.check(objectType); err != nil {
 		return err

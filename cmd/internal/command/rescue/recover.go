@@ -129,7 +129,7 @@ recovered, but users, ACLs, quotas and topic settings are lost.
 The command has two other uses:
   - To change the controller addresses of a dynamic quorum, stop all controllers, and pass
     --set-endpoint instead of --dead.
-  - To clone a cluster, for example for staging, pass --cluster-id and --set-endpoint.
+  - To clone a cluster, for example for staging, pass --new-cluster-id and --set-endpoint.
 
 Exit codes:
   0  the plan does not lose any metadata changes or topic records
@@ -152,7 +152,7 @@ Exit codes:
   kraftctl recover plan controller1/ controller2/ controller3/ --set-endpoint 2=CONTROLLER://10.0.0.2:9093
 
   # Clone the cluster for staging.
-  kraftctl recover plan controller1.tar.zst --cluster-id "$(kraftctl random-uuid)" ` +
+  kraftctl recover plan controller1.tar.zst --new-cluster-id "$(kraftctl random-uuid)" ` +
 			`--set-endpoint 1=CONTROLLER://staging:9093`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error { return o.run(app, cmd, args) },
@@ -170,9 +170,9 @@ func (o *recoverOptions) register(app *cli.App, cmd *cobra.Command) {
 	f.StringSliceVar(&o.dead, "dead", nil,
 		"`IDs` of permanently lost controllers and brokers, such as 2,3; if a broker lost only one data disk, "+
 			"pass that disk's directory ID")
-	cli.RegisterClusterID(cmd, &o.ClusterID)
-	f.Lookup("cluster-id").Usage = "new cluster `ID` for a clone; for a backup that lacks the cluster ID, pass the " +
-		"original ID instead"
+	cli.RegisterClusterID(cmd, &o.ClusterID, "cluster-id", "cluster `ID` of the nodes; required if a backup lacks it")
+	cli.RegisterClusterID(cmd, &o.NewClusterID, "new-cluster-id",
+		"create an independent clone of the cluster with this cluster `ID`")
 	cli.RegisterDigest(cmd, &o.digest)
 	f.Lookup("digest").Usage = "fail unless a backup among the sources has this `digest` (see 'kraftctl backup ls')"
 	f.StringArrayVar(&o.endpoints, "set-endpoint", nil,
@@ -220,7 +220,7 @@ func (o *recoverOptions) run(app *cli.App, cmd *cobra.Command, args []string) er
 	}
 
 	// A clone is a new cluster elsewhere, so its log is written to --out.
-	isClone := o.ClusterID != ""
+	isClone := o.NewClusterID != ""
 	writesToPods := len(pods) > 0 && !isClone
 	if writesToPods {
 		if err := o.planForPods(app, pods); err != nil {

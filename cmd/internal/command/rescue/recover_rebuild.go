@@ -27,6 +27,7 @@ func (r *rebuildFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&r.releaseVersion, "release-version", "",
 		"Kafka `version` that sets the feature levels for --without-metadata (default: from bootstrap.checkpoint)")
 	cmd.MarkFlagsMutuallyExclusive("without-metadata", "cluster-id")
+	cmd.MarkFlagsMutuallyExclusive("without-metadata", "new-cluster-id")
 	cmd.MarkFlagsMutuallyExclusive("without-metadata", "copy")
 }
 

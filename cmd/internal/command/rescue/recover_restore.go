@@ -20,7 +20,7 @@ import (
 // log without any flag is a first attempt to restore it, which the planner answers with the list of
 // nodes for --dead.
 func (o *recoverOptions) presumedDead(logs []*copies.Copy) []int32 {
-	hasPurpose := len(o.Dead) > 0 || len(o.Endpoints) > 0 || o.ClusterID != ""
+	hasPurpose := len(o.Dead) > 0 || len(o.Endpoints) > 0 || o.ClusterID != "" || o.NewClusterID != ""
 	if len(logs) == 1 && !hasPurpose {
 		return []int32{logs[0].NodeID}
 	}

@@ -3,6 +3,7 @@ package setup
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -45,8 +46,8 @@ deployment. That time decides what happens if a node has an empty disk and no co
   - Before that time, or without the flag, ensure assumes a new cluster and formats the disk.
   - After that time, ensure assumes an outage and makes the node wait for the cluster.
 
-To set up a dynamic quorum, pass the same --quorum auto and --first-voter flags on every controller.
-The first voter bootstraps the cluster, and the other controllers join it.
+To set up a dynamic quorum, pass the same --first-voter flag, which implies --quorum auto, on every
+controller. The first voter bootstraps the cluster, and the other controllers join it.
 
 Exit codes:
   0  Kafka can be started; there may be warnings
@@ -67,7 +68,7 @@ func NewEnsure(app *cli.App) *cobra.Command {
 		Example: `  kraftctl ensure -c /etc/kafka/server.properties -t "$CLUSTER_ID"
   kraftctl ensure -c server.properties -t "$CLUSTER_ID" --output json | jq .changed
   kraftctl ensure -c server.properties -t "$CLUSTER_ID" --set node.id="${HOSTNAME##*-}"
-  kraftctl ensure -c server.properties -t auto --quorum auto --first-voter 1 ` +
+  kraftctl ensure -c server.properties -t auto --first-voter 1 ` +
 			`--first-deployment-until 2026-01-31T12:00:00Z`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			err := o.run(app, cmd)
@@ -105,7 +106,8 @@ func (o *ensureOptions) register(app *cli.App, cmd *cobra.Command) {
 			"--standalone, --initial-controllers or --no-initial-controllers",
 		"manual", ensure.Auto)
 	cli.RegisterNodeID(flags, &o.firstVoter, "first-voter",
-		"node `ID` of the only controller that may bootstrap the cluster (the same on every node)")
+		"node `ID` of the only controller that may bootstrap the cluster, the same on every node "+
+			"(implies --quorum auto)")
 	cli.RegisterFunc(cmd, "first-deployment-until",
 		"after this `time` (RFC 3339), format an empty disk only if the cluster is running (recommended)",
 		func(value string) (err error) {
@@ -117,10 +119,22 @@ func (o *ensureOptions) register(app *cli.App, cmd *cobra.Command) {
 	flags.StringSliceVar(&o.allow, "allow", nil,
 		"start the node despite the finding that this `token` identifies (repeatable; also "+ensure.AllowVariable+")")
 
-	manualQuorumFlags := []string{"standalone", "initial-controllers", "no-initial-controllers"}
 	for _, flag := range manualQuorumFlags {
 		cmd.MarkFlagsMutuallyExclusive("quorum", flag)
 	}
+}
+
+// manualQuorumFlags lists the flags that set up a dynamic quorum without --quorum auto.
+var manualQuorumFlags = []string{"standalone", "initial-controllers", "no-initial-controllers"}
+
+// isAutoQuorum reports whether --quorum auto was passed, or is implied by --first-voter. It is not
+// implied for a static quorum, in which --first-voter only selects who generates the cluster ID.
+func (o *ensureOptions) isAutoQuorum(cmd *cobra.Command, node *ensure.Node) bool {
+	isSet := cmd.Flags().Changed
+	if isSet("quorum") || slices.ContainsFunc(manualQuorumFlags, isSet) {
+		return o.quorum == ensure.Auto
+	}
+	return isSet("first-voter") && len(node.Settings().Voters) == 0
 }
 
 // run validates the flags, resumes any recovery in progress, prepares the node, and prints
@@ -173,7 +187,7 @@ func (o *ensureOptions) newRequest(app *cli.App, cmd *cobra.Command) (ensure.Req
 		Format:               o.req,
 		Owner:                o.owner,
 		DryRun:               o.dryRun,
-		AutoQuorum:           o.quorum == ensure.Auto,
+		AutoQuorum:           o.isAutoQuorum(cmd, node),
 		FirstVoter:           o.firstVoter,
 		FirstDeploymentUntil: o.until,
 		Wait:                 o.wait,

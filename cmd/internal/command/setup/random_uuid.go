@@ -21,7 +21,7 @@ func NewRandomUUID(app *cli.App) *cobra.Command {
 To create a cluster, generate one ID and pass it to 'kraftctl format --cluster-id' on every node.
 You can also use generated IDs as the directory IDs in --initial-controllers.`,
 		Example: `  kraftctl random-uuid
-  kraftctl random-uuid -n 3`,
+  kraftctl random-uuid --count 3`,
 		Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			if count < 1 {
@@ -30,7 +30,7 @@ You can also use generated IDs as the directory IDs in --initial-controllers.`,
 			return printIDs(app, count)
 		},
 	}
-	cmd.Flags().IntVarP(&count, "count", "n", 1, "number of IDs to print, one per line")
+	cmd.Flags().IntVar(&count, "count", 1, "number of IDs to print, one per line")
 	return cmd
 }
 

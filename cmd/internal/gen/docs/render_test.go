@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/cobra/doc"
 
+	"github.com/kraftctl/kraftctl/cmd/internal/command"
 	"github.com/kraftctl/kraftctl/cmd/internal/keys"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -80,7 +81,16 @@ func addCommandPages(pages map[string][]byte, cmd *cobra.Command) error {
 	if err := doc.GenMarkdownCustom(cmd, &page, rewriteLink); err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
-	pages["commands/"+name+".md"] = trimWhitespace(page.String())
+	markdown := page.String()
+	if command.HasConnectionFlags(cmd) {
+		const nextHeading = "### SEE ALSO"
+		const link = "The command also accepts [connection flags](connection.md).\n\n"
+		markdown = strings.Replace(markdown, nextHeading, link+nextHeading, 1)
+	}
+	pages["commands/"+name+".md"] = trimWhitespace(markdown)
+	if !cmd.HasParent() {
+		pages["commands/connection.md"] = []byte("## Connection flags\n\n```\n" + command.ConnectionHelp + "```\n")
+	}
 
 	for _, sub := range cmd.Commands() {
 		if !sub.IsAvailableCommand() || sub.IsAdditionalHelpTopicCommand() {

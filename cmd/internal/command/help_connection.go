@@ -1,0 +1,74 @@
+package command
+
+import (
+	"slices"
+
+	"github.com/spf13/cobra"
+)
+
+// connectionFlags lists the flags that [ConnectionHelp] describes. Most commands have them, so
+// the help of a command refers to that topic instead of listing them.
+var connectionFlags = []string{
+	"bootstrap-controller", "bootstrap-server", "command-config", "broker-command-config",
+	"controller-command-config", "resolve", "timeout", "remote-command", "remote-timeout", "context", "kubeconfig",
+	"image", "allow-helper-containers", "allow-operator-identity",
+}
+
+// HasConnectionFlags reports whether cmd has any of the flags that [ConnectionHelp] describes.
+func HasConnectionFlags(cmd *cobra.Command) bool {
+	return slices.ContainsFunc(connectionFlags, func(name string) bool { return cmd.Flag(name) != nil })
+}
+
+// hideConnectionFlags removes the connection flags from the help of cmd and its subcommands. It
+// is called only to print help, because the shell does not complete hidden flags.
+func hideConnectionFlags(cmd *cobra.Command) {
+	for _, name := range connectionFlags {
+		if flag := cmd.Flag(name); flag != nil {
+			flag.Hidden = true
+		}
+	}
+	for _, sub := range cmd.Commands() {
+		hideConnectionFlags(sub)
+	}
+}
+
+// ConnectionHelp is the text of "kraftctl help connection".
+const ConnectionHelp = `Many commands can read a running cluster or the disks of other machines. Pass an address in place of
+a log directory:
+
+  kafka://HOST:PORT[,HOST:PORT]   the controllers or brokers of a running cluster
+  ssh://[USER@]HOST[:PORT]/PATH   a node's disks on another host (see 'kraftctl help ssh')
+  k8s://NAMESPACE/NAME            nodes on Kubernetes (see 'kraftctl help kubernetes')
+
+The following flags have the same meaning in every command. A command accepts only the flags for the
+kinds of addresses that it reads.
+
+Running cluster:
+  --bootstrap-controller HOST:PORT  Connect through this controller. Same as the argument kafka://HOST:PORT.
+  --bootstrap-server HOST:PORT      Connect through this broker. Same as the argument kafka://HOST:PORT.
+  --command-config FILE             Client properties file with TLS and SASL settings, as in Kafka's tools.
+  --broker-command-config FILE      Override --command-config for broker listeners.
+  --controller-command-config FILE  Override --command-config for controller listeners. Only 'status',
+                                    'doctor', 'ready' and 'quorum' have these two overrides.
+  --resolve HOST:PORT=ADDRESS:PORT  Map an advertised address to a reachable one (repeatable).
+  --timeout DURATION                Maximum time to wait for a connection or a response (default 5s).
+
+Other hosts:
+  --remote-command COMMAND          Command that starts kraftctl on ssh:// hosts (default: kraftctl).
+  --remote-timeout DURATION         Maximum time to read the disks of one host or pod (default 5m).
+
+Kubernetes:
+  --context NAME                    Context in the kubeconfig file, as in kubectl.
+  --kubeconfig FILE                 Path of the kubeconfig file, as in kubectl.
+  --image IMAGE                     kraftctl image for helper containers (default: the pod's kraftctl image).
+  --allow-helper-containers         Add ephemeral containers and temporary pods without asking.
+  --allow-operator-identity         Connect to a Strimzi cluster as its operator, which is a super user,
+                                    without asking.
+
+To set a default address and client properties file, see 'kraftctl help environment'.
+
+Examples:
+  kraftctl status kafka://controller1:9093 --command-config client.properties
+  kraftctl inspect topics --bootstrap-controller controller1:9093
+  kraftctl quorum status kafka://controller1:9093 --resolve controller1:9093=localhost:19093
+`
