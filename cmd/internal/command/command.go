@@ -50,14 +50,14 @@ func execute(app *cli.App, args []string) int {
 	root := newRootFor(app, args)
 	if isArgumentCompletion(args) {
 		registerFlagCompletions(app, root)
-		request := args[0]
-		typedWords := addImplicitInspect(root, args[1:])
-		root.SetArgs(append([]string{request}, typedWords...))
-	} else {
-		root.SetArgs(addImplicitInspect(root, args))
 	}
 
-	cmd, err := root.ExecuteC()
+	cmd := root
+	err := cli.CheckSubcommand(root, args)
+	if err == nil {
+		root.SetArgs(args)
+		cmd, err = root.ExecuteC()
+	}
 	app.Progress.Stop() // The indicator must not overwrite an error message.
 	if err == nil {
 		return cli.ExitOK
@@ -82,23 +82,4 @@ func readsTypedInput(app *cli.App, args []string) bool {
 	})
 	in, isFile := app.In.(*os.File)
 	return namesStdin && isFile && output.IsTerminal(in)
-}
-
-// addImplicitInspect prepends "inspect" to args if they start with the name of a command
-// that exists only below inspect. Users tend to try "kraftctl compare" first.
-func addImplicitInspect(root *cobra.Command, args []string) []string {
-	if len(args) == 0 || strings.HasPrefix(args[0], "-") {
-		return args
-	}
-	for _, cmd := range root.Commands() {
-		if cmd.Name() == args[0] || cmd.HasAlias(args[0]) {
-			return args
-		}
-	}
-
-	cmd, _, err := root.Find([]string{"inspect", args[0]})
-	if err != nil || cmd.Name() == "inspect" {
-		return args
-	}
-	return append([]string{"inspect"}, args...)
 }

@@ -78,8 +78,11 @@ func printFullHelp(help *cobra.Command, args []string) error {
 
 	root := help.Root()
 	cmd, unmatched, err := root.Find(args)
-	if err != nil || len(unmatched) > 0 {
-		return cli.UnknownCommand(cmd, args[len(args)-1])
+	if err != nil {
+		return err
+	}
+	if len(unmatched) > 0 {
+		return cli.UnknownCommand(cmd, unmatched[0], unmatched)
 	}
 	if cmd == root || cmd.Long == "" {
 		return cmd.Help()

@@ -49,7 +49,6 @@ var logReaders = []struct {
 	{line: "inspect ls DIR", alwaysTested: true},
 	{line: "inspect partitions DIR"},
 	{line: "inspect quotas DIR"},
-	{line: "inspect reassignments DIR"},
 	{line: "inspect shell DIR ls /"},
 	{line: "inspect state DIR /topics", alwaysTested: true},
 	{line: "inspect timeline DIR", alwaysTested: true},

@@ -12,6 +12,9 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/setup"
 )
 
+// The help lists commands in the order in which they are added, which is the order of use.
+func init() { cobra.EnableCommandSorting = false }
+
 // A constructor defines a command and its flags.
 type constructor func(app *cli.App) *cobra.Command
 
@@ -85,6 +88,11 @@ func newRootFor(app *cli.App, args []string) *cobra.Command {
 	root := newEmptyRoot(app)
 	root.AddCommand(build(app))
 	addSharedBehavior(app, root)
+
+	// The hint for an unknown subcommand can name any other command.
+	if cli.CheckSubcommand(root, args) != nil {
+		return newRoot(app)
+	}
 	return root
 }
 

@@ -44,7 +44,7 @@ func (inv *invocation) quorumCommand() *cobra.Command {
 	root.MarkFlagsOneRequired("bootstrap-server", "bootstrap-controller")
 	root.MarkFlagsMutuallyExclusive("bootstrap-server", "bootstrap-controller")
 
-	root.AddCommand(q.describeCommand(), q.addControllerCommand(), q.removeControllerCommand())
+	root.AddCommand(q.addControllerCommand(), q.describeCommand(), q.removeControllerCommand())
 	return root
 }
 

@@ -3,6 +3,8 @@ package dropin
 import (
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -20,10 +22,13 @@ import (
 // Source: kafka.tools.StorageTool.
 func (inv *invocation) storageCommand() *cobra.Command {
 	root := &cobra.Command{Use: "kafka-storage", Short: "Format and inspect the log directories of a node."}
-	root.AddCommand(inv.infoCommand(), inv.formatCommand(), inv.randomUUIDCommand())
+	commands := []*cobra.Command{inv.infoCommand(), inv.formatCommand(), inv.randomUUIDCommand()}
 	if inv.release >= release.V4_0 {
-		root.AddCommand(inv.lookupCommand(setup.VersionMapping()), inv.lookupCommand(setup.FeatureDependencies()))
+		commands = append(commands,
+			inv.lookupCommand(setup.VersionMapping()), inv.lookupCommand(setup.FeatureDependencies()))
 	}
+	slices.SortFunc(commands, func(a, b *cobra.Command) int { return strings.Compare(a.Name(), b.Name()) })
+	root.AddCommand(commands...)
 	return root
 }
 

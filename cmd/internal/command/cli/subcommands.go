@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // This file reports unknown subcommands, and suggests corrections for typos.
@@ -18,67 +19,130 @@ func RunGroup(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 || args[0] == "help" {
 		return cmd.Help()
 	}
-	return UnknownCommand(cmd, args[0])
+	return UnknownCommand(cmd, args[0], args)
 }
 
-// hintsByWord has the hints for words whose meaning no similar command has.
-var hintsByWord = map[string]string{
-	"collect": "run 'kraftctl backup' to save a node's metadata log and list of replicas; see docs/guides/backup.md",
-
-	// "restore" is similar to "restart", which does something else entirely.
-	"restore": "run 'kraftctl recover plan BACKUP' to restore a backup; see docs/guides/backup.md",
-
-	// "upgrade" is an alias of "quorum make-dynamic", but the user probably means Kafka.
-	"upgrade": "run 'kraftctl preflight DIR --kafka-version VERSION' to check upgrade compatibility; " +
-		"see docs/guides/upgrade.md",
-}
-
-// UnknownCommand returns the usage error for an unknown subcommand of cmd. The hint suggests
-// a similar command at any depth below cmd.
-func UnknownCommand(cmd *cobra.Command, word string) error {
-	err := fmt.Errorf("unknown command %q", word)
-
-	if hint, isKnown := hintsByWord[word]; isKnown {
-		return UsageError(err, hint)
-	}
-	if similar := nearestCommand(cmd, word); similar != nil {
-		return UsageError(err, fmt.Sprintf("did you mean '%s'?", similar.CommandPath()))
-	}
-	return UsageError(err, SeeHelp(cmd))
-}
-
-// nearestCommand returns the command below parent whose name or alias is most similar to
-// word, or nil if none is similar enough. If commands share a name, the first one in the
-// order of [descendants] is used.
-func nearestCommand(parent *cobra.Command, word string) *cobra.Command {
-	var names []string
-	byName := map[string]*cobra.Command{}
-	for _, cmd := range descendants(parent) {
-		if !cmd.IsAvailableCommand() {
-			continue
-		}
-		for _, name := range append([]string{cmd.Name()}, cmd.Aliases...) {
-			if byName[name] == nil {
-				names = append(names, name)
-				byName[name] = cmd
-			}
-		}
+// CheckSubcommand returns a usage error if args have an unknown subcommand. Call it before cobra
+// parses the flags, because cobra would report only the unknown flag in "topics --list".
+func CheckSubcommand(root *cobra.Command, args []string) error {
+	cmd, rest, err := root.Find(args)
+	if err != nil || !cmd.HasSubCommands() {
+		return nil //nolint:nilerr // cobra reports the error when it runs the command
 	}
 
-	nearest := Nearest(word, names)
-	if nearest == "" {
+	word := firstWord(cmd, rest)
+	isAddedByCobra := word == "help" ||
+		cmd == root && (word == "completion" || strings.HasPrefix(word, cobra.ShellCompRequestCmd))
+
+	// A group has its own error for a path in place of the subcommand.
+	isPath := cmd != root && source.LooksLikePath(word)
+	if word == "" || isAddedByCobra || isPath {
 		return nil
 	}
-	return byName[nearest]
+
+	// For a command such as backup, an unknown word is an argument unless it is a known guess.
+	takesArguments := cmd != root && cmd.Args != nil
+	isGuess := slices.ContainsFunc(equivalents[cmd.CommandPath()], func(e equivalent) bool {
+		return e.matches(word, rest)
+	})
+	if takesArguments && !isGuess {
+		return nil
+	}
+	return UnknownCommand(cmd, word, rest)
 }
 
-// descendants returns all commands below parent, starting with its direct subcommands.
-func descendants(parent *cobra.Command) []*cobra.Command {
-	all := slices.Clone(parent.Commands())
-	for _, sub := range parent.Commands() {
-		all = append(all, descendants(sub)...)
+// firstWord returns the first of args that is neither a flag nor a flag's value, or "". Like
+// cobra, it assumes that an unknown flag has a value.
+func firstWord(cmd *cobra.Command, args []string) string {
+	for i := 0; i < len(args); i++ {
+		if !strings.HasPrefix(args[i], "-") {
+			return args[i]
+		}
+		flag := cmd.Flag(strings.TrimLeft(args[i], "-"))
+		isSwitch := flag != nil && flag.NoOptDefVal != ""
+		if !isSwitch && !strings.Contains(args[i], "=") {
+			i++
+		}
 	}
-	return all
+	return ""
+}
+
+// UnknownCommand returns the usage error for word, an unknown subcommand of cmd. args are the
+// arguments of cmd, including word.
+func UnknownCommand(cmd *cobra.Command, word string, args []string) error {
+	return UsageError(fmt.Errorf("unknown command %q", word), hintForCommand(cmd, word, args))
+}
+
+// listingVerbs are the verbs that other tools put before a resource, as in "get topics".
+var listingVerbs = []string{"get", "show", "describe", "list"}
+
+// hintForCommand returns the hint for word, an unknown subcommand of cmd. The meaning of word
+// takes precedence over its spelling.
+func hintForCommand(cmd *cobra.Command, word string, args []string) string {
+	suggest := func(other *cobra.Command) string { return fmt.Sprintf("did you mean '%s'?", other.CommandPath()) }
+	candidates := suggestableCommands(cmd)
+
+	if i := slices.Index(args, word); slices.Contains(listingVerbs, word) && i >= 0 && i+1 < len(args) {
+		if list := commandNamed(candidates, args[i+1]); list != nil && list.Parent().Name() == "inspect" {
+			return suggest(list)
+		}
+	}
+
+	name := strings.TrimSuffix(strings.TrimPrefix(word, "kafka-"), ".sh")
+	if hint := findEquivalent(cmd, name, args); hint != "" {
+		return hint
+	}
+	if exact := commandNamed(candidates, name); exact != nil {
+		return suggest(exact)
+	}
+
+	similar := slices.DeleteFunc(candidates, func(c *cobra.Command) bool { return !isMisspelling(name, c.Name()) })
+	if len(similar) == 0 {
+		return SeeHelp(cmd)
+	}
+	return suggest(slices.MinFunc(similar, func(a, b *cobra.Command) int {
+		return text.Distance(name, a.Name()) - text.Distance(name, b.Name())
+	}))
+}
+
+// suggestableCommands returns the commands that an unknown subcommand of cmd may stand for, the
+// most likely first. These are its own subcommands, the top-level commands, and the subcommands
+// of inspect. The names of other subcommands, such as apply, mean little without their parent.
+func suggestableCommands(cmd *cobra.Command) []*cobra.Command {
+	commands := slices.Concat(cmd.Commands(), cmd.Root().Commands())
+	if inspect := commandNamed(cmd.Root().Commands(), "inspect"); inspect != nil {
+		commands = append(commands, inspect.Commands()...)
+	}
+	return slices.DeleteFunc(commands, func(c *cobra.Command) bool { return c == cmd || !c.IsAvailableCommand() })
+}
+
+// commandNamed returns the first of commands that has the given name, or nil.
+func commandNamed(commands []*cobra.Command, name string) *cobra.Command {
+	for _, cmd := range commands {
+		if cmd.Name() == name || cmd.HasAlias(name) {
+			return cmd
+		}
+	}
+	return nil
+}
+
+// isMisspelling reports whether word is an abbreviation of a command's name or has a typo. A
+// short word may have only one typo, because two would turn "import" into "export".
+func isMisspelling(word, name string) bool {
+	const (
+		minLength     = 3
+		minLongLength = 8
+	)
+	switch {
+	case len(word) < minLength || len(name) < minLength:
+		return false
+	case strings.HasPrefix(name, word):
+		return true
+	case len(word) < minLongLength:
+		return text.Distance(word, name) <= 1
+	default:
+		return text.Distance(word, name) <= maxTypoDistance
+	}
 }
 
 // maxTypoDistance is the largest edit distance at which a name is suggested.

@@ -97,13 +97,18 @@ func unknownFlagError(cmd *cobra.Command, e *pflag.NotExistError) error {
 		dashes = "-"
 	}
 
+	typed := dashes + e.GetSpecifiedName()
+	if hint := findEquivalent(cmd, typed, nil); hint != "" {
+		return UsageError(fmt.Errorf("unknown flag %s", typed), hint)
+	}
+
 	var names []string
 	cmd.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
 	hint := SeeHelp(cmd)
 	if near := Nearest(e.GetSpecifiedName(), names); near != "" {
 		hint = "did you mean --" + near + "?"
 	}
-	return UsageError(fmt.Errorf("unknown flag %s", dashes+e.GetSpecifiedName()), hint)
+	return UsageError(fmt.Errorf("unknown flag %s", typed), hint)
 }
 
 // invalidValueError returns the usage error for a flag value that cannot be parsed.

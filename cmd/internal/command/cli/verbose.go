@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 
 	"github.com/spf13/cobra"
@@ -62,4 +63,13 @@ func (app *App) RegisterVerbose(root *cobra.Command) {
 		app.verbose = log
 		app.Opener.CloseWithScope(log)
 	}
+}
+
+// descendants returns all commands below parent.
+func descendants(parent *cobra.Command) []*cobra.Command {
+	all := slices.Clone(parent.Commands())
+	for _, sub := range parent.Commands() {
+		all = append(all, descendants(sub)...)
+	}
+	return all
 }

@@ -27,9 +27,8 @@ var streamFormats = []string{cli.OutputText, cli.OutputJSON, cli.OutputLines}
 func newInspectDump(app *cli.App) *cobra.Command {
 	var flags dumpFlags
 	cmd := &cobra.Command{
-		Use:     "dump PATH...",
-		Aliases: []string{"log", "logs", "records"},
-		Short:   "Print the records of metadata logs and snapshots",
+		Use:   "dump PATH...",
+		Short: "Print the records of metadata logs and snapshots",
 		Long: `Print the records of KRaft metadata logs and snapshots. PATH is a log directory, a segment or
 snapshot file, an archive, or a running cluster (kafka://HOST:PORT or k8s://NAMESPACE/NAME).
 

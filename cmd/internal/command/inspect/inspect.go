@@ -24,9 +24,8 @@ const noNodeID = -1
 // NewInspect returns the inspect command and its subcommands.
 func NewInspect(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:     "inspect",
-		Aliases: []string{"get", "show", "describe"},
-		Short:   "Inspect metadata logs and snapshots",
+		Use:   "inspect",
+		Short: "Inspect metadata logs and snapshots",
 		Long: `Inspect a node's KRaft metadata log, snapshots and related files. These commands do not modify or
 lock the node's files, so they are safe to use while the node is running.
 

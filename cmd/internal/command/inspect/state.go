@@ -25,9 +25,8 @@ const outputTable = "table"
 func newInspectState(app *cli.App) *cobra.Command {
 	var flags stateFlags
 	cmd := &cobra.Command{
-		Use:     "state DIR [PATH]",
-		Aliases: []string{"tree", "cat"},
-		Short:   "Show the cluster metadata at any offset or time",
+		Use:   "state DIR [PATH]",
+		Short: "Show the cluster metadata at any offset or time",
 		Long: `Show the cluster metadata, such as brokers, topics and configurations. By default, the command shows
 the latest state. To see an earlier state, pass an offset or a time with --at.
 

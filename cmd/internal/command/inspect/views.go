@@ -49,6 +49,10 @@ type column struct {
 	// wideOnly hides the column unless --output is wide, so that the default table fits
 	// in [tableWidth].
 	wideOnly bool
+
+	// describesReassignment hides the column unless --reassigning is passed. Its cells are empty
+	// for a partition that is not being reassigned.
+	describesReassignment bool
 }
 
 // A rowSource calls visit for each selected row of a view. It can be called repeatedly.
@@ -58,7 +62,9 @@ type rowSource func(visit func(row []any))
 func (v *view) longHelp() string {
 	partitionHelp := ""
 	if v.listsPartitions {
-		partitionHelp = "\nTo select one partition, pass TOPIC-PARTITION, such as orders-0."
+		partitionHelp = "\nTo select one partition, pass TOPIC-PARTITION, such as orders-0.\n\n" +
+			"With --reassigning, the table also shows the replicas before and after each reassignment, and\n" +
+			"the new replicas that are not yet in sync."
 	}
 
 	return v.short + `, as recorded in the cluster's KRaft metadata.

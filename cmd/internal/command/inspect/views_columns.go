@@ -30,6 +30,9 @@ func (v *view) layout(format string, flags *viewFlags) tableLayout {
 	layout := tableLayout{headings: !flags.noHeaders, shortenLast: v.hasLongValues && !needsCompleteValues}
 
 	for i, c := range v.columns {
+		if c.describesReassignment && !flags.requires(reassigning) {
+			continue
+		}
 		if isWide || !c.wideOnly {
 			layout.columns = append(layout.columns, i)
 		}

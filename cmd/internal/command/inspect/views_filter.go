@@ -47,6 +47,9 @@ type partitionCondition struct {
 	filterHelp string
 }
 
+// reassigning is the name of the condition of a partition that is being reassigned.
+const reassigning = "reassigning"
+
 // partitionConditions lists the conditions in the order of the STATE column.
 var partitionConditions = [...]partitionCondition{
 	{
@@ -60,7 +63,7 @@ var partitionConditions = [...]partitionCondition{
 		applies:    (*image.Partition).UnderReplicated,
 	},
 	{
-		name:       "reassigning",
+		name:       reassigning,
 		filterHelp: "that are being reassigned",
 		applies:    (*image.Partition).Reassigning,
 	},
@@ -99,6 +102,12 @@ func (f *viewFlags) registerFilters(cmd *cobra.Command, v *view) {
 // hasPartitionFilter reports whether --broker or a flag for a condition was passed.
 func (f *viewFlags) hasPartitionFilter() bool {
 	return f.broker >= 0 || slices.Contains(f.required[:], true)
+}
+
+// requires reports whether the flag for the condition with the given name was passed.
+func (f *viewFlags) requires(name string) bool {
+	i := slices.IndexFunc(partitionConditions[:], func(c partitionCondition) bool { return c.name == name })
+	return f.required[i]
 }
 
 // matchesPartition reports whether p passes --broker and the flags for conditions.

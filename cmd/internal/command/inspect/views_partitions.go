@@ -46,7 +46,7 @@ func topicRows(img *image.Image, f *viewFlags, add func(...any)) {
 func partitionRows(img *image.Image, f *viewFlags, add func(...any)) {
 	// There can be millions of rows. To avoid allocations, all rows share p and row, the topic
 	// name is stored in row once per topic, and the lists are passed as pointers into p.
-	const columns = 10
+	const columns = 13
 	var p image.Partition
 	row := make([]any, columns)
 
@@ -56,9 +56,11 @@ func partitionRows(img *image.Image, f *viewFlags, add func(...any)) {
 			if !f.matchesPartition(&p) {
 				continue
 			}
+			from, to, catchingUp := reassignmentCells(&p)
 			copy(row[1:], []any{
 				p.ID, cellIf(p.Leader, !p.Offline()), p.LeaderEpoch,
 				&p.Replicas, &p.ISR, &p.ELR, &p.Adding, &p.Removing, partitionState(&p),
+				from, to, catchingUp,
 			})
 			add(row...)
 		}
@@ -81,21 +83,15 @@ func partitionState(p *image.Partition) any {
 	return strings.Join(state, ",")
 }
 
-// reassignmentRows adds a row for each partition that is being reassigned.
-func reassignmentRows(img *image.Image, f *viewFlags, add func(...any)) {
-	for _, topic := range TopicsNamed(img, f.topic) {
-		for p := range topic.Partitions() {
-			if !p.Reassigning() {
-				continue
-			}
-
-			// During a reassignment, Replicas is the union of the old and the new replicas.
-			from := without(p.Replicas, p.Adding)
-			to := without(p.Replicas, p.Removing)
-			catchingUp := without(p.Adding, p.ISR)
-			add(topic.Name, p.ID, from, to, p.Adding, p.Removing, p.ISR, catchingUp)
-		}
+// reassignmentCells returns the replicas of p before and after its reassignment, and the new
+// replicas that are not yet in sync. The cells are empty if p is not being reassigned.
+func reassignmentCells(p *image.Partition) (from, to, catchingUp any) {
+	if !p.Reassigning() {
+		return nil, nil, nil
 	}
+
+	// During a reassignment, Replicas is the union of the old and the new replicas.
+	return without(p.Replicas, p.Adding), without(p.Replicas, p.Removing), without(p.Adding, p.ISR)
 }
 
 // without returns a copy of list without the elements of other.

@@ -30,9 +30,8 @@ type makeDynamicFlags struct {
 func newMakeDynamic(app *cli.App) *cobra.Command {
 	f := &makeDynamicFlags{}
 	cmd := &cobra.Command{
-		Use:     "make-dynamic -c FILE | kafka://HOST:PORT | k8s://NAMESPACE/NAME",
-		Aliases: []string{"upgrade"}, // the former name, which users mistook for a Kafka upgrade
-		Short:   "Convert a static quorum to a dynamic quorum",
+		Use:   "make-dynamic -c FILE | kafka://HOST:PORT | k8s://NAMESPACE/NAME",
+		Short: "Convert a static quorum to a dynamic quorum",
 		Long: `Convert a static quorum to a dynamic quorum (kraft.version 1), so that you can add and remove voters
 with 'kraftctl quorum add-controller' and 'kraftctl quorum remove-controller'.
 
