@@ -168,6 +168,14 @@ func (n *Node) indexOfReplicas() *collect.ReplicaIndex {
 	return n.replicaIndex
 }
 
+// MayHaveDuplicateReplicas is false if no partition has two directories on the node.
+func (n *Node) MayHaveDuplicateReplicas() bool {
+	hasNonstandardName := func(dir *collect.Directory) bool {
+		return dir.Contents.Known() && dir.Contents.Value.Summary().HasNonstandardName
+	}
+	return len(n.indexOfReplicas().Duplicates()) > 0 || slices.ContainsFunc(n.Facts.Directories, hasNonstandardName)
+}
+
 // ReplicaCount returns the number of replicas in all of the node's log directories.
 func (n *Node) ReplicaCount() int {
 	count := 0

@@ -11,13 +11,13 @@ import (
 
 // addDeletedTopics sets DeletedTopics for the replicas in dirs.
 func (l *MetadataLog) addDeletedTopics(log *metalog.Log, dirs []*Directory) (err error) {
-	l.DeletedTopics, err = FindDeletedTopics(log, UnknownTopicIDs(dirs, l.State.Image))
+	l.DeletedTopics, err = FindDeletedTopics(log, unknownTopicIDs(dirs, l.State.Image))
 	return err
 }
 
-// UnknownTopicIDs returns the IDs of the topics that have a replica in one of the
+// unknownTopicIDs returns the IDs of the topics that have a replica in one of the
 // directories but do not exist in state.
-func UnknownTopicIDs(dirs []*Directory, state *image.Image) map[clusterid.ID]bool {
+func unknownTopicIDs(dirs []*Directory, state *image.Image) map[clusterid.ID]bool {
 	unknown := map[clusterid.ID]bool{}
 	for _, dir := range dirs {
 		if !dir.Contents.Known() {

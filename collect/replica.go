@@ -69,6 +69,13 @@ func (r *Replica) LacksEpochs() bool {
 	return len(r.Epochs) == 0 && !mayBeEmpty
 }
 
+// HasStandardName reports whether Kafka would have given the directory its name. Kafka also loads
+// orders-01, for example, as partition 1.
+func (r *Replica) HasStandardName() bool {
+	number := r.Name[strings.LastIndexByte(r.Name, '-')+1:]
+	return number == "0" || (number != "" && number[0] != '0' && number[0] != '+')
+}
+
 // LeaderEpochFile is the name of the file in which a replica stores [Replica.Epochs].
 const LeaderEpochFile = "leader-epoch-checkpoint"
 

@@ -42,6 +42,8 @@ type ReplicaSummary struct {
 	HighestEpoch int32
 	// HasUntrimmedSegment is true if any replica has an UntrimmedSegment.
 	HasUntrimmedSegment bool
+	// HasNonstandardName is true if [Replica.HasStandardName] is false for any replica.
+	HasNonstandardName bool
 }
 
 // add counts a replica that is packed at a position in l.packed.
@@ -50,6 +52,7 @@ func (l *ReplicaList) add(replica *Replica, start int) {
 	l.summary.Count++
 	l.summary.HighestEpoch = max(l.summary.HighestEpoch, replica.LatestEpoch, replica.LastBatchEpoch)
 	l.summary.HasUntrimmedSegment = l.summary.HasUntrimmedSegment || replica.UntrimmedSegment != ""
+	l.summary.HasNonstandardName = l.summary.HasNonstandardName || !replica.HasStandardName()
 }
 
 // NewReplicaList returns a list of the given replicas. The name of each must be
@@ -81,7 +84,7 @@ func (l ReplicaList) IsZero() bool {
 // All yields the replicas in the order of their names.
 func (l ReplicaList) All() iter.Seq[Replica] {
 	return func(yield func(Replica) bool) {
-		decoder := replicaDecoder{Reader: wire.NewReader(l.packed), epochsPerAllocation: epochsPerAllocation}
+		decoder := replicaDecoder{packed: l.packed, epochsPerAllocation: epochsPerAllocation}
 		var replica Replica
 		for range l.starts {
 			decoder.decode(&replica)
@@ -122,33 +125,10 @@ func (l ReplicaList) Find(name string) (replica Replica, exists bool) {
 		return strings.Compare(l.nameAt(start), name)
 	})
 	if exists {
-		l.decodeAt(l.starts[index], &replica)
+		decoder := replicaDecoder{packed: l.packed, position: int(l.starts[index])}
+		decoder.decode(&replica)
 	}
 	return replica, exists
-}
-
-// SharedNames returns the names that are in both lists, in ascending order.
-func (l ReplicaList) SharedNames(other ReplicaList) []string {
-	var shared []string
-	for i, j := 0, 0; i < l.Len() && j < other.Len(); {
-		name := l.nameAt(l.starts[i])
-		order := strings.Compare(name, other.nameAt(other.starts[j]))
-		if order == 0 {
-			shared = append(shared, name)
-		}
-		if order <= 0 {
-			i++
-		} else {
-			j++
-		}
-	}
-	return shared
-}
-
-// decodeAt overwrites replica with the one that begins at a position in l.packed.
-func (l ReplicaList) decodeAt(start uint32, replica *Replica) {
-	decoder := replicaDecoder{Reader: wire.NewReader(l.packed[start:])}
-	decoder.decode(replica)
 }
 
 // nameAt returns the name of the replica that begins at a position in l.packed.
@@ -168,8 +148,8 @@ const (
 	// maxNameLength is above the length of a file name on any file system, in bytes.
 	maxNameLength = 4096
 
-	// epochsPerAllocation is the number of leader epochs that are allocated at once when a whole
-	// list is decoded.
+	// epochsPerAllocation is the number of leader epochs that are allocated at once when many
+	// replicas are decoded.
 	epochsPerAllocation = 256
 )
 
@@ -252,9 +232,11 @@ func packFlags(replica *Replica) (flags byte) {
 	return flags
 }
 
-// replicaDecoder reads packed replicas. It is safe on any input, and keeps the first error.
+// replicaDecoder reads packed replicas. It is safe on any input. It does not use a wire.Reader,
+// which would double the time that the checks spend on each replica.
 type replicaDecoder struct {
-	wire.Reader
+	packed   []byte
+	position int // of the next replica in packed
 
 	// spareEpochs is the unused rest of the last allocation, which had at least
 	// epochsPerAllocation elements.
@@ -262,18 +244,26 @@ type replicaDecoder struct {
 	epochsPerAllocation int
 }
 
-// decode overwrites replica with the next one that [appendReplica] wrote.
+// decode overwrites replica with the next one that [appendReplica] wrote. It reports whether the
+// bytes were valid, which those of a [ReplicaList] always are.
 //
-//nolint:gosec // 32-bit fields were written as such
-func (d *replicaDecoder) decode(replica *Replica) {
-	replica.Name = wire.AliasString(d.Bytes(int(d.Uint16())))
-	replica.Topic = replica.Name[:max(strings.LastIndexByte(replica.Name, '-'), 0)]
-	replica.TopicID = d.UUID()
+//nolint:gosec // the 32-bit fields were written as such
+func (d *replicaDecoder) decode(replica *Replica) bool {
+	const idAndFlagsSize = len(clusterid.Zero) + 1
 
-	flags := d.Int8()
-	if flags&^allReplicaFlags != 0 {
-		d.Fail("flags", "unknown bits in %#x", flags)
+	unread := d.packed[d.position:]
+	if len(unread) < nameLengthSize {
+		return false
 	}
+	nameEnd := nameLengthSize + int(binary.BigEndian.Uint16(unread))
+	if len(unread) < nameEnd+idAndFlagsSize {
+		return false
+	}
+	replica.Name = wire.AliasString(unread[nameLengthSize:nameEnd])
+	replica.Topic = replica.Name[:max(strings.LastIndexByte(replica.Name, '-'), 0)]
+	replica.TopicID = clusterid.ID(unread[nameEnd:])
+
+	flags := unread[nameEnd+len(clusterid.Zero)]
 	replica.HasRecords = flags&flagHasRecords != 0
 	replica.HasNoSegment = flags&flagHasNoSegment != 0
 	replica.HasNoIndex = flags&flagHasNoIndex != 0
@@ -281,7 +271,7 @@ func (d *replicaDecoder) decode(replica *Replica) {
 	replica.HasEmptyEpochFile = flags&flagHasEmptyEpochFile != 0
 
 	var numbers [numberCount]int64
-	d.Varlongs(numbers[:])
+	unread, isValid := readVarints(unread[nameEnd+idAndFlagsSize:], numbers[:])
 	replica.Partition = int32(numbers[numberPartition])
 	replica.EndOffset = numbers[numberEndOffset]
 	replica.RecoveryPoint = replica.EndOffset - numbers[numberRecoveryPoint]
@@ -293,28 +283,68 @@ func (d *replicaDecoder) decode(replica *Replica) {
 	replica.Bytes = numbers[numberBytes]
 	replica.OldestTime = numbers[numberOldestTime]
 
-	replica.UntrimmedSegment = ""
-	if length := numbers[numberUntrimmedLength]; length != 0 {
-		replica.UntrimmedSegment = wire.AliasString(d.Bytes(int(length)))
+	// As unsigned numbers, negative lengths are too large.
+	untrimmedLength := uint64(numbers[numberUntrimmedLength])
+	epochCount := uint64(numbers[numberEpochCount])
+	fits := untrimmedLength <= uint64(len(unread)) && epochCount <= uint64(min(len(unread), maxListedEpochs))
+	if !isValid || !fits || flags > allReplicaFlags {
+		return false
 	}
-	replica.Epochs = d.allocateEpochs(numbers[numberEpochCount])
+	replica.UntrimmedSegment = wire.AliasString(unread[:untrimmedLength])
+	unread = unread[untrimmedLength:]
+
+	replica.Epochs = d.allocateEpochs(int(epochCount))
 	for i := range replica.Epochs {
-		replica.Epochs[i].Epoch = d.Varint()
-		replica.Epochs[i].Offset = replica.EndOffset - d.Varlong()
+		var pair [2]int64
+		if unread, isValid = readVarints(unread, pair[:]); !isValid {
+			return false
+		}
+		replica.Epochs[i] = metalog.EpochStart{Epoch: int32(pair[0]), Offset: replica.EndOffset - pair[1]}
 	}
+	d.position = len(d.packed) - len(unread)
+	return true
 }
 
-// allocateEpochs returns elements that no other replica uses, or nil if none are claimed.
-func (d *replicaDecoder) allocateEpochs(claimed int64) []metalog.EpochStart {
-	if claimed < 0 || claimed > int64(min(d.Remaining(), maxListedEpochs)) {
-		d.Fail("epochs", "invalid count %d", claimed)
-		return nil
+// readVarints fills values with the zigzag varints at the start of data. It returns the rest of
+// data, and whether all values were complete.
+func readVarints(data []byte, values []int64) (rest []byte, isValid bool) {
+	const (
+		payloadBits     = 7
+		continuationBit = 1 << payloadBits
+		valueBits       = 64
+	)
+
+	position := 0
+	for i := range values {
+		// Most numbers have a single byte.
+		if position < len(data) && data[position] < continuationBit {
+			values[i] = int64(data[position]>>1) ^ -int64(data[position]&1)
+			position++
+			continue
+		}
+
+		var zigzag uint64
+		for shift := uint(0); ; shift += payloadBits {
+			if position >= len(data) || shift >= valueBits {
+				return nil, false
+			}
+			b := data[position]
+			position++
+			zigzag |= uint64(b&^continuationBit) << shift
+			if b < continuationBit {
+				break
+			}
+		}
+		values[i] = int64(zigzag>>1) ^ -int64(zigzag&1)
 	}
-	count := int(claimed)
+	return data[position:], true
+}
+
+// allocateEpochs returns count elements that no other replica uses, or nil if count is 0.
+func (d *replicaDecoder) allocateEpochs(count int) []metalog.EpochStart {
 	if count == 0 {
 		return nil
 	}
-
 	if count > len(d.spareEpochs) {
 		d.spareEpochs = make([]metalog.EpochStart, max(count, d.epochsPerAllocation))
 	}
@@ -337,14 +367,13 @@ func parseReplicaList(packed []byte, budget *listBudget) (ReplicaList, error) {
 	}
 
 	list := ReplicaList{packed: packed}
-	decoder := replicaDecoder{Reader: wire.NewReader(packed), epochsPerAllocation: epochsPerAllocation}
+	decoder := replicaDecoder{packed: packed, epochsPerAllocation: epochsPerAllocation}
 	var replica Replica
-	for decoder.Remaining() > 0 {
-		start := decoder.Pos()
+	for decoder.position < len(packed) {
+		start := decoder.position
 		previousName := replica.Name
-		decoder.decode(&replica)
-		if err := decoder.Err(); err != nil {
-			return ReplicaList{}, err
+		if !decoder.decode(&replica) {
+			return ReplicaList{}, fmt.Errorf("the replica at byte %d is truncated or malformed", start)
 		}
 		if err := checkReplica(&replica, previousName); err != nil {
 			return ReplicaList{}, err

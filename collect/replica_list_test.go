@@ -124,8 +124,8 @@ func TestReplicaIndexFindsTheLastCopy(t *testing.T) {
 	}
 
 	want := []string{"t-598", "t-599"}
-	if got := first.Contents.Value.Replicas.SharedNames(last.Contents.Value.Replicas); !slices.Equal(got, want) {
-		t.Errorf("SharedNames() = %q, want %q", got, want)
+	if got := index.Duplicates(); !slices.Equal(got, want) {
+		t.Errorf("Duplicates() = %q, want %q", got, want)
 	}
 }
 
@@ -189,10 +189,10 @@ func TestHostileReplicasEntryIsRejected(t *testing.T) {
 		"too large":         {make([]byte, maxFactsSize+1), "larger than 64 MiB"},
 		"omitted directory": {encodeReplicas([]*Directory{directoryWith("/e", ReplicaList{})}), `"/d" are missing`},
 		"unknown directory": {append(slices.Clone(valid), 2, 'x', 1), "unknown log directory"},
-		"truncated replica": {entryOfPacked(plain[:len(plain)-1], nil), "only 0 are left"},
-		"unknown flag":      {entryOfPacked(unknownFlag, nil), "unknown bits"},
-		"negative count":    {withEpochCount(-1), "invalid count"},
-		"huge count":        {withEpochCount(1 << 40), "invalid count"},
+		"truncated replica": {entryOfPacked(plain[:len(plain)-1], nil), "malformed"},
+		"unknown flag":      {entryOfPacked(unknownFlag, nil), "malformed"},
+		"negative count":    {withEpochCount(-1), "malformed"},
+		"huge count":        {withEpochCount(1 << 40), "malformed"},
 		"too many epochs":   {entryOfPacked(manyEpochs, manyEpochs), "has more than"},
 		"too many replicas": {entryOfPacked(manyReplicas, manyReplicas), "has more than"},
 		"unnamed":           {newReplicasEntry(Replica{}), "unnamed"},

@@ -106,7 +106,8 @@ func MayBeSource(argument string) bool {
 	return ClassifyPath(first) != Missing
 }
 
-// readHead returns the first configSniffBytes bytes of a file.
+// readHead returns the first configSniffBytes bytes of a text file, or the first binarySniffBytes
+// bytes of any other file.
 func readHead(path string) ([]byte, error) {
 	file, err := fsx.OS{}.Open(path)
 	if err != nil {
@@ -114,7 +115,12 @@ func readHead(path string) ([]byte, error) {
 	}
 	defer file.Close()
 
-	return io.ReadAll(io.LimitReader(file, configSniffBytes))
+	head, err := io.ReadAll(io.LimitReader(file, binarySniffBytes))
+	if err != nil || bytes.ContainsFunc(head, isBinaryControl) {
+		return head, err
+	}
+	rest, err := io.ReadAll(io.LimitReader(file, configSniffBytes-binarySniffBytes))
+	return append(head, rest...), err
 }
 
 // classifyContent returns the kind of a regular file that has the given name and begins with head.

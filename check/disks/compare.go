@@ -119,10 +119,10 @@ func CheckComparable(dir *collect.Directory) error {
 	return nil
 }
 
-// Compare compares the replicas in a log directory with the metadata. siblings are the
-// broker's known log directories, and may include dir itself. Compare fails only if
+// Compare compares the replicas in a log directory with the metadata. index covers the
+// broker's known log directories, including dir. Compare fails only if
 // [CheckComparable] rejects dir.
-func Compare(dir *collect.Directory, metadata *image.Image, siblings ...*collect.Directory) (Comparison, error) {
+func Compare(dir *collect.Directory, metadata *image.Image, index *collect.ReplicaIndex) (Comparison, error) {
 	if err := CheckComparable(dir); err != nil {
 		return Comparison{}, err
 	}
@@ -151,28 +151,20 @@ func Compare(dir *collect.Directory, metadata *image.Image, siblings ...*collect
 		}
 	}
 
-	result.Endangered = append(result.Endangered, findDuplicates(dir, siblings)...)
+	result.Endangered = append(result.Endangered, findDuplicates(dir, index)...)
 
 	var brokerConfig *config.Node // unknown here, so only dynamic configs and defaults apply
 	result.Expiring, _ = FindUntrimmedIndexes(dir, broker, brokerConfig, metadata)
 	return result, nil
 }
 
-// findDuplicates returns the replicas in dir that another directory in siblings also has.
-func findDuplicates(dir *collect.Directory, siblings []*collect.Directory) []Endangered {
-	replicas := dir.Contents.Value.Replicas
-	var names []string
-	for _, other := range siblings {
-		if other.Path != dir.Path && other.Contents.Known() {
-			names = append(names, replicas.SharedNames(other.Contents.Value.Replicas)...)
-		}
-	}
-	slices.Sort(names)
-
+// findDuplicates returns the replicas in dir that another directory in index also has.
+func findDuplicates(dir *collect.Directory, index *collect.ReplicaIndex) []Endangered {
 	var duplicates []Endangered
-	for _, name := range slices.Compact(names) {
-		replica, _ := replicas.Find(name)
-		duplicates = append(duplicates, newEndangered(&replica, InTwoDirectories))
+	for _, name := range index.Duplicates() {
+		if replica, exists := dir.Contents.Value.Replicas.Find(name); exists {
+			duplicates = append(duplicates, newEndangered(&replica, InTwoDirectories))
+		}
 	}
 	return duplicates
 }

@@ -35,11 +35,12 @@ type Orphan struct {
 // missing and inactive replicas. The inventory of a directory that [CheckComparable] rejects is
 // empty.
 func TakeInventories(dirs []*collect.Directory, metadata *image.Image) []Inventory {
-	missing := findMissing(dirs, metadata)
+	index := collect.NewReplicaIndex(dirs)
+	missing := findMissing(dirs, index, metadata)
 
 	inventories := make([]Inventory, len(dirs))
 	for i, dir := range dirs {
-		if comparison, err := Compare(dir, metadata, dirs...); err == nil {
+		if comparison, err := Compare(dir, metadata, index); err == nil {
 			inventories[i] = Inventory{Comparison: comparison, Missing: missing[dir], Orphans: findOrphans(dir)}
 		}
 	}
@@ -47,7 +48,9 @@ func TakeInventories(dirs []*collect.Directory, metadata *image.Image) []Invento
 }
 
 // findMissing returns the value of [Inventory.Missing] for each directory that has one.
-func findMissing(dirs []*collect.Directory, metadata *image.Image) map[*collect.Directory][]string {
+func findMissing(
+	dirs []*collect.Directory, index *collect.ReplicaIndex, metadata *image.Image,
+) map[*collect.Directory][]string {
 	usable := sliceutil.Filter(dirs, func(dir *collect.Directory) bool { return CheckComparable(dir) == nil })
 	isOnBroker := func(placement *image.Partition) bool {
 		return slices.ContainsFunc(usable, func(dir *collect.Directory) bool {
@@ -55,13 +58,11 @@ func findMissing(dirs []*collect.Directory, metadata *image.Image) map[*collect.
 		})
 	}
 
-	// A broker serves a replica from whichever directory has it (seen on 4.3.1).
-	present := collect.NewReplicaIndex(dirs)
-
 	missing := map[*collect.Directory][]string{}
 	for topic, partition := range metadata.Topics.WithPlacement(isOnBroker) {
+		// A broker serves a replica from whichever directory has it (seen on 4.3.1).
 		name := partitionName(topic, &partition)
-		if present.Contains(name) {
+		if index.Contains(name) {
 			continue
 		}
 		for _, dir := range usable {

@@ -73,17 +73,8 @@ func init() {
 // checkLoadLogs finds the files and subdirectories that a broker cannot load. It follows
 // kafka.log.LogManager.loadLogs, which runs after the broker has registered.
 func checkLoadLogs(p *check.Pass, n *check.Node) {
-	// Kafka parses the number, so t-00 is the same partition as t-0.
-	type topicPartition struct {
-		topic  string
-		number int32
-	}
-	type location struct {
-		dir  *collect.Directory
-		name string
-	}
-
-	loaded := make(map[topicPartition]location, n.ReplicaCount())
+	mayHaveDuplicates := n.MayHaveDuplicateReplicas()
+	byPartition := map[string]check.StoredReplica{}
 	for _, dir := range n.LoadedDirectories() {
 		contents := dir.Contents.Value
 
@@ -95,14 +86,15 @@ func checkLoadLogs(p *check.Pass, n *check.Node) {
 		}
 
 		for r := range contents.Replicas.All() {
-			key := topicPartition{topic: r.Topic, number: r.Partition}
 			stored := check.StoredReplica{Replica: r, Dir: dir}
-			if earlier, isDuplicate := loaded[key]; isDuplicate {
-				first := check.StoredReplica{Dir: earlier.dir}
-				first.Replica, _ = earlier.dir.Contents.Value.Replicas.Find(earlier.name)
-				exitOnDuplicatePartition(p, n, fmt.Sprintf("%s-%d", r.Topic, r.Partition), first, stored)
+			if mayHaveDuplicates {
+				// Kafka parses the number, so t-00 is the same partition as t-0.
+				partition := fmt.Sprintf("%s-%d", r.Topic, r.Partition)
+				if other, isDuplicate := byPartition[partition]; isDuplicate {
+					exitOnDuplicatePartition(p, n, partition, other, stored)
+				}
+				byPartition[partition] = stored
 			}
-			loaded[key] = location{dir: dir, name: r.Name}
 
 			if isMistakenForPartition(p, &r) {
 				p.Report(mistakenPartitionFinding(replicaPath(stored), r.Name))

@@ -5,9 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/klauspost/compress/gzip"
@@ -150,41 +148,12 @@ func newDecompressor(f format, content Content) (r io.ReadCloser, extension stri
 		return r, ".gz", err
 	}
 
-	decoder, isReused := idleDecoders.Get().(*zstd.Decoder)
-	if isReused {
-		err = decoder.Reset(content.Reader())
-	} else {
-		decoder, err = zstd.NewReader(content.Reader(),
-			zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxZstdWindow))
-	}
+	decoder, err := zstd.NewReader(content.Reader(),
+		zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxZstdWindow))
 	if err != nil {
 		return nil, "", err
 	}
-	return &zstdReader{decoder: decoder}, ".zst", nil
-}
-
-// idleDecoders holds zstd decoders for reuse. Each allocates a window of megabytes, and a command
-// can open hundreds of archives.
-var idleDecoders sync.Pool
-
-// zstdReader returns its decoder to idleDecoders when it is closed.
-type zstdReader struct {
-	decoder *zstd.Decoder // nil after Close
-}
-
-func (r *zstdReader) Read(p []byte) (int, error) {
-	if r.decoder == nil {
-		return 0, fs.ErrClosed
-	}
-	return r.decoder.Read(p)
-}
-
-func (r *zstdReader) Close() error {
-	if r.decoder != nil && r.decoder.Reset(nil) == nil {
-		idleDecoders.Put(r.decoder)
-	}
-	r.decoder = nil
-	return nil
+	return decoder.IOReadCloser(), ".zst", nil
 }
 
 // openPlain makes the source a single file with the given name.

@@ -7,22 +7,12 @@ package varint
 
 import "encoding/binary"
 
-// Each byte of a number holds 7 of its bits, as in package encoding/binary.
-const (
-	payloadBits     = 7
-	continuationBit = 1 << payloadBits // set in every byte except the last
-)
-
 // Writer is a byte slice that grows as values are written. The zero value is ready to use.
 type Writer []byte
 
 // Int appends a number. Numbers that are close to zero need the least space.
 func (w *Writer) Int(value int64) {
-	zigzag := uint64(value<<1) ^ uint64(value>>63) //nolint:gosec // the bits are reinterpreted
-	for ; zigzag >= continuationBit; zigzag >>= payloadBits {
-		*w = append(*w, byte(zigzag)|continuationBit)
-	}
-	*w = append(*w, byte(zigzag))
+	*w = binary.AppendVarint(*w, value)
 }
 
 // Int32 appends a 32-bit number in the same encoding as [Writer.Int].
@@ -52,9 +42,9 @@ type Reader []byte
 
 // Int reads what [Writer.Int] wrote.
 func (r *Reader) Int() int64 {
-	zigzag, size := binary.Uvarint(*r) // unlike binary.Varint, this is inlined
+	value, size := binary.Varint(*r)
 	*r = (*r)[size:]
-	return int64(zigzag>>1) ^ -int64(zigzag&1)
+	return value
 }
 
 // Int32 reads what [Writer.Int32] wrote.

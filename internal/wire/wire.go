@@ -203,26 +203,6 @@ func (r *Reader) Varlong() int64 {
 	return int64(u>>1) ^ -int64(u&1)
 }
 
-// Varlongs fills values as repeated calls of [Reader.Varlong] would, but faster.
-func (r *Reader) Varlongs(values []int64) {
-	buf := r.buf
-	pos := r.pos
-	for i := range values {
-		var u uint64
-		if pos < len(buf) && buf[pos] < continuationBit {
-			u = uint64(buf[pos])
-			pos++
-		} else {
-			r.pos = pos
-			u = r.varint(binary.MaxVarintLen64)
-			buf = r.buf // a failure changes the input
-			pos = r.pos
-		}
-		values[i] = int64(u>>1) ^ -int64(u&1)
-	}
-	r.pos = pos
-}
-
 // AliasString returns a string that shares the memory of b. The bytes must not be modified
 // while the string is in use.
 func AliasString(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }

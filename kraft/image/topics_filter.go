@@ -91,9 +91,8 @@ func (t *Topics) WithPlacement(matches func(placement *Partition) bool) iter.Seq
 				slot := &cache[(p.replicas*hashMultiplier+p.dirs)%cacheSize]
 				isCached := slot.isSet && slot.replicas == p.replicas && slot.dirs == p.dirs
 				if !isCached {
-					view := topic.lists.view(id, p)
-					placement.Replicas = view.Replicas
-					placement.Directories = view.Directories
+					placement.Replicas = topic.lists.ids.list(p.replicas)
+					placement.Directories = topic.lists.directories(p)
 					*slot = placementResult{
 						replicas: p.replicas,
 						dirs:     p.dirs,

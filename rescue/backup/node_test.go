@@ -556,8 +556,10 @@ func TestReadRejectsHostileJSONReplicas(t *testing.T) {
 
 // FuzzReadCollection checks that facts which are accepted can be used and written again.
 func FuzzReadCollection(f *testing.F) {
-	f.Add(validFacts(f))
-	f.Add(validEarlierFacts(f))
+	facts, replicas := validFacts(f)
+	f.Add(facts, replicas)
+	facts, replicas = validEarlierFacts(f)
+	f.Add(facts, replicas)
 	f.Fuzz(func(t *testing.T, facts, replicas string) {
 		collection, err := decodeFacts(facts, replicas)
 		if err != nil {

@@ -6,6 +6,7 @@
 package planfile
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -101,7 +102,13 @@ func readPlanData(path string) ([]byte, error) {
 	}
 	defer file.Close()
 
-	return io.ReadAll(io.LimitReader(file, maxPlanSize))
+	// A buffer that grows while it is read would need twice the size of a large plan.
+	var data bytes.Buffer
+	if info, err := (fsx.OS{}).Stat(path); err == nil {
+		data.Grow(int(min(info.Size(), maxPlanSize)) + bytes.MinRead)
+	}
+	_, err = data.ReadFrom(io.LimitReader(file, maxPlanSize))
+	return data.Bytes(), err
 }
 
 // planHint returns the fix for an error from Read.

@@ -95,7 +95,7 @@ func (c *cluster) findAdoptions() ([]adoptedTopic, error) {
 func (c *cluster) partitionsOnlyOnDisks() map[clusterid.ID][]int32 {
 	numbersByTopic := map[clusterid.ID][]int32{}
 	for id := range c.index.topics {
-		if c.in.DeletedTopics[id] {
+		if c.deletedTopics[id] {
 			continue
 		}
 		topic := c.in.Metadata.Topics.ByID(id) // A nil topic has no partitions.

@@ -18,6 +18,8 @@ type cluster struct {
 	index   *replicaIndex     // the replicas that were found on the disks
 	hasELR  bool              // eligible leader replicas are enabled
 
+	deletedTopics map[clusterid.ID]bool // the result of [Input.FindDeletedTopics]
+
 	remote *collect.RemoteStorage // which partitions have records in remote storage
 	// mayBeTiered has the IDs of the topics in [Result.TieredTopics].
 	mayBeTiered map[clusterid.ID]bool
@@ -42,6 +44,13 @@ func newCluster(in *Input) (*cluster, error) {
 		index:   index,
 		hasELR:  in.Metadata.Features[elrFeature] > 0,
 		remote:  newRemoteStorage(in, index.directories),
+	}
+
+	if in.FindDeletedTopics != nil {
+		c.deletedTopics, err = in.FindDeletedTopics(index.topicsMissingFrom(&in.Metadata.Topics))
+		if err != nil {
+			return nil, err
+		}
 	}
 
 	// The assignments are not decided yet, so only the registrations are considered.

@@ -1,7 +1,10 @@
 package reconcile
 
 import (
+	"bytes"
 	"cmp"
+	"encoding/json"
+	"errors"
 	"iter"
 	"slices"
 )
@@ -51,6 +54,38 @@ func (e Ends) All() iter.Seq2[string, PartitionEnd] {
 	}
 }
 
+// UnmarshalJSON implements [json.Unmarshaler]. It decodes one topic at a time, and lets the
+// partitions share their lists of possible leaders, which would otherwise double their size.
+func (e *Ends) UnmarshalJSON(data []byte) error {
+	decoder := json.NewDecoder(bytes.NewReader(data))
+	switch first, err := decoder.Token(); {
+	case err != nil || first == nil:
+		return err
+	case first != json.Delim('{'):
+		return errors.New("invalid partition ends: expected an object")
+	}
+
+	builder := newEndsBuilder()
+	var ends []PartitionEnd
+	for decoder.More() {
+		key, err := decoder.Token()
+		if err != nil {
+			return err
+		}
+		clear(ends) // a null element would keep its previous value
+		if err := decoder.Decode(&ends); err != nil {
+			return err
+		}
+		for i := range ends {
+			ends[i].leaders = builder.intern(ends[i].PossibleLeaders())
+		}
+		topic, _ := key.(string) // the decoder accepts no other keys
+		builder.ends[topic] = slices.Clone(ends)
+	}
+	*e = builder.ends
+	return nil
+}
+
 // endsBuilder fills an [Ends].
 type endsBuilder struct {
 	ends Ends
@@ -59,19 +94,24 @@ type endsBuilder struct {
 	leaderLists map[string]*[]int32
 }
 
+func newEndsBuilder() *endsBuilder {
+	return &endsBuilder{ends: Ends{}, leaderLists: map[string]*[]int32{}}
+}
+
 // intern returns the shared copy of a list of possible leaders.
 func (b *endsBuilder) intern(leaders []int32) *[]int32 {
 	key := appendIDs(make([]byte, 0, typicalTextSize), leaders)
 	shared := b.leaderLists[string(key)]
 	if shared == nil {
-		shared = new(leaders)
+		shared = new(slices.Clone(leaders))
 		b.leaderLists[string(key)] = shared
 	}
 	return shared
 }
 
-// add sets the end of a partition, if [Result.Ends] covers it.
-func (b *endsBuilder) add(partition *Partition, ev *partitionEvidence) {
+// add sets the end of a partition, if [Result.Ends] covers it. leaders are the partition's
+// candidates.
+func (b *endsBuilder) add(partition *Partition, leaders []int32, ev *partitionEvidence) {
 	if !ev.hasData() || ev.bestReplica().isRunning {
 		return
 	}
@@ -85,7 +125,7 @@ func (b *endsBuilder) add(partition *Partition, ev *partitionEvidence) {
 		leaderEpoch: end.LeaderEpoch,
 		endOffset:   end.EndOffset,
 		startOffset: noStartOffset,
-		leaders:     b.intern(partition.Candidates()),
+		leaders:     b.intern(leaders),
 	}
 
 	ends := b.ends[partition.Topic]

@@ -1,6 +1,7 @@
 package reconcile_test
 
 import (
+	"encoding/json"
 	"slices"
 	"testing"
 
@@ -57,5 +58,22 @@ func TestPartitionEndRejectsInvalidText(t *testing.T) {
 				t.Errorf("UnmarshalText(%q) = nil, want an error", text)
 			}
 		})
+	}
+}
+
+// Every node decodes the ends of all partitions, and few lists of leaders are distinct.
+func TestDecodedEndsShareTheirLeaders(t *testing.T) {
+	const encoded = `{"a":["0:5:1:1,2","1:6:1:3"],"b":["0:7:2:1,2:4"],"c":[],"d":null}`
+	var ends reconcile.Ends
+	if err := json.Unmarshal([]byte(encoded), &ends); err != nil {
+		t.Fatal(err)
+	}
+
+	// The hash of a plan depends on the round trip.
+	if got, err := json.Marshal(ends); err != nil || string(got) != encoded {
+		t.Errorf("Marshal() = %s, %v, want %s", got, err, encoded)
+	}
+	if &ends["a"][0].PossibleLeaders()[0] != &ends["b"][0].PossibleLeaders()[0] {
+		t.Error("a-0 and b-0 have separate copies of the leaders [1,2], want one list")
 	}
 }

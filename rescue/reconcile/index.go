@@ -1,12 +1,12 @@
 package reconcile
 
 import (
-	"cmp"
 	"iter"
 	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/varint"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -83,21 +83,33 @@ func (x *replicaIndex) addDirectory(dir *examinedDirectory, topics *image.Topics
 			continue
 		}
 
-		topic := x.topics[replica.TopicID]
-		if topic == nil || topic.name != replica.Topic {
-			// A directory that was copied by hand has the topic's ID but not its name.
-			if inMetadata := topics.ByID(replica.TopicID); inMetadata != nil && inMetadata.Name != replica.Topic {
-				continue
-			}
+		if topic := x.topicOf(&replica, topics); topic != nil {
+			found := newFoundReplica(&replica, dir)
+			topic.appendUnranked(&found)
 		}
-		if topic == nil {
-			topic = &indexedTopic{name: strings.Clone(replica.Topic)}
-			x.topics[replica.TopicID] = topic
-		}
-		found := newFoundReplica(&replica, dir)
-		topic.appendUnranked(&found)
 	}
 	return nil
+}
+
+// topicOf returns the entry to which a replica belongs, and adds it if necessary. It returns nil
+// for a directory that was copied by hand, which has a topic's ID but not its name.
+func (x *replicaIndex) topicOf(replica *collect.Replica, topics *image.Topics) *indexedTopic {
+	topic := x.topics[replica.TopicID]
+	if topic != nil && topic.name == replica.Topic {
+		return topic
+	}
+
+	inMetadata := topics.ByID(replica.TopicID)
+	switch {
+	case inMetadata != nil && inMetadata.Name != replica.Topic:
+		return nil
+	case inMetadata != nil:
+		topic = &indexedTopic{name: inMetadata.Name}
+	case topic == nil:
+		topic = &indexedTopic{name: strings.Clone(replica.Topic)}
+	}
+	x.topics[replica.TopicID] = topic
+	return topic
 }
 
 // rankPartitions replaces the unranked replicas of every topic with ranked partitions. The
@@ -127,20 +139,29 @@ func (x *replicaIndex) rankPartitions() (needsHistory []bool) {
 	return needsHistory
 }
 
-// groupByPartition sorts the replicas of one topic in place, and yields the replicas of
-// each partition in ascending order of the partition numbers.
+// groupByPartition yields the replicas of each partition of one topic, in ascending order of the
+// partition numbers. It reuses the slice that it yields.
 func groupByPartition(replicas []foundReplica) iter.Seq[[]foundReplica] {
-	slices.SortStableFunc(replicas, func(a, b foundReplica) int { return cmp.Compare(a.number, b.number) })
+	// A replica is large, so the keys are sorted instead. A key has the partition number in its
+	// high half, and the index of the replica in its low half.
+	const indexBits = 32
+	keys := make([]int64, len(replicas))
+	for i := range replicas {
+		keys[i] = int64(replicas[i].number)<<indexBits | int64(i)
+	}
+	slices.Sort(keys)
+
 	return func(yield func([]foundReplica) bool) {
-		for start := 0; start < len(replicas); {
-			end := start + 1
-			for end < len(replicas) && replicas[end].number == replicas[start].number {
-				end++
+		group := make([]foundReplica, 0, usualReplicationFactor)
+		for i, key := range keys {
+			group = append(group, replicas[key&(1<<indexBits-1)])
+			if i+1 < len(keys) && keys[i+1]>>indexBits == key>>indexBits {
+				continue
 			}
-			if !yield(replicas[start:end]) {
+			if !yield(group) {
 				return
 			}
-			start = end
+			group = group[:0]
 		}
 	}
 }
@@ -187,6 +208,17 @@ func (x *replicaIndex) find(id PartitionID, buffer []foundReplica) ([]foundRepli
 		previousEnd = replica.end.EndOffset
 	}
 	return replicas, packed.divergence()
+}
+
+// topicsMissingFrom returns the IDs of the topics that have a replica but are not in topics.
+func (x *replicaIndex) topicsMissingFrom(topics *image.Topics) map[clusterid.ID]bool {
+	missing := map[clusterid.ID]bool{}
+	for id := range x.topics {
+		if topics.ByID(id) == nil {
+			missing[id] = true
+		}
+	}
+	return missing
 }
 
 // replicasOf returns the ranked replicas of a partition.

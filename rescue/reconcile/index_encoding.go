@@ -59,11 +59,17 @@ func (t *indexedTopic) partition(number int32) packedPartition {
 	if t == nil {
 		return nil
 	}
-	i, exists := slices.BinarySearchFunc(t.partitions, number, func(p indexedPartition, number int32) int {
-		return cmp.Compare(p.number, number)
-	})
-	if !exists {
-		return nil
+
+	// Usually, every partition of the topic has a replica.
+	i := int(number)
+	if i < 0 || i >= len(t.partitions) || t.partitions[i].number != number {
+		var exists bool
+		i, exists = slices.BinarySearchFunc(t.partitions, number, func(p indexedPartition, number int32) int {
+			return cmp.Compare(p.number, number)
+		})
+		if !exists {
+			return nil
+		}
 	}
 
 	start := t.partitions[i].start

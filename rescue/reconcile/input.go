@@ -15,8 +15,9 @@ type Input struct {
 	// MetadataIsComplete is true if the log is certain to have every committed record.
 	MetadataIsComplete bool
 
-	// DeletedTopics are the IDs that some metadata log shows to have been deleted.
-	DeletedTopics map[clusterid.ID]bool
+	// FindDeletedTopics returns those of the given topics that some metadata log shows to have been
+	// deleted. It receives the topics that are on the disks but not in Metadata. It may be nil.
+	FindDeletedTopics func(unknown map[clusterid.ID]bool) (map[clusterid.ID]bool, error)
 
 	// TieredTopics are the names of topics that the operator has declared to be tiered.
 	TieredTopics []string

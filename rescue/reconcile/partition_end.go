@@ -52,7 +52,11 @@ func (e PartitionEnd) PossibleLeaders() []int32 {
 
 // MarshalText implements [encoding.TextMarshaler].
 func (e PartitionEnd) MarshalText() ([]byte, error) {
-	text := make([]byte, 0, typicalTextSize)
+	return e.AppendText(make([]byte, 0, typicalTextSize))
+}
+
+// AppendText implements [encoding.TextAppender].
+func (e PartitionEnd) AppendText(text []byte) ([]byte, error) {
 	for _, number := range []int64{int64(e.number), e.endOffset, int64(e.leaderEpoch)} {
 		text = strconv.AppendInt(text, number, 10)
 		text = append(text, ':')

@@ -50,7 +50,7 @@ func (ev *partitionEvidence) lossInFoundReplicas(next *image.Partition) Cause {
 		return Diverged
 	case ev.lacksCommittedRecords() && !ev.anyInState(next.InSync(), replicaUnexamined):
 		return CommittedRecordsMissing
-	case slices.ContainsFunc(next.InSync(), ev.isRunningAndBehind):
+	case slices.ContainsFunc(next.ISR, ev.isRunningAndBehind), slices.ContainsFunc(next.ELR, ev.isRunningAndBehind):
 		return RunningBrokerBehind
 	case ev.divergence == mayHaveDiverged:
 		return UnknownHistory

@@ -51,7 +51,7 @@ type Result struct {
 
 // Reconcile decides the state of every partition. The error is a *fault.Error if the disks
 // contradict each other in a way that only the operator can resolve. Any other error comes
-// from [collect.Directory.Load].
+// from [collect.Directory.Load] or [Input.FindDeletedTopics].
 func Reconcile(in *Input) (*Result, error) {
 	c, err := newCluster(in)
 	if err != nil {
@@ -87,12 +87,11 @@ func (r *Result) summarize(setAside []string) {
 	losses := map[Cause]*Loss{}
 	assigned := map[int32]bool{}
 	leading := map[int32]bool{}
-	ends := endsBuilder{ends: Ends{}, leaderLists: map[string]*[]int32{}}
+	ends := newEndsBuilder()
 
 	for topic, ev := range r.allEvidence {
 		decided := ev.decide()
 		partition := newPartition(topic, ev, decided)
-		ends.add(&partition, ev)
 
 		r.PartitionCount++
 		r.HighestEpoch = max(r.HighestEpoch, partition.LeaderEpoch, partition.Epoch)
@@ -105,9 +104,11 @@ func (r *Result) summarize(setAside []string) {
 		for _, id := range partition.Replicas {
 			assigned[id] = true
 		}
-		for _, id := range partition.Candidates() {
+		candidates := partition.Candidates()
+		for _, id := range candidates {
 			leading[id] = true
 		}
+		ends.add(&partition, candidates, ev)
 
 		if partition.Loss != "" {
 			addLoss(losses, partition.Loss, partition.Name())
@@ -178,7 +179,7 @@ func (r *Result) TopicRecords() []metadata.Record {
 func (r *Result) TopicIDs() map[string]string {
 	topics := &r.cluster.in.Metadata.Topics
 
-	ids := map[string]string{}
+	ids := make(map[string]string, topics.Len())
 	for id := range topics.IDs() {
 		ids[topics.ByID(id).Name] = id.String()
 	}

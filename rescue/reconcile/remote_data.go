@@ -249,7 +249,7 @@ func (r *Result) partitionsOnlyInRemoteStorage() []string {
 	for _, listed := range r.cluster.remote.ListedPartitions() {
 		topicID, _, exists := r.initialState(listed.Topic, listed.Partition)
 		isRecovered := exists && topicID == listed.TopicID
-		if !isRecovered && !in.DeletedTopics[listed.TopicID] && isValidTopicName(listed.Topic) {
+		if !isRecovered && !r.cluster.deletedTopics[listed.TopicID] && isValidTopicName(listed.Topic) {
 			names = append(names, partitionName(listed.Topic, listed.Partition))
 		}
 	}

@@ -71,7 +71,7 @@ func newFoundReplica(replica *collect.Replica, dir *examinedDirectory) foundRepl
 		lacksEpochs:       replica.LacksEpochs(),
 		highWatermark:     replica.HighWatermark,
 	}
-	if number := replica.Name[len(replica.Topic)+len("-"):]; number != strconv.Itoa(int(replica.Partition)) {
+	if !replica.HasStandardName() {
 		found.nonstandardName = replica.Name
 	}
 	return found

@@ -132,7 +132,8 @@ func advanceEpoch(epoch int32, margin int64) int32 {
 }
 
 // records yields the framed metadata records that advance the producer IDs of state, and
-// that replace each partition with its new state and advanced epochs.
+// that replace each partition with its new state and advanced epochs. Each record is valid until
+// the next one is yielded.
 func (a Advance) records(state *image.Image, partitions iter.Seq[reconcile.Partition]) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		// A controller fails on a ProducerIdsRecord that does not increase the next ID.
@@ -160,7 +161,7 @@ func (a Advance) records(state *image.Image, partitions iter.Seq[reconcile.Parti
 				continue
 			}
 			framed = metadata.AppendFramed(framed[:0], record, version)
-			if !yield(slices.Clone(framed)) {
+			if !yield(framed) {
 				return
 			}
 		}

@@ -7,7 +7,6 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
@@ -45,18 +44,19 @@ func checkInventories(inventories []reconcile.Inventory, clusterID string) error
 	return nil
 }
 
-// reconcileInput returns the input for deciding the new state of the partitions. deleted
-// holds the IDs of the topics that are known to have been deleted.
-func reconcileInput(e *evidence, seedNode int32, loss Loss, deleted map[clusterid.ID]bool) *reconcile.Input {
+// reconcileInput returns the input for deciding the new state of the partitions.
+func reconcileInput(e *evidence, seedNode int32, loss Loss) *reconcile.Input {
 	in := &reconcile.Input{
 		Metadata:           e.state,
 		MetadataIsComplete: loss.Safe,
-		DeletedTopics:      deleted,
 		TieredTopics:       e.opts.TieredTopics,
 		LastToLeaveISR:     e.lastToLeaveISR,
 		Inventories:        e.opts.Inventories,
 		DeadNodes:          e.opts.Dead,
 		DeadDirectories:    e.opts.DeadDirectories,
+		FindDeletedTopics: func(unknown map[clusterid.ID]bool) (map[clusterid.ID]bool, error) {
+			return findDeletedTopics(unknown, e.source, e.logs.Ranked)
+		},
 	}
 	if e.opts.isClone() {
 		return in
@@ -72,35 +72,47 @@ func reconcileInput(e *evidence, seedNode int32, loss Loss, deleted map[clusteri
 	return in
 }
 
-// compareDirectories compares each log directory with the metadata, and returns one result
+// examineInventories compares each log directory with the metadata, and returns one result
 // per directory. A result lists as endangered only the replicas that still do not match
-// after the reconciliation (result). Kafka will mark those replicas as stray.
-func compareDirectories(
-	inventories []reconcile.Inventory, state *image.Image, result *reconcile.Result,
-) ([]disks.Comparison, error) {
+// after the reconciliation. Kafka will mark those replicas as stray.
+//
+// If the source log may be stale, it also plans the retention. One function does both, so that
+// the replicas are loaded only once.
+func examineInventories(
+	e *evidence, reconciled *reconcile.Result, mayBeStale bool,
+) ([]disks.Comparison, Retention, error) {
 	comparisons := []disks.Comparison{}
-	for _, inventory := range inventories {
+	planner := newRetentionPlanner(e, reconciled)
+	for _, inventory := range e.opts.Inventories {
 		// Only the replicas of one broker are in memory at a time.
 		var dirs []*collect.Directory
 		for _, dir := range inventory.Directories {
 			loaded, err := dir.Load()
 			if err != nil {
-				return nil, err
+				return nil, Retention{}, err
 			}
 			dirs = append(dirs, loaded)
 		}
 
+		index := collect.NewReplicaIndex(dirs)
 		for _, dir := range dirs {
-			comparison, err := disks.Compare(dir, state, dirs...)
+			comparison, err := disks.Compare(dir, e.state, index)
 			if err != nil {
-				return nil, err
+				return nil, Retention{}, err
 			}
 
-			comparison.Endangered = stillEndangered(&comparison, result)
+			comparison.Endangered = stillEndangered(&comparison, reconciled)
 			comparisons = append(comparisons, comparison)
 		}
+		if mayBeStale && !inventory.Running {
+			planner.checkStoppedBroker(inventory.BrokerID, dirs)
+		}
 	}
-	return comparisons, nil
+
+	if !mayBeStale {
+		return comparisons, Retention{}, nil
+	}
+	return comparisons, planner.finish(), nil
 }
 
 // stillEndangered returns the endangered replicas of comparison that the reconciliation does

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"iter"
 	"slices"
+	"strconv"
 
 	"github.com/kraftctl/kraftctl/internal/varint"
 )
@@ -46,36 +47,66 @@ func (l ISRList) Len() int {
 func (l ISRList) All() iter.Seq[[]int32] {
 	return func(yield func([]int32) bool) {
 		for unread := varint.Reader(l.packed); len(unread) > 0; {
-			var isr []int32
-			if length := unread.Int(); length != nilISRLength {
-				isr = make([]int32, length)
-			}
-			for i := range isr {
-				isr[i] = unread.Int32()
-			}
-			if !yield(isr) {
+			if !yield(readISR(&unread)) {
 				return
 			}
 		}
 	}
 }
 
-// Of returns the ISR of one partition, or nil if the list has no such partition. It
-// decodes all earlier ISRs, so use [ISRList.All] to visit many partitions.
-func (l ISRList) Of(partition int32) []int32 {
-	number := int32(0)
-	for isr := range l.All() {
-		if number == partition {
-			return isr
-		}
-		number++
+// readISR reads one packed ISR.
+func readISR(unread *varint.Reader) []int32 {
+	length := unread.Int()
+	if length == nilISRLength {
+		return nil
 	}
-	return nil
+	isr := make([]int32, length)
+	for i := range isr {
+		isr[i] = unread.Int32()
+	}
+	return isr
+}
+
+// Of returns the ISR of one partition, or nil if the list has no such partition. It
+// skips all earlier ISRs, so use [ISRList.All] to visit many partitions.
+func (l ISRList) Of(partition int32) []int32 {
+	if partition < 0 || int(partition) >= l.count {
+		return nil
+	}
+	unread := varint.Reader(l.packed)
+	for range partition {
+		for range unread.Int() {
+			unread.Int32()
+		}
+	}
+	return readISR(&unread)
 }
 
 // MarshalJSON implements [json.Marshaler].
 func (l ISRList) MarshalJSON() ([]byte, error) {
-	return json.Marshal(slices.AppendSeq(make([][]int32, 0, l.count), l.All()))
+	const bytesPerNumber = 4 // enough for most broker IDs with their punctuation
+	data := append(make([]byte, 0, bytesPerNumber*len(l.packed)), '[')
+	unread := varint.Reader(l.packed)
+	for partition := range l.count {
+		if partition > 0 {
+			data = append(data, ',')
+		}
+		length := unread.Int()
+		if length == nilISRLength {
+			data = append(data, "null"...)
+			continue
+		}
+
+		data = append(data, '[')
+		for i := range length {
+			if i > 0 {
+				data = append(data, ',')
+			}
+			data = strconv.AppendInt(data, unread.Int(), 10)
+		}
+		data = append(data, ']')
+	}
+	return append(data, ']'), nil
 }
 
 // UnmarshalJSON implements [json.Unmarshaler].

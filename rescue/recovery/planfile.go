@@ -8,12 +8,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/encode"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
@@ -193,37 +193,70 @@ func (p *Plan) writeHashInput(hash io.Writer) error {
 	// The data about topics can have many megabytes, so it is encoded one topic at a time.
 	return errors.Join(
 		hashJSON(hash, p.withoutTopics()),
-		hashTopics(hash, "isrBefore", p.InSync),
-		hashTopics(hash, "partitionEnds", p.TopicData.Ends),
-		hashTopics(hash, "topicIdsByName", p.TopicData.TopicIDs),
+		hashTopics(hash, "isrBefore", p.InSync, ISRList.MarshalJSON),
+		hashTopics(hash, "partitionEnds", p.TopicData.Ends, marshalEnds),
+		hashTopics(hash, "topicIdsByName", p.TopicData.TopicIDs, marshalForHash[string]),
 	)
 }
 
-// hashTopics writes each entry of byTopic to hash, in the order of the topic names.
-func hashTopics[T any](hash io.Writer, key string, byTopic map[string]T) error {
-	for _, topic := range slices.Sorted(maps.Keys(byTopic)) {
-		if err := hashJSON(hash, []any{key, topic, byTopic[topic]}); err != nil {
+// hashTopics writes each entry of byTopic to hash as the JSON list [KEY,TOPIC,VALUE], in the
+// order of the topic names.
+func hashTopics[T any](hash io.Writer, key string, byTopic map[string]T, marshal func(T) ([]byte, error)) error {
+	var entry []byte
+	for _, topic := range sliceutil.SortedKeys(byTopic) {
+		name, nameErr := marshalForHash(topic)
+		value, valueErr := marshal(byTopic[topic])
+		if err := errors.Join(nameErr, valueErr); err != nil {
+			return err
+		}
+		entry = fmt.Appendf(entry[:0], `["%s",%s,%s]`, key, name, value)
+		if _, err := hash.Write(entry); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
+// marshalEnds returns what json.Marshal would, without an allocation for each partition.
+func marshalEnds(ends []reconcile.PartitionEnd) ([]byte, error) {
+	if ends == nil {
+		return []byte("null"), nil
+	}
+
+	const typicalEndSize = 48 // in bytes
+	data := append(make([]byte, 0, typicalEndSize*len(ends)), '[')
+	for i, end := range ends {
+		if i > 0 {
+			data = append(data, ',')
+		}
+		var err error
+		data, err = end.AppendText(append(data, '"')) // the text has nothing to escape
+		if err != nil {
+			return nil, err
+		}
+		data = append(data, '"')
+	}
+	return append(data, ']'), nil
+}
+
 // hashJSON writes the JSON encoding of value to hash.
 func hashJSON(hash io.Writer, value any) error {
-	data, err := json.Marshal(value)
+	data, err := marshalForHash(value)
 	if err != nil {
 		return err
 	}
+	_, err = hash.Write(data)
+	return err
+}
+
+// marshalForHash returns the JSON encoding of value that the hash covers.
+func marshalForHash[T any](value T) ([]byte, error) {
+	data, err := json.Marshal(value)
 
 	// Marshal writes a byte that is not valid UTF-8, as a path may contain, as an escaped
 	// replacement character. Once decoded, the same character is written unescaped.
 	// Escape it in both cases, so that the hash survives a round trip through a file.
-	if replacement := []byte("\ufffd"); bytes.Contains(data, replacement) {
-		data = bytes.ReplaceAll(data, replacement, []byte(`\ufffd`))
-	}
-	_, err = hash.Write(data)
-	return err
+	return bytes.ReplaceAll(data, []byte("\ufffd"), []byte(`\ufffd`)), err
 }
 
 // withoutTopics returns a copy of the plan whose JSON form has the same keys, but only a

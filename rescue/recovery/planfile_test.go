@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
 // encodePlan returns the JSON encoding of a plan or of its generic representation.
@@ -260,5 +262,29 @@ func TestRemovedFlagsOfOlderPlansAreNotRepeated(t *testing.T) {
 	}
 	if want := []string{"node1", "broker4", "--dead", "2,3"}; !slices.Equal(plan.Arguments, want) {
 		t.Errorf("ParsePlan() of a plan with the arguments %q returned %q, want %q", arguments, plan.Arguments, want)
+	}
+}
+
+// The hash encodes these values without package json, and must still match their JSON form.
+func TestHashedTopicsMatchTheirJSON(t *testing.T) {
+	isrs := [][]int32{{1, -2}, nil, {}, {300}}
+	list := newISRList(isrs)
+	if got, err := list.MarshalJSON(); err != nil || string(got) != "[[1,-2],null,[],[300]]" {
+		t.Errorf("MarshalJSON() of %v = %s, %v", isrs, got, err)
+	}
+	for partition, want := range append(isrs, nil) {
+		if got := list.Of(int32(partition)); !slices.Equal(got, want) {
+			t.Errorf("Of(%d) = %v, want %v", partition, got, want)
+		}
+	}
+
+	for _, want := range []string{`null`, `[]`, `["0:5:1:1,2","1:6:-1::4"]`} {
+		var ends []reconcile.PartitionEnd
+		if err := json.Unmarshal([]byte(want), &ends); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := marshalEnds(ends); err != nil || string(got) != want {
+			t.Errorf("marshalEnds() = %s, %v, want %s", got, err, want)
+		}
 	}
 }

@@ -126,19 +126,12 @@ func decideRecovery(e *evidence) (*decisions, error) {
 	if err != nil {
 		return nil, err
 	}
-	comparisons, err := compareDirectories(e.opts.Inventories, e.state, reconciled)
-	if err != nil {
-		return nil, err
-	}
 
 	// A clone has no topic records that an outdated setting could delete.
 	mayBeStale := !e.opts.isClone() && metadataLossLevel(reconciled, &loss) != reconcile.None
-	var retention Retention
-	if mayBeStale {
-		retention, err = planRetention(e, reconciled)
-		if err != nil {
-			return nil, err
-		}
+	comparisons, retention, err := examineInventories(e, reconciled, mayBeStale)
+	if err != nil {
+		return nil, err
 	}
 
 	existing, err := readNodeFiles(e.source, quorum, e.opts.isClone())
@@ -177,12 +170,7 @@ func reconcilePartitions(e *evidence, seedNode int32, loss Loss) (*reconcile.Res
 	if err := checkInventories(e.opts.Inventories, e.logs.ClusterID); err != nil {
 		return nil, err
 	}
-	deleted, err := findDeletedTopics(e.opts.Inventories, e.state, e.source, e.logs.Ranked)
-	if err != nil {
-		return nil, err
-	}
-
-	reconciled, err := reconcile.Reconcile(reconcileInput(e, seedNode, loss, deleted))
+	reconciled, err := reconcile.Reconcile(reconcileInput(e, seedNode, loss))
 	if err != nil {
 		return nil, err
 	}

@@ -9,7 +9,6 @@ import (
 	"hash"
 	"io"
 	"io/fs"
-	"maps"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/clusterid"
@@ -20,7 +19,6 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
-	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
 // This file and replay.go contain everything that the planner reads from disk. The
@@ -45,20 +43,11 @@ func readSourceLog(source *copies.Copy) (*metalog.Log, *replayed, error) {
 	return valid, end, nil
 }
 
-// findDeletedTopics returns the topics that have replicas in the inventories, and that state
-// lacks because they were deleted. state is the metadata at the end of the source log.
+// findDeletedTopics returns the topics in unknown that the source log lacks because they were
+// deleted.
 func findDeletedTopics(
-	inventories []reconcile.Inventory, state *image.Image, source *copies.Copy, logs []*copies.Copy,
+	unknown map[clusterid.ID]bool, source *copies.Copy, logs []*copies.Copy,
 ) (map[clusterid.ID]bool, error) {
-	unknown := map[clusterid.ID]bool{}
-	for _, dir := range directoriesOf(inventories) {
-		loaded, err := dir.Load()
-		if err != nil {
-			return nil, err
-		}
-		maps.Copy(unknown, collect.UnknownTopicIDs([]*collect.Directory{loaded}, state))
-	}
-
 	deleted := map[clusterid.ID]bool{}
 	for _, log := range logs {
 		if len(deleted) == len(unknown) {

@@ -70,6 +70,7 @@ func buildRecoveredLog(
 		topics:     reconciled.TopicRecords(),
 		partitions: reconciled.Partitions(),
 		changes:    brokerRecords(e.state, reconciled, &e.opts),
+		retention:  *retention,
 	}
 	// A clone has no brokers whose data could be ahead of its metadata.
 	if !e.opts.isClone() {
@@ -84,7 +85,6 @@ func buildRecoveredLog(
 		tail.changes = append(tail.changes, records...)
 		log.uncleanDisabled = entities
 	}
-	tail.changes = append(tail.changes, retention.records()...)
 
 	log.smallFiles = slices.Concat(
 		raftStateFiles(e.source, epoch, quorum.mode),

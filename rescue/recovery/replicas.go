@@ -114,10 +114,11 @@ func describeStale(partition *reconcile.Partition, state *image.Image) StalePart
 
 // listISRs returns the value of [Plan.InSync].
 func listISRs(state *image.Image) map[string]ISRList {
-	byTopic := map[string]ISRList{}
+	byTopic := make(map[string]ISRList, state.Topics.Len())
+	var isrs [][]int32
 	for id := range state.Topics.IDs() {
 		topic := state.Topics.ByID(id)
-		isrs := make([][]int32, 0, topic.Len())
+		isrs = isrs[:0]
 		for partition := range topic.Partitions() {
 			if partition.ISR == nil {
 				partition.ISR = []int32{} // an empty JSON list, not null

@@ -110,8 +110,11 @@ func (p *retentionPlanner) examineTopic(name string, defaults retentionPolicy) *
 		topic = &examinedTopic{isTiered: p.reconciled.IsTiered(name), ends: p.reconciled.Ends[name]}
 		if inLog := p.state.Topics.ByName(name); inLog != nil {
 			topic.id = inLog.ID
+			name = inLog.Name
+		} else {
+			name = strings.Clone(name) // do not keep the list of replicas in memory
 		}
-		p.topics[strings.Clone(name)] = topic
+		p.topics[name] = topic
 	}
 	if !exists || topic.defaults != defaults {
 		topic.defaults = defaults
@@ -120,9 +123,9 @@ func (p *retentionPlanner) examineTopic(name string, defaults retentionPolicy) *
 	return topic
 }
 
-// planRetention decides which topics of a possibly stale source log lose their retention, and
-// adds the start offsets to reconciled.Ends. The error comes from [collect.Directory.Load].
-func planRetention(e *evidence, reconciled *reconcile.Result) (Retention, error) {
+// newRetentionPlanner returns a planner for a possibly stale source log. Pass each stopped broker
+// to [retentionPlanner.checkStoppedBroker], and then call [retentionPlanner.finish].
+func newRetentionPlanner(e *evidence, reconciled *reconcile.Result) *retentionPlanner {
 	p := &retentionPlanner{
 		evidence:        e,
 		reconciled:      reconciled,
@@ -134,29 +137,28 @@ func planRetention(e *evidence, reconciled *reconcile.Result) (Retention, error)
 			p.isFullyExamined[inventory.BrokerID] = true
 		}
 	}
+	return p
+}
 
-	unexamined := slices.Clone(reconciled.UnseenBrokers)
-	for _, inventory := range e.opts.Inventories {
-		switch {
-		case !inventory.Running:
-			if err := p.checkStoppedBroker(&inventory); err != nil {
-				return Retention{}, err
-			}
-		case !runsWithSourceSettings(e, inventory.BrokerID):
-			// The replicas of a running broker change, so a plan must not depend on them.
+// finish decides which topics lose their retention.
+func (p *retentionPlanner) finish() Retention {
+	unexamined := slices.Clone(p.reconciled.UnseenBrokers)
+	for _, inventory := range p.opts.Inventories {
+		// The replicas of a running broker change, so a plan must not depend on them.
+		if inventory.Running && !runsWithSourceSettings(p.evidence, inventory.BrokerID) {
 			unexamined = append(unexamined, inventory.BrokerID)
 		}
 	}
 	p.checkUnexaminedBrokers(unexamined)
-	p.checkTieredTopics(reconciled.TieredTopics)
+	p.checkTieredTopics(p.reconciled.TieredTopics)
 
 	// A topic that is replaced by one from the brokers' disks gets unlimited retention anyway.
-	for _, adoption := range reconciled.Adoptions {
+	for _, adoption := range p.reconciled.Adoptions {
 		if adoption.ReplacesID != "" {
 			delete(p.topics, adoption.Topic)
 		}
 	}
-	return p.result(), nil
+	return p.result()
 }
 
 // runsWithSourceSettings reports whether the metadata log of a running broker was compared,
@@ -169,19 +171,15 @@ func runsWithSourceSettings(e *evidence, brokerID int32) bool {
 	return wasCompared && !isAheadOfSource(e, brokerID)
 }
 
-// checkStoppedBroker finds the topics from which a broker would delete records, and notes where
-// its replicas start.
-func (p *retentionPlanner) checkStoppedBroker(inventory *reconcile.Inventory) error {
+// checkStoppedBroker finds the topics from which a broker would delete records, and adds the
+// start offsets of its replicas to [reconcile.Result.Ends]. dirs must be loaded.
+func (p *retentionPlanner) checkStoppedBroker(brokerID int32, dirs []*collect.Directory) {
 	// The time is rounded up, so that recover apply computes the same plan as the review did.
 	deadline := p.opts.Now.Truncate(time.Hour).Add(time.Hour + retentionHorizon)
-	defaults := p.retentionDefaults(inventory.BrokerID)
+	defaults := p.retentionDefaults(brokerID)
 
-	for _, dir := range inventory.Directories {
-		loaded, err := dir.Load()
-		if err != nil {
-			return err
-		}
-		for replica := range loaded.Contents.Value.Replicas.All() {
+	for _, dir := range dirs {
+		for replica := range dir.Contents.Value.Replicas.All() {
 			topic := p.examineTopic(replica.Topic, defaults)
 			p.expectStartOffset(&replica, topic)
 			if !replica.HasRecords {
@@ -199,11 +197,10 @@ func (p *retentionPlanner) checkStoppedBroker(inventory *reconcile.Inventory) er
 			if reason, mustSuspend := checkReplicaRetention(&replica, topic.policy, deadline); mustSuspend {
 				topic.suspend(reason)
 			} else if topic.policy.isAssumed() {
-				topic.noteAssumption(inventory.BrokerID)
+				topic.noteAssumption(brokerID)
 			}
 		}
 	}
-	return nil
 }
 
 // checkReplicaRetention reports whether policy may delete records of a replica by deadline.
@@ -321,10 +318,10 @@ func hasUnlimitedRetention(state *image.Image, topic string) bool {
 	return configs[retentionMsKey] == unlimitedRetention && configs[retentionBytesKey] == unlimitedRetention
 }
 
-// records returns the framed metadata records that suspend the retention. Both keys are set,
+// records yields the framed metadata records that suspend the retention. Both keys are set,
 // because a default in a broker's configuration file may be unknown.
-func (r *Retention) records() [][]byte {
-	var records [][]byte
+func (r *Retention) records(yield func([]byte) bool) {
+	var framed []byte
 	for _, topic := range r.topics() {
 		for _, key := range []string{retentionBytesKey, retentionMsKey} {
 			change := &metadata.ConfigRecord{
@@ -333,8 +330,10 @@ func (r *Retention) records() [][]byte {
 				Name:         key,
 				Value:        metadata.Str(unlimitedRetention),
 			}
-			records = append(records, metadata.AppendFramed(nil, change, 0))
+			framed = metadata.AppendFramed(framed[:0], change, 0)
+			if !yield(framed) {
+				return
+			}
 		}
 	}
-	return records
 }

@@ -5,7 +5,6 @@ import (
 	"io"
 	"iter"
 	"math"
-	"slices"
 
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -35,6 +34,7 @@ type Tail struct {
 	topics     []metadata.Record             // create the topics that are adopted from the brokers' disks
 	partitions iter.Seq[reconcile.Partition] // the new state of all partitions, before the advance
 	changes    [][]byte                      // framed metadata records that follow the partitions
+	retention  Retention                     // its records follow the changes
 }
 
 // nextSeedEpoch returns the Raft epoch of a recovery, given the latest known epoch.
@@ -68,7 +68,7 @@ func leaderChange(leader int32, voters []int32) *metadata.LeaderChangeMessage {
 // the producer IDs and replace the partitions.
 func (t *Tail) stateRecords(yield func([]byte) bool) {
 	// Abort an unfinished transaction first. Inside it, the records would have no effect.
-	hasRecords := t.Advance != Advance{} || len(t.changes) > 0
+	hasRecords := t.Advance != Advance{} || len(t.changes) > 0 || len(t.retention.Suspended) > 0
 	if t.base.openTransaction >= 0 && hasRecords {
 		if !yield(metadata.AppendFramed(nil, &metadata.AbortTransactionRecord{}, 0)) {
 			return
@@ -87,6 +87,16 @@ func (t *Tail) stateRecords(yield func([]byte) bool) {
 	}
 }
 
+// changeRecords yields the framed metadata records that follow the partitions.
+func (t *Tail) changeRecords(yield func([]byte) bool) {
+	for _, change := range t.changes {
+		if !yield(change) {
+			return
+		}
+	}
+	t.retention.records(yield)
+}
+
 // batches yields the encoded batches. Each is valid until the next one is yielded.
 func (t *Tail) batches(yield func([]byte) bool) {
 	out := metalog.BatchBuilder{Next: t.Offset, Epoch: t.Epoch}
@@ -96,7 +106,7 @@ func (t *Tail) batches(yield func([]byte) bool) {
 	}
 
 	// The changes start a new batch.
-	groups := []iter.Seq[[]byte]{t.stateRecords, slices.Values(t.changes)}
+	groups := []iter.Seq[[]byte]{t.stateRecords, t.changeRecords}
 	for _, records := range groups {
 		for values := range groupIntoBatches(records) {
 			out.Data = out.Data[:0]
@@ -108,22 +118,23 @@ func (t *Tail) batches(yield func([]byte) bool) {
 	}
 }
 
-// groupIntoBatches yields the records of one batch at a time. It reuses the slice.
+// groupIntoBatches yields the records of one batch at a time. It copies each record, and reuses
+// the memory for the next batch.
 func groupIntoBatches(records iter.Seq[[]byte]) iter.Seq[[][]byte] {
 	return func(yield func([][]byte) bool) {
 		var values [][]byte
-		size := 0
+		var copied []byte
 		for value := range records {
-			values = append(values, value)
-			size += len(value)
-			if len(values) < maxBatchRecords && size < maxBatchBytes {
+			copied = append(copied, value...)
+			values = append(values, copied[len(copied)-len(value):])
+			if len(values) < maxBatchRecords && len(copied) < maxBatchBytes {
 				continue
 			}
 			if !yield(values) {
 				return
 			}
 			values = values[:0]
-			size = 0
+			copied = copied[:0]
 		}
 		if len(values) > 0 {
 			yield(values)

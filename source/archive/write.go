@@ -66,7 +66,9 @@ func Write(w io.Writer, kind Kind, tool string, created time.Time, files Files, 
 	manifest.Details = encodedDetails
 
 	// Compressing without concurrency keeps the output deterministic.
-	compressor, err := zstd.NewWriter(w, zstd.WithEncoderConcurrency(1))
+	// Every reader allocates the window. The default of 8 MiB would hardly compress better.
+	const windowSize = 512 << 10
+	compressor, err := zstd.NewWriter(w, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(windowSize))
 	if err != nil {
 		return manifest, err
 	}

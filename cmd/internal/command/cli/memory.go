@@ -24,9 +24,9 @@ const (
 	readingGCPercent = 40
 )
 
-// collectsLessOften records that [App.CollectLessOften] has raised GOGC, so that opening a log
-// does not lower it again. The variable is global because GOGC applies to the whole process.
-var collectsLessOften atomic.Bool
+// hasOwnGCPercent records that [App.CollectAt] has set GOGC, so that opening a log does not
+// change it again. The variable is global because GOGC applies to the whole process.
+var hasOwnGCPercent atomic.Bool
 
 // LimitMemory makes the garbage collector keep the process within 256 MiB, for as long as the
 // live data allows that. It has no effect if GOMEMLIMIT is set, or if the command does not own
@@ -68,16 +68,21 @@ func adjustMemoryLimit(done <-chan struct{}) {
 // the heap nears the limit. It is for commands in which frequent collections would free
 // little, because they keep most of what they allocate or have a small heap.
 func (app *App) CollectLessOften() (stop func()) {
+	return app.CollectAt(relaxedGCPercent)
+}
+
+// CollectAt is like [App.LimitMemory], but also sets GOGC for the rest of the process.
+func (app *App) CollectAt(percent int) (stop func()) {
 	if app.controlsMemory() {
-		collectsLessOften.Store(true)
-		debug.SetGCPercent(relaxedGCPercent)
+		hasOwnGCPercent.Store(true)
+		debug.SetGCPercent(percent)
 	}
 	return app.LimitMemory()
 }
 
-// collectMoreOften lowers GOGC for reading logs, unless [App.CollectLessOften] has raised it.
+// collectMoreOften lowers GOGC for reading logs, unless [App.CollectAt] has set it.
 func collectMoreOften() {
-	if !collectsLessOften.Load() {
+	if !hasOwnGCPercent.Load() {
 		debug.SetGCPercent(readingGCPercent)
 	}
 }

@@ -142,7 +142,8 @@ func (o *options) run(ctx context.Context, app *cli.App, args []string) error {
 	// garbage for each of them, and the collector does not have to scan their packed lists.
 	tuneGC := app.CollectLessOften
 	if slices.ContainsFunc(set.Nodes, func(node *source.Node) bool { return node.Collection != nil }) {
-		tuneGC = app.LimitMemory
+		const gcPercent = 25
+		tuneGC = func() func() { return app.CollectAt(gcPercent) }
 	}
 	restoreGC := tuneGC()
 	defer restoreGC()

@@ -76,6 +76,9 @@ func newAgentInstall(app *cli.App) *cobra.Command {
 			if err := receivePlan(app, logDir, requireStopped); err != nil {
 				return err
 			}
+
+			stopLimit := app.LimitMemory()
+			defer stopLimit()
 			plan, seedDir, err := planfile.Read(fsx.Join(fsx.Parent(logDir), delivery) + stage.JSONReportSuffix)
 			if err != nil {
 				return err

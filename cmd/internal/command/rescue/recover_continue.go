@@ -69,14 +69,14 @@ Exit codes:
 
 // run performs a node's next steps, and prints what the operator has to do then.
 func (o *continueOptions) run(app *cli.App) error {
+	// As in the ensure command, the plan and the cluster metadata stay in use until the end.
+	restoreGC := app.CollectLessOften()
+	defer restoreGC()
+
 	request, err := o.newContinueRequest(app)
 	if err != nil {
 		return err
 	}
-
-	// As in the ensure command, the cluster metadata stays in use until the decision is made.
-	restoreGC := app.CollectLessOften()
-	defer restoreGC()
 
 	// The notes of ensure are captured, because they only add context to an error.
 	var notes bytes.Buffer

@@ -26,8 +26,11 @@ import (
 // For 'recover apply', the directories of the logs stay locked, so that no node can start while
 // the plan is applied. Unless there is an error, the caller must call closePlan to unlock them.
 func (o *recoverOptions) openPlan(app *cli.App, args []string) (plan *recovery.Plan, closePlan func(), err error) {
+	// Planning creates much garbage, so the usual rate for reading logs would cost a tenth of the time.
+	const gcPercent = 100
+
 	var locks nodeLocks
-	stopLimit := app.LimitMemory()
+	stopLimit := app.CollectAt(gcPercent)
 	closePlan = func() {
 		locks.release()
 		stopLimit()
