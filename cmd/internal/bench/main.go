@@ -156,6 +156,12 @@ type result struct {
 
 // runJob runs each program on the input in dir.
 func (b *benchmark) runJob(j *job, dir string) (*result, error) {
+	if j.setUp != nil {
+		if err := j.setUp(b.build, dir); err != nil {
+			return nil, err
+		}
+	}
+
 	ourCommand := slices.Concat([]string{b.build}, expand(j.args, dir))
 	otherCommand := slices.Concat([]string{b.other}, expand(j.args, dir))
 	kafkaToolCommand := slices.Concat(b.kafka, expand(j.kafkaArgs, dir))

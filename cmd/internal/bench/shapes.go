@@ -33,6 +33,8 @@ type job struct {
 	kafkaArgs string
 	// exitCode is the expected exit code.
 	exitCode int
+	// setUp runs once before the job, with the path of the measured build.
+	setUp func(build, dir string) error
 	// prepare runs before each run, and is not measured.
 	prepare func(dir string) error
 	// repeat multiplies the number of runs of a job that is too short to measure
@@ -182,6 +184,33 @@ var shapes = []shape{
 		},
 	},
 	{
+		name:        "backups",
+		description: "Backups of 20 brokers with SIZE partitions",
+		size:        200_000,
+		generate:    writeBackups,
+		jobs: []job{
+			// All controllers are lost, so the plan may lose metadata.
+			{label: "`recover plan`", args: planArgs, exitCode: 1},
+			{args: "doctor " + backupFiles, exitCode: 1},
+		},
+	},
+	{
+		name:        "recovery",
+		description: "Backups of 20 brokers with SIZE partitions",
+		size:        1_000_000,
+		generate:    writeBackups,
+		jobs: []job{
+			{label: "`recover plan`", args: planArgs, exitCode: 1},
+			{label: "`recover apply`", args: applyArgs, setUp: saveHash, prepare: removeSeed},
+			{
+				label:   "`recover continue`",
+				args:    "recover continue DIR/seed -c DIR/server.properties",
+				setUp:   writeSeed,
+				prepare: uninstallSeed,
+			},
+		},
+	},
+	{
 		name:        "monorepo",
 		description: "Monorepo with SIZE files",
 		size:        100_000,
@@ -209,11 +238,22 @@ func (j *job) name() string {
 	return "`" + strings.Join(words, " ") + "`"
 }
 
-// expand splits the arguments of a job into words, and replaces DIR with dir.
+// expand splits the arguments of a job into words, and replaces DIR with dir. It also replaces
+// backupFiles and hashArgument. If their files are missing, kraftctl will reject the arguments.
 func expand(args, dir string) []string {
-	words := strings.Fields(args)
-	for i, word := range words {
-		words[i] = strings.ReplaceAll(word, "DIR", dir)
+	var words []string
+	for word := range strings.FieldsSeq(args) {
+		path := strings.ReplaceAll(word, "DIR", dir)
+		switch word {
+		case backupFiles:
+			files, _ := filepath.Glob(path)
+			words = append(words, files...)
+		case hashArgument:
+			hash, _ := os.ReadFile(filepath.Join(dir, hashFile))
+			words = append(words, string(hash))
+		default:
+			words = append(words, path)
+		}
 	}
 	return words
 }

@@ -21,6 +21,7 @@ import (
 	"flag"
 	"fmt"
 	"log"
+	"time"
 
 	"github.com/docker/go-units"
 
@@ -41,7 +42,7 @@ func main() {
 	flag.IntVar(&tenants.Topics, "topics", 0, "number of small topics with configurations; replaces --partitions")
 	flag.IntVar(&tenants.ACLs, "acls", 0, "number of ACLs for those topics")
 
-	var collections backups.Options
+	collections := backups.Options{Time: time.Now()}
 	flag.StringVar(&collections.Dir, "collections", "", "directory for a 'kraftctl backup' archive of each broker")
 	flag.IntVar(&collections.LogCount, "collected-logs", 2, "number of those archives that include the metadata log")
 	flag.IntVar(&collections.EpochsAhead, "epochs-ahead", 0, "leader epochs by which the replicas are ahead of the log")

@@ -30,6 +30,8 @@ const (
 // Options describe the archives of 'kraftctl backup' to generate.
 type Options struct {
 	Dir string // the output directory
+	// Time is the date of the backups. A recovery ignores the replicas in an old backup.
+	Time time.Time
 	// LogCount is the number of brokers whose archive includes the metadata log. These
 	// are the brokers with the IDs 0 to LogCount-1.
 	LogCount int
@@ -73,7 +75,7 @@ func Write(logDir string, opts Options) error {
 
 		node := collect.NodeOfDirectories(disks, release.Newest(), nil)
 		path := filepath.Join(opts.Dir, fmt.Sprintf("broker%d.tar.zst", id))
-		if err := writeArchive(path, node, files); err != nil {
+		if err := writeArchive(path, node, files, opts.Time); err != nil {
 			return err
 		}
 	}
@@ -195,10 +197,9 @@ func newReplica(topic string, topicID clusterid.ID, partition, leaderEpoch int32
 	return replica
 }
 
-// writeArchive writes a backup that contains files and the facts about node. The backup is dated
-// now, because a recovery ignores the replicas in an old one.
-func writeArchive(path string, node *collect.Node, files archive.Files) error {
-	collection := &collect.Collection{Time: time.Now(), Node: node}
+// writeArchive writes a backup that contains files and the facts about node.
+func writeArchive(path string, node *collect.Node, files archive.Files, created time.Time) error {
+	collection := &collect.Collection{Time: created, Node: node}
 	facts, err := collection.Files()
 	if err != nil {
 		return err
