@@ -1,4 +1,4 @@
-# https://pre-commit.com: use this repository in .pre-commit-config.yaml (docs/guides/ci.md shows how).
+# https://pre-commit.com: use this repository in .pre-commit-config.yaml (docs/how-to/ci.md shows how).
 - id: kraftctl-validate
   name: kraftctl validate
   description: Check the configurations of Kafka nodes, one by one and together

@@ -20,7 +20,7 @@ type clientCase struct {
 	properties string
 
 	// knownDifference, if set, is the reason why only one of kraftctl and Kafka's client
-	// connects. docs/guides/live.md lists these reasons.
+	// connects. docs/how-to/connect.md lists these reasons.
 	knownDifference string
 }
 

@@ -18,15 +18,15 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// documentedBlock returns the first fenced block of a language below a heading of
-// docs/guides/deploy.md.
-func documentedBlock(t *testing.T, heading, language string) string {
+// documentedBlock returns the first fenced block of a language below a heading of a page
+// in docs/how-to.
+func documentedBlock(t *testing.T, page, heading, language string) string {
 	t.Helper()
-	page := mustReadFile(t, "../docs/guides/deploy.md")
-	section := textBetween(page, "\n## "+heading+"\n", "\n## ")
+	content := mustReadFile(t, filepath.Join("../docs/how-to", page))
+	section := textBetween(content, "\n## "+heading+"\n", "\n## ")
 	block := textBetween(section, "```"+language+"\n", "```")
 	if block == "" {
-		t.Fatalf("docs/guides/deploy.md has no %s block below %q", language, heading)
+		t.Fatalf("docs/how-to/%s has no %s block below %q", page, language, heading)
 	}
 	return block
 }
@@ -201,7 +201,7 @@ func TestDeployBackup(t *testing.T) {
 
 	// A cron entry has five time fields and a user before the command.
 	const cronCommandField = 6
-	cronEntry := strings.TrimSpace(documentedBlock(t, "Schedule nightly backups", "cron"))
+	cronEntry := strings.TrimSpace(documentedBlock(t, "backup.md", "Schedule nightly backups", "cron"))
 	commands := map[string]string{
 		"cron":    strings.SplitN(cronEntry, " ", cronCommandField+1)[cronCommandField],
 		"systemd": unitSetting(deployFile(t, "systemd/kafka-backup.service"), "ExecStart"),
@@ -239,7 +239,7 @@ func TestDeployCompose(t *testing.T) {
 	}
 	_ = os.Remove(filepath.Join(dir, "deploy/compose/.env")) // exists if the example was run in this checkout
 
-	createEnv := "KRAFTCTL_IMAGE=example.com/kraftctl:1\n" + documentedBlock(t, "Compose", "sh")
+	createEnv := "KRAFTCTL_IMAGE=example.com/kraftctl:1\n" + documentedBlock(t, "deploy.md", "Compose", "sh")
 	runCommand(t, dir, "sh", "-c", createEnv).mustSucceed(t, createEnv)
 	if again := runCommand(t, dir, "sh", "-c", createEnv); again.code == 0 {
 		t.Error("running the command again overwrote the deadline")
@@ -273,13 +273,13 @@ func TestDeploySystemd(t *testing.T) {
 		"/etc/kafka/server.properties", n.conf,
 		"/etc/kafka/ensure.env", envFile,
 	)
-	createEnv := paths.Replace(documentedBlock(t, "systemd", "sh"))
+	createEnv := paths.Replace(documentedBlock(t, "deploy.md", "systemd", "sh"))
 	runCommand(t, "", "sh", "-c", createEnv).mustSucceed(t, createEnv)
 
 	// script runs ExecStartPre in a shell, which expands its variables to the same words as
 	// systemd. KRAFTCTL_KAFKA_VERSION stands in for the installation in /opt/kafka.
 	unit := paths.Replace(deployFile(t, "systemd/kafka.service"))
-	_, flags, _ := strings.Cut(strings.TrimSpace(documentedBlock(t, "systemd", "ini")), "=")
+	_, flags, _ := strings.Cut(strings.TrimSpace(documentedBlock(t, "deploy.md", "systemd", "ini")), "=")
 	script := func(overrides string) string {
 		return fmt.Sprintf("export KRAFTCTL_KAFKA_VERSION=4.3; . %s; ENSURE_FLAGS='%s'; %s\n%s",
 			unitSetting(unit, "EnvironmentFile"), flags, overrides, unitSetting(unit, "ExecStartPre"))
@@ -377,7 +377,7 @@ func documentedPlaybook(t *testing.T, n *node) string {
   tasks:
     %s
 `
-	task := strings.TrimSpace(documentedBlock(t, "Ansible", "yaml"))
+	task := strings.TrimSpace(documentedBlock(t, "deploy.md", "Ansible", "yaml"))
 	indented := strings.ReplaceAll(task, "\n", "\n    ")
 	withBinary := strings.Replace(indented, "[kraftctl,", "["+kraftctl(t)+",", 1)
 	return fmt.Sprintf(playbook, n.conf, clusterID, nearDeadline(), withBinary)

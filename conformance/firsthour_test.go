@@ -5,6 +5,7 @@ package conformance
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -15,8 +16,8 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// TestFirstHour follows docs/getting-started.md: it pastes what "init --local" prints,
-// then the shell block.
+// TestFirstHour follows docs/start/tutorial.md: it pastes what "init --local" prints,
+// then the shell blocks that check the cluster and stop it.
 func TestFirstHour(t *testing.T) {
 	beginParallel(t)
 	home := kafkaHome(t, fetchKafka(t, "4.3.1"))
@@ -37,7 +38,8 @@ func TestFirstHour(t *testing.T) {
 	}
 
 	// init may have chosen another port than the page, because Kafka's default can be in use.
-	block := textBetween(mustReadFile(t, "../docs/getting-started.md"), "\n```sh\n", "```")
+	page := mustReadFile(t, "../docs/start/tutorial.md")
+	block := textBetween(page, "\n```sh\n", "```")
 	config := mustReadFile(t, filepath.Join(work, "demo/kafka-1.properties"))
 	port := textBetween(config, "CONTROLLER://localhost:", "\n")
 	got := shell(strings.ReplaceAll(block, "localhost:9093", "localhost:"+port)).mustSucceed(t, block)
@@ -49,6 +51,23 @@ func TestFirstHour(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(work, "metadata.tar.zst")); err != nil {
 		t.Error(err)
 	}
+
+	if _, err := exec.LookPath("lsof"); err != nil {
+		t.Log("not stopping the nodes as the tutorial does, because lsof is not installed")
+		return
+	}
+	stop := textBetween(textBetween(page, "Stop the nodes\n", "\n## "), "```sh\n", "```")
+	shell(stop).mustSucceed(t, stop)
+
+	// backup --stopped fails while Kafka holds its lock.
+	const awaitExit = `for node in 1 2 3; do
+		tries=0
+		until kraftctl backup -c demo/kafka-$node.properties --stopped --dry-run; do
+			[ $((tries += 1)) -lt 60 ] || exit 1
+			sleep 1
+		done
+	done`
+	shell(awaitExit).mustSucceed(t, "waiting for the nodes to exit")
 }
 
 // durableDir returns a new directory outside /tmp, because kraftctl warns about log

@@ -32,7 +32,7 @@ type restartCase struct {
 	crash     bool   // broker 13 is killed some time after the first step, and starts again later
 }
 
-// TestRestartNext restarts all nodes with the loop in docs/guides/upgrade.md while a
+// TestRestartNext restarts all nodes with the loop in docs/how-to/upgrade.md while a
 // producer writes with acks=all. Every write must be accepted and readable afterwards.
 func TestRestartNext(t *testing.T) {
 	tests := []restartCase{
@@ -157,7 +157,7 @@ func startOrderTraffic(t *testing.T, nodes []*node) (brokers []string, stopProdu
 	return brokers, startProducer(t, client, "orders")
 }
 
-// Indexes of the shell blocks in docs/guides/upgrade.md.
+// Indexes of the shell blocks in docs/how-to/upgrade.md.
 const (
 	checkBlock = iota
 	backupBlock
@@ -166,7 +166,7 @@ const (
 	guideBlockCount
 )
 
-// guideSession runs the shell blocks of docs/guides/upgrade.md against a test cluster.
+// guideSession runs the shell blocks of docs/how-to/upgrade.md against a test cluster.
 type guideSession struct {
 	dir       string            // working directory, which is also on the PATH
 	text      string            // Markdown source of the guide
@@ -177,7 +177,7 @@ type guideSession struct {
 // newGuideSession reads the guide and prepares a directory with Kafka's tools.
 func newGuideSession(t *testing.T, nodes []*node, k *kafkaRelease) *guideSession {
 	t.Helper()
-	text, err := os.ReadFile("../docs/guides/upgrade.md")
+	text, err := os.ReadFile("../docs/how-to/upgrade.md")
 	if err != nil {
 		t.Fatal(err)
 	}

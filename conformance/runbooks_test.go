@@ -43,7 +43,7 @@ func (c *tieredCluster) moveLogDirectory(t *testing.T, id int, newDir string) {
 		t.Fatal(err)
 	}
 
-	script := documentedScript(t, "../docs/guides/deploy.md", risky.MoveLogDirectory,
+	script := documentedScript(t, "../docs/how-to/deploy.md", risky.MoveLogDirectory,
 		map[string]string{"old": n.logDir, "new": newDir})
 	c.run(t, nodeCommand{Node: id, Line: script})
 	n.logDir = newDir

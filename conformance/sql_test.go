@@ -11,12 +11,12 @@ import (
 	"testing"
 )
 
-// TestSQL verifies that the queries in docs/guides/sql.md return results in DuckDB and
+// TestSQL verifies that the queries in docs/how-to/sql.md return results in DuckDB and
 // Spark.
 func TestSQL(t *testing.T) {
 	requireFullSuite(t)
 	beginParallel(t)
-	page := mustReadFile(t, "../docs/guides/sql.md")
+	page := mustReadFile(t, "../docs/how-to/sql.md")
 
 	// The queries read the dumps of several clusters from the directory "fleet".
 	dir := t.TempDir()

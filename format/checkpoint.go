@@ -32,7 +32,7 @@ const maxRecordsPerBatch = 10000
 // bootstrapsFromSnapshot reports whether the bootstrap records are stored in the initial
 // snapshot instead of bootstrap.checkpoint. Only Kafka 4.4 reads them from the snapshot in
 // every kind of cluster, whereas 3.7 to 4.4 all load bootstrap.checkpoint. A portable
-// directory therefore uses bootstrap.checkpoint (see docs/guides/portable.md).
+// directory therefore uses bootstrap.checkpoint (see --portable in docs/how-to/deploy.md).
 func (p *Plan) bootstrapsFromSnapshot() bool {
 	return p.hasBehavior(release.BootstrapInSnapshot) && !p.Portable
 }

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// TestExample takes one cluster through the operations in docs/guides/deploy.md. After each
+// TestExample takes one cluster through the operations in docs/how-to/deploy.md. After each
 // operation, all acknowledged records must be readable, and the cluster must accept new ones.
 func TestExample(t *testing.T) {
 	ns := startExample(t)

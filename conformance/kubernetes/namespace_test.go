@@ -40,24 +40,31 @@ var (
 // exampleReplicas is the number of nodes in the unedited deploy/kubernetes/kafka.yaml.
 const exampleReplicas = 3
 
-// guideBlock identifies a block of shell commands in docs/guides/deploy.md.
+// guideBlock identifies a block of shell commands in a guide.
 type guideBlock struct {
+	page    string // relative to the repository
 	heading string
 	number  int // the position below the heading, starting at 1
 }
 
+// The guides whose commands the tests run.
+const (
+	deployGuide = "docs/how-to/deploy.md"
+	backupGuide = "docs/how-to/backup.md"
+)
+
 // The blocks that the tests run.
 var (
-	setDeadlineBlock   = guideBlock{heading: "Deploy the cluster", number: 1}
-	applyManifestBlock = guideBlock{heading: "Deploy the cluster", number: 2}
-	awaitRolloutBlock  = guideBlock{heading: "Deploy the cluster", number: 3}
-	checkQuorumBlock   = guideBlock{heading: "Deploy the cluster", number: 4}
-	replaceVolumeBlock = guideBlock{heading: "Replace a volume", number: 1}
-	addNodeBlock       = guideBlock{heading: "Add or remove a node", number: 1}
-	removeNodeBlock    = guideBlock{heading: "Add or remove a node", number: 2}
-	describePodBlock   = guideBlock{heading: "Find out why a pod does not start", number: 1}
-	applyCronJobBlock  = guideBlock{heading: "With a Kubernetes CronJob", number: 1}
-	runBackupBlock     = guideBlock{heading: "With a Kubernetes CronJob", number: 2}
+	setDeadlineBlock   = guideBlock{page: deployGuide, heading: "Deploy the cluster", number: 1}
+	applyManifestBlock = guideBlock{page: deployGuide, heading: "Deploy the cluster", number: 2}
+	awaitRolloutBlock  = guideBlock{page: deployGuide, heading: "Deploy the cluster", number: 3}
+	checkQuorumBlock   = guideBlock{page: deployGuide, heading: "Deploy the cluster", number: 4}
+	replaceVolumeBlock = guideBlock{page: deployGuide, heading: "Replace a volume", number: 1}
+	addNodeBlock       = guideBlock{page: deployGuide, heading: "Add or remove a node", number: 1}
+	removeNodeBlock    = guideBlock{page: deployGuide, heading: "Add or remove a node", number: 2}
+	describePodBlock   = guideBlock{page: deployGuide, heading: "Find out why a pod does not start", number: 1}
+	applyCronJobBlock  = guideBlock{page: backupGuide, heading: "With a Kubernetes CronJob", number: 1}
+	runBackupBlock     = guideBlock{page: backupGuide, heading: "With a Kubernetes CronJob", number: 2}
 )
 
 // newNamespace creates an empty namespace that enforces the "restricted" Pod Security Standard.
@@ -161,21 +168,21 @@ func (ns *namespace) shell(script string) result {
 	return run(cmd)
 }
 
-// runDocumented runs a block of commands from docs/guides/deploy.md, and returns its output.
+// runDocumented runs a block of commands from a guide, and returns its output.
 func (ns *namespace) runDocumented(t *testing.T, block guideBlock) string {
 	t.Helper()
 	return ns.shell(documentedCommands(t, block)).mustSucceed(t)
 }
 
-// documentedCommands returns the shell commands in a block of docs/guides/deploy.md.
+// documentedCommands returns the shell commands in a block of a guide.
 func documentedCommands(t *testing.T, block guideBlock) string {
 	t.Helper()
-	section := readSection(t, "docs/guides/deploy.md", "# "+block.heading)
+	section := readSection(t, block.page, "# "+block.heading)
 
 	// The first part is the text before block 1.
 	parts := strings.Split(section, "```sh\n")
 	if block.number >= len(parts) {
-		t.Fatalf("docs/guides/deploy.md has no block %d below the heading %q", block.number, block.heading)
+		t.Fatalf("%s has no block %d below the heading %q", block.page, block.number, block.heading)
 	}
 	commands, _, _ := strings.Cut(parts[block.number], "```")
 	return commands

@@ -36,13 +36,13 @@ func TestStrimziSeparatePools(t *testing.T) {
 	c.followGuide(t)
 }
 
-// followGuide runs the commands of docs/guides/strimzi.md on a healthy cluster. Each must succeed,
+// followGuide runs the commands of docs/how-to/strimzi.md on a healthy cluster. Each must succeed,
 // so doctor must not find a problem.
 func (c *strimziCluster) followGuide(t *testing.T) {
 	dir := t.TempDir()
 	var outputs string
 	for _, heading := range []string{"## Check a running cluster", "## Read the volumes"} {
-		blocks := strings.Split(readSection(t, "docs/guides/strimzi.md", heading), "```sh\n")[1:]
+		blocks := strings.Split(readSection(t, "docs/how-to/strimzi.md", heading), "```sh\n")[1:]
 		for _, block := range blocks {
 			script, _, _ := strings.Cut(block, "```")
 			shell := exec.Command("sh", "-ec", script)

@@ -1,5 +1,5 @@
 # A Kafka cluster of one node, for development and tests.
-# The variables come from a .env file; for the commands that create it, see docs/guides/deploy.md.
+# The variables come from a .env file; for the commands that create it, see docs/how-to/deploy.md.
 name: kafka
 
 services:

@@ -1,5 +1,5 @@
 # Backs up the metadata of the cluster in kafka.yaml every night, and keeps 14 backups.
-# For the command that deploys it, see docs/guides/deploy.md.
+# For the command that deploys it, see docs/how-to/backup.md.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

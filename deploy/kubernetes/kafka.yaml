@@ -1,5 +1,5 @@
 # A Kafka cluster of three nodes, each of which is a broker and a controller.
-# Requires Kubernetes 1.28 or later. For the commands that deploy it, see docs/guides/deploy.md.
+# Requires Kubernetes 1.28 or later. For the commands that deploy it, see docs/how-to/deploy.md.
 #
 # The listeners have no encryption or authentication.
 apiVersion: v1

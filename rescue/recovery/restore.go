@@ -83,7 +83,7 @@ func checkLostNodesDeclared(e *evidence) error {
 
 // keepSurvivingMajority is the advice for an operator who has a backup but does not need it.
 const keepSurvivingMajority = "If a majority of the controllers have their disks, do not restore a backup. " +
-	"Start those controllers, and replace the lost disks as described in docs/guides/quorum.md for a controller " +
+	"Start those controllers, and replace the lost disks as described in docs/how-to/quorum.md for a controller " +
 	"and in docs/runbooks/lost-disk.md for a broker."
 
 // adviseAgainstRestore adds [keepSurvivingMajority] to a refusal if the operator has passed a backup.
@@ -168,7 +168,7 @@ func (q *OriginalQuorum) CheckIsNot(running *quorum.Status) error {
 		return nil
 	}
 
-	return conflictError("to replace the disk of one controller, follow docs/guides/quorum.md. To start a "+
+	return conflictError("to replace the disk of one controller, follow docs/how-to/quorum.md. To start a "+
 		"recovery again, stop every controller first",
 		"cannot restore a backup while the quorum is running (leader: controller %d at %s); nothing was written",
 		running.LeaderID, running.Answered)

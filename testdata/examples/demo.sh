@@ -28,4 +28,4 @@ echo "== 4. Inspect the metadata log of a real cluster (kraftctl inspect topics)
 "$kraftctl" inspect topics "$examples/incident/controller1.tar.gz"
 
 echo
-echo "To run a cluster on this machine, see docs/getting-started.md."
+echo "To run a cluster on this machine, see docs/start/tutorial.md."

@@ -31,7 +31,7 @@ func TestReadme(t *testing.T) {
 	// Running as a script puts kraftctl on the PATH and provides an empty work directory.
 	const scriptText = "symlink testdata -> $TESTDATA\nsessions $PAGE\n"
 
-	for _, page := range []string{"README.md", "docs/getting-started.md"} {
+	for _, page := range []string{"README.md", "docs/start/tutorial.md"} {
 		script := filepath.Join(t.TempDir(), filepath.Base(page)+".txt")
 		if err := os.WriteFile(script, []byte(scriptText), 0o600); err != nil {
 			t.Fatal(err)

@@ -9,8 +9,8 @@ import (
 // practice directory, and compares their output with the pages. -update rewrites the output.
 func TestRunbook(t *testing.T) {
 	pages := []string{
-		"guides/backup", "guides/bundle", "guides/ensure", "guides/export", "guides/migrate",
-		"guides/preflight", "guides/staging", "runbooks/recovery", "runbooks/recovery-cases",
+		"how-to/backup", "how-to/deploy", "how-to/upgrade",
+		"guides/bundle", "runbooks/recovery", "runbooks/recovery-cases",
 	}
 	for _, page := range pages {
 		t.Run(page, func(t *testing.T) {

@@ -17,7 +17,7 @@ var excerptPattern = regexp.MustCompile("(?s)<!-- From (\\S+) -->\\s*```\\w*\n(.
 // TestExcerpts checks that each excerpt in a guide is identical to a part of its file, except
 // for the indentation of the whole excerpt.
 func TestExcerpts(t *testing.T) {
-	pages, err := filepath.Glob(filepath.Join(docsDir, "guides", "*.md"))
+	pages, err := filepath.Glob(filepath.Join(docsDir, "how-to", "*.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -23,6 +23,8 @@ func TestLinks(t *testing.T) {
 	patterns := []string{
 		"*.md",
 		"docs/*.md",
+		"docs/start/*.md",
+		"docs/how-to/*.md",
 		"docs/guides/*.md",
 		"docs/runbooks/*.md",
 		"docs/reference/*.md",
