@@ -122,7 +122,7 @@ func lastCopyFinding(voter *collect.Pod, replaced []*collect.Pod, isConfirmed bo
 
 	recovery := start.QuorumRecovery{Sources: []string{voter.Workload}, LostVoters: lost, HasSurvivingVoter: true}
 	f.Fix = finding.Fixf("Do not let pod %s start, and do not delete its claim. If %s lost their volumes at the "+
-		"same time, recover the quorum as described in docs/runbooks/strimzi.md. %s",
+		"same time, recover the quorum as described in docs/runbooks/special-cases.md#strimzi. %s",
 		voter.Name, others, recovery.Advice())
 	return f
 }

@@ -211,8 +211,8 @@ func reportStrayDirectories(p *check.Pass, n *check.Node, inventory disks.Invent
 	f := replicasDiffer.At(finding.Place{File: inventory.Directory},
 		"%s marked as stray", text.CountWithVerb("replica", len(strays)))
 	f.Why = "The broker does not serve a stray replica, which may be the only copy of its records."
-	f.Fix = finding.Advice("Read docs/runbooks/stray-replicas.md before you delete a *-stray directory or rename it " +
-		"back.")
+	f.Fix = finding.Advice("Read docs/runbooks/special-cases.md#stray-replicas before you delete a *-stray " +
+		"directory or rename it back.")
 	f = f.WithEvidence(text.JoinFirstTen(strays))
 
 	// A topic that exists again under its name has been restored or recreated.
@@ -247,7 +247,7 @@ func resetFinding(n *check.Node, place finding.Place, topics []string) finding.F
 		"topic records, but this node no longer has the old metadata."
 	f.Fix = finding.Advice("Do not delete the *-stray directories, recreate the topics or start a stopped node. If a " +
 		"stopped node or a backup still has the old metadata, pass it to 'kraftctl recover plan'. Otherwise, follow " +
-		"docs/runbooks/stray-replicas.md.")
+		"docs/runbooks/special-cases.md#stray-replicas.")
 	return f.WithEvidence("the metadata log is complete from offset 0, and has never had " +
 		copies.FormatTopics(topics))
 }

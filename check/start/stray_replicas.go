@@ -23,7 +23,8 @@ var StrayReplica = finding.Register(finding.Rule{
 	Why: "At startup, the broker renames the replica's directory to *-stray (Kafka 3.6 and earlier deletes it). " +
 		"If no other replica has the records, the partition starts empty.",
 	Fix: "Do not start the broker until you know the cause. Check that the disk belongs to this broker, and " +
-		"that no metadata was lost. Before you rename a *-stray directory back, read docs/runbooks/stray-replicas.md.",
+		"that no metadata was lost. Before you rename a *-stray directory back, read " +
+		"docs/runbooks/special-cases.md#stray-replicas.",
 })
 
 func init() {

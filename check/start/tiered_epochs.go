@@ -28,7 +28,7 @@ var tieredEpochsMissing = finding.Register(finding.Rule{
 })
 
 // tieredRunbook explains the repairs that need more than one command.
-const tieredRunbook = "docs/runbooks/tiered-storage.md"
+const tieredRunbook = "docs/runbooks/special-cases.md#tiered-topics"
 
 func init() {
 	register(check.Check{

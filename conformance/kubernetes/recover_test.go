@@ -31,7 +31,7 @@ type runbook struct {
 // for this namespace.
 func (ns *namespace) runbookCommands(t *testing.T) runbook {
 	t.Helper()
-	section := readSection(t, "docs/runbooks/recovery-cases.md", "## Recover on Kubernetes")
+	section := readSection(t, "docs/runbooks/special-cases.md", "## Recover on Kubernetes")
 
 	// Each block has one command, which uses the namespace "prod".
 	var commands []string

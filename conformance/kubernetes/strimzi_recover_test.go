@@ -80,7 +80,7 @@ func TestStrimziRecoverWithoutClaims(t *testing.T) {
 	c.checkFirstFinding(t, `data-`+c.pod("controller", 3)+`.*\[metadata-lost\]`)
 
 	// The runbook has the command that starts the recovery.
-	section := readSection(t, "docs/runbooks/strimzi.md", "## Recover the quorum")
+	section := readSection(t, "docs/runbooks/special-cases.md", "## Recover the quorum")
 	variables := fmt.Sprintf("NAMESPACE=%s CLUSTER=%s KRAFTCTL_IMAGE=%s; ", c.name, c.cluster, kraftctlImage)
 	c.followRecovery(t, c.paste(t, variables+shellBlock.FindStringSubmatch(section)[1]))
 }

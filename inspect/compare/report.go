@@ -36,7 +36,7 @@ type Options struct {
 const reportVersion = 1
 
 // A Report is the result of a comparison. Its JSON form is stable at version 1 and is
-// described in docs/guides/inspect-compare.md.
+// described in docs/json/README.md.
 type Report struct {
 	Version   int     `json:"version"` // version of the JSON schema
 	ClusterID string  `json:"clusterId,omitempty"`

@@ -10,7 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// This file implements the JSON Lines format, which docs/guides/inspect-dump.md describes.
+// This file implements the JSON Lines format, which docs/json/README.md describes.
 
 // appendJSON appends the record as one JSON object.
 func (r *recordView) appendJSON(dst []byte, o *Options) []byte {

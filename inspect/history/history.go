@@ -16,7 +16,7 @@ import (
 )
 
 // Change describes a record that changed something at or below the watched path. Its JSON form
-// is stable, and is documented in docs/guides/inspect-history.md.
+// is stable, and is documented in docs/json/README.md.
 type Change struct {
 	// Offset is the offset of the record.
 	Offset int64 `json:"offset"`

@@ -12,7 +12,7 @@ import (
 // Kafka recovers the whole metadata log at every start, even after a clean shutdown
 // (KafkaRaftLog; KafkaMetadataLog before 4.1). It checks the sizes and CRCs in all
 // segments (LogSegment.recover), and then reads the newest snapshot and the records after
-// it. This was observed on Kafka 4.3.1 with damaged files; see docs/guides/inspect-verify.md.
+// it. This was observed on Kafka 4.3.1 with damaged files; see docs/reference/metadata-logs.md.
 type stage uint8
 
 const (

@@ -10,7 +10,7 @@ import (
 const unknownNode = -1
 
 // An Event is a change in the cluster, derived from one or more metadata records. Its JSON
-// form is stable and is described in docs/guides/inspect-timeline.md.
+// form is stable and is described in docs/json/README.md.
 type Event struct {
 	// Offset and Time belong to the first record, LastOffset and LastTime to the last.
 	// Times are in milliseconds since the Unix epoch.

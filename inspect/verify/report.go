@@ -9,7 +9,7 @@ import (
 )
 
 // A Report holds the results for all files. Its JSON form is stable at Version 1 and is
-// described in docs/guides/inspect-verify.md.
+// described in docs/json/README.md.
 type Report struct {
 	Version  int        `json:"version"`
 	Valid    bool       `json:"valid"` // no file is damaged

@@ -18,8 +18,8 @@ var (
 	// its segments in remote storage.
 	PartitionHasNoRemoteData = &Fact{
 		Statement: "The partition has no records in remote storage.",
-		HowToFindOut: "The partition may have records in remote storage, so read docs/runbooks/tiered-storage.md " +
-			"before you continue.",
+		HowToFindOut: "The partition may have records in remote storage, so read " +
+			"docs/runbooks/special-cases.md#tiered-topics before you continue.",
 	}
 
 	// NoNewReplicaOfTieredPartition matters because an unclean election takes the first running
@@ -27,7 +27,7 @@ var (
 	NoNewReplicaOfTieredPartition = &Fact{
 		Statement: "No reassignment is adding a replica to a partition that has records in remote storage.",
 		HowToFindOut: "A reassignment is adding a replica that may be empty to a tiered partition, so read " +
-			"docs/runbooks/tiered-storage.md before you continue.",
+			"docs/runbooks/special-cases.md#tiered-topics before you continue.",
 	}
 
 	// OriginalReplicaIsInSync matters because a cancellation removes the new replicas. If only they
@@ -106,7 +106,7 @@ var (
 		Statement: "The broker's own metadata log has no other ID for the topic.",
 		HowToFindOut: "The topic was deleted and created again, so the replica may belong to the deleted topic. " +
 			"Compare the timestamps of its records (kafka-dump-log.sh) with the time at which the topic was " +
-			"created ('kraftctl inspect timeline'), and read docs/runbooks/stray-replicas.md.",
+			"created ('kraftctl inspect timeline'), and read docs/runbooks/special-cases.md#stray-replicas.",
 	}
 
 	// DuplicateIsPrefix cannot be told from the sizes. A copy that was recreated empty can be the
@@ -161,7 +161,7 @@ var (
 		Statement: "No broker with a replica of the topic is running without remote.storage.enable=true.",
 		HowToFindOut: "Another broker may already be running without the setting, so do not change the topic " +
 			"yet. If all brokers are stopped, run this command again once the controllers have fenced them. " +
-			"Otherwise, read docs/runbooks/tiered-storage.md.",
+			"Otherwise, read docs/runbooks/special-cases.md#tiered-topics.",
 	}
 )
 
@@ -301,7 +301,7 @@ var (
 		ReliesOn: []*Fact{DuplicateIsPrefix},
 	})
 
-	// RestoreStrayReplica is described in docs/runbooks/stray-replicas.md.
+	// RestoreStrayReplica is described in docs/runbooks/special-cases.md#stray-replicas.
 	RestoreStrayReplica = register(Procedure{
 		Name:     "restore-stray-replica",
 		Action:   "Recreate a lost topic, and replace its empty partition directories with the stray directories.",
@@ -309,7 +309,7 @@ var (
 	})
 )
 
-// Procedures for tiered partitions. docs/runbooks/tiered-storage.md describes them.
+// Procedures for tiered partitions. docs/runbooks/special-cases.md#tiered-topics describes them.
 var (
 	// CopyLeaderEpochs replaces leader-epoch-checkpoint with that of another replica.
 	CopyLeaderEpochs = register(Procedure{

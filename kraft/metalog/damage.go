@@ -71,7 +71,7 @@ func isDamage(err error) bool {
 //
 // At startup, Kafka checks only the sizes and CRCs of the batches (LogSegment.recover). It
 // notices other damage when it reads the records, if at all. This was observed with Kafka
-// 4.3.1; see docs/guides/inspect-verify.md.
+// 4.3.1; see docs/reference/metadata-logs.md.
 func (d *Damage) Truncates() bool {
 	switch d.Kind {
 	case BadCRC, BadLength, ZeroTail, Truncated:

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Unpacks the directories of real clusters that docs/runbooks/incident-guide.md and docs/runbooks/recovery.md work on: practice.sh DIR
+# Unpacks the directories of real clusters that docs/runbooks/investigate.md and docs/runbooks/lost-quorum.md work on: practice.sh DIR
 set -eu
 corpus=$(cd "$(dirname "$0")/../corpus" && pwd)
 mkdir "$1"

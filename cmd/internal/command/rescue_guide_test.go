@@ -10,7 +10,7 @@ import (
 func TestRunbook(t *testing.T) {
 	pages := []string{
 		"how-to/backup", "how-to/deploy", "how-to/upgrade",
-		"guides/bundle", "runbooks/recovery", "runbooks/recovery-cases",
+		"runbooks/lost-quorum", "runbooks/special-cases",
 	}
 	for _, page := range pages {
 		t.Run(page, func(t *testing.T) {

@@ -25,7 +25,6 @@ func TestLinks(t *testing.T) {
 		"docs/*.md",
 		"docs/start/*.md",
 		"docs/how-to/*.md",
-		"docs/guides/*.md",
 		"docs/runbooks/*.md",
 		"docs/reference/*.md",
 		"docs/contributing/*.md",
