@@ -2,6 +2,7 @@ package validate
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -137,10 +138,27 @@ func (s *Settings) validate() error {
 // "field severity not found in type validate.Settings", and captures the key.
 var unknownField = text.LazyRegexp(`field (\S+) not found in type \S+`)
 
+// wrongType matches the YAML decoder's error for a value of the wrong kind, such as
+// "cannot unmarshal !!int `7` into []validate.Ignore", and captures the Go type.
+var wrongType = text.LazyRegexp("cannot unmarshal \\S+(?: `[^`]*`)? into ([^\\s;]+)")
+
+// expectedValues describes the values that the Go types in [Settings] accept.
+var expectedValues = map[string]string{
+	"validate.Settings": "the file must consist of keys with values",
+	"[]validate.Ignore": `ignore must be a list of entries such as "- rule: RULE"`,
+	"validate.Ignore":   `each entry of ignore must have the form "- rule: RULE"`,
+	"map[string]string": `severities must consist of entries such as "RULE: warning"`,
+	"bool":              "the value must be true or false",
+}
+
 // settingsProblem formats a YAML decoding error as one line, without Go type names.
 func settingsProblem(err error) string {
 	problem := strings.TrimPrefix(err.Error(), "yaml: unmarshal errors:\n  ")
 	problem = strings.ReplaceAll(problem, "\n  ", "; ")
+	problem = wrongType().ReplaceAllStringFunc(problem, func(match string) string {
+		goType := wrongType().FindStringSubmatch(match)[1]
+		return cmp.Or(expectedValues[goType], "the value must be a single word or string")
+	})
 	return unknownField().ReplaceAllString(problem, `unknown key "$1"`)
 }
 

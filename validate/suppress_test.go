@@ -122,7 +122,12 @@ func TestParseSettingsErrors(t *testing.T) {
 		{name: "invalid severity", input: "severities: {unknown-key: bad}", wantErr: "no severity"},
 		{name: "unknown rule", input: "ignore: [{rule: nonsense-altogether}]", wantErr: "--list-rules"},
 		{name: "unknown key", input: "severity: {unknown-key: error}", wantErr: `unknown key "severity"`},
-		{name: "wrong type", input: "ignore: 7", wantErr: "cannot unmarshal"},
+		{name: "ignore is no list", input: "ignore: 7", wantErr: "line 1: ignore must be a list"},
+		{name: "ignore lists names", input: "ignore: [unknown-key]", wantErr: `must have the form "- rule: RULE"`},
+		{name: "severities is a list", input: "severities: [a]", wantErr: "severities must consist of"},
+		{name: "file is a list", input: "- a", wantErr: "the file must consist of keys"},
+		{name: "no boolean", input: "fail-on-unchecked: 7", wantErr: "must be true or false"},
+		{name: "profile is a list", input: "profile: [a]", wantErr: "must be a single word"},
 	}
 
 	for _, test := range tests {

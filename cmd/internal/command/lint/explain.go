@@ -117,7 +117,8 @@ func explainText(app *cli.App, input string) error {
 }
 
 // search explains the first Kafka messages for an exception name or keywords, or else the first
-// rules whose names contain the keywords. It also returns the number of further matches.
+// rules whose names, or failing that descriptions, contain the keywords. It also returns the number
+// of further matches.
 func search(query string) (explanation output.Explanation, omitted int) {
 	explanation.Version = 1
 	if messages := explain.Search(query); len(messages) > 0 {
@@ -128,6 +129,11 @@ func search(query string) (explanation output.Explanation, omitted int) {
 	keywords := explain.Keywords(query)
 	hasKeywords := func(r *finding.Rule) bool { return explain.HasKeywords(r.Slug, keywords) }
 	rules := sliceutil.Filter(finding.Rules(), hasKeywords)
+	if len(rules) == 0 {
+		rules = sliceutil.Filter(finding.Rules(), func(r *finding.Rule) bool {
+			return explain.HasKeywords(r.What+" "+r.Why, keywords)
+		})
+	}
 	explanation.Rules = sliceutil.Map(rules[:min(len(rules), maxSearchResults)], output.NewRuleInfo)
 	return explanation, len(rules) - len(explanation.Rules)
 }
