@@ -33,8 +33,8 @@ func hideConnectionFlags(cmd *cobra.Command) {
 }
 
 // ConnectionHelp is the text of "kraftctl help connection".
-const ConnectionHelp = `Many commands can read a running cluster or the disks of other machines. Pass an address in place of
-a log directory:
+const ConnectionHelp = `Many commands can read a running cluster or the disks of other machines.
+Pass an address in place of a log directory:
 
   kafka://HOST:PORT[,HOST:PORT]   the controllers or brokers of a running cluster
   ssh://[USER@]HOST[:PORT]/PATH   a node's disks on another host (see 'kraftctl help ssh')

@@ -126,45 +126,25 @@ func commandNamed(commands []*cobra.Command, name string) *cobra.Command {
 	return nil
 }
 
-// isMisspelling reports whether word is an abbreviation of a command's name or has a typo. A
-// short word may have only one typo, because two would turn "import" into "export".
+// minSimilarLength is the length below which a word resembles too many unrelated names.
+const minSimilarLength = 3
+
+// isMisspelling reports whether word is an abbreviation of a command's name or has a typo.
 func isMisspelling(word, name string) bool {
-	const (
-		minLength     = 3
-		minLongLength = 8
-	)
-	switch {
-	case len(word) < minLength || len(name) < minLength:
-		return false
-	case strings.HasPrefix(name, word):
-		return true
-	case len(word) < minLongLength:
-		return text.Distance(word, name) <= 1
-	default:
-		return text.Distance(word, name) <= maxTypoDistance
-	}
+	isAbbreviation := len(word) >= minSimilarLength && strings.HasPrefix(name, word)
+	return isAbbreviation || hasTypo(word, name)
 }
 
-// maxTypoDistance is the largest edit distance at which a name is suggested.
-const maxTypoDistance = 2
-
-// Nearest returns the name that word is most likely a misspelling or an abbreviation of,
-// or "" if no name is similar enough.
-func Nearest(word string, names []string) string {
-	best := ""
-	bestDistance := maxTypoDistance + 1
-	for _, name := range names {
-		distance := text.Distance(word, name)
-		if strings.HasPrefix(name, word) && len(word) > 1 {
-			distance = 1 // an abbreviation counts as one typo
-		}
-
-		// A short name is within a few edits of words that have nothing in common with it.
-		isSimilar := distance < len(name)
-		if isSimilar && distance < bestDistance {
-			best = name
-			bestDistance = distance
-		}
+// hasTypo reports whether word is name with a typo. A short word may have only one typo, because
+// two would turn "import" into "export".
+func hasTypo(word, name string) bool {
+	const minLengthForTwoTypos = 8
+	switch {
+	case len(word) < minSimilarLength || len(name) < minSimilarLength:
+		return false
+	case len(word) < minLengthForTwoTypos:
+		return text.Distance(word, name) <= 1
+	default:
+		return text.Distance(word, name) <= 2
 	}
-	return best
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strconv"
@@ -98,16 +99,7 @@ func unknownFlagError(cmd *cobra.Command, e *pflag.NotExistError) error {
 	}
 
 	typed := dashes + e.GetSpecifiedName()
-	if hint := findEquivalent(cmd, typed, nil); hint != "" {
-		return UsageError(fmt.Errorf("unknown flag %s", typed), hint)
-	}
-
-	var names []string
-	cmd.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
-	hint := SeeHelp(cmd)
-	if near := Nearest(e.GetSpecifiedName(), names); near != "" {
-		hint = "did you mean --" + near + "?"
-	}
+	hint := cmp.Or(findEquivalent(cmd, typed, nil), suggestFlag(cmd.Flags(), e.GetSpecifiedName()), SeeHelp(cmd))
 	return UsageError(fmt.Errorf("unknown flag %s", typed), hint)
 }
 
