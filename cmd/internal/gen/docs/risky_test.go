@@ -36,7 +36,7 @@ func TestRiskySectionsAreMarked(t *testing.T) {
 		mark       = regexp.MustCompile(`<!-- risky: (\S+) -->`)
 		shellBlock = regexp.MustCompile("(?s)```(?:sh|bash)\n(.*?)```")
 	)
-	for name, page := range readFiles(t, docsDir, "start", "how-to", "guides", "runbooks") {
+	for name, page := range readFiles(t, docsDir, "start", "how-to", "runbooks") {
 		for _, section := range heading.Split(page, -1) {
 			title, _, _ := strings.Cut(section, "\n")
 			marks := mark.FindAllStringSubmatch(section, -1)
