@@ -24,7 +24,7 @@ var flagSynonyms = []flagSynonym{
 	// Output.
 	{flag: "output", typed: "format output-format"},
 	{flag: "output", typed: "json", hint: "use --output json"},
-	{flag: "out", typed: "file output-file output-dir out-dir out-file dest destination"},
+	{flag: "out", typed: "output-file output-dir out-dir out-file dest destination"},
 	{flag: "output", typed: "out output-file out-file", hint: "to write to a file, redirect standard output"},
 	{flag: "verbose", typed: "v debug"},
 	{flag: "show-secrets", typed: "reveal unmask"},
