@@ -42,6 +42,10 @@ type ReplicaSummary struct {
 	HighestEpoch int32
 	// HasUntrimmedSegment is true if any replica has an UntrimmedSegment.
 	HasUntrimmedSegment bool
+	// HasNoSegment is true if that field is for any replica.
+	HasNoSegment bool
+	// HasNoEpochs is true if any replica has LacksEpochFile or HasEmptyEpochFile.
+	HasNoEpochs bool
 	// HasNonstandardName is true if [Replica.HasStandardName] is false for any replica.
 	HasNonstandardName bool
 }
@@ -52,6 +56,8 @@ func (l *ReplicaList) add(replica *Replica, start int) {
 	l.summary.Count++
 	l.summary.HighestEpoch = max(l.summary.HighestEpoch, replica.LatestEpoch, replica.LastBatchEpoch)
 	l.summary.HasUntrimmedSegment = l.summary.HasUntrimmedSegment || replica.UntrimmedSegment != ""
+	l.summary.HasNoSegment = l.summary.HasNoSegment || replica.HasNoSegment
+	l.summary.HasNoEpochs = l.summary.HasNoEpochs || replica.LacksEpochFile || replica.HasEmptyEpochFile
 	l.summary.HasNonstandardName = l.summary.HasNonstandardName || !replica.HasStandardName()
 }
 

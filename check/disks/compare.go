@@ -123,35 +123,44 @@ func CheckComparable(dir *collect.Directory) error {
 // broker's known log directories, including dir. Compare fails only if
 // [CheckComparable] rejects dir.
 func Compare(dir *collect.Directory, metadata *image.Image, index *collect.ReplicaIndex) (Comparison, error) {
+	result, err := Describe(dir, metadata)
+	if err != nil {
+		return Comparison{}, err
+	}
+
+	for replica := range dir.Contents.Value.Replicas.All() {
+		if replica.TopicID == clusterid.Zero {
+			result.Unreadable = append(result.Unreadable, strings.Clone(replica.Name))
+			continue
+		}
+		if mismatch := CompareReplica(&replica, result.NodeID, metadata); mismatch.Danger != NoDanger {
+			result.Endangered = append(result.Endangered, mismatch)
+		}
+	}
+
+	result.Endangered = append(result.Endangered, findDuplicates(dir, index)...)
+	return result, nil
+}
+
+// Describe is like [Compare], but leaves Endangered and Unreadable empty. It is for a caller that
+// already knows that there are none.
+func Describe(dir *collect.Directory, metadata *image.Image) (Comparison, error) {
 	if err := CheckComparable(dir); err != nil {
 		return Comparison{}, err
 	}
 
 	broker := *dir.Meta.Value.NodeID
-	replicas := dir.Contents.Value.Replicas
 	result := Comparison{
 		Directory:  dir.Path,
 		NodeID:     broker,
 		Registered: metadata.Brokers[broker] != nil,
-		Partitions: replicas.Len(),
+		Partitions: dir.Contents.Value.Replicas.Len(),
 		Endangered: []Endangered{},
 		Unreadable: []string{},
 	}
 	if id := dir.Meta.Value.DirectoryID; id != nil {
 		result.DirectoryID = id.String()
 	}
-
-	for replica := range replicas.All() {
-		if replica.TopicID == clusterid.Zero {
-			result.Unreadable = append(result.Unreadable, strings.Clone(replica.Name))
-			continue
-		}
-		if mismatch := CompareReplica(&replica, broker, metadata); mismatch.Danger != NoDanger {
-			result.Endangered = append(result.Endangered, mismatch)
-		}
-	}
-
-	result.Endangered = append(result.Endangered, findDuplicates(dir, index)...)
 
 	var brokerConfig *config.Node // unknown here, so only dynamic configs and defaults apply
 	result.Expiring, _ = FindUntrimmedIndexes(dir, broker, brokerConfig, metadata)

@@ -85,6 +85,9 @@ func checkLoadLogs(p *check.Pass, n *check.Node) {
 			reportBadFile(p, n, dir, file)
 		}
 
+		if !mayHaveDuplicates && !contents.Summary().HasNoSegment {
+			continue // nothing below applies to any replica
+		}
 		for r := range contents.Replicas.All() {
 			stored := check.StoredReplica{Replica: r, Dir: dir}
 			if mayHaveDuplicates {

@@ -58,7 +58,11 @@ const (
 func checkTieredEpochs(p *check.Pass, n *check.Node) {
 	affected := map[epochLoss][]check.StoredReplica{}
 	for _, dir := range n.LoadedDirectories() {
-		for found := range dir.Contents.Value.Replicas.All() {
+		contents := dir.Contents.Value
+		if !contents.Summary().HasNoEpochs && len(contents.Tiering.Replicas) == 0 {
+			continue // epochLossOf would find every replica intact
+		}
+		for found := range contents.Replicas.All() {
 			r := check.StoredReplica{Replica: found, Dir: dir}
 			if loss := epochLossOf(r); loss != epochsIntact && p.DependsOnRemoteData(&found) && staysOn(p, n, r) {
 				affected[loss] = append(affected[loss], r)

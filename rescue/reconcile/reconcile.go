@@ -47,6 +47,10 @@ type Result struct {
 	// The states of the partitions are not stored, but computed from these fields on demand.
 	cluster *cluster
 	adopted []adoptedTopic // sorted by topic name
+
+	// assignedCounts has, for each directory of cluster.index, the number of its replicas that the
+	// new state assigns to the directory's broker.
+	assignedCounts []int
 }
 
 // Reconcile decides the state of every partition. The error is a *fault.Error if the disks
@@ -88,6 +92,7 @@ func (r *Result) summarize(setAside []string) {
 	assigned := map[int32]bool{}
 	leading := map[int32]bool{}
 	ends := newEndsBuilder()
+	r.assignedCounts = make([]int, len(r.cluster.index.directories))
 
 	for topic, ev := range r.allEvidence {
 		decided := ev.decide()
@@ -103,6 +108,12 @@ func (r *Result) summarize(setAside []string) {
 		}
 		for _, id := range partition.Replicas {
 			assigned[id] = true
+		}
+		for i := range ev.replicas {
+			replica := &ev.replicas[i]
+			if replica.topic == topic && slices.Contains(partition.Replicas, replica.brokerID) {
+				r.assignedCounts[replica.directoryIndex]++
+			}
 		}
 		candidates := partition.Candidates()
 		for _, id := range candidates {
@@ -139,6 +150,23 @@ func (r *Result) summarize(setAside []string) {
 	r.LeadingBrokers = sliceutil.SortedKeys(leading)
 	r.AssignedBrokers = sliceutil.SortedKeys(assigned)
 	r.UnseenBrokers = r.cluster.unseenBrokers(assigned)
+}
+
+// KeepsAllReplicas reports whether every replica in an inventory has the topic ID and the name of a
+// partition in the new state, is assigned to the broker, and is the broker's only copy.
+func (r *Result) KeepsAllReplicas(inventory *Inventory) bool {
+	for _, dir := range inventory.Directories {
+		i := slices.IndexFunc(r.cluster.index.directories, func(d examinedDirectory) bool { return d.Directory == dir })
+		owner := dir.Meta.Value.NodeID
+		if i < 0 || owner == nil || *owner != inventory.BrokerID {
+			return false
+		}
+		summary := dir.Contents.Value.Summary()
+		if r.assignedCounts[i] != summary.Count || summary.HasNonstandardName {
+			return false
+		}
+	}
+	return true
 }
 
 // addLoss counts a partition, given as TOPIC-PARTITION, under a cause.

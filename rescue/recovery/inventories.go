@@ -94,9 +94,16 @@ func examineInventories(
 			dirs = append(dirs, loaded)
 		}
 
-		index := collect.NewReplicaIndex(dirs)
+		// Usually, the reconciliation has already shown that no replica is endangered.
+		compare := func(dir *collect.Directory) (disks.Comparison, error) { return disks.Describe(dir, e.state) }
+		if !reconciled.KeepsAllReplicas(&inventory) {
+			index := collect.NewReplicaIndex(dirs)
+			compare = func(dir *collect.Directory) (disks.Comparison, error) {
+				return disks.Compare(dir, e.state, index)
+			}
+		}
 		for _, dir := range dirs {
-			comparison, err := disks.Compare(dir, e.state, index)
+			comparison, err := compare(dir)
 			if err != nil {
 				return nil, Retention{}, err
 			}

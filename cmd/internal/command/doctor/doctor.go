@@ -142,7 +142,7 @@ func (o *options) run(ctx context.Context, app *cli.App, args []string) error {
 	// garbage for each of them, and the collector does not have to scan their packed lists.
 	tuneGC := app.CollectLessOften
 	if slices.ContainsFunc(set.Nodes, func(node *source.Node) bool { return node.Collection != nil }) {
-		const gcPercent = 25
+		const gcPercent = 30
 		tuneGC = func() func() { return app.CollectAt(gcPercent) }
 	}
 	restoreGC := tuneGC()
