@@ -78,7 +78,13 @@ func (c *tieredCluster) refetchReplicas(t *testing.T, topics ...string) {
 // values replace those of the page's example.
 func documentedScript(t *testing.T, page string, procedure *risky.Procedure, variables map[string]string) string {
 	t.Helper()
-	section := textBetween(mustReadFile(t, page), "<!-- risky: "+procedure.Name+" -->", "\n## ")
+
+	// Earlier sections that only link to the procedure have the same mark.
+	marked := strings.Split(mustReadFile(t, page), "<!-- risky: "+procedure.Name+" -->")
+	if len(marked) == 1 {
+		t.Fatalf("%s has no section for %s", page, procedure.Name)
+	}
+	section, _, _ := strings.Cut(marked[len(marked)-1], "\n## ")
 	assignment := regexp.MustCompile(`(?m)^ *(\w+)=.*$`)
 
 	blocks := strings.Split(section, "```sh\n")[1:]
