@@ -84,7 +84,7 @@ func explainOpenError(path string, err error, missingHint string) error {
 
 	// The messages omit the name of the system call that has failed.
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
-		return fault.AsUsage(fmt.Errorf("%s: no such file or directory", path), missingHint)
+		return fault.AsUsage(&MissingPathError{Path: path}, missingHint)
 	}
 	if errors.Is(err, fs.ErrPermission) {
 		return fault.AsUsage(fmt.Errorf("%s: %w", path, pathErr.Err), "")
@@ -104,4 +104,13 @@ func (o *Opener) OpenArchive(path string) (*archive.Archive, error) {
 		return nil, explainOpenError(path, err, hint)
 	}
 	return archive.FromSource(src)
+}
+
+// MissingPathError reports that a path on the command line does not exist.
+type MissingPathError struct {
+	Path string
+}
+
+func (e *MissingPathError) Error() string {
+	return e.Path + ": no such file or directory"
 }

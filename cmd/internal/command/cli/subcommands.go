@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -76,6 +77,25 @@ func UnknownCommand(cmd *cobra.Command, word string, args []string) error {
 // listingVerbs are the verbs that other tools put before a resource, as in "get topics".
 var listingVerbs = []string{"get", "show", "describe", "list"}
 
+// ExplainMissingPath replaces the hint of err if the missing path is a verb that was meant as a
+// subcommand, as in "inspect features describe". It returns other errors unchanged. The verbs
+// cannot be rejected in advance, because they are valid names of files and topics.
+func ExplainMissingPath(cmd *cobra.Command, err error) error {
+	missing, ok := errors.AsType[*source.MissingPathError](err)
+	if !ok || missing.Path != cmd.Flags().Arg(0) || cmd.HasSubCommands() {
+		return err
+	}
+
+	word := missing.Path
+	switch {
+	case slices.Contains(listingVerbs, word) || word == "ls" || word == "status":
+		return UsageError(missing, fmt.Sprintf("remove %q; '%s' has no subcommands", word, cmd.CommandPath()))
+	case slices.Contains(strings.Fields(changeFlags), "--"+word) && cmd.Parent().Name() == "inspect":
+		return UsageError(missing, changeHint)
+	}
+	return err
+}
+
 // hintForCommand returns the hint for word, an unknown subcommand of cmd. The meaning of word
 // takes precedence over its spelling.
 func hintForCommand(cmd *cobra.Command, word string, args []string) string {
@@ -98,7 +118,7 @@ func hintForCommand(cmd *cobra.Command, word string, args []string) string {
 
 	similar := slices.DeleteFunc(candidates, func(c *cobra.Command) bool { return !isMisspelling(name, c.Name()) })
 	if len(similar) == 0 {
-		return SeeHelp(cmd)
+		return fmt.Sprintf("run '%s --help' for the available commands", cmd.CommandPath())
 	}
 	return suggest(slices.MinFunc(similar, func(a, b *cobra.Command) int {
 		return text.Distance(name, a.Name()) - text.Distance(name, b.Name())

@@ -15,13 +15,9 @@ import (
 
 // This file converts the errors of cobra and pflag to usage errors with hints.
 
-// SeeHelp returns a hint that refers to the help of cmd.
+// SeeHelp returns a hint that refers to the flags in the help of cmd.
 func SeeHelp(cmd *cobra.Command) string {
-	subject := "available flags"
-	if cmd.HasSubCommands() {
-		subject = "available commands"
-	}
-	return fmt.Sprintf("run '%s --help' for the %s", cmd.CommandPath(), subject)
+	return fmt.Sprintf("run '%s --help' for the available flags", cmd.CommandPath())
 }
 
 // flagGroupPattern matches cobra's untyped errors about groups of flags, which end in
