@@ -141,23 +141,7 @@ func summarizeDetails(changes []partitionChange) string {
 	return strings.Join(items, ", ")
 }
 
-// fillExportedFields sets Text and Partitions of a folded event. This step is separate
-// because it allocates, and [WriteText] does not need it.
-func (e *Event) fillExportedFields() {
-	if len(e.line) > 0 {
-		e.Text = string(e.line)
-	}
-
-	if !e.listsPartitions() {
-		return
-	}
-	e.Partitions = make(map[string]string, len(e.Topics))
-	for topic, changes := range e.partitionsByTopic {
-		e.Partitions[topic] = string(appendRanges(nil, changes))
-	}
-}
-
-// listsPartitions reports whether [Event.Partitions] is set. The text names a single partition.
+// listsPartitions reports whether the JSON form has [Event.Partitions]. The text names a single partition.
 func (e *Event) listsPartitions() bool { return len(e.partitions) > 1 }
 
 // partitionsByTopic yields the changes of each topic, sorted by topic and partition. It reorders

@@ -44,8 +44,8 @@ func (o *Options) wants(kind Kind) bool {
 // of a topic uses it to find the topic's ACLs.
 func (o *Options) needsEdits() bool { return o.recordsEdits || o.Topic != "" }
 
-// A Timeline produces the events of one cluster. It does not store them: each call of
-// [Timeline.Events] reads the log again.
+// A Timeline produces the events of one cluster. It does not store them: each output
+// reads the log again.
 type Timeline struct {
 	ClusterID string    // set only if several copies are read
 	Notes     []string  // explain why events may be missing
@@ -125,23 +125,11 @@ func (t *Timeline) findSpans() error {
 	return nil
 }
 
-// Events reads the log and yields its events in order of time. Each event is valid only
+// rawEvents reads the log and yields its events in order of time. Each event is valid only
 // until the next one is yielded. The sequence ends after an error.
-func (t *Timeline) Events() iter.Seq2[*Event, error] {
-	return func(yield func(*Event, error) bool) {
-		for e, err := range t.rawEvents() {
-			if err == nil {
-				e.fillExportedFields()
-			}
-			if !yield(e, err) {
-				return
-			}
-		}
-	}
-}
-
-// rawEvents is like Events, but leaves Text and Partitions unset in the events that combine
-// changes to partitions, which saves allocations. Their description is in [Event.line].
+//
+// Text and Partitions are unset in the events that combine changes to partitions, which saves
+// allocations. Their description is in [Event.line].
 func (t *Timeline) rawEvents() iter.Seq2[*Event, error] {
 	return func(yield func(*Event, error) bool) {
 		var line []byte // reused for each event

@@ -1,7 +1,6 @@
 package stage
 
 import (
-	"context"
 	"errors"
 	"io/fs"
 	"path"
@@ -20,15 +19,6 @@ import (
 
 // lostAndFound is the directory that mkfs creates in the root of a file system.
 const lostAndFound = "lost+found"
-
-// Check reports whether [Make] could do the work, without writing anything. It returns
-// [ErrExists] if a file is in the way, a [*fsx.HeldError] if Kafka is using the directory,
-// a [*fsx.LockedError] if another kraftctl process is, or an access error.
-func Check(fsys fsx.FS, work Work) error {
-	txn := newDirTxn(context.Background(), fsys, work)
-	defer txn.locks.release()
-	return txn.check()
-}
 
 // check verifies that the files and the reports can be created.
 func (t *dirTxn) check() error {

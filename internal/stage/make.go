@@ -41,8 +41,10 @@ type Work struct {
 //   - commit renames the files, the last one only when all others are durable.
 //
 // An error or the cancellation of ctx rolls back every incomplete directory. The error
-// names the directories that were completed or could not be rolled back. In addition to
-// the errors of [Check], Make returns write errors and checksum mismatches.
+// names the directories that were completed or could not be rolled back. The first pass
+// returns [ErrExists] if a file is in the way, a [*fsx.HeldError] if Kafka is using a
+// directory, a [*fsx.LockedError] if another kraftctl process is, or an access error. The
+// later passes return write errors and checksum mismatches.
 func Make(ctx context.Context, fsys fsx.FS, work ...Work) error {
 	txns := make([]*dirTxn, len(work))
 	for i := range work {

@@ -116,10 +116,6 @@ func TestMakeRefusesBeforeItWrites(t *testing.T) {
 			if err := stage.Make(t.Context(), disk, test.work...); err == nil || err.Error() != test.wantErr {
 				t.Errorf("Make() = %v, want %s", err, test.wantErr)
 			}
-			conflicting := test.work[len(test.work)-1]
-			if err := stage.Check(disk, conflicting); err == nil || err.Error() != test.wantErr {
-				t.Errorf("Check() = %v, want %s", err, test.wantErr)
-			}
 			checkDisk(t, disk, "after the refusal", before)
 		})
 	}

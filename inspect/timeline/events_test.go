@@ -1,0 +1,33 @@
+package timeline
+
+import "iter"
+
+// Events is like rawEvents, but sets all exported fields. The tests compare the encoding of these
+// events by package json with the output of [Event.appendJSON].
+func (t *Timeline) Events() iter.Seq2[*Event, error] {
+	return func(yield func(*Event, error) bool) {
+		for e, err := range t.rawEvents() {
+			if err == nil {
+				e.fillExportedFields()
+			}
+			if !yield(e, err) {
+				return
+			}
+		}
+	}
+}
+
+// fillExportedFields sets Text and Partitions of a folded event.
+func (e *Event) fillExportedFields() {
+	if len(e.line) > 0 {
+		e.Text = string(e.line)
+	}
+
+	if !e.listsPartitions() {
+		return
+	}
+	e.Partitions = make(map[string]string, len(e.Topics))
+	for topic, changes := range e.partitionsByTopic {
+		e.Partitions[topic] = string(appendRanges(nil, changes))
+	}
+}
