@@ -199,7 +199,7 @@ func withVoterAdvice(p *check.Pass, f finding.Finding, n *check.Node) finding.Fi
 		f.Fix = finding.Fixf("Keep %s stopped, and change nothing yet. To see whether the leader has the node's "+
 			"metadata, run '%s'. If the leader lacks topics that you "+
 			"have not deleted, see 'kraftctl recover --help'. If it does not, follow \"Grow a static quorum from "+
-			"one voter\" in the quorum guide.", n.Title(),
+			"one voter\" in docs/how-to/quorum.md.", n.Title(),
 			finding.NewCommand("kraftctl", "inspect", "diff", n.MetadataLogDir, "kafka://LEADER:PORT"))
 	}
 	return f
