@@ -50,7 +50,13 @@ func TestJSONLinesMatchTheTagsOfEvent(t *testing.T) {
 	}
 
 	// The generated log has no unknown times, copies, histories or characters that need escaping.
-	unusual := &Event{Time: -1, Text: "a\"\n<\xff\u2028", Topics: []string{"é"}, Copies: []string{"a", `b\`}, History: 1}
+	unusual := &Event{
+		Time:    -1,
+		Text:    "a\"\n<\xff\u2028",
+		Topics:  []string{"é"},
+		Copies:  []string{"a", `b\`},
+		History: 1,
+	}
 	got.Write(append(unusual.appendJSON(nil), '\n'))
 	want.Write(encodeWithTags(t, unusual))
 
@@ -77,7 +83,10 @@ func TestFrequentEventsDoNotAllocate(t *testing.T) {
 
 	timeline := readBusyTimeline(t)
 	countEvents := func() (count int) {
-		for range timeline.undescribedEvents() {
+		for _, err := range timeline.undescribedEvents() {
+			if err != nil {
+				t.Fatal(err)
+			}
 			count++
 		}
 		return count
