@@ -32,6 +32,9 @@ type MetadataLog struct {
 	// State is the cluster metadata at EndOffset. It is never nil.
 	State *Metadata `json:"state"`
 
+	// IsCutShort is true if corruption hides later records, so that State is known to be stale.
+	IsCutShort bool `json:"-"`
+
 	// SnapshotConfigs are the node's dynamic configs in its newest snapshot.
 	SnapshotConfigs config.Dynamic `json:"snapshotConfigs,omitzero"`
 
@@ -132,6 +135,7 @@ func readMetadataLog(node *Node, log *metalog.Log, verifyAllSegments bool) (*Met
 		EndEpoch:       prediction.EndEpoch,
 		LastEpochStart: prediction.LastEpochStart,
 		State:          &Metadata{prediction.State},
+		IsCutShort:     prediction.IsCutShort,
 		QuorumState:    prediction.Quorum,
 		ForeignFiles:   log.ForeignFiles(),
 		Discarded:      prediction.Discarded,

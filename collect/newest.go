@@ -3,6 +3,7 @@
 package collect
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
@@ -97,6 +98,10 @@ func (c *Cluster) storedMetadata() Fact[StoredMetadata] {
 		return NotKnown[StoredMetadata](noStoredRecords)
 	case node.MetadataLog.Value.isCorrupt():
 		return NotKnown[StoredMetadata](Reason{Cause: NotAvailable, Message: "no intact metadata log was found"})
+	case node.MetadataLog.Value.IsCutShort:
+		message := fmt.Sprintf("the metadata log is corrupt, and the metadata before offset %d is stale",
+			node.MetadataLog.Value.EndOffset)
+		return NotKnown[StoredMetadata](Reason{Cause: NotAvailable, Message: message})
 	default:
 		return Observe(StoredMetadata{
 			Directory:   node.metadataLogPath(),

@@ -30,6 +30,9 @@ type Prediction struct {
 	EndOffset int64
 	EndEpoch  int32
 
+	// IsCutShort is true if valid records follow the corruption at which Kafka truncates the log.
+	IsCutShort bool
+
 	// State is the metadata at EndOffset, or as much of it as precedes fatal corruption. It lacks
 	// the inconsistent records that a broker skips. It includes the initial records that
 	// formatting wrote, unless the node loads a later snapshot. It is never nil.
@@ -99,6 +102,7 @@ func Predict(log *metalog.Log, opts Options) (*Prediction, error) {
 			return nil, err
 		}
 		p.EndOffset = s.end
+		p.IsCutShort = s.end < end.Offset
 		p.State = s.state
 		p.Failure = s.failure
 		p.Damaged = s.damaged
