@@ -176,6 +176,9 @@ func combineErrors(errs []error) error {
 		"a majority of the controllers must be running and able to reach each other; "+
 			"if they are, specify the address of another controller or a broker",
 		"no quorum leader responded")
+	if len(errs) > 0 && len(sliceutil.Filter(errs, remote.IsUnreachable)) == len(errs) {
+		combined.Err = &unreachableError{combined.Err}
+	}
 	for _, err := range errs {
 		if explained, ok := errors.AsType[*fault.Error](err); ok && explained.Hint != "" {
 			combined.Hint = explained.Hint
@@ -186,6 +189,15 @@ func combineErrors(errs []error) error {
 		}
 	}
 	return combined
+}
+
+// unreachableError marks an error for [IsUnreachable].
+type unreachableError struct{ error }
+
+// IsUnreachable reports whether [Describe] failed because it could not connect to any server.
+func IsUnreachable(err error) bool {
+	_, ok := errors.AsType[*unreachableError](err)
+	return ok
 }
 
 // clusterIDOf returns the cluster ID that server reports, or "" if the request fails.

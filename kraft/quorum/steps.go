@@ -2,6 +2,7 @@ package quorum
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -46,10 +47,20 @@ func applySteps(ctx context.Context, c *remote.Cluster, dryRun bool, plan planFu
 		return change, nil
 	}
 
+	// No request to change the quorum is sent before a leader has reported its status.
+	hasStarted := false
+	trackedPlan := func(s *Status) (*step, error) {
+		hasStarted = true
+		return plan(s)
+	}
+
 	for {
-		applied, err := applyNextStepWithRetries(ctx, c, plan)
+		applied, err := applyNextStepWithRetries(ctx, c, trackedPlan)
 		if err != nil {
-			return change, err
+			if isPermanent(err) {
+				return change, err
+			}
+			return change, timeoutError(err, hasStarted)
 		}
 		if applied == nil {
 			return change, nil
@@ -64,24 +75,46 @@ func (c *Change) addStep(s *step) {
 }
 
 // applyNextStepWithRetries calls applyNextStep until it succeeds, fails permanently, or ctx
-// is done. Usage errors and conflicts are permanent, because only the user can resolve them.
+// is done. In the last case, it returns the error of the last attempt that ctx did not cut short.
 func applyNextStepWithRetries(ctx context.Context, c *remote.Cluster, plan planFunc) (*step, error) {
+	var lastErr error
 	for {
 		applied, err := applyNextStep(ctx, c, plan)
-		if err == nil {
-			return applied, nil
+		if err == nil || isPermanent(err) {
+			return applied, err
 		}
-		if kind := fault.KindOf(err); kind == fault.Usage || kind == fault.Conflict {
-			return nil, err
+		if lastErr == nil || ctx.Err() == nil {
+			lastErr = err
 		}
 
 		select {
 		case <-ctx.Done():
-			return nil, fault.New(fault.Findings, "run the same command again to resume",
-				"timed out before the quorum change was complete: %w", err)
+			return nil, lastErr
 		case <-time.After(retryInterval):
 		}
 	}
+}
+
+// isPermanent reports whether err is a usage error or a conflict, which only the user can resolve.
+func isPermanent(err error) bool {
+	kind := fault.KindOf(err)
+	return kind == fault.Usage || kind == fault.Conflict
+}
+
+// timeoutError returns the error for a change that was retried until the time ran out.
+func timeoutError(cause error, hasStarted bool) error {
+	if hasStarted {
+		return fault.New(fault.Findings, "run the same command again to resume",
+			"timed out before the quorum change was complete: %w", cause)
+	}
+
+	timeout := fault.New(fault.Findings, "", "timed out before the quorum change could start: %w", cause)
+	if explained, ok := errors.AsType[*fault.Error](cause); ok {
+		timeout.Details = explained.Details
+		timeout.Hint = explained.Hint
+		timeout.HintCommand = explained.HintCommand
+	}
+	return timeout
 }
 
 // applyNextStep applies the next step from plan and returns it, or nil if none is left.

@@ -51,7 +51,7 @@ nodes that you have already reconfigured.
 
 Exit codes:
   0  the quorum was converted, or was already dynamic
-  1  the command timed out; run it again
+  1  the address is unreachable (pass --wait to keep trying), or the command timed out
   2  invalid arguments or configuration, or a controller's Kafka version is too old`,
 		Example: `  kraftctl quorum make-dynamic -c /etc/kafka/server.properties --dry-run
   kraftctl quorum make-dynamic kafka://broker1:9092`,
@@ -94,7 +94,7 @@ func refuseStrimzi(app *cli.App, target string) error {
 func (f *makeDynamicFlags) makeDynamic(ctx context.Context, app *cli.App, c *remote.Cluster) (*quorum.Change, error) {
 	const planOnly = true
 	planned, planErr := quorum.MakeDynamic(ctx, c, planOnly)
-	if f.dryRun {
+	if f.dryRun || quorum.IsUnreachable(planErr) && !f.waitsForServers() {
 		return planned, planErr
 	}
 	if planErr == nil && !planned.Changed {

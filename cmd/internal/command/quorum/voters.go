@@ -102,7 +102,7 @@ cluster.
 
 Exit codes:
   0  the controller was removed, or was not a voter
-  1  the command timed out; run it again
+  1  the address is unreachable (pass --wait to keep trying), or the command timed out
   2  invalid arguments or configuration
   3  the controller was not removed, because the remaining voters would not form a majority`,
 		Example: `  kraftctl quorum remove-controller -c /etc/kafka/server.properties
@@ -121,6 +121,11 @@ Exit codes:
 func (f *removeFlags) remove(ctx context.Context, cluster *remote.Cluster, node *config.Node) (*quorum.Change, error) {
 	switch {
 	case f.nodeID >= 0:
+		if !f.dryRun && !f.waitsForServers() {
+			if _, err := quorum.Describe(ctx, cluster, cluster.Servers()...); quorum.IsUnreachable(err) {
+				return nil, err
+			}
+		}
 		return quorum.Leave(ctx, cluster, f.nodeID, f.dryRun)
 	case node != nil:
 		return quorum.Leave(ctx, cluster, node.NodeID, f.dryRun)
