@@ -145,7 +145,7 @@ func TestNewPlanErrors(t *testing.T) {
 		opts  Options
 		want  string
 	}{
-		{name: "no voter is dead", nodes: static, opts: Options{Node: defaultSeedNode}, want: "nothing to recover"},
+		{name: "no voter is dead", nodes: static, opts: Options{Node: defaultSeedNode}, want: "cannot plan a recovery"},
 		{
 			name:  "a majority survives",
 			nodes: static,

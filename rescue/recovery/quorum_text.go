@@ -62,7 +62,7 @@ func refuseUnneededRecovery(logs *copies.Assessment, isStatic bool, survived str
 			"instead. If only the voters' addresses changed, pass --set-endpoint (dynamic quorum) or update " +
 			"controller.quorum.voters on every node (static quorum)"
 		return conflictError(withStartCaveats(hint, logs),
-			"nothing to recover: --dead does not list any of the voters %s", text.IDList(logs.Voters))
+			"cannot plan a recovery: --dead does not list any of the voters %s", text.IDList(logs.Voters))
 	}
 
 	howToReplace := "format the new disk with 'kraftctl format --no-initial-controllers', start the node, and run " +

@@ -63,7 +63,7 @@ func execute(app *cli.App, args []string) int {
 		return cli.ExitOK
 	}
 
-	explained := cli.ExplainFlagError(cmd, cli.ExplainMissingPath(cmd, err))
+	explained := cli.ExplainFlagError(cmd, cli.ExplainMissingValue(cmd, cli.ExplainMissingPath(cmd, err)))
 	printError(app, explained)
 	return cli.ExitCode(explained)
 }

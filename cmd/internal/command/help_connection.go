@@ -4,25 +4,19 @@ import (
 	"slices"
 
 	"github.com/spf13/cobra"
-)
 
-// connectionFlags lists the flags that [ConnectionHelp] describes. Most commands have them, so
-// the help of a command refers to that topic instead of listing them.
-var connectionFlags = []string{
-	"bootstrap-controller", "bootstrap-server", "command-config", "broker-command-config",
-	"controller-command-config", "resolve", "timeout", "remote-command", "remote-timeout", "context", "kubeconfig",
-	"image", "allow-helper-containers", "allow-operator-identity",
-}
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+)
 
 // HasConnectionFlags reports whether cmd has any of the flags that [ConnectionHelp] describes.
 func HasConnectionFlags(cmd *cobra.Command) bool {
-	return slices.ContainsFunc(connectionFlags, func(name string) bool { return cmd.Flag(name) != nil })
+	return slices.ContainsFunc(cli.ConnectionFlags, func(name string) bool { return cmd.Flag(name) != nil })
 }
 
 // hideConnectionFlags removes the connection flags from the help of cmd and its subcommands. It
 // is called only to print help, because the shell does not complete hidden flags.
 func hideConnectionFlags(cmd *cobra.Command) {
-	for _, name := range connectionFlags {
+	for _, name := range cli.ConnectionFlags {
 		if flag := cmd.Flag(name); flag != nil {
 			flag.Hidden = true
 		}

@@ -31,7 +31,8 @@ const changeFlags = "--create --alter --delete --add --remove --add-config --del
 
 // The hints that several commands share.
 const (
-	changeHint = "kraftctl only reads topics, configurations, ACLs and users; to change them, use Kafka's " +
+	resourceHint = "pass the resource as an argument, as in "
+	changeHint   = "kraftctl only reads topics, configurations, ACLs and users; to change them, use Kafka's " +
 		"tools, such as kafka-topics.sh, kafka-configs.sh, kafka-acls.sh or kafka-reassign-partitions.sh"
 	quorumStatusHint = "run 'kraftctl quorum status kafka://HOST:PORT' to show the leader, the voters and their lag"
 	addHint          = "to add a voter, run 'kraftctl quorum add-controller -c FILE' on the controller's machine"
@@ -85,6 +86,17 @@ var equivalents = map[string][]equivalent{
 		{words: "list", hint: "run 'kraftctl backup ls FILE' to list the contents of a backup"},
 		{words: "check", hint: "run 'kraftctl backup verify FILE' to check a backup"},
 	},
+	"kraftctl init": {
+		{
+			words: "--nodes --node-count --size -n",
+			hint: "pass --controllers and --brokers, and the output directory as an argument; for 3 nodes with " +
+				"both roles, run 'kraftctl init --controllers 3 --brokers 3 --combined DIR'",
+		},
+		{
+			words: "--output-dir --out-dir --output --out --dir --directory -o -d",
+			hint:  "pass the output directory as an argument, as in 'kraftctl init DIR'",
+		},
+	},
 	"kraftctl validate": {
 		{words: "--disk", hint: "run 'kraftctl preflight FILE' to check a node's configuration against its disks"},
 	},
@@ -94,6 +106,15 @@ var equivalents = map[string][]equivalent{
 		{words: "check", hint: verifyHint},
 		{words: "quorum", hint: quorumStatusHint + ", or 'kraftctl inspect voters DIR' to read a log directory"},
 		{words: "disks", hint: "run 'kraftctl preflight DIR' before a start, or 'kraftctl doctor DIR' after a failure"},
+	},
+	"kraftctl inspect history": {
+		{words: "--topic", hint: resourceHint + "'kraftctl inspect history DIR topic/NAME'"},
+		{words: "--partition", hint: resourceHint + "'kraftctl inspect history DIR partition/TOPIC-PARTITION'"},
+		{words: "--broker --broker-id", hint: resourceHint + "'kraftctl inspect history DIR broker/ID'"},
+		{words: "--controller", hint: resourceHint + "'kraftctl inspect history DIR controller/ID'"},
+		{words: "--node --node-id", hint: resourceHint + "broker/ID or controller/ID"},
+		{words: "--user", hint: resourceHint + "'kraftctl inspect history DIR user/NAME'"},
+		{words: "--feature", hint: resourceHint + "'kraftctl inspect history DIR feature/NAME'"},
 	},
 	"kraftctl inspect impact": {
 		{words: "--rolling --parallel", hint: "run 'kraftctl restart-order DIR' to plan a rolling restart"},
@@ -261,6 +282,10 @@ var guesses = []equivalent{
 			"'kraftctl validate FILE --fix' to print fixes for a configuration file",
 	},
 	{words: "restore", hint: restoreHint},
+	{
+		words: "what-if whatif simulate",
+		hint:  "run 'kraftctl inspect impact DIR --down ID' to predict what happens if a node stops",
+	},
 	{
 		words: "snapshot snapshots save",
 		hint: "run 'kraftctl backup' to save a node's metadata log, or " +

@@ -25,7 +25,11 @@ var flagSynonyms = []flagSynonym{
 	{flag: "output", typed: "format output-format"},
 	{flag: "output", typed: "json", hint: "use --output json"},
 	{flag: "out", typed: "output-file output-dir out-dir out-file dest destination"},
-	{flag: "output", typed: "out output-file out-file", hint: "to write to a file, redirect standard output"},
+	{
+		flag:  "output",
+		typed: "out output-file out-file output-dir output-path",
+		hint:  "to write to a file, redirect standard output",
+	},
 	{flag: "verbose", typed: "v debug"},
 	{flag: "show-secrets", typed: "reveal unmask"},
 	{flag: "limit", typed: "count max max-records max-messages"},
@@ -105,6 +109,13 @@ func suggestFlag(flags *pflag.FlagSet, typed string) string {
 		similar := sliceutil.Filter(names, func(name string) bool { return resembles(typed, name) })
 		if len(similar) == 1 {
 			return describeSuggestion(flags.Lookup(similar[0]))
+		}
+	}
+
+	// The last word may describe the value of a flag, as in --at-offset.
+	if i := strings.LastIndex(typed, "-"); i > 0 {
+		if flag := flags.Lookup(typed[:i]); flag != nil && flag.NoOptDefVal == "" {
+			return describeSuggestion(flag)
 		}
 	}
 	return ""

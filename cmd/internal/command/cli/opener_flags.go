@@ -57,3 +57,11 @@ func (app *App) registerHelpers(flags *pflag.FlagSet) {
 	flags.BoolVar(app.allowHelpers, strings.TrimPrefix(kube.ConsentFlag, "--"), false,
 		"do not ask before adding an ephemeral container or a temporary pod to access a pod's volumes")
 }
+
+// ConnectionFlags lists the flags that 'kraftctl help connection' describes. Most commands have them, so
+// the help of a command refers to that topic instead of listing them.
+var ConnectionFlags = []string{
+	"bootstrap-controller", "bootstrap-server", "command-config", "broker-command-config",
+	"controller-command-config", "resolve", "timeout", "remote-command", "remote-timeout", "context", "kubeconfig",
+	"image", "allow-helper-containers", "allow-operator-identity",
+}

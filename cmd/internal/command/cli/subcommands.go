@@ -3,11 +3,13 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/source"
 )
@@ -82,6 +84,11 @@ var listingVerbs = []string{"get", "show", "describe", "list"}
 // cannot be rejected in advance, because they are valid names of files and topics.
 func ExplainMissingPath(cmd *cobra.Command, err error) error {
 	missing, ok := errors.AsType[*source.MissingPathError](err)
+	if failed, isPathError := errors.AsType[*fs.PathError](err); !ok && isPathError {
+		// A configuration file is opened without a check that it exists.
+		missing = &source.MissingPathError{Path: failed.Path}
+		ok = errors.Is(failed, fs.ErrNotExist)
+	}
 	if !ok || missing.Path != cmd.Flags().Arg(0) || cmd.HasSubCommands() {
 		return err
 	}
@@ -118,11 +125,21 @@ func hintForCommand(cmd *cobra.Command, word string, args []string) string {
 
 	similar := slices.DeleteFunc(candidates, func(c *cobra.Command) bool { return !isMisspelling(name, c.Name()) })
 	if len(similar) == 0 {
-		return fmt.Sprintf("run '%s --help' for the available commands", cmd.CommandPath())
+		return listCommands(cmd)
 	}
 	return suggest(slices.MinFunc(similar, func(a, b *cobra.Command) int {
 		return text.Distance(name, a.Name()) - text.Distance(name, b.Name())
 	}))
+}
+
+// listCommands returns a hint that refers to the help of cmd and names its subcommands.
+func listCommands(cmd *cobra.Command) string {
+	hint := fmt.Sprintf("run '%s --help' for the available commands", cmd.CommandPath())
+	available := sliceutil.Filter(cmd.Commands(), (*cobra.Command).IsAvailableCommand)
+	if len(available) == 0 {
+		return hint
+	}
+	return hint + ": " + text.And(sliceutil.Map(available, (*cobra.Command).Name))
 }
 
 // suggestableCommands returns the commands that an unknown subcommand of cmd may stand for, the

@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -95,13 +97,98 @@ func unknownFlagError(cmd *cobra.Command, e *pflag.NotExistError) error {
 	}
 
 	typed := dashes + e.GetSpecifiedName()
-	hint := cmp.Or(findEquivalent(cmd, typed, nil), suggestFlag(cmd.Flags(), e.GetSpecifiedName()), SeeHelp(cmd))
+	hint := cmp.Or(findEquivalent(cmd, typed, nil), suggestFlag(cmd.Flags(), e.GetSpecifiedName()), listFlags(cmd))
 	return UsageError(fmt.Errorf("unknown flag %s", typed), hint)
+}
+
+// maxListedFlags is the largest number of flags that a hint lists.
+const maxListedFlags = 10
+
+// listFlags returns [SeeHelp], followed by the names of the flags if cmd has only a few of its own.
+func listFlags(cmd *cobra.Command) string {
+	var names []string
+	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
+		isCommon := f.Name == "help" || f.Name == "verbose" || slices.Contains(ConnectionFlags, f.Name)
+		if !f.Hidden && !isCommon {
+			names = append(names, "--"+f.Name)
+		}
+	})
+
+	if len(names) == 0 || len(names) > maxListedFlags {
+		return SeeHelp(cmd)
+	}
+	return SeeHelp(cmd) + ", which include " + text.And(names)
+}
+
+// ExplainMissingValue replaces a usage error about a flag's value if that value is the next flag,
+// as in "--dead --output json". It returns other errors unchanged. Such values cannot be rejected
+// in advance, because some are valid, such as a search pattern.
+func ExplainMissingValue(cmd *cobra.Command, err error) error {
+	// The check of --cluster-id reports a missing value itself, with a more specific hint.
+	if fault.KindOf(err) != ExitUsage || strings.Contains(err.Error(), "requires a value") {
+		return err
+	}
+
+	explained := err
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		values := []string{f.Value.String()}
+		if list, ok := f.Value.(pflag.SliceValue); ok {
+			values = list.GetSlice()
+		}
+		for _, value := range values {
+			if IsFlag(cmd, value) && strings.Contains(err.Error(), value) {
+				explained = missingValueError(cmd, f, value)
+			}
+		}
+	})
+	return explained
+}
+
+// IsFlag reports whether arg is one of cmd's flags, as in --name, --name=value or -n. A
+// leading dash is not enough, because a cluster ID can also start with one.
+func IsFlag(cmd *cobra.Command, arg string) bool {
+	if long, ok := strings.CutPrefix(arg, "--"); ok && long != "" {
+		name, _, _ := strings.Cut(long, "=")
+		return cmd.Flags().Lookup(name) != nil
+	}
+	shorthand, ok := strings.CutPrefix(arg, "-")
+	return ok && len(shorthand) == 1 && cmd.Flags().ShorthandLookup(shorthand) != nil
+}
+
+// missingValueError returns the usage error for a flag that took the next flag as its value.
+func missingValueError(cmd *cobra.Command, flag *pflag.Flag, next string) error {
+	return UsageError(fmt.Errorf("--%s requires a value, but is followed by the flag %s", flag.Name, next),
+		fmt.Sprintf("pass a value, as in --%s %s", flag.Name, exampleValue(cmd, flag)))
+}
+
+// exampleValue returns a value for flag from the examples of cmd, or else a typical value or
+// a placeholder.
+func exampleValue(cmd *cobra.Command, flag *pflag.Flag) string {
+	words := strings.Fields(cmd.Example)
+	if i := slices.Index(words, "--"+flag.Name); i >= 0 && i+1 < len(words) {
+		// A quoted value may continue in the next word.
+		if value := words[i+1]; !strings.ContainsAny(value, `'"$\`) {
+			return value
+		}
+	}
+
+	placeholder, _ := pflag.UnquoteUsage(flag)
+	switch {
+	case flag.Value.Type() == "duration":
+		return "30s"
+	case !slices.Contains([]string{"", "[]", "0", "-1"}, flag.DefValue):
+		return flag.DefValue
+	default:
+		return strings.ToUpper(placeholder)
+	}
 }
 
 // invalidValueError returns the usage error for a flag value that cannot be parsed.
 func invalidValueError(cmd *cobra.Command, e *pflag.InvalidValueError) error {
 	name := e.GetFlag().Name
+	if value := e.GetValue(); strings.HasPrefix(value, "--") || IsFlag(cmd, value) {
+		return missingValueError(cmd, e.GetFlag(), value)
+	}
 
 	// An invalid --output format is probably a file name that was meant for --out.
 	hint := ""

@@ -42,7 +42,8 @@ You can shorten partition/orders-0 to orders-0, but a topic named orders-0 takes
 can also be a path that 'kraftctl inspect state' accepts, such as /topics/byName/orders/0.
 
 Secrets are masked unless you pass --show-secrets. The exit code is 1 if no changes are found.`,
-		Example: `  kraftctl inspect history /var/lib/kafka partition/orders-0
+		Example: `  kraftctl inspect history /var/lib/kafka topic/orders
+  kraftctl inspect history /var/lib/kafka partition/orders-0
   kraftctl inspect history /var/lib/kafka broker/3 --from 1d
   kraftctl inspect history backup.tar.gz config/topic/orders --output jsonl`,
 		Args:              cobra.MinimumNArgs(2),

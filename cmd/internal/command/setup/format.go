@@ -144,22 +144,11 @@ func checkClusterID(cmd *cobra.Command, id string) error {
 	if err := format.RequireClusterID(id); err != nil {
 		return err
 	}
-	if isFlag(cmd, id) {
+	if cli.IsFlag(cmd, id) {
 		err := fmt.Errorf("--cluster-id requires a value, but is followed by the flag %s; nothing was formatted", id)
 		return cli.UsageError(err, format.ClusterIDHint)
 	}
 	return nil
-}
-
-// isFlag reports whether arg is one of cmd's flags, as in --name, --name=value or -n. A
-// leading dash is not enough, because a cluster ID can also start with one.
-func isFlag(cmd *cobra.Command, arg string) bool {
-	if long, ok := strings.CutPrefix(arg, "--"); ok && long != "" {
-		name, _, _ := strings.Cut(long, "=")
-		return cmd.Flags().Lookup(name) != nil
-	}
-	shorthand, ok := strings.CutPrefix(arg, "-")
-	return ok && len(shorthand) == 1 && cmd.Flags().ShorthandLookup(shorthand) != nil
 }
 
 // readScramFiles appends the users in the files of --add-scram-file to req.Scram, and records
