@@ -31,7 +31,7 @@ var logReaders = []struct {
 	{line: "backup DIR --out DIR.tar.zst", alwaysTested: true},
 	{line: "doctor DIR"},
 	{line: "export all DIR", alwaysTested: true},
-	{line: "inspect DIR"},
+	{line: "info DIR"},
 	{line: "inspect acls DIR"},
 	{line: "inspect brokers DIR"},
 	{line: "inspect bundle DIR --out DIR-bundle.tar.zst"},
@@ -60,7 +60,7 @@ var logReaders = []struct {
 	{line: "migration DIR", alwaysTested: true},
 	{line: "preflight DIR --kafka-version 4.3", alwaysTested: true},
 	{line: "status DIR", alwaysTested: true},
-	{line: "recover DIR --dead 100,102 --out DIR-seed"},
+	{line: "recover plan DIR --dead 100,102 --out DIR-seed"},
 }
 
 // TestMemoryIsBounded checks the peak memory of the commands on a large metadata log. If
