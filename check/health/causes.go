@@ -240,7 +240,7 @@ func (a causeAnalysis) errorLeadsTo(cause, f finding.Finding) bool {
 	case check.HasRule(cause, start.MetadataLost):
 		// The usual fix for a node that is down is to start it, which would destroy its copy.
 		isEffect := check.HasRule(f, start.StrayReplica, replicasDiffer, notReady, nodeStopped, nodeLog,
-			repeatedLogMessage, brokerDown, controllersUnavailable, podNotReady) ||
+			repeatedLogMessage, brokerDown, controllersUnavailable, podNotReady, start.QuorumStateContradicts) ||
 			check.HasRule(f, quorum.Rules...) || check.HasRule(f, tooFewBrokersRules...)
 		return inSameCluster && isEffect
 	case check.HasRule(cause, brokersLockedOut):

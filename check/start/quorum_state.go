@@ -10,14 +10,16 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-var quorumStateContradicts = finding.Register(finding.Rule{
+// QuorumStateContradicts is the rule for controllers that disagree about the leader of an epoch.
+var QuorumStateContradicts = finding.Register(finding.Rule{
 	Slug:     "quorum-state-contradicts",
 	Severity: finding.Error,
 	What: "A controller's quorum-state file disagrees with the other controllers about the leader of an epoch. " +
 		"The file was deleted, edited or restored from an older copy.",
 	Why: "The controller will exit as soon as it contacts the other controllers.",
-	Fix: "Start the other controllers first and wait until they elect a leader. Then start the controller " +
-		"that has the conflicting quorum-state file.",
+	Fix: "Compare the controllers' logs with 'kraftctl inspect compare', because the conflict can also mean a " +
+		"split brain. If the logs have not diverged, start the other controllers first and wait until they elect " +
+		"a leader. Then start the controller that has the conflicting quorum-state file.",
 })
 
 func init() {
@@ -48,7 +50,7 @@ func checkQuorumState(p *check.Pass, n *check.Node) {
 		}
 
 		place := finding.Place{File: filepath.Join(n.MetadataLogDir, metalog.PartitionDir, "quorum-state")}
-		f := quorumStateContradicts.At(place,
+		f := QuorumStateContradicts.At(place,
 			"the quorum-state of %s conflicts with %s, which recorded node %d as leader of epoch %d",
 			n.Title(), other.Title(), otherState.LeaderID, otherState.LeaderEpoch)
 		p.Exit(n, f, fmt.Sprintf(
