@@ -43,6 +43,8 @@ const (
 		"the decoder is selected automatically"
 	verifyHint  = "run 'kraftctl inspect verify DIR' to check a metadata log and its indexes for corruption"
 	restoreHint = "run 'kraftctl recover plan BACKUP' to plan the restore of a backup; it changes nothing"
+	impactHint  = "run 'kraftctl inspect impact DIR --down ID' to predict what happens if nodes stop"
+	bundleHint  = "run 'kraftctl inspect bundle DIR... --out FILE' to create an archive without secrets"
 	shellHint   = "run 'kraftctl inspect shell DIR', where DIR is a log directory or a snapshot file"
 )
 
@@ -79,12 +81,27 @@ var equivalents = map[string][]equivalent{
 	"kraftctl restart-order": {
 		{words: "--rack", hint: "pass --parallel to restart the brokers of a rack together"},
 		{words: "--rolling", hint: "remove --rolling; the command always plans a rolling restart"},
+		{words: "--down --stop --without --broker --brokers --node --nodes", hint: impactHint},
 	},
 	"kraftctl backup": {
 		{words: "restore", hint: restoreHint},
 		{words: "create save", hint: "run 'kraftctl backup DIR --out FILE' to create a backup"},
 		{words: "list", hint: "run 'kraftctl backup ls FILE' to list the contents of a backup"},
 		{words: "check", hint: "run 'kraftctl backup verify FILE' to check a backup"},
+		{
+			words: "--redact --redacted --no-secrets --without-secrets --sanitize --mask",
+			hint:  "a backup must contain the secrets so that it can be restored; " + bundleHint,
+		},
+	},
+	"kraftctl recover": {
+		{
+			words: "--from-backup --backup --restore --from",
+			hint: "pass the backup as an argument and list the lost nodes, as in " +
+				"'kraftctl recover plan BACKUP --dead 1,2,3'",
+		},
+	},
+	"kraftctl random-uuid": {
+		{words: "--output -o --format --json", hint: "remove the flag; the command prints only the IDs, one per line"},
 	},
 	"kraftctl init": {
 		{
@@ -104,6 +121,7 @@ var equivalents = map[string][]equivalent{
 		{words: changeFlags, hint: changeHint},
 		{words: "--list --describe", hint: "remove the flag; the command lists its results by default"},
 		{words: "check", hint: verifyHint},
+		{words: "segments files", hint: "run 'kraftctl inspect ls DIR' to list the segments and snapshots"},
 		{words: "quorum", hint: quorumStatusHint + ", or 'kraftctl inspect voters DIR' to read a log directory"},
 		{words: "disks", hint: "run 'kraftctl preflight DIR' before a start, or 'kraftctl doctor DIR' after a failure"},
 	},
@@ -309,7 +327,7 @@ var guesses = []equivalent{
 	},
 	{words: "events", hint: "run 'kraftctl inspect timeline DIR' to show elections, ISR changes and other events"},
 	{words: "metadata", hint: "run 'kraftctl inspect --help' for the commands that read the cluster metadata"},
-	{words: "support-bundle", hint: "run 'kraftctl inspect bundle DIR...' to create an archive without secrets"},
+	{words: "support-bundle", hint: bundleHint},
 }
 
 // findEquivalent returns the hint for an unknown subcommand or flag of cmd, or "" if there is
