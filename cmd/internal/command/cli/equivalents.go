@@ -93,6 +93,9 @@ var equivalents = map[string][]equivalent{
 			hint:  "a backup must contain the secrets so that it can be restored; " + bundleHint,
 		},
 	},
+	"kraftctl preflight": {
+		{words: "--down --stop --without", hint: impactHint},
+	},
 	"kraftctl recover": {
 		{
 			words: "--from-backup --backup --restore --from",
