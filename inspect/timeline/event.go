@@ -27,6 +27,7 @@ type Event struct {
 
 	// Nodes and Topics are the affected nodes and topics. If several partitions are
 	// affected, Partitions maps each topic to ranges of partition IDs, such as "0-11,14".
+	// Partitions only declares the JSON form: [Event.appendJSON] writes it without building the map.
 	Nodes      []int32           `json:"nodeIds,omitempty"`
 	Topics     []string          `json:"topics,omitempty"`
 	Partitions map[string]string `json:"partitionsByTopic,omitempty"`

@@ -218,7 +218,8 @@ func (l *StateLoader) Report(format string, args ...any) {
 	}
 	if !l.isDistributionChecked {
 		l.isDistributionChecked = true
-		if l.Unsupported = metalog.CheckDistributions(l.target.EnclosingLogs()); l.Unsupported != nil {
+		l.Unsupported = metalog.CheckDistributions(l.target.EnclosingLogs())
+		if l.Unsupported != nil {
 			l.app.Logf("kraftctl: warning: %v; the result may be incomplete\n", l.Unsupported)
 		}
 	}
