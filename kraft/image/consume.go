@@ -28,6 +28,7 @@ type pendingChange struct {
 	// [Builder.applyPendingChanges] sets the remaining fields.
 	topic  *Topic     // nil if the topic does not exist
 	target *partition // nil if the partition does not exist
+	lists  *listPool  // that of topic, which is in another cache line than its partitions
 
 	// prefetched is never read. It exists so that the compiler keeps the read of target.epoch
 	// that brings the partition into the CPU cache.
@@ -153,6 +154,7 @@ func (b *Builder) applyPendingChanges() {
 	for i := range pending {
 		if c := &pending[i]; c.target != nil {
 			c.prefetched = c.target.epoch
+			c.lists = c.topic.lists
 		}
 	}
 	for i := range pending {

@@ -95,13 +95,13 @@ func (l *listPool) view(id int32, p *partition) (v Partition) {
 // viewWithoutDirectories is like view, but stores the result in v and leaves its Directories nil.
 // Few partitions share their list of directories, so that list is the slowest to look up.
 func (l *listPool) viewWithoutDirectories(v *Partition, id int32, p *partition) {
-	*v = Partition{
-		ID:          id,
-		Leader:      p.leader,
-		LeaderEpoch: p.leaderEpoch,
-		Epoch:       p.epoch,
-		Recovery:    p.recovery,
-	}
+	// Assigning a composite literal would build the large struct on the stack and then copy it.
+	*v = Partition{}
+	v.ID = id
+	v.Leader = p.leader
+	v.LeaderEpoch = p.leaderEpoch
+	v.Epoch = p.epoch
+	v.Recovery = p.recovery
 	v.Replicas = l.ids.list(p.replicas)
 	v.ISR = l.ids.list(p.isr)
 	if p.rare != emptyList {

@@ -41,8 +41,13 @@ func (x topicIndex) slot(id metadata.UUID) **Topic {
 	return &x[bits&mask]
 }
 
-// add gives topic its slot, which another topic may lose. The index must not be empty.
-func (x topicIndex) add(topic *Topic) { *x.slot(topic.ID) = topic }
+// add gives topic its slot if that is free. If new topics took the slots of others, short-lived
+// topics would gradually displace all others. The index must not be empty.
+func (x topicIndex) add(topic *Topic) {
+	if slot := x.slot(topic.ID); *slot == nil {
+		*slot = topic
+	}
+}
 
 // remove frees the slot of the topic with an ID, if that topic has one.
 func (x topicIndex) remove(id metadata.UUID) {

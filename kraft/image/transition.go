@@ -49,7 +49,7 @@ func (b *Builder) reportCreation(topic *Topic, number int32, p *partition) {
 
 // reportChange passes a change that has been applied to the observer.
 func (b *Builder) reportChange(c *pendingChange, before *partition) {
-	lists := c.topic.lists
+	lists := c.lists
 	t := b.startTransition(c.position, c.topic, c.number, c.target)
 	t.IsNew = false
 	lists.viewWithoutDirectories(&t.Before, c.number, before)
