@@ -1,7 +1,9 @@
 package collect
 
 import (
+	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -23,6 +25,9 @@ func (c *collector) readRecentChanges(cluster *clusterInputs) Fact[*timeline.Rec
 		end := local.MetadataLog.Value.State.Provenance
 		isUpToDate := canFetch && end.Offset >= cluster.metadata.Value.Provenance.Offset-maxLocalLag
 		if isUpToDate || !canFetch {
+			if recent := local.MetadataLog.Value.recent; recent != nil {
+				return Observe(recent)
+			}
 			return gather(func() (*timeline.Recent, error) { return timeline.ReadRecent(cluster.logs[local], end) })
 		}
 	}
@@ -39,4 +44,30 @@ func (c *collector) readRecentChanges(cluster *clusterInputs) Fact[*timeline.Rec
 		return NotKnown[*timeline.Recent](queryErrorReason(err))
 	}
 	return Observe(recent)
+}
+
+// A changeFinder finds the recent changes in a node's metadata log while that log is loaded, if
+// possible. Otherwise, [collector.readRecentChanges] reads the log again.
+type changeFinder struct {
+	builder *timeline.RecentBuilder // nil if the changes need a separate replay
+}
+
+// newBuilder is a [load.BuilderFactory].
+func (f *changeFinder) newBuilder(log *metalog.Log, opts image.Options) load.Builder {
+	// An error must not keep the log from being loaded. The separate replay reports it.
+	builder, err := timeline.NewRecentBuilder(log, opts)
+	if err != nil || builder == nil {
+		return image.NewBuilder(opts)
+	}
+	f.builder = builder
+	return builder
+}
+
+// result returns the changes that lead up to prediction.State, or nil if they are not known.
+func (f *changeFinder) result(prediction *load.Prediction) *timeline.Recent {
+	// For a damaged log, the state comes from a second replay that may end earlier.
+	if f.builder == nil || prediction.Incomplete || prediction.State != f.builder.Image() {
+		return nil
+	}
+	return f.builder.Recent()
 }

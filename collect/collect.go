@@ -441,7 +441,7 @@ func collectMetadataLog(node *Node, needs Needs) *metalog.Log {
 			return nil, err
 		}
 		log = opened
-		return readMetadataLog(node, log, needs.VerifyAllSegments)
+		return readMetadataLog(node, log, &needs)
 	})
 	return log
 }

@@ -179,7 +179,7 @@ func (d *nodeDisks) read(version release.Release, needs Needs) (*Node, *metalog.
 		node.UnrecordedTopics = findUnrecordedTopics(log.Value, node.Directories)
 	}
 	node.MetadataLog = gather(func() (*MetadataLog, error) {
-		return readMetadataLog(node, log.Value, needs.VerifyAllSegments)
+		return readMetadataLog(node, log.Value, &needs)
 	})
 	return node, log.Value
 }

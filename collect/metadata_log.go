@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/inspect/preflight"
+	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -71,6 +72,9 @@ type MetadataLog struct {
 	// covers the offsets at which the logs of other nodes end with a topic that State
 	// lacks, as far as this log reaches back. It is part of [KindLogComparison].
 	EarlierTopics map[int64][]clusterid.ID `json:"earlierTopics,omitempty"`
+
+	// recent has the recent changes, if they were found while the log was loaded.
+	recent *timeline.Recent
 }
 
 // End returns the position by which voters compare their logs.
@@ -108,9 +112,8 @@ func openMetadataLog(node *Node) (*metalog.Log, error) {
 // noEpoch is the [MetadataLog.EndEpoch] of a log without batches.
 const noEpoch = -1
 
-// readMetadataLog loads a log as the node will at startup. A nil log counts as empty. Unless
-// verifyAllSegments is true, it verifies the whole log only if there is a sign of damage.
-func readMetadataLog(node *Node, log *metalog.Log, verifyAllSegments bool) (*MetadataLog, error) {
+// readMetadataLog loads a log as the node will at startup. A nil log counts as empty.
+func readMetadataLog(node *Node, log *metalog.Log, needs *Needs) (*MetadataLog, error) {
 	if log == nil {
 		return &MetadataLog{EndEpoch: noEpoch, State: &Metadata{image.New()}}, nil
 	}
@@ -120,12 +123,17 @@ func readMetadataLog(node *Node, log *metalog.Log, verifyAllSegments bool) (*Met
 	if !node.MayHaveOtherDirectories {
 		settings = node.knownSettings().Verdict
 	}
-	report, prediction, err := preflight.Check(log, preflight.Options{
+	options := preflight.Options{
 		Release:             node.Settings().Release,
 		Config:              settings,
-		VerifyOnlyIfDamaged: !verifyAllSegments,
+		VerifyOnlyIfDamaged: !needs.VerifyAllSegments,
 		LogFilesOnly:        true,
-	})
+	}
+	var changes changeFinder
+	if needs.Kinds.Has(RunningKinds) {
+		options.NewBuilder = changes.newBuilder
+	}
+	report, prediction, err := preflight.Check(log, options)
 	if err != nil {
 		return nil, err
 	}
@@ -140,6 +148,7 @@ func readMetadataLog(node *Node, log *metalog.Log, verifyAllSegments bool) (*Met
 		ForeignFiles:   log.ForeignFiles(),
 		Discarded:      prediction.Discarded,
 		EarlierRecords: prediction.EarlierRecords,
+		recent:         changes.result(prediction),
 	}
 	corruptionIsFatal := prediction.Failure != nil
 	result.addLoadProblems(node, report, corruptionIsFatal)

@@ -18,6 +18,10 @@ type Options struct {
 
 	// Observer, if not nil, receives the records that the release reads.
 	Observer Observer
+
+	// NewBuilder, if not nil, creates the builder for the first replay, which assumes that the log
+	// is intact. If the log may be damaged, [Prediction.State] comes from another builder.
+	NewBuilder BuilderFactory
 }
 
 // A Prediction describes how a Kafka release loads a metadata log.
@@ -78,7 +82,11 @@ func Predict(log *metalog.Log, opts Options) (*Prediction, error) {
 		LastEpochStart: files.lastEpochStart(),
 	}
 
-	intact := newReplay(log, p.Visible)
+	newBuilder := opts.NewBuilder
+	if newBuilder == nil {
+		newBuilder = newImageBuilder
+	}
+	intact := newReplay(log, p.Visible, newBuilder)
 	if err := intact.runOptimistically(opts.Observer); err != nil {
 		return nil, err
 	}

@@ -34,6 +34,9 @@ type Options struct {
 	// files and topic configs, for callers that check those themselves. An unsupported version
 	// of meta.properties is still reported.
 	LogFilesOnly bool
+
+	// NewBuilder is passed to [load.Predict]. It may be nil.
+	NewBuilder load.BuilderFactory
 }
 
 // Check predicts whether opts.Release can load the log directory that contains log. It also
@@ -46,7 +49,12 @@ func Check(log *metalog.Log, opts Options) (*Report, *load.Prediction, error) {
 	}
 
 	c := newChecker(log, opts)
-	prediction, err := load.Predict(log, load.Options{Release: opts.Release, Verified: verified, Observer: c.loaded})
+	prediction, err := load.Predict(log, load.Options{
+		Release:    opts.Release,
+		Verified:   verified,
+		Observer:   c.loaded,
+		NewBuilder: opts.NewBuilder,
+	})
 	if err != nil {
 		return nil, nil, err
 	}

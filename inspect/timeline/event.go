@@ -57,10 +57,6 @@ type Event struct {
 	line       []byte // the description, in place of Text; valid until the next event
 
 	foldWindow int64 // how long after LastTime a record can join, in milliseconds
-
-	// For the rows of an HTML page, of which there are too many to give each a map of Partitions.
-	absorbed int    // the number of other events that this event represents
-	ranges   string // the values of Partitions in the order of Topics, separated by spaces
 }
 
 // editOrZero returns the edit of e, or the zero Edit if e has none.

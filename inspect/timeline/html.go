@@ -61,13 +61,13 @@ type timelineText struct {
 // Nothing is written before the log has been read, so w is unchanged if reading fails.
 func WriteHTML(w io.Writer, t *Timeline, incident *Incident) error {
 	page := pageText{Incident: incident}
-	var events []*Event
+	var rows []*pageRow
 	if t != nil {
 		grouper, err := t.readPageEvents()
 		if err != nil {
 			return err
 		}
-		events = grouper.events
+		rows = grouper.rows
 
 		page.Timeline = &timelineText{ClusterID: t.ClusterID, Copies: t.Copies, Histories: t.Histories, Notes: t.Notes}
 		if grouper.bucketMinutes > 0 {
@@ -85,7 +85,7 @@ func WriteHTML(w io.Writer, t *Timeline, incident *Incident) error {
 		if incident != nil {
 			offset = incident.Offset
 		}
-		if err := t.writeScript(out, events, findIncident(events, t.health.samples, offset)); err != nil {
+		if err := t.writeScript(out, rows, findIncident(rows, t.health.samples, offset)); err != nil {
 			return err
 		}
 	}
@@ -120,11 +120,22 @@ func parsePage() *template.Template {
 	return template.Must(template.New("page").Funcs(funcs).Parse(pageHTML))
 }
 
-// writeScript writes the data and code of the page, whose table opens at events[start]. The data
+// writeScript writes the data and code of the page, whose table opens at rows[start]. The data
 // is safe inside a script element because encoding/json escapes '<', '>' and '&'.
-func (t *Timeline) writeScript(out *bufio.Writer, events []*Event, start int) error {
-	topics, topicIndexes := indexTopics(events)
-	controllers, brokers := collectNodes(events)
+func (t *Timeline) writeScript(out *bufio.Writer, rows []*pageRow, start int) error {
+	topics := topicList{names: []string{}, indexes: map[string]int{}}
+
+	// out retains the first write error, so the last write reports those of the Fprint calls.
+	encoder := json.NewEncoder(out)
+	fmt.Fprint(out, "<script>\n\"use strict\";\nconst EVENTS = [\n")
+	for _, row := range rows {
+		if err := encoder.Encode(row.cells(&topics, t.Copies)); err != nil {
+			return err
+		}
+		fmt.Fprint(out, ",")
+	}
+
+	controllers, brokers := collectNodes(rows)
 
 	// The script expects empty lists to be [], not null.
 	data := pageData{
@@ -136,18 +147,8 @@ func (t *Timeline) writeScript(out *bufio.Writer, events []*Event, start int) er
 		Terms:       append([]Term{}, t.terms...),
 		Health:      append([]Health{}, t.health.samples...),
 		Fenced:      append([]*Fence{}, t.health.fences...),
-		Topics:      topics,
+		Topics:      topics.names,
 		Start:       start,
-	}
-
-	// out retains the first write error, so the last write reports those of the Fprint calls.
-	encoder := json.NewEncoder(out)
-	fmt.Fprint(out, "<script>\n\"use strict\";\nconst EVENTS = [\n")
-	for i := range events {
-		if err := encoder.Encode(pageRow(events[i], topicIndexes, t.Copies)); err != nil {
-			return err
-		}
-		fmt.Fprint(out, ",")
 	}
 
 	fmt.Fprint(out, "];\nconst DATA = ")
@@ -158,86 +159,22 @@ func (t *Timeline) writeScript(out *bufio.Writer, events []*Event, start int) er
 	return err
 }
 
-// indexTopics returns the distinct topics of events in order of appearance, and the index
-// of each topic in that list. The list is never nil.
-func indexTopics(events []*Event) (topics []string, indexes map[string]int) {
-	topics = []string{}
-	indexes = map[string]int{}
-	for i := range events {
-		for _, name := range events[i].Topics {
-			if _, exists := indexes[name]; !exists {
-				indexes[name] = len(topics)
-				topics = append(topics, text.Escape(name))
-			}
-		}
-	}
-	return topics, indexes
-}
-
-// pageRow returns an event as an array, which takes a third of the space of an object.
-// The order of the elements must match the index constants in the page's script.
-func pageRow(e *Event, topicIndexes map[string]int, allCopies []string) []any {
-	topics := make([]int, len(e.Topics))
-	for i, name := range e.Topics {
-		topics[i] = topicIndexes[name]
-	}
-	copies := sliceutil.Map(e.Copies, func(name string) int { return slices.Index(allCopies, name) })
-
-	description := e.Text
-	eventCount := 1 + e.absorbed
-	if eventCount > 1 {
-		description = fmt.Sprintf("%s grouped; the first is: %s", text.Count(eventCount, "event"), e.Text)
-	}
-
-	return []any{
-		e.Offset,
-		e.LastOffset,
-		e.Time,
-		e.LastTime,
-		e.Epoch,
-		e.Controller,
-		slices.Index(kinds, e.Kind),
-		text.Escape(description),
-		append([]int32{}, e.Nodes...),
-		topics,
-		e.Count,
-		copies,
-		e.History,
-		partitionRanges(e),
-		e.Level,
-		eventCount,
-	}
-}
-
-// partitionRanges returns the partition IDs of each topic of e, such as "0-11,14", for the
-// search on the page. The result is empty, but not nil, if e has no list of partitions.
-func partitionRanges(e *Event) []string {
-	const anyPartition = "*"
-
-	if e.absorbed > 0 {
-		// Grouping has discarded the partition IDs.
-		return slices.Repeat([]string{anyPartition}, len(e.Topics))
-	}
-	return append([]string{}, strings.Fields(e.ranges)...)
-}
-
-// collectNodes returns the sorted IDs of the controllers and brokers that events mention.
-func collectNodes(events []*Event) (controllers, brokers []int32) {
+// collectNodes returns the sorted IDs of the controllers and brokers that rows mention.
+func collectNodes(rows []*pageRow) (controllers, brokers []int32) {
 	isController := map[int32]bool{}
 	isBroker := map[int32]bool{}
-	for i := range events {
-		e := events[i]
-		if e.Controller >= 0 {
-			isController[e.Controller] = true
+	for _, row := range rows {
+		if row.controller >= 0 {
+			isController[row.controller] = true
 		}
 
-		if slices.Contains(controllerKinds, e.Kind) {
-			for _, id := range e.Nodes {
+		for _, id := range row.nodes {
+			switch {
+			case slices.Contains(controllerKinds, row.kind):
 				isController[id] = true
+			case row.kind.concernsBrokers():
+				isBroker[id] = true
 			}
-		}
-		for _, id := range e.brokers() {
-			isBroker[id] = true
 		}
 	}
 	return sliceutil.SortedKeys(isController), sliceutil.SortedKeys(isBroker)

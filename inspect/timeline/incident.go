@@ -54,28 +54,28 @@ type Block struct {
 	IsCollapsed bool
 }
 
-// findIncident returns the index of the event with which the latest incident began, or -1 if there
-// are no events. offset is [Incident.Offset]. If nothing is alarming, it returns the last event.
-func findIncident(events []*Event, health []Health, offset *int64) int {
-	candidates := []func(*Event) bool{
-		func(e *Event) bool { return offset != nil && e.History == mainHistory && e.Offset == *offset },
-		func(e *Event) bool { return slices.Contains(unreliableLogKinds, e.Kind) },
+// findIncident returns the index of the row with which the latest incident began, or -1 if there
+// are no rows. offset is [Incident.Offset]. If nothing is alarming, it returns the last row.
+func findIncident(rows []*pageRow, health []Health, offset *int64) int {
+	candidates := []func(*pageRow) bool{
+		func(row *pageRow) bool { return offset != nil && row.history == mainHistory && row.offset == *offset },
+		func(row *pageRow) bool { return slices.Contains(unreliableLogKinds, row.kind) },
 	}
 
 	// Partitions that were already unhealthy before the first event do not point to any event.
-	if since, ok := unhealthySince(health); ok && len(events) > 0 && since >= events[0].Time {
-		candidates = append(candidates, func(e *Event) bool { return e.LastTime >= since && e.isAlarming() })
+	if since, ok := unhealthySince(health); ok && len(rows) > 0 && since >= rows[0].time {
+		candidates = append(candidates, func(row *pageRow) bool { return row.lastTime >= since && row.isAlarming() })
 	}
 	for _, isBeginning := range candidates {
-		if index := slices.IndexFunc(events, isBeginning); index >= 0 {
+		if index := slices.IndexFunc(rows, isBeginning); index >= 0 {
 			return index
 		}
 	}
 
-	if index, ok := lastTrouble(events); ok {
+	if index, ok := lastTrouble(rows); ok {
 		return index
 	}
-	return len(events) - 1
+	return len(rows) - 1
 }
 
 // unhealthySince returns the time since which there have been offline or under-replicated
@@ -91,13 +91,13 @@ func unhealthySince(samples []Health) (since int64, ok bool) {
 	return since, ok
 }
 
-// lastTrouble returns the index of the first event in the last run of alarming events.
-func lastTrouble(events []*Event) (index int, ok bool) {
-	for i, e := range slices.Backward(events) {
-		if !e.isAlarming() {
+// lastTrouble returns the index of the first row in the last run of alarming rows.
+func lastTrouble(rows []*pageRow) (index int, ok bool) {
+	for i, row := range slices.Backward(rows) {
+		if !row.isAlarming() {
 			continue
 		}
-		if ok && events[index].Time-e.LastTime > maxTroublePause.Milliseconds() {
+		if ok && rows[index].time-row.lastTime > maxTroublePause.Milliseconds() {
 			break
 		}
 		index = i
@@ -106,9 +106,9 @@ func lastTrouble(events []*Event) (index int, ok bool) {
 	return index, ok
 }
 
-// isAlarming reports whether e may be part of an incident. The election that creates a cluster is not.
-func (e *Event) isAlarming() bool {
+// isAlarming reports whether r may be part of an incident. The election that creates a cluster is not.
+func (r *pageRow) isAlarming() bool {
 	// A running cluster may not serve offset 0.
-	isFirstElection := e.Kind == ControllerElected && e.Offset <= 1
-	return (e.Level == Warn || e.Level == Bad) && !isFirstElection
+	isFirstElection := r.kind == ControllerElected && r.offset <= 1
+	return (r.level == Warn || r.level == Bad) && !isFirstElection
 }

@@ -8,11 +8,11 @@ import (
 func TestFindIncident(t *testing.T) {
 	minute := time.Minute.Milliseconds()
 	// at returns an event whose offset is its time in minutes.
-	at := func(minutes int64, kind Kind) *Event {
+	at := func(minutes int64, kind Kind) *pageRow {
 		ms := minutes * minute
-		return &Event{Offset: minutes, Time: ms, LastTime: ms, Kind: kind, Level: levels[kind]}
+		return &pageRow{offset: minutes, time: ms, lastTime: ms, kind: kind, level: levels[kind]}
 	}
-	twoIncidents := []*Event{
+	twoIncidents := []*pageRow{
 		at(0, ControllerElected), at(2, TopicCreated),
 		at(10, BrokerFenced), at(11, BrokerUnfenced),
 		at(50, ConfigChanged), at(60, ISRShrunk), at(63, ControllerElected), at(66, PartitionOffline),
@@ -21,7 +21,7 @@ func TestFindIncident(t *testing.T) {
 
 	tests := []struct {
 		name       string
-		events     []*Event
+		events     []*pageRow
 		health     []Health
 		offset     *int64
 		wantOffset int64
@@ -48,11 +48,11 @@ func TestFindIncident(t *testing.T) {
 			health:     []Health{{Time: minute, UnderReplicated: 1}},
 			wantOffset: 60,
 		},
-		{name: "diverged logs", events: []*Event{at(5, HistoryDiverged), at(60, ISRShrunk)}, wantOffset: 5},
+		{name: "diverged logs", events: []*pageRow{at(5, HistoryDiverged), at(60, ISRShrunk)}, wantOffset: 5},
 	}
 	for _, test := range tests {
 		index := findIncident(test.events, test.health, test.offset)
-		if got := test.events[index].Offset; got != test.wantOffset {
+		if got := test.events[index].offset; got != test.wantOffset {
 			t.Errorf("%s: got the event at offset %d, want offset %d", test.name, got, test.wantOffset)
 		}
 	}

@@ -2,6 +2,7 @@ package timeline
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -40,7 +41,7 @@ func TestGrouperKeepsRareEventsAndTotals(t *testing.T) {
 	}
 	grouper.group()
 
-	if n := len(grouper.events); n < minRows || n > maxPageEvents {
+	if n := len(grouper.rows); n < minRows || n > maxPageEvents {
 		t.Errorf("got %d rows, want %d to %d", n, minRows, maxPageEvents)
 	}
 	if want := "The timeline has 1000000 events. "; !strings.Contains(grouper.note(), want) {
@@ -48,21 +49,21 @@ func TestGrouperKeepsRareEventsAndTotals(t *testing.T) {
 	}
 
 	var partitions, events, rareEvents int
-	for i, e := range grouper.events {
-		partitions += e.Count
+	for i, e := range grouper.rows {
+		partitions += e.count
 		events += 1 + e.absorbed
-		if e.Kind == LeaderUnclean {
+		if e.kind == LeaderUnclean {
 			rareEvents++
 		}
 
-		if i > 0 && e.Time < grouper.events[i-1].Time {
+		if i > 0 && e.time < grouper.rows[i-1].time {
 			t.Fatalf("row %d is earlier than the previous row: %+v", i, e)
 		}
-		if len(e.Topics) > maxGroupTopics {
-			t.Fatalf("row %d has %d topics, want at most %d", i, len(e.Topics), maxGroupTopics)
+		if len(e.topics) > maxGroupTopics {
+			t.Fatalf("row %d has %d topics, want at most %d", i, len(e.topics), maxGroupTopics)
 		}
-		if e.absorbed > 0 && len(e.Nodes) != nodeCount {
-			t.Fatalf("row %d has nodes %v, want all %d", i, e.Nodes, nodeCount)
+		if e.absorbed > 0 && len(e.nodes) != nodeCount {
+			t.Fatalf("row %d has nodes %v, want all %d", i, e.nodes, nodeCount)
 		}
 	}
 	if events != eventCount {
@@ -109,17 +110,29 @@ func TestDownsamplingKeepsPeakAndLastSample(t *testing.T) {
 	}
 }
 
-func TestQueueDoesNotRecycleLargeEvents(t *testing.T) {
-	q := queue{yield: func(*Event) bool { return true }}
-	for _, partitionCount := range []int{1, 100_000, 2} {
-		q.waiting = append(q.waiting, &Event{
-			subject:    &subject{},
-			partitions: make([]partitionChange, partitionCount),
-		})
-	}
+func TestQueueKeepsLimitedMemoryForReuse(t *testing.T) {
+	const mediumCount = 100
+	partitionCounts := []int{1, 100_000, 2}
+	partitionCounts = append(partitionCounts, slices.Repeat([]int{maxSparePartitions}, mediumCount)...)
 
+	q := queue{yield: func(*Event) bool { return true }}
+	for _, count := range partitionCounts {
+		q.push(&Event{subject: &subject{}, partitions: make([]partitionChange, count), Topics: make([]string, count)})
+	}
 	q.releaseAll()
-	if got := len(q.recycled); got != 2 {
-		t.Errorf("got %d recycled events, want the 2 small ones", got)
+
+	for _, e := range q.recycled {
+		if size := max(cap(e.partitions), cap(e.Topics)); size > maxRecycledPartitions {
+			t.Fatalf("a recycled event has room for %d items, want at most %d", size, maxRecycledPartitions)
+		}
+	}
+	if got := len(q.spareLists); got != maxSpareLists {
+		t.Errorf("got %d spare lists, want %d", got, maxSpareLists)
+	}
+	for _, list := range q.spareLists {
+		if len(list) > 0 || cap(list) > maxSparePartitions {
+			t.Errorf("got a spare list with length %d and capacity %d, want 0 and at most %d",
+				len(list), cap(list), maxSparePartitions)
+		}
 	}
 }

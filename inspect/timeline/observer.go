@@ -22,9 +22,8 @@ type observer struct {
 	consumed   metalog.Step  // the storage for step in observeTransition
 	isSelected bool          // the record is in the requested range and not in a snapshot
 
-	lastCreated *Event  // the latest TopicCreated event, whose partitions may follow
-	terms       []Term  // the periods of the leaders so far
-	scratchIDs  []int32 // reused to avoid an allocation for each ISR change
+	terms      []Term  // the periods of the leaders so far
+	scratchIDs []int32 // reused to avoid an allocation for each ISR change
 
 	health       healthTracker
 	tracksHealth bool // true only for the HTML page
@@ -44,7 +43,9 @@ func (o *observer) wants(kind Kind) bool { return o.isSelected && o.opts.wants(k
 // wanted. The caller can complete the event in either case, because an event that is not queued
 // is never shown.
 func (o *observer) startEvent(kind Kind) *Event {
-	e := &Event{Kind: kind, Level: levels[kind]}
+	e := o.allocateEvent()
+	e.Kind = kind
+	e.Level = levels[kind]
 	o.setPosition(e)
 	if o.wants(kind) {
 		o.push(e)
@@ -70,7 +71,7 @@ func (o *observer) emit(kind Kind, nodes []int32, format string, args ...any) {
 		return
 	}
 	e := o.startEvent(kind)
-	e.Nodes = nodes
+	e.Nodes = append(e.Nodes, nodes...)
 	e.Text = fmt.Sprintf(format, args...)
 }
 

@@ -135,7 +135,8 @@ type latestEvents struct {
 	added int // the number of events so far, including the dropped ones
 }
 
-// add stores a copy of e, which may lack its description, in place of the oldest event.
+// add stores a copy of e, which may lack its description, in place of the oldest event. It takes
+// the partitions from e.
 func (l *latestEvents) add(e *Event) {
 	if len(l.ring) < l.limit {
 		l.ring = append(l.ring, Event{})
@@ -154,15 +155,15 @@ func (l *latestEvents) add(e *Event) {
 		e.Topics = nil
 	}
 
-	// The slices of e will be reused for later events. The text form does not need the nodes.
-	partitions := entry.partitions[:0]
-	topics := entry.Topics[:0]
+	// The slices of e will be reused for later events. Its partitions have usually left the CPU
+	// cache, so e gets the unused slice of the entry instead of having its own slice copied. The
+	// text form does not need the nodes.
+	unusedPartitions := entry.partitions[:0]
+	topics := append(entry.Topics[:0], e.Topics...)
 	*entry = *e
-	partitions = append(partitions, e.partitions...)
-	topics = append(topics, e.Topics...)
-	entry.partitions = partitions
 	entry.Topics = topics
 	entry.Nodes = nil
+	e.partitions = unusedPartitions
 }
 
 // all yields the stored events with their descriptions, oldest first. It never yields an error.

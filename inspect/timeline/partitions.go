@@ -43,6 +43,7 @@ func (o *observer) join(s *subject, change partitionChange, nodes []int32) {
 		o.push(e)
 		s.event = e
 	}
+	o.makeRoom(s.event)
 	s.event.addPartition(o.step, change, nodes)
 }
 
@@ -97,6 +98,8 @@ const (
 	joinedISR    isrChange = iota
 	leftISR                // the brokers are still replicas
 	leftReplicas           // a reassignment has removed the brokers
+
+	isrChangeCount
 )
 
 // reassignedGroup is the [foldKey.group] of brokers that leave an ISR because they are no longer replicas.
@@ -135,64 +138,61 @@ func (o *observer) reportISRChange(topic *image.Topic, before, after *image.Part
 }
 
 // isrSubject returns the subject of the events in which brokers make the given change.
+// brokers must not be empty.
 func (o *observer) isrSubject(change isrChange, brokers []int32) *subject {
-	key := isrKey{count: int32(len(brokers)), change: change} //nolint:gosec // the length of an ISR
-	if copy(key.brokers[:], brokers) < len(brokers) {
+	pair := brokerPair{brokers[0], brokers[len(brokers)-1]}
+	isPair := len(brokers) == 1 || (len(brokers) == 2 && pair[0] != pair[1])
+	if !isPair {
 		return o.subjectFor(change.foldKey(brokers))
 	}
-
-	s := o.isrSubjects[key]
-	if s == nil {
-		s = o.subjectFor(change.foldKey(brokers))
-		o.isrSubjects[key] = s
+	if cached := o.isrSubjects[pair][change]; cached != nil {
+		return cached
 	}
+
+	// subjectFor can clear the cache, so the entry is read afterwards.
+	s := o.subjectFor(change.foldKey(brokers))
+	entry := o.isrSubjects[pair]
+	entry[change] = s
+	o.isrSubjects[pair] = entry
 	return s
 }
+
+// The formats of the events in which a partition gets a new leader; see [foldKey].
+const (
+	leaderMovedFormat = "the leader of %s changed from %b %s"
+
+	uncleanPrefix = "UNCLEAN election: " + leaderMovedFormat + ", "
+	uncleanSuffix = "; topic records may be lost"
+
+	outOfSyncLeaderFormat = uncleanPrefix + "which was not an in-sync replica" + uncleanSuffix
+	lastKnownLeaderFormat = uncleanPrefix + "the last known leader, which had shut down uncleanly" + uncleanSuffix
+)
 
 // reportLeaderChange reports a clean or unclean election, or the loss of the leader.
 func (o *observer) reportLeaderChange(topic *image.Topic, before, after *image.Partition) {
 	nodes := []int32{before.Leader, after.Leader}
+	previous := max(before.Leader, image.NoLeader) // all negative IDs mean the same
 	switch {
 	case after.Offline():
-		previous := brokerName(before.Leader)
-		key := foldKey{
-			kind:   PartitionOffline,
-			format: "%s went offline (no leader; previous leader: %s)",
-			group:  previous,
-		}
-		o.fold(topic, after.ID, key, previous, nodes)
+		const format = "%s%s went offline (no leader; previous leader: %b)"
+		o.fold(topic, after.ID, foldKey{kind: PartitionOffline, format: format, broker: previous}, "", nodes)
 
 	case isUncleanElection(before, after):
-		format := "UNCLEAN election: " + leaderChangeFormat(before) + ", " +
-			describeUncleanLeader(before, after.Leader) + "; topic records may be lost"
-		key := foldKey{kind: LeaderUnclean, format: format}
+		key := foldKey{kind: LeaderUnclean, format: outOfSyncLeaderFormat, broker: previous}
+		if slices.Contains(before.LastKnownELR, after.Leader) {
+			key.format = lastKnownLeaderFormat
+		}
 		o.fold(topic, after.ID, key, describeNewLeader(after), nodes)
 
 	case o.wants(LeaderMoved):
-		key := foldKey{kind: LeaderMoved, format: leaderChangeFormat(before)}
+		key := foldKey{kind: LeaderMoved, format: leaderMovedFormat, broker: previous}
 		o.fold(topic, after.ID, key, describeNewLeader(after), nodes)
 	}
 }
 
-// leaderChangeFormat returns a format for [observer.fold] that names the previous leader.
-func leaderChangeFormat(before *image.Partition) string {
-	if before.Offline() {
-		return "the leader of %s changed from none %s"
-	}
-	return "the leader of %s changed from broker " + strconv.Itoa(int(before.Leader)) + " %s"
-}
-
-// describeNewLeader returns the detail that completes a leaderChangeFormat.
+// describeNewLeader returns the detail that completes leaderMovedFormat.
 func describeNewLeader(after *image.Partition) string {
 	return "to broker " + strconv.Itoa(int(after.Leader))
-}
-
-// describeUncleanLeader explains why the new leader of a partition may lack records.
-func describeUncleanLeader(before *image.Partition, leader int32) string {
-	if slices.Contains(before.LastKnownELR, leader) {
-		return "the last known leader, which had shut down uncleanly"
-	}
-	return "which was not an in-sync replica"
 }
 
 // isUncleanElection reports whether the new leader may lack committed records: Kafka marked

@@ -14,9 +14,14 @@ const (
 	// event are dropped.
 	maxSubjects = 2 * maxWaiting
 
-	// maxRecycledPartitions is the largest capacity of an event that is recycled. Most
-	// events affect few partitions, so keeping a larger one would waste memory.
+	// maxRecycledPartitions is the largest capacity for partitions or topics that a recycled event
+	// keeps. Most events affect few partitions, so keeping a larger one would waste memory.
 	maxRecycledPartitions = 16
+
+	// maxSpareLists and maxSparePartitions limit the number and the capacity of the larger lists
+	// of partitions that are kept for reuse.
+	maxSpareLists      = 8
+	maxSparePartitions = 1 << 15
 )
 
 // A foldKey identifies the partition changes that can be folded, that is, combined into
@@ -24,6 +29,7 @@ const (
 type foldKey struct {
 	kind   Kind
 	format string // the description, with one %s for the partitions and one for the detail
+	broker int32  // replaces %b in format, so that format can be a constant; negative for "none"
 	group  string // any other value that the changes must share
 }
 
@@ -34,13 +40,13 @@ type partitionChange struct {
 	detail    string // may differ between the partitions of an event, such as the new leader
 }
 
-// An isrKey identifies the subject of one or two brokers that leave or join ISRs. Nearly all
-// changes are of this kind, and an isrKey is much faster to build and look up than a foldKey.
-type isrKey struct {
-	brokers [2]int32
-	count   int32 // the number of brokers
-	change  isrChange
-}
+// A brokerPair holds the IDs of two different brokers that leave or join ISRs, or the ID of a single
+// broker twice. Nearly all changes are of this kind, and a map with 8-byte keys is much faster than
+// a map with a foldKey.
+type brokerPair [2]int32
+
+// isrSubjects has the subject for each [isrChange] of the same brokers, or nil if none is cached.
+type isrSubjects [isrChangeCount]*subject
 
 // A subject holds what all events with the same foldKey share: their kind, the fixed words of
 // their description, and the event that the next change can join.
@@ -61,13 +67,19 @@ type queue struct {
 	storage []*Event // the whole array behind waiting, from which released events are sliced off
 
 	subjects    map[foldKey]*subject
-	isrSubjects map[isrKey]*subject // a cache of entries of subjects
+	isrSubjects map[brokerPair]isrSubjects // a cache of entries of subjects
 
 	yield   func(*Event) bool // receives complete events, and returns false to stop
 	stopped bool              // yield has returned false
 
-	// A log can have millions of partition events, so their memory is reused.
-	recycled []*Event
+	// lastCreated is the latest TopicCreated event, whose partitions may follow. It is nil once
+	// that event has been released.
+	lastCreated *Event
+
+	// A log can have millions of events, so their memory is reused. Garbage would also evict the
+	// cluster state from the CPU cache.
+	recycled   []*Event
+	spareLists [][]partitionChange // empty, and with room for more than maxRecycledPartitions
 }
 
 // subjectFor returns the subject for key, creating it if necessary.
@@ -81,7 +93,12 @@ func (q *queue) subjectFor(key foldKey) *subject {
 		clear(q.isrSubjects)
 	}
 
-	prefix, remainder, _ := strings.Cut(key.format, "%s")
+	broker := "none"
+	if key.broker >= 0 {
+		broker = brokerName(key.broker)
+	}
+	format := strings.Replace(key.format, "%b", broker, 1)
+	prefix, remainder, _ := strings.Cut(format, "%s")
 	infix, suffix, _ := strings.Cut(remainder, "%s")
 	s := &subject{
 		kind:             key.kind,
@@ -119,14 +136,36 @@ func (q *queue) allocateEvent() *Event {
 	e := q.recycled[n-1]
 	q.recycled = q.recycled[:n-1]
 
+	return e
+}
+
+// makeRoom moves the partitions of e to a spare list if they have outgrown a small list.
+func (q *queue) makeRoom(e *Event) {
+	if last := len(q.spareLists) - 1; len(e.partitions) == maxRecycledPartitions && last >= 0 {
+		e.partitions = append(q.spareLists[last], e.partitions...)
+		q.spareLists = q.spareLists[:last]
+	}
+}
+
+// recycle empties a released event, and keeps its memory for later events. The event must not
+// share its slices.
+func (q *queue) recycle(e *Event) {
 	nodes := e.Nodes[:0]
 	topics := e.Topics[:0]
 	partitions := e.partitions[:0]
 	*e = Event{}
+	q.recycled = append(q.recycled, e)
+
 	e.Nodes = nodes
-	e.Topics = topics
-	e.partitions = partitions
-	return e
+	if cap(topics) <= maxRecycledPartitions {
+		e.Topics = topics
+	}
+	switch {
+	case cap(partitions) <= maxRecycledPartitions:
+		e.partitions = partitions
+	case cap(partitions) <= maxSparePartitions && len(q.spareLists) < maxSpareLists:
+		q.spareLists = append(q.spareLists, partitions)
+	}
 }
 
 // releaseComplete releases events, oldest first, until it finds one that a record with the
@@ -156,17 +195,16 @@ func (q *queue) releaseOldest() {
 
 	// Keep later records from joining the event.
 	e.isOpen = false
-	isFolded := e.subject != nil
-	if isFolded && e.subject.event == e {
+	if e.subject != nil && e.subject.event == e {
 		e.subject.event = nil
+	}
+	if q.lastCreated == e {
+		q.lastCreated = nil
 	}
 
 	if !q.stopped {
 		wantsMore := q.yield(e)
 		q.stopped = !wantsMore
 	}
-
-	if isFolded && cap(e.partitions) <= maxRecycledPartitions {
-		q.recycled = append(q.recycled, e)
-	}
+	q.recycle(e)
 }

@@ -67,9 +67,7 @@ type Change struct {
 // The work is bounded: ReadRecent goes back beyond the newest snapshot only if an older
 // snapshot, or the start of the log, is at most 200,000 records before the end.
 func ReadRecent(log *metalog.Log, end image.Provenance) (*Recent, error) {
-	// Validating a snapshot in advance would read it twice, so the first attempt trusts it.
-	options := recentOptions(log, end)
-	options.trustsSnapshots = true
+	options := recentOptions(log, end.Offset)
 	timeline, err := Read([]*metalog.Log{log}, options)
 	if err != nil {
 		return nil, err
@@ -110,66 +108,104 @@ func ReadLatest(logs []*metalog.Log) (*Timeline, error) {
 	return timeline, err
 }
 
-// recentOptions selects the events that make up [Recent] shortly before end.
-func recentOptions(log *metalog.Log, end image.Provenance) Options {
+// recentOptions selects the events that make up [Recent] shortly before the record at lastOffset.
+func recentOptions(log *metalog.Log, lastOffset int64) Options {
 	options := DefaultOptions()
 	options.Kinds = slices.Concat(changeKinds, degradationKinds, interruptionKinds)
-	options.From = recentStart(log, end.Offset)
+	options.From = recentStart(log, lastOffset)
 	options.recordsEdits = true
+
+	// Validating a snapshot in advance would read it twice, so the first attempt trusts it.
+	options.trustsSnapshots = true
 	return options
 }
 
 // collectRecent reads the events of timeline, and summarizes those of the last RecentPeriod
 // before end. log is the only log of timeline.
 func collectRecent(timeline *Timeline, log *metalog.Log, end image.Provenance) (*Recent, error) {
-	cutoff := end.Timestamp - RecentPeriod.Milliseconds()
-	since, err := completeSince(log, timeline.opts.From, cutoff)
+	summary, err := newRecentSummary(log, timeline.opts.From, end.Timestamp)
 	if err != nil {
 		return nil, err
 	}
-
-	// The first controller writes the initial feature levels and users before any broker
-	// can register. Those records do not change a running cluster.
-	isBootstrapping := timeline.opts.From == 0
-	var changes, degradations newestChanges
-	interruptions := newInterruptionFinder()
-	for event, err := range timeline.rawEvents() {
+	for event, err := range timeline.undescribedEvents() {
 		if err != nil {
 			return nil, err
 		}
-		interruptions.observe(event)
+		summary.add(event)
+	}
+	return summary.result(end.Timestamp), nil
+}
 
-		isDegradation := slices.Contains(degradationKinds, event.Kind)
-		if !isDegradation && !slices.Contains(changeKinds, event.Kind) {
-			continue
-		}
-		if isBootstrapping && slices.Contains(bootstrapKinds, event.Kind) {
-			continue
-		}
-		isBootstrapping = false
-		if event.isTopicSetup || changesNothing(event) {
-			continue
-		}
+// A recentSummary builds a [Recent] from the events of a log, in log order.
+type recentSummary struct {
+	cutoff int64           // the time before which events are omitted, in Unix milliseconds
+	since  image.Timestamp // the value of [Recent.Since] so far
 
-		switch {
-		case event.Time < cutoff:
-			// The event is omitted, so the lists are complete only from the cutoff.
-			since = max(since, image.Timestamp(cutoff))
-		case isDegradation:
-			degradations.add(event)
-		default:
-			if dropped := changes.add(event); dropped {
-				since = changes.oldest().Time
-			}
+	// The first controller writes the initial feature levels and users before any broker
+	// can register. Those records do not change a running cluster.
+	isBootstrapping bool
+
+	changes, degradations newestChanges
+	interruptions         *interruptionFinder
+
+	line []byte // reused for each description
+}
+
+// newRecentSummary returns an empty summary for the events of log from the given offset. endTime
+// is the time of the log's last record, in Unix milliseconds.
+func newRecentSummary(log *metalog.Log, offset, endTime int64) (*recentSummary, error) {
+	cutoff := endTime - RecentPeriod.Milliseconds()
+	since, err := completeSince(log, offset, cutoff)
+	if err != nil {
+		return nil, err
+	}
+	return &recentSummary{
+		cutoff:          cutoff,
+		since:           since,
+		isBootstrapping: offset == 0,
+		interruptions:   newInterruptionFinder(),
+	}, nil
+}
+
+// add includes the next event, which may lack its description. It does not retain the event.
+func (s *recentSummary) add(event *Event) {
+	s.line = event.describe(s.line)
+	s.interruptions.observe(event)
+
+	isDegradation := slices.Contains(degradationKinds, event.Kind)
+	if !isDegradation && !slices.Contains(changeKinds, event.Kind) {
+		return
+	}
+	if s.isBootstrapping && slices.Contains(bootstrapKinds, event.Kind) {
+		return
+	}
+	s.isBootstrapping = false
+	if event.isTopicSetup || changesNothing(event) {
+		return
+	}
+
+	switch {
+	case event.Time < s.cutoff:
+		// The event is omitted, so the lists are complete only from the cutoff.
+		s.since = max(s.since, image.Timestamp(s.cutoff))
+	case isDegradation:
+		s.degradations.add(event)
+	default:
+		if dropped := s.changes.add(event); dropped {
+			s.since = s.changes.oldest().Time
 		}
 	}
+}
+
+// result returns the summary. Call it after the last event. endTime is the time of the last record.
+func (s *recentSummary) result(endTime int64) *Recent {
 	return &Recent{
-		Since:         since,
-		End:           image.Timestamp(end.Timestamp),
-		Changes:       changes.list(),
-		Degradations:  degradations.list(),
-		Interruptions: interruptions.since(image.Timestamp(cutoff)),
-	}, nil
+		Since:         s.since,
+		End:           image.Timestamp(endTime),
+		Changes:       s.changes.list(),
+		Degradations:  s.degradations.list(),
+		Interruptions: s.interruptions.since(image.Timestamp(s.cutoff)),
+	}
 }
 
 // completeSince returns the initial value of [Recent.Since] for a replay of the events from

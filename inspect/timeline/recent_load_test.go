@@ -148,3 +148,77 @@ func TestRecentSkipsACorruptSnapshot(t *testing.T) {
 		t.Errorf("degradations after truncating the newest snapshot = %+v, want %+v", got, want)
 	}
 }
+
+// replayWith passes log to builder as a node would read it. If decodesAll is false, partition
+// records are offered undecoded.
+func replayWith(t *testing.T, builder *RecentBuilder, log *metalog.Log, end int64, decodesAll bool) {
+	t.Helper()
+	span := metalog.Span{From: metalog.End, To: end, AsKafka: true}
+	if !decodesAll {
+		span.Consume = builder.Consume
+	}
+	for record, err := range log.Records(span) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		builder.Apply(record)
+	}
+	builder.Finish()
+}
+
+// mustNewRecentBuilder returns a builder for a log that must permit one.
+func mustNewRecentBuilder(t *testing.T, log *metalog.Log) *RecentBuilder {
+	t.Helper()
+	builder, err := NewRecentBuilder(log, image.Options{})
+	if builder == nil {
+		t.Fatalf("NewRecentBuilder() = nil, %v, want a builder", err)
+	}
+	return builder
+}
+
+// openLogWithOneSnapshot returns a busyLog without its older snapshot.
+func openLogWithOneSnapshot(t *testing.T) *metalog.Log {
+	t.Helper()
+	log := openBusyLog(t).log
+	log.Snapshots = log.Snapshots[1:]
+	return log
+}
+
+func TestRecentBuilderAgreesWithSeparateReplays(t *testing.T) {
+	log := openLogWithOneSnapshot(t)
+	wantState := loadState(t, log)
+	want := mustReadRecent(t, log, wantState.Provenance)
+	if len(want.Changes) == 0 || len(want.Degradations) == 0 || len(want.Interruptions) == 0 {
+		t.Fatalf("the log lacks a type of event: %+v", want)
+	}
+
+	for _, decodesAll := range []bool{false, true} {
+		builder := mustNewRecentBuilder(t, log)
+		replayWith(t, builder, log, metalog.End, decodesAll)
+
+		if got := builder.Recent(); !reflect.DeepEqual(got, want) {
+			t.Errorf("decodesAll=%v: got events %+v, want %+v", decodesAll, got, want)
+		}
+		if changes := image.Diff(wantState, builder.Image()); len(changes) > 0 {
+			t.Errorf("decodesAll=%v: the state differs at %s", decodesAll, changes[0].Path)
+		}
+	}
+}
+
+func TestNoRecentBuilderIfEventsPrecedeTheNewestSnapshot(t *testing.T) {
+	builder, err := NewRecentBuilder(openBusyLog(t).log, image.Options{})
+	if builder != nil || err != nil {
+		t.Errorf("NewRecentBuilder() = %v, %v, want neither a builder nor an error", builder, err)
+	}
+}
+
+func TestRecentBuilderHasNoResultAfterAnIncompleteReplay(t *testing.T) {
+	log := openLogWithOneSnapshot(t)
+	builder := mustNewRecentBuilder(t, log)
+
+	const decodesAll = false
+	replayWith(t, builder, log, builder.logEnd.Offset-1, decodesAll)
+	if got := builder.Recent(); got != nil {
+		t.Errorf("got events up to %v, want none", got.End)
+	}
+}

@@ -12,19 +12,39 @@ import (
 // This file replays one part of a history, which is a range of offsets in one copy of the
 // log, through an observer.
 
-// newObserver returns an observer that passes the events of p to yield.
-func (t *Timeline) newObserver(p *part, yield func(*Event) bool) *observer {
+// A partReader passes the records of one part to an observer, or directly to the observer's
+// builder if they cannot affect the selected events.
+type partReader struct {
+	timeline *Timeline
+	part     *part
+	observer *observer
+
+	observesSnapshot bool  // see [Timeline.needsSnapshotRecords]
+	firstSelected    int64 // the lowest offset that can produce an event
+}
+
+// newPartReader returns a reader that passes the events of p to yield. Its builder has
+// builderOptions, except for OnTransition.
+func (t *Timeline) newPartReader(p *part, builderOptions image.Options, yield func(*Event) bool) *partReader {
 	o := &observer{
-		queue:        queue{subjects: map[foldKey]*subject{}, isrSubjects: map[isrKey]*subject{}, yield: yield},
+		queue:        queue{subjects: map[foldKey]*subject{}, isrSubjects: map[brokerPair]isrSubjects{}, yield: yield},
 		opts:         &t.opts,
 		health:       healthTracker{openFences: map[int32]*Fence{}},
 		tracksHealth: t.tracksHealth,
 		isFirstPart:  p.from == 0,
 		history:      p.history,
 	}
-	o.builder = image.NewBuilder(image.Options{OnTransition: func(transition *image.Transition) {
-		o.observeTransition(transition, t.selects(p, &transition.Record))
-	}})
+	r := &partReader{
+		timeline:         t,
+		part:             p,
+		observer:         o,
+		observesSnapshot: t.needsSnapshotRecords(),
+		firstSelected:    max(p.from, t.opts.From),
+	}
+	builderOptions.OnTransition = func(transition *image.Transition) {
+		o.observeTransition(transition, r.selects(&transition.Record))
+	}
+	o.builder = image.NewBuilder(builderOptions)
 
 	// Continue the samples of the previous part. The counts start from zero, because
 	// this part rebuilds the state.
@@ -32,7 +52,7 @@ func (t *Timeline) newObserver(p *part, yield func(*Event) bool) *observer {
 		o.health = t.health
 		o.health.current = Health{}
 	}
-	return o
+	return r
 }
 
 // needsSnapshotRecords reports whether the observer must see each record of a snapshot. A
@@ -42,54 +62,82 @@ func (t *Timeline) needsSnapshotRecords() bool {
 	return t.tracksHealth || t.opts.wants(TopicCreated)
 }
 
-// replaySpan returns the span of p, set up so that partition records are skipped if the selected
-// events do not need them, and otherwise passed to o without being decoded.
-func (t *Timeline) replaySpan(p *part, o *observer) metalog.Span {
-	span := p.span
-	needsPartitions := t.tracksHealth || slices.ContainsFunc(partitionKinds, t.opts.wants)
-	if !needsPartitions {
-		span.Skip = metadata.IsValidPartitionRecord
+// selects reports whether record produces events. The records that precede the part only
+// rebuild the state.
+func (r *partReader) selects(record *metalog.Record) bool {
+	if record.InSnapshot() || record.Offset < r.firstSelected {
+		return false
 	}
-
-	// An observer that needs the records of the snapshot also needs all later records.
-	needsAllRecords := t.needsSnapshotRecords()
-	firstSelected := max(p.from, t.opts.From)
-	span.Consume = func(r *metalog.Record, value []byte) bool {
-		// The observer needs even the PartitionRecords before the selected range, to tell
-		// the remaining partitions of a new topic from added partitions.
-		isEarlierChange := r.Offset < firstSelected && metadata.IsPartitionChange(value)
-		needsObserver := needsAllRecords || (!r.InSnapshot() && !isEarlierChange)
-
-		var isConsumed bool
-		switch {
-		case o.stopped:
-			// Only the loop in readPart can end the replay.
-		case needsObserver:
-			isConsumed = o.builder.ConsumeObserved(r, value)
-		default:
-			isConsumed = o.builder.Consume(r, value)
-		}
-		if isConsumed {
-			t.trackSharedRecord(p, r)
-		}
-		return isConsumed
-	}
-	return span
+	return r.timeline.opts.Contains(record.Offset, record.Timestamp)
 }
 
-// selects reports whether r produces events. The records that precede p only rebuild the state.
-func (t *Timeline) selects(p *part, r *metalog.Record) bool {
-	return !r.InSnapshot() && r.Offset >= p.from && t.opts.Contains(r.Offset, r.Timestamp)
+// consume is a [metalog.Consumer] that applies partition records without decoding them.
+func (r *partReader) consume(record *metalog.Record, value []byte) bool {
+	// The observer needs even the PartitionRecords before the selected range, to tell the remaining
+	// partitions of a new topic from added partitions. If it needs the records of the snapshot, it
+	// also needs all later records.
+	isEarlierChange := record.Offset < r.firstSelected && metadata.IsPartitionChange(value)
+	needsObserver := r.observesSnapshot || (!record.InSnapshot() && !isEarlierChange)
+
+	var isConsumed bool
+	switch o := r.observer; {
+	case o.stopped:
+		// Only the loop in readPart can end the replay.
+	case needsObserver:
+		isConsumed = o.builder.ConsumeObserved(record, value)
+	default:
+		isConsumed = o.builder.Consume(record, value)
+	}
+	if isConsumed {
+		r.timeline.trackSharedRecord(r.part, record)
+	}
+	return isConsumed
+}
+
+// step applies a decoded record, and reports whether more events are wanted.
+func (r *partReader) step(step *metalog.Step) bool {
+	o := r.observer
+	if step.InSnapshot() && !r.observesSnapshot {
+		o.builder.Step(step)
+		return true
+	}
+
+	o.observe(step, r.selects(step.Record))
+	if o.stopped {
+		return false
+	}
+	r.timeline.trackSharedRecord(r.part, step.Record)
+	return true
+}
+
+// finish releases the remaining events, and stores the terms and health samples in the timeline.
+func (r *partReader) finish() {
+	o := r.observer
+	o.catchUp()
+	o.releaseAll()
+
+	t := r.timeline
+	t.terms = append(t.terms, o.terms...)
+	if r.part.history == mainHistory { // the chart shows the health of this history only
+		t.health = o.health
+	}
 }
 
 // readPart passes the events of p to yield, and stores the resulting state, terms and health
 // samples in t. wantsMore is false after an error, or if yield returned false.
 func (t *Timeline) readPart(p *part, yield func(*Event) bool) (wantsMore bool, err error) {
-	o := t.newObserver(p, yield)
+	reader := t.newPartReader(p, image.Options{}, yield)
+	o := reader.observer
 	t.builder = o.builder
-	observesSnapshot := t.needsSnapshotRecords()
 
-	for step, err := range p.log.Replay(t.replaySpan(p, o)) {
+	span := p.span
+	span.Consume = reader.consume
+	needsPartitions := t.tracksHealth || slices.ContainsFunc(partitionKinds, t.opts.wants)
+	if !needsPartitions {
+		span.Skip = metadata.IsValidPartitionRecord
+	}
+
+	for step, err := range p.log.Replay(span) {
 		if damage, ok := errors.AsType[*metalog.Damage](err); ok {
 			o.catchUp()
 			t.reportDamage(o, damage)
@@ -98,24 +146,11 @@ func (t *Timeline) readPart(p *part, yield func(*Event) bool) (wantsMore bool, e
 		if err != nil {
 			return false, err
 		}
-		if step.InSnapshot() && !observesSnapshot {
-			o.builder.Step(step)
-			continue
-		}
-
-		o.observe(step, t.selects(p, step.Record))
-		if o.stopped {
+		if !reader.step(step) {
 			return false, nil
 		}
-		t.trackSharedRecord(p, step.Record)
 	}
-	o.catchUp()
-	o.releaseAll()
-
-	t.terms = append(t.terms, o.terms...)
-	if p.history == mainHistory { // the chart shows the health of this history only
-		t.health = o.health
-	}
+	reader.finish()
 	return !o.stopped, nil
 }
 

@@ -43,7 +43,8 @@ func (o *Options) wantsSubject(e *Event) bool {
 	}
 
 	hasTopic := o.Topic == "" || slices.ContainsFunc(e.Topics, o.wantsTopic) || o.coversTopic(e.editOrZero().ACL)
-	return hasTopic && o.wantsBrokers(e.brokers())
+	hasBroker := o.Broker == nil || (e.Kind.concernsBrokers() && o.wantsBrokers(e.Nodes))
+	return hasTopic && hasBroker
 }
 
 // coversTopic reports whether acl, which may be nil, applies to the selected topic.
@@ -55,11 +56,8 @@ func (o *Options) coversTopic(acl *image.ACL) bool {
 	return acl.ResourceName == "*" || coversByPrefix || o.wantsTopic(acl.ResourceName)
 }
 
-// brokers returns the nodes that e affects in their role as brokers.
-func (e *Event) brokers() []int32 {
+// concernsBrokers reports whether the events of kind k affect their nodes in the role of brokers.
+func (k Kind) concernsBrokers() bool {
 	// Nodes of both roles take snapshots.
-	if e.Kind == SnapshotTaken || slices.Contains(controllerKinds, e.Kind) {
-		return nil
-	}
-	return e.Nodes
+	return k != SnapshotTaken && !slices.Contains(controllerKinds, k)
 }

@@ -26,14 +26,14 @@ func (o *observer) reportConfig(r *metadata.ConfigRecord) {
 	case r.ResourceName == "":
 		// The cluster-wide defaults belong to no particular topic or node.
 	case r.ResourceType == image.TopicConfig:
-		e.Topics = []string{strings.Clone(r.ResourceName)} // the record's buffer will be reused
+		e.Topics = append(e.Topics, strings.Clone(r.ResourceName)) // the record's buffer will be reused
 		// The controller writes a new topic's configurations before its partitions.
 		topic := o.state().Topics.ByName(r.ResourceName)
 		e.isTopicSetup = topic != nil && topic.Len() == 0
 	case r.ResourceType == image.BrokerConfig:
 		// The resource name of a broker is its node ID.
 		if nodeID, err := strconv.ParseInt(r.ResourceName, 10, 32); err == nil {
-			e.Nodes = []int32{int32(nodeID)}
+			e.Nodes = append(e.Nodes, int32(nodeID))
 		}
 	}
 }

@@ -112,6 +112,9 @@ func (t *Timeline) findSpans() error {
 		if err != nil {
 			return err
 		}
+		if len(start.Skipped) == 0 {
+			p.span.Unchecked = true // the replay selects the same snapshot without validating it again
+		}
 
 		// A replay starts from a snapshot or an unknown state if older records were deleted.
 		lacksOlderRecords := start.HasSnapshot || start.Unknown

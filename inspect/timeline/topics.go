@@ -48,7 +48,7 @@ func (o *observer) reportTopicCreation(r *metadata.TopicRecord) {
 // series, starting at 1.
 func (o *observer) startCreation(name string, seriesIndex int32) {
 	e := o.startEvent(TopicCreated)
-	e.Topics = []string{name}
+	e.Topics = append(e.Topics, name)
 	e.Count = 0 // each PartitionRecord increments it
 	e.seriesIndex = seriesIndex
 	e.isOpen = true
@@ -72,7 +72,7 @@ func (o *observer) reportTopicDeletion(r *metadata.RemoveTopicRecord) {
 	}
 
 	e := o.startEvent(TopicDeleted)
-	e.Topics = []string{topic.Name}
+	e.Topics = append(e.Topics, topic.Name)
 	e.Count = topic.Len()
 	e.Text = "topic " + topic.Name + " was deleted (" + text.Count(topic.Len(), "partition") + ")"
 }

@@ -198,7 +198,8 @@ func (f Finding) WithEvidence(lines ...string) Finding {
 func (f Finding) Duplicates(other Finding) bool {
 	return f.Rule == other.Rule &&
 		f.Place.equal(other.Place) &&
-		f.MessageWithEvidence() == other.MessageWithEvidence()
+		f.Message == other.Message &&
+		slices.Equal(f.Evidence, other.Evidence)
 }
 
 // Skipped is something that could not be checked.

@@ -1,0 +1,153 @@
+package timeline
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+)
+
+// A pageRow is a row in the HTML page's table of events. It represents one [Event], whose fields
+// it shares, or a group of similar events. All rows stay in memory until the page is written.
+type pageRow struct {
+	offset, lastOffset int64
+	time, lastTime     int64
+	epoch, controller  int32
+	kind               Kind
+	level              Level
+	text               string // the description of the first event
+	nodes              []int32
+	topics             []string
+	count              int
+	copies             []string
+	history            int
+
+	absorbed int    // the number of events in addition to the first
+	ranges   string // the values of [Event.Partitions] in the order of topics, separated by spaces
+}
+
+// rowOf returns a row without text and ranges, which shares its slices with e.
+func rowOf(e *Event) pageRow {
+	return pageRow{
+		offset:     e.Offset,
+		lastOffset: e.LastOffset,
+		time:       e.Time,
+		lastTime:   e.LastTime,
+		epoch:      e.Epoch,
+		controller: e.Controller,
+		kind:       e.Kind,
+		level:      e.Level,
+		nodes:      e.Nodes,
+		topics:     e.Topics,
+		count:      e.Count,
+		copies:     e.Copies,
+		history:    e.History,
+	}
+}
+
+// rangesOfTopics returns the value of [pageRow.ranges] for an event that has been described.
+func (e *Event) rangesOfTopics() string {
+	if !e.listsPartitions() {
+		return ""
+	}
+	byTopic := map[string][]partitionChange{}
+	for topic, changes := range e.partitionsByTopic {
+		byTopic[topic] = changes
+	}
+
+	var ranges []byte
+	for _, topic := range e.Topics {
+		ranges = append(appendRanges(ranges, byTopic[topic]), ' ')
+	}
+	return string(ranges)
+}
+
+// absorb merges other into r.
+func (r *pageRow) absorb(other *pageRow) {
+	r.absorbed += 1 + other.absorbed
+	r.count += other.count
+	r.lastOffset = max(r.lastOffset, other.lastOffset)
+	r.lastTime = max(r.lastTime, other.lastTime)
+
+	const noLimit = math.MaxInt
+	r.nodes = appendMissing(r.nodes, other.nodes, noLimit)
+	r.topics = r.topics[:min(len(r.topics), maxGroupTopics)]
+	r.topics = appendMissing(r.topics, other.topics, maxGroupTopics)
+	r.ranges = "" // a group does not list partition IDs
+}
+
+// appendMissing appends the items that list does not contain, until list has limit elements.
+func appendMissing[E comparable](list, items []E, limit int) []E {
+	for _, item := range items {
+		if len(list) >= limit {
+			break
+		}
+		if !slices.Contains(list, item) {
+			list = append(list, item)
+		}
+	}
+	return list
+}
+
+// A topicList numbers the distinct topics of rows in order of appearance.
+type topicList struct {
+	names   []string // escaped
+	indexes map[string]int
+}
+
+// indexOf returns the index of a topic in l.names, and adds the topic if it is new.
+func (l *topicList) indexOf(name string) int {
+	index, exists := l.indexes[name]
+	if !exists {
+		index = len(l.names)
+		l.indexes[name] = index
+		l.names = append(l.names, text.Escape(name))
+	}
+	return index
+}
+
+// cells returns the row as an array, which takes a third of the space of a JSON object. The order
+// of the elements must match the index constants in the page's script. New topics are added to topics.
+func (r *pageRow) cells(topics *topicList, allCopies []string) []any {
+	copies := sliceutil.Map(r.copies, func(name string) int { return slices.Index(allCopies, name) })
+
+	description := r.text
+	eventCount := 1 + r.absorbed
+	if eventCount > 1 {
+		description = fmt.Sprintf("%s grouped; the first is: %s", text.Count(eventCount, "event"), r.text)
+	}
+
+	return []any{
+		r.offset,
+		r.lastOffset,
+		r.time,
+		r.lastTime,
+		r.epoch,
+		r.controller,
+		slices.Index(kinds, r.kind),
+		text.Escape(description),
+		append([]int32{}, r.nodes...),
+		sliceutil.Map(r.topics, topics.indexOf),
+		r.count,
+		copies,
+		r.history,
+		r.partitionRanges(),
+		r.level,
+		eventCount,
+	}
+}
+
+// partitionRanges returns the partition IDs of each topic of r, such as "0-11,14", for the
+// search on the page. The result is empty, but not nil, if r has no list of partitions.
+func (r *pageRow) partitionRanges() []string {
+	const anyPartition = "*"
+
+	if r.absorbed > 0 {
+		// Grouping has discarded the partition IDs.
+		return slices.Repeat([]string{anyPartition}, len(r.topics))
+	}
+	return append([]string{}, strings.Fields(r.ranges)...)
+}
