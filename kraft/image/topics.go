@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
@@ -74,13 +75,7 @@ func (t *Topics) ByID(id metadata.UUID) *Topic {
 func (t *Topics) ByName(name string) *Topic { return t.byName[name] }
 
 // Names returns the names of all topics, sorted.
-func (t *Topics) Names() []string {
-	// Growing the list step by step would allocate five times its final size.
-	names := slices.Grow([]string(nil), len(t.byName))
-	names = slices.AppendSeq(names, maps.Keys(t.byName))
-	slices.Sort(names)
-	return names
-}
+func (t *Topics) Names() []string { return sliceutil.SortedKeys(t.byName) }
 
 // IDs returns the IDs of all topics, in unspecified order.
 func (t *Topics) IDs() iter.Seq[metadata.UUID] { return maps.Keys(t.byID) }

@@ -11,6 +11,8 @@ type BatchBuilder struct {
 	Data  []byte // the batches appended so far
 	Next  int64  // offset of the next record
 	Epoch int32  // leader epoch of the next batch
+
+	records []record.Record // reused by Values
 }
 
 // Control appends a batch of control records.
@@ -25,12 +27,12 @@ func (b *BatchBuilder) Control(timestamp int64, bodies ...metadata.Control) {
 
 // Values appends a batch of metadata records that were encoded by [metadata.AppendFramed].
 func (b *BatchBuilder) Values(timestamp int64, values ...[]byte) {
-	records := make([]record.Record, len(values))
-	for i, value := range values {
-		records[i].Value = value
+	b.records = b.records[:0]
+	for _, value := range values {
+		b.records = append(b.records, record.Record{Value: value})
 	}
 	const noAttributes = 0
-	b.appendBatch(timestamp, noAttributes, records)
+	b.appendBatch(timestamp, noAttributes, b.records)
 }
 
 // appendBatch numbers the records consecutively from b.Next and appends them as one batch.

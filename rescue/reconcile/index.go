@@ -117,26 +117,53 @@ func (x *replicaIndex) topicOf(replica *collect.Replica, topics *image.Topics) *
 // best replica of a partition whose divergence depends on that replica's epoch history.
 func (x *replicaIndex) rankPartitions() (needsHistory []bool) {
 	needsHistory = make([]bool, len(x.directories))
-	var unranked []foundReplica
+	var (
+		unranked       []foundReplica
+		scratch        indexedTopic // reused for each topic
+		packedArena    arena[byte]
+		partitionArena arena[indexedPartition]
+	)
 	for _, topic := range x.topics {
 		unranked = x.readUnranked(topic, unranked)
-		topic.packed = topic.packed[:0]
+		scratch.name = topic.name
+		scratch.packed = scratch.packed[:0]
+		scratch.partitions = scratch.partitions[:0]
 
 		for replicas := range groupByPartition(unranked) {
 			ranked := rankReplicas(replicas)
 			verdict := findDivergence(ranked, nil) // The history is not loaded.
-			topic.appendPartition(ranked, verdict)
+			scratch.appendPartition(ranked, verdict)
 			if verdict == mayHaveDiverged {
 				best := &ranked[0]
 				needsHistory[best.directoryIndex] = true
 			}
 		}
 
-		// Release the spare capacity.
-		topic.packed = slices.Clone(topic.packed)
-		topic.partitions = slices.Clone(topic.partitions)
+		// Separate allocations would fill the gaps between the unranked lists, and so keep
+		// their memory from being reused for anything else.
+		topic.packed = packedArena.clone(scratch.packed)
+		topic.partitions = partitionArena.clone(scratch.partitions)
 	}
 	return needsHistory
+}
+
+// An arena stores many short lists in few allocations. The zero value is ready to use.
+type arena[T any] struct{ block []T }
+
+// clone returns a copy of list without spare capacity.
+func (a *arena[T]) clone(list []T) []T {
+	const blockSize = 64 << 10 // in elements
+
+	// A long list would leave much of a block unused.
+	if len(list) > blockSize/16 {
+		return slices.Clip(slices.Clone(list))
+	}
+	if len(list) > cap(a.block)-len(a.block) {
+		a.block = make([]T, 0, blockSize)
+	}
+	start := len(a.block)
+	a.block = append(a.block, list...)
+	return slices.Clip(a.block[start:])
 }
 
 // groupByPartition yields the replicas of each partition of one topic, in ascending order of the

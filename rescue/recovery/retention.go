@@ -266,7 +266,7 @@ func (p *retentionPlanner) result() Retention {
 	var retention Retention
 	groupIndex := map[groupKey]int{}
 	unconfigured := map[int32]bool{}
-	for _, topic := range slices.Sorted(maps.Keys(p.topics)) {
+	for _, topic := range sliceutil.SortedKeys(p.topics) {
 		examined := p.topics[topic]
 		if examined.reason == "" {
 			for _, id := range examined.assumedOn {

@@ -47,7 +47,6 @@ func adjustMemoryLimit(done <-chan struct{}) {
 	previous := debug.SetMemoryLimit(softMemoryLimit)
 	defer debug.SetMemoryLimit(previous)
 
-	liveHeap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	ticks := time.Tick(heapCheckInterval)
 	for {
 		select {
@@ -56,12 +55,29 @@ func adjustMemoryLimit(done <-chan struct{}) {
 		case <-ticks:
 		}
 
-		// If the live heap outgrew a fixed limit, the collector would run continuously. The
-		// limit therefore stays at least 20% above the live heap.
-		metrics.Read(liveHeap)
-		live := int64(liveHeap[0].Value.Uint64()) //nolint:gosec // a heap size fits in an int64
-		debug.SetMemoryLimit(max(softMemoryLimit, live+live/5))
+		debug.SetMemoryLimit(max(softMemoryLimit, leastUsefulLimit()))
 	}
+}
+
+// leastUsefulLimit returns the lowest memory limit, in bytes, that leaves room for allocations
+// between two collections. With a lower limit, the collector would run continuously.
+func leastUsefulLimit() int64 {
+	samples := []metrics.Sample{
+		{Name: "/gc/heap/live:bytes"},
+
+		// The limit also covers memory that a collection cannot free, such as the gaps between
+		// live objects and the runtime's own data.
+		{Name: "/memory/classes/heap/unused:bytes"},
+		{Name: "/memory/classes/metadata/mspan/inuse:bytes"},
+		{Name: "/memory/classes/metadata/other:bytes"},
+	}
+	metrics.Read(samples)
+
+	var needed int64
+	for _, sample := range samples {
+		needed += int64(sample.Value.Uint64()) //nolint:gosec // a memory size fits in an int64
+	}
+	return needed + needed/8
 }
 
 // CollectLessOften is like [App.LimitMemory], but also skips most garbage collections until
