@@ -1,6 +1,7 @@
 package start
 
 import (
+	"math"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
@@ -24,12 +25,63 @@ const (
 func findRecordGap(p *check.Pass, n *check.Node, topic *image.Topic, partition *image.Partition) recordGap {
 	name := check.PartitionName(topic, partition)
 	own, isPresent := n.FindReplica(name)
-	if isPresent {
-		offsets := collectOffsets(p, n, own.Checkpoint, name, topic, partition)
-		return gapOfPresentReplica(n, own, topic, offsets)
+	if !isPresent {
+		offsets := collectOffsets(p, n, checkpoint(n, name), name, topic, partition)
+		return gapOfMissingReplica(p, n, name, partition, offsets)
 	}
-	offsets := collectOffsets(p, n, checkpoint(n, name), name, topic, partition)
-	return gapOfMissingReplica(p, n, name, partition, offsets)
+
+	// Looking up the other replicas is slow. They can reveal a gap only in a replica that ends
+	// before a high watermark or has no segment.
+	offsets := knownOffsets{own: own.Checkpoint, committed: own.HighWatermark}
+	reachesAllWatermarks := own.EndOffset >= max(own.HighWatermark, highestWatermark(p, topic, partition.ID))
+	if !reachesAllWatermarks || own.HasNoSegment {
+		offsets = collectOffsets(p, n, own.Checkpoint, name, topic, partition)
+	}
+	return gapOfPresentReplica(n, own, topic, offsets)
+}
+
+// watermarkTable has the highest high watermark of any known replica, by topic ID and
+// partition number.
+type watermarkTable map[clusterid.ID][]int64
+
+// highestWatermark returns an offset that the high watermark of no known replica of a partition
+// exceeds.
+func highestWatermark(p *check.Pass, topic *image.Topic, number int32) int64 {
+	// A single node has no other replicas to look up.
+	if len(p.Nodes) < 2 {
+		return math.MaxInt64
+	}
+	table := check.Cached(p, func() watermarkTable { return collectWatermarks(p) })
+	if watermarks := table[topic.ID]; number >= 0 && int(number) < len(watermarks) {
+		return watermarks[number]
+	}
+	return math.MaxInt64
+}
+
+// collectWatermarks reads the replicas of all nodes once. The result omits the topics and
+// partition numbers that do not fit p.Metadata.
+func collectWatermarks(p *check.Pass) watermarkTable {
+	table := watermarkTable{}
+	for _, node := range p.Nodes {
+		for _, dir := range node.Facts.Directories {
+			if !dir.Contents.Known() {
+				continue
+			}
+			for replica := range dir.Contents.Value.Replicas.All() {
+				watermarks, exists := table[replica.TopicID]
+				if !exists {
+					if topic := p.Metadata.Topics.ByID(replica.TopicID); topic != nil {
+						watermarks = make([]int64, topic.Len())
+						table[replica.TopicID] = watermarks
+					}
+				}
+				if number := replica.Partition; number >= 0 && int(number) < len(watermarks) {
+					watermarks[number] = max(watermarks[number], replica.HighWatermark)
+				}
+			}
+		}
+	}
+	return table
 }
 
 // knownOffsets are the offsets that the known brokers have recorded for one partition.
