@@ -159,9 +159,10 @@ func (l *latestEvents) add(e *Event) {
 	// cache, so e gets the unused slice of the entry instead of having its own slice copied. The
 	// text form does not need the nodes.
 	unusedPartitions := entry.partitions[:0]
-	topics := append(entry.Topics[:0], e.Topics...)
+	unusedTopics := entry.Topics[:0]
 	*entry = *e
-	entry.Topics = topics
+	entry.Topics = unusedTopics
+	entry.Topics = append(entry.Topics, e.Topics...)
 	entry.Nodes = nil
 	e.partitions = unusedPartitions
 }
