@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -131,5 +132,34 @@ func TestHealthyLogIsNotVerified(t *testing.T) {
 		if got := fsys.opened[name]; got != count {
 			t.Errorf("%s was opened %d times, want %d", name, got, count)
 		}
+	}
+}
+
+// Partition changes are applied in groups. The failure of one must not be hidden by a later
+// record that kraftctl does not support.
+func TestInconsistencyPrecedesUnsupportedRecord(t *testing.T) {
+	unknownPartition := metadata.AppendFramed(nil, &metadata.PartitionChangeRecord{TopicId: metadata.UUID{1}}, 0)
+	unknownLevel := &metadata.FeatureLevelRecord{Name: release.MetadataVersionFeature, FeatureLevel: 999}
+	laterRecords := map[string][]byte{
+		"feature level": metadata.AppendFramed(nil, unknownLevel, 0),
+		"record type":   {1, 120, 0, 0}, // frame version, API key, version, no tagged fields
+	}
+
+	for name, later := range laterRecords {
+		t.Run(name, func(t *testing.T) {
+			failureOf := func(values ...[]byte) *load.Failure {
+				batches := metalog.BatchBuilder{Epoch: 1}
+				batches.Values(1, values...)
+				files := fstest.MapFS{partitionDir + "/00000000000000000000.log": {Data: batches.Data}}
+				return predict(t, openLog(t, files), load.Options{Release: release.Newest()}).Failure
+			}
+
+			if got := failureOf(later); got == nil || got.Cause != load.Unsupported {
+				t.Fatalf("alone: got failure %v, want an unsupported record", got)
+			}
+			if got := failureOf(unknownPartition, later); got == nil || got.Cause != load.Inconsistent {
+				t.Errorf("got failure %v, want the change to an unknown partition", got)
+			}
+		})
 	}
 }

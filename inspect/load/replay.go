@@ -184,6 +184,7 @@ func (r *replay) checkRecord(record *metalog.Record) {
 		}
 	}
 	if unknown, ok := record.Record.(*metadata.Unknown); ok {
+		r.builder.Image() // applies the pending changes, whose failure would come first
 		r.failAt(Unsupported, record.Offset, "%v", unknown)
 	}
 }
