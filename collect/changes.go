@@ -46,28 +46,41 @@ func (c *collector) readRecentChanges(cluster *clusterInputs) Fact[*timeline.Rec
 	return Observe(recent)
 }
 
-// A changeFinder finds the recent changes in a node's metadata log while that log is loaded, if
-// possible. Otherwise, [collector.readRecentChanges] reads the log again.
+// A changeFinder finds the recent changes while the metadata logs of one cluster are loaded, one
+// after the other. Where that is not possible, [collector.readRecentChanges] reads a log again.
 type changeFinder struct {
-	builder *timeline.RecentBuilder // nil if the changes need a separate replay
+	builder   *timeline.RecentBuilder // for the current log; nil if its changes are not tracked
+	newestEnd *metalog.OffsetAndEpoch // of the last log whose changes were found, or nil
 }
 
 // newBuilder is a [load.BuilderFactory].
 func (f *changeFinder) newBuilder(log *metalog.Log, opts image.Options) load.Builder {
-	// An error must not keep the log from being loaded. The separate replay reports it.
-	builder, err := timeline.NewRecentBuilder(log, opts)
-	if err != nil || builder == nil {
+	f.builder = nil
+
+	// Only the changes in the first of the newest logs are used. An error must not keep the log
+	// from being loaded, so it is left to the separate replay.
+	end, err := log.End()
+	if err == nil && (f.newestEnd == nil || end.Compare(*f.newestEnd) > 0) {
+		f.builder, _ = timeline.NewRecentBuilder(log, opts) //nolint:errcheck // see above
+	}
+	if f.builder == nil {
 		return image.NewBuilder(opts)
 	}
-	f.builder = builder
-	return builder
+	return f.builder
 }
 
-// result returns the changes that lead up to prediction.State, or nil if they are not known.
-func (f *changeFinder) result(prediction *load.Prediction) *timeline.Recent {
+// finishLog returns the changes that lead up to prediction.State, or nil if they are not known.
+func (f *changeFinder) finishLog(prediction *load.Prediction) *timeline.Recent {
+	builder := f.builder
+	f.builder = nil
+
 	// For a damaged log, the state comes from a second replay that may end earlier.
-	if f.builder == nil || prediction.Incomplete || prediction.State != f.builder.Image() {
+	if builder == nil || prediction.Incomplete || prediction.State != builder.Image() {
 		return nil
 	}
-	return f.builder.Recent()
+	recent := builder.Recent()
+	if recent != nil {
+		f.newestEnd = &metalog.OffsetAndEpoch{Offset: prediction.EndOffset, Epoch: prediction.EndEpoch}
+	}
+	return recent
 }

@@ -89,7 +89,7 @@ func TestRecentChangesNeedNoSecondReplay(t *testing.T) {
 				t.Fatal(err)
 			}
 			node := NodeOfDirectories([]*Directory{{Path: dir}}, release.Newest(), nil)
-			loaded, err := readMetadataLog(node, log, &Needs{Kinds: RunningKinds})
+			loaded, err := readMetadataLog(node, log, &Needs{changes: new(changeFinder)})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -110,5 +110,33 @@ func TestRecentChangesNeedNoSecondReplay(t *testing.T) {
 				t.Errorf("got changes %+v, want %+v", got, want)
 			}
 		})
+	}
+}
+
+func TestChangesAreTrackedOnlyInANewerLog(t *testing.T) {
+	dir, _ := writeBusyLog(t)
+	log, err := metalog.OpenLog(os.DirFS(dir), metalog.PartitionDir, "log")
+	if err != nil {
+		t.Fatal(err)
+	}
+	node := NodeOfDirectories([]*Directory{{Path: dir}}, release.Newest(), nil)
+	needs := &Needs{changes: new(changeFinder)}
+	hasChanges := func() bool {
+		loaded, err := readMetadataLog(node, log, needs)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return loaded.recent != nil
+	}
+
+	if !hasChanges() {
+		t.Fatal("the changes in the first log were not found")
+	}
+	if hasChanges() {
+		t.Error("the changes were found again in an equally recent log")
+	}
+	needs.changes.newestEnd.Offset--
+	if !hasChanges() {
+		t.Error("the changes in a newer log were not found")
 	}
 }

@@ -53,6 +53,9 @@ type Needs struct {
 	// only the topic ID and the end offset that the broker recorded, and can be compared only
 	// with the broker's own metadata; see [Node.ReadSkippedReplicas].
 	SkipUnchangedReplicas bool
+
+	// changes is set by [collector.readFiles] if the recent changes of the cluster are needed.
+	changes *changeFinder
 }
 
 func (n *Needs) now() time.Time {
@@ -286,6 +289,11 @@ func (c *collector) readFiles(cluster *clusterInputs) {
 	}
 	cluster.facts = facts
 
+	needs := c.needs
+	if c.queriesNodes() {
+		needs.changes = new(changeFinder)
+	}
+
 	cluster.logs = map[*Node]*metalog.Log{}
 	add := func(node *Node, log *metalog.Log) {
 		node.forgetReplicasOfOtherDistribution()
@@ -295,10 +303,10 @@ func (c *collector) readFiles(cluster *clusterInputs) {
 		}
 	}
 	for _, node := range cluster.nodes {
-		add(node.read(c.needs))
+		add(node.read(needs))
 	}
 	for _, disks := range cluster.disks {
-		add(disks.read(facts.Version.Value, c.needs))
+		add(disks.read(facts.Version.Value, needs))
 	}
 	facts.inferRoles(c.needs.Overrides)
 

@@ -129,9 +129,8 @@ func readMetadataLog(node *Node, log *metalog.Log, needs *Needs) (*MetadataLog, 
 		VerifyOnlyIfDamaged: !needs.VerifyAllSegments,
 		LogFilesOnly:        true,
 	}
-	var changes changeFinder
-	if needs.Kinds.Has(RunningKinds) {
-		options.NewBuilder = changes.newBuilder
+	if needs.changes != nil {
+		options.NewBuilder = needs.changes.newBuilder
 	}
 	report, prediction, err := preflight.Check(log, options)
 	if err != nil {
@@ -148,7 +147,9 @@ func readMetadataLog(node *Node, log *metalog.Log, needs *Needs) (*MetadataLog, 
 		ForeignFiles:   log.ForeignFiles(),
 		Discarded:      prediction.Discarded,
 		EarlierRecords: prediction.EarlierRecords,
-		recent:         changes.result(prediction),
+	}
+	if needs.changes != nil {
+		result.recent = needs.changes.finishLog(prediction)
 	}
 	corruptionIsFatal := prediction.Failure != nil
 	result.addLoadProblems(node, report, corruptionIsFatal)

@@ -180,7 +180,7 @@ func isRepetition(earlier, f Finding, r *metalog.Record) bool {
 	if earlier.RecordVersion != nil && *earlier.RecordVersion != r.Version {
 		return false
 	}
-	return earlier.MessageWithEvidence() == f.MessageWithEvidence()
+	return earlier.HasSameMessage(f.Finding)
 }
 
 // locate returns f with the location of r, which belongs to the current batch.

@@ -135,8 +135,8 @@ type latestEvents struct {
 	added int // the number of events so far, including the dropped ones
 }
 
-// add stores a copy of e, which may lack its description, in place of the oldest event. It takes
-// the partitions from e.
+// add stores a copy of e, which may lack its description, in place of the oldest event. The copy
+// takes over e.partitions, and e gets an empty slice instead.
 func (l *latestEvents) add(e *Event) {
 	if len(l.ring) < l.limit {
 		l.ring = append(l.ring, Event{})

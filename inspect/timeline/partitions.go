@@ -159,7 +159,7 @@ func (o *observer) isrSubject(change isrChange, brokers []int32) *subject {
 
 // The formats of the events in which a partition gets a new leader; see [foldKey].
 const (
-	leaderMovedFormat = "the leader of %s changed from %b %s"
+	leaderMovedFormat = "the leader of %s changed from " + previousLeaderMark + " %s"
 
 	uncleanPrefix = "UNCLEAN election: " + leaderMovedFormat + ", "
 	uncleanSuffix = "; topic records may be lost"
@@ -171,21 +171,26 @@ const (
 // reportLeaderChange reports a clean or unclean election, or the loss of the leader.
 func (o *observer) reportLeaderChange(topic *image.Topic, before, after *image.Partition) {
 	nodes := []int32{before.Leader, after.Leader}
-	previous := max(before.Leader, image.NoLeader) // all negative IDs mean the same
+	previousLeader := max(before.Leader, image.NoLeader) // all negative IDs mean the same
 	switch {
 	case after.Offline():
-		const format = "%s%s went offline (no leader; previous leader: %b)"
-		o.fold(topic, after.ID, foldKey{kind: PartitionOffline, format: format, broker: previous}, "", nodes)
+		previous := brokerName(before.Leader)
+		key := foldKey{
+			kind:   PartitionOffline,
+			format: "%s went offline (no leader; previous leader: %s)",
+			group:  previous,
+		}
+		o.fold(topic, after.ID, key, previous, nodes)
 
 	case isUncleanElection(before, after):
-		key := foldKey{kind: LeaderUnclean, format: outOfSyncLeaderFormat, broker: previous}
+		key := foldKey{kind: LeaderUnclean, format: outOfSyncLeaderFormat, previousLeader: previousLeader}
 		if slices.Contains(before.LastKnownELR, after.Leader) {
 			key.format = lastKnownLeaderFormat
 		}
 		o.fold(topic, after.ID, key, describeNewLeader(after), nodes)
 
 	case o.wants(LeaderMoved):
-		key := foldKey{kind: LeaderMoved, format: leaderMovedFormat, broker: previous}
+		key := foldKey{kind: LeaderMoved, format: leaderMovedFormat, previousLeader: previousLeader}
 		o.fold(topic, after.ID, key, describeNewLeader(after), nodes)
 	}
 }

@@ -29,9 +29,15 @@ const (
 type foldKey struct {
 	kind   Kind
 	format string // the description, with one %s for the partitions and one for the detail
-	broker int32  // replaces %b in format, so that format can be a constant; negative for "none"
 	group  string // any other value that the changes must share
+
+	// previousLeader replaces previousLeaderMark in format. A constant format saves building a
+	// string for each of the many elections that follow the failure of a broker.
+	previousLeader int32
 }
+
+// previousLeaderMark stands for "broker 1" or "none" in [foldKey.format].
+const previousLeaderMark = "{previous leader}"
 
 // A partitionChange is one partition's share of a folded event.
 type partitionChange struct {
@@ -93,11 +99,11 @@ func (q *queue) subjectFor(key foldKey) *subject {
 		clear(q.isrSubjects)
 	}
 
-	broker := "none"
-	if key.broker >= 0 {
-		broker = brokerName(key.broker)
+	previousLeader := "none"
+	if key.previousLeader >= 0 {
+		previousLeader = brokerName(key.previousLeader)
 	}
-	format := strings.Replace(key.format, "%b", broker, 1)
+	format := strings.Replace(key.format, previousLeaderMark, previousLeader, 1)
 	prefix, remainder, _ := strings.Cut(format, "%s")
 	infix, suffix, _ := strings.Cut(remainder, "%s")
 	s := &subject{
@@ -135,7 +141,6 @@ func (q *queue) allocateEvent() *Event {
 	}
 	e := q.recycled[n-1]
 	q.recycled = q.recycled[:n-1]
-
 	return e
 }
 

@@ -77,7 +77,7 @@ func (o *observer) reportDirectoryMoves(topic *image.Topic, before, after *image
 		}
 
 		broker := after.Replicas[i]
-		key := foldKey{kind: ReplicaMoved, format: "%b moved %s %s", broker: broker}
+		key := foldKey{kind: ReplicaMoved, format: brokerName(broker) + " moved %s %s"}
 		o.fold(topic, after.ID, key, "to log directory "+to.String(), []int32{broker})
 	}
 }

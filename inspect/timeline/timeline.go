@@ -112,8 +112,11 @@ func (t *Timeline) findSpans() error {
 		if err != nil {
 			return err
 		}
+
+		// Start has validated the preferred snapshot, so the replay need not. If a running node
+		// replaces that snapshot meanwhile, any damage in the new one still becomes an event.
 		if len(start.Skipped) == 0 {
-			p.span.Unchecked = true // the replay selects the same snapshot without validating it again
+			p.span.Unchecked = true
 		}
 
 		// A replay starts from a snapshot or an unknown state if older records were deleted.

@@ -180,7 +180,7 @@ func (f Finding) String() string {
 }
 
 // MessageWithEvidence returns the headline and its evidence on one line. It is for output
-// formats that have a single message field, and for comparing findings.
+// formats that have a single message field.
 func (f Finding) MessageWithEvidence() string {
 	if len(f.Evidence) == 0 {
 		return f.Message
@@ -196,10 +196,12 @@ func (f Finding) WithEvidence(lines ...string) Finding {
 
 // Duplicates reports whether two findings describe the same fault at the same place.
 func (f Finding) Duplicates(other Finding) bool {
-	return f.Rule == other.Rule &&
-		f.Place.equal(other.Place) &&
-		f.Message == other.Message &&
-		slices.Equal(f.Evidence, other.Evidence)
+	return f.Rule == other.Rule && f.Place.equal(other.Place) && f.HasSameMessage(other)
+}
+
+// HasSameMessage reports whether two findings have the same headline and evidence.
+func (f Finding) HasSameMessage(other Finding) bool {
+	return f.Message == other.Message && slices.Equal(f.Evidence, other.Evidence)
 }
 
 // Skipped is something that could not be checked.

@@ -26,8 +26,8 @@ type Span struct {
 	Known bool
 	// AsKafka selects the newest snapshot even if it is damaged, as a node does.
 	AsKafka bool
-	// Unchecked assumes that snapshots are valid, which avoids reading them twice. If damage
-	// is reported, the caller must start again without Unchecked.
+	// Unchecked assumes that snapshots are valid, which avoids reading them twice. A damaged
+	// snapshot is then read and reported. To use an older one, start again without Unchecked.
 	Unchecked bool
 
 	// Skip selects metadata records to omit, by their encoded value. It may be nil. The last

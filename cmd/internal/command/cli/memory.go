@@ -29,8 +29,8 @@ const (
 var hasOwnGCPercent atomic.Bool
 
 // LimitMemory makes the garbage collector keep the process within 256 MiB, for as long as the
-// live data allows that. It has no effect if GOMEMLIMIT is set, or if the command does not own
-// the process. The caller must call stop.
+// memory that it cannot free allows that. It has no effect if GOMEMLIMIT is set, or if the command
+// does not own the process. The caller must call stop.
 func (app *App) LimitMemory() (stop func()) {
 	if !app.controlsMemory() {
 		return func() {}
