@@ -44,10 +44,10 @@ func findRecordGap(p *check.Pass, n *check.Node, topic *image.Topic, partition *
 // partition number.
 type watermarkTable map[clusterid.ID][]int64
 
-// highestWatermark returns an offset that the high watermark of no known replica of a partition
-// exceeds.
+// highestWatermark returns the highest high watermark among the known replicas of a partition. If
+// that was not determined, it returns [math.MaxInt64], so that the caller looks up the replicas.
 func highestWatermark(p *check.Pass, topic *image.Topic, number int32) int64 {
-	// A single node has no other replicas to look up.
+	// With a single node, there are no other replicas, so the table would save no lookups.
 	if len(p.Nodes) < 2 {
 		return math.MaxInt64
 	}

@@ -28,7 +28,7 @@ type pendingChange struct {
 	// [Builder.applyPendingChanges] sets the remaining fields.
 	topic  *Topic     // nil if the topic does not exist
 	target *partition // nil if the partition does not exist
-	lists  *listPool  // that of topic, which is in another cache line than its partitions
+	lists  *listPool  // topic.lists, read in advance to avoid a later cache miss
 
 	// prefetched is never read. It exists so that the compiler keeps the read of target.epoch
 	// that brings the partition into the CPU cache.

@@ -85,7 +85,9 @@ var entityEscapes = strings.NewReplacer(`\`, `\\`, `(`, `\(`, `)`, `\)`, `<`, `\
 
 // replayFeatureLevel sets the level of a feature. Level 0 removes the feature.
 func (b *Builder) replayFeatureLevel(r *metadata.FeatureLevelRecord) {
-	b.applyPendingChanges() // their problems precede that of an unsupported level
+	// A problem of an earlier partition change must be reported before an unsupported level.
+	b.applyPendingChanges()
+
 	name := b.intern(r.Name)
 
 	// A node of b.opts.Release would fail on an unsupported level. The level is applied
