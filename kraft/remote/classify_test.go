@@ -8,6 +8,7 @@ import (
 	"os"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -91,5 +92,37 @@ func TestConnectTimeoutIsNotAnInterrupt(t *testing.T) {
 	}
 	if !IsUnreachable(err) {
 		t.Errorf("dial after the timeout returned %v, want an unreachable server", err)
+	}
+}
+
+// overdueContext has a deadline in the past, but is done only when the embedded context is.
+// Every context with a deadline is briefly in this state, until its timer runs.
+type overdueContext struct{ context.Context }
+
+func (overdueContext) Deadline() (time.Time, bool) { return time.Unix(1, 0), true }
+
+// A connection that fails only because the deadline has passed says nothing about the server.
+func TestDialAfterDeadlineIsLate(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+
+	server := listener.Addr().String()
+	cluster, err := Connect(Options{Servers: []string{server}, Timeout: time.Minute, Until: time.Now()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer cluster.Close()
+
+	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+	defer cancel()
+	_, err = cluster.Versions(overdueContext{ctx}, server)
+	if ctx.Err() == nil {
+		t.Error("Versions returned before its context was done, so the caller cannot detect the deadline")
+	}
+	if !IsLate(err) || IsUnreachable(err) {
+		t.Errorf("Versions after the deadline returned %v, want a late request", err)
 	}
 }

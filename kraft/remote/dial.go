@@ -30,9 +30,21 @@ func (c *Cluster) dial(ctx context.Context, server string) (net.Conn, error) {
 		c.options.OnDial(server, address, err)
 	}
 	if err != nil {
+		awaitPassedDeadline(ctx)
 		return nil, &stageError{stage: stageDial, error: cancellationCause(ctx, err)}
 	}
 	return raw, nil
+}
+
+// awaitPassedDeadline waits for ctx to be done if its deadline has already passed.
+//
+// A [net.Dialer] compares the deadline with the clock, so it can time out before the timer of
+// ctx has run. Callers rely on ctx.Err to distinguish their own deadline from an unreachable
+// server.
+func awaitPassedDeadline(ctx context.Context) {
+	if deadline, ok := ctx.Deadline(); ok && hasPassed(deadline) {
+		<-ctx.Done()
+	}
 }
 
 // cancellationCause returns why ctx was canceled if that caused err, and otherwise err.

@@ -128,10 +128,14 @@ func (c *Cluster) isNearDeadline() bool {
 		return false
 	}
 	margin := min(time.Second, c.options.Timeout/2)
+	return hasPassed(c.options.Until.Add(-margin))
+}
 
+// hasPassed reports whether the clock has reached deadline.
+func hasPassed(deadline time.Time) bool {
 	// The library packages of this module must not call time.Now. A context whose deadline
 	// has passed is done from the start, which gives the same answer.
-	ctx, cancel := context.WithDeadline(context.Background(), c.options.Until.Add(-margin))
+	ctx, cancel := context.WithDeadline(context.Background(), deadline)
 	defer cancel()
 	return ctx.Err() != nil
 }
