@@ -3,7 +3,6 @@ package quorum
 import (
 	"context"
 	"errors"
-	"time"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -15,9 +14,6 @@ type Change struct {
 	Steps   []string `json:"actions"`        // the steps taken, in order
 	Next    []string `json:"next,omitempty"` // the steps that remain for the operator
 }
-
-// retryInterval is the delay before a failed change is attempted again.
-const retryInterval = 500 * time.Millisecond
 
 // step is a single request that changes the quorum.
 type step struct {
@@ -55,12 +51,16 @@ func applySteps(ctx context.Context, c *remote.Cluster, dryRun bool, plan planFu
 	}
 
 	for {
-		applied, err := applyNextStepWithRetries(ctx, c, trackedPlan)
-		if err != nil {
-			if isPermanent(err) {
-				return change, err
-			}
+		var applied *step
+		timedOut, err := retryUntilDone(ctx, func() (retry bool, err error) {
+			applied, err = applyNextStep(ctx, c, trackedPlan)
+			return err != nil && !isPermanent(err), err
+		})
+		if timedOut {
 			return change, timeoutError(err, hasStarted)
+		}
+		if err != nil {
+			return change, err
 		}
 		if applied == nil {
 			return change, nil
@@ -72,27 +72,6 @@ func applySteps(ctx context.Context, c *remote.Cluster, dryRun bool, plan planFu
 func (c *Change) addStep(s *step) {
 	c.Changed = true
 	c.Steps = append(c.Steps, s.description)
-}
-
-// applyNextStepWithRetries calls applyNextStep until it succeeds, fails permanently, or ctx
-// is done. In the last case, it returns the error of the last attempt that ctx did not cut short.
-func applyNextStepWithRetries(ctx context.Context, c *remote.Cluster, plan planFunc) (*step, error) {
-	var lastErr error
-	for {
-		applied, err := applyNextStep(ctx, c, plan)
-		if err == nil || isPermanent(err) {
-			return applied, err
-		}
-		if lastErr == nil || ctx.Err() == nil {
-			lastErr = err
-		}
-
-		select {
-		case <-ctx.Done():
-			return nil, lastErr
-		case <-time.After(retryInterval):
-		}
-	}
 }
 
 // isPermanent reports whether err is a usage error or a conflict, which only the user can resolve.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -19,17 +18,11 @@ import (
 // Removing the leader from the voters causes an election, so UnregisterController retries
 // until another controller is active or ctx is done.
 func UnregisterController(ctx context.Context, c *remote.Cluster, id int32) error {
-	for {
-		retry, err := tryUnregister(ctx, c, id)
-		if !retry {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("timed out waiting for an active controller: %w", err)
-		case <-time.After(retryInterval):
-		}
+	timedOut, err := retryUntilDone(ctx, func() (bool, error) { return tryUnregister(ctx, c, id) })
+	if timedOut {
+		return fmt.Errorf("timed out waiting for an active controller: %w", err)
 	}
+	return err
 }
 
 // tryUnregister sends one request to the current leader. retry reports whether the request
