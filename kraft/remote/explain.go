@@ -63,7 +63,7 @@ func (c *Cluster) explainOpen(ctx context.Context, server string, err error) err
 // limit has ended the request's context.
 func (c *Cluster) describeFailure(server string, err error, timeIsUp bool) *fault.Error {
 	name := server
-	if address, ok := c.options.Resolve[server]; ok {
+	if address, ok := c.options.Resolve[server]; ok && address != server {
 		name = fmt.Sprintf("%s (reached as %s)", server, address)
 	}
 	failedStage, cause := splitStage(err)
