@@ -181,6 +181,16 @@ func TestJoinAndLeave(t *testing.T) {
 	}
 }
 
+func TestInterruptIsNotReportedAsTimeout(t *testing.T) {
+	leader := &simulate.Controllers{Leader: 1, Voters: threeVoters}
+	cluster := connect(t, leader.Serve(t))
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+
+	_, err := quorum.Leave(ctx, cluster, 3, false)
+	checkFault(t, err, "interrupted before the quorum change could start")
+}
+
 // checkFault verifies that err is a *fault.Error whose message contains want, or that err is
 // nil if want is empty.
 func checkFault(t *testing.T, err error, want string) {

@@ -25,19 +25,19 @@ func TestRetryUntilDone(t *testing.T) {
 	)
 
 	tests := []struct {
-		name         string
-		attempts     []attempt
-		wantTimedOut bool
-		wantErr      error
+		name       string
+		attempts   []attempt
+		wantGaveUp bool
+		wantErr    error
 	}{
 		{name: "success after the deadline", attempts: []attempt{refused, lateSuccess}},
 		{name: "permanent error", attempts: []attempt{refused, denied}, wantErr: denied.err},
-		{name: "only attempt is cut short", attempts: []attempt{cutShort}, wantTimedOut: true, wantErr: cutShort.err},
+		{name: "only attempt is cut short", attempts: []attempt{cutShort}, wantGaveUp: true, wantErr: cutShort.err},
 		{
-			name:         "last attempt is cut short",
-			attempts:     []attempt{refused, leaderless, cutShort},
-			wantTimedOut: true,
-			wantErr:      leaderless.err,
+			name:       "last attempt is cut short",
+			attempts:   []attempt{refused, leaderless, cutShort},
+			wantGaveUp: true,
+			wantErr:    leaderless.err,
 		},
 	}
 	for _, test := range tests {
@@ -47,14 +47,14 @@ func TestRetryUntilDone(t *testing.T) {
 				defer cancel()
 
 				calls := 0
-				timedOut, err := retryUntilDone(ctx, func() (bool, error) {
+				gaveUp, err := retryUntilDone(ctx, func() (bool, error) {
 					current := test.attempts[calls]
 					calls++
 					time.Sleep(current.duration)
 					return current.retry, current.err
 				})
-				if timedOut != test.wantTimedOut || !errors.Is(err, test.wantErr) {
-					t.Errorf("retryUntilDone = %t, %v; want %t, %v", timedOut, err, test.wantTimedOut, test.wantErr)
+				if gaveUp != test.wantGaveUp || !errors.Is(err, test.wantErr) {
+					t.Errorf("retryUntilDone = %t, %v; want %t, %v", gaveUp, err, test.wantGaveUp, test.wantErr)
 				}
 			})
 		})

@@ -52,12 +52,12 @@ func applySteps(ctx context.Context, c *remote.Cluster, dryRun bool, plan planFu
 
 	for {
 		var applied *step
-		timedOut, err := retryUntilDone(ctx, func() (retry bool, err error) {
+		gaveUp, err := retryUntilDone(ctx, func() (retry bool, err error) {
 			applied, err = applyNextStep(ctx, c, trackedPlan)
 			return err != nil && !isPermanent(err), err
 		})
-		if timedOut {
-			return change, timeoutError(err, hasStarted)
+		if gaveUp {
+			return change, unfinishedError(ctx, err, hasStarted)
 		}
 		if err != nil {
 			return change, err
@@ -80,11 +80,18 @@ func isPermanent(err error) bool {
 	return kind == fault.Usage || kind == fault.Conflict
 }
 
-// timeoutError returns the error for a change that was retried until the time ran out.
-func timeoutError(cause error, hasStarted bool) error {
-	if hasStarted {
-		return fault.New(fault.Findings, "run the same command again to resume",
-			"timed out before the quorum change was complete: %w", cause)
+// unfinishedError returns the error for a change that was retried until ctx was done.
+func unfinishedError(ctx context.Context, cause error, hasStarted bool) error {
+	const resumeHint = "run the same command again to resume"
+	wasInterrupted := errors.Is(ctx.Err(), context.Canceled)
+
+	switch {
+	case wasInterrupted && hasStarted:
+		return fault.New(fault.Findings, resumeHint, "interrupted before the quorum change was complete")
+	case wasInterrupted:
+		return fault.New(fault.Findings, "", "interrupted before the quorum change could start")
+	case hasStarted:
+		return fault.New(fault.Findings, resumeHint, "timed out before the quorum change was complete: %w", cause)
 	}
 
 	timeout := fault.New(fault.Findings, "", "timed out before the quorum change could start: %w", cause)

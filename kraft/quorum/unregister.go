@@ -18,8 +18,8 @@ import (
 // Removing the leader from the voters causes an election, so UnregisterController retries
 // until another controller is active or ctx is done.
 func UnregisterController(ctx context.Context, c *remote.Cluster, id int32) error {
-	timedOut, err := retryUntilDone(ctx, func() (bool, error) { return tryUnregister(ctx, c, id) })
-	if timedOut {
+	gaveUp, err := retryUntilDone(ctx, func() (bool, error) { return tryUnregister(ctx, c, id) })
+	if gaveUp {
 		return fmt.Errorf("timed out waiting for an active controller: %w", err)
 	}
 	return err
