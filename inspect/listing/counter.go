@@ -119,9 +119,10 @@ func (c *counter) addRecords(batch *metalog.Batch) {
 		count++
 		rec := c.records.Record()
 
-		c.countType(batch.TypeOf(rec))
+		recordType := batch.TypeOf(rec)
+		c.countType(recordType)
 
-		if c.decodesRecords && needsDecoding(batch, rec) {
+		if c.decodesRecords && needsDecoding(recordType, rec.Value) {
 			c.decodeRecord(batch, rec)
 		}
 	}
@@ -138,10 +139,14 @@ func (c *counter) addRecords(batch *metalog.Batch) {
 	}
 }
 
-// needsDecoding reports whether only decoding can tell if a record is valid. For most
-// metadata records, the much faster [metadata.IsCertainlyValid] is enough.
-func needsDecoding(batch *metalog.Batch, rec *record.Record) bool {
-	return batch.Control() || !metadata.IsCertainlyValid(rec.Value)
+// featureLevelType is the type of a FeatureLevelRecord.
+var featureLevelType = metalog.RecordType{Number: (*metadata.FeatureLevelRecord)(nil).APIKey()}
+
+// needsDecoding reports whether the summary depends on the fields of a record, or only decoding
+// can tell if the record is valid. For most metadata records, the much faster
+// [metadata.IsCertainlyValid] is enough.
+func needsDecoding(recordType metalog.RecordType, value []byte) bool {
+	return recordType.Control || recordType == featureLevelType || !metadata.IsCertainlyValid(value)
 }
 
 // checkRecordCount returns an error if a batch of the metadata log does not have one record
@@ -196,6 +201,9 @@ func (c *counter) decodeRecord(batch *metalog.Batch, rec *record.Record) {
 		return
 	}
 
+	if feature, ok := decoded.Record.(*metadata.FeatureLevelRecord); ok && metalog.IsDistributionFeature(feature.Name) {
+		c.current.HasDistributionFeature = true
+	}
 	if err := checkSupported(&decoded); err != nil {
 		c.current.UnknownCount++
 		if c.current.Unknown == nil {

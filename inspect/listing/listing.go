@@ -75,6 +75,10 @@ type Summary struct {
 	Unknown      *metalog.Damage
 	UnknownCount int64
 
+	// HasDistributionFeature is true if a record sets a feature that only another distribution
+	// has; see [metalog.IsDistributionFeature]. It requires [Options.Decode].
+	HasDistributionFeature bool
+
 	// FirstType and LastType are the types of the first and last record, or "" if there are no records.
 	FirstType, LastType string
 }

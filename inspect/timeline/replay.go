@@ -151,6 +151,9 @@ func (t *Timeline) readPart(p *part, yield func(*Event) bool) (wantsMore bool, e
 		}
 	}
 	reader.finish()
+	if metalog.CheckFeatures(p.log.LogDir().Path, o.state().Features) != nil {
+		t.HasDistributionFeature = true
+	}
 	return !o.stopped, nil
 }
 

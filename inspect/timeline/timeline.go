@@ -52,9 +52,11 @@ type Timeline struct {
 	Copies    []string  // the names of the copies of the log
 	Histories []History // empty if there is only one copy
 
-	// Damaged reports whether part of a log is unreadable. It is final only after the
-	// events have been read.
-	Damaged bool
+	// Damaged reports whether part of a log is unreadable. HasDistributionFeature reports whether
+	// the records that were read have finalized a feature that only another distribution than
+	// Apache Kafka has. Both are final only after the events have been read.
+	Damaged                bool
+	HasDistributionFeature bool
 
 	opts         Options
 	parts        []part   // the ranges of the copies from which events are derived

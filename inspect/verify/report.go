@@ -53,6 +53,14 @@ func (r *Report) Add(other *Report) {
 	r.Replays = append(r.Replays, other.Replays...)
 }
 
+// HasDistributionFeature reports whether a verified file sets a feature that only another
+// distribution than Apache Kafka has.
+func (r *Report) HasDistributionFeature() bool {
+	return slices.ContainsFunc(r.Files, func(f *File) bool {
+		return f.Summary != nil && f.Summary.HasDistributionFeature
+	})
+}
+
 // Text formats the report for a terminal: the files with their problems and notes, the
 // startup forecasts, a summary line and the replay results. If quiet is true, only
 // damaged files are listed.

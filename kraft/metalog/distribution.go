@@ -51,13 +51,19 @@ func CheckFeatures(source string, levels map[string]int16) error {
 	return nil
 }
 
+// IsDistributionFeature reports whether only another distribution has a feature with this name.
+func IsDistributionFeature(name string) bool {
+	return slices.ContainsFunc(distributions, func(d DistributionError) bool { return d.Feature == name })
+}
+
 // CheckDistribution is like [CheckFeatures] for the features in the log's files. It reads all
 // snapshots and segments, and skips what it cannot read.
 func (l *Log) CheckDistribution() error { return l.checkDistribution(math.MaxInt64) }
 
 // PeekDistribution is like [Log.CheckDistribution], but reads only the beginning of each file.
 // That is where Kafka writes the features of a snapshot and of a new log. A feature that was
-// finalized later is missed, so call CheckDistribution before you report a fault in the log.
+// finalized later is missed, so the caller must also check the features that it reads afterwards,
+// and must call CheckDistribution before it reports a fault in the log.
 func (l *Log) PeekDistribution() error {
 	const peekSize = 1 << 20
 	return l.checkDistribution(peekSize)

@@ -149,7 +149,7 @@ func runTimeline(app *cli.App, paths []string, flags *timelineFlags) error {
 	} else {
 		err = printEvents(app, events, logs, flags.limit)
 	}
-	if err == nil && events.Damaged {
+	if err == nil && (events.Damaged || events.HasDistributionFeature) {
 		err = metalog.CheckDistributions(logs)
 	}
 	return cli.Verdict(err, !events.Damaged)

@@ -87,7 +87,7 @@ func runVerify(app *cli.App, paths []string, flags verifyFlags) error {
 
 	hasProblems := func(r *verify.Replay) bool { return len(r.Problems) > 0 }
 	isHealthy := report.Valid && !slices.ContainsFunc(report.Replays, hasProblems)
-	if !isHealthy {
+	if !isHealthy || report.HasDistributionFeature() {
 		if err := metalog.CheckDistributions(allLogs); err != nil {
 			return err
 		}
