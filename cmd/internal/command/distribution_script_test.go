@@ -24,7 +24,8 @@ func imitateDistribution(ts *testscript.TestScript, _ bool, args []string) {
 	node := lab.NewNode(1).Elect(epoch, 1, 1).SetQuorumState(epoch, 1, 1).
 		Append(epoch, &metadata.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: 21})
 	if isLate {
-		filler := &metadata.ConfigRecord{ResourceType: 4, Name: "filler", Value: metadata.Str(strings.Repeat("a", 20_000))}
+		value := strings.Repeat("a", 20_000)
+		filler := &metadata.ConfigRecord{ResourceType: 4, Name: "filler", Value: metadata.Str(value)}
 		for node.Size() < 2<<20 {
 			node.Append(epoch, filler)
 		}
