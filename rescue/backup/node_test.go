@@ -388,14 +388,14 @@ log.dirs=` + dir
 	}
 }
 
-func TestInventoryIsCompleteOnlyWithAllConfiguredDirectories(t *testing.T) {
+func TestInventoryReportsUnusableDirectories(t *testing.T) {
 	disk, dir := newBroker(t, minimalBroker)
 	tests := map[string]struct {
 		request      Request
-		wantComplete bool
+		wantUnusable int
 	}{
-		"configuration":    {request: configuredRequest(disk, "log.dirs="+dir), wantComplete: true},
-		"unmounted disk":   {request: configuredRequest(disk, "log.dirs="+dir+","+dir+"-missing")},
+		"configuration":    {request: configuredRequest(disk, "log.dirs="+dir)},
+		"unmounted disk":   {request: configuredRequest(disk, "log.dirs="+dir+","+dir+"-missing"), wantUnusable: 1},
 		"no configuration": {request: Request{Disk: disk, Directories: []string{dir}}},
 	}
 
@@ -403,8 +403,8 @@ func TestInventoryIsCompleteOnlyWithAllConfiguredDirectories(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			collection, _ := roundTrip(t, test.request)
 			got := InventoryOf(collection)
-			if got.IsComplete != test.wantComplete {
-				t.Errorf("IsComplete = %t, want %t", got.IsComplete, test.wantComplete)
+			if len(got.Unusable) != test.wantUnusable {
+				t.Errorf("Unusable = %v, want %d errors", got.Unusable, test.wantUnusable)
 			}
 			if len(got.Directories) != 1 {
 				t.Errorf("number of directories = %d, want 1", len(got.Directories))

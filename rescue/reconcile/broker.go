@@ -55,7 +55,9 @@ func describeBrokers(in *Input) map[int32]*broker {
 }
 
 // isInventoryComplete reports whether all directories in an inventory could be read, and
-// each other directory that the broker has registered is known to be lost.
+// each other directory that the broker has registered is known to be lost. The broker's
+// configuration is no evidence of that: a directory that was removed from log.dirs can still
+// have the longest replicas.
 func isInventoryComplete(in *Input, inventory *Inventory) bool {
 	var inventoried []clusterid.ID
 	for _, dir := range inventory.Directories {
@@ -68,7 +70,7 @@ func isInventoryComplete(in *Input, inventory *Inventory) bool {
 	}
 
 	registration := in.Metadata.Brokers[inventory.BrokerID]
-	if inventory.HasAllDirectories || registration == nil {
+	if registration == nil {
 		return true
 	}
 	for _, id := range registration.Directories {

@@ -56,11 +56,6 @@ type Inventory struct {
 	// have grown since, so the broker is never removed from an ISR for being behind.
 	Running bool
 
-	// HasAllDirectories is true if Directories are known to be all of the broker's log
-	// directories. If it is false, the inventory is complete only if it has every surviving
-	// directory that the broker's registration lists.
-	HasAllDirectories bool
-
 	// Directories are the log directories that were inventoried.
 	Directories []*collect.Directory
 }

@@ -173,9 +173,8 @@ func (m *partitionModel) inventory(broker int32) reconcile.Inventory {
 		contents.Replicas = collect.NewReplicaList(replica)
 	}
 	return reconcile.Inventory{
-		BrokerID:          broker,
-		HasAllDirectories: true,
-		Directories:       []*collect.Directory{{Contents: collect.Observe(contents)}},
+		BrokerID:    broker,
+		Directories: []*collect.Directory{{Contents: collect.Observe(contents)}},
 	}
 }
 

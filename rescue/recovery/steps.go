@@ -127,7 +127,7 @@ func unseenBrokerSteps(plan *Plan, opts *Options) []Step {
 func collectDisksSteps(plan *Plan, opts *Options, reason, next string) []Step {
 	unseen := plan.TopicData.UnseenBrokers
 	brokers := text.Nodes("broker", unseen)
-	const ifLost = "If a broker is permanently lost, add it to --dead instead."
+	ifLost := "If a broker is permanently lost, add it to --dead instead." + unseenDirectoryAdvice(plan)
 
 	if opts.Pods != nil {
 		const how = "Add the k8s:// address of the brokers' StatefulSet to the 'kraftctl recover' command."
@@ -157,6 +157,22 @@ func collectDisksSteps(plan *Plan, opts *Options, reason, next string) []Step {
 				"within an hour. "+next,
 			replanCommand(anyMachine, replan, opts)),
 	}
+}
+
+// unseenDirectoryAdvice returns the sentences, each after a space, for the brokers of which only
+// some log directories were examined. Another backup does not help if log.dirs lacks the others.
+func unseenDirectoryAdvice(plan *Plan) string {
+	var ids []string
+	for _, node := range plan.Nodes {
+		if slices.Contains(plan.TopicData.UnseenBrokers, node.ID) {
+			ids = append(ids, node.Unseen...)
+		}
+	}
+	if len(ids) == 0 {
+		return ""
+	}
+	return " First check that log.dirs lists the directories that were not passed (IDs: " + text.And(ids) + "). " +
+		"If such a directory is permanently lost or was retired, add its ID to --dead."
 }
 
 // rolesInPlan returns the roles of a broker, which the plan's list of nodes may lack.

@@ -265,7 +265,6 @@ func (s *recoverySources) markBackupsOfDeadNodes(logs []*copies.Copy, dead []int
 func addCollectedInventory(
 	app *cli.App, inventories []reconcile.Inventory, opened *collect.OpenedCollection,
 ) (updated []reconcile.Inventory, isUsed bool) {
-	node := opened.Node
 	collected := backup.InventoryOf(opened.Collection)
 	for _, unusable := range collected.Unusable {
 		// The error is not wrapped, because its hint assumes that the user passed the
@@ -282,16 +281,8 @@ func addCollectedInventory(
 				", because another argument has a more recent copy.")
 			continue
 		}
-		inventories = reconcile.AddDirectory(inventories, dir, node.Running)
+		inventories = reconcile.AddDirectory(inventories, dir, opened.Node.Running)
 		isUsed = true
-	}
-
-	// A complete collection shows that the broker has no further log directories.
-	if collected.IsComplete && node.Settings().IsBroker() {
-		isOwn := func(inventory reconcile.Inventory) bool { return inventory.BrokerID == node.StoredNodeID() }
-		if i := slices.IndexFunc(inventories, isOwn); i >= 0 {
-			inventories[i].HasAllDirectories = true
-		}
 	}
 	return inventories, isUsed
 }
