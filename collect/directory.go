@@ -264,3 +264,10 @@ func metaOf(properties metaprops.Properties) Meta {
 	}
 	return meta
 }
+
+// HasSameID reports whether both directories have a directory ID, and it is the same.
+func (d *Directory) HasSameID(other *Directory) bool {
+	id := d.Meta.Value.DirectoryID
+	otherID := other.Meta.Value.DirectoryID
+	return id != nil && otherID != nil && *id == *otherID
+}

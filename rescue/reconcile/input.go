@@ -82,22 +82,12 @@ func AddDirectory(inventories []Inventory, dir *collect.Directory, inUse bool) [
 	inventory.Running = inventory.Running || inUse
 
 	isListed := slices.ContainsFunc(inventory.Directories, func(other *collect.Directory) bool {
-		return isSameDirectory(dir, other)
+		return other.Path == dir.Path || dir.HasSameID(other)
 	})
 	if !isListed {
 		inventory.Directories = append(inventory.Directories, dir)
 	}
 	return inventories
-}
-
-// isSameDirectory reports whether two log directories have the same path or directory ID.
-func isSameDirectory(a, b *collect.Directory) bool {
-	if a.Path == b.Path {
-		return true
-	}
-	idA := a.Meta.Value.DirectoryID
-	idB := b.Meta.Value.DirectoryID
-	return idA != nil && idB != nil && *idA == *idB
 }
 
 // examinedDirectory is a readable log directory that is not dead.

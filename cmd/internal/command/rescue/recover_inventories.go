@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
@@ -93,32 +94,63 @@ func readBrokerDirectory(path string, isRunning bool) *collect.Directory {
 	return dir
 }
 
-// checkNoDifferingCopy refuses a directory if the inventories have another path with the same
-// directory ID but different replicas. Only the operator knows which one the broker will use.
+// checkNoDifferingCopy applies [checkCopiesAgree] to a directory on this machine and each other
+// directory in the inventories.
 func checkNoDifferingCopy(inventories []reconcile.Inventory, dir *collect.Directory) error {
-	id := dir.Meta.Value.DirectoryID
-	if id == nil || !dir.Contents.Known() {
+	for _, inventory := range inventories {
+		for _, other := range inventory.Directories {
+			// A running broker can change one directory between two reads.
+			if !dir.HasSameID(other) || fsx.Same(fsx.OS{}, other.Path, dir.Path) {
+				continue
+			}
+			if err := checkCopiesAgree(other, dir); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// distinctDirectories returns the directories of one collection with only the first of those that
+// share a directory ID. It returns the error of [checkCopiesAgree] if such copies differ.
+func distinctDirectories(dirs []*collect.Directory) ([]*collect.Directory, error) {
+	var distinct []*collect.Directory
+	for _, dir := range dirs {
+		original, isCopy := sliceutil.Find(distinct, dir.HasSameID)
+		if !isCopy {
+			distinct = append(distinct, dir)
+		} else if err := checkCopiesAgree(original, dir); err != nil {
+			return nil, err
+		}
+	}
+	return distinct, nil
+}
+
+// checkCopiesAgree refuses two directories with the same directory ID if their replicas differ.
+// Only the operator knows which one the broker will use.
+func checkCopiesAgree(first, second *collect.Directory) error {
+	if !first.Contents.Known() || !second.Contents.Known() {
 		return nil
+	}
+
+	var replicas [2][]collect.Replica
+	for i, dir := range []*collect.Directory{first, second} {
+		loaded, err := dir.Load()
+		if err != nil {
+			return err
+		}
+		replicas[i] = slices.Collect(loaded.Contents.Value.Replicas.All())
 	}
 
 	isSameReplica := func(a, b collect.Replica) bool {
 		return a.Name == b.Name && a.TopicID == b.TopicID && reconcile.PositionOf(&a) == reconcile.PositionOf(&b)
 	}
-	for _, inventory := range inventories {
-		for _, other := range inventory.Directories {
-			otherID := other.Meta.Value.DirectoryID
-			hasSameID := otherID != nil && *otherID == *id
-			isCopy := hasSameID && !fsx.Same(fsx.OS{}, other.Path, dir.Path)
-			if !isCopy || !other.Contents.Known() {
-				continue
-			}
-			replicas := slices.Collect(dir.Contents.Value.Replicas.All())
-			if !slices.EqualFunc(slices.Collect(other.Contents.Value.Replicas.All()), replicas, isSameReplica) {
-				return fault.New(fault.Conflict, "pass only the directory with which the broker will start",
-					"log directories %q and %q have the same directory ID %s, but their replicas differ",
-					other.Path, dir.Path, *id)
-			}
-		}
+	if slices.EqualFunc(replicas[0], replicas[1], isSameReplica) {
+		return nil
 	}
-	return nil
+	return fault.New(fault.Conflict,
+		"pass or back up only the directory with which the broker will start. If both are in log.dirs, "+
+			"Kafka does not start; run 'kraftctl doctor' with the broker's configuration for the fix",
+		"log directories %q and %q have the same directory ID %s, but their replicas differ",
+		first.Path, second.Path, *first.Meta.Value.DirectoryID)
 }

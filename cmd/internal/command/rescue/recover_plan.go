@@ -88,7 +88,10 @@ func (o *recoverOptions) createPlan(app *cli.App, args []string, locks *nodeLock
 	if err != nil {
 		return nil, err
 	}
-	o.Inventories, o.Backups = sources.addInventories(app, localInventories)
+	o.Inventories, o.Backups, err = sources.addInventories(app, localInventories)
+	if err != nil {
+		return nil, err
+	}
 
 	endPlanning := app.Progress.Begin("Planning the recovery")
 	defer endPlanning()

@@ -205,11 +205,12 @@ var errNoLogs = cli.UsageError(errors.New("none of the nodes that could be read 
 // such a directory is used.
 func (s *recoverySources) addInventories(
 	app *cli.App, inventories []reconcile.Inventory,
-) ([]reconcile.Inventory, []recovery.BrokerBackup) {
-	var backups []recovery.BrokerBackup
+) (updated []reconcile.Inventory, backups []recovery.BrokerBackup, err error) {
 	for _, opened := range slices.SortedStableFunc(slices.Values(s.collections), mostRecentFirst) {
 		if opened.IsLive() || len(opened.Node.BrokerDirectories()) == 0 || opened.Node.StoredNodeID() < 0 {
-			inventories, _ = addCollectedInventory(app, inventories, opened)
+			if inventories, _, err = addCollectedInventory(app, inventories, opened); err != nil {
+				return nil, nil, err
+			}
 			continue
 		}
 
@@ -225,14 +226,16 @@ func (s *recoverySources) addInventories(
 
 		isUsed := false
 		if saved.Staleness == collect.NotStale {
-			inventories, isUsed = addCollectedInventory(app, inventories, opened)
+			if inventories, isUsed, err = addCollectedInventory(app, inventories, opened); err != nil {
+				return nil, nil, err
+			}
 		}
 		if isUsed || saved.Staleness != collect.NotStale {
 			backups = append(backups, saved)
 		}
 	}
 	slices.SortFunc(inventories, compareBrokerIDs)
-	return inventories, backups
+	return inventories, backups, nil
 }
 
 // isSeenRunning reports whether a broker was running according to an inventory or a backup.
@@ -264,7 +267,7 @@ func (s *recoverySources) markBackupsOfDeadNodes(logs []*copies.Copy, dead []int
 // reports whether it has added any directory.
 func addCollectedInventory(
 	app *cli.App, inventories []reconcile.Inventory, opened *collect.OpenedCollection,
-) (updated []reconcile.Inventory, isUsed bool) {
+) (updated []reconcile.Inventory, isUsed bool, err error) {
 	collected := backup.InventoryOf(opened.Collection)
 	for _, unusable := range collected.Unusable {
 		// The error is not wrapped, because its hint assumes that the user passed the
@@ -273,7 +276,11 @@ func addCollectedInventory(
 			"Continuing without this directory. If its disk is only unmounted, mount it and back up the node again.")
 	}
 
-	for _, dir := range collected.Directories {
+	dirs, err := distinctDirectories(collected.Directories)
+	if err != nil {
+		return nil, false, fmt.Errorf("%s: %w", opened.Target.Src.DisplayPath, err)
+	}
+	for _, dir := range dirs {
 		if isInventoried(inventories, dir) {
 			duplicate := fmt.Errorf("the arguments contain two copies of log directory %q of broker %d",
 				dir.Path, *dir.Meta.Value.NodeID)
@@ -284,7 +291,7 @@ func addCollectedInventory(
 		inventories = reconcile.AddDirectory(inventories, dir, opened.Node.Running)
 		isUsed = true
 	}
-	return inventories, isUsed
+	return inventories, isUsed, nil
 }
 
 // mostRecentFirst orders collections by age. All hosts count as equally recent, so that the
@@ -308,14 +315,9 @@ func mostRecentFirst(a, b *collect.OpenedCollection) int {
 // isInventoried reports whether the inventory of dir's broker already has a directory with
 // the same path or directory ID.
 func isInventoried(inventories []reconcile.Inventory, dir *collect.Directory) bool {
-	meta := dir.Meta.Value
-	isSame := func(other *collect.Directory) bool {
-		otherID := other.Meta.Value.DirectoryID
-		hasSameID := meta.DirectoryID != nil && otherID != nil && *meta.DirectoryID == *otherID
-		return hasSameID || other.Path == dir.Path
-	}
+	isSame := func(other *collect.Directory) bool { return other.Path == dir.Path || dir.HasSameID(other) }
 	return slices.ContainsFunc(inventories, func(inventory reconcile.Inventory) bool {
-		return inventory.BrokerID == *meta.NodeID && slices.ContainsFunc(inventory.Directories, isSame)
+		return inventory.BrokerID == *dir.Meta.Value.NodeID && slices.ContainsFunc(inventory.Directories, isSame)
 	})
 }
 
