@@ -6,6 +6,8 @@ import (
 	"testing/fstest"
 	"time"
 
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/source/archive"
 )
 
@@ -42,6 +44,47 @@ func TestReadCollectionLimitsEveryList(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), "has more than") {
 			t.Errorf("addJSONReplicas with too many %s: error = %v, want an exceeded limit", name, err)
 		}
+	}
+}
+
+func TestReadCollectionRejectsPathsOutsideTheirDirectory(t *testing.T) {
+	withSegment := func(stem string) Contents {
+		return Contents{Replicas: NewReplicaList(Replica{Name: "t-0", Topic: "t", UntrimmedSegment: stem})}
+	}
+	withBadFile := func(path string) Contents { return Contents{BadFiles: []BadFile{{Path: path}}} }
+	tests := map[string]struct {
+		contents Contents
+		isValid  bool
+	}{
+		"segment":                   {contents: withSegment("00000000000000000005"), isValid: true},
+		"segment with a directory":  {contents: withSegment("../00000000000000000005")},
+		"segment without an offset": {contents: withSegment("notes")},
+		"bad file":                  {contents: withBadFile("/data/t-0/5.log"), isValid: true},
+		"bad file from Windows":     {contents: withBadFile(`\data\t-0\5.log`), isValid: true},
+		"unreadable directory":      {contents: withBadFile("/data"), isValid: true},
+		"bad file elsewhere":        {contents: withBadFile("/data2/5.log")},
+		"bad file above":            {contents: withBadFile("/data/../5.log")},
+		"foreign directory":         {contents: Contents{ForeignDirectories: []string{"backup"}}, isValid: true},
+		"parent as a foreign entry": {contents: Contents{ForeignDirectories: []string{".."}}},
+		"inactive replica":          {contents: Contents{Inactive: []InactiveReplica{{Directory: "a/t-0.1-stray"}}}},
+	}
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			const settings = "process.roles=broker\nnode.id=1\nlog.dirs=/data\n"
+			node := &Node{
+				Layout:      ParseConfig([]byte(settings), config.Options{Release: release.Newest()}),
+				Directories: []*Directory{{Path: "/data", Contents: Observe(&test.contents)}},
+			}
+			files, err := (&Collection{Node: node}).Files()
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			_, err = ReadCollection(files.FS(), &archive.Manifest{Details: []byte("{}")}, "node.tar.zst")
+			if (err == nil) != test.isValid {
+				t.Errorf("ReadCollection: error = %v, want success = %t", err, test.isValid)
+			}
+		})
 	}
 }
 

@@ -185,21 +185,25 @@ func (r *contentsReader) readLeaderEpochs(replica *Replica) error {
 // listSegments returns the segments among the entries of a replica's directory, in the order
 // of their base offsets. misnamed are the other *.log files.
 func listSegments(entries []fs.DirEntry) (segments []metalog.Name, misnamed []string) {
-	const standardLength = len("00000000000000000000.log")
-
 	// The entries are sorted by name, and offsets are padded with zeros.
 	for _, entry := range entries {
 		if entry.IsDir() || !strings.HasSuffix(entry.Name(), segmentExtension) {
 			continue
 		}
 		name := metalog.ParseName(entry.Name())
-		if name.Kind == metalog.Segment && len(name.Base) == standardLength {
+		if isStandardSegment(name) {
 			segments = append(segments, name)
 		} else {
 			misnamed = append(misnamed, entry.Name())
 		}
 	}
 	return segments, misnamed
+}
+
+// isStandardSegment reports whether a file is a segment with the name that Kafka would give it.
+func isStandardSegment(name metalog.Name) bool {
+	const standardLength = len("00000000000000000000.log")
+	return name.Kind == metalog.Segment && len(name.Base) == standardLength
 }
 
 // noOffset is lower than the base offset of any segment.

@@ -399,14 +399,21 @@ func parseReplicaList(packed []byte, budget *listBudget) (ReplicaList, error) {
 // checkReplica returns an error unless an untrusted replica is consistent with its name, and
 // sorts after the replica that precedes it in a list.
 func checkReplica(replica *Replica, previousName string) error {
-	if len(replica.Name) > maxNameLength || len(replica.UntrimmedSegment) > maxNameLength {
-		return errors.New("a replica has a file name that is too long")
+	if len(replica.Name) > maxNameLength {
+		return errors.New("a replica has a name that is too long")
 	}
 	if replica.Name <= previousName {
 		return fmt.Errorf("replica %q is unnamed, listed twice or out of order", replica.Name)
 	}
 	if !hasConsistentName(replica) {
 		return fmt.Errorf("replica %q does not match its topic and partition number", replica.Name)
+	}
+
+	// A fix deletes the indexes of this segment.
+	if stem := replica.UntrimmedSegment; stem != "" {
+		if !isEntryName(stem) || !isStandardSegment(metalog.ParseName(stem+segmentExtension)) {
+			return fmt.Errorf("replica %q has an invalid segment name", replica.Name)
+		}
 	}
 
 	byEpoch := func(a, b metalog.EpochStart) int { return cmp.Compare(a.Epoch, b.Epoch) }
@@ -420,6 +427,5 @@ func checkReplica(replica *Replica, previousName string) error {
 // for its topic and partition number.
 func hasConsistentName(replica *Replica) bool {
 	parsed, ok := parsePartitionDirectory(replica.Name)
-	isPlain := strings.IndexByte(replica.Name, '/') < 0 && strings.IndexByte(replica.Name, 0) < 0
-	return ok && isPlain && parsed.isActive() && parsed.topic == replica.Topic && parsed.number == replica.Partition
+	return ok && isEntryName(replica.Name) && parsed.isActive() && parsed.topic == replica.Topic && parsed.number == replica.Partition
 }

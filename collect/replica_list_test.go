@@ -23,7 +23,7 @@ func exampleReplicas() []Replica {
 			Name: "a-b-7", Topic: "a-b", Partition: 7, TopicID: clusterid.ID{0: 1, 15: 2},
 			EndOffset: math.MaxInt64, FirstSegmentOffset: 40, LacksEpochFile: true, HasEmptyEpochFile: true,
 			TrailingGap: 3, HasRecords: true, HasNoSegment: true, HasNoIndex: true,
-			LastBatchEpoch: -1, LatestEpoch: math.MaxInt32, UntrimmedSegment: "05",
+			LastBatchEpoch: -1, LatestEpoch: math.MaxInt32, UntrimmedSegment: "00000000000000000005",
 			Bytes: 1 << 40, OldestTime: 1795000000000,
 			Checkpoint: Checkpoint{RecoveryPoint: -5, HighWatermark: 2},
 			Epochs:     []metalog.EpochStart{{Epoch: 1, Offset: 5}, {Epoch: 4, Offset: 9}},
@@ -86,11 +86,11 @@ func TestReplicaListKeepsEveryField(t *testing.T) {
 // Backups store these bytes, so they must not change within a version.
 func TestReplicasEntryIsStable(t *testing.T) {
 	const want = "6b7261667463746c207265706c696361730a" + "0002" + // the magic and the version
-		"032f64" + "66" + // the path, and the size of the list
+		"032f64" + "78" + // the path, and the size of the list
 		"0005612d622d37" + "01000000000000000000000000000002" + "1f" + // the name, the topic ID and the flags
 		"0efeffffffffffffffff01f7ffffffffffffffff01faffffffffffffffff01" + // the numbers
-		"500601feffffff0f80808080804080f8b2e5bd680404" +
-		"3035" + // the untrimmed segment
+		"500601feffffff0f80808080804080f8b2e5bd682804" +
+		"3030303030303030303030303030303030303035" + // the untrimmed segment
 		"02f4ffffffffffffffff01" + "08ecffffffffffffffff01" // the leader epochs
 	got := encodeReplicas([]*Directory{directoryWith("/d", NewReplicaList(exampleReplicas()[0]))})
 	if hex.EncodeToString(got) != want {

@@ -6,7 +6,9 @@ package collect
 import (
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -34,11 +36,45 @@ func (n *Node) CheckInventory() error {
 		if meta := dir.Meta.Value; meta.NodeID != nil && meta.State != Formatted {
 			return fmt.Errorf("log directory %q has a node ID but is not formatted", dir.Path)
 		}
-		if dir.Contents.Known() && dir.Contents.Value.lacksTiering() {
+		if !dir.Contents.Known() {
+			continue
+		}
+		if dir.Contents.Value.lacksTiering() {
 			return fmt.Errorf("log directory %q uses tiered storage, but its remote segments are not listed", dir.Path)
+		}
+		if name, exists := dir.Contents.Value.findOutsidePath(dir.Path); exists {
+			return fmt.Errorf("log directory %q lists %q, which is not inside it", dir.Path, name)
 		}
 	}
 	return nil
+}
+
+// findOutsidePath returns a name or a path in c that leads out of the log directory. Fixes move and
+// delete these files, so they must be where the finding says that they are. The names of the
+// replicas are checked when they are decoded.
+func (c *Contents) findOutsidePath(logDir string) (outside string, exists bool) {
+	names := slices.Concat(c.ForeignDirectories,
+		sliceutil.Map(c.Inactive, func(replica InactiveReplica) string { return replica.Directory }),
+		sliceutil.Map(c.Tiering.Catalogs, func(catalog SegmentCatalog) string { return catalog.Directory }))
+	if name, found := sliceutil.Find(names, func(name string) bool { return !isEntryName(name) }); found {
+		return name, true
+	}
+
+	// The paths may come from Windows.
+	withSlashes := func(path string) string { return strings.ReplaceAll(path, `\`, "/") }
+	for _, file := range c.BadFiles {
+		relative, err := filepath.Rel(withSlashes(logDir), withSlashes(file.Path))
+		if err != nil || !filepath.IsLocal(relative) {
+			return file.Path, true
+		}
+	}
+	return "", false
+}
+
+// isEntryName reports whether a directory can have an entry with this name.
+func isEntryName(name string) bool {
+	isSpecial := name == "" || name == "." || name == ".."
+	return !isSpecial && strings.IndexByte(name, '/') < 0 && strings.IndexByte(name, 0) < 0
 }
 
 // StoredNodeID returns the first node ID in the node's directories, or -1 if none has one.

@@ -140,7 +140,7 @@ func decodeManifest(fsys fs.FS) (*Manifest, error) {
 	}
 
 	var manifest Manifest
-	if err := json.Unmarshal(data, &manifest); err != nil || manifest.Format == 0 {
+	if err := json.Unmarshal(data, &manifest); err != nil || manifest.Format <= 0 {
 		return nil, errNoManifest
 	}
 	return &manifest, nil
