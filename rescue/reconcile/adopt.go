@@ -46,11 +46,16 @@ type adoptedTopic struct {
 	// lastBrokers are the brokers that have the highest-numbered partition. A partition that
 	// has no replica left is recreated on them.
 	lastBrokers []int32
+	// missingCount is the number of new partitions that are on no disk.
+	missingCount int
 }
 
-// maxMissingPartitions bounds the gaps between the partition numbers of an adopted topic, so
-// that one oddly named directory cannot create millions of partitions.
-const maxMissingPartitions = 10_000
+// The limits on the gaps between the partition numbers of adopted topics. They keep oddly named
+// directories from creating millions of partitions. Real gaps are the partitions of lost disks.
+const (
+	maxMissingPerTopic = 10_000
+	maxMissingInTotal  = 1_000_000
+)
 
 // topicNamePattern matches the characters and the length that Kafka allows in a topic name.
 var topicNamePattern = text.LazyRegexp(`^[a-zA-Z0-9._-]{1,249}$`)
@@ -71,12 +76,20 @@ func (c *cluster) findAdoptions() ([]adoptedTopic, error) {
 
 	// The IDs are sorted so that the same input always leads to the same error.
 	var topics []adoptedTopic
+	missingInTotal := 0
 	byText := func(a, b clusterid.ID) int { return cmp.Compare(a.String(), b.String()) }
 	for _, id := range slices.SortedFunc(maps.Keys(newPartitions), byText) {
 		topic, err := c.adopt(id, newPartitions[id])
 		if err != nil {
 			return nil, err
 		}
+
+		// The gaps are checked first, because the next step visits every new partition number.
+		missingInTotal += topic.missingCount
+		if err := topic.checkGaps(missingInTotal); err != nil {
+			return nil, err
+		}
+		topic.ReplicationFactor = c.highestReplicaCount(&topic)
 		topics = append(topics, topic)
 	}
 
@@ -108,8 +121,9 @@ func (c *cluster) partitionsOnlyOnDisks() map[clusterid.ID][]int32 {
 	return numbersByTopic
 }
 
-// adopt describes the new partitions of one topic. numbers lists the partitions that are
-// only on the disks. It must be in ascending order and must not be empty.
+// adopt describes the new partitions of one topic, except for their replication factor. numbers
+// lists the partitions that are only on the disks. It must be in ascending order and must not be
+// empty.
 func (c *cluster) adopt(id clusterid.ID, numbers []int32) (adoptedTopic, error) {
 	name, err := c.topicName(id, numbers)
 	if err != nil {
@@ -140,11 +154,7 @@ func (c *cluster) adopt(id clusterid.ID, numbers []int32) (adoptedTopic, error) 
 		topic.DeletingBrokers = c.brokersDeleting(name, numbers)
 	}
 
-	// The gaps are checked first, because the next step visits every new partition number.
-	if err := topic.checkGaps(len(numbers)); err != nil {
-		return adoptedTopic{}, err
-	}
-	topic.ReplicationFactor = c.highestReplicaCount(&topic)
+	topic.missingCount = topic.Count - topic.PreviousCount - len(numbers)
 	return topic, nil
 }
 
@@ -159,17 +169,24 @@ func (c *cluster) findReplacedTopic(name string, newID clusterid.ID) (*image.Top
 	return former, nil
 }
 
-// checkGaps returns an error if too many of the new partitions are on no disk. foundCount
-// is the number of new partitions that were found.
-func (t *adoptedTopic) checkGaps(foundCount int) error {
-	missing := t.Count - t.PreviousCount - foundCount
-	if missing <= maxMissingPartitions {
+// checkGaps returns an error if too many new partitions are on no disk, in this topic or in all
+// topics so far (missingInTotal).
+func (t *adoptedTopic) checkGaps(missingInTotal int) error {
+	switch {
+	case t.missingCount > maxMissingPerTopic:
+		return fault.New(fault.Conflict,
+			"if that directory is not a real partition, move it out of the log directory and create the plan again",
+			"cannot recover topic %s: directory %s-%d exists, but %d lower-numbered partitions are missing",
+			t.Topic, t.Topic, t.Count-1, t.missingCount)
+	case missingInTotal > maxMissingInTotal:
+		return fault.New(fault.Conflict,
+			"pass the disks of every surviving broker. If directories such as that one are not real partitions, "+
+				"move them out of the log directories and create the plan again",
+			"cannot recover the topics on the disks: more than %d partitions are missing below directories "+
+				"such as %s-%d", maxMissingInTotal, t.Topic, t.Count-1)
+	default:
 		return nil
 	}
-	return fault.New(fault.Conflict,
-		"if that directory is not a real partition, move it out of the log directory and create the plan again",
-		"cannot recover topic %s: directory %s-%d exists, but %d lower-numbered partitions are missing",
-		t.Topic, t.Topic, t.Count-1, missing)
 }
 
 // highestReplicaCount returns the most replicas that were found for any new partition.
