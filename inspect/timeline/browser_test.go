@@ -333,12 +333,8 @@ func TestPageEscapesHostileText(t *testing.T) {
 		Verdict:  block,
 		Sections: []timeline.Section{{ID: hostile, Title: hostile, Table: table, Blocks: []timeline.Block{block}}},
 	}
-	var html strings.Builder
-	if err := timeline.WriteHTML(&html, events.Timeline, incident); err != nil {
-		t.Fatal(err)
-	}
 
-	page := browser.Open(t, html.String(), "#rows .row")
+	page := browser.Open(t, renderIncidentPage(t, events, incident), "#rows .row")
 	if got := browser.Eval[int](page, `document.querySelectorAll("b, .injected").length`); got != 0 {
 		t.Errorf("the page has %d injected elements, want 0", got)
 	}

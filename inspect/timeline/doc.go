@@ -16,7 +16,7 @@
 // [Read] accepts several copies of one cluster's log, typically one from each controller.
 // If the copies have diverged, each branch is a [History] with its own events.
 //
-// [WriteHTML] can place an [Incident], such as the report of doctor, above the timeline.
+// [NewPage] can place an [Incident], such as the report of doctor, above the timeline.
 //
 // [ReadRecent] summarizes the last day of a log, for commands that explain a current fault.
 // A [RecentBuilder] does the same during a replay that the caller needs anyway.

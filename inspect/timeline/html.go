@@ -54,38 +54,47 @@ type timelineText struct {
 	Notes     []string
 }
 
-// WriteHTML writes an interactive page that needs neither the network nor other files. The page
-// shows incident, followed by the timeline t, either of which may be nil. If there are too many
-// events, frequent ones are grouped.
-//
-// Nothing is written before the log has been read, so w is unchanged if reading fails.
-func WriteHTML(w io.Writer, t *Timeline, incident *Incident) error {
-	page := pageText{Incident: incident}
-	var rows []*pageRow
-	if t != nil {
-		grouper, err := t.readPageEvents()
-		if err != nil {
-			return err
-		}
-		rows = grouper.rows
+// A Page is an interactive HTML page that needs neither the network nor other files.
+type Page struct {
+	text     pageText
+	timeline *Timeline // nil if the page shows only an incident
+	rows     []*pageRow
+}
 
-		page.Timeline = &timelineText{ClusterID: t.ClusterID, Copies: t.Copies, Histories: t.Histories, Notes: t.Notes}
-		if grouper.bucketMinutes > 0 {
-			page.Timeline.Notes = append(slices.Clip(t.Notes), grouper.note())
-		}
+// NewPage reads the log and returns a page that shows incident, followed by the timeline t, either
+// of which may be nil. If there are too many events, frequent ones are grouped.
+func NewPage(t *Timeline, incident *Incident) (*Page, error) {
+	page := &Page{text: pageText{Incident: incident}, timeline: t}
+	if t == nil {
+		return page, nil
 	}
 
+	grouper, err := t.readPageEvents()
+	if err != nil {
+		return nil, err
+	}
+	page.rows = grouper.rows
+
+	page.text.Timeline = &timelineText{ClusterID: t.ClusterID, Copies: t.Copies, Histories: t.Histories, Notes: t.Notes}
+	if grouper.bucketMinutes > 0 {
+		page.text.Timeline.Notes = append(slices.Clip(t.Notes), grouper.note())
+	}
+	return page, nil
+}
+
+// WriteHTML writes the page. It does not read the log, which may already be closed.
+func (p *Page) WriteHTML(w io.Writer) error {
 	// The template escapes markup. Control characters, which can reorder text, are escaped here.
 	out := bufio.NewWriterSize(w, outputBufferSize)
-	if err := parsePage().Execute(out, text.Escaped(page)); err != nil {
+	if err := parsePage().Execute(out, text.Escaped(p.text)); err != nil {
 		return err
 	}
-	if t != nil {
+	if t := p.timeline; t != nil {
 		var offset *int64
-		if incident != nil {
-			offset = incident.Offset
+		if p.text.Incident != nil {
+			offset = p.text.Incident.Offset
 		}
-		if err := t.writeScript(out, rows, findIncident(rows, t.health.samples, offset)); err != nil {
+		if err := t.writeScript(out, p.rows, findIncident(p.rows, t.health.samples, offset)); err != nil {
 			return err
 		}
 	}

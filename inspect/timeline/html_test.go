@@ -15,11 +15,21 @@ import (
 // renderPage returns the HTML page for events.
 func renderPage(t *testing.T, events *eventLog) string {
 	t.Helper()
-	var page strings.Builder
-	if err := timeline.WriteHTML(&page, events.Timeline, nil); err != nil {
+	return renderIncidentPage(t, events, nil)
+}
+
+// renderIncidentPage returns the HTML page for events, with an incident that may be nil.
+func renderIncidentPage(t *testing.T, events *eventLog, incident *timeline.Incident) string {
+	t.Helper()
+	page, err := timeline.NewPage(events.Timeline, incident)
+	if err != nil {
 		t.Fatal(err)
 	}
-	return page.String()
+	var html strings.Builder
+	if err := page.WriteHTML(&html); err != nil {
+		t.Fatal(err)
+	}
+	return html.String()
 }
 
 func TestPageContainsNodesAndHealth(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 // maxTroublePause is the longest pause between two alarming events of one incident.
 const maxTroublePause = 5 * time.Minute
 
-// An Incident is a report that [WriteHTML] places above the timeline. Its strings are plain text
+// An Incident is a report that [NewPage] places above the timeline. Its strings are plain text
 // that may come from untrusted sources.
 type Incident struct {
 	Title    string

@@ -113,6 +113,8 @@ func Lines(lines []string) func(io.Writer) error {
 
 // NewFile atomically creates a file at path with the content that write produces. It fails
 // if the file exists. If hasSecrets is true, only the owner can read the file.
+//
+// Ctrl-C takes effect only when write produces output, so any slow work must precede the call.
 func NewFile(path string, hasSecrets bool, write func(io.Writer) error) error {
 	ctx, stop := Interruptible()
 	defer stop()

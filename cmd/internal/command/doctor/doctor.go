@@ -208,9 +208,12 @@ func (o *options) report(app *cli.App, facts *collect.Result, diagnosis *health.
 		}
 	}
 	if o.html.IsRequested() {
+		page, err := newPage(app, facts, diagnosis)
+		if err != nil {
+			return err
+		}
 		const hasSecrets = false
-		write := func(out io.Writer) error { return writePage(out, app, facts, diagnosis) }
-		if err := o.html.Write(app, hasSecrets, write); err != nil {
+		if err := o.html.Write(app, hasSecrets, page.WriteHTML); err != nil {
 			return err
 		}
 	}

@@ -3,10 +3,8 @@
 package doctor
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"time"
@@ -33,17 +31,20 @@ var levelBySeverity = map[finding.Severity]timeline.Level{
 	finding.Error:   timeline.Bad,
 }
 
-// writePage writes the incident page. A metadata log that cannot be read is reported on the page,
+// newPage returns the incident page. A metadata log that cannot be read is reported on the page,
 // because the findings matter most in just that situation.
-func writePage(out io.Writer, app *cli.App, facts *collect.Result, diagnosis *health.Diagnosis) error {
+func newPage(app *cli.App, facts *collect.Result, diagnosis *health.Diagnosis) (*timeline.Page, error) {
 	cluster := mainCluster(facts.Clusters)
 	incident := newIncident(diagnosis, status.Summarize([]*collect.Cluster{cluster}), app.Now())
 	stored := facts.StoredLogs(cluster)
 
 	// Each attempt uses fewer logs than the one before, and explains why the earlier ones failed.
-	var page bytes.Buffer
+	var page *timeline.Page
 	var failures []string
-	render := func(logs []*metalog.Log) error { return renderPage(&page, incident, logs, failures) }
+	read := func(logs []*metalog.Log) (err error) {
+		page, err = readPage(incident, logs, failures)
+		return err
+	}
 	succeeded := func(what string, err error) bool {
 		if err != nil {
 			failures = append(failures, what+": "+release.HideSecrets(err.Error()))
@@ -54,22 +55,20 @@ func writePage(out io.Writer, app *cli.App, facts *collect.Result, diagnosis *he
 	app.Opener.StartDeadline() // the diagnosis may have used up the first one
 	hasLeader, err := facts.ReadLeaderLog(cluster, func(leader *metalog.Log) error {
 		logs := slices.Concat([]*metalog.Log{leader}, stored)
-		if len(logs) > 1 && succeeded("cannot compare the metadata logs", render(logs)) {
+		if len(logs) > 1 && succeeded("cannot compare the metadata logs", read(logs)) {
 			return nil
 		}
-		return render(logs[:1])
+		return read(logs[:1])
 	})
 	isDone := hasLeader && succeeded("cannot read the metadata log of the active controller", err)
-	isDone = isDone || len(stored) > 1 && succeeded("cannot compare the stored metadata logs", render(stored))
-	isDone = isDone || len(stored) > 0 && succeeded("cannot read the newest metadata log", render(stored[:1]))
+	isDone = isDone || len(stored) > 1 && succeeded("cannot compare the stored metadata logs", read(stored))
+	isDone = isDone || len(stored) > 0 && succeeded("cannot read the newest metadata log", read(stored[:1]))
 	if !isDone {
-		if err := render(nil); err != nil {
-			return err
+		if err := read(nil); err != nil {
+			return nil, err
 		}
 	}
-
-	_, err = page.WriteTo(out)
-	return err
+	return page, nil
 }
 
 // mainCluster returns the cluster whose nodes and logs the page shows: the first that has an active
@@ -81,22 +80,22 @@ func mainCluster(clusters []*collect.Cluster) *collect.Cluster {
 	return slices.MaxFunc(clusters, func(a, b *collect.Cluster) int { return cmp.Compare(len(a.Nodes), len(b.Nodes)) })
 }
 
-// renderPage writes incident with the comparison and the timeline of logs, which may be empty.
-// failures explain why other logs are missing. If it cannot read the logs, it writes nothing.
-func renderPage(out io.Writer, incident timeline.Incident, logs []*metalog.Log, failures []string) error {
+// readPage returns a page that shows incident with the comparison and the timeline of logs, which
+// may be empty. failures explain why other logs are missing.
+func readPage(incident timeline.Incident, logs []*metalog.Log, failures []string) (*timeline.Page, error) {
 	comparison, err := comparisonSection(logs, failures)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	incident.Sections = append(slices.Clip(incident.Sections), comparison)
 
 	var events *timeline.Timeline
 	if len(logs) > 0 {
 		if events, err = timeline.ReadLatest(logs); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	return timeline.WriteHTML(out, events, &incident)
+	return timeline.NewPage(events, &incident)
 }
 
 // newIncident returns the parts of the page that need no metadata log.

@@ -3,7 +3,6 @@ package inspect
 import (
 	"errors"
 	"fmt"
-	"io"
 	"path"
 	"slices"
 	"time"
@@ -143,9 +142,7 @@ func runTimeline(app *cli.App, paths []string, flags *timelineFlags) error {
 	}
 
 	if flags.html.IsRequested() {
-		err = flags.html.Write(app, flags.ShowSecrets, func(w io.Writer) error {
-			return timeline.WriteHTML(w, events, nil)
-		})
+		err = writePage(app, events, flags)
 	} else {
 		err = printEvents(app, events, logs, flags.limit)
 	}
@@ -153,6 +150,15 @@ func runTimeline(app *cli.App, paths []string, flags *timelineFlags) error {
 		err = metalog.CheckDistributions(logs)
 	}
 	return cli.Verdict(err, !events.Damaged)
+}
+
+// writePage writes the timeline to the file in --html.
+func writePage(app *cli.App, events *timeline.Timeline, flags *timelineFlags) error {
+	page, err := timeline.NewPage(events, nil)
+	if err != nil {
+		return err
+	}
+	return flags.html.Write(app, flags.ShowSecrets, page.WriteHTML)
 }
 
 // printEvents prints the timeline of logs in the format that --output selects. limit is the
