@@ -143,7 +143,9 @@ func runBackup(app *cli.App, args []string, flags *backupFlags) error {
 		checkDirs = paths.checkOutside
 	}
 
+	endStep := app.Progress.Begin("Examining the node")
 	src, err := flags.openSource(app, args, checkDirs)
+	endStep()
 	if err != nil {
 		return err
 	}
@@ -169,6 +171,8 @@ func runBackup(app *cli.App, args []string, flags *backupFlags) error {
 		if flags.dryRun {
 			return nil
 		}
+		endWriting := app.Progress.Begin("Writing the backup")
+		defer endWriting()
 		return writeBackup(app, plan, paths, report)
 	})
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/inspect"
+	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/rescue/backup"
@@ -55,52 +56,78 @@ Exit codes:
 type listedBackup struct {
 	File string `json:"file"`
 	*archive.Manifest
-	Replicas []listedReplica `json:"storedReplicas,omitzero"` // nil without --replicas
-}
 
-// listedBackups is the JSON output of backup ls. The format is stable within a Version.
-type listedBackups struct {
-	Version int            `json:"version"`
-	Backups []listedBackup `json:"backups"`
+	replicas storedReplicas // nil without --replicas
 }
 
 // runBackupLs lists the archives that can be opened, and then reports the others as errors.
 func runBackupLs(app *cli.App, paths []string, withReplicas bool) error {
-	list := listedBackups{Version: 1, Backups: []listedBackup{}}
-	var failures []error
-	for _, path := range paths {
-		opened, err := app.Opener.OpenArchive(path)
-		if err != nil {
-			failures = append(failures, err)
-			continue
-		}
+	app.Collections.SpillReplicas()
 
-		listed := listedBackup{File: path, Manifest: &opened.Manifest}
-		if withReplicas {
-			if listed.Replicas, err = listReplicas(opened); err != nil {
-				failures = append(failures, err)
-			}
-		}
-		list.Backups = append(list.Backups, listed)
-		if err := opened.Close(); err != nil {
+	var backups []listedBackup
+	var failures []error
+	addFailure := func(err error) {
+		if err != nil {
 			failures = append(failures, err)
 		}
 	}
+	endStep := app.Progress.Begin("Reading the archives")
+	for _, path := range paths {
+		opened, err := app.Opener.OpenArchive(path)
+		if err != nil {
+			addFailure(err)
+			continue
+		}
 
-	if err := app.Print(list, list.writeText); err != nil {
+		listed := listedBackup{File: path, Manifest: new(opened.Manifest)}
+		if withReplicas {
+			listed.replicas, err = readStoredReplicas(app, opened)
+			addFailure(err)
+		}
+		backups = append(backups, listed)
+		addFailure(opened.Close())
+	}
+	endStep()
+
+	writeText := func(w io.Writer) error { return writeListedBackups(w, backups) }
+	if err := app.Print(listedBackupsReport(backups, addFailure), writeText); err != nil {
 		return err
 	}
 	return fault.Join(failures)
 }
 
-// writeText writes a summary and a table of files for each archive.
-func (l listedBackups) writeText(w io.Writer) error {
+// listedBackupsReport returns the JSON output of backup ls, whose format is stable within a version.
+// The replicas are read while the report is written, and onError receives the outcome of that.
+func listedBackupsReport(backups []listedBackup, onError func(error)) encode.Members {
+	describe := func(listed listedBackup) encode.Members {
+		replicas := func(add func(any)) {
+			onError(listed.replicas.forEach(func(replica listedReplica) { add(replica) }))
+		}
+		return func(add func(string, any)) {
+			encode.Replace(listed, nil)(add)
+			if listed.replicas != nil {
+				add("storedReplicas", encode.Items(replicas))
+			}
+		}
+	}
+	return func(add func(string, any)) {
+		add("version", 1)
+		add("backups", encode.Items(func(add func(any)) {
+			for _, listed := range backups {
+				add(describe(listed))
+			}
+		}))
+	}
+}
+
+// writeListedBackups writes a summary and a table of files for each archive, and its replicas.
+func writeListedBackups(w io.Writer, backups []listedBackup) error {
 	const (
 		tabWidth = 8
 		padding  = 2
 	)
 	out := tabwriter.NewWriter(w, 0, tabWidth, padding, ' ', 0)
-	for i, listed := range l.Backups {
+	for i, listed := range backups {
 		if i > 0 {
 			fmt.Fprintln(out)
 		}
@@ -118,11 +145,14 @@ func (l listedBackups) writeText(w io.Writer) error {
 		for _, f := range text.Escaped(listed.Files) {
 			fmt.Fprintf(out, "%s\t%s\t%s\t%s\t%s\n", f.Name, f.Mode, f.Modified, inspect.ByteSize(f.Size), f.SHA256)
 		}
-		if len(listed.Replicas) > 0 {
-			writeReplicas(out, listed.Replicas)
+		if err := out.Flush(); err != nil {
+			return err
+		}
+		if err := listed.replicas.writeTable(w); err != nil {
+			return err
 		}
 	}
-	return out.Flush()
+	return nil
 }
 
 // newBackupVerify returns the backup verify command.
@@ -188,7 +218,9 @@ func runBackupVerify(app *cli.App, paths []string, digest string) error {
 	report := verifiedBackups{Version: 1, Valid: true}
 	var failures []error
 	for _, path := range paths {
+		endStep := app.Progress.Begin("Verifying " + path)
 		file, err := verifyBackup(app, path, digest)
+		endStep()
 		if err != nil {
 			file.Error = err.Error()
 			failures = append(failures, err)

@@ -3,11 +3,15 @@
 package rescue
 
 import (
+	"bufio"
 	"fmt"
 	"io"
+	"strconv"
 	"time"
+	"unicode/utf8"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/inspect"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -33,26 +37,37 @@ type listedReplica struct {
 	Notes      []string  `json:"notes,omitempty"`
 }
 
-// listReplicas returns the replicas in an archive, by log directory and name.
-func listReplicas(opened *archive.Archive) ([]listedReplica, error) {
-	replicas := []listedReplica{}
+// storedReplicas are the log directories in an archive. Their replicas are in a temporary file,
+// because the backups of a cluster can list millions.
+type storedReplicas []*collect.Directory
+
+// readStoredReplicas decodes and validates the replicas in an archive.
+func readStoredReplicas(app *cli.App, opened *archive.Archive) (storedReplicas, error) {
 	if !opened.Manifest.HasFacts() {
-		return replicas, nil
+		return storedReplicas{}, nil
 	}
-	collection, err := collect.ReadCollection(opened.FS, &opened.Manifest, opened.DisplayPath)
+	collection, err := app.Collections.Decode(opened)
 	if err != nil {
 		return nil, err
 	}
+	return collection.Node.Directories, nil
+}
 
-	for _, dir := range collection.Node.Directories {
+// forEach calls visit for each replica, by log directory and name.
+func (s storedReplicas) forEach(visit func(listedReplica)) error {
+	for _, dir := range s {
 		if !dir.Contents.Known() {
 			continue
 		}
-		for replica := range dir.Contents.Value.Replicas.All() {
-			replicas = append(replicas, newListedReplica(dir.Path, &replica))
+		loaded, err := dir.Load()
+		if err != nil {
+			return err
+		}
+		for replica := range loaded.Contents.Value.Replicas.All() {
+			visit(newListedReplica(dir.Path, &replica))
 		}
 	}
-	return replicas, nil
+	return nil
 }
 
 func newListedReplica(directory string, replica *collect.Replica) listedReplica {
@@ -99,11 +114,50 @@ func describeDefects(replica *collect.Replica) []string {
 	return notes
 }
 
-// writeReplicas writes a table of replicas, with tabs between the columns.
-func writeReplicas(out io.Writer, replicas []listedReplica) {
-	fmt.Fprintf(out, "\nDIRECTORY\tPARTITION\tTOPIC ID\tEND OFFSET\tHIGH WATERMARK\tSIZE\n")
-	for _, r := range replicas {
-		fmt.Fprintf(out, "%s\t%s\t%s\t%d\t%d\t%s\n", text.Escape(r.Directory), text.Escape(r.Name), r.TopicID,
-			r.EndOffset, r.HighWatermark, inspect.ByteSize(r.Bytes))
+// replicaRow is a row in the table of replicas.
+type replicaRow [6]string
+
+// row returns the cells of a replica in the table.
+func (r listedReplica) row() replicaRow {
+	return replicaRow{
+		text.Escape(r.Directory), text.Escape(r.Name), r.TopicID.String(),
+		strconv.FormatInt(r.EndOffset, 10), strconv.FormatInt(r.HighWatermark, 10), inspect.ByteSize(r.Bytes),
 	}
+}
+
+// writeTable writes a table of the replicas, or nothing if there are none. It visits the replicas
+// twice, because a tabwriter would keep all rows in memory to align them.
+func (s storedReplicas) writeTable(w io.Writer) error {
+	headings := replicaRow{"DIRECTORY", "PARTITION", "TOPIC ID", "END OFFSET", "HIGH WATERMARK", "SIZE"}
+	const lastColumn = len(headings) - 1
+
+	var widths [lastColumn]int
+	measure := func(row replicaRow) {
+		for i := range widths {
+			widths[i] = max(widths[i], utf8.RuneCountInString(row[i]))
+		}
+	}
+	measure(headings)
+	isEmpty := true
+	err := s.forEach(func(replica listedReplica) {
+		measure(replica.row())
+		isEmpty = false
+	})
+	if err != nil || isEmpty {
+		return err
+	}
+
+	out := bufio.NewWriter(w) // retains the first write error for Flush
+	write := func(row replicaRow) {
+		for i, width := range widths {
+			fmt.Fprintf(out, "%-*s  ", width, row[i])
+		}
+		fmt.Fprintln(out, row[lastColumn])
+	}
+	fmt.Fprintln(out)
+	write(headings)
+	if err := s.forEach(func(replica listedReplica) { write(replica.row()) }); err != nil {
+		return err
+	}
+	return out.Flush()
 }
