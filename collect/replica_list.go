@@ -427,5 +427,6 @@ func checkReplica(replica *Replica, previousName string) error {
 // for its topic and partition number.
 func hasConsistentName(replica *Replica) bool {
 	parsed, ok := parsePartitionDirectory(replica.Name)
-	return ok && isEntryName(replica.Name) && parsed.isActive() && parsed.topic == replica.Topic && parsed.number == replica.Partition
+	isSamePartition := parsed.topic == replica.Topic && parsed.number == replica.Partition
+	return ok && isEntryName(replica.Name) && parsed.isActive() && isSamePartition
 }
