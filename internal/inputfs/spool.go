@@ -272,9 +272,9 @@ func (e *SpoolError) Unwrap() error { return e.err }
 // Hint returns what the user can do about the error.
 func (e *SpoolError) Hint() string {
 	if e.dir != "" {
-		return "make sure that " + e.dir + " is writable and has enough free space for the uncompressed metadata log"
+		return "make sure that " + e.dir + " is writable and has enough free space for the uncompressed data"
 	}
-	return "set TMPDIR to a writable directory with enough free space for the uncompressed metadata log"
+	return "set TMPDIR to a writable directory with enough free space for the uncompressed data"
 }
 
 // As converts the error to a [fault.Error].
