@@ -61,6 +61,7 @@ func TestReadCollectionRejectsPathsOutsideTheirDirectory(t *testing.T) {
 		"segment without an offset": {contents: withSegment("notes")},
 		"bad file":                  {contents: withBadFile("/data/t-0/5.log"), isValid: true},
 		"bad file from Windows":     {contents: withBadFile(`\data\t-0\5.log`), isValid: true},
+		"backslashes in a name":     {contents: withBadFile(`/data/t-0/..\..\x.log`), isValid: true},
 		"unreadable directory":      {contents: withBadFile("/data"), isValid: true},
 		"bad file elsewhere":        {contents: withBadFile("/data2/5.log")},
 		"bad file above":            {contents: withBadFile("/data/../5.log")},

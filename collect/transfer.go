@@ -60,15 +60,23 @@ func (c *Contents) findOutsidePath(logDir string) (outside string, exists bool) 
 		return name, true
 	}
 
-	// The paths may come from Windows.
-	withSlashes := func(path string) string { return strings.ReplaceAll(path, `\`, "/") }
 	for _, file := range c.BadFiles {
-		relative, err := filepath.Rel(withSlashes(logDir), withSlashes(file.Path))
-		if err != nil || !filepath.IsLocal(relative) {
+		if !isInside(logDir, file.Path) {
 			return file.Path, true
 		}
 	}
 	return "", false
+}
+
+// isInside reports whether path is dir or lies below it. Both may come from another system.
+func isInside(dir, path string) bool {
+	// Only a path from Windows has no slash. Elsewhere, a backslash is part of a name.
+	if !strings.Contains(path, "/") {
+		dir = strings.ReplaceAll(dir, `\`, "/")
+		path = strings.ReplaceAll(path, `\`, "/")
+	}
+	relative, err := filepath.Rel(dir, path)
+	return err == nil && filepath.IsLocal(relative)
 }
 
 // isEntryName reports whether a directory can have an entry with this name.
