@@ -94,5 +94,9 @@ func (f *HTMLFile) Write(app *App, hasSecrets bool, write func(io.Writer) error)
 	if err := write(&page); err != nil {
 		return err
 	}
+
+	// Replacing takes only a moment, and a signal would leave the temporary file behind.
+	_, stop := Interruptible()
+	defer stop()
 	return stage.Replace(fsx.OS{}, f.path, f.previous, page.Bytes())
 }
