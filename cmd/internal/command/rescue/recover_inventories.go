@@ -11,7 +11,6 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
@@ -33,7 +32,7 @@ func readInventories(logs []*metalog.Log, brokerDirs, lockHolders []string) ([]r
 			continue
 		}
 
-		if err := checkNoDifferingCopy(inventories, dir); err != nil {
+		if err := checkNoDifferingCopy(inventories, dir, isSameLocalPath); err != nil {
 			return nil, err
 		}
 		inventories = reconcile.AddDirectory(inventories, dir, isRunning)
@@ -51,7 +50,7 @@ func readInventories(logs []*metalog.Log, brokerDirs, lockHolders []string) ([]r
 			return nil, err
 		}
 		dir := readBrokerDirectory(path, isRunning)
-		if err := checkNoDifferingCopy(inventories, dir); err != nil {
+		if err := checkNoDifferingCopy(inventories, dir, isSameLocalPath); err != nil {
 			return nil, err
 		}
 		inventories = reconcile.AddDirectory(inventories, dir, isRunning)
@@ -94,13 +93,15 @@ func readBrokerDirectory(path string, isRunning bool) *collect.Directory {
 	return dir
 }
 
-// checkNoDifferingCopy applies [checkCopiesAgree] to a directory on this machine and each other
-// directory in the inventories.
-func checkNoDifferingCopy(inventories []reconcile.Inventory, dir *collect.Directory) error {
+// checkNoDifferingCopy applies [checkCopiesAgree] to dir and each directory in the inventories that
+// has the same directory ID in another place. isSamePlace compares two paths. One directory may well
+// differ from itself, if it was read at two times.
+func checkNoDifferingCopy(
+	inventories []reconcile.Inventory, dir *collect.Directory, isSamePlace func(a, b string) bool,
+) error {
 	for _, inventory := range inventories {
 		for _, other := range inventory.Directories {
-			// A running broker can change one directory between two reads.
-			if !dir.HasSameID(other) || fsx.Same(fsx.OS{}, other.Path, dir.Path) {
+			if !dir.HasSameID(other) || isSamePlace(other.Path, dir.Path) {
 				continue
 			}
 			if err := checkCopiesAgree(other, dir); err != nil {
@@ -111,19 +112,14 @@ func checkNoDifferingCopy(inventories []reconcile.Inventory, dir *collect.Direct
 	return nil
 }
 
-// distinctDirectories returns the directories of one collection with only the first of those that
-// share a directory ID. It returns the error of [checkCopiesAgree] if such copies differ.
-func distinctDirectories(dirs []*collect.Directory) ([]*collect.Directory, error) {
-	var distinct []*collect.Directory
-	for _, dir := range dirs {
-		original, isCopy := sliceutil.Find(distinct, dir.HasSameID)
-		if !isCopy {
-			distinct = append(distinct, dir)
-		} else if err := checkCopiesAgree(original, dir); err != nil {
-			return nil, err
-		}
-	}
-	return distinct, nil
+// isSameLocalPath reports whether two paths on this machine lead to one directory.
+func isSameLocalPath(a, b string) bool {
+	return fsx.Same(fsx.OS{}, a, b)
+}
+
+// isSameCollectedPath reports whether two paths, which may be on another machine, are equal.
+func isSameCollectedPath(a, b string) bool {
+	return filepath.Clean(a) == filepath.Clean(b)
 }
 
 // checkCopiesAgree refuses two directories with the same directory ID if their replicas differ.

@@ -264,7 +264,7 @@ func (s *recoverySources) markBackupsOfDeadNodes(logs []*copies.Copy, dead []int
 
 // addCollectedInventory adds the log directories of one collection to inventories. It skips,
 // with a warning, the directories that are unusable or that inventories already has. isUsed
-// reports whether it has added any directory.
+// reports whether it has added any directory. It returns the error of [checkNoDifferingCopy].
 func addCollectedInventory(
 	app *cli.App, inventories []reconcile.Inventory, opened *collect.OpenedCollection,
 ) (updated []reconcile.Inventory, isUsed bool, err error) {
@@ -276,11 +276,10 @@ func addCollectedInventory(
 			"Continuing without this directory. If its disk is only unmounted, mount it and back up the node again.")
 	}
 
-	dirs, err := distinctDirectories(collected.Directories)
-	if err != nil {
-		return nil, false, fmt.Errorf("%s: %w", opened.Target.Src.DisplayPath, err)
-	}
-	for _, dir := range dirs {
+	for _, dir := range collected.Directories {
+		if err := checkNoDifferingCopy(inventories, dir, isSameCollectedPath); err != nil {
+			return nil, false, fmt.Errorf("%s: %w", opened.Target.Src.DisplayPath, err)
+		}
 		if isInventoried(inventories, dir) {
 			duplicate := fmt.Errorf("the arguments contain two copies of log directory %q of broker %d",
 				dir.Path, *dir.Meta.Value.NodeID)
