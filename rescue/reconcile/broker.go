@@ -70,8 +70,9 @@ func isInventoryComplete(in *Input, inventory *Inventory) bool {
 	}
 
 	registration := in.Metadata.Brokers[inventory.BrokerID]
-	if registration == nil {
-		return true
+	if registration == nil || len(registration.Directories) == 0 {
+		// Brokers register their directories only from metadata.version 3.7-IV2 on (KIP-858).
+		return !inventory.HasUnusableDirectory
 	}
 	for _, id := range registration.Directories {
 		if !slices.Contains(inventoried, id) && !slices.Contains(in.DeadDirectories, id) {

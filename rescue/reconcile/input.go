@@ -56,6 +56,10 @@ type Inventory struct {
 	// have grown since, so the broker is never removed from an ISR for being behind.
 	Running bool
 
+	// HasUnusableDirectory is true if the broker is configured with another directory that could
+	// not be examined, for example because its disk is not mounted.
+	HasUnusableDirectory bool
+
 	// Directories are the log directories that were inventoried.
 	Directories []*collect.Directory
 }

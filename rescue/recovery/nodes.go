@@ -172,7 +172,7 @@ func unseenDirectories(e *evidence, brokerID int32, comparisons []disks.Comparis
 
 	unseen := []string{}
 	registration := e.state.Brokers[brokerID]
-	if registration == nil || len(seen) == 0 || slices.Contains(e.opts.Dead, brokerID) {
+	if registration == nil || !hasInventory(e.opts.Inventories, brokerID) || slices.Contains(e.opts.Dead, brokerID) {
 		return unseen
 	}
 	for _, dir := range registration.Directories {

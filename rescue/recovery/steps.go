@@ -127,7 +127,8 @@ func unseenBrokerSteps(plan *Plan, opts *Options) []Step {
 func collectDisksSteps(plan *Plan, opts *Options, reason, next string) []Step {
 	unseen := plan.TopicData.UnseenBrokers
 	brokers := text.Nodes("broker", unseen)
-	ifLost := "If a broker is permanently lost, add it to --dead instead." + unseenDirectoryAdvice(plan)
+	const ifLost = "If a broker is permanently lost, add it to --dead instead."
+	reason = strings.Join(append(unseenDirectoryAdvice(plan), reason), " ")
 
 	if opts.Pods != nil {
 		const how = "Add the k8s:// address of the brokers' StatefulSet to the 'kraftctl recover' command."
@@ -159,20 +160,33 @@ func collectDisksSteps(plan *Plan, opts *Options, reason, next string) []Step {
 	}
 }
 
-// unseenDirectoryAdvice returns the sentences, each after a space, for the brokers of which only
-// some log directories were examined. Another backup does not help if log.dirs lacks the others.
-func unseenDirectoryAdvice(plan *Plan) string {
+// unseenDirectoryAdvice explains what to do first about the unseen brokers of which some log
+// directories were examined. Another backup alone may show the same directories again.
+func unseenDirectoryAdvice(plan *Plan) sentences {
 	var ids []string
-	for _, node := range plan.Nodes {
-		if slices.Contains(plan.TopicData.UnseenBrokers, node.ID) {
+	var withoutIDs []int32 // the metadata does not list the directories of these brokers
+	for _, id := range plan.TopicData.UnseenBrokers {
+		node := plan.findNode(id)
+		switch {
+		case node != nil && len(node.Unseen) > 0:
 			ids = append(ids, node.Unseen...)
+		case slices.Contains(plan.TopicData.StoppedBrokers, id), slices.Contains(plan.TopicData.RunningBrokers, id):
+			withoutIDs = append(withoutIDs, id)
 		}
 	}
-	if len(ids) == 0 {
-		return ""
+
+	var advice sentences
+	if len(ids) > 0 {
+		advice.addf("Some registered log directories were not found (IDs: %s). First make sure that each one is "+
+			"mounted, is listed in log.dirs, and has that directory.id in meta.properties. If one is permanently "+
+			"lost or was retired, add its ID to --dead.", text.And(ids))
 	}
-	return " First check that log.dirs lists the directories that were not passed (IDs: " + text.And(ids) + "). " +
-		"If such a directory is permanently lost or was retired, add its ID to --dead."
+	if len(withoutIDs) > 0 {
+		advice.addf("Some log directories of %s are missing or unformatted. First mount their disks. If a disk is "+
+			"permanently lost or has never been used, remove its directory from log.dirs.",
+			text.Nodes("broker", withoutIDs))
+	}
+	return advice
 }
 
 // rolesInPlan returns the roles of a broker, which the plan's list of nodes may lack.

@@ -290,6 +290,11 @@ func addCollectedInventory(
 		inventories = reconcile.AddDirectory(inventories, dir, opened.Node.Running)
 		isUsed = true
 	}
+
+	isOwn := func(inventory reconcile.Inventory) bool { return inventory.BrokerID == opened.Node.StoredNodeID() }
+	if i := slices.IndexFunc(inventories, isOwn); i >= 0 && isUsed && len(collected.Unusable) > 0 {
+		inventories[i].HasUnusableDirectory = true
+	}
 	return inventories, isUsed, nil
 }
 
