@@ -68,7 +68,8 @@ func (c *Contents) findOutsidePath(logDir string) (outside string, exists bool) 
 	return "", false
 }
 
-// isInside reports whether path is dir or lies below it. Both may come from another system.
+// isInside reports whether path is dir or lies below it. Both may come from another system. Unlike
+// fsx.Within, it also works if dir is "." or "..", which log.dirs can be.
 func isInside(dir, path string) bool {
 	// Only a path from Windows has no slash. Elsewhere, a backslash is part of a name.
 	if !strings.Contains(path, "/") {

@@ -40,6 +40,11 @@ var disasters = []struct {
 	{name: "postponed consent", layout: layout{roles: dedicatedNodes}, run: loseAllInSyncReplicas},
 	{name: "decommissioned broker", layout: layout{roles: threeCombinedNodes}, run: loseNodesAfterDecommissioning},
 	{name: "first disks", layout: layout{roles: threeCombinedNodes, twoDisks: []int{2, 3}}, run: loseFirstDisks},
+	{
+		name:   "unlisted disk",
+		layout: layout{roles: dedicatedNodes, twoDisks: []int{4}},
+		run:    listDiskAgain,
+	},
 	{name: "no metadata", layout: layout{roles: dedicatedNodes}, run: loseEveryMetadataLog},
 	{name: "same backup twice", layout: layout{roles: dedicatedNodes}, run: useBackupTwice, defaultVersion: "4.3.1"},
 	{
@@ -261,6 +266,31 @@ func loseFirstDisks(t *testing.T, c *disasterCluster) {
 
 	plan := c.plan(t, c.nodes[1].logDir, "--dead", "2,3",
 		secondDisk(c.nodes[2]), secondDisk(c.nodes[3]))
+	mustNotRequireConsent(t, plan)
+	c.carryOut(t, plan)
+}
+
+// listDiskAgain backs up a broker whose second disk was removed from log.dirs. That disk has the only
+// replica of a partition. The operator lists the disk again, as the plan advises.
+func listDiskAgain(t *testing.T, c *disasterCluster) {
+	createUnreplicatedTopic(t, c, 4, 4)
+	c.produce(t, unreplicatedTopic, 100)
+	c.cutPower()
+	c.destroyFirstDisks(t, 2, 3)
+
+	broker := c.nodes[4]
+	moveToSecondDisk(t, broker, unreplicatedTopic)
+	broker.set("log.dirs", broker.logDir)
+	c.writeConfigs(t)
+	const archive = "first-disk.tar.zst"
+	runCommand(t, c.dir, kraftctl(t), "backup", "-c", broker.conf, "--out", archive).mustSucceed(t, "backup")
+
+	incomplete := c.plan(t, append(c.brokerDirs(5, 6), c.nodes[1].logDir, archive, "--dead", "2,3")...)
+	c.mustRefuseWithout(t, incomplete, allowUnseenBrokers)
+
+	broker.set("log.dirs", broker.logDir+","+secondDisk(broker))
+	c.writeConfigs(t)
+	plan := c.collectBrokers(t, incomplete)
 	mustNotRequireConsent(t, plan)
 	c.carryOut(t, plan)
 }

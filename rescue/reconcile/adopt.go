@@ -180,10 +180,10 @@ func (t *adoptedTopic) checkGaps(missingInTotal int) error {
 			t.Topic, t.Topic, t.Count-1, t.missingCount)
 	case missingInTotal > maxMissingInTotal:
 		return fault.New(fault.Conflict,
-			"pass the disks of every surviving broker. If directories such as that one are not real partitions, "+
-				"move them out of the log directories and create the plan again",
-			"cannot recover the topics on the disks: more than %d partitions are missing below directories "+
-				"such as %s-%d", maxMissingInTotal, t.Topic, t.Count-1)
+			"pass the disks of every surviving broker, and check that the highest-numbered directory of each topic "+
+				"is a real partition",
+			"cannot recover the topics on the disks: more than %d partitions are missing "+
+				"(for example, %d partitions of topic %s)", maxMissingInTotal, t.missingCount, t.Topic)
 	default:
 		return nil
 	}

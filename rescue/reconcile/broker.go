@@ -72,7 +72,8 @@ func isInventoryComplete(in *Input, inventory *Inventory) bool {
 	registration := in.Metadata.Brokers[inventory.BrokerID]
 	if registration == nil || len(registration.Directories) == 0 {
 		// Brokers register their directories only from metadata.version 3.7-IV2 on (KIP-858).
-		return !inventory.HasUnusableDirectory
+		// Without that list, only a backup can reveal a missing directory.
+		return len(inventory.Directories) >= inventory.ExpectedDirectoryCount
 	}
 	for _, id := range registration.Directories {
 		if !slices.Contains(inventoried, id) && !slices.Contains(in.DeadDirectories, id) {

@@ -56,9 +56,9 @@ type Inventory struct {
 	// have grown since, so the broker is never removed from an ISR for being behind.
 	Running bool
 
-	// HasUnusableDirectory is true if the broker is configured with another directory that could
-	// not be examined, for example because its disk is not mounted.
-	HasUnusableDirectory bool
+	// ExpectedDirectoryCount is the number of log directories that a backup of the broker lists,
+	// or 0. Directories has fewer if a disk is not mounted or belongs to another broker.
+	ExpectedDirectoryCount int
 
 	// Directories are the log directories that were inventoried.
 	Directories []*collect.Directory

@@ -177,14 +177,14 @@ func unseenDirectoryAdvice(plan *Plan) sentences {
 
 	var advice sentences
 	if len(ids) > 0 {
-		advice.addf("Some registered log directories were not found (IDs: %s). First make sure that each one is "+
-			"mounted, is listed in log.dirs, and has that directory.id in meta.properties. If one is permanently "+
-			"lost or was retired, add its ID to --dead.", text.And(ids))
+		// A replacement disk with the ID of a lost disk would stay in the ISRs without any records.
+		advice.addf("Some registered log directories were not found (IDs: %s). If such a directory still exists, "+
+			"first mount its disk and list it in log.dirs. If the directory is permanently lost or was removed on "+
+			"purpose, add its ID to --dead. Never copy these IDs to another disk.", text.And(ids))
 	}
 	if len(withoutIDs) > 0 {
-		advice.addf("Some log directories of %s are missing or unformatted. First mount their disks. If a disk is "+
-			"permanently lost or has never been used, remove its directory from log.dirs.",
-			text.Nodes("broker", withoutIDs))
+		advice.addf("Some log directories of %s are missing, unformatted or formatted for another node. "+
+			"First mount the correct disks.", text.Nodes("broker", withoutIDs))
 	}
 	return advice
 }

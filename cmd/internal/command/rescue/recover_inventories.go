@@ -94,14 +94,14 @@ func readBrokerDirectory(path string, isRunning bool) *collect.Directory {
 }
 
 // checkNoDifferingCopy applies [checkCopiesAgree] to dir and each directory in the inventories that
-// has the same directory ID in another place. isSamePlace compares two paths. One directory may well
-// differ from itself, if it was read at two times.
+// has the same directory ID at another path, according to isSamePath. Directories at the same path
+// are assumed to be one disk that was read at two times, so their replicas may differ.
 func checkNoDifferingCopy(
-	inventories []reconcile.Inventory, dir *collect.Directory, isSamePlace func(a, b string) bool,
+	inventories []reconcile.Inventory, dir *collect.Directory, isSamePath func(a, b string) bool,
 ) error {
 	for _, inventory := range inventories {
 		for _, other := range inventory.Directories {
-			if !dir.HasSameID(other) || isSamePlace(other.Path, dir.Path) {
+			if !dir.HasSameID(other) || isSamePath(other.Path, dir.Path) {
 				continue
 			}
 			if err := checkCopiesAgree(other, dir); err != nil {
@@ -146,7 +146,7 @@ func checkCopiesAgree(first, second *collect.Directory) error {
 	}
 	return fault.New(fault.Conflict,
 		"pass or back up only the directory with which the broker will start. If both are in log.dirs, "+
-			"Kafka does not start; run 'kraftctl doctor' with the broker's configuration for the fix",
+			"Kafka will fail to start; run 'kraftctl doctor' with the broker's configuration for the fix",
 		"log directories %q and %q have the same directory ID %s, but their replicas differ",
 		first.Path, second.Path, *first.Meta.Value.DirectoryID)
 }

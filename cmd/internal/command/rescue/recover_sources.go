@@ -291,9 +291,11 @@ func addCollectedInventory(
 		isUsed = true
 	}
 
+	// The count includes the directories that are unusable or belong to another broker.
+	listedCount := len(opened.Node.BrokerDirectories())
 	isOwn := func(inventory reconcile.Inventory) bool { return inventory.BrokerID == opened.Node.StoredNodeID() }
-	if i := slices.IndexFunc(inventories, isOwn); i >= 0 && isUsed && len(collected.Unusable) > 0 {
-		inventories[i].HasUnusableDirectory = true
+	if i := slices.IndexFunc(inventories, isOwn); i >= 0 {
+		inventories[i].ExpectedDirectoryCount = max(inventories[i].ExpectedDirectoryCount, listedCount)
 	}
 	return inventories, isUsed, nil
 }
