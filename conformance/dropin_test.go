@@ -34,12 +34,13 @@ func newestKafka(t *testing.T) *kafkaRelease {
 // dropIn returns a function that runs kraftctl in dir as the named tool of release k.
 func dropIn(t *testing.T, k *kafkaRelease, dir, tool string) func(args ...string) commandResult {
 	t.Helper()
-	link := filepath.Join(t.TempDir(), tool)
-	if err := os.Symlink(kraftctl(t), link); err != nil {
-		t.Fatal(err)
+	// As in docs/reference/drop-in.md, Bash starts kraftctl under the path of the replaced script.
+	start := []string{
+		"KRAFTCTL_KAFKA_VERSION=" + k.version,
+		"bash", "-c", `exec -a "$0" "$@"`, filepath.Join(t.TempDir(), tool), kraftctl(t),
 	}
 	return func(args ...string) commandResult {
-		return runCommand(t, dir, "env", append([]string{"KRAFTCTL_KAFKA_VERSION=" + k.version, link}, args...)...)
+		return runCommand(t, dir, "env", slices.Concat(start, args)...)
 	}
 }
 

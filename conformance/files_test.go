@@ -277,9 +277,5 @@ func TestInfo(t *testing.T) {
 // dropInStorageTool runs kraftctl as a drop-in replacement for a release's kafka-storage.
 func (k *kafkaRelease) dropInStorageTool(t *testing.T, args ...string) commandResult {
 	t.Helper()
-	link := filepath.Join(t.TempDir(), "kafka-storage.sh")
-	if err := os.Symlink(kraftctl(t), link); err != nil {
-		t.Fatal(err)
-	}
-	return runCommand(t, t.TempDir(), "env", append([]string{"KRAFTCTL_KAFKA_VERSION=" + k.version, link}, args...)...)
+	return dropIn(t, k, t.TempDir(), "kafka-storage.sh")(args...)
 }

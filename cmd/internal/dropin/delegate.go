@@ -21,7 +21,7 @@ type needsJavaError struct{ error }
 func (inv *invocation) delegateToKafka(reason error) int {
 	script := inv.findRunClassScript()
 	if script == "" {
-		return inv.fail(fmt.Errorf("%w; there is no kafka-run-class.sh beside this link or in %s to do it",
+		return inv.fail(fmt.Errorf("%w; there is no kafka-run-class.sh next to this script or in %s",
 			reason, kafkaversion.Home))
 	}
 

@@ -1,10 +1,10 @@
 // Package dropin makes kraftctl act as one of Kafka's Java tools when it is started under
-// that tool's name, usually through a symbolic link.
+// that tool's name, usually by the script in docs/reference/drop-in.md.
 //
 // A command line that Kafka's tool accepts has the same meaning here, and package compat
 // reproduces the output. For help screens and invalid command lines, only the exit code
 // matches Kafka's. Work that requires Java, such as loading a custom class, is delegated to
-// the original tool, so that the link can do everything that the replaced script could.
+// the original tool, so that a drop-in can do everything that the replaced script could.
 package dropin
 
 import (

@@ -22,8 +22,8 @@ type App struct {
 	Now       func() time.Time
 	Rand      io.Reader
 
-	// Executable is the path with which the process was started. If it is a link that
-	// replaces one of Kafka's scripts, it locates the jars of that Kafka installation.
+	// Executable is the path with which the process was started. For a drop-in, it is the
+	// path of the replaced script, and locates the jars of that Kafka installation.
 	Executable string
 
 	// ProcDir is where a command without a target looks for the Kafka process to use by default.
