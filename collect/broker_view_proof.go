@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -179,7 +180,7 @@ func (s *BrokerState) findHiddenTopics(ctx context.Context, conn *remote.Cluster
 	reason := &Reason{
 		Cause:   NotAvailable,
 		Message: text.CountWithVerb("topic", state.Topics.Len()) + " visible, and ACLs ",
-		Hint:    "ask an administrator for the Describe permission on the cluster and on all topics",
+		Hint:    finding.FirstACLWarning + "; then ask an administrator for the Describe permission on all topics",
 	}
 	switch err := cmp.Or(sliceutil.Map(ids, func(id int32) error { return errs[id] })...); {
 	case len(hidden) > 0:

@@ -119,6 +119,7 @@ func (c *recentChange) assess(cluster disks.Cluster) {
 	if !isRepair(c, metadata) {
 		c.revert = revertCommand(c.Change, cluster, connectionFor(c.Edit.Key, metadata))
 		c.summary.Revert = c.revert.String()
+		c.summary.RevertWarning = c.revert.Warning()
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -83,6 +84,9 @@ func describeACL(a *image.ACL) string {
 func (s *script) writeACLGroups() {
 	for field := range aclFieldCount {
 		s.aclGroups = mergeGroups(s.aclGroups, field)
+	}
+	if len(s.aclGroups) > 0 {
+		s.writeComment("Warning: " + finding.FirstACLWarning + ".")
 	}
 	for _, group := range s.aclGroups {
 		s.writeCommand("kafka-acls.sh", group.args()...)

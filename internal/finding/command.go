@@ -51,6 +51,22 @@ func NewCommand(program string, args ...string) Command {
 	return Command{Args: slices.Concat([]string{program}, args)}
 }
 
+// FirstACLWarning is the instruction that must precede any advice to add an ACL. Kafka's
+// StandardAuthorizer applies allow.everyone.if.no.acl.found only to resources without ACLs, so a
+// grant to one principal can lock out the producers and stop the brokers (seen on 4.3.1).
+const FirstACLWarning = "if a resource has no ACL yet, check that no client or broker relies on " +
+	"allow.everyone.if.no.acl.found=true, because the first ACL locks them out"
+
+// Warning returns the sentence that the operator must read before running c, or "".
+func (c Command) Warning() string {
+	for part := &c; part != nil; part = part.OnSuccess {
+		if slices.Contains(part.Args, "--add") && part.Args[0] == "kafka-acls.sh" {
+			return text.Sentence(FirstACLWarning)
+		}
+	}
+	return ""
+}
+
 // PrintLine returns the command that prints a line. It uses echo only where all shells agree: dash
 // and zsh interpret backslashes, and each shell has its own options.
 func PrintLine(line string) Command {

@@ -121,6 +121,8 @@ type Change struct {
 	// Revert is a command that reverts the change. It is empty if there is none, if it would
 	// need a secret, or if the change is itself a repair.
 	Revert string `json:"revertCommand,omitempty"`
+	// RevertWarning is the [Command.Warning] of Revert.
+	RevertWarning string `json:"revertWarning,omitempty"`
 
 	// Superseded is true if a later change has replaced or reverted this one.
 	Superseded bool `json:"superseded,omitempty"`

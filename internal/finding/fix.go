@@ -164,8 +164,16 @@ func joinConditions(outer, inner string) string {
 	return outer + ", " + strings.ToLower(inner[:1]) + inner[1:]
 }
 
-// Run sets the command of the last step.
+// Run sets the command of the last step. If the command has a [Command.Warning] that the fix
+// lacks, the warning becomes the preceding step.
 func (f Fix) Run(command Command) Fix {
+	warning := command.Warning()
+	lacksWarning := warning != "" && !strings.Contains(f.Text, strings.TrimSuffix(warning, "."))
+	if lacksWarning && len(f.Steps()) > 0 {
+		f.Options = f.optionsWithSteps()
+		last := &f.Options[len(f.Options)-1]
+		last.Steps = slices.Insert(slices.Clone(last.Steps), len(last.Steps)-1, Step{Text: warning})
+	}
 	return f.changeLastStep(func(step *Step) { step.Command = command })
 }
 

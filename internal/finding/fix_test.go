@@ -78,3 +78,26 @@ func TestFixComposition(t *testing.T) {
 		}
 	}
 }
+
+func TestRunWarnsBeforeAddingACL(t *testing.T) {
+	add := finding.NewCommand("kafka-acls.sh", "--add")
+	remove := finding.NewCommand("kafka-acls.sh", "--remove")
+	warning := add.Warning()
+	tests := []struct {
+		fix  finding.Fix
+		want string
+	}{
+		{finding.Advice("Log in.", "Grant it.").Run(add), "Log in. " + warning + " Grant it: kafka-acls.sh --add"},
+		{finding.Advice(warning, "Grant it.").Run(add), warning + " Grant it: kafka-acls.sh --add"},
+		{finding.Advice("Revoke it.").Run(remove), "Revoke it: kafka-acls.sh --remove"},
+		{
+			finding.Casef("If so").Thenf("Replace it.").Run(finding.Sequence(remove, add)),
+			"If so: " + warning + " Replace it: kafka-acls.sh --remove && kafka-acls.sh --add",
+		},
+	}
+	for _, test := range tests {
+		if test.fix.Text != test.want {
+			t.Errorf("fix = %q, want %q", test.fix.Text, test.want)
+		}
+	}
+}

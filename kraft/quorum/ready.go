@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -188,7 +189,7 @@ func checkUnlistedBroker(ctx context.Context, c *remote.Cluster, server string, 
 	check := newCheck(NotReady, "the broker may be fenced: no unfenced broker advertises %s, and the broker "+
 		"could be %s", server, text.Nodes("node", running))
 	check.Hint = "pass the broker's advertised address or its configuration file, or grant the DescribeConfigs " +
-		"permission on the cluster"
+		"permission on the cluster; " + finding.FirstACLWarning
 	return check
 }
 

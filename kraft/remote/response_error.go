@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -51,7 +52,7 @@ func (c *Cluster) permissionError(server, operation string) error {
 		"--add", "--cluster", "--operation", operation, "--allow-principal", principal,
 	}
 	commandLine := strings.Join(text.FormatEach(command, text.ShellQuote), " ")
-	denied := fault.New(fault.Usage, "ask an administrator to run: "+commandLine,
+	denied := fault.New(fault.Usage, finding.FirstACLWarning+"; then ask an administrator to run: "+commandLine,
 		"%s: %s lacks the %s permission on the cluster", server, principal, operation)
 	denied.HintCommand = command
 	if operation == "ClusterAction" {

@@ -8,6 +8,7 @@ import (
 	"unicode"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // wildcard stands for a variable part in [Message.Text].
@@ -66,7 +67,8 @@ func Messages() []Message { return loadCatalog() }
 //
 // Each "fix" is one step. Prohibitions ("forbid") precede the steps, "case" begins an option, and
 // "see" names a help topic. "run" adds a command to the preceding step, and "action" adds a
-// [finding.Verb] to the preceding step or prohibition.
+// [finding.Verb] to the preceding step or prohibition. "adds-acl" adds [finding.FirstACLWarning]
+// as a step, for advice that grants a permission without printing a command.
 //
 // The file is embedded and tested, so it is assumed to be valid.
 func parseCatalog(catalog string) []Message {
@@ -108,6 +110,8 @@ func parseAttributes(attributes string) Message {
 		case "run":
 			words := strings.Fields(value)
 			message.Fix = message.Fix.Run(finding.NewCommand(words[0], words[1:]...))
+		case "adds-acl":
+			message.Fix = message.Fix.Thenf("%s", text.Sentence(finding.FirstACLWarning))
 		case "action":
 			// A message does not identify nodes, so the action may concern any node.
 			action := finding.Action{Verb: finding.Verb(value)}

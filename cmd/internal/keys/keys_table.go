@@ -430,6 +430,7 @@ var Table = []Key{
 	{"retentionBytes", Text, "the value of a topic's retention.bytes before a recovery"},
 	{"retentionMs", Text, "the value of a topic's retention.ms before a recovery"},
 	{"revertCommand", Text, "the command that reverts a change"},
+	{"revertWarning", Text, "what to check before running revertCommand"},
 	{"riskyProcedure", Text, "the name of the procedure that a fix recommends, if it can lose data"},
 	{"riskyProcedures", Texts, "the names of the procedures in a fix that can lose data"},
 	{"role", Text, "the node role that an item applies to"},

@@ -64,6 +64,7 @@ kafka-configs.sh --bootstrap-server "$BOOTSTRAP_SERVER" --alter --entity-type us
 # cannot be recreated: delegation token "ZtMxn_8rRDGQUwJUbPROaw" of User:admin, because Kafka cannot create a token with its original ID and HMAC
 
 # ACLs
+# Warning: if a resource has no ACL yet, check that no client or broker relies on allow.everyone.if.no.acl.found=true, because the first ACL locks them out.
 kafka-acls.sh --bootstrap-server "$BOOTSTRAP_SERVER" --add --allow-principal 'User:*' --allow-host 127.0.0.1 --operation Describe --topic '*'
 kafka-acls.sh --bootstrap-server "$BOOTSTRAP_SERVER" --add --allow-principal User:alice --operation Read --topic plain- --resource-pattern-type prefixed
 kafka-acls.sh --bootstrap-server "$BOOTSTRAP_SERVER" --add --deny-principal User:carol --deny-host 10.0.0.1 --operation Alter --cluster

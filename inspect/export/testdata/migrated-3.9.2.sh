@@ -30,6 +30,7 @@ kafka-configs.sh --bootstrap-server "$BOOTSTRAP_SERVER" --alter --entity-type us
 #   if you know the password, run: kafka-configs.sh --bootstrap-server "$BOOTSTRAP_SERVER" --alter --entity-type users --entity-name alice --add-config 'SCRAM-SHA-256=[iterations=4096,password=…]'
 
 # ACLs
+# Warning: if a resource has no ACL yet, check that no client or broker relies on allow.everyone.if.no.acl.found=true, because the first ACL locks them out.
 kafka-acls.sh --bootstrap-server "$BOOTSTRAP_SERVER" --add --allow-principal User:d --operation Read --topic dual
 kafka-acls.sh --bootstrap-server "$BOOTSTRAP_SERVER" --add --allow-principal User:alice --operation Read --topic zk- --resource-pattern-type prefixed
 kafka-acls.sh --bootstrap-server "$BOOTSTRAP_SERVER" --add --allow-principal User:bob --operation All --group g

@@ -32,4 +32,5 @@ kafka-configs.sh --bootstrap-server "$BOOTSTRAP_SERVER" --alter --entity-type ip
 # cannot be recreated: delegation token "tok" of User:a, because Kafka cannot create a token with its original ID and HMAC
 
 # ACLs
+# Warning: if a resource has no ACL yet, check that no client or broker relies on allow.everyone.if.no.acl.found=true, because the first ACL locks them out.
 kafka-acls.sh --bootstrap-server "$BOOTSTRAP_SERVER" --add --allow-principal User:alice --operation Read --operation Describe --topic ord --resource-pattern-type prefixed

@@ -39,6 +39,9 @@ func formatHistory(history *health.RecentChanges, printed []finding.Finding, wid
 	for _, change := range text.Escaped(listed) {
 		b.WriteString(output.Paragraph("  "+change.Time+" "+change.Text, width))
 		b.WriteString(output.Paragraph("    possible effect: "+change.Risk, width))
+		if change.RevertWarning != "" {
+			b.WriteString(output.Paragraph("    before you revert: "+change.RevertWarning, width))
+		}
 		if change.Revert != "" {
 			b.WriteString("    revert: " + change.Revert + "\n")
 		}
