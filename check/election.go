@@ -50,8 +50,3 @@ type RejectedCertificate struct {
 	Listener  string
 	IsExpired bool
 }
-
-// IsMajority reports whether count is more than half of voters.
-func IsMajority(count, voters int) bool {
-	return count > voters/2
-}

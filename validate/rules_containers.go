@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -85,8 +86,7 @@ func reportQuorumDeadlocks(c *cluster, r *Rule) {
 
 // lacksMajority reports whether a quorum has no majority while some of its voters are absent.
 func lacksMajority(quorumSize, absent int) bool {
-	majority := quorumSize/2 + 1
-	return quorumSize-absent < majority
+	return !majority.Reached(quorumSize-absent, quorumSize)
 }
 
 // reportDependencyDeadlock reports Compose services that wait for a voter to become
@@ -262,7 +262,7 @@ func checkDataInPod(c *cluster, r *Rule) {
 	brokersKeepData := slices.ContainsFunc(c.brokers, (*node).hasPersistentLogDir)
 	ephemeral := sliceutil.Filter(c.controllers, func(n *node) bool { return n.isEphemeral(n.MetadataLogDir) })
 	quorumSize, _ := c.quorumSize() // if the size is unknown, one controller counts as a majority
-	losesOnlyMetadata := brokersKeepData && len(ephemeral) > quorumSize/2
+	losesOnlyMetadata := brokersKeepData && majority.Reached(len(ephemeral), quorumSize)
 
 	isDataNotOnVolume := func(f finding.Finding) bool { return f.Rule == manifest.DataNotOnVolume }
 	for _, n := range c.nodes {

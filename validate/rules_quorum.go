@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -49,7 +50,7 @@ func checkEvenQuorum(c *cluster, r *Rule) {
 	}
 
 	first := c.controllers[0]
-	toleratedFailures := size/2 - 1
+	toleratedFailures := size - majority.Of(size)
 	r.at(first, quorumKey(first), "the number of voters should be odd: %d voters tolerate %s, the same as %s",
 		size, text.Count(toleratedFailures, "failure"), text.Count(size-1, "voter")).
 		advise("%s", resizeAdvice(first, "3 or 5"))

@@ -16,6 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/source/podstatus"
@@ -36,7 +37,7 @@ func checkLastMetadataCopy(p *check.Pass, pods []*collect.Pod) {
 			return isReplacedSince(other.VoterClaim, voter.VoterClaim)
 		})
 		// A voter with another cluster ID cannot join the others, and has its own finding.
-		if !awaitsStart(voter) || loggedClusterIDs(voter) != nil || !check.IsMajority(len(replaced), len(voters)) {
+		if !awaitsStart(voter) || loggedClusterIDs(voter) != nil || !majority.Reached(len(replaced), len(voters)) {
 			continue
 		}
 

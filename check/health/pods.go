@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/source/podstatus"
@@ -246,7 +247,7 @@ func checkLostVolumes(cluster *collect.Cluster) []finding.Finding {
 			names = append(names, pod.Name)
 		}
 	}
-	if len(lost) == 0 || check.IsMajority(len(voters)-len(lost), len(voters)) {
+	if len(lost) == 0 || majority.Reached(len(voters)-len(lost), len(voters)) {
 		return nil
 	}
 

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -198,7 +199,7 @@ func (c *Cluster) quorum(down []int32) *Quorum {
 			q.Left = append(q.Left, id)
 		}
 	}
-	q.Majority = len(q.Left) > len(q.Voters)/2
+	q.Majority = majority.Reached(len(q.Left), len(q.Voters))
 	return q
 }
 

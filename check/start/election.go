@@ -5,6 +5,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
@@ -100,11 +101,16 @@ func elect(p *check.Pass) check.Election {
 			continue
 		}
 
-		supporters, failure := requestVotes(p, n)
+		peers := sliceutil.Filter(p.Nodes, func(peer *check.Node) bool {
+			return peer.IsVoterFor(n) && peer.Facts.MetadataLog.Known()
+		})
+		votes, failure := requestVotes(p, n, peers)
 		if result.FirstFailure == nil {
 			result.FirstFailure = failure
 		}
-		if check.IsMajority(len(supporters), len(n.EffectiveVoterIDs())) {
+		if votes.Chance == copies.CanWin {
+			hasGranted := func(peer *check.Node) bool { return slices.Contains(votes.Grants, peer.NodeID) }
+			supporters := sliceutil.Filter(peers, hasGranted)
 			result.Candidates = append(result.Candidates, check.Candidate{Node: n, Supporters: supporters})
 		}
 	}
@@ -120,28 +126,26 @@ func canPredictVotes(p *check.Pass, n *check.Node) bool {
 	return certainty != collect.Unknown
 }
 
-// requestVotes returns the voters that would vote for n, and the first reason why n cannot
-// reach a voter, if any. A voter supports a candidate whose log is at least as up to date as
-// its own (KIP-595).
-func requestVotes(p *check.Pass, n *check.Node) (supporters []*check.Node, firstFailure *check.ConnectionFailure) {
-	for _, voter := range p.Nodes {
-		if !voter.IsVoterFor(n) || !voter.Facts.MetadataLog.Known() || hasNewerLogThan(voter, n) {
-			continue
+// requestVotes returns how peers respond to the candidate n, and the first reason why n cannot
+// reach a peer that would vote for it, if any.
+func requestVotes(p *check.Pass, n *check.Node, peers []*check.Node) (copies.Candidate, *check.ConnectionFailure) {
+	var voters []copies.Voter
+	failures := map[int32]*check.ConnectionFailure{}
+	for _, peer := range peers {
+		voter := copies.Voter{ID: peer.NodeID, End: new(peer.Log.End())}
+		if failure := voteRequestFailure(p, n, peer); failure != nil {
+			voter.IsUnreachable = true
+			failures[voter.ID] = failure
 		}
-
-		failure := voteRequestFailure(p, n, voter)
-		if failure == nil {
-			supporters = append(supporters, voter)
-		} else if firstFailure == nil {
-			firstFailure = failure
-		}
+		voters = append(voters, voter)
 	}
-	return supporters, firstFailure
-}
 
-// hasNewerLogThan reports whether the node's metadata log is more up to date than other's.
-func hasNewerLogThan(n *check.Node, other *check.Node) bool {
-	return n.Log.End().Compare(other.Log.End()) > 0
+	candidate := copies.Voter{ID: n.NodeID, End: new(n.Log.End())}
+	votes := copies.PredictVotes(candidate, voters, len(n.EffectiveVoterIDs()))
+	if len(votes.Unreachable) == 0 {
+		return votes, nil
+	}
+	return votes, failures[votes.Unreachable[0]]
 }
 
 // mostUpToDate returns the node with the best metadata log among those that satisfy

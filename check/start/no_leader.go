@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -137,7 +138,7 @@ func reportReplacedDisks(p *check.Pass) bool {
 		voter, isVoter := voters[n.NodeID]
 		return isVoter && n.IsController() && !n.HasDirectoryOf(voter)
 	})
-	if check.IsMajority(len(voters)-len(replaced), len(voters)) {
+	if majority.Reached(len(voters)-len(replaced), len(voters)) {
 		return false
 	}
 
@@ -222,7 +223,7 @@ func reportMissingDisks(p *check.Pass) bool {
 			missing = append(missing, n.NodeID)
 		}
 	}
-	if len(missing) == 0 || check.IsMajority(len(voters)-len(missing), len(voters)) {
+	if len(missing) == 0 || majority.Reached(len(voters)-len(missing), len(voters)) {
 		return false
 	}
 
@@ -255,7 +256,7 @@ func describeAvailableVoters(nodes []*check.Node, voters []int32) string {
 		return fmt.Sprintf("none of the voters %s is reachable or about to start", text.IDList(voters))
 	}
 	return fmt.Sprintf("an election needs %d of the voters %s, but only %s will start and no other voter is reachable",
-		len(voters)/2+1, text.IDList(voters), text.Nodes("node", available))
+		majority.Of(len(voters)), text.IDList(voters), text.Nodes("node", available))
 }
 
 // setVotersFix returns advice to make the controllers among nodes a static quorum.

@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -141,7 +142,7 @@ func unsafeElection(comparison *collect.LogComparison, nodes []*collect.Node) *f
 		f.Fix = f.Fix.Then(comparison.Advice)
 	case comparison.DependsOnUnread:
 		f.Severity = finding.Warning // the right order of starts may avoid the loss
-	case !check.IsMajority(remaining, len(comparison.Voters)):
+	case !majority.Reached(remaining, len(comparison.Voters)):
 		recovery := QuorumRecovery{
 			Sources:           comparison.Paths,
 			LostVoters:        comparison.UnsafeVoters,

@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -62,7 +63,7 @@ func (c voterChange) state() voterChangeState {
 		mayHaveRun := sliceutil.Reject(c.newVoters, func(id int32) bool {
 			return id == c.nodeID || slices.Contains(c.neverRan, id)
 		})
-		if check.IsMajority(len(mayHaveRun), len(c.newVoters)) {
+		if majority.Reached(len(mayHaveRun), len(c.newVoters)) {
 			return changeUnknown
 		}
 		return changeNotStarted

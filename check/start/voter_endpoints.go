@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/validate"
 )
@@ -62,7 +63,7 @@ func checkRecordedListenerName(p *check.Pass, n *check.Node) {
 func checkRecordedHosts(p *check.Pass) {
 	candidates := p.Election.Candidates
 	winsWithoutOldHosts := func(c check.Candidate) bool {
-		return check.IsMajority(len(c.Supporters)-len(outdatedAddresses(c)), len(c.EffectiveVoterIDs()))
+		return majority.Reached(len(c.Supporters)-len(outdatedAddresses(c)), len(c.EffectiveVoterIDs()))
 	}
 	if len(candidates) == 0 || slices.ContainsFunc(candidates, winsWithoutOldHosts) {
 		return

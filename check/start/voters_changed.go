@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/loading"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -82,7 +83,7 @@ func changedVotersFinding(p *check.Pass, n *check.Node) finding.Finding {
 func addedVotersCanElect(n *check.Node) bool {
 	recorded := n.Facts.RecordedVoters()
 	added := sliceutil.Reject(n.VoterIDs(), func(id int32) bool { return slices.Contains(recorded, id) })
-	return check.IsMajority(len(added), len(n.VoterIDs())) && !slices.Contains(added, n.NodeID)
+	return majority.Reached(len(added), len(n.VoterIDs())) && !slices.Contains(added, n.NodeID)
 }
 
 // removedVoters returns the voters with which n last ran, and that its configuration no longer lists.
@@ -93,7 +94,7 @@ func removedVoters(n *check.Node) []int32 {
 // removedVotersCanElect reports whether the removed voters are a majority of the old quorum. They
 // can then keep a leader of their own.
 func removedVotersCanElect(n *check.Node) bool {
-	return check.IsMajority(len(removedVoters(n)), len(n.Facts.RecordedVoters()))
+	return majority.Reached(len(removedVoters(n)), len(n.Facts.RecordedVoters()))
 }
 
 // reportSecondQuorum reports f as a hazard for a node for which removedVotersCanElect is true.

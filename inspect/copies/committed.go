@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -204,7 +205,7 @@ func (a *Assessment) possibleMajorityEnd(voters []int32) (end int64, isBounded b
 	// A voter without a complete copy may have every record, so it counts toward the majority.
 	knownEnds := a.completeCopyEnds(voters)
 	missingCount := len(voters) - len(knownEnds)
-	needed := majorityOf(voters) - missingCount
+	needed := majority.Of(len(voters)) - missingCount
 
 	// In a dynamic quorum of even size, a leader whose copy is missing may have added or
 	// removed a voter, after which it needs one voter fewer.

@@ -1,6 +1,10 @@
 package copies
 
-import "github.com/kraftctl/kraftctl/internal/sliceutil"
+import (
+	"github.com/kraftctl/kraftctl/internal/majority"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
 
 // A Chance indicates whether a voter can become the active controller.
 type Chance string
@@ -26,64 +30,81 @@ type Candidate struct {
 	// or the candidate's copy is missing.
 	Unknown []int32 `json:"unknownFrom"`
 
+	// Unreachable lists the voters that would vote for the candidate, but cannot be asked.
+	Unreachable []int32 `json:"-"`
+
 	Dead bool `json:"dead"` // whether the candidate was declared dead
 	Seen bool `json:"seen"` // whether the candidate's copy was provided
+}
+
+// A Voter is a participant in a simulated election.
+type Voter struct {
+	ID int32
+	// End is where the voter's log ends after the node has started, or nil if that is unknown.
+	End *metalog.OffsetAndEpoch
+	// IsUnreachable is true if the candidate's requests do not reach the voter.
+	IsUnreachable bool
+}
+
+// PredictVotes simulates a candidacy in a quorum of voterCount voters. running lists those of
+// the voters that will run, which normally includes the candidate.
+func PredictVotes(candidate Voter, running []Voter, voterCount int) Candidate {
+	result := Candidate{
+		Voter:   candidate.ID,
+		Grants:  []int32{},
+		Refuses: []int32{},
+		Unknown: []int32{},
+		Seen:    candidate.End != nil,
+	}
+
+	for _, voter := range running {
+		areLogsKnown := candidate.End != nil && voter.End != nil
+		switch {
+		case areLogsKnown && voter.End.Compare(*candidate.End) > 0:
+			// A voter rejects a candidate whose log is behind its own (KIP-595).
+			result.Refuses = append(result.Refuses, voter.ID)
+		case voter.IsUnreachable:
+			result.Unreachable = append(result.Unreachable, voter.ID)
+		case areLogsKnown || voter.ID == candidate.ID:
+			result.Grants = append(result.Grants, voter.ID)
+		default:
+			result.Unknown = append(result.Unknown, voter.ID)
+		}
+	}
+
+	switch {
+	case majority.Reached(len(result.Grants), voterCount):
+		result.Chance = CanWin
+	case majority.Reached(len(result.Grants)+len(result.Unknown), voterCount):
+		result.Chance = MightWin
+	default:
+		result.Chance = CannotWin
+	}
+	return result
 }
 
 // Election predicts for every voter whether it could win an election now. A damaged log
 // counts up to the offset at which Kafka would truncate it on startup.
 func (a *Assessment) Election() []Candidate {
 	byVoter := a.voterCopies()
+	asVoter := func(id int32) Voter {
+		if c := byVoter[id]; c != nil {
+			return Voter{ID: id, End: &c.endAfterStartup}
+		}
+		return Voter{ID: id}
+	}
+	surviving := sliceutil.Map(a.Surviving, asVoter)
+
 	candidates := make([]Candidate, 0, len(a.Voters))
 	for _, id := range a.Voters {
-		candidates = append(candidates, a.predictVotes(id, byVoter))
+		candidate := PredictVotes(asVoter(id), surviving, len(a.Voters))
+		if a.isDead(id) {
+			candidate.Dead = true
+			candidate.Chance = CannotWin
+		}
+		candidates = append(candidates, candidate)
 	}
 	return candidates
-}
-
-// predictVotes returns how the surviving voters would respond to the candidate id.
-// byVoter holds the available copies of the log by voter ID.
-func (a *Assessment) predictVotes(id int32, byVoter map[int32]*Copy) Candidate {
-	candidateCopy := byVoter[id]
-	candidate := Candidate{
-		Voter:   id,
-		Grants:  []int32{},
-		Refuses: []int32{},
-		Unknown: []int32{},
-		Dead:    a.isDead(id),
-		Seen:    candidateCopy != nil,
-	}
-
-	for _, voter := range a.Surviving {
-		voterCopy := byVoter[voter]
-		switch {
-		case voter == id:
-			candidate.Grants = append(candidate.Grants, voter)
-		case candidateCopy == nil || voterCopy == nil:
-			candidate.Unknown = append(candidate.Unknown, voter)
-		case voterCopy.endAfterStartup.Compare(candidateCopy.endAfterStartup) > 0:
-			// In Raft, a voter rejects a candidate whose log is behind its own.
-			candidate.Refuses = append(candidate.Refuses, voter)
-		default:
-			candidate.Grants = append(candidate.Grants, voter)
-		}
-	}
-
-	candidate.Chance = chanceOf(candidate, a.Majority)
-	return candidate
-}
-
-// chanceOf returns whether the predicted votes for c can reach majority.
-func chanceOf(c Candidate, majority int) Chance {
-	possibleVotes := len(c.Grants) + len(c.Unknown)
-	switch {
-	case c.Dead || possibleVotes < majority:
-		return CannotWin
-	case len(c.Grants) >= majority:
-		return CanWin
-	default:
-		return MightWin
-	}
 }
 
 // planStart returns the surviving voters that can be started now, and those that must

@@ -6,6 +6,7 @@ package copies
 import (
 	"fmt"
 
+	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -92,16 +93,16 @@ func (a *Assessment) describeWhyIncomplete() string {
 // describeCommitRule explains why the missing voters can have committed records without
 // the other voters. It assumes that canCommitAlone is true for them.
 func describeCommitRule(missing, voters []int32) string {
-	majority := majorityOf(voters)
+	needed := majority.Of(len(voters))
 	switch {
 	case len(voters) == 1:
 		return "a single voter commits records on its own"
-	case len(missing) < majority:
+	case len(missing) < needed:
 		// Only a dynamic quorum can commit records with less than a majority.
 		return fmt.Sprintf("half of %d voters can add or remove a voter on their own and then commit records with "+
 			"the new voter set", len(voters))
 	default:
-		return fmt.Sprintf("%d of %d voters are enough to commit records", majority, len(voters))
+		return fmt.Sprintf("%d of %d voters are enough to commit records", needed, len(voters))
 	}
 }
 

@@ -5,6 +5,7 @@ package copies
 import (
 	"slices"
 
+	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
@@ -71,7 +72,7 @@ func (a *Assessment) quorumOf(c *Copy, following []*Copy) *RunningQuorum {
 	// a.Voters may come from a copy with another history, so the quorum's own voters count.
 	voters := quorum.newest.Voters
 	quorum.Members = sliceutil.Filter(sortedSet(members), func(id int32) bool { return slices.Contains(voters, id) })
-	if len(quorum.Members) < majorityOf(voters) {
+	if !majority.Reached(len(quorum.Members), len(voters)) {
 		return nil
 	}
 	return quorum
@@ -114,7 +115,7 @@ func (a *Assessment) Outsiders(quorum *RunningQuorum) ([]Outsider, error) {
 		}
 
 		others := sliceutil.Reject(quorum.Members, func(id int32) bool { return id == c.NodeID })
-		outsider := Outsider{Copy: c, IsNeeded: len(others) < majorityOf(quorum.newest.Voters)}
+		outsider := Outsider{Copy: c, IsNeeded: !majority.Reached(len(others), len(quorum.newest.Voters))}
 		if quorum.Leader != nil {
 			inclusion, err := CompareWithLeader(quorum.Leader, c)
 			if err != nil {

@@ -6,6 +6,7 @@ package copies
 import (
 	"slices"
 
+	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
@@ -25,16 +26,13 @@ func (a *Assessment) selectVoters() {
 		a.Voters = sortedSet(source.Voters)
 		a.HasDynamicQuorum = source.HasDynamicQuorum
 	}
-	a.Majority = majorityOf(a.Voters)
+	a.Majority = majority.Of(len(a.Voters))
 	a.Surviving = sliceutil.Reject(a.Voters, a.isDead)
 }
 
 func (a *Assessment) isVoter(id int32) bool { return slices.Contains(a.Voters, id) }
 
 func (a *Assessment) isDead(id int32) bool { return slices.Contains(a.Dead, id) }
-
-// majorityOf returns the number of voters that form a majority.
-func majorityOf(voters []int32) int { return len(voters)/2 + 1 }
 
 // canCommitAlone reports whether a subset of voters can have committed records without
 // the other voters.
@@ -46,7 +44,7 @@ func (a *Assessment) canCommitAlone(subset, voters []int32) bool {
 	if a.HasDynamicQuorum {
 		return 2*len(subset) >= len(voters)
 	}
-	return len(subset) >= majorityOf(voters)
+	return majority.Reached(len(subset), len(voters))
 }
 
 // withoutCompleteCopy returns those voters for which no copy is known to be complete. That

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -140,8 +141,7 @@ func (s *Status) CaughtUpVoterIDs() []int32 {
 // SpareVoters returns how many more voters can fail without the quorum losing its majority. It
 // returns -1 if the voters that are caught up are not a majority.
 func (s *Status) SpareVoters() int {
-	majority := len(s.Voters)/2 + 1
-	return max(-1, len(s.CaughtUpVoterIDs())-majority)
+	return max(-1, len(s.CaughtUpVoterIDs())-majority.Of(len(s.Voters)))
 }
 
 // anyDirectory makes findReplica compare only the node ID.

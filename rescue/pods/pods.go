@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
@@ -224,7 +224,7 @@ func (s *Set) CheckWhole() error {
 func (s *Set) AdviseStoppingStrimzi(dead []int32) {
 	controllers := sliceutil.Filter(s.Nodes, func(n *Node) bool { return n.isController })
 	surviving := sliceutil.Reject(controllers, func(n *Node) bool { return slices.Contains(dead, n.id) })
-	if !s.IsStrimzi() || s.isStrimziStopped || check.IsMajority(len(surviving), len(controllers)) {
+	if !s.IsStrimzi() || s.isStrimziStopped || majority.Reached(len(surviving), len(controllers)) {
 		return
 	}
 	s.env.Notes.Note("if the nodes in --dead have lost their volumes, stop all pools now, before a surviving "+

@@ -1,6 +1,10 @@
 package recovery
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/kraftctl/kraftctl/internal/majority"
+)
 
 // This file has the queries about the nodes of a plan.
 
@@ -63,7 +67,7 @@ func (p *Plan) firstVoters(voters []int32) []int32 {
 		}
 	}
 
-	count := min(len(voters)/2, len(others))
+	count := min(majority.Of(len(voters))-1, len(others)) // the seed node has one vote
 	return slices.Concat(surviving, dead)[:count]
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check/impact"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -145,7 +146,7 @@ func (p *Plan) countSeededVoters(s *Situation, held []int32) (seeded, needed int
 			seeded++
 		}
 	}
-	return seeded, len(voters)/2 + 1
+	return seeded, majority.Of(len(voters))
 }
 
 // ownerSteps returns the step for the nodes whose new files belong to root, if there are any.

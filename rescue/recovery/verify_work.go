@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/check/impact"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -119,7 +120,7 @@ func (v *verifier) voterWork() finding.Fix {
 	if v.plan.Mode == Static {
 		// The operator has shortened the list, so that the node could lead without a second machine.
 		planned := len(v.plan.Seed.Voters)
-		if len(cluster.Voters) < planned && len(following) > planned/2 {
+		if len(cluster.Voters) < planned && majority.Reached(len(following), planned) {
 			work = work.Thenf("List all voters in controller.quorum.voters on node %d, and restart that node.",
 				cluster.LeaderID).Does(finding.Restart(cluster.LeaderID))
 		}

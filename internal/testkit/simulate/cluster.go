@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/rand/v2"
 
+	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
@@ -137,7 +138,6 @@ func (c *cluster) electLeader() {
 	const (
 		minElectionMillis    = 800
 		electionJitterMillis = 3000
-		majority             = controllerCount/2 + 1
 	)
 
 	electionMillis := minElectionMillis + c.random.Int64N(electionJitterMillis)
@@ -151,7 +151,7 @@ func (c *cluster) electLeader() {
 	c.log.Control(c.now, &metadata.LeaderChangeMessage{
 		LeaderId:       firstControllerID + int32(c.random.IntN(controllerCount)),
 		Voters:         voters,
-		GrantingVoters: voters[:majority],
+		GrantingVoters: voters[:majority.Of(controllerCount)],
 	})
 	c.log.writeBatch(c.now)
 }
