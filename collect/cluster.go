@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -222,6 +223,16 @@ func (n *Node) ClusterID() string {
 		}
 	}
 	return ""
+}
+
+// Owner returns the IDs in the first of the node's directories that has a cluster ID.
+func (n *Node) Owner() identity.Owner {
+	for _, dir := range n.Directories {
+		if dir.Meta.Value.HasClusterID() {
+			return dir.Meta.Value.Owner()
+		}
+	}
+	return identity.Owner{}
 }
 
 // Config is a node's configuration file as a Kafka version interprets it. It contains

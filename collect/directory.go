@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
@@ -73,6 +74,10 @@ type Meta struct {
 	// accepts that ID, and cp-kafka 8.1 and later writes it if CLUSTER_ID is not set.
 	EmptyClusterID bool `json:"emptyClusterId,omitempty"`
 
+	// IsFromZooKeeper is true if a broker in ZooKeeper mode created the file. The broker may
+	// have been migrated to KRaft since then.
+	IsFromZooKeeper bool `json:"fromZooKeeper,omitempty"`
+
 	// Error is why the file cannot be read, in the states [Unreadable] and [Recovering].
 	Error string `json:"error,omitempty"`
 	// ReadFailed is true if Error comes from the disk, and not from the content of the file.
@@ -81,6 +86,15 @@ type Meta struct {
 
 // HasClusterID reports whether the file has a cluster ID, which may be empty.
 func (m Meta) HasClusterID() bool { return m.ClusterID != "" || m.EmptyClusterID }
+
+// Owner returns the IDs that the file has.
+func (m Meta) Owner() identity.Owner {
+	owner := identity.Owner{NodeID: m.NodeID}
+	if m.HasClusterID() {
+		owner.ClusterID = &m.ClusterID
+	}
+	return owner
+}
 
 // hasNodeID reports whether the file has the given node ID.
 func (m Meta) hasNodeID(id int32) bool { return m.NodeID != nil && *m.NodeID == id }
@@ -259,7 +273,7 @@ func ReadMeta(disk fsx.FS, path string) Fact[Meta] {
 
 // metaOf converts a parsed meta.properties file.
 func metaOf(properties metaprops.Properties) Meta {
-	meta := Meta{State: Formatted, DirectoryID: properties.DirectoryID}
+	meta := Meta{State: Formatted, DirectoryID: properties.DirectoryID, IsFromZooKeeper: properties.IsFromZooKeeper()}
 	if !properties.NoClusterID {
 		meta.ClusterID = properties.ClusterID
 		meta.EmptyClusterID = properties.ClusterID == ""

@@ -54,6 +54,7 @@ func TestMigrationFixes(t *testing.T) {
 	c.formatController(t)
 	startAll(t, c.controller)
 	c.controller.waitForLog(t, "Performing controller activation")
+	c.checkUnmigratedDiskIsRefused(t)
 	follows(t, risky.ReformatMigrationControllers)
 	c.controller.stop(t)
 	got := c.runMigrate(t)
@@ -77,6 +78,9 @@ func TestMigrationFixes(t *testing.T) {
 	c.waitForReport(t, func(r migrationReport) bool { return r.Stage == "finalised" })
 	c.reconfigure(t, c.broker, nil)
 	c.addTopicAndCheck(t, "finalized")
+	if version := c.broker.metaProperty(t, "version"); version != "0" {
+		t.Errorf("meta.properties has version %s after the migration, want 0", version)
+	}
 	mustHaveVoters(t, c.broker.address(), int32(c.controller.id))
 }
 
@@ -160,8 +164,30 @@ func (c *migratingCluster) migrateToKRaft(t *testing.T) {
 	if report.NextStage.RiskyProcedure != "" {
 		t.Errorf("migration advises %s while the broker runs in ZooKeeper mode", report.NextStage.RiskyProcedure)
 	}
+	c.ensureInKRaftMode(t).mustSucceed(t, "ensure for a broker that is finishing its migration")
 	c.reconfigure(t, c.broker, map[string]string{"process.roles": "broker", "node.id": "1"},
 		"broker.id", "zookeeper.connect", "inter.broker.protocol.version", migrationKey)
+}
+
+// ensureInKRaftMode stops the broker, and runs ensure as if the broker were configured for KRaft.
+func (c *migratingCluster) ensureInKRaftMode(t *testing.T) commandResult {
+	t.Helper()
+	c.broker.stop(t)
+	return runCommand(t, c.broker.dir, kraftctl(t), "ensure", "-c", c.broker.conf, "--kafka-version", "3.9",
+		"--cluster-id="+c.broker.metaProperty(t, "cluster.id"), "--set", "process.roles=broker", "--set", "node.id=1",
+		"--set", "controller.listener.names=CONTROLLER", "--set", migrationKey+"=false",
+		"--set", "controller.quorum.voters="+c.controller.property("controller.quorum.voters"))
+}
+
+// checkUnmigratedDiskIsRefused requires a running controller that has not copied the metadata. It
+// then follows the fix, by starting the broker in ZooKeeper mode again.
+func (c *migratingCluster) checkUnmigratedDiskIsRefused(t *testing.T) {
+	t.Helper()
+	got := c.ensureInKRaftMode(t)
+	if got.code != exitRefused || !strings.Contains(got.stderr, "has a disk from ZooKeeper mode") {
+		t.Fatalf("ensure does not refuse a broker that was not migrated: %v", got)
+	}
+	c.reconfigure(t, c.broker, nil)
 }
 
 // rollBack follows the section ROLLBACK of the report, while the broker runs in KRaft mode.

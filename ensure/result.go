@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -81,6 +82,7 @@ func describeDirectory(dir *collect.Directory, clusterID string, nodeID int32) f
 		described.DirectoryID = meta.DirectoryID.String()
 	}
 
+	comparison := identity.Compare(meta.Owner(), identity.Owner{ClusterID: &clusterID, NodeID: &nodeID})
 	switch {
 	case !dir.Meta.Known():
 		described.State = format.StateConflict
@@ -94,11 +96,11 @@ func describeDirectory(dir *collect.Directory, clusterID string, nodeID int32) f
 	case meta.NodeID == nil || !meta.HasClusterID():
 		described.State = format.StateFailed
 		described.Reason = "meta.properties lacks the node ID or the cluster ID"
-	case meta.ClusterID != clusterID:
+	case comparison.IsOtherCluster:
 		described.State = format.StateConflict
 		described.Reason = fmt.Sprintf("the directory belongs to cluster %s, not to cluster %s",
 			metaprops.ShowClusterID(meta.ClusterID), metaprops.ShowClusterID(clusterID))
-	case *meta.NodeID != nodeID:
+	case comparison.IsOtherNode:
 		described.State = format.StateConflict
 		described.Reason = fmt.Sprintf("the directory belongs to node %d, not to node %d", *meta.NodeID, nodeID)
 	default:

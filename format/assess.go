@@ -71,7 +71,7 @@ func (r *Request) assessFormatted(loaded metaprops.Directory, clusterID, mismatc
 	}
 
 	switch {
-	case properties.Version == 0:
+	case properties.IsFromZooKeeper():
 		dir.Reason = "the directory is formatted for a ZooKeeper cluster (meta.properties version 0)"
 		dir.Hint = "if this broker is migrating from ZooKeeper, do not format it; " +
 			"otherwise, correct the path in log.dirs"

@@ -30,6 +30,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -77,6 +78,21 @@ type Properties struct {
 	// NoClusterID and NoNodeID are true if the file lacks that ID, which only version 0
 	// allows.
 	NoClusterID, NoNodeID bool
+}
+
+// IsFromZooKeeper reports whether a broker in ZooKeeper mode created the file.
+func (p Properties) IsFromZooKeeper() bool { return p.Version == zooKeeperVersion }
+
+// Owner returns the IDs that the file has.
+func (p Properties) Owner() identity.Owner {
+	var owner identity.Owner
+	if !p.NoClusterID {
+		owner.ClusterID = &p.ClusterID
+	}
+	if !p.NoNodeID {
+		owner.NodeID = &p.NodeID
+	}
+	return owner
 }
 
 // Parse parses a meta.properties file as Kafka 3.7 and later do. Errors have Kafka's

@@ -3,20 +3,24 @@ package validate
 import (
 	"slices"
 
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
 // This file has the rules about node, cluster and directory IDs.
 
+// owner returns the node ID in the configuration, if it has one.
+func (n *node) owner() identity.Owner {
+	if !n.hasID {
+		return identity.Owner{}
+	}
+	return identity.Owner{NodeID: &n.id}
+}
+
 // checkDuplicateNodeID reports each node whose ID an earlier node already has.
 func checkDuplicateNodeID(c *cluster, r *Rule) {
-	for _, n := range c.nodes {
-		first := c.ids[n.id]
-		if !n.hasID || first == n {
-			continue
-		}
-
+	for n, first := range identity.Duplicates(c.nodes, (*node).owner) {
 		// Replicas of one container share their definition.
 		label := "the other node with this ID"
 		place := n.place(n.idKey())
@@ -76,7 +80,7 @@ func compareClusterIDs(c *cluster, r *Rule) {
 
 	example, hasExample := sliceutil.Find(c.metas, func(m *metaFile) bool { return m.ClusterID == want })
 	for _, m := range c.metas {
-		if m.NoClusterID || m.ClusterID == want {
+		if !identity.Compare(m.Properties.Owner(), identity.Owner{ClusterID: &want}).IsOtherCluster {
 			continue
 		}
 		f := r.atMeta(m, "cluster.id", "cluster.id is %s, %s %s", m.ClusterID, contrast, want)
@@ -96,7 +100,8 @@ func reportDiskOfOtherCluster(n *node, r *Rule) bool {
 	}
 
 	for _, m := range n.metas {
-		if m.ClusterIDPlace == nil && m.ClusterID != configured.ClusterID {
+		comparison := identity.Compare(m.Properties.Owner(), configured.Properties.Owner())
+		if m.ClusterIDPlace == nil && comparison.IsOtherCluster {
 			r.atMeta(configured, "cluster.id", "cluster.id is %s, but the node's disk has %s",
 				configured.ClusterID, m.ClusterID).
 				because("Kafka's storage tool will reject the disk, and the container will exit.").
@@ -112,15 +117,19 @@ func reportDiskOfOtherCluster(n *node, r *Rule) bool {
 // node ID. Each node gets one finding, which refers to all such directories.
 func checkMetaNodeIDDiffers(c *cluster, r *Rule) {
 	for _, n := range c.nodes {
-		mismatched := sliceutil.Filter(n.metas, func(m *metaFile) bool { return !m.NoNodeID && m.NodeID != n.id })
-		if !n.hasID || len(mismatched) == 0 {
+		mismatched := sliceutil.Filter(n.metas, func(m *metaFile) bool {
+			return identity.Compare(m.Properties.Owner(), n.owner()).IsOtherNode
+		})
+		if len(mismatched) == 0 {
 			continue
 		}
 
 		f := r.at(n, n.idKey(), "%s is %d, but the log directory was formatted for node %d",
 			n.idKey(), n.id, mismatched[0].NodeID).
 			because("The node will fail to start, because its ID must match the ID in meta.properties.")
-		hasOtherID := func(m *metaFile) bool { return !m.NoNodeID && m.NodeID != mismatched[0].NodeID }
+		hasOtherID := func(m *metaFile) bool {
+			return identity.Compare(m.Properties.Owner(), mismatched[0].Properties.Owner()).IsOtherNode
+		}
 		if slices.ContainsFunc(n.metas, hasOtherID) {
 			f.advise("Mount only the disks of node %d. The log directories belong to different nodes, "+
 				"so no value of %s matches all of them.", n.id, n.idKey())
@@ -128,7 +137,7 @@ func checkMetaNodeIDDiffers(c *cluster, r *Rule) {
 		for _, m := range mismatched {
 			// Version 0 of meta.properties stores the ID as broker.id.
 			key := nodeIDKey
-			if m.Version == 0 {
+			if m.IsFromZooKeeper() {
 				key = brokerIDKey
 			}
 			f.addRelated(m.place(key), "the node ID stored in the log directory")

@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -101,7 +102,7 @@ func checkMetadataVersion(p *check.Pass, s *zkmigration.State) {
 func checkClusterIDs(p *check.Pass, s *zkmigration.State) {
 	for _, dir := range s.Directories {
 		id := dir.Properties.ClusterID
-		if id == "" || id == s.ClusterID {
+		if !identity.ClustersDiffer(id, s.ClusterID) {
 			continue
 		}
 		f := validate.ClusterIDDiffers.Finding(finding.Place{File: dir.Path},

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -52,7 +53,7 @@ func controllerFailure(p *check.Pass, client, controller *check.Node, metadata *
 		}
 	}
 
-	if client.Facts.ClusterID() != controller.Facts.ClusterID() {
+	if identity.Compare(client.Facts.Owner(), controller.Facts.Owner()).IsOtherCluster {
 		return &check.ConnectionFailure{
 			Cause: "cluster ID mismatch",
 			Detail: fmt.Sprintf("%s has cluster ID %s, but %s has %s",

@@ -215,21 +215,6 @@ func failedGuardHazard(n *collect.Node, guard check.FailedGuard) check.Hazard {
 	return check.Hazard{Finding: f, Affected: []string{guard.Subject}, Cause: guard.Reason.Cause}
 }
 
-// hasVerifiedDisks reports whether every directory was seen to belong to the intended
-// cluster and node, and the metadata log exists.
-func hasVerifiedDisks(cluster *collect.Cluster, n *collect.Node) bool {
-	settings := n.Settings()
-	for _, dir := range n.Directories {
-		meta := dir.Meta.Value
-		isOwn := meta.ClusterID == cluster.Intent.ClusterID && meta.NodeID != nil && *meta.NodeID == settings.NodeID
-		if !dir.Meta.Known() || dir.WillBeFormatted || !isOwn {
-			return false
-		}
-	}
-	metadataDir := n.Directory(settings.MetadataLogDir)
-	return metadataDir != nil && metadataDir.HasMetadataLog
-}
-
 // isAcceptedLoss reports whether a hazard is only that the broker would lead some of the
 // accepted partitions without their records.
 func isAcceptedLoss(hazard check.Hazard, policy Policy) bool {

@@ -235,7 +235,7 @@ func emptyDiskHazard(p *check.Pass, n *check.Node, reason collect.Reason) check.
 		}
 	}
 
-	hazard := check.Hazard{Finding: f, Remedy: check.WaitOrOverride, Cause: reason.Cause}
+	hazard := check.Hazard{Finding: explainZooKeeperDisk(p, n, f), Remedy: check.WaitOrOverride, Cause: reason.Cause}
 	if lostLog != "" {
 		hazard.Affected = []string{lostLog} // a later loss has other evidence, and needs a new token
 	}

@@ -66,7 +66,7 @@ func checkEmptyLogElection(p *check.Pass, n *check.Node) {
 		}
 		return
 	}
-	p.Hazard(check.Hazard{Finding: f})
+	p.Hazard(check.Hazard{Finding: explainZooKeeperDisk(p, n, f)})
 }
 
 // evidenceOfEarlierLeader returns a clause that shows that the quorum had a leader although the

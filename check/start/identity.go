@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -16,6 +17,12 @@ import (
 )
 
 func init() {
+	register(check.Check{
+		Subject: "the cluster IDs of the log directories",
+		Stage:   check.StageIdentity,
+		Needs:   collect.KindDiskOwners,
+		Cluster: checkDiskOwners,
+	})
 	// A directory of another cluster or node must be reported even if another directory
 	// cannot be read, so this check does not need collect.KindDirectories.
 	register(check.Check{
@@ -52,25 +59,49 @@ func init() {
 // checkDirectoryOwners compares each meta.properties with the configuration and with the
 // node's other directories (MetaPropertiesEnsemble.verify).
 func checkDirectoryOwners(p *check.Pass, n *check.Node) {
+	expected := expectedOwner(p.Cluster, n.Facts)
 	for _, dir := range n.Facts.Directories {
-		checkStoredClusterID(p, n, dir)
-		checkStoredNodeID(p, n, dir)
+		comparison := identity.Compare(dir.Meta.Value.Owner(), expected)
+		if comparison.IsOtherCluster {
+			rejectOtherCluster(p, n, dir)
+		}
+		if comparison.IsOtherNode {
+			rejectOtherNode(p, n, dir)
+		}
 	}
 }
 
-// checkStoredClusterID compares a directory's cluster ID with --cluster-id or, if that flag
-// is not set, with the node's other directories.
-func checkStoredClusterID(p *check.Pass, n *check.Node, dir *collect.Directory) {
-	meta := dir.Meta.Value
-	if !meta.HasClusterID() {
-		return
+// expectedOwner returns the IDs that each log directory of a node must have: node.id, and
+// --cluster-id or else the ID that prevails among the directories.
+func expectedOwner(cluster *collect.Cluster, n *collect.Node) identity.Owner {
+	expected := identity.Node(cluster.Intent.ClusterID, n.Settings().NodeID)
+	if stored := storedClusterIDs(n); expected.ClusterID == nil && len(stored) > 0 {
+		expected.ClusterID = new(stored.Prevailing())
 	}
-	file := metaprops.FileIn(dir.Path)
-	place := finding.Place{File: file}
+	return expected
+}
 
-	stored := storedClusterIDs(n)
-	switch expected := p.Cluster.Intent.ClusterID; {
-	case expected != "" && meta.ClusterID != expected:
+// hasVerifiedDisks reports whether every directory was seen to belong to the intended
+// cluster and node, and the metadata log exists.
+func hasVerifiedDisks(cluster *collect.Cluster, n *collect.Node) bool {
+	expected := expectedOwner(cluster, n)
+	for _, dir := range n.Directories {
+		isOwn := identity.Compare(dir.Meta.Value.Owner(), expected).IsConfirmed
+		if !dir.Meta.Known() || dir.WillBeFormatted || !isOwn {
+			return false
+		}
+	}
+	metadataDir := n.Directory(n.Settings().MetadataLogDir)
+	return metadataDir != nil && metadataDir.HasMetadataLog
+}
+
+// rejectOtherCluster reports a directory whose cluster ID differs from --cluster-id or, if that
+// flag is not set, from the node's other directories.
+func rejectOtherCluster(p *check.Pass, n *check.Node, dir *collect.Directory) {
+	meta := dir.Meta.Value
+	place := finding.Place{File: metaprops.FileIn(dir.Path)}
+
+	if expected := p.Cluster.Intent.ClusterID; expected != "" {
 		f := validate.ClusterIDDiffers.Finding(place, "the log directory belongs to another cluster")
 		f = f.WithEvidence(fmt.Sprintf("the directory has cluster ID %s, but --cluster-id is %s",
 			metaprops.ShowClusterID(meta.ClusterID), expected))
@@ -84,20 +115,21 @@ func checkStoredClusterID(p *check.Pass, n *check.Node, dir *collect.Directory) 
 				Thenf("Pass --cluster-id auto to keep that ID.")
 		}
 		f.Fix = withFormatAgain(f.Fix, n, expected)
-		rejectForeignDirectory(p, n, f, "")
-
-	case expected == "" && meta.ClusterID != stored.prevailing():
-		f := validate.ClusterIDDiffers.Finding(place,
-			"the log directories of %s have different cluster IDs", n.Title())
-		f = f.WithEvidence(fmt.Sprintf("%s has cluster ID %s, but another log directory has %s",
-			dir.Path, metaprops.ShowClusterID(meta.ClusterID), stored.prevailing()))
-		f.Fix = replaceDirectoryFix(n, dir)
-
-		// Kafka expects the ID of the first directory, even if that is the odd one out.
-		rejected, _ := sliceutil.Find(stored, func(c claim[string]) bool { return c.value != stored[0].value })
-		rejectForeignDirectory(p, n, f, fmt.Sprintf("Invalid cluster.id in: %s. Expected %s, but read %s",
-			metaprops.FileIn(rejected.origin), stored[0].value, rejected.value))
+		rejectForeignDirectory(p, n, explainZooKeeperDisk(p, n, f), "")
+		return
 	}
+
+	stored := storedClusterIDs(n.Facts)
+	f := validate.ClusterIDDiffers.Finding(place, "the log directories of %s have different cluster IDs", n.Title())
+	f = f.WithEvidence(fmt.Sprintf("%s has cluster ID %s, but another log directory has %s",
+		dir.Path, metaprops.ShowClusterID(meta.ClusterID), stored.Prevailing()))
+	f.Fix = replaceDirectoryFix(n, dir)
+	f = explainZooKeeperDisk(p, n, f)
+
+	// Kafka expects the ID of the first directory, even if that is the odd one out.
+	rejected, _ := sliceutil.Find(stored, func(c identity.Claim[string]) bool { return c.Value != stored[0].Value })
+	rejectForeignDirectory(p, n, f, fmt.Sprintf("Invalid cluster.id in: %s. Expected %s, but read %s",
+		metaprops.FileIn(rejected.Origin), stored[0].Value, rejected.Value))
 }
 
 // replaceDirectoryFix returns the advice for a directory that does not belong with the node's others.
@@ -124,33 +156,61 @@ func checkClusterMembership(p *check.Pass, n *check.Node) {
 	}
 }
 
+// checkDiskOwners compares the cluster IDs of the log directories that were passed
+// without a configuration file, and reports an ID that only one node has. If every ID has
+// several nodes, the machine simply hosts several clusters.
+func checkDiskOwners(p *check.Pass) {
+	var stated identity.Claims[string]
+	for _, owner := range p.Cluster.DiskOwners {
+		stated = append(stated, identity.Claim[string]{Value: owner.ClusterID, Origin: owner.Directory})
+	}
+
+	var suspects []string
+	clusterOf := func(owner collect.DiskOwner) string { return owner.ClusterID }
+	for _, owners := range sliceutil.GroupBy(p.Cluster.DiskOwners, clusterOf) {
+		if !slices.ContainsFunc(owners, func(o collect.DiskOwner) bool { return o.NodeID != owners[0].NodeID }) {
+			suspects = append(suspects, owners[0].Directory)
+		}
+	}
+	if !stated.Disagree() || len(suspects) == 0 {
+		return
+	}
+
+	f := validate.ClusterIDDiffers.Finding(finding.Place{File: slices.Min(suspects)},
+		"the log directories have different cluster IDs")
+	f.Fix = finding.Forbidf(finding.Format(), "Do not format the disks.").
+		Thenf("If these directories should belong to one cluster, find the disk that belongs to another " +
+			"cluster, and mount the correct disk in its place.")
+	p.Report(f.WithEvidence(stated.Evidence("cluster ID")...))
+}
+
 // otherClusterFinding describes a node whose cluster ID is the odd one out, or returns false.
 func otherClusterFinding(p *check.Pass, n *check.Node) (finding.Finding, bool) {
-	stored := storedClusterIDs(n)
+	stored := storedClusterIDs(n.Facts)
 	if len(stored) == 0 {
 		return finding.Finding{}, false
 	}
-	own := stored.prevailing()
+	own := stored.Prevailing()
 
 	// One controller that agrees is enough, because the others may have the wrong disks themselves.
 	others := "its controllers"
 	stated := reportedClusterIDs(p, n)
-	isConfirmed := slices.ContainsFunc(stated, func(c claim[string]) bool { return c.value == own })
+	isConfirmed := slices.ContainsFunc(stated, func(c identity.Claim[string]) bool { return c.Value == own })
 	if len(stated) == 0 {
 		others = "other nodes"
 		stated = peerClusterIDs(p, n)
 	}
-	if isConfirmed || len(stated) == 0 || stated.prevailing() == own {
+	if isConfirmed || len(stated) == 0 || stated.Prevailing() == own {
 		return finding.Finding{}, false
 	}
 
-	expected := stated.prevailing()
+	expected := stated.Prevailing()
 	f := validate.ClusterIDDiffers.Finding(finding.Place{File: n.MetadataLogDir},
 		"%s has cluster ID %s, but %s have %s", n.Title(), own, others, expected)
 	f.Fix = finding.Fixf("Mount the correct disk on %s, or point the node at the controllers of its own cluster.",
 		n.Title())
 	f.Fix = withFormatAgain(f.Fix, n, expected)
-	return f.WithEvidence(stated.evidence("cluster ID")...), true
+	return explainZooKeeperDisk(p, n, f.WithEvidence(stated.Evidence("cluster ID")...)), true
 }
 
 // withFormatAgain puts the steps that give an unused node another cluster ID before fix. It returns
@@ -172,8 +232,8 @@ func withFormatAgain(fix finding.Fix, n *check.Node, clusterID string) finding.F
 		again = again.Thenf("Move the contents of its log directories elsewhere.").
 			Thenf("Repeat the command that formatted the node, with cluster ID %s.", clusterID)
 	} else {
-		renames := sliceutil.Map(storedClusterIDs(n), func(c claim[string]) finding.Command {
-			return finding.MoveAsideAs(metaprops.FileIn(c.origin), ".old")
+		renames := sliceutil.Map(storedClusterIDs(n.Facts), func(c identity.Claim[string]) finding.Command {
+			return finding.MoveAsideAs(metaprops.FileIn(c.Origin), ".old")
 		})
 		again = again.Thenf("Rename meta.properties.").Run(finding.Sequence(renames...)).
 			Thenf("Format the node again.").Run(ensureCommand(n, clusterID))
@@ -183,14 +243,9 @@ func withFormatAgain(fix finding.Fix, n *check.Node, clusterID string) finding.F
 		Casef("Otherwise").Then(fix)
 }
 
-// checkStoredNodeID compares a directory's node ID with node.id.
-func checkStoredNodeID(p *check.Pass, n *check.Node, dir *collect.Directory) {
+// rejectOtherNode reports a directory whose node ID differs from node.id.
+func rejectOtherNode(p *check.Pass, n *check.Node, dir *collect.Directory) {
 	stored := dir.Meta.Value.NodeID
-	areBothIDsKnown := stored != nil && n.NodeID >= 0
-	if !areBothIDsKnown || *stored == n.NodeID {
-		return
-	}
-
 	file := metaprops.FileIn(dir.Path)
 	f := validate.MetaNodeIDDiffers.Finding(finding.Place{File: file},
 		"the log directory belongs to node %d, but %s has node.id=%d", *stored, n.File, n.NodeID)
@@ -200,11 +255,11 @@ func checkStoredNodeID(p *check.Pass, n *check.Node, dir *collect.Directory) {
 
 	// Another node.id would only move the fault to another directory, or duplicate a node's ID.
 	ownsID := func(other *check.Node) bool {
-		ids := storedNodeIDs(other)
-		return other.NodeID == *stored && len(ids) > 0 && ids.prevailing() == *stored
+		ids := storedNodeIDs(other.Facts)
+		return other.NodeID == *stored && len(ids) > 0 && ids.Prevailing() == *stored
 	}
-	if ids := storedNodeIDs(n); ids.disagree() {
-		f = f.WithEvidence(ids.evidence("node ID")...)
+	if ids := storedNodeIDs(n.Facts); ids.Disagree() {
+		f = f.WithEvidence(ids.Evidence("node ID")...)
 		f.Fix = replaceDirectoryFix(n, dir)
 	} else if slices.ContainsFunc(p.AllNodes, ownsID) {
 		f.Fix = replaceDirectoryFix(n, dir)

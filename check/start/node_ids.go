@@ -1,14 +1,25 @@
 package start
 
 import (
+	"path/filepath"
+	"slices"
+	"strings"
+
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
 func init() {
+	register(check.Check{
+		Subject: "the node IDs of the log directories",
+		Stage:   check.StageIdentity,
+		Needs:   collect.KindDiskOwners,
+		Cluster: checkDisksShareNodeID,
+	})
 	register(check.Check{
 		Subject:  "the node ID",
 		Stage:    check.StageAuthorization,
@@ -29,18 +40,40 @@ func init() {
 // checkDuplicateNodeID finds a node with the ID of an earlier node, such as a cloned machine.
 // Which of the two fails is a matter of chance, so the later one is blamed.
 func checkDuplicateNodeID(p *check.Pass, n *check.Node) {
-	if n.NodeID < 0 {
-		return // node.id is missing or invalid
+	configuredID := func(node *check.Node) identity.Owner { return identity.Node("", node.NodeID) }
+	for duplicate, first := range identity.Duplicates(p.Nodes, configuredID) {
+		if duplicate != n {
+			continue
+		}
+		f := sharedNodeIDFinding(n.Place("node.id", "broker.id"), n.NodeID)
+		f = f.WithEvidence("the other node's configuration file is " + first.File)
+		f.Why = validate.EffectOfSharedID(first.Roles, n.Roles)
+		p.NeverReady(n, f)
 	}
-	first, found := sliceutil.Find(p.Nodes, func(other *check.Node) bool { return other.NodeID == n.NodeID })
-	if !found || first == n {
-		return
+}
+
+// checkDisksShareNodeID is like checkDuplicateNodeID, for nodes without a configuration file.
+func checkDisksShareNodeID(p *check.Pass) {
+	// A directory inside another log directory is the result of a faulty copy, and not a node.
+	isCopy := func(owner collect.DiskOwner) bool {
+		return owner.IsBackup || slices.ContainsFunc(p.Cluster.DiskOwners, func(outer collect.DiskOwner) bool {
+			return strings.HasPrefix(filepath.Clean(owner.Directory), filepath.Clean(outer.Directory)+"/")
+		})
 	}
 
-	f := sharedNodeIDFinding(n.Place("node.id", "broker.id"), n.NodeID)
-	f = f.WithEvidence("the other node's configuration file is " + first.File)
-	f.Why = validate.EffectOfSharedID(first.Roles, n.Roles)
-	p.NeverReady(n, f)
+	ownerOf := func(disk collect.DiskOwner) identity.Owner { return identity.Node(disk.ClusterID, disk.NodeID) }
+	for owner, first := range identity.Duplicates(sliceutil.Reject(p.Cluster.DiskOwners, isCopy), ownerOf) {
+		f := sharedNodeIDFinding(finding.Place{File: owner.Directory}, owner.NodeID)
+		f = f.WithEvidence("the other node's log directory is " + first.Directory)
+		f.Fix = finding.Casef("If the directories belong to two nodes").Then(f.Fix).
+			Casef("If one directory is a backup or a replaced disk").Thenf("Run this command again without it.")
+
+		// A cloned machine looks the same as a backup that was made with cp.
+		if first.DirectoryID == nil || owner.DirectoryID == nil || *first.DirectoryID == *owner.DirectoryID {
+			f.Severity = finding.Warning
+		}
+		p.Report(f)
+	}
 }
 
 func sharedNodeIDFinding(place finding.Place, id int32) finding.Finding {

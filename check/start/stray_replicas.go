@@ -96,7 +96,7 @@ func checkStrayReplicas(p *check.Pass, n *check.Node) {
 		if !slices.ContainsFunc(lastCopies, func(s strayCandidate) bool { return s.cause != unknownPartition }) {
 			f = withDivergenceFix(p, f)
 		}
-		p.Hazard(check.Hazard{Finding: f, Affected: names})
+		p.Hazard(check.Hazard{Finding: explainZooKeeperDisk(p, n, f), Affected: names})
 	}
 
 	if len(others) > 0 {

@@ -128,6 +128,7 @@ func blockUnlessVoter(p *check.Pass, n *check.Node, hazard check.Hazard) {
 	live := p.Cluster.LiveMetadata
 	isObserver := live.Known() && len(live.Value.Voters) > 0 && live.Value.Voters[n.NodeID] == nil
 	if !n.IsController() || isObserver {
+		hazard.Finding = explainZooKeeperDisk(p, n, hazard.Finding)
 		p.Hazard(hazard)
 		return
 	}

@@ -1,9 +1,13 @@
 package start
 
 import (
+	"slices"
+
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
@@ -71,4 +75,49 @@ func checkMigrationFlag(p *check.Pass, n *check.Node) {
 	f.Why = "The controller will exit as soon as it is elected leader."
 	f.Fix = finding.Advice("Remove " + key + " from the controller's configuration file.")
 	p.Exit(n, f, "Should not have ZK migrations enabled on a cluster that was created in KRaft mode.")
+}
+
+// explainZooKeeperDisk returns a refusal with the missing migration as its cause, if the node has
+// a disk from ZooKeeper mode and no known metadata shows a migration. It returns any other
+// refusal unchanged. Such a disk is no fault in itself, because a migrated broker keeps version 0
+// of meta.properties (seen on 3.9.2).
+func explainZooKeeperDisk(p *check.Pass, n *check.Node, f finding.Finding) finding.Finding {
+	dirs := sliceutil.Filter(n.Facts.Directories, func(dir *collect.Directory) bool {
+		return dir.Meta.Value.IsFromZooKeeper
+	})
+	if len(dirs) == 0 || showsMigration(p, n) {
+		return f
+	}
+
+	paths := text.FormatEach(dirs, func(dir *collect.Directory) string { return dir.Path })
+	f.Evidence = slices.Concat(
+		[]string{"meta.properties has version=0 in " + text.JoinFirstTen(paths), f.Message}, f.Evidence)
+	f.Message = n.Title() + " has a disk from ZooKeeper mode, but no migration to KRaft was found"
+	f.Why = "Only a migration copies the topics from ZooKeeper to KRaft. Without it, the broker marks its " +
+		"replicas as stray (Kafka 3.6 and earlier deletes them)."
+	f.Fix = finding.Casef("If the cluster has never been migrated").
+		Thenf("Restore the Kafka version and the configuration with which the broker ran in ZooKeeper mode.").
+		Thenf("Migrate the cluster with Kafka 3.9. This command prints the next step.").
+		Run(finding.NewCommand("kraftctl", "migration", n.ConfigArgument())).
+		Casef("Otherwise").Then(f.Fix)
+	return f
+}
+
+// showsMigration reports whether KRaft metadata has the topics of a node. The recorded migration
+// state cannot answer that, because Kafka 4 omits it from snapshots.
+func showsMigration(p *check.Pass, n *check.Node) bool {
+	if n.Log.State.Topics.Len() > 0 {
+		return true
+	}
+	for _, dir := range n.Facts.Directories {
+		if p.Metadata == nil || !dir.Contents.Known() {
+			continue
+		}
+		for r := range dir.Contents.Value.Replicas.All() {
+			if p.Metadata.Topics.ByID(r.TopicID) != nil {
+				return true
+			}
+		}
+	}
+	return false
 }

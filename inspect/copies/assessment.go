@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -114,7 +115,7 @@ func commonClusterID(copies []*Copy) (string, error) {
 		if id == "" {
 			id = c.ClusterID
 		}
-		if c.ClusterID != "" && c.ClusterID != id {
+		if identity.ClustersDiffer(c.ClusterID, id) {
 			return "", fmt.Errorf("%w (cluster ID %s, but %s in %s)", ErrDifferentClusters, id, c.ClusterID, c.Name)
 		}
 	}

@@ -163,7 +163,7 @@ func (h *History) IsRegistered(id int32) bool {
 // IsZooKeeperDirectory reports whether dir was created by a broker in ZooKeeper mode.
 // Such brokers write version 0 of meta.properties, and KRaft nodes write version 1.
 func IsZooKeeperDirectory(dir metaprops.Directory) bool {
-	return dir.Properties.Version == 0
+	return dir.Properties.IsFromZooKeeper()
 }
 
 // unknownNodeID is the ID of a node whose meta.properties has none.

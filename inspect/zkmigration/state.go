@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -113,8 +114,7 @@ func (s *State) readBackup() (*History, error) {
 	if err != nil {
 		return nil, err
 	}
-	bothHaveIDs := report.ClusterID != "" && s.ClusterID != ""
-	if bothHaveIDs && report.ClusterID != s.ClusterID {
+	if identity.ClustersDiffer(report.ClusterID, s.ClusterID) {
 		return nil, fmt.Errorf("%w: %s and %s (%s)",
 			copies.ErrDifferentClusters, s.ClusterID, report.ClusterID, log.LogDir().Path)
 	}

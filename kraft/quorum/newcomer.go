@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/identity"
 )
 
 // Newcomer describes a controller that is about to be formatted.
@@ -73,8 +74,7 @@ type clusterEvidence struct {
 func collectEvidence(expectedID string, peers []Peer) (clusterEvidence, error) {
 	evidence := clusterEvidence{clusterID: expectedID}
 	for _, peer := range peers {
-		bothHaveIDs := evidence.clusterID != "" && peer.ClusterID != ""
-		if bothHaveIDs && evidence.clusterID != peer.ClusterID {
+		if identity.ClustersDiffer(evidence.clusterID, peer.ClusterID) {
 			return clusterEvidence{}, fault.New(fault.Conflict,
 				"correct --cluster-id, or correct the controller addresses in the configuration file",
 				"%s belongs to cluster %s, but cluster %s was expected",

@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -151,7 +152,7 @@ func readFormattedDirectory(disk fsx.FS, name string) (*collect.Directory, error
 func checkSameNode(first, other *collect.Directory, otherName string) error {
 	firstMeta := first.Meta.Value
 	otherMeta := other.Meta.Value
-	if *firstMeta.NodeID == *otherMeta.NodeID && firstMeta.ClusterID == otherMeta.ClusterID {
+	if !identity.Compare(firstMeta.Owner(), otherMeta.Owner()).IsForeign() {
 		return nil
 	}
 	return fault.New(fault.Usage, "run 'kraftctl backup' once for each node",

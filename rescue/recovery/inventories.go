@@ -7,6 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
@@ -28,18 +29,21 @@ func hasInventory(inventories []reconcile.Inventory, brokerID int32) bool {
 	return slices.ContainsFunc(inventories, func(i reconcile.Inventory) bool { return i.BrokerID == brokerID })
 }
 
-// checkInventories refuses a directory that cannot be read or belongs to another cluster.
-// Its replicas would otherwise be overlooked, or be adopted into the wrong cluster. If
-// clusterID is empty, any cluster is accepted.
-func checkInventories(inventories []reconcile.Inventory, clusterID string) error {
+// checkInventories refuses a directory that cannot be read or may belong to another cluster.
+// Its replicas would otherwise be overlooked, or be adopted into the wrong cluster. origin is
+// where clusterID comes from, as in "the metadata logs belong". If clusterID is nil, any cluster
+// is accepted.
+func checkInventories(inventories []reconcile.Inventory, clusterID *string, origin string) error {
 	for _, dir := range directoriesOf(inventories) {
 		if err := disks.CheckComparable(dir); err != nil {
 			return err
 		}
-		if own := dir.Meta.Value.ClusterID; clusterID != "" && own != clusterID {
+
+		// A missing ID counts as an empty ID, so that it does not match every cluster.
+		own := dir.Meta.Value.ClusterID
+		if identity.Compare(identity.Owner{ClusterID: &own}, identity.Owner{ClusterID: clusterID}).IsOtherCluster {
 			return usageError("pass only log directories of the cluster that you are recovering",
-				"log directory %q belongs to cluster %s, but the metadata logs belong to cluster %s",
-				dir.Path, own, clusterID)
+				"log directory %q belongs to cluster %s, but %s to cluster %s", dir.Path, own, origin, *clusterID)
 		}
 	}
 	return nil

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
@@ -208,7 +209,8 @@ func decideRecovery(e *evidence) (*decisions, error) {
 // reconcilePartitions decides the new state of the partitions from the source log and the
 // replicas on the brokers' disks.
 func reconcilePartitions(e *evidence, seedNode int32, loss Loss) (*reconcile.Result, error) {
-	if err := checkInventories(e.opts.Inventories, e.logs.ClusterID); err != nil {
+	expected := identity.Cluster(e.logs.ClusterID)
+	if err := checkInventories(e.opts.Inventories, expected.ClusterID, "the metadata logs belong"); err != nil {
 		return nil, err
 	}
 	reconciled, err := reconcile.Reconcile(reconcileInput(e, seedNode, loss))

@@ -249,19 +249,12 @@ func clusterOfInventories(inventories []reconcile.Inventory) (string, error) {
 		return "", usageError(howToPassDisks,
 			"--without-metadata requires the log directories of the surviving brokers")
 	}
-	if err := checkInventories(inventories, ""); err != nil {
+
+	clusterID := dirs[0].Meta.Value.ClusterID
+	if err := checkInventories(inventories, &clusterID, fmt.Sprintf("%q belongs", dirs[0].Path)); err != nil {
 		return "", err
 	}
-
-	first := dirs[0]
-	for _, dir := range dirs {
-		if dir.Meta.Value.ClusterID != first.Meta.Value.ClusterID {
-			return "", usageError("pass only log directories of the cluster that you are recovering",
-				"log directory %q belongs to cluster %s, but %q belongs to cluster %s",
-				dir.Path, dir.Meta.Value.ClusterID, first.Path, first.Meta.Value.ClusterID)
-		}
-	}
-	return first.Meta.Value.ClusterID, nil
+	return clusterID, nil
 }
 
 // findMetadataDirectory returns the entry of logs that is a node's metadata.log.dir, or nil. The

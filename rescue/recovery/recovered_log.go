@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -141,7 +142,7 @@ func describeSeed(
 func currentDirectoryID(e *evidence, nodeID int32) *clusterid.ID {
 	clusterID := cmp.Or(e.opts.NewClusterID, e.logs.ClusterID)
 	for _, meta := range e.opts.MetadataDisks {
-		if meta.ClusterID == clusterID && meta.NodeID != nil && *meta.NodeID == nodeID {
+		if identity.Compare(meta.Owner(), identity.Node(clusterID, nodeID)).IsConfirmed {
 			return meta.DirectoryID
 		}
 	}

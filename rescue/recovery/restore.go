@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -30,7 +31,7 @@ func resolveClusterID(logs *copies.Assessment, opts Options) (string, error) {
 	dirs := directoriesOf(opts.Inventories)
 
 	switch {
-	case logs.ClusterID != "" && opts.ClusterID != "" && opts.ClusterID != logs.ClusterID:
+	case identity.ClustersDiffer(logs.ClusterID, opts.ClusterID):
 		return "", usageError(cloneHint+"; otherwise, correct or remove --cluster-id",
 			"the metadata log belongs to cluster %s, but --cluster-id is %s", logs.ClusterID, opts.ClusterID)
 	case logs.ClusterID != "":

@@ -94,7 +94,7 @@ func (c *surveyor) checkMetaPropertiesVersion(path string, properties metaprops.
 	usesDirectoryID := supportsDirectoryIDs.Contains(c.rel)
 
 	switch {
-	case properties.Version == 0 && rejectsZkMetaProperties.Contains(c.rel):
+	case properties.IsFromZooKeeper() && rejectsZkMetaProperties.Contains(c.rel):
 		o := MetaVersion.in(path)
 		o.Log = []string{"Expected version 1, but got version 0"}
 		c.addObstacles(o)
