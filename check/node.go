@@ -1,6 +1,7 @@
 package check
 
 import (
+	"iter"
 	"path"
 	"slices"
 	"strconv"
@@ -10,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -243,6 +245,34 @@ func (n *Node) ConfigArgument() string {
 		return "CONFIG_FILE"
 	}
 	return n.File
+}
+
+// DisklessTopics returns the sorted names of the topics in metadata for which the node needs no
+// directory. The absence or the content of such a directory proves nothing.
+func (n *Node) DisklessTopics(metadata *image.Image) []string {
+	return metadata.DisklessTopics(n.ExplicitValue)
+}
+
+// SkipDisklessTopics lists the topics that a check of the replicas of n leaves out.
+func (p *Pass) SkipDisklessTopics(n *Node) {
+	if topics := n.DisklessTopics(p.Metadata); len(topics) > 0 {
+		p.Skip("the records of diskless topics ("+text.JoinFirstTen(topics)+")",
+			"Inkless keeps them in object storage, which kraftctl does not support")
+	}
+}
+
+// LocalPartitions is like [image.Topics.WithPlacement] for the partitions that metadata assigns to
+// the node, and whose records belong on its disks.
+func (n *Node) LocalPartitions(metadata *image.Image) iter.Seq2[*image.Topic, image.Partition] {
+	diskless := n.DisklessTopics(metadata)
+	isOnNode := func(placement *image.Partition) bool { return slices.Contains(placement.Replicas, n.NodeID) }
+	return func(yield func(*image.Topic, image.Partition) bool) {
+		for topic, partition := range metadata.Topics.WithPlacement(isOnNode) {
+			if _, isDiskless := slices.BinarySearch(diskless, topic.Name); !isDiskless && !yield(topic, partition) {
+				return
+			}
+		}
+	}
 }
 
 // PartitionName returns the name of a partition in the form TOPIC-PARTITION.

@@ -7,6 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // Run performs checks in the order of their stages. It does not modify cluster.
@@ -165,8 +166,12 @@ func (p *Pass) metadataCertainty(c *Check, n *Node) (collect.Certainty, collect.
 	}
 
 	if need == ObservedMetadata {
-		if metadata, _ := p.ObservedMetadata(); metadata == nil {
+		metadata, _ := p.ObservedMetadata()
+		if metadata == nil {
 			return collect.Unknown, p.whyMetadataIsUnobserved()
+		}
+		if reason, isInvalid := invalidatedBy(metadata.Extensions, c); isInvalid {
+			return collect.Unknown, reason
 		}
 		if p.Cluster.BrokerView != nil {
 			return p.Cluster.LiveMetadata.Certainty, p.Cluster.LiveMetadata.Reason
@@ -196,10 +201,28 @@ func (p *Pass) metadataCertainty(c *Check, n *Node) (collect.Certainty, collect.
 		return collect.Unknown, collect.Reason{Cause: collect.NotCollected}
 	}
 
+	if reason, isInvalid := invalidatedBy(p.Metadata.Extensions, c); isInvalid {
+		return collect.Unknown, reason
+	}
 	if need == CurrentMetadata && p.MetadataSource == FromOwnCopy {
 		return collect.Assumed, collect.Reason{Message: OwnCopyIsCurrent}
 	}
 	return collect.Observed, collect.Reason{}
+}
+
+// invalidatedBy reports whether a check cannot rely on metadata that has the extensions, and why.
+func invalidatedBy(extensions metalog.Extensions, c *Check) (reason collect.Reason, isInvalid bool) {
+	switch {
+	case extensions.Has(metalog.UnknownVersion):
+		reason.Subject = "everything that depends on the cluster metadata"
+	case extensions.Has(metalog.UnknownType) && c.Needs.Has(collect.KindReplicas):
+		reason.Subject = "whether the replicas match the cluster metadata"
+	default:
+		return collect.Reason{}, false
+	}
+	reason.Cause = collect.NotAvailable
+	reason.Message = "the metadata log has " + extensions.Records().String()
+	return reason, true
 }
 
 // whyMetadataIsUnobserved returns why [Pass.ObservedMetadata] has no result.

@@ -54,7 +54,7 @@ func (f Fact[T]) Known() bool {
 // Reason explains why a fact is unknown.
 type Reason struct {
 	// Subject names everything that cannot be checked, so that a report lists it once instead of
-	// listing each check. It is set only for the causes [NotProvided] and [OtherDistribution].
+	// listing each check. It may be empty.
 	Subject string `json:"subject,omitempty"`
 
 	Cause   Cause    `json:"cause,omitempty"`

@@ -21,6 +21,14 @@ type Cluster struct {
 	// MayHaveRemoteData reports whether a partition has records in remote storage, or whether
 	// that is unknown.
 	MayHaveRemoteData func(topic *image.Topic, partition int32) bool
+
+	// DisklessTopics are the sorted names of the topics whose records no broker can lose.
+	DisklessTopics []string
+}
+
+func (c Cluster) isDiskless(topic string) bool {
+	_, found := slices.BinarySearch(c.DisklessTopics, topic)
+	return found
 }
 
 // isTiered reports whether a partition may have records in remote storage.

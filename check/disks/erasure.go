@@ -50,7 +50,7 @@ func (c Cluster) PredictErasure(
 	peers := map[int32]bool{}     // the other brokers with a replica of an erased partition
 	for topic, partition := range c.Metadata.Topics.WithPlacement(isReplicatedOnBroker) {
 		name := partitionName(topic, &partition)
-		if !mayBeLastInSync(broker, &partition, isUnsettled) || !isLost(&partition, name) {
+		if !mayBeLastInSync(broker, &partition, isUnsettled) || !isLost(&partition, name) || c.isDiskless(topic.Name) {
 			continue
 		}
 

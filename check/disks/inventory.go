@@ -33,10 +33,10 @@ type Orphan struct {
 
 // TakeInventories is like [Compare] for each of a broker's known directories, but also lists the
 // missing and inactive replicas. The inventory of a directory that [CheckComparable] rejects is
-// empty.
-func TakeInventories(dirs []*collect.Directory, metadata *image.Image) []Inventory {
+// empty. The replicas of the diskless topics, whose names must be sorted, are never missing.
+func TakeInventories(dirs []*collect.Directory, metadata *image.Image, diskless ...string) []Inventory {
 	index := collect.NewReplicaIndex(dirs)
-	missing := findMissing(dirs, index, metadata)
+	missing := findMissing(dirs, index, metadata, diskless)
 
 	inventories := make([]Inventory, len(dirs))
 	for i, dir := range dirs {
@@ -49,7 +49,7 @@ func TakeInventories(dirs []*collect.Directory, metadata *image.Image) []Invento
 
 // findMissing returns the value of [Inventory.Missing] for each directory that has one.
 func findMissing(
-	dirs []*collect.Directory, index *collect.ReplicaIndex, metadata *image.Image,
+	dirs []*collect.Directory, index *collect.ReplicaIndex, metadata *image.Image, diskless []string,
 ) map[*collect.Directory][]string {
 	usable := sliceutil.Filter(dirs, func(dir *collect.Directory) bool { return CheckComparable(dir) == nil })
 	isOnBroker := func(placement *image.Partition) bool {
@@ -62,7 +62,7 @@ func findMissing(
 	for topic, partition := range metadata.Topics.WithPlacement(isOnBroker) {
 		// A broker serves a replica from whichever directory has it (seen on 4.3.1).
 		name := partitionName(topic, &partition)
-		if index.Contains(name) {
+		if _, isDiskless := slices.BinarySearch(diskless, topic.Name); isDiskless || index.Contains(name) {
 			continue
 		}
 		for _, dir := range usable {

@@ -14,6 +14,10 @@ import (
 // onlyReplicaAdvice returns the steps for the offline partitions whose only replica is
 // on a permanently lost broker. The fix is empty if there are none.
 func (c Cluster) onlyReplicaAdvice(broker int32) finding.Fix {
+	if c.Metadata.IsIncomplete() {
+		return finding.Fix{} // the writer of an unknown record may keep topic records elsewhere
+	}
+
 	// A replica that a reassignment is still adding has no leader to copy the records from.
 	hasOnlyReplica := func(partition *image.Partition) bool {
 		isBeingAdded := func(id int32) bool { return slices.Contains(partition.Adding, id) }
@@ -21,7 +25,8 @@ func (c Cluster) onlyReplicaAdvice(broker int32) finding.Fix {
 		hasOtherCandidate := slices.ContainsFunc(partition.Candidates(), isBeingAdded)
 		return partition.Offline() && slices.Equal(original, []int32{broker}) && !hasOtherCandidate
 	}
-	partitions := selectPartitions(c.Metadata, hasOnlyReplica)
+	isDiskless := func(partition toolPartition) bool { return c.isDiskless(partition.Topic) }
+	partitions := sliceutil.Reject(selectPartitions(c.Metadata, hasOnlyReplica), isDiskless)
 	if len(partitions) == 0 {
 		return finding.Fix{}
 	}

@@ -67,8 +67,9 @@ func checkReplicaInventory(p *check.Pass, n *check.Node) {
 		return // a running broker follows metadata that is newer than any stored copy
 	}
 
+	p.SkipDisklessTopics(n)
 	dirs := n.DataDirectories()
-	for i, inventory := range disks.TakeInventories(dirs, p.Metadata) {
+	for i, inventory := range disks.TakeInventories(dirs, p.Metadata, n.DisklessTopics(p.Metadata)...) {
 		dir := dirs[i]
 		err := disks.CheckComparable(dir)
 		switch {
@@ -128,7 +129,8 @@ func isInventoryChanging(p *check.Pass, n *check.Node, dir *collect.Directory, f
 	if disks.CheckComparable(dir) != nil {
 		return false
 	}
-	second := disks.TakeInventories(slices.Insert(siblings, 0, dir), p.SettledMetadata(p.Metadata))[0]
+	metadata := p.SettledMetadata(p.Metadata)
+	second := disks.TakeInventories(slices.Insert(siblings, 0, dir), metadata, n.DisklessTopics(metadata)...)[0]
 	return !slices.Equal(first.Missing, second.Missing) ||
 		!slices.Equal(first.Unreadable, second.Unreadable) ||
 		!reflect.DeepEqual(first.Endangered, second.Endangered)

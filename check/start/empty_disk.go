@@ -294,10 +294,7 @@ func hasAllData(n *check.Node) bool {
 // hasAssignedReplicas reports whether the node has every replica that metadata assigns to
 // it.
 func hasAssignedReplicas(n *check.Node, metadata *image.Image) bool {
-	for topic, partition := range metadata.Topics.All() {
-		if !slices.Contains(partition.Replicas, n.NodeID) {
-			continue
-		}
+	for topic, partition := range n.LocalPartitions(metadata) {
 		if _, ok := n.FindReplica(check.PartitionName(topic, &partition)); !ok {
 			return false
 		}

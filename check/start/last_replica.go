@@ -94,6 +94,7 @@ func checkLastReplicas(p *check.Pass, n *check.Node) {
 			"before you start it")
 	}
 
+	p.SkipDisklessTopics(n)
 	partitions := partitionsByRisk(p, n)
 	for _, risk := range slices.Sorted(maps.Keys(partitions)) {
 		reportLeadershipRisk(p, n, risk, partitions[risk])
@@ -108,8 +109,7 @@ func partitionsByRisk(p *check.Pass, n *check.Node) map[leadershipRisk][]string 
 	lacksTopicData := mayBeCopyWithoutTopicData(p, n)
 
 	partitions := map[leadershipRisk][]string{}
-	isOnNode := func(placement *image.Partition) bool { return slices.Contains(placement.Replicas, n.NodeID) }
-	for topic, partition := range p.Metadata.Topics.WithPlacement(isOnNode) {
+	for topic, partition := range n.LocalPartitions(p.Metadata) {
 		if !slices.Contains(partition.Candidates(), n.NodeID) {
 			continue
 		}

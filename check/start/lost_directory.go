@@ -62,11 +62,8 @@ func checkLostDirectory(p *check.Pass, n *check.Node) {
 	}
 
 	var partitions []string
-	isOnlyOnNode := func(placement *image.Partition) bool {
-		return slices.Equal(placement.Replicas, []int32{n.NodeID})
-	}
-	for topic, partition := range metadata.Topics.WithPlacement(isOnlyOnNode) {
-		if mayHaveOnAbsentDisk(n, topic, &partition, metadata) {
+	for topic, partition := range n.LocalPartitions(metadata) {
+		if len(partition.Replicas) == 1 && mayHaveOnAbsentDisk(n, topic, &partition, metadata) {
 			partitions = append(partitions, check.PartitionName(topic, &partition))
 		}
 	}
@@ -176,7 +173,7 @@ func hasEveryEligibleReplica(n *check.Node) bool {
 	if !slices.ContainsFunc(n.DataDirectories(), func(dir *collect.Directory) bool { return dir.CleanShutdown }) {
 		return false // the log may lack its latest records
 	}
-	for topic, partition := range n.Log.State.Topics.All() {
+	for topic, partition := range n.LocalPartitions(n.Log.State.Image) {
 		isEligible := slices.Contains(partition.Candidates(), n.NodeID)
 		if _, isPresent := n.FindReplica(check.PartitionName(topic, &partition)); isEligible && !isPresent {
 			return false

@@ -50,7 +50,7 @@ func checkBrokerEpoch(p *check.Pass, n *check.Node) {
 	}
 
 	var partitions []string
-	for topic, partition := range p.Metadata.Topics.All() {
+	for topic, partition := range n.LocalPartitions(p.Metadata) {
 		if !slices.Contains(partition.Candidates(), n.NodeID) || hasRunningCandidate(p, n, &partition) {
 			continue
 		}

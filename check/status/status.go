@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // Verdict is the overall result of a [Summary].
@@ -269,6 +270,11 @@ func (s *Summary) addMetadata(metadata *image.Image) {
 	}
 	s.Partitions = counts
 	s.MetadataVersion = metadata.MetadataVersionName()
+
+	// Of all extensions, only these can hide a change to a broker or partition.
+	if skipped := metadata.Extensions.Only(metalog.UnknownVersion); len(skipped) > 0 {
+		s.addUnknown("some metadata changes", collect.Reason{Message: skipped.SkipNote()})
+	}
 }
 
 // addFailures adds the inputs of cluster that could not be used, and its unanswered queries.

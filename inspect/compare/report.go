@@ -19,6 +19,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // Options configure [Copies].
@@ -57,7 +58,11 @@ type Report struct {
 	Committed copies.Committed   `json:"committed"`
 	Conflict  *copies.Conflict   `json:"contradiction,omitempty"` // proof of a split brain, or nil
 	States    []StateDifference  `json:"states"`
-	Verdict   Verdict            `json:"assessment"`
+
+	// Skipped lists the unknown records because of which states were not compared.
+	Skipped metalog.Extensions `json:"-"`
+
+	Verdict Verdict `json:"assessment"`
 
 	hasCorruptSnapshot bool // whether a corrupt snapshot keeps a voter from starting
 	hasOutsider        bool // whether a node cannot join the running quorum with its log

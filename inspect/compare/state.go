@@ -2,6 +2,7 @@ package compare
 
 import (
 	"errors"
+	"slices"
 	"sync"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
@@ -26,6 +27,9 @@ type StateDifference struct {
 	Changed int `json:"changedCount"`
 	// Changes lists the first changes that lead from the reference to the copy.
 	Changes []image.Change `json:"changes"`
+
+	// unknown lists the records that either state lacks. If there are any, nothing was compared.
+	unknown metalog.Extensions
 }
 
 // maxChanges limits the length of [StateDifference.Changes].
@@ -50,11 +54,11 @@ func (r *Report) compareStates(all []*copies.Copy, ref *copies.Copy, showSecrets
 	if err != nil {
 		return nil, err
 	}
-	atCommonEnd, err := compareStatesAt(r.CommonUntil, suspects, ref, showSecrets)
+	atCommonEnd, err := r.compareStatesAt(r.CommonUntil, suspects, ref, showSecrets)
 	if err != nil {
 		return nil, err
 	}
-	atOwnEnd, err := compareStatesAt(image.End, r.copiesWithDifferentEnd(all, ref), ref, showSecrets)
+	atOwnEnd, err := r.compareStatesAt(image.End, r.copiesWithDifferentEnd(all, ref), ref, showSecrets)
 	if err != nil {
 		return nil, err
 	}
@@ -86,8 +90,8 @@ func (r *Report) copiesWithDifferentEnd(all []*copies.Copy, ref *copies.Copy) []
 }
 
 // compareStatesAt returns an entry for each of others whose state before offset differs
-// from that of ref.
-func compareStatesAt(
+// from that of ref. It adds the records that prevent a comparison to r.Skipped.
+func (r *Report) compareStatesAt(
 	offset int64, others []*copies.Copy, ref *copies.Copy, showSecrets bool,
 ) (map[*copies.Copy]StateDifference, error) {
 	differences := map[*copies.Copy]StateDifference{}
@@ -97,7 +101,11 @@ func compareStatesAt(
 		if err != nil {
 			return nil, err
 		}
-		if difference != nil && len(difference.Changes) > 0 {
+		if difference == nil {
+			continue
+		}
+		r.Skipped.Include(difference.unknown)
+		if len(difference.Changes) > 0 {
 			differences[c] = *difference
 		}
 	}
@@ -177,6 +185,10 @@ func compareState(c *copies.Copy, refState stateLoader, offset int64, showSecret
 		SameOffset: offset != image.End,
 		Offset:     min(offset, c.End),
 		Changes:    []image.Change{},
+	}
+	if refImage.IsIncomplete() || copyImage.IsIncomplete() {
+		d.unknown = slices.Concat(refImage.Extensions.Records(), copyImage.Extensions.Records())
+		return d, nil
 	}
 	for change := range image.Changes(refImage, copyImage) {
 		d.add(change, showSecrets)

@@ -31,6 +31,10 @@ type Options struct {
 	// TopicNames receives the names that [LearnTopics] and a compact dump find. If it is nil,
 	// topics are printed by ID.
 	TopicNames TopicNames
+
+	// Omitted, if not nil, receives the unknown tagged fields of the selected records. Like
+	// kafka-dump-log, a dump does not print those fields.
+	Omitted *metalog.Extensions
 }
 
 // A Sink receives the results of a dump.

@@ -16,9 +16,10 @@ type printer struct {
 	dumper *dumper
 
 	// The results for the current chunk.
-	out    []byte
-	damage []*metalog.Damage
-	err    error // from the jq query
+	out     []byte
+	damage  []*metalog.Damage
+	omitted metalog.Extensions // see Options.Omitted
+	err     error              // from the jq query
 
 	count int64 // the number of records or batches that this printer has printed
 
@@ -61,8 +62,13 @@ func (p *printer) Deliver() (bool, error) {
 		}
 	}
 
+	if d.opts.Omitted != nil {
+		d.opts.Omitted.Merge(p.omitted...)
+	}
+
 	p.out = p.out[:0]
 	p.damage = p.damage[:0]
+	p.omitted = nil
 	return !d.reachedLimit(), nil
 }
 
@@ -236,6 +242,11 @@ func (p *printer) decodeRecord() {
 func (p *printer) printRecord() {
 	if !p.selectRecord() {
 		return
+	}
+	if r := &p.view; len(r.value.UnknownTags) > 0 {
+		r.value.File = r.batch.File
+		r.value.Offset = r.batch.Offset(r.rec)
+		p.omitted.Add(&r.value)
 	}
 
 	opts := &p.dumper.opts

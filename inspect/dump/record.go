@@ -175,7 +175,7 @@ func (r *recordView) appendData(dst []byte, showSecrets bool) []byte {
 
 	start := len(dst)
 	dst = r.value.Record.AppendJSON(dst, r.value.Version)
-	if r.partitionCache != nil {
+	if r.partitionCache != nil && len(r.value.UnknownTags) == 0 {
 		r.cacheFields(dst[start:])
 	}
 	if showSecrets {

@@ -42,15 +42,15 @@ const unknownController = -1
 
 // Replay replays a range of a log and calls onChange for each change at or below path. For
 // a topic or broker, that includes the changes to its configuration. Replay skips corrupt regions
-// after passing them to onDamage. It returns the first I/O error, or the first error that
-// onChange returns.
+// after passing them to onDamage. It returns what it did not understand, and the first I/O
+// error or the first error that onChange returns.
 func Replay(
 	log *metalog.Log, path string, within metalog.Range,
 	onDamage func(*metalog.Damage), onChange func(*Change) error,
-) error {
+) (metalog.Extensions, error) {
 	span, err := within.Span(log)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	w := newWatcher(path, onChange)
 	span.Skip = w.canSkip
@@ -61,15 +61,15 @@ func Replay(
 			continue
 		}
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if err := w.apply(step); err != nil {
-			return err
+			return nil, err
 		}
 	}
 
 	// The snapshot has not been reported yet if no record follows it.
-	return w.reportSnapshot()
+	return w.builder.Image().Extensions, w.reportSnapshot()
 }
 
 // Between returns the differences between two states at or below path.

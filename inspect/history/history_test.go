@@ -43,7 +43,7 @@ func writeHistory(t *testing.T, writer history.Writer, log *metalog.Log, path st
 	}
 	ignoreDamage := func(*metalog.Damage) {}
 
-	if err := history.Replay(log, history.ExpandPath(path), metalog.Whole(), ignoreDamage, write); err != nil {
+	if _, err := history.Replay(log, history.ExpandPath(path), metalog.Whole(), ignoreDamage, write); err != nil {
 		t.Fatalf("Replay(%q): %v", path, err)
 	}
 	return out.String()

@@ -1,7 +1,6 @@
 package listing
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"unicode/utf8"
@@ -183,12 +182,11 @@ func (c *counter) countType(recordType metalog.RecordType) {
 	*c.cachedCount++
 }
 
-// decodeRecord decodes a record. It reports a corrupt record as damage, and counts a record
-// that a later Kafka version may have written as unknown.
+// decodeRecord decodes a record. It reports a corrupt record as damage, and notes any extensions.
 func (c *counter) decodeRecord(batch *metalog.Batch, rec *record.Record) {
-	var decoded metalog.Record
-	decodeErr := decoded.Decode(&c.decoder, batch, rec)
 	offset := batch.Offset(rec)
+	decoded := metalog.Record{File: batch.File, Offset: offset}
+	decodeErr := decoded.Decode(&c.decoder, batch, rec)
 
 	// An invalid name is reported in preference to a decoding error.
 	if name := userChosenName(decoded.Record); !utf8.ValidString(name) {
@@ -201,26 +199,7 @@ func (c *counter) decodeRecord(batch *metalog.Batch, rec *record.Record) {
 		return
 	}
 
-	if feature, ok := decoded.Record.(*metadata.FeatureLevelRecord); ok && metalog.IsDistributionFeature(feature.Name) {
-		c.current.HasDistributionFeature = true
-	}
-	if err := checkSupported(&decoded); err != nil {
-		c.current.UnknownCount++
-		if c.current.Unknown == nil {
-			c.current.Unknown = batch.Undecodable(offset, offset, err)
-		}
-	}
-}
-
-// checkSupported returns an error if kraftctl does not know the type or version of a record.
-func checkSupported(decoded *metalog.Record) error {
-	if control, ok := decoded.Control.(*metadata.UnknownControl); ok {
-		return fmt.Errorf("control record of unknown type %d", control.Number)
-	}
-	if unknown, ok := decoded.Record.(*metadata.Unknown); ok {
-		return errors.New(unknown.String())
-	}
-	return nil
+	c.current.Extensions.Add(&decoded)
 }
 
 // userChosenName returns the name of the topic, user or other object that a record refers to,

@@ -70,14 +70,8 @@ type Summary struct {
 	// Tail is the incomplete batch at the end of the active segment, or nil.
 	Tail *metalog.Damage
 
-	// Unknown is the first record whose type or version kraftctl does not support, or nil.
-	// UnknownCount counts all such records. Both require [Options.Decode].
-	Unknown      *metalog.Damage
-	UnknownCount int64
-
-	// HasDistributionFeature is true if a record sets a feature that only another distribution
-	// has; see [metalog.IsDistributionFeature]. It requires [Options.Decode].
-	HasDistributionFeature bool
+	// Extensions lists what kraftctl does not understand. It requires [Options.Decode].
+	Extensions metalog.Extensions
 
 	// FirstType and LastType are the types of the first and last record, or "" if there are no records.
 	FirstType, LastType string

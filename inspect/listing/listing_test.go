@@ -111,7 +111,7 @@ func TestDecodeFindsCorruptAndUnknownRecords(t *testing.T) {
 	tests := []struct {
 		dir         string
 		wantDamage  int64
-		wantUnknown int64
+		wantUnknown int
 	}{
 		{dir: "00-original"},
 		{dir: "30-unknown-apikey-recrc", wantUnknown: 1},
@@ -130,8 +130,8 @@ func TestDecodeFindsCorruptAndUnknownRecords(t *testing.T) {
 			if got.DamageCount != test.wantDamage {
 				t.Errorf("DamageCount = %d, want %d; damage: %v", got.DamageCount, test.wantDamage, got.Damage)
 			}
-			if got.UnknownCount != test.wantUnknown {
-				t.Errorf("UnknownCount = %d, want %d", got.UnknownCount, test.wantUnknown)
+			if len(got.Extensions) != test.wantUnknown {
+				t.Errorf("Extensions = %v, want %d of them", got.Extensions, test.wantUnknown)
 			}
 		})
 	}

@@ -22,7 +22,7 @@ func mergeBatches(total, chunk *Summary) {
 	}
 }
 
-// mergeProblems adds the corrupt regions and unsupported records of the next chunk to total.
+// mergeProblems adds the corrupt regions and extensions of the next chunk to total.
 func mergeProblems(total, chunk *Summary) {
 	for _, damage := range chunk.Damage {
 		// An incomplete last batch is normal while the node is writing, so it is not corruption.
@@ -36,11 +36,7 @@ func mergeProblems(total, chunk *Summary) {
 		}
 	}
 
-	if total.Unknown == nil {
-		total.Unknown = chunk.Unknown
-	}
-	total.UnknownCount += chunk.UnknownCount
-	total.HasDistributionFeature = total.HasDistributionFeature || chunk.HasDistributionFeature
+	total.Extensions.Merge(chunk.Extensions...)
 }
 
 // appendEpoch appends next to epochs, unless next continues the last epoch. In that case,

@@ -56,7 +56,6 @@ var consequences = map[metalog.DamageKind]consequence{
 	metalog.ZeroTail:      {stage: stageRead},
 	metalog.BadMagic:      {stage: stageRead},
 	metalog.Undecodable:   {stage: stageRead},
-	verify.UnknownRecord:  {stage: stageRead},
 	verify.NoHeader:       {stage: stageRead},
 	metalog.Truncated:     {stage: stageReplay},
 	metalog.Gap:           {stage: stageReplay},

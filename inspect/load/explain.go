@@ -49,7 +49,7 @@ func (s *startup) explain(f *verify.File, p *Fault) {
 		p.Kafka = "will skip this data because it replays the log from offset 0"
 	case s.precedesLoadedSnapshot(f, p):
 		p.Kafka = "will skip this data because it loads the newer snapshot " + s.snapshot.Base
-	case s.failure != nil:
+	case s.failure.IsDamage():
 		p.Kafka = "will fail to start: " + s.failure.String()
 		p.Effect = Stops
 	default:
@@ -88,7 +88,7 @@ func (s *startup) precedesLoadedSnapshot(f *verify.File, p *Fault) bool {
 func (s *startup) explainMissingSegment(p *Fault) {
 	p.Effect = Loses
 	switch {
-	case s.failure != nil:
+	case s.failure.IsDamage():
 		p.Kafka = "will fail to start: " + s.failure.String()
 	case s.end == 0:
 		p.Kafka = "will start with an empty metadata log; unless another controller has the records, " +

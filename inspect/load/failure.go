@@ -32,6 +32,10 @@ type Failure struct {
 	File metalog.Name
 }
 
+// IsDamage reports whether f is not nil, and has another cause than a record or feature level that
+// a fork or a newer Kafka version may support.
+func (f *Failure) IsDamage() bool { return f != nil && f.Cause != Unsupported }
+
 // String returns the offset, if any, and the message.
 func (f *Failure) String() string {
 	if f.Offset == nil {

@@ -139,8 +139,7 @@ func (r *replay) isVisible(record *metalog.Record) bool {
 // needsExplanation reports whether an optimistic replay has shown that something is wrong with
 // the log. An unsupported record does not count, because a newer Kafka version writes those.
 func (r *replay) needsExplanation() bool {
-	hasFailed := r.failure != nil && r.failure.Cause != Unsupported
-	return hasFailed || r.sawDamage || r.hasDamagedInitialRecords
+	return r.failure.IsDamage() || r.sawDamage || r.hasDamagedInitialRecords
 }
 
 // runAfter replays what remains of the log after recovery. It stops at corruption that would
@@ -261,9 +260,10 @@ func isFatalToRead(d *metalog.Damage) bool {
 	return true
 }
 
-// fail records why the node fails to start. Only the first reason is kept.
+// fail records why the node fails to start. Only the first reason is kept, except that
+// corruption replaces an unsupported record, because it stops every version.
 func (r *replay) fail(failure *Failure) {
-	if r.failure == nil {
+	if r.failure == nil || (failure.Cause == Corrupt && !r.failure.IsDamage()) {
 		r.failure = failure
 	}
 	if failure.Cause == Corrupt {

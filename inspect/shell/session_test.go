@@ -52,7 +52,8 @@ func newSession(t *testing.T) *Session {
 		},
 		History: func(path string, found func(*history.Change) error) error {
 			onDamage := func(damage *metalog.Damage) { t.Errorf("unexpected corruption: %v", damage) }
-			return history.Replay(log, path, metalog.Whole(), onDamage, found)
+			_, err := history.Replay(log, path, metalog.Whole(), onDamage, found)
+			return err
 		},
 	}
 	if err := session.Open(""); err != nil {

@@ -3,6 +3,7 @@ package timeline
 import (
 	"errors"
 	"slices"
+	"sync"
 
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -137,8 +138,12 @@ func (t *Timeline) readPart(p *part, yield func(*Event) bool) (wantsMore bool, e
 		span.Skip = metadata.IsValidPartitionRecord
 	}
 
+	isOtherDistribution := sync.OnceValue(func() bool { return p.log.CheckDistribution() != nil })
 	for step, err := range p.log.Replay(span) {
 		if damage, ok := errors.AsType[*metalog.Damage](err); ok {
+			if damage.Kind == metalog.Undecodable && isOtherDistribution() {
+				continue // the record may be valid there
+			}
 			o.catchUp()
 			t.reportDamage(o, damage)
 			continue
@@ -151,9 +156,7 @@ func (t *Timeline) readPart(p *part, yield func(*Event) bool) (wantsMore bool, e
 		}
 	}
 	reader.finish()
-	if metalog.CheckFeatures(p.log.LogDir().Path, o.state().Features) != nil {
-		t.HasDistributionFeature = true
-	}
+	t.Extensions.Include(o.state().Extensions)
 	return !o.stopped, nil
 }
 

@@ -54,11 +54,10 @@ type Timeline struct {
 	Copies    []string  // the names of the copies of the log
 	Histories []History // empty if there is only one copy
 
-	// Damaged reports whether part of a log is unreadable. HasDistributionFeature reports whether
-	// the records that were read have finalized a feature that only another distribution than
-	// Apache Kafka has. Both are final only after the events have been read.
-	Damaged                bool
-	HasDistributionFeature bool
+	// Damaged reports whether part of a log is unreadable. Extensions lists what the records contain
+	// that kraftctl does not understand. Both are final only after the events have been read.
+	Damaged    bool
+	Extensions metalog.Extensions
 
 	opts         Options
 	nodeIDs      map[string]int32 // by the name of the copy; set only if several copies are read

@@ -41,7 +41,6 @@ const (
 	StaleQuorumEpoch = "quorum-epoch"     // the epoch in quorum-state is behind the log
 	WrongTopicID     = "topic-id"         // partition.metadata has the wrong topic ID
 	BadIdentity      = "identity"         // meta.properties has a missing or invalid ID
-	UnknownRecord    = "unknown-record"   // a record has an unknown type or version
 	MissingStart     = "log-start"        // no snapshot covers the offsets before the log
 	InvalidText      = "invalid-text"     // a string is not valid UTF-8
 )

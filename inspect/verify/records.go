@@ -2,7 +2,6 @@ package verify
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"runtime"
 	"slices"
@@ -10,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/listing"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // The names of the control records that begin and end every snapshot.
@@ -34,6 +34,12 @@ func (v *verifier) checkRecords(f *metalog.File, indexes indexSet) (*File, error
 
 	result := summarizedFile(f, summary)
 	reportDamage(f, result, indexes)
+	if note := summary.Extensions.SkipNote(); note != "" {
+		result.addNote("%s", note)
+	}
+	if summary.Extensions.Has(metalog.UnknownType) {
+		result.addNote("Apache Kafka %s and earlier cannot load a record of an unknown type", release.Newest())
+	}
 	if summary.Size == 0 {
 		result.addNote("the file is empty")
 	}
@@ -91,20 +97,6 @@ func reportDamage(f *metalog.File, result *File, indexes indexSet) {
 	if summary.DamageCount > listing.MaxDamage {
 		result.Count = summary.DamageCount
 	}
-	if summary.Unknown != nil {
-		result.add(unknownRecordProblem(summary))
-	}
-}
-
-// unknownRecordProblem returns one problem for all records of unknown types or versions.
-func unknownRecordProblem(summary *listing.Summary) *Problem {
-	p := newProblem(summary.Unknown)
-	p.Kind = UnknownRecord
-	p.Message += "; the record is corrupt, or was written by a newer Kafka version than kraftctl supports"
-	if summary.UnknownCount > 1 {
-		p.Message += fmt.Sprintf(" (%d records affected)", summary.UnknownCount)
-	}
-	return p
 }
 
 // findOffsetOutOfRange returns the last offset of the batch at the damage d, if the segment

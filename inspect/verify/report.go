@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // A Report holds the results for all files. Its JSON form is stable at Version 1 and is
@@ -53,17 +54,47 @@ func (r *Report) Add(other *Report) {
 	r.Replays = append(r.Replays, other.Replays...)
 }
 
-// HasDistributionFeature reports whether a verified file sets a feature that only another
-// distribution than Apache Kafka has.
-func (r *Report) HasDistributionFeature() bool {
-	return slices.ContainsFunc(r.Files, func(f *File) bool {
-		return f.Summary != nil && f.Summary.HasDistributionFeature
-	})
+// Extensions returns what the verified files contain that kraftctl does not understand.
+func (r *Report) Extensions() metalog.Extensions {
+	var all metalog.Extensions
+	for _, f := range r.Files {
+		if f.Summary != nil {
+			all.Merge(f.Summary.Extensions...)
+		}
+	}
+	return all
+}
+
+// KeepOnlyBatchProblems removes the results that assume Apache Kafka's record formats or its
+// behavior at startup. What remains also holds for the log of another distribution.
+func (r *Report) KeepOnlyBatchProblems() {
+	r.StartUps = []*StartUp{}
+	r.Replays = nil
+	r.Valid = true
+	for _, f := range r.Files {
+		listed := len(f.Problems)
+		f.Problems = slices.DeleteFunc(f.Problems, func(p *Problem) bool { return p.Kind == metalog.Undecodable })
+		if skipped := listed - len(f.Problems); skipped > 0 {
+			f.addNote("skipped records that Apache Kafka cannot decode")
+			if f.Count > int64(listed) {
+				f.addNote("the file was checked only up to the first %d of those records", skipped)
+			}
+			f.Count = int64(len(f.Problems))
+			if f.Count == 0 {
+				f.Verdict = Valid
+			}
+		}
+
+		for _, p := range f.Problems {
+			p.Kafka = ""
+		}
+		r.Valid = r.Valid && f.Verdict != Damaged
+	}
 }
 
 // Text formats the report for a terminal: the files with their problems and notes, the
 // startup forecasts, a summary line and the replay results. If quiet is true, only
-// damaged files are listed.
+// the files that are damaged or have skipped content are listed.
 func (r *Report) Text(quiet bool) string {
 	// Paths and messages can contain control characters from the files.
 	r = text.Escaped(r)
@@ -72,7 +103,8 @@ func (r *Report) Text(quiet bool) string {
 	filesByVerdict := map[Verdict]int{}
 	for _, f := range r.Files {
 		filesByVerdict[f.Verdict]++
-		if !quiet || f.Verdict == Damaged {
+		hasSkipped := f.Summary != nil && len(f.Summary.Extensions.Skipped()) > 0
+		if !quiet || f.Verdict == Damaged || hasSkipped {
 			f.writeText(&b)
 		}
 	}

@@ -98,9 +98,11 @@ func TestDamagedCorpus(t *testing.T) {
 			writeGoldenEntry(&got, f)
 		}
 
-		// Each directory holds one variant of a file. An empty segment is not damage.
+		// Each directory holds one variant of a file. An empty segment and an unknown record are
+		// not damage.
 		variant := path.Base(path.Dir(name))
-		wantValid := variant == "00-original" || variant == "15-zero-length-file"
+		hasUnknownRecord := strings.Contains(variant, "-unknown-")
+		wantValid := variant == "00-original" || variant == "15-zero-length-file" || hasUnknownRecord
 		if report.Valid != wantValid {
 			t.Errorf("%s: got valid = %t, want %t", name, report.Valid, wantValid)
 		}

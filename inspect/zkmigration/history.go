@@ -137,6 +137,9 @@ func readHistory(log *metalog.Log, version release.Release) (*History, error) {
 		}
 	}
 	builder.Finish()
+	if note := h.Image.Extensions.Records().SkipNote(); note != "" {
+		h.Problems = append(h.Problems, note)
+	}
 
 	h.Transfer = transfers.lastTransfer()
 	h.Aborted = transfers.aborted

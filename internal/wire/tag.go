@@ -41,8 +41,13 @@ func (r *Reader) TagCount() int { return max(0, int(int32(r.Uvarint()))) }
 
 // UnknownTag reads size bytes as the value of a tagged field that is not in the schema.
 func (r *Reader) UnknownTag(number, size uint32) Tag {
+	r.unknownTags = append(r.unknownTags, number)
 	return Tag{Number: number, Data: r.take(int(size), "tagged field")}
 }
+
+// UnknownTags returns the numbers that were passed to UnknownTag since the last Reset. The
+// result stays valid after the next Reset.
+func (r *Reader) UnknownTags() []uint32 { return r.unknownTags }
 
 // AppendTags appends the number, size and value of each tagged field.
 func AppendTags(dst []byte, tags []Tag) []byte {

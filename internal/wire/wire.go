@@ -42,6 +42,8 @@ type Reader struct {
 	version    int16 // version of the data; see SetVersion
 	maxVersion int16 // highest version in the schema
 
+	unknownTags []uint32 // see UnknownTags
+
 	// The arrays returned since the last Reset are parts of these buffers, which avoids an
 	// allocation per array. Their size settles at about twice what the largest input needs.
 	ints    []int32
@@ -58,6 +60,7 @@ func (r *Reader) Reset(buf []byte) {
 	r.buf = buf
 	r.pos = 0
 	r.err = nil
+	r.unknownTags = nil
 	r.ints = r.ints[:0]
 	r.uuids = r.uuids[:0]
 	r.strings = r.strings[:0]

@@ -107,6 +107,11 @@ func (b *Builder) compareSnapshot(log *metalog.Log, snapshot metalog.Name, resul
 		return err
 	}
 
+	// An unknown record may explain any difference.
+	if img.IsIncomplete() || b.img.IsIncomplete() {
+		return nil
+	}
+
 	// Values that the snapshot does not record must not count as differences.
 	img.Leader = b.img.Leader
 	if len(img.Voters) == 0 {

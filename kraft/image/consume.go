@@ -130,11 +130,12 @@ func (b *Builder) consumeChange(topicID metadata.UUID, number int32, value []byt
 	return true
 }
 
-// decodeAs decodes value, and reports whether it is a valid record of type R.
+// decodeAs decodes value, and reports whether it is a valid record of type R without
+// unknown tagged fields.
 func decodeAs[R metadata.Record](decoder *metadata.Decoder, value []byte) (R, bool) {
 	decoded, _, err := decoder.Decode(value)
 	r, hasType := decoded.(R)
-	return r, err == nil && hasType
+	return r, err == nil && hasType && len(decoder.UnknownTags()) == 0
 }
 
 // applyPendingChanges applies the pending changes in log order. It must be called before

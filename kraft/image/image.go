@@ -36,9 +36,11 @@ package image
 
 import (
 	"maps"
+	"slices"
 	"strconv"
 
 	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -63,6 +65,10 @@ type Image struct {
 	ACLs         map[metadata.UUID]*ACL
 	Users        map[User]*Credential
 	Tokens       map[string]*Token // by token ID
+
+	// Extensions lists what the replayed records contain that kraftctl does not understand, and
+	// that the other fields therefore lack.
+	Extensions metalog.Extensions
 }
 
 // New returns an empty image, the state before the first record.
@@ -81,6 +87,11 @@ func New() *Image {
 		Users:       map[User]*Credential{},
 		Tokens:      map[string]*Token{},
 	}
+}
+
+// IsIncomplete reports whether the replay has skipped a record of an unknown type or version.
+func (img *Image) IsIncomplete() bool {
+	return img.Extensions.Has(metalog.UnknownType, metalog.UnknownVersion)
 }
 
 // MetadataVersionName returns the name of the finalized metadata.version, or its level if no
@@ -115,6 +126,7 @@ func (img *Image) clone() *Image {
 		return &Quota{Entity: q.Entity, Values: maps.Clone(q.Values)}
 	})
 	c.Topics = img.Topics.clone()
+	c.Extensions = slices.Clone(img.Extensions)
 	return &c
 }
 

@@ -25,7 +25,7 @@ const (
 	BadMigrationState     ProblemKind = "bad-migration-state"    // invalid ZooKeeper migration state
 	BadTransaction        ProblemKind = "bad-transaction"        // a transaction marker is out of place
 	UnfinishedTransaction ProblemKind = "unfinished-transaction" // the log ends inside a transaction
-	UnknownRecord         ProblemKind = "unknown-record"         // the record type or version is not supported
+	UnknownRecord         ProblemKind = "unknown-record"         // the record type is not part of the cluster metadata
 	LeaderEpochBack       ProblemKind = "leader-epoch-back"      // a quorum leader has a lower epoch
 	SnapshotDiffers       ProblemKind = "snapshot-differs"       // a snapshot differs from the replayed log
 )
@@ -71,6 +71,11 @@ func (b *Builder) reportApplied(kind ProblemKind, path, format string, args ...a
 // report adds the offset and the consequence to p and passes it to OnProblem, which must
 // not be nil.
 func (b *Builder) report(p Problem) {
+	// An unknown record may have created what a later record refers to.
+	if p.Kind != UnknownFeatureLevel && p.Kind != UnfinishedTransaction && b.img.IsIncomplete() {
+		return
+	}
+
 	p.Offset = b.current.Offset
 	switch {
 	case p.Kind == UnknownRecord || p.Kind == UnknownFeatureLevel:

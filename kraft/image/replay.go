@@ -75,6 +75,11 @@ func (b *Builder) Apply(r *metalog.Record) {
 // caller may reuse s afterwards.
 func (b *Builder) Step(s *metalog.Step) {
 	b.current = s.Record
+	if s.IsUnknown() {
+		b.applyPendingChanges() // their problems are not reported after an unknown record
+	}
+	b.img.Extensions.Add(s.Record)
+
 	switch r := s.Record.Record.(type) {
 	case nil:
 		// There is no metadata record: it was skipped, or s is a control record.
@@ -201,7 +206,7 @@ func (b *Builder) replayOther(rec metadata.Record) {
 	case *metadata.NoOpRecord:
 		// The record only advances the log.
 	case *metadata.Unknown:
-		b.reportSkipped(UnknownRecord, "", "%v", r)
+		// The record is listed in Image.Extensions.
 	default:
 		b.reportSkipped(UnknownRecord, "", "%s is not a cluster metadata record", metadata.DumpName(rec.APIKey()))
 	}

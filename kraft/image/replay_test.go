@@ -218,8 +218,8 @@ func TestReplayReportsInvalidRecords(t *testing.T) {
 			wantSkipped: true,
 		},
 		{
-			name:        "unknown record",
-			records:     records{&metadata.Unknown{Key: 126}},
+			name:        "obsolete record",
+			records:     records{&metadata.AccessControlRecord{}},
 			wantKind:    image.UnknownRecord,
 			wantSkipped: true,
 		},

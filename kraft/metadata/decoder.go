@@ -58,6 +58,10 @@ func (d *Decoder) Decode(value []byte) (Record, int16, error) {
 	return rec, version, nil
 }
 
+// UnknownTags returns the numbers of the unknown tagged fields in the record that was decoded
+// last, including those in nested structures. The result does not alias the memory of d.
+func (d *Decoder) UnknownTags() []uint32 { return d.rd.UnknownTags() }
+
 // readHeader reads the frame version, the API key and the version.
 func (d *Decoder) readHeader() (key, version int16, err error) {
 	// Fast path: in all existing releases, each of the three varints takes one byte.

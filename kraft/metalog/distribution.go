@@ -6,11 +6,11 @@ package metalog
 import (
 	"bytes"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
@@ -23,15 +23,19 @@ var distributions = []DistributionError{
 
 // DistributionError reports metadata that another distribution than Apache Kafka has written.
 type DistributionError struct {
-	Name    string // the name of the product
-	Feature string // the feature by which it was recognized
-	Source  string // the path or address of the metadata
+	Name    string   // the name of the product
+	Feature string   // the feature by which it was recognized, or ""
+	Topics  []string // the diskless topics by which it was recognized, if Feature is empty
+	Source  string   // the path or address of the metadata
 }
 
-// Error names the source, the distribution and the feature.
+// Error names the source, the distribution and the evidence.
 func (e *DistributionError) Error() string {
-	return fmt.Sprintf("%s has metadata of %s (feature %s), which kraftctl does not support",
-		e.Source, e.Name, e.Feature)
+	evidence := "feature " + e.Feature
+	if e.Feature == "" {
+		evidence = "diskless topics: " + text.JoinFirstTen(e.Topics)
+	}
+	return fmt.Sprintf("%s has metadata of %s (%s), which kraftctl does not support", e.Source, e.Name, evidence)
 }
 
 // As makes the error a usage error with a hint.
@@ -51,26 +55,23 @@ func CheckFeatures(source string, levels map[string]int16) error {
 	return nil
 }
 
-// IsDistributionFeature reports whether only another distribution has a feature with this name.
-func IsDistributionFeature(name string) bool {
+// CheckDisklessTopics returns a [*DistributionError] if source has the given diskless topics,
+// and nil if there are none. Only what depends on those topics needs this check.
+func CheckDisklessTopics(source string, topics []string) error {
+	if len(topics) == 0 {
+		return nil
+	}
+	return &DistributionError{Name: "Inkless", Topics: topics, Source: source}
+}
+
+// isDistributionFeature reports whether only another distribution has a feature with this name.
+func isDistributionFeature(name string) bool {
 	return slices.ContainsFunc(distributions, func(d DistributionError) bool { return d.Feature == name })
 }
 
 // CheckDistribution is like [CheckFeatures] for the features in the log's files. It reads all
 // snapshots and segments, and skips what it cannot read.
-func (l *Log) CheckDistribution() error { return l.checkDistribution(math.MaxInt64) }
-
-// PeekDistribution is like [Log.CheckDistribution], but reads only the beginning of each file.
-// That is where Kafka writes the features of a snapshot and of a new log. A feature that was
-// finalized later is missed, so the caller must also check the features that it reads afterwards,
-// and must call CheckDistribution before it reports a fault in the log.
-func (l *Log) PeekDistribution() error {
-	const peekSize = 1 << 20
-	return l.checkDistribution(peekSize)
-}
-
-// checkDistribution checks the features in the batches that begin in the first size bytes of a file.
-func (l *Log) checkDistribution(size int64) error {
+func (l *Log) CheckDistribution() error {
 	if l.IsTopic {
 		return nil
 	}
@@ -78,20 +79,20 @@ func (l *Log) checkDistribution(size int64) error {
 	levels := map[string]int16{}
 	hasRecords := false
 	for _, name := range slices.Concat(l.Snapshots, l.Segments) {
-		hasBatches := l.readDistributionFeatures(name, size, levels)
+		hasBatches := l.readDistributionFeatures(name, levels)
 		hasRecords = hasRecords || (hasBatches && (name.Kind == Segment || name.Offset > 0))
 	}
 
 	// The bootstrap records apply only until the log has records of its own.
 	if !hasRecords && l.Bootstrap.Kind == Bootstrap {
-		l.readDistributionFeatures(l.Bootstrap, size, levels)
+		l.readDistributionFeatures(l.Bootstrap, levels)
 	}
 	return CheckFeatures(l.LogDir().Path, levels)
 }
 
-// readDistributionFeatures adds to levels the features of other distributions in the first
-// size bytes of a file. It reports whether that part has an intact batch.
-func (l *Log) readDistributionFeatures(name Name, size int64, levels map[string]int16) (hasBatches bool) {
+// readDistributionFeatures adds to levels the features of other distributions in a file. It
+// reports whether the file has an intact batch.
+func (l *Log) readDistributionFeatures(name Name, levels map[string]int16) (hasBatches bool) {
 	f, err := l.Open(name)
 	if err != nil {
 		return false
@@ -104,9 +105,6 @@ func (l *Log) readDistributionFeatures(name Name, size int64, levels map[string]
 		}
 		hasBatches = true
 		addDistributionFeatures(&b, levels)
-		if b.Position+int64(len(b.Data)) >= size {
-			break
-		}
 	}
 	return hasBatches
 }
@@ -132,16 +130,6 @@ func addDistributionFeatures(b *Batch, levels map[string]int16) {
 func CheckDistributions(logs []*Log) error {
 	for _, log := range logs {
 		if err := log.CheckDistribution(); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// PeekDistributions returns the first error of [Log.PeekDistribution] for logs.
-func PeekDistributions(logs []*Log) error {
-	for _, log := range logs {
-		if err := log.PeekDistribution(); err != nil {
 			return err
 		}
 	}

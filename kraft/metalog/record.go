@@ -23,6 +23,8 @@ type Record struct {
 	Record  metadata.Record  // nil for a control record
 	Version int16            // version of Record
 	Control metadata.Control // nil for a metadata record
+
+	UnknownTags []uint32 // see [metadata.Decoder.UnknownTags]
 }
 
 // InSnapshot reports whether the record was read from a snapshot.
@@ -35,6 +37,7 @@ func (r *Record) reset(offset, timestamp int64) {
 	r.Timestamp = timestamp
 	r.Record = nil
 	r.Control = nil
+	r.UnknownTags = nil
 
 	// A snapshot numbers its records from 0, independently of the log. Its name holds the
 	// log offset after its last record.
@@ -50,6 +53,7 @@ func (r *Record) Decode(dec *metadata.Decoder, b *Batch, rec *record.Record) (er
 	r.Record = nil
 	r.Version = 0
 	r.Control = nil
+	r.UnknownTags = nil
 
 	switch {
 	case !b.Control():
@@ -58,6 +62,9 @@ func (r *Record) Decode(dec *metadata.Decoder, b *Batch, rec *record.Record) (er
 		err = fmt.Errorf("the control record key is too short (%d bytes; expected at least 4)", len(rec.Key))
 	default:
 		r.Control, err = dec.DecodeControl(rec.ControlType(), rec.Value)
+	}
+	if err == nil {
+		r.UnknownTags = dec.UnknownTags()
 	}
 	return err
 }

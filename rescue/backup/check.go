@@ -202,8 +202,7 @@ func isRebuilt(kind metalog.Kind) bool {
 // itself can write, so that the file is not corrupt.
 func isTolerable(kind metalog.DamageKind) bool {
 	switch kind {
-	case "unknown-record", // a record is from a newer Kafka version
-		"invalid-text",     // a string is not valid UTF-8
+	case "invalid-text", // a string is not valid UTF-8
 		"no-leader-change", // an epoch has no LeaderChange record
 		"quorum-epoch":     // the epoch in quorum-state is behind the log
 		return true

@@ -28,7 +28,7 @@ func (c Consent) Flags() []string {
 // RequiredConsent returns the risks that the operator must accept to apply the plan.
 func (p *Plan) RequiredConsent() Consent {
 	return Consent{
-		DataLoss: p.TopicData.RequiresLossConsent(),
+		DataLoss: p.TopicData.RequiresLossConsent() || len(p.DroppedFields) > 0,
 		// In Endpoints mode no metadata is lost, so the brokers' disks need not be examined.
 		UnseenBrokers: len(p.TopicData.UnseenBrokers) > 0 && p.Mode != Endpoints,
 	}
@@ -58,6 +58,9 @@ func (p *Plan) CheckApplicable(hash string, given Consent) error {
 		return conflictError("pass the disks of the surviving brokers to 'kraftctl recover plan'",
 			"cannot choose a leader for %s without the disks of all surviving replicas; nothing was written",
 			text.Count(undecidedPartitions.Count, "partition"))
+	case len(p.DroppedFields) > 0 && !given.DataLoss:
+		return conflictError("review the section \"What is lost\" of the plan; to proceed, add --accept-data-loss",
+			"the recovery drops tagged fields that kraftctl does not support; nothing was written")
 	case required.DataLoss && !given.DataLoss:
 		return conflictError("review the section \"What is lost\" of the plan; to proceed, add --accept-data-loss",
 			"the recovery can lose topic records; nothing was written")

@@ -7,6 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -19,8 +20,8 @@ import (
 type fatalRecord struct {
 	offset  int64 // for a record in a snapshot, the last offset that the snapshot covers
 	message string
-	// isUnknown is true if a newer Kafka version may have written the record. That version can
-	// replay it, but the seed's snapshot would lack it.
+	// isUnknown is true if a fork or a newer Kafka version may have written the record. That
+	// version can replay it, but the seed's snapshot would lack it.
 	isUnknown bool
 }
 
@@ -28,6 +29,17 @@ type fatalRecord struct {
 // transaction is harmless, because the recovery aborts it.
 func isFatalProblem(p image.Problem) bool {
 	return load.StopsController(p.Kind) || (p.Skipped && p.Kind != image.UnfinishedTransaction)
+}
+
+// checkDistribution refuses a cluster with diskless topics. The plan would mistake their replicas
+// for lost ones, and the seed would lack the fields that tell where their records are.
+func checkDistribution(e *evidence) error {
+	var files []metalog.Settings
+	for _, id := range sliceutil.SortedKeys(e.opts.Configs) {
+		node := e.opts.Configs[id]
+		files = append(files, node.ExplicitValue)
+	}
+	return metalog.CheckDisklessTopics(e.source.Name, e.state.DisklessTopics(files...))
 }
 
 // checkReplayable refuses a source log that has a fatal record.
@@ -40,6 +52,7 @@ func checkReplayable(e *evidence) error {
 	details := sentences{fatal.message}
 	if fatal.isUnknown {
 		details.addf("If your Kafka version is newer than kraftctl, upgrade kraftctl and create the plan again.")
+		details.addf("If you run a fork of Kafka, use its own tools, and do not discard the record.")
 	} else {
 		details.addf("A controller exits when it replays this record. To list all such records, run: %s",
 			finding.NewCommand("kraftctl", "inspect", "verify", "--replay", e.source.Name))

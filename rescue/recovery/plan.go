@@ -84,6 +84,9 @@ type Plan struct {
 	// Resets are the nodes that ran in a cluster which was bootstrapped after the disaster.
 	Resets []Reset `json:"resetNodes,omitzero"`
 
+	// DroppedFields describes the unknown tagged fields that the seed's snapshot will lack.
+	DroppedFields []string `json:"droppedFields,omitzero"`
+
 	originalQuorum *OriginalQuorum
 	requiresSASL   bool
 }
@@ -243,10 +246,10 @@ func (p *Plan) IsClone() bool {
 	return p.CopyOf != ""
 }
 
-// LosesData reports whether committed metadata records or topic records may be missing
+// LosesData reports whether committed metadata or topic records may be missing
 // after the recovery.
 func (p *Plan) LosesData() bool {
-	return !p.Loss.Safe || len(p.TopicData.Losses) > 0
+	return !p.Loss.Safe || len(p.TopicData.Losses) > 0 || len(p.DroppedFields) > 0
 }
 
 // sourceLog returns the chosen copy. Its LastEpoch is -1 if no metadata log survived.

@@ -142,6 +142,9 @@ func gatherEvidence(all []*copies.Copy, opts Options) (*evidence, error) {
 // the seed. It only connects the stages: those that read files are in read.go, and the
 // others are pure functions.
 func decideRecovery(e *evidence) (*decisions, error) {
+	if err := checkDistribution(e); err != nil {
+		return nil, err
+	}
 	quorum, err := decideQuorum(e)
 	if err != nil {
 		return nil, err
@@ -245,6 +248,7 @@ func assemblePlan(e *evidence, d *decisions) *Plan {
 
 		AbandonedEpochs: opts.AbandonedEpochs,
 		Resets:          e.resets,
+		DroppedFields:   describeDroppedFields(e.state),
 	}
 	plan.Replicas.Unclean = d.recovered.uncleanDisabled
 	if opts.isClone() {

@@ -91,6 +91,9 @@ func replaySpan(log *metalog.Log, span metalog.Span, opts replayOptions) (*repla
 			result.noteShutdownDepartures(builder.Image(), change)
 		}
 		builder.Step(step)
+		if result.fatal == nil && step.IsUnknown() {
+			result.noteUnknownRecord(step.Offset, builder.Image())
+		}
 
 		switch step.Record.Record.(type) {
 		case *metadata.RegisterBrokerRecord, *metadata.UnregisterBrokerRecord, *metadata.BrokerRegistrationChangeRecord:
@@ -109,7 +112,14 @@ func replaySpan(log *metalog.Log, span metalog.Span, opts replayOptions) (*repla
 // noteProblem sets r.fatal if p is the first fatal problem.
 func (r *replayed) noteProblem(p image.Problem) {
 	if r.fatal == nil && isFatalProblem(p) {
-		r.fatal = &fatalRecord{offset: p.Offset, message: p.Message, isUnknown: p.Kind == image.UnknownRecord}
+		r.fatal = &fatalRecord{offset: p.Offset, message: p.Message}
+	}
+}
+
+// noteUnknownRecord sets r.fatal for the first unknown record, after which the metadata is state.
+func (r *replayed) noteUnknownRecord(offset int64, state *image.Image) {
+	if r.fatal == nil { // an earlier partition change may just have turned out to be fatal
+		r.fatal = &fatalRecord{offset: offset, message: state.Extensions.Records().String(), isUnknown: true}
 	}
 }
 

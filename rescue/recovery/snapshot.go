@@ -5,6 +5,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // This file generates the snapshot at the end of the seed (the recovered metadata log).
@@ -18,6 +19,17 @@ import (
 // one, so that the first controller still writes the bootstrap records.
 func (t *Tail) hasSnapshot() bool {
 	return !isUninitialized(t.base.state)
+}
+
+// describeDroppedFields returns the value of [Plan.DroppedFields]. The snapshot is generated from
+// state. It cannot keep an unknown field, because only the field's writer knows how later records
+// change it, and which record of a snapshot must hold it.
+func describeDroppedFields(state *image.Image) []string {
+	var fields []string
+	for _, field := range state.Extensions.Only(metalog.UnknownField) {
+		fields = append(fields, field.String())
+	}
+	return fields
 }
 
 // openSnapshot returns a reader of the snapshot of the state at the end of the tail.

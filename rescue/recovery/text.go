@@ -69,9 +69,11 @@ func formatPlan(plan *Plan, parts ...func(*planWriter, *Plan)) string {
 func (w *planWriter) writeReview(p *Plan) {
 	w.writeSummary(p)
 	w.writeNodes(p.Nodes)
+	losses := listDroppedFields(p)
 	if !p.IsClone() {
-		w.writeList("What is lost", slices.Concat(listMetadataLosses(p), listRecordLosses(p)))
+		losses = slices.Concat(losses, listMetadataLosses(p), listRecordLosses(p))
 	}
+	w.writeList("What is lost", losses)
 	w.writeAdoptions(p.TopicData.Adoptions)
 	w.writeTieredStorage(p)
 	w.writeClients(p)

@@ -37,7 +37,7 @@ func summarizeRecordRisk(p *Plan) string {
 		return "TOPIC RECORDS WILL BE LOST."
 	case data.hasLikelyLoss():
 		return "TOPIC RECORDS ARE LIKELY TO BE LOST."
-	case required.DataLoss:
+	case data.RequiresLossConsent():
 		return "TOPIC RECORDS MAY BE LOST."
 	case required.UnseenBrokers:
 		return fmt.Sprintf("TOPIC RECORDS ARE NOT VERIFIED without the disks of %s.",
@@ -62,6 +62,10 @@ func summarizeMetadataRisk(p *Plan) string {
 		return "ALL METADATA IS LOST."
 	case p.TopicData.MetadataLoss == reconcile.Certain:
 		return "RECENT METADATA CHANGES ARE LOST."
+	case len(p.DroppedFields) > 0 && p.TopicData.MetadataLoss == reconcile.Possible:
+		return "UNKNOWN METADATA FIELDS ARE LOST, and recent metadata changes may be lost."
+	case len(p.DroppedFields) > 0:
+		return "UNKNOWN METADATA FIELDS ARE LOST."
 	case p.TopicData.MetadataLoss == reconcile.Possible:
 		return "Recent metadata changes may be lost."
 	default:

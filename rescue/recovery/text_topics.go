@@ -43,6 +43,17 @@ func listMetadataLosses(p *Plan) sentences {
 	return losses
 }
 
+// listDroppedFields returns the item of the section "What is lost" about unknown tagged fields.
+func listDroppedFields(p *Plan) sentences {
+	var losses sentences
+	if len(p.DroppedFields) > 0 {
+		losses.addf("The recovered metadata will lack %s. A fork or a newer Kafka version may need such fields, "+
+			"even to find topic records. If your Kafka version is newer than kraftctl, upgrade kraftctl and create "+
+			"the plan again.", text.And(p.DroppedFields))
+	}
+	return losses
+}
+
 // maxListedAdoptions bounds the table of adopted topics. The JSON report lists all of them.
 const maxListedAdoptions = 50
 

@@ -7,6 +7,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/kraftctl/kraftctl/internal/testkit/lab"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
@@ -35,5 +36,35 @@ func imitateDistribution(ts *testscript.TestScript, _ bool, args []string) {
 			Append(epoch, feature).
 			Append(epoch, &metadata.Unknown{Key: 501, Raw: []byte{0}})
 	}
+	ts.Check(os.CopyFS(ts.MkAbs("."), node.Files()))
+}
+
+// imitateExtension implements "extension field|type|diskless". It writes the log directory node1,
+// whose log ends with that extension, and which lacks the only replica of the topic clicks.
+func imitateExtension(ts *testscript.TestScript, _ bool, args []string) {
+	setTrue := func(key string, tags ...metadata.Tag) metadata.Record {
+		return &metadata.ConfigRecord{
+			ResourceType: image.TopicConfig, ResourceName: "clicks", Name: key, Value: metadata.Str("true"),
+			UnknownTags: tags,
+		}
+	}
+	extensions := map[string]metadata.Record{
+		"field":    setTrue("preallocate", metadata.Tag{Number: 100, Data: []byte{1}}),
+		"type":     &metadata.Unknown{Key: 501, Raw: []byte{0}},
+		"diskless": setTrue("diskless.enable"),
+	}
+	if len(args) != 1 || extensions[args[0]] == nil {
+		ts.Fatalf("usage: extension field|type|diskless")
+	}
+
+	const epoch = 1
+	topicID := metadata.UUID{1}
+	node := lab.NewNode(1).Elect(epoch, 1, 1).SetQuorumState(epoch, 1, 1).Append(epoch,
+		&metadata.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: 14},
+		&metadata.RegisterBrokerRecord{BrokerId: 1, BrokerEpoch: 2, Fenced: true},
+		&metadata.UnfenceBrokerRecord{Id: 1, Epoch: 2},
+		&metadata.TopicRecord{Name: "clicks", TopicId: topicID},
+		&metadata.PartitionRecord{TopicId: topicID, Replicas: []int32{1}, Isr: []int32{1}, Leader: 1},
+		extensions[args[0]])
 	ts.Check(os.CopyFS(ts.MkAbs("."), node.Files()))
 }

@@ -85,6 +85,7 @@ func TestScripts(t *testing.T) {
 			"cluster":          serveCluster,
 			"brokers":          serveBrokers,
 			"distribution":     imitateDistribution,
+			"extension":        imitateExtension,
 			"faultycontroller": serveFaultyController,
 		},
 	})

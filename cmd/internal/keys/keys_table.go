@@ -141,6 +141,7 @@ var Table = []Key{
 	},
 	{"doubtFirstOffset", Number, "the first offset at which a committed record may be missing; -1 for none"},
 	{"downNodeIds", Numbers, "the IDs of nodes that are down or assumed to be down"},
+	{"droppedFields", Texts, "the unknown tagged fields that the recovered metadata will lack"},
 	{"dryRun", Bool, "whether --dry-run was set, so that nothing was written"},
 	{"effect", Text, "the resulting effect"},
 	{"electable", Bool, "whether enough voters survive to elect a leader"},

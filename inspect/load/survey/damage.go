@@ -9,7 +9,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/inspect/verify"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -86,15 +85,9 @@ func (c *surveyor) isReportedElsewhere(file *verify.File) bool {
 	return file.Kind == metalog.MetaProperties
 }
 
-// reportDamagedFile adds an obstacle for the most severe problem of file. It disregards records
-// of unknown types, which the scanner reports.
+// reportDamagedFile adds an obstacle for the most severe problem of file.
 func (c *surveyor) reportDamagedFile(file load.DamagedFile) {
-	problems := sliceutil.Reject(file.Faults, func(p *load.Fault) bool { return p.Kind == verify.UnknownRecord })
-	if len(problems) == 0 {
-		return
-	}
-
-	worst := slices.MaxFunc(problems, func(a, b *load.Fault) int { return cmp.Compare(a.Effect, b.Effect) })
+	worst := slices.MaxFunc(file.Faults, func(a, b *load.Fault) int { return cmp.Compare(a.Effect, b.Effect) })
 	o := damageObstacle(file.Path, worst.Problem)
 	o.Count = file.Count
 

@@ -5,6 +5,7 @@ package survey
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -82,6 +83,7 @@ func (c *surveyor) acceptRegisteredLevel() {
 	nodeID := *c.result.NodeID
 	// A node can register as a controller, as a broker, or as both.
 	highestRegistered := max(c.loaded.controllerMaxLevels[nodeID], c.loaded.brokerMaxLevels[nodeID])
+	runsNewerVersion := false
 	for i := range c.result.Obstacles {
 		o := &c.result.Obstacles[i]
 		if o.Feature != release.MetadataVersionFeature || o.Level == nil {
@@ -95,6 +97,14 @@ func (c *surveyor) acceptRegisteredLevel() {
 
 		o.Effect = Note
 		o.Log = nil
+		runsNewerVersion = true
+	}
+
+	// That version may also support the records that the newest known release rejects.
+	if runsNewerVersion {
+		c.result.Obstacles = slices.DeleteFunc(c.result.Obstacles, func(o Obstacle) bool {
+			return o.Kind == RecordType || o.Kind == RecordVersion
+		})
 	}
 }
 

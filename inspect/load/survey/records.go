@@ -91,7 +91,10 @@ func (s *scanner) checkNewerVersion(r *metalog.Record, typeName string, highest 
 	o.Highest = highest
 	o.RecordVersion = new(r.Version)
 
-	if message, ok := newerVersionErrors[typeName]; ok {
+	if readsUnknownVersion(r, highest) {
+		o.Effect = Hides
+		o.Cause = "what is new in that version"
+	} else if message, ok := newerVersionErrors[typeName]; ok {
 		o.Log = []string{strings.Replace(message, "VERSION", fmt.Sprint(r.Version), 1)}
 	} else if fields, ok := ignoredTaggedFields[typeName]; ok {
 		o.Effect = Hides
@@ -99,6 +102,18 @@ func (s *scanner) checkNewerVersion(r *metalog.Record, typeName string, highest 
 	}
 	s.addObstacle(r, typeName, o)
 	return o.Effect == Hides
+}
+
+// readsUnknownVersion reports whether r has a version that kraftctl does not know, but a layout that
+// the release can decode. highest is the newest version of the record's type in that release.
+func readsUnknownVersion(r *metalog.Record, highest int16) bool {
+	t, _ := metadata.TypeOf(r.Record.APIKey())
+	if !r.IsUnknown() || highest != t.Highest() {
+		return false // kraftctl can imitate only the decoder for the newest schema
+	}
+	decoder := metadata.Decoder{AnyVersion: true}
+	_, _, err := decoder.Decode(metadata.AppendFramed(nil, r.Record, r.Version))
+	return err == nil
 }
 
 // checkControlRecord checks the control records of dynamic quorums (KIP-853). All releases

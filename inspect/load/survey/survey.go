@@ -146,7 +146,7 @@ func (c *surveyor) completeResult() {
 	result.Upgrades = c.possibleUpgrades() // depends on the verdict
 
 	result.ConfigFile = c.node.File
-	result.CorruptionIsFatal = c.prediction.Failure != nil
+	result.CorruptionIsFatal = c.prediction.Failure.IsDamage()
 	result.IsTopic = c.log.IsTopic
 	result.InitializesLog = c.initializesLog()
 	result.IsUnused = c.isUnused()

@@ -91,6 +91,10 @@ func runCompare(app *cli.App, args []string, opts compare.Options) error {
 	if err != nil {
 		return err
 	}
+	if len(report.Skipped) > 0 {
+		app.Logf("kraftctl: note: compared the records but not the cluster states, because a log has %s\n",
+			report.Skipped)
+	}
 	err = app.Print(report, cli.Text(app.Renderer().Sections(report.Sections(app.Renderer().Fix))))
 	return cli.Verdict(err, report.Agree())
 }

@@ -110,6 +110,7 @@ func runDump(app *cli.App, paths []string, flags *dumpFlags) error {
 
 	out := cli.NewStream(app)
 	damage := &damageReporter{app: app}
+	opts.Omitted = new(metalog.Extensions)
 	if flags.follow {
 		app.Progress.Stop() // the command is mostly idle, waiting for new records
 		err = followLog(targets, paths, opts, dump.Sink{Out: out, Flush: out.Flush, Damaged: damage.report})
@@ -126,6 +127,7 @@ func runDump(app *cli.App, paths []string, flags *dumpFlags) error {
 		return err
 	}
 
+	noteSkipped(app, *opts.Omitted)
 	if out.Empty() {
 		noteNoRecords(app, targets, paths, &opts.Filter)
 	}

@@ -1,7 +1,6 @@
 package investigate
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -253,10 +252,20 @@ func runExport(app *cli.App, objectType, path string, f *exportFlags) error {
 	if err := f.writeExport(app, img, options); err != nil {
 		return err
 	}
-	if options.DamagedParts > 0 {
-		return cmp.Or(loader.Unsupported, incompleteExportError(loader.Path))
+	switch {
+	case options.DamagedParts == 0:
+		return nil
+	case loader.Unsupported != nil:
+		return loader.Unsupported
+	case loader.Damages+loader.Problems == 0:
+		return &cli.ExitError{
+			Code: cli.ExitFindings,
+			Err:  fmt.Errorf("%s has unknown records, so exported objects may be missing or stale", loader.Path),
+			Hint: "if your Kafka version is newer than kraftctl, upgrade kraftctl",
+		}
+	default:
+		return incompleteExportError(loader.Path)
 	}
-	return nil
 }
 
 // newOptions returns the options for exporting objectType from img, which loader has read.
@@ -274,7 +283,7 @@ func (f *exportFlags) newOptions(
 	options.Tool = "kraftctl " + cli.VersionText()
 
 	// Inconsistent and unknown records can make the state incomplete, as corruption can.
-	options.DamagedParts = loader.Damages + loader.Problems
+	options.DamagedParts = loader.Damages + loader.Problems + len(img.Extensions.Records())
 	return options, nil
 }
 

@@ -36,6 +36,8 @@ type StateLoader struct {
 	// records would be reported as faults.
 	Unsupported           error
 	isDistributionChecked bool
+
+	hasNotedExtensions bool
 }
 
 // openStateLoader opens the log or single file at path, which may have the form DIR@POINT. If
@@ -104,6 +106,7 @@ func (l *StateLoader) At(point string) (*image.Image, error) {
 	if err != nil {
 		return nil, err
 	}
+	l.reportExtensions(img.Extensions)
 
 	// An offset in the image is negative if no such record was replayed.
 	hasRecords := img.Provenance.Offset >= 0
@@ -211,6 +214,22 @@ func (l *StateLoader) reportProblem(p image.Problem) {
 	l.Problems++
 	l.Report("problem with the metadata record at offset %d: %s\n  effect on nodes: %s",
 		p.Offset, p.Message, p.Consequence)
+}
+
+// reportExtensions prints what a state lacks because kraftctl does not understand it. It prints
+// only one note, even if several states are loaded.
+func (l *StateLoader) reportExtensions(extensions metalog.Extensions) {
+	if note := extensions.SkipNote(); note != "" && !l.hasNotedExtensions {
+		l.hasNotedExtensions = true
+		l.Report("note: %s", note)
+	}
+}
+
+// noteSkipped prints what a command has left out because kraftctl does not understand it.
+func noteSkipped(app *cli.App, extensions metalog.Extensions) {
+	if note := extensions.SkipNote(); note != "" {
+		app.Logf("kraftctl: note: %s\n", note)
+	}
 }
 
 // Report prints a message on standard error. To report a problem, the caller first increments

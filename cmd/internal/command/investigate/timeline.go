@@ -134,9 +134,6 @@ func runTimeline(app *cli.App, paths []string, flags *timelineFlags) error {
 	if err != nil {
 		return err
 	}
-	if err := metalog.PeekDistributions(logs); err != nil {
-		return err
-	}
 	events, err := timeline.Read(logs, flags.Options)
 	if err != nil {
 		return err
@@ -147,7 +144,8 @@ func runTimeline(app *cli.App, paths []string, flags *timelineFlags) error {
 	} else {
 		err = printEvents(app, events, logs, flags.limit)
 	}
-	if err == nil && (events.Damaged || events.HasDistributionFeature) {
+	noteSkipped(app, events.Extensions)
+	if err == nil && (events.Damaged || events.Extensions.Has(metalog.DistributionFeature)) {
 		err = metalog.CheckDistributions(logs)
 	}
 	return cli.Verdict(err, !events.Damaged)

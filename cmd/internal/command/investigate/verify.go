@@ -1,6 +1,7 @@
 package investigate
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -61,11 +62,7 @@ func runVerify(app *cli.App, paths []string, flags verifyFlags) error {
 	report := verify.NewReport()
 	var allLogs []*metalog.Log
 	for _, target := range targets.List {
-		logs := target.EnclosingLogs()
-		if err := metalog.PeekDistributions(logs); err != nil {
-			return err
-		}
-		allLogs = append(allLogs, logs...)
+		allLogs = append(allLogs, target.EnclosingLogs()...)
 
 		if target.File != "" {
 			result, err := verify.SingleFile(target.Src.FS, target.File, target.Src.Path(target.File))
@@ -88,11 +85,16 @@ func runVerify(app *cli.App, paths []string, flags verifyFlags) error {
 
 	hasProblems := func(r *verify.Replay) bool { return len(r.Problems) > 0 }
 	isHealthy := report.Valid && !slices.ContainsFunc(report.Replays, hasProblems)
-	if !isHealthy || report.HasDistributionFeature() {
-		if err := metalog.CheckDistributions(allLogs); err != nil {
-			return err
-		}
+
+	// The search for another distribution reads the logs again, so it needs a reason.
+	var unsupported error
+	if !isHealthy || report.Extensions().Has(metalog.DistributionFeature) {
+		unsupported = metalog.CheckDistributions(allLogs)
 	}
+	if unsupported != nil {
+		report.KeepOnlyBatchProblems()
+	}
+
 	err = app.Print(report, cli.Text(report.Text(flags.quiet)))
-	return cli.Verdict(err, isHealthy)
+	return cli.Verdict(cmp.Or(err, unsupported), isHealthy)
 }

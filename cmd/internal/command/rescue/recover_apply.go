@@ -40,7 +40,8 @@ that becomes available later. Once the quorum has a leader, such a node fetches 
 
 If the plan has one of the following risks, you must accept that risk with its flag:
   --accept-data-loss      the loss of topic records is rated certain. Some possible losses also need
-                          this flag, such as when an out-of-sync replica will become leader.
+                          this flag, such as when an out-of-sync replica will become leader. So does
+                          the loss of tagged fields that kraftctl does not know.
   --allow-unseen-brokers  you did not pass the disks of a surviving broker
 
 The printed command includes --accept-data-loss if you need it. It includes --allow-unseen-brokers
@@ -68,7 +69,8 @@ Exit codes:
 	o.register(app, cmd)
 	f := cmd.Flags()
 	f.StringVar(&o.hash, "hash", "", "`hash` of the plan that you reviewed (required)")
-	f.BoolVar(&o.Consent.DataLoss, "accept-data-loss", false, "apply a plan that loses topic records, or is likely to")
+	f.BoolVar(&o.Consent.DataLoss, "accept-data-loss", false,
+		"apply a plan that is likely to lose topic records, or that drops unknown metadata fields")
 	f.BoolVar(&o.Consent.UnseenBrokers, "allow-unseen-brokers", false,
 		"apply a plan that was created without the disks of some surviving brokers")
 	return cmd
