@@ -355,9 +355,10 @@ func (c *collector) readFiles(cluster *clusterInputs) {
 }
 
 // needsLogOf reports whether a node's metadata log is worth replaying. A ready node has just shown
-// that it can load its log, but not that other nodes have the same history.
+// that it can load its log, but not that it has loaded the same history as other nodes.
 func (c *clusterInputs) needsLogOf(node *configuredNode) bool {
-	return !node.ready || node.isPassedAsDirectory || len(c.nodes)+len(c.disks) > 1
+	return !node.ready || node.isPassedAsDirectory || len(c.nodes)+len(c.disks) > 1 ||
+		node.hasSuspectSnapshot(c.metadata)
 }
 
 // versionOf returns the Kafka version of a cluster. If the version on this machine is only a

@@ -66,12 +66,16 @@ func ownsMetadataDirectory(node *Node) bool {
 	return dir != nil && (dir.Meta.Value.hasNodeID(settings.NodeID) || dir.Meta.Reason.Cause == NotProvided)
 }
 
-// assessNodeLogs compares the logs of the given nodes, each of which must be in logs.
+// assessNodeLogs compares the logs of the given nodes, each of which must be in logs. It adds the
+// faults of snapshots that the comparison reveals to the nodes.
 func assessNodeLogs(nodes []*Node, logs map[*Node]*metalog.Log) (*LogComparison, error) {
 	nodeLogs := sliceutil.Map(nodes, func(node *Node) *metalog.Log { return logs[node] })
 	assessment, err := copies.AssessLogs(nodeLogs)
 	if err != nil {
 		return nil, err
+	}
+	for _, c := range assessment.Ranked {
+		nodes[slices.Index(nodeLogs, c.Log)].MetadataLog.Value.addSnapshotFault(c.SnapshotFault)
 	}
 	return newLogComparison(assessment), nil
 }

@@ -124,8 +124,8 @@ type ReportedClusterID struct {
 	ClusterID string `json:"clusterId"`
 }
 
-// clusterIDTimeout limits [QueryClusterIDs], which delays a start that is probably routine.
-const clusterIDTimeout = 2 * time.Second
+// promptTimeout limits a query that delays a start that is probably routine.
+const promptTimeout = 2 * time.Second
 
 // QueryClusterIDs returns [Cluster.ReportedClusterIDs] for the controllers in a node's
 // configuration. The fact is unknown if no controller reports an ID promptly. A controller
@@ -137,7 +137,7 @@ func QueryClusterIDs(connector Connector, settings *config.Node) Fact[[]Reported
 	}
 	defer cluster.Close()
 
-	ctx, cancel := context.WithTimeout(context.Background(), clusterIDTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), promptTimeout)
 	defer cancel()
 
 	var ids []ReportedClusterID

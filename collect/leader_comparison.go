@@ -19,6 +19,9 @@ import (
 type LeaderComparison struct {
 	Leader quorum.Status `json:"leader"`
 	copies.Inclusion
+
+	// wrongVoters is set if the leader's log contradicts the voters in the node's snapshot.
+	wrongVoters *metalog.SnapshotFault
 }
 
 // SplitBrain compares the logs of two leaders of one cluster. Leader has at least as many
@@ -54,15 +57,13 @@ func (c *Cluster) CompareWithLeader(connector Connector) {
 	for _, node := range c.Nodes {
 		node.LeaderComparison = Fact[LeaderComparison]{}
 		if c.LiveMetadata.Known() && node.Config.Known() && node.HasChangedVoters() {
-			node.LeaderComparison = compareNodeWithLeader(connector, node)
+			node.LeaderComparison = compareNodeWithLeader(connector, quorum.ControllerOptions(node.Settings()), node)
 		}
 	}
 }
 
-// compareNodeWithLeader compares a node's metadata log with that of the leader that the node's
-// configuration leads to.
-func compareNodeWithLeader(connector Connector, node *Node) Fact[LeaderComparison] {
-	options := quorum.ControllerOptions(node.Settings())
+// compareNodeWithLeader compares a node's metadata log with that of the leader that options lead to.
+func compareNodeWithLeader(connector Connector, options remote.Options, node *Node) Fact[LeaderComparison] {
 	status := describeQuorum(connector, options)
 	if !status.Known() {
 		return NotKnown[LeaderComparison](status.Reason)
@@ -82,7 +83,7 @@ func compareNodeWithLeader(connector Connector, node *Node) Fact[LeaderCompariso
 func (c *Cluster) compareOtherLogsWithLeader(connector Connector, options remote.Options, logs map[*Node]*metalog.Log) {
 	nodes := sliceutil.Filter(c.Nodes, func(node *Node) bool {
 		isCompared := node.LeaderComparison.Known() || node.LeaderComparison.Reason.Cause != NotCollected
-		return !isCompared && logs[node] != nil && node.mayHaveOtherHistory(c.LiveMetadata.Value)
+		return !isCompared && logs[node] != nil && node.mayHaveOtherHistory(connector, options, c.LiveMetadata.Value)
 	})
 	if len(nodes) == 0 {
 		return
@@ -103,19 +104,32 @@ func (c *Cluster) compareOtherLogsWithLeader(connector Connector, options remote
 		node.LeaderComparison = NotKnown[LeaderComparison](comparisons.Reason)
 		if comparisons.Known() {
 			node.LeaderComparison = Observe(comparisons.Value[i])
+			node.MetadataLog.Value.addSnapshotFault(comparisons.Value[i].wrongVoters)
 		}
 	}
 }
 
 // mayHaveOtherHistory reports whether the leader, whose metadata is live, may lack the history of
-// the node. Topic IDs are random, so a leader that has all of the node's topics does not.
-func (n *Node) mayHaveOtherHistory(live *Metadata) bool {
-	if n.Ready || !n.MetadataLog.Known() || n.MetadataLog.Value.EndOffset == 0 {
+// the node, or contradict its snapshot. Topic IDs are random, so a leader that has all of the node's
+// topics has the same origin.
+func (n *Node) mayHaveOtherHistory(connector Connector, options remote.Options, live *Metadata) bool {
+	if !n.MetadataLog.Known() || n.MetadataLog.Value.EndOffset == 0 {
 		return false
 	}
-	own := n.MetadataLog.Value.State
-	hasTopics := own.Topics.Partitions() > 0
-	return !hasTopics || len(own.TopicsMissingFrom(live)) > 0
+	log := n.MetadataLog.Value
+	hasOtherVoters := log.snapshot.Offset > 0 && !slices.Equal(log.State.voterKeys(), live.voterKeys())
+	if hasOtherVoters || log.SnapshotFault.Is(metalog.OtherHistory) {
+		return true
+	}
+	if n.Ready {
+		return false
+	}
+
+	hasTopics := log.State.Topics.Partitions() > 0
+	if !hasTopics || len(log.State.TopicsMissingFrom(live)) > 0 {
+		return true
+	}
+	return log.snapshot.Offset > 0 && probeSnapshot(connector, options, log.snapshot).Value.MayDiverge()
 }
 
 // errLeaderChanged is returned if a log was fetched from another leader than was expected.
@@ -140,7 +154,11 @@ func compareWithLeader(
 			if err != nil {
 				return err
 			}
-			comparisons = append(comparisons, LeaderComparison{Leader: *status, Inclusion: inclusion})
+			comparisons = append(comparisons, LeaderComparison{
+				Leader:      *status,
+				Inclusion:   inclusion,
+				wrongVoters: copies.CompareVoters(other, []*copies.Copy{leader}),
+			})
 		}
 		return nil
 	})

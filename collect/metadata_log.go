@@ -42,6 +42,9 @@ type MetadataLog struct {
 	// SnapshotConfigs are the node's dynamic configs in its newest snapshot.
 	SnapshotConfigs config.Dynamic `json:"snapshotConfigs,omitzero"`
 
+	// SnapshotFault is set if the newest snapshot contradicts the log. State then follows the log.
+	SnapshotFault *metalog.SnapshotFault `json:"snapshotFault,omitempty"`
+
 	// QuorumState is nil if the quorum-state file is missing or corrupt.
 	QuorumState *metalog.Quorum `json:"quorumState,omitempty"`
 
@@ -71,6 +74,9 @@ type MetadataLog struct {
 	// covers the offsets at which the logs of other nodes end with a topic that State
 	// lacks, as far as this log reaches back. It is part of [KindLogComparison].
 	EarlierTopics map[int64][]clusterid.ID `json:"earlierTopics,omitempty"`
+
+	// snapshot is the newest snapshot. Its offset is 0 if there is none.
+	snapshot metalog.Name
 
 	// recent has the recent changes, if they were found while the log was loaded.
 	recent *timeline.Recent
@@ -133,11 +139,13 @@ func readMetadataLog(node *Node, log *metalog.Log, needs *Needs) (*MetadataLog, 
 		State:          &Metadata{prediction.State},
 		IsCutShort:     prediction.IsCutShort,
 		HasTornTail:    prediction.HasTornTail,
+		SnapshotFault:  prediction.SnapshotFault,
 		QuorumState:    prediction.Quorum,
 		ForeignFiles:   log.ForeignFiles(),
 		Discarded:      prediction.Discarded,
 		EarlierRecords: prediction.EarlierRecords,
 	}
+	result.snapshot, _ = log.SnapshotBefore(metalog.End)
 	result.HasOnlySnapshots = prediction.EndOffset > 0 && len(log.Segments) == 0
 	if needs.changes != nil {
 		result.recent = needs.changes.finishLog(prediction)

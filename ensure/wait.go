@@ -20,6 +20,7 @@ func (r *Request) awaitDecision(ctx context.Context, cluster *collect.Cluster) (
 		cluster.Nodes[0].ReadSkippedReplicas()
 	}
 
+	cluster.Nodes[0].CompareSnapshotWithLeader(r.Env.Connector)
 	report := check.Run(cluster, start.NodeChecks())
 	if !report.NeedsControllers {
 		return report, start.DecideStart(cluster, report, r.policy(cluster, marker))
@@ -33,6 +34,7 @@ func (r *Request) awaitDecision(ctx context.Context, cluster *collect.Cluster) (
 		cluster.LiveMetadata = collect.QueryControllers(r.Env.Connector, cluster.Nodes[0].Settings())
 		cluster.FetchLeaderSnapshot(r.Env.Connector, quorum.ControllerOptions(cluster.Nodes[0].Settings()))
 		cluster.CompareWithLeader(r.Env.Connector)
+		cluster.Nodes[0].CompareSnapshotWithLeader(r.Env.Connector)
 		report = check.Run(cluster, start.NodeChecks())
 		return start.DecideStart(cluster, report, r.policy(cluster, marker))
 	})

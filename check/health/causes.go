@@ -30,8 +30,8 @@ var (
 	rootCauseRules = []*finding.Rule{
 		quorum.TwoLeaders, serviceMissing, strimziClusterID, disks.LastReplica, start.TieredReplicaLost,
 		start.DiskFull, start.FileOwner, &validate.ClusterIDDiffers.Rule,
-		loading.VotersChanged, start.MetadataLost, start.StaleLeader, damagedLeader,
-		start.VoterDirectoryIDDiffers, partitionRecreated,
+		loading.VotersChanged, start.MetadataLost, start.SnapshotDiverged, start.StaleLeader, damagedLeader,
+		start.VoterDirectoryIDDiffers, start.SnapshotVotersDiffer, partitionRecreated,
 		strimziRejected,
 		brokersLockedOut, blockingValue, rejectsClients, tooManyCordons, clientChange,
 

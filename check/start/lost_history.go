@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // MetadataLost is the rule for a running quorum that lacks metadata which the cluster once had.
@@ -28,19 +29,22 @@ var MetadataLost = finding.Register(finding.Rule{
 		"find a metadata log that still has the topics.\nPass that log or a backup to 'kraftctl recover plan'.",
 })
 
-func init() {
-	register(check.Check{
-		Subject: "the metadata log",
-		Stage:   check.StageJoin,
-		Rules:   []*finding.Rule{MetadataLost},
-		Needs:   collect.KindMetadataLog,
-		Optional: collect.KindDirectories | collect.KindReplicas | collect.KindConfig | collect.KindVoters |
-			collect.KindLeaderComparison | collect.KindLiveMetadata,
-		Cluster: checkLostHistory,
-	})
+// lostHistoryCheck is also run on its own; see [FindingAgainstVoter].
+var lostHistoryCheck = check.Check{
+	Subject: "the metadata log",
+	Stage:   check.StageJoin,
+	Rules:   []*finding.Rule{MetadataLost, SnapshotDiverged},
+	Needs:   collect.KindMetadataLog,
+	Optional: collect.KindDirectories | collect.KindReplicas | collect.KindConfig | collect.KindVoters |
+		collect.KindLeaderComparison | collect.KindLiveMetadata,
+	FindsHazards: true,
+	Cluster:      checkLostHistory,
 }
 
-// checkLostHistory reports, in one finding, the nodes whose history the quorum leader lacks.
+func init() { register(lostHistoryCheck) }
+
+// checkLostHistory reports the nodes whose history the quorum leader lacks. Those that may have the
+// only copy of a topic share one finding.
 func checkLostHistory(p *check.Pass) {
 	var holders []*check.Node
 	for _, n := range p.AllNodes {
@@ -56,16 +60,31 @@ func checkLostHistory(p *check.Pass) {
 			if comparison.Reason.Cause != collect.NotCollected {
 				p.Skip(subject, comparison.Reason.String())
 			}
-		case result.Coverage == copies.OtherHistory || (result.LacksHistory() && hasReplicaOfLostTopic(n)):
+		case holdsLostHistory(n):
 			holders = append(holders, n)
+		case n.Log.SnapshotFault.Is(metalog.OtherHistory):
+			// checkSnapshot has reported the node, whose own log shows which history is right.
+		case divergesFromLeader(n):
+			reportOtherHistory(p, n, contradictsLeaderFinding(n))
 		case len(result.NodeOnlyTopics) > 0 && !n.Facts.Running:
 			// A topic may never have been committed, or may have been deleted long ago.
 			p.Skip(subject, result.Describe(leaderTitle(result), n.Title()))
 		}
 	}
-	if len(holders) > 0 {
+
+	switch {
+	case slices.ContainsFunc(holders, divergesFromLeader):
+		p.Hazard(check.Hazard{Finding: lostHistoryFinding(holders)})
+	case len(holders) > 0:
 		p.Report(lostHistoryFinding(holders))
 	}
+}
+
+// holdsLostHistory reports whether the node has committed topics that the leader lacks, or has nothing
+// in common with the leader. The comparison with the leader must be known.
+func holdsLostHistory(n *check.Node) bool {
+	result := n.Facts.LeaderComparison.Value
+	return result.Coverage == copies.OtherHistory || (result.LacksHistory() && hasReplicaOfLostTopic(n))
 }
 
 // hasVoterAdvice reports whether the finding about a node's changed voters has the comparison.

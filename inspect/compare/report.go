@@ -64,8 +64,8 @@ type Report struct {
 
 	Verdict Verdict `json:"assessment"`
 
-	hasCorruptSnapshot bool // whether a corrupt snapshot keeps a voter from starting
-	hasOutsider        bool // whether a node cannot join the running quorum with its log
+	hasBadSnapshot bool // whether a snapshot keeps a voter from starting, or contradicts a log
+	hasOutsider    bool // whether a node cannot join the running quorum with its log
 }
 
 // A Relation describes how a copy compares with the reference.
@@ -139,7 +139,7 @@ func (r *Report) Agree() bool {
 	}
 
 	statesDiffer := slices.ContainsFunc(r.States, func(s StateDifference) bool { return s.SameOffset })
-	return r.Verdict.Complete && !r.hasCorruptSnapshot && !r.hasOutsider && !statesDiffer
+	return r.Verdict.Complete && !r.hasBadSnapshot && !r.hasOutsider && !statesDiffer
 }
 
 // ErrNotVoter is returned if [Options.Dead] lists a node that is not a voter.
@@ -191,23 +191,24 @@ func Copies(all []*copies.Copy, opts Options) (*Report, error) {
 func newReport(all []*copies.Copy, a *copies.Assessment) *Report {
 	ref := a.Best()
 	r := &Report{
-		Version:            reportVersion,
-		ClusterID:          a.ClusterID,
-		Voters:             a.Voters,
-		Dead:               a.Dead,
-		Majority:           a.Majority,
-		Reference:          ref.Name,
-		CommonUntil:        ref.End,
-		Election:           a.Election(),
-		Committed:          a.Committed,
-		Conflict:           a.Conflict,
-		States:             []StateDifference{},
-		hasCorruptSnapshot: len(a.CorruptSnapshotAdvice()) > 0,
+		Version:        reportVersion,
+		ClusterID:      a.ClusterID,
+		Voters:         a.Voters,
+		Dead:           a.Dead,
+		Majority:       a.Majority,
+		Reference:      ref.Name,
+		CommonUntil:    ref.End,
+		Election:       a.Election(),
+		Committed:      a.Committed,
+		Conflict:       a.Conflict,
+		States:         []StateDifference{},
+		hasBadSnapshot: len(a.CorruptSnapshotAdvice()) > 0,
 	}
 
 	for _, c := range all {
 		copyReport := newCopyReport(c, a)
 		r.Copies = append(r.Copies, copyReport)
+		r.hasBadSnapshot = r.hasBadSnapshot || c.SnapshotFault != nil
 		isEmpty := c.End == 0
 		if !isEmpty {
 			r.CommonUntil = min(r.CommonUntil, copyReport.AgreesUntil)

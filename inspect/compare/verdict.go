@@ -72,6 +72,7 @@ func (r *Report) explainVerdict(all []*copies.Copy, a *copies.Assessment) []stri
 		return paragraphs // all further conclusions depend on the voters
 	}
 	paragraphs = append(paragraphs, describeUnidentifiedLogs(all)...)
+	paragraphs = append(paragraphs, describeSnapshotFaults(all)...)
 
 	// After a split brain, no log can be recommended.
 	if a.Conflict == nil {
@@ -110,6 +111,18 @@ func describeUnidentifiedLogs(all []*copies.Copy) []string {
 			paragraphs = append(paragraphs, fmt.Sprintf("The node ID of %s is unknown because it has no "+
 				"meta.properties file, so its metadata log is not counted as a voter's log. "+
 				"Specify the node ID with ID=%s.", c.Name, c.Name))
+		}
+	}
+	return paragraphs
+}
+
+// describeSnapshotFaults returns a paragraph for each snapshot that contradicts a log.
+func describeSnapshotFaults(all []*copies.Copy) []string {
+	var paragraphs []string
+	for _, c := range all {
+		if fault := c.SnapshotFault; fault != nil {
+			paragraphs = append(paragraphs, fmt.Sprintf("On %s, %s. Kafka loads that state without an error. "+
+				"To get the fix, pass the same arguments to 'kraftctl doctor'.", c.Title(), fault.Evidence))
 		}
 	}
 	return paragraphs

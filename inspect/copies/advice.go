@@ -98,12 +98,16 @@ func (a *Assessment) UnreadAdvice() finding.Fix {
 }
 
 // CorruptSnapshotAdvice returns an instruction for each voter in a.Start whose newest
-// snapshot is corrupt. Such a node fails to start until its newest snapshot is a valid one.
+// snapshot is corrupt or contradicts its log. Such a node fails to start, or loads the wrong state.
 func (a *Assessment) CorruptSnapshotAdvice() []finding.Fix {
 	var fixes []finding.Fix
 	byVoter := a.voterCopies()
 	for _, id := range a.Start {
-		if c := byVoter[id]; c != nil && c.newestCorruptSnapshot().Offset > 0 {
+		switch c := byVoter[id]; {
+		case c == nil:
+		case c.SnapshotFault != nil && c.SnapshotFault.IsRedundant:
+			fixes = append(fixes, c.moveSnapshotsFix("contradictory", c.SnapshotFault.Snapshots, true))
+		case c.newestCorruptSnapshot().Offset > 0:
 			fixes = append(fixes, c.moveCorruptSnapshotsFix())
 		}
 	}
@@ -116,12 +120,19 @@ func (c *Copy) moveCorruptSnapshotsFix() finding.Fix {
 	// The snapshot at offset 0 precedes the segments, so they cannot replace it.
 	isCovered := c.isUsable() && c.End >= c.newestCorruptSnapshot().Offset && c.corruptSnapshots[0].Offset > 0
 
-	paths := sliceutil.Map(c.corruptSnapshots, func(name metalog.Name) string { return c.Log.Path(name.Base) })
+	names := sliceutil.Map(c.corruptSnapshots, func(name metalog.Name) string { return name.Base })
+	return c.moveSnapshotsFix("corrupt", names, isCovered && !c.SnapshotFault.Is(metalog.OtherHistory))
+}
+
+// moveSnapshotsFix returns the advice to move the named snapshots, which adjective describes. It is
+// withheld unless the other files have the same metadata.
+func (c *Copy) moveSnapshotsFix(adjective string, names []string, isCovered bool) finding.Fix {
+	paths := sliceutil.Map(names, c.Log.Path)
 	noun := "snapshot"
 	if len(paths) > 1 {
 		noun = "snapshots"
 	}
-	return finding.Fixf("Before you start %s, move its corrupt %s %s out of the log directory. The log segments "+
-		"contain the same metadata.", c.Title(), noun, strings.Join(paths, " and ")).
+	return finding.Fixf("Before you start %s, move its %s %s %s out of the log directory. The log segments "+
+		"contain the same metadata.", c.Title(), adjective, noun, strings.Join(paths, " and ")).
 		Risky(risky.MoveCorruptSnapshot, risky.Observed{risky.SegmentsCoverSnapshot: isCovered})
 }

@@ -125,17 +125,21 @@ func equalIgnoringEpoch(x, y fingerprint) bool {
 	return x == y
 }
 
-// recordSnapshotDivergence marks the copies as diverged if the newest snapshot of c ends
-// in a different epoch than other has at the same offset.
+// recordSnapshotDivergence marks the copies as diverged if the newest snapshot of c ends in
+// a different epoch than other has at the same offset, or in an earlier one than a shorter log.
 func (a *Agreement) recordSnapshotDivergence(c, other *Copy) {
 	lastOffset := c.snapshotEnd() - 1
 	if lastOffset < 0 {
 		return
 	}
+	snapshotEpoch := c.Prefix.Snapshots[0].Epoch
+	if other.End <= lastOffset && other.LastEpoch > snapshotEpoch {
+		lastOffset = other.End - 1
+	}
 
 	epoch := other.EpochAt(lastOffset)
 	isKnown := epoch >= 0
-	if isKnown && epoch != c.Prefix.Snapshots[0].Epoch {
+	if isKnown && epoch != snapshotEpoch {
 		a.Diverged = true
 		a.At = lastOffset
 		a.Until = min(a.Until, lastOffset)

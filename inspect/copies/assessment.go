@@ -85,6 +85,8 @@ func Assess(copies []*Copy, dead []int32) (*Assessment, error) {
 		agreements: map[copyPair]Agreement{},
 	}
 
+	correctVoters(copies)
+
 	// Rank the copies, which also selects preliminary voters, and find the incomplete ones.
 	a.rank()
 	a.checkCopies()

@@ -112,6 +112,16 @@ func (a *Assessment) describeContradiction(newer, older *Copy) string {
 			"did not have all of those records.", older.Title(), committed.Certain-1, committed.Why, newer.LastEpoch)
 	}
 
+	// A snapshot has only committed records. The older node has learned of their commit in its
+	// current epoch at the latest, so no leader since then can have lacked them.
+	isKnownToNewerLeader := older.Quorum != nil && older.CurrentEpoch() <= newer.LastEpoch
+	isAlsoCommitted := a.provenCommitted(newer, anyEpoch).Certain > agreement.At
+	if older.snapshotEnd() > agreement.At && (isKnownToNewerLeader || isAlsoCommitted) {
+		return fmt.Sprintf("The log of %s is committed up to offset %d (it has the snapshot %s), but the log of %s "+
+			"has other records from offset %d.", older.Title(), older.snapshotEnd()-1,
+			older.Prefix.Snapshots[0].Base, newer.Title(), agreement.At)
+	}
+
 	// Kafka unfences a broker only after its registration is committed, and a quorum never
 	// replaces the first record of a log that has committed records.
 	hasCommitted := slices.ContainsFunc(older.progress, func(p progressProof) bool { return p.readOffset >= 0 })

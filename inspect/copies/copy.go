@@ -56,6 +56,9 @@ type Copy struct {
 	// Damage is the first damage in the log, or nil. An unfinished batch at the end of the
 	// log sets Prefix.Truncated instead.
 	Damage *metalog.Damage
+	// SnapshotFault is set if the newest snapshot contradicts the log or, after [Assess], another
+	// copy. The valid part has no snapshot of another history, and Voters follows the log.
+	SnapshotFault *metalog.SnapshotFault
 	// Findings lists the reasons why the copy may lack records that its node once had.
 	// [Assess] sets it.
 	Findings []finding.Finding
@@ -65,7 +68,8 @@ type Copy struct {
 	// some of them.
 	Damages int
 
-	// corruptSnapshots lists the corrupt snapshots after the newest valid one, in ascending order.
+	// corruptSnapshots lists the snapshots after the newest valid one, in ascending order. They are
+	// corrupt, or belong to another history.
 	corruptSnapshots []metalog.Name
 	// missingSegments is evidence that the newest segments were deleted, or nil.
 	missingSegments *metalog.Damage
@@ -142,13 +146,10 @@ func (c *Copy) isDamagedOrTruncated() bool {
 
 // voterDirectoryID returns the directory ID of voter in the latest voter set, or "".
 func (c *Copy) voterDirectoryID(voter int32) string {
-	if len(c.voterSets) == 0 {
-		return ""
+	for _, key := range metalog.VoterKeys(c.lastVoters()) {
+		if key.ID == voter && key.Directory != (clusterid.ID{}) {
+			return key.Directory.String()
+		}
 	}
-
-	id := c.voterSets[len(c.voterSets)-1].directories[voter]
-	if id == (clusterid.ID{}) {
-		return ""
-	}
-	return id.String()
+	return ""
 }

@@ -3,10 +3,9 @@
 package copies
 
 import (
-	"maps"
 	"slices"
 
-	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
@@ -23,9 +22,16 @@ type election struct {
 
 // A voterSet is the content of a VotersRecord.
 type voterSet struct {
-	offset      int64
-	ids         []int32                // sorted
-	directories map[int32]clusterid.ID // directory IDs by voter ID
+	offset       int64
+	ids          []int32 // sorted
+	record       *metadata.VotersRecord
+	isInSnapshot bool
+}
+
+// newVoterSet returns the voter set of a record at the given offset. It retains the record.
+func newVoterSet(offset int64, record *metadata.VotersRecord) voterSet {
+	ids := sliceutil.Map(record.Voters, func(v metadata.Voter) int32 { return v.VoterId })
+	return voterSet{offset: offset, ids: sortedSet(ids), record: record}
 }
 
 // A progressProof is a record that proves how far a node had followed the log.
@@ -78,12 +84,7 @@ func (d *batchDecoder) decodeControl(b *metalog.Batch) (elections []election, se
 				granted: voterIDs(body.GrantingVoters),
 			})
 		case *metadata.VotersRecord:
-			set := voterSet{offset: b.Offset(rec), directories: map[int32]clusterid.ID{}}
-			for _, v := range body.Voters {
-				set.directories[v.VoterId] = v.VoterDirectoryId
-			}
-			set.ids = sortedSet(slices.Collect(maps.Keys(set.directories)))
-			sets = append(sets, set)
+			sets = append(sets, newVoterSet(b.Offset(rec), b.Voters()))
 		}
 	}
 	return elections, sets

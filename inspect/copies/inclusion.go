@@ -40,6 +40,10 @@ type Inclusion struct {
 	NodeOnlyTopics   []string `json:"nodeOnlyTopics,omitempty"`
 	LeaderOnlyTopics []string `json:"leaderOnlyTopics,omitempty"`
 
+	// SnapshotDivergesAt is the offset from which the leader lacks the records in the node's newest
+	// snapshot, which were committed. It is nil if the logs differ only after that snapshot.
+	SnapshotDivergesAt *int64 `json:"snapshotDivergesAt,omitempty"`
+
 	// Snapshot is nil if the leader's log cannot be replayed.
 	Snapshot *LeaderSnapshot `json:"snapshot,omitempty"`
 }
@@ -99,8 +103,12 @@ func CompareWithLeader(leader, node *Copy) (Inclusion, error) {
 		return Inclusion{}, err
 	}
 
-	// A batch contains its timestamp, and a topic ID is random, so either proves a common origin.
 	agreement := Agree(leader, node)
+	if agreement.Diverged && !agreement.SameContent && agreement.At < node.snapshotEnd() {
+		result.SnapshotDivergesAt = &agreement.At
+	}
+
+	// A batch contains its timestamp, and a topic ID is random, so either proves a common origin.
 	sharesBatch := agreement.Overlap && agreement.Until > max(leader.Start, node.Start)
 	hasCommonOrigin := sharesBatch || nodeTopics.sharesTopicWith(leaderTopics)
 
@@ -122,6 +130,9 @@ func CompareWithLeader(leader, node *Copy) (Inclusion, error) {
 		result.Coverage = LacksTopics
 	case lacksRecords:
 		result.Coverage = OtherHistory
+		if node.snapshotEnd() > 0 {
+			result.SnapshotDivergesAt = new(int64(0))
+		}
 	default:
 		result.Coverage = Unproven
 	}

@@ -44,6 +44,7 @@ func (a *Assessment) rank() {
 		return cmp.Or(
 			CompareRecency(y, x),
 			compareBools(x.isDamagedOrTruncated(), y.isDamagedOrTruncated()),
+			compareBools(x.SnapshotFault != nil, y.SnapshotFault != nil),
 			compareBools(!a.isVoter(x.NodeID), !a.isVoter(y.NodeID)),
 			compareBools(a.isDead(x.NodeID), a.isDead(y.NodeID)),
 			cmp.Compare(x.NodeID, y.NodeID),

@@ -94,6 +94,11 @@ func (c *Copy) readLog() error {
 	if err := segments.scan(c); err != nil {
 		return err
 	}
+	fault, err := c.Log.FindSnapshotFault(nil)
+	if err != nil {
+		return err
+	}
+	c.SnapshotFault = fault
 	snapshots, snapshotVoters, err := c.readSnapshots()
 	if err != nil {
 		return err
@@ -127,7 +132,9 @@ func (c *Copy) readLog() error {
 // may hold the only remaining VotersRecord.
 func (c *Copy) addSnapshotVoters(snapshots []metalog.Name, snapshotVoters map[metalog.Name][]voterSet) {
 	for _, snapshot := range snapshots {
-		c.voterSets = append(c.voterSets, snapshotVoters[snapshot]...)
+		if !c.SnapshotFault.Affects(snapshot) {
+			c.voterSets = append(c.voterSets, snapshotVoters[snapshot]...)
+		}
 	}
 	slices.SortStableFunc(c.voterSets, func(a, b voterSet) int { return cmp.Compare(a.offset, b.offset) })
 }
@@ -158,10 +165,15 @@ func (c *Copy) readSnapshots() ([]metalog.Name, map[metalog.Name][]voterSet, err
 		if err != nil {
 			return nil, nil, err
 		}
-		if !isValid {
+		isForeign := c.SnapshotFault.Is(metalog.OtherHistory) && c.SnapshotFault.Affects(snapshot)
+		if !isValid || isForeign {
+			problem := "is incomplete or corrupt"
+			if isForeign {
+				problem = "belongs to a history that the log has replaced,"
+			}
 			c.corruptSnapshots = append(c.corruptSnapshots, snapshot)
 			c.Damages++
-			c.Notes = append(c.Notes, "snapshot "+c.Log.Path(snapshot.Base)+" is incomplete or corrupt and was ignored")
+			c.Notes = append(c.Notes, "snapshot "+c.Log.Path(snapshot.Base)+" "+problem+" and was ignored")
 			continue
 		}
 
@@ -192,6 +204,7 @@ func (c *Copy) readSnapshot(name metalog.Name) (sets []voterSet, isValid bool, e
 			// at the last offset that the snapshot covers.
 			last := found[len(found)-1]
 			last.offset = name.Offset - 1
+			last.isInSnapshot = true
 			sets = []voterSet{last}
 		}
 	}

@@ -27,6 +27,11 @@ func (c *Copy) Before(end int64) (*Copy, error) {
 		return nil, err
 	}
 
+	// The copy that has revealed the wrong voters is not compared again.
+	if shorter.SnapshotFault == nil && shorter.snapshotEnd() == c.snapshotEnd() {
+		shorter.SnapshotFault = c.SnapshotFault
+	}
+
 	// The view only hides data, so the pieces have the same positions in the original files.
 	shorter.Log = c.Log
 	return &shorter, nil

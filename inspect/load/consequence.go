@@ -82,6 +82,14 @@ var consequences = map[metalog.DamageKind]consequence{
 		text: "will discard the log and resume after the snapshot if the snapshot is ahead " +
 			"(truncateToLatestSnapshot); otherwise Kafka will not detect the problem",
 	},
+	metalog.OtherHistory: {
+		stage: stageNone,
+		text:  "will not detect the problem, and will run with the metadata of another history",
+	},
+	metalog.WrongVoters: {
+		stage: stageNone,
+		text:  "will not detect the problem, and will run with the wrong voters",
+	},
 	verify.MissingStart: {
 		stage: stageOpen,
 		text:  "will fail to start: there is no snapshot to load the earlier metadata from",

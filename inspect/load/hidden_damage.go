@@ -80,14 +80,16 @@ func findDiscardedLog(log *metalog.Log, s *startup) *DiscardedLog {
 	return discarded
 }
 
-// hasHiddenDamage reports whether a log has a corrupt batch before its newest snapshot, or has
-// lost its newest segments. replayed is log without the snapshots that the replay has skipped,
-// and end is the offset after the last record.
-func hasHiddenDamage(log, replayed *metalog.Log, end int64) bool {
-	// Recovery also fails on an offset that is out of range for its segment.
-	mayAffectRecovery := func(d *metalog.Damage) bool { return d.Truncates() || d.HasWrongOffset() }
-	_, isCorrupt := findDamageBeforeSnapshot(replayed, mayAffectRecovery)
-	return isCorrupt || verify.FindMissingSegments(log, end) != nil
+// checkUnreplayedFiles compares the newest snapshot with the segments before it. hasDamage reports
+// whether those segments may affect log recovery, or the log has lost its newest segments. Kafka
+// checks all segments at every start (seen on 4.3.1). end is the offset after the last record.
+func checkUnreplayedFiles(log *metalog.Log, end int64) (fault *metalog.SnapshotFault, hasDamage bool, err error) {
+	fault, err = log.FindSnapshotFault(func(d *metalog.Damage) {
+		// Recovery also fails on an offset that is out of range for its segment.
+		hasDamage = hasDamage || d.Truncates() || d.HasWrongOffset()
+	})
+	wereSegmentsSkipped := fault.Is(metalog.OtherHistory)
+	return fault, hasDamage || wereSegmentsSkipped || verify.FindMissingSegments(log, end) != nil, err
 }
 
 // describeEarlierRecords returns [Prediction.EarlierRecords] for a log without records.

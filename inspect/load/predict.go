@@ -34,7 +34,8 @@ type Prediction struct {
 	EndOffset int64
 	EndEpoch  int32
 
-	// IsCutShort is true if valid records follow the corruption at which Kafka truncates the log.
+	// IsCutShort is true if State lacks valid records: those after the corruption at which Kafka
+	// truncates the log, or those that only continue a snapshot of another history.
 	IsCutShort bool
 	// HasTornTail is true if only the end of the log is damaged, as after an unfinished write.
 	HasTornTail bool
@@ -53,6 +54,10 @@ type Prediction struct {
 	Damaged []DamagedFile
 	// Discarded is set if the node will delete valid records because of an older corrupt batch.
 	Discarded *DiscardedLog
+
+	// SnapshotFault is set if the newest snapshot contradicts the log. State then follows the log,
+	// unlike the node.
+	SnapshotFault *metalog.SnapshotFault
 
 	// Quorum is the content of quorum-state, or nil if the file is missing or corrupt.
 	Quorum *metalog.Quorum
@@ -96,13 +101,19 @@ func Predict(log *metalog.Log, opts Options) (*Prediction, error) {
 	p.Failure = intact.failure
 	p.Incomplete = intact.sawDamage
 
+	var hasHiddenDamage bool
+	p.SnapshotFault, hasHiddenDamage, err = checkUnreplayedFiles(log, end.Offset)
+	if err != nil {
+		return nil, err
+	}
+
 	// Verifying a log decodes all of its segments and snapshots. That is avoided if the files
 	// that Kafka reads at startup are intact.
 	verified := opts.Verified
 	mayBeDamaged := intact.needsExplanation()
 	if verified != nil {
 		mayBeDamaged = mayBeDamaged || !verified.Valid
-	} else if mayBeDamaged || files.areCorrupt || hasHiddenDamage(log, intact.log, end.Offset) {
+	} else if mayBeDamaged || files.areCorrupt || hasHiddenDamage {
 		mayBeDamaged = true
 		verified = verify.Log(log)
 	}
@@ -123,7 +134,25 @@ func Predict(log *metalog.Log, opts Options) (*Prediction, error) {
 	if p.EndOffset == 0 {
 		p.EarlierRecords = describeEarlierRecords(log, files)
 	}
+	if err := p.correctState(log); err != nil {
+		return nil, err
+	}
 	return p, nil
+}
+
+// correctState makes p.State follow the log if the snapshot contradicts it.
+func (p *Prediction) correctState(log *metalog.Log) (err error) {
+	switch fault := p.SnapshotFault; {
+	case fault == nil:
+	case fault.Kind == metalog.WrongVoters:
+		p.State.SetVoters(fault.Voters)
+	case fault.IsRedundant:
+		p.State, err = image.Load(log, p.EndOffset, nil)
+	default:
+		p.State = image.New()
+		p.IsCutShort = true
+	}
+	return err
 }
 
 // Verify returns the result of [verify.Log] together with the consequence of each problem. For

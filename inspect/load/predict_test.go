@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"path"
 	"path/filepath"
+	"slices"
 	"testing"
 	"testing/fstest"
 
@@ -116,17 +117,25 @@ func TestHealthyLogIsNotVerified(t *testing.T) {
 	clear(fsys.opened)
 	predict(t, log, load.Options{Release: release.V4_3})
 
-	// Only the newest snapshot is loaded, and each older segment is opened once, for its CRCs.
+	// Each segment is opened once for its CRCs, and once more for each snapshot that ends in it, to
+	// find the snapshot's last batch. Each snapshot is opened for its time.
 	want := map[string]int{}
-	for _, snapshot := range log.Snapshots {
-		want[snapshot.Base] = 0
-	}
-	want[log.Snapshots[len(log.Snapshots)-1].Base] = 1
-	for _, segment := range log.Segments[:len(log.Segments)-1] {
+	for _, segment := range log.Segments {
 		want[segment.Base] = 1
 	}
-	// The snapshot ends within the active segment, which also has the end of the log.
-	want[log.Segments[len(log.Segments)-1].Base] = 3
+	for _, snapshot := range log.Snapshots {
+		want[snapshot.Base] = 1
+		next := slices.IndexFunc(log.Segments, func(s metalog.Name) bool { return s.Offset >= snapshot.Offset })
+		if next < 0 {
+			next = len(log.Segments)
+		}
+		want[log.Segments[next-1].Base]++
+	}
+
+	// Only the newest snapshot and the active segment are replayed. That segment also has the end of
+	// the log, which is looked up twice.
+	want[log.Snapshots[len(log.Snapshots)-1].Base]++
+	want[log.Segments[len(log.Segments)-1].Base] += 3
 
 	for name, count := range want {
 		if got := fsys.opened[name]; got != count {

@@ -102,19 +102,24 @@ func (v *verifier) checkSnapshots() {
 		names = append([]metalog.Name{v.log.Bootstrap}, names...)
 	}
 
+	// The checks of the files themselves report a read error.
+	fault, _ := v.log.FindSnapshotFault(nil)
 	for _, name := range names {
 		snapshot := v.openAndCheck(name, nil)
 		if snapshot == nil {
 			continue
 		}
-		if name.Kind == metalog.Snapshot {
+		if fault.Affects(name) {
+			snapshot.addProblem(fault.Kind, "%s", fault.Evidence)
+		} else if name.Kind == metalog.Snapshot {
 			v.checkSnapshotID(snapshot, name)
 		}
 		v.addFile(snapshot)
 	}
 }
 
-// checkSnapshotID compares the end offset and epoch in a snapshot's name with the log.
+// checkSnapshotID reports a snapshot that the segments do not reach, as after a download that the
+// node has not completed by discarding them.
 func (v *verifier) checkSnapshotID(snapshot *File, name metalog.Name) {
 	lastOffset := name.Offset - 1
 	epoch, isInLog := v.epochAt(lastOffset)

@@ -41,7 +41,7 @@ var RenameCoveredSegments = register(Procedure{
 // MoveCorruptSnapshot makes a node load an older snapshot, or replay its whole log.
 var MoveCorruptSnapshot = register(Procedure{
 	Name:     "move-corrupt-snapshot",
-	Action:   "Move a corrupt metadata snapshot out of the log directory.",
+	Action:   "Move aside a metadata snapshot that is corrupt, or that contradicts the log.",
 	ReliesOn: []*Fact{SegmentsCoverSnapshot},
 })
 
@@ -188,7 +188,7 @@ var (
 
 	// SegmentsCoverSnapshot shows that a snapshot is redundant.
 	SegmentsCoverSnapshot = &Fact{
-		Statement:    "The segments and the older snapshots contain all metadata of the corrupt snapshot.",
+		Statement:    "The segments and the older snapshots have all metadata without that snapshot.",
 		HowToFindOut: verifyMetadataLog,
 	}
 

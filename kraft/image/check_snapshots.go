@@ -112,12 +112,8 @@ func (b *Builder) compareSnapshot(log *metalog.Log, snapshot metalog.Name, resul
 		return nil
 	}
 
-	// Values that the snapshot does not record must not count as differences.
+	// A snapshot does not record the leader, so that must not count as a difference.
 	img.Leader = b.img.Leader
-	if len(img.Voters) == 0 {
-		img.Voters = b.img.Voters
-		img.KRaftVersion = b.img.KRaftVersion
-	}
 
 	result.Compared = true
 	result.Changes = Diff(b.img, img)

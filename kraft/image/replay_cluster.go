@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"slices"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
@@ -179,14 +180,21 @@ func (b *Builder) replayControl(body metadata.Control) {
 	case *metadata.SnapshotHeaderRecord:
 		b.snapshotTime = new(c.LastContainedLogTimestamp)
 	case *metadata.VotersRecord:
-		b.replayVoters(c)
+		b.img.replaceVoters(c)
 	}
 }
 
-// replayVoters replaces the whole voter set.
-func (b *Builder) replayVoters(c *metadata.VotersRecord) {
-	b.img.Voters = make(map[int32]*Voter, len(c.Voters))
-	for _, v := range c.Voters {
+// SetVoters corrects the voters of a state that was loaded from a snapshot with the wrong ones; see
+// [metalog.WrongVoters]. Only a dynamic quorum records its voters.
+func (img *Image) SetVoters(record *metadata.VotersRecord) {
+	img.replaceVoters(record)
+	img.KRaftVersion = max(img.KRaftVersion, 1)
+}
+
+// replaceVoters replaces the whole voter set. It does not retain the strings of record.
+func (img *Image) replaceVoters(record *metadata.VotersRecord) {
+	img.Voters = make(map[int32]*Voter, len(record.Voters))
+	for _, v := range record.Voters {
 		versions := Range{
 			Min: v.KRaftVersionFeature.MinSupportedVersion,
 			Max: v.KRaftVersionFeature.MaxSupportedVersion,
@@ -194,13 +202,13 @@ func (b *Builder) replayVoters(c *metadata.VotersRecord) {
 		voter := &Voter{ID: v.VoterId, Directory: v.VoterDirectoryId, Versions: versions}
 		for _, e := range v.Endpoints {
 			voter.Endpoints = append(voter.Endpoints, Endpoint{
-				Name:     b.intern(e.Name),
-				Host:     b.intern(e.Host),
+				Name:     strings.Clone(e.Name),
+				Host:     strings.Clone(e.Host),
 				Port:     e.Port,
 				Protocol: unknownProtocol,
 			})
 		}
-		b.img.Voters[v.VoterId] = voter
+		img.Voters[v.VoterId] = voter
 	}
 }
 

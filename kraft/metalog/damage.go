@@ -20,6 +20,10 @@ const (
 	EpochBack   DamageKind = "epoch-back"  // the leader epoch decreases
 	Undecodable DamageKind = "undecodable" // the batch is valid, but a record in it cannot be decoded
 	BadOffset   DamageKind = "bad-offset"  // the base offset is wrong, and the reader has corrected it
+
+	// These are the kinds of a [SnapshotFault].
+	OtherHistory DamageKind = "snapshot-history" // a snapshot has records that the log has replaced
+	WrongVoters  DamageKind = "snapshot-voters"  // a snapshot has other voters than the log
 )
 
 // String returns the kind as it appears in JSON output.
@@ -97,6 +101,10 @@ func (d *Damage) Unwrap() error { return d.Err }
 
 // Describe returns the damage as a clause that can stand alone in a message.
 func (d *Damage) Describe() string {
+	if d.Kind == OtherHistory {
+		return fmt.Sprintf("file %s belongs to a history that the log has replaced: %v", d.File, d.Err)
+	}
+
 	state := "is damaged"
 	if d.Tail {
 		state = "ends early"

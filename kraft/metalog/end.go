@@ -61,6 +61,15 @@ func (l *Log) End() (OffsetAndEpoch, error) {
 		}
 	}
 
+	end, err := l.endOfSegments()
+	if err != nil {
+		return end, err
+	}
+	return end.Resumed(l.Snapshots), nil
+}
+
+// endOfSegments is like [Log.End], but disregards the snapshots.
+func (l *Log) endOfSegments() (OffsetAndEpoch, error) {
 	empty := OffsetAndEpoch{Epoch: noEpoch, Time: noTimestamp}
 	for _, segment := range slices.Backward(l.Segments) {
 		f, err := l.Open(segment)
@@ -77,10 +86,10 @@ func (l *Log) End() (OffsetAndEpoch, error) {
 			return empty, err
 		}
 		if found {
-			return end.Resumed(l.Snapshots), nil
+			return end, nil
 		}
 	}
-	return empty.Resumed(l.Snapshots), nil
+	return empty, nil
 }
 
 // End returns the end of a segment, and reports whether the segment contains a batch.

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"path"
 	"slices"
+	"sync"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -33,7 +34,7 @@ var TopicID = clusterid.ID{15: 1}
 type Log struct {
 	Dir       string // path within the file system, usually ending in PartitionDir
 	Segments  []Name // sorted by offset, without deleted segments
-	Snapshots []Name // sorted by offset and epoch, without deleted and partial snapshots
+	Snapshots []Name // sorted by epoch and offset, without deleted and partial snapshots
 	Bootstrap Name   // bootstrap snapshot in or next to Dir; its Kind is Other if there is none
 	Files     []Name // all files in Dir
 	IsTopic   bool   // partition.metadata identifies a topic other than __cluster_metadata
@@ -42,6 +43,9 @@ type Log struct {
 	displayPath   string // name of Dir in messages
 	bootstrapPath string // path of Bootstrap relative to Dir
 	nested        bool   // the log directory is the parent of Dir, not Dir itself
+
+	// otherHistory returns the result of findOtherHistory, which every replay needs.
+	otherHistory func() (*SnapshotFault, error)
 }
 
 // OpenLog lists the log in the directory dir of fsys. Messages refer to the directory as
@@ -53,6 +57,7 @@ func OpenLog(fsys fs.FS, dir, displayPath string) (*Log, error) {
 	}
 
 	l := &Log{Dir: dir, fsys: fsys, displayPath: displayPath}
+	l.otherHistory = sync.OnceValues(l.findOtherHistory)
 	for _, entry := range entries {
 		if !entry.IsDir() {
 			l.addFile(ParseName(entry.Name()))
@@ -136,9 +141,10 @@ func isTopicPartition(fsys fs.FS, dir string) bool {
 	return err == nil && id != TopicID
 }
 
-// compareNames orders file names by offset and then by epoch.
+// compareNames orders file names by epoch and then by offset, as Kafka does to find its newest
+// snapshot (OffsetAndEpoch.compareTo). The name of a segment has no epoch.
 func compareNames(a, b Name) int {
-	return cmp.Or(cmp.Compare(a.Offset, b.Offset), cmp.Compare(a.Epoch, b.Epoch))
+	return cmp.Or(cmp.Compare(a.Epoch, b.Epoch), cmp.Compare(a.Offset, b.Offset))
 }
 
 // Reopen returns a fresh listing of the same directory.

@@ -92,7 +92,7 @@ func (e *UnknownError) Error() string {
 //  2. the first segment, if the log is complete from its beginning
 //  3. the oldest valid snapshot after span.From
 //
-// Start returns only I/O errors.
+// A snapshot of another history is not valid; see [SnapshotFault]. Start returns only I/O errors.
 func (l *Log) Start(span Span) (Base, error) {
 	switch {
 	case span.Known:
@@ -102,7 +102,7 @@ func (l *Log) Start(span Span) (Base, error) {
 	case l.isNewlyFormatted():
 		return snapshotBase(l.Bootstrap), nil
 	}
-	return l.startAtBestCandidate(span)
+	return l.startWithoutOtherHistory(span)
 }
 
 // startAtBestCandidate returns the base for the first usable file of [Log.baseCandidates].

@@ -46,6 +46,9 @@ func planJoin(ctx context.Context, c *remote.Cluster, s *Status, member Member) 
 	if voter != nil && voter.DirectoryID == member.DirectoryID {
 		return nil, nil
 	}
+	if member.Refusal != nil {
+		return nil, member.Refusal
+	}
 	if voter != nil && voter.IsCaughtUp() {
 		return nil, fmt.Errorf(
 			"another node is running as voter %d (directory ID %s); stop that node, or change this node's node.id",

@@ -16,6 +16,10 @@ type Member struct {
 	DirectoryID string            // of the metadata log directory; empty if unknown
 	ClusterID   string            // from meta.properties; empty if unknown
 	Endpoints   []config.Endpoint // the advertised controller listeners
+
+	// Refusal is why the node's disk must not become a voter, or nil. [Join] returns it unless the
+	// node is already a voter.
+	Refusal error
 }
 
 // MemberOf identifies a node from its configuration and its meta.properties. hostname is used

@@ -34,6 +34,9 @@ func readSourceLog(source *copies.Copy) (*metalog.Log, *replayed, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+	if fault := source.SnapshotFault; fault != nil && fault.Voters != nil {
+		end.state.SetVoters(fault.Voters)
+	}
 
 	if secret := end.state.Redacted(); secret != "" {
 		return nil, nil, usageError("pass the node's log directory or a backup archive instead",

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/inspect/verify"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -85,9 +86,15 @@ func (c *surveyor) isReportedElsewhere(file *verify.File) bool {
 	return file.Kind == metalog.MetaProperties
 }
 
-// reportDamagedFile adds an obstacle for the most severe problem of file.
+// reportDamagedFile adds an obstacle for the most severe problem of file. It disregards
+// [load.Prediction.SnapshotFault], which has its own rules.
 func (c *surveyor) reportDamagedFile(file load.DamagedFile) {
-	worst := slices.MaxFunc(file.Faults, func(a, b *load.Fault) int { return cmp.Compare(a.Effect, b.Effect) })
+	problems := sliceutil.Reject(file.Faults, func(p *load.Fault) bool { return c.prediction.SnapshotFault.Is(p.Kind) })
+	if len(problems) == 0 {
+		return
+	}
+
+	worst := slices.MaxFunc(problems, func(a, b *load.Fault) int { return cmp.Compare(a.Effect, b.Effect) })
 	o := damageObstacle(file.Path, worst.Problem)
 	o.Count = file.Count
 

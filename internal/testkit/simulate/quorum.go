@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"net"
 	"path"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -32,8 +33,9 @@ type Quorum struct {
 	Lie Lie
 
 	log []byte // the batches of all segments
-	// lastBatch is the header of the last batch in log.
-	lastBatch record.Batch
+	// lastBatch is the header of the last batch in log, and lastBatches has that of each epoch.
+	lastBatch   record.Batch
+	lastBatches []record.Batch
 	// startOffset is the log start offset: 0, or until a restart, the end of the oldest snapshot.
 	startOffset int64
 	snapshots   map[snapshotID][]byte
@@ -73,6 +75,10 @@ func NewQuorum(fsys fs.FS, dir string) (*Quorum, error) {
 			// The start of the log was deleted, so it is available only as a snapshot.
 			q.startOffset = q.oldest.endOffset
 		}
+		if position > 0 && batch.LeaderEpoch == q.lastBatch.LeaderEpoch {
+			q.lastBatches = q.lastBatches[:len(q.lastBatches)-1]
+		}
+		q.lastBatches = append(q.lastBatches, batch)
 		q.lastBatch = batch
 		q.HighWatermark = batch.NextOffset()
 		q.Epoch = batch.LeaderEpoch
@@ -248,12 +254,21 @@ func (q *Quorum) fetchAsLeader(req kmsg.FetchRequestTopicPartition, maxBytes int
 		resp.SnapshotID.EndOffset = q.newest.endOffset
 		resp.SnapshotID.Epoch = q.newest.epoch
 	case req.FetchOffset > q.lastBatch.NextOffset():
-		resp.DivergingEpoch.Epoch = q.lastBatch.LeaderEpoch
-		resp.DivergingEpoch.EndOffset = q.lastBatch.NextOffset()
+		resp.DivergingEpoch.Epoch, resp.DivergingEpoch.EndOffset = q.endOfEpoch(req.LastFetchedEpoch)
 	default:
 		resp.RecordBatches = q.readLog(req.FetchOffset, maxBytes)
 	}
 	return resp
+}
+
+// endOfEpoch returns the latest epoch of the log that does not exceed limit, and its end offset.
+func (q *Quorum) endOfEpoch(limit int32) (epoch int32, end int64) {
+	for _, last := range slices.Backward(q.lastBatches) {
+		if last.LeaderEpoch <= limit {
+			return last.LeaderEpoch, last.NextOffset()
+		}
+	}
+	return limit, q.startOffset
 }
 
 // needsSnapshot reports whether a replica at the given position must fetch a snapshot

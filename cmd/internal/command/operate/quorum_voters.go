@@ -10,6 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/ensure"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -26,7 +28,8 @@ func newAddController(app *cli.App) *cobra.Command {
 machine, and pass its configuration file with -c.
 
 The command waits until the controller has caught up with the leader, and then adds it. If the
-controller is already a voter, nothing changes.
+controller is already a voter, nothing changes. The command refuses a controller whose metadata
+snapshot contradicts its own log or the leader's.
 
 After a disk replacement, the quorum still lists the controller with its old directory ID. The
 command removes that old entry first. For this step, the quorum must have a leader, and a majority
@@ -39,17 +42,23 @@ Exit codes:
   0  the controller was added, or was already a voter
   1  the command timed out; run it again
   2  invalid arguments or configuration
-  3  the controller belongs to a different cluster, or too few of the other voters are caught up`,
+  3  the controller belongs to a different cluster or history, or too few other voters are caught up`,
 		Example: `  kraftctl quorum add-controller -c /etc/kafka/server.properties
   kraftctl quorum add-controller -c server.properties --output json | jq .changed`,
-		RunE: func(*cobra.Command, []string) error { return f.run(app, f.add) },
+		RunE: func(*cobra.Command, []string) error {
+			return f.run(app, func(ctx context.Context, c *remote.Cluster, node *config.Node) (*quorum.Change, error) {
+				return f.add(ctx, app, c, node)
+			})
+		},
 	}
 	f.register(app, cmd)
 	return cmd
 }
 
-// add is the [changeFunc] of quorum add-controller.
-func (f *changeFlags) add(ctx context.Context, cluster *remote.Cluster, node *config.Node) (*quorum.Change, error) {
+// add is the [changeFunc] of quorum add-controller, apart from app.
+func (f *changeFlags) add(
+	ctx context.Context, app *cli.App, cluster *remote.Cluster, node *config.Node,
+) (*quorum.Change, error) {
 	if node == nil {
 		return nil, cli.UsageError(
 			errors.New("'quorum add-controller' requires the controller's configuration file, not an address"),
@@ -64,6 +73,11 @@ func (f *changeFlags) add(ctx context.Context, cluster *remote.Cluster, node *co
 	if err != nil {
 		return nil, err
 	}
+	file, overrides, err := f.Read(app)
+	if err != nil {
+		return nil, err
+	}
+	member.Refusal = ensure.RefuseAsVoter(ctx, collect.ParseConfigFile(file, node.Release, overrides), app.Opener)
 	return quorum.Join(ctx, cluster, member, f.dryRun)
 }
 

@@ -1,0 +1,229 @@
+// This file checks that the state which a node loads belongs to the cluster's history.
+
+package start
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// SnapshotDiverged is the rule for a snapshot with records that the cluster has replaced.
+var SnapshotDiverged = finding.Register(finding.Rule{
+	Slug:     "snapshot-diverged",
+	Severity: finding.Error,
+	What: "A node's metadata snapshot contains records that its own log or the quorum leader does not have. This " +
+		"happens if a node returns after the quorum was recovered or restored from an older copy.",
+	Why: "Kafka truncates the log, but keeps the snapshot and loads it. The node then has other partition leaders " +
+		"and ISRs than the cluster, and logs no error. If it becomes the quorum leader, writes can fail.",
+	Fix: "Keep the node stopped.\nRun 'kraftctl doctor' with the node's configuration file, while the quorum has " +
+		"a leader, to get the steps for this node.",
+})
+
+// SnapshotVotersDiffer is the rule for a snapshot that lacks a change of the voters.
+var SnapshotVotersDiffer = finding.Register(finding.Rule{
+	Slug:     "snapshot-voters-differ",
+	Severity: finding.Warning,
+	What: "The voters in a node's metadata snapshot differ from those in the metadata log. In a dynamic quorum, " +
+		"Kafka 3.9 to 4.4 can miss a change of the voters shortly after a node has truncated its log.",
+	Why: "A controller with the wrong voters can commit records without a majority. A broker is fenced whenever " +
+		"a voter that it does not know is the leader. A restart does not correct the voters.",
+	Fix: "Run 'kraftctl doctor' with the node's configuration file to get the steps for this node.",
+})
+
+// snapshotCheck is also run on its own; see [FindingAgainstVoter].
+var snapshotCheck = check.Check{
+	Subject:       "the metadata log",
+	Stage:         check.StageMetadataLog,
+	Rules:         []*finding.Rule{SnapshotDiverged, SnapshotVotersDiffer},
+	Needs:         collect.KindMetadataLog,
+	Optional:      collect.KindLeaderComparison | collect.KindVoters,
+	FindsHazards:  true,
+	IncludeReady:  true,
+	IncludeFailed: true, // the snapshot can be the reason why the node exits
+	EachNode:      checkSnapshot,
+}
+
+func init() { register(snapshotCheck) }
+
+// checkSnapshot reports a newest snapshot that contradicts the log. [checkLostHistory] reports one
+// that only the leader contradicts.
+func checkSnapshot(p *check.Pass, n *check.Node) {
+	switch fault := n.Log.SnapshotFault; {
+	case fault.Is(metalog.OtherHistory):
+		reportOtherHistory(p, n, contradictsOwnLogFinding(n, fault))
+	case fault.Is(metalog.WrongVoters):
+		p.Report(wrongVotersFinding(n, fault))
+	}
+}
+
+// FindingAgainstVoter returns the finding that keeps the only node in cluster from becoming a voter. A voter
+// can become the leader, which imposes its state on the cluster.
+func FindingAgainstVoter(cluster *collect.Cluster) (f finding.Finding, found bool) {
+	// If the segments cannot replace a snapshot with the wrong voters, adding a voter is the fix.
+	fault := cluster.Nodes[0].SnapshotFault()
+	if fault.Is(metalog.WrongVoters) && !fault.IsRedundant {
+		return finding.Finding{}, false
+	}
+
+	findings := check.Run(cluster, check.List{&snapshotCheck, &lostHistoryCheck}).Findings
+	if len(findings) == 0 {
+		return finding.Finding{}, false
+	}
+	return findings[0], true
+}
+
+// divergesFromLeader reports whether the leader lacks records that the node's snapshot shows to have
+// been committed. Kafka itself truncates any later records.
+func divergesFromLeader(n *check.Node) bool {
+	comparison := n.Facts.LeaderComparison
+	return comparison.Known() && comparison.Value.SnapshotDivergesAt != nil
+}
+
+// reportOtherHistory reports f, which blocks the start of a stopped node.
+func reportOtherHistory(p *check.Pass, n *check.Node, f finding.Finding) {
+	f.NodeID = new(n.NodeID)
+	if isRunning(n) {
+		p.Report(f)
+		return
+	}
+	f.Fix = check.WithStartForbidden(f.Fix, n.Node)
+	p.Hazard(check.Hazard{Finding: f, Affected: []string{f.File}})
+}
+
+func isRunning(n *check.Node) bool { return n.Facts.Ready || n.Facts.Running }
+
+// stopIfRunning returns the step that stops the node, or an empty fix if it is stopped.
+func stopIfRunning(n *check.Node) finding.Fix {
+	if !isRunning(n) {
+		return finding.Fix{}
+	}
+	return finding.Fixf("Stop %s.", n.Title()).Does(finding.Stop(n.NodeID))
+}
+
+// snapshotPath returns the path of one of the node's snapshots, given its file name.
+func snapshotPath(n *check.Node, name string) string {
+	return filepath.Join(n.MetadataLogDir, metalog.PartitionDir, name)
+}
+
+// contradictsOwnLogFinding describes a snapshot of another history that the node's own log reveals.
+func contradictsOwnLogFinding(n *check.Node, fault *metalog.SnapshotFault) finding.Finding {
+	f := SnapshotDiverged.At(finding.Place{File: snapshotPath(n, fault.Loaded())},
+		"%s has a metadata snapshot from a history that its log has replaced", n.Title())
+	f = f.WithEvidence(fault.Evidence)
+
+	comparison := n.Facts.LeaderComparison
+	switch {
+	case fault.IsRedundant:
+		f.Fix = stopIfRunning(n).Then(renameSnapshotsFix(n, fault))
+	case comparison.Known() && comparison.Value.Coverage != copies.OtherHistory:
+		f.Fix = adoptLeaderHistoryFix(n)
+	case slices.Equal(n.EffectiveVoterIDs(), []int32{n.NodeID}):
+		recovery := QuorumRecovery{Sources: []string{n.MetadataLogDir}, LostVoters: []int32{n.NodeID}}
+		f.Fix = stopIfRunning(n).
+			Thenf("Recover the quorum, and add the log directories of every broker to the next command.").
+			Then(recovery.Advice())
+	default:
+		f.Fix = stopIfRunning(n).
+			Thenf("The node needs the leader's log. When the other controllers have a leader, get the next step.").
+			Run(finding.NewCommand("kraftctl", "doctor", n.ConfigArgument()))
+	}
+	return f
+}
+
+// contradictsLeaderFinding describes a snapshot with records that the leader lacks. That does not show
+// which of the two is right, so the operator must choose.
+func contradictsLeaderFinding(n *check.Node) finding.Finding {
+	comparison := n.Facts.LeaderComparison.Value
+	leader := leaderTitle(comparison)
+	f := SnapshotDiverged.At(finding.Place{File: n.MetadataLogDir},
+		"%s and the quorum leader (%s) have different committed metadata records", n.Title(), leader)
+	f = f.WithEvidence(fmt.Sprintf("the logs differ from offset %d, which is in the newest snapshot of %s",
+		*comparison.SnapshotDivergesAt, n.Title()))
+	if len(comparison.LeaderOnlyTopics) > 0 {
+		f = f.WithEvidence(fmt.Sprintf("%s lacks %s", n.Title(), copies.FormatTopics(comparison.LeaderOnlyTopics)))
+	}
+
+	// Without the leader's log, it is unknown what the node would lose.
+	if comparison.Snapshot == nil {
+		f.Fix = finding.Fixf("The leader's log could not be read. To compare the logs again, run:").
+			Run(finding.NewCommand("kraftctl", "doctor", n.ConfigArgument()))
+		return f
+	}
+
+	f.Fix = finding.Casef("If the running quorum has the right history, as after a recovery").
+		Then(adoptLeaderHistoryFix(n)).
+		Casef("If the controllers have lost their logs by accident").
+		Thenf("Stop all nodes.").Does(finding.Stop()).
+		Thenf("Pass all log directories to 'kraftctl recover plan', with --copy %d.", n.NodeID)
+	return f
+}
+
+// adoptLeaderHistoryFix returns the steps that replace the node's metadata log with the leader's. The
+// comparison with the leader must be known.
+func adoptLeaderHistoryFix(n *check.Node) finding.Fix {
+	comparison := n.Facts.LeaderComparison.Value
+	rejoin := copies.Rejoin{
+		NodeID:          n.NodeID,
+		Node:            n.Title(),
+		Leader:          leaderTitle(comparison),
+		LogDir:          n.MetadataLogDir,
+		MetadataVersion: n.Log.State.Features[image.MetadataVersionFeature],
+		Snapshot:        comparison.Snapshot,
+	}
+	return finding.Fixf("Make sure that you can lose the metadata changes that only %s has%s.",
+		n.Title(), includingTopics(comparison.NodeOnlyTopics)).
+		Then(stopIfRunning(n)).Then(rejoin.Steps()).
+		Risky(risky.DiscardDivergedLog, risky.Observed{risky.DivergedTopicsAreKnown: comparison.Snapshot != nil})
+}
+
+// renameSnapshotsFix returns the steps that make a stopped node load its state from its other files.
+func renameSnapshotsFix(n *check.Node, fault *metalog.SnapshotFault) finding.Fix {
+	commands := sliceutil.Map(fault.Snapshots, func(name string) finding.Command {
+		return finding.MoveAside(snapshotPath(n, name))
+	})
+	what := "the snapshot"
+	if len(commands) > 1 {
+		what = "the affected snapshots"
+	}
+	return finding.Fixf("While %s is stopped, rename %s. The log has all of the metadata.", n.Title(), what).
+		Run(finding.Sequence(commands...)).
+		Risky(risky.MoveCorruptSnapshot, risky.Observed{risky.SegmentsCoverSnapshot: fault.IsRedundant})
+}
+
+// wrongVotersFinding describes a snapshot with the wrong voters. It is no hazard, because the general
+// fix needs the node to be running.
+func wrongVotersFinding(n *check.Node, fault *metalog.SnapshotFault) finding.Finding {
+	headline := "the metadata snapshot of %s has the wrong voters"
+	if fault.IsDisputed {
+		headline = "the metadata snapshots of %s and another node have different voters"
+	}
+	f := SnapshotVotersDiffer.At(finding.Place{File: snapshotPath(n, fault.Loaded())}, headline, n.Title())
+	f = f.WithEvidence(fault.Evidence)
+
+	if fault.IsRedundant {
+		f.Fix = stopIfRunning(n).Then(renameSnapshotsFix(n, fault))
+		return f
+	}
+
+	// Every running node applies the next VotersRecord, which lists all voters.
+	const voterConfig = "VOTER_CONFIG_FILE"
+	isDynamic := risky.Observed{risky.QuorumIsDynamic: true} // only a dynamic quorum records its voters
+	f.Fix = finding.Fixf("Check that all nodes are running, and that 'kraftctl quorum status' lists the right "+
+		"voters. If it lists other voters, restart the leader and check again.").
+		Thenf("On the host of a voter that is not the leader, remove that voter and add it again.").
+		Run(finding.Sequence(
+			finding.NewCommand("kraftctl", "quorum", "remove-controller", "-c", voterConfig),
+			finding.NewCommand("kraftctl", "quorum", "add-controller", "-c", voterConfig))).
+		Risky(risky.RemoveVoter, isDynamic).Risky(risky.AddVoter, isDynamic)
+	return f
+}
