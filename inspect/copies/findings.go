@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -109,8 +110,8 @@ func (a *Assessment) checkEpochs(c *Copy) {
 	}
 
 	// If two copies have the same batch in different epochs, distrust the higher epoch, which
-	// would make its log look more recent.
-	for _, other := range a.Ranked {
+	// would make its log look more recent. An unusable copy is itself the more likely culprit.
+	for _, other := range sliceutil.Filter(a.Ranked, (*Copy).isUsable) {
 		agreement := a.agree(c, other)
 		offset := agreement.At
 		differsOnlyInEpoch := other != c && agreement.SameContent

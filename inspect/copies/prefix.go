@@ -27,7 +27,11 @@ type Prefix struct {
 func (s *scanner) selectValidPart(snapshots []metalog.Name) (Run, *Prefix) {
 	candidates := slices.Concat(s.runs, snapshotRuns(snapshots))
 	usable := sliceutil.Filter(candidates, func(run Run) bool {
-		return run.Start == 0 || len(run.matchingSnapshots(snapshots)) > 0
+		// Zeroed bytes can end within a batch header, and give a later batch the base offset 0.
+		if run.Start == 0 {
+			return len(run.Pieces) > 0 && run.Pieces[0].From == 0
+		}
+		return len(run.matchingSnapshots(snapshots)) > 0
 	})
 	if len(usable) == 0 {
 		if len(s.runs) == 0 {
