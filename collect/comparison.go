@@ -112,7 +112,7 @@ func hasIncompleteVoter(assessment *copies.Assessment) bool {
 
 	for _, log := range assessment.Ranked {
 		isUnsafeVoter := slices.Contains(assessment.Hold, log.NodeID)
-		if isUnsafeVoter && slices.ContainsFunc(log.Findings, provesLostRecords) {
+		if isUnsafeVoter && (log.Loss != nil || slices.ContainsFunc(log.Findings, provesLostRecords)) {
 			return true
 		}
 	}

@@ -22,7 +22,7 @@ import (
 // startup. A node that has never run has an empty log.
 type MetadataLog struct {
 	// EndOffset is the offset at which the log continues after Kafka has truncated any
-	// corrupt batches. EndEpoch is the epoch of the last batch, or -1 if there is none.
+	// corrupt batches. EndEpoch is the epoch at that offset, or -1 if there is none.
 	EndOffset int64 `json:"endOffset"`
 	EndEpoch  int32 `json:"endEpoch"`
 
@@ -59,8 +59,8 @@ type MetadataLog struct {
 	// will fail to parse.
 	ForeignFiles []string `json:"foreignFiles,omitempty"`
 
-	// Discarded is set if the node will delete valid records because of an older corrupt batch.
-	Discarded *load.DiscardedLog `json:"discarded,omitempty"`
+	// Loss is set if the node will lack records that the log proves to have been written.
+	Loss *load.Loss `json:"loss,omitempty"`
 
 	// EarlierRecords is set if the log has no records, although its other files show that it
 	// once had some. It is a clause that names the evidence.
@@ -142,7 +142,7 @@ func readMetadataLog(node *Node, log *metalog.Log, needs *Needs) (*MetadataLog, 
 		SnapshotFault:  prediction.SnapshotFault,
 		QuorumState:    prediction.Quorum,
 		ForeignFiles:   log.ForeignFiles(),
-		Discarded:      prediction.Discarded,
+		Loss:           prediction.Loss,
 		EarlierRecords: prediction.EarlierRecords,
 	}
 	result.snapshot, _ = log.SnapshotBefore(metalog.End)

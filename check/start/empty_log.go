@@ -25,7 +25,7 @@ func init() {
 // empty. It elects itself at once, and the cluster continues without any of its metadata.
 func checkEmptyLogElection(p *check.Pass, n *check.Node) {
 	intent := p.Cluster.Intent
-	if !n.IsController() || n.HasMetadataRecords() {
+	if !n.IsController() || n.HasMetadataRecords() || losesOnlyCopy(n) {
 		return
 	}
 

@@ -41,7 +41,13 @@ func init() {
 // checkElectedLog compares the logs of the controllers that can be elected with the logs
 // of all other nodes.
 func checkElectedLog(p *check.Pass) {
-	if f := unsafeElection(p.Cluster.LogComparison.Value, p.Cluster.Nodes); f != nil && !onlyLacksVotes(p) {
+	comparison := p.Cluster.LogComparison.Value
+	hasDiverged := comparison != nil && comparison.Diverged
+	if slices.ContainsFunc(p.Nodes, losesOnlyCopy) && !hasDiverged {
+		return // checkOnlyCopy has reported the cause
+	}
+
+	if f := unsafeElection(comparison, p.Cluster.Nodes); f != nil && !onlyLacksVotes(p) {
 		p.Report(withDivergenceFix(p, *f))
 		if f.Severity == finding.Error {
 			return // a list of the missing topics would add nothing

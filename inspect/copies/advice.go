@@ -71,6 +71,9 @@ func (a *Assessment) describeSafeStart() finding.Fix {
 		steps = finding.Fixf("Start %s first, so that the elected leader has every committed record.", nodes).
 			Does(start).
 			Thenf("Start %s only after a leader is elected.", text.Nodes("node", a.Hold)).Does(finding.Start(a.Hold...))
+	case !a.HasIntactCopyOf(a.Start[0]):
+		steps = finding.Fixf("It is safe to start %s. Its metadata log is damaged, but Kafka will keep every valid "+
+			"record, and no other given log has more records.", nodes).Does(start)
 	case len(a.Start) == 1:
 		steps = finding.Fixf("It is safe to start %s, which has every committed record.", nodes).Does(start)
 	default:

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -59,6 +60,8 @@ type Copy struct {
 	// SnapshotFault is set if the newest snapshot contradicts the log or, after [Assess], another
 	// copy. The valid part has no snapshot of another history, and Voters follows the log.
 	SnapshotFault *metalog.SnapshotFault
+	// Loss describes the records that the node would lack after a start, or is nil.
+	Loss *load.Loss
 	// Findings lists the reasons why the copy may lack records that its node once had.
 	// [Assess] sets it.
 	Findings []finding.Finding
@@ -78,6 +81,8 @@ type Copy struct {
 	latestEnd int64
 	// endAfterStartup is where the log would end after Kafka's recovery on startup.
 	endAfterStartup metalog.OffsetAndEpoch
+	// loadsAllValidRecords is true if the log is damaged, but Kafka starts with every valid record.
+	loadsAllValidRecords bool
 }
 
 // Title returns the name of the copy's owner for messages: "node 3", or the directory if

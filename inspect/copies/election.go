@@ -117,7 +117,7 @@ func (a *Assessment) planStart() (start, hold []int32) {
 	byVoter := a.voterCopies()
 	for _, id := range sliceutil.Filter(a.Surviving, a.HasCopyOf) {
 		c := byVoter[id]
-		if c != nil && c.IsComplete() && c.survivesStartup() {
+		if c != nil && a.canStart(c) {
 			start = append(start, id)
 		} else {
 			hold = append(hold, id)
@@ -135,12 +135,6 @@ func (a *Assessment) planStart() (start, hold []int32) {
 func (a *Assessment) StartDependsOnUnread() bool {
 	mayBeComplete := len(a.Surviving) - len(a.Hold)
 	return len(a.Start) == 0 && mayBeComplete >= a.Majority && !a.mayHaveSplitBrain()
-}
-
-// survivesStartup reports whether Kafka keeps all valid batches of c when the node starts.
-// Kafka also removes valid batches if there is damage before them.
-func (c *Copy) survivesStartup() bool {
-	return c.logEnd().Compare(c.endAfterStartup) <= 0
 }
 
 // StartLogsAreEqual reports whether a.Start is not empty and the logs of all its voters are

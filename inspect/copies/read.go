@@ -38,6 +38,9 @@ func Read(logs []*metalog.Log) ([]*Copy, error) {
 	// read of that file is at least as recent as all logs.
 	for _, c := range copies {
 		c.refresh()
+		if err := c.predictStartup(); err != nil {
+			return nil, err
+		}
 	}
 	return copies, nil
 }
@@ -121,7 +124,6 @@ func (c *Copy) readLog() error {
 		}
 	}
 
-	c.endAfterStartup = segments.recoveredEnd.Resumed(snapshots)
 	c.addSnapshotVoters(c.Prefix.Snapshots, snapshotVoters)
 	c.resolveVoters(segments.lastElectionVoters())
 	c.Tail, err = c.readTail()

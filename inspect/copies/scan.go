@@ -18,11 +18,6 @@ type scanner struct {
 	totalBytes     int64 // size of the segments, excluding preallocated zeros at their ends
 	endsWithDamage bool  // whether damage follows the last run
 
-	// On startup, Kafka truncates the log at some kinds of damage. recoveredEnd is where the
-	// log would end afterward. It stops advancing once such damage has set kafkaTruncates.
-	recoveredEnd   metalog.OffsetAndEpoch
-	kafkaTruncates bool
-
 	decoder batchDecoder
 	current *Run // run that the next batch may extend, or nil
 
@@ -49,11 +44,6 @@ func (s *scanner) scan(c *Copy) error {
 		}
 
 		s.totalBytes += int64(len(batch.Data))
-		if !s.kafkaTruncates {
-			epoch := max(s.recoveredEnd.Epoch, batch.LeaderEpoch)
-			s.recoveredEnd = metalog.OffsetAndEpoch{Epoch: epoch, Offset: batch.NextOffset()}
-		}
-
 		if isDamaged && !affectsOnlyOrder(damage) {
 			continue
 		}
@@ -75,10 +65,6 @@ func affectsOnlyOrder(damage *metalog.Damage) bool {
 
 // handleDamage updates the scanner for damage that was reported together with b.
 func (s *scanner) handleDamage(damage *metalog.Damage, b *metalog.Batch) {
-	if damage.Truncates() {
-		s.kafkaTruncates = true
-	}
-
 	// For a decreasing epoch, addBatch decides where the run ends.
 	if damage.Kind != metalog.EpochBack {
 		s.finishRun()

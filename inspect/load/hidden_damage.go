@@ -4,81 +4,11 @@
 package load
 
 import (
-	"errors"
 	"fmt"
 
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
-
-// DiscardedLog describes the records after the newest snapshot that a node will delete at
-// startup because an older batch is corrupt.
-//
-// Kafka checks the CRCs of all segments at every start. It truncates the log at the first
-// corrupt batch, and then resumes after the snapshot (seen on 4.3.1).
-type DiscardedLog struct {
-	CorruptSegment string `json:"file"`
-	Records        int64  `json:"lostRecordCount"`
-
-	// RedundantSegments are the paths of the segments up to CorruptSegment, oldest first, if the
-	// snapshot covers all of them. Otherwise, the list is empty.
-	RedundantSegments []string `json:"redundantSegments,omitempty"`
-}
-
-// findDamageBeforeSnapshot returns the index in log.Segments of the first segment that has
-// matching damage before the end of the newest snapshot.
-func findDamageBeforeSnapshot(log *metalog.Log, matches func(*metalog.Damage) bool) (index int, found bool) {
-	snapshot, ok := log.SnapshotBefore(metalog.End)
-	if !ok {
-		return 0, false
-	}
-	for i, segment := range log.Segments {
-		if segment.Offset < snapshot.Offset && isDamagedBefore(log, segment, snapshot.Offset, matches) {
-			return i, true
-		}
-	}
-	return 0, false
-}
-
-// isDamagedBefore reports whether a segment has matching damage before the offset end. A
-// segment that cannot be read does not count, because a running node may have deleted it.
-func isDamagedBefore(log *metalog.Log, segment metalog.Name, end int64, matches func(*metalog.Damage) bool) bool {
-	file, err := log.Open(segment)
-	if err != nil {
-		return false
-	}
-	defer func() { _ = file.Close() }() // the file was only read
-
-	for batch, err := range file.Batches(0) {
-		if damage, ok := errors.AsType[*metalog.Damage](err); ok && matches(damage) {
-			return true
-		}
-		if err == nil && batch.NextOffset() >= end {
-			return false
-		}
-	}
-	return false
-}
-
-// findDiscardedLog returns [Prediction.Discarded]. s is the startup on log.
-func findDiscardedLog(log *metalog.Log, s *startup) *DiscardedLog {
-	if s.lostRecords() == 0 {
-		return nil
-	}
-	index, found := findDamageBeforeSnapshot(log, (*metalog.Damage).Truncates)
-	if !found {
-		return nil
-	}
-
-	discarded := &DiscardedLog{CorruptSegment: log.Path(log.Segments[index].Base), Records: s.lostRecords()}
-	next := index + 1
-	if next < len(log.Segments) && log.Segments[next].Offset <= s.end {
-		for _, segment := range log.Segments[:next] {
-			discarded.RedundantSegments = append(discarded.RedundantSegments, log.Path(segment.Base))
-		}
-	}
-	return discarded
-}
 
 // checkUnreplayedFiles compares the newest snapshot with the segments before it. hasDamage reports
 // whether those segments may affect log recovery, or the log has lost its newest segments. Kafka

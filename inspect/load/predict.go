@@ -1,6 +1,9 @@
 package load
 
 import (
+	"maps"
+	"slices"
+
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -30,7 +33,7 @@ type Prediction struct {
 	Visible *metalog.Log
 
 	// EndOffset is the offset at which the log continues after Kafka has truncated any
-	// corrupt batches. EndEpoch is the epoch of the last batch, or -1 if there is none.
+	// corrupt batches. EndEpoch is the epoch at that offset, or -1 if there is none.
 	EndOffset int64
 	EndEpoch  int32
 
@@ -52,8 +55,8 @@ type Prediction struct {
 	Incomplete bool
 	// Damaged lists the damaged files. It is empty if the log was not verified.
 	Damaged []DamagedFile
-	// Discarded is set if the node will delete valid records because of an older corrupt batch.
-	Discarded *DiscardedLog
+	// Loss is set if the node will lack records that the log proves to have been written.
+	Loss *Loss
 
 	// SnapshotFault is set if the newest snapshot contradicts the log. State then follows the log,
 	// unlike the node.
@@ -123,12 +126,17 @@ func Predict(log *metalog.Log, opts Options) (*Prediction, error) {
 			return nil, err
 		}
 		p.EndOffset = s.end
+		p.EndEpoch = s.endEpoch
 		p.IsCutShort = s.end < end.Offset
 		p.State = s.state
 		p.Failure = s.failure
 		p.Damaged = s.damaged
-		p.Discarded = findDiscardedLog(log, s)
-		p.HasTornTail = intact.sawDamage && !intact.sawRecordAfterDamage && p.Discarded == nil
+
+		if p.Loss, err = findLoss(log, s); err != nil {
+			return nil, err
+		}
+		p.completeLoss(intact.state)
+		p.HasTornTail = intact.sawDamage && !intact.sawRecordAfterDamage && p.Loss == nil
 	}
 
 	if p.EndOffset == 0 {
@@ -138,6 +146,22 @@ func Predict(log *metalog.Log, opts Options) (*Prediction, error) {
 		return nil, err
 	}
 	return p, nil
+}
+
+// completeLoss adds the voters to p.Loss, if there is one. whole is the state after all readable records.
+func (p *Prediction) completeLoss(whole *image.Image) {
+	if p.Loss == nil {
+		return
+	}
+
+	// A snapshot that contradicts the log neither knows the voters nor replaces any segment.
+	if fault := p.SnapshotFault; fault != nil {
+		p.Loss.RedundantSegments = nil
+		if fault.Kind == metalog.WrongVoters {
+			whole.SetVoters(fault.Voters)
+		}
+	}
+	p.Loss.Voters = slices.Sorted(maps.Keys(whole.Voters))
 }
 
 // correctState makes p.State follow the log if the snapshot contradicts it.

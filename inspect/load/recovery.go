@@ -11,6 +11,7 @@ import (
 // compared it with the newest snapshot.
 type recovery struct {
 	end         int64    // the log end offset after recovery
+	endEpoch    int32    // the epoch at end, or -1 if the log is empty
 	openFailure *Failure // the first problem that keeps Kafka from opening the log, or nil
 
 	lastOffset      int64 // the last offset of the log before recovery, or -1
@@ -53,6 +54,10 @@ func simulateRecovery(files []*verify.File, snapshots []metalog.Name) *recovery 
 	// If the newest snapshot is ahead of the recovered log, Kafka resumes after the snapshot.
 	resumed := end.Resumed(snapshots)
 	r.end = resumed.Offset
+	r.endEpoch = resumed.Epoch
+	if resumed.Offset == 0 {
+		r.endEpoch = -1
+	}
 	r.discardsLog = resumed != end
 
 	// A missing segment may show that the log extended beyond the remaining segments.

@@ -33,7 +33,7 @@ type Corruption struct {
 // Apply returns a corrupted copy of the intact directory, which it does not modify.
 func (c Corruption) Apply(intact fstest.MapFS) fstest.MapFS {
 	files := maps.Clone(intact)
-	c.corrupt(logDir{files: files})
+	c.corrupt(logDir{files: files, path: partitionDir})
 	return files
 }
 
@@ -65,18 +65,19 @@ func snapshotName(endOffset int) string {
 	return fmt.Sprintf("%020d-0000000001.checkpoint", endOffset)
 }
 
-// logDir edits the files in partitionDir. Its methods take base names.
+// logDir edits the files of a metadata log. Its methods take base names.
 type logDir struct {
 	files fstest.MapFS
+	path  string // of the directory, with a trailing slash
 }
 
 // read returns a copy of a file's contents.
 func (d logDir) read(name string) []byte {
-	return bytes.Clone(d.files[partitionDir+name].Data)
+	return bytes.Clone(d.files[d.path+name].Data)
 }
 
 func (d logDir) write(name string, data []byte) {
-	d.files[partitionDir+name] = &fstest.MapFile{Data: data, Mode: 0o644}
+	d.files[d.path+name] = &fstest.MapFile{Data: data, Mode: 0o644}
 }
 
 // truncateBy removes the last n bytes of a file.
@@ -90,12 +91,12 @@ func (d logDir) appendZeros(name string, n int) {
 }
 
 func (d logDir) remove(name string) {
-	delete(d.files, partitionDir+name)
+	delete(d.files, d.path+name)
 }
 
 func (d logDir) removeMatching(matches func(name string) bool) {
 	maps.DeleteFunc(d.files, func(path string, _ *fstest.MapFile) bool {
-		name, ok := strings.CutPrefix(path, partitionDir)
+		name, ok := strings.CutPrefix(path, d.path)
 		return ok && matches(name)
 	})
 }
