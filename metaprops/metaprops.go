@@ -30,7 +30,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -83,16 +82,15 @@ type Properties struct {
 // IsFromZooKeeper reports whether a broker in ZooKeeper mode created the file.
 func (p Properties) IsFromZooKeeper() bool { return p.Version == zooKeeperVersion }
 
-// Owner returns the IDs that the file has.
-func (p Properties) Owner() identity.Owner {
-	var owner identity.Owner
+// IDs returns the cluster ID and the node ID. Each is nil if the file lacks it.
+func (p Properties) IDs() (clusterID *string, nodeID *int32) {
 	if !p.NoClusterID {
-		owner.ClusterID = &p.ClusterID
+		clusterID = &p.ClusterID
 	}
 	if !p.NoNodeID {
-		owner.NodeID = &p.NodeID
+		nodeID = &p.NodeID
 	}
-	return owner
+	return clusterID, nodeID
 }
 
 // Parse parses a meta.properties file as Kafka 3.7 and later do. Errors have Kafka's

@@ -80,7 +80,7 @@ func compareClusterIDs(c *cluster, r *Rule) {
 
 	example, hasExample := sliceutil.Find(c.metas, func(m *metaFile) bool { return m.ClusterID == want })
 	for _, m := range c.metas {
-		if !identity.Compare(m.Properties.Owner(), identity.Owner{ClusterID: &want}).IsOtherCluster {
+		if !identity.Compare(identity.Of(m.Properties.IDs()), identity.Owner{ClusterID: &want}).IsOtherCluster {
 			continue
 		}
 		f := r.atMeta(m, "cluster.id", "cluster.id is %s, %s %s", m.ClusterID, contrast, want)
@@ -100,7 +100,7 @@ func reportDiskOfOtherCluster(n *node, r *Rule) bool {
 	}
 
 	for _, m := range n.metas {
-		comparison := identity.Compare(m.Properties.Owner(), configured.Properties.Owner())
+		comparison := identity.Compare(identity.Of(m.Properties.IDs()), identity.Of(configured.Properties.IDs()))
 		if m.ClusterIDPlace == nil && comparison.IsOtherCluster {
 			r.atMeta(configured, "cluster.id", "cluster.id is %s, but the node's disk has %s",
 				configured.ClusterID, m.ClusterID).
@@ -118,7 +118,7 @@ func reportDiskOfOtherCluster(n *node, r *Rule) bool {
 func checkMetaNodeIDDiffers(c *cluster, r *Rule) {
 	for _, n := range c.nodes {
 		mismatched := sliceutil.Filter(n.metas, func(m *metaFile) bool {
-			return identity.Compare(m.Properties.Owner(), n.owner()).IsOtherNode
+			return identity.Compare(identity.Of(m.Properties.IDs()), n.owner()).IsOtherNode
 		})
 		if len(mismatched) == 0 {
 			continue
@@ -128,7 +128,7 @@ func checkMetaNodeIDDiffers(c *cluster, r *Rule) {
 			n.idKey(), n.id, mismatched[0].NodeID).
 			because("The node will fail to start, because its ID must match the ID in meta.properties.")
 		hasOtherID := func(m *metaFile) bool {
-			return identity.Compare(m.Properties.Owner(), mismatched[0].Properties.Owner()).IsOtherNode
+			return identity.Compare(identity.Of(m.Properties.IDs()), identity.Of(mismatched[0].Properties.IDs())).IsOtherNode
 		}
 		if slices.ContainsFunc(n.metas, hasOtherID) {
 			f.advise("Mount only the disks of node %d. The log directories belong to different nodes, "+

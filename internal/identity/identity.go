@@ -20,6 +20,9 @@ type Owner struct {
 	NodeID    *int32
 }
 
+// Of returns the owner with the given IDs, as metaprops.Properties.IDs returns them.
+func Of(clusterID *string, nodeID *int32) Owner { return Owner{ClusterID: clusterID, NodeID: nodeID} }
+
 // Cluster returns the owner that is any node of a cluster. An empty id means that the cluster
 // is unknown.
 func Cluster(id string) Owner {

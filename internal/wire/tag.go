@@ -46,7 +46,7 @@ func (r *Reader) UnknownTag(number, size uint32) Tag {
 }
 
 // UnknownTags returns the numbers that were passed to UnknownTag since the last Reset. The
-// result stays valid after the next Reset.
+// result is valid until the next Reset.
 func (r *Reader) UnknownTags() []uint32 { return r.unknownTags }
 
 // AppendTags appends the number, size and value of each tagged field.

@@ -60,7 +60,7 @@ func (r *Reader) Reset(buf []byte) {
 	r.buf = buf
 	r.pos = 0
 	r.err = nil
-	r.unknownTags = nil
+	r.unknownTags = r.unknownTags[:0]
 	r.ints = r.ints[:0]
 	r.uuids = r.uuids[:0]
 	r.strings = r.strings[:0]

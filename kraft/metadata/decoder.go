@@ -59,7 +59,7 @@ func (d *Decoder) Decode(value []byte) (Record, int16, error) {
 }
 
 // UnknownTags returns the numbers of the unknown tagged fields in the record that was decoded
-// last, including those in nested structures. The result does not alias the memory of d.
+// last, including those in nested structures. The result aliases the memory of d.
 func (d *Decoder) UnknownTags() []uint32 { return d.rd.UnknownTags() }
 
 // readHeader reads the frame version, the API key and the version.

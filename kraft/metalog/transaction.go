@@ -3,6 +3,7 @@ package metalog
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
@@ -100,6 +101,7 @@ func (r *Record) detach() Record {
 	value := metadata.AppendFramed(nil, r.Record, r.Version)
 
 	detached := *r
+	detached.UnknownTags = slices.Clone(r.UnknownTags)
 	detached.Record, detached.Version, _ = metadata.Decode(value) //nolint:errcheck // the value is known to be valid
 	return detached
 }

@@ -36,6 +36,7 @@ var nonReportPaths = []string{
 	"kraft/coordinator/",
 	"kraft/image/image.go",
 	"kraft/metalog/quorum.go",
+	"kraft/metalog/snapshot_fault.go",
 	"kraft/quorum/origin.go",
 	"kraft/quorum/probe.go",
 	"kraft/remote/logdirs.go",
