@@ -225,7 +225,8 @@ func removeVoterFromSnapshot(t *testing.T, n, voter *node) {
 			t.Fatal(err)
 		}
 		if set, isVoters := body.(*metadata.VotersRecord); isVoters {
-			set.Voters = slices.DeleteFunc(set.Voters, func(v metadata.Voter) bool { return int(v.VoterId) == voter.id })
+			isRemoved := func(v metadata.Voter) bool { return int(v.VoterId) == voter.id }
+			set.Voters = slices.DeleteFunc(set.Voters, isRemoved)
 		}
 		bodies = append(bodies, body)
 	}

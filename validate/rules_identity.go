@@ -128,7 +128,8 @@ func checkMetaNodeIDDiffers(c *cluster, r *Rule) {
 			n.idKey(), n.id, mismatched[0].NodeID).
 			because("The node will fail to start, because its ID must match the ID in meta.properties.")
 		hasOtherID := func(m *metaFile) bool {
-			return identity.Compare(identity.Of(m.Properties.IDs()), identity.Of(mismatched[0].Properties.IDs())).IsOtherNode
+			first := identity.Of(mismatched[0].Properties.IDs())
+			return identity.Compare(identity.Of(m.Properties.IDs()), first).IsOtherNode
 		}
 		if slices.ContainsFunc(n.metas, hasOtherID) {
 			f.advise("Mount only the disks of node %d. The log directories belong to different nodes, "+

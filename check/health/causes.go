@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/validate"
 )
@@ -268,6 +269,8 @@ func (a causeAnalysis) errorLeadsTo(cause, f finding.Finding) bool {
 		isEffect := check.HasRule(f, podNotReady, strimziCondition, controllersUnavailable) && f.Severity > finding.Info
 		isSameExit := check.HasRule(f, podFailed) && clusterIDMismatch().MatchString(f.MessageWithEvidence())
 		return isEffect || isSameExit
+	case check.HasRule(f, start.StaleLeader) && metalog.ParseName(f.File).Kind == metalog.Segment:
+		return false // a damaged segment is a fault of its own
 	case check.HasRule(cause, loading.VotersChanged) && check.HasRule(f, start.StaleLeader, start.MetadataLost):
 		return inSameCluster
 	case check.HasRule(cause, start.MetadataLost):

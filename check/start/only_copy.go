@@ -22,6 +22,7 @@ func init() {
 		Subject:      "the metadata log",
 		Stage:        check.StageMetadataLog,
 		Needs:        collect.KindMetadataLog | collect.KindVoters,
+		Optional:     collect.KindDirectories,
 		FindsHazards: true,
 		EachNode:     checkOnlyCopy,
 	})
@@ -37,12 +38,17 @@ func losesOnlyCopy(n *check.Node) bool {
 	self := []int32{n.NodeID}
 
 	// If the records are already gone, the start endangers the copies of the brokers. A cluster of
-	// one node has no such copy, and checkStrayReplicas protects its topics.
-	isWholeCluster := n.IsBroker() && slices.Equal(sliceutil.SortedKeys(n.Log.State.Brokers), self)
+	// one node has no such copy, and checkStrayReplicas protects its topics. The disks must show the
+	// broker role, because an old registration is enough to infer it for a bare directory.
+	hasRunAsBroker := n.IsBroker() && len(n.Facts.BrokerDirectories()) > 0
+	isWholeCluster := hasRunAsBroker && slices.Equal(sliceutil.SortedKeys(n.Log.State.Brokers), self)
 	if n.Log.Loss.IsMissing && isWholeCluster {
 		return false
 	}
-	return slices.Equal(n.EffectiveVoterIDs(), self) || slices.Equal(n.Log.Loss.Voters, self)
+
+	// Whatever the configuration lists now, a voter that has never run with the node has no records.
+	hasRunAlone := len(n.Log.State.Voters) == 0 && slices.Equal(n.Facts.RecordedVoters(), self)
+	return slices.Equal(n.EffectiveVoterIDs(), self) || slices.Equal(n.Log.Loss.Voters, self) || hasRunAlone
 }
 
 // checkOnlyCopy reports a node for which [losesOnlyCopy] is true.

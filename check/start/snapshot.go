@@ -147,8 +147,13 @@ func contradictsLeaderFinding(n *check.Node) finding.Finding {
 	leader := leaderTitle(comparison)
 	f := SnapshotDiverged.At(finding.Place{File: n.MetadataLogDir},
 		"%s and the quorum leader (%s) have different committed metadata records", n.Title(), leader)
-	f = f.WithEvidence(fmt.Sprintf("the logs differ from offset %d, which is in the newest snapshot of %s",
-		*comparison.SnapshotDivergesAt, n.Title()))
+	if offset := *comparison.SnapshotDivergesAt; offset > 0 {
+		f = f.WithEvidence(fmt.Sprintf("the logs differ from offset %d, which is in the newest snapshot of %s",
+			offset, n.Title()))
+	}
+	if len(comparison.NodeOnlyTopics) > 0 {
+		f = f.WithEvidence(fmt.Sprintf("%s lacks %s", leader, copies.FormatTopics(comparison.NodeOnlyTopics)))
+	}
 	if len(comparison.LeaderOnlyTopics) > 0 {
 		f = f.WithEvidence(fmt.Sprintf("%s lacks %s", n.Title(), copies.FormatTopics(comparison.LeaderOnlyTopics)))
 	}
@@ -164,7 +169,8 @@ func contradictsLeaderFinding(n *check.Node) finding.Finding {
 		Then(adoptLeaderHistoryFix(n)).
 		Casef("If the controllers have lost their logs by accident").
 		Thenf("Stop all nodes.").Does(finding.Stop()).
-		Thenf("Pass all log directories to 'kraftctl recover plan', with --copy %d.", n.NodeID)
+		Thenf("Pass all log directories to 'kraftctl recover plan', with --copy %d. List the voters in --dead.",
+			n.NodeID)
 	return f
 }
 

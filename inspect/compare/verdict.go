@@ -59,10 +59,29 @@ func (r *Report) verdict(all []*copies.Copy, a *copies.Assessment) Verdict {
 	if a.Conflict == nil {
 		v.Trust = a.Best().Name
 	}
-	if len(a.Voters) > 0 && needsStartAdvice(a, runningNodes(all)) {
+
+	// The assessment knows only the records, but a node starts with the state in its snapshot.
+	if difference, found := r.findUnexplainedState(all); found {
+		v.Start = []int32{}
+		v.Words = append(v.Words, fmt.Sprintf("Do not start the nodes yet. %s and %s have the same records, but "+
+			"different metadata before offset %d, so one of their snapshots is wrong. To find out which, run "+
+			"'kraftctl inspect verify --replay' on each, and compare them with further nodes.",
+			difference.Copy, r.Reference, difference.Offset))
+	} else if len(a.Voters) > 0 && needsStartAdvice(a, runningNodes(all)) {
 		v.addAdvice(a.StartAdvice())
 	}
 	return v
+}
+
+// findUnexplainedState returns a difference between two states at the same offset, unless a snapshot of
+// one of the two copies is already known to be wrong.
+func (r *Report) findUnexplainedState(all []*copies.Copy) (StateDifference, bool) {
+	return sliceutil.Find(r.States, func(s StateDifference) bool {
+		explains := func(c *copies.Copy) bool {
+			return (c.SnapshotFault != nil || c.Damages > 0) && (c.Name == s.Copy || c.Name == r.Reference)
+		}
+		return s.SameOffset && !slices.ContainsFunc(all, explains)
+	})
 }
 
 // explainVerdict returns the paragraphs of [Verdict.Words] that precede the advice.

@@ -122,14 +122,29 @@ func (a *Assessment) describeContradiction(newer, older *Copy) string {
 			older.Prefix.Snapshots[0].Base, newer.Title(), agreement.At)
 	}
 
-	// Kafka unfences a broker only after its registration is committed, and a quorum never
-	// replaces the first record of a log that has committed records.
-	hasCommitted := slices.ContainsFunc(older.progress, func(p progressProof) bool { return p.readOffset >= 0 })
-	if agreement.At == 0 && hasCommitted {
+	// An epoch begins with one LeaderChange record, which both logs would have.
+	for _, e := range older.elections {
+		isRepeated := func(other election) bool { return other.epoch == e.epoch && other.offset != e.offset }
+		if e.offset >= agreement.At && slices.ContainsFunc(newer.elections, isRepeated) {
+			return fmt.Sprintf("The logs of %s and %s begin epoch %d at different offsets, which is impossible "+
+				"within one quorum.", newer.Title(), older.Title(), e.epoch)
+		}
+	}
+
+	// Kafka unfences a broker only after its registration is committed.
+	hasCommitted := slices.ContainsFunc(older.progress, func(p progressProof) bool {
+		return p.readOffset >= agreement.At
+	})
+	switch {
+	case !hasCommitted:
+		return ""
+	case agreement.At == 0:
 		return fmt.Sprintf("The logs of %s and %s have no record in common, although the log of %[2]s has committed "+
 			"records. One of the logs was started on an empty disk.", newer.Title(), older.Title())
+	default:
+		return fmt.Sprintf("The log of %s has committed records after offset %d (it unfences a broker that "+
+			"registered there), but the log of %s has other records.", older.Title(), agreement.At-1, newer.Title())
 	}
-	return ""
 }
 
 // historyOf returns the history that ref represents. It lists the copies that are a prefix

@@ -41,7 +41,8 @@ type Inclusion struct {
 	LeaderOnlyTopics []string `json:"leaderOnlyTopics,omitempty"`
 
 	// SnapshotDivergesAt is the offset from which the leader lacks the records in the node's newest
-	// snapshot, which were committed. It is nil if the logs differ only after that snapshot.
+	// snapshot, which were committed. It is 0 if that offset is unknown, and nil if the logs differ only
+	// after that snapshot.
 	SnapshotDivergesAt *int64 `json:"snapshotDivergesAt,omitempty"`
 
 	// Snapshot is nil if the leader's log cannot be replayed.
@@ -124,6 +125,10 @@ func CompareWithLeader(leader, node *Copy) (Inclusion, error) {
 	switch {
 	case isPrefix && isIntact && !lacksTopics:
 		result.Coverage = AllRecords
+	case isPrefix && isIntact && node.snapshotEnd() > 0:
+		// The records are the same, so the node has the topics from a snapshot of another history.
+		result.Coverage = LacksTopics
+		result.SnapshotDivergesAt = new(int64(0))
 	case hasCommonOrigin && !lacksTopics:
 		result.Coverage = AllTopics
 	case hasCommonOrigin && lacksRecords:

@@ -149,8 +149,9 @@ func (r *replay) runAfter(recovered *recovery) error {
 		r.fail(recovered.openFailure)
 	}
 
+	// Kafka loads a snapshot of an earlier epoch even if the log ends before it.
 	span := WholeLog
-	span.To = recovered.end
+	span.To = max(recovered.end, r.snapshot.Offset)
 	for record, err := range r.log.Records(span) {
 		damage, isDamaged := errors.AsType[*metalog.Damage](err)
 		if err != nil && !isDamaged {

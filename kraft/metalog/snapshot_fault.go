@@ -99,6 +99,9 @@ func (l *Log) findOtherHistory() (*SnapshotFault, error) {
 		// The node has derived every later snapshot from the state in this one.
 		fault := &SnapshotFault{Kind: OtherHistory, Snapshots: baseNames(l.Snapshots[i:])}
 		fault.Evidence = found.describe(snapshot)
+		if snapshot != newest {
+			fault.Evidence += "; the later snapshots are based on that one"
+		}
 
 		// If both histories have used the same epochs, Kafka cannot have found the offset at
 		// which they diverge. The segments may then have records of both.
@@ -110,7 +113,7 @@ func (l *Log) findOtherHistory() (*SnapshotFault, error) {
 
 // A divergence is a batch that cannot belong to the same history as a snapshot.
 type divergence struct {
-	offset int64 // the snapshot's last offset, or the last offset of a shorter log
+	offset int64 // at most the snapshot's last offset
 	epoch  int32 // of the batch; if it is the snapshot's epoch, the batch is newer than the snapshot
 }
 
@@ -139,8 +142,11 @@ func (l *Log) findDivergence(snapshot Name, end OffsetAndEpoch) (*divergence, er
 	}
 	offset := min(lastOffset, end.Offset-1)
 	batches, err := l.intactBatchesAt(offset)
-	if err != nil || len(batches) == 0 {
+	if err != nil {
 		return nil, err
+	}
+	if len(batches) == 0 {
+		return l.findLaterEpochIn(snapshot)
 	}
 
 	batch := batches[0]
@@ -186,15 +192,38 @@ func (l *Log) intactBatchesAt(offset int64) ([]record.Batch, error) {
 	return batches, nil
 }
 
+// findLaterEpochIn returns the first batch of an epoch that begins within the offsets of a snapshot, but
+// is later than the snapshot's epoch. It is for a log whose batch at the snapshot's end is damaged.
+func (l *Log) findLaterEpochIn(snapshot Name) (*divergence, error) {
+	for _, start := range l.checkpointedEpochs() {
+		if start.Epoch <= snapshot.Epoch || start.Offset >= snapshot.Offset {
+			continue
+		}
+		batches, err := l.intactBatchesAt(start.Offset)
+		if err != nil {
+			return nil, err
+		}
+		if len(batches) > 0 && batches[0].LeaderEpoch == start.Epoch {
+			return &divergence{offset: start.Offset, epoch: start.Epoch}, nil
+		}
+	}
+	return nil, nil
+}
+
+// checkpointedEpochs returns the entries of leader-epoch-checkpoint, or nil if it is missing or corrupt.
+func (l *Log) checkpointedEpochs() []EpochStart {
+	data, err := l.ReadFile("leader-epoch-checkpoint")
+	if err != nil {
+		return nil
+	}
+	epochs, _ := ParseEpochs(data)
+	return epochs
+}
+
 // isEpochDisputed reports whether leader-epoch-checkpoint has another epoch for offset. No checksum
 // covers the epoch of a batch, so the batch may then be corrupt.
 func (l *Log) isEpochDisputed(offset int64, epoch int32) bool {
-	data, err := l.ReadFile("leader-epoch-checkpoint")
-	if err != nil {
-		return false
-	}
-	epochs, _ := ParseEpochs(data) // a corrupt file disputes nothing
-	for _, start := range slices.Backward(epochs) {
+	for _, start := range slices.Backward(l.checkpointedEpochs()) {
 		if start.Offset <= offset {
 			return start.Epoch != epoch
 		}
@@ -357,11 +386,24 @@ func DescribeVoters(keys, other []VoterKey) string {
 	return "voters " + text.IDList(sliceutil.Map(keys, func(key VoterKey) int32 { return key.ID }))
 }
 
-// canReplayWith reports whether the segments, which must exist, begin at offset 0 or continue one of
-// the given snapshots.
+// canReplayWith reports whether Kafka can load the whole log if it has only the given snapshots. The
+// log must have a segment.
 func (l *Log) canReplayWith(snapshots []Name) bool {
-	start := l.Segments[0].Offset
-	return start == 0 || slices.ContainsFunc(snapshots, func(s Name) bool { return s.Offset >= start })
+	var base Name // at offset 0 if there is no snapshot
+	if len(snapshots) > 0 {
+		base = snapshots[len(snapshots)-1]
+		if damage, err := l.checkSnapshot(base, Span{}); damage != nil || err != nil {
+			return false
+		}
+	}
+
+	// Kafka truncates the log at damage in any segment, even before the snapshot.
+	for _, err := range l.Batches(0) {
+		if damage, isDamaged := errors.AsType[*Damage](err); err != nil && (!isDamaged || !damage.Tail) {
+			return false
+		}
+	}
+	return base.Offset >= l.Segments[0].Offset
 }
 
 // startWithoutOtherHistory returns the base for replaying a span, and skips the snapshots of another

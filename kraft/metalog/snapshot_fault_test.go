@@ -116,7 +116,7 @@ func TestFindSnapshotFault(t *testing.T) {
 			want: metalog.OtherHistory, wantAffected: 1, wantRedundant: true,
 		},
 		{
-			name: "ahead of a log with a later epoch", batches: twoEpochs, snapshots: []historySnapshot{{9, 1, 90, nil}},
+			name: "ahead of a later epoch", batches: twoEpochs, snapshots: []historySnapshot{{9, 1, 90, nil}},
 			want: metalog.OtherHistory, wantAffected: 1, wantRedundant: true,
 		},
 		{

@@ -20,7 +20,7 @@ var nonReportPaths = []string{
 	"check/start/decide.go",
 	"inspect/copies/inclusion.go",
 	"inspect/copies/leader_snapshot.go",
-	"inspect/load/hidden_damage.go",
+	"inspect/load/loss.go",
 	"inspect/load/survey/quorum.go",
 	"inspect/export/",
 	"inspect/load/survey/result.go",

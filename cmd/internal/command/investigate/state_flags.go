@@ -30,6 +30,9 @@ type StateFlags struct {
 	// acceptsBrokerView is not a flag either. A command sets it if a [collect.BrokerView] has what
 	// the command needs.
 	acceptsBrokerView bool
+
+	// showsVoters makes the loader compare the voters with the log, which reads the older segments.
+	showsVoters bool
 }
 
 // register adds all of the flags to cmd.
@@ -86,6 +89,11 @@ func WithState(app *cli.App, path string, f *StateFlags, use func(*StateLoader, 
 	img, err := loader.At(f.At)
 	if err != nil {
 		return err
+	}
+	if f.showsVoters && f.At == "" {
+		if err := loader.correctVoters(img); err != nil {
+			return err
+		}
 	}
 	loader.addStaticVoters(img)
 

@@ -171,6 +171,21 @@ func (l *StateLoader) noRecordsError() error {
 		"run 'kraftctl inspect ls' to see which offsets the log covers")
 }
 
+// correctVoters replaces the voters of img, the state at the end of the log, if the newest snapshot has
+// the wrong ones.
+func (l *StateLoader) correctVoters(img *image.Image) error {
+	if l.Log == nil || l.point != "" {
+		return nil
+	}
+	fault, err := l.Log.FindSnapshotFault(nil)
+	if fault.Is(metalog.WrongVoters) {
+		img.SetVoters(fault.Voters)
+		l.Damages++
+		l.Report("showing the voters in the log, which the node does not use: %s [%s]", fault.Evidence, fault.Kind)
+	}
+	return err
+}
+
 // addStaticVoters adds the voters of a static quorum to img, because no record lists them.
 // The IDs come from the quorum-state file, and the endpoints from the controllers'
 // registrations.

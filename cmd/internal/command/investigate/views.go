@@ -103,6 +103,7 @@ func newInspectView(app *cli.App, v *view) *cobra.Command {
 			flags.names = args[1:]
 			flags.SkipPartitions = !v.needsPartitions
 			flags.acceptsBrokerView = v.brokerCanSupply
+			flags.showsVoters = v.name == votersView
 			return WithState(app, args[0], &flags.StateFlags, func(loader *StateLoader, img *image.Image) error {
 				if loader.broker == nil {
 					return printView(app, img, v, &flags)

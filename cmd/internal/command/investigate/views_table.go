@@ -1,5 +1,8 @@
 package investigate
 
+// votersView is the name of the view that lists the voters.
+const votersView = "voters"
+
 // views defines the commands that list cluster resources, in the order of the help.
 // Each rows function must produce its cells in the order of the view's columns.
 var views = []view{
@@ -90,7 +93,7 @@ var views = []view{
 		},
 	},
 	{
-		name:     "voters",
+		name:     votersView,
 		noun:     "voters",
 		short:    "List the voters of the controller quorum",
 		rows:     voterRows,
