@@ -25,6 +25,7 @@ type lossClaims struct {
 	RecordLosses             []struct {
 		Cause           string
 		TopicPartitions []string
+		Topics          []string // whose number of partitions the plan cannot know
 	}
 	// UnflushedPartitionCount is positive if the claims hold only "unless brokers lost power".
 	UnflushedPartitionCount int
@@ -42,7 +43,8 @@ var truncatingCauses = []string{
 func (l lossClaims) causes(p partitionName) []string {
 	var causes []string
 	for _, loss := range l.RecordLosses {
-		if loss.Cause != causeUncommittedTail && slices.Contains(loss.TopicPartitions, p.String()) {
+		isNamed := slices.Contains(loss.TopicPartitions, p.String()) || slices.Contains(loss.Topics, p.topic)
+		if loss.Cause != causeUncommittedTail && isNamed {
 			causes = append(causes, loss.Cause)
 		}
 	}

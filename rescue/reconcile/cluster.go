@@ -66,7 +66,7 @@ func newCluster(in *Input) (*cluster, error) {
 	c.hasSeenAllBrokers = len(c.unseenBrokers(noAssignments)) == 0
 
 	// A dead node that is only a controller held no replicas.
-	isBroker := func(id int32) bool { return in.Metadata.Brokers[id] != nil }
+	isBroker := func(id int32) bool { return !slices.Contains(in.DeadControllers, id) }
 	c.hasLostDisks = len(in.DeadDirectories) > 0 || slices.ContainsFunc(in.DeadNodes, isBroker)
 	return c, nil
 }

@@ -38,6 +38,8 @@ type Input struct {
 	// permanently lost.
 	DeadNodes       []int32
 	DeadDirectories []clusterid.ID
+	// DeadControllers are those of DeadNodes that are known not to have been brokers.
+	DeadControllers []int32
 
 	// RestartingBrokers are stopped for the recovery, because they are also controllers.
 	RestartingBrokers []int32

@@ -53,11 +53,9 @@ const (
 	// metadata nor on a disk. It is not recovered.
 	OnlyInRemoteStorage Cause = "only-in-remote-storage"
 
-	// TornTail means that the log of every in-sync replica ends in an incomplete or corrupt batch.
-	TornTail Cause = "torn-tail"
-	// LostWrites means that every in-sync replica is on a broker that lost unflushed records,
-	// although the logs of this partition do not all show it.
-	LostWrites Cause = "lost-writes"
+	// NoIntactReplica means that no in-sync replica is both intact and on a disk that is known to
+	// be current.
+	NoIntactReplica Cause = "no-intact-replica"
 	// LeftISRAtShutdown means that the new leader was in sync until its broker was stopped.
 	LeftISRAtShutdown Cause = "left-isr-at-shutdown"
 	// NotOnAnyDisk means that no replica was found, but the topic may have been deleted
@@ -86,7 +84,7 @@ const (
 var Causes = []Cause{
 	NoReplica, Diverged, CommittedRecordsMissing, OutOfSync, MissingFromTopic, Undecided, RunningBrokerBehind,
 	DivergedTail, OlderTopicID, RemoteDataDeleted, RemoteDataUnlisted, RemoteEpochsMissing, OnlyInRemoteStorage,
-	TornTail, LostWrites, LeftISRAtShutdown, NotOnAnyDisk, NewerOnLostDisks, NotExamined, UnknownHistory,
+	NoIntactReplica, LeftISRAtShutdown, NotOnAnyDisk, NewerOnLostDisks, NotExamined, UnknownHistory,
 	OpenTransaction, SetAside, UncommittedTail,
 }
 
@@ -112,27 +110,17 @@ func (c Cause) RequiresConsent() bool {
 	}
 }
 
-// maxListedPartitions bounds [Loss.Partitions] for causes that can affect every partition
-// of a large cluster.
-const maxListedPartitions = 1000
-
 // Loss lists the partitions that may lack records for one cause.
 type Loss struct {
 	Cause Cause `json:"cause"`
 	Level Level `json:"lossLevel"`
-	Count int   `json:"partitionCount"` // includes the partitions that are not listed
+	Count int   `json:"partitionCount"`
 
-	// Partitions lists names of the form TOPIC-PARTITION. The list is complete if the cause
-	// requires consent, and otherwise limited to the first 1,000.
+	// Partitions lists all names, in the form TOPIC-PARTITION.
 	Partitions []string `json:"topicPartitions"`
-}
-
-// Add counts a partition, given as TOPIC-PARTITION, and lists it unless the list is full.
-func (l *Loss) Add(partition string) {
-	l.Count++
-	if l.Cause.RequiresConsent() || len(l.Partitions) < maxListedPartitions {
-		l.Partitions = append(l.Partitions, partition)
-	}
+	// Topics may have had further partitions, of which no trace survives. It is set only for
+	// [NewerOnLostDisks], which is reported even if no partition can be named.
+	Topics []string `json:"topics,omitempty"`
 }
 
 // LevelOf returns the highest level among losses, or [None] if there are none.

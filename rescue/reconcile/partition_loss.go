@@ -31,11 +31,8 @@ func chooseLoss(fromNewISR, onDisks Cause) Cause {
 // lossOnDisks returns the loss that follows from the replicas that were or were not found
 // on the disks. next is the new state of the partition.
 func (ev *partitionEvidence) lossOnDisks(next *image.Partition) Cause {
-	if len(ev.replicas) == 0 {
-		if ev.anyInState(next.Replicas, replicaUnexamined) {
-			// A disk that was not examined may still have the partition.
-			return ev.lossFromIncompleteMetadata(next)
-		}
+	// A disk that was not examined may still have the partition.
+	if len(ev.replicas) == 0 && !ev.anyInState(next.Replicas, replicaUnexamined) {
 		return ev.lossWithoutReplicas()
 	}
 
@@ -58,40 +55,50 @@ func (ev *partitionEvidence) lossInFoundReplicas(next *image.Partition) Cause {
 		return DivergedTail
 	case ev.divergence == mayHaveDiverged:
 		return UnknownHistory
+	case !ev.hasIntactInSyncReplica(next):
+		return NoIntactReplica
 	default:
-		return ev.lossOfUnflushedRecords(next)
+		return ""
 	}
 }
 
-// lossOfUnflushedRecords returns the loss that is possible if no in-sync replica is intact. The
-// high watermark on a disk is a few seconds old, so it cannot show that the last acknowledged
+// hasIntactInSyncReplica decides whether a partition can be said to keep its records: an in-sync
+// replica must be intact, on a disk that is known to be current. Such a replica has all acknowledged
+// records, even if it is not the longest one.
+//
+// The high watermark on a disk is a few seconds old, so it cannot show that the last acknowledged
 // records are missing (observed on 4.3.1).
-func (ev *partitionEvidence) lossOfUnflushedRecords(next *image.Partition) Cause {
-	if len(ev.index.lostWrites) == 0 {
-		return ""
+func (ev *partitionEvidence) hasIntactInSyncReplica(next *image.Partition) bool {
+	isDamaged := func(id int32) bool { return ev.index.lostWrites[id] && ev.stateOf(id) == replicaFound }
+	isIntact := func(id int32) bool { return ev.isOnCurrentDisk(id) && !isDamaged(id) }
+
+	if inSync := ev.old.InSync(); len(inSync) > 0 && !ev.isISROutdated() {
+		return slices.ContainsFunc(inSync, isIntact)
 	}
 
-	// Any intact replica that was in sync has all acknowledged records, even if it is not the
-	// longest one. An intact replica that was out of sync proves nothing.
-	witnesses := filter(ev.old.InSync(), func(id int32) bool {
-		state := ev.stateOf(id)
-		return state == replicaFound || state == replicaUnexamined
+	// The last ISR is unknown, so it may have had only a damaged replica.
+	return slices.ContainsFunc(next.Replicas, isIntact) && !slices.ContainsFunc(next.Replicas, isDamaged)
+}
+
+// isOnCurrentDisk reports whether a broker has the replica as the disaster left it. The disks of a
+// dead broker may have been restored from a snapshot, so they supply records but prove nothing.
+// A disk that was not examined counts, because the plan reports that risk for the whole broker.
+func (ev *partitionEvidence) isOnCurrentDisk(brokerID int32) bool {
+	state := ev.stateOf(brokerID)
+	return !ev.broker(brokerID).isDead && (state == replicaFound || state == replicaUnexamined)
+}
+
+// isISROutdated reports whether the disks show that the metadata lacks the partition's last ISR.
+func (ev *partitionEvidence) isISROutdated() bool {
+	return ev.isMetadataOutdated || ev.isAdopted()
+}
+
+// dependsOnUnflushedRecords reports whether every possible leader on a current disk crashed or was
+// killed.
+func (ev *partitionEvidence) dependsOnUnflushedRecords(candidates []int32) bool {
+	return ev.allFound(candidates, func(replica *foundReplica) bool {
+		return replica.mayBeUnflushed() || !ev.isOnCurrentDisk(replica.brokerID)
 	})
-	if ev.isMetadataOutdated || len(witnesses) == 0 {
-		// The last ISR is unknown, so it may have had only the replicas that are damaged.
-		witnesses = filter(next.Replicas, func(id int32) bool {
-			return ev.index.lostWrites[id] && ev.stateOf(id) == replicaFound
-		})
-	}
-
-	switch {
-	case ev.allFound(witnesses, func(r *foundReplica) bool { return r.isTorn }):
-		return TornTail
-	case ev.allFound(witnesses, func(r *foundReplica) bool { return ev.index.lostWrites[r.brokerID] }):
-		return LostWrites
-	default:
-		return ""
-	}
 }
 
 // lossWithoutReplicas returns the cause for a partition that is on no surviving disk. The
@@ -110,13 +117,14 @@ func (ev *partitionEvidence) lossWithoutReplicas() Cause {
 }
 
 // lossFromIncompleteMetadata returns the loss that is possible if the recovered ISR is not
-// the last one, so that a lost or unexamined replica may have been ahead of the others.
+// the last one, so that a lost, restored or unexamined replica may have been ahead of the others.
 func (ev *partitionEvidence) lossFromIncompleteMetadata(next *image.Partition) Cause {
-	mayHaveMovedToLostDisk := ev.isMetadataOutdated && ev.hasLostDisks
+	mayHaveMovedToLostDisk := ev.isISROutdated() && ev.hasLostDisks
+	isLostOrRestored := func(id int32) bool { return ev.broker(id).isDead || ev.stateOf(id) == replicaLost }
 	switch {
 	case ev.in.MetadataIsComplete:
 		return ""
-	case mayHaveMovedToLostDisk || ev.anyInState(next.Replicas, replicaLost):
+	case mayHaveMovedToLostDisk || slices.ContainsFunc(next.Replicas, isLostOrRestored):
 		return NewerOnLostDisks
 	case ev.anyInState(next.Replicas, replicaUnexamined):
 		return NotExamined

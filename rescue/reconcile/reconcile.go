@@ -44,9 +44,9 @@ type Result struct {
 	// OutdatedCount is the number of partitions whose leader epoch is later on a disk than
 	// in the metadata. Any such partition proves that metadata records are missing.
 	OutdatedCount int
-	// UnflushedCount is the number of partitions in which every possible leader is on a broker
-	// that crashed or was killed. A power failure can have erased their last records without a trace.
-	UnflushedCount int
+	// Unflushed names the partitions that lose nothing, unless a power failure has erased their last
+	// records without a trace. All of their possible leaders crashed or were killed.
+	Unflushed []string
 
 	// UnseenBrokers survive and may hold replicas, but have no complete inventory.
 	UnseenBrokers []int32
@@ -154,8 +154,8 @@ func (r *Result) summarize(setAside []string) {
 		if ev.divergence == divergedUncommitted {
 			addLoss(losses, UncommittedTail, partition.Name())
 		}
-		if ev.allFound(candidates, (*foundReplica).mayBeUnflushed) {
-			r.UnflushedCount++
+		if partition.Loss == "" && ev.dependsOnUnflushedRecords(candidates) {
+			r.Unflushed = append(r.Unflushed, partition.Name())
 		}
 		if r.IsTiered(topic) {
 			if cause := ev.remoteLoss(&decided.partition); cause != "" {
@@ -175,6 +175,9 @@ func (r *Result) summarize(setAside []string) {
 	}
 	transactions.addLosses(losses)
 	r.addSupersededLosses(losses)
+	if r.cluster.hasLostDisks && !r.MetadataIsComplete {
+		lossOf(losses, NewerOnLostDisks).Topics = r.topicsOfUnknownSize()
+	}
 
 	for _, cause := range Causes {
 		if loss := losses[cause]; loss != nil {
@@ -205,12 +208,34 @@ func (r *Result) KeepsAllReplicas(inventory *Inventory) bool {
 	return true
 }
 
-// addLoss counts a partition, given as TOPIC-PARTITION, under a cause.
-func addLoss(losses map[Cause]*Loss, cause Cause, partition string) {
-	if losses[cause] == nil {
-		losses[cause] = &Loss{Cause: cause, Level: cause.Level()}
+// topicsOfUnknownSize returns the sorted names of the topics that the metadata does not describe
+// completely: the adopted ones, and those that Kafka creates when clients first need them.
+func (r *Result) topicsOfUnknownSize() []string {
+	names := map[string]bool{}
+	for _, adoption := range r.Adoptions {
+		names[adoption.Topic] = true
 	}
-	losses[cause].Add(partition)
+	for _, name := range []string{consumerOffsetsTopic, transactionStateTopic} {
+		if r.cluster.in.Metadata.Topics.ByName(name) == nil {
+			names[name] = true
+		}
+	}
+	return sliceutil.SortedKeys(names)
+}
+
+// lossOf returns the entry for a cause, and adds it if necessary.
+func lossOf(losses map[Cause]*Loss, cause Cause) *Loss {
+	if losses[cause] == nil {
+		losses[cause] = &Loss{Cause: cause, Level: cause.Level(), Partitions: []string{}}
+	}
+	return losses[cause]
+}
+
+// addLoss lists a partition, given as TOPIC-PARTITION, under a cause.
+func addLoss(losses map[Cause]*Loss, cause Cause, partition string) {
+	loss := lossOf(losses, cause)
+	loss.Count++
+	loss.Partitions = append(loss.Partitions, partition)
 }
 
 // TopicRecords returns the records that create the adopted topics and enable tiered storage.

@@ -59,6 +59,7 @@ func reconcileInput(e *evidence, seedNode int32, loss Loss) *reconcile.Input {
 		Inventories:        e.opts.Inventories,
 		DeadNodes:          e.opts.Dead,
 		DeadDirectories:    e.opts.DeadDirectories,
+		DeadControllers:    sliceutil.Filter(e.opts.Dead, e.wasOnlyController),
 		FindDeletedTopics: func(unknown map[clusterid.ID]bool) (map[clusterid.ID]bool, error) {
 			return findDeletedTopics(unknown, e.source, e.logs.Ranked)
 		},
@@ -77,14 +78,21 @@ func reconcileInput(e *evidence, seedNode int32, loss Loss) *reconcile.Input {
 	return in
 }
 
+// wasOnlyController reports whether a node held no replicas, according to all inputs.
+func (e *evidence) wasOnlyController(id int32) bool {
+	isLostInRebuild := e.opts.rebuild != nil && slices.Contains(e.opts.rebuild.LostBrokers, id)
+	isBroker := e.state.Brokers[id] != nil || hasInventory(e.opts.Inventories, id) || e.opts.Configs[id].Roles.Broker
+	return !isBroker && !isLostInRebuild
+}
+
 // examineInventories compares each log directory with the metadata, and returns one result
 // per directory. A result lists as endangered only the replicas that still do not match
 // after the reconciliation. Kafka will mark those replicas as stray.
 //
-// If the source log may be stale, it also plans the retention. One function does both, so that
+// If a retention setting may be outdated, it also plans the retention. One function does both, so that
 // the replicas are loaded only once.
 func examineInventories(
-	e *evidence, reconciled *reconcile.Result, mayBeStale bool,
+	e *evidence, reconciled *reconcile.Result, mayBeOutdated bool,
 ) ([]disks.Comparison, Retention, error) {
 	comparisons := []disks.Comparison{}
 	planner := newRetentionPlanner(e, reconciled)
@@ -117,12 +125,12 @@ func examineInventories(
 			addSuperseded(&comparison, dir, reconciled)
 			comparisons = append(comparisons, comparison)
 		}
-		if mayBeStale && !inventory.Running {
+		if mayBeOutdated && !inventory.Running {
 			planner.checkStoppedBroker(inventory.BrokerID, dirs)
 		}
 	}
 
-	if !mayBeStale {
+	if !mayBeOutdated {
 		return comparisons, Retention{}, nil
 	}
 	return comparisons, planner.finish(), nil

@@ -52,7 +52,7 @@ var updatePlans = flag.Bool("update-plans", false, "rewrite the expected results
 //	                             a partition directory on the preceding disk; log lists
 //	                             EPOCH:END_OFFSET, and expired is the start of an empty log
 //	config 11 KEY=VALUE...       the configuration file of a broker
-//	metadata-of 11               the node's metadata log is passed, and equals the source log
+//	metadata-of 11 [backup]      the node's metadata log is passed, and equals the source log
 //	age 48                       the age of all records in hours; adds retention to the result
 //	counters                     adds the Raft epoch and the next producer ID to the result
 //
@@ -174,6 +174,7 @@ type planScenario struct {
 	lastTopic clusterid.ID // the topic to which "partition" lines refer
 
 	brokerLogs    []int32 // the brokers whose metadata logs are passed
+	backedUp      []int32 // those of brokerLogs whose log comes from an old backup
 	showsCounters bool
 }
 
@@ -186,6 +187,9 @@ func (s *planScenario) add(keyword string, line planLine) {
 		s.log.add(1, &metadata.FeatureLevelRecord{Name: "eligible.leader.replicas.version", FeatureLevel: 1})
 	case "metadata-of":
 		s.brokerLogs = append(s.brokerLogs, line.parse(line.subject))
+		if line.has("backup") {
+			s.backedUp = append(s.backedUp, line.parse(line.subject))
+		}
 	case "counters":
 		s.showsCounters = true
 	case "age":
@@ -394,14 +398,21 @@ func runPlanScenario(t *testing.T, input string) string {
 	for _, id := range s.brokerLogs {
 		logs = append(logs, s.log.clone(id).setQuorumState(1, 1, noNode, s.voters...))
 	}
-	plan, err := NewPlan(copiesOf(t, logs...), s.opts)
+	newPlan := func() (*Plan, error) {
+		read := copiesOf(t, logs...)
+		for _, log := range read {
+			log.Backup = slices.Contains(s.backedUp, log.NodeID)
+		}
+		return NewPlan(read, s.opts)
+	}
+	plan, err := newPlan()
 	if err == nil {
 		checkSeedSnapshot(t, plan)
 	}
 
 	// The result must be the same if the inventories are not in memory.
 	spillInventories(t, s.opts.Inventories)
-	spilled, spilledErr := NewPlan(copiesOf(t, logs...), s.opts)
+	spilled, spilledErr := newPlan()
 	if fmt.Sprint(spilledErr) != fmt.Sprint(err) {
 		t.Errorf("with spilled inventories, NewPlan error = %v, want %v", spilledErr, err)
 	}
@@ -501,6 +512,12 @@ func summarizePlan(plan *Plan, state *image.Image) string {
 
 	for _, loss := range data.Losses {
 		fmt.Fprintf(&out, "%s: %v\n", loss.Cause, loss.Partitions)
+		if len(loss.Topics) > 0 {
+			fmt.Fprintf(&out, "and unknown partitions of %v\n", loss.Topics)
+		}
+	}
+	if len(data.Unflushed) > 0 {
+		fmt.Fprintf(&out, "after a power failure: %v\n", data.Unflushed)
 	}
 	for _, adoption := range data.Adoptions {
 		fmt.Fprintf(&out, "adopted %s: partitions %d -> %d, config %v\n",

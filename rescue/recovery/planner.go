@@ -169,7 +169,8 @@ func decideRecovery(e *evidence) (*decisions, error) {
 
 	// A clone has no topic records that an outdated setting could delete.
 	mayBeStale := !e.opts.isClone() && metadataLossLevel(reconciled, &loss) != reconcile.None
-	comparisons, retention, err := examineInventories(e, reconciled, mayBeStale)
+	mayBeOutdated := mayBeStale && mayHaveAppliedLaterSettings(e, reconciled)
+	comparisons, retention, err := examineInventories(e, reconciled, mayBeOutdated)
 	if err != nil {
 		return nil, err
 	}

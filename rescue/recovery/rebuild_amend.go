@@ -1,7 +1,6 @@
 package recovery
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -25,36 +24,4 @@ func (r *Rebuild) amend(plan *Plan, configs map[int32]config.Node, partialConfig
 	plan.Warnings = slices.Concat(rebuildWarnings, protections, r.warnings, plan.Warnings)
 
 	plan.TopicData.MetadataLoss = reconcile.Certain
-	if len(r.LostBrokers) > 0 {
-		addLossOnLostBrokers(plan)
-	}
-}
-
-// addLossOnLostBrokers reports a possible loss for every adopted partition that has no
-// other loss. Without metadata, it is unknown which replicas the lost brokers had, and
-// whether the surviving replicas were in sync.
-func addLossOnLostBrokers(plan *Plan) {
-	data := &plan.TopicData
-	listed := map[string]bool{}
-	for _, loss := range data.Losses {
-		if loss.Cause == reconcile.UncommittedTail {
-			continue // That cause says nothing about committed records.
-		}
-		for _, name := range loss.Partitions {
-			listed[name] = true
-		}
-	}
-
-	loss := reconcile.Loss{Cause: reconcile.NewerOnLostDisks, Level: reconcile.Possible}
-	for _, topic := range data.Adoptions {
-		for number := range topic.Count {
-			if name := fmt.Sprintf("%s-%d", topic.Topic, number); !listed[name] {
-				loss.Add(name)
-			}
-		}
-	}
-	if loss.Count > 0 {
-		data.Losses = append(data.Losses, loss)
-	}
-	data.RecordLoss = reconcile.LevelOf(data.Losses)
 }

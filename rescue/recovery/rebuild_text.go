@@ -33,9 +33,8 @@ var rebuildWarnings = []string{
 
 // rebuildLossExplanations replace the entries of lossExplanations that refer to a source log.
 var rebuildLossExplanations = map[reconcile.Cause]string{
-	reconcile.NotOnAnyDisk: "none of the given directories has a replica, so the partitions will be empty.",
-	reconcile.NewerOnLostDisks: "a lost broker may have had newer records than the surviving replicas. Topics that " +
-		"were only on lost brokers are gone, and kraftctl cannot list them.",
+	reconcile.NotOnAnyDisk:     "none of the given directories has a replica, so the partitions will be empty.",
+	reconcile.NewerOnLostDisks: "a lost broker may have had newer records than the surviving replicas.",
 }
 
 // explainLoss completes the sentence "Topic records may be lost in 3 partitions: ...".

@@ -25,7 +25,7 @@ import (
 const retentionHorizon = 24 * time.Hour
 
 // Retention describes how a recovery protects topic records from outdated retention settings.
-// It is zero if the source log has every committed change.
+// It is zero if the source log has every change that a broker has applied.
 type Retention struct {
 	// Suspended are the topics whose retention the recovery makes unlimited.
 	Suspended []SuspendedTopics `json:"suspended,omitempty"`
@@ -145,7 +145,7 @@ func (p *retentionPlanner) finish() Retention {
 	unexamined := slices.Clone(p.reconciled.UnseenBrokers)
 	for _, inventory := range p.opts.Inventories {
 		// The replicas of a running broker change, so a plan must not depend on them.
-		if inventory.Running && !runsWithSourceSettings(p.evidence, inventory.BrokerID) {
+		if inventory.Running && !hasNoLaterSettings(p.evidence, inventory.BrokerID) {
 			unexamined = append(unexamined, inventory.BrokerID)
 		}
 	}
@@ -161,14 +161,37 @@ func (p *retentionPlanner) finish() Retention {
 	return p.result()
 }
 
-// runsWithSourceSettings reports whether the metadata log of a running broker was compared,
-// and has no records that the source log lacks. Such a broker already enforces the retention
-// in the source log, so the recovery changes nothing about what it deletes.
-func runsWithSourceSettings(e *evidence, brokerID int32) bool {
-	wasCompared := slices.ContainsFunc(e.logs.Ranked, func(log *copies.Copy) bool {
-		return log.NodeID == brokerID && isUsableLog(log)
-	})
-	return wasCompared && !isAheadOfSource(e, brokerID)
+// mayHaveAppliedLaterSettings reports whether any broker may have applied a change that the source log
+// lacks. Otherwise, the recovery changes nothing about what the brokers delete.
+//
+// One broker cannot vouch for the others, because it may have stopped long before them.
+func mayHaveAppliedLaterSettings(e *evidence, reconciled *reconcile.Result) bool {
+	hasNewerReplicas := len(reconciled.Adoptions) > 0 || reconciled.OutdatedCount > 0
+	if hasNewerReplicas {
+		return true
+	}
+
+	brokers := slices.Concat(reconciled.AssignedBrokers, reconciled.UnseenBrokers,
+		sliceutil.Reject(e.opts.Dead, e.wasOnlyController))
+	for _, inventory := range e.opts.Inventories {
+		brokers = append(brokers, inventory.BrokerID)
+	}
+	return slices.ContainsFunc(brokers, func(id int32) bool { return !hasNoLaterSettings(e, id) })
+}
+
+// hasNoLaterSettings reports whether a broker's current metadata log was compared, and has no records
+// that the source log lacks.
+func hasNoLaterSettings(e *evidence, brokerID int32) bool {
+	registration := e.state.Brokers[brokerID]
+	if registration == nil || slices.Contains(e.opts.Dead, brokerID) {
+		return false
+	}
+
+	// A broker reads its own registration before it serves any partition.
+	isCurrent := func(log *copies.Copy) bool {
+		return log.NodeID == brokerID && log.IsComplete() && log.End > registration.Epoch && !e.isOldBackup(log)
+	}
+	return slices.ContainsFunc(e.logs.Ranked, isCurrent) && !isAheadOfSource(e, brokerID)
 }
 
 // checkStoppedBroker finds the topics from which a broker would delete records, and adds the

@@ -117,6 +117,9 @@ func describeRecordLoss(data *TopicData) string {
 	if len(parts) > 0 {
 		return strings.Join(parts, ", ")
 	}
+	if data.hasLoss(reconcile.NewerOnLostDisks) {
+		return "possible in partitions that existed only on lost disks"
+	}
 	if unknown := data.tieredTopicNames(reconcile.TieringUnknown); len(unknown) > 0 {
 		return "possible in the remote storage of " + text.Count(len(unknown), "topic")
 	}

@@ -146,10 +146,8 @@ var lossExplanations = map[reconcile.Cause]string{
 		"those replicas as stray or delete them. If you may need their records, back up the partition directories.",
 	reconcile.UncommittedTail: "a replica ends in records that were never committed, and will delete them, as at " +
 		"any change of leader. This affects only producers with acks=0 or acks=1.",
-	reconcile.TornTail: "no intact replica is known to have been in sync. The logs end in an incomplete or corrupt " +
-		"batch, as after a power failure, so the last acknowledged records may be missing.",
-	reconcile.LostWrites: "the in-sync replicas may all be on brokers that lost unflushed records, as after a " +
-		"power failure, so the last acknowledged records may be missing.",
+	reconcile.NoIntactReplica: "no intact replica is known to have been in sync. The last acknowledged records may " +
+		"be missing after a power failure, or from a node in --dead, whose disks may have been restored.",
 	reconcile.RemoteDataDeleted: "no replica of these tiered partitions has any records. Kafka will start them " +
 		"again at offset 0 and DELETE THEIR SEGMENTS IN REMOTE STORAGE. To keep those segments, copy them before " +
 		"you start the brokers.",
@@ -167,8 +165,8 @@ var lossExplanations = map[reconcile.Cause]string{
 		"shut down. Any records produced after that time were stored only on the lost brokers, and are missing.",
 	reconcile.NotOnAnyDisk: "no surviving broker has a replica, so the partitions will be empty. This is harmless if " +
 		"the topics were deleted after the end of the source log.",
-	reconcile.NewerOnLostDisks: "a replica was lost. If the surviving replicas fell out of sync after the end of the " +
-		"source log, the lost replica had newer records.",
+	reconcile.NewerOnLostDisks: "a replica was on a lost or restored disk. If the other replicas fell out of sync " +
+		"after the end of the source log, that replica had newer records.",
 	reconcile.NotExamined: "a replica's disk was not examined. If that replica fell out of sync after the end of the " +
 		"source log, it could become the leader, and the others would delete their newer records.",
 	reconcile.UnknownHistory: "the best replica has no leader-epoch-checkpoint, so kraftctl cannot check whether the " +
@@ -184,9 +182,18 @@ func listRecordLosses(p *Plan) sentences {
 	var losses sentences
 	for _, loss := range p.TopicData.Losses {
 		// The sentence on the unseen brokers covers this cause, which affects all of their partitions.
-		if loss.Cause != reconcile.NotExamined {
+		if loss.Cause != reconcile.NotExamined && loss.Count > 0 {
 			losses = append(losses, describeLoss(p, &loss))
 		}
+		if loss.Cause == reconcile.NewerOnLostDisks {
+			losses = append(losses, describeUnknownPartitions(loss.Topics))
+		}
+	}
+
+	// Without another loss, the summary states this condition.
+	if unflushed := p.TopicData.Unflushed; len(unflushed) > 0 && p.TopicData.RecordLoss != reconcile.None {
+		losses.addf("If brokers lost power, the last topic records may also be lost in %s: %s.",
+			text.Count(len(unflushed), "partition"), text.JoinFirstTen(unflushed))
 	}
 	for _, topic := range p.TopicData.Recreations {
 		losses.addf("Topic %s keeps ID %s, which appears to be newer than ID %s on %s. To keep the other ID instead, "+
@@ -204,6 +211,17 @@ func listRecordLosses(p *Plan) sentences {
 		losses.addf("The disks of %s were not examined. %s", text.Nodes("broker", unseen), risk)
 	}
 	return append(losses, describeStaleBackups(p)...)
+}
+
+// describeUnknownPartitions returns the sentences on the partitions of which no trace survives. topics
+// are those that can be named.
+func describeUnknownPartitions(topics []string) string {
+	const risk = "kraftctl cannot list new topics and partitions that existed only on lost disks."
+	if len(topics) == 0 {
+		return risk
+	}
+	return fmt.Sprintf("%s Such partitions may be lost in these topics, among others: %s.",
+		risk, text.JoinFirstTen(topics))
 }
 
 // describeStaleBackups explains why backups do not stand for the disks of their brokers.

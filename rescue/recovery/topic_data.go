@@ -24,8 +24,10 @@ type TopicData struct {
 	// OutdatedCount is the number of partitions that have a later leader epoch on disk than
 	// in the source log.
 	OutdatedCount int `json:"outdatedPartitionCount,omitempty"`
-	// UnflushedCount is the number of partitions whose possible leaders all crashed or were killed.
-	UnflushedCount int `json:"unflushedPartitionCount,omitempty"`
+	// Unflushed are the partitions that lose records only if brokers lost power, and UnflushedCount is
+	// their number.
+	Unflushed      []string `json:"unflushedPartitions,omitempty"`
+	UnflushedCount int      `json:"unflushedPartitionCount,omitempty"`
 	// MayLoseTransactions is true if records of __transaction_state may be lost.
 	MayLoseTransactions bool `json:"transactionsAtRisk,omitempty"`
 
@@ -115,7 +117,8 @@ func describeTopicData(result *reconcile.Result, inventories []reconcile.Invento
 		Recreations:    result.Recreations,
 		TieredTopics:   result.TieredTopics,
 		OutdatedCount:  result.OutdatedCount,
-		UnflushedCount: result.UnflushedCount,
+		Unflushed:      result.Unflushed,
+		UnflushedCount: len(result.Unflushed),
 		UnseenBrokers:  result.UnseenBrokers,
 		LeadingBrokers: result.LeadingBrokers,
 		Ends:           result.Ends,
