@@ -28,7 +28,7 @@ func (c Consent) Flags() []string {
 // RequiredConsent returns the risks that the operator must accept to apply the plan.
 func (p *Plan) RequiredConsent() Consent {
 	return Consent{
-		DataLoss: p.TopicData.RequiresLossConsent() || len(p.DroppedFields) > 0,
+		DataLoss: p.TopicData.RequiresLossConsent() || len(p.DroppedFields) > 0 || p.Loss.DropsTail,
 		// In Endpoints mode no metadata is lost, so the brokers' disks need not be examined.
 		UnseenBrokers: len(p.TopicData.UnseenBrokers) > 0 && p.Mode != Endpoints,
 	}
@@ -61,6 +61,9 @@ func (p *Plan) CheckApplicable(hash string, given Consent) error {
 	case len(p.DroppedFields) > 0 && !given.DataLoss:
 		return conflictError("review the section \"What is lost\" of the plan; to proceed, add --accept-data-loss",
 			"the recovery drops tagged fields that kraftctl does not support; nothing was written")
+	case p.Loss.DropsTail && !given.DataLoss:
+		return conflictError("review the section \"What is lost\" of the plan; to proceed, add --accept-data-loss",
+			"the recovery drops the metadata records that follow a corrupt batch; nothing was written")
 	case required.DataLoss && !given.DataLoss:
 		return conflictError("review the section \"What is lost\" of the plan; to proceed, add --accept-data-loss",
 			"the recovery can lose topic records; nothing was written")

@@ -18,6 +18,9 @@ func assessMetadataLoss(logs *copies.Assessment, source *copies.Copy, isOverridd
 		From:       atRisk.From,
 		Until:      atRisk.Until,
 	}
+	loss.DropsTail = !loss.Safe && slices.ContainsFunc(logs.Ranked, func(log *copies.Copy) bool {
+		return log.Tail != nil && log.Tail.Until > logs.Best().End
+	})
 	loss.Words = explainMetadataLoss(logs, source, loss, isOverridden)
 	return loss
 }

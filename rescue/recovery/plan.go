@@ -157,6 +157,10 @@ type Loss struct {
 	From  int64 `json:"doubtFirstOffset"`
 	Until int64 `json:"doubtEndOffset"`
 
+	// DropsTail is true if the recovery gives up readable records that follow a corrupt batch, and that
+	// no other log has.
+	DropsTail bool `json:"dropsTail,omitempty"`
+
 	Words []string `json:"explanation"` // sentences for the operator
 }
 

@@ -29,6 +29,8 @@ func listMetadataLosses(p *Plan) sentences {
 	case len(data.Adoptions) > 0:
 		losses.addf("The brokers' disks are newer than the source log: they have partitions that the log does not "+
 			"contain. Any later %s are lost.", changes)
+	case data.MetadataLoss == reconcile.Certain:
+		losses.addf("The last metadata records are lost, including any %s.", changes)
 	case data.MetadataLoss != reconcile.None:
 		losses.addf("The last metadata records may be missing, such as %s.", changes)
 	}

@@ -148,7 +148,7 @@ func metadataLossLevel(result *reconcile.Result, logLoss *Loss) reconcile.Level 
 	skipsCommitted := isCommittedAtRisk && logLoss.Kept < logLoss.CertainEnd
 
 	switch {
-	case hasNewerReplicas || skipsCommitted:
+	case hasNewerReplicas || skipsCommitted || logLoss.DropsTail:
 		return reconcile.Certain
 	case logLoss.Safe:
 		return reconcile.None

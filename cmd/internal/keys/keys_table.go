@@ -142,6 +142,7 @@ var Table = []Key{
 	{"doubtFirstOffset", Number, "the first offset at which a committed record may be missing; -1 for none"},
 	{"downNodeIds", Numbers, "the IDs of nodes that are down or assumed to be down"},
 	{"droppedFields", Texts, "the unknown tagged fields that the recovered metadata will lack"},
+	{"dropsTail", Bool, "whether a recovery drops readable metadata records that follow a corrupt batch"},
 	{"dryRun", Bool, "whether --dry-run was set, so that nothing was written"},
 	{"effect", Text, "the resulting effect"},
 	{"electable", Bool, "whether enough voters survive to elect a leader"},
