@@ -36,7 +36,7 @@ export GOFLAGS     := -trimpath -gcflags=all=-dwarf=false -ldflags=-w $(shell $(
 build test test-root race mutate cross: export GOGC ?= 400
 
 .DEFAULT_GOAL := build
-.PHONY: help build demo test test-root test-tools race lint vuln fmt bench bench-large fuzz mutate conformance conformance-all conformance-kubernetes disasters facts docs generate cross image package clean
+.PHONY: help build demo test test-root test-tools race lint vuln fmt bench bench-large fuzz mutate conformance conformance-all conformance-kubernetes disasters protections facts docs generate cross image package clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | expand -t 24
@@ -130,6 +130,9 @@ conformance-kubernetes: ## run deploy/kubernetes and k8s:// on a real Kubernetes
 disasters: ## recover real Kafka from random disasters: make disasters DISASTERS=1-100 CLUSTERS=6
 	cd conformance && $(GO) test -vet=off -tags conformance -run '^TestRandomDisasters$$' -timeout 0 \
 	  -disasters $(DISASTERS) -clusters $(CLUSTERS)
+
+protections: ## check that a random disaster fails whenever one protection is removed from the seed
+	cd conformance && $(GO) test -vet=off -tags conformance -run '^TestRemovedProtections$$' -timeout 0 -protections
 
 facts: ## compare our tables with a released Kafka, and update its configuration keys and messages: make facts KAFKA=4.5.0
 	mvn -q -B -f conformance/pom/pom.xml -Dkafka.version=$(KAFKA) dependency:build-classpath -Dmdep.outputFile=$(CURDIR)/.bin/classpath

@@ -29,7 +29,8 @@
 // TestLifecycle runs ensure before every start of a node while a cluster goes through
 // random operations and failures. CONTRIBUTING.md describes how to run it.
 //
-// TestRandomDisasters recovers clusters from random disasters. See "make disasters" in
+// TestRandomDisasters recovers clusters from random disasters, and TestRemovedProtections
+// checks that they can fail. See "make disasters" and "make protections" in
 // docs/contributing/recovery-proof.md.
 //
 // KRAFTCTL_CONFORMANCE_BINARY is the absolute path of a binary to test instead of building one.

@@ -55,6 +55,7 @@ type ackedRecord struct {
 type ackedTopic struct {
 	id             [16]byte
 	factor, minISR int
+	configs        map[string]string // shared between ledgers, so never modified
 
 	// A backdated topic receives records that its initial retention would delete, but only after
 	// the retention has been raised. Old metadata then endangers those records.
@@ -70,8 +71,12 @@ type clientLedger struct {
 	// still take effect.
 	offsets map[partitionName][]int64
 
-	mutex   sync.Mutex             // guards records while a producer is open
-	records map[string]ackedRecord // by value
+	// leaderEpochs are the last ones that the brokers reported before the crash.
+	leaderEpochs map[partitionName]int32
+
+	mutex       sync.Mutex             // guards the next fields while a producer is open
+	records     map[string]ackedRecord // by value
+	producerIDs map[int64]bool
 }
 
 func newClientLedger() *clientLedger {
@@ -79,6 +84,9 @@ func newClientLedger() *clientLedger {
 		topics:  map[string]ackedTopic{},
 		offsets: map[partitionName][]int64{},
 		records: map[string]ackedRecord{},
+
+		leaderEpochs: map[partitionName]int32{},
+		producerIDs:  map[int64]bool{},
 	}
 }
 
@@ -90,6 +98,9 @@ func (l *clientLedger) clone() *clientLedger {
 		users:   slices.Clone(l.users),
 		offsets: maps.Clone(l.offsets),
 		records: maps.Clone(l.records),
+
+		leaderEpochs: maps.Clone(l.leaderEpochs),
+		producerIDs:  maps.Clone(l.producerIDs),
 	}
 }
 
@@ -117,6 +128,7 @@ type partitionView struct {
 	partitionName
 	topicID       [16]byte
 	leader        int32
+	leaderEpoch   int32
 	replicas, isr []int32
 }
 
@@ -139,7 +151,7 @@ func (c *randomCluster) describe(t *testing.T) ([]partitionView, error) {
 		for _, topic := range response.Topics {
 			for _, p := range topic.Partitions {
 				name := partitionName{*topic.Topic, p.Partition}
-				views = append(views, partitionView{name, topic.TopicID, p.Leader, p.Replicas, p.ISR})
+				views = append(views, partitionView{name, topic.TopicID, p.Leader, p.LeaderEpoch, p.Replicas, p.ISR})
 			}
 		}
 		slices.SortFunc(views, func(a, b partitionView) int { return strings.Compare(a.String(), b.String()) })
@@ -193,6 +205,7 @@ func (c *randomCluster) createTopic(t *testing.T, name string, topic ackedTopic,
 	}
 
 	topic.id = created.TopicID
+	topic.configs = configs
 	c.ledger.topics[name] = topic
 	c.await(t, "the brokers report topic "+name, func() error {
 		views, err := c.describe(t)
@@ -202,6 +215,29 @@ func (c *randomCluster) createTopic(t *testing.T, name string, topic ackedTopic,
 		return err
 	})
 	return nil
+}
+
+// newProducerIDs has each running broker assign a producer ID from its own block.
+func (c *randomCluster) newProducerIDs(t *testing.T) []int64 {
+	t.Helper()
+	var ids []int64
+	c.await(t, "every broker assigns a producer ID", func() error {
+		ctx, client := c.client(t)
+		defer client.Close()
+		var failures []error
+		for _, broker := range client.SeedBrokers() {
+			response, err := kmsg.NewPtrInitProducerIDRequest().RequestWith(ctx, broker)
+			if err == nil {
+				err = responseError(response.ErrorCode, nil)
+			}
+			if err == nil {
+				ids = append(ids, response.ProducerID)
+			}
+			failures = append(failures, err)
+		}
+		return errors.Join(failures...)
+	})
+	return ids
 }
 
 // ledgerProducer is an idempotent producer that adds its acknowledged records to the ledger.
@@ -239,6 +275,7 @@ func (p *ledgerProducer) send(ctx context.Context, partitions []partitionView) {
 				return
 			}
 			p.acked = append(p.acked, value)
+			ledger.producerIDs[record.ProducerID] = true
 			ledger.records[value] = ackedRecord{recordPosition{partition.partitionName, record.Offset}, p.end}
 		})
 	}
@@ -252,13 +289,18 @@ func (p *ledgerProducer) close() {
 // write has a new producer write one record for each element of partitions.
 func (c *randomCluster) write(t *testing.T, partitions []partitionView, end transactionEnd) error {
 	t.Helper()
+	return c.writeAs(t, fmt.Sprint("payments", c.sequence%3), partitions, end)
+}
+
+// writeAs is like write, with the transactional ID that a transaction uses.
+func (c *randomCluster) writeAs(t *testing.T, id string, partitions []partitionView, end transactionEnd) error {
+	t.Helper()
 	if len(partitions) == 0 {
 		return errors.New("no partition is writable")
 	}
 	var options []kgo.Opt
 	if end != noTransaction {
-		options = append(options,
-			kgo.TransactionalID(fmt.Sprint("payments", c.sequence%3)), kgo.TransactionTimeout(clientPatience))
+		options = append(options, kgo.TransactionalID(id), kgo.TransactionTimeout(clientPatience))
 	}
 	ctx, client := c.client(t, options...)
 	producer := &ledgerProducer{cluster: c, client: client}
@@ -284,6 +326,34 @@ func (c *randomCluster) write(t *testing.T, partitions []partitionView, end tran
 		c.ledger.records[value] = ackedRecord{c.ledger.records[value].recordPosition, end}
 	}
 	return nil
+}
+
+// writeDuring writes to the partitions while action runs, and then waits until Kafka has
+// acknowledged every record. action must not write.
+func (c *randomCluster) writeDuring(t *testing.T, partitions []partitionView, action func()) error {
+	t.Helper()
+	_, client := c.client(t)
+	producer := &ledgerProducer{cluster: c, client: client}
+	sending, stopSending := context.WithCancel(t.Context())
+	defer stopSending()
+	defer client.Close()
+
+	var sender sync.WaitGroup
+	sender.Go(func() {
+		for sending.Err() == nil {
+			producer.send(t.Context(), partitions)
+			time.Sleep(500 * time.Millisecond)
+		}
+	})
+	action()
+	stopSending()
+	sender.Wait()
+
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
+	defer cancel()
+	err := client.Flush(ctx)
+	producer.close()
+	return errors.Join(err, producer.err)
 }
 
 // topicContents is what a consumer finds in all topics except the internal ones.

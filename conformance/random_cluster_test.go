@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -34,6 +35,15 @@ const (
 	operatorDir   = "operator" // the working directory of kraftctl
 )
 
+// What a server logs once it has the metadata that a leader has committed, and what a broker logs
+// while it waits for that.
+const (
+	loadedMetadata = "finished catching up"
+	awaitsMetadata = "Waiting for the controller to acknowledge that we are caught up"
+)
+
+const retentionCheckInterval = time.Second
+
 // randomClusterSettings are added to the disasterSettings.
 var randomClusterSettings = map[string]string{
 	// Many servers must fit into one JVM.
@@ -57,7 +67,7 @@ var randomClusterSettings = map[string]string{
 	"controller.quorum.retry.backoff.ms":    "200",
 
 	// Periodic tasks run several times during a disaster.
-	"log.retention.check.interval.ms":                             "4000",
+	"log.retention.check.interval.ms":                             fmt.Sprint(retentionCheckInterval.Milliseconds()),
 	"replica.high.watermark.checkpoint.interval.ms":               "5000",
 	"transaction.abort.timed.out.transaction.cleanup.interval.ms": "2000",
 }
@@ -140,6 +150,9 @@ type randomCluster struct {
 	shape clusterTopology
 	dir   string
 
+	binary        string         // the kraftctl that is tested
+	expectedFault *regexp.Regexp // nil unless the binary lacks a protection
+
 	nodes, controllers, brokers []*node
 	running                     map[int]bool // by node ID
 
@@ -154,6 +167,7 @@ type randomCluster struct {
 func newRandomCluster(t *testing.T, host *sharedHost, shape clusterTopology) *randomCluster {
 	t.Helper()
 	c := &randomCluster{host: host, shape: shape, dir: t.TempDir(), running: map[int]bool{}, ledger: newClientLedger()}
+	c.binary = kraftctl(t)
 	roles := slices.Repeat([]string{combinedRoles}, shape.voters)
 	if !shape.combined {
 		roles = append(slices.Repeat([]string{"controller"}, shape.voters), "broker", "broker", "broker")
@@ -242,11 +256,15 @@ func (c *randomCluster) logf(t *testing.T, format string, args ...any) {
 	}
 }
 
-// errorf is like t.Errorf, but also writes to the transcript.
+// errorf records a fault. It fails the test unless a fault is expected.
 func (c *randomCluster) errorf(t *testing.T, format string, args ...any) {
 	t.Helper()
 	c.logf(t, "FAULT: "+format, args...)
-	t.Errorf(format, args...)
+	c.result.faults = append(c.result.faults, fmt.Sprintf(format, args...))
+	t.Logf(format, args...)
+	if c.expectedFault == nil {
+		t.Fail()
+	}
 }
 
 func (c *randomCluster) fatalf(t *testing.T, format string, args ...any) {
@@ -306,6 +324,25 @@ func (c *randomCluster) launch(t *testing.T, nodes ...*node) {
 	}
 }
 
+// launchUntil starts servers without ensure, and waits until each one has logged a phrase.
+func (c *randomCluster) launchUntil(t *testing.T, phrase string, nodes ...*node) {
+	t.Helper()
+	count := func(n *node) int {
+		log, _ := os.ReadFile(n.conf + ".log") // the file is missing before the first start
+		return strings.Count(string(log), phrase)
+	}
+	before := sliceutil.Map(nodes, count)
+	c.launch(t, nodes...)
+	c.await(t, "the nodes have logged "+phrase, func() error {
+		for i, n := range nodes {
+			if count(n) == before[i] {
+				return fmt.Errorf("node %d has not", n.id)
+			}
+		}
+		return nil
+	})
+}
+
 func (c *randomCluster) awaitStartup(t *testing.T, nodes ...*node) {
 	t.Helper()
 	c.await(t, "the nodes have started", func() error {
@@ -360,6 +397,13 @@ func (c *randomCluster) stop(t *testing.T, command string, nodes ...*node) {
 	}
 }
 
+func (c *randomCluster) restart(t *testing.T, n *node) {
+	t.Helper()
+	c.stop(t, "shutdown", n)
+	c.supervise(t, 0, n)
+	c.awaitStartup(t, n)
+}
+
 // kill imitates kill -9: there is no controlled shutdown, no clean-shutdown marker and no final
 // checkpoint. It skips the nodes that are not running.
 func (c *randomCluster) kill(t *testing.T, nodes ...*node) {
@@ -403,8 +447,19 @@ func copyDisks(t *testing.T, from, to string) {
 // run runs kraftctl, and adds the result to the transcript.
 func (c *randomCluster) run(t *testing.T, args ...string) commandResult {
 	t.Helper()
-	got := runCommand(t, c.path(operatorDir), kraftctl(t), args...)
+	got := runCommand(t, c.path(operatorDir), c.binary, args...)
 	c.logf(t, "$ kraftctl %s\n%v", strings.Join(args, " "), got)
+	return got
+}
+
+// paste runs a printed command in a shell that has kraftctl and Kafka's tools on its PATH.
+func (c *randomCluster) paste(t *testing.T, line string) commandResult {
+	t.Helper()
+	tools := t.TempDir()
+	writeTools(t, c.host.kafka, tools)
+	path := strings.Join([]string{tools, filepath.Dir(c.binary), os.Getenv("PATH")}, ":")
+	got := runCommand(t, c.path(operatorDir), "env", "PATH="+path, "sh", "-c", line)
+	c.logf(t, "$ %s\n%v", line, got)
 	return got
 }
 
@@ -422,7 +477,7 @@ func (c *randomCluster) interruptApply(t *testing.T, random *rand.Rand, args []s
 	}
 	before := modified()
 
-	cmd := exec.Command(kraftctl(t), args...)
+	cmd := exec.Command(c.binary, args...)
 	cmd.Dir = c.path(operatorDir)
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)

@@ -32,6 +32,9 @@ type clusterDamage struct {
 	restored  *node             // a dead node that has the disks of earlierImage, or nil
 	lostDisks map[string]string // the former directory IDs of the disks that are now empty, by path
 	lostPower bool              // a broker lost unflushed records
+
+	// forgetsSeed is true if a dedicated broker loses its metadata log again after recover apply.
+	forgetsSeed bool
 }
 
 func (d *clusterDamage) isDead(n *node) bool { return slices.Contains(d.dead, n) }
@@ -88,6 +91,7 @@ func (c *randomCluster) destroy(t *testing.T, random *rand.Rand, brokersKeepRunn
 		}
 		c.destroyedf(t, "node %d restored from an old image", d.restored.id)
 	}
+	d.forgetsSeed = happens(random, 35)
 	c.tearLogs(t, random, d)
 	return d
 }

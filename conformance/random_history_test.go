@@ -8,7 +8,6 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -21,11 +20,18 @@ import (
 // This file generates the life of a cluster before a random disaster.
 
 const (
-	randomOperationCount = 22
+	randomOperationCount = 18
+
+	// agedTopic is backdated, and soleTopic has its only replica on the last broker. Like
+	// mainTopic, they are never deleted.
+	agedTopic = "aged"
+	soleTopic = "sole"
 
 	// initialRetention is the retention with which a backdated topic is created.
 	initialRetention = 24 * time.Hour
 )
+
+var permanentTopics = []string{mainTopic, agedTopic, soleTopic}
 
 var errNoCandidate = errors.New("skipped, because there is no candidate")
 
@@ -47,7 +53,7 @@ var historyOperations = map[string]struct {
 	"delete":      {1, randomHistory.deleteAnyTopic},
 	"recreate":    {1, randomHistory.recreateTopic},
 	"grow":        {1, randomHistory.addPartition},
-	"retention":   {2, randomHistory.raiseRetention},
+	"retention":   {2, randomHistory.raiseAnyRetention},
 	"reassign":    {2, randomHistory.reassign},
 	"move":        {1, randomHistory.moveReplica},
 	"acl":         {1, randomHistory.addACL},
@@ -59,7 +65,14 @@ var historyOperations = map[string]struct {
 	"kill broker": {0, randomHistory.killAnotherBroker},
 	"backup":      {0, randomHistory.backUpController},
 	"disk image":  {0, randomHistory.takeDiskImage},
+
+	"raise the retention of aged": {0, randomHistory.raiseAgedRetention},
+	"restart the last broker":     {0, randomHistory.restartLastBroker},
 }
+
+// outdatedBackup are operations that every history has in this order. They make the backup lack a
+// retention, a topic, leader epochs and a block of producer IDs.
+var outdatedBackup = []string{"backup", "raise the retention of aged", "create", "restart the last broker", "produce"}
 
 func planHistory(random *rand.Rand) []string {
 	var weighted, names []string
@@ -70,11 +83,19 @@ func planHistory(random *rand.Rand) []string {
 		names = append(names, pickOne(random, weighted))
 	}
 
-	opening := []string{"snapshot", "create", "create", "produce", "commit", "transaction"}
+	names = shuffled(random, append(names, "disk image"))
+	position := 0
+	for _, name := range outdatedBackup {
+		position += random.IntN(len(names) - position + 1)
+		names = slices.Insert(names, position, name)
+		position++
+	}
+
+	opening := []string{"snapshot", "create", "produce", "commit", "transaction"}
 	ending := pickOne(random, [][]string{
 		{}, {"kill", "produce"}, {"stop", "create", "produce"}, {"kill", "produce", "kill broker", "produce"},
 	})
-	return slices.Concat(opening, shuffled(random, append(names, "backup", "disk image")), ending)
+	return slices.Concat(opening, names, ending)
 }
 
 // liveThroughHistory bootstraps the cluster and uses it. It creates historyBackup, earlierImage and
@@ -91,17 +112,13 @@ func (c *randomCluster) liveThroughHistory(t *testing.T, random *rand.Rand) {
 
 	// On Kafka 4.4.0, a broker never registered after it had fetched the uncommitted records of the
 	// first leader and truncated them again.
-	c.launch(t, c.controllers...)
-	c.await(t, "the quorum has committed its first records", func() error {
-		if !strings.Contains(mustReadFile(t, c.controllers[0].conf+".log"), "finished catching up") {
-			return errors.New("the first controller has not loaded the metadata")
-		}
-		return nil
-	})
+	c.launchUntil(t, loadedMetadata, c.controllers...)
 	c.launch(t, sliceutil.Reject(c.nodes, c.isRunning)...)
 	c.awaitStartup(t, c.nodes...)
-	if err := (randomHistory{c, random}).create(t, mainTopic); err != nil {
-		c.fatalf(t, "create %s: %v", mainTopic, err)
+	for _, name := range permanentTopics {
+		if err := (randomHistory{c, random}).create(t, name); err != nil {
+			c.fatalf(t, "create %s: %v", name, err)
+		}
 	}
 
 	for _, name := range planHistory(random) {
@@ -112,6 +129,12 @@ func (c *randomCluster) liveThroughHistory(t *testing.T, random *rand.Rand) {
 		}
 	}
 	c.mustNotHaveCrashed(t)
+	for _, id := range c.newProducerIDs(t) {
+		c.ledger.producerIDs[id] = true
+	}
+	for _, p := range c.ledgerPartitions(t) {
+		c.ledger.leaderEpochs[p.partitionName] = p.leaderEpoch
+	}
 
 	// The crash happens with writes in flight.
 	partitions := c.writablePartitions(t)
@@ -134,7 +157,10 @@ func (h randomHistory) produce(t *testing.T) error {
 
 func (h randomHistory) transact(t *testing.T) error {
 	end := pickOne(h.random, []transactionEnd{endsCommitted, endsCommitted, endsAborted, endsUnknown})
-	return h.write(t, slices.Repeat(h.writablePartitions(t), 2), end)
+
+	// A transaction marker has the current time, which would keep the segment from expiring.
+	partitions := sliceutil.Reject(h.writablePartitions(t), func(p partitionView) bool { return p.topic == agedTopic })
+	return h.write(t, slices.Repeat(partitions, 2), end)
 }
 
 func (h randomHistory) commitOffsets(t *testing.T) error {
@@ -172,8 +198,13 @@ func (h randomHistory) addTopic(t *testing.T) error {
 }
 
 func (h randomHistory) create(t *testing.T, name string) error {
-	topic := ackedTopic{factor: replicationFactor, minISR: 1}
-	if name != mainTopic {
+	topic := ackedTopic{factor: replicationFactor, minISR: 1, backdated: name == agedTopic}
+	if name == soleTopic {
+		topic.factor = 1
+		configs := map[string]string{"min.insync.replicas": "1"}
+		return h.createTopic(t, name, topic, configs, brokerNodeIDs(h.brokers)[len(h.brokers)-1:])
+	}
+	if !slices.Contains(permanentTopics, name) {
 		topic.factor = pickOne(h.random, []int{3, 3, 3, 2, 2, 1})
 		topic.backdated = happens(h.random, 25)
 	}
@@ -199,9 +230,11 @@ func (h randomHistory) deleteAnyTopic(t *testing.T) error {
 	return err
 }
 
-// deleteTopic deletes a topic other than mainTopic, and returns its name.
+// deleteTopic deletes a topic other than the permanentTopics, and returns its name.
 func (h randomHistory) deleteTopic(t *testing.T) (string, error) {
-	names := sliceutil.Reject(sliceutil.SortedKeys(h.ledger.topics), func(s string) bool { return s == mainTopic })
+	names := sliceutil.Reject(sliceutil.SortedKeys(h.ledger.topics), func(name string) bool {
+		return slices.Contains(permanentTopics, name)
+	})
 	if len(names) == 0 {
 		return "", errNoCandidate
 	}
@@ -249,11 +282,19 @@ func (h randomHistory) addPartition(t *testing.T) error {
 	return responseError(response.Topics[0].ErrorCode, response.Topics[0].ErrorMessage)
 }
 
-func (h randomHistory) raiseRetention(t *testing.T) error {
+func (h randomHistory) raiseAnyRetention(t *testing.T) error {
 	names := shuffled(h.random, sliceutil.SortedKeys(h.ledger.topics))
-	name := names[max(0, slices.IndexFunc(names, func(name string) bool {
+	names = sliceutil.Reject(names, func(name string) bool { return name == agedTopic })
+	return h.raiseRetention(t, names[max(0, slices.IndexFunc(names, func(name string) bool {
 		return h.ledger.topics[name].backdated && !h.ledger.topics[name].retentionRaised
-	}))]
+	}))])
+}
+
+func (h randomHistory) raiseAgedRetention(t *testing.T) error {
+	return h.raiseRetention(t, agedTopic)
+}
+
+func (h randomHistory) raiseRetention(t *testing.T, name string) error {
 	h.logf(t, "raise the retention of %s", name)
 
 	ctx, client := h.client(t)
@@ -263,12 +304,19 @@ func (h randomHistory) raiseRetention(t *testing.T) error {
 	if err != nil {
 		return err
 	}
-	if topic := h.ledger.topics[name]; topic.backdated && responses[0].Err == nil {
-		time.Sleep(2 * time.Second) // the brokers apply the change asynchronously
-		topic.retentionRaised = true
-		h.ledger.topics[name] = topic
+	if responses[0].Err != nil {
+		return responses[0].Err
 	}
-	return responses[0].Err
+
+	topic := h.ledger.topics[name]
+	if topic.backdated {
+		time.Sleep(2 * time.Second) // the brokers apply the change asynchronously
+	}
+	topic.retentionRaised = true
+	topic.configs = maps.Clone(topic.configs)
+	topic.configs[change.Name] = *change.Value
+	h.ledger.topics[name] = topic
+	return nil
 }
 
 func (h randomHistory) reassign(t *testing.T) error {
@@ -389,6 +437,14 @@ func (h randomHistory) restartNode(t *testing.T) error {
 	n := pickOne(h.random, stopped)
 	h.supervise(t, 0, n)
 	h.awaitStartup(t, n)
+	return nil
+}
+
+// restartLastBroker raises the leader epoch of soleTopic, and makes the broker take new producer IDs.
+func (h randomHistory) restartLastBroker(t *testing.T) error {
+	h.supervise(t, 0, h.brokers...)
+	h.awaitStartup(t, h.brokers...)
+	h.restart(t, h.brokers[len(h.brokers)-1])
 	return nil
 }
 

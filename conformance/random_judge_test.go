@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -29,6 +30,7 @@ type lossClaims struct {
 	}
 	// UnflushedPartitionCount is positive if the claims hold only "unless brokers lost power".
 	UnflushedPartitionCount int
+	UnflushedPartitions     []string
 }
 
 // causeUncommittedTail is the only cause that does not concern acknowledged records.
@@ -81,26 +83,35 @@ func (c *randomCluster) judge(t *testing.T, damage *clusterDamage, claims lossCl
 	j := disasterJudge{c, damage, claims}
 	j.awaitStartup(t, j.nodes...)
 	partitions := j.awaitHealth(t)
+
+	// A new record would keep an expired segment from being deleted, so let the brokers check first.
+	time.Sleep(2 * retentionCheckInterval)
 	contents := j.mustRead(t, kgo.ReadUncommitted())
-	j.checkSurvivingRecords(t, contents)
+	j.checkSurvivingRecords(t, contents, partitions)
 	j.checkGroupOffsets(t, contents)
 	j.checkMetadata(t, partitions)
-	if t.Failed() {
+	j.checkCounters(t, partitions)
+	if len(j.result.faults) > 0 {
 		return
 	}
 
+	j.awaitVoters(t)
 	j.checkWrites(t)
-	for _, n := range j.nodes {
-		j.stop(t, "shutdown", n)
-		j.supervise(t, 0, n)
-		j.awaitStartup(t, n)
-		partitions = j.awaitHealth(t)
+	err := j.writeDuring(t, j.ledgerPartitions(t), func() {
+		for _, n := range j.nodes {
+			j.restart(t, n)
+			partitions = j.awaitHealth(t)
+		}
+	})
+	if err != nil {
+		j.fatalf(t, "write during the rolling restart: %v", err)
 	}
+	j.awaitVoters(t)
 	j.checkFinalRecords(t)
 	j.await(t, "the replicas agree", func() error { return j.compareReplicas(t, partitions) })
 }
 
-// awaitHealth waits until every controller is a voter and every replica is in sync.
+// awaitHealth waits until every replica is in sync.
 func (j disasterJudge) awaitHealth(t *testing.T) (partitions []partitionView) {
 	t.Helper()
 	j.await(t, "the cluster is healthy", func() (err error) {
@@ -112,7 +123,14 @@ func (j disasterJudge) awaitHealth(t *testing.T) (partitions []partitionView) {
 				return fmt.Errorf("%v has leader %d, replicas %v and ISR %v", p, p.leader, p.replicas, p.isr)
 			}
 		}
+		return nil
+	})
+	return partitions
+}
 
+func (j disasterJudge) awaitVoters(t *testing.T) {
+	t.Helper()
+	j.await(t, "every controller is a voter", func() error {
 		_, client := j.client(t)
 		defer client.Close()
 		quorum, err := describeQuorum(t, client)
@@ -121,7 +139,6 @@ func (j disasterJudge) awaitHealth(t *testing.T) (partitions []partitionView) {
 		}
 		return err
 	})
-	return partitions
 }
 
 func (j disasterJudge) mustRead(t *testing.T, isolation kgo.IsolationLevel) (contents topicContents) {
@@ -151,7 +168,7 @@ func (j disasterJudge) survivingValues(t *testing.T) map[string]bool {
 
 // checkSurvivingRecords compares the missing records with the plan's claims, and removes them
 // from the ledger. No later loss is excused.
-func (j disasterJudge) checkSurvivingRecords(t *testing.T, contents topicContents) {
+func (j disasterJudge) checkSurvivingRecords(t *testing.T, contents topicContents, partitions []partitionView) {
 	t.Helper()
 	survives := j.survivingValues(t)
 	acknowledged := len(j.ledger.records)
@@ -186,10 +203,36 @@ func (j disasterJudge) checkSurvivingRecords(t *testing.T, contents topicContent
 		}
 	}
 	for p, count := range destroyed {
-		if j.claims.deniesRecordLoss(j.damage) {
-			j.errorf(t, "DENIED: %d records of %v were destroyed, but the plan says that none are lost", count, p)
-		} else if !j.claims.names(p) {
-			j.notef("the plan did not name a destroyed partition of %s", p.topic)
+		isRecovered := slices.ContainsFunc(partitions, func(view partitionView) bool {
+			return view.partitionName == p && view.topicID == j.ledger.topics[p.topic].id
+		})
+		switch {
+		case j.claims.names(p), j.damage.lostPower && slices.Contains(j.claims.UnflushedPartitions, p.String()):
+		case isRecovered:
+			j.errorf(t, "DENIED: %d records of %v were destroyed, but the plan does not name the partition", count, p)
+
+		// No plan can name a partition that is neither in the surviving metadata nor on a disk.
+		case j.claims.MetadataLoss == "none" || j.claims.deniesRecordLoss(j.damage):
+			j.errorf(t, "DENIED: %v was destroyed with %d records, but the plan rules that out", p, count)
+		default:
+			j.notef("a partition of %s has left no trace", p.topic)
+		}
+	}
+}
+
+// checkCounters checks that no producer ID or leader epoch is used again. A broker would acknowledge and
+// drop the first batch of such a producer, and clients and followers would keep their old state.
+func (j disasterJudge) checkCounters(t *testing.T, partitions []partitionView) {
+	t.Helper()
+	for _, id := range j.newProducerIDs(t) {
+		if j.ledger.producerIDs[id] {
+			j.errorf(t, "REUSED: producer ID %d was also assigned before the disaster", id)
+		}
+	}
+	for _, p := range partitions {
+		before, isKnown := j.ledger.leaderEpochs[p.partitionName]
+		if isKnown && p.topicID == j.ledger.topics[p.topic].id && p.leaderEpoch <= before {
+			j.errorf(t, "REUSED: leader epoch %d of %v, which had reached epoch %d", p.leaderEpoch, p, before)
 		}
 	}
 }
@@ -210,10 +253,9 @@ func (j disasterJudge) checkGroupOffsets(t *testing.T, contents topicContents) {
 		got, isCommitted := offsets.Lookup(p.topic, p.index)
 		switch {
 		case !isRecovered:
+		case isCommitted && got.At > end:
+			j.errorf(t, "the group would skip new records: its offset in %v is %d, but the end is %d", p, got.At, end)
 		case isCommitted && slices.Contains(want, got.At):
-			if got.At > end {
-				j.notef("the group is ahead of a partition")
-			}
 		case isExcused:
 			j.notef("group offsets are lost")
 		default:
@@ -252,13 +294,12 @@ func (j disasterJudge) checkMetadata(t *testing.T, partitions []partitionView) {
 		if topic.id != p.topicID && !strings.HasPrefix(p.topic, "__") {
 			j.notef("deleted topic %s is back", p.topic)
 		} else if len(p.replicas) < topic.factor {
-			j.notef("topic %s has fewer replicas", p.topic)
+			j.errorf(t, "%v has the replicas %v, want %d replicas", p, p.replicas, topic.factor)
 		}
 	}
 }
 
-// checkWrites writes to every partition and to a new topic. A broker acknowledges and drops the
-// first batch of a producer whose ID was used before, which checkFinalRecords would detect.
+// checkWrites writes to every partition and to a new topic.
 func (j disasterJudge) checkWrites(t *testing.T) {
 	t.Helper()
 	for name, topic := range j.ledger.topics {

@@ -21,6 +21,8 @@ import (
 // recoverOutput is the result of recover plan, apply or verify.
 type recoverOutput struct {
 	commandResult
+	Verdict   string
+	Findings  []doctorFinding
 	NextSteps finding.Fix
 	TopicData lossClaims
 }
@@ -75,7 +77,7 @@ func (c *randomCluster) recoverFrom(t *testing.T, d *clusterDamage, random *rand
 	plan := c.plan(t, d)
 	apply := c.printedCommand(t, plan, "recover apply")
 	if slices.Contains(apply, "--accept-data-loss") {
-		c.result.decisions = append(c.result.decisions, "--accept-data-loss")
+		c.decided("--accept-data-loss")
 	}
 	if happens(random, 50) {
 		c.interruptApply(t, random, apply)
@@ -93,18 +95,24 @@ func (c *randomCluster) recoverFrom(t *testing.T, d *clusterDamage, random *rand
 
 	// Service managers ignore a printed order.
 	pause := pickOne(random, []time.Duration{0, time.Second, 3 * time.Second})
-	c.supervise(t, pause, shuffled(random, mayStart)...)
+	mayStart = shuffled(random, mayStart)
+	if n, found := sliceutil.Find(mayStart, func(n *node) bool { return !n.isController() }); found && d.forgetsSeed {
+		c.startWithoutMetadata(t, n)
+	}
+	c.supervise(t, pause, mayStart...)
 	c.awaitStartup(t, c.nodes...)
 
-	// Of the remaining work, only adding voters is done. The rest would change what the judge examines.
-	verified := c.runRecover(t, c.printedCommand(t, applied, "recover verify")...)
-	if verified.code != exitOK {
-		c.errorf(t, "recover verify failed with %v", verified.commandResult)
-	}
-	for _, args := range verified.commands("quorum add-controller") {
-		c.run(t, args...).mustSucceed(t, "quorum add-controller")
-	}
+	c.finishRecovery(t, c.printedCommand(t, applied, "recover verify"))
 	return plan.TopicData
+}
+
+// startWithoutMetadata starts a broker without the seed, without ensure, and before any controller. The
+// broker then loads its partitions as soon as it has the leader's snapshot; see TestSeedSnapshot.
+func (c *randomCluster) startWithoutMetadata(t *testing.T, n *node) {
+	t.Helper()
+	c.destroyedf(t, "broker %d starts first, without the seed", n.id)
+	mustRemoveAll(t, n.metadataLog())
+	c.launchUntil(t, awaitsMetadata, n)
 }
 
 // plan creates plans until one does not ask to stop a node.

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -107,6 +108,7 @@ type disasterResult struct {
 	decisions   []string // what the operator had to decide
 	notes       []string // observations that do not break an invariant
 	records     string   // how many records were readable
+	faults      []string // the broken invariants
 }
 
 func runRandomDisaster(t *testing.T, c *randomCluster, number int) {
@@ -138,6 +140,9 @@ func runRandomDisaster(t *testing.T, c *randomCluster, number int) {
 
 	c.beginPhase(t, "judgment")
 	c.judge(t, damage, claims)
+	if c.expectedFault != nil && !slices.ContainsFunc(c.result.faults, c.expectedFault.MatchString) {
+		t.Errorf("the faults are %q, want one that matches %q", c.result.faults, c.expectedFault)
+	}
 }
 
 func (c *randomCluster) beginPhase(t *testing.T, phase string) {
@@ -150,6 +155,9 @@ func (c *randomCluster) beginPhase(t *testing.T, phase string) {
 func (c *randomCluster) report(t *testing.T, number int, began time.Time) {
 	t.Helper()
 	verdict := "pass"
+	if len(c.result.faults) > 0 {
+		verdict = "fails, as expected"
+	}
 	if t.Failed() {
 		kept, err := os.MkdirTemp("", fmt.Sprintf("kraftctl-disaster-%d-", number))
 		if err != nil {
