@@ -11,6 +11,7 @@ import (
 	"github.com/magiconair/properties"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -157,16 +158,21 @@ func (o *Opener) readSaved() (file string, clusters map[string]map[string]string
 	}
 	file = filepath.Join(dir, "kraftctl", "clusters.properties")
 
-	content, authority, err := o.readWithAuthority(file)
+	// The file chooses where credentials are sent and, through kubeconfig, which programs run.
+	var content []byte
+	opened, err := fsx.OpenTrusted(file)
+	if err == nil {
+		defer opened.Close()
+		content, err = fsx.ReadAll(opened, file)
+	}
+	untrusted, isUntrusted := errors.AsType[*fsx.UntrustedError](err)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return file, nil, nil
+	case isUntrusted:
+		return "", nil, &fault.Error{Code: fault.Usage, Err: err, Hint: untrusted.Hint}
 	case err != nil:
 		return "", nil, fault.New(fault.Usage, "", "cannot read the saved clusters: %w", err)
-	case authority.Restricted():
-		// The file chooses where credentials are sent and, through kubeconfig, which programs run.
-		return "", nil, fault.New(fault.Usage, "run kraftctl as the owner of the file, or pass the address",
-			"cannot use %s, because another user can change it", file)
 	}
 
 	// The library would replace an unset variable with nothing, and an empty context selects

@@ -159,45 +159,15 @@ func authorityOf(file *os.File, info fs.FileInfo, opener OS) Authority {
 	}
 
 	// Root owns the file, so the authority depends on who else can write it.
-	group, isShared := otherWriters(info, func() bool { return hasACL(file) })
-	if group == Everyone {
-		group = nobodyID
+	const otherWrite = 0o002
+	switch {
+	case info.Mode()&sharedWrite == 0:
+		return Authority{}
+	case info.Mode()&otherWrite != 0 || hasACL(file):
+		// With an access control list, the group bits are the mask for the named users and
+		// groups, which need not belong to the file's group.
+		return Authority{shared: true, group: nobodyID}
+	default:
+		return Authority{shared: true, group: GroupOf(info)}
 	}
-	return Authority{shared: isShared, group: group}
-}
-
-// Everyone takes the place of a group ID for writers who need not belong to any one group.
-const Everyone = -1
-
-// OtherWriters reports whether users other than the owner can write the named file or directory,
-// which info describes. group is then the ID of their group, or [Everyone].
-func OtherWriters(name string, info fs.FileInfo) (group int, isShared bool) {
-	return otherWriters(info, func() bool {
-		if !info.IsDir() && !info.Mode().IsRegular() {
-			return true // opening a pipe could block
-		}
-		file, err := os.Open(name)
-		if err != nil {
-			return true
-		}
-		defer file.Close()
-		return hasACL(file)
-	})
-}
-
-func otherWriters(info fs.FileInfo, mayHaveACL func() bool) (group int, isShared bool) {
-	const (
-		groupWrite = 0o020
-		otherWrite = 0o002
-	)
-	if _, hasOwner := OwnerOf(info); !hasOwner || info.Mode()&(groupWrite|otherWrite) == 0 {
-		return 0, false
-	}
-
-	// With an access control list, the group bits are the mask for the named users and
-	// groups, which need not belong to the file's group.
-	if info.Mode()&otherWrite != 0 || mayHaveACL() {
-		return Everyone, true
-	}
-	return GroupOf(info), true
 }

@@ -54,13 +54,17 @@ func (a *agent) examine(ctx context.Context, req request, nodes []localNode) res
 	var result response
 	var queried []string
 	for _, node := range nodes {
-		state := recovery.NodeState{ID: node.settings.NodeID, ConfigFile: node.settings.File}
-		if machine, err := a.readMachine(req, node); err != nil {
-			state.Problem = recovery.NewProblem(recovery.Unusable, err)
-		} else {
-			state = a.plan.Examine(machine)
+		examined := examinedNode{
+			NodeState: recovery.NodeState{ID: node.settings.NodeID, ConfigFile: node.settings.File},
+			Arguments: node.arguments,
 		}
-		result.Nodes = append(result.Nodes, examinedNode{NodeState: state, Arguments: node.arguments})
+		if machine, err := a.readMachine(req, node); err != nil {
+			examined.Problem = recovery.NewProblem(recovery.Unusable, err)
+		} else {
+			examined.NodeState = a.plan.Examine(machine)
+			examined.IsOwnedByRoot = a.hasNewFilesOfRoot(req, machine)
+		}
+		result.Nodes = append(result.Nodes, examined)
 
 		if node.file == nil {
 			continue
@@ -203,13 +207,21 @@ func (a *agent) commit(
 		outcome.Hazard, err = a.runEnsure(ctx, node, req.Action)
 	}
 
-	if req.Node.NeedsFormatting && req.Volumes == nil && os.Geteuid() == rootUID {
-		outcome.IsOwnedByRoot = slices.ContainsFunc(node.settings.Directories(), func(dir string) bool {
-			uid, isFound := ownerOfContents(dir)
-			return isFound && uid == rootUID
-		})
-	}
+	outcome.IsOwnedByRoot = a.hasNewFilesOfRoot(req, machine)
 	return outcome, err
+}
+
+// hasNewFilesOfRoot reports whether Kafka's user may be unable to use a node's replacement disks. It
+// looks at the files, because an earlier run may have written them.
+func (a *agent) hasNewFilesOfRoot(req request, machine *recovery.Machine) bool {
+	hasNewDisk := req.Node.NeedsFormatting || a.plan.HasLostDisk(machine)
+	if !hasNewDisk || machine.Running || req.Volumes != nil || os.Geteuid() != rootUID {
+		return false
+	}
+	return slices.ContainsFunc(machine.Node.Directories(), func(dir string) bool {
+		uid, isFound := ownerOfContents(dir)
+		return isFound && uid == rootUID
+	})
 }
 
 func hasTieredTopics(plan *recovery.Plan) bool { return len(plan.TopicData.TieredTopics) > 0 }

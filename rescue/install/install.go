@@ -17,6 +17,7 @@ import (
 	"github.com/kraftctl/kraftctl/ensure"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/rescue/pods"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
@@ -58,7 +59,7 @@ type target struct {
 // survey is the result of the examination.
 type survey struct {
 	targets   []*target // sorted by node ID
-	answers   []quorumAnswer
+	witnesses []witness
 	unreached []string // the paths on the hosts that did not answer
 }
 
@@ -79,9 +80,22 @@ func Run(ctx context.Context, env Env, job Job) (*recovery.Outcome, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := r.decide(situation, found.targets); err != nil {
+
+	// The disk of one host can show an election that no other machine can confirm, as when the only
+	// voter is stopped. That is enough to refuse other nodes, but must not leave a permanent record.
+	refusal := r.decide(situation, found.targets)
+	claimants := unconfirmed(found.witnesses, witness.claimsElection)
+	isDoubtful := len(claimants) > 0 && !situation.Receipts.HadLeader
+	if refusal != nil && isDoubtful {
+		refusal.Details = append(refusal.Details, "Only "+text.And(claimants)+" reported that the recovered quorum "+
+			"had a leader. If you have not started any recovered controller, omit "+text.And(claimants)+".")
+		return nil, refusal.Err()
+	}
+	err = r.addMissingReceipts(ctx, found.targets, situation.ProvesLeader() && !isDoubtful)
+	if err := cmp.Or(err, refusal.Err()); err != nil {
 		return nil, err
 	}
+
 	if err := r.change(ctx, found.targets); err != nil {
 		// Whatever the cause was, the exit code must not claim that nothing was written.
 		problem := recovery.NewProblem(recovery.Unusable, err)
@@ -115,8 +129,11 @@ func (r *run) examine(ctx context.Context) (*survey, error) {
 		if err := c.failure(); err != nil {
 			return nil, err
 		}
+		if err := c.site.checkNodes(r.Plan, c.response.Nodes); err != nil {
+			return nil, err
+		}
 
-		found.answers = append(found.answers, c.response.Answers...)
+		found.witnesses = append(found.witnesses, newWitness(r.Plan, c.site, c.response))
 		for _, node := range c.response.Nodes {
 			if c.site.pod != nil {
 				c.site.pod.Identify(node.ID)
@@ -149,43 +166,53 @@ func withoutCopies(targets []*target) ([]*target, error) {
 	return distinct, nil
 }
 
-// assess gathers the input of the decisions, and adds the receipts that earlier runs could not write.
+// assess gathers the input of the decisions. If it queries the controllers itself, it adds this machine
+// to the witnesses.
 func (r *run) assess(ctx context.Context, found *survey) (*recovery.Situation, error) {
 	receipts, err := readReceipts(r.Plan, r.SeedDir)
 	if err != nil {
 		return nil, err
 	}
-	answers := found.answers
-	if len(answers) == 0 && len(found.targets) > 0 {
-		answers = []quorumAnswer{r.askFromHere(ctx)}
+
+	hasAnswer := slices.ContainsFunc(found.witnesses, func(w witness) bool { return len(w.answers) > 0 })
+	needsConfirmation := len(unconfirmed(found.witnesses, witness.claimsLeader)) > 0
+	if !hasAnswer && len(found.targets) > 0 || needsConfirmation {
+		found.witnesses = append(found.witnesses, witness{site: &site{}, answers: []quorumAnswer{r.askFromHere(ctx)}})
 	}
-	state, err := combineAnswers(answers)
+	state, err := combineAnswers(found.witnesses)
 	if err != nil {
 		return nil, err
 	}
 
-	situation := &recovery.Situation{Quorum: state, Receipts: receipts}
-	for _, t := range found.targets {
-		situation.Nodes = append(situation.Nodes, t.NodeState)
+	nodes := sliceutil.Map(found.targets, func(t *target) recovery.NodeState { return t.NodeState })
+	return &recovery.Situation{Nodes: nodes, Quorum: state, Receipts: receipts}, nil
+}
+
+// addMissingReceipts writes the receipts that earlier runs could not write.
+func (r *run) addMissingReceipts(ctx context.Context, targets []*target, hadLeader bool) error {
+	var err error
+	for _, t := range targets {
 		if t.Disk == recovery.Recovered && !t.IsUnfinished && !t.NeedsFormatting {
 			err = cmp.Or(err, writeReceipt(ctx, r.SeedDir, nodeReceipt(t.ID)))
 		}
 	}
-	if situation.ProvesLeader() {
+	if hadLeader {
 		err = cmp.Or(err, writeReceipt(ctx, r.SeedDir, leaderReceipt))
 	}
-	return situation, err
+	return err
 }
 
-// askFromHere queries the controllers if no node's configuration file was available to do so.
+// askFromHere queries the controllers from this machine. It never uses an address that a host has
+// supplied since the review, because the operator's credentials are sent there.
 func (r *run) askFromHere(ctx context.Context) quorumAnswer {
 	if r.Pods == nil {
-		if len(r.Plan.ControllerAddresses) == 0 {
-			r.env.Notes.WarnAbout(errors.New("cannot confirm that the quorum is down: its addresses are unknown"),
-				"To check that, pass the nodes' configuration files.")
+		addresses := r.Plan.QuorumAddresses()
+		if len(addresses) == 0 {
+			r.env.Notes.WarnAbout(errors.New("cannot query the quorum from this machine: its addresses are unknown"),
+				"To check whether the quorum has a leader, pass the controllers' configuration files.")
 			return quorumAnswer{}
 		}
-		return r.local.askControllers(ctx, remote.Options{Servers: r.Plan.ControllerAddresses})
+		return r.local.askControllers(ctx, remote.Options{Servers: addresses})
 	}
 
 	for _, node := range r.Pods.Nodes {
@@ -201,33 +228,12 @@ func (r *run) askFromHere(ctx context.Context) quorumAnswer {
 	return quorumAnswer{}
 }
 
-// combineAnswers merges what several machines have seen. A failed query matters only if no other one
-// has found the leader, but a leader without the seed always does.
-func combineAnswers(answers []quorumAnswer) (recovery.QuorumState, error) {
-	var state recovery.QuorumState
-	var failure error
-	for _, answer := range answers {
-		switch {
-		case answer.Problem != nil && answer.Problem.Kind == fault.Conflict:
-			return state, answer.Problem.Err()
-		case answer.Problem != nil:
-			failure = answer.Problem.Err()
-		case answer.HasLeader, answer.IsPastSeed && !state.HasLeader:
-			state = answer.QuorumState
-		}
-	}
-	if state.HasLeader {
-		return state, nil
-	}
-	return state, failure
-}
-
 // decide sets the action of each target. It returns the first refusal, which names the other ones.
-func (r *run) decide(situation *recovery.Situation, targets []*target) error {
+func (r *run) decide(situation *recovery.Situation, targets []*target) *recovery.Problem {
 	var first *recovery.Problem
 	for _, t := range targets {
 		decision := r.Plan.Decide(situation, &t.NodeState)
-		t.outcome = recovery.NodeOutcome{ID: t.ID, Action: decision.Action}
+		t.outcome = recovery.NodeOutcome{ID: t.ID, Action: decision.Action, IsOwnedByRoot: t.IsOwnedByRoot}
 		if decision.Action != recovery.Refuse {
 			continue
 		}
@@ -240,7 +246,7 @@ func (r *run) decide(situation *recovery.Situation, targets []*target) error {
 			first.Details = append(first.Details, "Also refused: "+refusal.Error())
 		}
 	}
-	return first.Err()
+	return first
 }
 
 // change stages the seed everywhere, and then commits it. The surviving voters come last, so that a

@@ -62,7 +62,8 @@ type request struct {
 // examinedNode is a node, and the arguments that stand for it.
 type examinedNode struct {
 	recovery.NodeState
-	Arguments []string
+	Arguments     []string
+	IsOwnedByRoot bool // see [recovery.NodeOutcome]
 }
 
 // quorumAnswer is the result of querying the controllers.

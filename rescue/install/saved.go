@@ -16,12 +16,11 @@ import (
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/rescue/planfile"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
-	"github.com/kraftctl/kraftctl/source"
 )
 
 // ReadSaved returns the plan with the given hash if out already holds its complete seed, and nil if
 // the seed has yet to be written. The plan cannot be created again once a node has been changed.
-func ReadSaved(opener *source.Opener, out, hash string, args []string) (*recovery.Plan, error) {
+func ReadSaved(out, hash string) (*recovery.Plan, error) {
 	isMissing := func(path string) bool {
 		_, err := fsx.OS{}.Lstat(path)
 		return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
@@ -35,17 +34,7 @@ func ReadSaved(opener *source.Opener, out, hash string, args []string) (*recover
 		return nil, nil
 	}
 
-	// Kafka's user may supply the plan for its own node, but not for others.
-	logDir := ""
-	if len(args) == 1 && source.ClassifyPath(args[0]) == source.Config {
-		node, err := opener.ReadLocations(args[0])
-		if err != nil {
-			return nil, err
-		}
-		logDir = node.MetadataLogDir
-	}
-
-	plan, _, err := planfile.ReadTrusted(out, logDir)
+	plan, _, err := planfile.Read(out)
 	if err != nil {
 		return nil, err
 	}
@@ -57,13 +46,22 @@ func ReadSaved(opener *source.Opener, out, hash string, args []string) (*recover
 }
 
 // Save writes the seed to out and the plan next to it. Afterward, the plan no longer refers to its
-// sources, which can be closed.
+// sources, which can be closed. If Save succeeds, [ReadSaved] accepts the result.
 func Save(ctx context.Context, plan *recovery.Plan, out string) error {
+	if err := planfile.CheckWriters(out); err != nil {
+		return err
+	}
+
 	err := stage.Make(ctx, fsx.OS{}, plan.Work(out, stage.ReportPrefix(out)))
 	for i := range plan.Files {
 		plan.Files[i].Open = nil
 	}
-	return err
+	if err != nil {
+		return err
+	}
+
+	// Some file systems ignore the requested permissions, or give new files to another user.
+	return planfile.CheckWriters(out)
 }
 
 // leaderReceipt is the file in the seed's directory for [recovery.Receipts.HadLeader].

@@ -59,9 +59,12 @@ func findSites(job *Job) ([]*site, error) {
 	return sites, nil
 }
 
+// isLocal reports whether the site is this machine.
+func (s *site) isLocal() bool { return s.name == "" }
+
 // explain adds the name of the site to an error that occurred there.
 func (s *site) explain(err error) error {
-	if err == nil || s.name == "" {
+	if err == nil || s.isLocal() {
 		return err
 	}
 	return fmt.Errorf("%s: %w", s.name, err)
@@ -113,7 +116,7 @@ func (r *run) send(ctx context.Context, calls []*call) error {
 			}
 			toPods = append(toPods, c)
 			tasks = append(tasks, kube.InstallTask(c.site.pod.Member, open, &c.output))
-		case c.site.name != "":
+		case !c.site.isLocal():
 			toHosts = append(toHosts, c)
 			hostCalls = append(hostCalls, &source.HostCall{
 				Address:    c.site.arguments[0].Name,

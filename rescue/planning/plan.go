@@ -84,6 +84,7 @@ func (r *Request) createPlan(env *Env, args []string, locks *nodeLocks) (*recove
 	if err != nil {
 		return nil, r.hintAtExistingSeed(err)
 	}
+	r.FoundAt = sources.foundAt
 	r.MetadataDisks = sources.readMetadataDisks(r.Configs)
 	r.PartialConfigs = sources.addConfigs(r.Configs)
 

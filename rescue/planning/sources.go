@@ -32,6 +32,8 @@ type recoverySources struct {
 	emptyDirs       []string      // the configured log directories that are unformatted and have no replicas
 	directoryCounts map[int32]int // the length of log.dirs in each broker's configuration file
 
+	foundAt map[int32][]string // the ssh:// arguments, by node ID
+
 	// hasFailedHost is true if an ssh:// argument could not be collected.
 	hasFailedHost bool
 }
@@ -68,7 +70,7 @@ func (r *Request) openSources(env *Env, args []string) (*recoverySources, error)
 		return nil, err
 	}
 
-	sources := &recoverySources{directoryCounts: map[int32]int{}}
+	sources := &recoverySources{directoryCounts: map[int32]int{}, foundAt: map[int32][]string{}}
 	for i, path := range paths {
 		if slices.Contains(paths[:i], path) || containsDir(paths[:i], path) {
 			continue // a repeated source counts once
@@ -83,6 +85,14 @@ func (r *Request) openSources(env *Env, args []string) (*recoverySources, error)
 		if err != nil {
 			return nil, err
 		}
+		if opened != nil && source.IsSSH(path) {
+			id := opened.Node.StoredNodeID()
+			if !opened.Node.MayHaveOtherDirectories {
+				id = opened.Node.Settings().NodeID // the disks may be empty
+			}
+			sources.foundAt[id] = append(sources.foundAt[id], path)
+		}
+
 		switch {
 		case opened != nil && r.isEmptyReplacement(opened.Node):
 			// Only 'recover apply' needs this node.

@@ -76,6 +76,12 @@ func (p *Plan) withoutSeedNode(ids []int32) []int32 {
 	return slices.DeleteFunc(slices.Clone(ids), func(id int32) bool { return id == p.Seed.NodeID })
 }
 
+// IsController reports whether the plan lists the node with the given ID as a controller.
+func (p *Plan) IsController(id int32) bool {
+	node := p.findNode(id)
+	return node != nil && slices.Contains(node.Roles, roleController)
+}
+
 // HasNode reports whether the plan lists the node with the given ID.
 func (p *Plan) HasNode(id int32) bool {
 	return p.findNode(id) != nil

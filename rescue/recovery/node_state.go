@@ -179,6 +179,13 @@ func (p *Plan) checkMounted(machine *Machine) error {
 	return nil
 }
 
+// HasLostDisk reports whether the plan expects a node to have replaced any of its disks.
+func (p *Plan) HasLostDisk(machine *Machine) bool {
+	node := p.findNode(machine.Node.NodeID)
+	isListed := node != nil && (node.Dead || node.PartlyLost || len(node.DeadDirectories) > 0)
+	return isListed || p.hasLostMetadataDisk(machine)
+}
+
 // hasLostMetadataDisk reports whether the plan expects an empty metadata.log.dir on a node that is not
 // in --dead: a controller with a new ID, or a broker of which the plan found only the topic data.
 func (p *Plan) hasLostMetadataDisk(machine *Machine) bool {

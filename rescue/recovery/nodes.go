@@ -37,6 +37,8 @@ type Node struct {
 	Unseen []string `json:"unseenDirectories"`
 	// Task describes what happens to the node, in words.
 	Task string `json:"task"`
+	// FoundAt are the ssh:// arguments at which the plan found the node or its replacement.
+	FoundAt []string `json:"foundAt,omitempty"`
 
 	// logDir is the path of a log directory on the node's machine, or empty if none is known.
 	logDir string
@@ -67,6 +69,7 @@ func listNodes(e *evidence, quorum newQuorum, assigned []int32, comparisons []di
 			Dead:           slices.Contains(e.opts.Dead, id) && !hasSurvivingDirectory(e, id),
 			Running:        hasLogInUse(e, id),
 			Unseen:         unseenDirectories(e, id, comparisons),
+			FoundAt:        slices.Sorted(slices.Values(e.opts.FoundAt[id])),
 			logDir:         logDirOnHost(e, id),
 			wasVoter:       e.isVoter(id),
 			Decommissioned: isFenced && !slices.Contains(assigned, id),

@@ -39,7 +39,7 @@ type NodeOutcome struct {
 	OldLog string `json:"oldLog,omitempty"`
 	// Hazard is why ensure would not let the node start, if that was found.
 	Hazard string `json:"hazard,omitempty"`
-	// IsOwnedByRoot is true if a disk was formatted as root, because no other owner is known.
+	// IsOwnedByRoot is true if the files on a replacement disk belong to root, because no other owner is known.
 	IsOwnedByRoot bool `json:"ownedByRoot,omitempty"`
 }
 

@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/kraftctl/kraftctl/check/disks"
@@ -220,6 +221,9 @@ type Options struct {
 	// The file can survive without the metadata log.
 	MetadataDisks []collect.Meta
 
+	// FoundAt has the ssh:// arguments at which each node was found, by node ID.
+	FoundAt map[int32][]string
+
 	// Backups are the files that list the replicas of brokers, including the stale ones.
 	Backups []BrokerBackup
 
@@ -298,6 +302,12 @@ func (p *Plan) FormatRelease() release.Release {
 func (p *Plan) metadataVersion() int16 {
 	version, _ := p.FormatRelease().ParseMetadataVersion(p.Quorum.MetadataVersion)
 	return version.Level
+}
+
+// QuorumAddresses returns the known addresses of the controllers before and after the recovery, as HOST:PORT.
+func (p *Plan) QuorumAddresses() []string {
+	addresses := slices.Concat(p.voterAddresses(), p.ControllerAddresses)
+	return slices.Compact(slices.Sorted(slices.Values(addresses)))
 }
 
 // voterAddresses returns the first address of each new voter that has one, as HOST:PORT.

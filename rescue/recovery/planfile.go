@@ -21,7 +21,7 @@ import (
 
 // planVersion is the version of the plan file. Increase it only if an older kraftctl
 // would misinterpret a new plan.
-const planVersion = 4
+const planVersion = 5
 
 var (
 	// ErrNotPlan is returned for valid JSON that is not a recovery plan, such as the
@@ -37,8 +37,8 @@ var (
 // to read a plan. The file is either the JSON report next to the seed or the output of
 // --output json; whitespace and the order of keys do not matter.
 //
-// The hash detects corruption and manual edits. It is not a signature: anyone who can
-// write the file can also compute a new hash.
+// Anyone who can write the file can also compute a new hash, so only a comparison with the hash
+// that the operator has reviewed shows that the plan is authentic.
 func ParsePlan(data []byte) (*Plan, error) {
 	if err := checkPlanFormat(data); err != nil {
 		return nil, err
@@ -113,7 +113,9 @@ func (p *Plan) computeHash() (string, error) {
 	return hex.EncodeToString(hash.Sum(nil)), nil
 }
 
-// hashedFields returns a copy of the plan without the fields that the hash does not cover.
+// hashedFields returns a copy of the plan without the fields that the hash does not cover: those
+// that can differ between the review and recover apply. No such field may permit a change to a node.
+// TestHashCoversEveryField lists them.
 func (p *Plan) hashedFields() *Plan {
 	covered := *p
 
@@ -125,7 +127,10 @@ func (p *Plan) hashedFields() *Plan {
 
 	// These fields are only displayed, and they change while brokers keep running.
 	covered.Warnings = nil
-	covered.Brokers = nil
+	covered.Brokers = slices.Clone(p.Brokers)
+	for i := range covered.Brokers {
+		covered.Brokers[i].Expiring = nil
+	}
 	covered.TopicData.StaleBackups = nil // the reasons depend on the time
 	covered.Copies = slices.Clone(p.Copies)
 	for i := range covered.Copies {
@@ -134,6 +139,11 @@ func (p *Plan) hashedFields() *Plan {
 	covered.Nodes = slices.Clone(p.Nodes)
 	for i := range covered.Nodes {
 		covered.Nodes[i].Running = false
+
+		// A replacement may be added after the review. Its address only restricts what its host can report.
+		if covered.Nodes[i].Dead {
+			covered.Nodes[i].FoundAt = nil
+		}
 	}
 
 	// These offsets grow while brokers keep running, and only the verification uses them.

@@ -1,9 +1,11 @@
 package recovery
 
 import (
+	"encoding"
 	"encoding/json"
 	"errors"
 	"io"
+	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
@@ -67,12 +69,91 @@ func TestParsePlanRejectsEveryChangedValue(t *testing.T) {
 		t.Fatalf("ParsePlan(plan with sorted keys) = %v, want no error", err)
 	}
 
-	uncovered := regexp.MustCompile(`^/(out$|warnings$|nextSteps/|brokers/|copies/inUse$|nodes/running$)`)
+	uncovered := regexp.MustCompile(`^/(out$|warnings$|nextSteps/|copies/inUse$|nodes/running$)`)
 	changeEachValue("", document, nil, func(path string) {
 		if _, err := ParsePlan(encodePlan(t, document)); err == nil && !uncovered.MatchString(path) {
 			t.Errorf("ParsePlan accepted a plan in which %s was changed", path)
 		}
 	})
+}
+
+// TestHashCoversEveryField changes every field of a Plan, including those that a typical plan omits. A new
+// field that the hash misses must be added to the list, and must not permit a change to a node.
+func TestHashCoversEveryField(t *testing.T) {
+	uncovered := []string{
+		// These fields are only displayed.
+		".Hash", ".Out", ".Arguments", ".NextSteps", ".Warnings", ".Brokers.Expiring", ".Copies.InUse",
+		".Nodes.Running", ".TopicData.StaleBackups",
+		// Only 'recover verify' reads these offsets.
+		".HighWatermarks",
+		// These fields are not saved, and are read only while the plan is created.
+		".originalQuorum", ".requiresSASL", ".Nodes.logDir", ".Nodes.wasVoter", ".Nodes.isAhead",
+		".Rebuild.warnings", ".Rebuild.unusableLogs", ".TopicData.TieredTopics.keepsPolicy",
+		".TopicData.Recreations.oldID", ".Files.Mode", ".Files.Open", ".Files.Replace", ".Seed.Voters.Endpoints.Voter",
+	}
+
+	var plan Plan
+	hash := func() string {
+		sum, err := plan.computeHash()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return sum
+	}
+
+	// change gives a field a new value. store copies a changed map element back to its map.
+	var change func(path string, field reflect.Value, store func())
+	change = func(path string, field reflect.Value, store func()) {
+		_, hasOwnEncoding := reflect.New(field.Type()).Interface().(encoding.TextMarshaler)
+		if slices.Contains(uncovered, path) || hasOwnEncoding && field.Kind() == reflect.Struct {
+			return // see TestParsePlanRejectsEveryChangedValue for the types with their own encoding
+		}
+
+		store()
+		before := hash()
+		switch kind := field.Kind(); {
+		case !field.CanSet():
+		case kind == reflect.Struct:
+			// In reverse order, because Node.Dead removes the later field Node.FoundAt from the hash.
+			for i := field.NumField() - 1; i >= 0; i-- {
+				change(path+"."+field.Type().Field(i).Name, field.Field(i), store)
+			}
+			return
+		case kind == reflect.Pointer:
+			field.Set(reflect.New(field.Type().Elem()))
+			change(path, field.Elem(), store)
+		case kind == reflect.Slice:
+			field.Set(reflect.MakeSlice(field.Type(), 1, 1))
+			change(path, field.Index(0), store)
+		case kind == reflect.Array:
+			change(path, field.Index(0), store)
+		case kind == reflect.Map:
+			field.Set(reflect.MakeMap(field.Type()))
+			element := reflect.New(field.Type().Elem()).Elem()
+			storeElement := func() {
+				field.SetMapIndex(reflect.Zero(field.Type().Key()), element)
+				store()
+			}
+			storeElement()
+			if element.Type() != reflect.TypeFor[ISRList]() {
+				change(path, element, storeElement)
+			}
+		case kind == reflect.String:
+			field.SetString("x")
+		case kind == reflect.Bool:
+			field.SetBool(true)
+		case field.CanInt():
+			field.SetInt(1)
+		case field.CanUint():
+			field.SetUint(1)
+		}
+
+		store()
+		if hash() == before {
+			t.Errorf("the hash does not cover Plan%s", path)
+		}
+	}
+	change("", reflect.ValueOf(&plan).Elem(), func() {})
 }
 
 func TestParsePlanErrors(t *testing.T) {
@@ -86,12 +167,12 @@ func TestParsePlanErrors(t *testing.T) {
 	}{
 		{
 			name: "newer plan version",
-			data: replace(`"version": 4`, `"version": `+strconv.Itoa(planVersion+1)),
+			data: replace(`"version": 5`, `"version": `+strconv.Itoa(planVersion+1)),
 			want: ErrUnsupportedPlan,
 		},
 		{
 			name: "newer plan with other types",
-			data: `{"version": 5, "hash": {}, "nodes": 3}`,
+			data: `{"version": 6, "hash": {}, "nodes": 3}`,
 			want: ErrUnsupportedPlan,
 		},
 		{
@@ -127,7 +208,7 @@ func TestDamagedPlanIsStillAPlan(t *testing.T) {
 		"empty":                      "",
 		"truncated in the first key": valid[:10],
 		"truncated later":            valid[:1000],
-		"version of the wrong type":  strings.Replace(valid, `"version": 4`, `"version": "3"`, 1),
+		"version of the wrong type":  strings.Replace(valid, `"version": 5`, `"version": "3"`, 1),
 	}
 	for name, data := range tests {
 		t.Run(name, func(t *testing.T) {

@@ -99,7 +99,7 @@ func (o *recoverOptions) apply(app *cli.App, cmd *cobra.Command, args []string) 
 
 	stopLimit := app.CollectAt(recoveryGCPercent)
 	defer stopLimit()
-	plan, err := install.ReadSaved(app.Opener, o.paths.Out, o.hash, args)
+	plan, err := install.ReadSaved(o.paths.Out, o.hash)
 	if err == nil && plan == nil {
 		err = o.withPlan(app, cmd, args, workloads, func(created *recovery.Plan) error {
 			plan = created

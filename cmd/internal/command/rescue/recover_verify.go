@@ -121,7 +121,7 @@ func newRecoveryObserver(app *cli.App, seed string, names []string) (*recovery.O
 	}
 	plan, _, err := planfile.Read(seed)
 	if err != nil {
-		return nil, cli.UsageError(err, hint)
+		return nil, err
 	}
 
 	return &recovery.Observer{
