@@ -152,15 +152,24 @@ func judgeTransaction(
 		return transactionVerdict{doubt: doubt}
 	}
 
-	// An ACL can hide a transaction from kraftctl, but a regular one would have timed out
-	// after maxTransactionTimeout.
+	// kraftctl may describe an arbitrary transactional ID, but an ACL can still hide a particular one.
+	// A regular transaction would have timed out after maxTransactionTimeout.
 	idle := now.Sub(time.UnixMilli(open.LastTimestamp))
-	mayHaveACLs := len(metadata.ACLs) > 0 || cluster.BrokerView != nil
-	if mayHaveACLs && idle < maxTransactionTimeout {
+	mayBeHidden := hasTransactionalIDACL(metadata) || cluster.BrokerView != nil
+	if mayBeHidden && idle < maxTransactionTimeout {
 		return transactionVerdict{doubt: fmt.Sprintf("the transaction of producer %d is either hanging or hidden "+
 			"from kraftctl by an ACL; run 'kraftctl doctor' again in 15 minutes to find out", open.ProducerID)}
 	}
 	return transactionVerdict{isHanging: true}
+}
+
+func hasTransactionalIDACL(metadata *image.Image) bool {
+	for _, acl := range metadata.ACLs {
+		if acl.ResourceType == "TRANSACTIONAL_ID" {
+			return true
+		}
+	}
+	return false
 }
 
 // findCoordinated returns the transaction that a coordinator lists for a producer, or nil.
