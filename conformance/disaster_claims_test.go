@@ -62,7 +62,7 @@ func leaveTornAndUncommittedTails(t *testing.T, c *disasterCluster) {
 
 	plan := c.plan(t, append(c.brokerDirs(1, 4, 5, 6), "--dead", "2,3")...)
 	mustReportLoss(t, plan, "no-intact-replica", unreplicatedTopic+"-0")
-	mustReportLoss(t, plan, "uncommitted-tail", twoReplicaTopic+"-0")
+	mustReportLoss(t, plan, "diverged", twoReplicaTopic+"-0")
 	mustNotRequireConsent(t, plan)
 	c.carryOut(t, plan)
 }

@@ -25,6 +25,7 @@ type lossClaims struct {
 	MetadataLoss, RecordLoss string // "none", "possible" or "certain"
 	RecordLosses             []struct {
 		Cause           string
+		LossLevel       string // "none" if no acknowledged record is concerned
 		TopicPartitions []string
 		Topics          []string // whose number of partitions the plan cannot know
 	}
@@ -33,20 +34,15 @@ type lossClaims struct {
 	UnflushedPartitions     []string
 }
 
-// causeUncommittedTail is the only cause that does not concern acknowledged records.
-const causeUncommittedTail = "uncommitted-tail"
-
 // truncatingCauses admit the loss of records that are still on a disk. The other causes only say
 // that the disaster has destroyed records.
-var truncatingCauses = []string{
-	"diverged", "diverged-tail", "running-broker-behind", "unknown-history", "not-examined",
-}
+var truncatingCauses = []string{"diverged", "not-examined"}
 
 func (l lossClaims) causes(p partitionName) []string {
 	var causes []string
 	for _, loss := range l.RecordLosses {
 		isNamed := slices.Contains(loss.TopicPartitions, p.String()) || slices.Contains(loss.Topics, p.topic)
-		if loss.Cause != causeUncommittedTail && isNamed {
+		if loss.LossLevel != "none" && isNamed {
 			causes = append(causes, loss.Cause)
 		}
 	}
@@ -66,7 +62,7 @@ func (l lossClaims) deniesRecordLoss(d *clusterDamage) bool {
 	if d.lostPower && l.UnflushedPartitionCount > 0 {
 		return false
 	}
-	return l.RecordLoss == "none" || len(l.RecordLosses) == 1 && l.RecordLosses[0].Cause == causeUncommittedTail
+	return l.RecordLoss == "none"
 }
 
 type disasterJudge struct {

@@ -25,14 +25,13 @@ func (ev *partitionEvidence) hasIneligibleCandidate() bool {
 }
 
 // removeIneligible removes the brokers that must not lead from next. If no in-sync replica
-// remains, it chooses new ones and returns why they may lack records. The result is empty
-// if no such loss is suspected.
-func (ev *partitionEvidence) removeIneligible(next *image.Partition) Cause {
+// remains, it chooses new ones and returns the risk that they lack records.
+func (ev *partitionEvidence) removeIneligible(next *image.Partition) Risk {
 	next.ISR = filter(next.ISR, ev.isEligible)
 	next.ELR = filter(next.ELR, ev.isEligible)
 	next.LastKnownELR = filter(next.LastKnownELR, ev.isEligible)
 	if len(next.InSync()) > 0 {
-		return ""
+		return noRisk
 	}
 	return ev.replaceISR(next)
 }
@@ -71,8 +70,8 @@ func (ev *partitionEvidence) needsUnexaminedReplica() bool {
 }
 
 // replaceISR chooses new in-sync replicas for next after all former ones became ineligible.
-// It returns why the new ones may lack records, or "" if that choice loses nothing.
-func (ev *partitionEvidence) replaceISR(next *image.Partition) Cause {
+// It returns the risk that the new ones lack records.
+func (ev *partitionEvidence) replaceISR(next *image.Partition) Risk {
 	survivors := ev.survivors(next.Replicas)
 	if len(survivors) == 0 {
 		// There is nothing to truncate, so the first broker to return starts with an empty
@@ -82,7 +81,7 @@ func (ev *partitionEvidence) replaceISR(next *image.Partition) Cause {
 			next.ISR = next.ISR[:1]
 		}
 		ev.clearDirectoriesOfDeadBrokers(next)
-		return NoReplica
+		return certain(NoReplica)
 	}
 
 	// The metadata is wrong about the ISR if it is outdated, or if all in-sync replicas
@@ -92,33 +91,33 @@ func (ev *partitionEvidence) replaceISR(next *image.Partition) Cause {
 	if isISRWrong && len(best) > 0 && ev.hasData() {
 		next.ISR = best
 		next.Recovery = image.Recovered
-		return ""
+		return noRisk
 	}
 
 	if id, ok := ev.inSyncUntilShutdown(survivors); ok {
 		next.ISR = []int32{id}
-		return LeftISRAtShutdown
+		return possible(OutOfSync)
 	}
-	return ev.chooseUncleanISR(next, survivors, best)
+	ev.chooseUncleanISR(next, survivors, best)
+	return likely(OutOfSync)
 }
 
 // chooseUncleanISR makes one out-of-sync survivor the ISR of next, because Kafka allows
 // only one in-sync replica after an unclean election (KIP-704). best lists the survivors
-// that have a best replica. The result is [OutOfSync], or [Undecided] if there are several
-// survivors and not all of them were examined. In that case, next is left unchanged.
-func (ev *partitionEvidence) chooseUncleanISR(next *image.Partition, survivors, best []int32) Cause {
+// that have a best replica. If there are several survivors and not all of them were examined,
+// next is left without an in-sync replica, and the plan must not be applied.
+func (ev *partitionEvidence) chooseUncleanISR(next *image.Partition, survivors, best []int32) {
 	switch {
 	case len(survivors) == 1:
 		next.ISR = survivors
 	case ev.anyInState(survivors, replicaUnexamined):
-		return Undecided
+		return
 	case len(best) > 0:
 		next.ISR = best[:1]
 	default:
 		next.ISR = survivors[:1]
 	}
 	next.Recovery = image.Recovering
-	return OutOfSync
 }
 
 // inSyncUntilShutdown returns the survivor that left the ISR in a controlled shutdown that

@@ -43,8 +43,8 @@ type partitionEvidence struct {
 // decision is the new state of a partition.
 type decision struct {
 	partition image.Partition
-	// loss is the most serious reason why records may be missing, or empty.
-	loss Cause
+	// See [Partition] for these risks.
+	missing, truncation Risk
 	// removedFromISR is true if a replica is no longer eligible to become leader.
 	removedFromISR bool
 }
@@ -84,21 +84,22 @@ func (ev *partitionEvidence) decide() decision {
 	// The assignment comes first, because a new ISR is chosen from the assigned replicas.
 	ev.assignFoundReplicas(&next)
 
-	var isrLoss Cause
+	var fromNewISR Risk
 	hasIneligible := ev.hasIneligibleCandidate()
 	if hasIneligible {
-		isrLoss = ev.removeIneligible(&next)
+		fromNewISR = ev.removeIneligible(&next)
 	}
 	if ev.removeWithoutEpochs(&next) {
 		hasIneligible = true
 	}
-	loss := chooseLoss(isrLoss, ev.lossOnDisks(&next))
+	missing := ev.riskOfMissingRecords(&next, fromNewISR)
+	truncation := ev.riskOfTruncation(&next)
 
 	// The leader may have become ineligible, or may have to register again before it leads.
 	if hasIneligible || ev.broker(next.Leader).willRestart {
 		ev.elect(&next)
 	}
-	return decision{partition: next, loss: loss, removedFromISR: hasIneligible}
+	return decision{partition: next, missing: missing, truncation: truncation, removedFromISR: hasIneligible}
 }
 
 // bestReplica returns the most up-to-date replica. At least one must have been found.

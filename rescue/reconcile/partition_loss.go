@@ -1,5 +1,5 @@
-// This file determines why a partition may lack records after the recovery. In this file,
-// the empty Cause means that no loss is suspected.
+// This file answers two independent questions about a partition: which records the disaster may
+// have destroyed, and which surviving records the recovery discards. Neither answer hides the other.
 
 package reconcile
 
@@ -9,56 +9,41 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-// chooseLoss returns the cause to report for a partition, given the loss from replacing
-// its ISR and the loss that the disks show.
-func chooseLoss(fromNewISR, onDisks Cause) Cause {
+// riskOfMissingRecords returns the risk that acknowledged records are on no possible leader's disk.
+// next is the new state of the partition, and fromNewISR is the risk of replacing its ISR.
+func (ev *partitionEvidence) riskOfMissingRecords(next *image.Partition, fromNewISR Risk) Risk {
 	switch {
-	case fromNewISR == "":
-		return onDisks
-	case fromNewISR == Undecided:
-		// This cause blocks the recovery plan, so no other cause may hide it.
-		return Undecided
-	case onDisks == Diverged:
-		// A divergence is a certain loss, so it outranks the possible losses of a new ISR.
-		return Diverged
-	case onDisks.RequiresConsent() && !fromNewISR.RequiresConsent():
-		return onDisks
-	default:
+	case fromNewISR.RequiresConsent:
 		return fromNewISR
+	case len(ev.replicas) == 0 && !ev.anyInState(next.Replicas, replicaUnexamined):
+		return ev.riskWithoutReplicas()
+	case ev.lacksCommittedRecords() && !ev.anyInState(next.InSync(), replicaUnexamined):
+		return certain(NoIntactReplica)
+	case fromNewISR != noRisk:
+		return fromNewISR
+	case !ev.hasIntactInSyncReplica(next):
+		return possible(NoIntactReplica)
+	default:
+		return ev.riskFromIncompleteMetadata(next)
 	}
 }
 
-// lossOnDisks returns the loss that follows from the replicas that were or were not found
-// on the disks. next is the new state of the partition.
-func (ev *partitionEvidence) lossOnDisks(next *image.Partition) Cause {
-	// A disk that was not examined may still have the partition.
-	if len(ev.replicas) == 0 && !ev.anyInState(next.Replicas, replicaUnexamined) {
-		return ev.lossWithoutReplicas()
-	}
+// riskOfTruncation returns the risk that a surviving replica deletes records to match its leader.
+func (ev *partitionEvidence) riskOfTruncation(next *image.Partition) Risk {
+	mayElectLaggard := slices.ContainsFunc(next.ISR, ev.isRunningAndBehind) ||
+		slices.ContainsFunc(next.ELR, ev.isRunningAndBehind)
 
-	if cause := ev.lossInFoundReplicas(next); cause != "" {
-		return cause
-	}
-	return ev.lossFromIncompleteMetadata(next)
-}
-
-// lossInFoundReplicas returns the most serious loss that the replicas on the disks show.
-func (ev *partitionEvidence) lossInFoundReplicas(next *image.Partition) Cause {
 	switch {
 	case ev.divergence == divergedCommitted:
-		return Diverged
-	case ev.lacksCommittedRecords() && !ev.anyInState(next.InSync(), replicaUnexamined):
-		return CommittedRecordsMissing
-	case slices.ContainsFunc(next.ISR, ev.isRunningAndBehind), slices.ContainsFunc(next.ELR, ev.isRunningAndBehind):
-		return RunningBrokerBehind
-	case ev.divergence == diverged:
-		return DivergedTail
+		return certain(Diverged)
+	case ev.divergence == diverged || mayElectLaggard:
+		return likely(Diverged)
 	case ev.divergence == mayHaveDiverged:
-		return UnknownHistory
-	case !ev.hasIntactInSyncReplica(next):
-		return NoIntactReplica
+		return possible(Diverged)
+	case ev.divergence == divergedUncommitted:
+		return harmless(Diverged) // Kafka drops such records at any change of leader.
 	default:
-		return ""
+		return noRisk
 	}
 }
 
@@ -101,35 +86,35 @@ func (ev *partitionEvidence) dependsOnUnflushedRecords(candidates []int32) bool 
 	})
 }
 
-// lossWithoutReplicas returns the cause for a partition that is on no surviving disk. The
-// loss is certain only if the metadata is complete, because the topic may otherwise have
-// been deleted after the end of the recovered log.
-func (ev *partitionEvidence) lossWithoutReplicas() Cause {
-	if ev.in.MetadataIsComplete {
-		return NoReplica
-	}
-
+// riskWithoutReplicas rates a partition that is on no surviving disk. The loss is certain only if
+// the metadata is complete, because the topic may otherwise have been deleted after the end of the
+// recovered log. That is unlikely if other partitions of the topic still exist.
+func (ev *partitionEvidence) riskWithoutReplicas() Risk {
 	foundOtherPartitions := ev.index.topics[ev.id.Topic] != nil
-	if foundOtherPartitions && ev.hasSeenAllBrokers {
-		return MissingFromTopic
+	switch {
+	case ev.in.MetadataIsComplete:
+		return certain(NoReplica)
+	case foundOtherPartitions && ev.hasSeenAllBrokers:
+		return likely(NoReplica)
+	default:
+		return possible(NoReplica)
 	}
-	return NotOnAnyDisk
 }
 
-// lossFromIncompleteMetadata returns the loss that is possible if the recovered ISR is not
-// the last one, so that a lost, restored or unexamined replica may have been ahead of the others.
-func (ev *partitionEvidence) lossFromIncompleteMetadata(next *image.Partition) Cause {
+// riskFromIncompleteMetadata returns the risk that the recovered ISR is not the last one, so that a
+// lost, restored or unexamined replica was ahead of the others.
+func (ev *partitionEvidence) riskFromIncompleteMetadata(next *image.Partition) Risk {
 	mayHaveMovedToLostDisk := ev.isISROutdated() && ev.hasLostDisks
 	isLostOrRestored := func(id int32) bool { return ev.broker(id).isDead || ev.stateOf(id) == replicaLost }
 	switch {
 	case ev.in.MetadataIsComplete:
-		return ""
+		return noRisk
 	case mayHaveMovedToLostDisk || slices.ContainsFunc(next.Replicas, isLostOrRestored):
-		return NewerOnLostDisks
+		return possible(NewerOnLostDisks)
 	case ev.anyInState(next.Replicas, replicaUnexamined):
-		return NotExamined
+		return possible(NotExamined)
 	default:
-		return ""
+		return noRisk
 	}
 }
 

@@ -21,8 +21,7 @@ type Result struct {
 	Recreations []Recreation
 	// TieredTopics are sorted by name.
 	TieredTopics []TieredTopic
-	// Losses are in the order of [Causes]. Apart from [SetAside], [UncommittedTail], [OlderTopicID],
-	// [OpenTransaction] and the causes that concern remote data, each partition is listed under at most one cause.
+	// Losses are sorted, the most serious first. A partition can be in several of them.
 	Losses []Loss
 
 	// MayLoseTransactions is true if records of __transaction_state may be lost.
@@ -113,7 +112,7 @@ func Reconcile(in *Input) (*Result, error) {
 // summarize decides every partition, and stores the losses, ends, counts and broker lists in r.
 // setAside names the partitions that have records in a stray or future directory.
 func (r *Result) summarize(setAside []string) {
-	losses := map[Cause]*Loss{}
+	losses := lossList{}
 	assigned := map[int32]bool{}
 	leading := map[int32]bool{}
 	var transactions openTransactions
@@ -148,42 +147,37 @@ func (r *Result) summarize(setAside []string) {
 		ends.add(&partition, candidates, ev)
 		transactions.add(&partition, ev)
 
-		if partition.Loss != "" {
-			addLoss(losses, partition.Loss, partition.Name())
+		for _, risk := range []Risk{partition.Missing, partition.Truncation} {
+			if risk != noRisk {
+				losses.add(risk, partition.Name())
+			}
 		}
-		if ev.divergence == divergedUncommitted {
-			addLoss(losses, UncommittedTail, partition.Name())
-		}
-		if partition.Loss == "" && ev.dependsOnUnflushedRecords(candidates) {
+		if partition.Missing == noRisk && ev.dependsOnUnflushedRecords(candidates) {
 			r.Unflushed = append(r.Unflushed, partition.Name())
 		}
 		if r.IsTiered(topic) {
 			if cause := ev.remoteLoss(&decided.partition); cause != "" {
-				addLoss(losses, cause, partition.Name())
+				losses.add(likely(cause), partition.Name())
 			}
 		}
 		if slices.ContainsFunc(partition.Replicas, ev.endangersRemoteData) {
-			addLoss(losses, RemoteEpochsMissing, partition.Name())
+			losses.add(possible(RemoteEpochsMissing), partition.Name())
 		}
 	}
 
 	for _, name := range r.partitionsOnlyInRemoteStorage() {
-		addLoss(losses, OnlyInRemoteStorage, name)
+		losses.add(possible(RemoteDataUnlisted), name)
 	}
 	for _, name := range setAside {
-		addLoss(losses, SetAside, name)
+		losses.add(possible(SetAside), name)
 	}
 	transactions.addLosses(losses)
 	r.addSupersededLosses(losses)
 	if r.cluster.hasLostDisks && !r.MetadataIsComplete {
-		lossOf(losses, NewerOnLostDisks).Topics = r.topicsOfUnknownSize()
+		losses.entry(possible(NewerOnLostDisks)).Topics = r.topicsOfUnknownSize()
 	}
 
-	for _, cause := range Causes {
-		if loss := losses[cause]; loss != nil {
-			r.Losses = append(r.Losses, *loss)
-		}
-	}
+	r.Losses = losses.sorted()
 	r.MayLoseTransactions = transactions.mayBeForgotten()
 	r.Ends = ends.ends
 	r.LeadingBrokers = sliceutil.SortedKeys(leading)
@@ -221,21 +215,6 @@ func (r *Result) topicsOfUnknownSize() []string {
 		}
 	}
 	return sliceutil.SortedKeys(names)
-}
-
-// lossOf returns the entry for a cause, and adds it if necessary.
-func lossOf(losses map[Cause]*Loss, cause Cause) *Loss {
-	if losses[cause] == nil {
-		losses[cause] = &Loss{Cause: cause, Level: cause.Level(), Partitions: []string{}}
-	}
-	return losses[cause]
-}
-
-// addLoss lists a partition, given as TOPIC-PARTITION, under a cause.
-func addLoss(losses map[Cause]*Loss, cause Cause, partition string) {
-	loss := lossOf(losses, cause)
-	loss.Count++
-	loss.Partitions = append(loss.Partitions, partition)
 }
 
 // TopicRecords returns the records that create the adopted topics and enable tiered storage.

@@ -41,14 +41,17 @@ func TestModel(t *testing.T) {
 		}
 
 		partition := &partitions[0]
-		seen[partition.Loss]++
+		seen[partition.Missing.Cause]++
+		if partition.Truncation.Level == reconcile.Certain {
+			seen[partition.Truncation.Cause]++
+		}
 		if err := m.verify(partition); err != nil {
 			t.Fatalf("%v\nlogs: %v\ndead: %v\nresult: %+v", err, m.logs, in.DeadNodes, *partition)
 		}
 	})
 
 	const noLoss = ""
-	wantCauses := []reconcile.Cause{noLoss, reconcile.Diverged, reconcile.OutOfSync, reconcile.CommittedRecordsMissing}
+	wantCauses := []reconcile.Cause{noLoss, reconcile.Diverged, reconcile.OutOfSync, reconcile.NoIntactReplica}
 	for _, cause := range wantCauses {
 		if seen[cause] == 0 {
 			t.Errorf("no generated case had the cause %q; got %v", cause, seen)
@@ -83,7 +86,7 @@ func (m *partitionModel) verifyPartialEvidence(
 	partition *reconcile.Partition, reportedUnseen, oldISR []int32, states map[int32]brokerState,
 ) error {
 	candidates := partition.Candidates()
-	if len(candidates) == 0 && partition.Loss != reconcile.Undecided {
+	if len(candidates) == 0 && !partition.IsUnclean() {
 		return errors.New("no replica can become leader, but the plan can be applied")
 	}
 	for _, id := range oldISR {
@@ -94,11 +97,11 @@ func (m *partitionModel) verifyPartialEvidence(
 
 	for _, leader := range candidates {
 		switch {
-		case states[leader] == dead && partition.Loss != reconcile.NoReplica:
+		case states[leader] == dead && partition.Missing.Cause != reconcile.NoReplica:
 			return fmt.Errorf("dead broker %d can become leader", leader)
 		case states[leader] == unseen && !slices.Contains(reportedUnseen, leader):
 			return fmt.Errorf("broker %d can become leader, but is not reported as unseen", leader)
-		case states[leader] == stopped && !partition.Loss.RequiresConsent():
+		case states[leader] == stopped && !partition.Missing.RequiresConsent && !partition.Truncation.RequiresConsent:
 			if other, exists := m.findInventoriedAheadOf(leader, states); exists {
 				return fmt.Errorf("stopped broker %d can become leader but lacks records that broker %d has",
 					leader, other)
@@ -142,15 +145,14 @@ func (m *partitionModel) verify(partition *reconcile.Partition) error {
 			case shared == len(leaderLog):
 				return fmt.Errorf("broker %d can become leader but lacks records of broker %d on the same history",
 					leader, other)
-			case !partition.Loss.RequiresConsent():
+			case !partition.Truncation.RequiresConsent:
 				return fmt.Errorf("the logs of brokers %d and %d have diverged, but this is not reported",
 					leader, other)
 			}
 		}
 	}
 
-	reportsDivergence := partition.Loss == reconcile.Diverged || partition.Loss == reconcile.DivergedTail
-	if reportsDivergence && m.hasAllRecords(partition.Candidates()[0]) {
+	if partition.Truncation.RequiresConsent && m.hasAllRecords(partition.Candidates()[0]) {
 		return errors.New("a divergence is reported, but every log is a prefix of the leader's")
 	}
 	return nil

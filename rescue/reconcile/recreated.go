@@ -161,7 +161,7 @@ func (r *Result) IsSuperseded(id clusterid.ID) bool {
 }
 
 // addSupersededLosses lists the partitions whose older replicas are given up.
-func (r *Result) addSupersededLosses(losses map[Cause]*Loss) {
+func (r *Result) addSupersededLosses(losses lossList) {
 	names := map[string]bool{}
 	for _, recreation := range r.Recreations {
 		for _, number := range r.cluster.index.numbersOf(recreation.oldID) {
@@ -169,6 +169,6 @@ func (r *Result) addSupersededLosses(losses map[Cause]*Loss) {
 		}
 	}
 	for _, name := range sliceutil.SortedKeys(names) {
-		addLoss(losses, OlderTopicID, name)
+		losses.add(likely(SetAside), name)
 	}
 }

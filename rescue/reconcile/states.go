@@ -20,14 +20,15 @@ type Partition struct {
 	// must increase it and the partition epoch before writing the state to the log.
 	image.Partition
 
-	// Loss is why the partition may lack records, or empty.
-	Loss Cause
+	// Missing is the risk that the disaster has destroyed records, and Truncation is the risk that the
+	// recovery discards surviving records.
+	Missing    Risk
+	Truncation Risk
 	// Changed is true if the state differs from the metadata in more than the leader epoch.
 	Changed bool
 
 	// Survivors are the brokers whose replica is not lost, and Ranking lists the replicas on
-	// the disks, the most up-to-date first. Both are set only if Loss is [OutOfSync] or
-	// [Undecided].
+	// the disks, the most up-to-date first. Both are set only if [Partition.IsUnclean] is true.
 	Survivors []int32
 	Ranking   []ReplicaEnd
 }
@@ -36,6 +37,12 @@ type Partition struct {
 type ReplicaEnd struct {
 	BrokerID int32
 	Position
+}
+
+// IsUnclean reports whether the partition needs an unclean election. If the best survivor is unknown
+// because a disk was not examined, the partition has no in-sync replica.
+func (p *Partition) IsUnclean() bool {
+	return p.Missing == likely(OutOfSync)
 }
 
 // Name returns TOPIC-PARTITION.
@@ -130,15 +137,16 @@ func (r *Result) allEvidence(yield func(topic string, ev *partitionEvidence) boo
 // newPartition converts a decision to its exported form.
 func newPartition(topic string, ev *partitionEvidence, decided decision) Partition {
 	partition := Partition{
-		Topic:     topic,
-		TopicID:   ev.id.Topic,
-		Partition: decided.partition,
-		Loss:      decided.loss,
-		Changed:   ev.isAdopted() || decided.differsFrom(ev.old),
+		Topic:      topic,
+		TopicID:    ev.id.Topic,
+		Partition:  decided.partition,
+		Missing:    decided.missing,
+		Truncation: decided.truncation,
+		Changed:    ev.isAdopted() || decided.differsFrom(ev.old),
 	}
 	partition.LeaderEpoch = max(partition.LeaderEpoch, 0) // an adopted partition starts with noEpoch
 
-	if decided.loss == OutOfSync || decided.loss == Undecided {
+	if partition.IsUnclean() {
 		partition.Survivors = ev.survivors(partition.Replicas)
 		for _, replica := range ev.replicas {
 			partition.Ranking = append(partition.Ranking, ReplicaEnd{BrokerID: replica.brokerID, Position: replica.end})

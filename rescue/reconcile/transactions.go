@@ -14,7 +14,8 @@ type openTransactions struct {
 func (t *openTransactions) add(partition *Partition, ev *partitionEvidence) {
 	if partition.Topic == transactionStateTopic {
 		t.hasStateTopic = true
-		t.hasStateLoss = t.hasStateLoss || partition.Loss != ""
+		t.hasStateLoss = t.hasStateLoss || partition.Missing.endangersCommitted() ||
+			partition.Truncation.endangersCommitted()
 	}
 	if len(ev.replicas) == 0 {
 		return
@@ -32,10 +33,10 @@ func (t *openTransactions) mayBeForgotten() bool {
 	return t.hasStateLoss || !t.hasStateTopic && len(t.partitions) > 0
 }
 
-func (t *openTransactions) addLosses(losses map[Cause]*Loss) {
+func (t *openTransactions) addLosses(losses lossList) {
 	if t.mayBeForgotten() {
 		for _, name := range t.partitions {
-			addLoss(losses, OpenTransaction, name)
+			losses.add(possible(OpenTransaction), name)
 		}
 	}
 }

@@ -113,12 +113,10 @@ type newEnds struct {
 }
 
 func (d *TopicData) newEnds() newEnds {
-	withoutReplica := []reconcile.Cause{reconcile.NoReplica, reconcile.MissingFromTopic, reconcile.NotOnAnyDisk}
-
 	ends := newEnds{onDisks: d.Ends, isEmptied: map[string]bool{}}
 	for _, loss := range d.Losses {
 		// If every survivor was examined, a partition lacks an end only because its replicas are empty.
-		if d.hasOnlyStoppedBrokers() || slices.Contains(withoutReplica, loss.Cause) {
+		if d.hasOnlyStoppedBrokers() || loss.Cause == reconcile.NoReplica {
 			for _, name := range loss.Partitions {
 				ends.isEmptied[name] = true
 			}

@@ -39,7 +39,7 @@ func (p *Plan) RequiredConsent() Consent {
 // is still open, or the given consent does not cover the plan's risks.
 func (p *Plan) CheckApplicable(hash string, given Consent) error {
 	required := p.RequiredConsent()
-	undecidedPartitions := p.TopicData.undecided()
+	undecidedCount := p.Replicas.countUndecided()
 	running := p.ControllerLogsInUse()
 
 	switch {
@@ -54,10 +54,10 @@ func (p *Plan) CheckApplicable(hash string, given Consent) error {
 		return conflictError("run 'kraftctl recover plan' to review the diverged logs, then select "+
 			"one with --copy NODE",
 			"the metadata logs have diverged, so you must select one with --copy; nothing was written")
-	case undecidedPartitions != nil:
+	case undecidedCount > 0:
 		return conflictError("pass the disks of the surviving brokers to 'kraftctl recover plan'",
 			"cannot choose a leader for %s without the disks of all surviving replicas; nothing was written",
-			text.Count(undecidedPartitions.Count, "partition"))
+			text.Count(undecidedCount, "partition"))
 	case len(p.DroppedFields) > 0 && !given.DataLoss:
 		return conflictError("review the section \"What is lost\" of the plan; to proceed, add --accept-data-loss",
 			"the recovery drops tagged fields that kraftctl does not support; nothing was written")
@@ -83,10 +83,10 @@ func (p *Plan) CheckApplicable(hash string, given Consent) error {
 func (p *Plan) AcceptedLosses() []string {
 	var partitions []string
 	for _, loss := range p.TopicData.Losses {
-		if loss.Cause == reconcile.RemoteDataUnlisted || loss.Cause == reconcile.OlderTopicID {
+		if loss.Cause == reconcile.RemoteDataUnlisted || loss.Cause == reconcile.SetAside {
 			continue // the leaders still have their local records
 		}
-		if loss.Cause.RequiresConsent() || loss.Cause == reconcile.NotOnAnyDisk {
+		if loss.RequiresConsent || loss.Cause == reconcile.NoReplica {
 			partitions = append(partitions, loss.Partitions...)
 		}
 	}

@@ -11,9 +11,9 @@ func TestAcceptedLosses(t *testing.T) {
 	plan := &Plan{
 		Seed: Seed{NodeID: 1, Epoch: epochStep, EndOffset: 110},
 		TopicData: TopicData{Losses: []reconcile.Loss{
-			{Cause: reconcile.NoReplica, Partitions: []string{"lost-0"}},
-			{Cause: reconcile.NotOnAnyDisk, Partitions: []string{"deleted-0"}},
-			{Cause: reconcile.NotExamined, Partitions: []string{"unexamined-0"}},
+			{Risk: reconcile.Risk{Cause: reconcile.OutOfSync, RequiresConsent: true}, Partitions: []string{"lost-0"}},
+			{Risk: reconcile.Risk{Cause: reconcile.NoReplica}, Partitions: []string{"deleted-0"}},
+			{Risk: reconcile.Risk{Cause: reconcile.NotExamined}, Partitions: []string{"unexamined-0"}},
 		}},
 	}
 	if got, want := plan.AcceptedLosses(), []string{"lost-0", "deleted-0"}; !slices.Equal(got, want) {

@@ -256,7 +256,7 @@ func (p *Plan) hasExamined(brokerID int32, dir *collect.Directory) bool {
 func (p *Plan) partitionsWithoutReplica() map[string]bool {
 	partitions := map[string]bool{}
 	for _, loss := range p.TopicData.Losses {
-		if loss.Cause != reconcile.NoReplica && loss.Cause != reconcile.NotOnAnyDisk {
+		if loss.Cause != reconcile.NoReplica {
 			continue
 		}
 		for _, name := range loss.Partitions {

@@ -511,7 +511,11 @@ func summarizePlan(plan *Plan, state *image.Image) string {
 	fmt.Fprintf(&out, "brokers: leading=%v unseen=%v\n", data.LeadingBrokers, data.UnseenBrokers)
 
 	for _, loss := range data.Losses {
-		fmt.Fprintf(&out, "%s: %v\n", loss.Cause, loss.Partitions)
+		rating := string(loss.Level)
+		if loss.RequiresConsent {
+			rating += ", consent"
+		}
+		fmt.Fprintf(&out, "%s (%s): %v\n", loss.Cause, rating, loss.Partitions)
 		if len(loss.Topics) > 0 {
 			fmt.Fprintf(&out, "and unknown partitions of %v\n", loss.Topics)
 		}

@@ -10,7 +10,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
 // lostWithMetadata lists what only the metadata log stores.
@@ -29,20 +28,6 @@ var rebuildWarnings = []string{
 		"is missing. A broker will mark replicas that the plan does not include as stray (Kafka 3.6 and earlier " +
 		"deletes them).",
 	"A topic that was deleted while a broker was down will exist again if that broker still has its directories.",
-}
-
-// rebuildLossExplanations replace the entries of lossExplanations that refer to a source log.
-var rebuildLossExplanations = map[reconcile.Cause]string{
-	reconcile.NotOnAnyDisk:     "none of the given directories has a replica, so the partitions will be empty.",
-	reconcile.NewerOnLostDisks: "a lost broker may have had newer records than the surviving replicas.",
-}
-
-// explainLoss completes the sentence "Topic records may be lost in 3 partitions: ...".
-func explainLoss(p *Plan, cause reconcile.Cause) string {
-	if explanation, ok := rebuildLossExplanations[cause]; ok && p.Rebuild != nil {
-		return explanation
-	}
-	return lossExplanations[cause]
 }
 
 // describeSource returns the text of the plan's "Source" line. If no metadata log survived,

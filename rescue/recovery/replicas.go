@@ -21,12 +21,8 @@ type Replicas struct {
 	// Changed counts the partitions whose ISR had a lost replica, and has only surviving
 	// replicas in the seed.
 	Changed int `json:"changedPartitionCount"`
-	// Stopped are the partitions whose new leader left the ISR only because its broker was
-	// shutting down.
-	Stopped []string `json:"stoppedPartitions"`
 	// Stale lists the partitions that have surviving replicas, none of which was in sync.
 	Stale []StalePartition `json:"stalePartitions"`
-	Lost  []string         `json:"lostPartitions"` // the partitions without a surviving replica
 	// Unclean lists the topics and brokers for which the seed disables unclean leader
 	// election, as arguments of kafka-configs.sh.
 	Unclean []string `json:"uncleanElections,omitempty"`
@@ -48,9 +44,7 @@ func describeReplicas(result *reconcile.Result, state *image.Image, opts *Option
 		DeadBrokers:     []int32{},
 		DeadDirectories: []string{},
 		Changed:         result.ShrunkCount,
-		Stopped:         []string{},
 		Stale:           []StalePartition{},
-		Lost:            []string{},
 	}
 
 	for _, id := range sliceutil.SortedKeys(state.Brokers) {
@@ -67,25 +61,22 @@ func describeReplicas(result *reconcile.Result, state *image.Image, opts *Option
 
 	// Iterating over result.Partitions takes seconds in a large cluster, so skip it if there
 	// is nothing to list.
-	listed := []reconcile.Cause{
-		reconcile.NoReplica, reconcile.LeftISRAtShutdown, reconcile.OutOfSync, reconcile.Undecided,
-	}
-	isListed := func(loss reconcile.Loss) bool { return slices.Contains(listed, loss.Cause) }
-	if !slices.ContainsFunc(result.Losses, isListed) {
+	isOutOfSync := func(loss reconcile.Loss) bool { return loss.Cause == reconcile.OutOfSync }
+	if !slices.ContainsFunc(result.Losses, isOutOfSync) {
 		return replicas
 	}
 
 	for partition := range result.Partitions() {
-		switch partition.Loss {
-		case reconcile.NoReplica:
-			replicas.Lost = append(replicas.Lost, partition.Name())
-		case reconcile.LeftISRAtShutdown:
-			replicas.Stopped = append(replicas.Stopped, partition.Name())
-		case reconcile.OutOfSync, reconcile.Undecided:
+		if partition.IsUnclean() {
 			replicas.Stale = append(replicas.Stale, describeStale(&partition, state))
 		}
 	}
 	return replicas
+}
+
+// countUndecided returns the number of partitions for which no leader can be chosen without more disks.
+func (r *Replicas) countUndecided() int {
+	return len(sliceutil.Filter(r.Stale, func(stale StalePartition) bool { return stale.Leader == image.NoLeader }))
 }
 
 // describeStale returns the report entry for a partition whose surviving replicas were

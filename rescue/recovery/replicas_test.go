@@ -215,8 +215,8 @@ func TestStoppedSurvivorLeads(t *testing.T) {
 	if plan.RequiredConsent().DataLoss {
 		t.Error("RequiredConsent().DataLoss = true, want false")
 	}
-	if len(plan.Replicas.Stopped) != 1 {
-		t.Errorf("number of partitions with a stopped replica = %d, want 1", len(plan.Replicas.Stopped))
+	if !plan.TopicData.hasLoss("out-of-sync") {
+		t.Errorf("losses = %v, want the cause out-of-sync", plan.TopicData.Losses)
 	}
 	if after.Leader >= 0 {
 		t.Errorf("leader = %d, want none until broker 1 starts", after.Leader)

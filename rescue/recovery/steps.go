@@ -94,7 +94,7 @@ func listSteps(plan *Plan, opts *Options) finding.Fix {
 
 // lacksDisks reports whether the operator must pass more disks before the plan can be applied.
 func (p *Plan) lacksDisks(given Consent) bool {
-	return p.RequiredConsent().UnseenBrokers && !given.UnseenBrokers || p.TopicData.undecided() != nil
+	return p.RequiredConsent().UnseenBrokers && !given.UnseenBrokers || p.Replicas.countUndecided() > 0
 }
 
 // findObstacle returns what must happen to the nodes before plan can be applied, or nil.
@@ -159,7 +159,7 @@ func missingDisksSteps(plan *Plan, opts *Options) finding.Fix {
 	}
 
 	steps = steps.Casef("If a broker is permanently lost").Thenf("Add its ID to --dead.")
-	if plan.TopicData.undecided() != nil {
+	if plan.Replicas.countUndecided() > 0 {
 		return steps
 	}
 	return steps.Casef("If you cannot read the disks, and accept that their topic records may be deleted").

@@ -13,7 +13,7 @@ import (
 // summarizeRisk returns the one line that tells a harmless recovery from a harmful one. It uses
 // capitals only if the operator has something to decide.
 func summarizeRisk(p *Plan) string {
-	isUndecided := p.Chosen.Undecided || p.TopicData.undecided() != nil
+	isUndecided := p.Chosen.Undecided || p.Replicas.countUndecided() > 0
 	if isUndecided || len(p.ControllerLogsInUse()) > 0 {
 		return `DO NOT APPLY THIS PLAN. The section "Steps" explains how to create a usable plan.`
 	}
@@ -24,7 +24,6 @@ func summarizeRisk(p *Plan) string {
 func summarizeRecordRisk(p *Plan) string {
 	data := &p.TopicData
 	required := p.RequiredConsent()
-	dropsOnlyUncommitted := len(data.Losses) == 1 && data.hasLoss(reconcile.UncommittedTail)
 
 	// The disks of a broker that was killed can look the same as after a power failure.
 	condition := ""
@@ -35,8 +34,6 @@ func summarizeRecordRisk(p *Plan) string {
 	switch {
 	case data.RecordLoss == reconcile.Certain:
 		return "TOPIC RECORDS WILL BE LOST."
-	case data.hasLikelyLoss():
-		return "TOPIC RECORDS ARE LIKELY TO BE LOST."
 	case data.RequiresLossConsent():
 		return "TOPIC RECORDS MAY BE LOST."
 	case required.UnseenBrokers:
@@ -46,10 +43,10 @@ func summarizeRecordRisk(p *Plan) string {
 		return `RECORDS IN REMOTE STORAGE MAY BE LOST; see the section "Tiered storage".`
 	case data.hasLoss(reconcile.RemoteEpochsMissing):
 		return `RECORDS IN REMOTE STORAGE MAY BE LOST; see the section "What is lost".`
-	case dropsOnlyUncommitted:
-		return "No committed topic records are lost" + condition + "."
 	case data.RecordLoss == reconcile.Possible:
 		return "The surviving topic records are kept, but others may be missing."
+	case data.hasLoss(reconcile.Diverged):
+		return "No committed topic records are lost" + condition + "."
 	default:
 		return "No topic records are lost" + condition + "."
 	}

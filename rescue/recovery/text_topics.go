@@ -128,55 +128,30 @@ func (w *planWriter) writeAdoptionAdvice(adoptions []reconcile.Adoption) {
 // lossExplanations complete the sentence "Topic records may be lost in 3 partitions: ...".
 var lossExplanations = map[reconcile.Cause]string{
 	reconcile.NoReplica: "no replica survives, so the partitions will be empty.",
-	reconcile.Diverged: "the surviving replicas have different records at the same offsets. The replica with the " +
-		"latest leader epoch becomes the leader, and the others delete their conflicting records. To keep those " +
-		"records, back up the partition directories before you start the brokers.",
-	reconcile.CommittedRecordsMissing: "even the longest surviving replica lacks some acknowledged records. This " +
-		"happens when brokers lose power.",
-	reconcile.OutOfSync: "all in-sync replicas are lost. An out-of-sync replica becomes the leader, and it may lack " +
-		"the latest records.",
-	reconcile.MissingFromTopic: "no surviving broker has a replica, so the partitions will be empty. The " +
-		"topics were probably not deleted on purpose, because some of their other partitions still exist.",
-	reconcile.Undecided: "all in-sync replicas are lost. Several out-of-sync replicas survive, and kraftctl needs " +
-		"their disks to choose the best one.",
-	reconcile.RunningBrokerBehind: "a running broker lacks acknowledged records that a stopped broker has, but it " +
-		"can still become the leader. To prevent this loss, stop all brokers and create the plan again.",
-	reconcile.DivergedTail: "a replica ends in records that a later leader did not have, and will delete them. " +
-		"Such records were usually not committed, but the disks cannot prove that. To keep those records, back up " +
-		"the partition directories before you start the brokers.",
-	reconcile.OlderTopicID: "some replicas appear to belong to a deleted topic of the same name. Kafka will mark " +
-		"those replicas as stray or delete them. If you may need their records, back up the partition directories.",
-	reconcile.UncommittedTail: "a replica ends in records that were never committed, and will delete them, as at " +
-		"any change of leader. This affects only producers with acks=0 or acks=1.",
-	reconcile.NoIntactReplica: "no intact replica is known to have been in sync. The last acknowledged records may " +
-		"be missing after a power failure, or from a node in --dead, whose disks may have been restored.",
+	reconcile.Diverged: "a replica has records that the next leader may lack, and Kafka would delete them. To keep " +
+		"those records, back up the partition directories before you start the brokers.",
+	reconcile.OutOfSync: "all in-sync replicas are lost. The best remaining replica becomes the leader, and it may " +
+		"lack the latest records.",
+	reconcile.NoIntactReplica: "no in-sync replica is known to be intact and current. A replica can lack its last " +
+		"records after a power failure, or if its node is in --dead and may have been restored.",
 	reconcile.RemoteDataDeleted: "no replica of these tiered partitions has any records. Kafka will start them " +
 		"again at offset 0 and DELETE THEIR SEGMENTS IN REMOTE STORAGE. To keep those segments, copy them before " +
 		"you start the brokers.",
-	reconcile.RemoteDataUnlisted: "the older records are only in remote storage, but the surviving replicas of " +
-		"__remote_log_metadata do not list their segments. Kafka cannot read those records, unless the brokers use " +
-		"another remote.log.metadata.manager.class.name.",
+	reconcile.RemoteDataUnlisted: "some records are only in remote storage, where Kafka will not find them. Either " +
+		"the partitions are not recovered, or the surviving replicas of __remote_log_metadata do not list their " +
+		"segments.",
 	reconcile.RemoteEpochsMissing: "a replica of these tiered partitions has no usable leader-epoch-checkpoint. If " +
 		"that replica ever becomes the leader, Kafka deletes records in remote storage. An intact replica leads if " +
 		"one is equally up to date. Do not start a broker before 'recover apply' has checked it, " +
 		"because that command prints the repair.",
-	reconcile.OnlyInRemoteStorage: "__remote_log_metadata lists segments in remote storage, but none of the given " +
-		"directories has a replica. The recovery does not create these partitions, so Kafka cannot read the " +
-		"segments. This is harmless if the topics were deleted.",
-	reconcile.LeftISRAtShutdown: "the replica that becomes the leader was in sync only until its broker began to " +
-		"shut down. Any records produced after that time were stored only on the lost brokers, and are missing.",
-	reconcile.NotOnAnyDisk: "no surviving broker has a replica, so the partitions will be empty. This is harmless if " +
-		"the topics were deleted after the end of the source log.",
-	reconcile.NewerOnLostDisks: "a replica was on a lost or restored disk. If the other replicas fell out of sync " +
-		"after the end of the source log, that replica had newer records.",
+	reconcile.NewerOnLostDisks: "the last ISR is not known for certain, so a lost or restored disk may have had " +
+		"newer records than the other replicas.",
 	reconcile.NotExamined: "a replica's disk was not examined. If that replica fell out of sync after the end of the " +
 		"source log, it could become the leader, and the others would delete their newer records.",
-	reconcile.UnknownHistory: "the best replica has no leader-epoch-checkpoint, so kraftctl cannot check whether the " +
-		"other replicas have conflicting records. Back up the partition directories before you start the brokers.",
 	reconcile.OpenTransaction: "a transaction is open, and its state in __transaction_state may be lost. Such a " +
 		"transaction never times out, and blocks read_committed consumers. Run 'kraftctl doctor' after the recovery.",
-	reconcile.SetAside: "a broker has a -stray or -future directory, which the recovery ignores and does not delete. " +
-		"Check whether it has records that the other replicas lack.",
+	reconcile.SetAside: "the recovery does not use directories that end in -stray or -future, or that appear to " +
+		"belong to a deleted topic of the same name. If you may need their records, back up those directories.",
 }
 
 // listRecordLosses describes the topic records that are or may be lost.
@@ -235,14 +210,30 @@ func describeStaleBackups(p *Plan) sentences {
 	return reasons
 }
 
-// describeLoss returns the sentences on the partitions that lose records for one cause.
+// describeLoss returns the sentences on the partitions that have the same risk.
 func describeLoss(p *Plan, loss *reconcile.Loss) string {
+	count := text.Count(loss.Count, "partition")
+	affected := affectedPartitions(loss, p.Replicas.Stale)
+	if loss.Level == reconcile.None {
+		return fmt.Sprintf("Kafka will drop records that were never committed in %s, as at any change of leader. "+
+			"This affects only producers with acks=0 or acks=1. Affected: %s.", count, affected)
+	}
+
+	explanation := lossExplanations[loss.Cause]
+	isWholePartition := loss.Cause == reconcile.NoReplica || loss.Cause == reconcile.RemoteDataUnlisted
+	if isWholePartition && !loss.RequiresConsent {
+		explanation += " This is harmless if the topics were deleted."
+	}
+	if loss.Cause == reconcile.Diverged && len(p.TopicData.RunningBrokers) > 0 {
+		explanation += " A running broker can become the leader even if it is behind, so first stop all brokers " +
+			"and create the plan again."
+	}
+
 	verb := "may be lost"
 	if loss.Level == reconcile.Certain {
 		verb = "ARE LOST"
 	}
-	return fmt.Sprintf("Topic records %s in %s: %s Affected: %s.", verb, text.Count(loss.Count, "partition"),
-		explainLoss(p, loss.Cause), affectedPartitions(loss, p.Replicas.Stale))
+	return fmt.Sprintf("Topic records %s in %s: %s Affected: %s.", verb, count, explanation, affected)
 }
 
 // affectedPartitions lists some of the partitions of a loss, with their new leader if the

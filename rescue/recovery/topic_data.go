@@ -50,21 +50,12 @@ type TopicData struct {
 
 // RequiresLossConsent reports whether applying the plan requires --accept-data-loss.
 func (d *TopicData) RequiresLossConsent() bool {
-	return slices.ContainsFunc(d.Losses, func(loss reconcile.Loss) bool { return loss.Cause.RequiresConsent() })
+	return slices.ContainsFunc(d.Losses, func(loss reconcile.Loss) bool { return loss.RequiresConsent })
 }
 
 // hasLoss reports whether any partition may lack records for a cause.
 func (d *TopicData) hasLoss(cause reconcile.Cause) bool {
 	return slices.ContainsFunc(d.Losses, func(loss reconcile.Loss) bool { return loss.Cause == cause })
-}
-
-// hasLikelyLoss reports whether a loss requires consent because it is likely or certain. A diverged
-// tail also requires consent, but was usually never committed, and an older topic was usually deleted.
-func (d *TopicData) hasLikelyLoss() bool {
-	return slices.ContainsFunc(d.Losses, func(loss reconcile.Loss) bool {
-		return loss.Cause.RequiresConsent() && loss.Cause != reconcile.DivergedTail &&
-			loss.Cause != reconcile.OlderTopicID
-	})
 }
 
 // distinctLosses keeps each partition only under its first, most serious cause. For example,
@@ -94,16 +85,6 @@ func (d *TopicData) endOf(name string) (reconcile.PartitionEnd, bool) {
 		return reconcile.PartitionEnd{}, false
 	}
 	return d.Ends.Find(topic, number)
-}
-
-// undecided returns the partitions for which no leader can be chosen, or nil.
-func (d *TopicData) undecided() *reconcile.Loss {
-	for i := range d.Losses {
-		if d.Losses[i].Cause == reconcile.Undecided {
-			return &d.Losses[i]
-		}
-	}
-	return nil
 }
 
 // describeTopicData summarizes a reconciliation. logLoss is what comparing the metadata logs

@@ -411,7 +411,7 @@ func (p *Plan) announcedLosses() []string {
 	// A replica without leader epochs was repaired before its broker could start, and Kafka drops
 	// uncommitted records without a recovery too.
 	isHarmless := func(loss reconcile.Loss) bool {
-		return loss.Cause == reconcile.RemoteEpochsMissing || loss.Cause == reconcile.UncommittedTail
+		return loss.Cause == reconcile.RemoteEpochsMissing || loss.Level == reconcile.None
 	}
 
 	var notes sentences

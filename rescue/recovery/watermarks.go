@@ -60,12 +60,12 @@ func readHighWatermarks(
 	}
 
 	for _, loss := range data.Losses {
-		if loss.Cause == reconcile.OlderTopicID {
-			continue // the recovered topic loses nothing
+		if !loss.RequiresConsent || loss.Cause == reconcile.SetAside {
+			continue // a directory that is set aside is no part of the recovered topic
 		}
 		for _, name := range loss.Partitions {
 			topic, number, _ := splitPartitionName(name)
-			if _, isKnown := watermarks.find(topic, number); isKnown && loss.Cause.RequiresConsent() {
+			if _, isKnown := watermarks.find(topic, number); isKnown {
 				watermarks[topic][number] = noWatermark
 			}
 		}

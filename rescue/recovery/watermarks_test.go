@@ -23,8 +23,8 @@ func TestReadHighWatermarks(t *testing.T) {
 	data := &TopicData{
 		Adoptions: []reconcile.Adoption{{Topic: "orders", TopicID: current.String(), Count: 4}},
 		Losses: []reconcile.Loss{
-			{Cause: reconcile.OlderTopicID, Partitions: []string{"orders-0"}},
-			{Cause: reconcile.Diverged, Partitions: []string{"orders-2"}},
+			{Risk: reconcile.Risk{Cause: reconcile.SetAside, RequiresConsent: true}, Partitions: []string{"orders-0"}},
+			{Risk: reconcile.Risk{Cause: reconcile.Diverged, RequiresConsent: true}, Partitions: []string{"orders-2"}},
 		},
 	}
 
