@@ -81,13 +81,6 @@ func mayHaveRunAfter(created time.Time, own *copies.Copy, registration *image.Br
 	return logContinued && (!registration.Fenced || own == nil)
 }
 
-// isOldBackup reports whether log comes from a backup after which its node may have run.
-func (e *evidence) isOldBackup(log *copies.Copy) bool {
-	return log.Backup && !slices.ContainsFunc(e.opts.Backups, func(saved BrokerBackup) bool {
-		return saved.Staleness == collect.NotStale && path.Clean(saved.File) == path.Clean(log.Name)
-	})
-}
-
 // staleBackupsOf returns the stale backups of the given brokers.
 func staleBackupsOf(brokerIDs []int32, opts *Options) []BrokerBackup {
 	return sliceutil.Filter(opts.Backups, func(saved BrokerBackup) bool {

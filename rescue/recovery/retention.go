@@ -187,9 +187,9 @@ func hasNoLaterSettings(e *evidence, brokerID int32) bool {
 		return false
 	}
 
-	// A broker reads its own registration before it serves any partition.
+	// An old backup is never complete. A broker reads its own registration before it serves any partition.
 	isCurrent := func(log *copies.Copy) bool {
-		return log.NodeID == brokerID && log.IsComplete() && log.End > registration.Epoch && !e.isOldBackup(log)
+		return log.NodeID == brokerID && log.IsComplete() && log.End > registration.Epoch
 	}
 	return slices.ContainsFunc(e.logs.Ranked, isCurrent) && !isAheadOfSource(e, brokerID)
 }
