@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io/fs"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -31,6 +32,8 @@ type Directory struct {
 	HasData bool `json:"hasData,omitempty"`
 	// HasMetadataLog is true if the directory contains __cluster_metadata-0.
 	HasMetadataLog bool `json:"hasMetadataLog,omitempty"`
+	// OldMetadataLogs are the names of the metadata logs that were moved aside; see [metalog.OldLogName].
+	OldMetadataLogs []string `json:"oldMetadataLogs,omitempty"`
 	// UsedByBroker is true if the directory contains partitions, or has meta.properties and the
 	// checkpoint files that a broker creates at startup. It is false for a new disk.
 	UsedByBroker bool `json:"usedByBroker,omitempty"`
@@ -240,6 +243,9 @@ func (d *Directory) noteSubdirectory(name string) {
 		d.HasMetadataLog = true
 	} else if _, isPartition := parsePartitionDirectory(name); isPartition {
 		d.UsedByBroker = true
+	}
+	if strings.HasPrefix(name, metalog.PartitionDir+".") && strings.Contains(name, "-stray") {
+		d.OldMetadataLogs = append(d.OldMetadataLogs, name)
 	}
 }
 

@@ -4,6 +4,7 @@ package conformance
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -38,6 +39,59 @@ func moveLogsOfDeadVoters(t *testing.T, c *disasterCluster) {
 			t.Errorf("%s matches %q (%v), want the old metadata log", pattern, kept, err)
 		}
 	}
+}
+
+// returnWithOldQuorum recovers one site, while the other has run as a quorum and written a snapshot. The
+// nodes of that site then start without ensure. recover verify must fail, and its steps must work.
+func returnWithOldQuorum(t *testing.T, c *disasterCluster) {
+	if !c.usesDynamicQuorum() {
+		t.Skip("a static quorum cannot be recovered without replacing one of the controllers that return")
+	}
+	follows(t, risky.RejoinReturnedNode)
+	returning := []*node{c.nodes[2], c.nodes[3], c.nodes[6]}
+	c.cutPower()
+	c.launch(t, returning...)
+	c.waitForBrokers(t, returning...)
+	forceSnapshot(t, c.client(t), returning...)
+	c.cutPower()
+
+	plan := c.requestPlan(t, []string{c.nodes[1].conf, c.nodes[4].conf, c.nodes[5].conf, "--dead", "2,3,6"})
+	applied := plan.applyAsPrinted(t)
+	c.launch(t, c.nodes[1], c.nodes[4], c.nodes[5])
+	plan.verify(t, applied)
+	c.logPhase(t, "one site is recovered")
+
+	c.launch(t, returning...)
+	verify := append(applied.onlyCommand(t, "recover verify"), c.nodes[2].conf, c.nodes[3].conf, c.nodes[6].conf)
+	var cure recoverOutput
+	eventually(t, "recover verify names the returned nodes", func() error {
+		cure = plan.run(t, append(slices.Clip(verify), "--wait", "0s"))
+		if stopped := cure.nodesTo(finding.VerbStop, c.sortedNodes()); !slices.Equal(stopped, returning) {
+			return fmt.Errorf("it asks to stop %d nodes", len(stopped))
+		}
+		return nil
+	})
+	if cure.code != exitProblem || len(cure.commands("quorum add-controller")) > 0 {
+		t.Fatalf("recover verify must fail, and must not add voters: %v", cure.commandResult)
+	}
+
+	for _, n := range returning {
+		c.stopNode(t, n.id)
+	}
+	plan.run(t, cure.onlyCommand(t, "recover apply")).mustSucceed(t, "recover apply")
+	c.logPhase(t, "the returned nodes are prepared")
+	c.startAsPrinted(t, cure)
+	verified := plan.run(t, verify)
+	verified.mustSucceed(t, "recover verify")
+	for _, args := range verified.commands("quorum add-controller") {
+		c.run(t, kraftctlCommand(args))
+	}
+
+	snapshots, err := filepath.Glob(filepath.Join(c.nodes[2].logDir, "__cluster_metadata-0.*-stray", "*.checkpoint"))
+	if len(snapshots) == 0 {
+		t.Fatalf("no snapshot of the old quorum was kept (%v)", err)
+	}
+	runCommand(t, c.dir, kraftctl(t), "inspect", "state", slices.Max(snapshots)).mustSucceed(t, "inspect state")
 }
 
 // giveUpLateTopic recovers from a controller that has missed a topic. When kraftctl refuses the

@@ -33,6 +33,7 @@ var Topics = []Topic{
 	{Name: "special-cases", Page: "runbooks/special-cases.md"},
 	{Name: "clients-after-recovery", Page: "runbooks/special-cases.md", Anchor: "resume-the-clients"},
 	{Name: "lost-nodes", Page: "runbooks/special-cases.md", Anchor: "list-every-lost-node-in---dead"},
+	{Name: "returned-nodes", Page: "runbooks/special-cases.md", Anchor: "if-a-lost-disk-returns"},
 	{Name: "roll-back-recovery", Page: "runbooks/special-cases.md", Anchor: "roll-back-a-recovery"},
 	{Name: "strimzi-recovery", Page: "runbooks/special-cases.md", Anchor: "recover-a-strimzi-cluster"},
 	{Name: "controllers", Page: "how-to/quorum.md"},

@@ -29,7 +29,8 @@ var brokerDown = finding.Register(finding.Rule{
 const lostBrokerFix = "If the broker is permanently lost, run 'kraftctl doctor' on the running cluster, which " +
 	"prints the next step."
 
-var replicasNotInSync = finding.Register(finding.Rule{
+// ReplicasNotInSync is the rule for a running broker that is missing from some ISRs.
+var ReplicasNotInSync = finding.Register(finding.Rule{
 	Slug:     "replicas-not-in-sync",
 	Severity: finding.Warning,
 	What:     "A broker is running, but some of its replicas are not catching up with their leaders.",

@@ -47,8 +47,8 @@ var (
 		[]*finding.Rule{brokerUnregistered, leaderUnreachable, suspectChange},
 		[]*finding.Rule{nodeLog, notReady, advertisedAddress, brokerDown, advertisedHostUnknown},
 		tooFewBrokersRules,
-		[]*finding.Rule{replicasNotInSync},
-		[]*finding.Rule{partitionUnavailable, hangingTransaction, oldTransaction, stalledReassignment, clockSkew},
+		[]*finding.Rule{ReplicasNotInSync},
+		[]*finding.Rule{partitionUnavailable, HangingTransaction, oldTransaction, stalledReassignment, clockSkew},
 		[]*finding.Rule{writesNotReplicated, controllerUnregistered},
 		[]*finding.Rule{strimziNotApplied, editedConfiguration, start.OverriddenConfiguration, replicasDiffer},
 	)
@@ -157,7 +157,7 @@ func observedFaultLeadsTo(cause, f finding.Finding) bool {
 	case check.HasRule(f, loggedFault):
 		// Of the lasting faults, only the deletion of new records has the same remedy.
 		return check.HasRule(cause, wrongTimestamps) && cause.Fix.Equal(f.Fix)
-	case check.HasRule(f, replicasNotInSync, repeatedISRChanges) && f.Key != throttleKey:
+	case check.HasRule(f, ReplicasNotInSync, repeatedISRChanges) && f.Key != throttleKey:
 		isSameBroker := cause.NodeID != nil && f.NodeID != nil && *cause.NodeID == *f.NodeID
 		return isSameBroker && check.HasRule(cause, repeatedFencing, repeatedISRChanges)
 	default:
@@ -262,7 +262,7 @@ func (a causeAnalysis) errorLeadsTo(cause, f finding.Finding) bool {
 	case check.HasRule(cause, quorum.TwoLeaders):
 		// Each leader considers the other side's brokers to be down. Correcting the voters on
 		// one side without the advice of cause could lose the wrong side's metadata.
-		isEffect := check.HasRule(f, nodeDown, brokerDown, replicasNotInSync, partitionUnavailable, notReady) ||
+		isEffect := check.HasRule(f, nodeDown, brokerDown, ReplicasNotInSync, partitionUnavailable, notReady) ||
 			check.HasRule(f, nodeLog) || check.HasRule(f, tooFewBrokersRules...)
 		return inSameCluster && (isEffect || f.Key == start.VotersKey)
 	case check.HasRule(cause, strimziClusterID):
@@ -282,7 +282,7 @@ func (a causeAnalysis) errorLeadsTo(cause, f finding.Finding) bool {
 		return inSameCluster && isEffect
 	case check.HasRule(cause, brokersLockedOut):
 		isEffect := check.HasRule(f, &validate.NotAuthorized.Rule, nodeLog, notReady, nodeDown, brokerDown,
-			replicasNotInSync, partitionUnavailable)
+			ReplicasNotInSync, partitionUnavailable)
 		return isEffect && inSameCluster
 	case check.HasRule(cause, blockingValue) && check.HasRule(f, controllersUnavailable):
 		// The missing leader remains a finding, so that it groups the symptoms of the other nodes.
@@ -290,12 +290,12 @@ func (a causeAnalysis) errorLeadsTo(cause, f finding.Finding) bool {
 	case check.HasRule(f, connectionRejected):
 		// The files of both sides give a more precise finding.
 		return inSameCluster && check.HasRule(cause, start.Certificate)
-	case check.HasRule(cause, leaderUnreachable, connectionRejected) && check.HasRule(f, replicasNotInSync):
+	case check.HasRule(cause, leaderUnreachable, connectionRejected) && check.HasRule(f, ReplicasNotInSync):
 		return inSameCluster
-	case check.HasRule(cause, &validate.AdvertisedCollision.Rule) && check.HasRule(f, replicasNotInSync):
+	case check.HasRule(cause, &validate.AdvertisedCollision.Rule) && check.HasRule(f, ReplicasNotInSync):
 		// The followers connect to the wrong leader, as the clients do.
 		return inSameCluster
-	case check.HasRule(cause, replicationRules...) && check.HasRule(f, replicasNotInSync, leaderUnreachable):
+	case check.HasRule(cause, replicationRules...) && check.HasRule(f, ReplicasNotInSync, leaderUnreachable):
 		return inSameCluster
 	case check.HasRule(cause, controllerAddressUnusable):
 		// A broker that cannot reach the leader is fenced, although it is running.
@@ -319,7 +319,7 @@ func (a causeAnalysis) isUsualCause(cause, f finding.Finding) bool {
 	case check.HasRule(f, quorumRules...):
 		isController := failedNode != nil && failedNode.Settings().IsController()
 		return isController && f.MayBeSameNode(finding.Subject{NodeID: &failedNode.Settings().NodeID})
-	case check.HasRule(f, replicasNotInSync):
+	case check.HasRule(f, ReplicasNotInSync):
 		isLoginRefused := check.HasRule(cause, start.BrokerLoginRefused) && inSameCluster
 		return onSameNode || isLoginRefused
 	case check.HasRule(f, start.StrayReplica):

@@ -58,7 +58,7 @@ func TestGroupByCause(t *testing.T) {
 		{
 			name: "an unreachable leader precedes log errors, and explains its followers",
 			findings: []finding.Finding{
-				newFinding(replicasNotInSync, finding.Error, "a"),
+				newFinding(ReplicasNotInSync, finding.Error, "a"),
 				newFinding(nodeLog, finding.Error, "b"),
 				newFinding(leaderUnreachable, finding.Error, "c"),
 			},
@@ -149,7 +149,7 @@ func TestConclusion(t *testing.T) {
 	}{
 		{findings: []finding.Finding{at(clockSkew)}},
 		{
-			findings: []finding.Finding{at(clockSkew), at(replicasNotInSync)},
+			findings: []finding.Finding{at(clockSkew), at(ReplicasNotInSync)},
 			want:     []string{"The cause was not found. Main symptom: replicas-not-in-sync"},
 		},
 		{
@@ -245,7 +245,7 @@ func TestObservedFaultsAreGrouped(t *testing.T) {
 		},
 		{
 			name:     "followers reach the wrong broker",
-			findings: []finding.Finding{at(replicasNotInSync, "node3"), collision},
+			findings: []finding.Finding{at(ReplicasNotInSync, "node3"), collision},
 			want:     []string{"advertised-collision"},
 		},
 		{
@@ -255,7 +255,7 @@ func TestObservedFaultsAreGrouped(t *testing.T) {
 		},
 		{
 			name:     "an unknown message comes last",
-			findings: []finding.Finding{unknown, at(replicasNotInSync, "node3"), at(repeatedISRChanges, "kafka")},
+			findings: []finding.Finding{unknown, at(ReplicasNotInSync, "node3"), at(repeatedISRChanges, "kafka")},
 			want:     []string{"repeated-isr-changes", "repeated-log-message"},
 		},
 		{

@@ -409,7 +409,7 @@ func TestUndoneCordonHasNoEffect(t *testing.T) {
 }
 
 func TestOnlyPossibleCausesAreRelevantToFinding(t *testing.T) {
-	lag := replicasNotInSync.At(finding.Place{}, "broker 3 lags").WithEvidence("partitions: orders-1")
+	lag := ReplicasNotInSync.At(finding.Place{}, "broker 3 lags").WithEvidence("partitions: orders-1")
 	lag.AddTopics("new-orders") // only the subject counts
 	skew := clockSkew.At(finding.Place{}, "the clock is wrong")
 	connections := brokerConfigChange(1, "max.connections", nil, new("9"))

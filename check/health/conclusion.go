@@ -35,7 +35,7 @@ func isSymptom(f finding.Finding) bool {
 		return false
 	}
 	return isUnknownMessage(f) || quorum.IsAboutLaggingVoter(f) || quorum.FollowsFromStoppedVoter(f) ||
-		check.HasRule(f, controllersUnavailable, notReady, replicasNotInSync, partitionUnavailable, writesNotReplicated,
+		check.HasRule(f, controllersUnavailable, notReady, ReplicasNotInSync, partitionUnavailable, writesNotReplicated,
 			repeatedElections, repeatedFencing, repeatedISRChanges, podNotReady, strimziCondition)
 }
 

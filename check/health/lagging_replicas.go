@@ -60,7 +60,7 @@ func reportLaggingReplicas(p *check.Pass, health *brokerHealth) {
 func laggingBrokerFinding(
 	id int32, place finding.Place, lag *brokerLag, health *brokerHealth,
 ) finding.Finding {
-	f := replicasNotInSync.At(place,
+	f := ReplicasNotInSync.At(place,
 		"broker %d is running but is not in the ISR of %s", id, text.Count(lag.partitions.Len(), "partition"))
 	f = f.WithEvidence("partitions: " + lag.partitions.String())
 	f.NodeID = &id

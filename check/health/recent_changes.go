@@ -91,7 +91,7 @@ func checkRecentChanges(p *check.Pass) {
 // nil if f is not such a problem, or if another finding already blames the change.
 func unreportedSuspectOf(p *check.Pass, f finding.Finding) *suspect {
 	broker := brokerOf(p, f)
-	isSymptom := check.HasRule(f, replicasNotInSync, brokerDown, notReady) && f.Severity != finding.Info
+	isSymptom := check.HasRule(f, ReplicasNotInSync, brokerDown, notReady) && f.Severity != finding.Info
 	if broker == nil || !isSymptom {
 		return nil
 	}
@@ -154,7 +154,7 @@ func relevantChanges(f finding.Finding, broker *int32, changes []recentChange) [
 
 // isReplicationFault reports whether f is about replicas that are unavailable or do not catch up.
 func isReplicationFault(f finding.Finding) bool {
-	return check.HasRule(f, replicasNotInSync, repeatedISRChanges, partitionUnavailable, stalledReassignment)
+	return check.HasRule(f, ReplicasNotInSync, repeatedISRChanges, partitionUnavailable, stalledReassignment)
 }
 
 // isBrokerFault reports whether f is about a broker that does not work, or about its replicas.
@@ -189,7 +189,7 @@ func canCause(change recentChange, f finding.Finding) bool {
 func canSettingCause(change recentChange, f finding.Finding) bool {
 	switch key := change.Edit.Key; {
 	case key == impact.MinISR:
-		return check.HasRule(f, partitionUnavailable, replicasNotInSync, brokerDown, nodeLog, writesNotReplicated) &&
+		return check.HasRule(f, partitionUnavailable, ReplicasNotInSync, brokerDown, nodeLog, writesNotReplicated) &&
 			change.appliesToTopicOf(f)
 	case strings.Contains(key, "replication.throttled"):
 		return isReplicationFault(f) && change.appliesToTopicOf(f) && change.Edit.After != nil

@@ -17,7 +17,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-var hangingTransaction = finding.Register(finding.Rule{
+// HangingTransaction is the rule for a transaction that no coordinator will end.
+var HangingTransaction = finding.Register(finding.Rule{
 	Slug:     "hanging-transaction",
 	Severity: finding.Error,
 	What:     "A partition has an open transaction that no transaction coordinator will commit or abort (KIP-664).",
@@ -43,8 +44,8 @@ var oldTransaction = finding.Register(finding.Rule{
 
 func init() {
 	register(check.Check{
-		Subject:  "the open transactions",
-		Rules:    []*finding.Rule{hangingTransaction, oldTransaction},
+		Subject:  openTransactions,
+		Rules:    []*finding.Rule{HangingTransaction, oldTransaction},
 		Needs:    collect.KindBrokerProbes | collect.KindLiveMetadata,
 		Optional: collect.KindStoredMetadata | collect.KindSecondLook | collect.KindLeader,
 		Cluster:  checkTransactions,
@@ -59,6 +60,14 @@ const (
 	// out. By default, it looks for such transactions every 10 seconds.
 	abortDelay = time.Minute
 )
+
+// openTransactions is a part of the subject of everything that checkTransactions skips.
+const openTransactions = "the open transactions"
+
+// IsAboutTransactions reports whether a skipped check could have found a hanging transaction.
+func IsAboutTransactions(skipped finding.Skipped) bool {
+	return strings.Contains(skipped.What, openTransactions)
+}
 
 // transactionVerdict is what the coordinators show about a transaction that is open in a partition.
 type transactionVerdict struct {
@@ -82,7 +91,7 @@ func checkTransactions(p *check.Pass) {
 			verdict := confirmTransaction(p, probe.NodeID, open)
 			switch {
 			case verdict.doubt != "":
-				subject := fmt.Sprintf("whether the open transactions on broker %d are hanging", probe.NodeID)
+				subject := fmt.Sprintf("whether %s on broker %d are hanging", openTransactions, probe.NodeID)
 				p.Skip(subject, verdict.doubt)
 			case verdict.isHanging:
 				p.Report(hangingTransactionFinding(p, probe, open, verdict.state))
@@ -92,7 +101,7 @@ func checkTransactions(p *check.Pass) {
 			}
 		}
 	}
-	incomplete.record(p, "the open transactions")
+	incomplete.record(p, openTransactions)
 }
 
 // confirmTransaction judges an open transaction, and confirms a hanging one with a second
@@ -223,7 +232,7 @@ func hangingTransactionFinding(
 			state.ID, state.State)
 	}
 
-	f := hangingTransaction.At(placeOfProbe(p, probe), "partition %s has a hanging transaction", open.TopicPartition())
+	f := HangingTransaction.At(placeOfProbe(p, probe), "partition %s has a hanging transaction", open.TopicPartition())
 	f = f.WithEvidence(describeOpenTransaction(open), coordinator)
 	f.Why = fmt.Sprintf("Consumers of %s with isolation.level=read_committed are blocked at offset %d, and the "+
 		"transaction will never time out.", open.TopicPartition(), open.StartOffset)

@@ -60,6 +60,12 @@ var (
 		HowToFindOut: "Run 'kraftctl inspect compare' on the metadata logs of the original voters.",
 	}
 
+	// RecoveredQuorumLeads holds if a node that gives up its metadata log can fetch the recovered one.
+	RecoveredQuorumLeads = &Fact{
+		Statement:    "The quorum has a leader whose log contains the recovered metadata.",
+		HowToFindOut: "Run 'kraftctl recover verify', whose first check is about the quorum.",
+	}
+
 	// RecoveryIsComplete holds once all nodes have rejoined the recovered cluster.
 	RecoveryIsComplete = &Fact{
 		Statement:    "The recovery is complete, and every node has rejoined.",
@@ -94,6 +100,13 @@ var (
 		Name:     "move-dead-voter-log",
 		Action:   "Move aside the metadata log of a controller that the recovery plan lists as dead.",
 		ReliesOn: []*Fact{OldVotersStayStopped, PlanHasEveryLog, PlanWasReviewed},
+	})
+
+	// RejoinReturnedNode is 'kraftctl recover apply' for a dead node that has started with its old disk.
+	RejoinReturnedNode = register(Procedure{
+		Name:     "rejoin-returned-node",
+		Action:   "Stop a node that has returned after a recovery, and let it fetch the recovered metadata log.",
+		ReliesOn: []*Fact{RecoveredQuorumLeads},
 	})
 
 	// RecoverStrimzi is 'kraftctl recover apply' for a Strimzi cluster.

@@ -196,7 +196,7 @@ func (a *agent) commit(
 		if err := a.replaceLog(ctx, req.Action, machine); err != nil {
 			return outcome, err
 		}
-		if machine.Disk == recovery.PreRecovery {
+		if machine.Disk == recovery.PreRecovery || req.Node.HasReturned {
 			outcome.OldLog = pathForKafka(req.Volumes, a.plan.OldLogPath(machine))
 		}
 	}

@@ -192,7 +192,7 @@ func (r *run) assess(ctx context.Context, found *survey) (*recovery.Situation, e
 func (r *run) addMissingReceipts(ctx context.Context, targets []*target, hadLeader bool) error {
 	var err error
 	for _, t := range targets {
-		if t.Disk == recovery.Recovered && !t.IsUnfinished && !t.NeedsFormatting {
+		if t.Disk == recovery.Recovered && !t.IsUnfinished && !t.NeedsFormatting && !t.HasReturned {
 			err = cmp.Or(err, writeReceipt(ctx, r.SeedDir, nodeReceipt(t.ID)))
 		}
 	}

@@ -3,17 +3,11 @@ package recovery
 import (
 	"errors"
 	"fmt"
-	"slices"
-	"time"
 
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
-
-// unknownLeaderAge is the value of [Cluster.LeaderAge] if the election is no longer in the
-// log. It is long enough that no step waits for the leader to detect stopped brokers.
-const unknownLeaderAge = 24 * time.Hour
 
 // Cluster is the running cluster as the quorum leader sees it.
 type Cluster struct {
@@ -21,10 +15,6 @@ type Cluster struct {
 
 	// State is the metadata at the end of the leader's log.
 	State *image.Image
-
-	// LeaderAge is how long ago the leader was elected, by its own clock. It is 24 hours if
-	// the time of the election is unknown.
-	LeaderAge time.Duration
 
 	// Offsets is nil until an [Observer] has queried the brokers.
 	Offsets *ReportedOffsets
@@ -52,8 +42,7 @@ func (p *Plan) ReadCluster(status *quorum.Status, log *metalog.Log) (*Cluster, e
 	// The seed consists of the source log, which ends at Loss.Kept, and appended batches.
 	lastSourceBatch, sourceErr := batchAt(log, p.Loss.Kept-1)
 	hasSeedBatches, seedErr := p.continuesSeed(log)
-	election, electionErr := batchAt(log, state.Leader.Offset)
-	if err := errors.Join(sourceErr, seedErr, electionErr); err != nil {
+	if err := errors.Join(sourceErr, seedErr); err != nil {
 		return nil, err
 	}
 
@@ -65,12 +54,7 @@ func (p *Plan) ReadCluster(status *quorum.Status, log *metalog.Log) (*Cluster, e
 		hasSourceLog := lastSourceBatch != nil && lastSourceBatch.LeaderEpoch == p.sourceLog().LastEpoch
 		return nil, p.refuseLeader(status.LeaderID, epoch, state.Provenance.Offset, hasSourceLog)
 	}
-
-	cluster := &Cluster{Status: status, State: state, LeaderAge: unknownLeaderAge}
-	if election != nil && status.Now > 0 {
-		cluster.LeaderAge = time.Duration(status.Now-election.MaxTimestamp) * time.Millisecond
-	}
-	return cluster, nil
+	return &Cluster{Status: status, State: state}, nil
 }
 
 // refuseLeader explains why a leader whose log ends at the given epoch and offset must not
@@ -131,68 +115,13 @@ func (c *Cluster) hasRegisteredSince(id int32, offset int64) bool {
 	return broker != nil && broker.Epoch >= offset
 }
 
-// livenessDelay returns how much longer the leader may mistake a stopped broker for a
-// running one, or 0. sessionTimeout is broker.session.timeout.ms.
-//
-// Only a registration after the election proves that an unfenced broker is running.
-// Fetching the log does not: a restarted broker fetches too, but cannot register until the
-// leader has fenced its old process.
-func (c *Cluster) livenessDelay(sessionTimeout time.Duration) time.Duration {
-	for id := range c.State.Brokers {
-		if !c.isFenced(id) && !c.hasRegisteredSince(id, c.State.Leader.Offset) {
-			return max(sessionTimeout-c.LeaderAge, 0)
-		}
-	}
-	return 0
-}
-
-// partitionHealth summarizes the partitions of the running cluster.
-type partitionHealth struct {
-	count    int            // the total number of partitions
-	offline  []string       // the partitions without a leader, as TOPIC-PARTITION
-	assigned map[int32]bool // the brokers that have a replica
-
-	// outOfSync lists the partitions whose ISR lacks a replica on a surviving or rejoined
-	// broker, as TOPIC-PARTITION.
-	outOfSync []string
-}
-
-// assessPartitions determines the health of the partitions in the leader's metadata.
-func (p *Plan) assessPartitions(cluster *Cluster) partitionHealth {
-	mustBeInSync := p.brokersThatCanCatchUp(cluster)
-
-	health := partitionHealth{offline: []string{}, outOfSync: []string{}, assigned: map[int32]bool{}}
-	for topic, partition := range cluster.State.Topics.All() {
-		health.count++
-		if partition.Offline() || cluster.isFenced(partition.Leader) {
-			health.offline = append(health.offline, joinPartitionName(topic.Name, partition.ID))
-		}
-
-		isOutOfSync := false
+// assignedBrokers returns the set of the brokers that have a replica.
+func (c *Cluster) assignedBrokers() map[int32]bool {
+	assigned := map[int32]bool{}
+	for _, partition := range c.State.Topics.All() {
 		for _, id := range partition.Replicas {
-			health.assigned[id] = true
-			if mustBeInSync[id] && !slices.Contains(partition.ISR, id) {
-				isOutOfSync = true
-			}
-		}
-		if isOutOfSync {
-			health.outOfSync = append(health.outOfSync, joinPartitionName(topic.Name, partition.ID))
+			assigned[id] = true
 		}
 	}
-	return health
-}
-
-// brokersThatCanCatchUp reports, by broker ID, whether a broker's replicas are expected to
-// join the ISRs. Those of a lost broker are not, until a replacement has registered.
-func (p *Plan) brokersThatCanCatchUp(cluster *Cluster) map[int32]bool {
-	canCatchUp := map[int32]bool{}
-	for _, id := range p.TopicData.StoppedBrokers {
-		canCatchUp[id] = true
-	}
-	for id := range cluster.State.Brokers {
-		node := p.findNode(id)
-		isLost := node != nil && node.Dead
-		canCatchUp[id] = !isLost || cluster.hasRegisteredSince(id, p.Seed.EndOffset)
-	}
-	return canCatchUp
+	return assigned
 }

@@ -109,6 +109,10 @@ func (p *Plan) Decide(s *Situation, node *NodeState) Decision {
 		return refuse(StillRunning)
 	case node.IsUnfinished && node.HasSeenLeader:
 		return refuse(SeedOutdated) // another recovery is replacing the log
+	case node.HasReturned && s.Quorum.HasLeader:
+		return Decision{Action: Join} // its snapshots may be those of the old quorum
+	case node.HasReturned:
+		return refuse(SeedOutdated)
 	case node.Disk == Recovered && node.HasSeenLeader:
 		return Decision{Action: Keep}
 	case node.IsController && node.AllowsUnclean && !p.IsClone():
@@ -123,13 +127,19 @@ func (p *Plan) Decide(s *Situation, node *NodeState) Decision {
 // other nodes then stop with a fatal error (observed on 4.3.1).
 func (p *Plan) hasLostSeed(s *Situation, node *NodeState) bool {
 	wasFirstLeader := p.Mode == Standalone && node.ID == p.Seed.NodeID && p.hadLeader(s)
-	hadSeed := slices.Contains(s.Receipts.Installed, node.ID) || slices.Contains(s.Quorum.Registered, node.ID)
+
+	// A returned broker may have registered before an earlier run moved its log aside.
+	hasRegistered := slices.Contains(s.Quorum.Registered, node.ID) && !node.HasReturned &&
+		(!node.HasOldLog || !p.isFormerDirectory(node.ID, node.DirectoryID))
+	hadSeed := slices.Contains(s.Receipts.Installed, node.ID) || hasRegistered
 	return (hadSeed || wasFirstLeader) && node.Disk != Recovered
 }
 
 // mayKeepRunning reports whether a running node can follow the recovered quorum as it is.
 func (p *Plan) mayKeepRunning(s *Situation, node *NodeState) bool {
 	switch {
+	case node.HasReturned:
+		return false
 	case node.Disk == Recovered:
 		return true
 	case p.isAbandoned(node.LogEnd.Epoch):
@@ -214,7 +224,12 @@ func (p *Plan) ExplainRefusal(node *NodeState, reason Reason) error {
 			"the recovery plan covers nodes %s, but not node %d",
 			text.IDs(idsOf(p.Nodes, func(other Node) int32 { return other.ID })), node.ID)
 	case StillRunning:
-		return conflictError("stop the node and any service that restarts it, then run this command again",
+		const stop = "stop the node and any service that restarts it, then run this command again"
+		if node.HasReturned {
+			return conflictError(stop, "node %d was declared dead, but is running with a disk from before the recovery",
+				node.ID)
+		}
+		return conflictError(stop,
 			"node %d is running without the recovered metadata log", node.ID)
 	case WrongDirectoryID:
 		return conflictError("if the log directory has no data, empty it and run this command again; otherwise, "+
@@ -232,7 +247,7 @@ func (p *Plan) ExplainRefusal(node *NodeState, reason Reason) error {
 				"\"If a lost disk returns\" in 'kraftctl help special-cases'",
 				"node %d has already received the recovered metadata log, but %s has a log from before the recovery",
 				node.ID, node.MetadataLogDir),
-				"Do not start the node with this disk, even if 'kraftctl ensure' allows it.",
+				"Do not start the node with this disk.",
 				"The disk lacks all records since the recovery, and its old log can cause a split brain.")
 		}
 		return withDetails(conflictError("mount the node's disks. If a disk is permanently lost, start the other "+

@@ -36,8 +36,8 @@ var updateDecisions = flag.Bool("update-decisions", false, "rewrite the expected
 //	receipts IDS [had-leader]             what earlier runs have recorded
 //	steps                                 the result includes the next steps
 //
-// The flags are running, unfinished, saw-leader, blank (no meta.properties), blank-data-disk, and
-// alone (the only configured voter).
+// The flags are running, unfinished, saw-leader, old-log (one was moved aside), blank (no
+// meta.properties), blank-data-disk, and alone (the only configured voter).
 //
 // Lists of IDs are separated by commas, and "-" is the empty list.
 func TestDecisionScenarios(t *testing.T) {
@@ -151,6 +151,7 @@ func (s *decisionScenario) addNode(args []string) {
 	s.machine.Running = has("running")
 	s.machine.IsUnfinished = has("unfinished")
 	s.machine.HasSeenLeader = has("saw-leader")
+	s.machine.HasOldLog = has("old-log")
 	if has("blank") {
 		s.machine.Directories = metaprops.Ensemble{{Path: "/data"}}
 	}

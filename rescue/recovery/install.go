@@ -141,6 +141,11 @@ func (p *Plan) SetAsideLog(machine *Machine) error {
 	return p.swap(machine).MoveOldAside(machine.FS)
 }
 
+// oldLogName returns the name under which this plan keeps a metadata log that it has replaced.
+func (p *Plan) oldLogName() string {
+	return metalog.OldLogName(fmt.Sprintf("%.8s", p.Hash), p.metadataVersion())
+}
+
 // swap describes the replacement of a node's metadata log. The new log is prepared in a
 // -future directory, which Kafka skips as it does the old log; see [metalog.OldLogName].
 func (p *Plan) swap(machine *Machine) *stage.Swap {
@@ -150,6 +155,6 @@ func (p *Plan) swap(machine *Machine) *stage.Swap {
 		Guard:  metaprops.Name,
 		Held:   metaprops.Name + metaprops.RecoveringSuffix,
 		Next:   fmt.Sprintf("%s.%.8s-future", metalog.PartitionDir, p.Hash),
-		Before: metalog.OldLogName(fmt.Sprintf("%.8s", p.Hash), p.metadataVersion()),
+		Before: p.oldLogName(),
 	}
 }

@@ -41,6 +41,7 @@ type Machine struct {
 	Running       bool // a process has locked one of the directories
 	IsUnfinished  bool // meta.properties is hidden while the log is replaced, so the node cannot start
 	HasSeenLeader bool // the node has known a leader in an epoch after the seed's
+	HasOldLog     bool // this plan has moved a metadata log of the node aside
 }
 
 // Disk is the state of the directory that holds a node's metadata log.
@@ -66,6 +67,8 @@ func (p *Plan) ReadMachine(node *config.Node, fsys fsx.FS) (*Machine, error) {
 
 	_, err = fsys.Lstat(metaprops.FileIn(node.MetadataLogDir) + metaprops.RecoveringSuffix)
 	machine.IsUnfinished = err == nil
+	_, err = fsys.Lstat(p.OldLogPath(machine))
+	machine.HasOldLog = err == nil
 	machine.Directories = LoadDirectories(fsys, node.Directories()...)
 	if err := p.checkDirectories(machine, machine.Directories); err != nil {
 		return nil, err
@@ -171,12 +174,6 @@ func (p *Plan) checkDirectories(machine *Machine, ensemble metaprops.Ensemble) e
 	return nil
 }
 
-// wasInstalled reports whether this plan has replaced the node's metadata log before.
-func (p *Plan) wasInstalled(machine *Machine) bool {
-	_, err := machine.FS.Lstat(p.OldLogPath(machine))
-	return err == nil
-}
-
 // refuseSupersededPlan returns the error for a node on which a later plan has replaced this
 // plan's seed.
 func refuseSupersededPlan(node *config.Node) error {
@@ -204,10 +201,10 @@ func (p *Plan) classifyLog(machine *Machine, log *metalog.Log) (Disk, error) {
 	switch {
 	case isOwnSeed && end.Offset >= p.Seed.EndOffset:
 		return Recovered, nil
-	case end.Epoch == p.Seed.Epoch && (machine.HasSeenLeader || !p.wasInstalled(machine)):
+	case end.Epoch == p.Seed.Epoch && (machine.HasSeenLeader || !machine.HasOldLog):
 		// The node is still fetching the seed, or has the unused seed of another plan.
 		return PreRecovery, nil
-	case p.wasInstalled(machine):
+	case machine.HasOldLog:
 		return "", refuseSupersededPlan(node)
 	default:
 		return "", conflictError(

@@ -39,6 +39,11 @@ type NodeState struct {
 	Running       bool
 	IsUnfinished  bool
 	HasSeenLeader bool
+	HasOldLog     bool
+
+	// HasReturned is true if the node is dead according to the plan, but has met the recovered quorum
+	// with an old disk that was not checked.
+	HasReturned bool
 
 	// Problem is set if the disks cannot be read or contradict the plan.
 	Problem *Problem
@@ -119,6 +124,8 @@ func (p *Plan) describeMachine(machine *Machine) NodeState {
 		Running:         machine.Running,
 		IsUnfinished:    machine.IsUnfinished,
 		HasSeenLeader:   machine.HasSeenLeader,
+		HasOldLog:       machine.HasOldLog,
+		HasReturned:     p.hasReturned(machine),
 	}
 
 	// The plan does not describe the disks of a node that has been part of the recovered cluster.

@@ -27,6 +27,8 @@ type Node struct {
 	PartlyLost bool `json:"partlyLost,omitzero"`
 	// DeadDirectories are the IDs of the broker's log directories that are in --dead.
 	DeadDirectories []string `json:"deadDirectoryIds,omitempty"`
+	// FormerDirectories are the IDs that the metadata has for the directories of a dead node.
+	FormerDirectories []string `json:"formerDirectoryIds,omitempty"`
 	// Decommissioned is true for a fenced broker without replicas. It is still registered
 	// because Kafka never removes a registration by itself.
 	Decommissioned bool `json:"decommissioned,omitzero"`
@@ -75,6 +77,9 @@ func listNodes(e *evidence, quorum newQuorum, assigned []int32, comparisons []di
 			Decommissioned: isFenced && !slices.Contains(assigned, id),
 		}
 		node.PartlyLost = slices.Contains(e.opts.Dead, id) && !node.Dead
+		if node.Dead {
+			node.FormerDirectories = formerDirectories(e, id)
+		}
 		for _, dir := range e.opts.DeadDirectories {
 			if registration != nil && slices.Contains(registration.Directories, dir) {
 				node.DeadDirectories = append(node.DeadDirectories, dir.String())

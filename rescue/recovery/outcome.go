@@ -238,12 +238,9 @@ func (p *Plan) unseenSteps(ids []int32, access Access) finding.Fix {
 	if len(ids) == 0 {
 		return finding.Fix{}
 	}
-	apply := func(node string) finding.Command {
-		return applyCommandStart.With(node, "--out", access.Out, "--hash", p.Hash)
-	}
 	nodes := text.Nodes("node", ids)
 	if access.Pods != nil {
-		return finding.Fixf("Check and prepare %s.", nodes).Run(apply("k8s://NAMESPACE/NAME").With(access.Flags...))
+		return finding.Fixf("Check and prepare %s.", nodes).Run(p.applyTo(access, "k8s://NAMESPACE/NAME").With(access.Flags...))
 	}
 
 	var steps finding.Fix
@@ -254,7 +251,12 @@ func (p *Plan) unseenSteps(ids []int32, access Access) finding.Fix {
 	// The receipts travel with the seed, so that the last host knows whether a majority has it.
 	return steps.Thenf("Check and prepare %s. Pass each configuration file as ssh://HOST/PATH, or carry %s and %s "+
 		"from host to host and run.", nodes, access.Out, stage.ReportPrefix(access.Out)+stage.JSONReportSuffix).
-		Run(apply(cmp.Or(access.UnreachedFile, "server.properties")))
+		Run(p.applyTo(access, cmp.Or(access.UnreachedFile, "server.properties")))
+}
+
+// applyTo returns the command that applies the saved plan to some nodes.
+func (p *Plan) applyTo(access Access, nodes ...string) finding.Command {
+	return applyCommandStart.With(nodes...).With("--out", access.Out, "--hash", p.Hash)
 }
 
 // verifySteps returns the last step. The check for strays needs the disks of every surviving broker,

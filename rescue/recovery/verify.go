@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
+	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -16,8 +16,9 @@ import (
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
-// This file decides whether a recovery has succeeded. verify_query.go gathers the facts, and
-// verify_work.go lists the work that remains.
+// This file decides whether a recovery has succeeded. It has the checks that need the plan;
+// verify_health.go adds those of doctor. verify_query.go gathers the facts, and verify_work.go lists
+// the work that remains.
 
 // CheckVerdict is the result of one check of a recovery, or of all of them.
 type CheckVerdict string
@@ -28,6 +29,10 @@ const (
 	CheckSkipped CheckVerdict = "not-checked" // it could not run, and waiting will not help
 	CheckPending CheckVerdict = "pending"     // it may pass later
 	CheckFailed  CheckVerdict = "failed"
+
+	// Complete is the verdict of a recovery that has passed all checks, and has no remaining work that
+	// a check could show.
+	Complete CheckVerdict = "complete"
 )
 
 // verdictOrder lists the verdicts so that the last one that any check has applies to the recovery.
@@ -42,6 +47,11 @@ type Observation struct {
 
 	// Nodes are those that the operator passed, by ID. A lost node among them has been replaced.
 	Nodes map[int32]PassedNode
+	// Access is how a printed command reaches the seed and those nodes.
+	Access Access
+
+	// Health is the result of doctor's checks, or nil if they have not run.
+	Health *check.Report
 
 	// Disks has the log directories by node ID. DiskFailures explains why arguments could not be read.
 	Disks        map[int32][]*collect.Directory
@@ -54,9 +64,8 @@ type Observation struct {
 
 // PassedNode holds the settings of a node that was passed to the verification.
 type PassedNode struct {
-	ConfigFile     string // on the node's machine; empty if unknown
-	JoinsByItself  bool   // controller.quorum.auto.join.enable
-	SessionTimeout time.Duration
+	ConfigFile    string // on the node's machine; empty if unknown
+	JoinsByItself bool   // controller.quorum.auto.join.enable
 }
 
 // CheckResult is the result of one check of a recovery.
@@ -86,6 +95,9 @@ type Verification struct {
 	Message string        `json:"message"`
 	Checks  []CheckResult `json:"checks"`
 
+	// Findings are the problems that doctor's checks have found, each with its own fix.
+	Findings []finding.Finding `json:"findings,omitempty"`
+
 	Short       []ShortPartition     `json:"shortPartitions,omitempty"`
 	Trimmed     []TrimmedPartition   `json:"trimmedPartitions,omitempty"`
 	GroupsAhead []remote.GroupOffset `json:"groupsAhead,omitempty"`
@@ -109,8 +121,9 @@ func (v *Verification) add(name string, result CheckResult) {
 // verifier holds the inputs of [Plan.Verify] for a cluster that has the right leader.
 type verifier struct {
 	*Observation
-	plan   *Plan
-	health partitionHealth
+	plan     *Plan
+	assigned map[int32]bool // the brokers that have a replica
+	returned []int32        // the dead nodes that are running with an unchecked disk
 }
 
 // Verify compares a cluster with the plan of its recovery. It is a pure function.
@@ -125,12 +138,18 @@ func (p *Plan) Verify(seen *Observation) *Verification {
 		return report
 	}
 
-	v := &verifier{Observation: seen, plan: p, health: p.assessPartitions(seen.Cluster)}
+	v := &verifier{Observation: seen, plan: p, assigned: seen.Cluster.assignedBrokers()}
+	v.returned = v.selectNodes(v.usesUncheckedDisk)
+	report.Findings = v.findProblems()
+
 	report.add("quorum", v.checkQuorum())
 	if !p.IsClone() { // a clone has no brokers yet
 		report.add("brokers", v.checkBrokers())
-		report.add("replicas", v.checkReplicas())
 	}
+	if slices.ContainsFunc(p.Nodes, func(node Node) bool { return node.Dead }) {
+		report.add("returned nodes", v.checkReturnedNodes())
+	}
+	report.add(healthCheck, v.checkHealth(report.Findings))
 	if p.affectsTopicData() {
 		offsets := p.compareOffsets(p.OffsetQueries(seen.Cluster), seen.Cluster.Offsets)
 		report.Short = offsets.short
@@ -148,16 +167,26 @@ func (p *Plan) Verify(seen *Observation) *Verification {
 
 	report.GroupsAhead = v.findGroupsAhead()
 	report.Notes = p.announcedLosses()
-	report.Message = conclusions[report.Verdict]
-	work := v.listWork(report.Verdict, report.GroupsAhead)
-	if report.Verdict == CheckPassed && work.IsEmpty() {
-		report.Message = "The recovery is complete. Create a backup now with 'kraftctl backup'."
+	work := v.listWork(report)
+	if report.Verdict == CheckPassed && !work.isUnfinished {
+		report.Verdict = Complete
 	}
-	report.NextSteps = report.NextSteps.Then(work)
+	report.Message = conclusions[report.Verdict]
+	if report.Verdict == Complete && !work.steps.IsEmpty() {
+		report.Message += " kraftctl cannot check whether you have followed the advice below."
+	}
+	report.NextSteps = report.NextSteps.Then(work.steps)
 	return report
 }
 
+// healthCheck is the name of the result of doctor's checks.
+const healthCheck = "health"
+
+// IsVerified reports whether every check has run and passed. Some work may remain.
+func (v *Verification) IsVerified() bool { return v.Verdict == CheckPassed || v.Verdict == Complete }
+
 var conclusions = map[CheckVerdict]string{
+	Complete:     "The recovery is complete. Create a backup now with 'kraftctl backup'.",
 	CheckPassed:  "All checks passed. Finish the remaining work, then create a backup.",
 	CheckSkipped: "The recovery is NOT verified, because some checks could not run.",
 	CheckPending: "The recovery is NOT verified yet. Run this command again, with --wait to retry.",
@@ -200,9 +229,10 @@ func (v *verifier) selectNodes(matches func(*Node) bool) []int32 {
 
 // isExpected reports whether a node should be running. The operator may never replace a lost node,
 // and still needs to know whether the records are there.
+// A returned node has to be stopped.
 func (v *verifier) isExpected(node *Node) bool {
 	_, isPassed := v.Nodes[node.ID]
-	return isPassed || !node.Dead
+	return (isPassed || !node.Dead) && !slices.Contains(v.returned, node.ID)
 }
 
 // absentNodes returns the lost nodes that have not rejoined, and that no check waits for.
@@ -244,40 +274,20 @@ func (v *verifier) checkBrokers() CheckResult {
 	missing := v.selectNodes(func(node *Node) bool {
 		// Kafka keeps the registration of a decommissioned broker, which has no replicas.
 		_, isPassed := v.Nodes[node.ID]
-		isNeeded := v.health.assigned[node.ID] || (isPassed && slices.Contains(node.Roles, roleBroker))
+		isNeeded := v.assigned[node.ID] || (isPassed && slices.Contains(node.Roles, roleBroker))
 		return isNeeded && v.isExpected(node) && !v.isServing(node.ID)
 	})
 	if len(missing) > 0 {
 		return awaitNodes("broker", missing)
 	}
-
-	const defaultSessionTimeout = 9 * time.Second
-	if v.Cluster.livenessDelay(cmp.Or(v.Nodes[v.Cluster.LeaderID].SessionTimeout, defaultSessionTimeout)) > 0 {
-		return CheckPending.resultf("the new leader has not yet detected which brokers are running")
-	}
 	serving := sliceutil.Filter(sliceutil.SortedKeys(v.Cluster.State.Brokers), v.isServing)
 	return CheckPassed.resultf("%s running", text.CountWithVerb("broker", len(serving)))
 }
 
-func (v *verifier) checkReplicas() CheckResult {
-	switch health := &v.health; {
-	case len(health.offline) > 0:
-		return CheckPending.resultf("%s offline", text.CountWithVerb("partition", len(health.offline))).with(
-			finding.Fixf("If partitions stay offline after their brokers have joined, run 'kraftctl doctor'."),
-			text.JoinFirstTen(health.offline))
-	case len(health.outOfSync) > 0:
-		return CheckPending.resultf("replicas of %s are not in sync yet",
-			text.Count(len(health.outOfSync), "partition")).with(finding.Fix{}, text.JoinFirstTen(health.outOfSync))
-	default:
-		return CheckPassed.resultf("%s online, and in sync on all running brokers",
-			text.CountWithVerb("partition", health.count))
-	}
-}
-
-func (v *verifier) checkOffsets(check *offsetCheck) CheckResult {
+func (v *verifier) checkOffsets(offsets *offsetCheck) CheckResult {
 	switch {
-	case len(check.short) > 0:
-		evidence := sliceutil.Map(check.short, func(p ShortPartition) string {
+	case len(offsets.short) > 0:
+		evidence := sliceutil.Map(offsets.short, func(p ShortPartition) string {
 			return fmt.Sprintf("%s: end offset %d, expected at least %d", p.Partition, p.EndOffset, p.Expected)
 		})
 		fix := finding.Fixf("Stop the producers of the partitions that have lost records.").
@@ -286,8 +296,8 @@ func (v *verifier) checkOffsets(check *offsetCheck) CheckResult {
 		return CheckFailed.resultf("TOPIC RECORDS WERE LOST: %s shorter than on the surviving disks",
 			text.CountWithVerb("partition", len(evidence))).with(fix, evidence...)
 
-	case len(check.trimmed) > 0:
-		evidence := sliceutil.Map(check.trimmed, func(p TrimmedPartition) string {
+	case len(offsets.trimmed) > 0:
+		evidence := sliceutil.Map(offsets.trimmed, func(p TrimmedPartition) string {
 			return fmt.Sprintf("%s: start offset %d, expected at most %d", p.Partition, p.FirstOffset, p.Expected)
 		})
 		fix := finding.Fixf("Unless a client deleted the records on purpose, check the retention of those topics " +
@@ -295,10 +305,10 @@ func (v *verifier) checkOffsets(check *offsetCheck) CheckResult {
 		return CheckFailed.resultf("TOPIC RECORDS WERE DELETED from the start of %s",
 			text.Count(len(evidence), "partition")).with(fix, evidence...)
 
-	case len(check.unchecked) > 0:
+	case len(offsets.unchecked) > 0:
 		failure := cmp.Or(v.Cluster.Offsets.Failure, "the partitions have no leader")
-		return CheckPending.resultf("%s NOT checked", text.CountWithVerb("partition", len(check.unchecked))).
-			with(finding.Fix{}, text.JoinFirstTen(check.unchecked), failure)
+		return CheckPending.resultf("%s NOT checked", text.CountWithVerb("partition", len(offsets.unchecked))).
+			with(finding.Fix{}, text.JoinFirstTen(offsets.unchecked), failure)
 	}
 
 	if count := v.countUnseenPartitions(); count > 0 {
@@ -306,11 +316,11 @@ func (v *verifier) checkOffsets(check *offsetCheck) CheckResult {
 			text.Count(count, "partition"), text.Nodes("broker", v.plan.TopicData.UnseenBrokers)).
 			with(finding.Fixf("Compare the end offsets with your monitoring data from before the disaster."))
 	}
-	if check.passedCount == 0 {
+	if offsets.passedCount == 0 {
 		return CheckPassed.resultf("no current partition had records on the surviving disks")
 	}
 	return CheckPassed.resultf("%s at least as long as on the surviving disks",
-		text.CountWithVerb("partition", check.passedCount))
+		text.CountWithVerb("partition", offsets.passedCount))
 }
 
 // countUnseenPartitions counts the recovered partitions that may have had records only on disks that
@@ -333,7 +343,7 @@ func (v *verifier) countUnseenPartitions() int {
 
 func (v *verifier) checkStrays() CheckResult {
 	survivors := v.selectNodes(func(node *Node) bool {
-		return !node.Dead && (v.health.assigned[node.ID] || !v.Cluster.isFenced(node.ID))
+		return !node.Dead && (v.assigned[node.ID] || !v.Cluster.isFenced(node.ID))
 	})
 
 	var strays []string
@@ -357,9 +367,8 @@ func (v *verifier) checkStrays() CheckResult {
 			text.CountWithVerb("replica", len(strays))).with(fix, strays...)
 	case len(unread) > 0:
 		brokers := text.Nodes("broker", unread)
-		fix := finding.Fixf("Run this command again with the configuration file, ssh:// address or k8s:// address "+
-			"of %s.", brokers)
-		return CheckSkipped.resultf("the log directories of %s were not read", brokers).with(fix, v.DiskFailures...)
+		return CheckSkipped.resultf("the log directories of %s were not read", brokers).
+			with(passNodesFix(brokers), v.DiskFailures...)
 	case len(sliceutil.Reject(survivors, v.isServing)) > 0:
 		return CheckPending.resultf("some brokers have not loaded their logs yet")
 	default:
@@ -367,13 +376,16 @@ func (v *verifier) checkStrays() CheckResult {
 	}
 }
 
+// passNodesFix is the fix for a check that needs the disks of some nodes.
+func passNodesFix(nodes string) finding.Fix {
+	return finding.Fixf("Run this command again with the configuration file, ssh:// address or k8s:// address of %s.",
+		nodes)
+}
+
 // coversDirectories reports whether dirs includes every directory in which the plan found replicas.
 func coversDirectories(dirs []*collect.Directory, examined []disks.Comparison) bool {
 	for _, planned := range examined {
-		isSame := func(dir *collect.Directory) bool {
-			id := dir.Meta.Value.DirectoryID
-			return id != nil && id.String() == planned.DirectoryID
-		}
+		isSame := func(dir *collect.Directory) bool { return directoryIDOf(dir) == planned.DirectoryID }
 		if planned.Partitions > 0 && planned.DirectoryID != "" && !slices.ContainsFunc(dirs, isSame) {
 			return false
 		}
@@ -431,12 +443,12 @@ func (v *Verification) Text() string {
 	const maxEvidence = 10
 
 	var b strings.Builder
-	for _, check := range v.Checks {
-		b.WriteString(text.Escapef("%s: %s: %s\n", check.Verdict, check.Name, check.Message))
-		for _, line := range check.Evidence[:min(maxEvidence, len(check.Evidence))] {
+	for _, result := range v.Checks {
+		b.WriteString(text.Escapef("%s: %s: %s\n", result.Verdict, result.Name, result.Message))
+		for _, line := range result.Evidence[:min(maxEvidence, len(result.Evidence))] {
 			b.WriteString(text.Escapef("  %s\n", line))
 		}
-		if more := len(check.Evidence) - maxEvidence; more > 0 {
+		if more := len(result.Evidence) - maxEvidence; more > 0 {
 			fmt.Fprintf(&b, "  ... and %d more; use --output json to list all\n", more)
 		}
 	}

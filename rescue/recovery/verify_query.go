@@ -6,6 +6,7 @@ import (
 	"errors"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/kraftctl/kraftctl/collect"
@@ -24,62 +25,105 @@ type Observer struct {
 	Plan  *Plan
 	Names []string // the nodes and addresses that the operator passed
 
+	// SeedDir and Flags are for the commands in the next steps; see [Access].
+	SeedDir string
+	Flags   []string
+
 	// Scope returns an opener that has not cached any host, and a function that closes its files.
 	Scope func() (opener *source.Opener, end func())
 	// Version returns the Kafka version with which configuration files are interpreted.
 	Version func(*source.Set) collect.Fact[release.Release]
+	// Now returns the current time.
+	Now func() time.Time
 
 	// nodes supply the settings. They are kept, because reading a host takes long.
 	nodes []*collect.Node
 }
 
-// Verify checks the recovery once. Unless isLast is true, it does not read the brokers' disks while
-// another check is pending. An error means that an argument cannot be used.
+// Verify checks the recovery once. Unless isLast is true, it does not read the disks while it waits for
+// the quorum or a broker. An error means that an argument cannot be used.
 func (o *Observer) Verify(ctx context.Context, isLast bool) (*Verification, error) {
-	seen := &Observation{Nodes: map[int32]PassedNode{}, Disks: map[int32][]*collect.Directory{}}
-	if err := o.queryCluster(ctx, seen); err != nil {
+	opener, end := o.Scope()
+	defer end()
+
+	isAddress := func(name string) bool { return source.IsCluster(name) && !source.IsKubernetes(name) }
+	seen := &Observation{
+		Nodes:  map[int32]PassedNode{},
+		Disks:  map[int32][]*collect.Directory{},
+		Access: Access{Out: o.SeedDir, Nodes: sliceutil.Reject(o.Names, isAddress), Flags: o.Flags},
+	}
+	route, err := o.queryCluster(ctx, opener, seen)
+	if err != nil {
 		return nil, err
 	}
 	report := o.Plan.Verify(seen)
-	if seen.Cluster == nil || !o.Plan.affectsTopicData() || (report.Verdict == CheckPending && !isLast) {
+	isWaiting := slices.ContainsFunc(report.Checks, func(result CheckResult) bool {
+		return result.Verdict == CheckPending && result.Name != healthCheck
+	})
+	if seen.Cluster == nil || (report.Verdict == CheckPending && isWaiting && !isLast) {
 		return report, nil
 	}
 
 	// A broker marks its strays when it starts, so the disks are read after it was seen running.
-	nodes, failures, err := o.readNodes(ctx, o.Names, collect.KindDirectories|collect.KindReplicas)
+	o.examine(ctx, route, seen)
+	return o.Plan.Verify(seen), nil
+}
+
+// examine sets the fields of seen that describe the disks and the health of the cluster.
+func (o *Observer) examine(ctx context.Context, route collect.BrokerQuery, seen *Observation) {
+	opener, end := o.Scope()
+	defer end()
+
+	set, err := openNodes(ctx, opener, o.Names)
 	if err != nil {
-		failures = append(failures, collect.ReasonOf(collect.NotAvailable, err).String())
+		seen.DiskFailures = []string{collect.ReasonOf(collect.NotAvailable, err).String()}
+		set = &source.Set{}
 	}
-	seen.DiskFailures = failures
+	nodes, failures := o.readNodes(ctx, set, collect.KindDirectories|collect.KindReplicas)
+	seen.DiskFailures = append(seen.DiskFailures, failures...)
 	for _, node := range nodes {
-		// The directories of a running broker are locked. Any others are a copy.
+		// The directories of a running node are locked. Any others are a copy.
 		if node.ClusterID() == o.Plan.ClusterID && (node.HasConfigFile() || node.Running) {
 			id := node.StoredNodeID()
 			seen.Disks[id] = append(seen.Disks[id], node.Directories...)
 		}
 	}
-	return o.Plan.Verify(seen), nil
+
+	// Unlike doctor, the verification also reaches the controllers through the settings of other hosts.
+	if len(set.Clusters)+len(set.Configs()) == 0 {
+		address := source.ClusterAddress(strings.Join(route.Controllers.Servers, ","))
+		set.Clusters = []*source.Cluster{{Address: address, Options: route.Controllers, Brokers: route.Forwarded}}
+	}
+	opener.KeepDownloads()
+	opener.StartDeadline()
+	needs := collect.Needs{Kinds: healthChecks().Needs(), Version: o.Version(set), Now: o.Now, Opener: opener}
+	facts := collect.Collect(ctx, set, needs)
+	seen.Health = diagnose(facts.Clusters)
+	if seen.Health != nil && seen.Health.NeedsSecondLook {
+		facts.LookAgain(ctx)
+		seen.Health = diagnose(facts.Clusters)
+	}
 }
 
-// readNodes returns the nodes among names, and why any of them could not be read.
-func (o *Observer) readNodes(
-	ctx context.Context, names []string, kinds collect.Kinds,
-) (nodes []*collect.Node, failures []string, err error) {
+// openNodes opens the arguments, except backups, which show a node as it was before the recovery.
+func openNodes(ctx context.Context, opener *source.Opener, names []string) (*source.Set, error) {
 	if len(names) == 0 {
-		return nil, nil, nil // Open would look for a node on this machine
+		return &source.Set{}, nil // Open would look for a node on this machine
 	}
-	opener, end := o.Scope()
-	defer end()
-
 	set, err := source.Open(ctx, source.Args{Names: names, OnlyNodes: true}, opener)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-
-	// A backup shows a node as it was before the recovery.
 	set.Nodes = sliceutil.Reject(set.Nodes, func(node *source.Node) bool {
 		return node.Collection != nil && !source.IsHost(node.Name)
 	})
+	return set, nil
+}
+
+// readNodes returns the nodes of set, and why any of them could not be read.
+func (o *Observer) readNodes(
+	ctx context.Context, set *source.Set, kinds collect.Kinds,
+) (nodes []*collect.Node, failures []string) {
 	needs := collect.Needs{Kinds: kinds, Version: o.Version(set), KeepRunningReplicas: true}
 	for _, cluster := range collect.Collect(ctx, set, needs).Clusters {
 		nodes = append(nodes, cluster.Nodes...)
@@ -87,20 +131,20 @@ func (o *Observer) readNodes(
 			failures = append(failures, input.Reason.String())
 		}
 	}
-	return nodes, failures, nil
+	return nodes, failures
 }
 
-// queryCluster sets all fields of seen but those about the disks.
-func (o *Observer) queryCluster(ctx context.Context, seen *Observation) error {
-	opener, end := o.Scope()
-	defer end()
-
+// queryCluster sets the fields of seen that come from the quorum leader and the brokers. It returns the
+// route by which it has reached the leader, if any.
+func (o *Observer) queryCluster(
+	ctx context.Context, opener *source.Opener, seen *Observation,
+) (collect.BrokerQuery, error) {
 	routes, problems, err := o.findRoutes(ctx, opener, seen.Nodes)
 	if err != nil {
-		return err
+		return collect.BrokerQuery{}, err
 	}
 	if len(routes) == 0 && len(problems) == 0 {
-		return usageError("also pass a node's server.properties, or kafka://HOST:PORT",
+		return collect.BrokerQuery{}, usageError("also pass a node's server.properties, or kafka://HOST:PORT",
 			"none of the arguments has the address of a controller")
 	}
 
@@ -112,7 +156,7 @@ func (o *Observer) queryCluster(ctx context.Context, seen *Observation) error {
 			route.State = cluster.State
 			route.Status = cluster.Status
 			o.queryBrokers(opener, route, seen)
-			return nil
+			return route, nil
 		}
 
 		// An answer says more than a failure to connect or to authenticate.
@@ -124,7 +168,7 @@ func (o *Observer) queryCluster(ctx context.Context, seen *Observation) error {
 			break
 		}
 	}
-	return nil
+	return collect.BrokerQuery{}, nil
 }
 
 // findRoutes returns the ways to reach the controllers, and why others are not available at present.
@@ -133,11 +177,12 @@ func (o *Observer) findRoutes(
 	ctx context.Context, opener *source.Opener, passed map[int32]PassedNode,
 ) (routes []collect.BrokerQuery, problems []string, err error) {
 	if len(o.nodes) == 0 {
-		const onlySettings = 0
-		o.nodes, problems, err = o.readNodes(ctx, sliceutil.Reject(o.Names, source.IsCluster), onlySettings)
+		set, err := openNodes(ctx, opener, sliceutil.Reject(o.Names, source.IsCluster))
 		if err != nil {
 			return nil, nil, err
 		}
+		const onlySettings = 0
+		o.nodes, problems = o.readNodes(ctx, set, onlySettings)
 	}
 
 	for _, address := range sliceutil.Filter(o.Names, source.IsCluster) {
@@ -198,12 +243,7 @@ func routeToAddress(opener *source.Opener, address string, passed map[int32]Pass
 }
 
 func describePassedNode(settings *config.Node, file string) PassedNode {
-	sessionMillis, _ := settings.Int("broker.session.timeout.ms")
-	return PassedNode{
-		ConfigFile:     file,
-		JoinsByItself:  settings.Bool("controller.quorum.auto.join.enable"),
-		SessionTimeout: time.Duration(sessionMillis) * time.Millisecond,
-	}
+	return PassedNode{ConfigFile: file, JoinsByItself: settings.Bool("controller.quorum.auto.join.enable")}
 }
 
 // queryLeader returns the cluster according to the quorum leader, or else an error and its cause.

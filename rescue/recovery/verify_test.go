@@ -4,13 +4,14 @@ import (
 	"encoding/json"
 	"flag"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/rogpeppe/go-internal/txtar"
 
+	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -65,8 +66,10 @@ func runVerifyScenario(t *testing.T, facts string) string {
 	s := &verifyScenario{t: t, state: image.NewBuilder(image.Options{})}
 	s.apply(&metadata.TopicRecord{Name: "orders", TopicId: clusterid.ID{4}})
 	s.seen.Nodes = map[int32]PassedNode{}
-	s.seen.Cluster = &Cluster{State: s.state.Image(), LeaderAge: time.Hour, Offsets: &ReportedOffsets{}}
-	s.seen.Cluster.State.Leader.Offset = 111
+	s.seen.Cluster = &Cluster{State: s.state.Image(), Offsets: &ReportedOffsets{}}
+	s.seen.Disks = map[int32][]*collect.Directory{}
+	s.seen.Access = Access{Out: "seed", Nodes: []string{"node.properties"}}
+	s.seen.Health = &check.Report{Report: finding.Report{Checked: []finding.Area{check.AreaPartitions}}}
 	for line := range strings.Lines(facts) {
 		if words := strings.Fields(line); len(words) > 0 {
 			s.addFact(words[0], words[1:])
@@ -77,6 +80,9 @@ func runVerifyScenario(t *testing.T, facts string) string {
 	fixes.CheckReport(t, []finding.Finding{{Rule: "verify", Fix: report.NextSteps}})
 	report.Checks = sliceutil.Reject(report.Checks, func(c CheckResult) bool { return c.Verdict == CheckPassed })
 	lines := []string{strings.TrimSpace(strings.ReplaceAll(report.Text(), "\n\n", "\n"))}
+	for _, f := range report.Findings {
+		lines = append(lines, "finding: "+f.Rule)
+	}
 	for _, prohibition := range report.NextSteps.Forbids {
 		lines = append(lines, "! "+prohibition.Text)
 	}
@@ -97,15 +103,27 @@ func (s *verifyScenario) addFact(keyword string, args []string) {
 		}
 	case "quorum":
 		cluster.Status = &quorum.Status{LeaderID: 1, Voters: s.replicas(args[0]), Observers: s.replicas(args[1])}
-	case "just-elected":
-		cluster.LeaderAge = time.Second
+		s.setDirectory(2, "new", nil)
+		s.setDirectory(5, "new", nil)
+	case "directory":
+		s.setDirectory(s.numbers(args[0])[0], args[1], args[2:])
+	case "doctor":
+		rule, _ := finding.Lookup(args[0])
+		f := rule.At(finding.Place{}, "%s", strings.Join(args[2:], " "))
+		f.NodeID = &s.numbers(args[1])[0]
+		f.Severity = finding.Error
+		s.seen.Health.Findings = append(s.seen.Health.Findings, f)
+	case "no-transactions":
+		s.seen.Health.NotChecked = []finding.Skipped{{What: "the open transactions", Because: "timed out"}}
+	case "no-doctor":
+		s.seen.Health = nil
 	case "broker":
 		id := s.numbers(args[0])[0]
 		cluster.State.Brokers[id] = &image.Broker{ID: id, Epoch: s.offset(args[1]), Fenced: len(args) > 2}
 	case "passed":
 		s.seen.Nodes[s.numbers(args[0])[0]] = PassedNode{ConfigFile: "node.properties", JoinsByItself: len(args) > 1}
 	case "isr":
-		isr := s.numbers(args[0])
+		isr := s.numbers(args[0]) // -1 stands for no leader
 		s.apply(&metadata.PartitionRecord{TopicId: clusterid.ID{4}, Replicas: []int32{4, 5}, Isr: isr, Leader: isr[0]})
 	case "setting":
 		s.apply(&metadata.ConfigRecord{
@@ -127,17 +145,37 @@ func (s *verifyScenario) addFact(keyword string, args []string) {
 			partition, _, _ := strings.Cut(name, ".")
 			return collect.InactiveReplica{Directory: name, Partition: partition, Suffix: "stray"}
 		})
-		s.seen.Disks = map[int32][]*collect.Directory{4: {{
+		s.seen.Disks[4] = []*collect.Directory{{
 			Path:     "/data",
 			Meta:     collect.Observe(collect.Meta{State: collect.Formatted}),
 			Contents: collect.Observe(&collect.Contents{Inactive: strays}),
-		}}}
+		}}
 	case "no-host":
 		s.seen.DiskFailures = []string{"cannot connect to host kafka2"}
 	case "no-disks":
 		s.seen.Disks = nil
 	default:
 		s.t.Fatalf("unknown fact %q", keyword)
+	}
+}
+
+// setDirectory makes a node run with a directory ID. The options are those of the fact "directory".
+func (s *verifyScenario) setDirectory(nodeID int32, name string, options []string) {
+	id := map[string]clusterid.ID{"old": {1}, "new": {2}}[name]
+	for _, replicas := range [][]quorum.Replica{s.seen.Cluster.Voters, s.seen.Cluster.Observers} {
+		for i := range replicas {
+			if replicas[i].ID == nodeID {
+				replicas[i].DirectoryID = id.String()
+			}
+		}
+	}
+
+	dir := &collect.Directory{Meta: collect.Observe(collect.Meta{State: collect.Formatted, DirectoryID: &id})}
+	if slices.Contains(options, "checked") {
+		dir.OldMetadataLogs = []string{s.plan.oldLogName()}
+	}
+	if slices.Contains(options, "read") {
+		s.seen.Disks[nodeID] = []*collect.Directory{dir}
 	}
 }
 

@@ -10,39 +10,59 @@ import (
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/check/impact"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/risky"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
-// listWork returns what the operator has to do after a recovery, the most urgent first. It omits
-// the work that the cluster shows to be done.
-func (v *verifier) listWork(verdict CheckVerdict, ahead []remote.GroupOffset) finding.Fix {
-	work := v.clientWork(ahead).Then(v.voterWork())
-	if verdict == CheckPending || verdict == CheckFailed {
+// remainingWork is what the operator has to do after a recovery.
+type remainingWork struct {
+	steps        finding.Fix
+	isUnfinished bool // the cluster shows that a step has not been done
+}
+
+// require adds steps that the cluster shows to be necessary.
+func (w *remainingWork) require(steps finding.Fix) {
+	w.advise(steps)
+	w.isUnfinished = w.isUnfinished || !steps.IsEmpty()
+}
+
+// advise adds steps of which only the operator knows whether they are done.
+func (w *remainingWork) advise(steps finding.Fix) { w.steps = w.steps.Then(steps) }
+
+// listWork returns the remaining work, the most urgent first. It omits the work that the cluster shows
+// to be done.
+func (v *verifier) listWork(report *Verification) *remainingWork {
+	work := &remainingWork{}
+	v.addClientWork(work, report.GroupsAhead)
+	if slices.ContainsFunc(report.Findings, isHangingTransaction) {
+		work.require(finding.Fixf("Abort the hanging transactions with the commands above."))
+	}
+	work.require(v.voterWork(report.Findings))
+	if report.Verdict == CheckPending || report.Verdict == CheckFailed {
 		return work
 	}
 
 	lost := v.selectNodes(func(node *Node) bool {
-		isNeeded := v.plan.mustBeVoter(node) || v.health.assigned[node.ID]
+		isNeeded := v.plan.mustBeVoter(node) || v.assigned[node.ID]
 		return isNeeded && v.Cluster.Follower(node.ID) == nil
 	})
 	if len(lost) > 0 {
-		work = work.Thenf("Replace %s: run the same 'recover apply' command with the configuration of each "+
-			"replacement. Until then, the cluster has fewer voters or replicas.", text.Nodes("node", lost))
+		work.require(finding.Fixf("Replace %s: run the same 'recover apply' command with the configuration of each "+
+			"replacement. Until then, the cluster has fewer voters or replicas.", text.Nodes("node", lost)))
 	}
 
-	work = work.Then(v.metadataWork()).Then(v.topicWork())
-	if verdict == CheckPassed && len(lost) == 0 {
-		work = work.Then(v.uncleanElectionWork())
+	work.advise(v.metadataWork())
+	v.addTopicWork(work)
+	if report.Verdict == CheckPassed && len(lost) == 0 {
+		work.require(v.uncleanElectionWork())
 	} else if !v.uncleanElectionWork().IsEmpty() {
-		work = work.Thenf("Leave unclean leader election disabled until every node has rejoined and is verified.")
+		work.require(finding.Fixf("Leave unclean leader election disabled until every node has rejoined and is verified."))
 	}
-	return work.Then(v.retentionWork())
+	work.require(v.retentionWork())
+	return work
 }
 
 // connection returns the flags with which one of Kafka's tools connects to a running broker.
@@ -82,58 +102,58 @@ func (v *verifier) findGroupsAhead() []remote.GroupOffset {
 	return slices.CompactFunc(ahead, func(a, b remote.GroupOffset) bool { return a.Compare(b) == 0 })
 }
 
-func (v *verifier) clientWork(ahead []remote.GroupOffset) finding.Fix {
-	var work finding.Fix
+func (v *verifier) addClientWork(work *remainingWork, ahead []remote.GroupOffset) {
 	for _, feature := range v.plan.Clients.Features {
 		if v.Cluster.State.Features[feature.Name] < feature.Level && allNodesSupport(v.Cluster.State, feature) {
-			work = work.Thenf("Enable %s, then restart the clients that use it.", feature.Name).
-				Run(feature.upgradeCommand(v.connection()...))
+			work.require(finding.Fixf("Enable %s, then restart the clients that use it.", feature.Name).
+				Run(feature.upgradeCommand(v.connection()...)))
 		}
 	}
 
 	if len(ahead) > 0 {
-		work = work.Then(finding.Forbidf(finding.Action{}, "Do not resume the producers until each group below has "+
-			"been reset, or its consumers will skip new records. Do not repeat a reset that you have already run.")).
-			Then(disks.ResetGroups(ahead, v.connection())).See("clients-after-recovery")
+		add := work.advise
+		if slices.ContainsFunc(ahead, v.hasNotMoved) {
+			add = work.require
+		}
+		add(finding.Forbidf(finding.Action{}, "Do not resume the producers until each group below has "+
+			"been reset, or its consumers will skip new records. Do not repeat a reset that you have already run.").
+			Then(disks.ResetGroups(ahead, v.connection())).See("clients-after-recovery"))
 	}
 	if v.plan.Clients.HasUnreadGroups && v.Cluster.State.Topics.ByName(coordinator.ShareStateTopic) != nil {
-		work = work.Thenf("Before producers resume, reset the share groups of the partitions that lost records. " +
-			"Their offsets were not all checked.").See("clients-after-recovery")
+		work.advise(finding.Fixf("Before producers resume, reset the share groups of the partitions that lost " +
+			"records. Their offsets were not all checked.").See("clients-after-recovery"))
 	}
 	if len(ahead) > 0 || v.plan.requiresClientRestart() {
-		work = work.Thenf("Restart all clients. " + whyRestartClients)
+		work.advise(finding.Fixf("Restart all clients. " + whyRestartClients))
 	}
-	if v.plan.TopicData.MayLoseTransactions {
-		work = work.Thenf("Check for hanging transactions with 'kraftctl doctor', because records of " +
-			"__transaction_state may be lost.")
-	}
-	return work
 }
 
-func (v *verifier) voterWork() finding.Fix {
-	cluster := v.Cluster
-	following := v.selectNodes(func(node *Node) bool {
-		return v.plan.mustBeVoter(node) && cluster.Follower(node.ID) != nil
+// hasNotMoved reports whether a group is still at the position that needs a reset. A group that has
+// moved past it may have been reset before.
+func (v *verifier) hasNotMoved(position remote.GroupOffset) bool {
+	index, isListed := slices.BinarySearchFunc(v.Groups, position, remote.GroupOffset.Compare)
+	return isListed && v.Groups[index].Offset == position.Offset
+}
+
+// voterWork adds the controllers to a dynamic quorum, except those whose metadata is in doubt. With
+// such metadata, a controller must never become the leader.
+func (v *verifier) voterWork(problems []finding.Finding) finding.Fix {
+	if v.plan.Mode == Static || v.Health == nil {
+		return finding.Fix{}
+	}
+	observers := v.selectNodes(func(node *Node) bool {
+		isAbout := func(f finding.Finding) bool { return f.NodeID != nil && *f.NodeID == node.ID }
+		isInDoubt := slices.Contains(v.returned, node.ID) || slices.ContainsFunc(problems, isAbout)
+		isObserver := v.Cluster.Follower(node.ID) != nil && !v.Cluster.isActiveVoter(node.ID)
+		return v.plan.mustBeVoter(node) && isObserver && !isInDoubt && !v.Nodes[node.ID].JoinsByItself
 	})
 
 	var work finding.Fix
-	if v.plan.Mode == Static {
-		// The operator has shortened the list, so that the node could lead without a second machine.
-		planned := len(v.plan.Seed.Voters)
-		if len(cluster.Voters) < planned && majority.Reached(len(following), planned) {
-			work = work.Thenf("List all voters in controller.quorum.voters on node %d, and restart that node.",
-				cluster.LeaderID).Does(finding.Restart(cluster.LeaderID))
-		}
-		return work
-	}
-
-	for _, id := range sliceutil.Reject(following, cluster.isActiveVoter) {
-		if node := v.Nodes[id]; !node.JoinsByItself {
-			file := cmp.Or(node.ConfigFile, "server.properties")
-			work = work.Thenf("On the machine of controller %d, add the controller to the voters.", id).
-				Run(finding.NewCommand("kraftctl", "quorum", "add-controller", "-c", file)).
-				Risky(risky.AddVoter, risky.Observed{risky.QuorumIsDynamic: true})
-		}
+	for _, id := range observers {
+		file := cmp.Or(v.Nodes[id].ConfigFile, "server.properties")
+		work = work.Thenf("On the machine of controller %d, add the controller to the voters.", id).
+			Run(finding.NewCommand("kraftctl", "quorum", "add-controller", "-c", file)).
+			Risky(risky.AddVoter, risky.Observed{risky.QuorumIsDynamic: true})
 	}
 	return work
 }
@@ -150,8 +170,8 @@ func (v *verifier) metadataWork() finding.Fix {
 	}
 }
 
-// topicWork covers the topics that the recovery has added from the brokers' disks.
-func (v *verifier) topicWork() finding.Fix {
+// addTopicWork covers the topics that the recovery has added from the brokers' disks.
+func (v *verifier) addTopicWork(work *remainingWork) {
 	state := v.Cluster.State
 	var unconfigured, underReplicated []string
 	for _, adoption := range v.plan.TopicData.Adoptions {
@@ -174,20 +194,18 @@ func (v *verifier) topicWork() finding.Fix {
 		}
 	}
 
-	var work finding.Fix
 	if len(underReplicated) > 0 {
-		work = work.Thenf("Check these replication factors, which exclude any replicas on lost disks, and raise "+
-			"them with a reassignment: %s.", text.JoinFirstTen(underReplicated))
+		work.advise(finding.Fixf("Check these replication factors, which exclude any replicas on lost disks, and "+
+			"raise them with a reassignment: %s.", text.JoinFirstTen(underReplicated)))
 	}
 	if len(unconfigured) > 0 {
-		work = work.Thenf("Restore the configuration of these topics, which have unlimited retention and no "+
-			"compaction: %s.", text.JoinFirstTen(unconfigured))
+		work.require(finding.Fixf("Restore the configuration of these topics, which have unlimited retention and no "+
+			"compaction: %s.", text.JoinFirstTen(unconfigured)))
 	}
 	if tiered := v.plan.TopicData.tieredTopicNames(reconcile.TieringRestored); len(tiered) > 0 {
-		work = work.Thenf("Set local.retention.ms or local.retention.bytes again, and keep "+
-			"remote.storage.enable=true, for these topics: %s.", text.JoinFirstTen(tiered))
+		work.advise(finding.Fixf("Set local.retention.ms or local.retention.bytes again, and keep "+
+			"remote.storage.enable=true, for these topics: %s.", text.JoinFirstTen(tiered)))
 	}
-	return work
 }
 
 // uncleanElectionWork may be printed only after every node has rejoined.

@@ -189,6 +189,7 @@ var Table = []Key{
 	{"formCount", Number, "the number of forms in which secrets were searched for"},
 	{"format", Number, "the version of an archive's format"},
 	{"formerCleanupPolicy", Text, "the cleanup.policy that a recovery replaces so that a topic can be tiered"},
+	{"formerDirectoryIds", Texts, "the IDs that the log directories of a dead node had"},
 	{"foundAt", Texts, "the ssh:// addresses at which a recovery plan found a node or its replacement"},
 	{"fromLevel", Number, "the feature level before a change"},
 	{"fromReplicas", Numbers, "the broker IDs of a partition's replicas before a reassignment"},

@@ -1,7 +1,6 @@
 package rescue
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -37,12 +36,14 @@ func newRecoverVerify(app *cli.App) *cobra.Command {
 		Long: `Check a recovered cluster against its plan, after you have started the nodes. The command does not
 change anything. It checks that:
   - the quorum leader has the recovered metadata log, and the other nodes follow it
-  - every partition has a leader, and its replicas on running brokers are in sync
+  - no node that was declared dead is running with an old disk that 'recover apply' has not checked
   - no partition is shorter than it was on the surviving disks
   - no broker has marked a replica as stray, unless the plan predicted that
+  - the checks of 'kraftctl doctor' find no error and no replica that is out of sync
 
-It then lists the remaining work, such as resetting consumer groups, adding voters, and restoring
-replication factors and retention.
+It then lists the remaining work, such as resetting consumer groups, aborting hanging transactions,
+adding voters, and restoring retention. The recovery is complete when only advice remains that the
+command cannot check.
 
 SEED is the --out directory of 'kraftctl recover apply', or the file SEED.report.json. A NODE is a
 server.properties file, a log directory, ssh://HOST/PATH, k8s://NAMESPACE/NAME or kafka://HOST:PORT.
@@ -60,7 +61,7 @@ Exit codes:
   kraftctl recover verify seed k8s://prod/kafka --wait 10m`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return o.run(cmd.Context(), app, args[0], slices.Concat(args[1:], o.configs))
+			return o.run(cmd, app, args[0], slices.Concat(args[1:], o.configs))
 		},
 	}
 
@@ -77,7 +78,7 @@ Exit codes:
 }
 
 // run verifies the recovery until no check is pending, or --wait has elapsed.
-func (o *recoverVerifyOptions) run(ctx context.Context, app *cli.App, seed string, names []string) error {
+func (o *recoverVerifyOptions) run(cmd *cobra.Command, app *cli.App, seed string, names []string) error {
 	const minPause, maxPause = time.Second, 10 * time.Second
 	if o.wait < 0 {
 		return cli.UsageError(fmt.Errorf("invalid value %s for --wait: must not be negative", o.wait), "")
@@ -86,13 +87,14 @@ func (o *recoverVerifyOptions) run(ctx context.Context, app *cli.App, seed strin
 	if err != nil {
 		return err
 	}
+	observer.Flags = accessFlags(app, cmd)
 
 	deadline := app.Now().Add(o.wait)
 	lastMessage := ""
 	for {
 		start := app.Now()
 		isLast := !start.Before(deadline)
-		report, err := observer.Verify(ctx, isLast)
+		report, err := observer.Verify(cmd.Context(), isLast)
 		if err != nil {
 			return err
 		}
@@ -119,14 +121,16 @@ func newRecoveryObserver(app *cli.App, seed string, names []string) (*recovery.O
 	if len(names) == 0 {
 		return nil, cli.UsageError(errors.New("recover verify requires a seed and at least one node or address"), hint)
 	}
-	plan, _, err := planfile.Read(seed)
+	plan, seedDir, err := planfile.Read(seed)
 	if err != nil {
 		return nil, err
 	}
 
 	return &recovery.Observer{
-		Plan:  plan,
-		Names: names,
+		Plan:    plan,
+		Names:   names,
+		SeedDir: seedDir,
+		Now:     app.Now,
 		Scope: func() (*source.Opener, func()) {
 			scope, end := app.Scope()
 			return scope.Opener, end
@@ -145,10 +149,13 @@ func printRecoveryVerification(app *cli.App, report *recovery.Verification) erro
 	for line := range strings.Lines(report.Text()) {
 		b.WriteString(output.Paragraph(strings.TrimSuffix(line, "\n"), renderer.Width))
 	}
+	if len(report.Findings) > 0 {
+		b.WriteString("\n" + renderer.Findings(report.Findings))
+	}
 
 	err := app.Print(report, cli.Text(b.String()+renderer.Fix(report.NextSteps)))
 	if err == nil && !report.HasAnswer {
 		return &cli.ExitError{Code: cli.ExitUsage}
 	}
-	return cli.Verdict(err, report.Verdict == recovery.CheckPassed)
+	return cli.Verdict(err, report.IsVerified())
 }

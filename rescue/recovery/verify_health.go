@@ -1,0 +1,77 @@
+package recovery
+
+import (
+	"slices"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/health"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+)
+
+// healthChecks returns the checks of doctor, except the linter's. A recovery does not change the
+// configuration files.
+func healthChecks() check.List {
+	return health.Checks().Filter(func(c *check.Check) bool { return c.Stage != check.StageLint })
+}
+
+// diagnose runs [healthChecks] on the recovered cluster. It does not group the findings by cause as
+// doctor does, because a lost node must not hide the effects that it cannot explain.
+func diagnose(clusters []*collect.Cluster) *check.Report {
+	cluster, isFound := sliceutil.Find(clusters, func(c *collect.Cluster) bool { return c.LiveMetadata.Known() })
+	if !isFound {
+		return nil
+	}
+	return check.Run(cluster, healthChecks())
+}
+
+// findProblems returns the findings of doctor that show that the recovery is not finished. It omits
+// those about nodes for which the verification has other steps.
+func (v *verifier) findProblems() []finding.Finding {
+	if v.Health == nil {
+		return nil
+	}
+
+	excused := v.returned
+	if !v.hasOfflinePartition() {
+		excused = slices.Concat(excused, v.absentNodes())
+	}
+	return sliceutil.Filter(v.Health.Findings, func(f finding.Finding) bool {
+		isProblem := f.Severity == finding.Error || check.HasRule(f, health.ReplicasNotInSync)
+		return isProblem && (f.NodeID == nil || !slices.Contains(excused, *f.NodeID))
+	})
+}
+
+func (v *verifier) hasOfflinePartition() bool {
+	for _, partition := range v.Cluster.State.Topics.Unsettled() {
+		if partition.Offline() {
+			return true
+		}
+	}
+	return false
+}
+
+func isHangingTransaction(f finding.Finding) bool { return check.HasRule(f, health.HangingTransaction) }
+
+// checkHealth is pending while doctor reports a problem, because most of them end when the nodes have
+// started and caught up. A hanging transaction is an expected result of lost records, so it is listed
+// as remaining work instead.
+func (v *verifier) checkHealth(problems []finding.Finding) CheckResult {
+	if v.Health == nil {
+		return CheckPending.resultf("the checks of 'kraftctl doctor' have not run")
+	}
+	if others := sliceutil.Reject(problems, isHangingTransaction); len(others) > 0 {
+		return CheckPending.resultf("%s", others[0].Message)
+	}
+
+	if !slices.Contains(v.Health.Checked, check.AreaPartitions) {
+		return CheckPending.resultf("the partitions were NOT checked")
+	}
+	if v.plan.TopicData.MayLoseTransactions {
+		if skipped, isSkipped := sliceutil.Find(v.Health.NotChecked, health.IsAboutTransactions); isSkipped {
+			return CheckPending.resultf("the open transactions were NOT checked: %s", skipped.Because)
+		}
+	}
+	return CheckPassed.resultf("every partition is online, and in sync on all running brokers")
+}
