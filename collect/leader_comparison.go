@@ -97,7 +97,7 @@ func (c *Cluster) compareOtherLogsWithLeader(connector Connector, options remote
 		nodes = sliceutil.Filter(nodes, func(node *Node) bool { return id == "" || node.ClusterID() == id })
 		comparisons = gather(func() ([]LeaderComparison, error) {
 			nodeLogs := sliceutil.Map(nodes, func(node *Node) *metalog.Log { return logs[node] })
-			return compareWithLeader(connector, options, status.Value, nodeLogs...)
+			return CompareLogsWithLeader(connector, options, status.Value, nodeLogs...)
 		})
 	}
 	for i, node := range nodes {
@@ -135,9 +135,9 @@ func (n *Node) mayHaveOtherHistory(connector Connector, options remote.Options, 
 // errLeaderChanged is returned if a log was fetched from another leader than was expected.
 var errLeaderChanged = errors.New("the quorum leader changed while its metadata log was being fetched")
 
-// compareWithLeader compares logs with the log of the leader that has reported status, which it
+// CompareLogsWithLeader compares logs with the log of the leader that has reported status, which it
 // fetches once. The results are in the order of logs.
-func compareWithLeader(
+func CompareLogsWithLeader(
 	connector Connector, options remote.Options, status *quorum.Status, logs ...*metalog.Log,
 ) (comparisons []LeaderComparison, err error) {
 	err = connector.ReadClusterLog(onlyAt(options, status), func(leaderLog *metalog.Log) error {
@@ -165,11 +165,11 @@ func compareWithLeader(
 	return comparisons, err
 }
 
-// compareOneWithLeader is [compareWithLeader] for a single log.
+// compareOneWithLeader is [CompareLogsWithLeader] for a single log.
 func compareOneWithLeader(
 	connector Connector, options remote.Options, status *quorum.Status, log *metalog.Log,
 ) (LeaderComparison, error) {
-	comparisons, err := compareWithLeader(connector, options, status, log)
+	comparisons, err := CompareLogsWithLeader(connector, options, status, log)
 	if err != nil {
 		return LeaderComparison{}, err
 	}

@@ -68,9 +68,9 @@ func Open(env *Env, r Request, args []string) (plan *recovery.Plan, unlock func(
 	for _, warning := range recovery.CheckLogins(env.Opener.Connect, plan, &r.Options) {
 		env.Warn(warning.Err, warning.Consequence)
 	}
-	if saved, _, err := planfile.Read(r.Out); err == nil && saved.Hash != plan.Hash {
+	if plan.Out != r.Out {
 		env.Warn(fmt.Errorf("--out %s belongs to an earlier recovery plan", text.ShellQuote(r.Out)),
-			"Pass another directory to --out when you apply this plan.")
+			fmt.Sprintf("The commands of this plan use --out %s instead.", text.ShellQuote(plan.Out)))
 	}
 	return plan, locks.release, nil
 }
@@ -130,9 +130,25 @@ func (r *Request) createPlan(env *Env, args []string, locks *nodeLocks) (*recove
 		return nil, err
 	}
 
+	// 'recover apply' prints no plan, and must use the directory that it was given.
+	if !r.KeepLocks {
+		r.HostDirs = sources.hostDirs()
+		r.IsOutTaken = isOutTaken
+		r.FindLeader = func(plan *recovery.Plan) *recovery.RunningLeader { return r.findLeader(env, plan, copies) }
+	}
+
 	endPlanning := env.BeginStep("Planning the recovery")
 	defer endPlanning()
 	return r.newPlan(copies)
+}
+
+// isOutTaken reports whether out holds a seed, or has a plan file, that is not for the given hash.
+func isOutTaken(out, hash string) bool {
+	if saved, _, err := planfile.Read(out); err == nil {
+		return saved.Hash != hash
+	}
+	_, err := fsx.OS{}.Lstat(metaprops.FileIn(out))
+	return err == nil
 }
 
 // openLogs opens the metadata logs in paths, without the records that --abandon-epoch discards.

@@ -416,6 +416,17 @@ func (s *recoverySources) addConfigs(configs map[int32]config.Node) []int32 {
 	return added
 }
 
+// hostDirs returns the value of [recovery.Options.HostDirs].
+func (s *recoverySources) hostDirs() map[int32]string {
+	dirs := map[int32]string{}
+	for _, opened := range s.collections {
+		if opened.IsLive() {
+			dirs[opened.Node.StoredNodeID()] = opened.Node.Settings().MetadataLogDir
+		}
+	}
+	return dirs
+}
+
 // containsDir reports whether any of dirs refers to the same local directory as dir.
 func containsDir(dirs []string, dir string) bool {
 	return slices.ContainsFunc(dirs, func(other string) bool { return isSameLocalPath(other, dir) })

@@ -113,7 +113,7 @@ func logDirOnHost(e *evidence, nodeID int32) string {
 			return cmp.Or(strings.TrimSuffix(log.Name, metalog.PartitionDir), ".")
 		}
 	}
-	return e.opts.Configs[nodeID].MetadataLogDir
+	return cmp.Or(e.opts.Configs[nodeID].MetadataLogDir, e.opts.HostDirs[nodeID])
 }
 
 // isAheadOfSource reports whether a metadata log of the given node has records that are not

@@ -89,6 +89,7 @@ type Plan struct {
 	DroppedFields []string `json:"droppedFields,omitzero"`
 
 	originalQuorum *OriginalQuorum
+	runningLeader  *RunningLeader
 	requiresSASL   bool
 }
 
@@ -239,6 +240,11 @@ type Options struct {
 	// AbandonedEpochs are the seed epochs of earlier recoveries to replace. The logs that are
 	// passed to NewPlan must end before those recoveries; see [FindEpochStart].
 	AbandonedEpochs []int32
+
+	// These fields affect only the text and the steps of a plan, and are optional.
+	HostDirs   map[int32]string            // by node ID, a log directory's path on an ssh:// host
+	FindLeader func(*Plan) *RunningLeader  // returns nil if no leader answers
+	IsOutTaken func(out, hash string) bool // reports whether out belongs to a plan with another hash
 
 	rebuild *Rebuild // set by NewPlanWithoutMetadata
 }

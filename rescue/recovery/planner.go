@@ -74,6 +74,11 @@ func NewPlan(logs []*copies.Copy, opts Options) (*Plan, error) {
 		return nil, err
 	}
 	plan.Arguments = opts.Arguments
+	e.opts.Out = chooseOut(&opts, plan.Hash)
+	plan.Out = e.opts.Out
+	if opts.FindLeader != nil {
+		plan.runningLeader = opts.FindLeader(plan)
+	}
 	plan.NextSteps = listSteps(plan, &e.opts)
 	return plan, nil
 }

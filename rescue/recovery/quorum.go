@@ -128,7 +128,7 @@ func decideMode(logs *copies.Assessment, kraftVersion int16, opts *Options) (Mod
 	var mode Mode
 	switch {
 	case majoritySurvives && !changesAddresses:
-		return "", adviseAgainstRestore(refuseSurvivingMajority(logs, isStatic), logs)
+		return "", adviseAgainstRestore(refuseSurvivingMajority(logs, isStatic, opts), logs)
 	case isStatic:
 		mode = Static
 	case majoritySurvives:

@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"fmt"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check/impact"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
@@ -80,7 +82,8 @@ func listSteps(plan *Plan, opts *Options) finding.Fix {
 
 	switch {
 	case plan.Chosen.Undecided:
-		return steps.Thenf("Compare the diverged logs with 'kraftctl inspect compare'.").
+		names := sliceutil.Map(plan.Copies, func(log RankedCopy) string { return log.Name })
+		return steps.Thenf("Compare the diverged logs.").Run(compareCommand(names, opts)).
 			Thenf("Create the plan again. Replace NODE with the node whose log you want to keep.").
 			Run(planCommand(opts).With("--copy", "NODE"))
 	case plan.lacksDisks(opts.Consent):
@@ -106,6 +109,12 @@ func findObstacle(plan *Plan, opts *Options) *Obstacle {
 	switch {
 	case opts.Pods != nil:
 		return opts.Pods.Prepare(plan, running)
+	case plan.runningLeader != nil:
+		leader := plan.runningLeader
+		return &Obstacle{
+			Problem: "the quorum has a leader",
+			Fix:     leader.confirmationSteps().Then(killSteps(plan, union(running, leader.nodesToStop()))),
+		}
 	case len(running) > 0:
 		return &Obstacle{
 			Problem: "Kafka is running on " + text.Nodes("node", running),
@@ -116,8 +125,8 @@ func findObstacle(plan *Plan, opts *Options) *Obstacle {
 	}
 }
 
-// confirmOutageSteps keeps the operator from killing a healthy cluster after a mistake in --dead. A
-// leader alone is no reason to refuse, because voters with empty disks can elect one too.
+// confirmOutageSteps keeps the operator from killing a healthy cluster after a mistake in --dead.
+// The cluster may have a leader that kraftctl could not query.
 func confirmOutageSteps(plan *Plan) finding.Fix {
 	if len(plan.AbandonedEpochs) > 0 || len(plan.ControllerLogsInUse()) == 0 || plan.Mode == Endpoints {
 		return finding.Fix{}
@@ -270,6 +279,39 @@ var (
 // planCommand returns the command that creates the plan.
 func planCommand(opts *Options) finding.Command {
 	return withPlanArguments(planCommandStart, opts)
+}
+
+// planCommandWithDead returns the command that creates the plan with more nodes in --dead.
+func planCommandWithDead(opts *Options, ids []int32) finding.Command {
+	dead := slices.Concat(text.Strings(union(opts.Dead, ids)), text.Strings(opts.DeadDirectories))
+
+	changed := *opts
+	changed.Arguments = slices.Clone(opts.Arguments)
+	if i := slices.Index(changed.Arguments, "--dead"); i >= 0 {
+		changed.Arguments = slices.Delete(changed.Arguments, i, i+2)
+	}
+	return planCommand(&changed).With("--dead", strings.Join(dead, ","))
+}
+
+// compareCommand returns the command that compares the metadata logs with the given names.
+func compareCommand(names []string, opts *Options) finding.Command {
+	command := finding.NewCommand("kraftctl", "inspect", "compare").With(names...)
+	for i, argument := range opts.Arguments {
+		if slices.Contains([]string{"--remote-command", "--context", "--kubeconfig", "--image"}, argument) {
+			command = command.With(argument, opts.Arguments[i+1])
+		}
+	}
+	return command
+}
+
+// chooseOut returns the directory for the seed of the plan with the given hash. recover apply does
+// not overwrite the seed of another plan, so a later recovery gets seed-2, seed-3 and so on.
+func chooseOut(opts *Options, hash string) string {
+	out := opts.Out
+	for attempt := 2; opts.IsOutTaken != nil && opts.IsOutTaken(out, hash); attempt++ {
+		out = fmt.Sprintf("%s-%d", filepath.Clean(opts.Out), attempt)
+	}
+	return out
 }
 
 // withPlanArguments returns command with the arguments that define the plan.

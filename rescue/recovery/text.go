@@ -27,7 +27,8 @@ func VerboseText(plan *Plan) string {
 // [Text], whose losses and warnings would change with those disks.
 func MissingInputText(plan *Plan, given Consent) string {
 	// The steps deal with diverged logs and running controllers first.
-	if !plan.lacksDisks(given) || plan.Chosen.Undecided || len(plan.ControllerLogsInUse()) > 0 {
+	hasRunningControllers := plan.runningLeader != nil || len(plan.ControllerLogsInUse()) > 0
+	if !plan.lacksDisks(given) || plan.Chosen.Undecided || hasRunningControllers {
 		return ""
 	}
 	return formatPlan(plan, func(w *planWriter, p *Plan) {
@@ -57,6 +58,9 @@ func formatPlan(plan *Plan, parts ...func(*planWriter, *Plan)) string {
 	escaped := text.Escaped(&shown)
 
 	var b strings.Builder
+	if plan.runningLeader != nil {
+		b.WriteString(plan.runningLeader.describe())
+	}
 	w := newPlanWriter(&b)
 	for _, write := range parts {
 		write(w, escaped)

@@ -64,7 +64,7 @@ func splitBrainWarnings(plan *Plan) sentences {
 		// A node that runs on a replacement disk has an empty log, and its old disk is indeed lost.
 		if log.InUse != "" && log.Dead && log.EndOffset > 0 {
 			warnings.addf("Node %d is listed in --dead, but its log directory %s is in use %s. "+
-				"If the node is still running, remove it from --dead.", *log.NodeID, log.Name, log.InUse)
+				"If that is its original disk, remove the node from --dead.", *log.NodeID, log.Name, log.InUse)
 		}
 	}
 
@@ -74,6 +74,9 @@ func splitBrainWarnings(plan *Plan) sentences {
 		warnings.addf("Stop all voters before you copy their logs, and keep them stopped until the node with the " +
 			"recovered metadata log starts. Otherwise the recovered log will lack any records committed in the " +
 			"meantime, and the other voters will delete those records.")
+	case len(others) == 1 && plan.Quorum.Majority == 1:
+		warnings.addf("Never start node %d with its old metadata log. The node could elect itself, and the "+
+			"two clusters could not be merged (split brain).", others[0])
 	case len(others) >= plan.Quorum.Majority:
 		warnings.addf("Never start %s with their old metadata logs. They could elect their own leader, and the "+
 			"two clusters could not be merged (split brain).", text.Nodes("node", others))
