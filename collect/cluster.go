@@ -52,6 +52,7 @@ type Cluster struct {
 	Migration Fact[*zkmigration.State] `json:"-"`
 
 	Premises Premises `json:"-"`
+	Access   Access   `json:"-"`
 
 	ClusterSurvey
 }
@@ -169,6 +170,9 @@ type Node struct {
 
 	// Network describes whether the node can open its listeners on this machine.
 	Network Fact[*NodeNetwork] `json:"network,omitzero"`
+
+	// collectedFrom are the addresses or archives from which the node was read; see [Node.Arguments].
+	collectedFrom []string
 
 	NodeSurvey
 }

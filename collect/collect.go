@@ -128,8 +128,9 @@ func Collect(ctx context.Context, set *source.Set, needs Needs) *Result {
 
 // collector holds the state of one call to [Collect].
 type collector struct {
-	set   *source.Set
-	needs Needs
+	set    *source.Set
+	needs  Needs
+	access Access
 
 	// connector is nil if no server may be queried. halfTime returns a connector that uses at
 	// most half of the remaining time. A server that hangs then leaves time for the other queries.
@@ -148,6 +149,7 @@ func newCollector(set *source.Set, needs Needs) *collector {
 	c := &collector{
 		set:          set,
 		needs:        needs,
+		access:       accessOf(set, needs.Opener),
 		unattributed: &Cluster{Time: needs.now(), Version: needs.Version, Partial: true},
 	}
 	if opener := needs.Opener; opener != nil {
@@ -301,6 +303,7 @@ func (c *collector) examineClusters(logs []*source.ServerLog) {
 func (c *collector) readFiles(cluster *clusterInputs) {
 	facts := &Cluster{Time: c.needs.now(), Version: c.versionOf(cluster), LiveMetadata: c.needs.LiveMetadata}
 	facts.Name = cluster.name
+	facts.Access = c.access
 	facts.BrokerView = cluster.view
 	if cluster.metadata.Known() {
 		facts.LiveMetadata = cluster.metadata
@@ -355,10 +358,11 @@ func (c *collector) readFiles(cluster *clusterInputs) {
 }
 
 // needsLogOf reports whether a node's metadata log is worth replaying. A ready node has just shown
-// that it can load its log, but not that it has loaded the same history as other nodes.
+// that it can load its log, but not that it has loaded the same history as other nodes. Without a
+// leader, only the log shows the voters of a dynamic quorum.
 func (c *clusterInputs) needsLogOf(node *configuredNode) bool {
 	return !node.ready || node.isPassedAsDirectory || len(c.nodes)+len(c.disks) > 1 ||
-		node.hasSuspectSnapshot(c.metadata)
+		c.leaderRoute() == nil || node.hasSuspectSnapshot(c.metadata)
 }
 
 // versionOf returns the Kafka version of a cluster. If the version on this machine is only a

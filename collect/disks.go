@@ -19,6 +19,9 @@ import (
 type nodeDisks struct {
 	name string // the argument, or the first directory
 
+	// mergedNames are the arguments of the other collections that were merged into this one.
+	mergedNames []string
+
 	// Exactly one of dirs and collection is set.
 	dirs       []source.Dir // not read yet
 	collection *Collection  // read on the node's own machine
@@ -143,6 +146,9 @@ func (d *nodeDisks) merge(other *nodeDisks) {
 	if !d.collection.Node.hasMetadataLog() {
 		d.log = other.log
 	}
+	if other.name != d.name {
+		d.mergedNames = append(d.mergedNames, other.name)
+	}
 	d.collection.Node.merge(other.collection.Node)
 }
 
@@ -253,6 +259,7 @@ func (d *nodeDisks) collectedNode(version release.Release, overrides []config.Pr
 
 	node.Running = stored.Running
 	node.IsRemote = true
+	node.collectedFrom = slices.Concat([]string{d.name}, d.mergedNames)
 	node.Config = NotKnown[*Config](d.whyConfigWasNotCollected())
 	return node
 }

@@ -104,7 +104,7 @@ func (c *Cluster) storedMetadata() Fact[StoredMetadata] {
 		return NotKnown[StoredMetadata](Reason{Cause: NotAvailable, Message: message})
 	default:
 		return Observe(StoredMetadata{
-			Directory:   node.metadataLogPath(),
+			Directory:   node.MetadataLogPath(),
 			State:       node.MetadataLog.Value.State,
 			ClusterID:   node.ClusterID(),
 			QuorumState: node.MetadataLog.Value.QuorumState,
@@ -112,8 +112,9 @@ func (c *Cluster) storedMetadata() Fact[StoredMetadata] {
 	}
 }
 
-// metadataLogPath returns the name of the node's metadata log directory in messages.
-func (n *Node) metadataLogPath() string {
+// MetadataLogPath returns the name of the node's metadata log directory in messages and in
+// kraftctl commands.
+func (n *Node) MetadataLogPath() string {
 	if n.LogPath != "" {
 		return n.LogPath
 	}

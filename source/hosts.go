@@ -33,6 +33,21 @@ func (o *Opener) InheritedHostFlags() []string {
 	return []string{"--remote-command", command}
 }
 
+// AccessFlags returns the flags with which a suggested command reaches the same hosts and servers.
+func (o *Opener) AccessFlags() []string {
+	flags := o.InheritedHostFlags()
+	if o.Hosts.Command != "" {
+		flags = append(flags, "--remote-command", o.Hosts.Command)
+	}
+	if file := o.Connection.ClientFile; file != "" {
+		flags = append(flags, "--command-config", file)
+	}
+	for _, mapping := range o.Connection.Resolve {
+		flags = append(flags, "--resolve", mapping)
+	}
+	return flags
+}
+
 // transportOptions returns the options for running kraftctl over SSH. Flags take precedence
 // over the environment.
 func (o *Opener) transportOptions() transport.Options {

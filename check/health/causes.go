@@ -83,6 +83,11 @@ func (a causeAnalysis) rank(f finding.Finding) int {
 		return firstSymptomRank + len(symptomRules)
 	}
 
+	// The empty disks must not be repaired one by one.
+	if check.HasRule(f, start.NoLeader) && plansRecovery(f) {
+		return unlistedRank - 1
+	}
+
 	isRuleOfFinding := func(rule *finding.Rule) bool { return check.HasRule(f, rule) }
 	if index := slices.IndexFunc(rootCauseRules, isRuleOfFinding); index >= 0 {
 		return firstRootCauseRank + index

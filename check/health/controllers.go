@@ -167,6 +167,13 @@ func reportMissingLeader(p *check.Pass, query *collect.QuorumQuery) {
 	default:
 		f.Fix = startControllersFix(down, others, reason.Hint)
 	}
+
+	// With the disks of a node, checkMajoritySurvives prints the whole command.
+	if len(p.GivenNodes)+len(p.Cluster.Pods) == 0 && reason.Cause == collect.NoLeader {
+		f.Fix = f.Fix.Casef("If the disks of at least half of the controllers are permanently lost").
+			Thenf("Pass the surviving nodes to 'kraftctl recover plan', and list the lost nodes in --dead.").
+			See(lostQuorumTopic)
+	}
 	p.Report(f)
 }
 
@@ -234,17 +241,16 @@ func withAuthorizerCause(f finding.Finding, controllers []int32) finding.Finding
 // controllers that are known to be stopped, and others the remaining given nodes.
 // hint is a clause with the next step.
 func startControllersFix(down, others []int32, hint string) finding.Fix {
-	const topic = "lost-quorum"
 	if len(down) > 0 {
 		return startFix("node", down...).Thenf("Start any other controller that is down.").
-			Does(finding.StartOthers(others...)).See(topic)
+			Does(finding.StartOthers(others...)).See(lostQuorumTopic)
 	}
 
 	advice := "Start the controllers that are down."
 	if hint != "" {
 		advice += " Otherwise, " + hint + "."
 	}
-	return finding.Advice(advice).Does(finding.StartOthers(others...)).See(topic)
+	return finding.Advice(advice).Does(finding.StartOthers(others...)).See(lostQuorumTopic)
 }
 
 // reportBrokerListeners reports configured controller addresses that lead to a broker.

@@ -65,7 +65,7 @@ func checkLostHistory(p *check.Pass) {
 		case n.Log.SnapshotFault.Is(metalog.OtherHistory):
 			// checkSnapshot has reported the node, whose own log shows which history is right.
 		case divergesFromLeader(n):
-			reportOtherHistory(p, n, contradictsLeaderFinding(n))
+			reportOtherHistory(p, n, contradictsLeaderFinding(p, n))
 		case len(result.NodeOnlyTopics) > 0 && !n.Facts.Running:
 			// A topic may never have been committed, or may have been deleted long ago.
 			p.Skip(subject, result.Describe(leaderTitle(result), n.Title()))
@@ -74,9 +74,9 @@ func checkLostHistory(p *check.Pass) {
 
 	switch {
 	case slices.ContainsFunc(holders, divergesFromLeader):
-		p.Hazard(check.Hazard{Finding: lostHistoryFinding(holders)})
+		p.Hazard(check.Hazard{Finding: lostHistoryFinding(p, holders)})
 	case len(holders) > 0:
-		p.Report(lostHistoryFinding(holders))
+		p.Report(lostHistoryFinding(p, holders))
 	}
 }
 
@@ -115,7 +115,7 @@ func leaderTitle(comparison collect.LeaderComparison) string {
 }
 
 // lostHistoryFinding describes the nodes that still have the metadata which the leader lacks.
-func lostHistoryFinding(holders []*check.Node) finding.Finding {
+func lostHistoryFinding(p *check.Pass, holders []*check.Node) finding.Finding {
 	first := holders[0]
 	comparison := first.Facts.LeaderComparison.Value
 	ids := sliceutil.Map(holders, func(n *check.Node) int32 { return n.NodeID })
@@ -130,15 +130,30 @@ func lostHistoryFinding(holders []*check.Node) finding.Finding {
 	f.Why = fmt.Sprintf("Unless another node or a backup has the old metadata, the only copy is on %s. A node that "+
 		"follows this leader discards its copy, and marks its replicas as stray.", nodes)
 
-	lost := sliceutil.Reject(comparison.Leader.VoterIDs(), func(id int32) bool { return slices.Contains(ids, id) })
-	recovery := QuorumRecovery{LostVoters: lost, HasSurvivingVoter: len(lost) < len(comparison.Leader.Voters)}
-	for _, n := range holders {
-		recovery.Sources = append(recovery.Sources, n.MetadataLogDir)
-		recovery.Nodes = append(recovery.Nodes, n.Facts)
-	}
 	f.Fix = finding.Forbidf(finding.Start(ids...), "Do not start or restart %s.", nodes).
 		Thenf("Stop the controllers, so that you can recover the old metadata.").
 		Does(finding.Stop(comparison.Leader.VoterIDs()...)).
-		Then(recovery.Advice())
+		Then(recoveryOfHistory(p, holders).Advice())
 	return f
+}
+
+// recoveryOfHistory returns the recovery that replaces the leader's history with that of holders,
+// which must have been compared with the leader.
+func recoveryOfHistory(p *check.Pass, holders []*check.Node) QuorumRecovery {
+	voters := holders[0].Facts.LeaderComparison.Value.Leader.VoterIDs()
+	lost := sliceutil.Reject(voters, func(id int32) bool {
+		return slices.ContainsFunc(holders, func(n *check.Node) bool { return n.NodeID == id })
+	})
+	recovery := NewQuorumRecovery(p.Cluster, voters, lost)
+	recovery.Nodes = sliceutil.Map(holders, func(n *check.Node) *collect.Node { return n.Facts })
+
+	// The log of a node that has followed the leader can look more recent. On Strimzi, the plan
+	// recognizes such a log by itself.
+	hasOtherLog := func(n *check.Node) bool { return n.HasMetadataRecords() && !slices.Contains(holders, n) }
+	isStrimzi := slices.ContainsFunc(p.Cluster.Pods, func(pod *collect.Pod) bool { return pod.Strimzi != nil })
+	best := mostUpToDate(holders, (*check.Node).HasMetadataRecords)
+	if best != nil && !isStrimzi && slices.ContainsFunc(p.AllNodes, hasOtherLog) {
+		recovery.Copy = &best.NodeID
+	}
+	return recovery
 }

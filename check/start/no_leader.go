@@ -142,7 +142,7 @@ func reportReplacedDisks(p *check.Pass) bool {
 		return false
 	}
 
-	f := replacedDisksFinding(p.Nodes, replaced, reference)
+	f := replacedDisksFinding(p, replaced, reference)
 	for _, n := range p.Nodes {
 		p.NeverReady(n, f)
 	}
@@ -151,7 +151,7 @@ func reportReplacedDisks(p *check.Pass) bool {
 
 // replacedDisksFinding explains why the directory IDs of the replaced controllers differ
 // from those in the metadata log of reference.
-func replacedDisksFinding(nodes, replaced []*check.Node, reference *check.Node) finding.Finding {
+func replacedDisksFinding(p *check.Pass, replaced []*check.Node, reference *check.Node) finding.Finding {
 	var ids []int32
 	var missingIDFixes []finding.Fix
 	var place finding.Place
@@ -160,7 +160,7 @@ func replacedDisksFinding(nodes, replaced []*check.Node, reference *check.Node) 
 		place.File = n.MetadataLogDir
 		if n.LacksDirectoryID() && n.HasDynamicQuorum() {
 			voter := reference.Log.State.Voters[n.NodeID]
-			missingIDFixes = append(missingIDFixes, addDirectoryIDFix(nodes, n, voter))
+			missingIDFixes = append(missingIDFixes, addDirectoryIDFix(p.Nodes, n, voter))
 		} else if original := originalVoterDirectory(n); original != nil {
 			missingIDFixes = append(missingIDFixes, moveLogBackFix(n, original))
 		}
@@ -178,7 +178,8 @@ func replacedDisksFinding(nodes, replaced []*check.Node, reference *check.Node) 
 	case reference.HasMetadataRecords():
 		f = NoLeader.At(place, "no leader can be elected: the disk was replaced on %s", controllers)
 		f = f.WithEvidence("a controller can vote only with the directory ID that is recorded in the metadata log")
-		f.Fix = finding.Casef(ifDisksAreLost).Then(recoveryOf(nodes, ids).Advice())
+		recovery := NewQuorumRecovery(p.Cluster, reference.EffectiveVoterIDs(), ids)
+		f.Fix = finding.Casef(ifDisksAreLost).Then(recovery.Advice())
 	default:
 		f = NoLeader.At(place, "no leader can be elected: directory ID mismatch on %s", controllers)
 		f = f.WithEvidence(fmt.Sprintf("the --initial-controllers list that was used to format %s has a different "+
@@ -187,7 +188,7 @@ func replacedDisksFinding(nodes, replaced []*check.Node, reference *check.Node) 
 			"directories elsewhere.").
 			Thenf("Format them all with the same --initial-controllers list, including the directory IDs.").
 			Does(finding.Format(reference.EffectiveVoterIDs()...)).
-			Risky(risky.FormatAgain, risky.Observed{risky.NodeIsUnused: isUnusedCluster(nodes, reference)})
+			Risky(risky.FormatAgain, risky.Observed{risky.NodeIsUnused: isUnusedCluster(p.Nodes, reference)})
 	}
 	return f
 }
@@ -232,7 +233,7 @@ func reportMissingDisks(p *check.Pass) bool {
 	f.Fix = finding.Forbidf(finding.Format(missing...),
 		"Do not format new disks, because that would bootstrap an empty cluster.").
 		Thenf("Mount the controllers' original disks.").
-		Casef(ifDisksAreLost).Then(recoveryOf(p.Nodes, missing).Advice())
+		Casef(ifDisksAreLost).Then(NewQuorumRecovery(p.Cluster, voters, missing).Advice())
 
 	for _, n := range p.Nodes {
 		if slices.Contains(missing, n.NodeID) {

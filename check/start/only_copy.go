@@ -58,7 +58,7 @@ func checkOnlyCopy(p *check.Pass, n *check.Node) {
 	}
 
 	f := describeLoss(n)
-	f.Fix = onlyCopyFix(n)
+	f.Fix = onlyCopyFix(p, n)
 	p.Hazard(check.Hazard{Finding: f, Affected: []string{n.Log.Loss.File}})
 }
 
@@ -68,14 +68,10 @@ func forgottenVoters(n *check.Node) []int32 {
 }
 
 // onlyCopyFix returns the least invasive way to keep the records that a node would lose.
-func onlyCopyFix(n *check.Node) finding.Fix {
+func onlyCopyFix(p *check.Pass, n *check.Node) finding.Fix {
 	loss := n.Log.Loss
 	others := forgottenVoters(n)
-	recovery := QuorumRecovery{
-		Sources:           []string{n.MetadataLogDir},
-		LostVoters:        []int32{n.NodeID},
-		HasSurvivingVoter: len(others) > 0,
-	}
+	recovery := NewQuorumRecovery(p.Cluster, others, []int32{n.NodeID})
 
 	switch {
 	case len(loss.RedundantSegments) > 0:
@@ -89,7 +85,7 @@ func onlyCopyFix(n *check.Node) finding.Fix {
 		return finding.Fixf("Start %s, and wait until there is a leader.", text.Nodes("controller", others)).
 			Does(finding.Start(others...)).
 			Thenf("Replace LEADER with the leader's host and port, and follow the advice printed by:").
-			Run(finding.NewCommand("kraftctl", "inspect", "compare", n.MetadataLogDir, "kafka://LEADER"))
+			Run(finding.NewCommand("kraftctl", "inspect", "compare", n.Facts.MetadataLogPath(), "kafka://LEADER"))
 	default:
 		return finding.Fixf("Recover the quorum, because the other voters are not a majority. Add the log "+
 			"directories of %s and of every broker to the next command.", text.Nodes("controller", others)).

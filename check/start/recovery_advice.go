@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -14,12 +13,44 @@ import (
 
 // QuorumRecovery holds what the arguments of "kraftctl recover plan" depend on.
 type QuorumRecovery struct {
-	Sources           []string // the log directories or workloads to read the metadata from
+	Sources           []string // the arguments for the nodes, followed by the flags to reach them
 	LostVoters        []int32
 	HasSurvivingVoter bool // if false, the first lost voter is recreated
 
-	// Nodes are the nodes whose disks are among Sources, as far as they were read.
+	// Copy is the node whose metadata log the plan must use. It is nil if the newest log is right.
+	Copy *int32
+
+	// Nodes are the nodes among whose metadata logs the plan chooses, as far as they were read.
 	Nodes []*collect.Node
+}
+
+// NewQuorumRecovery returns the recovery of a quorum that has lost some of its voters. It passes the
+// nodes of cluster as the user has passed them. That includes the brokers, whose replicas the plan
+// needs, and the lost nodes, which 'recover apply' prepares.
+func NewQuorumRecovery(cluster *collect.Cluster, voters, lost []int32) QuorumRecovery {
+	survives := func(id int32) bool { return !slices.Contains(lost, id) }
+	recovery := QuorumRecovery{LostVoters: lost, HasSurvivingVoter: slices.ContainsFunc(voters, survives)}
+
+	for _, n := range cluster.Nodes {
+		settings := n.Settings()
+		hasRecords := n.MetadataLog.Known() && n.MetadataLog.Value.EndOffset > 0
+		if n.MayHaveOtherDirectories && !hasRecords && len(n.BrokerDirectories()) == 0 {
+			continue // the plan has nothing to read, and only a configuration file can be prepared
+		}
+
+		arguments := n.Arguments()
+		// The plan takes only the settings from the file of a lost controller.
+		isLostController := !survives(settings.NodeID) && !settings.IsBroker()
+		if isLostController && hasRecords && n.HasConfigFile() && !slices.Contains(arguments, settings.MetadataLogDir) {
+			arguments = append(slices.Clip(arguments), settings.MetadataLogDir)
+		}
+		recovery.Sources = append(recovery.Sources, arguments...)
+		if survives(settings.NodeID) {
+			recovery.Nodes = append(recovery.Nodes, n)
+		}
+	}
+	recovery.Sources = slices.Concat(recovery.Sources, cluster.Access.UnreadHosts, cluster.Access.Flags)
+	return recovery
 }
 
 // Advice returns the steps that plan the recovery.
@@ -27,6 +58,9 @@ func (r QuorumRecovery) Advice() finding.Fix {
 	command := recoverCommand.With(r.Sources...).With(deadFlag, strings.Join(text.Strings(r.LostVoters), ","))
 	if !r.HasSurvivingVoter {
 		command = command.With("--as-node", fmt.Sprint(r.LostVoters[0]))
+	}
+	if r.Copy != nil {
+		command = command.With("--copy", fmt.Sprint(*r.Copy))
 	}
 
 	inconsistent, firstOffset, hasOtherLog := r.findInconsistentLogs()
@@ -80,20 +114,4 @@ func WithRecoverySources(fix finding.Fix, sources []string) finding.Fix {
 		}
 		return recoverCommand.With(sources...).With(command.Args[firstFlag:]...)
 	})
-}
-
-// recoveryOf returns the recovery of a quorum from the logs of the nodes that are not lost.
-func recoveryOf(nodes []*check.Node, lost []int32) QuorumRecovery {
-	recovery := QuorumRecovery{LostVoters: lost}
-	for _, n := range nodes {
-		if !hasUsableLog(n) || slices.Contains(lost, n.NodeID) {
-			continue
-		}
-		recovery.Sources = append(recovery.Sources, n.MetadataLogDir)
-		recovery.Nodes = append(recovery.Nodes, n.Facts)
-		if slices.Contains(n.EffectiveVoterIDs(), n.NodeID) {
-			recovery.HasSurvivingVoter = true
-		}
-	}
-	return recovery
 }

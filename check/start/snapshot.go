@@ -60,7 +60,7 @@ func init() { register(snapshotCheck) }
 func checkSnapshot(p *check.Pass, n *check.Node) {
 	switch fault := n.Log.SnapshotFault; {
 	case fault.Is(metalog.OtherHistory):
-		reportOtherHistory(p, n, contradictsOwnLogFinding(n, fault))
+		reportOtherHistory(p, n, contradictsOwnLogFinding(p, n, fault))
 	case fault.Is(metalog.WrongVoters):
 		p.Report(wrongVotersFinding(n, fault))
 	}
@@ -116,7 +116,7 @@ func snapshotPath(n *check.Node, name string) string {
 }
 
 // contradictsOwnLogFinding describes a snapshot of another history that the node's own log reveals.
-func contradictsOwnLogFinding(n *check.Node, fault *metalog.SnapshotFault) finding.Finding {
+func contradictsOwnLogFinding(p *check.Pass, n *check.Node, fault *metalog.SnapshotFault) finding.Finding {
 	f := SnapshotDiverged.At(finding.Place{File: snapshotPath(n, fault.Loaded())},
 		"%s has a metadata snapshot from a history that its log has replaced", n.Title())
 	f = f.WithEvidence(fault.Evidence)
@@ -128,7 +128,7 @@ func contradictsOwnLogFinding(n *check.Node, fault *metalog.SnapshotFault) findi
 	case comparison.Known() && comparison.Value.Coverage != copies.OtherHistory:
 		f.Fix = adoptLeaderHistoryFix(n)
 	case slices.Equal(n.EffectiveVoterIDs(), []int32{n.NodeID}):
-		recovery := QuorumRecovery{Sources: []string{n.MetadataLogDir}, LostVoters: []int32{n.NodeID}}
+		recovery := NewQuorumRecovery(p.Cluster, n.EffectiveVoterIDs(), []int32{n.NodeID})
 		f.Fix = stopIfRunning(n).
 			Thenf("Recover the quorum, and add the log directories of every broker to the next command.").
 			Then(recovery.Advice())
@@ -142,7 +142,7 @@ func contradictsOwnLogFinding(n *check.Node, fault *metalog.SnapshotFault) findi
 
 // contradictsLeaderFinding describes a snapshot with records that the leader lacks. That does not show
 // which of the two is right, so the operator must choose.
-func contradictsLeaderFinding(n *check.Node) finding.Finding {
+func contradictsLeaderFinding(p *check.Pass, n *check.Node) finding.Finding {
 	comparison := n.Facts.LeaderComparison.Value
 	leader := leaderTitle(comparison)
 	f := SnapshotDiverged.At(finding.Place{File: n.MetadataLogDir},
@@ -169,8 +169,7 @@ func contradictsLeaderFinding(n *check.Node) finding.Finding {
 		Then(adoptLeaderHistoryFix(n)).
 		Casef("If the controllers have lost their logs by accident").
 		Thenf("Stop all nodes.").Does(finding.Stop()).
-		Thenf("Pass all log directories to 'kraftctl recover plan', with --copy %d. List the voters in --dead.",
-			n.NodeID)
+		Then(recoveryOfHistory(p, []*check.Node{n}).Advice())
 	return f
 }
 

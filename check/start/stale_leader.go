@@ -47,7 +47,7 @@ func checkElectedLog(p *check.Pass) {
 		return // checkOnlyCopy has reported the cause
 	}
 
-	if f := unsafeElection(comparison, p.Cluster.Nodes); f != nil && !onlyLacksVotes(p) {
+	if f := unsafeElection(p.Cluster); f != nil && !onlyLacksVotes(p) {
 		p.Report(withDivergenceFix(p, *f))
 		if f.Severity == finding.Error {
 			return // a list of the missing topics would add nothing
@@ -120,8 +120,9 @@ func topicsNeverSeen(controller, other *check.Node) []string {
 }
 
 // unsafeElection returns a finding if starting all voters could elect a leader that lacks
-// committed records. It returns nil if starting them is safe, or if comparison is nil.
-func unsafeElection(comparison *collect.LogComparison, nodes []*collect.Node) *finding.Finding {
+// committed records. It returns nil if starting them is safe, or if no logs were compared.
+func unsafeElection(cluster *collect.Cluster) *finding.Finding {
+	comparison := cluster.LogComparison.Value
 	if comparison == nil {
 		return nil
 	}
@@ -149,12 +150,8 @@ func unsafeElection(comparison *collect.LogComparison, nodes []*collect.Node) *f
 	case comparison.DependsOnUnread:
 		f.Severity = finding.Warning // the right order of starts may avoid the loss
 	case !majority.Reached(remaining, len(comparison.Voters)):
-		recovery := QuorumRecovery{
-			Sources:           comparison.Paths,
-			LostVoters:        comparison.UnsafeVoters,
-			HasSurvivingVoter: remaining > 0,
-			Nodes:             nodes,
-		}
+		recovery := NewQuorumRecovery(cluster, comparison.Voters, comparison.UnsafeVoters)
+		recovery.Nodes = cluster.Nodes // the log of an unsafe voter may still be the best one
 		f.Fix = hold.Casef("To recover the quorum").Then(recovery.Advice())
 	}
 	return &f

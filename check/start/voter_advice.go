@@ -5,6 +5,7 @@
 package start
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -19,6 +20,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
 // VotersKey is the setting that lists the voters of a static quorum.
@@ -200,12 +202,21 @@ func withVoterAdvice(p *check.Pass, f finding.Finding, n *check.Node) finding.Fi
 		f.Why = "If the leader lacks this node's topics, following the leader will lose them. " + secondLeaderRisk
 		f.Fix = finding.Forbidf(finding.Start(n.NodeID), "Keep %s stopped, and change nothing yet.", n.Title()).
 			Thenf("Check whether the leader has the node's metadata.").
-			Run(finding.NewCommand("kraftctl", "inspect", "diff", n.MetadataLogDir, "kafka://LEADER:PORT")).
+			Run(finding.NewCommand("kraftctl", "inspect", "diff", n.Facts.MetadataLogPath(), leaderAddress(p, change))).
 			Casef("If the leader lacks topics that you have not deleted").Thenf("See 'kraftctl recover --help'.").
 			Casef("Otherwise").Thenf("Follow the runbook.").
 			See(votersRunbook)
 	}
 	return f
+}
+
+// leaderAddress returns the address at which the leader has answered, or else a placeholder.
+func leaderAddress(p *check.Pass, change voterChange) string {
+	server := change.comparison.Value.Leader.Answered
+	if query := p.Cluster.LeaderQuery(); query != nil {
+		server = cmp.Or(server, query.Status.Value.Answered)
+	}
+	return remote.Scheme + cmp.Or(server, "LEADER:PORT")
 }
 
 // votersRunbook is the help topic that explains how to change the voters of a static quorum.
