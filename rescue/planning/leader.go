@@ -58,8 +58,9 @@ func (r *Request) findLeader(env *Env, plan *recovery.Plan, logs []*copies.Copy)
 	return leader
 }
 
-// controllerOptions returns the addresses of the controllers in the plan and in a configuration.
-// It prefers a file on this machine, because a host or an archive supplies no credentials.
+// controllerOptions returns the addresses of the controllers. It prefers a file on this machine, because
+// a host or an archive supplies no credentials. The credentials in that file go only to the addresses
+// that it lists, and never to those in a log.
 func (r *Request) controllerOptions(plan *recovery.Plan) remote.Options {
 	ids := sliceutil.SortedKeys(r.Configs)
 	slices.SortStableFunc(ids, func(a, b int32) int {
@@ -69,6 +70,9 @@ func (r *Request) controllerOptions(plan *recovery.Plan) remote.Options {
 	var options remote.Options
 	for _, id := range ids {
 		if configured := quorum.ControllerOptions(new(r.Configs[id])); len(configured.Servers) > 0 {
+			if !slices.Contains(r.PartialConfigs, id) {
+				return configured
+			}
 			options = configured
 			break
 		}
