@@ -107,7 +107,7 @@ func (v *verifier) checkReturnedNodes() CheckResult {
 		return CheckSkipped.resultf("only the disks show whether %s kept metadata of the old quorum", nodes).
 			with(passNodesFix(nodes), v.DiskFailures...)
 	}
-	return CheckPassed.resultf("no dead node is running with an unchecked disk")
+	return CheckPassed.resultf("no dead node is running with an unchecked directory ID from before the recovery")
 }
 
 // cureForReturnedNodes returns the steps that keep what only the returned nodes have, and then let
@@ -133,8 +133,13 @@ func (v *verifier) cureForReturnedNodes() finding.Fix {
 	const prepare = "Prepare %s to fetch the recovered metadata. The old log stays on the disk as %s. Its " +
 		"snapshots may have changes that only the old quorum made."
 	if read := sliceutil.Reject(v.returned, func(id int32) bool { return slices.Contains(unread, id) }); len(read) > 0 {
+		// Another dead node may be starting right now, and would make the command refuse all nodes.
+		var arguments []string
+		for _, id := range read {
+			arguments = append(arguments, v.Arguments[id]...)
+		}
 		fix = fix.Thenf(prepare, text.Nodes("node", read), v.plan.oldLogName()).
-			Run(v.plan.applyTo(v.Access, v.Access.Nodes...).With(v.Access.Flags...))
+			Run(v.plan.applyTo(v.Access, arguments...).With(v.Access.Flags...))
 	}
 	if len(unread) > 0 {
 		fix = fix.Thenf(prepare, text.Nodes("node", unread), v.plan.oldLogName()).

@@ -47,8 +47,9 @@ type Observation struct {
 
 	// Nodes are those that the operator passed, by ID. A lost node among them has been replaced.
 	Nodes map[int32]PassedNode
-	// Access is how a printed command reaches the seed and those nodes.
-	Access Access
+	// Access and Arguments are how a printed command reaches the seed, and each node in Disks.
+	Access    Access
+	Arguments map[int32][]string
 
 	// Health is the result of doctor's checks, or nil if they have not run.
 	Health *check.Report

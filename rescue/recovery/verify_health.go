@@ -5,6 +5,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/health"
+	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -54,12 +55,20 @@ func (v *verifier) hasOfflinePartition() bool {
 
 func isHangingTransaction(f finding.Finding) bool { return check.HasRule(f, health.HangingTransaction) }
 
-// checkHealth is pending while doctor reports a problem, because most of them end when the nodes have
-// started and caught up. A hanging transaction is an expected result of lost records, so it is listed
-// as remaining work instead.
+// hasOtherHistory reports whether a finding is about a node with metadata that the recovery has replaced.
+func hasOtherHistory(f finding.Finding) bool {
+	return check.HasRule(f, start.SnapshotDiverged, start.SnapshotVotersDiffer, start.MetadataLost)
+}
+
+// checkHealth fails for metadata of another history. For any other problem it is pending, because most
+// of them end when the nodes have started and caught up. A hanging transaction is an expected result
+// of lost records, so it is listed as remaining work instead.
 func (v *verifier) checkHealth(problems []finding.Finding) CheckResult {
 	if v.Health == nil {
 		return CheckPending.resultf("the checks of 'kraftctl doctor' have not run")
+	}
+	if f, isFound := sliceutil.Find(problems, hasOtherHistory); isFound {
+		return CheckFailed.resultf("%s", f.Message)
 	}
 	if others := sliceutil.Reject(problems, isHangingTransaction); len(others) > 0 {
 		return CheckPending.resultf("%s", others[0].Message)

@@ -46,11 +46,11 @@ func (o *Observer) Verify(ctx context.Context, isLast bool) (*Verification, erro
 	opener, end := o.Scope()
 	defer end()
 
-	isAddress := func(name string) bool { return source.IsCluster(name) && !source.IsKubernetes(name) }
 	seen := &Observation{
-		Nodes:  map[int32]PassedNode{},
-		Disks:  map[int32][]*collect.Directory{},
-		Access: Access{Out: o.SeedDir, Nodes: sliceutil.Reject(o.Names, isAddress), Flags: o.Flags},
+		Nodes:     map[int32]PassedNode{},
+		Disks:     map[int32][]*collect.Directory{},
+		Access:    Access{Out: o.SeedDir, Flags: o.Flags},
+		Arguments: map[int32][]string{},
 	}
 	route, err := o.queryCluster(ctx, opener, seen)
 	if err != nil {
@@ -86,6 +86,7 @@ func (o *Observer) examine(ctx context.Context, route collect.BrokerQuery, seen 
 		if node.ClusterID() == o.Plan.ClusterID && (node.HasConfigFile() || node.Running) {
 			id := node.StoredNodeID()
 			seen.Disks[id] = append(seen.Disks[id], node.Directories...)
+			seen.Arguments[id] = append(seen.Arguments[id], node.Arguments()...)
 		}
 	}
 

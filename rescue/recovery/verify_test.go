@@ -68,7 +68,8 @@ func runVerifyScenario(t *testing.T, facts string) string {
 	s.seen.Nodes = map[int32]PassedNode{}
 	s.seen.Cluster = &Cluster{State: s.state.Image(), Offsets: &ReportedOffsets{}}
 	s.seen.Disks = map[int32][]*collect.Directory{}
-	s.seen.Access = Access{Out: "seed", Nodes: []string{"node.properties"}}
+	s.seen.Access = Access{Out: "seed"}
+	s.seen.Arguments = map[int32][]string{2: {"ssh://kafka2/node.properties"}, 4: {"node4.properties"}}
 	s.seen.Health = &check.Report{Report: finding.Report{Checked: []finding.Area{check.AreaPartitions}}}
 	for line := range strings.Lines(facts) {
 		if words := strings.Fields(line); len(words) > 0 {
