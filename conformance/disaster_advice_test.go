@@ -132,38 +132,31 @@ func giveUpLateTopic(t *testing.T, c *disasterCluster) {
 	c.carryOut(t, plan)
 }
 
-// TestSeedNodeAlone follows "Run a static quorum on a single controller" in the runbook.
-func TestSeedNodeAlone(t *testing.T) {
+// TestVotersShareMachine follows "Run two voters on one machine" in the runbook. Voter 2 gets a new
+// address, and nothing listens at the addresses of the lost voters.
+func TestVotersShareMachine(t *testing.T) {
 	requireFullSuite(t)
 	beginParallel(t)
-	follows(t, risky.RunSeedNodeAlone)
-	c := newDisasterCluster(t, fetchKafka(t, "3.9.2"), layout{roles: dedicatedNodes})
+	c := newDisasterCluster(t, fetchKafka(t, "3.9.2"), layout{roles: dedicatedNodes}) // a static quorum
 	c.cutPower()
 	c.destroyFirstDisks(t, 2, 3)
 
-	seedNode := c.nodes[1]
-	plan := c.plan(t, append(c.brokerDirs(4, 5, 6), seedNode.logDir, "--dead", "2,3")...)
-	if applied := plan.applyAsPrinted(t); applied.code != exitProblem {
-		t.Fatalf("one of three voters must not start, but recover apply ended with %v", applied.commandResult)
-	}
-	staticQuorum(t, seedNode)
-	alone := plan.run(t, plan.resumeArgs(seedNode, c.nodes[4], c.nodes[5], c.nodes[6]))
-	c.finish(t, plan, alone)
+	survivor, second := c.nodes[1], c.nodes[2]
+	second.controllerPort = freePort(t)
+	second.set("listeners", "CONTROLLER://"+second.controllerAddress())
+	c.writeConfigs(t)
+
+	c.absent = []int{3}
+	plan := c.plan(t, append(c.brokerDirs(4, 5, 6), survivor.conf, second.conf, "--dead", "2,3")...)
+	c.carryOut(t, plan)
 	c.produce(t, mainTopic, 100)
 
-	// A second machine completes a majority of the original voters.
-	c.startAsPrinted(t, plan.run(t, plan.resumeArgs(c.nodes[2])))
-	eventually(t, "kraftctl asks for a restart with the original voters", func() error {
-		if !slices.Contains(plan.verify(t, alone).nodesTo(finding.VerbRestart, c.controllers()), seedNode) {
-			return errors.New("no step restarts the seed node")
-		}
-		return nil
-	})
-	c.writeConfigs(t)
-	c.stopNode(t, seedNode.id)
-	c.startNodes(t, seedNode)
-	mustBeReady(t, seedNode, c.nodes[2])
+	// A restart must not split the quorum, and the third voter can join later.
+	c.stopNode(t, survivor.id)
+	c.startNodes(t, survivor)
+	mustBeReady(t, survivor, second)
 
+	c.absent = nil
 	c.finish(t, plan, plan.run(t, plan.resumeArgs(c.sortedNodes()...)))
 	c.mustBeRecovered(t)
 }

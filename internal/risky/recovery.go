@@ -180,13 +180,6 @@ var (
 		ReliesOn: []*Fact{UnplannedDataIsUnwanted},
 	})
 
-	// RunSeedNodeAlone bridges the time until a second controller of a static quorum is available.
-	RunSeedNodeAlone = register(Procedure{
-		Name:     "run-seed-node-alone",
-		Action:   "List only the seed node in its controller.quorum.voters until a second controller is available.",
-		ReliesOn: []*Fact{MajorityIsLost, OldVotersStayStopped},
-	})
-
 	// ResumeRetention ends the unlimited retention that a recovery has set.
 	ResumeRetention = register(Procedure{
 		Name:     "resume-retention",

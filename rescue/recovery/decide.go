@@ -1,10 +1,12 @@
 package recovery
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check/impact"
+	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -20,7 +22,6 @@ const (
 	Join         Action = "join"          // move the old log aside and format the lost disks, to follow the leader
 	Keep         Action = "keep"          // the node is stopped, and can start as it is
 	LeaveRunning Action = "leave-running" // the node is running, and may continue
-	Postpone     Action = "postpone"      // the node must stay stopped while the seed node is the only static voter
 	Refuse       Action = "refuse"        // no node may be changed
 )
 
@@ -42,7 +43,7 @@ const (
 	UncleanElection  Reason = "unclean-election"   // an empty replica could become leader
 	SeedAlreadyUsed  Reason = "seed-already-used"  // the node has lost the seed since it was installed
 	SeedOutdated     Reason = "seed-outdated"      // the recovered quorum had a leader, but has none now
-	SecondQuorum     Reason = "second-quorum"      // the node is its own quorum, but other voters have the seed
+	SecondQuorum     Reason = "second-quorum"      // too few static voters are configured
 )
 
 // Decision is the result of [Plan.Decide]. Reason is set only for [Refuse].
@@ -103,6 +104,8 @@ func (p *Plan) Decide(s *Situation, node *NodeState) Decision {
 		return refuse(node.Problem.Reason)
 	case !p.HasNode(node.ID):
 		return refuse(NotInPlan)
+	case node.IsController && (p.allowsSecondQuorum(node.StaticVoters) || p.allowsSecondQuorum(s.Quorum.Voters)):
+		return refuse(SecondQuorum)
 	case node.Running && p.mayKeepRunning(s, node):
 		return Decision{Action: LeaveRunning}
 	case node.Running:
@@ -120,6 +123,13 @@ func (p *Plan) Decide(s *Situation, node *NodeState) Decision {
 	default:
 		return p.decideStopped(s, node)
 	}
+}
+
+// allowsSecondQuorum reports whether a controller with the given static voters can be elected without a
+// majority of the original voters, as when it lists only itself. The other voters could then elect a
+// second leader. voters is empty if the list is unknown.
+func (p *Plan) allowsSecondQuorum(voters []int32) bool {
+	return p.Mode == Static && len(voters) > 0 && majority.Of(len(voters)) < majority.Of(len(p.Quorum.Voters))
 }
 
 // hasLostSeed reports whether a node no longer has the recovered log that it once had. With the seed,
@@ -163,19 +173,12 @@ func (p *Plan) mustTruncate(node *NodeState) bool {
 // decideStopped decides about a stopped node that agrees with the plan, and has not rejoined yet.
 func (p *Plan) decideStopped(s *Situation, node *NodeState) Decision {
 	isSeedNode := node.ID == p.Seed.NodeID
-	isAlone := p.runsAlone(s)
-	mayJoinSoleVoter := s.Quorum.HasLeader && slices.Contains(p.firstVoters(p.voterIDs()), node.ID)
 	wasLeftRunning := !node.IsController && slices.Contains(p.TopicData.RunningBrokers, node.ID)
 
 	switch {
 	case isSeedNode && p.Mode != Static && node.DirectoryID != "" && node.DirectoryID != p.Seed.DirectoryID:
 		// The seed of a dynamic quorum identifies its voter by directory ID (KIP-853).
 		return refuse(WrongDirectoryID)
-	case isAlone && isSeedNode && slices.ContainsFunc(p.withoutSeedNode(p.voterIDs()), s.hasReceivedSeed):
-		return refuse(SecondQuorum)
-	case isAlone && !isSeedNode && node.IsController && !mayJoinSoleVoter:
-		// A majority that lists all voters could elect a second leader.
-		return Decision{Action: Postpone}
 
 	case node.IsUnfinished, node.Disk == Recovered && node.NeedsFormatting:
 		// The installation began before the first election, and the node could not start since.
@@ -197,16 +200,6 @@ func (p *Plan) decideStopped(s *Situation, node *NodeState) Decision {
 	default:
 		return Decision{Action: Install}
 	}
-}
-
-// runsAlone reports whether the operator has made the seed node the only voter of a static quorum,
-// because there is no second machine yet.
-func (p *Plan) runsAlone(s *Situation) bool {
-	voters := s.Quorum.Voters
-	if seedNode, _ := s.find(p.Seed.NodeID); !s.Quorum.HasLeader {
-		voters = seedNode.StaticVoters
-	}
-	return p.Mode == Static && len(p.Seed.Voters) > 1 && slices.Equal(voters, []int32{p.Seed.NodeID})
 }
 
 // voterIDs returns the voters of the recovered quorum.
@@ -259,8 +252,17 @@ func (p *Plan) ExplainRefusal(node *NodeState, reason Reason) error {
 			"cannot install the recovered metadata log on node %d, because the cluster has already run with it",
 			node.ID)
 	case SecondQuorum:
-		return conflictError("list all voters in "+votersKey+" in "+node.ConfigFile,
-			"node %d is configured as the only voter, but other voters also have the recovered metadata log", node.ID)
+		who := "the quorum leader"
+		file := "its configuration"
+		if p.allowsSecondQuorum(node.StaticVoters) {
+			who = fmt.Sprintf("controller %d", node.ID)
+			file = cmp.Or(node.ConfigFile, file)
+		}
+		return withDetails(conflictError(fmt.Sprintf("stop %s, and list voters %s in %s in %s. If you lack machines, "+
+			"see \"Run two voters on one machine\" in 'kraftctl help special-cases'",
+			who, text.IDList(p.Quorum.Voters), votersKey, file),
+			"%s has too few voters in %s", who, votersKey),
+			"The other voters could elect a second leader (split brain).")
 	default:
 		return node.Problem.Err()
 	}

@@ -1,10 +1,6 @@
 package recovery
 
-import (
-	"slices"
-
-	"github.com/kraftctl/kraftctl/internal/majority"
-)
+import "slices"
 
 // This file has the queries about the nodes of a plan.
 
@@ -49,31 +45,6 @@ func (p *Plan) followsEarlierRecovery() bool {
 	// The first recovery of a cluster starts in epoch epochStep. A later epoch indicates an
 	// earlier recovery, unless abandoned attempts account for it.
 	return p.Seed.Epoch > epochStep && len(p.AbandonedEpochs) == 0
-}
-
-// firstVoters returns the voters of a static quorum that may join while the seed node runs
-// alone. They are one fewer than a majority, so they cannot elect a leader
-// without that node, whatever their disks contain. Surviving voters are preferred.
-func (p *Plan) firstVoters(voters []int32) []int32 {
-	others := p.withoutSeedNode(voters)
-	slices.Sort(others)
-
-	var surviving, dead []int32
-	for _, id := range others {
-		if slices.Contains(p.Quorum.Dead, id) {
-			dead = append(dead, id)
-		} else {
-			surviving = append(surviving, id)
-		}
-	}
-
-	count := min(majority.Of(len(voters))-1, len(others)) // the seed node has one vote
-	return slices.Concat(surviving, dead)[:count]
-}
-
-// withoutSeedNode returns a copy of ids without the node that receives the recovered log.
-func (p *Plan) withoutSeedNode(ids []int32) []int32 {
-	return slices.DeleteFunc(slices.Clone(ids), func(id int32) bool { return id == p.Seed.NodeID })
 }
 
 // IsController reports whether the plan lists the node with the given ID as a controller.

@@ -83,7 +83,7 @@ func (p *Plan) Conclude(s *Situation, done []NodeOutcome, access Access) *Outcom
 
 	steps = steps.Then(ownerSteps(done))
 	if mayStart {
-		steps = steps.Then(start).Then(p.allVotersSteps(s, done))
+		steps = steps.Then(start)
 	}
 	steps = steps.Then(p.hazardSteps(s, done)).Then(p.unseenSteps(unseen, access))
 	if mayStart {
@@ -104,7 +104,7 @@ func (p *Plan) Conclude(s *Situation, done []NodeOutcome, access Access) *Outcom
 func (p *Plan) sortByReadiness(s *Situation, done []NodeOutcome) (ready, held []int32) {
 	for _, node := range done {
 		switch {
-		case node.Action == Postpone || node.Hazard != "":
+		case node.Hazard != "":
 			held = append(held, node.ID)
 		case node.Action != LeaveRunning:
 			ready = append(ready, node.ID)
@@ -194,30 +194,6 @@ func (p *Plan) startSteps(s *Situation, ids []int32, pods Pods) finding.Fix {
 	return steps
 }
 
-// allVotersSteps returns the steps that end the time in which the seed node is the only static voter.
-func (p *Plan) allVotersSteps(s *Situation, done []NodeOutcome) finding.Fix {
-	var steps finding.Fix
-	if !p.runsAlone(s) {
-		return steps
-	}
-
-	first := p.firstVoters(p.voterIDs())
-	isMissing := func(id int32) bool {
-		_, isExamined := s.find(id)
-		return !isExamined && !slices.Contains(s.Quorum.Following, id)
-	}
-	if s.Quorum.HasLeader && !slices.ContainsFunc(first, isMissing) {
-		steps = steps.Thenf("Wait until 'kraftctl quorum status' shows no lag for %s.", text.Nodes("node", first)).
-			Thenf("List all voters in %s on node %d.", votersKey, p.Seed.NodeID).
-			Thenf("Restart node %d.", p.Seed.NodeID).Does(finding.Restart(p.Seed.NodeID))
-	}
-	if slices.ContainsFunc(done, func(node NodeOutcome) bool { return node.Action == Postpone }) {
-		steps = steps.Thenf("When the quorum has a leader, run this command again. While node %d is the only voter, "+
-			"only %s can join.", p.Seed.NodeID, text.Nodes("controller", first))
-	}
-	return steps
-}
-
 // hazardSteps returns the steps for the nodes that ensure would block.
 func (p *Plan) hazardSteps(s *Situation, done []NodeOutcome) finding.Fix {
 	var steps finding.Fix
@@ -290,7 +266,6 @@ var actionTexts = map[Action]string{
 	Join:         "will fetch the metadata log from the running leader",
 	Keep:         "needs no change",
 	LeaveRunning: "is running, and was not changed",
-	Postpone:     "cannot join yet, and was not changed",
 }
 
 // Text describes what was done, without the steps.

@@ -90,7 +90,7 @@ func listSteps(plan *Plan, opts *Options) finding.Fix {
 		return steps.Then(missingDisksSteps(plan, opts))
 	}
 
-	return steps.Then(configurationSteps(plan, opts)).
+	return steps.Then(missingVotersSteps(plan, opts)).Then(configurationSteps(plan, opts)).
 		Thenf("Install the recovered metadata log on the stopped nodes. Their old logs are kept.").
 		Run(applyCommand(plan, opts))
 }
@@ -226,6 +226,25 @@ func rolesInPlan(plan *Plan, brokerID int32) []string {
 		return node.Roles
 	}
 	return []string{roleBroker}
+}
+
+// missingVotersSteps asks for replacements if the known nodes are not a majority of a static quorum.
+func missingVotersSteps(plan *Plan, opts *Options) finding.Fix {
+	unknown := selectNodes(plan.Nodes, func(node *Node) bool {
+		_, isConfigured := opts.Configs[node.ID]
+		isKnown := isConfigured || len(node.FoundAt) > 0
+		return node.wasVoter && slices.Contains(plan.Quorum.Dead, node.ID) && !isKnown
+	})
+	missing := plan.Quorum.Majority - (len(plan.Quorum.Voters) - len(unknown))
+	if plan.Mode != Static || opts.Pods != nil || missing <= 0 {
+		return finding.Fix{}
+	}
+
+	return finding.Fixf("Configure at least %d of the lost voters %s with empty disks, and add each configuration "+
+		"file to the last command. An election needs %s.",
+		missing, text.IDList(unknown), text.Count(plan.Quorum.Majority, "voter")).
+		Thenf("If you lack machines, let voters share one, each with its own node.id, ports and log directories. "+
+			"Set each new address in %s on every node, and restart running brokers after the election.", votersKey)
 }
 
 // configurationSteps returns the changes that the nodes' configuration files need.

@@ -128,7 +128,7 @@ func describeMode(p *Plan) string {
 	voters := "voters " + text.IDList(p.Quorum.Voters)
 	switch p.Mode {
 	case Static:
-		return fmt.Sprintf("static, with %s; do not change %s", voters, votersKey)
+		return fmt.Sprintf("static, with %s; do not change the IDs in %s", voters, votersKey)
 	case Endpoints:
 		return fmt.Sprintf("dynamic, with %s, which move to new addresses", voters)
 	default:

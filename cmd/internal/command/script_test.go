@@ -151,7 +151,7 @@ func setExamplesDir(env *testscript.Env) error {
 // serveCluster implements "cluster DIR [CLUSTER_ID [HIGH_WATERMARK]]". It starts a controller
 // that serves the metadata log in DIR, which is a log directory or an archive. By default,
 // the whole log is committed. It sets $SERVER to HOST:PORT and $CLUSTER to kafka://HOST:PORT.
-// The controller lists the node IDs in $OBSERVERS as observers.
+// The controller lists the node IDs in $OBSERVERS as observers, and those in $FOLLOWERS as voters.
 func serveCluster(ts *testscript.TestScript, _ bool, args []string) {
 	if len(args) == 0 {
 		ts.Fatalf("usage: cluster DIR [CLUSTER_ID [HIGH_WATERMARK]]")
@@ -171,6 +171,11 @@ func serveCluster(ts *testscript.TestScript, _ bool, args []string) {
 		ts.Check(err)
 	}
 
+	for field := range strings.FieldsSeq(ts.Getenv("FOLLOWERS")) {
+		id, err := strconv.ParseInt(field, 10, 32)
+		ts.Check(err)
+		quorum.Followers = append(quorum.Followers, int32(id))
+	}
 	for field := range strings.FieldsSeq(ts.Getenv("OBSERVERS")) {
 		id, err := strconv.ParseInt(field, 10, 32)
 		ts.Check(err)

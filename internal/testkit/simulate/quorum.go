@@ -27,6 +27,8 @@ type Quorum struct {
 	Host string
 	// Observers are the nodes without a vote that the leader lists. They are caught up.
 	Observers []int32
+	// Followers are the caught-up voters that the leader lists although they are not served.
+	Followers []int32
 	// MaxSnapshotChunk limits the snapshot bytes in one response. If it is 0, only the request does.
 	MaxSnapshotChunk int64
 	// Lie, if not nil, modifies each response before it is sent.
@@ -190,6 +192,10 @@ func (q *Quorum) describeQuorum(id int32) kmsg.Response {
 	for _, observerID := range q.Observers {
 		caughtUp.ReplicaID = observerID
 		partition.Observers = append(partition.Observers, caughtUp)
+	}
+	for _, voterID := range q.Followers {
+		caughtUp.ReplicaID = voterID
+		partition.CurrentVoters = append(partition.CurrentVoters, caughtUp)
 	}
 	for voterID, address := range q.addresses {
 		caughtUp.ReplicaID = voterID
