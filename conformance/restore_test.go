@@ -389,3 +389,35 @@ func changedSince(t *testing.T, archive string, n *node) []stateChange {
 // A restored directory has no .kafka_cleanshutdown file. From Kafka 4.1 on (KIP-966), the
 // controller therefore removes the broker from the ISR until it is elected again.
 var electionFields = []string{"leader", "leaderEpoch", "partitionEpoch", "isr", "elr", "lastKnownElr", "recovery"}
+
+// TestRestoreAsksTheBrokersFirst restores a backup that is older than a broker's copy of
+// the metadata. Nothing may be written without the broker's disk, and the plan with that disk
+// must lose no records.
+func TestRestoreAsksTheBrokersFirst(t *testing.T) {
+	beginParallel(t)
+	k := fetchKafka(t, "4.3.1")
+	controller := newNode(t, k, 1, "controller")
+	broker := newNode(t, k, 2, "broker")
+	allowAging(controller, broker)
+	dynamicQuorum(t, controller, broker)
+	controller.format(t, "--standalone")
+	broker.format(t)
+
+	startAll(t, controller, broker)
+	waitForBroker(t, broker)
+	ageCluster(t, controller, broker)
+	archive := backUp(t, controller)
+	mustRoundTripRecord(t, broker.address())
+	killNodes(controller, broker)
+	deleteLogDirs(t, controller)
+
+	plan := requestPlanIn(t, controller.dir, []string{archive, "--dead", "1"})
+	mustRefuseWithout(t, plan, allowUnseenBrokers)
+	mustRestore(t, archive, controller, broker.logDir, "--dead", "1")
+
+	startAll(t, controller, broker)
+	if got := consume(t, broker.address(), "greetings"); got != "hello" {
+		t.Errorf("consumed %q, want hello", got)
+	}
+	mustHaveRecentRecords(t, broker)
+}

@@ -42,12 +42,6 @@ var (
 		HowToFindOut: "Search the disks of all nodes for __cluster_metadata-0, and check your backups.",
 	}
 
-	// CloneIsSeparate holds if a clone shares neither its ID nor a machine with the original.
-	CloneIsSeparate = &Fact{
-		Statement:    "The clone has a new cluster ID, and its own addresses and log directories.",
-		HowToFindOut: "Compare the clone's configuration file with those of the original cluster.",
-	}
-
 	// SeedHasNotStarted holds until Kafka is started with the seed for the first time.
 	SeedHasNotStarted = &Fact{
 		Statement:    "Kafka has never started with the recovered metadata log.",
@@ -129,13 +123,6 @@ var (
 		Name:     "rebuild-without-metadata",
 		Action:   "Rebuild the metadata from the brokers' topic data, and give up all users, ACLs and settings.",
 		ReliesOn: []*Fact{NoMetadataSurvives, PlanHasEveryBroker, PlanWasReviewed},
-	})
-
-	// CloneCluster is 'kraftctl recover plan --cluster-id'.
-	CloneCluster = register(Procedure{
-		Name:     "clone-cluster",
-		Action:   "Start a second cluster from a copy of the metadata log.",
-		ReliesOn: []*Fact{CloneIsSeparate},
 	})
 
 	// ChangeVoterAddresses is 'kraftctl recover plan --set-endpoint' for a quorum that has its disks.

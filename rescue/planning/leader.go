@@ -24,7 +24,7 @@ const leaderTimeout = 3 * time.Second
 // answers, for whatever reason, because 'recover apply' queries the controllers again from each host.
 func (r *Request) findLeader(env *Env, plan *recovery.Plan, logs []*copies.Copy) *recovery.RunningLeader {
 	// These plans expect a leader, or have their own way to deal with one.
-	expectsLeader := r.NewClusterID != "" || plan.Mode == recovery.Endpoints || len(r.AbandonedEpochs) > 0
+	expectsLeader := plan.Mode == recovery.Endpoints || len(r.AbandonedEpochs) > 0
 	options := r.controllerOptions(plan)
 	if expectsLeader || r.Pods != nil || plan.OriginalQuorum() != nil || len(options.Servers) == 0 {
 		return nil

@@ -20,7 +20,7 @@ import (
 // log without any flag is a first attempt to restore it, which the planner answers with the list of
 // nodes for --dead.
 func (r *Request) presumedDead(logs []*copies.Copy) []int32 {
-	hasPurpose := len(r.Dead) > 0 || len(r.Endpoints) > 0 || r.ClusterID != "" || r.NewClusterID != ""
+	hasPurpose := len(r.Dead) > 0 || len(r.Endpoints) > 0 || r.ClusterID != ""
 	if len(logs) == 1 && !hasPurpose {
 		return []int32{logs[0].NodeID}
 	}

@@ -139,7 +139,7 @@ func (p *Plan) requiresClientRestart() bool {
 
 // mayRestoreCredentials reports whether the recovered metadata may predate a revocation.
 func (p *Plan) mayRestoreCredentials() bool {
-	return p.Rebuild == nil && !p.IsClone() && (!p.Loss.Safe || p.TopicData.MetadataLoss == reconcile.Certain)
+	return p.Rebuild == nil && (!p.Loss.Safe || p.TopicData.MetadataLoss == reconcile.Certain)
 }
 
 const whyRestartClients = "Some clients fail permanently or stop reading after a partition has lost records."

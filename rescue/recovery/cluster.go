@@ -25,11 +25,7 @@ type Cluster struct {
 // deletes the recovered records.
 func (p *Plan) ReadCluster(status *quorum.Status, log *metalog.Log) (*Cluster, error) {
 	if status.ClusterID != "" && status.ClusterID != p.ClusterID {
-		hint := "pass the configuration file of a node in the recovered cluster"
-		if status.ClusterID == p.CopyOf {
-			hint = "remove every address of the original cluster from the configuration of the clone"
-		}
-		return nil, conflictError(hint,
+		return nil, conflictError("pass the configuration file of a node in the recovered cluster",
 			"the running controllers belong to cluster %s, but the recovery plan is for cluster %s",
 			status.ClusterID, p.ClusterID)
 	}

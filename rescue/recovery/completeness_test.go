@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/compare"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
@@ -35,17 +36,14 @@ func identicalVoters(n int, dynamic bool) []*node {
 	return nodes
 }
 
-// cloneOptions returns the options for a clone, which can be planned even if a majority survives.
-func cloneOptions(isDynamic bool, dead ...int32) Options {
-	opts := Options{
-		Dead:         dead,
-		Node:         1,
-		NewClusterID: "AAAAAAAAQACAAAAAAAAAZA",
+// assessLoss returns the metadata loss of a plan, even if a surviving majority would prevent that plan.
+func assessLoss(t *testing.T, logs []*copies.Copy, opts Options) Loss {
+	t.Helper()
+	e, err := gatherEvidence(logs, opts)
+	if err != nil {
+		t.Fatal(err)
 	}
-	if isDynamic {
-		opts.Endpoints = []Endpoint{newEndpoint(1, "CONTROLLER", "staging", 9093)}
-	}
-	return opts
+	return assessMetadataLoss(e.logs, e.selected, e.chosen.Overridden)
 }
 
 // TestHalfOfAnEvenVoterSet checks how many complete logs prove that no record is missing.
@@ -76,37 +74,37 @@ func TestHalfOfAnEvenVoterSet(t *testing.T) {
 	for _, test := range tests {
 		t.Run(fmt.Sprintf("%d of %d, dynamic=%t", test.readable, test.voters, test.dynamic), func(t *testing.T) {
 			nodes := identicalVoters(test.voters, test.dynamic)
-			opts := cloneOptions(test.dynamic)
+			var opts Options
 			for _, n := range nodes[test.readable:] {
 				opts.Dead = append(opts.Dead, n.id)
 			}
 
-			plan := mustPlan(t, opts, nodes[:test.readable]...)
-			if plan.Loss.Safe != test.wantSafe {
-				t.Errorf("Loss.Safe = %t, want %t", plan.Loss.Safe, test.wantSafe)
+			loss := assessLoss(t, copiesOf(t, nodes[:test.readable]...), opts)
+			if loss.Safe != test.wantSafe {
+				t.Errorf("Loss.Safe = %t, want %t", loss.Safe, test.wantSafe)
 			}
-			if isRangeEmpty := plan.Loss.From < 0; isRangeEmpty != test.wantSafe {
-				t.Errorf("Loss.From = %d, want negative = %t", plan.Loss.From, test.wantSafe)
+			if isRangeEmpty := loss.From < 0; isRangeEmpty != test.wantSafe {
+				t.Errorf("Loss.From = %d, want negative = %t", loss.From, test.wantSafe)
 			}
 
 			// The comparison of the same logs must agree with the plan.
-			copies := copiesOf(t, nodes[:test.readable]...)
-			comparison, err := compare.Copies(copies, compare.Options{Dead: opts.Dead, NoStates: true})
+			logs := copiesOf(t, nodes[:test.readable]...)
+			comparison, err := compare.Copies(logs, compare.Options{Dead: opts.Dead, NoStates: true})
 			if err != nil {
 				t.Fatal(err)
 			}
 			if comparison.Verdict.Complete != test.wantSafe {
 				t.Errorf("Verdict.Complete = %t, want %t", comparison.Verdict.Complete, test.wantSafe)
 			}
-			if comparison.Verdict.Words[0] != plan.Loss.Words[0] {
-				t.Errorf("verdict of compare = %q, want %q", comparison.Verdict.Words[0], plan.Loss.Words[0])
+			if comparison.Verdict.Words[0] != loss.Words[0] {
+				t.Errorf("verdict of compare = %q, want %q", comparison.Verdict.Words[0], loss.Words[0])
 			}
 
-			mentionsHalf := strings.Contains(strings.Join(plan.Loss.Words, "\n"),
+			mentionsHalf := strings.Contains(strings.Join(loss.Words, "\n"),
 				fmt.Sprintf("half of %d voters", test.voters))
 			wantHalf := test.dynamic && test.voters%2 == 0 && !test.wantSafe
 			if mentionsHalf != wantHalf {
-				t.Errorf("explanation = %q, want half of the voters mentioned = %t", plan.Loss.Words, wantHalf)
+				t.Errorf("explanation = %q, want half of the voters mentioned = %t", loss.Words, wantHalf)
 			}
 		})
 	}
@@ -176,8 +174,8 @@ func TestReplacedDiskIsNoVoter(t *testing.T) {
 
 	t.Run("original disk is also passed", func(t *testing.T) {
 		original := identicalVoters(3, dynamicQuorum)[1]
-		if plan := mustPlan(t, cloneOptions(dynamicQuorum, 1), replaced, survivor, original); !plan.Loss.Safe {
-			t.Errorf("explanation = %q, want no loss", plan.Loss.Words)
+		if loss := assessLoss(t, copiesOf(t, replaced, survivor, original), Options{Dead: []int32{1}}); !loss.Safe {
+			t.Errorf("explanation = %q, want no loss", loss.Words)
 		}
 	})
 }
@@ -320,7 +318,7 @@ func TestBackupsDoNotProveCompleteness(t *testing.T) {
 				sources[i].Backup = true
 			}
 
-			loss := mustPlanCopies(t, sources, cloneOptions(!dynamicQuorum)).Loss
+			loss := assessLoss(t, sources, Options{})
 			if loss.Safe != test.wantSafe {
 				t.Errorf("Loss.Safe = %t, want %t; explanation: %q", loss.Safe, test.wantSafe, loss.Words)
 			}

@@ -33,9 +33,9 @@ type localReplica struct {
 // findContradiction returns a contradiction between the disks of machine and the plan, or
 // nil. A newer metadata log takes precedence over any difference in the replicas.
 func (p *Plan) findContradiction(machine *Machine) *contradiction {
-	// A clone shares no disks with the original cluster, and the data of a reset node is given up.
+	// The data of a reset node is given up.
 	_, isReset := p.FindReset(machine.Node.NodeID)
-	if p.IsClone() || isReset && machine.Disk != Recovered {
+	if isReset && machine.Disk != Recovered {
 		return nil
 	}
 	if p.isUnknownNewerLog(machine.Node.NodeID, machine.LogEnd) {

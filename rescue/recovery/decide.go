@@ -118,7 +118,7 @@ func (p *Plan) Decide(s *Situation, node *NodeState) Decision {
 		return refuse(SeedOutdated)
 	case node.Disk == Recovered && node.HasSeenLeader:
 		return Decision{Action: Keep}
-	case node.IsController && node.AllowsUnclean && !p.IsClone():
+	case node.IsController && node.AllowsUnclean:
 		return refuse(UncleanElection)
 	default:
 		return p.decideStopped(s, node)

@@ -64,9 +64,6 @@ func reconcileInput(e *evidence, seedNode int32, loss Loss) *reconcile.Input {
 			return findDeletedTopics(unknown, e.source, e.logs.Ranked)
 		},
 	}
-	if e.opts.isClone() {
-		return in
-	}
 	in.ExpectedBrokers = brokersWithOnlyStaleBackups(&e.opts)
 
 	// The recovery restarts every controller, and with it the broker of a combined node.

@@ -160,7 +160,7 @@ func (p *Plan) checkIdentified(machine *Machine) error {
 func (p *Plan) checkMounted(machine *Machine) error {
 	id := machine.Node.NodeID
 	node := p.findNode(id)
-	if node == nil || p.IsClone() {
+	if node == nil {
 		return nil
 	}
 	const hint = "mount the node's disks; if a disk is permanently lost, create a new plan as described in " +

@@ -54,12 +54,9 @@ type Node struct {
 // listNodes returns all nodes of the recovered cluster, sorted by ID. assigned are the
 // brokers to which a partition is assigned.
 func listNodes(e *evidence, quorum newQuorum, assigned []int32, comparisons []disks.Comparison) []Node {
-	ids := []int32{quorum.seedNode}
-	if !e.opts.isClone() {
-		registered := sliceutil.SortedKeys(e.state.Brokers)
-		configured := sliceutil.SortedKeys(e.opts.Configs)
-		ids = union(ids, e.logs.Voters, registered, configured, assigned)
-	}
+	registered := sliceutil.SortedKeys(e.state.Brokers)
+	configured := sliceutil.SortedKeys(e.opts.Configs)
+	ids := union([]int32{quorum.seedNode}, e.logs.Voters, registered, configured, assigned)
 
 	var nodes []Node
 	for _, id := range ids {

@@ -219,13 +219,8 @@ func (p *Plan) unseenSteps(ids []int32, access Access) finding.Fix {
 		return finding.Fixf("Check and prepare %s.", nodes).Run(p.applyTo(access, "k8s://NAMESPACE/NAME").With(access.Flags...))
 	}
 
-	var steps finding.Fix
-	if p.IsClone() {
-		steps = cloneSteps(p)
-	}
-
 	// The receipts travel with the seed, so that the last host knows whether a majority has it.
-	return steps.Thenf("Check and prepare %s. Pass each configuration file as ssh://HOST/PATH, or carry %s and %s "+
+	return finding.Fixf("Check and prepare %s. Pass each configuration file as ssh://HOST/PATH, or carry %s and %s "+
 		"from host to host and run.", nodes, access.Out, stage.ReportPrefix(access.Out)+stage.JSONReportSuffix).
 		Run(p.applyTo(access, cmp.Or(access.UnreachedFile, "server.properties")))
 }

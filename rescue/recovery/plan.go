@@ -45,8 +45,6 @@ type Plan struct {
 	// Out is the directory to create for the seed, as given in Options.Out.
 	Out       string `json:"out"`
 	ClusterID string `json:"clusterId"`
-	// CopyOf is the ID of the original cluster if the seed starts a separate cluster.
-	CopyOf string `json:"copyOf,omitempty"`
 
 	Quorum  Quorum       `json:"quorum"`
 	Copies  []RankedCopy `json:"copies"` // best first
@@ -195,8 +193,7 @@ type Options struct {
 	Dead            []int32        // the IDs of permanently lost nodes (--dead)
 	DeadDirectories []clusterid.ID // the IDs of permanently lost log directories (--dead)
 
-	ClusterID    string // the ID of the original cluster, which a backup can lack (--cluster-id)
-	NewClusterID string // the ID of a clone (--new-cluster-id)
+	ClusterID string // the ID of the original cluster, which a backup can lack (--cluster-id)
 
 	Endpoints []Endpoint // new addresses of voters (--set-endpoint)
 	From      string     // the name or node ID of a copy to use instead of the best one (--copy)
@@ -247,17 +244,6 @@ type Options struct {
 	IsOutTaken func(out, hash string) bool // reports whether out belongs to a plan with another hash
 
 	rebuild *Rebuild // set by NewPlanWithoutMetadata
-}
-
-// isClone reports whether the seed starts a separate cluster, for example for staging.
-func (o *Options) isClone() bool {
-	return o.NewClusterID != ""
-}
-
-// IsClone reports whether the plan starts a separate cluster. The original cluster stays intact, so
-// nothing is lost.
-func (p *Plan) IsClone() bool {
-	return p.CopyOf != ""
 }
 
 // LosesData reports whether committed metadata or topic records may be missing

@@ -306,8 +306,8 @@ func TestUncommittedVoterSetDoesNotDecide(t *testing.T) {
 	if want := []int32{1, 2}; !slices.Equal(p.Quorum.Voters, want) {
 		t.Errorf("voters = %v, want %v", p.Quorum.Voters, want)
 	}
-	if p := mustPlan(t, cloneOptions(dynamicQuorum), node1, node1.clone(2)); !p.Loss.Safe {
-		t.Errorf("with the logs of 1 and 2: loss = %q, want none", p.Loss.Words)
+	if loss := assessLoss(t, copiesOf(t, node1, node1.clone(2)), Options{}); !loss.Safe {
+		t.Errorf("with the logs of 1 and 2: loss = %q, want none", loss.Words)
 	}
 }
 
@@ -317,9 +317,9 @@ func TestPreviousVotersAreExplained(t *testing.T) {
 	node1 := newNode(1).elect(1, 1, 1, 2, 3, 4).addVoterSet(1, 1, 2, 3, 4).addNoOps(1, 3)
 	node2 := node1.clone(2)
 	node1.addVoterSet(1, 1, 2, 3)
-	p := mustPlan(t, cloneOptions(dynamicQuorum, 3), node1, node2)
-	message := strings.Join(p.Loss.Words, "\n")
-	if p.Loss.Safe {
+	loss := assessLoss(t, copiesOf(t, node1, node2), Options{Dead: []int32{3}})
+	message := strings.Join(loss.Words, "\n")
+	if loss.Safe {
 		t.Error("Loss.Safe = true, want false")
 	}
 	if want := "the previous voters [1,2,3,4] also count"; !strings.Contains(message, want) {
@@ -375,9 +375,7 @@ func TestFromOverridesBestCopy(t *testing.T) {
 	if p.Loss.Until >= 0 {
 		t.Errorf("Loss.Until = %d, want no bound because node 3 is dead", p.Loss.Until)
 	}
-	clone := cloneOptions(!dynamicQuorum)
-	clone.From = "2"
-	if until := mustPlan(t, clone, nodes...).Loss.Until; until != 7 {
+	if until := assessLoss(t, copiesOf(t, nodes...), Options{From: "2"}).Until; until != 7 {
 		t.Errorf("without dead voters, Loss.Until = %d, want 7", until)
 	}
 	if p.Seed.NodeID != 1 {

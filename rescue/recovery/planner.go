@@ -1,7 +1,6 @@
 package recovery
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check/disks"
@@ -97,11 +96,6 @@ func gatherEvidence(all []*copies.Copy, opts Options) (*evidence, error) {
 	if err != nil {
 		return nil, err
 	}
-	if opts.isClone() {
-		// A new cluster has no topic data.
-		opts.Inventories = nil
-		opts.Backups = nil
-	}
 
 	selected, chosen, err := chooseSourceLog(logs, opts.From)
 	if err != nil {
@@ -172,15 +166,14 @@ func decideRecovery(e *evidence) (*decisions, error) {
 		return nil, err
 	}
 
-	// A clone has no topic records that an outdated setting could delete.
-	mayBeStale := !e.opts.isClone() && metadataLossLevel(reconciled, &loss) != reconcile.None
+	mayBeStale := metadataLossLevel(reconciled, &loss) != reconcile.None
 	mayBeOutdated := mayBeStale && mayHaveAppliedLaterSettings(e, reconciled)
 	comparisons, retention, err := examineInventories(e, reconciled, mayBeOutdated)
 	if err != nil {
 		return nil, err
 	}
 
-	existing, err := readNodeFiles(e.source, quorum, e.opts.isClone())
+	existing, err := readNodeFiles(e.source, quorum)
 	if err != nil {
 		return nil, err
 	}
@@ -239,7 +232,7 @@ func assemblePlan(e *evidence, d *decisions) *Plan {
 		Version:   planVersion,
 		Mode:      d.quorum.mode,
 		Out:       opts.Out,
-		ClusterID: cmp.Or(opts.NewClusterID, e.logs.ClusterID),
+		ClusterID: e.logs.ClusterID,
 		Quorum:    describeQuorum(e.logs, e.state),
 		Copies:    describeLogs(e.logs),
 		Chosen:    e.chosen,
@@ -257,15 +250,11 @@ func assemblePlan(e *evidence, d *decisions) *Plan {
 		DroppedFields:   describeDroppedFields(e.state),
 	}
 	plan.Replicas.Unclean = d.recovered.uncleanDisabled
-	if opts.isClone() {
-		plan.CopyOf = e.logs.ClusterID
-	} else {
-		plan.TopicData = describeTopicData(d.reconciled, opts.Inventories, &d.loss)
-		plan.TopicData.StaleBackups = staleBackupsOf(plan.TopicData.UnseenBrokers, opts)
-		plan.InSync = listISRs(e.state)
-		plan.ControllerAddresses = controllerAddresses(e.state)
-		plan.Clients = describeClients(&plan.TopicData, opts.Inventories, d.features)
-	}
+	plan.TopicData = describeTopicData(d.reconciled, opts.Inventories, &d.loss)
+	plan.TopicData.StaleBackups = staleBackupsOf(plan.TopicData.UnseenBrokers, opts)
+	plan.InSync = listISRs(e.state)
+	plan.ControllerAddresses = controllerAddresses(e.state)
+	plan.Clients = describeClients(&plan.TopicData, opts.Inventories, d.features)
 
 	plan.originalQuorum = findOriginalQuorum(e, plan)
 	plan.Warnings = listWarnings(e, plan, d.existing)

@@ -118,10 +118,6 @@ func decideMode(logs *copies.Assessment, kraftVersion int16, opts *Options) (Mod
 	}
 
 	isStatic := kraftVersion == 0
-	if opts.isClone() {
-		return decideCloneMode(opts.NewClusterID, logs.ClusterID, isStatic)
-	}
-
 	majoritySurvives := len(logs.Surviving) >= logs.Majority
 	changesAddresses := !isStatic && len(opts.Endpoints) > 0
 
@@ -142,19 +138,6 @@ func decideMode(logs *copies.Assessment, kraftVersion int16, opts *Options) (Mod
 		return "", err
 	}
 	return mode, nil
-}
-
-// decideCloneMode returns the kind of recovery that creates a separate cluster. A clone does
-// not affect the original cluster, so it does not matter which voters survive.
-func decideCloneMode(cloneID, originalID string, isStatic bool) (Mode, error) {
-	if cloneID == originalID {
-		return "", usageError("generate a new cluster ID with 'kraftctl random-uuid'",
-			"--new-cluster-id %s must differ from the ID of the original cluster", cloneID)
-	}
-	if isStatic {
-		return Static, nil
-	}
-	return Standalone, nil
 }
 
 // checkSurvivorLogsGiven refuses to plan without the log of a surviving voter. That log is

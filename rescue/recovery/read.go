@@ -116,10 +116,10 @@ type nodeFiles struct {
 }
 
 // readNodeFiles reads meta.properties and the bootstrap snapshot for the seed.
-func readNodeFiles(source *copies.Copy, quorum newQuorum, isClone bool) (nodeFiles, error) {
+func readNodeFiles(source *copies.Copy, quorum newQuorum) (nodeFiles, error) {
 	var files nodeFiles
 	seedNodeLog := quorum.seedNodeLog
-	if seedNodeLog != nil && !isClone {
+	if seedNodeLog != nil {
 		files.properties, files.propertiesError = readProperties(seedNodeLog, quorum)
 		files.propertiesOwner = seedNodeLog.Title()
 	}

@@ -1,7 +1,6 @@
 package recovery
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"math/rand/v2"
@@ -74,11 +73,8 @@ func buildRecoveredLog(
 		changes:    brokerRecords(e.state, reconciled, &e.opts),
 		retention:  *retention,
 	}
-	// A clone has no brokers whose data could be ahead of its metadata.
-	if !e.opts.isClone() {
-		tail.Advance = planAdvance(e.state, reconciled, e.source.LastEpoch, epoch)
-		tail.Advance.skipProducerID(earlier.highestProducerID)
-	}
+	tail.Advance = planAdvance(e.state, reconciled, e.source.LastEpoch, epoch)
+	tail.Advance.skipProducerID(earlier.highestProducerID)
 
 	log := &recoveredLog{seed: seed, tail: tail}
 	changesReplicas := len(tail.changes) > 0 || reconciled.ShrunkCount > 0
@@ -140,9 +136,8 @@ func describeSeed(
 // currentDirectoryID returns the ID of a node's metadata.log.dir. It returns nil unless that
 // directory was seen to be formatted for the recovered cluster.
 func currentDirectoryID(e *evidence, nodeID int32) *clusterid.ID {
-	clusterID := cmp.Or(e.opts.NewClusterID, e.logs.ClusterID)
 	for _, meta := range e.opts.MetadataDisks {
-		if identity.Compare(meta.Owner(), identity.Node(clusterID, nodeID)).IsConfirmed {
+		if identity.Compare(meta.Owner(), identity.Node(e.logs.ClusterID, nodeID)).IsConfirmed {
 			return meta.DirectoryID
 		}
 	}
@@ -153,7 +148,7 @@ func currentDirectoryID(e *evidence, nodeID int32) *clusterid.ID {
 // ID is derived from the source log, so that recover apply computes the same plan as the review did.
 func generateProperties(e *evidence, seed *Seed, current *clusterid.ID) (data []byte, directoryID string, err error) {
 	nodeID, epoch := seed.NodeID, seed.Epoch
-	clusterID := cmp.Or(e.opts.NewClusterID, e.logs.ClusterID)
+	clusterID := e.logs.ClusterID
 	if clusterID == "" {
 		return nil, "", usageError("pass a log directory that includes its meta.properties file, or pass the original "+
 			"ID with --cluster-id; you can find that ID at the start of a broker's server.log",

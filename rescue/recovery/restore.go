@@ -23,29 +23,24 @@ import (
 // resolveClusterID returns the ID of the cluster that logs belong to, or "" if the ID is unknown.
 //
 // A backup that was taken over the network lacks the ID if the controller did not report it. The
-// ID then comes from --cluster-id or from a broker's disk. Without the ID, such a backup cannot be
-// cloned, because nothing would show that the clone's ID differs from the original one.
+// ID then comes from --cluster-id or from a broker's disk.
 func resolveClusterID(logs *copies.Assessment, opts Options) (string, error) {
-	const cloneHint = "to clone the cluster, pass the ID of the clone as --new-cluster-id"
 	isRestore := hasBackup(logs) || len(opts.Dead) > 0
 	dirs := directoriesOf(opts.Inventories)
 
 	switch {
 	case identity.ClustersDiffer(logs.ClusterID, opts.ClusterID):
-		return "", usageError(cloneHint+"; otherwise, correct or remove --cluster-id",
+		return "", usageError("correct or remove --cluster-id",
 			"the metadata log belongs to cluster %s, but --cluster-id is %s", logs.ClusterID, opts.ClusterID)
 	case logs.ClusterID != "":
 		return logs.ClusterID, nil
-	case opts.ClusterID != "" && !isRestore && !opts.isClone():
-		return "", usageError(cloneHint+"; otherwise, pass log directories that include meta.properties",
+	case opts.ClusterID != "" && !isRestore:
+		return "", usageError("pass log directories that include meta.properties",
 			"--cluster-id requires a backup or --dead")
 	case opts.ClusterID != "":
 		return opts.ClusterID, nil
 	case len(dirs) > 0:
 		return dirs[0].Meta.Value.ClusterID, nil // checkInventories compares the other directories
-	case opts.isClone() && isRestore:
-		return "", usageError("also pass the original ID with --cluster-id",
-			"cannot clone the cluster because none of the given paths contains its cluster ID")
 	}
 	return "", nil
 }
@@ -64,9 +59,8 @@ func isSavedBackup(log *copies.Copy) bool {
 // are lost. Only the operator can tell a lost controller from a stopped one.
 func checkLostNodesDeclared(e *evidence) error {
 	opts := &e.opts
-	hasOtherPurpose := opts.isClone() || len(opts.Endpoints) > 0
 	isOnlyBackup := len(e.logs.Ranked) == 1 && isSavedBackup(e.source)
-	if len(opts.Dead) > 0 || hasOtherPurpose || !isOnlyBackup || len(e.logs.Voters) == 0 {
+	if len(opts.Dead) > 0 || len(opts.Endpoints) > 0 || !isOnlyBackup || len(e.logs.Voters) == 0 {
 		return nil
 	}
 
@@ -142,7 +136,7 @@ func (p *Plan) OriginalQuorum() *OriginalQuorum {
 func findOriginalQuorum(e *evidence, plan *Plan) *OriginalQuorum {
 	// A plan for pods or for running controllers has its own steps to stop them.
 	hasStopSteps := e.opts.Pods != nil || len(plan.ControllerLogsInUse()) > 0
-	if !isSavedBackup(e.source) || e.opts.isClone() || hasStopSteps {
+	if !isSavedBackup(e.source) || hasStopSteps {
 		return nil
 	}
 	return &OriginalQuorum{Addresses: plan.ControllerAddresses, clusterID: plan.ClusterID}

@@ -56,9 +56,9 @@ func (n *node) snapshotOf(offset int64, epoch int32, records ...metadata.Record)
 	return n.file(metadataFolder+metalog.SnapshotName(offset, epoch), content.log)
 }
 
-func TestSnapshotOfCloneEndsOutsideTransaction(t *testing.T) {
+func TestSnapshotEndsOutsideTransaction(t *testing.T) {
 	n := initializedVoter().add(1, &metadata.BeginTransactionRecord{})
-	checkSeedSnapshot(t, mustPlan(t, Options{Node: defaultSeedNode, NewClusterID: "b3Nlcy1zdGFnaW5nLTAwMQ"}, n))
+	checkSeedSnapshot(t, mustPlan(t, lostMajority(), n))
 }
 
 func TestSnapshotOmitsUnusedBootstrapRecords(t *testing.T) {

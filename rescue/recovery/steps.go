@@ -68,10 +68,6 @@ func (o *Obstacle) lines() []string {
 // listSteps returns the instructions for a plan that is complete, including its hash. They end with
 // the command that applies the plan, or with one that creates a better plan.
 func listSteps(plan *Plan, opts *Options) finding.Fix {
-	if opts.isClone() {
-		return finding.Advice("Create the metadata log of the clone.").Run(applyCommand(plan, opts))
-	}
-
 	steps := finding.Forbidf(finding.Start(), "Do not start any node until 'recover apply' tells you to.")
 	if obstacle := findObstacle(plan, opts); obstacle != nil {
 		steps = steps.Then(obstacle.Fix)
@@ -276,17 +272,6 @@ func applyCommand(plan *Plan, opts *Options) finding.Command {
 
 	words := slices.Concat(consent.Flags(), []string{"--hash", plan.Hash})
 	return withPlanArguments(applyCommandStart, opts).With(words...)
-}
-
-// cloneSteps returns the steps that configure the first node of a new cluster (--new-cluster-id).
-func cloneSteps(plan *Plan) finding.Fix {
-	address := cmp.Or(strings.Join(plan.voterAddresses(), ","), "HOST:PORT")
-	setting := serversKey + "=" + address
-	if plan.Mode == Static {
-		setting = fmt.Sprintf("%s=%d@%s", votersKey, plan.Seed.NodeID, address)
-	}
-	return finding.Fixf("On a separate machine, configure a node with node.id=%d and %s.", plan.Seed.NodeID, setting).
-		Thenf("Remove every address of the original cluster from that configuration.")
 }
 
 // The start of every command that creates or applies a plan.

@@ -62,28 +62,12 @@ func TestStepsOmitUnsafeHostNames(t *testing.T) {
 	controller.ControllerId = 1
 	controller.EndPoints = []metadata.ControllerEndpoint{{Name: "C", Host: "$(id)|e;#", Port: 1}}
 
-	tests := []struct {
-		name            string
-		clusterID       string
-		wantPlaceholder bool // HOST:PORT takes the place of the address
-	}{
-		{name: "ordinary recovery", clusterID: "", wantPlaceholder: false},
-		{name: "clone", clusterID: otherCluster, wantPlaceholder: true},
-	}
-	for _, test := range tests {
-		t.Run(test.name, func(t *testing.T) {
-			opts := Options{Dead: []int32{2, 3}, Node: defaultSeedNode, NewClusterID: test.clusterID}
-			p := mustPlan(t, opts, staticQuorumOfThree()[0].addLatestVersion(1, controller))
+	p := mustPlan(t, lostMajority(), staticQuorumOfThree()[0].addLatestVersion(1, controller))
 
-			seeded := &Situation{Receipts: Receipts{Installed: []int32{2, 3}}}
-			commands := p.NextSteps.Text + p.Conclude(seeded, nil, Access{}).NextSteps.Text
-			if strings.Contains(commands, "id)") {
-				t.Errorf("the commands contain the unsafe host:\n%s", commands)
-			}
-			if got := strings.Contains(commands, "=1@HOST:PORT"); got != test.wantPlaceholder {
-				t.Errorf("has placeholder = %t, want %t:\n%s", got, test.wantPlaceholder, commands)
-			}
-		})
+	seeded := &Situation{Receipts: Receipts{Installed: []int32{2, 3}}}
+	commands := p.NextSteps.Text + p.Conclude(seeded, nil, Access{}).NextSteps.Text
+	if strings.Contains(commands, "id)") {
+		t.Errorf("the commands contain the unsafe host:\n%s", commands)
 	}
 }
 

@@ -73,11 +73,7 @@ func formatPlan(plan *Plan, parts ...func(*planWriter, *Plan)) string {
 func (w *planWriter) writeReview(p *Plan) {
 	w.writeSummary(p)
 	w.writeNodes(p.Nodes)
-	losses := listDroppedFields(p)
-	if !p.IsClone() {
-		losses = slices.Concat(losses, listMetadataLosses(p), listRecordLosses(p))
-	}
-	w.writeList("What is lost", losses)
+	w.writeList("What is lost", slices.Concat(listDroppedFields(p), listMetadataLosses(p), listRecordLosses(p)))
 	w.writeAdoptions(p.TopicData.Adoptions)
 	w.writeTieredStorage(p)
 	w.writeClients(p)
@@ -116,9 +112,7 @@ func (w *planWriter) writeList(title string, items []string) {
 // writeSummary writes the title of the plan and the overview of its decisions.
 func (w *planWriter) writeSummary(p *Plan) {
 	fmt.Fprintf(w, "Recovery plan for cluster %s\n", cmp.Or(p.ClusterID, "unknown"))
-	if !p.IsClone() {
-		fmt.Fprintf(w, "Summary  %s\n", summarizeRisk(p))
-	}
+	fmt.Fprintf(w, "Summary  %s\n", summarizeRisk(p))
 	fmt.Fprintf(w, "Source   %s\n", describeSource(p))
 	fmt.Fprintf(w, "Quorum   %s\n", describeMode(p))
 }

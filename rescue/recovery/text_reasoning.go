@@ -19,9 +19,7 @@ func (w *planWriter) writeReasoning(p *Plan) {
 		w.writeCopies(p.Copies)
 		w.writeList("Committed metadata records", explainCommitted(&p.Loss))
 	}
-	if !p.IsClone() {
-		w.writeList("Replicas", explainReplicas(p))
-	}
+	w.writeList("Replicas", explainReplicas(p))
 	w.writeSuspensions(&p.Retention)
 }
 
@@ -40,10 +38,8 @@ func (w *planWriter) writeDecisions(p *Plan) {
 	fmt.Fprintf(w, "Result   recovered metadata log for node %d (directory ID %s, offsets %s, new epoch %d)\n",
 		seed.NodeID, cmp.Or(seed.DirectoryID, "none"),
 		copies.FormatOffsets(seed.StartOffset, seed.EndOffset), seed.Epoch)
-	if !p.IsClone() {
-		fmt.Fprintf(w, "Loss     of metadata changes: %s\n", describeMetadataLoss(p))
-		fmt.Fprintf(w, "         of topic records: %s\n", describeRecordLoss(&p.TopicData))
-	}
+	fmt.Fprintf(w, "Loss     of metadata changes: %s\n", describeMetadataLoss(p))
+	fmt.Fprintf(w, "         of topic records: %s\n", describeRecordLoss(&p.TopicData))
 	if p.Advance != (Advance{}) {
 		fmt.Fprintf(w, "Counters %s\n", p.Advance)
 	}

@@ -8,7 +8,6 @@ import (
 )
 
 // TopicData describes what the brokers' disks showed, and what the recovery does about it.
-// It is zero in a plan for a new cluster (--new-cluster-id), and in plans from older versions.
 type TopicData struct {
 	// MetadataLoss reports whether committed metadata changes are lost, and RecordLoss whether
 	// topic records are.

@@ -144,9 +144,7 @@ func (p *Plan) Verify(seen *Observation) *Verification {
 	report.Findings = v.findProblems()
 
 	report.add("quorum", v.checkQuorum())
-	if !p.IsClone() { // a clone has no brokers yet
-		report.add("brokers", v.checkBrokers())
-	}
+	report.add("brokers", v.checkBrokers())
 	if slices.ContainsFunc(p.Nodes, func(node Node) bool { return node.Dead }) {
 		report.add("returned nodes", v.checkReturnedNodes())
 	}
@@ -194,9 +192,9 @@ var conclusions = map[CheckVerdict]string{
 	CheckFailed:  "The recovery FAILED a check.",
 }
 
-// affectsTopicData is false for a clone, and for a change of addresses that has examined no broker.
+// affectsTopicData is false for a change of addresses that has examined no broker.
 func (p *Plan) affectsTopicData() bool {
-	return !p.IsClone() && (p.Mode != Endpoints || len(p.Brokers) > 0)
+	return p.Mode != Endpoints || len(p.Brokers) > 0
 }
 
 func explainMissingCluster(seen *Observation) CheckResult {

@@ -10,9 +10,9 @@ import (
 // decideVoters returns the voters of the new quorum. directoryID belongs to the seed node,
 // which receives the recovered metadata log.
 func decideVoters(e *evidence, quorum newQuorum, directoryID string) ([]Voter, error) {
-	// A standalone recovery and a clone make the seed node the only voter.
+	// A standalone recovery makes the seed node the only voter.
 	ids := []int32{quorum.seedNode}
-	if quorum.mode != Standalone && !e.opts.isClone() {
+	if quorum.mode != Standalone {
 		ids = union(ids, e.logs.Voters)
 	}
 
@@ -34,9 +34,7 @@ func decideVoters(e *evidence, quorum newQuorum, directoryID string) ([]Voter, e
 			voter.DirectoryID = old.Directory.String()
 		}
 
-		// The addresses in the log of a clone belong to the original cluster.
-		canReuseAddresses := quorum.mode != Static && !e.opts.isClone()
-		if len(voter.Endpoints) == 0 && canReuseAddresses {
+		if len(voter.Endpoints) == 0 && quorum.mode != Static {
 			voter.Endpoints = recordedEndpoints(e.state, id)
 		}
 		if err := checkVoter(voter, quorum.mode); err != nil {

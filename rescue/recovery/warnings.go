@@ -24,9 +24,6 @@ func listWarnings(e *evidence, plan *Plan, existing nodeFiles) []string {
 		warnings.addf("The meta.properties file of %s is unusable (%v), so the recovery generates a new file.",
 			existing.propertiesOwner, existing.propertiesError)
 	}
-	if e.opts.isClone() {
-		return append(warnings, cloneWarnings(plan)...)
-	}
 
 	warnings = append(warnings, slices.Concat(
 		resetWarnings(plan),
@@ -43,17 +40,6 @@ func listWarnings(e *evidence, plan *Plan, existing nodeFiles) []string {
 			"Repeat the interrupted operation (for example, creating a topic with many partitions) after the recovery.",
 			e.openTransaction)
 	}
-	return warnings
-}
-
-// cloneWarnings returns the warnings for a plan that creates a separate cluster.
-func cloneWarnings(plan *Plan) sentences {
-	var warnings sentences
-	warnings.addf("This plan creates a separate clone of cluster %s. The clone has cluster ID %s, directory ID %s, "+
-		"and node %d as its only voter. Nodes of the two clusters reject each other's requests.",
-		cmp.Or(plan.CopyOf, "unknown"), plan.ClusterID, cmp.Or(plan.Seed.DirectoryID, "none"), plan.Seed.NodeID)
-	warnings.addf("The clone contains the SCRAM users, ACLs and secret configuration values of the original cluster. " +
-		"Its topics exist but contain no records.")
 	return warnings
 }
 

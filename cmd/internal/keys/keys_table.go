@@ -104,7 +104,6 @@ var Table = []Key{
 	{"copies", Objects, "the copies of the metadata log, best first"},
 	{"copy", Text, "the name of a copy of the metadata log"},
 	{"copyNames", Texts, "the names of copies of the metadata log"},
-	{"copyOf", Text, "the ID of the cluster from which a new cluster was copied"},
 	{"count", Number, "the number of items that an event affects"},
 	{"crc", Number, "the checksum of one or more batches"},
 	{"created", Time, "when an archive was created"},

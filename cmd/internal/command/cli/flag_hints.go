@@ -81,7 +81,6 @@ var flagSynonyms = []flagSynonym{
 	{flag: "yes", typed: "y assume-yes"},
 	{flag: "down", typed: "dead stop stopped without broker brokers node nodes"},
 	{flag: "keep", typed: "retain retention"},
-	{flag: "new-cluster-id", typed: "clone"},
 
 	// Connections.
 	{flag: "bootstrap-server", typed: "broker-list server"},

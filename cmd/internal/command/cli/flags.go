@@ -64,15 +64,12 @@ func RegisterChoice(cmd *cobra.Command, into *string, name, shorthand, usage str
 	cmd.Flags().VarP(&Value{Choices: choices, text: choices[0], parse: parse}, name, shorthand, usage)
 }
 
-// RegisterClusterID adds a flag for a cluster ID. It rejects an empty value, as from an unset
-// shell variable, because a clone would then keep the ID of the original cluster.
+// RegisterClusterID adds a flag for the ID of an existing cluster. It rejects an empty value, as from
+// an unset shell variable.
 func RegisterClusterID(cmd *cobra.Command, into *string, name, usage string) {
 	RegisterFunc(cmd, name, usage, func(value string) error {
-		if value == "" {
-			return errors.New("must not be empty; generate a cluster ID with 'kraftctl random-uuid'")
-		}
 		if !isValidClusterID(value) {
-			return errors.New("not a valid cluster ID; generate one with 'kraftctl random-uuid'")
+			return errors.New("not a valid cluster ID; copy cluster.id from a node's meta.properties")
 		}
 		*into = value
 		return nil

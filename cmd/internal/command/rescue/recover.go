@@ -30,8 +30,8 @@ A recovery has three steps:
      risks, you must accept them with --accept-data-loss or --allow-unseen-brokers.
   3. 'kraftctl recover verify' checks the running cluster, and lists the remaining work.
 
-The same steps restore a backup, change the controller addresses of a dynamic quorum, and clone a
-cluster. See 'kraftctl recover plan --help'. For the runbook, run 'kraftctl help lost-quorum'.`,
+The same steps restore a backup and change the controller addresses of a dynamic quorum. See
+'kraftctl recover plan --help'. For the runbook, run 'kraftctl help lost-quorum'.`,
 		Example: `  # Controllers 2 and 3 are lost.
   kraftctl recover plan ssh://kafka{1,2,3}/etc/kafka/server.properties --dead 2,3
   kraftctl recover apply ssh://kafka{1,2,3}/etc/kafka/server.properties --dead 2,3 --hash HASH
@@ -125,10 +125,8 @@ If all metadata logs and backups are lost, pass --without-metadata. Also pass th
 all surviving brokers, and the controllers' configuration files. All topics on those disks are
 recovered, but users, ACLs, quotas and topic settings are lost.
 
-The command has two other uses:
-  - To change the controller addresses of a dynamic quorum, stop all controllers, and pass
-    --set-endpoint instead of --dead.
-  - To clone a cluster, for example for staging, pass --new-cluster-id and --set-endpoint.
+To change the controller addresses of a dynamic quorum, stop all controllers, and pass --set-endpoint
+instead of --dead.
 
 Exit codes:
   0  the plan does not lose any metadata changes or topic records
@@ -148,11 +146,7 @@ Exit codes:
   kraftctl recover plan --without-metadata broker4/ broker5/ -c controller1.properties --dead 1,2,3
 
   # Change the address of controller 2.
-  kraftctl recover plan controller1/ controller2/ controller3/ --set-endpoint 2=CONTROLLER://10.0.0.2:9093
-
-  # Clone the cluster for staging.
-  kraftctl recover plan controller1.tar.zst --new-cluster-id "$(kraftctl random-uuid)" ` +
-			`--set-endpoint 1=CONTROLLER://staging:9093`,
+  kraftctl recover plan controller1/ controller2/ controller3/ --set-endpoint 2=CONTROLLER://10.0.0.2:9093`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			workloads, err := o.findPods(app, args)
@@ -180,8 +174,6 @@ func (o *recoverOptions) register(app *cli.App, cmd *cobra.Command) {
 		"`IDs` of permanently lost controllers and brokers, such as 2,3; if a broker lost only one data disk, "+
 			"pass that disk's directory ID")
 	cli.RegisterClusterID(cmd, &o.ClusterID, "cluster-id", "cluster `ID` of the nodes; required if a backup lacks it")
-	cli.RegisterClusterID(cmd, &o.NewClusterID, "new-cluster-id",
-		"create an independent clone of the cluster with this cluster `ID`")
 	cli.RegisterDigest(cmd, &o.Digest)
 	f.Lookup("digest").Usage = "fail unless a backup among the sources has this `digest` (see 'kraftctl backup ls')"
 	f.StringArrayVar(&o.endpoints, "set-endpoint", nil,
@@ -208,7 +200,7 @@ func (o *recoverOptions) register(app *cli.App, cmd *cobra.Command) {
 		"rebuild the metadata from the brokers' topic data; use only if no metadata log or backup survives")
 	f.StringVar(&o.ReleaseVersion, "release-version", "",
 		"Kafka `version` that sets the feature levels for --without-metadata (default: from bootstrap.checkpoint)")
-	for _, other := range []string{"cluster-id", "new-cluster-id", "copy"} {
+	for _, other := range []string{"cluster-id", "copy"} {
 		cmd.MarkFlagsMutuallyExclusive("without-metadata", other)
 	}
 	cmd.MarkFlagsMutuallyExclusive("end-offset", "without-metadata")
@@ -274,8 +266,7 @@ func (o *recoverOptions) withPlan(
 // readPods returns the addresses of the pods to plan from. It sets o.Pods if the plan can be applied
 // to them, so that the steps use kubectl.
 func (o *recoverOptions) readPods(app *cli.App, workloads *pods.Set) ([]string, error) {
-	isClone := o.NewClusterID != "" // a new cluster elsewhere
-	if len(workloads.Nodes) > 0 && !isClone {
+	if len(workloads.Nodes) > 0 {
 		switch err := workloads.CheckWhole(); {
 		case err == nil:
 			o.Pods = workloads

@@ -111,10 +111,7 @@ func (o *recoverOptions) apply(app *cli.App, cmd *cobra.Command, args []string) 
 	}
 
 	job := install.Job{Plan: plan, SeedDir: o.paths.Out, Arguments: args, Flags: accessFlags(app, cmd)}
-	if o.NewClusterID != "" {
-		job.Arguments = nil // the sources of a clone belong to the original cluster
-	}
-	if len(workloads.Nodes) > 0 && !plan.IsClone() {
+	if len(workloads.Nodes) > 0 {
 		if err := workloads.CheckWhole(); err != nil {
 			return err
 		}
