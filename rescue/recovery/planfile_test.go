@@ -87,7 +87,7 @@ func TestHashCoversEveryField(t *testing.T) {
 		// Only 'recover verify' reads these offsets.
 		".HighWatermarks",
 		// These fields are not saved, and are read only while the plan is created.
-		".originalQuorum", ".requiresSASL", ".Nodes.logDir", ".Nodes.wasVoter", ".Nodes.isAhead",
+		".originalQuorum", ".runningLeader", ".requiresSASL", ".Nodes.logDir", ".Nodes.wasVoter", ".Nodes.isAhead",
 		".Rebuild.warnings", ".Rebuild.unusableLogs", ".TopicData.TieredTopics.keepsPolicy",
 		".TopicData.Recreations.oldID", ".Files.Mode", ".Files.Open", ".Files.Replace", ".Seed.Voters.Endpoints.Voter",
 	}
