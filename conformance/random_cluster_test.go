@@ -24,12 +24,13 @@ import (
 
 // This file runs the servers and the kraftctl commands of a random disaster.
 
-// The entries of a randomCluster's directory. The first four contain disks, as nID/DISK.
+// The entries of a randomCluster's directory. The first five contain disks, as nID/DISK.
 const (
-	currentDisks = "data"
-	earlierImage = "earlier" // at a random point of the history
-	crashImage   = "crash"   // at the end of the history
-	struckImage  = "struck"  // after the destruction
+	currentDisks   = "data"
+	earlierImage   = "earlier"   // at a random point of the history
+	crashImage     = "crash"     // at the end of the history
+	struckImage    = "struck"    // after the destruction
+	returningImage = "returning" // of the dead nodes that return
 
 	historyBackup = "backup.tar.zst"
 	operatorDir   = "operator" // the working directory of kraftctl
@@ -156,6 +157,9 @@ type randomCluster struct {
 	nodes, controllers, brokers []*node
 	running                     map[int]bool // by node ID
 
+	// toleratesExits is true while dead nodes return, because a node exits when it meets another history.
+	toleratesExits bool
+
 	ledger        *clientLedger
 	ledgerAtCrash *clientLedger // belongs to crashImage; nil until the history is complete
 	sequence      int           // makes record values and names distinct
@@ -233,6 +237,7 @@ func (c *randomCluster) isReusable() bool { return c.ledgerAtCrash != nil && len
 func (c *randomCluster) clear(t *testing.T) {
 	t.Helper()
 	c.kill(t, c.nodes...)
+	c.toleratesExits = false
 	wipeDisk(t, c.path(operatorDir))
 	for _, file := range append(globFiles(t, c.dir, "*.log"), c.path("transcript.txt")) {
 		mustRemoveAll(t, file)
@@ -308,9 +313,14 @@ func (c *randomCluster) await(t *testing.T, description string, condition func()
 func (c *randomCluster) mustNotHaveCrashed(t *testing.T) {
 	t.Helper()
 	for _, n := range sliceutil.Filter(c.nodes, c.isRunning) {
-		if c.host.send(t, "state "+n.conf) == "ended" {
+		if c.host.send(t, "state "+n.conf) != "ended" {
+			continue
+		}
+		if !c.toleratesExits {
 			c.fatalf(t, "node %d crashed:\n%s", n.id, lastLines(n.conf+".log", 15))
 		}
+		c.notef("node %d exited", n.id)
+		c.kill(t, n)
 	}
 }
 
@@ -362,9 +372,7 @@ func (c *randomCluster) supervise(t *testing.T, pause time.Duration, nodes ...*n
 	c.await(t, "ensure allows every start", func() error {
 		var delays []error
 		for _, n := range sliceutil.Reject(nodes, c.isRunning) {
-			got := c.run(t, "ensure", "-c", n.conf, "-t", clusterID, "--kafka-version", c.shape.version,
-				"--first-deployment-until", "2020-01-01T00:00:00Z")
-			switch got.code {
+			switch got := c.ensure(t, n); got.code {
 			case exitOK:
 				c.launch(t, n)
 				time.Sleep(pause)
@@ -376,6 +384,15 @@ func (c *randomCluster) supervise(t *testing.T, pause time.Duration, nodes ...*n
 		}
 		return errors.Join(delays...)
 	})
+}
+
+func (c *randomCluster) ensure(t *testing.T, n *node, flags ...string) commandResult {
+	t.Helper()
+	args := []string{
+		"ensure", "-c", n.conf, "-t", clusterID, "--kafka-version", c.shape.version,
+		"--first-deployment-until", "2020-01-01T00:00:00Z",
+	}
+	return c.run(t, append(args, flags...)...)
 }
 
 // stop ends servers at the same time, with the command "shutdown" or "abort" of Multi.java.

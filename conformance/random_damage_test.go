@@ -35,6 +35,8 @@ type clusterDamage struct {
 
 	// forgetsSeed is true if a dedicated broker loses its metadata log again after recover apply.
 	forgetsSeed bool
+
+	returning nodeReturn // has no nodes in most disasters
 }
 
 func (d *clusterDamage) isDead(n *node) bool { return slices.Contains(d.dead, n) }

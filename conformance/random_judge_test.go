@@ -316,22 +316,15 @@ func (j disasterJudge) checkWrites(t *testing.T) {
 // checkFinalRecords checks that no further record is lost, and that transactions keep their outcome.
 func (j disasterJudge) checkFinalRecords(t *testing.T) {
 	t.Helper()
-	// A deleted topic can return from the disk of a broker that also missed the end of a transaction.
-	mayHang := func(p partitionName) bool {
-		_, isExpected := j.ledger.topics[p.topic]
-		return !isExpected || j.claims.names(p)
-	}
+	// The operator has ended the transactions that recover verify reported. The others must time out.
 	var committed topicContents
 	j.await(t, "the open transactions have ended", func() error {
 		committed = j.mustRead(t, kgo.ReadCommitted())
-		if hanging := sliceutil.Reject(committed.unstable, mayHang); len(hanging) > 0 {
-			return fmt.Errorf("a transaction hangs in %v, for which the plan did not name a loss", hanging)
+		if len(committed.unstable) > 0 {
+			return fmt.Errorf("a transaction hangs in %v", committed.unstable)
 		}
 		return nil
 	})
-	if len(committed.unstable) > 0 {
-		j.notef("a transaction is still open in %v", committed.unstable)
-	}
 
 	all := j.mustRead(t, kgo.ReadUncommitted())
 	faults := map[string]int{}

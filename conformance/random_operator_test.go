@@ -22,6 +22,7 @@ import (
 type recoverOutput struct {
 	commandResult
 	Verdict   string
+	Checks    []struct{ Name, Verdict string }
 	Findings  []doctorFinding
 	NextSteps finding.Fix
 	TopicData lossClaims
@@ -48,7 +49,16 @@ func (o recoverOutput) nodesTo(verb finding.Verb, nodes []*node) []*node {
 			}
 		}
 	}
+	return nodesWithIDs(nodes, ids)
+}
+
+func nodesWithIDs(nodes []*node, ids []int32) []*node {
 	return sliceutil.Filter(nodes, func(n *node) bool { return slices.Contains(ids, int32(n.id)) })
+}
+
+// fails reports whether a check of recover verify has failed.
+func (o recoverOutput) fails(check string) bool {
+	return slices.Contains(o.Checks, struct{ Name, Verdict string }{check, "failed"})
 }
 
 // runRecover runs a recover command, and fails if it refuses or cannot do its work.
@@ -83,10 +93,11 @@ func (c *randomCluster) recoverFrom(t *testing.T, d *clusterDamage, random *rand
 		c.interruptApply(t, random, apply)
 	}
 
-	// apply has seen every node, so it has no reason to hold one back.
+	// apply has no reason to hold back a node that it has seen.
+	seen := sliceutil.Reject(c.nodes, d.returning.includes)
 	applied := c.runRecover(t, apply...)
-	mayStart := applied.nodesTo(finding.VerbStart, c.nodes)
-	for _, n := range sliceutil.Reject(c.nodes, c.isRunning) {
+	mayStart := applied.nodesTo(finding.VerbStart, seen)
+	for _, n := range sliceutil.Reject(seen, c.isRunning) {
 		isForbidden := applied.code != exitOK || applied.NextSteps.Prohibits(finding.Start(int32(n.id)))
 		if isForbidden || !slices.Contains(mayStart, n) {
 			c.fatalf(t, "recover apply does not let node %d start: %v", n.id, applied.commandResult)
@@ -99,10 +110,19 @@ func (c *randomCluster) recoverFrom(t *testing.T, d *clusterDamage, random *rand
 	if n, found := sliceutil.Find(mayStart, func(n *node) bool { return !n.isController() }); found && d.forgetsSeed {
 		c.startWithoutMetadata(t, n)
 	}
-	c.supervise(t, pause, mayStart...)
-	c.awaitStartup(t, c.nodes...)
+	if len(d.returning.nodes) > 0 {
+		c.startAroundReturn(t, d.returning, pause, mayStart)
+	} else {
+		c.supervise(t, pause, mayStart...)
+		c.awaitStartup(t, c.nodes...)
+	}
 
-	c.finishRecovery(t, c.printedCommand(t, applied, "recover verify"))
+	verify := c.printedCommand(t, applied, "recover verify")
+	for _, n := range d.returning.nodes {
+		verify = append(verify, n.conf)
+	}
+	c.finishRecovery(t, verify, d.returning)
+	c.toleratesExits = false
 	return plan.TopicData
 }
 
@@ -128,15 +148,18 @@ func (c *randomCluster) plan(t *testing.T, d *clusterDamage) recoverOutput {
 	}
 }
 
-// planArguments names every node by its configuration, and tells kraftctl what is lost.
+// planArguments names every reachable node by its configuration, and tells kraftctl what is lost.
 func (c *randomCluster) planArguments(d *clusterDamage) []string {
 	args := []string{"recover", "plan"}
 	var dead []string
 	for _, n := range c.nodes {
-		args = append(args, n.conf)
 		if d.isDead(n) {
 			dead = append(dead, fmt.Sprint(n.id))
 		}
+		if d.returning.includes(n) {
+			continue
+		}
+		args = append(args, n.conf)
 		if hasDiskLeft := len(sliceutil.Reject(n.allDisks(), d.isLost)) > 0; hasDiskLeft {
 			for _, disk := range sliceutil.Filter(n.dataDisks(), d.isLost) {
 				dead = append(dead, d.lostDisks[disk])

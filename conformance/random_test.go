@@ -39,6 +39,7 @@ const (
 	historyStream
 	damageStream
 	operatorStream
+	returnStream
 )
 
 func randomStream(number int, stream uint64) *rand.Rand {
@@ -132,6 +133,9 @@ func runRandomDisaster(t *testing.T, c *randomCluster, number int) {
 	damage := c.destroy(t, randomStream(number, damageStream), brokersKeepRunning)
 	if brokersKeepRunning {
 		c.logf(t, "writes without a quorum: error %v", c.write(t, c.writablePartitions(t), noTransaction))
+	}
+	if hasReturningNodes(number) {
+		c.planReturn(t, randomStream(number, returnStream), damage)
 	}
 	c.captureDisks(t, struckImage)
 

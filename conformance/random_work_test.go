@@ -19,12 +19,15 @@ import (
 // This file is the part of the operator that does the remaining work which recover verify lists. The
 // ledger stands in for what the operator knows about the cluster before the disaster.
 
-// finishRecovery runs recover verify and does the work, until there is nothing that the operator can do.
-func (c *randomCluster) finishRecovery(t *testing.T, verify []string) {
+// finishRecovery runs recover verify and does the work, until the recovery is complete.
+func (c *randomCluster) finishRecovery(t *testing.T, verify []string, r nodeReturn) {
 	t.Helper()
 	c.await(t, "the remaining work is done", func() error {
+		c.restartStoppedNodes(t, r, c.nodes)
 		verified := c.runRecover(t, append(slices.Clip(verify), "--wait", "5s")...)
 		switch {
+		case len(r.nodes) > 0 && c.cureReturnedNodes(t, r, verified):
+			return fmt.Errorf("recover verify still reports returned nodes: %v", verified.commandResult)
 		case verified.Verdict == "pending":
 			return fmt.Errorf("recover verify ended with %v", verified.commandResult)
 		case verified.code != exitOK:
@@ -32,6 +35,8 @@ func (c *randomCluster) finishRecovery(t *testing.T, verify []string) {
 			return nil
 		case c.doWork(t, verified):
 			return fmt.Errorf("recover verify still lists work: %v", verified.NextSteps)
+		case verified.Verdict != "complete":
+			return fmt.Errorf("the operator cannot do the remaining work: %v", verified.commandResult)
 		default:
 			return nil
 		}
