@@ -64,6 +64,8 @@ func checkLostHistory(p *check.Pass) {
 			holders = append(holders, n)
 		case n.Log.SnapshotFault.Is(metalog.OtherHistory):
 			// checkSnapshot has reported the node, whose own log shows which history is right.
+		case divergesFromLeader(n) && leaderPredatesRecovery(n):
+			reportOtherHistory(p, n, oldQuorumFinding(n))
 		case divergesFromLeader(n):
 			reportOtherHistory(p, n, contradictsLeaderFinding(p, n))
 		case len(result.NodeOnlyTopics) > 0 && !n.Facts.Running:

@@ -10,9 +10,11 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -170,6 +172,37 @@ func contradictsLeaderFinding(p *check.Pass, n *check.Node) finding.Finding {
 		Casef("If the controllers have lost their logs by accident").
 		Thenf("Stop all nodes.").Does(finding.Stop()).
 		Then(recoveryOfHistory(p, []*check.Node{n}).Advice())
+	return f
+}
+
+// leaderPredatesRecovery reports whether the node's log has a recovery that the leader has not seen.
+// The comparison with the leader must be known.
+func leaderPredatesRecovery(n *check.Node) bool {
+	leaderEpoch := n.Facts.LeaderComparison.Value.Leader.LeaderEpoch
+	return n.Log.EndEpoch/timeline.RecoveryEpochStep > leaderEpoch/timeline.RecoveryEpochStep
+}
+
+// oldQuorumFinding describes a recovered node that meets the quorum which was declared dead. Adopting
+// that leader's history would discard the recovered log.
+func oldQuorumFinding(n *check.Node) finding.Finding {
+	comparison := n.Facts.LeaderComparison.Value
+	leader := comparison.Leader
+	f := SnapshotDiverged.At(finding.Place{File: n.MetadataLogDir},
+		"%s has a recovered metadata log, but the quorum from before the recovery is running", n.Title())
+	f = f.WithEvidence(fmt.Sprintf("%s leads in epoch %d, but the log of %s ends in epoch %d",
+		leaderTitle(comparison), leader.LeaderEpoch, n.Title(), n.Log.EndEpoch))
+	f.Why = "Two quorums would run at the same time, and the changes that one of them commits will be lost."
+
+	// The old quorum still lists the recovered controllers as voters, but they have never fetched from it.
+	voters := sliceutil.Filter(leader.VoterIDs(), func(id int32) bool {
+		return id == leader.LeaderID || leader.Voter(id).FetchedAgo >= 0
+	})
+	f.Fix = finding.Casef("To continue the recovery").
+		Thenf("Stop the old quorum's %s.", text.Nodes("voter", voters)).Does(finding.Stop(voters...)).
+		Thenf("Start %s and the other recovered nodes.", n.Title()).Does(finding.Start(n.NodeID)).
+		Thenf("Run 'kraftctl recover apply' for each node of the old quorum, before that node runs again.").
+		Casef("To keep the old quorum").
+		Thenf("Roll back the recovery.").See("roll-back-recovery")
 	return f
 }
 
