@@ -217,6 +217,9 @@ func (c *randomCluster) followCure(t *testing.T, r nodeReturn, options []finding
 			continue
 		}
 		for _, step := range option.Steps {
+			if step.Action.Verb == finding.VerbStart {
+				break // any later steps are the remaining work of recover verify
+			}
 			if step.Action.Verb == finding.VerbStop {
 				c.kill(t, nodesWithIDs(c.nodes, step.Action.NodeIDs)...)
 				hasActed = true
