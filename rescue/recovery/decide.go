@@ -140,7 +140,7 @@ func (p *Plan) hasLostSeed(s *Situation, node *NodeState) bool {
 
 	// A returned broker may have registered before an earlier run moved its log aside.
 	hasRegistered := slices.Contains(s.Quorum.Registered, node.ID) && !node.HasReturned &&
-		(!node.HasOldLog || !p.isFormerDirectory(node.ID, node.DirectoryID))
+		(!node.HasOldLog || !node.HasFormerDisk)
 	hadSeed := slices.Contains(s.Receipts.Installed, node.ID) || hasRegistered
 	return (hadSeed || wasFirstLeader) && node.Disk != Recovered
 }

@@ -158,6 +158,11 @@ func (s *decisionScenario) addNode(args []string) {
 	if has("blank-data-disk") {
 		s.machine.Directories = append(s.machine.Directories, metaprops.Directory{Path: "/data2"})
 	}
+	if has("old-data-disk") {
+		s.machine.Directories = metaprops.Ensemble{
+			{Path: "/data2", State: metaprops.Formatted, Properties: metaprops.Properties{DirectoryID: &clusterid.One}},
+		}
+	}
 	if has("alone") {
 		s.machine.Node.Voters = s.machine.Node.Voters[:1]
 	}

@@ -41,6 +41,8 @@ type NodeState struct {
 	HasSeenLeader bool
 	HasOldLog     bool
 
+	// HasFormerDisk is true if the node is dead according to the plan, but has a disk from before the disaster.
+	HasFormerDisk bool
 	// HasReturned is true if the node is dead according to the plan, but has met the recovered quorum
 	// with an old disk that was not checked.
 	HasReturned bool
@@ -125,6 +127,7 @@ func (p *Plan) describeMachine(machine *Machine) NodeState {
 		IsUnfinished:    machine.IsUnfinished,
 		HasSeenLeader:   machine.HasSeenLeader,
 		HasOldLog:       machine.HasOldLog,
+		HasFormerDisk:   p.hasFormerDisk(machine),
 		HasReturned:     p.hasReturned(machine),
 	}
 

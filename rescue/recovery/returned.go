@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/metaprops"
 )
 
 // This file covers the nodes that were declared dead, but return with their old disks.
@@ -42,11 +43,21 @@ func (p *Plan) isFormerDirectory(nodeID int32, directoryID string) bool {
 	return node != nil && directoryID != p.Seed.DirectoryID && slices.Contains(node.FormerDirectories, directoryID)
 }
 
+// hasFormerDisk reports whether a dead node has a log directory from before the disaster. Any directory
+// counts, because a broker does not register the ID of a separate metadata.log.dir.
+func (p *Plan) hasFormerDisk(machine *Machine) bool {
+	nodeID := machine.Node.NodeID
+	if nodeID == p.Seed.NodeID && machine.DirectoryID == p.Seed.DirectoryID {
+		return false
+	}
+	isFormer := func(dir metaprops.Directory) bool { return p.isFormerDirectory(nodeID, dir.Properties.Directory()) }
+	return p.isFormerDirectory(nodeID, machine.DirectoryID) || slices.ContainsFunc(machine.Directories, isFormer)
+}
+
 // hasReturned reports whether a dead node has met the recovered quorum with an old disk, which
 // 'recover apply' has not checked.
 func (p *Plan) hasReturned(machine *Machine) bool {
-	return machine.HasSeenLeader && machine.Disk != NoLog && !machine.HasOldLog &&
-		p.isFormerDirectory(machine.Node.NodeID, machine.DirectoryID)
+	return machine.HasSeenLeader && machine.Disk != NoLog && !machine.HasOldLog && p.hasFormerDisk(machine)
 }
 
 // currentDirectories returns the directory IDs with which a node is running, as far as they are known.
@@ -74,10 +85,13 @@ func (v *verifier) usesUncheckedDisk(node *Node) bool {
 		ids = sliceutil.Map(v.Disks[node.ID], directoryIDOf)
 	}
 	isFormer := func(id string) bool { return v.plan.isFormerDirectory(node.ID, id) }
-	wasChecked := func(dir *collect.Directory) bool {
-		return isFormer(directoryIDOf(dir)) && slices.Contains(dir.OldMetadataLogs, v.plan.oldLogName())
-	}
-	return slices.ContainsFunc(ids, isFormer) && !slices.ContainsFunc(v.Disks[node.ID], wasChecked)
+	hasOldLog := func(dir *collect.Directory) bool { return slices.Contains(dir.OldMetadataLogs, v.plan.oldLogName()) }
+
+	// The old log may be in a separate metadata.log.dir, whose ID the plan does not know.
+	passed := v.Disks[node.ID]
+	wasChecked := slices.ContainsFunc(sliceutil.Map(passed, directoryIDOf), isFormer) &&
+		slices.ContainsFunc(passed, hasOldLog)
+	return slices.ContainsFunc(ids, isFormer) && !wasChecked
 }
 
 // directoryIDOf returns the ID of a log directory, or "" if it has none.

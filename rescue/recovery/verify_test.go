@@ -178,6 +178,11 @@ func (s *verifyScenario) setDirectory(nodeID int32, name string, options []strin
 	if slices.Contains(options, "read") {
 		s.seen.Disks[nodeID] = []*collect.Directory{dir}
 	}
+	if slices.Contains(options, "checked-metadata-disk") {
+		meta := collect.Meta{State: collect.Formatted, DirectoryID: &clusterid.ID{9, 9}}
+		s.seen.Disks[nodeID] = append(s.seen.Disks[nodeID],
+			&collect.Directory{Meta: collect.Observe(meta), OldMetadataLogs: []string{s.plan.oldLogName()}})
+	}
 }
 
 func (s *verifyScenario) apply(record metadata.Record) {
