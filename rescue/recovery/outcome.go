@@ -216,7 +216,8 @@ func (p *Plan) unseenSteps(ids []int32, access Access) finding.Fix {
 	}
 	nodes := text.Nodes("node", ids)
 	if access.Pods != nil {
-		return finding.Fixf("Check and prepare %s.", nodes).Run(p.applyTo(access, "k8s://NAMESPACE/NAME").With(access.Flags...))
+		return finding.Fixf("Check and prepare %s.", nodes).
+			Run(p.applyTo(access, "k8s://NAMESPACE/NAME").With(access.Flags...))
 	}
 
 	// The receipts travel with the seed, so that the last host knows whether a majority has it.

@@ -59,7 +59,8 @@ func (v *verifier) listWork(report *Verification) *remainingWork {
 	if report.Verdict == CheckPassed && len(lost) == 0 {
 		work.require(v.uncleanElectionWork())
 	} else if !v.uncleanElectionWork().IsEmpty() {
-		work.require(finding.Fixf("Leave unclean leader election disabled until every node has rejoined and is verified."))
+		work.require(finding.Fixf("Leave unclean leader election disabled until every node has rejoined and " +
+			"is verified."))
 	}
 	work.require(v.retentionWork())
 	return work
