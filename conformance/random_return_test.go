@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -191,8 +192,8 @@ func (c *randomCluster) mayStart(t *testing.T, r nodeReturn, n *node) bool {
 // there was anything.
 func (c *randomCluster) cureReturnedNodes(t *testing.T, r nodeReturn, verified recoverOutput) bool {
 	t.Helper()
-	if verified.fails("returned nodes") {
-		c.decided("followed verify (returned nodes)")
+	if check, found := sliceutil.Find([]string{"quorum", "returned nodes"}, verified.fails); found {
+		c.decided(fmt.Sprintf("followed verify (%s)", check))
 		c.followCure(t, r, verified.NextSteps.Options)
 		return true
 	}
@@ -206,14 +207,16 @@ func (c *randomCluster) cureReturnedNodes(t *testing.T, r nodeReturn, verified r
 	return found
 }
 
+// keepsRecovery matches the conditions that apply to an operator who does not want the old quorum back.
+var keepsRecovery = regexp.MustCompile("after a recovery|(continue|keep) the recovery")
+
 // followCure follows the steps for returned nodes. It leaves the starts to the service manager.
 func (c *randomCluster) followCure(t *testing.T, r nodeReturn, options []finding.Option) {
 	t.Helper()
 	recovered := sliceutil.Reject(c.controllers, r.includes)[0]
 	hasActed := false
 	for _, option := range options {
-		keepsRecovery := strings.Contains(option.If, "after a recovery") || option.If == "To continue the recovery"
-		if option.If != "" && !keepsRecovery {
+		if option.If != "" && !keepsRecovery.MatchString(option.If) {
 			continue
 		}
 		for _, step := range option.Steps {
@@ -221,7 +224,11 @@ func (c *randomCluster) followCure(t *testing.T, r nodeReturn, options []finding
 				break // any later steps are the remaining work of recover verify
 			}
 			if step.Action.Verb == finding.VerbStop {
-				c.kill(t, nodesWithIDs(c.nodes, step.Action.NodeIDs)...)
+				named := nodesWithIDs(c.nodes, step.Action.NodeIDs)
+				if len(named) == 0 {
+					named = r.nodes // the operator knows which nodes have returned
+				}
+				c.kill(t, named...)
 				hasActed = true
 			}
 			if step.Command.IsZero() {

@@ -37,7 +37,7 @@ var updateDecisions = flag.Bool("update-decisions", false, "rewrite the expected
 //	steps                                 the result includes the next steps
 //
 // The flags are running, unfinished, saw-leader, old-log (one was moved aside), blank (no
-// meta.properties), blank-data-disk, and alone (the only configured voter).
+// meta.properties), blank-data-disk, old-data-disk, and alone (the only configured voter).
 //
 // Lists of IDs are separated by commas, and "-" is the empty list.
 func TestDecisionScenarios(t *testing.T) {

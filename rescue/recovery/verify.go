@@ -133,7 +133,7 @@ func (p *Plan) Verify(seen *Observation) *Verification {
 	if seen.Cluster == nil {
 		cause := seen.Failure.Cause
 		report.HasAnswer = cause != collect.Unreachable && cause != collect.ClientSettings
-		report.add("quorum", explainMissingCluster(seen))
+		report.add("quorum", p.explainMissingCluster(seen))
 		report.add("topic data", CheckSkipped.resultf("this check requires the metadata of the recovered quorum"))
 		report.Message = conclusions[report.Verdict]
 		return report
@@ -197,7 +197,7 @@ func (p *Plan) affectsTopicData() bool {
 	return p.Mode != Endpoints || len(p.Brokers) > 0
 }
 
-func explainMissingCluster(seen *Observation) CheckResult {
+func (p *Plan) explainMissingCluster(seen *Observation) CheckResult {
 	verdict := CheckPending
 	fix := finding.Fixf("Follow the steps that 'recover apply' printed, and check the controllers' server logs.")
 	switch {
@@ -211,6 +211,14 @@ func explainMissingCluster(seen *Observation) CheckResult {
 	isDown := seen.Failure.Cause == collect.NoLeader || seen.Failure.Cause == collect.Unreachable
 	if seen.Failure.Hint != "" && !isDown {
 		fix = finding.Advice(text.Sentence(seen.Failure.Hint))
+	}
+
+	// Dead voters that return can answer first, although the recovered quorum has a leader too.
+	if seen.HasWrongLeader && slices.ContainsFunc(p.Nodes, func(node Node) bool { return node.Dead }) {
+		fix = finding.Casef("If dead nodes have returned, and you want to keep the recovery").
+			Thenf("Stop every dead node that runs with its old disks.").Does(finding.Stop()).
+			Thenf("Run this command again.").See("returned-nodes").
+			Casef("Otherwise").Then(fix)
 	}
 	return verdict.resultf("%s", seen.Failure.Message).with(fix, seen.Failure.Details...)
 }
