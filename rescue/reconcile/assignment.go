@@ -73,15 +73,15 @@ func clearDirectory(partition *image.Partition, index int) {
 	}
 }
 
-// clearDirectoriesOfDeadBrokers lets the dead brokers lead the partition from their new disks.
+// clearLostDirectories lets the brokers that lost their replica lead the partition from a new disk.
 //
 // The controller elects a leader when a broker is unfenced, and skips a replica whose recorded
 // directory the broker no longer has. If the broker reports its new directory only afterward, the
 // partition stays offline (observed on 4.3.1).
-func (ev *partitionEvidence) clearDirectoriesOfDeadBrokers(next *image.Partition) {
+func (ev *partitionEvidence) clearLostDirectories(next *image.Partition) {
 	next.Directories = slices.Clone(next.Directories) // shared with the metadata
 	for index, id := range next.Replicas {
-		if ev.broker(id).isDead {
+		if ev.stateOf(id) == replicaLost {
 			clearDirectory(next, index)
 		}
 	}

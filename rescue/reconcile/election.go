@@ -80,7 +80,7 @@ func (ev *partitionEvidence) replaceISR(next *image.Partition) Risk {
 		if ev.hasELR && len(next.ISR) > 1 {
 			next.ISR = next.ISR[:1]
 		}
-		ev.clearDirectoriesOfDeadBrokers(next)
+		ev.clearLostDirectories(next)
 		return certain(NoReplica)
 	}
 
