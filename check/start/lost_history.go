@@ -132,10 +132,22 @@ func lostHistoryFinding(p *check.Pass, holders []*check.Node) finding.Finding {
 	f.Why = fmt.Sprintf("Unless another node or a backup has the old metadata, the only copy is on %s. A node that "+
 		"follows this leader discards its copy, and marks its replicas as stray.", nodes)
 
-	f.Fix = finding.Forbidf(finding.Start(ids...), "Do not start or restart %s.", nodes).
-		Thenf("Stop the controllers, so that you can recover the old metadata.").
+	restore := finding.Fixf("Stop the controllers, so that you can recover the old metadata.").
 		Does(finding.Stop(comparison.Leader.VoterIDs()...)).
 		Then(recoveryOfHistory(p, holders).Advice())
+	f.Fix = finding.Forbidf(finding.Start(ids...), "Do not start or restart %s.", nodes)
+	if !missedRecovery(first) || comparison.Coverage == copies.OtherHistory {
+		f.Fix = f.Fix.Then(restore)
+		return f
+	}
+
+	// The operator has recovered the quorum without these nodes, and clients may have used it since.
+	f.Fix = f.Fix.Casef("To keep the recovery, which was made without %s", nodes).
+		Thenf("Copy the log directories of %s, to salvage the records of those topics.", nodes).See("returned-nodes")
+	for _, n := range holders {
+		f.Fix = f.Fix.Then(adoptLeaderHistoryFix(n))
+	}
+	f.Fix = f.Fix.Casef("To give up everything since the recovery instead").Then(restore)
 	return f
 }
 

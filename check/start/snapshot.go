@@ -182,6 +182,13 @@ func leaderPredatesRecovery(n *check.Node) bool {
 	return n.Log.EndEpoch/timeline.RecoveryEpochStep > leaderEpoch/timeline.RecoveryEpochStep
 }
 
+// missedRecovery reports whether the leader has a recovery that the node's log lacks. The comparison with
+// the leader must be known.
+func missedRecovery(n *check.Node) bool {
+	leaderEpoch := n.Facts.LeaderComparison.Value.Leader.LeaderEpoch
+	return n.Log.EndEpoch/timeline.RecoveryEpochStep < leaderEpoch/timeline.RecoveryEpochStep
+}
+
 // oldQuorumFinding describes a recovered node that meets the quorum which was declared dead. Adopting
 // that leader's history would discard the recovered log.
 func oldQuorumFinding(n *check.Node) finding.Finding {
