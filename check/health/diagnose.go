@@ -86,6 +86,7 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	analysis.postponeRepairs(diagnosis.Findings, len(pods) > 0)
 	moveCauseFirst(diagnosis.Findings)
 	analysis.moveStoppedControllerFirst(diagnosis.Findings)
+	moveLostMajorityFirst(diagnosis.Findings)
 	diagnosis.Findings = finding.ApplyProhibitions(diagnosis.Findings)
 	quoteUnexplainedWarning(diagnosis.Findings, clusters)
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/loading"
+	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -78,6 +79,17 @@ func checkMajoritySurvives(p *check.Pass) {
 
 func plansRecovery(f finding.Finding) bool {
 	return slices.ContainsFunc(f.Commands(), func(c finding.Command) bool { return slices.Contains(c.Args, "recover") })
+}
+
+// moveLostMajorityFirst puts the finding that leads to a recovery before one about empty replicas, which
+// the same lost disks cause. The fix of that finding cannot work without a leader.
+func moveLostMajorityFirst(findings []finding.Finding) {
+	i := slices.IndexFunc(findings, func(f finding.Finding) bool {
+		return f.Severity == finding.Error && check.HasRule(f, start.NoLeader) && plansRecovery(f)
+	})
+	if i > 0 && check.HasRule(findings[0], disks.LastReplica) {
+		moveToFront(findings, i)
+	}
 }
 
 // countVoters returns the census of the voters in the newest metadata log. hasRun is false if no
