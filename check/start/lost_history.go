@@ -142,8 +142,7 @@ func lostHistoryFinding(p *check.Pass, holders []*check.Node) finding.Finding {
 	}
 
 	// The operator has recovered the quorum without these nodes, and clients may have used it since.
-	f.Fix = f.Fix.Casef("To keep the recovery, which was made without %s", nodes).
-		Thenf("Copy the log directories of %s, to salvage the records of those topics.", nodes).See("returned-nodes")
+	f.Fix = f.Fix.Casef("To keep the recovery, which was made without %s", nodes)
 	for _, n := range holders {
 		f.Fix = f.Fix.Then(adoptLeaderHistoryFix(n))
 	}

@@ -225,9 +225,13 @@ func adoptLeaderHistoryFix(n *check.Node) finding.Fix {
 		MetadataVersion: n.Log.State.Features[image.MetadataVersionFeature],
 		Snapshot:        comparison.Snapshot,
 	}
-	return finding.Fixf("Make sure that you can lose the metadata changes that only %s has%s.",
-		n.Title(), includingTopics(comparison.NodeOnlyTopics)).
-		Then(stopIfRunning(n)).Then(rejoin.Steps()).
+	fix := finding.Fixf("Make sure that you can lose the metadata changes that only %s has%s.",
+		n.Title(), includingTopics(comparison.NodeOnlyTopics)).Then(stopIfRunning(n))
+	if n.IsBroker() {
+		fix = fix.Thenf("Copy the log directories of %s. When it rejoins, it deletes the topic records that the "+
+			"partition leaders lack.", n.Title())
+	}
+	return fix.Then(rejoin.Steps()).
 		Risky(risky.DiscardDivergedLog, risky.Observed{risky.DivergedTopicsAreKnown: comparison.Snapshot != nil})
 }
 
