@@ -41,8 +41,8 @@ func moveLogsOfDeadVoters(t *testing.T, c *disasterCluster) {
 	}
 }
 
-// returnWithOldQuorum recovers one site, while the other has run as a quorum and written a snapshot. The
-// nodes of that site then start without ensure. recover verify must fail, and its steps must work.
+// returnWithOldQuorum recovers one site, while the other has run as a quorum, and has created a topic
+// and a snapshot. Its nodes then start without ensure. recover verify must fail, and its steps must work.
 func returnWithOldQuorum(t *testing.T, c *disasterCluster) {
 	if !c.usesDynamicQuorum() {
 		t.Skip("a static quorum cannot be recovered without replacing one of the controllers that return")
@@ -52,6 +52,9 @@ func returnWithOldQuorum(t *testing.T, c *disasterCluster) {
 	c.cutPower()
 	c.launch(t, returning...)
 	c.waitForBrokers(t, returning...)
+	c.createAssignedTopic(t, lateTopic, map[string]string{"min.insync.replicas": "1"}, []int32{6})
+	c.produce(t, lateTopic, 10)
+	delete(c.written, lateTopic)
 	forceSnapshot(t, c.client(t), returning...)
 	c.cutPower()
 
@@ -61,26 +64,39 @@ func returnWithOldQuorum(t *testing.T, c *disasterCluster) {
 	plan.verify(t, applied)
 	c.logPhase(t, "one site is recovered")
 
-	c.launch(t, returning...)
-	verify := append(applied.onlyCommand(t, "recover verify"), c.nodes[2].conf, c.nodes[3].conf, c.nodes[6].conf)
-	var cure recoverOutput
-	eventually(t, "recover verify names the returned nodes", func() error {
-		cure = plan.run(t, append(slices.Clip(verify), "--wait", "0s"))
-		if stopped := cure.nodesTo(finding.VerbStop, c.sortedNodes()); !slices.Equal(stopped, returning) {
+	oldSite := newHost(t, c.kafka)
+	oldSite.start(t, returning...)
+	verify := applied.onlyCommand(t, "recover verify")
+	eventually(t, "recover verify recognizes the returned nodes without their disks", func() error {
+		report := plan.run(t, append(slices.Clip(verify), "--wait", "0s"))
+		if stopped := report.nodesTo(finding.VerbStop, c.sortedNodes()); !slices.Equal(stopped, returning) {
 			return fmt.Errorf("it asks to stop %d nodes", len(stopped))
 		}
 		return nil
 	})
+	verify = append(verify, c.nodes[2].conf, c.nodes[3].conf, c.nodes[6].conf)
+	cure := plan.run(t, verify)
 	if cure.code != exitProblem || len(cure.commands("quorum add-controller")) > 0 {
 		t.Fatalf("recover verify must fail, and must not add voters: %v", cure.commandResult)
 	}
+	oldSite.proc.kill()
 
-	for _, n := range returning {
-		c.stopNode(t, n.id)
+	// The operator has moved one of the logs already, as the fix of ensure describes.
+	oldLog := filepath.Join(c.nodes[3].logDir, "__cluster_metadata-0")
+	if err := os.Rename(oldLog, oldLog+".20260101T000000Z-stray"); err != nil {
+		t.Fatal(err)
 	}
-	plan.run(t, cure.onlyCommand(t, "recover apply")).mustSucceed(t, "recover apply")
+	apply := cure.onlyCommand(t, "recover apply")
+	if prepared := plan.run(t, apply); len(prepared.commands("ensure")) != 1 {
+		t.Fatalf("recover apply must hold back the broker with the old quorum's topic: %v", prepared.commandResult)
+	}
+	replica := lateTopic + "-0"
+	if err := os.Rename(filepath.Join(c.nodes[6].logDir, replica), filepath.Join(t.TempDir(), replica)); err != nil {
+		t.Fatal(err)
+	}
+	prepared := plan.run(t, apply)
 	c.logPhase(t, "the returned nodes are prepared")
-	c.startAsPrinted(t, cure)
+	c.startAsPrinted(t, prepared)
 	verified := plan.run(t, verify)
 	verified.mustSucceed(t, "recover verify")
 	for _, args := range verified.commands("quorum add-controller") {
@@ -91,7 +107,7 @@ func returnWithOldQuorum(t *testing.T, c *disasterCluster) {
 	if len(snapshots) == 0 {
 		t.Fatalf("no snapshot of the old quorum was kept (%v)", err)
 	}
-	runCommand(t, c.dir, kraftctl(t), "inspect", "state", slices.Max(snapshots)).mustSucceed(t, "inspect state")
+	runCommand(t, c.dir, kraftctl(t), "inspect", "state", slices.Max(snapshots), "/").mustSucceed(t, "inspect state")
 }
 
 // giveUpLateTopic recovers from a controller that has missed a topic. When kraftctl refuses the

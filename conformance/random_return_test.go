@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -184,8 +185,26 @@ func (c *randomCluster) mayStart(t *testing.T, r nodeReturn, n *node) bool {
 	}
 	blocker := report.Findings[0]
 	c.decided(fmt.Sprintf("followed ensure (%s)", blocker.Rule))
-	c.followCure(t, r, blocker.FixOptions)
+	if blocker.Rule == "replica-put-aside" && r.includes(n) {
+		c.moveReplicasAway(t, n, blocker)
+	} else {
+		c.followCure(t, r, blocker.FixOptions)
+	}
 	return false
+}
+
+// moveReplicasAway follows the step of recover apply for the topics that the recovery lacks.
+func (c *randomCluster) moveReplicasAway(t *testing.T, n *node, strays doctorFinding) {
+	t.Helper()
+	outside := t.TempDir()
+	for _, name := range regexp.MustCompile(`[\w.]+-\d+`).FindAllString(strings.Join(strays.Evidence, " "), -1) {
+		for dir := range strings.SplitSeq(n.property("log.dirs"), ",") {
+			err := os.Rename(filepath.Join(dir, name), filepath.Join(outside, name))
+			if err != nil && !errors.Is(err, os.ErrNotExist) {
+				t.Fatal(err)
+			}
+		}
+	}
 }
 
 // cureReturnedNodes follows what recover verify prints about returned nodes, and reports whether
@@ -237,7 +256,11 @@ func (c *randomCluster) followCure(t *testing.T, r nodeReturn, options []finding
 
 			hasActed = true
 			line := strings.ReplaceAll(step.Command.String(), "LEADER_LOG", recovered.metadataLog())
-			if got := c.paste(t, line); got.code > exitProblem {
+			got := c.paste(t, line)
+			for got.code == exitRefused && c.giveUpRefusedData(t, got.stderr) {
+				got = c.paste(t, line)
+			}
+			if got.code > exitProblem {
 				c.fatalf(t, "the cure %q failed with %v", line, got)
 			}
 		}
@@ -245,4 +268,30 @@ func (c *randomCluster) followCure(t *testing.T, r nodeReturn, options []finding
 	if !hasActed {
 		c.fatalf(t, "the cure has no step to perform: %+v", options)
 	}
+}
+
+// refusedReplica matches a replica in a refusal of recover apply, and captures its directory.
+var refusedReplica = regexp.MustCompile(`(?m)^ *(/\S+): end offset`)
+
+// giveUpRefusedData follows a refusal of recover apply about data that only a returned node has. It reports
+// whether the refusal has offered anything to give up.
+func (c *randomCluster) giveUpRefusedData(t *testing.T, refusal string) bool {
+	t.Helper()
+	if !strings.Contains(refusal, "To give up those") {
+		return false
+	}
+	c.decided("gave up the data of a returned node")
+	if move := moveLogCommand.FindString(refusal); move != "" {
+		c.paste(t, move).mustSucceed(t, move)
+		return true
+	}
+
+	outside := t.TempDir()
+	replicas := refusedReplica.FindAllStringSubmatch(refusal, -1)
+	for _, match := range replicas {
+		if err := os.Rename(match[1], filepath.Join(outside, filepath.Base(match[1]))); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return len(replicas) > 0
 }

@@ -138,9 +138,8 @@ func (p *Plan) allowsSecondQuorum(voters []int32) bool {
 func (p *Plan) hasLostSeed(s *Situation, node *NodeState) bool {
 	wasFirstLeader := p.Mode == Standalone && node.ID == p.Seed.NodeID && p.hadLeader(s)
 
-	// A returned broker may have registered before an earlier run moved its log aside.
-	hasRegistered := slices.Contains(s.Quorum.Registered, node.ID) && !node.HasReturned &&
-		(!node.HasOldLog || !node.HasFormerDisk)
+	// A broker that has returned with its old disk can register without ever having had the seed.
+	hasRegistered := slices.Contains(s.Quorum.Registered, node.ID) && !node.HasFormerDisk
 	hadSeed := slices.Contains(s.Receipts.Installed, node.ID) || hasRegistered
 	return (hadSeed || wasFirstLeader) && node.Disk != Recovered
 }

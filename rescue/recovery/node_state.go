@@ -39,7 +39,6 @@ type NodeState struct {
 	Running       bool
 	IsUnfinished  bool
 	HasSeenLeader bool
-	HasOldLog     bool
 
 	// HasFormerDisk is true if the node is dead according to the plan, but has a disk from before the disaster.
 	HasFormerDisk bool
@@ -126,7 +125,6 @@ func (p *Plan) describeMachine(machine *Machine) NodeState {
 		Running:         machine.Running,
 		IsUnfinished:    machine.IsUnfinished,
 		HasSeenLeader:   machine.HasSeenLeader,
-		HasOldLog:       machine.HasOldLog,
 		HasFormerDisk:   p.hasFormerDisk(machine),
 		HasReturned:     p.hasReturned(machine),
 	}

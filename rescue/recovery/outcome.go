@@ -201,6 +201,10 @@ func (p *Plan) hazardSteps(s *Situation, done []NodeOutcome) finding.Fix {
 		if node, _ := s.find(outcome.ID); outcome.Hazard != "" {
 			steps = steps.Thenf("On node %d, follow the fix that this check prints.", node.ID).
 				Run(finding.NewCommand("kraftctl", "ensure", "-c", node.ConfigFile, "-t", p.ClusterID, "--dry-run"))
+			if node.HasFormerDisk {
+				steps = steps.Thenf("If it lists partitions of topics that only the old quorum had, move their " +
+					"directories out of the log directory, and keep them.")
+			}
 		}
 	}
 	if steps.IsEmpty() {
@@ -232,17 +236,19 @@ func (p *Plan) applyTo(access Access, nodes ...string) finding.Command {
 }
 
 // verifySteps returns the last step. The check for strays needs the disks of every surviving broker,
-// including those that another run has prepared.
+// including those that another run has prepared. The check for returned nodes may need those of others.
 func (p *Plan) verifySteps(s *Situation, access Access) finding.Fix {
 	omitted := selectNodes(p.Nodes, func(node *Node) bool {
 		_, isExamined := s.find(node.ID)
-		return !isExamined && !node.Dead && !node.Decommissioned && slices.Contains(node.Roles, roleBroker)
+		isSurvivingBroker := !node.Dead && !node.Decommissioned && slices.Contains(node.Roles, roleBroker)
+		mayHaveReturned := node.Dead && slices.Contains(s.Quorum.Following, node.ID)
+		return !isExamined && (isSurvivingBroker || mayHaveReturned)
 	})
 	if len(omitted) == 0 || access.Pods != nil || !p.affectsTopicData() {
 		return finding.Fixf("Check the result.").Run(p.verifyCommand(access))
 	}
 	return finding.Fixf("Check the result. Add the configuration file or ssh:// address of %s to this command.",
-		text.Nodes("broker", omitted)).Run(p.verifyCommand(access))
+		text.Nodes("node", omitted)).Run(p.verifyCommand(access))
 }
 
 // verifyCommand returns the command that checks the recovered cluster.

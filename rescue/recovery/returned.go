@@ -1,6 +1,8 @@
 package recovery
 
 import (
+	"errors"
+	"io/fs"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/collect"
@@ -60,6 +62,25 @@ func (p *Plan) hasReturned(machine *Machine) bool {
 	return machine.HasSeenLeader && machine.Disk != NoLog && !machine.HasOldLog && p.hasFormerDisk(machine)
 }
 
+// awaitsFirstFetch reports whether an earlier run has checked an old disk, and has left the node without
+// a metadata log. Its replicas may have records from after the recovery, which the plan does not describe.
+func (p *Plan) awaitsFirstFetch(machine *Machine) bool {
+	return machine.HasOldLog && machine.Disk == NoLog && !machine.IsUnfinished && p.hasFormerDisk(machine)
+}
+
+// MarkChecked leaves the proof that an old disk was checked, even if it had no metadata log to move aside.
+func (p *Plan) MarkChecked(machine *Machine) error {
+	if !p.hasFormerDisk(machine) {
+		return nil
+	}
+	const ownerWrites = 0o755
+	err := machine.FS.Mkdir(p.OldLogPath(machine), ownerWrites)
+	if errors.Is(err, fs.ErrExist) || errors.Is(err, fs.ErrNotExist) {
+		return nil // the old log is there, or metadata.log.dir has yet to be formatted
+	}
+	return err
+}
+
 // currentDirectories returns the directory IDs with which a node is running, as far as they are known.
 // The leader does not know those of static voters.
 func (v *verifier) currentDirectories(id int32) []string {
@@ -77,13 +98,10 @@ func (v *verifier) currentDirectories(id int32) []string {
 	return ids
 }
 
-// usesUncheckedDisk reports whether a dead node is running with an old disk, and nothing shows that
-// 'recover apply' has checked that disk.
+// usesUncheckedDisk reports whether a dead node has an old disk, and nothing shows that 'recover apply'
+// has checked that disk. A node that was passed counts even if it is stopped, or follows the old quorum.
 func (v *verifier) usesUncheckedDisk(node *Node) bool {
-	ids := v.currentDirectories(node.ID)
-	if v.Cluster.Follower(node.ID) != nil && len(ids) == 0 {
-		ids = sliceutil.Map(v.Disks[node.ID], directoryIDOf)
-	}
+	ids := slices.Concat(v.currentDirectories(node.ID), sliceutil.Map(v.Disks[node.ID], directoryIDOf))
 	isFormer := func(id string) bool { return v.plan.isFormerDirectory(node.ID, id) }
 	hasOldLog := func(dir *collect.Directory) bool { return slices.Contains(dir.OldMetadataLogs, v.plan.oldLogName()) }
 
@@ -102,11 +120,12 @@ func directoryIDOf(dir *collect.Directory) string {
 	return ""
 }
 
-// checkReturnedNodes fails if a dead node is running with an unchecked disk. The metadata has no
+// checkReturnedNodes fails if a dead node has an unchecked disk. The metadata has no
 // directory IDs for some nodes, such as static voters. For those, the health check examines the disks.
 func (v *verifier) checkReturnedNodes() CheckResult {
 	if len(v.returned) > 0 {
-		return CheckFailed.resultf("found disks from before the recovery in use on dead %s",
+		return CheckFailed.resultf("found disks from before the recovery on dead %s, and no proof that "+
+			"'recover apply' has checked them",
 			text.Nodes("node", v.returned)).with(v.cureForReturnedNodes(),
 			"A node that keeps metadata of the old quorum follows the leader without an error, but can keep "+
 				"replicas out of the ISRs, so that writes fail.")
@@ -140,8 +159,8 @@ func (v *verifier) cureForReturnedNodes() finding.Fix {
 
 	isBroker := func(id int32) bool { return v.plan.isBroker(v.plan.findNode(id)) }
 	if brokers := sliceutil.Filter(v.returned, isBroker); len(brokers) > 0 {
-		fix = fix.Thenf("To salvage topic records that the old quorum accepted, copy the log directories of %s.",
-			text.Nodes("broker", brokers))
+		fix = fix.Thenf("Copy the log directories of %s. A broker that joins deletes the topic records that only the "+
+			"old quorum accepted.", text.Nodes("broker", brokers))
 	}
 
 	const prepare = "Prepare %s to fetch the recovered metadata. The old log stays on the disk as %s. Its " +
@@ -159,6 +178,6 @@ func (v *verifier) cureForReturnedNodes() finding.Fix {
 		fix = fix.Thenf(prepare, text.Nodes("node", unread), v.plan.oldLogName()).
 			Run(v.plan.applyTo(v.Access, "ssh://HOST/PATH").With(v.Access.Flags...))
 	}
-	return fix.Thenf("Start %s.", nodes).Does(finding.Start(v.returned...)).See("returned-nodes").
+	return fix.Thenf("When that command says so, start %s.", nodes).Does(finding.Start(v.returned...)).See("returned-nodes").
 		Risky(risky.RejoinReturnedNode, risky.Observed{risky.RecoveredQuorumLeads: true})
 }

@@ -27,20 +27,25 @@ func diagnose(clusters []*collect.Cluster) *check.Report {
 	return check.Run(cluster, healthChecks())
 }
 
-// findProblems returns the findings of doctor that show that the recovery is not finished. It omits
-// those about nodes for which the verification has other steps.
+// findProblems returns the findings of doctor that show that the recovery is not finished. It returns
+// none until the returned nodes are cured, because doctor does not know which history the operator has
+// chosen, and its fixes would compete with the cure.
 func (v *verifier) findProblems() []finding.Finding {
-	if v.Health == nil {
+	if v.Health == nil || len(v.returned) > 0 {
 		return nil
 	}
 
-	excused := v.returned
+	var excused []int32 // replacing them is listed as remaining work
 	if !v.hasOfflinePartition() {
-		excused = slices.Concat(excused, v.absentNodes())
+		excused = v.absentNodes()
 	}
 	return sliceutil.Filter(v.Health.Findings, func(f finding.Finding) bool {
 		isProblem := f.Severity == finding.Error || check.HasRule(f, health.ReplicasNotInSync)
-		return isProblem && (f.NodeID == nil || !slices.Contains(excused, *f.NodeID))
+
+		// doctor infers a reset of one node's metadata from its strays, which a recovery may have given up.
+		// The check for strays compares them with the plan.
+		isAboutStrays := check.HasRule(f, start.MetadataLost) && f.NodeID != nil
+		return isProblem && !isAboutStrays && (f.NodeID == nil || !slices.Contains(excused, *f.NodeID))
 	})
 }
 
@@ -66,6 +71,9 @@ func hasOtherHistory(f finding.Finding) bool {
 func (v *verifier) checkHealth(problems []finding.Finding) CheckResult {
 	if v.Health == nil {
 		return CheckPending.resultf("the checks of 'kraftctl doctor' have not run")
+	}
+	if len(v.returned) > 0 {
+		return CheckSkipped.resultf("first deal with the nodes that have returned")
 	}
 	if f, isFound := sliceutil.Find(problems, hasOtherHistory); isFound {
 		return CheckFailed.resultf("%s", f.Message)

@@ -38,7 +38,7 @@ func (v *verifier) listWork(report *Verification) *remainingWork {
 	work := &remainingWork{}
 	v.addClientWork(work, report.GroupsAhead)
 	if slices.ContainsFunc(report.Findings, isHangingTransaction) {
-		work.require(finding.Fixf("Abort the hanging transactions with the commands above."))
+		work.require(finding.Fixf("End the hanging transactions as described above."))
 	}
 	work.require(v.voterWork(report.Findings))
 	if report.Verdict == CheckPending || report.Verdict == CheckFailed {
@@ -139,12 +139,12 @@ func (v *verifier) hasNotMoved(position remote.GroupOffset) bool {
 // voterWork adds the controllers to a dynamic quorum, except those whose metadata is in doubt. With
 // such metadata, a controller must never become the leader.
 func (v *verifier) voterWork(problems []finding.Finding) finding.Fix {
-	if v.plan.Mode == Static || v.Health == nil {
+	if v.plan.Mode == Static || v.Health == nil || len(v.returned) > 0 {
 		return finding.Fix{}
 	}
 	observers := v.selectNodes(func(node *Node) bool {
 		isAbout := func(f finding.Finding) bool { return f.NodeID != nil && *f.NodeID == node.ID }
-		isInDoubt := slices.Contains(v.returned, node.ID) || slices.ContainsFunc(problems, isAbout)
+		isInDoubt := slices.ContainsFunc(problems, isAbout)
 		isObserver := v.Cluster.Follower(node.ID) != nil && !v.Cluster.isActiveVoter(node.ID)
 		return v.plan.mustBeVoter(node) && isObserver && !isInDoubt && !v.Nodes[node.ID].JoinsByItself
 	})
