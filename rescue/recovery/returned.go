@@ -133,7 +133,8 @@ func (v *verifier) checkReturnedNodes() CheckResult {
 
 	unidentified := v.selectNodes(func(node *Node) bool {
 		isComparable := len(node.FormerDirectories) > 0 && len(v.currentDirectories(node.ID)) > 0
-		return node.Dead && v.Cluster.Follower(node.ID) != nil && !isComparable && len(v.Disks[node.ID]) == 0
+		mayHaveReturned := node.Dead && node.ID != v.plan.Seed.NodeID // the recovery began on the seed's node
+		return mayHaveReturned && v.Cluster.Follower(node.ID) != nil && !isComparable && len(v.Disks[node.ID]) == 0
 	})
 	if len(unidentified) > 0 {
 		nodes := text.Nodes("node", unidentified)
