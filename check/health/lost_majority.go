@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
-	"github.com/kraftctl/kraftctl/check/loading"
 	"github.com/kraftctl/kraftctl/check/disks"
+	"github.com/kraftctl/kraftctl/check/loading"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"

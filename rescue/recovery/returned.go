@@ -179,6 +179,6 @@ func (v *verifier) cureForReturnedNodes() finding.Fix {
 		fix = fix.Thenf(prepare, text.Nodes("node", unread), v.plan.oldLogName()).
 			Run(v.plan.applyTo(v.Access, "ssh://HOST/PATH").With(v.Access.Flags...))
 	}
-	return fix.Thenf("When that command says so, start %s.", nodes).Does(finding.Start(v.returned...)).See("returned-nodes").
-		Risky(risky.RejoinReturnedNode, risky.Observed{risky.RecoveredQuorumLeads: true})
+	return fix.Thenf("When that command says so, start %s.", nodes).Does(finding.Start(v.returned...)).
+		See("returned-nodes").Risky(risky.RejoinReturnedNode, risky.Observed{risky.RecoveredQuorumLeads: true})
 }
