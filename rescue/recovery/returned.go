@@ -155,7 +155,7 @@ func (v *verifier) cureForReturnedNodes() finding.Fix {
 		fix = finding.Fixf("If 'recover apply' has already checked the old disks of %s, pass the configuration "+
 			"file or ssh:// address to this command, and skip the next steps.", text.Nodes("node", unread))
 	}
-	fix = fix.Thenf("Stop %s. If you have already replaced a node, leave its old machine stopped for good.", nodes).
+	fix = fix.Thenf("Stop %s. If you have already replaced a node, never start its old machine again.", nodes).
 		Does(finding.Stop(v.returned...))
 
 	isBroker := func(id int32) bool { return v.plan.isBroker(v.plan.findNode(id)) }
@@ -179,6 +179,6 @@ func (v *verifier) cureForReturnedNodes() finding.Fix {
 		fix = fix.Thenf(prepare, text.Nodes("node", unread), v.plan.oldLogName()).
 			Run(v.plan.applyTo(v.Access, "ssh://HOST/PATH").With(v.Access.Flags...))
 	}
-	return fix.Thenf("When that command says so, start %s.", nodes).Does(finding.Start(v.returned...)).
+	return fix.Thenf("When that command permits it, start %s.", nodes).Does(finding.Start(v.returned...)).
 		See("returned-nodes").Risky(risky.RejoinReturnedNode, risky.Observed{risky.RecoveredQuorumLeads: true})
 }
