@@ -9,19 +9,32 @@ import (
 	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/kube"
 	"github.com/kraftctl/kraftctl/source/podstatus"
+	"github.com/kraftctl/kraftctl/validate/explain"
 )
 
 // Pod holds the facts about the Kubernetes pod of one node.
 type Pod struct {
 	podstatus.Status
+	ContainerLog
 
-	// LastOutput has the last lines that the container printed, and Errors has those of its
-	// messages that are in the format of a server log. Secrets are redacted.
-	LastOutput []string         `json:"lastOutput,omitempty"`
-	Errors     Fact[[]LogError] `json:"errors,omitzero"`
+	// StrayReplica is the first message about a replica that the broker has marked as stray. On a
+	// host, the log directories show such replicas instead.
+	StrayReplica *LogError `json:"strayReplica,omitempty"`
 
-	// ReplicationWarning is the most frequent recent warning of the Raft and replica fetcher threads.
-	ReplicationWarning *LogError `json:"replicationWarning,omitempty"`
+	// Operator has the messages of the Strimzi operator about the pod's cluster. It is set only for
+	// the first pod of a cluster.
+	Operator *ContainerLog `json:"operator,omitempty"`
+}
+
+// ContainerLog holds the facts from the output of a container. Secrets are redacted.
+type ContainerLog struct {
+	// Log is nil if the container has not run, or if Failure is set.
+	Log     *ServerLog `json:"log,omitempty"`
+	Failure *Reason    `json:"failure,omitempty"`
+
+	// LastOutput has the last lines, which need not be in the format of a server log. It is not
+	// collected for a ready pod.
+	LastOutput []string `json:"lastOutput,omitempty"`
 }
 
 func isManagedByStrimzi(pod *kube.Description) bool { return pod.Status.Strimzi != nil }
@@ -55,8 +68,9 @@ func (c *collector) addPods(disks []*nodeDisks) {
 		c.unattributed.addUnusable(reason.Subject, reason)
 	}
 
-	for _, description := range c.set.Pods {
-		pod := newPod(description)
+	pods := make([]*Pod, len(c.set.Pods))
+	readInPool(len(pods), min(len(pods), maxReaders), func(i int) { pods[i] = c.newPod(c.set.Pods[i]) })
+	for _, pod := range pods {
 		if slices.ContainsFunc(disks, func(d *nodeDisks) bool { return d.name == pod.Address && d.isEmptyVolume() }) {
 			pod.HasEmptyVolume = true
 		}
@@ -68,47 +82,54 @@ func (c *collector) addPods(disks []*nodeDisks) {
 	}
 }
 
-// newPod returns the facts about a pod, without the secrets in its log.
-func newPod(description *kube.Description) *Pod {
-	pod := &Pod{Status: description.Status}
-	if description.Err != nil {
-		pod.Errors = NotKnown[[]LogError](ReasonOf(NotAvailable, description.Err))
+// newPod returns the facts about a pod.
+func (c *collector) newPod(description *kube.Description) *Pod {
+	pod := &Pod{Status: description.Status, ContainerLog: c.newContainerLog(description.Log, description.Err)}
+	if log := description.Log; log != nil {
+		if stray, found := explain.ReadStrayReplica(log.Text); found {
+			pod.StrayReplica = new(newLogError(stray, c.allSettings()))
+		}
+		if pod.State != podstatus.Ready {
+			pod.LastOutput = lastOutput(log.Text, c.allSettings())
+		}
 	}
-	if description.HasLog {
-		pod.SetLog(description.Log, description.Settings)
+
+	if log := description.OperatorLog; log != nil || description.OperatorErr != nil {
+		pod.Operator = new(c.newContainerLog(log, description.OperatorErr))
+		if log != nil {
+			pod.Operator.LastOutput = lastOutput(log.Text, c.allSettings())
+		}
 	}
 	return pod
 }
 
-// SetLog sets the facts that come from the end of the container's log. The secrets in
-// settings, which may be nil, are redacted.
-func (p *Pod) SetLog(log string, settings *config.Node) {
+// newContainerLog examines the output of a container as a server log. log and err may be nil.
+func (c *collector) newContainerLog(log *kube.Log, err error) ContainerLog {
+	var facts ContainerLog
+	if err != nil {
+		facts.Failure = new(ReasonOf(NotAvailable, err))
+	}
+	if log != nil {
+		content := source.NewServerLog(log.Address, log.Text)
+		facts.Log = c.newServerLog(content, log.Idle)
+		facts.Log.Errors = c.findErrors(content)
+	}
+	return facts
+}
+
+// lastOutput returns the last lines of a log that are not blank, without the secrets of nodes.
+func lastOutput(log string, nodes []*config.Node) []string {
 	const (
 		maxLines     = 12
 		maxLineBytes = 400
 	)
 
-	var nodes []*config.Node
-	if settings != nil {
-		nodes = append(nodes, settings)
-	}
-	p.Errors = gather(func() ([]LogError, error) { return findLogErrors(log, nodes), nil })
-	p.ReplicationWarning = findReplicationWarning(log, 0, nodes)
-
 	// The log is redacted before it is cut, because a secret can span lines.
-	for _, line := range lastNonBlankLines(redact(log, nodes), maxLines) {
-		shortened := line[:min(len(line), maxLineBytes)]
-		p.LastOutput = append(p.LastOutput, strings.ToValidUTF8(shortened, ""))
-	}
-}
-
-// lastNonBlankLines returns up to count lines from the end of log, without surrounding space.
-func lastNonBlankLines(log string, count int) []string {
 	var lines []string
-	for line := range strings.Lines(log) {
+	for line := range strings.Lines(redact(log, nodes)) {
 		if trimmed := strings.TrimSpace(line); trimmed != "" {
-			lines = append(lines, trimmed)
+			lines = append(lines, strings.ToValidUTF8(trimmed[:min(len(trimmed), maxLineBytes)], ""))
 		}
 	}
-	return lines[max(0, len(lines)-count):]
+	return slices.Clone(lines[max(0, len(lines)-maxLines):])
 }

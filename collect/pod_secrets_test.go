@@ -5,16 +5,13 @@ import (
 	"testing"
 )
 
-func TestSetLogHidesSecrets(t *testing.T) {
+func TestLastOutputHidesSecrets(t *testing.T) {
 	const log = `+ export KAFKA_SASL_JAAS_CONFIG=a.PlainLoginModule required \
   custom="Zq7" user_alice="Zq7";
 setup step 3 failed
 `
-	var pod Pod
-	pod.SetLog(log, nil)
-
 	want := []string{"+ export KAFKA_SASL_JAAS_CONFIG=(redacted)", "setup step 3 failed"}
-	if !slices.Equal(pod.LastOutput, want) {
-		t.Errorf("SetLog(%q) set LastOutput to %q, want %q", log, pod.LastOutput, want)
+	if got := lastOutput(log, nil); !slices.Equal(got, want) {
+		t.Errorf("lastOutput(%q) = %q, want %q", log, got, want)
 	}
 }

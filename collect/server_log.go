@@ -59,6 +59,16 @@ type LogError struct {
 	LacksReplicas bool `json:"lacksReplicas,omitempty"`
 	// NonFatal is true if the log does not show that the error stopped the node.
 	NonFatal bool `json:"nonFatal,omitempty"`
+	// IsAboutPeer is true if the message is about a failed connection to another node.
+	IsAboutPeer bool `json:"isAboutPeer,omitempty"`
+	// Storage is set if the message reports an I/O error.
+	Storage *StorageFault `json:"storage,omitempty"`
+}
+
+// StorageFault is the serializable form of an [explain.StorageFault].
+type StorageFault struct {
+	IsFull bool     `json:"isFull,omitempty"`
+	Paths  []string `json:"paths,omitempty"`
 }
 
 // IsSameMessage reports whether two messages are from the same node and have the same
@@ -207,9 +217,15 @@ func newRecurringError(recurrence explain.Recurrence, nodes []*config.Node) LogE
 	return entry
 }
 
-// allSettings returns the configurations of all configured nodes.
+// allSettings returns the configurations of all configured nodes and pods.
 func (c *collector) allSettings() []*config.Node {
-	return sliceutil.Map(c.nodes, (*configuredNode).settings)
+	settings := sliceutil.Map(c.nodes, (*configuredNode).settings)
+	for _, pod := range c.set.Pods {
+		if pod.Settings != nil {
+			settings = append(settings, pod.Settings)
+		}
+	}
+	return settings
 }
 
 // newLogError converts an explained entry, and removes the secrets of nodes from it.
@@ -220,6 +236,9 @@ func newLogError(logged explain.Blame, nodes []*config.Node) LogError {
 		Exit:     redact(logged.Exit, nodes),
 		Harmless: logged.Harmless,
 		NonFatal: !logged.Fatal,
+
+		IsAboutPeer: logged.IsAboutPeer(),
+		Storage:     (*StorageFault)(logged.StorageFault()),
 	}
 	if logged.Known != nil {
 		entry.Cause = logged.Known.Cause

@@ -13,6 +13,9 @@ import (
 // This file reads what Kubernetes reports about the workloads that the k8s:// arguments of
 // [Open] refer to. A workload is a StatefulSet, a pod or a Strimzi cluster.
 
+// maxConcurrentLogs limits the kubectl processes that read the logs of one workload.
+const maxConcurrentLogs = 16
+
 // addWorkloads reads the specifications, states and logs of the pods that args refer to. It
 // returns args with each k8s:// address replaced by the addresses of the volumes to read.
 func (b *setBuilder) addWorkloads(ctx context.Context, args []string, skipVolumes bool) ([]string, error) {
@@ -54,14 +57,24 @@ func (b *setBuilder) addWorkload(ctx context.Context, workload *kube.Workload) {
 		b.addUnusable(subject, Unavailable, err)
 	}
 
-	// The pods and the manifests are fetched concurrently.
+	// The pods, the operator's log and the manifests are fetched concurrently.
 	pods := make([]*kube.Description, len(workload.Members))
+	slots := make(chan struct{}, maxConcurrentLogs)
 	var group sync.WaitGroup
 	for i, member := range workload.Members {
-		group.Go(func() { pods[i] = workload.Describe(ctx, member, env.Now()) })
+		group.Go(func() {
+			slots <- struct{}{}
+			defer func() { <-slots }()
+			pods[i] = workload.Describe(ctx, member, env.Now())
+		})
 	}
+	var operatorLog *kube.Log
+	var operatorErr error
+	group.Go(func() { operatorLog, operatorErr = workload.ReadOperatorLog(ctx, env.Now()) })
 	manifests, manifestsErr := workload.Manifests(ctx)
 	group.Wait()
+	pods[0].OperatorLog = operatorLog
+	pods[0].OperatorErr = operatorErr
 
 	// A missing Service is known only after the manifests have been fetched.
 	for i, member := range workload.Members {

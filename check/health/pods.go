@@ -54,18 +54,21 @@ func init() {
 	})
 }
 
-// checkPodsAndVolumes reports the pods that are not ready, and the loss of their volumes.
+// checkPodsAndVolumes reports the pods that are not ready, the faults in their logs, and the loss of
+// their volumes.
 func checkPodsAndVolumes(p *check.Pass) {
 	if len(p.Cluster.Pods) == 0 {
 		return
 	}
 
-	findings, notChecked := checkPods(p.Cluster.Pods)
-	for _, f := range slices.Concat(findings, checkLostVolumes(p.Cluster)) {
+	for _, f := range slices.Concat(checkPods(p.Cluster.Pods), checkLostVolumes(p.Cluster)) {
 		p.Report(f)
 	}
-	for _, skipped := range notChecked {
-		p.Skip(skipped.What, skipped.Because)
+	for _, pod := range p.Cluster.Pods {
+		if pod.Failure != nil {
+			p.Skip("the log or the events of pod "+pod.Name, pod.Failure.String())
+		}
+		checkRunningPodLog(p, pod)
 	}
 	p.MarkChecked(check.AreaPods)
 }
@@ -90,14 +93,8 @@ type podGroup struct {
 }
 
 // checkPods returns one finding for each group of pods that have the same problem.
-func checkPods(pods []*collect.Pod) (findings []finding.Finding, notChecked []finding.Skipped) {
-	for _, pod := range pods {
-		if !pod.Errors.Known() && pod.Errors.Reason.Cause != collect.NotCollected {
-			notChecked = append(notChecked,
-				finding.Skipped{What: "the log or the events of pod " + pod.Name, Because: pod.Errors.Reason.String()})
-		}
-	}
-
+func checkPods(pods []*collect.Pod) []finding.Finding {
+	var findings []finding.Finding
 	lacksService := func(pod *collect.Pod) bool { return pod.MissingService != "" }
 	if pod, found := sliceutil.Find(pods, lacksService); found {
 		place := finding.Place{File: pod.Workload}
@@ -112,7 +109,7 @@ func checkPods(pods []*collect.Pod) (findings []finding.Finding, notChecked []fi
 		f := group.rule.At(finding.Place{File: group.first.Address}, "%s: %s", subject, group.summary)
 		f.Why = cmp.Or(group.why, f.Why)
 		f.Fix = group.fix
-		if group.rule == podFailed {
+		if group.rule != podNotReady {
 			// A repaired pod starts by itself, so every step toward the repair counts as a start.
 			f.Fix = f.Fix.MapSteps(func(step finding.Step) finding.Step {
 				step.Action = finding.Start(group.nodeIDs...)
@@ -121,7 +118,7 @@ func checkPods(pods []*collect.Pod) (findings []finding.Finding, notChecked []fi
 		}
 		findings = append(findings, f.WithEvidence(group.evidence...))
 	}
-	return findings, notChecked
+	return findings
 }
 
 // groupUnreadyPods groups the pods that are not ready by their problem.
@@ -217,13 +214,6 @@ func explainSlowStart(pod *collect.Pod) podProblem {
 const whyEmptyVolumeWaits = "A node with an empty volume can start only while the controller quorum has a leader. " +
 	"If a majority of the controllers have lost their volumes, no leader can be elected. " +
 	"In that case, run 'kraftctl recover'."
-
-func firstLogError(pod *collect.Pod) *collect.LogError {
-	if len(pod.Errors.Value) == 0 {
-		return nil
-	}
-	return &pod.Errors.Value[0]
-}
 
 // checkLostVolumes reports a quorum in which too few voters still have a volume.
 func checkLostVolumes(cluster *collect.Cluster) []finding.Finding {

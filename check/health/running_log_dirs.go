@@ -75,7 +75,10 @@ func checkReportedLogDirs(p *check.Pass) {
 			continue
 		}
 
-		p.MarkChecked(check.AreaDirectories)
+		// In a report about pods, this area would imply that their volumes were read.
+		if leader := p.Cluster.LeaderQuery(); leader == nil || !leader.IsForwarded {
+			p.MarkChecked(check.AreaDirectories)
+		}
 		for _, dir := range probe.LogDirs.Value {
 			switch {
 			case dir.IsOffline:

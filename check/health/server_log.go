@@ -43,7 +43,7 @@ var loggedFault = finding.Register(finding.Rule{
 	Slug:     "logged-fault",
 	Severity: finding.Warning,
 	What: "A running node has logged a fault whose effect remains: it ran out of memory, its log cleaner failed, " +
-		"or retention deleted new records because of their timestamps.",
+		"retention deleted new records because of their timestamps, or a broker in a pod marked replicas as stray.",
 	Why: "The node looks healthy, but has lost records or has stopped some of its work.",
 	Fix: "Pass the message to 'kraftctl explain' to see its cause and fix.",
 })

@@ -3,6 +3,7 @@
 package health
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -73,13 +74,15 @@ func checkStrimzi(p *check.Pass) {
 		if cluster.Unknown != "" {
 			p.Skip("the Strimzi resources of "+workload, cluster.Unknown)
 		}
+		operator := cmp.Or(pods[0].Operator, &collect.ContainerLog{})
+		checkOperatorLog(p, operator, pods)
 		for _, condition := range cluster.Conditions {
 			if f, isReported := conditionFinding(cluster, condition, place); isReported {
-				p.Report(f)
+				p.Report(withOperatorLines(f, operator))
 			}
 		}
 		for _, f := range progressFindings(cluster, pods, place) {
-			p.Report(f)
+			p.Report(withOperatorLines(f, operator))
 		}
 		if f, isReported := clusterIDFinding(cluster, pods, place); isReported {
 			p.Report(f)

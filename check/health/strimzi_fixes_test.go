@@ -16,7 +16,7 @@ func TestStrimziFix(t *testing.T) {
 	pod := &collect.Pod{Status: podstatus.Status{
 		Name:     "shop-dual-3",
 		NodeID:   nodeID,
-		ExitCode: exitAfterSIGKILL,
+		ExitCode: 137,
 		Reason:   "OOMKilled",
 		Strimzi:  &podstatus.Strimzi{Name: "shop", Kubectl: finding.NewCommand("kubectl")},
 	}}
@@ -57,7 +57,7 @@ func TestStrimziPodRepairWaitsForLostMetadata(t *testing.T) {
 	place := finding.Place{File: "k8s://kafka/pod/shop-dual-0"}
 
 	for _, isLost := range []bool{false, true} {
-		findings, _ := checkPods(pods)
+		findings := checkPods(pods)
 		if isLost {
 			loss := start.MetadataLost.At(place, "the claim may hold the last copy")
 			loss.Fix = finding.Forbidf(finding.Start(0), "Do not start node 0.")

@@ -189,7 +189,7 @@ func pendingChangeFinding(
 			g.Resource, g.Current, g.Observed))
 	}
 	f.Fix = finding.Advice("Check that the operator is running.").
-		Run(kubectl.With("get", "pods", "--all-namespaces", "--selector=strimzi.io/kind=cluster-operator")).
+		Run(kubectl.With("get", "pods", "--all-namespaces", podstatus.OperatorSelector)).
 		Thenf("Check that its STRIMZI_NAMESPACE and STRIMZI_CUSTOM_RESOURCE_SELECTOR include this cluster.").
 		Thenf("Read the operator's log to see what it is waiting for.")
 	return f.WithEvidence(describeDifferences(progress.Differences)...), true

@@ -37,7 +37,7 @@ func exitedStrimziVoter(cluster *podstatus.Strimzi, message string) *collect.Pod
 	pod.ExitCode = 1
 	pod.VoterClaim.IsMissing = false
 	pod.VoterClaim.IsBound = true
-	pod.Errors.Value = []collect.LogError{{Message: message}}
+	pod.Log = &collect.ServerLog{Errors: collect.Observe([]collect.LogError{{Message: message}})}
 	return pod
 }
 
@@ -78,7 +78,7 @@ func TestOrderOfFindingsForFailedSurvivor(t *testing.T) {
 		logged    string
 		wantRules []string
 	}{
-		{logged: "Exiting Kafka due to fatal exception", wantRules: []string{start.MetadataLost.Slug, podFailed.Slug}},
+		{logged: "Exiting Kafka due to fatal exception", wantRules: []string{start.MetadataLost.Slug, nodeStopped.Slug}},
 
 		// A voter with another cluster ID cannot join the empty quorum, so it cannot truncate its log.
 		{logged: invalidClusterID, wantRules: []string{strimziClusterID.Slug}},

@@ -37,7 +37,9 @@ func quoteUnexplainedWarning(findings []finding.Finding, clusters []*collect.Clu
 			consider(log.ReplicationWarning, log.Path)
 		}
 		for _, pod := range cluster.Pods {
-			consider(pod.ReplicationWarning, "the log of pod "+pod.Name)
+			if pod.Log != nil {
+				consider(pod.Log.ReplicationWarning, "the log of pod "+pod.Name)
+			}
 		}
 	}
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/source/podstatus"
 )
 
 func TestUnexplainedWarningIsQuotedOnlyWithoutCause(t *testing.T) {
@@ -17,8 +18,7 @@ func TestUnexplainedWarningIsQuotedOnlyWithoutCause(t *testing.T) {
 		log.WriteString(stamp + "INFO [RaftManager id=3] Disconnecting from node 1 due to request timeout. (logger)\n")
 		log.WriteString(strings.Repeat(stamp+"WARN A warning of another thread (logger)\n", 2))
 	}
-	pod := &collect.Pod{}
-	pod.SetLog(log.String(), nil)
+	pod := podWithLog(t, podstatus.Status{}, log.String())
 	cluster := &collect.Cluster{}
 	cluster.Pods = []*collect.Pod{pod}
 

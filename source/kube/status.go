@@ -29,23 +29,29 @@ const (
 type Description struct {
 	podstatus.Status
 
-	// Log is the end of the container's log, if HasLog is true. It is not redacted, so it may
-	// contain the secrets in Settings, which is the node's configuration or nil.
-	Log      string
-	HasLog   bool
+	// Log is the log of the container, or nil. It may contain the secrets in Settings, which is
+	// the node's configuration or nil.
+	Log      *Log
 	Settings *config.Node
 
 	// Err is why the log or the events of the pod could not be read.
 	Err error
+
+	// OperatorLog and OperatorErr are the results of [Workload.ReadOperatorLog]. They are set only
+	// for the first pod of a workload.
+	OperatorLog *Log
+	OperatorErr error
 }
 
-// Describe returns the state of a member's pod. If the pod is not ready, the result includes
-// the end of the log of the container that is holding it up.
+// Describe returns the state of a member's pod, with the log of Kafka or of the init container
+// that is holding the pod up.
 func (w *Workload) Describe(ctx context.Context, member *Member, now time.Time) *Description {
 	summary := member.summarizeStatus(now)
 	summary.Workload = w.Address.String()
 	summary.Strimzi = w.describeStrimzi(now)
+	summary.Settings = member.Config
 	namespace := member.Address.Namespace
+	summary.Kubectl = w.client.ShellCommand(namespace)
 
 	isAbsent := summary.State == podstatus.Absent
 	switch {
@@ -63,7 +69,7 @@ func (w *Workload) Describe(ctx context.Context, member *Member, now time.Time) 
 		w.addBlockingEvent(ctx, member, summary, now)
 	}
 
-	w.addLog(ctx, member, summary)
+	w.addLog(ctx, member, summary, now)
 	return summary
 }
 
@@ -77,44 +83,6 @@ func (w *Workload) PodStates(now time.Time) []podstatus.Status {
 		states[i].Message = "" // may be the end of a log, with secrets
 	}
 	return states
-}
-
-// addLog adds the end of the log of the container that summary names, if that container
-// has exited or is running but not ready.
-func (w *Workload) addLog(ctx context.Context, member *Member, summary *Description) {
-	isRunning := member.pod.statusOf(summary.Container).State.Running != nil
-	hasExited := summary.State == podstatus.Exited
-	isStarting := summary.State == podstatus.Starting && isRunning
-	if !hasExited && !isStarting {
-		return
-	}
-
-	// The log of a container that has just been restarted does not have the error yet.
-	args := []string{"logs", member.Name(), "--container=" + summary.Container}
-	if hasExited && isRunning {
-		args = append(args, "--previous")
-	}
-	namespace := member.Address.Namespace
-	summary.LogCommand = w.client.ShellCommand(namespace, args...)
-
-	output, err := w.client.request(ctx, namespace, nil, append(args, "--tail=2000")...)
-	if err != nil {
-		summary.Err = err
-		return
-	}
-
-	// The kubelet may have restarted the container since its status was read, or removed
-	// the log. With FallbackToLogsOnError, the status has a copy of the last lines.
-	log := string(output)
-	if strings.TrimSpace(log) == "" || strings.HasPrefix(log, "unable to retrieve container logs") {
-		log = summary.Message
-	}
-	if hasExited {
-		summary.Message = "" // the message may contain secrets, and only the log is redacted
-	}
-	summary.Log = log
-	summary.HasLog = true
-	summary.Settings = member.Config
 }
 
 // blockingReasons are the events that explain why a pod or its sandbox has not been created.
@@ -176,6 +144,7 @@ func (m *Member) summarizeStatus(now time.Time) *Description {
 		Name:       m.Name(),
 		Address:    m.Address.String(),
 		HasFSGroup: m.pod.Spec.SecurityContext.FSGroup != nil,
+		Pool:       m.pod.Metadata.Labels[strimziPoolLabel],
 		VoterClaim: m.describeVoterClaim(),
 	}}
 	if m.Config != nil {
@@ -184,8 +153,9 @@ func (m *Member) summarizeStatus(now time.Time) *Description {
 		summary.NodeID = new(int32(m.Ordinal)) //nolint:gosec // the name of the pod ends with the node ID
 	}
 	for _, mount := range m.kafka.VolumeMounts {
-		if m.pod.isClaim(mount) {
-			summary.ClaimMounts = append(summary.ClaimMounts, mount.MountPath)
+		if source := m.pod.volume(mount.Name).PersistentVolumeClaim; source != nil {
+			claimMount := podstatus.ClaimMount{Claim: source.ClaimName, Path: mount.MountPath}
+			summary.ClaimMounts = append(summary.ClaimMounts, claimMount)
 		}
 	}
 

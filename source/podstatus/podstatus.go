@@ -22,6 +22,8 @@ type Status struct {
 
 	// Strimzi is the cluster to which the pod belongs. It is nil unless the operator manages the pod.
 	Strimzi *Strimzi `json:"strimzi,omitempty"`
+	// Pool is the KafkaNodePool of a pod that Strimzi manages.
+	Pool string `json:"pool,omitempty"`
 	// VoterClaim is the claim for the metadata log of a Strimzi controller. It is nil for other
 	// nodes, and if the claims are unknown.
 	VoterClaim *Claim `json:"voterClaim,omitempty"`
@@ -43,8 +45,8 @@ type Status struct {
 
 	// HasFSGroup is true if the pod's security context sets fsGroup.
 	HasFSGroup bool `json:"hasFsGroup,omitempty"`
-	// ClaimMounts are the paths at which Kafka's container mounts persistent volume claims.
-	ClaimMounts []string `json:"claimMounts,omitempty"`
+	// ClaimMounts are the persistent volume claims of Kafka's container.
+	ClaimMounts []ClaimMount `json:"claimMounts,omitempty"`
 	// HasEmptyVolume is true if the node's log directories were read, and none is formatted.
 	HasEmptyVolume bool `json:"hasEmptyVolume,omitempty"`
 
@@ -52,7 +54,19 @@ type Status struct {
 	// it does not exist, of its StatefulSet or Kafka resource.
 	LogCommand      finding.Command `json:"logCommand,omitzero"`
 	DescribeCommand finding.Command `json:"describeCommand,omitzero"`
+
+	// Kubectl is the start of a kubectl command for the pod's namespace.
+	Kubectl finding.Command `json:"kubectl,omitzero"`
 }
+
+// ClaimMount is a PersistentVolumeClaim and the path at which a container mounts it.
+type ClaimMount struct {
+	Claim string `json:"claim"`
+	Path  string `json:"path"`
+}
+
+// OperatorSelector is the option that selects the pods of the Strimzi operator.
+const OperatorSelector = "--selector=strimzi.io/kind=cluster-operator"
 
 // PauseAnnotation keeps the Strimzi operator from reconciling a resource.
 const PauseAnnotation = "strimzi.io/pause-reconciliation"
