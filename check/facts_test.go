@@ -41,6 +41,7 @@ var kindNames = map[collect.Kinds]string{
 	collect.KindLeader:             "KindLeader",
 	collect.KindAdvertised:         "KindAdvertised",
 	collect.KindAdvertisedHosts:    "KindAdvertisedHosts",
+	collect.KindContacts:           "KindContacts",
 	collect.KindReadiness:          "KindReadiness",
 	collect.KindRunningConfig:      "KindRunningConfig",
 	collect.KindRemoteConfigs:      "KindRemoteConfigs",

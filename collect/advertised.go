@@ -92,8 +92,12 @@ func (c *clusterInputs) findBootstrapBroker(connector Connector) (bootstrapBroke
 	}
 	for _, r := range c.routes {
 		isDirect := r.Address != "" && !r.IsForwarded
-		if isDirect && isBrokerListener(connector, r.options) {
-			return bootstrapBroker{options: r.options}, true
+		options := r.options
+		if r.broker != "" {
+			options.Servers = []string{r.broker} // the first server may be down
+		}
+		if isDirect && (r.broker != "" || isBrokerListener(connector, options)) {
+			return bootstrapBroker{options: options}, true
 		}
 	}
 	return bootstrapBroker{}, false

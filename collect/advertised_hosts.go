@@ -20,6 +20,9 @@ type AdvertisedHost struct {
 	Host     string `json:"host"`
 	Port     uint16 `json:"port"`
 
+	// IsLocalNode is true if the broker's configuration file is on this machine.
+	IsLocalNode bool `json:"localNode,omitempty"`
+
 	// Resolves is true if Host is an IP address or a name that resolves. It is unknown if
 	// the lookup had no clear result.
 	Resolves Fact[bool] `json:"resolves,omitzero"`
@@ -52,6 +55,7 @@ func (c *clusterInputs) lookUpAdvertisedHosts(connector Connector) []*Advertised
 		}
 		for _, endpoint := range brokers[id].Endpoints {
 			host := &AdvertisedHost{NodeID: id, Listener: endpoint.Name, Host: endpoint.Host, Port: endpoint.Port}
+			host.IsLocalNode = c.localNode(id) != nil
 			hosts = append(hosts, host)
 		}
 	}
@@ -61,7 +65,9 @@ func (c *clusterInputs) lookUpAdvertisedHosts(connector Connector) []*Advertised
 	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
 	defer cancel()
 	forEachProbe(hosts, func(host *AdvertisedHost) { host.Resolves = host.lookUp(ctx, connector) })
-	forEachProbe(hosts, func(host *AdvertisedHost) {
+
+	// A firewall often hides one listener of every broker, which must cost only one timeout.
+	forEachQuery(hosts, func(host *AdvertisedHost) {
 		if host.Resolves.Value {
 			host.connect(connector)
 		}

@@ -36,9 +36,6 @@ type BrokerView struct {
 
 	// TopicDefaults has the values that the broker uses for the configs that a topic does not set.
 	TopicDefaults map[string]string `json:"topicDefaults,omitempty"`
-
-	// CutOff lists fenced brokers that answer clients, but whose metadata no longer advances.
-	CutOff []int32 `json:"cutOff,omitempty"`
 }
 
 // Gap is a part of the cluster's state that a [BrokerView] lacks.
@@ -112,7 +109,7 @@ func readBrokerState(
 	defer conn.Close()
 
 	ctx := context.Background()
-	chosen, frozen, err := chooseBroker(ctx, conn, options.Servers[0])
+	chosen, listedEarlier, err := chooseBroker(ctx, conn, options.Servers[0], status.Value)
 	if err != nil {
 		return nil, err
 	}
@@ -137,10 +134,13 @@ func readBrokerState(
 	if state.Filtered == nil {
 		state.Filtered = state.findHiddenTopics(ctx, conn)
 	}
-	state.CutOff = sliceutil.Filter(frozen, func(id int32) bool {
-		broker := state.Image.Brokers[id]
-		return broker != nil && broker.Fenced
-	})
+
+	// Before Kafka 4.0, only a stale broker still has the address of a fenced one.
+	for _, b := range listedEarlier {
+		if broker := state.Image.Brokers[b.NodeID]; broker != nil && len(broker.Endpoints) == 0 {
+			broker.Endpoints = newViewBroker(b.NodeID, b.Host, b.Port, b.Rack, conn.Protocol()).Endpoints
+		}
+	}
 	return state, nil
 }
 
@@ -175,6 +175,7 @@ func (c *collector) addBrokerViews() {
 			continue
 		}
 		r.Status = state.Quorum
+		r.broker = state.Server
 		r.options.Servers = slices.Insert(
 			sliceutil.Reject(r.options.Servers, func(s string) bool { return s == state.Server }), 0, state.Server)
 

@@ -13,10 +13,10 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-const (
-	// viewListener stands for the name of the queried listener, which Kafka does not report.
-	viewListener = "<client>"
+// UnnamedListener stands for the name of the listener in a [BrokerView], which Kafka does not report.
+const UnnamedListener = "<client>"
 
+const (
 	elrFeature = "eligible.leader.replicas.version"
 
 	// maxFullyDescribedTopics limits the topics of which all configs are requested. Kafka also sends
@@ -90,7 +90,7 @@ func failureOf(err error) *Reason {
 }
 
 func newViewBroker(id int32, host string, port int32, rack *string, protocol int16) *image.Broker {
-	endpoint := image.Endpoint{Name: viewListener, Host: host, Protocol: protocol}
+	endpoint := image.Endpoint{Name: UnnamedListener, Host: host, Protocol: protocol}
 	endpoint.Port = uint16(port) //nolint:gosec // Kafka stores ports in 16 bits
 	broker := &image.Broker{ID: id, Endpoints: []image.Endpoint{endpoint}}
 	if rack != nil {

@@ -7,9 +7,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -19,41 +22,19 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-// An idle active controller commits a record every 500 ms (metadata.max.idle.interval.ms).
-const (
-	frozenAfter        = 2 * time.Second
-	offsetPollInterval = 100 * time.Millisecond
-)
-
-// offsetWatch is the result of watching the metadata offset of one broker.
-type offsetWatch struct {
-	server   string
-	offset   int64 // negative if the broker reports none
-	advances bool
-}
-
-func (w offsetWatch) isFrozen() bool { return w.offset >= 0 && !w.advances }
-
-// watchOffset polls a broker until its metadata offset grows, or until frozenAfter has elapsed.
-func watchOffset(ctx context.Context, conn *remote.Cluster, server string) (offsetWatch, error) {
-	first, err := conn.MetadataOffset(ctx, server)
-	watch := offsetWatch{server: server, offset: first}
-
-	waiting, cancel := context.WithTimeout(ctx, frozenAfter)
-	defer cancel()
-	for err == nil && watch.isFrozen() && sleep(waiting, offsetPollInterval) {
-		watch.offset, err = conn.MetadataOffset(ctx, server)
-		watch.advances = watch.offset > first
-	}
-	return watch, err
-}
-
 // chooseBroker returns the broker at server, unless its metadata is frozen while that of another
-// broker advances. In that case, it returns the most advanced broker and the IDs of the frozen ones.
+// broker advances. In that case, it returns the most advanced broker, and the brokers that the frozen
+// one lists. status is nil if the quorum is unknown.
 func chooseBroker(
-	ctx context.Context, conn *remote.Cluster, server string,
-) (chosen offsetWatch, frozen []int32, err error) {
-	first, err := watchOffset(ctx, conn, server)
+	ctx context.Context, conn *remote.Cluster, server string, status *quorum.Status,
+) (chosen offsetWatch, listedEarlier []kmsg.DescribeClusterResponseBroker, err error) {
+	// A record that was committed after the leader's answer proves as much as a second poll.
+	fresh := int64(math.MaxInt64)
+	if status != nil && status.HighWatermark > 0 {
+		fresh = status.HighWatermark + 1
+	}
+
+	first, err := watchOffset(ctx, conn, server, fresh)
 	if err != nil || !first.isFrozen() {
 		return first, nil, err
 	}
@@ -68,38 +49,27 @@ func chooseBroker(
 
 	chosen = first
 	var mutex sync.Mutex
-	var group sync.WaitGroup
 	brokers, _ := splitAtLimit(cluster.Brokers, maxProbedBrokers)
-	for _, broker := range brokers {
-		group.Go(func() {
-			watch := first
-			if address := remote.Server(broker.Host, broker.Port); address != server {
-				// An address such as localhost:9092 can lead to another cluster on this machine.
-				other, err := conn.DescribeCluster(ctx, address)
-				if err != nil || other.ClusterID != cluster.ClusterID {
-					return
-				}
-				if watch, err = watchOffset(ctx, conn, address); err != nil {
-					return
-				}
-			}
+	forEachQuery(brokers, func(broker kmsg.DescribeClusterResponseBroker) {
+		address := remote.Server(broker.Host, broker.Port)
+		if address == server {
+			return
+		}
 
-			mutex.Lock()
-			defer mutex.Unlock()
-			if watch.isFrozen() {
-				frozen = append(frozen, broker.NodeID)
-			} else if watch.advances && watch.offset > chosen.offset {
-				chosen = watch
-			}
-		})
-	}
-	group.Wait()
+		// An address such as localhost:9092 can lead to another cluster on this machine.
+		other, err := conn.DescribeCluster(ctx, address)
+		if err != nil || other.ClusterID != cluster.ClusterID {
+			return
+		}
+		watch, err := watchOffset(ctx, conn, address, fresh)
 
-	if !chosen.advances {
-		return chosen, nil, nil
-	}
-	slices.Sort(frozen)
-	return chosen, frozen, nil
+		mutex.Lock()
+		defer mutex.Unlock()
+		if err == nil && watch.advances && watch.offset > chosen.offset {
+			chosen = watch
+		}
+	})
+	return chosen, brokers, nil
 }
 
 // unfencedServers returns the HOST:PORT of each unfenced broker in a view, by node ID.

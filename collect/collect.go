@@ -40,9 +40,14 @@ type Needs struct {
 	LiveMetadata Fact[*Metadata]
 
 	// OnlyState is used in place of Kinds. It collects only [ClusterSurvey.Quorums] without the
-	// probes, [Cluster.LiveMetadata] and [ClusterSurvey.StoredMetadata]. The clusters then have no
-	// nodes, at most one metadata log of each is replayed, and the opener needs no deadline.
+	// probes, the metadata, [ClusterSurvey.Contacts] and [ClusterSurvey.AdvertisedHosts]. The clusters
+	// then have no nodes, at most one metadata log of each is replayed, and the opener needs no deadline.
 	OnlyState bool
+
+	// SkipSilentControllers uses the metadata of a broker if the controllers do not accept a
+	// connection within a moment. If the result is not a healthy cluster, the caller should check
+	// [Result.HasSkippedReachableControllers], and collect the facts again without this option.
+	SkipSilentControllers bool
 
 	// VerifyAllSegments decodes every file of each metadata log. Otherwise, only what Kafka
 	// checks or loads at startup is read, unless that turns out to be corrupt.
@@ -137,6 +142,10 @@ type collector struct {
 	connector Connector
 	halfTime  func() Connector
 
+	// prober has no deadline, and a short timeout. The state of a node rests on its answers, so they
+	// must not depend on how much time other queries have used.
+	prober Connector
+
 	nodes        []*configuredNode
 	clusters     []*clusterInputs
 	unattributed *Cluster // receives the facts that belong to no particular cluster
@@ -154,6 +163,7 @@ func newCollector(set *source.Set, needs Needs) *collector {
 	}
 	if opener := needs.Opener; opener != nil {
 		c.connector = opener
+		c.prober = opener.WithHalfTimeout()
 		c.halfTime = func() Connector {
 			if needs.OnlyState {
 				return opener

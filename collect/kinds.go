@@ -53,6 +53,8 @@ const (
 	KindAdvertised
 	// KindAdvertisedHosts is the list [ClusterSurvey.AdvertisedHosts].
 	KindAdvertisedHosts
+	// KindContacts is the list [ClusterSurvey.Contacts].
+	KindContacts
 	// KindReadiness is [NodeSurvey.Readiness] and [NodeSurvey.HasProcess].
 	KindReadiness
 	// KindRunningConfig is [NodeSurvey.RunningConfig].

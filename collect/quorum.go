@@ -61,6 +61,9 @@ type route struct {
 	// earlierDeadline is set if the deadline was extended for a broker view. It has the time that is
 	// left for the controllers, which must not delay the answer a second time.
 	earlierDeadline Connector
+
+	// lateAnswer is set by skipSilentControllers. It delivers whether the leader has accepted a connection.
+	lateAnswer <-chan bool
 }
 
 // addRoute adds the controllers in a node's configuration, as a route. Nodes that list the

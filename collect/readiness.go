@@ -86,8 +86,8 @@ func (n *configuredNode) queryReadiness(ctx context.Context, connector Connector
 		return
 	}
 
-	const pollInterval = settlingTime / 4
-	deadline := now().Add(settlingTime)
+	const pollInterval = SettlingTime / 4
+	deadline := now().Add(SettlingTime)
 	for {
 		latest := readReadiness(connector, n.listeners)
 		if latest.Reason.Cause == TimedOut && n.Readiness.Known() {

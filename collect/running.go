@@ -12,9 +12,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
-// settlingTime is how long a running node may take to become ready, and how long a
+// SettlingTime is how long a running node may take to become ready, and how long a
 // replica may take to catch up, before that counts as a problem.
-const settlingTime = 2 * time.Second
+const SettlingTime = 2 * time.Second
 
 // contactClusters adds the addresses that the user passed to c.clusters, and contacts each cluster.
 func (c *collector) contactClusters(ctx context.Context) {
@@ -37,6 +37,7 @@ func (c *collector) addAddresses() {
 // fetches the cluster metadata. firstRound serves all queries but the last, and must leave
 // time for it.
 func (c *collector) contact(ctx context.Context, cluster *clusterInputs, firstRound Connector) {
+	start := c.needs.now()
 	var group sync.WaitGroup
 	group.Go(func() { forEachQuery(cluster.routes, func(r *route) { r.queryStatus(firstRound, c.needs.now) }) })
 	if c.queriesNodes() {
@@ -51,6 +52,9 @@ func (c *collector) contact(ctx context.Context, cluster *clusterInputs, firstRo
 	}
 	for _, node := range cluster.nodes {
 		node.noteObserver(leader.Status.Value)
+	}
+	if c.needs.SkipSilentControllers {
+		leader.skipSilentControllers(c.connector, c.needs.now().Sub(start))
 	}
 	if metadata := fetchMetadata(c.connector, leader.options); metadata.Known() {
 		cluster.metadata = metadata
@@ -74,6 +78,7 @@ func (c *collector) examine(cluster *clusterInputs) {
 	var (
 		advertised      Fact[Advertised]
 		advertisedHosts []*AdvertisedHost
+		contacts        []*Contact
 		brokerProbes    []*BrokerProbe
 		tlsListeners    []*TLSListener
 	)
@@ -85,7 +90,7 @@ func (c *collector) examine(cluster *clusterInputs) {
 	group.Go(func() { forEachQuery(cluster.nodes, c.examineNode) })
 	if cluster.metadata.Known() {
 		group.Go(func() { advertised = cluster.probeAdvertised(connector) })
-		group.Go(func() { advertisedHosts = cluster.lookUpAdvertisedHosts(c.halfTime()) })
+		group.Go(func() { contacts, advertisedHosts = c.contactNodes(cluster) })
 		group.Go(func() { brokerProbes = c.probeBrokers(cluster, c.halfTime(), allBrokers) })
 	}
 	group.Go(func() { tlsListeners = cluster.probeCertificates(c.halfTime()) })
@@ -105,6 +110,7 @@ func (c *collector) examine(cluster *clusterInputs) {
 	cluster.facts.SplitBrain = cluster.compareLeaders(connector)
 	cluster.facts.Advertised = advertised
 	cluster.facts.AdvertisedHosts = advertisedHosts
+	cluster.facts.Contacts = contacts
 	cluster.facts.BrokerProbes = brokerProbes
 	cluster.facts.RemoteConfigs = remoteConfigsOf(brokerProbes)
 	cluster.facts.TLSListeners = tlsListeners
@@ -177,9 +183,9 @@ func (r *Result) LookAgain(ctx context.Context) {
 
 	// A long wait for an unreachable server has already served as a pause, and has used up
 	// much of the timeout.
-	const shortPause = settlingTime / 4
-	pause := settlingTime
-	if c.examineTime > settlingTime {
+	const shortPause = SettlingTime / 4
+	pause := SettlingTime
+	if c.examineTime > SettlingTime {
 		pause = shortPause
 	}
 	if !sleep(ctx, pause) {
@@ -196,22 +202,15 @@ func (r *Result) LookAgain(ctx context.Context) {
 // takeSecondLook repeats the queries whose results may have changed during the pause.
 func (c *collector) takeSecondLook(cluster *clusterInputs, leader *route) *SecondLook {
 	look := &SecondLook{}
-	status := leader.Status
-	if status.Known() { // otherwise, the query could wait for another timeout
-		status = describeQuorum(c.connector, leader.options)
+	if leader.Status.Known() { // otherwise, the query could wait for another timeout
+		// A silent broker uses up the deadline, and only this query shows whether it has stopped.
+		look.Quorum = describeQuorum(c.prober, leader.options)
 	}
 	switch {
 	case cluster.view != nil:
 		look.Metadata = c.readViewAgain(cluster)
 	case cluster.metadata.Known():
 		look.Metadata = fetchMetadata(c.connector, leader.options)
-	}
-	if status.Known() {
-		for _, replica := range slices.Concat(status.Value.Voters, status.Value.Observers) {
-			if replica.ID == status.Value.LeaderID || !status.Value.IsSilent(replica.ID) {
-				look.ActiveBrokers = append(look.ActiveBrokers, replica.ID)
-			}
-		}
 	}
 
 	for _, node := range cluster.nodes {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
@@ -32,6 +33,9 @@ type ClusterSurvey struct {
 
 	// AdvertisedHosts has an entry for each listener of each broker that is not fenced.
 	AdvertisedHosts []*AdvertisedHost `json:"advertisedHosts,omitempty"`
+
+	// Contacts has an entry for each broker that is unfenced or has replicas, and for each stopped voter.
+	Contacts []*Contact `json:"contacts,omitempty"`
 
 	// RemoteConfigs has the configurations of the running brokers that are not local nodes.
 	RemoteConfigs BrokerConfigs `json:"remoteConfigs,omitempty"`
@@ -86,10 +90,8 @@ type NodeSurvey struct {
 // SecondLook holds facts that were collected again after a pause. They distinguish a
 // problem from a change in progress, such as a replica that is catching up.
 type SecondLook struct {
-	Metadata Fact[*Metadata] `json:"-"`
-
-	// ActiveBrokers are the quorum leader and the nodes from which it has just heard.
-	ActiveBrokers []int32 `json:"activeBrokers,omitempty"`
+	Metadata Fact[*Metadata]      `json:"-"`
+	Quorum   Fact[*quorum.Status] `json:"quorum,omitzero"`
 
 	// BrokerConfigs covers both local and remote brokers.
 	BrokerConfigs BrokerConfigs `json:"brokerConfigs,omitempty"`

@@ -81,7 +81,7 @@ func TestSilentServerDoesNotDelayOthers(t *testing.T) {
 
 	var readAt time.Time
 	connector := timedConnector{until: time.Now().Add(2 * time.Second), onRead: func() { readAt = time.Now() }}
-	c := &collector{connector: connector, halfTime: func() Connector { return connector }}
+	c := &collector{connector: connector, prober: connector, halfTime: func() Connector { return connector }}
 	query := &QuorumQuery{ConfigFiles: []string{"a.properties"}, Status: Observe(&quorum.Status{Answered: healthy})}
 	c.examine(&clusterInputs{
 		routes:   []*route{{QuorumQuery: query, options: remote.Options{Servers: []string{silent, healthy}}}},

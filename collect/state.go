@@ -17,6 +17,9 @@ func (c *collector) stateFacts(cluster *clusterInputs) *Cluster {
 	for _, r := range cluster.routes {
 		facts.Quorums = append(facts.Quorums, r.QuorumQuery)
 	}
+	if cluster.metadata.Known() {
+		facts.Contacts, facts.AdvertisedHosts = c.contactNodes(cluster)
+	}
 	if len(cluster.disks) > 0 && !cluster.metadata.Known() {
 		facts.StoredMetadata = loadNewestState(cluster.disks)
 	}

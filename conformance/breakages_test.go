@@ -162,7 +162,7 @@ var breakages = []breakage{
 	{
 		name:      "a broker that is gone permanently",
 		inject:    leaveBrokerRegistered,
-		wantFirst: "broker-down: broker 14 is fenced and has no replicas",
+		wantFirst: "broker-down: broker 14 is down and has no replicas",
 	},
 	{
 		name:      "a replication throttle that was left behind",

@@ -179,7 +179,7 @@ func (c *hiddenCluster) verifyCutOffBroker(t *testing.T) {
 	c.ns.cut("6")
 	c.expect(t, "oncall", 4, "status", 1, "node 6 is down", "1 partition is offline")
 	c.mustNeverPass(t, "oncall", 6, "status", 1, "node 6 is cut off", "1 partition is offline")
-	c.mustNeverPass(t, "oncall", 6, "doctor", 1, "broker 6 is running, but is cut off", "audit-0")
+	c.mustNeverPass(t, "oncall", 6, "doctor", 1, "broker 6 is cut off", "audit-0")
 	c.mustNeverPass(t, "oncall", 6, "ready", 1)
 	c.ns.cut()
 	c.expect(t, "oncall", 6, "status --wait 1m", 0)

@@ -466,7 +466,7 @@ func TestDoctorUnreachableAddress(t *testing.T) {
 		waitForBroker(t, n)
 	}
 
-	want := "advertised-address: broker 3 is running, but is unreachable at its advertised address " + wrong
+	want := "advertised-address: broker 3 is unreachable from here at its advertised address " + wrong
 	waitForFirstFinding(t, nodes[2:], want)
 	waitForFirstFinding(t, nil, want, "kafka://"+bootstrap)
 	if findings := runDoctor(t, nil, "kafka://"+bootstrap).Findings; len(findings) != 1 {

@@ -34,6 +34,13 @@ func (o *Opener) WithoutDeadline() *Opener {
 	return &unlimited
 }
 
+// WithHalfTimeout is like [Opener.WithoutDeadline], but gives each request half of --timeout.
+func (o *Opener) WithHalfTimeout() *Opener {
+	limited := o.WithoutDeadline()
+	limited.Connection.Timeout = cmp.Or(o.Connection.Timeout, remote.DefaultTimeout) / 2
+	return limited
+}
+
 // WithHalfDeadline returns a copy of o whose requests must complete within half of the time
 // that remains until the deadline of [Opener.StartDeadline].
 func (o *Opener) WithHalfDeadline() *Opener {

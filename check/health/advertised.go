@@ -2,9 +2,9 @@ package health
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -24,60 +24,22 @@ var advertisedAddress = finding.Register(finding.Rule{
 
 func init() {
 	register(check.Check{
-		Subject: "advertised broker addresses",
-		Needs:   collect.KindAdvertised,
-		Optional: collect.KindConfig | collect.KindVoters | collect.KindStores | collect.KindAdvertisedHosts |
-			collect.KindLiveMetadata | collect.KindSecondLook | collect.KindLeader,
-		Cluster: checkAdvertisedAddresses,
+		Subject:  "advertised broker addresses",
+		Needs:    collect.KindAdvertised,
+		Optional: collect.KindConfig | collect.KindVoters | collect.KindStores | nodestate.Kinds,
+		Cluster:  checkAdvertisedAddresses,
 	})
 }
 
-// addressState is what the connection to a broker's advertised address shows.
-type addressState int
-
-const (
-	addressWorks        addressState = iota // the connection succeeded
-	addressNotChecked                       // a timeout or an error on this machine prevented the test
-	addressRejectsLogin                     // the broker rejected the credentials
-	addressNotRouted                        // the broker is unfenced, and kraftctl may be behind a port-forward
-	addressBrokerDown                       // the address is unreachable, and the broker may be stopped
-	addressWrong                            // the host is unknown, or a local broker is unreachable there
-)
-
-// stateOfAddress classifies the result of connecting to a broker's advertised address. It
-// may request a second query of the cluster; see [Pass.SecondLook].
-func stateOfAddress(p *check.Pass, broker *collect.AdvertisedBroker) addressState {
-	if broker.Failure == nil {
-		return addressWorks
+// isWrongAddress reports whether a failed connection shows a mistake in advertised.listeners, even
+// if no other broker can be reached either. That takes a local node, because this machine may
+// otherwise be outside the cluster's network.
+func isWrongAddress(p *check.Pass, broker *collect.AdvertisedBroker) bool {
+	if broker.Failure == nil || len(check.Configured(p.GivenNodes)) == 0 {
+		return false
 	}
-	switch broker.Failure.Cause {
-	case collect.TimedOut, collect.LocalError:
-		return addressNotChecked
-	case collect.LoginRefused:
-		return addressRejectsLogin
-	}
-
-	// Without a local node, this machine may be outside the cluster's network. Only the quorum
-	// leader can then show that an unfenced broker has stopped.
-	if len(check.Configured(p.GivenNodes)) == 0 {
-		if hasStoppedFetching(p, broker.NodeID) {
-			return addressBrokerDown
-		}
-		return addressNotRouted
-	}
-	if p.LocalNode(broker.NodeID) == nil && broker.Failure.Cause != collect.UnknownHost {
-		return addressBrokerDown
-	}
-	return addressWrong
-}
-
-// hasStoppedFetching reports whether the quorum leader is known to no longer hear from a node. It
-// prefers the answer after a pause, but unreachable brokers may have left no time for that query.
-func hasStoppedFetching(p *check.Pass, id int32) bool {
-	if look := p.SecondLook(); look != nil && len(look.ActiveBrokers) > 0 {
-		return !slices.Contains(look.ActiveBrokers, id)
-	}
-	return p.Cluster.LeaderQuery() != nil && !isReplicatingMetadata(p, id)
+	cause := broker.Failure.Cause
+	return cause == collect.UnknownHost || cause == collect.NoAnswer && p.LocalNode(broker.NodeID) != nil
 }
 
 // advertisedPlace returns the broker's advertised.listeners setting if its file is known,
@@ -87,8 +49,14 @@ func advertisedPlace(p *check.Pass, broker *collect.AdvertisedBroker) finding.Pl
 	return p.PlaceOfNode(broker.NodeID, address, "advertised.listeners", "listeners")
 }
 
-// checkAdvertisedAddresses reports the brokers that cannot be reached, or that reject the
-// credentials, at the address that they advertise.
+// explainsFailure reports whether checkNodeStates covers a failed connection to a broker.
+func explainsFailure(states nodestate.Table, id int32) bool {
+	node := states.Node(id)
+	return states.NoContact != "" || node.State == nodestate.Unreachable || node.HasProblem()
+}
+
+// checkAdvertisedAddresses reports the advertised addresses that fail for a reason that kraftctl can
+// name, such as rejected credentials.
 func checkAdvertisedAddresses(p *check.Pass) {
 	var rejecting []*collect.AdvertisedBroker
 	firstByAddress := map[string]*collect.AdvertisedBroker{}
@@ -103,23 +71,14 @@ func checkAdvertisedAddresses(p *check.Pass) {
 		}
 		firstByAddress[broker.Address] = broker
 
-		if reportRejectedHandshake(p, broker) || isOutlier(p, broker) {
-			continue
-		}
-
-		subject := fmt.Sprintf("the advertised address of broker %d", broker.NodeID)
-		switch stateOfAddress(p, broker) {
-		case addressNotChecked:
-			p.Skip(subject, broker.Failure.String())
-		case addressNotRouted:
-			p.Skip(subject, broker.Failure.Message+". The broker is unfenced, but unreachable from here. This is "+
-				"expected if you connect through a port-forward; otherwise, clients on this machine cannot use it")
-		case addressRejectsLogin:
+		switch {
+		case broker.Failure == nil || reportRejectedHandshake(p, broker):
+		case broker.Failure.Cause == collect.LoginRefused:
 			rejecting = append(rejecting, broker)
-		case addressBrokerDown:
-			p.Report(unreachableBrokerFinding(broker, advertisedPlace(p, broker)))
-		case addressWrong:
+		case isWrongAddress(p, broker):
 			p.Report(wrongAddressFinding(broker, advertisedPlace(p, broker)))
+		case !explainsFailure(nodeStates(p), broker.NodeID):
+			p.Skip(fmt.Sprintf("the advertised address of broker %d", broker.NodeID), broker.Failure.String())
 		}
 	}
 
@@ -137,22 +96,6 @@ func reportRejectedHandshake(p *check.Pass, broker *collect.AdvertisedBroker) bo
 	}
 	client := p.LocalNode(*clientID)
 	return client != nil && reportRejection(p, client, client.InterBrokerListenerName, *broker.Failure)
-}
-
-// isOutlier reports whether checkHostsAreReachable reports the address of a broker.
-func isOutlier(p *check.Pass, broker *collect.AdvertisedBroker) bool {
-	return slices.ContainsFunc(p.Cluster.AdvertisedHosts, func(host *collect.AdvertisedHost) bool {
-		return host.NodeID == broker.NodeID && host.Address() == broker.Address && len(reachablePeers(p, host)) > 0
-	})
-}
-
-func unreachableBrokerFinding(broker *collect.AdvertisedBroker, place finding.Place) finding.Finding {
-	f := brokerDown.At(place, "broker %d is unreachable from here", broker.NodeID)
-	f.NodeID = &broker.NodeID
-	f.Severity = finding.Error
-	f.Fix = startFix("broker", broker.NodeID).
-		Casef("If the broker is already running").Thenf("Check its advertised.listeners and any firewall.")
-	return f.WithEvidence(broker.Failure.Message)
 }
 
 func wrongAddressFinding(broker *collect.AdvertisedBroker, place finding.Place) finding.Finding {

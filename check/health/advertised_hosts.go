@@ -22,18 +22,11 @@ var advertisedHostUnknown = finding.Register(finding.Rule{
 
 func init() {
 	register(check.Check{
-		Subject: "the advertised host names",
-		Rules:   []*finding.Rule{advertisedHostUnknown},
-		Needs:   collect.KindAdvertisedHosts,
-		Optional: collect.KindAdvertised | collect.KindConfig | collect.KindLiveMetadata |
-			collect.KindSecondLook,
-		Cluster: checkHostsResolve,
-	})
-	register(check.Check{
-		Subject:  "the advertised addresses",
+		Subject:  "the advertised host names",
+		Rules:    []*finding.Rule{advertisedHostUnknown},
 		Needs:    collect.KindAdvertisedHosts,
-		Optional: collect.KindConfig | collect.KindLiveMetadata | collect.KindSecondLook,
-		Cluster:  checkHostsAreReachable,
+		Optional: collect.KindAdvertised | collect.KindConfig,
+		Cluster:  checkHostsResolve,
 	})
 }
 
@@ -56,7 +49,7 @@ func checkHostsResolve(p *check.Pass) {
 
 		address := host.Address()
 		hasWrongAddress := func(broker *collect.AdvertisedBroker) bool {
-			return broker.Address == address && stateOfAddress(p, broker) == addressWrong
+			return broker.Address == address && isWrongAddress(p, broker)
 		}
 		if slices.ContainsFunc(p.Cluster.Advertised.Value.Brokers, hasWrongAddress) {
 			continue // reported by checkAdvertisedAddresses
@@ -65,6 +58,7 @@ func checkHostsResolve(p *check.Pass) {
 		place := advertisedPlace(p, &collect.AdvertisedBroker{NodeID: host.NodeID, Address: address})
 		f := advertisedHostUnknown.At(place,
 			"possible cause: the advertised host name %s of broker %d does not resolve", host.Host, host.NodeID)
+		f.NodeID = &host.NodeID
 		f.Fix = finding.Fixf("Correct the host name of listener %s in advertised.listeners on broker %d.",
 			host.Listener, host.NodeID).Then(restartFix("broker", host.NodeID)).
 			Casef("If the name is already correct").Thenf("Check that it resolves on the clients' machines.")
@@ -88,61 +82,4 @@ func splitByLookup(hosts []*collect.AdvertisedHost, listener string) (resolving,
 		}
 	}
 	return resolving, failing
-}
-
-// checkHostsAreReachable reports a running broker that is unreachable at the address of a
-// listener, although other brokers are reachable on that listener.
-func checkHostsAreReachable(p *check.Pass) {
-	for _, host := range p.Cluster.AdvertisedHosts {
-		peers := reachablePeers(p, host)
-		if len(peers) == 0 {
-			continue
-		}
-
-		place := advertisedPlace(p, &collect.AdvertisedBroker{NodeID: host.NodeID, Address: host.Address()})
-		f := advertisedAddress.At(place, "broker %d is running, but is unreachable at its advertised address %s",
-			host.NodeID, host.Address())
-		f.Fix = finding.Fixf("Correct listener %s in advertised.listeners on broker %d.", host.Listener, host.NodeID).
-			Then(restartFix("broker", host.NodeID)).
-			Casef("If the address is already correct").Thenf("Check the firewall and any port mapping.")
-		p.Report(f.WithEvidence(host.Unreachable,
-			fmt.Sprintf("this machine can reach listener %s of %s", host.Listener, text.Nodes("broker", peers))))
-	}
-}
-
-// reachablePeers returns the brokers which show that an address is unreachable because of its
-// broker, and not because of where kraftctl runs. It returns nil if there is no such evidence.
-func reachablePeers(p *check.Pass, host *collect.AdvertisedHost) []int32 {
-	if host.Unreachable == "" {
-		return nil
-	}
-
-	// Behind NAT, a machine often cannot reach its own public address, although it reaches others.
-	mayLackHairpin := p.LocalNode(host.NodeID) != nil && !host.IsLoopback()
-
-	var peers []int32
-	failing := 0
-	hasRemotePeer := false
-	for _, other := range p.Cluster.AdvertisedHosts {
-		switch {
-		case other.Listener != host.Listener:
-		case !other.AcceptsConnections:
-			failing++
-		case !mayLackHairpin || p.LocalNode(other.NodeID) != nil:
-			peers = append(peers, other.NodeID)
-			hasRemotePeer = hasRemotePeer || !other.IsLoopback()
-		}
-	}
-
-	// A single loopback address may be a port-forward, or the own listener in a container.
-	isMinority := len(peers) > failing || (len(peers) == failing && hasRemotePeer)
-	if !isMinority {
-		return nil
-	}
-
-	// A broker that has just stopped is not fenced yet.
-	if look := p.SecondLook(); look == nil || !slices.Contains(look.ActiveBrokers, host.NodeID) {
-		return nil
-	}
-	return peers
 }

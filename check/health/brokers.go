@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/check/impact"
+	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
@@ -19,10 +20,10 @@ import (
 var brokerDown = finding.Register(finding.Rule{
 	Slug:     "broker-down",
 	Severity: finding.Warning,
-	What:     "A broker is unreachable or fenced, so its replicas are unavailable.",
+	What:     "A broker is down, starting, shutting down or fenced, so its replicas are unavailable.",
 	Why: "Partitions without a leader are unavailable, and partitions below min.insync.replicas reject writes " +
 		"with acks=all.",
-	Fix: "Start the broker.\n" + lostBrokerFix,
+	Fix: "If the broker is down, start it.\n" + lostBrokerFix,
 })
 
 // lostBrokerFix is the general form of [adviceForLostBroker].
@@ -41,10 +42,10 @@ var ReplicasNotInSync = finding.Register(finding.Rule{
 func init() {
 	register(check.Check{
 		Subject: string(check.AreaPartitions),
-		Rules:   []*finding.Rule{nodeDown, brokerUnregistered, partitionUnavailable, leaderUnreachable},
-		Optional: collect.KindAdvertised | collect.KindBrokerProbes | collect.KindConfig |
-			collect.KindReadiness | collect.KindRecentChanges | collect.KindSecondLook | collect.KindServerLogs |
-			collect.KindDirectories | collect.KindReplicas | collect.KindMetadataLog,
+		Rules:   []*finding.Rule{nodeDown, brokerBehind, brokerUnregistered, partitionUnavailable, leaderUnreachable},
+		Optional: nodestate.Kinds | collect.KindAdvertised | collect.KindBrokerProbes | collect.KindConfig |
+			collect.KindRecentChanges | collect.KindServerLogs | collect.KindDirectories | collect.KindReplicas |
+			collect.KindMetadataLog,
 		Metadata: check.ObservedMetadata,
 		Cluster:  checkBrokers,
 	})
@@ -59,9 +60,7 @@ type brokerHealth struct {
 
 	view *collect.BrokerView // nil unless metadata comes from a broker
 
-	// unreachable are the brokers that another check reports as not responding. The
-	// controller may not have fenced them yet.
-	unreachable map[int32]bool
+	states nodestate.Table
 
 	// affected are the partitions that are offline or at risk, the worst first.
 	affected []impact.Partition
@@ -78,21 +77,14 @@ type brokerHealth struct {
 	throttled map[int32]bool
 }
 
-// newBrokerHealth finds the unreachable brokers and the affected partitions.
+// newBrokerHealth finds the affected partitions.
 func newBrokerHealth(p *check.Pass, metadata *image.Image, source finding.Place) *brokerHealth {
-	unreachable := map[int32]bool{}
 	model := impact.Cluster{State: metadata, Defaults: map[string]string{}}
 	if view := p.Cluster.BrokerView; view != nil {
 		maps.Copy(model.Defaults, view.TopicDefaults)
 	}
 	for _, n := range check.Configured(p.GivenNodes) {
 		model.Configure(n.Node)
-		unreachable[n.NodeID] = n.Facts.IsDown()
-	}
-	for _, broker := range p.Cluster.Advertised.Value.Brokers {
-		if stateOfAddress(p, broker) == addressBrokerDown {
-			unreachable[broker.NodeID] = true
-		}
 	}
 
 	return &brokerHealth{
@@ -100,7 +92,7 @@ func newBrokerHealth(p *check.Pass, metadata *image.Image, source finding.Place)
 		source:              source,
 		advice:              p.AdviceBasis(metadata, !p.Cluster.StoredMetadata.Known()),
 		view:                p.Cluster.BrokerView,
-		unreachable:         unreachable,
+		states:              nodeStates(p),
 		affected:            affectedPartitions(model),
 		listed:              map[partitionID]bool{},
 		unavailableReplicas: partitionsOnUnavailableBrokers(metadata),
@@ -153,15 +145,11 @@ func topicsOf(partitions []impact.Partition) []string {
 	return sliceutil.Map(partitions, func(partition impact.Partition) string { return partition.Topic })
 }
 
-// isDown reports whether a broker is unregistered, fenced or unreachable.
+// isDown reports whether a broker is unregistered or fenced, or is about to be fenced.
 func (h *brokerHealth) isDown(id int32) bool {
 	broker := h.metadata.Brokers[id]
-	return broker == nil || broker.Fenced || h.unreachable[id]
-}
-
-// isCutOff reports whether a fenced broker was seen to serve clients with frozen metadata.
-func (h *brokerHealth) isCutOff(id int32) bool {
-	return h.view != nil && slices.Contains(h.view.CutOff, id)
+	state := h.states.Node(id).State
+	return broker == nil || broker.Fenced || state == nodestate.Down || state == nodestate.CutOff
 }
 
 // checkBrokers reports the brokers that are down or lagging, and the partitions that are
@@ -177,7 +165,7 @@ func checkBrokers(p *check.Pass) {
 
 	// A broker that has just started catches up within moments, and an election ends as
 	// quickly. Metadata that was read after a pause shows only the lasting problems.
-	if isUnsettled(metadata) {
+	if p.Cluster.SecondLook != nil || isUnsettled(metadata) || mayBeInTransition(nodeStates(p), metadata) {
 		metadata = p.SettledMetadata(metadata)
 	}
 
@@ -186,7 +174,7 @@ func checkBrokers(p *check.Pass) {
 	health := newBrokerHealth(p, metadata, source)
 	reportFailedDisks(p, health)
 	reportUnregisteredBrokers(p, health)
-	reportDownBrokers(p, health)
+	reportBrokerStates(p, health)
 	reportLaggingReplicas(p, health)
 	reportUnavailablePartitions(p, health)
 	if f := health.advice.FindEndlessReassignments(); f != nil {
@@ -226,31 +214,9 @@ func reportFailedDisks(p *check.Pass, health *brokerHealth) {
 	}
 }
 
-// reportDownBrokers reports the fenced brokers that no other check reports as unreachable.
-func reportDownBrokers(p *check.Pass, health *brokerHealth) {
-	metadata := health.metadata
-	hasLiveBroker := slices.ContainsFunc(slices.Collect(maps.Keys(metadata.Brokers)), func(id int32) bool {
-		return !health.isDown(id)
-	})
-
-	for _, id := range slices.Sorted(maps.Keys(metadata.Brokers)) {
-		if !metadata.Brokers[id].Fenced || health.unreachable[id] {
-			continue
-		}
-
-		place := p.PlaceOfNode(id, health.source)
-		hasReplicas := len(health.unavailableReplicas[id]) > 0
-		if hasLiveBroker && !hasReplicas && len(health.view.Doubts()) == 0 && !health.isCutOff(id) {
-			p.Report(unusedBrokerFinding(id, place, health))
-		} else {
-			p.Report(downBrokerFinding(id, place, health))
-		}
-	}
-}
-
 // unusedBrokerFinding describes a fenced broker without replicas, which may have been removed.
 func unusedBrokerFinding(id int32, place finding.Place, health *brokerHealth) finding.Finding {
-	f := brokerDown.At(place, "broker %d is fenced and has no replicas", id)
+	f := brokerDown.At(place, "broker %d is %s and has no replicas", id, health.states.Node(id).State.Phrase())
 	f.NodeID = &id
 	f.Severity = finding.Info
 	f.Why = "No partition is affected. A broker that was shut down stays registered, as fenced, until you " +
@@ -267,7 +233,7 @@ func unusedBrokerFinding(id int32, place finding.Place, health *brokerHealth) fi
 	f.Fix = finding.Fixf("If broker %d was removed permanently, unregister it.", id).Run(unregister).
 		Risky(risky.UnregisterBroker, risky.Observed{
 			risky.AssignmentsAreCurrent: health.advice.IsLive,
-			risky.BrokerHasNoReplicas:   len(health.unavailableReplicas[id]) == 0,
+			risky.BrokerHasNoReplicas:   !health.metadata.Topics.HasReplicaOn(id),
 		})
 	return f
 }
@@ -279,33 +245,6 @@ func adviceForLostBroker(id int32, health *brokerHealth) finding.Fix {
 	}
 	return health.advice.LostBrokerAdvice(id).
 		Or(finding.Advice("Reassign its partitions, then run 'kraftctl doctor' again."))
-}
-
-// downBrokerFinding describes a fenced broker, and marks its affected partitions as listed.
-// The finding is an error if a partition rejects requests or is at risk of losing records.
-func downBrokerFinding(id int32, place finding.Place, health *brokerHealth) finding.Finding {
-	metadata := health.metadata
-	f := brokerDown.At(place, "broker %d is down", id)
-	f.NodeID = &id
-	f.Why = fmt.Sprintf("The broker's replicas are unavailable, according to the metadata at offset %d (%s).",
-		metadata.Provenance.Offset, image.FormatTime(metadata.Provenance.Timestamp))
-	f.Fix = startFix("broker", id).Casef("If the broker is permanently lost").Then(adviceForLostBroker(id, health))
-	if health.view != nil {
-		f.Why = fmt.Sprintf("The broker's replicas are unavailable, according to the broker at %s.", health.view.Server)
-	}
-	if health.isCutOff(id) {
-		f.Message = fmt.Sprintf("broker %d is running, but is cut off from the controllers", id)
-		f.Severity = finding.Error
-		f.Why = "The controller has fenced the broker, which still answers clients with stale metadata."
-		f.Fix = finding.Advice("Restore the broker's connection to the controller listener.")
-	}
-
-	// The first partition has the worst effect.
-	affected := health.affectedBy(id)
-	if len(affected) > 0 && affected[0].Effect > impact.LastCopy {
-		f.Severity = finding.Error
-	}
-	return health.withListedPartitions(f, affected)
 }
 
 // effectDescriptions are sorted with the worst effect first.

@@ -45,7 +45,7 @@ var (
 		[]*finding.Rule{nodeStopped, podFailed, strimziWaiting, podNotReady, strimziCondition, nodeDown},
 		quorumRules,
 		[]*finding.Rule{brokerUnregistered, leaderUnreachable, suspectChange},
-		[]*finding.Rule{nodeLog, notReady, advertisedAddress, brokerDown, advertisedHostUnknown},
+		[]*finding.Rule{nodeLog, notReady, advertisedAddress, brokerBehind, brokerDown, advertisedHostUnknown},
 		tooFewBrokersRules,
 		[]*finding.Rule{ReplicasNotInSync},
 		[]*finding.Rule{partitionUnavailable, HangingTransaction, oldTransaction, stalledReassignment, clockSkew},

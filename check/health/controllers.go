@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -59,8 +60,8 @@ func init() {
 	register(check.Check{
 		Subject: "the controller quorum",
 		Needs:   collect.KindQuorum | collect.KindLeader,
-		Optional: collect.KindAdvertised | collect.KindLiveMetadata | collect.KindMetadataLog |
-			collect.KindVersion,
+		Optional: collect.KindAdvertised | collect.KindMetadataLog | collect.KindVersion |
+			nodestate.Kinds&^collect.KindLeader,
 		Cluster: checkQuorumHealth,
 	})
 	register(check.Check{
@@ -288,7 +289,8 @@ func checkQuorumHealth(p *check.Pass) {
 
 	usedNodeSettings := len(leader.ConfigFiles) > 0
 	place := placeOfQuery(p, leader)
-	assessment := quorum.Assess(leader.Status.Value, leader.Probes, leader.Origin, place, usedNodeSettings)
+	assessment := quorum.Assess(leader.Status.Value, leader.Probes, leader.Origin, place, usedNodeSettings,
+		nodeStates(p).VoterState)
 
 	if leader.IsForwarded && !p.Cluster.Advertised.Known() {
 		p.Skip("the advertised addresses", "kraftctl is connected through a port-forward, which bypasses the DNS "+

@@ -93,14 +93,21 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	diagnosis.sortAndDeduplicate()
 	switch {
 	case !slices.ContainsFunc(clusters, func(c *collect.Cluster) bool { return len(c.Quorums) > 0 }):
-	case diagnosis.Problems() > 0:
+	case slices.ContainsFunc(diagnosis.Findings, provesUnhealthy):
 		diagnosis.Verdict = status.Unhealthy
-	case diagnosis.Unqueried:
+	case diagnosis.Unqueried || diagnosis.Problems() > 0:
 		diagnosis.Verdict = status.Unknown
 	default:
 		diagnosis.Verdict = status.Healthy
 	}
 	return diagnosis
+}
+
+// provesUnhealthy reports whether f is a problem of the cluster. An address that fails from here may
+// work for the clients.
+func provesUnhealthy(f finding.Finding) bool {
+	isOnlyFromHere := check.HasRule(f, advertisedAddress, advertisedHostUnknown) && len(f.Related) == 0
+	return f.Severity >= finding.Warning && !isOnlyFromHere
 }
 
 // sortAndDeduplicate orders Checked and NotChecked, and removes the entries that several

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -32,14 +33,14 @@ func mergeRolesOfDownNodes(findings []finding.Finding, cluster *collect.Cluster)
 		return findings
 	}
 
+	states := nodestate.Of(cluster)
 	for _, voter := range sliceutil.Filter(findings, quorum.IsAboutLaggingVoter) {
 		id := *voter.NodeID
 		index := slices.IndexFunc(findings, func(f finding.Finding) bool {
 			return check.HasRule(f, brokerDown) && f.MayBeSameNode(voter.Subject)
 		})
-		isCutOff := cluster.BrokerView != nil && slices.Contains(cluster.BrokerView.CutOff, id)
 		isRemoved := slices.Contains(leader.Origin.ScaledDown, id)
-		if index < 0 || isCutOff || isRemoved || !leader.Status.Value.IsSilent(id) {
+		if index < 0 || isRemoved || states.Node(id).State != nodestate.Down {
 			continue
 		}
 
@@ -72,7 +73,11 @@ func downNodeFinding(f finding.Finding, consequences []finding.Finding, cluster 
 		}
 	}
 	for _, consequence := range consequences {
-		f = f.WithEvidence(consequence.MessageWithEvidence())
+		if quorum.IsAboutLaggingVoter(consequence) {
+			f = f.WithEvidence(consequence.Evidence...) // its headline would repeat the state
+		} else {
+			f = f.WithEvidence(consequence.MessageWithEvidence())
+		}
 
 		// Only the prohibitions and the removal of the voter add anything to the advice to start.
 		extra := consequence.Fix
@@ -107,10 +112,10 @@ func appendOptions(fix, next finding.Fix) finding.Fix {
 
 // isNodeSymptom reports whether f is about one node, and can appear on every node of a cluster.
 func isNodeSymptom(f finding.Finding) bool {
-	canBeShared := quorum.IsAboutLaggingVoter(f) || check.HasRule(f, nodeDown, brokerDown, brokerUnregistered,
-		notReady, ReplicasNotInSync, advertisedAddress, connectionRejected, stalledReassignment, editedConfiguration,
-		dynamicConfigIgnored, start.DynamicConfigRejected, start.DeletedConfigReturns, start.OverriddenConfiguration,
-		start.DiskFull, start.LogDirectoryOffline, start.Certificate)
+	canBeShared := quorum.IsAboutLaggingVoter(f) || check.HasRule(f, nodeDown, brokerDown, brokerBehind,
+		brokerUnregistered, notReady, ReplicasNotInSync, advertisedAddress, connectionRejected, stalledReassignment,
+		editedConfiguration, dynamicConfigIgnored, start.DynamicConfigRejected, start.DeletedConfigReturns,
+		start.OverriddenConfiguration, start.DiskFull, start.LogDirectoryOffline, start.Certificate)
 	return canBeShared && f.NodeID != nil
 }
 

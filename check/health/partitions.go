@@ -50,19 +50,13 @@ func partitionsOnUnavailableBrokers(metadata *image.Image) map[int32][]string {
 	return names
 }
 
-// isReplicatingMetadata reports whether the quorum leader has just heard from a node.
-func isReplicatingMetadata(p *check.Pass, id int32) bool {
-	leader := p.Cluster.LeaderQuery()
-	return leader != nil && !leader.Status.Value.IsSilent(id)
-}
-
 // isRunning reports whether a node is running. It uses the result of querying the node on
 // this machine if there is one, and otherwise whether the quorum leader has heard from it.
 func isRunning(p *check.Pass, id int32) bool {
 	if n := p.LocalNode(id); n != nil && n.Facts.Readiness.Known() {
 		return !n.Facts.IsDown()
 	}
-	return isReplicatingMetadata(p, id)
+	return nodeStates(p).Node(id).Fetches
 }
 
 // reportUnregisteredBrokers reports the brokers that have replicas or are running, but

@@ -2,6 +2,7 @@ package health
 
 import (
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
@@ -16,15 +17,20 @@ var notReady = finding.Register(finding.Rule{
 })
 
 func init() {
-	register(check.Check{Subject: "the readiness", Needs: collect.KindReadiness, EachNode: checkReadiness})
+	register(check.Check{
+		Subject:  "the readiness",
+		Needs:    collect.KindReadiness,
+		Optional: nodestate.Kinds &^ collect.KindReadiness,
+		EachNode: checkReadiness,
+	})
 }
 
 // checkReadiness reports a node that is stopped, is not ready, or rejects its own
 // credentials.
 func checkReadiness(p *check.Pass, n *check.Node) {
 	p.MarkChecked(check.AreaNodes)
-	if n.Facts.Ready {
-		return
+	if n.Facts.Ready || nodeStates(p).Node(n.NodeID).State == nodestate.Starting {
+		return // reportBrokerStates describes a starting broker
 	}
 
 	readiness := n.Facts.Readiness.Value

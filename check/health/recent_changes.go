@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/impact"
+	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
@@ -34,8 +35,8 @@ func init() {
 		Stage:   check.StageChanges,
 		Needs:   collect.KindRecentChanges,
 		Wants:   collect.KindLiveMetadata | collect.KindLeader | collect.KindConfig,
-		Optional: collect.KindAdvertised | collect.KindStoredMetadata | collect.KindMetadataLog |
-			collect.KindReadiness | collect.KindServerLogs,
+		Optional: collect.KindMetadataLog | collect.KindServerLogs |
+			nodestate.Kinds&^(collect.KindLiveMetadata|collect.KindLeader),
 		Cluster: checkRecentChanges,
 	})
 }
@@ -159,8 +160,8 @@ func isReplicationFault(f finding.Finding) bool {
 
 // isBrokerFault reports whether f is about a broker that does not work, or about its replicas.
 func isBrokerFault(f finding.Finding) bool {
-	return isReplicationFault(f) || check.HasRule(f, nodeDown, brokerDown, notReady, nodeLog, advertisedAddress,
-		leaderUnreachable, repeatedLogMessage, loggedFault, writesNotReplicated)
+	return isReplicationFault(f) || check.HasRule(f, nodeDown, brokerDown, brokerBehind, notReady, nodeLog,
+		advertisedAddress, leaderUnreachable, repeatedLogMessage, loggedFault, writesNotReplicated)
 }
 
 // canCause reports whether a change that is in effect can lead to a finding.
@@ -226,14 +227,8 @@ func suspectFor(p *check.Pass, broker int32) *suspect {
 	}
 
 	// A change in the metadata cannot explain a broker whose process has stopped.
-	if n := p.LocalNode(broker); n != nil && n.Facts.IsDown() {
+	if hasStopped(p, broker) {
 		return nil
-	}
-	for _, advertised := range p.Cluster.Advertised.Value.Brokers {
-		isUnreachable := advertised.NodeID == broker && advertised.Failure != nil
-		if isUnreachable && !isReplicatingMetadata(p, broker) {
-			return nil
-		}
 	}
 
 	changes := recentChanges(p)

@@ -37,8 +37,8 @@ func listViewGaps(p *check.Pass, view *collect.BrokerView) {
 // cluster of which no files were passed.
 func referToHosts(findings []finding.Finding, cluster *collect.Cluster) {
 	for i, f := range findings {
-		isSymptom := check.HasRule(f, quorum.Rules...) || check.HasRule(f, nodeDown, brokerDown, ReplicasNotInSync,
-			repeatedFencing, repeatedISRChanges, start.LogDirectoryOffline)
+		isSymptom := check.HasRule(f, quorum.Rules...) || check.HasRule(f, nodeDown, brokerDown, brokerBehind,
+			ReplicasNotInSync, repeatedFencing, repeatedISRChanges, start.LogDirectoryOffline)
 		switch {
 		case f.Severity == finding.Info || f.Key == throttleKey:
 		case check.HasRule(f, controllersUnavailable):

@@ -33,7 +33,7 @@ func reportUnreachableLeader(p *check.Pass, health *brokerHealth, followers []in
 	if !found {
 		return
 	}
-	hasStopped := health.isDown(leader) && !isReplicatingMetadata(p, leader)
+	hasStopped := health.isDown(leader) && !health.states.Node(leader).Fetches
 	if hasStopped {
 		return
 	}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/kraftctl/kraftctl/check/nodestate"
 )
 
 // Changes describes how a later summary differs from an earlier one, in lowercase clauses. It
@@ -40,9 +42,9 @@ func nodeChanges(before, after *Summary) []string {
 		switch {
 		case wasListed && earlier.State != node.State:
 			changes = append(changes,
-				fmt.Sprintf("node %d is %s (was %s)", node.ID, node.State.phrase(), earlier.State.phrase()))
+				fmt.Sprintf("node %d is %s (was %s)", node.ID, node.State.Phrase(), earlier.State.Phrase()))
 		case !wasListed && (before.Partitions != nil || node.HasProblem()):
-			changes = append(changes, fmt.Sprintf("node %d is %s", node.ID, node.State.phrase()))
+			changes = append(changes, fmt.Sprintf("node %d is %s", node.ID, node.State.Phrase()))
 		}
 
 		switch {
@@ -60,10 +62,10 @@ func nodeChanges(before, after *Summary) []string {
 	return changes
 }
 
-func (s *Summary) node(id int32) (Node, bool) {
-	index := slices.IndexFunc(s.Nodes, func(n Node) bool { return n.ID == id })
+func (s *Summary) node(id int32) (nodestate.Node, bool) {
+	index := slices.IndexFunc(s.Nodes, func(n nodestate.Node) bool { return n.ID == id })
 	if index < 0 {
-		return Node{}, false
+		return nodestate.Node{}, false
 	}
 	return s.Nodes[index], true
 }

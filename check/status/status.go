@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -45,6 +46,9 @@ type Summary struct {
 	Problems   []string          `json:"problems"` // lowercase clauses, the most serious first
 	NotChecked []finding.Skipped `json:"notChecked"`
 
+	// Notes are lowercase clauses about facts that do not change the verdict.
+	Notes []string `json:"notes,omitempty"`
+
 	// Evidence has the answers of the servers if none of them is the active controller.
 	Evidence []string `json:"evidence,omitempty"`
 
@@ -55,11 +59,11 @@ type Summary struct {
 	// Broker is set if the partitions are those that the broker at this HOST:PORT has reported.
 	Broker string `json:"reportedBy,omitempty"`
 
-	ClusterID       string `json:"clusterId,omitempty"`
-	MetadataVersion string `json:"metadataVersion,omitempty"`
-	LeaderID        int32  `json:"leaderId"`
-	LeaderEpoch     int32  `json:"leaderEpoch"` // -1 if it is unknown
-	Nodes           []Node `json:"nodes"`       // sorted by ID
+	ClusterID       string           `json:"clusterId,omitempty"`
+	MetadataVersion string           `json:"metadataVersion,omitempty"`
+	LeaderID        int32            `json:"leaderId"`
+	LeaderEpoch     int32            `json:"leaderEpoch"` // -1 if it is unknown
+	Nodes           []nodestate.Node `json:"nodes"`       // sorted by ID
 
 	// Partitions is nil if the cluster metadata is unknown.
 	*Partitions
@@ -91,7 +95,7 @@ func Summarize(clusters []*collect.Cluster) *Summary {
 		NotChecked:  []finding.Skipped{},
 		LeaderID:    NoLeader,
 		LeaderEpoch: -1,
-		Nodes:       []Node{},
+		Nodes:       []nodestate.Node{},
 	}
 
 	if ids := clusterIDs(clusters); len(ids) > 1 {
@@ -165,18 +169,18 @@ func clusterIDs(clusters []*collect.Cluster) []string {
 	return slices.DeleteFunc(slices.Compact(ids), func(id string) bool { return id == "" })
 }
 
-// newestStored returns the most recent stored state. Several clusters have one if the user has
+// newestStored returns the cluster with the most recent stored state. Several have one if the user has
 // passed copies of the same node.
-func newestStored(clusters []*collect.Cluster) (stored collect.StoredMetadata, found bool) {
+func newestStored(clusters []*collect.Cluster) (stored *collect.Cluster, found bool) {
 	withState := sliceutil.Filter(clusters, func(c *collect.Cluster) bool { return c.StoredMetadata.Known() })
 	if len(withState) == 0 {
-		return collect.StoredMetadata{}, false
+		return nil, false
 	}
 	ends := sliceutil.Map(withState, func(c *collect.Cluster) *collect.MetadataLog {
 		last := c.StoredMetadata.Value.State.Provenance
 		return &collect.MetadataLog{EndOffset: last.Offset + 1, EndEpoch: last.Epoch}
 	})
-	return withState[collect.NewestLog(ends)].StoredMetadata.Value, true
+	return withState[collect.NewestLog(ends)], true
 }
 
 // addRunning adds what the active controller of cluster has reported.
@@ -189,7 +193,6 @@ func (s *Summary) addRunning(cluster *collect.Cluster) {
 	s.LeaderEpoch = leader.LeaderEpoch
 
 	const what = "the brokers and partitions"
-	var metadata *image.Image
 	switch {
 	case !cluster.LiveMetadata.Known():
 		notFetched := &collect.Reason{Message: "the cluster metadata was not fetched"}
@@ -197,10 +200,9 @@ func (s *Summary) addRunning(cluster *collect.Cluster) {
 	case cluster.LiveMetadata.Value.Provenance.Offset < 0:
 		s.addUnknown(what, collect.Reason{Message: "the active controller has not committed any records yet"})
 	default:
-		metadata = cluster.LiveMetadata.Value.Image
-		s.addMetadata(metadata)
+		s.addMetadata(cluster.LiveMetadata.Value.Image)
 	}
-	s.Nodes = runningNodes(leader, metadata)
+	s.addNodes(nodestate.Of(cluster))
 }
 
 // addBrokerView adds what a broker has reported, and the reasons to doubt it.
@@ -212,17 +214,11 @@ func (s *Summary) addBrokerView(cluster *collect.Cluster) {
 	s.ClusterID = view.ClusterID
 	s.addMetadata(metadata)
 
-	s.Nodes = storedNodes(nil, metadata)
 	if query := cluster.LeaderQuery(); query != nil {
 		s.LeaderID = query.Status.Value.LeaderID
 		s.LeaderEpoch = query.Status.Value.LeaderEpoch
-		s.Nodes = runningNodes(query.Status.Value, metadata)
 	}
-	for i, node := range s.Nodes {
-		if slices.Contains(view.CutOff, node.ID) {
-			s.Nodes[i].State = CutOff
-		}
-	}
+	s.addNodes(nodestate.Of(cluster))
 
 	for _, gap := range view.Doubts() {
 		s.addUnknown(gap.What, gap.Reason)
@@ -236,7 +232,8 @@ func (s *Summary) addBrokerView(cluster *collect.Cluster) {
 }
 
 // addStored adds the state at the end of a stored log.
-func (s *Summary) addStored(stored collect.StoredMetadata) {
+func (s *Summary) addStored(cluster *collect.Cluster) {
+	stored := cluster.StoredMetadata.Value
 	metadata := stored.State.Image
 	s.Time = time.UnixMilli(metadata.Provenance.Timestamp).UTC()
 	s.Directory = stored.Directory
@@ -245,18 +242,13 @@ func (s *Summary) addStored(stored collect.StoredMetadata) {
 	s.LeaderEpoch = metadata.Leader.Epoch
 	s.addMetadata(metadata)
 
-	// Snapshots do not name the leader, and no record lists the voters of a static quorum.
-	voters := sliceutil.SortedKeys(metadata.Voters)
-	if file := stored.QuorumState; file != nil {
-		if s.LeaderID == NoLeader && file.LeaderEpoch == metadata.Provenance.Epoch {
-			s.LeaderID = file.LeaderID
-			s.LeaderEpoch = file.LeaderEpoch
-		}
-		if len(voters) == 0 {
-			voters = file.Voters
-		}
+	// Snapshots do not name the leader.
+	file := stored.QuorumState
+	if file != nil && s.LeaderID == NoLeader && file.LeaderEpoch == metadata.Provenance.Epoch {
+		s.LeaderID = file.LeaderID
+		s.LeaderEpoch = file.LeaderEpoch
 	}
-	s.Nodes = storedNodes(voters, metadata)
+	s.addNodes(nodestate.Of(cluster))
 }
 
 // addMetadata adds the metadata version and the counts of partitions.

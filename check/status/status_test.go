@@ -96,7 +96,7 @@ func TestSummarize(t *testing.T) {
 			status.Healthy, "",
 		},
 		{"broker without contact", func(f facts) { f.leader.Observers = nil }, status.Unhealthy, "node 4 is down"},
-		{"fenced voter", func(f facts) { f.state.Brokers[3].Fenced = true }, status.Unhealthy, "node 3 is fenced"},
+		{"starting", func(f facts) { f.state.Brokers[3].Fenced = true }, status.Unhealthy, "node 3 is starting"},
 		{
 			"controlled shutdown", func(f facts) { f.state.Brokers[4].InControlledShutdown = true },
 			status.Unhealthy, "node 4 is shutting down",

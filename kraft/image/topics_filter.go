@@ -1,6 +1,9 @@
 package image
 
-import "iter"
+import (
+	"iter"
+	"slices"
+)
 
 // This file has iterators that select partitions without converting each one from its
 // compact stored form to a [Partition].
@@ -36,4 +39,12 @@ func (t *Topics) WithPlacement(matches func(placement *Partition) bool) iter.Seq
 			}
 		}
 	}
+}
+
+// HasReplicaOn reports whether any partition has a replica on a broker.
+func (t *Topics) HasReplicaOn(broker int32) bool {
+	for range t.WithPlacement(func(placement *Partition) bool { return slices.Contains(placement.Replicas, broker) }) {
+		return true
+	}
+	return false
 }

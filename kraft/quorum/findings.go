@@ -18,13 +18,16 @@ import (
 // asNode is true if Probe ran with a node's own settings, so that every failure also affects
 // that node. If it is false, an endpoint may be unreachable from this machine only, or may
 // require other credentials. Such an endpoint is a finding only if its voter is lagging.
-func Assess(s *Status, probes Probes, origin Origin, place Place, asNode bool) Report {
+//
+// stateOf returns the state of a voter that is not caught up, such as "down". The leader alone
+// cannot tell why a voter is behind.
+func Assess(s *Status, probes Probes, origin Origin, place Place, asNode bool, stateOf func(id int32) string) Report {
 	// With two leaders, the advice for lagging or unreachable voters could do harm.
 	if rival := probes.Rival(s); rival != nil {
 		return finding.NewReport([]Finding{twoLeadersFinding(s, rival, place)}, nil)
 	}
 
-	findings := assessVoters(s, origin, place)
+	findings := assessVoters(s, origin, place, stateOf)
 	findings = append(findings, assessNonVoters(s, probes.NonVoters, place)...)
 
 	// A quorum of one or two voters never has a spare voter.
@@ -80,7 +83,7 @@ func twoLeadersFinding(first, second *Status, place Place) Finding {
 
 // assessVoters returns a finding for each voter whose Kubernetes pod a scale-down has removed,
 // followed by one for each other voter that is not caught up. The result is never nil.
-func assessVoters(s *Status, origin Origin, place Place) []Finding {
+func assessVoters(s *Status, origin Origin, place Place, stateOf func(id int32) string) []Finding {
 	findings := []Finding{}
 	gone := origin.GoneVoters(s)
 	for _, id := range gone {
@@ -94,7 +97,7 @@ func assessVoters(s *Status, origin Origin, place Place) []Finding {
 		if voter.IsCaughtUp() || slices.Contains(gone, voter.ID) {
 			continue
 		}
-		f := laggingVoterFinding(s, voter, place)
+		f := laggingVoterFinding(s, voter, place, stateOf(voter.ID))
 		if slices.Contains(removable, voter.ID) {
 			f.Fix = f.Fix.Finally().Then(origin.conditionalLeaveAdvice(s, voter.ID))
 		}
@@ -130,7 +133,7 @@ func aboutNode(id int32, f Finding) Finding {
 }
 
 // laggingVoterFinding explains why a voter is not caught up.
-func laggingVoterFinding(s *Status, voter Replica, place Place) Finding {
+func laggingVoterFinding(s *Status, voter Replica, place Place, state string) Finding {
 	// If the same node is caught up as an observer, it runs with another disk.
 	if other := s.Follower(voter.ID); other != nil && other.DirectoryID != "" {
 		f := OtherDisk.At(place, "node %d has directory ID %s, but the voter set has %s",
@@ -139,11 +142,12 @@ func laggingVoterFinding(s *Status, voter Replica, place Place) Finding {
 		return f
 	}
 
-	f := ruleLagging.At(place, "voter %d has not contacted the current quorum leader", voter.ID)
+	evidence := fmt.Sprintf("voter %d has not contacted the current quorum leader", voter.ID)
 	if voter.CaughtUpAgo >= 0 {
-		f.Message = fmt.Sprintf("voter %d is %d records behind and last caught up %s ago",
+		evidence = fmt.Sprintf("voter %d is %d records behind and last caught up %s ago",
 			voter.ID, voter.Lag, voter.timeBehind())
 	}
+	f := ruleLagging.At(place, "voter %d is %s", voter.ID, state).WithEvidence(evidence)
 	f.Fix = finding.Casef("If the controller is down").Thenf("Start it.").Does(finding.Start(voter.ID)).
 		Casef("If it is running").Thenf("Look for connection or disk errors in its server log.")
 	return f

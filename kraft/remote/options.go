@@ -45,6 +45,10 @@ type Options struct {
 	// Resolve maps an advertised HOST:PORT to one that is reachable from this machine.
 	Resolve map[string]string
 
+	// Skipped lists servers that have already ignored an attempt to connect. A request to one of
+	// them fails at once, with an error that satisfies [IsLate].
+	Skipped []string
+
 	// Dial, if it is not nil, opens the connections to all servers that Resolve does not map.
 	// TLS still verifies the name of the server.
 	Dial DialFunc

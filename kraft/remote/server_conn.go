@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
@@ -60,6 +61,10 @@ func (s *serverConn) Request(ctx context.Context, req kmsg.Request) (kmsg.Respon
 // use calls do with an open connection, enforces the time limits, and converts any error into
 // a message for the user.
 func (s *serverConn) use(ctx context.Context, do func(*conn) error) error {
+	if slices.Contains(s.cluster.options.Skipped, s.server) {
+		return fault.New(fault.Failure, "", "%s %w", s.server, errLate)
+	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 

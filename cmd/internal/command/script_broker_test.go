@@ -1,9 +1,11 @@
 package command_test
 
 import (
+	"maps"
 	"net"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
@@ -19,7 +21,7 @@ import (
 type fakeBrokers struct {
 	conditions []string
 	ports      map[int32]int32 // by node ID
-	offset     int64
+	offset     atomic.Int64
 }
 
 // serveBrokers implements "brokers [CONDITION...]", which sets $CLUSTER to the address of broker 4.
@@ -27,6 +29,11 @@ type fakeBrokers struct {
 //
 //	dead         broker 5 is fenced
 //	unreachable  broker 5 refuses connections
+//	unroutable   both brokers advertise an address that refuses connections
+//	stalled      broker 5 fetches the metadata log, but its offset does not advance
+//	starting     broker 5 is fenced and refuses connections, but fetches the metadata log
+//	cut-off      broker 5 is fenced and does not fetch, but answers with an old offset
+//	drained      broker 6 is fenced and stopped, and has no replicas
 //	frozen       the metadata offset does not advance
 //	no-offset    the brokers report no metadata offset
 //	behind       the leader reports that broker 4 has not caught up
@@ -40,7 +47,8 @@ type fakeBrokers struct {
 //	leaderless   DescribeQuorum succeeds, but has no leader
 //	firewall     the controller never responds, instead of refusing connections
 func serveBrokers(ts *testscript.TestScript, _ bool, args []string) {
-	b := &fakeBrokers{conditions: args, ports: map[int32]int32{}, offset: 500}
+	b := &fakeBrokers{conditions: args, ports: map[int32]int32{}}
+	b.offset.Store(500)
 	server := simulate.Server{
 		int16(kmsg.Metadata):        b.metadata,
 		int16(kmsg.DescribeCluster): b.describeCluster,
@@ -68,18 +76,30 @@ func serveBrokers(ts *testscript.TestScript, _ bool, args []string) {
 	if !b.has("firewall") {
 		b.ports[1] = 1
 	}
-	if b.has("unreachable") {
+	if b.has("unreachable") || b.has("unroutable") || b.has("starting") || b.has("dead") {
 		b.ports[5] = 2
 	}
+	if b.has("unroutable") {
+		b.ports[4] = 3
+	}
+
+	second := maps.Clone(server)
+	if b.has("stalled") || b.has("cut-off") {
+		second[int16(kmsg.ApiVersions)] = func(kmsg.Request) kmsg.Response {
+			resp := b.apiVersions(server).(*kmsg.ApiVersionsResponse)
+			resp.FinalizedFeaturesEpoch = 300
+			return resp
+		}
+	}
 	go server.Serve(listeners[4])
-	go server.Serve(listeners[5])
+	go second.Serve(listeners[5])
 	ts.Setenv("CLUSTER", remote.Scheme+listeners[4].Addr().String())
 }
 
 func (b *fakeBrokers) has(condition string) bool { return slices.Contains(b.conditions, condition) }
 
 func (b *fakeBrokers) unfenced() []int32 {
-	if b.has("dead") {
+	if b.has("dead") || b.has("starting") || b.has("cut-off") {
 		return []int32{4}
 	}
 	return []int32{4, 5}
@@ -95,17 +115,25 @@ func (b *fakeBrokers) apiVersions(server simulate.Server) kmsg.Response {
 		resp.ApiKeys = append(resp.ApiKeys, api)
 	}
 	if !b.has("frozen") {
-		b.offset++
+		b.offset.Add(1)
 	}
 	if !b.has("no-offset") {
-		resp.FinalizedFeaturesEpoch = b.offset
+		resp.FinalizedFeaturesEpoch = b.offset.Load()
 	}
 	return resp
 }
 
-func (b *fakeBrokers) describeCluster(kmsg.Request) kmsg.Response {
+func (b *fakeBrokers) describeCluster(req kmsg.Request) kmsg.Response {
+	listed := b.unfenced()
+	if req.(*kmsg.DescribeClusterRequest).IncludeFencedBrokers {
+		listed = []int32{4, 5}
+		if b.has("drained") {
+			listed = append(listed, 6)
+		}
+	}
+
 	resp := &kmsg.DescribeClusterResponse{ClusterID: "AAAAAAAAQACAAAAAAAAAAg"}
-	for _, id := range b.unfenced() {
+	for _, id := range listed {
 		broker := kmsg.DescribeClusterResponseBroker{NodeID: id, Host: "127.0.0.1", Port: b.ports[id]}
 		resp.Brokers = append(resp.Brokers, broker)
 	}
@@ -165,10 +193,16 @@ func (b *fakeBrokers) describeQuorum(kmsg.Request) kmsg.Response {
 	}
 
 	now := time.Now().UnixMilli()
+	offset := b.offset.Load()
+	fetching := append([]int32{1}, b.unfenced()...)
+	if b.has("starting") {
+		fetching = append(fetching, 5)
+	}
+
 	var replicas []kmsg.DescribeQuorumResponseTopicPartitionReplicaState
-	for _, id := range append([]int32{1}, b.unfenced()...) {
+	for _, id := range fetching {
 		replicas = append(replicas, kmsg.DescribeQuorumResponseTopicPartitionReplicaState{
-			ReplicaID: id, LogEndOffset: b.offset, LastFetchTimestamp: now, LastCaughtUpTimestamp: now,
+			ReplicaID: id, LogEndOffset: offset, LastFetchTimestamp: now, LastCaughtUpTimestamp: now,
 		})
 	}
 	if b.has("behind") {
@@ -176,7 +210,7 @@ func (b *fakeBrokers) describeQuorum(kmsg.Request) kmsg.Response {
 	}
 
 	partitions := []kmsg.DescribeQuorumResponseTopicPartition{
-		{LeaderID: 1, LeaderEpoch: 3, HighWatermark: b.offset, CurrentVoters: replicas[:1], Observers: replicas[1:]},
+		{LeaderID: 1, LeaderEpoch: 3, HighWatermark: offset, CurrentVoters: replicas[:1], Observers: replicas[1:]},
 	}
 	if b.has("leaderless") {
 		partitions[0].LeaderID = -1

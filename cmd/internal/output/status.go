@@ -8,6 +8,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/status"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -24,8 +25,8 @@ func (r Renderer) Status(summary *status.Summary, now time.Time, doctor finding.
 	summary = text.Escaped(summary)
 
 	sections := []string{
-		ClusterOverview(summary, now), formatNodes(summary), formatPods(summary), notChecked,
-		formatVerdict(summary, doctor),
+		ClusterOverview(summary, now), formatNodes(summary), formatPods(summary), r.formatNotes(summary),
+		notChecked, formatVerdict(summary, doctor),
 	}
 	return strings.Join(slices.DeleteFunc(sections, func(section string) bool { return section == "" }), "\n")
 }
@@ -87,9 +88,9 @@ func formatNodes(s *status.Summary) string {
 	}
 
 	listed := slices.Clone(s.Nodes)
-	var omitted []status.Node
+	var omitted []nodestate.Node
 	if len(listed) > maxStatusRows {
-		slices.SortStableFunc(listed, func(a, b status.Node) int {
+		slices.SortStableFunc(listed, func(a, b nodestate.Node) int {
 			return cmp.Or(sliceutil.CompareTrueFirst(a.HasProblem(), b.HasProblem()),
 				sliceutil.CompareTrueFirst(a.IsVoter, b.IsVoter))
 		})
@@ -105,8 +106,8 @@ func formatNodes(s *status.Summary) string {
 		return alignColumns(rows)
 	}
 
-	groups := sliceutil.GroupBy(omitted, func(node status.Node) status.State { return node.State })
-	counts := sliceutil.Map(groups, func(nodes []status.Node) string {
+	groups := sliceutil.GroupBy(omitted, func(node nodestate.Node) nodestate.State { return node.State })
+	counts := sliceutil.Map(groups, func(nodes []nodestate.Node) string {
 		return fmt.Sprintf("%d %s", len(nodes), nodes[0].State)
 	})
 	return alignColumns(rows) + fmt.Sprintf("... and %d more nodes (%s); --output json lists all nodes\n",
@@ -117,7 +118,7 @@ func formatNodes(s *status.Summary) string {
 var NodeHeadings = []string{"NODE", "ROLE", "STATE", "LAG"}
 
 // NodeRow returns the cells of a node's row in the table of nodes.
-func NodeRow(node status.Node) []string {
+func NodeRow(node nodestate.Node) []string {
 	lag := "-"
 	if node.Lag != nil {
 		lag = fmt.Sprint(*node.Lag)
@@ -126,16 +127,24 @@ func NodeRow(node status.Node) []string {
 }
 
 // formatRoles returns the roles of a node, and marks a controller that does not vote.
-func formatRoles(node status.Node) string {
+func formatRoles(node nodestate.Node) string {
 	roles := strings.Join(node.Roles, ",")
 	switch {
 	case roles == "":
 		return "observer"
-	case slices.Contains(node.Roles, "controller") && !node.IsVoter:
+	case slices.Contains(node.Roles, nodestate.ControllerRole) && !node.IsVoter:
 		return roles + " (not a voter)"
 	default:
 		return roles
 	}
+}
+
+func (r Renderer) formatNotes(s *status.Summary) string {
+	var b strings.Builder
+	for _, note := range s.Notes {
+		b.WriteString(Paragraph("note: "+note, r.Width))
+	}
+	return b.String()
 }
 
 // formatVerdict returns the last lines of the overview.

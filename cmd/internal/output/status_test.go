@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/status"
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
@@ -16,9 +17,11 @@ func TestStatusOfLargeClusterFitsOneScreen(t *testing.T) {
 		Partitions: &status.Partitions{},
 	}
 	for id := range int32(60) {
-		summary.Nodes = append(summary.Nodes, status.Node{ID: id, Roles: []string{"broker"}, State: status.Up})
+		node := nodestate.Node{ID: id, Roles: []string{"broker"}, State: nodestate.Up}
+		summary.Nodes = append(summary.Nodes, node)
 	}
-	summary.Nodes[59].State = status.Down
+	summary.Nodes[59].State = nodestate.Down
+	summary.Nodes[59].IsNeeded = true
 
 	got := Renderer{}.Status(summary, time.Time{}, finding.NewCommand("kraftctl", "doctor"))
 	if lines := strings.Count(got, "\n"); lines > 24 {

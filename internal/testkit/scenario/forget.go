@@ -82,6 +82,7 @@ func forgetSurvey(o omission, s *collect.ClusterSurvey) {
 		forget(o, collect.KindServerLogs, &l.Errors)
 		forget(o, collect.KindServerLogs, &l.Recurring)
 	})
+	remove(o, collect.KindContacts, &s.Contacts)
 	remove(o, collect.KindSecondLook, &s.SecondLook)
 	remove(o, collect.KindDiskOwners, &s.DiskOwners)
 	remove(o, collect.KindPods, &s.Pods)

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/check/health"
+	"github.com/kraftctl/kraftctl/check/status"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/source"
@@ -138,6 +139,19 @@ func (o *doctorOptions) run(ctx context.Context, app *cli.App, args []string) er
 
 	// The state, the recent changes, the second look and the page all read the leader's log.
 	app.Opener.KeepDownloads()
+	needs.SkipSilentControllers = true
+	facts, diagnosis := diagnose(ctx, app, set, needs)
+	if diagnosis.Verdict != status.Healthy && facts.HasSkippedReachableControllers() {
+		needs.SkipSilentControllers = false
+		facts, diagnosis = diagnose(ctx, app, set, needs)
+	}
+	return o.report(app, facts, diagnosis)
+}
+
+// diagnose collects the facts about set, and runs the checks on them.
+func diagnose(
+	ctx context.Context, app *cli.App, set *source.Set, needs collect.Needs,
+) (*collect.Result, *health.Diagnosis) {
 	app.Opener.StartDeadline()
 	endCollecting := app.Progress.Begin("Examining the nodes")
 	facts := collect.Collect(ctx, set, needs)
@@ -153,7 +167,7 @@ func (o *doctorOptions) run(ctx context.Context, app *cli.App, args []string) er
 		facts.LookAgain(ctx)
 		diagnosis = health.Diagnose(facts.Clusters)
 	}
-	return o.report(app, facts, diagnosis)
+	return facts, diagnosis
 }
 
 // report prints the diagnosis, writes the page if --html asks for one, and returns an error that

@@ -8,14 +8,17 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync"
 	"text/tabwriter"
 	"text/template"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
+	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -34,6 +37,9 @@ type statusJSON struct {
 
 	// FaultTolerance is the number of further voters that can fail without a loss of majority.
 	FaultTolerance int `json:"faultTolerance"`
+
+	// Nodes has the same states as the report of "kraftctl status".
+	Nodes []nodestate.Node `json:"nodes"`
 
 	// The report lists a controller as not checked if it follows the leader, but cannot be
 	// queried from this machine.
@@ -117,13 +123,18 @@ func runStatus(app *cli.App, t *target) error {
 	asNode := node != nil
 	origin := app.Opener.OriginOf(t.File, status)
 	place := t.findingPlace(cluster)
-	probes := quorum.Probe(ctx, cluster, status)
+	var probes quorum.Probes
+	var group sync.WaitGroup
+	group.Go(func() { probes = quorum.Probe(ctx, cluster, status) })
+	states := t.nodeStates(ctx, app, node, status)
+	group.Wait()
 
 	report := statusJSON{
 		Version:        1,
 		Status:         status,
 		FaultTolerance: max(0, status.SpareVoters()),
-		Report:         quorum.Assess(status, probes, origin, place, asNode),
+		Report:         quorum.Assess(status, probes, origin, place, asNode, states.VoterState),
+		Nodes:          states.Nodes,
 	}
 	if app.Output == outputOpenMetrics {
 		err = writeMetrics(app.Out, report)
@@ -131,6 +142,29 @@ func runStatus(app *cli.App, t *target) error {
 		err = app.Print(report, func(out io.Writer) error { return printStatus(out, app.VerboseRenderer(), report) })
 	}
 	return cli.Verdict(err, len(report.Findings) == 0)
+}
+
+// nodeStates returns the states of the nodes in status. node is nil if the target is an address.
+func (t *target) nodeStates(
+	ctx context.Context, app *cli.App, node *config.Node, status *quorum.Status,
+) nodestate.Table {
+	facts := &collect.Cluster{}
+
+	// The metrics have no states, and a scrape must not download the metadata.
+	if app.Output != outputOpenMetrics {
+		cluster := t.cluster
+		if node != nil {
+			cluster = &source.Cluster{Address: t.File, Options: quorum.ControllerOptions(node)}
+		}
+		needs := collect.Needs{
+			OnlyState: true, SkipSilentControllers: true, Now: app.Now, Opener: app.Opener.WithoutDeadline(),
+		}
+		facts = collect.Collect(ctx, &source.Set{Clusters: []*source.Cluster{cluster}}, needs).Clusters[0]
+	}
+
+	// The table must describe the same answer of the leader as the rest of the report.
+	facts.Quorums = []*collect.QuorumQuery{{Status: collect.Observe(status)}}
+	return nodestate.Of(facts)
 }
 
 // findingPlace returns the location that the findings name: the argument if it is a k8s://
@@ -150,7 +184,7 @@ func printStatus(out io.Writer, renderer output.Renderer, report statusJSON) err
 		report.LeaderID, report.LeaderEpoch, report.HighWatermark)
 	fmt.Fprintf(out, "Voters   %d (fault tolerance: %d)\n\n", len(report.Voters), report.FaultTolerance)
 
-	if err := printReplicaTable(out, report.Status); err != nil {
+	if err := printReplicaTable(out, report.Status, nodestate.Table{Nodes: report.Nodes}); err != nil {
 		return err
 	}
 
@@ -161,10 +195,10 @@ func printStatus(out io.Writer, renderer output.Renderer, report statusJSON) err
 }
 
 // printReplicaTable writes one row for each voter, followed by one for each observer.
-func printReplicaTable(out io.Writer, status *quorum.Status) error {
+func printReplicaTable(out io.Writer, status *quorum.Status, states nodestate.Table) error {
 	const padding = 2
 	table := tabwriter.NewWriter(out, 0, 0, padding, ' ', 0)
-	fmt.Fprintln(table, "NODE\tROLE\tLAG\tLAST CONTACT\tDIRECTORY ID\tENDPOINTS")
+	fmt.Fprintln(table, "NODE\tROLE\tSTATE\tLAG\tLAST CONTACT\tDIRECTORY ID\tENDPOINTS")
 	for i, replica := range slices.Concat(status.Voters, status.Observers) {
 		isVoter := i < len(status.Voters)
 		var role string
@@ -177,10 +211,12 @@ func printReplicaTable(out io.Writer, status *quorum.Status) error {
 			role = "observer"
 		}
 
+		// The leader still lists an observer for some minutes after it has left the cluster.
+		state := cmp.Or(states.Node(replica.ID).State, nodestate.Down)
 		directoryID := cmp.Or(replica.DirectoryID, "-")
 		endpoints := cmp.Or(strings.Join(replica.Endpoints, " "), "-")
-		fmt.Fprintf(table, "%d\t%s\t%d\t%s\t%s\t%s\n",
-			replica.ID, role, replica.Lag, formatAge(replica.FetchedAgo), directoryID, endpoints)
+		fmt.Fprintf(table, "%d\t%s\t%s\t%d\t%s\t%s\t%s\n",
+			replica.ID, role, state, replica.Lag, formatAge(replica.FetchedAgo), directoryID, endpoints)
 	}
 	return table.Flush()
 }

@@ -45,8 +45,12 @@ run 'kraftctl doctor'.
 
 A cluster is unhealthy if:
   - no active controller responds
-  - a voter or a registered broker is down, fenced, shutting down, or lagging behind the metadata log
+  - a voter or a registered broker is not up, except for a stopped broker that has no replicas
   - a partition is offline or under-replicated
+
+The command also connects to every broker, as a client does. A broker that no longer applies metadata
+is "stalled". If a partition leader is unreachable from here while other brokers answer, the verdict
+is "unknown". If no advertised address works, as behind a port-forward, the metadata decides.
 
 If kraftctl cannot read the metadata log, it uses the metadata of the broker that you pass. That
 requires the Describe permission on the cluster and on all topics. The verdict is "unknown" if no
@@ -181,7 +185,13 @@ func (o *statusOptions) summarize(
 		return nil, err
 	}
 	needs.OnlyState = true
-	summary := status.Summarize(collect.Collect(ctx, set, needs).Clusters)
+	needs.SkipSilentControllers = true
+	facts := collect.Collect(ctx, set, needs)
+	summary := status.Summarize(facts.Clusters)
+	if summary.Verdict != status.Healthy && facts.HasSkippedReachableControllers() {
+		needs.SkipSilentControllers = false
+		summary = status.Summarize(collect.Collect(ctx, set, needs).Clusters)
+	}
 	summary.AddPods(set.UnqueriedPods)
 	return summary, nil
 }

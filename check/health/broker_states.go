@@ -1,0 +1,189 @@
+// This file is the part of checkBrokers that turns the table of node states into findings.
+
+package health
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/impact"
+	"github.com/kraftctl/kraftctl/check/nodestate"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+var brokerBehind = finding.Register(finding.Rule{
+	Slug:     "broker-behind",
+	Severity: finding.Warning,
+	What: "An unfenced broker is behind in fetching the metadata log, or no longer applies the records that it " +
+		"fetches. The finding is an error in the second case.",
+	Why: "The broker does not learn about new topics and leaders, so it gives clients stale answers. The " +
+		"controlled shutdown of another broker waits until this broker has caught up.",
+	Fix: "Look for errors in the broker's server log.\nIf the broker does not catch up, restart it.",
+})
+
+// nodeStates returns the table of node states. The check must declare [nodestate.Kinds].
+func nodeStates(p *check.Pass) nodestate.Table {
+	return check.Cached(p, func() nodestate.Table { return nodestate.Of(p.Cluster) })
+}
+
+// hasStopped reports whether the process of a broker is known to have ended. A broker that the
+// controllers reject is also down, but its process may still be running.
+func hasStopped(p *check.Pass, id int32) bool {
+	if n := p.LocalNode(id); n != nil {
+		return n.Facts.IsDown()
+	}
+	hasJustFailed := func(c *collect.Contact) bool { return c.NodeID == id && c.Failure != nil && !c.WasFenced }
+	return nodeStates(p).Node(id).State == nodestate.Down && slices.ContainsFunc(p.Cluster.Contacts, hasJustFailed)
+}
+
+// mayBeInTransition reports whether the state of a broker may be different in a moment. For example,
+// a broker that has just crashed is unreachable before it is down.
+func mayBeInTransition(states nodestate.Table, metadata *image.Image) bool {
+	return slices.ContainsFunc(states.Nodes, func(node nodestate.Node) bool {
+		broker := metadata.Brokers[node.ID]
+		switch node.State {
+		case nodestate.Down:
+			return broker != nil && !broker.Fenced
+		case nodestate.Starting, nodestate.ShuttingDown, nodestate.Lagging, nodestate.Unreachable:
+			return broker != nil
+		default:
+			return false
+		}
+	})
+}
+
+// reportBrokerStates reports each broker that is not up.
+func reportBrokerStates(p *check.Pass, health *brokerHealth) {
+	if because := health.states.NoContact; because != "" {
+		p.SkipWithFix("the brokers at their advertised addresses", because, finding.Advice(
+			"This is expected behind Docker or a port-forward. Otherwise, check advertised.listeners."))
+	}
+
+	for _, node := range health.states.Nodes {
+		broker := health.metadata.Brokers[node.ID]
+		if broker == nil {
+			continue
+		}
+		place := p.PlaceOfNode(node.ID, health.source)
+		local := p.LocalNode(node.ID)
+
+		switch {
+		case local != nil && local.Facts.IsDown() && node.State != nodestate.Starting:
+			// checkReadiness has the details.
+		case !node.IsNeeded:
+			p.Report(unusedBrokerFinding(node.ID, place, health))
+		case node.State == nodestate.Unreachable:
+			if !hasAddressFinding(p, node) {
+				p.Report(unreachableBrokerFinding(p, node))
+			}
+		case node.State == nodestate.Stalled, node.State == nodestate.Lagging && !node.IsVoter:
+			p.Report(brokerBehindFinding(node, place))
+		case node.State == nodestate.Lagging, node.State == nodestate.ReplacedDisk && !broker.Fenced:
+			// checkQuorumHealth reports the voter.
+		case node.HasProblem():
+			p.Report(unavailableBrokerFinding(node, place, health))
+		}
+	}
+}
+
+// hasAddressFinding reports whether an earlier check has named the reason why a broker is unreachable.
+func hasAddressFinding(p *check.Pass, node nodestate.Node) bool {
+	isShared := func(other *collect.AdvertisedBroker) bool {
+		return other.NodeID != node.ID && other.Address == node.Address
+	}
+	isRejected := func(broker *collect.AdvertisedBroker) bool {
+		failure := broker.Failure
+		return broker.NodeID == node.ID && failure != nil && failure.Cause == collect.LoginRefused
+	}
+	isReported := func(f finding.Finding) bool {
+		isAboutNode := f.NodeID == nil || *f.NodeID == node.ID
+		return isAboutNode && check.HasRule(f, advertisedAddress, advertisedHostUnknown, connectionRejected)
+	}
+
+	brokers := p.Cluster.Advertised.Value.Brokers
+	return slices.ContainsFunc(brokers, isShared) || slices.ContainsFunc(brokers, isRejected) ||
+		slices.ContainsFunc(p.Findings, isReported)
+}
+
+func unreachableBrokerFinding(p *check.Pass, node nodestate.Node) finding.Finding {
+	place := advertisedPlace(p, &collect.AdvertisedBroker{NodeID: node.ID, Address: node.Address})
+	f := advertisedAddress.At(place, "broker %d is %s at its advertised address %s",
+		node.ID, node.State.Phrase(), node.Address)
+	f.NodeID = &node.ID
+	f = f.WithEvidence(node.Evidence...)
+	if node.Fetches {
+		f = f.WithEvidence(fmt.Sprintf("broker %d is running, according to the quorum leader", node.ID))
+	}
+	f.Fix = finding.Casef("If the address is correct").Thenf("Check the firewall and any port mapping.").
+		Casef("Otherwise").Thenf("Correct advertised.listeners on broker %d.", node.ID).
+		Then(restartFix("broker", node.ID))
+	return f
+}
+
+func brokerBehindFinding(node nodestate.Node, place finding.Place) finding.Finding {
+	f := brokerBehind.At(place, "broker %d is %s", node.ID, node.State.Phrase()).WithEvidence(node.Evidence...)
+	f.NodeID = &node.ID
+	if node.State == nodestate.Stalled {
+		f.Severity = finding.Error
+	} else if node.Lag != nil && *node.Lag > 0 {
+		f = f.WithEvidence(fmt.Sprintf("broker %d is %d metadata records behind", node.ID, *node.Lag))
+	}
+	f.Fix = finding.Fixf("Look for errors in the server log of broker %d.", node.ID).
+		Casef("If the broker does not catch up").Then(restartFix("broker", node.ID))
+	return f
+}
+
+// unavailableBrokerFinding describes a broker whose replicas are unavailable, and marks its affected
+// partitions as listed. The finding is an error if clients are affected.
+func unavailableBrokerFinding(node nodestate.Node, place finding.Place, health *brokerHealth) finding.Finding {
+	id := node.ID
+	metadata := health.metadata
+	f := brokerDown.At(place, "broker %d is %s", id, node.State.Phrase())
+	f.NodeID = &id
+	f.Why = fmt.Sprintf("The broker's replicas are unavailable, according to the metadata at offset %d (%s).",
+		metadata.Provenance.Offset, image.FormatTime(metadata.Provenance.Timestamp))
+	if health.view != nil {
+		f.Why = fmt.Sprintf("The broker's replicas are unavailable, according to the broker at %s.", health.view.Server)
+	}
+
+	switch {
+	case node.State == nodestate.CutOff:
+		f.Severity = finding.Error
+		f.Why = "The broker is running and answers clients, but its metadata is stale."
+		f.Fix = finding.Fixf("Restore the connection from broker %d to the controller listener.", id)
+	case node.State == nodestate.Starting:
+		f = f.WithEvidence("the broker is running and fetches the metadata log, but is still fenced")
+		f.Fix = finding.Fixf("Wait for broker %d. After an unclean shutdown, it first recovers its logs, "+
+			"and a restart would delay that.", id).
+			Casef("If the broker stays fenced").Thenf("Look for progress or errors in its server log.")
+	case node.State == nodestate.ShuttingDown:
+		f.Why = "The broker has given up its partitions. A controlled shutdown ends only when all other " +
+			"unfenced brokers have fetched that change."
+		f.Fix = finding.Fixf("Wait for the process of broker %d to end.", id)
+	case node.Fetches || node.State == nodestate.ReplacedDisk:
+		f.Fix = finding.Fixf("Broker %d is running. Look for heartbeat errors in its server log.", id)
+	case !metadata.Brokers[id].Fenced:
+		// The fencing will elect new leaders, so advice for a lost broker would be premature.
+		f.Severity = finding.Error
+		f.Why = "Clients cannot use the partitions that the broker leads until the controller fences it."
+		f.Fix = startFix("broker", id)
+	case node.State == nodestate.Fenced && health.view != nil: // the quorum could not be queried
+		f.Fix = finding.Casef("If the broker is not running").Then(startFix("broker", id)).
+			Casef("If the broker is permanently lost").Then(adviceForLostBroker(id, health))
+	default:
+		if node.State == nodestate.Fenced { // a stored log does not show more
+			f.Message = fmt.Sprintf("broker %d is down (fenced)", id)
+		}
+		f.Fix = startFix("broker", id).Casef("If the broker is permanently lost").Then(adviceForLostBroker(id, health))
+	}
+
+	// The first partition has the worst effect.
+	affected := health.affectedBy(id)
+	if len(affected) > 0 && affected[0].Effect > impact.LastCopy {
+		f.Severity = finding.Error
+	}
+	return health.withListedPartitions(f, affected).WithEvidence(node.Evidence...)
+}

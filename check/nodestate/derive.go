@@ -1,0 +1,264 @@
+package nodestate
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+)
+
+// Kinds are the facts that [Of] reads. Any of them may be unknown.
+const Kinds = collect.KindLeader | collect.KindLiveMetadata | collect.KindStoredMetadata | collect.KindContacts |
+	collect.KindAdvertisedHosts | collect.KindSecondLook | collect.KindReadiness
+
+// facts are the inputs of a table.
+type facts struct {
+	*collect.Cluster
+	leader   *quorum.Status // nil if no quorum leader has answered
+	metadata *image.Image   // empty if it is unknown
+
+	isSecondLook bool // leader is the answer after a pause
+}
+
+// Of returns the states of the nodes of a cluster. It prefers the answers of a second look. If the
+// cluster is not running, the states are those at the end of the stored metadata.
+func Of(cluster *collect.Cluster) Table {
+	f := facts{Cluster: cluster, metadata: image.New()}
+	if query := cluster.LeaderQuery(); query != nil {
+		f.leader = query.Status.Value
+	}
+	switch live := cluster.LiveMetadata; {
+	case live.Known():
+		f.metadata = live.Value.Image
+	case f.leader == nil && cluster.StoredMetadata.Known():
+		f.metadata = cluster.StoredMetadata.Value.State.Image
+	}
+
+	if look := cluster.SecondLook; look != nil {
+		if look.Metadata.Known() {
+			f.metadata = look.Metadata.Value.Image
+		}
+		if look.Quorum.Known() {
+			f.leader = look.Quorum.Value
+			f.isSecondLook = true
+		}
+	}
+	return f.table()
+}
+
+func (f facts) table() Table {
+	voters := f.voters()
+	replicas := f.replicas()
+	ids := slices.Concat(voters, slices.Collect(maps.Keys(replicas)), slices.Collect(maps.Keys(f.metadata.Brokers)))
+	slices.Sort(ids)
+
+	table := Table{Nodes: []Node{}}
+	for _, id := range slices.Compact(ids) {
+		table.Nodes = append(table.Nodes, f.node(id, slices.Contains(voters, id), replicas[id]))
+	}
+	table.NoContact = f.whyNoContact(table.Nodes)
+	f.markUnusedBrokers(table.Nodes)
+	f.markLeaders(table.Nodes)
+	return table
+}
+
+// voters returns the IDs of the voters, as far as they are known.
+func (f facts) voters() []int32 {
+	if f.leader != nil {
+		return f.leader.VoterIDs()
+	}
+
+	// No record lists the voters of a static quorum.
+	if file := f.StoredMetadata.Value.QuorumState; file != nil && len(f.metadata.Voters) == 0 {
+		return file.Voters
+	}
+	return sliceutil.SortedKeys(f.metadata.Voters)
+}
+
+// replicas returns the quorum leader's entry for each node.
+func (f facts) replicas() map[int32]*quorum.Replica {
+	replicas := map[int32]*quorum.Replica{}
+	if f.leader == nil {
+		return replicas
+	}
+
+	// The leader lists an observer for some minutes after it has stopped, and lists a node twice
+	// if its disk was replaced. Only the voter's own entry counts toward the majority.
+	for i, observer := range f.leader.Observers {
+		isFirstOfBroker := f.metadata.Brokers[observer.ID] != nil && replicas[observer.ID] == nil
+		if isFirstOfBroker || !observer.HasStopped() {
+			replicas[observer.ID] = &f.leader.Observers[i]
+		}
+	}
+	for i, voter := range f.leader.Voters {
+		replicas[voter.ID] = &f.leader.Voters[i]
+	}
+	return replicas
+}
+
+// node returns the row of one node. replica is nil if no quorum leader lists the node.
+func (f facts) node(id int32, isVoter bool, replica *quorum.Replica) Node {
+	broker := f.metadata.Brokers[id]
+	node := Node{ID: id, Roles: []string{}, IsVoter: isVoter, IsNeeded: isVoter || broker != nil}
+	if broker != nil {
+		node.Roles = append(node.Roles, BrokerRole)
+	}
+	if isVoter || f.metadata.Controllers[id] != nil {
+		node.Roles = append(node.Roles, ControllerRole)
+	}
+	if replica != nil && replica.LogEndOffset >= 0 {
+		node.Lag = &replica.Lag
+	}
+
+	contact := f.contact(id)
+	node.Fetches = f.fetches(replica)
+	route, isUnreachable := f.failedRoute(id)
+	node.State = decide(signs{
+		broker:        broker,
+		isVoter:       isVoter,
+		hasQuorum:     f.leader != nil,
+		fetches:       node.Fetches,
+		isBehind:      replica != nil && !replica.IsCaughtUp(),
+		hasOtherDisk:  isVoter && f.leader != nil && !node.Fetches && !f.leader.IsSilent(id),
+		answers:       contact.HasAnswered(),
+		progress:      contact.Progress,
+		isUnreachable: isUnreachable,
+		isLocallyDown: f.isLocallyDown(id),
+	})
+
+	switch {
+	case node.State == Unreachable:
+		node.Address = route.address
+		node.Evidence = route.evidence
+	case node.State == Down && contact.Failure != nil:
+		node.Evidence = []string{contact.Failure.Message}
+	case contact.Progress == collect.NotApplying:
+		node.Evidence = []string{fmt.Sprintf(
+			"its metadata did not advance from offset %d, while the cluster is at offset %d or later",
+			contact.AppliedOffset, f.metadata.Provenance.Offset)}
+	}
+	return node
+}
+
+// signs are the observations about one node.
+type signs struct {
+	broker  *image.Broker // nil unless the node is a registered broker
+	isVoter bool
+
+	// The next three fields are the view of the quorum leader, and are false unless hasQuorum is true.
+	hasQuorum    bool
+	fetches      bool
+	isBehind     bool
+	hasOtherDisk bool // the voter does not fetch, but an observer with its node ID does
+
+	// These fields are what this machine has seen. They are zero if it has not contacted the node.
+	answers       bool
+	progress      collect.Progress
+	isUnreachable bool // an advertised address fails, although it works for other brokers
+	isLocallyDown bool // the node is on this machine, and none of its listeners is open
+}
+
+// decide returns the state of a node.
+func decide(s signs) State {
+	isFenced := s.broker != nil && s.broker.Fenced
+	isShuttingDown := s.broker != nil && s.broker.InControlledShutdown
+
+	// A new leader does not list an observer until its first fetch, but current metadata proves
+	// that the observer has fetched.
+	isCurrentObserver := !s.isVoter && s.progress == collect.Applying
+	hasStopped := s.hasQuorum && !s.fetches && !isCurrentObserver
+
+	switch {
+	case s.hasOtherDisk:
+		return ReplacedDisk
+	case hasStopped && s.answers:
+		return CutOff
+	case hasStopped, !s.hasQuorum && s.isLocallyDown:
+		return Down
+
+	// Only a broker that misses its heartbeats is fenced while it serves clients.
+	case isFenced && !s.hasQuorum && s.progress == collect.NotApplying:
+		return CutOff
+	// The flag stays set after the fencing that ends a controlled shutdown.
+	case isShuttingDown && (s.fetches || !isFenced):
+		return ShuttingDown
+	// A broker opens its listeners only after it has recovered its logs and was unfenced.
+	case isFenced && s.fetches && !s.answers:
+		return Starting
+	case isFenced:
+		return Fenced
+
+	case s.fetches && s.isBehind:
+		return Lagging
+	case s.progress == collect.NotApplying:
+		return Stalled
+	case s.isUnreachable:
+		return Unreachable
+	case s.hasQuorum:
+		return Up
+	case s.broker != nil:
+		return Unfenced
+	default:
+		return NotRecorded
+	}
+}
+
+// fetches reports whether the quorum leader hears from a replica, which may be nil.
+func (f facts) fetches(replica *quorum.Replica) bool {
+	if replica == nil || replica.HasStopped() {
+		return false
+	}
+
+	// A node that stopped just before the first look has been silent for the whole pause.
+	return !f.isSecondLook || replica.FetchedAgo < collect.SettlingTime.Milliseconds()
+}
+
+// contact returns the result of contacting a node. It is the zero value if there was no attempt.
+func (f facts) contact(id int32) collect.Contact {
+	if contact, found := sliceutil.Find(f.Contacts, func(c *collect.Contact) bool { return c.NodeID == id }); found {
+		return *contact
+	}
+	return collect.Contact{}
+}
+
+func (f facts) isLocallyDown(id int32) bool {
+	return slices.ContainsFunc(f.Nodes, func(n *collect.Node) bool { return n.Settings().NodeID == id && n.IsDown() })
+}
+
+// markUnusedBrokers clears IsNeeded for the stopped brokers that have no replicas. They stay
+// registered until an operator unregisters them.
+func (f facts) markUnusedBrokers(nodes []Node) {
+	isStopped := func(n Node) bool { return n.State == Down || n.State == Fenced && !n.Fetches }
+	hasLiveBroker := slices.ContainsFunc(nodes, func(n Node) bool { return n.IsBroker() && !isStopped(n) })
+	mayHideReplicas := len(f.BrokerView.Doubts()) > 0
+	if !hasLiveBroker || mayHideReplicas {
+		return
+	}
+
+	for i, node := range nodes {
+		// Until the broker is fenced, the controller can still assign replicas to it.
+		isFenced := node.IsBroker() && f.metadata.Brokers[node.ID].Fenced
+		if isFenced && isStopped(node) && !node.IsVoter && !f.metadata.Topics.HasReplicaOn(node.ID) {
+			nodes[i].IsNeeded = false
+		}
+	}
+}
+
+// markLeaders sets LeadsPartitions for the unreachable brokers.
+func (f facts) markLeaders(nodes []Node) {
+	if !slices.ContainsFunc(nodes, func(n Node) bool { return n.State == Unreachable }) {
+		return
+	}
+
+	isLeader := map[int32]bool{}
+	for _, partition := range f.metadata.Topics.All() {
+		isLeader[partition.Leader] = true
+	}
+	for i, node := range nodes {
+		nodes[i].LeadsPartitions = node.State == Unreachable && isLeader[node.ID]
+	}
+}

@@ -1,0 +1,123 @@
+// Package nodestate decides which state each node of a cluster is in.
+//
+// It is the only answer to the question "is this node up?". The commands status, doctor and quorum
+// status all read its [Table], and so they use the same word for a state.
+//
+// No single source can decide the question:
+//
+//   - The quorum leader knows which nodes fetch the metadata log. A broker also fetches while it
+//     recovers its logs, and while it fails to apply what it has fetched.
+//   - The metadata shows which brokers are fenced, but only broker.session.timeout.ms after a crash.
+//   - A connection from this machine shows what clients here experience, but it also fails if this
+//     machine is outside the cluster's network.
+package nodestate
+
+import (
+	"cmp"
+	"slices"
+)
+
+// State is the condition of a node.
+type State string
+
+// The states of a node.
+const (
+	Up           State = "up"            // caught up with the metadata log and, if it is a broker, unfenced
+	Down         State = "down"          // does not fetch the metadata log, and does not answer
+	CutOff       State = "cut-off"       // answers requests, but does not fetch the metadata log
+	Starting     State = "starting"      // a fenced broker that fetches the log, and does not answer yet
+	Fenced       State = "fenced"        // any other broker that the controller has fenced
+	ShuttingDown State = "shutting-down" // a broker in controlled shutdown
+	Stalled      State = "stalled"       // an unfenced broker that does not apply new metadata records
+	Lagging      State = "lagging"       // fetches the metadata log, but has not caught up
+	ReplacedDisk State = "replaced-disk" // a voter that runs with another disk than the voter set has
+	Unreachable  State = "unreachable"   // an unfenced broker that, unlike others, does not answer here
+	Unfenced     State = "unfenced"      // a broker that is not fenced, and whose lag is unknown
+	NotRecorded  State = "unknown"       // a controller in a stored log, which does not show whether it ran
+)
+
+// Faults are the states of a needed node that make a cluster unhealthy, the most serious first.
+// [Unreachable] is not among them, because the cause may be on this machine.
+var Faults = []State{Down, CutOff, Stalled, Fenced, Starting, ShuttingDown, ReplacedDisk, Lagging}
+
+// Phrase returns the state as it reads after "is" or "are".
+func (s State) Phrase() string {
+	switch s {
+	case ShuttingDown:
+		return "shutting down"
+	case CutOff:
+		return "cut off from the quorum leader"
+	case Stalled:
+		return "stalled (not applying metadata)"
+	case ReplacedDisk:
+		return "running with a replaced disk"
+	case Unreachable:
+		return "unreachable from here"
+	default:
+		return string(s)
+	}
+}
+
+// The roles of a node.
+const (
+	BrokerRole     = "broker"
+	ControllerRole = "controller"
+)
+
+// Node is a voter, a registered broker, or another node that replicates the metadata log.
+type Node struct {
+	ID      int32    `json:"nodeId"`
+	Roles   []string `json:"roles"` // empty for an observer that has not registered
+	IsVoter bool     `json:"voter"`
+	State   State    `json:"state"`
+
+	// Lag is the number of metadata records by which the node is behind the active controller.
+	// It is nil if the active controller does not know, or was not queried.
+	Lag *int64 `json:"lag,omitempty"`
+
+	// Address is the advertised HOST:PORT that has failed, in the state [Unreachable].
+	Address string `json:"address,omitempty"`
+	// Evidence has lowercase clauses about what kraftctl saw when it contacted the node.
+	Evidence []string `json:"evidence,omitempty"`
+
+	// Fetches is true if the quorum leader is known to hear from the node.
+	Fetches bool `json:"-"`
+	// IsNeeded is false if neither the quorum nor a partition depends on the node. That applies to
+	// an observer, and to a broker that was stopped after all of its replicas were moved.
+	IsNeeded bool `json:"-"`
+	// LeadsPartitions is true if clients must connect to the node. It is determined only in the
+	// state [Unreachable].
+	LeadsPartitions bool `json:"-"`
+}
+
+// IsBroker reports whether the node is a registered broker.
+func (n Node) IsBroker() bool { return slices.Contains(n.Roles, BrokerRole) }
+
+// HasProblem reports whether the node makes the cluster unhealthy.
+func (n Node) HasProblem() bool { return n.IsNeeded && slices.Contains(Faults, n.State) }
+
+// Table has the state of each node.
+type Table struct {
+	Nodes []Node // sorted by ID
+
+	// NoContact is set if no broker has answered at its advertised address, as happens behind Docker
+	// or a port-forward. It has one of the errors. The states then rest on the metadata alone.
+	NoContact string
+}
+
+// Node returns the node with an ID. Its State is empty if the table does not have it.
+func (t Table) Node(id int32) Node {
+	index, found := slices.BinarySearchFunc(t.Nodes, id, func(n Node, id int32) int { return cmp.Compare(n.ID, id) })
+	if !found {
+		return Node{ID: id}
+	}
+	return t.Nodes[index]
+}
+
+// VoterState returns the phrase for the state of a voter that is not caught up; see [quorum.Assess].
+func (t Table) VoterState(id int32) string {
+	if node := t.Node(id); node.HasProblem() {
+		return node.State.Phrase()
+	}
+	return Lagging.Phrase() // it has caught up since the first query
+}
