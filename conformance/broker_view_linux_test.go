@@ -4,7 +4,6 @@ package conformance
 
 import (
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -57,7 +56,7 @@ func startHiddenCluster(t *testing.T, k *kafkaRelease) *hiddenCluster {
 		n.set("broker.heartbeat.interval.ms", "500")
 		n.set("broker.session.timeout.ms", "5000")
 		if n.isController() {
-			n.controllerPort = c.ns.guard(t, n.controllerPort)
+			n.controllerPort = c.ns.guard(t, n.controllerPort).port
 			n.set("advertised.listeners", "CONTROLLER://"+n.controllerAddress())
 			continue
 		}
@@ -83,12 +82,8 @@ func startHiddenCluster(t *testing.T, k *kafkaRelease) *hiddenCluster {
 	}
 
 	c.ns.do(func() { c.host = newHost(t, k) })
-	if c.host == nil {
-		t.FailNow()
-	}
-	eventually(t, "the JVM listens", func() (err error) {
-		var conn net.Conn
-		c.ns.do(func() { conn, err = net.Dial("tcp", loopback(c.host.port)) })
+	eventually(t, "the JVM listens", func() error {
+		conn, err := c.ns.dial(t.Context(), "tcp", loopback(c.host.port))
 		if err != nil {
 			return err
 		}
@@ -194,15 +189,7 @@ func (c *hiddenCluster) verifyMissingLeader(t *testing.T) {
 }
 
 func (c *hiddenCluster) verifyOfflineDisk(t *testing.T) {
-	disk := c.brokers[5].logDir + "1"
-	if !exists(filepath.Join(disk, "ledger-0")) {
-		disk = c.brokers[5].logDir + "2"
-	}
-	if err := os.Rename(disk, disk+".failed"); err != nil {
-		t.Fatal(err)
-	}
-	mustWriteFile(t, disk, "", 0o600)
-
+	failDiskWith(t, c.brokers[5], "ledger-0")
 	c.expect(t, "oncall", 4, "status", 1, "1 partition is offline")
 	c.mustNeverPass(t, "oncall", 4, "doctor", 1, `cause: log directory \S+ of broker 5 is offline`, "host of node 5")
 }
@@ -213,4 +200,19 @@ func (c *hiddenCluster) verifyDeadBroker(t *testing.T) {
 	c.mustNeverPass(t, "oncall", 4, "doctor", 1, "broker 6 is down", "audit-0", "host of node 6")
 	c.mustNeverPass(t, "app", 4, "doctor", 1, "broker 6 is down")
 	c.expect(t, "oncall", 4, "inspect partitions --offline", 0, "audit 0")
+}
+
+// failDiskWith replaces the log directory that has a partition with a file.
+func failDiskWith(t *testing.T, n *node, partition string) {
+	t.Helper()
+	for _, disk := range n.dataDisks() {
+		if exists(filepath.Join(disk, partition)) {
+			if err := os.Rename(disk, disk+".failed"); err != nil {
+				t.Fatal(err)
+			}
+			mustWriteFile(t, disk, "", 0o600)
+			return
+		}
+	}
+	t.Fatalf("node %d has no directory %s", n.id, partition)
 }

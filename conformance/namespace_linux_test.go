@@ -3,22 +3,29 @@
 package conformance
 
 import (
+	"context"
 	"encoding/binary"
+	"errors"
 	"io"
 	"net"
+	"os"
 	"os/exec"
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
 )
 
-// A networkNamespace has its own loopback interface, which the test and kraftctl cannot reach.
+// A networkNamespace has its own loopback interface, which is separate from that of the test. The
+// zero value is the test's own namespace.
 type networkNamespace struct {
-	calls chan func() // run by a thread in the namespace
-	ended chan struct{}
+	handle *os.File
 
 	cutOff atomic.Pointer[[]string] // the IDs of the nodes whose requests to controllers are dropped
 }
@@ -26,46 +33,74 @@ type networkNamespace struct {
 // newNetworkNamespace creates a namespace, or skips the test if that is not possible.
 func newNetworkNamespace(t *testing.T) *networkNamespace {
 	t.Helper()
-	ns := &networkNamespace{calls: make(chan func()), ended: make(chan struct{})}
-	ns.cut()
-	t.Cleanup(func() { close(ns.ended) })
-	go func() {
-		runtime.LockOSThread() // never unlocked, so that the thread ends with the goroutine
-		for {
-			select {
-			case call := <-ns.calls:
-				call()
-			case <-ns.ended:
-				return
-			}
-		}
-	}()
-
-	var err error
-	ns.do(func() {
-		if err = syscall.Unshare(syscall.CLONE_NEWNET); err == nil {
-			err = exec.Command("ip", "link", "set", "lo", "up").Run()
+	ns := &networkNamespace{}
+	var setupErr error
+	err := onMovedThread(func() error { return unix.Unshare(unix.CLONE_NEWNET) }, func() {
+		if ns.handle, setupErr = os.Open(threadNamespace); setupErr == nil {
+			t.Cleanup(func() { _ = ns.handle.Close() })
+			setupErr = exec.Command("ip", "link", "set", "lo", "up").Run()
 		}
 	})
-	if err != nil {
+	if err := errors.Join(err, setupErr); err != nil {
 		printBanner("SKIPPED %s: cannot create a network namespace: %v", t.Name(), err)
 		t.Skip("a network namespace requires CAP_SYS_ADMIN and the ip program")
 	}
 	return ns
 }
 
+const threadNamespace = "/proc/thread-self/ns/net"
+
+// onMovedThread calls f after move has changed the thread's namespace, and then moves the thread back.
+// The thread must not end instead, because killOnParentExit would kill the servers that it once started.
+func onMovedThread(move func() error, f func()) error {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	home, err := os.Open(threadNamespace)
+	if err != nil {
+		return err
+	}
+	defer home.Close()
+
+	if err := move(); err != nil {
+		return err
+	}
+	defer func() {
+		if err := enterNamespace(home); err != nil {
+			panic(err)
+		}
+	}()
+	f()
+	return nil
+}
+
+func enterNamespace(handle *os.File) error {
+	return withDescriptor(handle, func(fd int) error { return unix.Setns(fd, unix.CLONE_NEWNET) })
+}
+
+// withDescriptor calls f with the descriptor of a file or socket, unless it is closed.
+func withDescriptor(file syscall.Conn, f func(fd int) error) error {
+	raw, err := file.SyscallConn()
+	if err != nil {
+		return err
+	}
+	closedErr := raw.Control(func(fd uintptr) { err = f(int(fd)) })
+	return errors.Join(closedErr, err)
+}
+
 // do calls f, whose new sockets and processes belong to the namespace, unless the test has ended.
 func (ns *networkNamespace) do(f func()) {
-	done := make(chan struct{})
-	call := func() {
-		defer close(done)
+	if ns.handle == nil {
 		f()
+		return
 	}
-	select {
-	case ns.calls <- call:
-		<-done
-	case <-ns.ended:
-	}
+	_ = onMovedThread(func() error { return enterNamespace(ns.handle) }, f) // the test's end closes the handle
+}
+
+// dial connects to an IP address in the namespace.
+func (ns *networkNamespace) dial(ctx context.Context, network, address string) (conn net.Conn, err error) {
+	err = net.ErrClosed
+	ns.do(func() { conn, err = (&net.Dialer{Timeout: 2 * time.Second}).DialContext(ctx, network, address) })
+	return conn, err
 }
 
 // cut replaces the set of nodes that cannot send requests through [networkNamespace.guard].
@@ -74,27 +109,27 @@ func (ns *networkNamespace) cut(ids ...string) { ns.cutOff.Store(&ids) }
 // publish makes a port in the namespace reachable from outside.
 func (ns *networkNamespace) publish(t *testing.T, port int) {
 	t.Helper()
-	listener, err := net.Listen("tcp", loopback(port))
-	if err != nil {
-		t.Fatal(err)
-	}
-	ns.forward(t, listener, port, func(to, from net.Conn) { _, _ = io.Copy(to, from) })
+	new(networkNamespace).listen(t, port).forward(ns, port, copyBytes)
 }
 
-// guard returns a new port in the namespace that leads to a controller's port, except for the nodes
-// that are cut off.
-func (ns *networkNamespace) guard(t *testing.T, port int) int {
+// admit makes a port outside reachable from the namespace.
+func (ns *networkNamespace) admit(t *testing.T, port int) *gate {
 	t.Helper()
-	guarded := freePort(t)
-	var listener net.Listener
-	var err error
-	ns.do(func() { listener, err = net.Listen("tcp", loopback(guarded)) })
-	if err != nil {
-		t.Fatal(err)
-	}
-	ns.forward(t, listener, port, ns.copyRequests)
-	return guarded
+	g := ns.listen(t, port)
+	g.forward(new(networkNamespace), port, copyBytes)
+	return g
 }
+
+// guard opens a new port in the namespace that leads to a controller's port, except for the nodes
+// that are cut off.
+func (ns *networkNamespace) guard(t *testing.T, port int) *gate {
+	t.Helper()
+	g := ns.listen(t, freePort(t))
+	g.forward(ns, port, ns.copyRequests)
+	return g
+}
+
+func copyBytes(to, from net.Conn) { _, _ = io.Copy(to, from) }
 
 // copyRequests copies requests until one comes from a node that is cut off. The client ID of node 6
 // is "6" or "raft-client-6".
@@ -110,7 +145,7 @@ func (ns *networkNamespace) copyRequests(to, from net.Conn) {
 			return
 		}
 		clientID := string(request[clientIDAt:][:binary.BigEndian.Uint16(request[clientIDAt-2:])])
-		if slices.Contains(*ns.cutOff.Load(), strings.TrimPrefix(clientID, "raft-client-")) {
+		if ids := ns.cutOff.Load(); ids != nil && slices.Contains(*ids, strings.TrimPrefix(clientID, "raft-client-")) {
 			return
 		}
 		if _, err := to.Write(slices.Concat(size, request)); err != nil {
@@ -119,30 +154,77 @@ func (ns *networkNamespace) copyRequests(to, from net.Conn) {
 	}
 }
 
-// forward connects each client of listener to a port in the namespace, until the test ends.
-func (ns *networkNamespace) forward(t *testing.T, listener net.Listener, port int, send func(to, from net.Conn)) {
-	t.Cleanup(func() { _ = listener.Close() })
+// A gate is a port that forwards connections, and that can be blocked as by a firewall.
+type gate struct {
+	port     int
+	listener net.Listener
+	sockets  sync.Map // the keys are the listener and the accepted connections
+}
+
+// listen opens a gate in the namespace until the test ends.
+func (ns *networkNamespace) listen(t *testing.T, port int) *gate {
+	t.Helper()
+	g := &gate{port: port}
+	err := net.ErrClosed
+	ns.do(func() {
+		// Multipath TCP, which Go enables for listeners, does not support socket filters.
+		var config net.ListenConfig
+		config.SetMultipathTCP(false)
+		g.listener, err = config.Listen(t.Context(), "tcp", loopback(port))
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	g.sockets.Store(g.listener, nil)
+	t.Cleanup(g.refuse)
+	return g
+}
+
+// forward connects each client of the gate to a port in a namespace.
+func (g *gate) forward(ns *networkNamespace, port int, send func(to, from net.Conn)) {
 	serve := func(client net.Conn) {
+		defer g.sockets.Delete(client)
 		defer client.Close()
-		var server net.Conn
-		ns.do(func() { server, _ = net.Dial("tcp", loopback(port)) })
-		if server == nil {
+		server, err := ns.dial(context.Background(), "tcp", loopback(port))
+		if err != nil {
 			return
 		}
 		go func() {
 			defer server.Close()
 			send(server, client)
 		}()
-		_, _ = io.Copy(client, server)
+		copyBytes(client, server)
 	}
 
 	go func() {
 		for {
-			client, err := listener.Accept()
+			client, err := g.listener.Accept()
 			if err != nil {
 				return
 			}
+			g.sockets.Store(client, nil)
 			go serve(client)
 		}
 	}()
+}
+
+// refuse closes the port and its connections.
+func (g *gate) refuse() {
+	for socket := range g.sockets.Range {
+		_ = socket.(io.Closer).Close()
+	}
+}
+
+// drop makes the kernel discard every packet for the port, so that connections time out.
+func (g *gate) drop(t *testing.T) {
+	t.Helper()
+	acceptNothing := &unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K, K: 0}}
+	for socket := range g.sockets.Range {
+		err := withDescriptor(socket.(syscall.Conn), func(fd int) error {
+			return unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, acceptNothing)
+		})
+		if err != nil && !errors.Is(err, net.ErrClosed) {
+			t.Fatal(err)
+		}
+	}
 }
