@@ -16,6 +16,7 @@ PERCENT       ?= 100
 OTHER_LIMIT   ?= 3m
 WITH_KAFKA    ?= false
 DISASTERS     ?= 1-12
+FAULTS        ?= 1-14
 CLUSTERS      ?= 3
 PLATFORMS     := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64
 
@@ -36,7 +37,7 @@ export GOFLAGS     := -trimpath -gcflags=all=-dwarf=false -ldflags=-w $(shell $(
 build test test-root race mutate cross: export GOGC ?= 400
 
 .DEFAULT_GOAL := build
-.PHONY: help build demo test test-root test-tools race lint vuln fmt bench bench-large fuzz mutate conformance conformance-all conformance-kubernetes disasters protections facts docs generate cross image package clean
+.PHONY: help build demo test test-root test-tools race lint vuln fmt bench bench-large fuzz mutate conformance conformance-all conformance-kubernetes disasters faults protections facts docs generate cross image package clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | expand -t 24
@@ -130,6 +131,10 @@ conformance-kubernetes: ## run deploy/kubernetes and k8s:// on a real Kubernetes
 disasters: ## recover real Kafka from random disasters: make disasters DISASTERS=1-100 CLUSTERS=6
 	cd conformance && $(GO) test -vet=off -tags conformance -run '^TestRandomDisasters$$' -timeout 0 \
 	  -disasters $(DISASTERS) -clusters $(CLUSTERS)
+
+faults: ## judge status and doctor after random faults and routine operations: make faults FAULTS=1-56 CLUSTERS=4
+	cd conformance && $(GO) test -vet=off -tags conformance -run '^TestRandomFaults$$' -timeout 0 \
+	  -faults $(FAULTS) -clusters $(CLUSTERS)
 
 protections: ## check that a random disaster fails whenever one protection is removed from the seed
 	cd conformance && $(GO) test -vet=off -tags conformance -run '^TestRemovedProtections$$' -timeout 0 -protections

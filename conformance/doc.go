@@ -33,6 +33,9 @@
 // checks that they can fail. See "make disasters" and "make protections" in
 // docs/contributing/recovery-proof.md.
 //
+// TestRandomFaults judges status and doctor after random faults and routine operations. See
+// "make faults" on the same page.
+//
 // KRAFTCTL_CONFORMANCE_BINARY is the absolute path of a binary to test instead of building one.
 //
 // # The harness

@@ -21,6 +21,7 @@ type doctorFinding struct {
 	Rule, Severity, Message, File, Fix string
 	Evidence, RiskyProcedures          []string
 	FixOptions                         []finding.Option
+	NodeID                             *int
 }
 
 // A doctorReport is the output of "kraftctl doctor --output json".

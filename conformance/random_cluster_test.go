@@ -81,6 +81,7 @@ type clusterTopology struct {
 	dynamic      bool
 	logDirs      int  // per broker
 	metadataDisk bool // brokers have a separate metadata.log.dir
+	spareBroker  bool // there is one more dedicated broker
 }
 
 // randomTopology rotates through the main properties, since a few dozen random draws would miss
@@ -176,6 +177,9 @@ func newRandomCluster(t *testing.T, host *sharedHost, shape clusterTopology) *ra
 	if !shape.combined {
 		roles = append(slices.Repeat([]string{"controller"}, shape.voters), "broker", "broker", "broker")
 	}
+	if shape.spareBroker {
+		roles = append(roles, "broker")
+	}
 	for i, role := range roles {
 		c.nodes = append(c.nodes, c.newNode(t, i+1, role))
 	}
@@ -183,13 +187,39 @@ func newRandomCluster(t *testing.T, host *sharedHost, shape clusterTopology) *ra
 	c.brokers = sliceutil.Filter(c.nodes, (*node).isBroker)
 
 	allowAging(c.nodes...)
-	if shape.dynamic {
+	c.writeConfigs(t)
+	wipeDisk(t, c.path(operatorDir))
+	return c
+}
+
+func (c *randomCluster) writeConfigs(t *testing.T) {
+	t.Helper()
+	if c.shape.dynamic {
 		dynamicQuorum(t, c.nodes...)
 	} else {
 		staticQuorum(t, c.nodes...)
 	}
-	wipeDisk(t, c.path(operatorDir))
-	return c
+}
+
+func (c *randomCluster) format(t *testing.T) {
+	t.Helper()
+	for _, n := range c.nodes {
+		if n.isController() && c.shape.dynamic {
+			n.format(t, "--initial-controllers", initialControllers(c.controllers...))
+		} else {
+			n.format(t)
+		}
+	}
+}
+
+// bootstrap starts formatted nodes for the first time, and waits for them.
+func (c *randomCluster) bootstrap(t *testing.T, nodes ...*node) {
+	t.Helper()
+	// On Kafka 4.4.0, a broker never registered after it had fetched the uncommitted records of the
+	// first leader and truncated them again.
+	c.launchUntil(t, loadedMetadata, sliceutil.Filter(nodes, (*node).isController)...)
+	c.launch(t, sliceutil.Reject(nodes, c.isRunning)...)
+	c.awaitStartup(t, nodes...)
 }
 
 func (c *randomCluster) newNode(t *testing.T, id int, roles string) *node {

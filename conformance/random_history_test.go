@@ -102,19 +102,8 @@ func planHistory(random *rand.Rand) []string {
 // crashImage, and leaves the cluster running.
 func (c *randomCluster) liveThroughHistory(t *testing.T, random *rand.Rand) {
 	t.Helper()
-	for _, n := range c.nodes {
-		if n.isController() && c.shape.dynamic {
-			n.format(t, "--initial-controllers", initialControllers(c.controllers...))
-		} else {
-			n.format(t)
-		}
-	}
-
-	// On Kafka 4.4.0, a broker never registered after it had fetched the uncommitted records of the
-	// first leader and truncated them again.
-	c.launchUntil(t, loadedMetadata, c.controllers...)
-	c.launch(t, sliceutil.Reject(c.nodes, c.isRunning)...)
-	c.awaitStartup(t, c.nodes...)
+	c.format(t)
+	c.bootstrap(t, c.nodes...)
 	for _, name := range permanentTopics {
 		if err := (randomHistory{c, random}).create(t, name); err != nil {
 			c.fatalf(t, "create %s: %v", name, err)

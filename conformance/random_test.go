@@ -26,7 +26,7 @@ import (
 
 var (
 	disasterRanges   = flag.String("disasters", "5-6", "the numbers for TestRandomDisasters, such as 7,21-24")
-	parallelClusters = flag.Int("clusters", 3, "how many clusters TestRandomDisasters runs at a time")
+	parallelClusters = flag.Int("clusters", 3, "how many clusters a random test runs at a time")
 )
 
 // disastersPerHistory is how many consecutive disasters strike copies of the same disks.
