@@ -144,6 +144,9 @@ func (c *Cluster) whyNoLeaderAnswered() Reason {
 	if len(c.Quorums) == 0 {
 		return Reason{Cause: NotCollected}
 	}
+	if reason := c.Quorums[0].Status.Reason; reason.Subject != "" {
+		return reason // the reason already stands for all checks
+	}
 	subject := "the present state of the cluster"
 	if c.BrokerView != nil {
 		subject = "the voters and their lag"

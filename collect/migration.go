@@ -36,8 +36,13 @@ func (c *collector) readMigration() (*zkmigration.State, error) {
 	if len(c.set.Unusable) > 0 {
 		return nil, c.set.Unusable[0].Err
 	}
+	for _, cluster := range c.set.Clusters {
+		if err := input.addBrokers(c.connector, cluster); err != nil {
+			return nil, err
+		}
+	}
 
-	if len(input.Logs)+len(input.Directories) == 0 {
+	if len(input.Logs)+len(input.Directories)+len(input.Brokers) == 0 {
 		return nil, fault.New(fault.Usage, "also pass the log directory of a controller or broker",
 			"cannot determine the migration stage without a log directory")
 	}

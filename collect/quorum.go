@@ -55,7 +55,7 @@ type route struct {
 	forwardedBrokers map[int32]string
 
 	// These fields are set together with Status.
-	broker       string // a server in options that has answered as a broker, or ""
+	broker       string // a server in options that has answered as a KRaft broker, or ""
 	isOutOfReach bool   // no server has answered, or the leader cannot be reached from here
 
 	// earlierDeadline is set if the deadline was extended for a broker view. It has the time that is
@@ -108,16 +108,15 @@ func (r *route) describeQuorum(connector Connector) Fact[*quorum.Status] {
 	defer conn.Close()
 
 	status, err := quorum.Describe(context.Background(), conn, conn.Servers()...)
-	isBroker := func(server string) bool { return conn.RoleOf(server) == remote.Broker }
 	if err != nil {
 		hasAnswered := func(server string) bool { return conn.RoleOf(server) != "" }
 		r.SilentServers = sliceutil.Reject(options.Servers, hasAnswered)
 		r.isOutOfReach = !slices.ContainsFunc(options.Servers, hasAnswered) || remote.IsUnknownHost(err) ||
 			quorum.IsLeaderOutOfReach(err)
-		r.broker, _ = sliceutil.Find(options.Servers, isBroker)
+		r.broker, _ = sliceutil.Find(options.Servers, conn.IsKRaftBroker)
 		return NotKnown[*quorum.Status](quorumErrorReason(err))
 	}
-	r.broker, _ = sliceutil.Find(slices.Concat([]string{status.Answered}, options.Servers), isBroker)
+	r.broker, _ = sliceutil.Find(slices.Concat([]string{status.Answered}, options.Servers), conn.IsKRaftBroker)
 	return Observe(status)
 }
 
@@ -132,6 +131,10 @@ func quorumErrorReason(err error) Reason {
 		return reason
 	case remote.IsAuthenticationFailure(err):
 		return ReasonOf(LoginRefused, err)
+	case remote.IsNotKRaft(err):
+		reason := ReasonOf(ClientSettings, err) // another address is needed, and waiting does not help
+		reason.Subject = "the state of the cluster"
+		return reason
 	case remote.IsLate(err):
 		return ReasonOf(TimedOut, err)
 	case !isExplained || remote.IsClientError(err):

@@ -156,6 +156,8 @@ func (c *hiddenCluster) verifyHealthy(t *testing.T) {
 	c.expect(t, "oncall", 4, "ready", 0, "broker ready")
 	c.expect(t, "oncall", 4, "inspect topics", 0, "audit .* ledger .* orders")
 	c.expect(t, "oncall", 4, "inspect brokers", 0, "6 - active")
+	c.expect(t, "oncall", 4, "inspect voters", 0, "1 - CONTROLLER://.* 3 - CONTROLLER://")
+	c.expect(t, "app", 4, "inspect features", 0, `metadata.version \d+`)
 	c.expect(t, "oncall", 4, "inspect impact --down 4", 0)
 	c.mustNeverPass(t, "oncall", 4, "inspect impact --down 4,5", 1, "ledger-0", "min.insync.replicas is 2")
 	c.mustNeverPass(t, "oncall", 4, "restart-order", 1, "audit")

@@ -153,12 +153,7 @@ func (c *migratingCluster) moveControllerAside(t *testing.T, suffix string) {
 func (c *migratingCluster) migrateToKRaft(t *testing.T) {
 	t.Helper()
 	c.formatController(t)
-	c.reconfigure(t, c.controller, map[string]string{migrationKey: "true", "zookeeper.connect": c.zooKeeper})
-	c.reconfigure(t, c.broker, map[string]string{
-		migrationKey:                "true",
-		"controller.listener.names": "CONTROLLER",
-		"controller.quorum.voters":  c.controller.property("controller.quorum.voters"),
-	})
+	c.enableMigration(t)
 
 	report := c.waitForReport(t, func(r migrationReport) bool { return r.Stage == "dual-write" })
 	if report.NextStage.RiskyProcedure != "" {
@@ -167,6 +162,17 @@ func (c *migratingCluster) migrateToKRaft(t *testing.T) {
 	c.ensureInKRaftMode(t).mustSucceed(t, "ensure for a broker that is finishing its migration")
 	c.reconfigure(t, c.broker, map[string]string{"process.roles": "broker", "node.id": "1"},
 		"broker.id", "zookeeper.connect", "inter.broker.protocol.version", migrationKey)
+}
+
+// enableMigration restarts the controller and the broker with the migration enabled.
+func (c *migratingCluster) enableMigration(t *testing.T) {
+	t.Helper()
+	c.reconfigure(t, c.controller, map[string]string{migrationKey: "true", "zookeeper.connect": c.zooKeeper})
+	c.reconfigure(t, c.broker, map[string]string{
+		migrationKey:                "true",
+		"controller.listener.names": "CONTROLLER",
+		"controller.quorum.voters":  c.controller.property("controller.quorum.voters"),
+	})
 }
 
 // ensureInKRaftMode stops the broker, and runs ensure as if the broker were configured for KRaft.

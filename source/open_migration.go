@@ -1,16 +1,19 @@
 package source
 
 import (
+	"errors"
 	"path/filepath"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
 // OpenMigration is like [Open] for a cluster that may still use ZooKeeper. Its brokers have no roles,
 // and may have no ID, so configurations and directories are not matched: the set has one [Node] for each
-// of configs and paths, in that order. backup is the [Set.Baseline], and may be empty.
+// of configs and paths, in that order. backup is the [Set.Baseline], and may be empty. The address of a
+// broker in ZooKeeper mode has no metadata log, and becomes a [Cluster] instead.
 //
 // The set ends at the first unusable argument. Package collect reports it, unless an earlier
 // configuration is invalid, which is then often the cause.
@@ -22,6 +25,11 @@ func (o *Opener) OpenMigration(configs, paths []string, backup string) *Set {
 			open = o.openMigrationConfig
 		}
 		node, err := open(name)
+		if server, ok := errors.AsType[*remote.NotKRaftError](err); ok && server.Kind == remote.ZooKeeperBroker {
+			options := remote.Options{Servers: []string{server.Server}}
+			set.Clusters = append(set.Clusters, &Cluster{Address: name, Options: options})
+			continue
+		}
 		if err != nil {
 			set.Unusable = []Unusable{{Name: name, Problem: Unreadable, Err: err}}
 			return set

@@ -38,6 +38,10 @@ var (
 		Rule:    warning("replication-factor-exceeds-brokers"),
 		cluster: checkReplicationFactorExceedsBrokers,
 	}
+	InternalTopicSegmentTooSmall = &Rule{
+		Rule: failure("internal-topic-segment-too-small"),
+		file: checkInternalTopicSegmentTooSmall,
+	}
 	DirectoryIDDuplicate = &Rule{
 		Rule:    failure("directory-id-duplicate"),
 		Range:   release.Since(release.V3_7),
@@ -53,7 +57,7 @@ var (
 	SecurityProtocolDiffers    = &Rule{Rule: failure("security-protocol-differs"), cluster: reportMismatches}
 	listenerAddressMismatch    = &Rule{Rule: warning("listener-address-mismatch"), cluster: reportMismatches}
 	listenerNotAdvertised      = &Rule{Rule: warning("listener-not-advertised"), cluster: reportMismatches}
-	saslMechanismDiffers       = &Rule{Rule: failure("sasl-mechanism-differs"), cluster: reportMismatches}
+	SASLMechanismDiffers       = &Rule{Rule: failure("sasl-mechanism-differs"), cluster: reportMismatches}
 	voterEndpointMismatch      = &Rule{Rule: failure("voter-endpoint-mismatch"), cluster: reportMismatches}
 )
 

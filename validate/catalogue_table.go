@@ -120,7 +120,7 @@ var catalogue = []*Rule{
 
 	// Security protocols and SASL mechanisms
 	SecurityProtocolDiffers,
-	saslMechanismDiffers,
+	SASLMechanismDiffers,
 	SCRAMBetweenControllers,
 	NotAuthorized,
 
@@ -193,7 +193,7 @@ var catalogue = []*Rule{
 	{Rule: warning("advertised-port-not-published"), file: checkAdvertisedPortNotPublished},
 	{Rule: warning(manifest.HealthCheckFails)},
 	{Rule: failure("listener-unreachable"), file: checkListenerUnreachable},
-	{Rule: failure("internal-topic-segment-too-small"), file: checkInternalTopicSegmentTooSmall},
+	InternalTopicSegmentTooSmall,
 
 	// Kubernetes
 	{Rule: failure("pods-never-ready"), cluster: checkPodsNeverReady},

@@ -148,7 +148,7 @@ func (ch channel) compareMechanisms() []mismatch {
 
 		for _, c := range clients {
 			mismatches = append(mismatches, mismatch{
-				rule: saslMechanismDiffers, at: &c.end, key: c.mechanismKey, isCertain: true,
+				rule: SASLMechanismDiffers, at: &c.end, key: c.mechanismKey, isCertain: true,
 				message: fmt.Sprintf("%s with %s, but the receiving node enables only %s",
 					action, mechanism, strings.Join(s.mechanisms, ",")),
 				fix: fmt.Sprintf("Add %s to %s in %s, or set %s to an enabled mechanism.",

@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -127,7 +128,7 @@ func checkControllersRespond(p *check.Pass) {
 		case usedNodeSettings && reportRejection(p, client, client.ControllerListenerName(), reason):
 			p.MarkChecked(check.AreaControllers)
 		default:
-			p.Skip("the controllers", reason.String())
+			p.Skip(cmp.Or(reason.Subject, "the controllers"), reason.String())
 		}
 	}
 }

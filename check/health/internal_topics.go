@@ -6,6 +6,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/validate"
 )
@@ -21,6 +22,7 @@ func init() {
 	register(check.Check{
 		Subject:  "the internal topics",
 		Needs:    collect.KindConfig,
+		Optional: collect.KindRemoteConfigs,
 		Metadata: check.ObservedMetadata,
 		Cluster:  checkInternalTopics,
 	})
@@ -33,6 +35,9 @@ var internalTopics = []struct {
 	feature   string // what fails without the topic
 	content   string // what the topic stores
 	rule      *validate.Rule
+
+	// isOptional is true if many clusters never use the feature, and keep a default that is too high.
+	isOptional bool
 }{
 	{
 		name:      "__consumer_offsets",
@@ -47,6 +52,8 @@ var internalTopics = []struct {
 		feature:   "Transactions",
 		content:   "transaction states",
 		rule:      validate.ReplicationFactorExceedsBrokers,
+
+		isOptional: true,
 	},
 }
 
@@ -58,26 +65,57 @@ func checkInternalTopics(p *check.Pass) {
 		return
 	}
 	brokerCount := len(metadata.Brokers)
+	exceedsBrokers := func(s brokerSetting) bool { return s.value > int64(brokerCount) }
 
 	for _, topic := range internalTopics {
-		if metadata.Topics.ByName(topic.name) != nil {
+		if !lacksTopic(p, topic.name) {
 			continue
 		}
-		for _, n := range check.Configured(p.GivenNodes) {
-			factor, ok := n.Int(topic.factorKey)
-			if !ok || !n.IsBroker() || int(factor) <= brokerCount {
-				continue
-			}
-			f := topic.rule.Finding(n.Place(topic.factorKey),
-				"%s is %d, but the cluster has only %s", topic.factorKey, factor, text.Count(brokerCount, "broker"))
-			f.Severity = finding.Error // unlike the linter, this check knows all brokers
-			f.Key = topic.factorKey
-			f.Why = fmt.Sprintf("%s will not work, because Kafka cannot create the topic %s.",
-				topic.feature, topic.name)
-			f.Fix = finding.Fixf("Set %s=%d on all brokers and restart them, or add more brokers.",
-				topic.factorKey, brokerCount).Does(finding.Restart())
-			p.Report(f)
-			break // the fix covers all brokers
+		settings := settingsInFiles(p, topic.factorKey)
+		if !topic.isOptional {
+			settings = append(settings, reportedSettings(p, topic.factorKey)...)
+		}
+		factor, isTooHigh := sliceutil.Find(settings, exceedsBrokers)
+		if !isTooHigh {
+			continue
+		}
+
+		f := topic.rule.Finding(factor.place,
+			"%s is %d, but the cluster has only %s", topic.factorKey, factor.value, text.Count(brokerCount, "broker"))
+		f.Severity = finding.Error // unlike the linter, this check knows all brokers
+		f.Key = topic.factorKey
+		f.Why = fmt.Sprintf("%s will not work, because Kafka cannot create the topic %s.", topic.feature, topic.name)
+		f.Fix = finding.Fixf("Set %s=%d on all brokers and restart them, or add more brokers.",
+			topic.factorKey, brokerCount).Does(finding.Restart())
+		p.Report(f)
+	}
+}
+
+// brokerSetting is the value of a numeric key on one broker.
+type brokerSetting struct {
+	value int64
+	place finding.Place
+}
+
+// settingsInFiles returns the values of a key in the brokers' configuration files.
+func settingsInFiles(p *check.Pass, key string) []brokerSetting {
+	var settings []brokerSetting
+	for _, n := range check.Configured(p.GivenNodes) {
+		if value, ok := n.Int(key); ok && n.IsBroker() {
+			settings = append(settings, brokerSetting{value: value, place: n.Place(key)})
 		}
 	}
+	return settings
+}
+
+// reportedSettings returns the values of a key on the running brokers whose files were not passed.
+func reportedSettings(p *check.Pass, key string) []brokerSetting {
+	_, place := p.ObservedMetadata()
+	var settings []brokerSetting
+	for _, id := range sliceutil.SortedKeys(p.Cluster.RemoteConfigs) {
+		if value, ok := numberOf(p.Cluster.RemoteConfigs[id].Value[key].Value); ok {
+			settings = append(settings, brokerSetting{value: int64(value), place: place})
+		}
+	}
+	return settings
 }

@@ -157,7 +157,11 @@ func listZooKeeperSettings(c *zkmigration.Config) []string {
 	for _, entry := range c.Settings().Props.EffectiveEntries() {
 		if strings.HasPrefix(entry.Key, "zookeeper.") || entry.Key == zkmigration.IBPKey ||
 			entry.Key == zkmigration.ControlPlaneKey {
-			settings = append(settings, fmt.Sprintf("%s (line %d)", entry.Key, entry.KeyPos.Line))
+			setting := entry.Key
+			if !c.IsReported {
+				setting += fmt.Sprintf(" (line %d)", entry.KeyPos.Line)
+			}
+			settings = append(settings, setting)
 		}
 	}
 	return settings

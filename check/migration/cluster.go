@@ -98,7 +98,7 @@ func checkMetadataVersion(p *check.Pass, s *zkmigration.State) {
 	p.Report(f)
 }
 
-// checkClusterIDs reports log directories that belong to another cluster.
+// checkClusterIDs reports log directories and running brokers that belong to another cluster.
 func checkClusterIDs(p *check.Pass, s *zkmigration.State) {
 	for _, dir := range s.Directories {
 		id := dir.Properties.ClusterID
@@ -110,6 +110,16 @@ func checkClusterIDs(p *check.Pass, s *zkmigration.State) {
 		f.Fix = finding.Fixf("Check that all log directories belong to this cluster.").
 			Then(reformatFix(s, "with the brokers' cluster ID (kraftctl format -t ID)"))
 		reportForNode(p, zkmigration.NodeIDOf(dir), f)
+	}
+
+	for _, broker := range s.Input.Brokers {
+		if identity.ClustersDiffer(broker.ClusterID, s.ClusterID) {
+			f := validate.ClusterIDDiffers.Finding(finding.Place{File: broker.Address},
+				"the broker's cluster ID is %s, but the other arguments have %s", broker.ClusterID, s.ClusterID)
+			f.Fix = finding.Fixf("Check that all arguments belong to this cluster.").
+				Then(reformatFix(s, "with the brokers' cluster ID (kraftctl format -t ID)"))
+			reportForNode(p, broker.ID, f)
+		}
 	}
 }
 

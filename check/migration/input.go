@@ -56,6 +56,9 @@ func checkRejectedConfigs(p *check.Pass, s *zkmigration.State) {
 	}
 
 	for _, c := range s.Input.Configs {
+		if c.IsReported {
+			continue // the broker has started with these settings
+		}
 		for _, problem := range c.Verdict.Problems {
 			if c.IsUnresolved(problem.Key) {
 				continue // reported by checkUnresolvedConfigs

@@ -53,6 +53,10 @@ func register(
 
 // Checks returns the checks for a stage of a migration. Their errors block the next stage.
 func Checks(stage zkmigration.Stage) check.List {
+	if stage == zkmigration.Unknown {
+		appliesLater := func(c *check.Check) bool { return slices.Contains(registered[zkmigration.DualWrite], c) }
+		return registered[zkmigration.PreMigration].Filter(appliesLater)
+	}
 	return slices.Clone(registered[stage])
 }
 

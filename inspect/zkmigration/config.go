@@ -64,6 +64,9 @@ type Config struct {
 	// MigrationEnabled is the value of zookeeper.metadata.migration.enable.
 	MigrationEnabled bool
 
+	// IsReported is true if these are the settings of a running broker. File is then its address.
+	IsReported bool
+
 	Verdict       *config.Verdict // result of the check for the node's Kafka version
 	Kafka4Verdict *config.Verdict // result of the check for Kafka 4.0
 }
@@ -157,6 +160,9 @@ func (c *Config) HasQuorumAddresses() bool {
 // PlaceOf returns the line that sets key. If key is not set, it returns the line that
 // [config.Anchor] chooses to represent the whole file.
 func (c *Config) PlaceOf(key string) finding.Place {
+	if c.IsReported {
+		return finding.Place{File: c.File}
+	}
 	properties := c.Settings().Props
 	if entry, ok := properties.Lookup(key); ok {
 		return finding.Place{File: c.File, Line: entry.KeyPos.Line}

@@ -27,6 +27,10 @@ const (
 	DualWrite Stage = "dual-write"
 	// Finalised means that changes are no longer written to ZooKeeper.
 	Finalised Stage = "finalised"
+
+	// Unknown means that running brokers take part in a migration, and no log was given. A broker
+	// gives the same answers before and after the metadata is copied.
+	Unknown Stage = "unknown"
 )
 
 // Stages lists the stages in the order in which a migration goes through them.

@@ -1,6 +1,8 @@
 package zkmigration
 
 import (
+	"cmp"
+
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -14,7 +16,7 @@ type Node struct {
 	Broker, Controller bool     `json:"-"`
 	Voter              bool     `json:"voter"` // the node is a voter in the metadata quorum
 
-	// Runs is the mode of the last registration. It is empty if the node never registered.
+	// Runs is the mode that the node reports, or else that of its last registration. It may be empty.
 	Runs Mode `json:"runs,omitempty"`
 	// Configured is the mode in the configuration file. It is empty if no file was given.
 	Configured Mode `json:"configured,omitempty"`
@@ -68,7 +70,7 @@ func isDedicatedController(node Node) bool {
 func nodesWithoutID(configs []*Config) []Node {
 	nodes := []Node{}
 	for _, c := range configs {
-		if !c.HasID() {
+		if !c.HasID() && !c.IsReported {
 			node := Node{ID: c.ID}
 			node.addConfig(c)
 			nodes = append(nodes, node)
@@ -88,6 +90,14 @@ func (s *State) nodesWithID() nodeSet {
 	for _, c := range s.Input.Configs {
 		if c.HasID() {
 			nodes.getOrAdd(c.ID).addConfig(c)
+		}
+	}
+	for _, broker := range s.Input.Brokers {
+		node := nodes.getOrAdd(broker.ID)
+		node.Broker = true
+		node.Runs = cmp.Or(broker.Mode, node.Runs)
+		if broker.Config != nil {
+			node.addConfig(broker.Config) // the settings may lack the ID
 		}
 	}
 	for _, dir := range s.Directories {

@@ -28,6 +28,8 @@ func (s *State) explainStage() (Origin, string) {
 			"the metadata was copied from ZooKeeper, and every change is written to both KRaft and ZooKeeper"
 	case s.Stage == Finalised:
 		return FromZooKeeper, "the metadata was copied from ZooKeeper, and changes are no longer written to ZooKeeper"
+	case s.Stage == Unknown:
+		return FromZooKeeper, "the migration has started, but brokers do not report whether the metadata was copied"
 	default:
 		return s.explainUnmigrated()
 	}
@@ -38,7 +40,8 @@ func (s *State) explainStage() (Origin, string) {
 func (s *State) explainUnmigrated() (Origin, string) {
 	hasStateRecord := s.Image.Migration != nil
 	isLogDamaged := len(s.Problems) > 0
-	usesZooKeeper := len(s.ConfigsUsingZooKeeper()) > 0 || slices.ContainsFunc(s.Directories, IsZooKeeperDirectory)
+	usesZooKeeper := len(s.ConfigsUsingZooKeeper()) > 0 || slices.ContainsFunc(s.Directories, IsZooKeeperDirectory) ||
+		len(s.Input.Brokers) > 0
 
 	switch {
 	case hasStateRecord:

@@ -21,8 +21,24 @@ type Input struct {
 	Logs        []*metalog.Log        // metadata logs of nodes of one cluster
 	Directories []metaprops.Directory // log directories without a metadata log
 	Configs     []*Config             // configuration files of the nodes
+	Brokers     []*Broker             // running brokers; Configs includes the Config of each
 	Release     release.Release       // Kafka version that the nodes run
 	Backup      []*metalog.Log        // earlier metadata logs to compare with
+}
+
+// Broker is what a running broker reports about itself.
+type Broker struct {
+	ID        int32
+	Address   string // as HOST:PORT
+	ClusterID string
+	Mode      Mode    // empty if the broker has not answered
+	Config    *Config // nil unless the broker's settings stand in for its file
+	Err       error   // why Mode or Config is missing
+}
+
+// takesPart reports whether the broker has been restarted for a migration.
+func (b *Broker) takesPart() bool {
+	return b.Mode == ZooKeeperMigrating || b.Mode == KRaft
 }
 
 // State holds everything that the logs, directories and configuration files in an [Input]
@@ -86,10 +102,16 @@ func Read(input Input) (*State, error) {
 	if s.ClusterID == "" {
 		s.ClusterID = firstClusterID(s.Directories)
 	}
+	if s.ClusterID == "" && len(input.Brokers) > 0 {
+		s.ClusterID = input.Brokers[0].ClusterID
+	}
 	s.Voters = listVoters(votersInLogs, s.Image, input.Configs)
 
 	// The explanation comes last, because it depends on the stage and the directories.
 	s.Stage = s.CurrentStage()
+	if s.Log == nil && slices.ContainsFunc(input.Brokers, (*Broker).takesPart) {
+		s.Stage = Unknown
+	}
 	s.Origin, s.Explanation = s.explainStage()
 
 	var err error
@@ -253,6 +275,8 @@ func (s *State) ClusterPlace() finding.Place {
 		return s.Input.Configs[0].PlaceOf(MigrationKey)
 	case len(s.Directories) > 0:
 		return finding.Place{File: s.Directories[0].Path}
+	case len(s.Input.Brokers) > 0:
+		return finding.Place{File: s.Input.Brokers[0].Address}
 	default:
 		return finding.Place{}
 	}

@@ -22,6 +22,9 @@ func (c *Cluster) MetadataOffset(ctx context.Context, server string) (offset int
 			return err
 		}
 		offset = conn.versions.FinalizedFeaturesEpoch
+		if KindOf(conn.versions) != KRaftNode {
+			offset = -1 // in ZooKeeper mode, the epoch is the version of a znode
+		}
 		return nil
 	})
 	return offset, err

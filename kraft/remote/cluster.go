@@ -23,7 +23,7 @@ type Cluster struct {
 	controllerSecurity *security
 	controllers        sync.Map
 
-	roles sync.Map // the Role of each HOST:PORT that has completed a handshake
+	handshakes sync.Map // the ApiVersions response of each HOST:PORT that has completed a handshake
 
 	mu    sync.Mutex             // guards conns
 	conns map[string]*serverConn // by HOST:PORT
@@ -105,9 +105,21 @@ func (c *Cluster) Connected() []string {
 
 // RoleOf returns the kind of listener that has answered at server, or "" if none has so far.
 func (c *Cluster) RoleOf(server string) Role {
-	stored, _ := c.roles.Load(server)
-	role, _ := stored.(Role)
-	return role
+	versions, hasAnswered := c.handshakes.Load(server)
+	switch {
+	case !hasAnswered:
+		return ""
+	case listsRequest(versions.(*kmsg.ApiVersionsResponse), kmsg.Metadata):
+		return Broker
+	default:
+		return Controller
+	}
+}
+
+// IsKRaftBroker reports whether a broker in KRaft mode has answered at server.
+func (c *Cluster) IsKRaftBroker(server string) bool {
+	versions, hasAnswered := c.handshakes.Load(server)
+	return hasAnswered && c.RoleOf(server) == Broker && KindOf(versions.(*kmsg.ApiVersionsResponse)) == KRaftNode
 }
 
 // At returns a Requestor that sends requests to server and does not retry them:

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -106,6 +108,31 @@ func sourceOf(source kmsg.ConfigSource) config.Source {
 	default:
 		return config.FromFile
 	}
+}
+
+// secretPlaceholder has the form of a config provider reference, which no check mistakes for a value.
+const secretPlaceholder = "${secret}"
+
+// AsProperties returns a properties file with the keys that are set on a running node, and with the
+// given keys even if they have their default values. Kafka hides the values of secrets and of the keys
+// that it does not define. Those have a placeholder, and are listed in unknown; see [config.Options].
+func AsProperties(running map[string]BrokerConfig, defaults ...string) (file []byte, unknown []string) {
+	for _, key := range slices.Sorted(maps.Keys(running)) {
+		entry := running[key]
+		isSet := entry.InFile || entry.Dynamic || slices.Contains(defaults, key)
+		if !isSet || strings.HasPrefix(key, "config.providers") { // the node has resolved all references
+			continue
+		}
+
+		value := secretPlaceholder
+		if entry.Value != nil {
+			value = *entry.Value
+		} else {
+			unknown = append(unknown, key)
+		}
+		file = fmt.Appendf(file, "%s=%s\n", java.EscapeKey(key, java.ToStream), java.EscapeValue(value, java.ToStream))
+	}
+	return file, unknown
 }
 
 // Difference is a key whose value in a running node differs from that in its file. A value is

@@ -59,6 +59,9 @@ func (c *conn) negotiateVersion(req kmsg.Request) error {
 		req.SetVersion(min(req.MaxVersion(), key.MaxVersion))
 		return nil
 	}
+	if err := c.requireKRaft(); err != nil {
+		return err // the kind of server explains the missing request
+	}
 	return fault.New(fault.Usage,
 		"if this address is a broker, specify a controller; if it is a controller, specify a broker",
 		"%s does not support %s requests", c.server, kmsg.NameForKey(req.Key()))

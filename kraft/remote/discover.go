@@ -171,6 +171,9 @@ func (e *BrokerOnlyError) Error() string {
 // the controllers' endpoints since Kafka 3.9.
 func (c *Cluster) findLeaderViaBroker(ctx context.Context, server string) (leaderInfo, error) {
 	resp, err := c.DescribeQuorum(ctx, server)
+	if IsNotKRaft(err) {
+		return leaderInfo{}, err
+	}
 	notFound := fault.New(fault.Usage,
 		LogRequirement+"; specify a controller address from controller.quorum.bootstrap.servers or "+
 			"controller.quorum.voters",

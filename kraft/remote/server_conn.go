@@ -100,12 +100,7 @@ func (s *serverConn) useLocked(ctx context.Context, do func(*conn) error) error 
 			return s.cluster.explainOpen(ctx, s.server, err)
 		}
 		s.conn = opened
-
-		role := Controller
-		if listsRequest(opened.versions, kmsg.Metadata) {
-			role = Broker
-		}
-		s.cluster.roles.Store(s.server, role)
+		s.cluster.handshakes.Store(s.server, opened.versions)
 	}
 	s.conn.onProgress = func() { stallTimer.Reset(timeout) }
 	stallTimer.Reset(timeout)

@@ -34,7 +34,7 @@ func checkKafka4Readiness(s *zkmigration.State, blockerCount int) Readiness {
 
 // findMetadataObstacles returns the reasons why Kafka 4.0 cannot use the cluster's metadata.
 func findMetadataObstacles(s *zkmigration.State) []finding.Finding {
-	if s.IsNotStarted() {
+	if s.IsNotStarted() || s.Stage == zkmigration.Unknown {
 		f := migration.NotMigrated.At(s.ClusterPlace(),
 			"the cluster runs in ZooKeeper mode, which Kafka 4 does not support")
 		f.Fix = finding.Advice("Migrate to KRaft on Kafka 3.9 first.")

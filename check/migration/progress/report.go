@@ -134,6 +134,7 @@ func Examine(cluster *collect.Cluster) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+	report.NotChecked = listNotChecked(s)
 	report.Kafka4 = checkKafka4Readiness(s, len(report.Blockers()))
 	if s.Backup != nil {
 		report.Compared = compareWithBackup(s)
@@ -151,6 +152,24 @@ func runChecks(cluster *collect.Cluster) (finding.Report, error) {
 		return finding.Report{}, fmt.Errorf("cannot check %s: %s", skipped.What, skipped.Because)
 	}
 	return finding.Report{Findings: result.Findings}, nil
+}
+
+// listNotChecked returns what the running brokers have not reported.
+func listNotChecked(s *zkmigration.State) []finding.Skipped {
+	var skipped []finding.Skipped
+	if s.Stage == zkmigration.Unknown {
+		skipped = append(skipped, finding.Skipped{
+			What:    "the stage and its blockers",
+			Because: "only the metadata log shows the stage; also pass a KRaft controller's address or log directory",
+		})
+	}
+	for _, broker := range s.Input.Brokers {
+		if broker.Err != nil {
+			what := fmt.Sprintf("the settings of broker %d", broker.ID)
+			skipped = append(skipped, finding.Skipped{What: what, Because: broker.Err.Error()})
+		}
+	}
+	return skipped
 }
 
 // describeLog returns the end of the metadata log, or nil if no log was given.

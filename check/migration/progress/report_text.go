@@ -64,6 +64,7 @@ func (r *Report) Sections() []finding.Section {
 		{Text: state.String()},
 		findingsSection(blockersTitle(r.Next), r.Blockers()),
 		findingsSection("WARNINGS (these do not block the migration)", r.Warnings()),
+		notCheckedSection(r.NotChecked),
 		{Text: steps.String()},
 	}
 	return slices.Concat(migration, readinessSections(r.Kafka4), []finding.Section{{Text: comparison.String()}})
@@ -108,7 +109,7 @@ func writeStage(out *strings.Builder, r *Report) {
 		fmt.Fprintf(out, "Migration stage: %s\n", label)
 	}
 
-	if !nothingToMigrate {
+	if !nothingToMigrate && r.Stage != zkmigration.Unknown {
 		fmt.Fprintf(out, "  %s\n", formatProgress(r.Stage))
 	}
 	fmt.Fprintf(out, "  %s\n", r.Why)
@@ -265,6 +266,13 @@ func findingsSection(title string, findings []finding.Finding) finding.Section {
 		Text:   "\n" + title + "\n",
 		Report: finding.Report{Findings: sliceutil.Map(findings, withNodeAndOffset)},
 	}
+}
+
+// notCheckedSection lists what could not be checked, or is empty.
+func notCheckedSection(skipped []finding.Skipped) finding.Section {
+	var out strings.Builder
+	writeList(&out, "\nNOT CHECKED", "  ", skipped, finding.Skipped.String)
+	return finding.Section{Text: out.String()}
 }
 
 // withNodeAndOffset returns f as it is printed. The messages of the rules name neither the

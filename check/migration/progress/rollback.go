@@ -36,6 +36,9 @@ func rollbackStep(s *zkmigration.State) Step {
 		step.Risky = nil
 		return step
 
+	case s.Stage == zkmigration.Unknown:
+		return noStep() // The steps depend on the stage.
+
 	case s.Stage == zkmigration.None:
 		return noStep() // Nothing shows that the cluster ever used ZooKeeper.
 

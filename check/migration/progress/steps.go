@@ -30,6 +30,8 @@ const (
 // nextStep returns the instructions for continuing the migration.
 func nextStep(s *zkmigration.State) Step {
 	switch {
+	case s.Stage == zkmigration.Unknown:
+		return noStep()
 	case s.IsNotStarted():
 		return startControllersStep(s.ClusterID)
 	case s.Stage == zkmigration.PreMigration:

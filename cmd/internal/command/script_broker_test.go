@@ -46,6 +46,13 @@ type fakeBrokers struct {
 //	kafka-3      DescribeCluster cannot list fenced brokers
 //	leaderless   DescribeQuorum succeeds, but has no leader
 //	firewall     the controller never responds, instead of refusing connections
+//	zookeeper    the brokers run in ZooKeeper mode
+//	migrating    the brokers report ZkMigrationReady
+//	other        the servers are not Apache Kafka
+//	KEY=VALUE    the brokers report a setting, or hide the value if it is empty; needs "configs"
+//	ID:KEY=VALUE only one broker reports the setting
+//	features     the brokers report metadata.version 4.1-IV1 and kraft.version 1
+//	lagging      broker 5 is not in the ISR of topic orders
 func serveBrokers(ts *testscript.TestScript, _ bool, args []string) {
 	b := &fakeBrokers{conditions: args, ports: map[int32]int32{}}
 	b.offset.Store(500)
@@ -61,7 +68,14 @@ func serveBrokers(ts *testscript.TestScript, _ bool, args []string) {
 		}
 	}
 	if b.has("configs") {
-		server[int16(kmsg.DescribeConfigs)] = kmsg.Request.ResponseKind
+		server[int16(kmsg.DescribeConfigs)] = b.describeConfigs
+	}
+	if b.has("zookeeper") || b.has("other") {
+		delete(server, int16(kmsg.DescribeQuorum))
+	}
+	if b.has("zookeeper") {
+		server[int16(kmsg.LeaderAndISR)] = kmsg.Request.ResponseKind
+		server[int16(kmsg.UpdateMetadata)] = kmsg.Request.ResponseKind
 	}
 	server[int16(kmsg.ApiVersions)] = func(kmsg.Request) kmsg.Response { return b.apiVersions(server) }
 
@@ -120,6 +134,39 @@ func (b *fakeBrokers) apiVersions(server simulate.Server) kmsg.Response {
 	if !b.has("no-offset") {
 		resp.FinalizedFeaturesEpoch = b.offset.Load()
 	}
+	resp.ZkMigrationReady = b.has("migrating")
+	if b.has("features") {
+		resp.FinalizedFeatures = []kmsg.ApiVersionsResponseFinalizedFeature{
+			{Name: "metadata.version", MaxVersionLevel: 27}, {Name: "kraft.version", MaxVersionLevel: 1},
+		}
+	}
+	return resp
+}
+
+func (b *fakeBrokers) describeConfigs(req kmsg.Request) kmsg.Response {
+	resp := &kmsg.DescribeConfigsResponse{}
+	for _, resource := range req.(*kmsg.DescribeConfigsRequest).Resources {
+		if resource.ResourceType != kmsg.ConfigResourceTypeBroker {
+			continue
+		}
+
+		var described kmsg.DescribeConfigsResponseResource
+		for _, condition := range b.conditions {
+			key, value, isSetting := strings.Cut(strings.TrimPrefix(condition, resource.ResourceName+":"), "=")
+			if !isSetting || strings.Contains(key, ":") {
+				continue
+			}
+			entry := kmsg.DescribeConfigsResponseResourceConfig{Name: key}
+			if value != "" {
+				entry.Value = &value
+			}
+			entry.ConfigSynonyms = []kmsg.DescribeConfigsResponseResourceConfigConfigSynonym{
+				{Name: key, Value: entry.Value, Source: kmsg.ConfigSourceStaticBrokerConfig},
+			}
+			described.Configs = append(described.Configs, entry)
+		}
+		resp.Resources = append(resp.Resources, described)
+	}
 	return resp
 }
 
@@ -166,7 +213,11 @@ func (b *fakeBrokers) metadata(req kmsg.Request) kmsg.Response {
 			Topic: &name, TopicID: [16]byte{name[0]}, Partitions: []kmsg.MetadataResponseTopicPartition{partition},
 		})
 	}
-	add("orders", []int32{4, 5}, b.unfenced())
+	if b.has("lagging") {
+		add("orders", []int32{4, 5}, []int32{4})
+	} else {
+		add("orders", []int32{4, 5}, b.unfenced())
+	}
 	if !b.has("deny") && !b.has("prefix") {
 		add("audit", []int32{5}, b.unfenced()[1:])
 	}

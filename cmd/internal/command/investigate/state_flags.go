@@ -75,7 +75,7 @@ func WithState(app *cli.App, path string, f *StateFlags, use func(*StateLoader, 
 		if _, point := source.SplitPoint(path); point != "" || f.At != "" {
 			return err
 		}
-		if loader, err = openBrokerView(scope, path, failure); err != nil {
+		if loader, err = openBrokerView(scope, path, failure, f); err != nil {
 			return err
 		}
 		return use(loader, loader.broker.Image)

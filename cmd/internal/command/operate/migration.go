@@ -43,15 +43,20 @@ Arguments:
   CONFIG  a node's server.properties, or a directory of such files. If you pass only
           configuration files, the log directories that they name are read.
 
+If you pass a broker in ZooKeeper mode, the command queries all running brokers, and checks their
+settings in place of their files. That requires the DescribeConfigs permission on the cluster. Once a
+broker has the migration enabled, also pass a controller, because only its log shows the stage.
+
 To see which metadata has changed or gone missing since you ran 'kraftctl backup', pass that backup
 with --compare.
 
 Exit codes:
   0  nothing blocks the next stage, or there is nothing to migrate
   1  the next stage is blocked, or --compare found missing or changed metadata
-  2  invalid arguments
+  2  invalid arguments, or the stage or the settings of a broker could not be determined
   4  the input could not be read`,
 		Example: `  kraftctl migration /var/lib/kafka/metadata /etc/kafka/*.properties
+  kraftctl migration kafka://broker1:9092
   kraftctl migration controller1/ controller2/ controller3/ configs/
   kraftctl migration /var/lib/kafka/metadata --compare before.tar.zst
   kraftctl migration log-dirs.tar.gz configs/ --output json | jq -r '.blockers[] | "\(.rule): \(.message): \(.fix)"'`,
@@ -86,7 +91,7 @@ func runMigration(app *cli.App, args []string, o *migrationOptions) error {
 		return err
 	}
 
-	report, err := examineMigration(app.Opener.OpenMigration(configs, paths, o.backup), version)
+	report, err := examineMigration(app.Opener, app.Opener.OpenMigration(configs, paths, o.backup), version)
 	if _, isCorrupt := errors.AsType[*metalog.Damage](err); isCorrupt {
 		return cli.UsageError(err, "run 'kraftctl inspect verify' on the log directory to locate the corruption")
 	}
@@ -97,12 +102,15 @@ func runMigration(app *cli.App, args []string, o *migrationOptions) error {
 	renderer := app.VerboseRenderer()
 	renderer.MaxListed = progress.MaxListItems
 	err = app.Print(report, cli.Text(renderer.Sections(report.Sections())))
+	if err == nil && report.Valid() && len(report.NotChecked) > 0 {
+		return &cli.ExitError{Code: cli.ExitUsage}
+	}
 	return cli.Verdict(err, report.Valid())
 }
 
 // examineMigration collects the facts about set, whose nodes run the given version, and checks them.
-func examineMigration(set *source.Set, version release.Release) (*progress.Report, error) {
-	needs := collect.Needs{Kinds: collect.KindMigration, Version: collect.Observe(version)}
+func examineMigration(opener *source.Opener, set *source.Set, version release.Release) (*progress.Report, error) {
+	needs := collect.Needs{Kinds: collect.KindMigration, Version: collect.Observe(version), Opener: opener}
 	result := collect.Collect(context.Background(), set, needs)
 	if result.MigrationErr != nil {
 		return nil, result.MigrationErr

@@ -1,0 +1,136 @@
+// This file checks the settings that brokers report with DescribeConfigs, in place of their files.
+
+package health
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/inspect/zkmigration"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/coordinator"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/validate"
+)
+
+func init() {
+	register(check.Check{
+		Subject: "the settings of the running brokers",
+		Needs:   collect.KindRemoteConfigs,
+		Optional: collect.KindRunningConfig | collect.KindLiveMetadata | collect.KindStoredMetadata |
+			collect.KindLeader,
+		Cluster: checkReportedSettings,
+	})
+}
+
+// checkReportedSettings runs the linter on the settings of the brokers whose files were not passed.
+// Those brokers are running, so a finding counts only if the cluster shows its effect.
+func checkReportedSettings(p *check.Pass) {
+	listRequestPlugins(p)
+
+	metadata, place := p.ObservedMetadata()
+	if metadata == nil {
+		return
+	}
+
+	var sources []validate.Source
+	idByPath := map[string]int32{}
+	secretsByPath := map[string][]string{}
+	for _, id := range sliceutil.SortedKeys(p.Cluster.RemoteConfigs) {
+		if running := p.Cluster.RemoteConfigs[id]; running.Known() {
+			source := validate.Source{Path: fmt.Sprintf("broker %d", id)}
+			source.Text, secretsByPath[source.Path] = remote.AsProperties(running.Value)
+			idByPath[source.Path] = id
+			sources = append(sources, source)
+		}
+	}
+	if len(sources) == 0 {
+		return
+	}
+
+	report := validate.Check(sources, validate.Options{
+		Release:    oldestReleaseFor(metadata),
+		Reading:    func(path string) config.Options { return config.Options{Unknown: secretsByPath[path]} },
+		OneCluster: true,
+		Partial:    true,
+	})
+	confirmed := sliceutil.Filter(report.Findings, func(f finding.Finding) bool {
+		rule, _ := validate.Lookup(f.Rule)
+		return showsEffect(p, f, idByPath[f.File]) && p.FindingOf(&rule.Rule) == nil
+	})
+	for _, linted := range confirmed {
+		id := idByPath[linted.File]
+		rule, _ := validate.Lookup(linted.Rule)
+		f := rule.Finding(place, "broker %d: %s", id, linted.Message) // without the lines of the generated file
+		f.Severity = linted.Severity
+		f.NodeID = &id
+		f.Key = linted.Key
+		f.Why = linted.Why
+		f.Fix = linted.Fix.Then(restartFix("broker", id))
+		p.Report(f)
+	}
+}
+
+// showsEffect reports whether the cluster has the symptom that a finding of the linter about a broker predicts.
+func showsEffect(p *check.Pass, f finding.Finding, broker int32) bool {
+	switch {
+	case check.HasRule(f, &validate.SecurityProtocolDiffers.Rule, &validate.InterBrokerListenerDiffers.Rule,
+		&validate.SASLMechanismDiffers.Rule):
+		return f.Severity == finding.Error && hasLaggingReplica(p, broker)
+	case check.HasRule(f, &validate.InternalTopicSegmentTooSmall.Rule):
+		return f.Key == "offsets.topic.segment.bytes" && lacksTopic(p, coordinator.OffsetsTopic)
+	default:
+		return false
+	}
+}
+
+// lacksTopic reports whether a topic is known not to exist. ACLs can hide a topic from a broker's view.
+func lacksTopic(p *check.Pass, name string) bool {
+	metadata, _ := p.ObservedMetadata()
+	view := p.Cluster.BrokerView
+	mayBeHidden := view != nil && view.Filtered != nil
+	return metadata != nil && metadata.Topics.ByName(name) == nil && !mayBeHidden
+}
+
+// oldestReleaseFor returns the oldest Kafka version that supports a cluster's metadata.version.
+// The version on this machine does not show which version the brokers run.
+func oldestReleaseFor(metadata *image.Image) release.Release {
+	level := metadata.Features[release.MetadataVersionFeature]
+	version := release.Oldest()
+	for version < release.Newest() && version.LatestStableMetadataVersion().Level < level {
+		version++
+	}
+	return version
+}
+
+// requestPlugins are the settings that name a class which can deny or delay any request.
+var requestPlugins = []struct {
+	key, noun, effect string
+	builtIn           []string
+}{
+	{
+		key: "authorizer.class.name", noun: "authorizer", effect: "denies",
+		builtIn: []string{zkmigration.KRaftAuthorizer, zkmigration.ZooKeeperAuthorizer},
+	},
+	{key: "client.quota.callback.class", noun: "quota callback", effect: "throttles"},
+}
+
+// listRequestPlugins lists the custom classes of the running brokers as not checked.
+func listRequestPlugins(p *check.Pass) {
+	for _, plugin := range requestPlugins {
+		classes := runningValues(p, plugin.key)
+		slices.Sort(classes)
+		for _, class := range slices.Compact(classes) {
+			if class != "" && !slices.Contains(plugin.builtIn, class) {
+				p.Skip("the custom "+plugin.noun+" "+class,
+					"kraftctl cannot determine which clients the class in "+plugin.key+" "+plugin.effect)
+			}
+		}
+	}
+}
