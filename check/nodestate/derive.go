@@ -115,14 +115,18 @@ func (f facts) node(id int32, isVoter bool, replica *quorum.Replica) Node {
 	}
 
 	contact := f.contact(id)
-	node.Fetches = f.fetches(replica)
+
+	// A new leader does not list an observer until its first fetch, but current metadata proves
+	// that the observer has fetched.
+	isCurrentObserver := f.leader != nil && !isVoter && contact.Progress == collect.Applying
+	node.Fetches = f.fetches(replica) || isCurrentObserver
+
 	route, isUnreachable := f.failedRoute(id)
 	node.State = decide(signs{
 		broker:        broker,
-		isVoter:       isVoter,
 		hasQuorum:     f.leader != nil,
 		fetches:       node.Fetches,
-		isBehind:      replica != nil && !replica.IsCaughtUp(),
+		isBehind:      f.fetches(replica) && !replica.IsCaughtUp(),
 		hasOtherDisk:  isVoter && f.leader != nil && !node.Fetches && !f.leader.IsSilent(id),
 		answers:       contact.HasAnswered(),
 		progress:      contact.Progress,
@@ -146,8 +150,7 @@ func (f facts) node(id int32, isVoter bool, replica *quorum.Replica) Node {
 
 // signs are the observations about one node.
 type signs struct {
-	broker  *image.Broker // nil unless the node is a registered broker
-	isVoter bool
+	broker *image.Broker // nil unless the node is a registered broker
 
 	// The next three fields are the view of the quorum leader, and are false unless hasQuorum is true.
 	hasQuorum    bool
@@ -166,11 +169,7 @@ type signs struct {
 func decide(s signs) State {
 	isFenced := s.broker != nil && s.broker.Fenced
 	isShuttingDown := s.broker != nil && s.broker.InControlledShutdown
-
-	// A new leader does not list an observer until its first fetch, but current metadata proves
-	// that the observer has fetched.
-	isCurrentObserver := !s.isVoter && s.progress == collect.Applying
-	hasStopped := s.hasQuorum && !s.fetches && !isCurrentObserver
+	hasStopped := s.hasQuorum && !s.fetches
 
 	switch {
 	case s.hasOtherDisk:
@@ -192,7 +191,7 @@ func decide(s signs) State {
 	case isFenced:
 		return Fenced
 
-	case s.fetches && s.isBehind:
+	case s.isBehind:
 		return Lagging
 	case s.progress == collect.NotApplying:
 		return Stalled
