@@ -206,6 +206,12 @@ func isUncleanElection(before, after *image.Partition) bool {
 	if after.Recovery == image.Recovering && before.Recovery != image.Recovering {
 		return true
 	}
+
+	// If the leader is being removed, one record adds its successor to the ISR, completes the
+	// reassignment and changes the leader (seen on Kafka 3.9.2).
+	if before.Reassigning() && !after.Reassigning() && !before.Offline() {
+		return false
+	}
 	return !slices.Contains(before.ISR, after.Leader) && !slices.Contains(before.ELR, after.Leader)
 }
 
