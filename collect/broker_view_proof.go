@@ -131,7 +131,12 @@ func (s *BrokerState) findHiddenTopics(ctx context.Context, conn *remote.Cluster
 	hidden := map[string]bool{}
 	errs := map[int32]error{}
 	servers := unfencedServers(state)
-	ids, skipped := splitAtLimit(sliceutil.SortedKeys(state.Brokers), maxProbedBrokers)
+	ids := sliceutil.SortedKeys(state.Brokers)
+	if access == remote.AccessUnknown {
+		// No name was refused, so a stopped broker alone is no reason to suspect hidden topics.
+		ids = sliceutil.SortedKeys(servers)
+	}
+	ids, skipped := splitAtLimit(ids, maxProbedBrokers)
 	forEachQuery(ids, func(id int32) {
 		var topics []string
 		err := fmt.Errorf("broker %d is fenced", id)

@@ -3,6 +3,7 @@ package collect
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 
@@ -118,6 +119,30 @@ func (r *route) describeQuorum(connector Connector) Fact[*quorum.Status] {
 	}
 	r.broker, _ = sliceutil.Find(slices.Concat([]string{status.Answered}, options.Servers), conn.IsKRaftBroker)
 	return Observe(status)
+}
+
+// nameSilentControllers adds to the reason for a missing leader which controllers do not answer. The
+// user's address names only some of them, and without their IDs.
+func (r *route) nameSilentControllers(connector Connector) {
+	reason := &r.Status.Reason
+	follower, found := sliceutil.Find(r.options.Servers, func(server string) bool {
+		return server != r.broker && !slices.Contains(r.SilentServers, server)
+	})
+	if reason.Cause != NoLeader || r.Address == "" || r.IsForwarded || !found {
+		return
+	}
+	conn, err := connector.Connect(r.options)
+	if err != nil {
+		return
+	}
+	defer conn.Close()
+
+	silent := quorum.SilentControllers(context.Background(), conn, follower)
+	for _, id := range sliceutil.SortedKeys(silent) {
+		failure := silent[id].Error()
+		reason.Details = sliceutil.Reject(reason.Details, func(detail string) bool { return detail == failure })
+		reason.Details = append(reason.Details, fmt.Sprintf("controller %d does not answer: %s", id, failure))
+	}
 }
 
 // quorumErrorReason classifies an error of describeQuorum.

@@ -48,6 +48,7 @@ func (c *collector) contact(ctx context.Context, cluster *clusterInputs, firstRo
 
 	leader := cluster.leaderRoute()
 	if leader == nil {
+		forEachQuery(cluster.routes, func(r *route) { r.nameSilentControllers(c.prober) })
 		return
 	}
 	for _, node := range cluster.nodes {

@@ -114,9 +114,13 @@ func unreachableBrokerFinding(p *check.Pass, node nodestate.Node) finding.Findin
 		node.ID, node.State.Phrase(), node.Address)
 	f.NodeID = &node.ID
 	f = f.WithEvidence(node.Evidence...)
-	if node.Fetches {
-		f = f.WithEvidence(fmt.Sprintf("broker %d is running, according to the quorum leader", node.ID))
+	if !node.Fetches { // without a quorum leader, a stopped broker is never fenced
+		f.Fix = finding.Casef("If the broker is running").Thenf("Check its advertised.listeners and any firewall.").
+			Casef("Otherwise").Then(startFix("broker", node.ID))
+		return f
 	}
+
+	f = f.WithEvidence(fmt.Sprintf("broker %d is running, according to the quorum leader", node.ID))
 	f.Fix = finding.Casef("If the address is correct").Thenf("Check the firewall and any port mapping.").
 		Casef("Otherwise").Thenf("Correct advertised.listeners on broker %d.", node.ID).
 		Then(restartFix("broker", node.ID))

@@ -48,7 +48,7 @@ func init() {
 	register(check.Check{
 		Subject:  "the controllers",
 		Needs:    collect.KindQuorum,
-		Optional: collect.KindConfig | collect.KindVoters | collect.KindReadiness | collect.KindStores,
+		Optional: collect.KindConfig | collect.KindVoters | collect.KindStores | nodestate.Kinds,
 		Cluster:  checkControllersRespond,
 	})
 	register(check.Check{
@@ -164,6 +164,11 @@ func reportMissingLeader(p *check.Pass, query *collect.QuorumQuery) {
 	case p.Cluster.BrokerView != nil:
 		f = f.WithEvidence("the broker answers other requests, so either the quorum has no leader or the broker " +
 			"cannot reach the leader")
+		for _, node := range nodeStates(p).Nodes {
+			if node.State == nodestate.Unreachable { // it may also be a controller
+				f = f.WithEvidence(fmt.Sprintf("node %d does not answer: %s", node.ID, node.Evidence[0]))
+			}
+		}
 		f.Fix = finding.Advice("Check that a majority of the controllers is running, and that the brokers can " +
 			"connect to the controller listener.")
 	default:

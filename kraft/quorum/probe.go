@@ -99,6 +99,40 @@ func Probe(ctx context.Context, c *remote.Cluster, s *Status, otherServers ...st
 	return probes
 }
 
+// SilentControllers returns, by node ID, why some of the controllers that follower lists do not answer.
+// It returns nil if follower cannot list them (before Kafka 3.7, or without the Alter permission), or
+// if none of the listed addresses works from this machine.
+func SilentControllers(ctx context.Context, c *remote.Cluster, follower string) map[int32]error {
+	versions, err := c.Versions(ctx, follower)
+	if err != nil || !hasLoadedMetadata(versions) || c.RoleOf(follower) != remote.Controller {
+		return nil
+	}
+	cluster, err := c.DescribeCluster(ctx, follower)
+	if err != nil {
+		return nil
+	}
+
+	controllers := cluster.Brokers[:min(len(cluster.Brokers), maxProbedEndpoints)]
+	silent := map[int32]error{}
+	var mutex sync.Mutex
+	var group sync.WaitGroup
+	for _, node := range controllers {
+		group.Go(func() {
+			if _, err := c.Versions(ctx, remote.Server(node.Host, node.Port)); err != nil {
+				mutex.Lock()
+				defer mutex.Unlock()
+				silent[node.NodeID] = err
+			}
+		})
+	}
+	group.Wait()
+
+	if len(silent) == len(controllers) {
+		return nil
+	}
+	return silent
+}
+
 // voterServers returns the distinct endpoints of the voters as HOST:PORT, in sorted order.
 func voterServers(s *Status) []string {
 	var servers []string
