@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -118,4 +119,48 @@ func suspendUntilFenced(t *testing.T, broker *node, client *kgo.Client) {
 	}
 	signalAndWait(syscall.SIGSTOP, 1)
 	signalAndWait(syscall.SIGCONT, 2)
+}
+
+// TestDoctorCrashLoop restarts a broker three times cleanly and three times with SIGKILL. It leads
+// partitions only before the first stop of each series.
+func TestDoctorCrashLoop(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	k := fetchKafka(t, "4.3.1")
+	steady := newNode(t, k, 1, combinedRoles)
+	victim := newNode(t, k, 2, "broker")
+	nodes := []*node{steady, victim}
+	staticQuorum(t, nodes...)
+	for _, n := range nodes {
+		n.format(t)
+	}
+	startAll(t, nodes...)
+	client := connect(t, steady.address())
+
+	restartThreeTimes := func(topic string, stop func()) string {
+		request := newCreateTopicRequest(topic, nil, []int32{2, 1})
+		if _, err := request.RequestWith(requestContext(t), client); err != nil {
+			t.Fatal(err)
+		}
+		for range 3 {
+			waitForReplicas(t, client)
+			stop()
+			startAll(t, victim)
+		}
+		waitForReplicas(t, client)
+		return runCommand(t, "", kraftctl(t), "doctor", "kafka://"+steady.controllerAddress(), "--verbose").stdout
+	}
+
+	if got := restartThreeTimes("orders", func() { victim.stop(t) }); strings.Contains(got, "repeated-fencing") {
+		t.Errorf("after clean restarts, doctor reports repeated fencing:\n%s", got)
+	}
+	got := restartThreeTimes("payments", func() {
+		if err := victim.proc.cmd.Process.Kill(); err != nil {
+			t.Fatal(err)
+		}
+		victim.stop(t) // waits for the exit
+	})
+	if want := "broker 2 was fenced 3 times"; !strings.Contains(got, want) {
+		t.Errorf("after crashes, doctor does not report %q:\n%s", want, got)
+	}
 }

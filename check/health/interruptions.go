@@ -32,12 +32,14 @@ var repeatedElections = finding.Register(finding.Rule{
 var repeatedFencing = finding.Register(finding.Rule{
 	Slug:     "repeated-fencing",
 	Severity: finding.Warning,
-	What: "A broker was fenced and unfenced at least 3 times in the last hour without a restart, most recently in " +
-		"the last 15 minutes. For files, the times are measured from the end of the metadata log.",
+	What: "A broker was fenced at least 3 times in the last hour without a controlled shutdown, most recently in " +
+		"the last 15 minutes. Crashes count, and so do pauses. Kafka does not record the controlled shutdown of a " +
+		"broker that leads no partitions, so such a restart counts only if it follows a crash or is too quick for " +
+		"a clean restart. For files, the times are measured from the end of the metadata log.",
 	Why: "The controller fences a broker whose heartbeats stop for broker.session.timeout.ms. Each time, the " +
 		"broker's partitions change their leaders or go offline.",
-	Fix: "Check the broker for long garbage collection pauses and CPU throttling, and check its connection to the " +
-		"controllers.",
+	Fix: "Check the broker for crashes, long garbage collection pauses and CPU throttling, and check its " +
+		"connection to the controllers.",
 })
 
 var repeatedISRChanges = finding.Register(finding.Rule{
@@ -176,7 +178,11 @@ func brokersFinding(
 	worst := byBroker[brokers[0]]
 	last := worst[len(worst)-1]
 
-	f := rule.At(source, "%s without a restart", describe(brokers[0]))
+	circumstance := "without a restart"
+	if rule == repeatedFencing {
+		circumstance = "without a controlled shutdown"
+	}
+	f := rule.At(source, "%s %s", describe(brokers[0]), circumstance)
 	f.NodeID = &brokers[0]
 	f.AddTopics(last.Topics...)
 	lastTime := "the last time was at " + last.Time.String()

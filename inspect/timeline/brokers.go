@@ -20,7 +20,12 @@ func (o *observer) observeBrokerRegistration(r *metadata.RegisterBrokerRecord) {
 	o.opts.abandonments.observeReplaced(old)
 	o.opts.abandonments.observeRegistration(broker, o.step.Timestamp)
 
-	o.emit(BrokerRegistered, []int32{r.BrokerId}, "%s", describeRegistration(old, broker))
+	// A new process can register as soon as the old session has expired, even before the fencing.
+	var how departure
+	if old != nil && !old.Fenced && old.Incarnation != broker.Incarnation {
+		how = departureOf(old, true)
+	}
+	o.emitDeparture(BrokerRegistered, r.BrokerId, how, describeRegistration(old, broker))
 	o.attachEdit(func() Edit { return registrationEdit(r.BrokerId, old, broker) })
 	if old != nil {
 		o.reportDirectoryChanges(old.Directories, broker)
@@ -83,15 +88,52 @@ func (o *observer) reportFencing(old, broker *image.Broker) {
 	becameFenced := broker.Fenced && !old.Fenced
 	switch {
 	case becameFenced && old.InControlledShutdown:
-		o.emit(BrokerFenced, nodes, "broker %d was fenced after completing a controlled shutdown", id)
+		description := fmt.Sprintf("broker %d was fenced after completing a controlled shutdown", id)
+		o.emitDeparture(BrokerFenced, id, controlledDeparture, description)
 	case becameFenced:
-		o.emit(BrokerFenced, nodes, "broker %d was fenced", id)
+		// The controller moves the leaderships in the same batch as it fences the broker.
+		deposedAt, wasDeposed := o.deposedAt[id]
+		wasLeading := wasDeposed && deposedAt == o.step.Timestamp
+		o.emitDeparture(BrokerFenced, id, departureOf(old, wasLeading), fmt.Sprintf("broker %d was fenced", id))
 	case old.Fenced && !broker.Fenced:
 		o.emit(BrokerUnfenced, nodes, "broker %d was unfenced", id)
 	}
 	if broker.InControlledShutdown && !old.InControlledShutdown {
 		o.emit(BrokerShutdown, nodes, "broker %d began a controlled shutdown", id)
 	}
+}
+
+// A departure is the way in which a broker stopped being unfenced. It is zero for other events.
+type departure uint8
+
+const (
+	controlledDeparture departure = iota + 1 // after a controlled shutdown
+	abruptDeparture                          // after a crash, a pause or a lost connection
+
+	// unclearDeparture is the fencing of a broker that led no partitions. Such a broker may shut
+	// down at once, so a clean stop writes the same records as a crash (BrokerHeartbeatManager).
+	unclearDeparture
+)
+
+// departureOf classifies the end of the unfenced registration old. wasActive is true if a clean
+// stop would have left a record of its own.
+func departureOf(old *image.Broker, wasActive bool) departure {
+	switch {
+	case old.InControlledShutdown:
+		return controlledDeparture
+	case wasActive && !old.MigratingZK: // brokers in ZooKeeper mode use another shutdown protocol
+		return abruptDeparture
+	default:
+		return unclearDeparture
+	}
+}
+
+// emitDeparture is like emit, for an event with which a broker may have departed.
+func (o *observer) emitDeparture(kind Kind, broker int32, how departure, description string) {
+	e := o.startEvent(kind)
+	e.Nodes = append(e.Nodes, broker)
+	e.Text = description
+	e.departure = how
 }
 
 // reportCordons reports the log directories that a broker has newly closed to new replicas.

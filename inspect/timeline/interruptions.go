@@ -7,15 +7,15 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-// An Interruption is an occasion on which a node that kept running lost its role. Restarts,
-// controlled shutdowns and reassignments are not interruptions, so a rolling restart has none.
+// An Interruption is an occasion on which a node lost its role unexpectedly. Controlled
+// shutdowns and reassignments are not interruptions, so a rolling restart has none.
 type Interruption struct {
 	Time image.Timestamp `json:"time"`
 
 	// Kind is one of:
 	//
 	//   - [ControllerElected]: the active controller was replaced, or had to be re-elected.
-	//   - [BrokerFenced]: a broker was fenced, and the same process was unfenced later.
+	//   - [BrokerFenced]: a broker was fenced or replaced by a new process without a controlled shutdown.
 	//   - [ISRShrunk]: an unfenced broker left the ISR of some partitions, and then caught up.
 	Kind Kind `json:"kind"`
 
@@ -45,6 +45,10 @@ type interruptionFinder struct {
 
 	// These maps have the losses of a role that a restart may still explain, by node ID.
 	deposed, fenced, outOfSync map[int32]*Interruption
+
+	// lastDeparture has each broker's last departure that was not unclear.
+	lastDeparture map[int32]departure
+	isFenced      map[int32]bool
 }
 
 func newInterruptionFinder() *interruptionFinder {
@@ -53,6 +57,9 @@ func newInterruptionFinder() *interruptionFinder {
 		deposed:   map[int32]*Interruption{},
 		fenced:    map[int32]*Interruption{},
 		outOfSync: map[int32]*Interruption{},
+
+		lastDeparture: map[int32]departure{},
+		isFenced:      map[int32]bool{},
 	}
 }
 
@@ -62,26 +69,69 @@ func (f *interruptionFinder) observe(event *Event) {
 		switch event.Kind {
 		case ControllerElected:
 			f.observeElection(event, node)
-		case ControllerRegistered, BrokerRegistered:
+		case ControllerRegistered:
+			delete(f.deposed, node)
+		case BrokerRegistered:
 			// Controllers register only since metadata.version 3.7-IV0. Before that, the
 			// registration of its broker shows that a combined node has restarted.
 			delete(f.deposed, node)
-			delete(f.fenced, node)
 			delete(f.outOfSync, node)
+			f.observeDeparture(event, node)
+			f.observeRestart(event, node)
 		case BrokerFenced:
 			// The controller removes a broker from the ISRs just before it fences the broker.
 			delete(f.outOfSync, node)
-			f.fenced[node] = newInterruption(event, node)
+			f.observeDeparture(event, node)
 		case BrokerUnfenced:
-			f.confirm(f.fenced, node)
+			f.isFenced[node] = false
+			f.confirm(f.fenced, node) // the same process has returned
 		case ISRShrunk:
-			if f.outOfSync[node] == nil && f.fenced[node] == nil && !event.endsReassignment {
+			if f.outOfSync[node] == nil && !f.isFenced[node] && !event.endsReassignment {
 				f.outOfSync[node] = newInterruption(event, node)
 			}
 		case ISRExpanded:
 			f.confirm(f.outOfSync, node)
 		}
 	}
+}
+
+// observeDeparture counts an abrupt departure, and holds back an unclear one.
+func (f *interruptionFinder) observeDeparture(event *Event, broker int32) {
+	f.isFenced[broker] = true
+	interruption := &Interruption{Time: image.Timestamp(event.Time), Kind: BrokerFenced, Node: broker}
+
+	switch event.departure {
+	case controlledDeparture:
+		f.lastDeparture[broker] = controlledDeparture
+	case abruptDeparture:
+		f.lastDeparture[broker] = abruptDeparture
+		f.add(interruption)
+	case unclearDeparture:
+		f.fenced[broker] = interruption
+	}
+}
+
+// minCleanRestartMillis is the least time that a broker needs from its fencing to exit, start a
+// new JVM and register. After a crash, the new process is often waiting for the old session to
+// expire, and registers sooner.
+const minCleanRestartMillis = 2000
+
+// observeRestart decides whether an unclear departure that ended with a new process was a crash.
+//
+// A broker regains its leaderships only minutes after a restart, so the later crashes of a crash
+// loop are unclear, and so are the later stops of a broker that is restarted several times. Both
+// are taken to be like the broker's last departure that was clear.
+func (f *interruptionFinder) observeRestart(event *Event, broker int32) {
+	fencing := f.fenced[broker]
+	if fencing == nil {
+		return
+	}
+
+	wasWaiting := event.Time-int64(fencing.Time) < minCleanRestartMillis
+	if wasWaiting || f.lastDeparture[broker] == abruptDeparture {
+		f.confirm(f.fenced, broker)
+	}
+	delete(f.fenced, broker)
 }
 
 // observeElection records that the previous leader was deposed in favor of elected.
@@ -101,7 +151,10 @@ func (f *interruptionFinder) confirm(pending map[int32]*Interruption, node int32
 		return
 	}
 	delete(pending, node)
+	f.add(interruption)
+}
 
+func (f *interruptionFinder) add(interruption *Interruption) {
 	// Dropping half of the entries at once keeps the cost per entry constant.
 	if len(f.found) == 2*maxRecentEvents {
 		f.found = slices.Delete(f.found, 0, maxRecentEvents)

@@ -10,16 +10,25 @@ import (
 
 // interruptionsOf returns the interruptions in a list of events such as "broker-fenced 1", in
 // the same form. The kind "reassigned" stands for a broker that a reassignment removes from an ISR.
+// A third word names the departure. The events are 10 seconds apart, unless that word is "at-once".
 func interruptionsOf(t *testing.T, events []string) []string {
 	t.Helper()
 	finder := newInterruptionFinder()
-	for i, description := range events {
-		kind, nodeText, _ := strings.Cut(description, " ")
+	departures := map[string]departure{
+		"controlled": controlledDeparture, "abrupt": abruptDeparture, "unclear": unclearDeparture,
+	}
+	var now int64
+	for _, description := range events {
+		kind, rest, _ := strings.Cut(description, " ")
+		nodeText, detail, _ := strings.Cut(rest, " ")
+		if detail != "at-once" {
+			now += 10_000
+		}
 		node, err := strconv.ParseInt(nodeText, 10, 32)
 		if err != nil {
 			t.Fatal(err)
 		}
-		event := &Event{Time: int64(i), Kind: Kind(kind), Nodes: []int32{int32(node)}}
+		event := &Event{Time: now, Kind: Kind(kind), Nodes: []int32{int32(node)}, departure: departures[detail]}
 		if kind == reassignedGroup {
 			event.Kind = ISRShrunk
 			event.endsReassignment = true
@@ -65,12 +74,44 @@ func TestInterruptions(t *testing.T) {
 		{
 			name: "a broker restarts",
 			events: []string{
-				"isr-shrunk 1", "broker-fenced 1", "broker-registered 1", "broker-unfenced 1", "isr-expanded 1",
+				"isr-shrunk 1", "broker-fenced 1 controlled", "broker-registered 1", "broker-unfenced 1",
+				"isr-expanded 1",
 			},
 		},
 		{
+			name: "a broker crashes again before it has regained its leaderships",
+			events: []string{
+				"broker-fenced 1 abrupt", "broker-registered 1", "broker-unfenced 1",
+				"broker-fenced 1 unclear", "broker-registered 1", "broker-unfenced 1",
+			},
+			want: []string{"broker-fenced 1", "broker-fenced 1"},
+		},
+		{
+			name: "a crash does not taint the restarts after a controlled shutdown",
+			events: []string{
+				"broker-fenced 1 abrupt", "broker-registered 1", "broker-unfenced 1",
+				"broker-fenced 1 controlled", "broker-registered 1", "broker-unfenced 1",
+				"broker-fenced 1 unclear", "broker-registered 1", "broker-unfenced 1",
+			},
+			want: []string{"broker-fenced 1"},
+		},
+		{
+			name:   "a broker without leaderships restarts",
+			events: []string{"broker-fenced 1 unclear", "broker-registered 1", "broker-unfenced 1"},
+		},
+		{
+			name:   "a new process was waiting for the old session to expire",
+			events: []string{"broker-fenced 1 unclear", "broker-registered 1 at-once", "broker-unfenced 1"},
+			want:   []string{"broker-fenced 1"},
+		},
+		{
+			name:   "a new process registers before the fencing",
+			events: []string{"broker-registered 1 abrupt", "broker-unfenced 1"},
+			want:   []string{"broker-fenced 1"},
+		},
+		{
 			name:   "a broker pauses",
-			events: []string{"isr-shrunk 1", "broker-fenced 1", "broker-unfenced 1", "isr-expanded 1"},
+			events: []string{"isr-shrunk 1", "broker-fenced 1 unclear", "broker-unfenced 1", "isr-expanded 1"},
 			want:   []string{"broker-fenced 1"},
 		},
 		{
@@ -93,7 +134,7 @@ func TestInterruptions(t *testing.T) {
 }
 
 func TestInterruptionsAreBounded(t *testing.T) {
-	events := slices.Repeat([]string{"broker-fenced 1", "broker-unfenced 1"}, 10*maxRecentEvents)
+	events := slices.Repeat([]string{"broker-fenced 1 unclear", "broker-unfenced 1"}, 10*maxRecentEvents)
 	if got := len(interruptionsOf(t, events)); got < maxRecentEvents || got > 2*maxRecentEvents {
 		t.Errorf("got %d interruptions, want %d to %d", got, maxRecentEvents, 2*maxRecentEvents)
 	}

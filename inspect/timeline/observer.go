@@ -25,6 +25,9 @@ type observer struct {
 	terms      []Term  // the periods of the leaders so far
 	scratchIDs []int32 // reused to avoid an allocation for each ISR change
 
+	// deposedAt has the time at which each broker last lost the leadership of a partition.
+	deposedAt map[int32]int64
+
 	health       healthTracker
 	tracksHealth bool // true only for the HTML page
 	isFirstPart  bool // no earlier part of the log was read; see samplesCurrentRecord

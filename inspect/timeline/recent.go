@@ -122,6 +122,7 @@ func recentOptions(log *metalog.Log, lastOffset int64) Options {
 	options.Kinds = slices.Concat(changeKinds, degradationKinds, interruptionKinds)
 	options.From = recentStart(log, lastOffset)
 	options.recordsEdits = true
+	options.findsDepartures = true
 	options.abandonments = newAbandonmentFinder()
 
 	// Validating a snapshot in advance would read it twice, so the first attempt trusts it.

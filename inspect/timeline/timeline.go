@@ -31,6 +31,8 @@ type Options struct {
 	// abandonments is nil unless [Recent.Abandoned] is needed. It serves a single replay.
 	abandonments *abandonmentFinder
 	recordsEdits bool // the caller needs the [Edit] of each event
+	// findsDepartures tells abrupt departures of brokers from unclear ones.
+	findsDepartures bool
 }
 
 // DefaultOptions returns options that select all events and fold changes within one second.
