@@ -19,7 +19,8 @@ var ProviderReference = text.LazyRegexp(`\$\{[A-Za-z][\w.-]*:[^-}][^}]*\}`)
 
 // The parts of the regular expressions for the assignment of a secret.
 const (
-	nameWords = `password|passphrase|passwd|pwd|secret|credential|private|api[._-]?key|access[._-]?key`
+	nameWords = `password|passphrase|passwd|pwd|secret|credential|private|` +
+		`(?:api|access|account|shared|storage|subscription|master|signing|encryption)[._-]?key`
 
 	// secretName matches a name whose value is certainly a secret.
 	secretName = `(?:[\w.\-]*(?:` + nameWords + `)[\w.\-]*` + // db.password.1
@@ -65,6 +66,9 @@ type secretPattern struct {
 	// isExact is true if the group is exactly a secret. The other patterns rather cover too
 	// much, which is right for hiding text, but not for searching for the secret elsewhere.
 	isExact bool
+
+	// continues is true if the group is only the first word of a secret that may have spaces.
+	continues bool
 }
 
 // nameClues are the clues for secretName and suspectName.
@@ -75,6 +79,13 @@ var secretPatterns = []secretPattern{
 		// An assignment in JAAS, a URL query or JSON: password="SECRET" or "token": "SECRET".
 		clues:      nameClues,
 		expression: text.LazyRegexp(`(?i)(?P<name>` + secretName + `)(?:\s*=|["']\s*[=:])\s*` + exactValue),
+		isExact:    true,
+	},
+	{
+		// The signature that makes a URL or a connection string a credential, as in a shared
+		// access signature of Azure or a presigned URL of AWS: ?sv=2024&sig=SECRET.
+		clues:      []string{"sig"},
+		expression: text.LazyRegexp(`(?i)(?:\bsig|\\u0026sig|(?:access|amz-|goog-|[?&])signature)=` + exactValue),
 		isExact:    true,
 	},
 	{
@@ -121,6 +132,14 @@ var secretPatterns = []secretPattern{
 		// An assignment in any syntax, such as YAML or a shell trace: passphrase: SECRET.
 		clues:      nameClues,
 		expression: text.LazyRegexp(`(?i)(?P<name>` + secretName + `|` + suspectName + `)` + separator + generousValue),
+	},
+	{
+		// An unquoted password anywhere in a line, which can have spaces: user=a;Password=A SECRET;x=1.
+		// After "secret:", a sentence usually follows. A variable such as $PASSWORD is one word.
+		clues: []string{"pass", "pwd", "secret"},
+		expression: text.LazyRegexp(`(?i)(?:(?P<name>[\w.\-]*(?:password|passwd|pwd|[._-]pass))` + separator +
+			`|(?P<name>[\w.\-]*secret)[ \t]*=[ \t]*)(?P<secret>[^\s"'\\$=:][^\s;,&]*)`),
+		continues: true,
 	},
 	{
 		// A line of a properties file, whose unquoted value can have spaces: #password=A SECRET.
@@ -201,12 +220,19 @@ func (p *secretPattern) find(content, lower string) []span {
 		isRequestType := strings.HasSuffix(content[:name.end], "RequestHeader(apiKey")
 
 		secret := groups["secret"]
-		if !isHarmlessSetting && !isRequestType && !revealsNothing(content[secret.start:secret.end]) {
-			secrets = append(secrets, secret)
+		if isHarmlessSetting || isRequestType || revealsNothing(content[secret.start:secret.end]) {
+			continue
 		}
+		if p.continues {
+			secret.end += valueEnd().FindStringIndex(content[secret.end:])[0]
+		}
+		secrets = append(secrets, secret)
 	}
 	return secrets
 }
+
+// valueEnd matches what certainly follows an unquoted value: the next assignment, or the end of the line.
+var valueEnd = text.LazyRegexp(`[;,& \t]+[\w.\-]+=|[ \t]*(?:[\r\n]|$)`)
 
 // revealsNothing reports whether a value is empty, already redacted, or only refers to
 // config providers.

@@ -19,6 +19,17 @@ func TestHideSecretsLeavesNoSecret(t *testing.T) {
 		`password="a\" Zq7"`,
 		`password="a Zq7`,
 		`password=a;Zq7`,
+		`login failed with password=correct Zq7 for user=alice secret=battery Zq7`,
+		`Server=db;Uid=a;Pwd=correct Zq7; Encrypt=true`,
+		`WARN config {db.password: correct Zq7}`,
+		`cannot parse "db.password=correct Zq7"`,
+		`using password='correct Zq7' to log in`,
+		`DefaultEndpointsProtocol=https;AccountName=a;AccountKey=Zq7+a/Zq7==;EndpointSuffix=core.windows.net`,
+		`Endpoint=sb://a.servicebus.windows.net/;SharedAccessKeyName=root;SharedAccessKey=Zq7+a=`,
+		`fs.azure.account.key.a.blob.core.windows.net=Zq7`,
+		`GET https://a.blob.core.windows.net/c?sv=2024-11-04&sig=Zq7%2BZq7%3D&sp=r failed`,
+		`SharedAccessSignature sr=a&sig=Zq7&se=1`,
+		`GET https://a.s3.amazonaws.com/k?X-Amz-Expires=60&X-Amz-Signature=Zq7`,
 		`passphrase: Zq7`,
 		`passphrase: correct horse Zq7`,
 		`#ssl.key.password=correct horse Zq7`,
@@ -78,6 +89,14 @@ func TestFindSecrets(t *testing.T) {
 func TestHideSecretsKeepsRequestType(t *testing.T) {
 	const line = "RequestHeader(apiKey=DESCRIBE_CLUSTER, apiVersion=2) from a plugin with apiKey=CANARY"
 	want := "RequestHeader(apiKey=DESCRIBE_CLUSTER, apiVersion=2) from a plugin with apiKey=" + Redacted
+	if got := HideSecrets(line); got != want {
+		t.Errorf("HideSecrets(%q) = %q, want %q", line, got, want)
+	}
+}
+
+func TestHideSecretsKeepsTheNextAssignment(t *testing.T) {
+	const line = "connecting with password=correct horse, user=alice"
+	want := "connecting with password=" + Redacted + ", user=alice"
 	if got := HideSecrets(line); got != want {
 		t.Errorf("HideSecrets(%q) = %q, want %q", line, got, want)
 	}

@@ -125,7 +125,7 @@ func TestSensitive(t *testing.T) {
 func TestHideSecrets(t *testing.T) {
 	tests := map[string]string{
 		`node.id=1`:                        `node.id=1`,
-		`set ssl.key.password=hunter2 x`:   `set ssl.key.password=(redacted) x`,
+		`set ssl.key.password=a b x=1`:     `set ssl.key.password=(redacted) x=1`,
 		`{"token": "a b"}`:                 `{"token": (redacted)}`,
 		`password.encoder.iterations=4096`: `password.encoder.iterations=4096`,
 		`required password='a b';`:         `required password=(redacted);`,
