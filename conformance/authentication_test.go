@@ -87,6 +87,7 @@ func TestAuthentication(t *testing.T) {
 	}
 	withJAAS.expect(t, exitOK, "controller ready", append([]string{"ready", "-c", n.conf}, configFlags...)...)
 	withJAAS.expect(t, exitOK, "partitions", append([]string{"doctor", broker}, configFlags...)...)
+	withJAAS.expect(t, exitOK, "ready", "ready", broker, "--command-config=strimzi.properties")
 	withJAAS.expect(t, exitUsage, "rejected the OAUTHBEARER", "ready", broker, "--command-config=expired.properties")
 	withJAAS.expect(t, exitUsage, "401 (invalid_client)", "ready", broker, "--command-config=wrong.properties")
 
@@ -149,6 +150,14 @@ func writeCommandConfigs(t *testing.T, dir string, tlsSettings []string, provide
 		"broker.properties":     oauthClient("admin", "hunter+4"),
 		"expired.properties":    oauthClient("expired", "hunter+4"),
 		"wrong.properties":      oauthClient("admin", "hunter5"),
+		"strimzi.properties": {
+			"security.protocol=SASL_PLAINTEXT",
+			"sasl.mechanism=OAUTHBEARER",
+			"sasl.login.callback.handler.class=io.strimzi.kafka.oauth.client.JaasClientOauthLoginCallbackHandler",
+			"sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required " +
+				`oauth.client.id="admin" oauth.client.secret="hunter+4" ` +
+				`oauth.token.endpoint.uri="` + providerURL + `/token";`,
+		},
 	}
 	for name, lines := range files {
 		mustWriteFile(t, filepath.Join(dir, name), strings.Join(lines, "\n"), 0o600)
@@ -213,7 +222,8 @@ func startIdentityProvider(t *testing.T) *httptest.Server {
 	})
 	mux.HandleFunc("POST /token", func(w http.ResponseWriter, r *http.Request) {
 		id, secret, _ := r.BasicAuth()
-		if secret != "hunter+4" || r.PostFormValue("grant_type") != "client_credentials" {
+		isValid := secret == "hunter+4" || secret == "hunter%2B4" // Strimzi's client URL-encodes the secret
+		if !isValid || r.PostFormValue("grant_type") != "client_credentials" {
 			http.Error(w, `{"error": "invalid_client"}`, http.StatusUnauthorized)
 			return
 		}

@@ -16,17 +16,35 @@ const tokenHint = "check that the token endpoint is available, and that the clie
 // tokenFunc obtains the OAuth token for a new connection.
 type tokenFunc func(context.Context) (string, error)
 
-// useOAuth configures OAUTHBEARER as OAuthBearerLoginCallbackHandler does (KIP-768). The
-// options are those of the login module.
+// An oauthDialect is the way in which one login callback handler is configured.
+type oauthDialect struct {
+	tokenSource     func(s *security, properties, options map[string]string) (tokenFunc, error)
+	tokenKey        string // the setting to blame if no token can be obtained
+	extensionPrefix string // of the options that become SASL extensions
+}
+
+// kafkaOAuth is the dialect of OAuthBearerLoginCallbackHandler (KIP-768).
+var kafkaOAuth = oauthDialect{
+	tokenSource:     (*security).tokenSource,
+	tokenKey:        tokenURLKey,
+	extensionPrefix: "extension_",
+}
+
+// useOAuth configures OAUTHBEARER. The options are those of the login module.
 func (s *security) useOAuth(properties, options map[string]string) error {
-	getToken, err := s.tokenSource(properties, options)
+	dialect := kafkaOAuth
+	if usesStrimziOAuth(properties, options) {
+		dialect = strimziOAuth
+	}
+
+	getToken, err := dialect.tokenSource(s, properties, options)
 	if err != nil {
 		return err
 	}
 
 	extensions := map[string]string{}
 	for key, value := range options {
-		if name, ok := strings.CutPrefix(key, "extension_"); ok {
+		if name, ok := strings.CutPrefix(key, dialect.extensionPrefix); ok {
 			extensions[name] = value
 		}
 	}
@@ -36,7 +54,7 @@ func (s *security) useOAuth(properties, options map[string]string) error {
 	s.login = oauth.Oauth(func(ctx context.Context) (oauth.Auth, error) {
 		token, err := getToken(ctx)
 		if err != nil {
-			return oauth.Auth{}, s.settings.explainTokenError(err)
+			return oauth.Auth{}, s.settings.explainTokenError(dialect.tokenKey, err)
 		}
 		return oauth.Auth{Token: token, Extensions: extensions}, nil
 	})
@@ -75,10 +93,10 @@ func (s *security) tokenSource(properties, options map[string]string) (tokenFunc
 }
 
 // explainTokenError reports a failure to obtain a token as an unusable setting.
-func (s Settings) explainTokenError(err error) error {
+func (s Settings) explainTokenError(key string, err error) error {
 	// Only the text is kept: a network error of the token endpoint must not be mistaken for
 	// one of the Kafka server.
 	cause := errors.New(err.Error())
-	explained := s.explainUnusable(unusable(tokenURLKey, tokenHint, cause))
+	explained := s.explainUnusable(unusable(key, tokenHint, cause))
 	return s.blamePlugin(explained)
 }

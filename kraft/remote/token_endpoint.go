@@ -24,13 +24,16 @@ const (
 	maxTokenReuse = time.Minute
 )
 
-// tokenEndpoint obtains tokens with the client credentials grant (RFC 6749, section 4.4).
+// tokenEndpoint obtains tokens from an authorization server (RFC 6749, section 3.2).
 type tokenEndpoint struct {
 	url      *url.URL
 	security *security // the TLS settings for an https URL; nil for http
 
-	// These are already URL-encoded if the settings ask for that.
-	clientID, clientSecret, scope string
+	// These are sent with Basic authentication, unless clientID is empty. They are already
+	// URL-encoded if the settings ask for that.
+	clientID, clientSecret string
+
+	form string // the body of the request
 }
 
 // newTokenEndpoint reads the URL and the credentials of the token endpoint from the client
@@ -51,7 +54,10 @@ func newTokenEndpoint(properties, options map[string]string) (*tokenEndpoint, er
 		url:          address,
 		clientID:     oauthSetting(properties, "client.credentials.client.id", options["clientId"]),
 		clientSecret: oauthSetting(properties, "client.credentials.client.secret", options["clientSecret"]),
-		scope:        oauthSetting(properties, "scope", options["scope"]),
+		form:         "grant_type=client_credentials",
+	}
+	if scope := oauthSetting(properties, "scope", options["scope"]); scope != "" {
+		endpoint.form += "&scope=" + scope
 	}
 	if endpoint.clientID == "" || endpoint.clientSecret == "" {
 		return nil, unusable("sasl.jaas.config", "set the clientId and clientSecret options of OAuthBearerLoginModule",
@@ -99,7 +105,7 @@ type cachedToken struct {
 // sharedToken returns a recent token, or requests a new one.
 func (e *tokenEndpoint) sharedToken(ctx context.Context) (string, error) {
 	// Hashing keeps the secret out of the keys.
-	key := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q", e.url, e.clientID, e.clientSecret, e.scope))
+	key := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q", e.url, e.clientID, e.clientSecret, e.form))
 	entry, _ := tokens.LoadOrStore(key, &cachedToken{lock: make(chan struct{}, 1)})
 	cached := entry.(*cachedToken)
 
@@ -125,15 +131,13 @@ func (e *tokenEndpoint) sharedToken(ctx context.Context) (string, error) {
 
 // requestToken returns a new token, and how long to use it.
 func (e *tokenEndpoint) requestToken(ctx context.Context) (token string, reuse time.Duration, err error) {
-	form := "grant_type=client_credentials"
-	if e.scope != "" {
-		form += "&scope=" + e.scope
-	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, e.url.String(), strings.NewReader(form))
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, e.url.String(), strings.NewReader(e.form))
 	if err != nil {
 		return "", 0, e.requestError(ctx, err)
 	}
-	request.SetBasicAuth(e.clientID, e.clientSecret)
+	if e.clientID != "" {
+		request.SetBasicAuth(e.clientID, e.clientSecret)
+	}
 	request.Header.Set("Accept", "application/json")
 	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 

@@ -157,7 +157,7 @@ func (s Settings) findPlugin() (key, class string) {
 	protocol := strings.ToUpper(s.Properties["security.protocol"])
 	for _, plugin := range pluginKeys {
 		class := s.Properties[plugin.key]
-		isCustomClass := class != "" && !strings.HasPrefix(class, kafkaSecurityPackage)
+		isCustomClass := class != "" && !strings.HasPrefix(class, kafkaSecurityPackage) && class != strimziHandler
 		if isCustomClass && strings.Contains(protocol, plugin.layer) {
 			return plugin.key, class
 		}
