@@ -33,6 +33,11 @@ type ServerLog struct {
 
 	// Companions are the node's other log files, such as kafka-authorizer.log. They have no Errors.
 	Companions []*ServerLog `json:"companions,omitempty"`
+
+	// LastEntries quote the end of the log, oldest first. Secrets are redacted.
+	LastEntries []string `json:"lastEntries,omitempty"`
+	// NeighborErrors has the last error of each log file next to this one, by path. Secrets are redacted.
+	NeighborErrors map[string]string `json:"neighborErrors,omitempty"`
 }
 
 // LogError is an error in a server log, or a message that recurs there.
@@ -198,7 +203,28 @@ func (c *collector) newServerLog(log *source.ServerLog, idle time.Duration) *Ser
 		Path:               log.Path,
 		Recurring:          c.findRecurring(log, idle),
 		ReplicationWarning: findReplicationWarning(tail, idle, c.allSettings()),
+		LastEntries:        findLastEntries(tail, c.allSettings()),
+		NeighborErrors:     findNeighborErrors(log, c.allSettings()),
 	}
+}
+
+// findLastEntries returns [ServerLog.LastEntries], without the secrets of nodes.
+func findLastEntries(log string, nodes []*config.Node) []string {
+	const count = 3
+	entries := explain.LastEntries(log, count, remote.ClientID)
+	return sliceutil.Map(entries, func(entry string) string { return redact(entry, nodes) })
+}
+
+// findNeighborErrors returns [ServerLog.NeighborErrors], without the secrets of nodes.
+func findNeighborErrors(log *source.ServerLog, nodes []*config.Node) map[string]string {
+	lastErrors := map[string]string{}
+	for _, neighbor := range slices.Concat(log.StateLogs(), log.Companions()) {
+		tail, _ := neighbor.Tail() // the quotes are only hints, so an unreadable file is left out
+		if quote := explain.LastError(tail, remote.ClientID); quote != "" {
+			lastErrors[neighbor.Path] = redact(quote, nodes)
+		}
+	}
+	return lastErrors
 }
 
 // findReplicationWarning returns [ServerLog.ReplicationWarning], without the secrets of nodes.

@@ -142,12 +142,23 @@ func (l *ServerLog) IsSameFile(other *ServerLog) bool {
 // Companions returns the files next to a node's log in which Kafka's default Log4j configuration
 // records denied requests and the work of the log cleaner.
 func (l *ServerLog) Companions() []*ServerLog {
+	return l.neighbors("kafka-authorizer.log", "log-cleaner.log")
+}
+
+// StateLogs returns the files next to a node's log in which Kafka's default Log4j configuration
+// records the changes of partitions and the work of the controller, including their errors.
+func (l *ServerLog) StateLogs() []*ServerLog {
+	return l.neighbors("state-change.log", "controller.log")
+}
+
+// neighbors returns those of the named files that are next to a server.log and are not empty.
+func (l *ServerLog) neighbors(names ...string) []*ServerLog {
 	if l.disk == nil || filepath.Base(l.Path) != serverLogName {
 		return nil
 	}
 
 	var logs []*ServerLog
-	for _, name := range []string{"kafka-authorizer.log", "log-cleaner.log"} {
+	for _, name := range names {
 		path := filepath.Join(filepath.Dir(l.Path), name)
 		if info, err := l.disk.Stat(path); err == nil && info.Mode().IsRegular() && info.Size() > 0 {
 			logs = append(logs, &ServerLog{disk: l.disk, Path: path})

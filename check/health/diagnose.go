@@ -89,6 +89,7 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	moveLostMajorityFirst(diagnosis.Findings)
 	diagnosis.Findings = finding.ApplyProhibitions(diagnosis.Findings)
 	quoteUnexplainedWarning(diagnosis.Findings, clusters)
+	quoteNodeActivity(diagnosis.Findings, clusters)
 
 	diagnosis.sortAndDeduplicate()
 	switch {
