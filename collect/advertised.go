@@ -82,13 +82,11 @@ type bootstrapBroker struct {
 	localID *int32 // the ID of the local node; nil if the user passed the broker's address
 }
 
-// findBootstrapBroker returns a ready local broker, or else a broker whose address the
+// findBootstrapBroker returns a responding local broker, or else a broker whose address the
 // user passed. It returns false if there is neither.
 func (c *clusterInputs) findBootstrapBroker(connector Connector) (bootstrapBroker, bool) {
-	for _, node := range c.nodes {
-		if node.isReadyBroker() {
-			return bootstrapBroker{options: node.brokerOptions(), localID: new(node.member.ID)}, true
-		}
+	if node := c.localBroker(); node != nil {
+		return bootstrapBroker{options: node.brokerOptions(), localID: new(node.member.ID)}, true
 	}
 	for _, r := range c.routes {
 		isDirect := r.Address != "" && !r.IsForwarded

@@ -101,11 +101,11 @@ func (c *collector) findBrokerAccess(cluster *clusterInputs, connector Connector
 }
 
 // connectToBroker sets the connection and the address of a target. It calls findAccess only
-// if the target is not a ready local broker.
+// if the target is not a responding local broker.
 func (c *clusterInputs) connectToBroker(
 	connector Connector, target *brokerTarget, findAccess func() brokerAccess,
 ) error {
-	if node := c.localNode(target.NodeID); node != nil && node.isReadyBroker() {
+	if node := c.localNode(target.NodeID); node != nil && node.isRespondingBroker() {
 		options := node.brokerOptions()
 		return c.tryServers(connector, target, options, options.Servers[:1])
 	}
@@ -180,7 +180,7 @@ func (c *clusterInputs) verifyBroker(ctx context.Context, conn *remote.Cluster, 
 	if wantID := c.clusterID(); wantID != "" && described.ClusterID != wantID {
 		return fmt.Errorf("%s belongs to a different cluster", server)
 	}
-	if node := c.localNode(id); node != nil && node.isReadyBroker() {
+	if node := c.localNode(id); node != nil && node.isRespondingBroker() {
 		return nil // the address is from the node's own configuration
 	}
 	for _, other := range described.Brokers {

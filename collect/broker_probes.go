@@ -151,7 +151,7 @@ func limitReason(limit int, pluralNoun string) *Reason {
 }
 
 // brokerTargets returns the unfenced brokers that isSelected accepts, in the order of
-// their IDs. Local nodes that are not ready are omitted, because they have a finding of
+// their IDs. Local brokers that do not respond are omitted, because they have a finding of
 // their own.
 func (c *clusterInputs) brokerTargets(isSelected brokerFilter) []*brokerTarget {
 	metadata := c.metadata.Value.Image
@@ -159,8 +159,8 @@ func (c *clusterInputs) brokerTargets(isSelected brokerFilter) []*brokerTarget {
 	byID := map[int32]*brokerTarget{}
 	for _, id := range slices.Sorted(maps.Keys(metadata.Brokers)) {
 		node := c.localNode(id)
-		isUnready := node != nil && node.Readiness.Known() && !node.ready
-		if metadata.Brokers[id].Fenced || isUnready || !isSelected(id) {
+		isSilent := node != nil && node.Readiness.Known() && !node.isRespondingBroker()
+		if metadata.Brokers[id].Fenced || isSilent || !isSelected(id) {
 			continue
 		}
 		byID[id] = &brokerTarget{BrokerProbe: &BrokerProbe{NodeID: id}, broker: metadata.Brokers[id]}

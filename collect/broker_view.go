@@ -189,7 +189,9 @@ func (c *collector) addBrokerViews() {
 		if cluster.hasNodes() && !c.needs.OnlyState {
 			separate := *r
 			separate.QuorumQuery = new(*r.QuorumQuery)
-			r.MetadataFailure = nil
+			for _, other := range cluster.routes {
+				other.MetadataFailure = nil
+			}
 			r = &separate
 			cluster = &clusterInputs{name: cluster.name, routes: []*route{r}}
 			c.clusters = append(c.clusters, cluster)

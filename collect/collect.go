@@ -39,8 +39,8 @@ type Needs struct {
 	// LiveMetadata is copied to [Cluster.LiveMetadata], if the caller has already fetched it.
 	LiveMetadata Fact[*Metadata]
 
-	// OnlyState is used in place of Kinds. It collects only [ClusterSurvey.Quorums] without the
-	// probes, the metadata, [ClusterSurvey.Contacts] and [ClusterSurvey.AdvertisedHosts]. The clusters
+	// OnlyState is used in place of Kinds. It collects only [ClusterSurvey.Quorums] with the probes of the
+	// listed addresses, the metadata, [ClusterSurvey.Contacts] and [ClusterSurvey.AdvertisedHosts]. The clusters
 	// then have no nodes, at most one metadata log of each is replayed, and the opener needs no deadline.
 	OnlyState bool
 
@@ -113,6 +113,7 @@ func Collect(ctx context.Context, set *source.Set, needs Needs) *Result {
 	c.discountSilentAddresses()
 	c.addBrokerViews()
 	c.examineClusters(logs)
+	c.compareAddresses(ctx)
 	c.addPods(disks)
 
 	result := &Result{collector: c}
@@ -213,6 +214,11 @@ type configuredNode struct {
 	member    quorum.Member
 	listeners []quorum.Listener
 	ready     bool
+
+	// brokerResponds is true if the broker listener has answered, even if the node is not ready.
+	brokerResponds bool
+	// brokerLacksLeader is true if no quorum leader has answered through that listener.
+	brokerLacksLeader bool
 
 	// isPassedAsDirectory is true if the user also passed one of the node's log directories.
 	isPassedAsDirectory bool

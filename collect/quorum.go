@@ -34,6 +34,9 @@ type QuorumQuery struct {
 	// IsForwarded is true if the connections went through port-forwards.
 	IsForwarded bool `json:"forwarded,omitempty"`
 
+	// IsViaLocalBroker is true if Address is that of a configured node, and the user has not passed it.
+	IsViaLocalBroker bool `json:"-"`
+
 	// BrokerListeners are the servers in ConfigFiles that turned out to be brokers.
 	BrokerListeners []string `json:"brokerListeners,omitempty"`
 

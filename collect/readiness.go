@@ -89,7 +89,13 @@ func (n *configuredNode) queryReadiness(ctx context.Context, connector Connector
 	const pollInterval = SettlingTime / 4
 	deadline := now().Add(SettlingTime)
 	for {
-		latest := readReadiness(connector, n.listeners)
+		checks, err := CheckListeners(connector, n.listeners)
+		if n.settings().IsBroker() && err == nil && checks[0].BrokerResponds { // the broker's listener is first
+			n.brokerResponds = true
+			n.brokerLacksLeader = checks[0].LacksLeader || checks[0].IsLate
+		}
+
+		latest := readinessOf(connector, n.listeners, checks, err)
 		if latest.Reason.Cause == TimedOut && n.Readiness.Known() {
 			return // keep the result of the previous attempt
 		}
@@ -107,9 +113,8 @@ func (n *configuredNode) queryReadiness(ctx context.Context, connector Connector
 	}
 }
 
-// readReadiness queries a node's listeners once.
-func readReadiness(connector Connector, listeners []quorum.Listener) Fact[Readiness] {
-	checks, err := CheckListeners(connector, listeners)
+// readinessOf interprets the results of [CheckListeners].
+func readinessOf(connector Connector, listeners []quorum.Listener, checks []quorum.Check, err error) Fact[Readiness] {
 	if remote.IsAuthenticationFailure(err) {
 		return Observe(Readiness{Listening: true, LoginError: err.Error()})
 	}

@@ -22,6 +22,7 @@ func (c *collector) contactClusters(ctx context.Context) {
 	firstRound := c.halfTime()
 	forEachQuery(c.clusters, func(cluster *clusterInputs) { c.contact(ctx, cluster, firstRound) })
 	c.clusters = mergeAddresses(c.clusters)
+	forEachQuery(c.clusters, c.addLocalBrokerRoute)
 }
 
 // addAddresses adds a cluster to c.clusters for each address that the user passed.
@@ -57,18 +58,14 @@ func (c *collector) contact(ctx context.Context, cluster *clusterInputs, firstRo
 	if c.needs.SkipSilentControllers {
 		leader.skipSilentControllers(c.connector, c.needs.now().Sub(start))
 	}
-	if metadata := fetchMetadata(c.connector, leader.options); metadata.Known() {
-		cluster.metadata = metadata
-	} else {
-		leader.MetadataFailure = &metadata.Reason
-	}
+	cluster.fetchMetadataVia(c.connector, leader)
 }
 
 func (n *configuredNode) isReadyBroker() bool {
 	return n.ready && n.settings().IsBroker() && len(n.listeners) > 0
 }
 
-// brokerOptions returns the options for connecting to a node for which isReadyBroker is true.
+// brokerOptions returns the options for connecting to a node for which isRespondingBroker is true.
 func (n *configuredNode) brokerOptions() remote.Options {
 	return n.listeners[0].Options
 }
@@ -147,7 +144,7 @@ func (c *clusterInputs) completeFromFiles() {
 
 // examineNode collects a node's running configuration and the errors in its server log.
 func (c *collector) examineNode(node *configuredNode) {
-	if node.isReadyBroker() {
+	if node.isRespondingBroker() {
 		node.RunningConfig = node.queryRunningConfig(c.connector)
 	}
 	if node.log == nil {

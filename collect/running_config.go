@@ -20,7 +20,7 @@ func remoteConfigsOf(probes []*BrokerProbe) BrokerConfigs {
 	return configs
 }
 
-// queryAllConfigs queries both the ready local brokers and the remote brokers.
+// queryAllConfigs queries both the responding local brokers and the remote brokers.
 func (c *collector) queryAllConfigs(cluster *clusterInputs) BrokerConfigs {
 	connector := c.halfTime()
 	configs := BrokerConfigs{}
@@ -30,7 +30,7 @@ func (c *collector) queryAllConfigs(cluster *clusterInputs) BrokerConfigs {
 	}
 
 	for _, node := range cluster.nodes {
-		if node.isReadyBroker() {
+		if node.isRespondingBroker() {
 			configs[node.member.ID] = node.queryRunningConfig(connector)
 		}
 	}
@@ -46,7 +46,7 @@ func queryBrokerConfig(conn *remote.Cluster, address string, brokerID int32) Fac
 	return Observe(running)
 }
 
-// queryRunningConfig returns the configuration that a ready local broker reports.
+// queryRunningConfig returns the configuration that a responding local broker reports.
 func (n *configuredNode) queryRunningConfig(connector Connector) Fact[map[string]remote.BrokerConfig] {
 	conn, err := connector.Connect(n.brokerOptions())
 	if err != nil {

@@ -88,7 +88,7 @@ func TestSilentServerDoesNotDelayOthers(t *testing.T) {
 		metadata: Observe(&Metadata{&image.Image{}}),
 	})
 
-	if !slices.Contains(query.Probes.Endpoints, quorum.EndpointProbe{Server: healthy}) {
+	if !slices.Contains(query.Probes.Endpoints, quorum.EndpointProbe{Server: healthy, IsListed: true}) {
 		t.Errorf("probes = %+v, want no error for %s", query.Probes.Endpoints, healthy)
 	}
 	if want := []string{healthy}; !slices.Equal(query.BrokerListeners, want) {

@@ -97,6 +97,9 @@ func placeOfQuery(p *check.Pass, query *collect.QuorumQuery) finding.Place {
 // were rejected.
 func checkControllersRespond(p *check.Pass) {
 	for _, query := range p.Cluster.Quorums {
+		if repeatsOtherQuery(p, query) {
+			continue
+		}
 		client := nodeOfQuery(p, query)
 		reason := query.Status.Reason
 
@@ -131,6 +134,16 @@ func checkControllersRespond(p *check.Pass) {
 			p.Skip(cmp.Or(reason.Subject, "the controllers"), reason.String())
 		}
 	}
+}
+
+// repeatsOtherQuery reports whether a query went through a local broker, and the state of the quorum
+// is reported for the nodes' configuration files instead.
+func repeatsOtherQuery(p *check.Pass, query *collect.QuorumQuery) bool {
+	isConclusive := func(other *collect.QuorumQuery) bool {
+		return other != query && (other.Status.Known() || other.Status.Reason.Cause == collect.NoLeader)
+	}
+	hasOwnCluster := p.Cluster.BrokerView != nil // the cluster with the files has a copy of the query
+	return query.IsViaLocalBroker && (hasOwnCluster || slices.ContainsFunc(p.Cluster.Quorums, isConclusive))
 }
 
 // reportMissingLeader reports that a query found no leader, with the likely cause if the
@@ -291,6 +304,9 @@ func checkQuorumHealth(p *check.Pass) {
 	if leader == nil {
 		return // reported by checkControllersRespond
 	}
+	if leader.IsViaLocalBroker && p.Cluster.BrokerView != nil {
+		return // reported for the cluster with the files
+	}
 	p.MarkChecked(check.AreaControllers)
 
 	usedNodeSettings := len(leader.ConfigFiles) > 0
@@ -306,7 +322,9 @@ func checkQuorumHealth(p *check.Pass) {
 		p.Skip(skipped.What, skipped.Because)
 	}
 	for _, f := range assessment.Findings {
-		if check.HasRule(f, quorum.TwoLeaders) {
+		// The advice names nodes by their IDs, which must therefore be unique.
+		if status := leader.Status.Value; check.HasRule(f, quorum.TwoLeaders) &&
+			!status.SharesNodeIDs(leader.Probes.Rival(status)) {
 			f = start.WithSplitBrainAdvice(p, f)
 		}
 		p.Report(attributeToLocalNode(p, f))

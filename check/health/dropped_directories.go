@@ -10,13 +10,15 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
 func init() {
 	register(check.Check{
-		Subject:     "the log directories",
-		Needs:       collect.KindLiveMetadata,
-		Optional:    collect.KindConfig | collect.KindDisks | collect.KindDirectories | collect.KindReplicas,
+		Subject: "the log directories",
+		Needs:   collect.KindLiveMetadata,
+		Optional: collect.KindConfig | collect.KindDisks | collect.KindDirectories | collect.KindReplicas |
+			collect.KindBrokerProbes,
 		BrokersOnly: true,
 		EachNode:    checkDroppedDirectories,
 	})
@@ -36,12 +38,23 @@ func checkDroppedDirectories(p *check.Pass, n *check.Node) {
 	causes := sliceutil.Filter(simulateRestart(p.Cluster, n.Facts).Findings, func(f finding.Finding) bool {
 		return isInsideAny(f.File, n.LogDirs)
 	})
-	if len(causes) > 0 {
-		for _, cause := range causes {
-			cause.Fix = finding.Fixf("Stop %s.", n.Title()).Does(finding.Stop(n.NodeID)).
-				Then(cause.Fix).Finally().Then(startFix("node", n.NodeID))
-			p.ReportOrReplace(cause)
+	for _, cause := range causes {
+		cause.Fix = finding.Fixf("Stop %s.", n.Title()).Does(finding.Stop(n.NodeID)).
+			Then(cause.Fix).Finally().Then(startFix("node", n.NodeID))
+		p.ReportOrReplace(cause)
+	}
+
+	// Other causes, such as an unreadable file, do not show that the directory is already offline.
+	offline := reportedOfflineDirs(p, n.NodeID)
+	for _, dir := range offline {
+		isExplained := slices.ContainsFunc(causes, func(f finding.Finding) bool {
+			return check.HasRule(f, start.LogDirectoryOffline) && isInsideAny(f.File, []string{dir.Path})
+		})
+		if !isExplained {
+			p.Report(offlineLogDirFinding(n.Place("log.dirs", "log.dir"), n.NodeID, dir))
 		}
+	}
+	if len(causes)+len(offline) > 0 {
 		return
 	}
 
@@ -51,6 +64,16 @@ func checkDroppedDirectories(p *check.Pass, n *check.Node) {
 	f.Why = "Replicas in a failed log directory are offline."
 	f.Fix = failedDiskFix(n.NodeID)
 	p.Report(f)
+}
+
+// reportedOfflineDirs returns the log directories that a broker has described as offline.
+func reportedOfflineDirs(p *check.Pass, broker int32) []remote.LogDir {
+	for _, probe := range p.Cluster.BrokerProbes {
+		if probe.NodeID == broker {
+			return sliceutil.Filter(probe.LogDirs.Value, func(dir remote.LogDir) bool { return dir.IsOffline })
+		}
+	}
+	return nil
 }
 
 // isInsideAny reports whether path is below one of dirs.

@@ -104,13 +104,16 @@ func reportOfflineLogDir(p *check.Pass, probe *collect.BrokerProbe, dir remote.L
 		return
 	}
 
-	f := start.LogDirectoryOffline.At(placeOfProbe(p, probe),
-		"log directory %s of broker %d is offline", dir.Path, probe.NodeID)
-	f.NodeID = &probe.NodeID
+	p.Report(offlineLogDirFinding(placeOfProbe(p, probe), probe.NodeID, dir))
+}
+
+func offlineLogDirFinding(place finding.Place, broker int32, dir remote.LogDir) finding.Finding {
+	f := start.LogDirectoryOffline.At(place, "log directory %s of broker %d is offline", dir.Path, broker)
+	f.NodeID = &broker
 	f.Severity = finding.Error
 	f.Why = "Replicas in a failed log directory are offline."
-	f.Fix = failedDiskFix(probe.NodeID)
-	p.Report(f)
+	f.Fix = failedDiskFix(broker)
+	return f
 }
 
 // fullDiskErrorPercent is the usage from which a nearly full disk is an error, not a warning.

@@ -49,7 +49,8 @@ type Summary struct {
 	// Notes are lowercase clauses about facts that do not change the verdict.
 	Notes []string `json:"notes,omitempty"`
 
-	// Evidence has the answers of the servers if none of them is the active controller.
+	// Evidence has the answers of the servers if none of them is the active controller, or if
+	// they belong to different quorums.
 	Evidence []string `json:"evidence,omitempty"`
 
 	// Time is when the cluster was queried or, if Directory is set, when the last record was written.
@@ -98,7 +99,8 @@ func Summarize(clusters []*collect.Cluster) *Summary {
 		Nodes:       []nodestate.Node{},
 	}
 
-	if ids := clusterIDs(clusters); len(ids) > 1 {
+	hasConflicts := s.addConflicts(clusters)
+	if ids := clusterIDs(clusters); len(ids) > 1 && !hasConflicts {
 		s.addUnknown("the state of the cluster", collect.Reason{
 			Cause:   collect.ClientSettings,
 			Message: "the arguments belong to different clusters (" + text.And(ids) + ")",

@@ -48,6 +48,41 @@ func Assess(s *Status, probes Probes, origin Origin, place Place, asNode bool, s
 	return finding.NewReport(findings, skipped)
 }
 
+// Conflicts returns the findings of [Assess] that say that the listed addresses lead to
+// different quorums.
+func Conflicts(s *Status, probes Probes, place Place) []Finding {
+	if rival := probes.Rival(s); rival != nil {
+		return []Finding{twoLeadersFinding(s, rival, place)}
+	}
+
+	var findings []Finding
+	for _, probe := range probes.Endpoints {
+		if probe.IsListed && probe.Other != nil {
+			findings = append(findings, secondClusterFinding(s, probe, place))
+		}
+	}
+	return findings
+}
+
+// secondClusterFinding describes a probe that has reached another cluster than that of s.
+func secondClusterFinding(s *Status, probe EndpointProbe, place Place) Finding {
+	other := probe.Other
+	f := SecondCluster.At(place, "%s belongs to a second cluster", probe.Server)
+	if other.LeaderID >= 0 {
+		f.Message += fmt.Sprintf(", whose quorum leader is node %d", other.LeaderID)
+	}
+	if s.HasOtherClusterID(other) {
+		f = f.WithEvidence(fmt.Sprintf("%s reports cluster ID %s, but %s reports %s",
+			probe.Server, other.ClusterID, s.Answered, s.ClusterID))
+	}
+	if probe.IsListed {
+		f.Severity = finding.Error
+		f.Why = "Clients and nodes that use these addresses reach whichever cluster answers first."
+		f.Fix = finding.Advice("Remove the addresses of the wrong cluster from the list, or correct their DNS names.")
+	}
+	return f
+}
+
 // noSpareVoterFinding describes a quorum that needs every voter that is caught up.
 func noSpareVoterFinding(s *Status, place Place) Finding {
 	var needed, behind []int32
@@ -74,6 +109,13 @@ func twoLeadersFinding(first, second *Status, place Place) Finding {
 		first.LeaderID, second.LeaderID)
 	f.Fix = finding.Forbidf(finding.Restart(), "Do not restart any node, create topics or change configurations yet.").
 		Thenf("Run 'kraftctl doctor' with the addresses of both leaders to get the next step.")
+	if first.SharesNodeIDs(second) {
+		f.Message = fmt.Sprintf("%s and %s belong to different quorums with the same node IDs",
+			first.Answered, second.Answered)
+		f.Why = "Each quorum has its own topics. Two deployments were probably formatted with the same cluster ID."
+		f.Fix = finding.Advice("Find out which deployment your clients and nodes should use, and remove the " +
+			"addresses of the other deployment from their configurations.")
+	}
 	for _, s := range []*Status{first, second} {
 		f = f.WithEvidence(fmt.Sprintf("node %d leads epoch %d with voters %s, according to %s",
 			s.LeaderID, s.LeaderEpoch, text.IDList(s.VoterIDs()), s.Answered))
@@ -199,8 +241,7 @@ func endpointFinding(s *Status, probe EndpointProbe, place Place) Finding {
 			Casef("Otherwise").Thenf("Make sure that its controller listener uses the reported host and port.")
 		return f
 	}
-	return SecondCluster.At(place, "%s belongs to a second cluster, whose quorum leader is node %d",
-		probe.Server, probe.Other.LeaderID)
+	return secondClusterFinding(s, probe, place)
 }
 
 // provesProblem reports whether the failure of a probe affects the nodes of the cluster, and
@@ -213,8 +254,9 @@ func provesProblem(s *Status, probe EndpointProbe, asNode bool) bool {
 		return asNode || s.hasLaggingVoterAt(probe.Server)
 	}
 
-	// The probe has reached another cluster, to which the address may lead only on this machine.
-	return asNode
+	// The probe has reached another cluster. An address that the leader has reported may lead there
+	// only on this machine.
+	return asNode || probe.IsListed
 }
 
 // hasLaggingVoterAt reports whether server is an endpoint of a voter that is not caught up.

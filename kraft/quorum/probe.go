@@ -2,6 +2,7 @@ package quorum
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -32,8 +33,13 @@ type EndpointProbe struct {
 	Error        string `json:"error,omitempty"`
 	Inconclusive bool   `json:"inconclusive,omitempty"`
 
-	// Other is set if the server belongs to a quorum with another leader and other voters.
+	// Other is set if the server belongs to another quorum. Its LeaderID is negative if only its
+	// cluster ID is known.
 	Other *Status `json:"other,omitempty"`
+
+	// IsListed is true if the user passed the address, directly or in a configuration file, instead
+	// of the leader reporting it.
+	IsListed bool `json:"-"`
 }
 
 // maxProbedEndpoints limits the connections, because a server can name any number of voters.
@@ -46,6 +52,8 @@ const rivalTimeout = 2 * time.Second
 // voters and to the servers of c, and checks whether the leader serves requests. It also
 // looks for a second leader at otherServers, which need not be reachable.
 func Probe(ctx context.Context, c *remote.Cluster, s *Status, otherServers ...string) Probes {
+	listed := slices.Clone(otherServers)
+
 	// s may have come through another Cluster, so c may not know yet that these addresses
 	// need the security settings for controllers.
 	servers := voterServers(s)
@@ -83,16 +91,10 @@ func Probe(ctx context.Context, c *remote.Cluster, s *Status, otherServers ...st
 	})
 	probes.Endpoints = make([]EndpointProbe, min(len(servers), maxProbedEndpoints))
 	for i := range probes.Endpoints {
-		group.Go(func() { probes.Endpoints[i] = probeEndpoint(ctx, c, servers[i], s) })
+		isListed := slices.Contains(c.Servers(), servers[i]) || slices.Contains(listed, servers[i])
+		group.Go(func() { probes.Endpoints[i] = probeEndpoint(ctx, c, servers[i], s, isListed) })
 	}
-	rivals := make([]EndpointProbe, min(len(otherServers), maxProbedEndpoints))
-	for i := range rivals {
-		group.Go(func() {
-			ctx, cancel := context.WithTimeout(ctx, rivalTimeout)
-			defer cancel()
-			rivals[i] = probeEndpoint(ctx, c, otherServers[i], s)
-		})
-	}
+	rivals := probeBriefly(ctx, c, s, otherServers, listed)
 	group.Wait()
 
 	probes.Endpoints = append(probes.Endpoints, sliceutil.Filter(rivals, s.hasRivalAt)...)
@@ -133,6 +135,29 @@ func SilentControllers(ctx context.Context, c *remote.Cluster, follower string) 
 	return silent
 }
 
+// ProbeListed is the part of [Probe] that [Conflicts] needs. It contacts only the given servers,
+// and returns only the probes that have reached another quorum than that of s.
+func ProbeListed(ctx context.Context, c *remote.Cluster, s *Status, servers []string) Probes {
+	servers = sliceutil.Reject(slices.Compact(slices.Sorted(slices.Values(servers))),
+		func(server string) bool { return server == s.Answered })
+	probes := probeBriefly(ctx, c, s, servers, servers)
+	return Probes{Endpoints: sliceutil.Filter(probes, func(probe EndpointProbe) bool { return probe.Other != nil })}
+}
+
+// probeBriefly probes servers that need not be reachable. listed are those that the user passed.
+func probeBriefly(ctx context.Context, c *remote.Cluster, s *Status, servers, listed []string) []EndpointProbe {
+	ctx, cancel := context.WithTimeout(ctx, rivalTimeout)
+	defer cancel()
+
+	var group sync.WaitGroup
+	probes := make([]EndpointProbe, min(len(servers), maxProbedEndpoints))
+	for i := range probes {
+		group.Go(func() { probes[i] = probeEndpoint(ctx, c, servers[i], s, slices.Contains(listed, servers[i])) })
+	}
+	group.Wait()
+	return probes
+}
+
 // voterServers returns the distinct endpoints of the voters as HOST:PORT, in sorted order.
 func voterServers(s *Status) []string {
 	var servers []string
@@ -144,35 +169,120 @@ func voterServers(s *Status) []string {
 }
 
 // probeEndpoint checks that server responds, and that it belongs to the quorum of s.
-func probeEndpoint(ctx context.Context, c *remote.Cluster, server string, s *Status) EndpointProbe {
-	probe := EndpointProbe{Server: server}
-	if _, err := c.Versions(ctx, server); err != nil {
+func probeEndpoint(ctx context.Context, c *remote.Cluster, server string, s *Status, isListed bool) EndpointProbe {
+	probe := EndpointProbe{Server: server, IsListed: isListed}
+	versions, err := c.Versions(ctx, server)
+	if err != nil {
 		probe.Error = err.Error()
 		probe.Inconclusive = remote.IsLate(err) || remote.IsLocal(err) || remote.IsUnusable(err)
 		return probe
 	}
-
-	// A follower returns no status, so a second quorum is detected only at its leader or at
-	// one of its brokers.
-	other, err := queryStatus(ctx, c, server)
-	if err != nil || other.LeaderID == s.LeaderID || slices.Equal(other.VoterIDs(), s.VoterIDs()) {
+	if server == s.Answered {
 		return probe
+	}
+
+	// The cluster ID comes first, because a broker without a quorum leader does not answer the next
+	// request. A controller that has no metadata yet would log an error for DescribeCluster.
+	clusterID := ""
+	if isListed && hasLoadedMetadata(versions) {
+		clusterID = clusterIDOf(ctx, c, server)
+	}
+
+	// A follower returns no status. Only for a listed address is it worth asking for its leader.
+	other, err := queryStatus(ctx, c, server)
+	if _, isFollower := errors.AsType[*notLeaderError](err); isFollower && isListed {
+		ctx, cancel := context.WithTimeout(ctx, rivalTimeout)
+		defer cancel()
+		other, err = queryLeaderOf(ctx, &sharedQueries{cluster: c}, server)
+	}
+	if err != nil {
+		other = &Status{LeaderID: unknownID, Answered: server}
+	} else if isListed && !hasLoadedMetadata(versions) {
+		clusterID = clusterIDOf(ctx, c, other.Answered)
+	}
+	other.ClusterID = clusterID
+
+	if s.HasOtherClusterID(other) || isOtherQuorum(ctx, c, s, other) {
+		if other.ClusterID == "" {
+			other.ClusterID = clusterIDOf(ctx, c, other.Answered)
+		}
+		probe.Other = other
+	}
+	return probe
+}
+
+// HasOtherClusterID reports whether s and other have different cluster IDs, which are both known.
+func (s *Status) HasOtherClusterID(other *Status) bool {
+	return s.ClusterID != "" && other.ClusterID != "" && s.ClusterID != other.ClusterID
+}
+
+// commitInterval is a time within which an idle leader commits a record. By default, it writes
+// one every 500 ms (metadata.max.idle.interval.ms).
+const commitInterval = 750 * time.Millisecond
+
+// isOtherQuorum reports whether no election or change of the voters explains the difference
+// between s and other, which was obtained after s.
+func isOtherQuorum(ctx context.Context, c *remote.Cluster, s, other *Status) bool {
+	if other.LeaderID < 0 {
+		return false
 	}
 
 	// The voters and the leader may both have changed since s was obtained, as when a leader
 	// removes itself. There are two quorums only if the first leader still leads.
-	if again, err := queryStatus(ctx, c, s.Answered); err != nil || again.LeaderID != s.LeaderID {
-		return probe
+	again, err := queryStatus(ctx, c, s.Answered)
+	if err != nil || !again.hasLeaderOf(s) {
+		return false
 	}
-	other.ClusterID = clusterIDOf(ctx, c, server)
-	probe.Other = other
-	return probe
+	if cannotBeBetween(s, other, again) {
+		return true
+	}
+	if other.hasLeaderOf(s) {
+		return false
+	}
+
+	// A leader that has just been replaced still answers for a few seconds, but commits nothing.
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(commitInterval):
+	}
+	keepsCommitting := func(earlier *Status) bool {
+		later, err := queryStatus(ctx, c, earlier.Answered)
+		return err == nil && later.hasLeaderOf(earlier) && later.HighWatermark > earlier.HighWatermark
+	}
+	return keepsCommitting(again) && keepsCommitting(other)
+}
+
+// cannotBeBetween reports whether middle cannot come from the quorum whose one leader gave the
+// answers before and after, not even from a former leader.
+func cannotBeBetween(before, middle, after *Status) bool {
+	hasSameLeader := middle.LeaderID == before.LeaderID
+	hasSameEpoch := middle.LeaderEpoch == before.LeaderEpoch
+	hasSameVoters := middle.hasVotersOf(before) || middle.hasVotersOf(after)
+	if hasSameLeader && hasSameEpoch {
+		return middle.HighWatermark < before.HighWatermark || middle.HighWatermark > after.HighWatermark
+	}
+
+	// An epoch has one leader, and a node leads one epoch at a time.
+	return hasSameLeader || hasSameEpoch || !hasSameVoters
+}
+
+func (s *Status) hasLeaderOf(other *Status) bool {
+	return s.LeaderID == other.LeaderID && s.LeaderEpoch == other.LeaderEpoch
+}
+
+func (s *Status) hasVotersOf(other *Status) bool { return slices.Equal(s.VoterIDs(), other.VoterIDs()) }
+
+// SharesNodeIDs reports whether two quorums have the same leader ID or the same voter IDs. They
+// then run on different machines, and are probably two deployments of one configuration.
+func (s *Status) SharesNodeIDs(other *Status) bool {
+	return s.LeaderID == other.LeaderID || s.hasVotersOf(other)
 }
 
 // hasRivalAt reports whether a probe has reached a second leader of the same cluster.
 func (s *Status) hasRivalAt(probe EndpointProbe) bool {
 	other := probe.Other
-	if other == nil {
+	if other == nil || other.LeaderID < 0 {
 		return false
 	}
 	if s.ClusterID != "" && other.ClusterID != "" {

@@ -41,6 +41,8 @@ type Check struct {
 	LacksLeader bool `json:"-"`
 	// ControllerResponds is true if a request failed after the node had answered as a controller.
 	ControllerResponds bool `json:"-"`
+	// BrokerResponds is true if the node has answered as a broker, whatever the state.
+	BrokerResponds bool `json:"-"`
 }
 
 func newCheck(state State, format string, args ...any) Check {
@@ -53,6 +55,7 @@ func newCheck(state State, format string, args ...any) Check {
 // waiting will not help.
 func CheckListener(ctx context.Context, c *remote.Cluster, role string, self Member) (Check, error) {
 	check, err := checkRole(ctx, c, role, self)
+	check.BrokerResponds = c.RoleOf(c.Servers()[0]) == remote.Broker
 	if err == nil || remote.IsClientError(err) {
 		return check, err
 	}
@@ -70,6 +73,7 @@ func CheckListener(ctx context.Context, c *remote.Cluster, role string, self Mem
 		IsLate: remote.IsLate(err),
 
 		ControllerResponds: c.RoleOf(c.Servers()[0]) == remote.Controller,
+		BrokerResponds:     check.BrokerResponds,
 	}, nil
 }
 

@@ -90,7 +90,8 @@ var (
 		Slug:     "second-cluster",
 		Severity: finding.Warning,
 		What: "One of the cluster's controller addresses leads to a controller that belongs to a separate quorum " +
-			"with its own leader.",
+			"with its own leader. It is an error if the addresses that you pass, or those in a node's " +
+			"configuration, lead to different clusters.",
 		Why: "Nodes that bootstrap from that address will join the wrong cluster or fail to join.",
 		Fix: "Correct the controller addresses in the configuration files.",
 	})
@@ -100,7 +101,8 @@ var (
 		Slug:     "two-leaders",
 		Severity: finding.Error,
 		What: "Two controllers of one cluster are both quorum leaders, each with its own voters (split brain). " +
-			"This can happen after you change controller.quorum.voters or format a controller with --standalone.",
+			"This can happen after you change controller.quorum.voters or format a controller with --standalone. " +
+			"The rule also reports addresses of two deployments that have the same cluster ID and node IDs.",
 		Why: "Each leader accepts metadata changes that the other leader does not see. The changes on one side " +
 			"will be lost, including the topics that were created there.",
 		Fix: "Stop creating topics and changing configurations, and do not restart any node yet.\nRun 'kraftctl " +

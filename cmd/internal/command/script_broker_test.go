@@ -42,6 +42,7 @@ type fakeBrokers struct {
 //	deny         an ACL hides topic audit
 //	prefix       the client may describe only topic orders and the prefix "k"
 //	log-dirs     the brokers list their replicas, but none of topic audit
+//	offline-dir  the log directory /data of the brokers is offline
 //	configs      the brokers describe the topic configurations
 //	kafka-3      DescribeCluster cannot list fenced brokers
 //	leaderless   DescribeQuorum succeeds, but has no leader
@@ -65,6 +66,12 @@ func serveBrokers(ts *testscript.TestScript, _ bool, args []string) {
 	if b.has("log-dirs") {
 		server[int16(kmsg.DescribeLogDirs)] = func(kmsg.Request) kmsg.Response {
 			return &kmsg.DescribeLogDirsResponse{Dirs: []kmsg.DescribeLogDirsResponseDir{{Dir: "/data"}}}
+		}
+	}
+	if b.has("offline-dir") {
+		server[int16(kmsg.DescribeLogDirs)] = func(kmsg.Request) kmsg.Response {
+			dir := kmsg.DescribeLogDirsResponseDir{Dir: "/data", ErrorCode: kerr.KafkaStorageError.Code}
+			return &kmsg.DescribeLogDirsResponse{Dirs: []kmsg.DescribeLogDirsResponseDir{dir}}
 		}
 	}
 	if b.has("configs") {

@@ -44,7 +44,7 @@ each node, and the number of offline and under-replicated partitions. To find th
 run 'kraftctl doctor'.
 
 A cluster is unhealthy if:
-  - no active controller responds
+  - no active controller responds, or the addresses lead to different quorums
   - a voter or a registered broker is not up, except for a stopped broker that has no replicas
   - a partition is offline or under-replicated
 
