@@ -7,6 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/source/podstatus"
 )
 
 // maxActivityLength limits the characters of each quoted entry from the end of a log.
@@ -31,47 +32,64 @@ func quoteNodeActivity(findings []finding.Finding, clusters []*collect.Cluster) 
 	}
 }
 
+// A nodeLogFile is a server log, with what is known about the node or pod that writes it.
+type nodeLogFile struct {
+	*collect.ServerLog
+	nodeID    *int32 // nil if it is unknown
+	place     string // the node's configuration file, or the address of its pod
+	isUnready bool
+}
+
+// logsOfCluster returns the server logs that may belong to the cluster with a name.
+func logsOfCluster(name string, clusters []*collect.Cluster) []nodeLogFile {
+	var logs []nodeLogFile
+	for _, cluster := range clusters {
+		if name != "" && cluster.Name != "" && cluster.Name != name {
+			continue
+		}
+		for _, n := range cluster.Nodes {
+			if settings := n.Settings(); n.ServerLog != nil {
+				logs = append(logs, nodeLogFile{
+					ServerLog: n.ServerLog, nodeID: &settings.NodeID, place: settings.File, isUnready: !n.Ready,
+				})
+			}
+		}
+		for _, pod := range cluster.Pods {
+			if pod.Log != nil {
+				logs = append(logs, nodeLogFile{
+					ServerLog: pod.Log, nodeID: pod.NodeID, place: pod.Address, isUnready: pod.State != podstatus.Ready,
+				})
+			}
+		}
+		for _, log := range cluster.ServerLogs {
+			logs = append(logs, nodeLogFile{ServerLog: log})
+		}
+	}
+	return logs
+}
+
 // logOfSymptom returns the log of the node that f is about, or nil if that log is unknown. For a
 // symptom of the whole cluster, it returns the log of the first node that is not ready, or else
 // the only log.
 func logOfSymptom(f finding.Finding, clusters []*collect.Cluster) *collect.ServerLog {
-	var nodes []*collect.Node
-	var unattributed []*collect.ServerLog
-	for _, cluster := range clusters {
-		if f.Cluster == "" || cluster.Name == "" || cluster.Name == f.Cluster {
-			nodes = append(nodes, cluster.Nodes...)
-			unattributed = append(unattributed, cluster.ServerLogs...)
-		}
+	logs := logsOfCluster(f.Cluster, clusters)
+	if f.NodeID != nil {
+		mayBeOfNode := func(log nodeLogFile) bool { return log.nodeID == nil || *log.nodeID == *f.NodeID }
+		logs = sliceutil.Filter(logs, mayBeOfNode)
 	}
 
-	isSubject := func(n *collect.Node) bool {
-		if f.NodeID != nil {
-			return *f.NodeID == n.Settings().NodeID
-		}
-		return n.ServerLog != nil && f.File == n.ServerLog.Path || f.File == n.Settings().File && !n.Ready
+	preferences := []func(nodeLogFile) bool{
+		func(log nodeLogFile) bool { return f.NodeID != nil && log.nodeID != nil },
+		func(log nodeLogFile) bool { return f.File == log.Path || f.File == log.place && log.isUnready },
+		func(log nodeLogFile) bool { return log.isUnready },
+		func(nodeLogFile) bool { return len(logs) == 1 },
 	}
-	if node, found := sliceutil.Find(nodes, isSubject); found && node.ServerLog != nil {
-		return node.ServerLog
-	}
-	isPlace := func(log *collect.ServerLog) bool { return log.Path == f.File }
-	if log, found := sliceutil.Find(unattributed, isPlace); found {
-		return log
-	}
-
-	logs := unattributed
-	for _, node := range nodes {
-		switch {
-		case f.NodeID != nil || node.ServerLog == nil:
-		case !node.Ready:
-			return node.ServerLog
-		default:
-			logs = append(logs, node.ServerLog)
+	for _, matches := range preferences {
+		if log, found := sliceutil.Find(logs, matches); found {
+			return log.ServerLog
 		}
 	}
-	if len(logs) != 1 {
-		return nil
-	}
-	return logs[0]
+	return nil
 }
 
 // describeActivity returns the lines of evidence for a log. It omits the end of the log if
