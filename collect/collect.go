@@ -115,6 +115,7 @@ func Collect(ctx context.Context, set *source.Set, needs Needs) *Result {
 	c.examineClusters(logs)
 	c.compareAddresses(ctx)
 	c.addPods(disks)
+	c.addNodePods()
 
 	result := &Result{collector: c}
 	for _, cluster := range c.clusters {

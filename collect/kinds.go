@@ -78,7 +78,7 @@ const (
 	KindStoredMetadata
 	// KindDiskOwners is the list [ClusterSurvey.DiskOwners].
 	KindDiskOwners
-	// KindPods is the list [ClusterSurvey.Pods].
+	// KindPods is the lists [ClusterSurvey.Pods] and [ClusterSurvey.NodePods].
 	KindPods
 
 	// AllKinds is the set of all kinds.

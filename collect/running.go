@@ -195,6 +195,7 @@ func (r *Result) LookAgain(ctx context.Context) {
 			cluster.facts.SecondLook = c.takeSecondLook(cluster, leader)
 		}
 	})
+	c.addNodePods()
 }
 
 // takeSecondLook repeats the queries whose results may have changed during the pause.

@@ -272,7 +272,8 @@ func (a causeAnalysis) errorLeadsTo(cause, f finding.Finding) bool {
 		return inSameCluster && (isEffect || f.Key == start.VotersKey)
 	case check.HasRule(cause, strimziClusterID):
 		isEffect := check.HasRule(f, podNotReady, strimziCondition, controllersUnavailable) && f.Severity > finding.Info
-		isSameExit := check.HasRule(f, podFailed, nodeStopped) && clusterIDMismatch().MatchString(f.MessageWithEvidence())
+		isSameExit := check.HasRule(f, podFailed, nodeStopped) &&
+			clusterIDMismatch().MatchString(f.MessageWithEvidence())
 		return isEffect || isSameExit
 	case check.HasRule(f, start.StaleLeader) && metalog.ParseName(f.File).Kind == metalog.Segment:
 		return false // a damaged segment is a fault of its own

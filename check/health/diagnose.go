@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/status"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -57,6 +58,7 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 
 	diagnosis := &Diagnosis{Version: 1, Report: finding.NewReport(nil, nil)}
 	diagnosis.Checked = []finding.Area{}
+	var replacedPods []string
 	for _, cluster := range clusters {
 		diagnosed := *cluster
 		diagnosed.Premises.MayBeCopies = true
@@ -67,11 +69,21 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 			removeStoredSymptoms(report)
 		}
 		report.Findings = mergeRolesOfDownNodes(report.Findings, cluster)
+		if table := nodestate.Of(cluster); len(table.Pods) > 0 {
+			var replaced []string
+			report.Findings, replaced = applyPodIntents(report.Findings, table)
+			replacedPods = append(replacedPods, replaced...)
+		}
 		warnAboutEphemeralData(report.Findings, cluster.Lint.Value, pods)
 		if len(nodes)+len(pods) == 0 {
 			referToHosts(report.Findings, cluster)
 		}
 		diagnosis.add(cluster, report)
+	}
+
+	update, isUpdating := rollingUpdateFinding(replacedPods, pods)
+	if isUpdating {
+		diagnosis.Findings = append(diagnosis.Findings, update)
 	}
 
 	adviseForPods(diagnosis.Findings, pods)
@@ -96,7 +108,7 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	case !slices.ContainsFunc(clusters, func(c *collect.Cluster) bool { return len(c.Quorums) > 0 }):
 	case slices.ContainsFunc(diagnosis.Findings, provesUnhealthy):
 		diagnosis.Verdict = status.Unhealthy
-	case diagnosis.Unqueried || diagnosis.Problems() > 0:
+	case diagnosis.Unqueried || diagnosis.Problems() > 0 || isUpdating:
 		diagnosis.Verdict = status.Unknown
 	default:
 		diagnosis.Verdict = status.Healthy

@@ -13,7 +13,6 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/source/podstatus"
@@ -50,7 +49,9 @@ func checkRunningPodLog(p *check.Pass, pod *collect.Pod) {
 	log.Recurring.Value = sliceutil.Reject(log.Recurring.Value, func(logged collect.LogError) bool {
 		return isPeerDown && logged.IsAboutPeer
 	})
-	reportRecurringMessages(p, &log, owner, reported)
+	if pod.Intent != podstatus.Replacing || pod.State == podstatus.Ready {
+		reportRecurringMessages(p, &log, owner, reported)
+	}
 
 	if stray := pod.StrayReplica; stray != nil {
 		p.Report(strayReplicaFinding(pod, *stray))
@@ -76,7 +77,7 @@ func strayReplicaFinding(pod *collect.Pod, logged collect.LogError) finding.Find
 	f = explainLogged(f, logged)
 	f.Fix = check.WithProhibitions(finding.Fix{}, logged.Forbids).
 		Thenf("Check that the cluster still has its topics. Unless they were deleted or reassigned, the metadata "+
-			"was lost, and only %s has their records.", nameClaims(pod.ClaimMounts)).
+			"was lost, so keep %s.", nameClaims(pod.ClaimMounts)).
 		Run(finding.NewCommand("kraftctl", "inspect", "topics", pod.Workload).With(pod.ClusterFlags...)).
 		See("stray-replicas")
 	return f
@@ -99,7 +100,8 @@ func explainStorageFault(pod *collect.Pod, logged collect.LogError) (podProblem,
 		return podProblem{}, false
 	}
 	mounts := sliceutil.Filter(pod.ClaimMounts, func(mount podstatus.ClaimMount) bool {
-		isOnMount := func(path string) bool { return fsx.Within(path, mount.Path) }
+		root := strings.TrimSuffix(mount.Path, "/") + "/"
+		isOnMount := func(path string) bool { return strings.HasPrefix(path+"/", root) }
 		return len(fault.Paths) == 0 || slices.ContainsFunc(fault.Paths, isOnMount)
 	})
 	if len(mounts) == 0 {

@@ -39,8 +39,9 @@ var serviceMissing = finding.Register(finding.Rule{
 var podNotReady = finding.Register(finding.Rule{
 	Slug:     "pod-not-ready",
 	Severity: finding.Warning,
-	What:     "A Kubernetes pod is missing, starting, terminating, or waiting for other Kafka nodes.",
-	Why:      "The pod's Kafka node is not serving clients. This is normal during a restart.",
+	What: "A Kubernetes pod is missing, starting, terminating, or waiting for other Kafka nodes. " +
+		"The severity is info while a rolling update replaces the pod, for up to 5 minutes.",
+	Why: "The pod's Kafka node is not serving clients. This is normal during a restart.",
 	Fix: "Fix any other reported problems first.\n" +
 		"If the pod still does not become ready, run 'kubectl describe pod'.",
 })
@@ -116,16 +117,20 @@ func checkPods(pods []*collect.Pod) []finding.Finding {
 				return step
 			})
 		}
-		findings = append(findings, f.WithEvidence(group.evidence...))
+		f = f.WithEvidence(group.evidence...)
+		if group.first.HoldsUpUpdate {
+			f = f.WithEvidence("a rolling update is waiting for pod " + group.first.Name)
+		}
+		findings = append(findings, f)
 	}
 	return findings
 }
 
-// groupUnreadyPods groups the pods that are not ready by their problem.
+// groupUnreadyPods groups the wanted pods that are not ready by their problem.
 func groupUnreadyPods(pods []*collect.Pod) []*podGroup {
 	var groups []*podGroup
 	for _, pod := range pods {
-		if pod.State == podstatus.Ready {
+		if pod.State == podstatus.Ready || pod.Intent == podstatus.Replacing || pod.Intent == podstatus.Removed {
 			continue
 		}
 

@@ -78,7 +78,10 @@ func TestOrderOfFindingsForFailedSurvivor(t *testing.T) {
 		logged    string
 		wantRules []string
 	}{
-		{logged: "Exiting Kafka due to fatal exception", wantRules: []string{start.MetadataLost.Slug, nodeStopped.Slug}},
+		{
+			logged:    "Exiting Kafka due to fatal exception",
+			wantRules: []string{start.MetadataLost.Slug, nodeStopped.Slug},
+		},
 
 		// A voter with another cluster ID cannot join the empty quorum, so it cannot truncate its log.
 		{logged: invalidClusterID, wantRules: []string{strimziClusterID.Slug}},

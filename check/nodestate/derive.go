@@ -9,11 +9,12 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/source/podstatus"
 )
 
 // Kinds are the facts that [Of] reads. Any of them may be unknown.
 const Kinds = collect.KindLeader | collect.KindLiveMetadata | collect.KindStoredMetadata | collect.KindContacts |
-	collect.KindAdvertisedHosts | collect.KindSecondLook | collect.KindReadiness
+	collect.KindAdvertisedHosts | collect.KindSecondLook | collect.KindReadiness | collect.KindPods
 
 // facts are the inputs of a table.
 type facts struct {
@@ -56,7 +57,7 @@ func (f facts) table() Table {
 	ids := slices.Concat(voters, slices.Collect(maps.Keys(replicas)), slices.Collect(maps.Keys(f.metadata.Brokers)))
 	slices.Sort(ids)
 
-	table := Table{Nodes: []Node{}}
+	table := Table{Nodes: []Node{}, Pods: f.NodePods}
 	for _, id := range slices.Compact(ids) {
 		table.Nodes = append(table.Nodes, f.node(id, slices.Contains(voters, id), replicas[id]))
 	}
@@ -112,6 +113,10 @@ func (f facts) node(id int32, isVoter bool, replica *quorum.Replica) Node {
 	}
 	if replica != nil && replica.LogEndOffset >= 0 {
 		node.Lag = &replica.Lag
+	}
+
+	if i := slices.IndexFunc(f.NodePods, func(pod podstatus.NodePod) bool { return pod.NodeID == id }); i >= 0 {
+		node.Pod = &f.NodePods[i]
 	}
 
 	contact := f.contact(id)

@@ -12,6 +12,7 @@ import (
 // addNodes adds the table of nodes, and what it shows apart from problems.
 func (s *Summary) addNodes(table nodestate.Table) {
 	s.Nodes = table.Nodes
+	s.addNodePods(table.Pods)
 	if table.NoContact != "" {
 		s.Notes = append(s.Notes, "the verdict rests on the metadata, because no broker could be queried at its "+
 			"advertised address ("+table.NoContact+")")

@@ -76,6 +76,8 @@ type Summary struct {
 	// NeedsOtherSettings is true if kraftctl cannot connect with the settings that it has, so that
 	// waiting will not help.
 	NeedsOtherSettings bool `json:"-"`
+
+	podProblems []string
 }
 
 // Partitions counts the topics and partitions in the cluster metadata.
@@ -138,6 +140,7 @@ func Summarize(clusters []*collect.Cluster) *Summary {
 			collect.Reason{Message: "the arguments have neither a running cluster nor a metadata log"})
 	}
 	s.Problems = append(s.Problems, nodeProblems(s.Nodes)...)
+	s.Problems = append(s.Problems, s.podProblems...)
 	s.Problems = append(s.Problems, partitionProblems(s.Partitions)...)
 
 	switch {

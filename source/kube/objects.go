@@ -152,6 +152,8 @@ type podCondition struct {
 	Status  string `json:"status"` // "True", "False" or "Unknown"
 	Reason  string `json:"reason"`
 	Message string `json:"message"`
+
+	LastTransitionTime time.Time `json:"lastTransitionTime"`
 }
 
 type containerStatus struct {
@@ -273,7 +275,16 @@ type statefulSet struct {
 			Spec     json.RawMessage `json:"spec"`
 			Metadata objectMeta      `json:"metadata"`
 		} `json:"volumeClaimTemplates"`
+		UpdateStrategy struct {
+			RollingUpdate struct {
+				Partition int `json:"partition"` // the number of pods that keep the old revision
+			} `json:"rollingUpdate"`
+		} `json:"updateStrategy"`
 	} `json:"spec"`
+	Status struct {
+		CurrentRevision string `json:"currentRevision"`
+		UpdateRevision  string `json:"updateRevision"`
+	} `json:"status"`
 
 	// raw is the complete object.
 	raw json.RawMessage
@@ -352,4 +363,7 @@ type event struct {
 	Reason        string    `json:"reason"`
 	Message       string    `json:"message"`
 	LastTimestamp time.Time `json:"lastTimestamp"`
+
+	InvolvedObject reference `json:"involvedObject"`
+	EventTime      time.Time `json:"eventTime"` // replaces LastTimestamp in the operator's events
 }

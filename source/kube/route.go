@@ -227,7 +227,7 @@ type PodExpectation int
 const (
 	PodUnknown    PodExpectation = iota // the address does not belong to the workload
 	PodExpected                         // the pod is a member of the workload
-	PodScaledDown                       // the pod is gone, and its ordinal is beyond the StatefulSet's replica count
+	PodScaledDown                       // the pod is gone, and its StatefulSet or pool no longer includes it
 )
 
 // ExpectationFor returns whether Kubernetes is meant to run the pod at a HOST:PORT.
@@ -238,13 +238,9 @@ func (w *Workload) ExpectationFor(server string) PodExpectation {
 		return PodUnknown
 	case w.member(target.pod) != nil:
 		return PodExpected
-	case w.set == nil:
+	case w.isScaledAway(target.pod):
+		return PodScaledDown
+	default:
 		return PodUnknown
 	}
-
-	ordinal, belongsToSet := ordinalOf(target.pod, w.set.Metadata.Name+"-")
-	if belongsToSet && ordinal >= w.set.Spec.Ordinals.Start+w.set.Spec.Replicas {
-		return PodScaledDown
-	}
-	return PodUnknown
 }

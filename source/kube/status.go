@@ -69,6 +69,13 @@ func (w *Workload) Describe(ctx context.Context, member *Member, now time.Time) 
 		w.addBlockingEvent(ctx, member, summary, now)
 	}
 
+	// Only the events show whether the replacement of a pod has failed.
+	summary.Intent = w.intentOf(member, now)
+	if summary.Intent == podstatus.Replacing && (summary.State == podstatus.Blocked || summary.Err != nil) {
+		summary.Intent = podstatus.Wanted
+	}
+	summary.HoldsUpUpdate = summary.Intent == podstatus.Wanted && w.isUpdated(member, now)
+
 	w.addLog(ctx, member, summary, now)
 	return summary
 }
@@ -80,6 +87,7 @@ func (w *Workload) PodStates(now time.Time) []podstatus.Status {
 	for i, member := range w.Members {
 		states[i] = member.summarizeStatus(now).Status
 		states[i].Strimzi = strimzi
+		states[i].Intent = w.intentOf(member, now)
 		states[i].Message = "" // may be the end of a log, with secrets
 	}
 	return states

@@ -52,6 +52,8 @@ type StrimziCluster struct {
 	services    []*service
 	podSets     []*StrimziResource // only if a pod is missing
 	orphanPools []*StrimziResource
+
+	hasPlannedRestart bool // set by [Workload.ReadRestarts]
 }
 
 // StrimziResource is a Kafka, a KafkaNodePool or a StrimziPodSet.

@@ -15,6 +15,11 @@ type Status struct {
 	State   State  `json:"state"`
 	NodeID  *int32 `json:"nodeId,omitempty"` // nil if the configuration is unknown
 
+	// Intent is the intended state of the pod. HoldsUpUpdate is true if an update is waiting for a
+	// pod that does not count as being replaced.
+	Intent        Intent `json:"intent,omitempty"`
+	HoldsUpUpdate bool   `json:"holdsUpUpdate,omitempty"`
+
 	// Workload is the address that the user passed, and ClusterFlags are the flags that reach
 	// its pods and volumes. A command that kraftctl suggests needs both.
 	Workload     string   `json:"workload"`

@@ -44,7 +44,8 @@ var nonReportPaths = []string{
 	"kraft/remote/token_endpoint.go",
 	"kraft/remote/transactions.go",
 	"source/kube/",
-	"source/podstatus/",
+	"source/podstatus/podstatus.go",
+	"source/podstatus/strimzi_progress.go",
 	"validate/baseline.go",
 }
 

@@ -86,6 +86,7 @@ func forgetSurvey(o omission, s *collect.ClusterSurvey) {
 	remove(o, collect.KindSecondLook, &s.SecondLook)
 	remove(o, collect.KindDiskOwners, &s.DiskOwners)
 	remove(o, collect.KindPods, &s.Pods)
+	remove(o, collect.KindPods, &s.NodePods)
 	forget(o, collect.KindStoredMetadata, &s.StoredMetadata)
 }
 
