@@ -23,7 +23,7 @@ func (n *node) ensure(t *testing.T, flags ...string) commandResult {
 	t.Helper()
 	args := []string{
 		"ensure", "-c", n.conf, "-t", clusterID, "--kafka-version", n.kafka.version,
-		"--first-deployment-until", "2026-01-01",
+		"--first-deployment-until", "past",
 	}
 	return runCommand(t, n.dir, kraftctl(t), append(args, flags...)...)
 }

@@ -102,7 +102,7 @@ func (c *diskLossCluster) ensure(t *testing.T) commandResult {
 	t.Helper()
 	return runCommand(t, c.doomed.dir, kraftctl(t), "ensure", "-c", c.doomed.conf, "-t", c.clusterID,
 		"--kafka-version", c.kafka.version,
-		"--first-deployment-until", "2026-01-01")
+		"--first-deployment-until", "past")
 }
 
 // ensureUntil repeats ensure until isDone accepts the result, and returns that result.
@@ -128,7 +128,7 @@ func (c *diskLossCluster) runPrintedElection(t *testing.T, got commandResult) {
 	}
 	c.mustNotBeFormatted(t)
 	followProcedure(t, c.kafka, risky.ElectUncleanLeader,
-		"ensure", "-c", c.doomed.conf, "-t", c.clusterID, "--first-deployment-until", "2026-01-01")
+		"ensure", "-c", c.doomed.conf, "-t", c.clusterID, "--first-deployment-until", "past")
 	c.ensure(t).mustSucceed(t, "ensure, when another replica leads")
 }
 

@@ -420,7 +420,7 @@ func (c *randomCluster) ensure(t *testing.T, n *node, flags ...string) commandRe
 	t.Helper()
 	args := []string{
 		"ensure", "-c", n.conf, "-t", clusterID, "--kafka-version", c.shape.version,
-		"--first-deployment-until", "2020-01-01T00:00:00Z",
+		"--first-deployment-until", "past",
 	}
 	return c.run(t, append(args, flags...)...)
 }

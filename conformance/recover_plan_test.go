@@ -316,7 +316,7 @@ func (r *rescue) tryStartPod(t *testing.T, id int) bool {
 		ensure = append(ensure, "--quorum", "auto", "--first-voter", "1")
 	}
 	ensure = append(ensure, "-t", clusterID, "--kafka-version", r.kafka.version,
-		"--first-deployment-until", "2020-01-01T00:00:00Z", "-c", conf)
+		"--first-deployment-until", "past", "-c", conf)
 
 	if _, code := r.sh(t, nodeCommand{Node: id, Line: strings.Join(ensure, " ")}); code != exitOK {
 		return false

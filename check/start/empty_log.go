@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
 func init() {
@@ -53,9 +54,7 @@ func checkEmptyLogElection(p *check.Pass, n *check.Node) {
 		f = f.WithEvidence(earlierLeader)
 
 	case p.Cluster.IsDeployed() && !mayBeLateFirstStart:
-		f = f.WithEvidence(fmt.Sprintf(
-			"the cluster should already exist, because --first-deployment-until (%s) has passed",
-			intent.FirstDeploymentUntil.UTC().Format(time.RFC3339)))
+		f = f.WithEvidence("the cluster should already exist, because " + describeDeadline(intent.FirstDeploymentUntil))
 		f.Fix = withNewClusterOption(f.Fix)
 
 	default:
@@ -67,6 +66,14 @@ func checkEmptyLogElection(p *check.Pass, n *check.Node) {
 		return
 	}
 	p.Hazard(check.Hazard{Finding: explainZooKeeperDisk(p, n, f)})
+}
+
+// describeDeadline returns a clause about a value of --first-deployment-until that has passed.
+func describeDeadline(deadline time.Time) string {
+	if deadline.Equal(quorum.PastDeadline()) {
+		return fmt.Sprintf("--first-deployment-until is %q", quorum.Past)
+	}
+	return fmt.Sprintf("--first-deployment-until (%s) has passed", deadline.UTC().Format(time.RFC3339))
 }
 
 // evidenceOfEarlierLeader returns a clause that shows that the quorum had a leader although the

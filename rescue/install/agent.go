@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"time"
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/ensure"
@@ -312,7 +311,7 @@ func (a *agent) runEnsure(ctx context.Context, node localNode, action recovery.A
 		Allow:      a.env.Allow,
 
 		// A deadline in the past keeps ensure from assuming a new cluster if no controller answers.
-		FirstDeploymentUntil: time.Unix(0, 0),
+		FirstDeploymentUntil: quorum.PastDeadline(),
 	})
 	if err != nil {
 		return "", err

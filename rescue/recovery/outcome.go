@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/source"
 )
 
@@ -200,7 +201,8 @@ func (p *Plan) hazardSteps(s *Situation, done []NodeOutcome) finding.Fix {
 	for _, outcome := range done {
 		if node, _ := s.find(outcome.ID); outcome.Hazard != "" {
 			steps = steps.Thenf("On node %d, follow the fix that this check prints.", node.ID).
-				Run(finding.NewCommand("kraftctl", "ensure", "-c", node.ConfigFile, "-t", p.ClusterID, "--dry-run"))
+				Run(finding.NewCommand("kraftctl", "ensure", "-c", node.ConfigFile, "-t", p.ClusterID).
+					With("--first-deployment-until", quorum.Past, "--dry-run"))
 			if node.HasFormerDisk {
 				steps = steps.Thenf("If it lists partitions of topics that only the old quorum had, move their " +
 					"directories out of the log directory, and keep them.")

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
 var (
@@ -33,6 +34,9 @@ func (w *Workload) FirstDeploymentDeadline(member *Member) time.Time {
 	value := flag[1]
 	if reference := wholeVariableName().FindStringSubmatch(value); reference != nil {
 		value = w.resolveDeadlineVariable(ensure, reference[1])
+	}
+	if value == quorum.Past {
+		return quorum.PastDeadline()
 	}
 	deadline, _ := time.Parse(time.RFC3339, value) // an invalid value leaves the time unknown
 	return deadline

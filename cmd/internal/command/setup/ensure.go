@@ -3,6 +3,7 @@ package setup
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/ensure"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
@@ -46,11 +48,15 @@ respond within 2 seconds.
 
 In production, always set --first-deployment-until to a fixed time shortly after your first
 deployment. That time decides what happens if a node has an empty disk and no controller is reachable:
-  - Before that time, or without the flag, ensure assumes a new cluster and formats the disk.
+  - Before that time, ensure assumes a new cluster and formats the disk. It also does so without
+    the flag, except on the first voter (see below).
   - After that time, ensure assumes an outage and makes the node wait for the cluster.
+Once the cluster exists, pass --first-deployment-until past.
 
 To set up a dynamic quorum, pass the same --first-voter flag, which implies --quorum auto, on every
-controller. The first voter bootstraps the cluster, and the other controllers join it.
+controller. The first voter bootstraps the cluster, and the other controllers join it. Bootstrapping
+requires a --first-deployment-until time in the future. Without that flag, a first voter with an
+empty disk waits for an existing cluster.
 
 Exit codes:
   0  Kafka can be started; there may be warnings
@@ -67,6 +73,7 @@ func NewEnsure(app *cli.App) *cobra.Command {
 		Short: "Format a node if necessary, and check that it is safe to start",
 		Long:  ensureHelp,
 		Example: `  kraftctl ensure -c /etc/kafka/server.properties -t "$CLUSTER_ID"
+  kraftctl ensure -c server.properties -t "$CLUSTER_ID" --first-deployment-until past
   kraftctl ensure -c server.properties -t "$CLUSTER_ID" --output json | jq .changed
   kraftctl ensure -c server.properties -t "$CLUSTER_ID" --set node.id="${HOSTNAME##*-}"
   kraftctl ensure -c server.properties -t auto --first-voter 1 ` +
@@ -110,9 +117,10 @@ func (o *ensureOptions) register(app *cli.App, cmd *cobra.Command) {
 		"node `ID` of the only controller that may bootstrap the cluster, the same on every node "+
 			"(implies --quorum auto)")
 	cli.RegisterFunc(cmd, "first-deployment-until",
-		"after this `time` (RFC 3339), format an empty disk only if the cluster is running (recommended)",
+		"after this `time` (RFC 3339, or \"past\" for an existing cluster), format an empty disk only if "+
+			"the cluster is running (recommended)",
 		func(value string) (err error) {
-			o.until, err = source.ParseTime(value)
+			o.until, err = parseDeadline(value)
 			return err
 		})
 	flags.DurationVar(&o.wait, "wait", 0, "maximum time to wait for other nodes that must start first")
@@ -123,6 +131,18 @@ func (o *ensureOptions) register(app *cli.App, cmd *cobra.Command) {
 	for _, flag := range manualQuorumFlags {
 		cmd.MarkFlagsMutuallyExclusive("quorum", flag)
 	}
+}
+
+// parseDeadline parses the value of --first-deployment-until.
+func parseDeadline(value string) (time.Time, error) {
+	if value == quorum.Past {
+		return quorum.PastDeadline(), nil
+	}
+	deadline, err := source.ParseTime(value)
+	if err != nil {
+		return time.Time{}, fmt.Errorf("%w, or %q if the cluster already exists", err, quorum.Past)
+	}
+	return deadline, nil
 }
 
 // manualQuorumFlags lists the flags that set up a dynamic quorum without --quorum auto.
