@@ -86,7 +86,7 @@ func (c *collector) contactBrokers(cluster *clusterInputs, connector Connector) 
 		broker := metadata.Brokers[id]
 		contact := &Contact{NodeID: id, IsForwarded: r.IsForwarded, WasFenced: broker.Fenced}
 		contact.Address = access.addresses[id]
-		contact.IsForClients = contact.Address != "" && !r.IsForwarded
+		contact.IsForClients = contact.Address != "" && r.Address != "" && r.broker != "" && !r.IsForwarded
 		if contact.Address == "" {
 			contact.Address = remote.Server(broker.Endpoints[0].Host, broker.Endpoints[0].Port)
 		}

@@ -206,6 +206,8 @@ func (c *collector) takeSecondLook(cluster *clusterInputs, leader *route) *Secon
 		look.Quorum = describeQuorum(c.prober, leader.options)
 	}
 	switch {
+	case c.needs.OnlyState:
+		return look
 	case cluster.view != nil:
 		look.Metadata = c.readViewAgain(cluster)
 	case cluster.metadata.Known():

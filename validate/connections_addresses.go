@@ -25,6 +25,11 @@ func (t *topology) findSharedAddresses() []mismatch {
 		if owner == nil {
 			owners[s.advertised] = s
 		} else if owner.name() != s.name() {
+			// The address most likely belongs to the node that has other listeners on that host.
+			if t.sharesHostWithOtherListener(s) && !t.sharesHostWithOtherListener(owner) {
+				owners[s.advertised] = s
+				s, owner = owner, s
+			}
 			mismatches = append(mismatches, mismatch{
 				rule: AdvertisedCollision, at: &s.end, key: s.advertisedKey, isCertain: true,
 				message: fmt.Sprintf("address %s is also advertised by %s", s.advertised, owner.name()),
@@ -33,6 +38,13 @@ func (t *topology) findSharedAddresses() []mismatch {
 		}
 	}
 	return mismatches
+}
+
+// sharesHostWithOtherListener reports whether the node of s advertises the same host for another listener.
+func (t *topology) sharesHostWithOtherListener(s *server) bool {
+	return slices.ContainsFunc(t.servers, func(other *server) bool {
+		return other != s && other.name() == s.name() && other.advertised.Host == s.advertised.Host
+	})
 }
 
 // compareAddresses returns at most one mismatch for each server. A mere difference from the

@@ -107,22 +107,22 @@ func wrongAddressFinding(broker *collect.AdvertisedBroker, place finding.Place) 
 	return f.WithEvidence(broker.Failure.Message)
 }
 
-// reportSharedAddress reports two brokers that advertise the same address. It blames the
+// reportSharedAddress reports two brokers that advertise the same address. The finding points to the
 // second one, unless the first is known to set advertised.listeners explicitly.
 func reportSharedAddress(p *check.Pass, first, second *collect.AdvertisedBroker) {
-	culprit := second
+	suspect := second
 	other := first
 
 	// A broker without advertised.listeners advertises the address that it listens on.
 	if n := p.LocalNode(first.NodeID); n != nil && n.IsSet("advertised.listeners") {
-		culprit = first
+		suspect = first
 		other = second
 	}
 
-	f := validate.AdvertisedCollision.Finding(advertisedPlace(p, culprit),
-		"brokers %d and %d both advertise %s", other.NodeID, culprit.NodeID, culprit.Address)
-	f.Fix = finding.Fixf("Correct advertised.listeners on broker %d and restart the broker.", culprit.NodeID).
-		Does(finding.Restart(culprit.NodeID))
+	f := validate.AdvertisedCollision.Finding(advertisedPlace(p, suspect),
+		"brokers %d and %d both advertise %s", other.NodeID, suspect.NodeID, suspect.Address)
+	f.Fix = finding.Fixf("Correct advertised.listeners on the broker that does not listen at %s.", suspect.Address).
+		Thenf("Restart that broker.").Does(finding.Restart(first.NodeID, second.NodeID))
 	p.Report(f)
 }
 

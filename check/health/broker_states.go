@@ -39,27 +39,15 @@ func hasStopped(p *check.Pass, id int32) bool {
 	return nodeStates(p).Node(id).State == nodestate.Down && slices.ContainsFunc(p.Cluster.Contacts, hasJustFailed)
 }
 
-// mayBeInTransition reports whether the state of a broker may be different in a moment. For example,
-// a broker that has just crashed is unreachable before it is down.
-func mayBeInTransition(states nodestate.Table, metadata *image.Image) bool {
-	return slices.ContainsFunc(states.Nodes, func(node nodestate.Node) bool {
-		broker := metadata.Brokers[node.ID]
-		switch node.State {
-		case nodestate.Down:
-			return broker != nil && !broker.Fenced
-		case nodestate.Starting, nodestate.ShuttingDown, nodestate.Lagging, nodestate.Unreachable:
-			return broker != nil
-		default:
-			return false
-		}
-	})
-}
-
 // reportBrokerStates reports each broker that is not up.
 func reportBrokerStates(p *check.Pass, health *brokerHealth) {
 	if because := health.states.NoContact; because != "" {
 		p.SkipWithFix("the brokers at their advertised addresses", because, finding.Advice(
 			"This is expected behind Docker or a port-forward. Otherwise, check advertised.listeners."))
+	}
+	for _, listener := range health.states.SilentListeners {
+		p.SkipWithFix("listener "+listener.Name+", on which no broker is reachable from here", listener.Error,
+			finding.Advice("If clients on this network use the listener, check advertised.listeners and any firewall."))
 	}
 
 	for _, node := range health.states.Nodes {
@@ -89,11 +77,8 @@ func reportBrokerStates(p *check.Pass, health *brokerHealth) {
 	}
 }
 
-// hasAddressFinding reports whether an earlier check has named the reason why a broker is unreachable.
+// hasAddressFinding reports whether another check names the reason why a broker is unreachable.
 func hasAddressFinding(p *check.Pass, node nodestate.Node) bool {
-	isShared := func(other *collect.AdvertisedBroker) bool {
-		return other.NodeID != node.ID && other.Address == node.Address
-	}
 	isRejected := func(broker *collect.AdvertisedBroker) bool {
 		failure := broker.Failure
 		return broker.NodeID == node.ID && failure != nil && failure.Cause == collect.LoginRefused
@@ -103,8 +88,7 @@ func hasAddressFinding(p *check.Pass, node nodestate.Node) bool {
 		return isAboutNode && check.HasRule(f, advertisedAddress, advertisedHostUnknown, connectionRejected)
 	}
 
-	brokers := p.Cluster.Advertised.Value.Brokers
-	return slices.ContainsFunc(brokers, isShared) || slices.ContainsFunc(brokers, isRejected) ||
+	return node.SharesAddress || slices.ContainsFunc(p.Cluster.Advertised.Value.Brokers, isRejected) ||
 		slices.ContainsFunc(p.Findings, isReported)
 }
 

@@ -165,7 +165,7 @@ func checkBrokers(p *check.Pass) {
 
 	// A broker that has just started catches up within moments, and an election ends as
 	// quickly. Metadata that was read after a pause shows only the lasting problems.
-	if p.Cluster.SecondLook != nil || isUnsettled(metadata) || mayBeInTransition(nodeStates(p), metadata) {
+	if p.Cluster.SecondLook != nil || isUnsettled(metadata) || nodeStates(p).IsInTransition {
 		metadata = p.SettledMetadata(metadata)
 	}
 

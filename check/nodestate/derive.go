@@ -62,6 +62,10 @@ func (f facts) table() Table {
 		table.Nodes = append(table.Nodes, f.node(id, slices.Contains(voters, id), replicas[id]))
 	}
 	table.NoContact = f.whyNoContact(table.Nodes)
+	if len(f.answeringBrokers()) > 0 {
+		table.SilentListeners = f.silentListeners()
+	}
+	table.IsInTransition = slices.ContainsFunc(table.Nodes, f.isInTransition)
 	f.markUnusedBrokers(table.Nodes)
 	f.markLeaders(table.Nodes)
 	return table
@@ -142,6 +146,7 @@ func (f facts) node(id int32, isVoter bool, replica *quorum.Replica) Node {
 	switch {
 	case node.State == Unreachable:
 		node.Address = route.address
+		node.SharesAddress = route.isShared
 		node.Evidence = route.evidence
 	case node.State == Down && contact.Failure != nil:
 		node.Evidence = []string{contact.Failure.Message}
@@ -208,6 +213,17 @@ func decide(s signs) State {
 		return Unfenced
 	default:
 		return NotRecorded
+	}
+}
+
+func (f facts) isInTransition(node Node) bool {
+	switch node.State {
+	case Down:
+		return node.IsBroker() && !f.metadata.Brokers[node.ID].Fenced
+	case Starting, ShuttingDown, Lagging, Unreachable:
+		return node.IsBroker()
+	default:
+		return false
 	}
 }
 

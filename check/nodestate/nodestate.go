@@ -85,6 +85,8 @@ type Node struct {
 	// Evidence has lowercase clauses about what kraftctl saw when it contacted the node.
 	Evidence []string `json:"evidence,omitempty"`
 
+	// SharesAddress is true if the node is unreachable because another broker advertises Address too.
+	SharesAddress bool `json:"-"`
 	// Fetches is true if the quorum leader is known to hear from the node.
 	Fetches bool `json:"-"`
 	// IsNeeded is false if neither the quorum nor a partition depends on the node. That applies to
@@ -114,7 +116,18 @@ type Table struct {
 	// NoContact is set if no broker has answered at its advertised address, as happens behind Docker
 	// or a port-forward. It has one of the errors. The states then rest on the metadata alone.
 	NoContact string
+
+	// SilentListeners are the listeners on which no broker accepts connections from this machine,
+	// although the brokers answer on another listener. They may be meant for another network.
+	SilentListeners []SilentListener
+
+	// IsInTransition is true if the state of a broker may be different after [collect.SettlingTime].
+	// For example, a broker that has just crashed is unreachable before it is down.
+	IsInTransition bool
 }
+
+// SilentListener names a listener, and has the error of one attempt to connect to it.
+type SilentListener struct{ Name, Error string }
 
 // Node returns the node with an ID. Its State is empty if the table does not have it.
 func (t Table) Node(id int32) Node {

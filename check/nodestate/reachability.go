@@ -16,6 +16,7 @@ import (
 type route struct {
 	address  string
 	evidence []string
+	isShared bool
 }
 
 // failedRoute returns an advertised address of a broker that fails, unlike those of its peers.
@@ -27,8 +28,12 @@ func (f facts) failedRoute(id int32) (route, bool) {
 
 	// A listener's name helps to find the setting, so the TCP connections come first.
 	for _, host := range f.AdvertisedHosts {
-		if host.NodeID != id || host.Unreachable == "" {
+		if host.NodeID != id {
 			continue
+		}
+		if other := f.rivalFor(host); other != nil {
+			shared := fmt.Sprintf("broker %d advertises the same address", other.NodeID)
+			return route{address: host.Address(), evidence: []string{shared}, isShared: true}, true
 		}
 		if peers := f.reachablePeers(host); len(peers) > 0 {
 			works := fmt.Sprintf("this machine can reach %s of %s", listenerName(host), text.Nodes("broker", peers))
@@ -39,17 +44,28 @@ func (f facts) failedRoute(id int32) (route, bool) {
 	if !contact.IsConclusiveFailure() {
 		return route{}, false
 	}
-	failed := route{address: contact.Address, evidence: []string{contact.Failure.Message}}
-	if peers := f.answeringBrokers(); len(peers) > 0 {
-		failed.evidence = append(failed.evidence, "this machine can query "+text.Nodes("broker", peers))
-		return failed, true
+	peers := f.answeringBrokers()
+	works := "this machine can query " + text.Nodes("broker", peers)
+	return route{address: contact.Address, evidence: []string{contact.Failure.Message, works}}, len(peers) > 0
+}
+
+// rivalFor returns the listener of another broker that has the same address as host, or nil. One
+// address cannot lead to two brokers, wherever the client runs.
+func (f facts) rivalFor(host *collect.AdvertisedHost) *collect.AdvertisedHost {
+	// A listener on localhost is often meant only for the tools on each broker's own machine.
+	contact := f.contact(host.NodeID)
+	isUsedFromHere := contact.IsForClients && contact.Address == host.Address()
+	isOneMachine := !slices.ContainsFunc(f.AdvertisedHosts, func(h *collect.AdvertisedHost) bool {
+		return !h.IsLoopback()
+	})
+	if host.IsLoopback() && !isUsedFromHere && !isOneMachine {
+		return nil
 	}
 
-	// One address cannot lead to two brokers, wherever the client runs.
-	hasSameAddress := func(other *collect.Contact) bool {
-		return other.NodeID != id && !other.WasFenced && other.Address == contact.Address
-	}
-	return failed, contact.IsForClients && slices.ContainsFunc(f.Contacts, hasSameAddress)
+	rival, _ := sliceutil.Find(f.AdvertisedHosts, func(other *collect.AdvertisedHost) bool {
+		return other.NodeID != host.NodeID && other.Address() == host.Address()
+	})
+	return rival
 }
 
 func listenerName(host *collect.AdvertisedHost) string {
@@ -59,8 +75,13 @@ func listenerName(host *collect.AdvertisedHost) string {
 	return "listener " + host.Listener
 }
 
-// reachablePeers returns the brokers that accept connections on the listener of a failed address.
+// reachablePeers returns the brokers that accept connections on the listener of an address, if that
+// address has failed.
 func (f facts) reachablePeers(failed *collect.AdvertisedHost) []int32 {
+	if failed.Unreachable == "" {
+		return nil
+	}
+
 	// Behind NAT, a machine often cannot reach its own public address, although it reaches others.
 	mayLackHairpin := failed.IsLocalNode && !failed.IsLoopback()
 	peers := sliceutil.Filter(f.AdvertisedHosts, func(other *collect.AdvertisedHost) bool {
@@ -87,6 +108,25 @@ func (f facts) answeringBrokers() []int32 {
 		}
 	}
 	return ids
+}
+
+// silentListeners returns [Table.SilentListeners].
+func (f facts) silentListeners() []SilentListener {
+	// The user has reached the brokers as a client, so the other listeners are for other networks.
+	if slices.ContainsFunc(f.Contacts, func(c *collect.Contact) bool { return c.IsForClients }) {
+		return nil
+	}
+
+	var silent []SilentListener
+	listenerOf := func(h *collect.AdvertisedHost) string { return h.Listener }
+	accepts := func(h *collect.AdvertisedHost) bool { return h.AcceptsConnections }
+	for _, hosts := range sliceutil.GroupBy(f.AdvertisedHosts, listenerOf) {
+		failed, hasFailed := sliceutil.Find(hosts, func(h *collect.AdvertisedHost) bool { return h.Unreachable != "" })
+		if hasFailed && !slices.ContainsFunc(hosts, accepts) {
+			silent = append(silent, SilentListener{Name: failed.Listener, Error: failed.Unreachable})
+		}
+	}
+	return silent
 }
 
 // whyNoContact returns [Table.NoContact].

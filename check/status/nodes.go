@@ -12,10 +12,15 @@ import (
 // addNodes adds the table of nodes, and what it shows apart from problems.
 func (s *Summary) addNodes(table nodestate.Table) {
 	s.Nodes = table.Nodes
+	s.NeedsSecondLook = table.IsInTransition && s.Directory == ""
 	s.addNodePods(table.Pods)
 	if table.NoContact != "" {
 		s.Notes = append(s.Notes, "the verdict rests on the metadata, because no broker could be queried at its "+
 			"advertised address ("+table.NoContact+")")
+	}
+	for _, listener := range table.SilentListeners {
+		s.Notes = append(s.Notes, fmt.Sprintf("no broker is reachable from here on listener %s (%s)",
+			listener.Name, listener.Error))
 	}
 
 	var unused []int32

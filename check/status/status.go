@@ -73,6 +73,10 @@ type Summary struct {
 	Pods               []Pod       `json:"pods,omitempty"`
 	ResourceConditions []Condition `json:"conditions,omitempty"`
 
+	// NeedsSecondLook is true if the state of a broker may be changing. The caller can call
+	// [collect.Result.LookAgain], and then [Summarize] again.
+	NeedsSecondLook bool `json:"-"`
+
 	// NeedsOtherSettings is true if kraftctl cannot connect with the settings that it has, so that
 	// waiting will not help.
 	NeedsOtherSettings bool `json:"-"`

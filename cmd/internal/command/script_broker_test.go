@@ -30,6 +30,7 @@ type fakeBrokers struct {
 //	dead         broker 5 is fenced
 //	unreachable  broker 5 refuses connections
 //	unroutable   both brokers advertise an address that refuses connections
+//	shared       both brokers advertise the address of broker 4
 //	stalled      broker 5 fetches the metadata log, but its offset does not advance
 //	starting     broker 5 is fenced and refuses connections, but fetches the metadata log
 //	cut-off      broker 5 is fenced and does not fetch, but answers with an old offset
@@ -102,6 +103,9 @@ func serveBrokers(ts *testscript.TestScript, _ bool, args []string) {
 	}
 	if b.has("unroutable") {
 		b.ports[4] = 3
+	}
+	if b.has("shared") {
+		b.ports[5] = b.ports[4]
 	}
 
 	second := maps.Clone(server)

@@ -191,7 +191,14 @@ func (o *statusOptions) summarize(
 	summary := status.Summarize(facts.Clusters)
 	if summary.Verdict != status.Healthy && facts.HasSkippedReachableControllers() {
 		needs.SkipSilentControllers = false
-		summary = status.Summarize(collect.Collect(ctx, set, needs).Clusters)
+		facts = collect.Collect(ctx, set, needs)
+		summary = status.Summarize(facts.Clusters)
+	}
+
+	// --watch and --wait query the cluster again anyway.
+	if summary.NeedsSecondLook && !o.watch && o.wait == 0 {
+		facts.LookAgain(ctx)
+		summary = status.Summarize(facts.Clusters)
 	}
 	summary.AddPods(set.UnqueriedPods)
 	return summary, nil
