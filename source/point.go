@@ -28,6 +28,7 @@ var errInvalidPoint = errors.New("must be an offset (1295), a time (2026-01-31T1
 // timeLayouts are the formats that [ParseTime] accepts.
 var timeLayouts = []string{
 	time.RFC3339,
+	"2006-01-02 15:04:05Z07:00", // how Ansible prints a YAML timestamp without quotes
 	"2006-01-02T15:04:05",
 	"2006-01-02 15:04:05",
 	"2006-01-02T15:04",
