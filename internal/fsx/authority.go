@@ -146,7 +146,7 @@ func readConfig(file *os.File, opener OS, name string) ([]byte, Authority, error
 // authorityOf returns the authority of a file that was opened through opener.
 func authorityOf(file *os.File, info fs.FileInfo, opener OS) Authority {
 	owner, hasOwner := OwnerOf(info)
-	if os.Geteuid() != rootID || !hasOwner {
+	if !protectsRoot() || !hasOwner {
 		return Authority{}
 	}
 

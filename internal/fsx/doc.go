@@ -15,5 +15,6 @@
 // in them. When the process runs as root, OS therefore follows only links that root owns.
 // It reads through another user's link with that user's permissions, and refuses to write
 // through it. [As] returns a file system with the permissions of another user, and [Authority]
-// applies the same principle to the paths in a configuration file.
+// applies the same principle to the paths in a configuration file. [KeepProcessPermissions] turns
+// all of this off.
 package fsx

@@ -23,7 +23,7 @@ const (
 // another user's link, it continues as that user, unless flag has O_WRONLY or O_CREATE.
 func (o OS) openAs(name string, flag int, perm fs.FileMode) (*os.File, OS, error) {
 	// Most paths have no links, and need not be walked.
-	if o.isRoot() {
+	if o.isProtectedRoot() {
 		if fd, ok := openDirect(name, flag, perm); ok {
 			return os.NewFile(uintptr(fd), name), o, nil
 		}

@@ -15,7 +15,7 @@ import (
 // Resolve returns name with all symbolic links resolved. For root, another user's link causes
 // a [*ForeignLinkError].
 func (o OS) Resolve(name string) (string, error) {
-	if !o.isRoot() {
+	if !o.isProtectedRoot() {
 		return o.EvalSymlinks(name)
 	}
 

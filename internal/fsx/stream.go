@@ -41,7 +41,7 @@ func prepareStream(file *os.File, name string) error {
 
 	owner, hasOwner := OwnerOf(info)
 	isOwnedByUser := hasOwner && owner != rootID
-	if isOwnedByUser && os.Geteuid() == rootID {
+	if isOwnedByUser && protectsRoot() {
 		return notRegular(name, info)
 	}
 	if err := awaitInput(file); err != nil {

@@ -4,9 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"os/user"
 	"slices"
 	"strconv"
+	"sync/atomic"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 )
@@ -31,6 +33,22 @@ const (
 	// nobodyID is the ID of the user and the group that have no permissions of their own.
 	nobodyID = 65534
 )
+
+// keepsProcessPermissions is set by [KeepProcessPermissions].
+var keepsProcessPermissions atomic.Bool
+
+// KeepProcessPermissions turns off the protections for root for the rest of the process: it
+// then never acts as another user, and follows every symbolic link. It is for the drop-ins,
+// which must succeed wherever Kafka's tools do.
+func KeepProcessPermissions() {
+	keepsProcessPermissions.Store(true)
+}
+
+// protectsRoot reports whether the process runs as root and must not let other users direct
+// its permissions. Every protection for root depends on this function.
+func protectsRoot() bool {
+	return os.Geteuid() == rootID && !keepsProcessPermissions.Load()
+}
 
 // UserWithID returns the user with the given ID, including the user's groups. A user
 // without an account gets the group of "nobody".

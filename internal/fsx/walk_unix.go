@@ -5,7 +5,6 @@ package fsx
 import (
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -71,16 +70,16 @@ func newLinkInfo(target string, uid int) linkInfo {
 	return linkInfo{kind: ordinaryLink, target: target, uid: uid}
 }
 
-// isRoot reports whether o has root's permissions.
-func (o OS) isRoot() bool {
-	return o.worker == nil && os.Geteuid() == rootID
+// isProtectedRoot reports whether o has root's permissions, and [protectsRoot] applies.
+func (o OS) isProtectedRoot() bool {
+	return o.worker == nil && protectsRoot()
 }
 
 // withParent calls do with a directory descriptor and an entry that together identify name.
 // If do opens the entry, it must include openFlags, which keep the kernel from following a
 // link that was created after the check. For users other than root, the kernel resolves name.
 func (o OS) withParent(name string, mode lastLinkMode, do func(dir int, entry string, openFlags int) error) error {
-	if !o.isRoot() || name == "" {
+	if !o.isProtectedRoot() || name == "" {
 		return do(unix.AT_FDCWD, name, 0)
 	}
 

@@ -40,6 +40,9 @@ func TestMain(m *testing.M) {
 		app := cli.System()
 		app.Executable = executable
 		app.ProcDir = os.Getenv("PROC_DIR") // a real Kafka on this machine must not affect the scripts
+
+		// Only the drop-ins own their process, because kraftctl would lower its priority.
+		app.OwnsProcess = strings.HasPrefix(filepath.Base(os.Args[0]), "kafka-")
 		os.Exit(runNotingHeadlines(os.Args, app))
 	}
 

@@ -20,6 +20,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
+	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
@@ -50,6 +51,12 @@ func Run(app *cli.App, program string, args []string) (code int, ok bool) {
 		return 0, false
 	}
 	app.RemoveProgress() // Kafka's tools show no progress, and those that run instead may prompt.
+
+	// Provisioning tools run Kafka's tools as root on files of any owner, and correct the owners afterwards.
+	if app.OwnsProcess {
+		fsx.KeepProcessPermissions()
+	}
+
 	inv := &invocation{App: app, name: name, args: args}
 	return inv.main(), true
 }

@@ -34,9 +34,9 @@ type App struct {
 	// of the terminal, if there is one.
 	Width int
 
-	// OwnsProcess allows commands to change process-wide settings so that they do not compete
-	// with a Kafka node: the scheduling priority and the garbage collector's limits. The
-	// priority cannot be restored, so in-process tests leave the field false.
+	// OwnsProcess allows commands to change process-wide settings: the scheduling priority, the
+	// garbage collector's limits and, for a drop-in, the protections for root. Some of them
+	// cannot be restored, so in-process tests leave the field false.
 	OwnsProcess bool
 
 	Output   string    // the value of --output
