@@ -136,6 +136,9 @@ func (r *Request) applyDecision(
 
 	case start.Start:
 		// All directories are formatted already.
+		if len(r.Format.Scram) > 0 {
+			r.Env.Notes.Warn(format.IgnoredScramWarning)
+		}
 
 	default: // start.Wait or start.Refuse
 		result.Refusal = blockedError(cluster.Nodes[0].Settings().Title(), decision, r.Strict)

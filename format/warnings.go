@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
@@ -72,6 +73,9 @@ func (p *Plan) warnScram() {
 		return
 	}
 	if p.Node.IsController() {
+		if !p.writesBootstrapRecords() {
+			p.Warnings = append(p.Warnings, IgnoredScramWarning)
+		}
 		p.warnScramBetweenControllers()
 		return
 	}
@@ -81,6 +85,19 @@ func (p *Plan) warnScram() {
 	p.warnf("the SCRAM users will not be created because this node is not a controller. Pass --add-scram " +
 		"when you format the initial controllers, " +
 		"or create the users in the running cluster with kafka-configs.sh")
+}
+
+// IgnoredScramWarning is the warning for SCRAM users in a request for a formatted node.
+const IgnoredScramWarning = "--add-scram and --add-scram-file have no effect because the node is already formatted. " +
+	"To add a user or change a password, run kafka-configs.sh against the running cluster"
+
+// writesBootstrapRecords reports whether the plan writes a checkpoint to the metadata log
+// directory. Kafka does not read the bootstrap records in any other directory.
+func (p *Plan) writesBootstrapRecords() bool {
+	isCheckpoint := func(file stage.File) bool { return strings.HasSuffix(file.Path, ".checkpoint") }
+	return slices.ContainsFunc(p.Directories, func(work stage.Work) bool {
+		return p.isSameDir(work.Dir, p.Node.MetadataLogDir) && slices.ContainsFunc(work.Files, isCheckpoint)
+	})
 }
 
 // warnScramBetweenControllers warns if the controllers use SCRAM to authenticate to each

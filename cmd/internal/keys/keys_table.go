@@ -567,6 +567,7 @@ var Table = []Key{
 	{"whole", Bool, "whether the files were copied completely while no node was writing to them"},
 	{"why", Text, "the consequence of a finding, or the reason for a result"},
 	{"withoutMetadata", Object, "how the metadata is rebuilt when no metadata log survived"},
+	{"wouldChange", Bool, "whether a dry run has found something to change; false without --dry-run"},
 	{"younger", Bool, "whether a backup is newer than the current state"},
 	{"zkMigrationReady", Bool, "whether a controller registered with the migration enabled"},
 }

@@ -51,6 +51,8 @@ type App struct {
 
 	verbose *verboseLog // nil without --verbose
 
+	warnings []string // see [App.Warnings]
+
 	// rawErr is standard error without the writers that [App.PrintSafely] adds. Those
 	// writers are not safe for concurrent use, and they hold back incomplete lines.
 	rawErr io.Writer

@@ -2,8 +2,11 @@ package cli
 
 import (
 	"errors"
+	"fmt"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // Exit codes of kraftctl's own commands. A command that replaces a Kafka tool, such as
@@ -38,8 +41,23 @@ func Verdict(err error, ok bool) error {
 // Warn prints an error that does not end the command. consequence describes its effect on
 // the result.
 func (app *App) Warn(err error, consequence string) {
-	app.Logf("kraftctl: warning: %s\n  %s\n", err.Error(), consequence)
+	details := []string{consequence}
 	if exitErr, ok := errors.AsType[*ExitError](err); ok && exitErr.Hint != "" {
-		app.Logf("  hint: %s\n", exitErr.Hint)
+		details = append(details, "hint: "+exitErr.Hint)
 	}
+	app.warn(err.Error(), details...)
+}
+
+// warn prints a warning, followed by one indented line for each of the details, and keeps it
+// for [App.Warnings].
+func (app *App) warn(message string, details ...string) {
+	lines := append([]string{message}, details...)
+	app.warnings = append(app.warnings, strings.Join(lines, "\n"))
+	fmt.Fprintf(app.Err, "kraftctl: warning: %s\n", strings.Join(text.Escaped(lines), "\n  "))
+}
+
+// Warnings returns the warnings that app has printed so far, for a report to repeat: automation
+// often hides standard error after a success. The result is never nil.
+func (app *App) Warnings() []string {
+	return append([]string{}, app.warnings...)
 }

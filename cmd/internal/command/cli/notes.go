@@ -28,7 +28,7 @@ func (n Notes) Note(message string, details ...string) {
 
 // Warn prints a warning.
 func (n Notes) Warn(message string) {
-	n.app.Logf("kraftctl: warning: %s\n", message)
+	n.app.warn(message)
 }
 
 // WarnAbout prints an error as a warning; see [App.Warn].

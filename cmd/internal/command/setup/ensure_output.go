@@ -18,15 +18,17 @@ type decisionJSON struct {
 
 // unchangedJSON is the report of a run that wrote nothing. It is stable at Version 1.
 type unchangedJSON struct {
-	Version  int  `json:"version"`
-	Changed  bool `json:"changed"`
-	Conflict bool `json:"conflict"`
+	Version     int  `json:"version"`
+	Changed     bool `json:"changed"`
+	WouldChange bool `json:"wouldChange"`
+	Conflict    bool `json:"conflict"`
 	// Reason is the first blocker, unless the conflict is described in Directories.
 	Reason       string             `json:"reason,omitempty"`
 	KafkaVersion string             `json:"kafkaVersion"`
 	ClusterID    string             `json:"clusterId"`
 	NodeID       int32              `json:"nodeId"`
 	Directories  []format.Directory `json:"directories"`
+	Warnings     []string           `json:"warnings"`
 	decisionJSON
 }
 
@@ -62,6 +64,7 @@ func (o *ensureOptions) printResult(app *cli.App, result ensure.Result) error {
 		ClusterID:    result.ClusterID,
 		NodeID:       result.NodeID,
 		Directories:  result.Directories,
+		Warnings:     app.Warnings(),
 		decisionJSON: summary,
 	}
 	if result.Refusal == nil {
@@ -82,6 +85,7 @@ func printUnusableConfig(app *cli.App, clusterID string, err error) error {
 		Reason:       err.Error(),
 		ClusterID:    clusterID,
 		Directories:  []format.Directory{},
+		Warnings:     app.Warnings(),
 		decisionJSON: newDecisionJSON(ensure.Result{Decision: start.Decision{Action: start.Refuse}}),
 	}
 	return app.Print(report, cli.Text(""))

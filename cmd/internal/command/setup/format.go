@@ -193,9 +193,8 @@ func (o *formatOptions) applyPlan(app *cli.App, plan *format.Plan) error {
 // printPlan prints the result of applying a plan, or the plan itself for --dry-run.
 // toReport converts the plan's JSON form to the command's JSON report.
 func (o *formatOptions) printPlan(app *cli.App, plan *format.Plan, toReport func(planJSON) any) error {
-	changed := !o.dryRun && len(plan.Directories) > 0
-	report := newPlanJSON(plan, changed)
-	if o.dryRun {
+	report := newPlanJSON(plan, o.dryRun, app.Warnings())
+	if report.WouldChange {
 		return app.Print(toReport(report), cli.Text(planText(text.Escaped(report))))
 	}
 	return app.Print(toReport(report), cli.Lines(plan.Lines()))

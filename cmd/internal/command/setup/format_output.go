@@ -19,6 +19,7 @@ const umask = 0o022
 type planJSON struct {
 	Version         int                 `json:"version"`
 	Changed         bool                `json:"changed"`
+	WouldChange     bool                `json:"wouldChange"`
 	KafkaVersion    string              `json:"kafkaVersion"`
 	ClusterID       string              `json:"clusterId"`
 	NodeID          int32               `json:"nodeId"`
@@ -45,11 +46,14 @@ type voterJSON struct {
 	DirectoryID string   `json:"directoryId"`
 }
 
-// newPlanJSON returns the report for a plan. changed is true if files have been written.
-func newPlanJSON(plan *format.Plan, changed bool) planJSON {
+// newPlanJSON returns the report for a plan. Unless isDryRun is true, its files have been written.
+func newPlanJSON(plan *format.Plan, isDryRun bool, warnings []string) planJSON {
+	hasWork := len(plan.Directories) > 0
+	changed := hasWork && !isDryRun
 	report := planJSON{
 		Version:         1,
 		Changed:         changed,
+		WouldChange:     hasWork && isDryRun,
 		KafkaVersion:    plan.Release.String(),
 		ClusterID:       plan.ClusterID,
 		NodeID:          plan.Node.NodeID,
@@ -59,7 +63,7 @@ func newPlanJSON(plan *format.Plan, changed bool) planJSON {
 		Records:         []string{},
 		Voters:          []voterJSON{},
 		Directories:     describePlannedDirectories(plan, changed),
-		Warnings:        append([]string{}, plan.Warnings...),
+		Warnings:        warnings,
 	}
 
 	for _, name := range sliceutil.SortedKeys(plan.Levels) {
