@@ -37,6 +37,7 @@ type node struct {
 	controllerPort int // CONTROLLER listener
 
 	jvmFlags []string // additional flags for the server's JVM
+	user     string   // ID of the user and group that run the server; empty for those of the test
 	proc     *process // most recently started process, or nil
 	starts   int      // number of starts so far, which numbers the log files
 }

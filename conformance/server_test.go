@@ -34,12 +34,18 @@ type process struct {
 // the process.
 func startJVM(t *testing.T, dir, logFile string, args []string) *process {
 	t.Helper()
+	return startProgram(t, dir, logFile, "java", args)
+}
+
+// startProgram is like startJVM for any program.
+func startProgram(t *testing.T, dir, logFile, program string, args []string) *process {
+	t.Helper()
 	out, err := os.Create(logFile)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	cmd := exec.Command("java", args...)
+	cmd := exec.Command(program, args...)
 	cmd.Dir = dir
 	cmd.Stdout = out
 	cmd.Stderr = out
@@ -109,7 +115,13 @@ func (n *node) launch(t *testing.T) *process {
 
 	args := slices.Concat(n.kafka.javaFlags(t, "info"), n.jvmFlags)
 	args = append(args, "-cp", n.kafka.classpath, "kafka.Kafka", n.conf)
-	n.proc = startJVM(t, n.dir, logFile, args)
+	if n.user == "" {
+		n.proc = startJVM(t, n.dir, logFile, args)
+		return n.proc
+	}
+
+	asUser := []string{"--reuid=" + n.user, "--regid=" + n.user, "--clear-groups", "--pdeathsig=keep", "java"}
+	n.proc = startProgram(t, n.dir, logFile, "setpriv", append(asUser, args...))
 	return n.proc
 }
 

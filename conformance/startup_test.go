@@ -274,28 +274,38 @@ const (
 	exitTimedOut = 124
 )
 
-// newSharedController returns a formatted controller whose directory can be handed to
-// another user, unlike a t.TempDir. Its subdirectory "jars" has a copy of Kafka's jars.
+// newSharedController returns a formatted controller in a directory from moveToSharedDirectory.
 func newSharedController(t *testing.T, k *kafkaRelease) *node {
+	t.Helper()
+	n := newNode(t, k, 1, "controller")
+	moveToSharedDirectory(t, n)
+	staticQuorum(t, n)
+	n.format(t)
+	return n
+}
+
+// moveToSharedDirectory gives a new node a directory that other users can read, unlike a
+// t.TempDir. The node then uses a copy of Kafka's jars in the subdirectory "jars".
+func moveToSharedDirectory(t *testing.T, n *node) {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "kraftctl-owner")
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	for _, jar := range filepath.SplitList(k.classpath) {
+	if err := os.Chmod(dir, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	for _, jar := range filepath.SplitList(n.kafka.classpath) {
 		target := filepath.Join(dir, "jars", filepath.Base(jar))
 		runCommand(t, dir, "install", "-Dm644", jar, target).mustSucceed(t, "install")
 	}
 
-	n := newNode(t, k, 1, "controller")
+	n.kafka = &kafkaRelease{version: n.kafka.version, classpath: filepath.Join(dir, "jars", "*")}
 	n.dir = dir
 	n.conf = filepath.Join(dir, "server.properties")
 	n.logDir = filepath.Join(dir, "data")
 	n.set("log.dirs", n.logDir)
-	staticQuorum(t, n)
-	n.format(t)
-	return n
 }
 
 // runAsNobody runs a node of newSharedController as the user nobody. If Kafka is still
@@ -303,7 +313,7 @@ func newSharedController(t *testing.T, k *kafkaRelease) *node {
 func runAsNobody(t *testing.T, n *node) commandResult {
 	t.Helper()
 	asNobody := []string{"--reuid=" + nobodyID, "--regid=" + nobodyID, "--clear-groups", "timeout", "40", "java"}
-	server := []string{"-cp", filepath.Join(n.dir, "jars", "*"), "kafka.Kafka", n.conf}
+	server := []string{"-cp", n.kafka.classpath, "kafka.Kafka", n.conf}
 	return runCommand(t, n.dir, "setpriv", slices.Concat(asNobody, smallJVM, server)...)
 }
 
