@@ -130,8 +130,8 @@ func readPodTemplate(t *testing.T) podTemplate {
 		}
 	}
 
-	// The second init container runs ensure.
-	ensureContainer := statefulSet.Spec.Template.Spec.InitContainers[1]
+	// The third init container runs ensure.
+	ensureContainer := statefulSet.Spec.Template.Spec.InitContainers[2]
 	return podTemplate{config: configMap.Data["server.properties"], ensureArgs: ensureContainer.Args}
 }
 
@@ -163,8 +163,8 @@ func (p podTemplate) runInitContainer(t *testing.T, n *node, cluster []*node) {
 func TestDeployKubernetes(t *testing.T) {
 	beginParallel(t)
 	validator := filepath.Join(installPythonTools(t, "kubernetes-validate==1.37.0", "pyyaml"), "kubernetes-validate")
-	runCommand(t, "../deploy/kubernetes", validator, "--strict", "kafka.yaml", "backup.yaml", "role.yaml").
-		mustSucceed(t, "kubernetes-validate")
+	runCommand(t, "../deploy/kubernetes", validator, "--strict",
+		"kafka.yaml", "brokers.yaml", "backup.yaml", "role.yaml").mustSucceed(t, "kubernetes-validate")
 
 	pod := readPodTemplate(t)
 	k := fetchKafka(t, "4.3.1")
@@ -229,22 +229,51 @@ func TestDeployBackup(t *testing.T) {
 	}
 }
 
-// TestDeployCompose creates the .env file as documented, loads the project and runs its
-// ensure command.
+// TestDeployCompose writes the .env file as documented, and starts Kafka with the project's
+// ensure command and configuration, before and after declaring that the cluster exists.
 func TestDeployCompose(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
+	beginParallel(t)
+	n := newNode(t, fetchKafka(t, "4.3.1"), 1, combinedRoles)
+	dir := n.dir
 	if err := os.CopyFS(filepath.Join(dir, "deploy"), os.DirFS("../deploy")); err != nil {
 		t.Fatal(err)
 	}
 	_ = os.Remove(filepath.Join(dir, "deploy/compose/.env")) // exists if the example was run in this checkout
 
-	createEnv := "KRAFTCTL_IMAGE=example.com/kraftctl:1\n" + documentedBlock(t, "deploy.md", "Compose", "sh")
+	// The test takes the place of Docker.
+	const prelude = "set -e; KRAFTCTL_IMAGE=example.com/kraftctl:1; docker() { :; }\n"
+	createEnv := prelude + documentedBlock(t, "deploy.md", "Compose", "sh")
 	runCommand(t, dir, "sh", "-c", createEnv).mustSucceed(t, createEnv)
 	if again := runCommand(t, dir, "sh", "-c", createEnv); again.code == 0 {
 		t.Error("running the command again overwrote the deadline")
 	}
 
+	config := strings.NewReplacer(
+		"//:9092", "//"+n.address(),
+		"//kafka:9092", "//"+n.address(),
+		"//:29092", "//"+loopback(n.saslPort),
+		"localhost:29092", loopback(n.saslPort),
+		"localhost:9093", n.controllerAddress(),
+	).Replace(deployFile(t, "compose/server.properties")) + lightweightSettings
+	mustFormatOnlyOnce(t, dir, config, composeEnsureArgs(t, dir))
+	startAll(t, n)
+
+	declare := prelude + declaringBlock(t, "Compose")
+	runCommand(t, dir, "sh", "-c", declare).mustSucceed(t, declare)
+	n.stop(t)
+	args := composeEnsureArgs(t, dir)
+	if !slices.Contains(args, "--first-deployment-until=past") {
+		t.Errorf("after the last step, the arguments are %q, want the deadline \"past\"", args)
+	}
+	if changed := runExampleEnsure(t, dir, config, args); changed {
+		t.Errorf("%q made a change before the second start, want none", args)
+	}
+	startAll(t, n)
+}
+
+// composeEnsureArgs loads the Compose project below dir, and returns the arguments of ensure.
+func composeEnsureArgs(t *testing.T, dir string) []string {
+	t.Helper()
 	options, err := cli.NewProjectOptions([]string{filepath.Join(dir, "deploy/compose/compose.yaml")},
 		cli.WithEnvFiles(), cli.WithDotEnv)
 	if err != nil {
@@ -254,16 +283,23 @@ func TestDeployCompose(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return project.Services["ensure"].Command
+}
 
-	// The example's controller is at localhost:9093, where another Kafka could be running.
-	config := strings.ReplaceAll(deployFile(t, "compose/server.properties"), ":9093", ":1")
-	mustFormatOnlyOnce(t, dir, config, project.Services["ensure"].Command)
+// declaringBlock returns the last shell block below a heading of deploy.md, which declares that
+// the cluster exists.
+func declaringBlock(t *testing.T, heading string) string {
+	t.Helper()
+	section := textBetween(mustReadFile(t, "../docs/how-to/deploy.md"), "\n## "+heading+"\n", "\n## ")
+	blocks := strings.Split(section, "```sh\n")
+	commands, _, _ := strings.Cut(blocks[len(blocks)-1], "```")
+	return commands
 }
 
 // TestDeploySystemd runs the ExecStartPre line of kafka.service with the documented
-// environment file.
+// environment file, and starts Kafka before and after declaring that the cluster exists.
 func TestDeploySystemd(t *testing.T) {
-	t.Parallel()
+	beginParallel(t)
 	n := newNode(t, fetchKafka(t, "4.3.1"), 1, combinedRoles)
 	dynamicQuorum(t, n)
 	envFile := filepath.Join(n.dir, "ensure.env")
@@ -280,25 +316,29 @@ func TestDeploySystemd(t *testing.T) {
 	// systemd. KRAFTCTL_KAFKA_VERSION stands in for the installation in /opt/kafka.
 	unit := paths.Replace(deployFile(t, "systemd/kafka.service"))
 	_, flags, _ := strings.Cut(strings.TrimSpace(documentedBlock(t, "deploy.md", "systemd", "ini")), "=")
-	script := func(overrides string) string {
-		return fmt.Sprintf("export KRAFTCTL_KAFKA_VERSION=4.3; . %s; ENSURE_FLAGS='%s'; %s\n%s",
-			unitSetting(unit, "EnvironmentFile"), flags, overrides, unitSetting(unit, "ExecStartPre"))
-	}
+	script := fmt.Sprintf("export KRAFTCTL_KAFKA_VERSION=4.3; . %s; ENSURE_FLAGS='%s'\n%s",
+		unitSetting(unit, "EnvironmentFile"), flags, unitSetting(unit, "ExecStartPre"))
 
-	// After the deadline, an empty node must wait, and systemd must keep restarting it.
-	late := runCommand(t, "", "sh", "-c", script("FIRST_DEPLOYMENT_UNTIL=2020-01-01T00:00:00Z")+" --wait 0s")
-	if late.code != exitProblem {
-		t.Errorf("after the deadline: want exit code %d, got %v", exitProblem, late)
+	mustStart := func(wantOutput string) {
+		t.Helper()
+		got := runCommand(t, "", "sh", "-c", script).mustSucceed(t, "ExecStartPre")
+		if !strings.Contains(got.stdout, wantOutput) {
+			t.Errorf("ExecStartPre printed %q, want %q", got.stdout, wantOutput)
+		}
+		startAll(t, n)
+		n.stop(t)
+	}
+	mustStart("Formatting")
+	declare := paths.Replace(declaringBlock(t, "systemd"))
+	runCommand(t, "", "sh", "-c", declare).mustSucceed(t, declare)
+	mustStart("already formatted")
+
+	// A node that loses its disk must now wait, and systemd must keep restarting it.
+	mustRemoveAll(t, n.logDir)
+	if late := runCommand(t, "", "sh", "-c", script+" --wait 0s"); late.code != exitProblem {
+		t.Errorf("with an empty disk: want exit code %d, got %v", exitProblem, late)
 	}
 	mustRestartForever(t, unit)
-
-	// Before the deadline, the first start formats the node and the second changes nothing.
-	for _, want := range []string{"Formatting", "already formatted"} {
-		got := runCommand(t, "", "sh", "-c", script("")).mustSucceed(t, "ExecStartPre")
-		if !strings.Contains(got.stdout, want) {
-			t.Errorf("ExecStartPre printed %q, want %q", got.stdout, want)
-		}
-	}
 }
 
 // mustRestartForever checks that systemd restarts a failed unit without a limit.

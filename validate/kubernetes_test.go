@@ -218,6 +218,23 @@ func TestDeployExample(t *testing.T) {
 		}
 	})
 
+	t.Run("is valid with additional brokers", func(t *testing.T) {
+		brokers, err := os.ReadFile("../deploy/kubernetes/brokers.yaml")
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		// The nodes of one file are checked as one cluster.
+		both := string(data) + "---\n" + string(brokers)
+		report := checkFiles(t, []exampleFile{{Name: "kafka.yaml", Text: both}}, opts)
+		if got := len(report.Files); got != 4 {
+			t.Errorf("got %d nodes, want 4", got)
+		}
+		if got := summarizeFindings(report); len(got) > 0 {
+			t.Errorf("got findings %q, want no errors or warnings", got)
+		}
+	})
+
 	t.Run("overrides are checked", func(t *testing.T) {
 		sameIDs := strings.ReplaceAll(string(data), "node.id=$(NODE_ID)", "node.id=0")
 		report := checkFiles(t, []exampleFile{{Name: "kafka.yaml", Text: sameIDs}}, opts)

@@ -8,14 +8,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 )
 
 // TestExample takes one cluster through the operations in docs/how-to/deploy.md. After each
 // operation, all acknowledged records must be readable, and the cluster must accept new ones.
 func TestExample(t *testing.T) {
 	ns := startExample(t)
-	ns.runDocumented(t, checkQuorumBlock)
 	clusterID := ns.awaitVoters(t, 0, 1, 2).ClusterID
 	ns.writeRecords(t, 500)
 	ns.checkRecords(t)
@@ -30,7 +28,8 @@ func TestExample(t *testing.T) {
 		{name: "delete one pod", run: deleteOnePod},
 		{name: "delete all pods", run: deleteAllPods},
 		{name: "replace a volume", run: replaceVolume},
-		{name: "scale up and down", run: scaleUpAndDown},
+		{name: "scale the voters by accident", run: scaleVotersByAccident},
+		{name: "add and remove brokers", run: addAndRemoveBrokers, isShort: true},
 		{name: "change the template", run: changeTemplate},
 	}
 	for _, step := range steps {
@@ -54,14 +53,17 @@ func TestExample(t *testing.T) {
 	}
 }
 
-// applyAgain checks that repeating the documented commands changes neither the pods nor the
-// deadline until which an empty node may bootstrap a cluster. It then expires that deadline.
+// applyAgain checks that repeating the documented commands neither changes the pods nor
+// reverts the declaration that the cluster exists.
 func applyAgain(t *testing.T, ns *namespace) {
 	deadlineAndGeneration := func() string {
 		return ns.kubectl("get", "configmap/kafka-first-deployment", "statefulset/kafka",
 			"--output=jsonpath={.items[0].data.until} {.items[1].metadata.generation}").mustSucceed(t)
 	}
 	before := deadlineAndGeneration()
+	if !strings.HasPrefix(before, "past ") {
+		t.Errorf("the deadline and the generation are %q, want the deadline \"past\"", before)
+	}
 
 	again := ns.shell(documentedCommands(t, setDeadlineBlock))
 	if !strings.Contains(again.stderr, "exists") {
@@ -71,9 +73,6 @@ func applyAgain(t *testing.T, ns *namespace) {
 	if after := deadlineAndGeneration(); after != before {
 		t.Errorf("the deadline and the generation changed from %q to %q", before, after)
 	}
-
-	// The remaining steps must work in a cluster that is no longer new.
-	ns.expireDeadline(t)
 }
 
 // verifierPod verifies and exports the backup on the claim kafka-backups. It runs kraftctl
@@ -158,15 +157,6 @@ func replaceVolume(t *testing.T, ns *namespace) {
 	}
 }
 
-// scaleUpAndDown adds node 3, checks that it becomes a voter, and removes it again.
-func scaleUpAndDown(t *testing.T, ns *namespace) {
-	ns.runDocumented(t, addNodeBlock)
-	ns.awaitReady(t, exampleReplicas+1)
-	ns.awaitVoters(t, 0, 1, 2, 3)
-	ns.checkRecords(t)
-	ns.runDocumented(t, removeNodeBlock)
-}
-
 // changeTemplate checks that a rolling update replaces every pod without interrupting a producer.
 func changeTemplate(t *testing.T, ns *namespace) {
 	podIDs := func() []string {
@@ -204,7 +194,7 @@ func TestEnsureExplainsItself(t *testing.T) {
 	t.Run("wait", func(t *testing.T) {
 		ns := newNamespace(t)
 		ns.runDocumented(t, setDeadlineBlock)
-		ns.expireDeadline(t)
+		ns.runDocumented(t, declareExistsBlock)
 
 		ns.apply(t, singleNode, edit{from: "--wait=2m", to: "--wait=5s"})
 		ns.awaitDescription(t, "Exit Code:    1", "Waiting up to 5s")
@@ -224,14 +214,6 @@ func (ns *namespace) awaitDescription(t *testing.T, want ...string) {
 		}
 		return nil
 	})
-}
-
-// expireDeadline moves the deadline of the first deployment into the past, for pods that
-// start from now on.
-func (ns *namespace) expireDeadline(t *testing.T) {
-	t.Helper()
-	patch := fmt.Sprintf(`--patch={"data":{"until":%q}}`, time.Now().Add(-time.Hour).UTC().Format(time.RFC3339))
-	ns.kubectl("patch", "configmap/kafka-first-deployment", patch).mustSucceed(t)
 }
 
 // quorumStatus is part of the output of "kraftctl quorum status".

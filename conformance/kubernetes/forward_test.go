@@ -14,7 +14,8 @@ import (
 // TestPortForwards runs the commands for a running cluster outside of Kubernetes.
 func TestPortForwards(t *testing.T) {
 	skipIfShort(t)
-	ns := startExample(t)
+	allowMoreVoters := edit{from: "exit 1\n", to: "exit 0\n"} // in the init container check-voter
+	ns := startExample(t, allowMoreVoters)
 	ns.writeRecords(t, 500)
 	ns.awaitReplicated(t)
 

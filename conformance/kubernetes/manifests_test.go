@@ -93,12 +93,12 @@ func TestRole(t *testing.T) {
 	checkUses("port-forward", "quorum", "status", "--verbose")
 	checkUses("exec", "inspect", "verify", "--verbose")
 
-	// With the wrong cluster ID, ensure (the second init container) refuses to start the node
+	// With the wrong cluster ID, ensure (the third init container) refuses to start the node
 	// and exits with code 3. No container is then running.
 	ns.apply(t, singleNode, otherClusterID)
 	eventually(t, "ensure has failed", func() error {
 		return ns.kubectl("wait", "pod/kafka-0", "--timeout=10s",
-			"--for=jsonpath={.status.initContainerStatuses[1].lastState.terminated.exitCode}=3").err()
+			"--for=jsonpath={.status.initContainerStatuses[2].lastState.terminated.exitCode}=3").err()
 	})
 	checkUses("ephemeral container", "inspect", "verify", allowHelpers)
 

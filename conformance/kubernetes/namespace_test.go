@@ -59,9 +59,8 @@ var (
 	applyManifestBlock = guideBlock{page: deployGuide, heading: "Deploy the cluster", number: 2}
 	awaitRolloutBlock  = guideBlock{page: deployGuide, heading: "Deploy the cluster", number: 3}
 	checkQuorumBlock   = guideBlock{page: deployGuide, heading: "Deploy the cluster", number: 4}
+	declareExistsBlock = guideBlock{page: deployGuide, heading: "Deploy the cluster", number: 5}
 	replaceVolumeBlock = guideBlock{page: deployGuide, heading: "Replace a volume", number: 1}
-	addNodeBlock       = guideBlock{page: deployGuide, heading: "Add or remove a node", number: 1}
-	removeNodeBlock    = guideBlock{page: deployGuide, heading: "Add or remove a node", number: 2}
 	describePodBlock   = guideBlock{page: deployGuide, heading: "Find out why a pod does not start", number: 1}
 	applyCronJobBlock  = guideBlock{page: backupGuide, heading: "With a Kubernetes CronJob", number: 1}
 	runBackupBlock     = guideBlock{page: backupGuide, heading: "With a Kubernetes CronJob", number: 2}
@@ -105,8 +104,18 @@ func deployExample(t *testing.T, edits ...edit) *namespace {
 	return ns
 }
 
-// startExample is like deployExample, but waits until all three nodes are ready and are voters.
+// startExample follows all documented steps: it deploys the example, waits until all three nodes
+// are ready and are voters, and declares that the cluster exists.
 func startExample(t *testing.T, edits ...edit) *namespace {
+	t.Helper()
+	ns := startNewCluster(t, edits...)
+	ns.runDocumented(t, checkQuorumBlock)
+	ns.runDocumented(t, declareExistsBlock)
+	return ns
+}
+
+// startNewCluster is like startExample, but leaves the first-deployment deadline in the future.
+func startNewCluster(t *testing.T, edits ...edit) *namespace {
 	t.Helper()
 	ns := deployExample(t, edits...)
 	ns.runDocumented(t, awaitRolloutBlock)
@@ -162,10 +171,14 @@ func (ns *namespace) kraftctlIn(pod string, args ...string) result {
 
 // shell runs a script with the variables that the documented commands use.
 func (ns *namespace) shell(script string) result {
+	return run(ns.shellCommand(script))
+}
+
+func (ns *namespace) shellCommand(script string) *exec.Cmd {
 	cmd := exec.Command("sh", "-ec", script)
 	cmd.Dir = ns.dir
 	cmd.Env = append(os.Environ(), "NAMESPACE="+ns.name, "KRAFTCTL_IMAGE="+kraftctlImage)
-	return run(cmd)
+	return cmd
 }
 
 // runDocumented runs a block of commands from a guide, and returns its output.

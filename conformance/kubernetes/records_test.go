@@ -14,6 +14,9 @@ import (
 	"testing"
 )
 
+// topicPartitions is the number of partitions in the topic that the client creates.
+const topicPartitions = 6
+
 // clientPod idles, so that the tests can copy the client into it and run it.
 const clientPod = `
 apiVersion: v1
@@ -67,8 +70,7 @@ func (ns *namespace) createClient(t *testing.T) {
 	run(upload).mustSucceed(t)
 }
 
-// writeRecords writes more records with acks=all. The first call creates the topic "records"
-// with 6 partitions.
+// writeRecords writes more records with acks=all. The first call creates the topic "records".
 func (ns *namespace) writeRecords(t *testing.T, count int) {
 	t.Helper()
 	run(ns.clientCommand(t, "write", strconv.Itoa(ns.records), strconv.Itoa(count))).mustSucceed(t)

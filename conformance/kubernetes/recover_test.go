@@ -126,6 +126,27 @@ func TestRecoverFromTwoLostVolumes(t *testing.T) {
 	}
 }
 
+// TestRecoverWithBrokerStatefulSet loses two voters' volumes while the brokers of a second
+// StatefulSet, which have some of the replicas, keep running.
+func TestRecoverWithBrokerStatefulSet(t *testing.T) {
+	skipIfShort(t)
+	ns := startExample(t)
+	ns.addBrokers(t)
+	ns.writeRecordsAfterSnapshot(t, 1000)
+	ns.awaitReplicated(t)
+
+	ns.stopNow(t)
+	ns.kubectl("delete", "pvc", "data-kafka-1", "data-kafka-2").mustSucceed(t)
+	ns.followRecovery(t, ns.runbookCommand(t, planBlock)+" "+ns.brokersAddress()+" "+allowHelpers)
+
+	ns.awaitReady(t, exampleReplicas)
+	ns.awaitVoters(t, 0, 1, 2)
+	ns.awaitReplicated(t)
+	ns.checkRecords(t)
+	ns.writeRecords(t, 100)
+	ns.checkBothStatefulSets(t)
+}
+
 // stopNow scales the StatefulSet to zero, and skips the grace period of its pods.
 func (ns *namespace) stopNow(t *testing.T) {
 	t.Helper()
@@ -159,7 +180,7 @@ func checkStartsAfterRecovery(t *testing.T, ns *namespace, apply string) {
 // cluster. So the steps must create the claims, and install the recovered log on them.
 func TestRecoverWithoutClaims(t *testing.T) {
 	skipIfShort(t)
-	ns := startExample(t)
+	ns := startNewCluster(t)
 	ns.writeRecordsAfterSnapshot(t, 1000)
 	ns.awaitReplicated(t)
 

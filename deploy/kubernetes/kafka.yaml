@@ -1,5 +1,6 @@
 # A Kafka cluster of three nodes, each of which is a broker and a controller.
 # Requires Kubernetes 1.28 or later. For the commands that deploy it, see docs/how-to/deploy.md.
+# To add capacity, use brokers.yaml.
 #
 # The listeners have no encryption or authentication.
 apiVersion: v1
@@ -54,8 +55,10 @@ metadata:
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels:
-      app: kafka
+    matchExpressions: # one budget for both StatefulSets, because a partition can have replicas in both
+      - key: app
+        operator: In
+        values: [kafka, kafka-broker]
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -63,7 +66,7 @@ metadata:
   name: kafka
 spec:
   serviceName: kafka
-  replicas: 3
+  replicas: 3 # do not scale: every pod is a voter
   podManagementPolicy: Parallel # after an outage, no pod is ready until a majority is running
   selector:
     matchLabels:
@@ -92,13 +95,30 @@ spec:
               podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
-                  matchLabels:
-                    app: kafka
+                  matchExpressions:
+                    - key: app
+                      operator: In
+                      values: [kafka, kafka-broker]
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway # if you have three zones, use DoNotSchedule
+          labelSelector:
+            matchLabels:
+              app: kafka
       initContainers:
         # Provides kraftctl for the readiness probe.
         - name: install
           image: ghcr.io/kraftctl/kraftctl:0.0.0
           args: [install, /opt/kraftctl]
+          # The values for Kafka's container. Init containers do not add to them, because they run before Kafka.
+          # Keep the limit at least twice the heap: it also covers the page cache and the readiness probe.
+          resources: &resources
+            requests:
+              cpu: 100m
+              memory: 1536Mi
+            limits:
+              memory: 2Gi
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext: &restricted
             allowPrivilegeEscalation: false
@@ -108,6 +128,27 @@ spec:
           volumeMounts:
             - name: kraftctl
               mountPath: /opt/kraftctl
+        # Blocks a pod that was added by scaling. It would become a voter, and stay registered after its removal.
+        - name: check-voter
+          image: apache/kafka:4.3.1
+          command:
+            - sh
+            - -c
+            - |
+              grep -q "^controller.quorum.bootstrap.servers=.*$POD_NAME[.]" /etc/kafka-config/server.properties && exit
+              echo "$POD_NAME is not in controller.quorum.bootstrap.servers; scale kafka-broker instead of kafka"
+              exit 1
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+          resources: *resources
+          terminationMessagePolicy: FallbackToLogsOnError
+          securityContext: *restricted
+          volumeMounts:
+            - name: config
+              mountPath: /etc/kafka-config
         # Formats an empty volume, and blocks a start that would destroy data.
         - name: ensure
           image: ghcr.io/kraftctl/kraftctl:0.0.0
@@ -142,6 +183,7 @@ spec:
                 configMapKeyRef:
                   name: kafka-first-deployment
                   key: until
+          resources: *resources
           terminationMessagePolicy: FallbackToLogsOnError # shows a refusal in "kubectl describe pod"
           securityContext: *restricted
           volumeMounts:
@@ -176,10 +218,7 @@ spec:
               containerPort: 9092
             - name: controller
               containerPort: 9093
-          resources: # enough for a small cluster; adjust these values and the heap to your load
-            requests:
-              cpu: 100m
-              memory: 1536Mi
+          resources: *resources
           # Do not use this check as a liveness or startup probe: it fails on all nodes when the quorum is lost.
           # A probe cannot refer to $(NODE_ID), so kraftctl reads the node ID from meta.properties.
           readinessProbe:

@@ -49,7 +49,7 @@ add_java() {
 add_kafka_jars() {
   local libs=$1/opt/kafka/libs log4j_version
   local maven=(mvn --quiet --batch-mode --file "$here/../../pom/pom.xml" "-DoutputDirectory=$libs")
-  "${maven[@]}" "-Dkafka.version=$2" dependency:copy-dependencies
+  "${maven[@]}" "-Dkafka.version=$2" --activate-profiles tools dependency:copy-dependencies
 
   # Kafka's distribution includes this bridge from SLF4J to Log4j, but its Maven artifacts do not depend on it.
   log4j_version=$(basename "$libs"/log4j-core-*.jar .jar)
@@ -57,16 +57,19 @@ add_kafka_jars() {
 }
 
 # build_kafka_image VERSION builds a stand-in for apache/kafka. It has the released jars, and the user and
-# the VOLUME declarations of the official image. Its start script is our own, and it does not convert KAFKA_
+# the VOLUME declarations of the official image. Its scripts are our own, and they do not convert KAFKA_
 # variables to settings.
 build_kafka_image() {
-  local version=$1 root
+  local version=$1 root tool
   root=$(mktemp -d -p "$dir")
   mkdir -p "$root"/{opt/kafka/bin,var/lib/kafka/data,etc/kafka/secrets,mnt/shared/config}
   add_busybox "$root"
   add_java "$root"
   add_kafka_jars "$root" "$version"
   cp "$here/kafka-server-start.sh" "$root/opt/kafka/bin/"
+  for tool in kafka-cluster.sh kafka-reassign-partitions.sh kafka-topics.sh; do
+    cp "$here/kafka-tool.sh" "$root/opt/kafka/bin/$tool"
+  done
   printf '%s\n' root:x:0:0::/:/bin/sh appuser:x:1000:1000::/tmp:/bin/sh >"$root/etc/passwd"
   printf '%s\n' root:x:0: appuser:x:1000: >"$root/etc/group"
 

@@ -1,0 +1,183 @@
+//go:build kubernetes
+
+package kubernetes
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/internal/risky"
+)
+
+// The blocks that add and remove brokers.
+var (
+	applyBrokersBlock = guideBlock{page: deployGuide, heading: "Add brokers", number: 1}
+	scaleOutBlock     = guideBlock{page: deployGuide, heading: "Add brokers", number: 2}
+	undoScalingBlock  = guideBlock{page: deployGuide, heading: "Undo scaling the voters", number: 1}
+
+	openShellBlock    = guideBlock{page: deployGuide, heading: "Move replicas", number: 1}
+	listBrokersBlock  = guideBlock{page: deployGuide, heading: "Move replicas", number: 2}
+	generatePlanBlock = guideBlock{page: deployGuide, heading: "Move replicas", number: 3}
+	executePlanBlock  = guideBlock{page: deployGuide, heading: "Move replicas", number: 4}
+	verifyPlanBlock   = guideBlock{page: deployGuide, heading: "Move replicas", number: 5}
+
+	scaleInBlock     = guideBlock{page: deployGuide, heading: "Remove a broker", number: 1}
+	checkBrokerBlock = guideBlock{page: deployGuide, heading: "Remove a broker", number: 2}
+	unregisterBlock  = guideBlock{page: deployGuide, heading: "Remove a broker", number: 3}
+	deleteClaimBlock = guideBlock{page: deployGuide, heading: "Remove a broker", number: 4}
+
+	bothAddressesBlock = guideBlock{
+		page:    "docs/how-to/connect.md",
+		heading: "If the brokers have their own StatefulSet",
+		number:  1,
+	}
+)
+
+// scaleVotersByAccident checks that a fourth pod of the voters' StatefulSet does not start Kafka.
+func scaleVotersByAccident(t *testing.T, ns *namespace) {
+	ns.kubectl("scale", "statefulset/kafka", "--replicas=4").mustSucceed(t)
+	eventually(t, "kafka-3 is blocked", func() error {
+		const messages = "--output=jsonpath={.status.initContainerStatuses[*]..message}"
+		if got := ns.kubectl("get", "pod/kafka-3", messages); !strings.Contains(got.stdout, "scale kafka-broker") {
+			return got.unexpected()
+		}
+		return nil
+	})
+
+	ns.runDocumented(t, undoScalingBlock)
+	ns.awaitBrokers(t, 0, 1, 2)
+}
+
+// addAndRemoveBrokers adds brokers 100 and 101, and removes broker 101. The short run does not
+// move replicas to them, because each of Kafka's tools takes several seconds to start.
+func addAndRemoveBrokers(t *testing.T, ns *namespace) {
+	follows(t, risky.UnregisterBroker)
+	ns.addBrokers(t)
+	ns.awaitVoters(t, 0, 1, 2)
+	ns.checkBothStatefulSets(t)
+
+	if !testing.Short() {
+		ns.moveReplicas(t, documentedCommands(t, listBrokersBlock))
+		if replicas := ns.awaitBrokers(t, 0, 1, 2, 100, 101); replicas[101] == 0 {
+			t.Fatalf("the replica counts by broker are %v, want replicas on broker 101", replicas)
+		}
+		ns.checkVotersAddress(t)
+		ns.moveReplicas(t, "brokers=0,1,2,100\n")
+	}
+
+	ns.runDocumented(t, scaleInBlock)
+	t.Log(ns.runDocumented(t, checkBrokerBlock))
+	if replicas := ns.awaitBrokers(t, 0, 1, 2, 100, 101); replicas[101] != 0 {
+		t.Fatalf("the replica counts by broker are %v, want no replicas on broker 101", replicas)
+	}
+	ns.runDocumented(t, unregisterBlock)
+	ns.runDocumented(t, deleteClaimBlock)
+	ns.awaitBrokers(t, 0, 1, 2, 100)
+
+	// Applying the manifest again must keep the replica count, whatever it is.
+	if !testing.Short() {
+		ns.runDocumented(t, scaleOutBlock)
+		ns.runDocumented(t, applyBrokersBlock)
+		count := ns.kubectl("get", "statefulset/kafka-broker", "--output=jsonpath={.spec.replicas}").mustSucceed(t)
+		if count != "2" {
+			t.Errorf("after applying brokers.yaml again, the replica count is %s, want 2", count)
+		}
+	}
+}
+
+// addBrokers starts brokers 100 and 101 with the documented commands.
+func (ns *namespace) addBrokers(t *testing.T) {
+	t.Helper()
+	ns.runDocumented(t, applyBrokersBlock)
+	ns.runDocumented(t, scaleOutBlock)
+	ns.awaitBrokers(t, 0, 1, 2, 100, 101)
+}
+
+// brokersAddress returns the k8s:// address of the StatefulSet in brokers.yaml.
+func (ns *namespace) brokersAddress() string {
+	return "k8s://" + ns.name + "/kafka-broker"
+}
+
+// checkBothStatefulSets waits until the documented status and doctor commands report no problems.
+func (ns *namespace) checkBothStatefulSets(t *testing.T) {
+	t.Helper()
+	eventually(t, "status and doctor report no problems", func() error {
+		got := ns.paste(t, ns.runbookCommand(t, bothAddressesBlock))
+		t.Log(got)
+		return got.err()
+	})
+}
+
+// checkVotersAddress checks that the address of the voters' StatefulSet is enough for the commands
+// that must cover the brokers of the other StatefulSet.
+func (ns *namespace) checkVotersAddress(t *testing.T) {
+	t.Helper()
+	archive := filepath.Join(t.TempDir(), "backup.tar.zst")
+	kraftctl("backup", ns.address(), "--out", archive).mustSucceed(t)
+
+	for _, args := range [][]string{
+		{"inspect", "brokers", archive},
+		{"quorum", "status", ns.address()},
+		{"restart-order", ns.address()},
+	} {
+		got := kraftctl(args...)
+		if got.code != 0 || !mentionsBroker101.MatchString(got.stdout) {
+			t.Errorf("%s\nwant exit code 0 and a mention of broker 101", got)
+		}
+	}
+}
+
+var mentionsBroker101 = regexp.MustCompile(`\b101\b`)
+
+// moveReplicas reassigns all partitions, and waits until that has finished. setBrokers is the
+// shell command that sets the variable "brokers".
+func (ns *namespace) moveReplicas(t *testing.T, setBrokers string) {
+	t.Helper()
+	inPodShell := func(commands string) result {
+		shell := ns.shellCommand(documentedCommands(t, openShellBlock))
+		shell.Stdin = strings.NewReader("set -e\n" + commands)
+		return run(shell)
+	}
+
+	inPodShell(setBrokers + documentedCommands(t, generatePlanBlock)).mustSucceed(t)
+	inPodShell(documentedCommands(t, executePlanBlock)).mustSucceed(t)
+	eventually(t, "the reassignment has finished", func() error {
+		got := inPodShell(documentedCommands(t, verifyPlanBlock))
+		if strings.Count(got.stdout, " is completed") != topicPartitions {
+			return got.unexpected()
+		}
+		return nil
+	})
+}
+
+// awaitBrokers waits until exactly the given brokers, in ascending order, are registered. It
+// returns the number of replicas by broker ID.
+func (ns *namespace) awaitBrokers(t *testing.T, want ...int) map[int]int {
+	t.Helper()
+	replicas := map[int]int{}
+	eventually(t, fmt.Sprintf("the registered brokers are %v", want), func() error {
+		printed := ns.kraftctlIn("kafka-1", "inspect", "brokers", "kafka://localhost:9093", "--output=json")
+		var brokers struct {
+			Rows []struct{ NodeID, ReplicaCount int }
+		}
+		if err := json.Unmarshal([]byte(printed.stdout), &brokers); err != nil {
+			return printed.unexpected()
+		}
+
+		clear(replicas)
+		for _, broker := range brokers.Rows {
+			replicas[broker.NodeID] = broker.ReplicaCount
+		}
+		if !slices.Equal(slices.Sorted(maps.Keys(replicas)), want) {
+			return printed.unexpected()
+		}
+		return nil
+	})
+	return replicas
+}

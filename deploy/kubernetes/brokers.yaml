@@ -1,0 +1,210 @@
+# Additional brokers for the cluster in kafka.yaml. They are not voters, so you can scale this StatefulSet.
+# For the commands that add and remove brokers, see docs/how-to/deploy.md.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: kafka-broker
+data:
+  server.properties: |
+    process.roles=broker
+    # Each pod overrides node.id and advertised.listeners.
+    node.id=100
+    controller.quorum.bootstrap.servers=kafka-0.kafka:9093,kafka-1.kafka:9093,kafka-2.kafka:9093
+    controller.listener.names=CONTROLLER
+    listeners=PLAINTEXT://:9092
+    # Kafka fails to start if a log directory contains lost+found, so do not use the volume's root.
+    log.dirs=/var/lib/kafka/data/kafka-logs
+    auto.create.topics.enable=false
+    default.replication.factor=3
+    min.insync.replicas=2
+    offsets.topic.replication.factor=3
+    transaction.state.log.replication.factor=3
+    transaction.state.log.min.isr=2
+  # Send all messages to the pod's log instead of to files.
+  log4j2.properties: |
+    appender.console.type=Console
+    appender.console.name=console
+    appender.console.layout.type=PatternLayout
+    appender.console.layout.pattern=[%d] %p %m (%c)%n
+    rootLogger.level=INFO
+    rootLogger.appenderRef.console.ref=console
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: kafka-broker
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true # clients and other brokers must reach a broker as soon as it is unfenced
+  selector:
+    app: kafka-broker
+  ports:
+    - name: broker
+      port: 9092
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: kafka-broker
+spec:
+  serviceName: kafka-broker
+  # The replicas field is omitted, so that applying this file again does not remove brokers. The default is 1.
+  ordinals:
+    start: 100 # the ordinal is the node ID, which must differ from the IDs of the voters
+  podManagementPolicy: Parallel # a broker that cannot start must not block the other brokers
+  selector:
+    matchLabels:
+      app: kafka-broker
+  template:
+    metadata:
+      labels:
+        app: kafka-broker
+    spec:
+      # A node that has lost its quorum uses the whole period. Increase it if brokers need longer to shut down.
+      terminationGracePeriodSeconds: 60
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        runAsGroup: 1000
+        fsGroup: 1000 # makes a new volume writable
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile:
+          type: RuntimeDefault
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchExpressions:
+                    - key: app
+                      operator: In
+                      values: [kafka, kafka-broker]
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway # if you have three zones, use DoNotSchedule
+          labelSelector:
+            matchLabels:
+              app: kafka-broker
+      initContainers:
+        # Provides kraftctl for the readiness probe.
+        - name: install
+          image: ghcr.io/kraftctl/kraftctl:0.0.0
+          args: [install, /opt/kraftctl]
+          # The values for Kafka's container. Init containers do not add to them, because they run before Kafka.
+          # Keep the limit at least twice the heap: it also covers the page cache and the readiness probe.
+          resources: &resources
+            requests:
+              cpu: 100m
+              memory: 1536Mi
+            limits:
+              memory: 2Gi
+          terminationMessagePolicy: FallbackToLogsOnError
+          securityContext: &restricted
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - name: kraftctl
+              mountPath: /opt/kraftctl
+        # Formats an empty volume, and blocks a start that would destroy data.
+        - name: ensure
+          image: ghcr.io/kraftctl/kraftctl:0.0.0
+          args:
+            - ensure
+            - --config=/etc/kafka-config/server.properties
+            - --set=node.id=$(NODE_ID)
+            - --set=advertised.listeners=$(ADVERTISED_LISTENERS)
+            - --kafka-version=4.3
+            - --cluster-id=auto
+            - --first-deployment-until=past
+            - --wait=2m
+          env:
+            - &node-id
+              name: NODE_ID
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
+            - &namespace
+              name: NAMESPACE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.namespace
+            - &advertised-listeners
+              name: ADVERTISED_LISTENERS
+              value: PLAINTEXT://kafka-broker-$(NODE_ID).kafka-broker.$(NAMESPACE).svc:9092
+          resources: *resources
+          terminationMessagePolicy: FallbackToLogsOnError # shows a refusal in "kubectl describe pod"
+          securityContext: *restricted
+          volumeMounts:
+            - name: config
+              mountPath: /etc/kafka-config
+            - name: data
+              mountPath: /var/lib/kafka/data
+            - name: tmp
+              mountPath: /tmp
+      containers:
+        - name: kafka
+          image: apache/kafka:4.3.1
+          command: [/opt/kafka/bin/kafka-server-start.sh]
+          args:
+            - /etc/kafka-config/server.properties
+            - --override
+            - node.id=$(NODE_ID)
+            - --override
+            - advertised.listeners=$(ADVERTISED_LISTENERS)
+          env:
+            - *node-id
+            - *namespace
+            - *advertised-listeners
+            - name: KAFKA_HEAP_OPTS
+              value: -Xmx1g
+            - name: KAFKA_LOG4J_OPTS
+              value: -Dlog4j2.configurationFile=/etc/kafka-config/log4j2.properties
+            - name: LOG_DIR # for the JVM's garbage collection log
+              value: /tmp
+          ports:
+            - name: broker
+              containerPort: 9092
+          resources: *resources
+          # Do not use this check as a liveness or startup probe: it fails on all nodes when the quorum is lost.
+          # A probe cannot refer to $(NODE_ID), so kraftctl reads the node ID from meta.properties.
+          readinessProbe:
+            exec:
+              command: [/opt/kraftctl/kraftctl, ready, --config=/etc/kafka-config/server.properties, --timeout=3s]
+            timeoutSeconds: 5
+            periodSeconds: 5
+          terminationMessagePolicy: FallbackToLogsOnError
+          securityContext: *restricted
+          volumeMounts:
+            - name: config
+              mountPath: /etc/kafka-config
+            # The image declares this path as a VOLUME, which would hide a claim that is mounted at /var/lib/kafka.
+            - name: data
+              mountPath: /var/lib/kafka/data
+            - name: kraftctl
+              mountPath: /opt/kraftctl
+              readOnly: true
+            - name: tmp
+              mountPath: /tmp
+      volumes:
+        - name: config
+          configMap:
+            name: kafka-broker
+        - name: kraftctl
+          emptyDir: {}
+        - name: tmp
+          emptyDir: {}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests:
+            storage: 100Gi
