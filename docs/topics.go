@@ -43,6 +43,7 @@ var Topics = []Topic{
 	{Name: "deploy", Page: "how-to/deploy.md"},
 	{Name: "move-log-directory", Page: "how-to/deploy.md", Anchor: "move-a-log-directory"},
 	{Name: "override-refusal", Page: "how-to/deploy.md", Anchor: "override-a-refusal"},
+	{Name: "images", Page: "how-to/images.md"},
 	{Name: "backups", Page: "how-to/backup.md"},
 	{Name: "upgrade", Page: "how-to/upgrade.md"},
 	{Name: "strimzi", Page: "how-to/strimzi.md"},

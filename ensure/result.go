@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/format"
@@ -51,6 +52,7 @@ func newResult(cluster *collect.Cluster, decision start.Decision, notChecked []f
 		NodeID:       node.Settings().NodeID,
 		Directories:  []format.Directory{},
 	}
+	check.NameVariables(result.Findings, cluster.Nodes)
 	for _, dir := range node.Directories {
 		result.Directories = append(result.Directories, describeDirectory(dir, result.ClusterID, result.NodeID))
 	}

@@ -19,7 +19,7 @@ import (
 // ConfigFile is the content of a configuration file, together with the permissions
 // and the environment with which its references, such as ${file:PATH:KEY}, are resolved.
 type ConfigFile struct {
-	Name string // the path, or "-" for standard input
+	Name string // the path, an env:// address, or "-" for standard input
 	Text []byte
 	Disk fsx.OS // the file system with the permissions of the node's user
 
@@ -45,9 +45,9 @@ func (o *Opener) ReadConfig(name string) (*ConfigFile, error) {
 		return o.localNode, nil
 	}
 
-	text, authority, err := o.readWithAuthority(name)
+	text, authority, err := o.readConfigText(name)
 	if err != nil {
-		return nil, unreadableConfig(err)
+		return nil, err
 	}
 	disk, err := authority.Disk()
 	if err != nil {
@@ -56,7 +56,21 @@ func (o *Opener) ReadConfig(name string) (*ConfigFile, error) {
 
 	options := o.ReferenceOptions(authority)
 	options.FindJVM = o.jvmFinder(authority)
+	options.FromVariables = IsEnvironment(name)
 	return &ConfigFile{Name: name, Text: text, Disk: disk, options: options, authority: authority}, nil
+}
+
+// readConfigText returns the content of a configuration, and the permissions with which its
+// references may be resolved.
+func (o *Opener) readConfigText(name string) ([]byte, fsx.Authority, error) {
+	if IsEnvironment(name) {
+		return o.readEnvironment(name)
+	}
+	text, authority, err := o.readWithAuthority(name)
+	if err != nil {
+		return nil, authority, unreadableConfig(err)
+	}
+	return text, authority, nil
 }
 
 // ReadNodeConfigs calls [Opener.ReadConfig] for each name. It returns a usage error for a file

@@ -14,6 +14,7 @@ import (
 type Env struct {
 	Stdin     io.Reader // read for the argument "-"
 	LookupEnv func(key string) (string, bool)
+	Environ   func() []string // like [os.Environ]; required only for an env:// address
 	Now       func() time.Time
 	Rand      io.Reader // for the names of helper containers
 
@@ -99,6 +100,8 @@ type Opener struct {
 	missingSnapshots *remote.MissingSnapshots // shared by all scopes
 
 	localNode *ConfigFile // the file that findLocalNode has found, or nil
+
+	hasReadEnvironment bool // a configuration was read from an env:// address
 
 	// closers and archives belong to the current scope. closers is a pointer so that copies of
 	// the Opener within one scope add to the same list.

@@ -27,7 +27,7 @@ const (
 	Directory
 	// Stream is a pipe or a device. It is not examined, because it can be read only once.
 	Stream
-	// Config is a properties file that is meant to configure a Kafka node.
+	// Config is a properties file that is meant to configure a Kafka node, or an env:// address.
 	Config
 	// Text is any other text file, such as a server log, a manifest or meta.properties.
 	Text
@@ -45,6 +45,10 @@ const (
 
 // ClassifyPath returns what a path contains. It reads only the beginning of a regular file.
 func ClassifyPath(path string) PathKind {
+	if IsEnvironment(path) {
+		return Config
+	}
+
 	info, err := os.Stat(path)
 	switch {
 	case err != nil:
@@ -95,7 +99,7 @@ func LooksLikePath(argument string) bool {
 // long as its first element exists.
 func mayBeSource(argument string) bool {
 	path, _ := SplitPoint(argument)
-	if path == inputfs.Stdin || IsCluster(path) || IsHost(path) || isBareAddress(path) {
+	if path == inputfs.Stdin || IsCluster(path) || IsHost(path) || IsEnvironment(path) || isBareAddress(path) {
 		return true
 	}
 

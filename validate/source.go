@@ -52,10 +52,7 @@ func (s *Source) spelling(key string) string {
 	if prefix == "" || !strings.Contains(key, ".") {
 		return key
 	}
-
-	// Container images spell "." as "_", "_" as "__" and "-" as "___" in variable names.
-	escaped := strings.NewReplacer(".", "_", "_", "__", "-", "___").Replace(key)
-	return prefix + strings.ToUpper(escaped)
+	return manifest.VariableName(prefix, key)
 }
 
 // Deployment is a Compose file or a manifest whose nodes are started together. The sources

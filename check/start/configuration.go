@@ -38,6 +38,15 @@ func init() {
 	})
 }
 
+// validateFix returns the advice to run the linter on the source of a node's configuration.
+func validateFix(n *check.Node) finding.Fix {
+	if n.FromVariables {
+		return finding.Advice("Run 'kraftctl validate' on the Compose file or manifest that sets the variables, " +
+			"and fix the errors.")
+	}
+	return finding.Fixf("Fix the errors reported by:").Run(finding.NewCommand("kraftctl", "validate", n.File))
+}
+
 // checkConfigurationIsAccepted predicts an exit if KafkaConfig rejects the node's file.
 func checkConfigurationIsAccepted(p *check.Pass, n *check.Node) {
 	problem := n.Facts.Config.Value.Refusal
@@ -53,8 +62,7 @@ func checkConfigurationIsAccepted(p *check.Pass, n *check.Node) {
 		Message:  problem.Message,
 		Why: fmt.Sprintf("Kafka %s will reject the configuration and exit before it reads any log directory.",
 			p.Version),
-		Fix: finding.Advice(problem.Hint).Or(
-			finding.Fixf("Fix the errors reported by:").Run(finding.NewCommand("kraftctl", "validate", n.File))),
+		Fix: finding.Advice(problem.Hint).Or(validateFix(n)),
 	}
 	p.Exit(n, f, problem.Message)
 

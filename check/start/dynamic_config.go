@@ -194,6 +194,10 @@ func threadCountFix(n *check.Node, effective *config.Effective) finding.Fix {
 	}
 
 	line := fmt.Sprintf("%s=%d", rejection.Key, rejection.Wanted)
+	if n.FromVariables {
+		return finding.Fixf("Set %s in %s before you start broker %d, to match the dynamic config.",
+			line, n.File, n.NodeID)
+	}
 	addLine := finding.NewCommand("printf", `\n`+line+`\n`).WriteTo(n.File)
 	addLine.AppendsOutput = true
 	return finding.Fixf("Set %s in the configuration file before you start broker %d, so that the file matches the "+

@@ -77,6 +77,7 @@ func newChecker(props *java.Properties, opts Options) *checker {
 	c := &checker{
 		Node: Node{
 			File:           opts.File,
+			FromVariables:  opts.FromVariables,
 			Release:        opts.Release,
 			Props:          props,
 			originals:      map[string]string{},
@@ -136,6 +137,15 @@ func (c *checker) check() *Verdict {
 
 // verdict returns the result of the checks that have run.
 func (c *checker) verdict() *Verdict {
+	if c.FromVariables {
+		for _, problem := range c.problems {
+			problem.Pos = Position{}
+		}
+		for i := range c.unresolved {
+			c.unresolved[i].Pos = Position{}
+		}
+	}
+
 	verdict := &Verdict{
 		Node:       &c.Node,
 		Problems:   c.problems,

@@ -28,6 +28,10 @@ type Options struct {
 	Patch     release.Patch   // the patch version; the zero value is the newest
 	Overrides []Property      // applied in order after the file is loaded
 
+	// FromVariables is true if a container image generates the text from environment variables.
+	// The user cannot open that text, so the result has no positions.
+	FromVariables bool
+
 	// Unknown lists keys whose values cannot be determined. Checks that read them are skipped.
 	Unknown []string
 

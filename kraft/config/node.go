@@ -37,6 +37,8 @@ const noNodeID = -1
 // Node is the configuration of one node, as its Kafka version interprets it. Settings
 // without a field are available through [Node.Text], [Node.Int], [Node.Bool] and [Node.List].
 type Node struct {
+	FromVariables bool // see Options.FromVariables
+
 	File    string          // see Options.File
 	Release release.Release // see Options.Release
 
@@ -166,6 +168,9 @@ func (n *Node) IsSet(key string) bool {
 // Pos returns the position of the value of the first of keys that is in the file, or the
 // zero Position if none is.
 func (n *Node) Pos(keys ...string) Position {
+	if n.FromVariables {
+		return Position{}
+	}
 	for _, key := range keys {
 		if entry, _ := n.Props.Lookup(key); !entry.ValuePos.IsZero() {
 			return entry.ValuePos

@@ -22,6 +22,8 @@
 // A value that is not in the files, such as the value of a Secret, is never guessed. The
 // key is marked as unknown or the node is left out, and the [Result] gives the reason.
 //
+// A [Launcher] applies step 4 to the actual environment of a container.
+//
 // # Sources
 //
 // The behavior of the images follows their start scripts: KafkaDockerWrapper of

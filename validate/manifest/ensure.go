@@ -19,6 +19,12 @@ func isEnsure(args []string) bool {
 	return path.Base(args[0]) == "kraftctl" && slices.Contains(args, "ensure")
 }
 
+// onlyEnsuresFromEnv reports whether the container's whole command is "kraftctl ensure --from-env".
+func (c *container) onlyEnsuresFromEnv() bool {
+	words := c.words()
+	return flagValue(words, "--from-env") != "" && isEnsure(words)
+}
+
 // readClusterIDOfEnsure sets the cluster ID to the one with which an init container formats
 // the storage, if the manifest shows it.
 func (c *container) readClusterIDOfEnsure(r *Result) {

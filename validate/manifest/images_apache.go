@@ -24,6 +24,9 @@ func scriptKey(variable string) string {
 // advertisedHost is the pattern with which the start scripts find the host of a listener.
 var advertisedHost = text.LazyRegexp(`://[^:]*:`)
 
+// passwordInFile stands in for a password that the start script reads from a file.
+const passwordInFile = "(of a file)"
+
 // scriptProperties returns the properties that apache/kafka writes to server.properties in
 // place of its default file. The script of cp-kafka has the same origin. The position is
 // unused, because every property derives from a variable.
@@ -58,9 +61,9 @@ func scriptProperties(env settings, _ finding.Place) settings {
 	if keystore.value != "" && advertisesSSL(env) {
 		location := keystore
 		location.name = "ssl.keystore.location"
-		location.value = "/etc/kafka/secrets/" + keystore.value
+		location.value = secretsDir + keystore.value
 		props.set(location)
-		props.set(setting{name: "ssl.keystore.password", value: "(of a file)", place: keystore.place})
+		props.set(setting{name: "ssl.keystore.password", value: passwordInFile, place: keystore.place})
 	}
 	return props
 }

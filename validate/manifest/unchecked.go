@@ -25,6 +25,11 @@ type Mounted struct {
 // addContainer puts a container in the result if it is a Kafka node. A node that cannot be
 // checked is reported with the reason; it is never dropped.
 func (w *workspace) addContainer(r *Result, c container) {
+	// A container that runs "kraftctl ensure --from-env" has Kafka's variables, but is not a node.
+	if c.onlyEnsuresFromEnv() {
+		return
+	}
+
 	// readContainer appends to r, so the growth of r shows what became of the container.
 	countBefore := r.containerCount()
 	leftOutBefore := len(r.LeftOut)

@@ -67,7 +67,7 @@ func execute(app *cli.App, args []string) int {
 	}
 
 	explained := cli.ExplainFlagError(cmd, cli.ExplainMissingValue(cmd, cli.ExplainMissingPath(cmd, err)))
-	printError(app, explained)
+	printError(app, app.NameVariables(explained))
 	return cli.ExitCode(explained)
 }
 

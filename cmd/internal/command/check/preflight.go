@@ -43,6 +43,7 @@ func NewPreflight(app *cli.App) *cobra.Command {
 
 Pass each node in any of these forms. The same checks run on all of them.
   FILE               the configuration file of a node whose disks are on this machine
+  --from-env IMAGE   the KAFKA_* variables of this container, in place of FILE
   DIR                a log directory, a parent of several, or an archive
   ssh://HOST/PATH    a node on another host (see 'kraftctl help ssh')
   k8s://NAMESPACE/NAME
@@ -94,6 +95,7 @@ Exit codes:
 			release.Oldest(), release.Newest()))
 	cmd.Flags().StringArrayVarP(&opts.configs, "config", "c", nil,
 		"server.properties `file` of a node; can also be passed as an argument (repeatable)")
+	cli.RegisterFromEnv(cmd)
 	opts.overrides.Register(cmd)
 	app.RegisterOutput(cmd)
 	app.RegisterRemote(cmd.Flags())
@@ -122,6 +124,9 @@ func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string)
 	if err != nil {
 		return err
 	}
+	if files := set.Configs(); len(files) == 1 {
+		app.WarnAboutIgnoredVariables(files[0], overrides)
+	}
 	logs, err := passedLogs(app, set, overrides)
 	if err != nil {
 		return err
@@ -144,6 +149,9 @@ func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string)
 	}
 
 	report := &preflightReport{Report: checkStarts(facts.Clusters, checks, logs)}
+	for _, cluster := range facts.Clusters {
+		check.NameVariables(report.Findings, cluster.Nodes)
+	}
 	report.NotChecked = slices.Concat(report.NotChecked, elsewhere, uncheckedContainers(set))
 	for _, log := range logs {
 		for _, result := range log.surveys {

@@ -19,6 +19,7 @@ type App struct {
 	Out       io.Writer // standard output
 	Err       io.Writer // standard error
 	LookupEnv func(key string) (string, bool)
+	Environ   func() []string
 	Now       func() time.Time
 	Rand      io.Reader
 
@@ -65,6 +66,7 @@ func System() *App {
 		Out:        os.Stdout,
 		Err:        os.Stderr,
 		LookupEnv:  os.LookupEnv,
+		Environ:    os.Environ,
 		Now:        time.Now,
 		Rand:       rand.Reader,
 		Executable: os.Args[0],

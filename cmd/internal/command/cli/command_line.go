@@ -22,6 +22,10 @@ func CommandLine(cmd *cobra.Command, args []string, without ...string) string {
 // Arguments returns the words of [CommandLine] that follow the name of the command, without
 // quoting.
 func Arguments(cmd *cobra.Command, args []string, without ...string) []string {
+	if cmd.Flags().Changed(fromEnvFlag) {
+		without = slices.Concat(without, []string{"config", "cluster-id"}) // --from-env implies them
+	}
+
 	words := slices.Clone(args)
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		if !slices.Contains(without, f.Name) && !slices.Contains(addressFlags, f.Name) {

@@ -22,6 +22,8 @@ type ConfigOptions struct {
 
 	overrides Overrides          // the values of --set
 	cached    *source.ConfigFile // nil until Read has succeeded
+
+	hasFromEnv bool // the command has the flag --from-env
 }
 
 // Register adds the flags to cmd. It also sets cmd.Args and cmd.PreRunE, so that the file
@@ -36,7 +38,7 @@ func (o *ConfigOptions) Register(cmd *cobra.Command) {
 	cmd.Args = cobra.MaximumNArgs(1)
 	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
-			return nil
+			return o.checkFromEnv(cmd)
 		}
 		if o.File != "" {
 			return source.MultipleConfigsError([]string{o.File, args[0]})
@@ -56,6 +58,9 @@ func (o *ConfigOptions) Read(app *App) (*source.ConfigFile, []config.Property, e
 		o.cached, err = app.Opener.ReadConfig(o.File)
 		if err != nil {
 			return nil, nil, err
+		}
+		if o.hasFromEnv {
+			app.WarnAboutIgnoredVariables(o.cached, overrides)
 		}
 	}
 	return o.cached, overrides, nil

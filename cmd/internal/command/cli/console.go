@@ -18,6 +18,7 @@ func (app *App) sourceEnv() source.Env {
 	return source.Env{
 		Stdin:         app.In,
 		LookupEnv:     app.LookupEnv,
+		Environ:       app.Environ,
 		Now:           app.Now,
 		Rand:          app.Rand,
 		Console:       console{app.Notes()},

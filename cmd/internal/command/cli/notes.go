@@ -28,6 +28,9 @@ func (n Notes) Note(message string, details ...string) {
 
 // Warn prints a warning.
 func (n Notes) Warn(message string) {
+	if variables := n.app.Opener.DescribeVariables(message); variables != "" {
+		message += " (" + variables + ")"
+	}
 	n.app.warn(message)
 }
 

@@ -39,6 +39,7 @@ func NewReady(app *cli.App) *cobra.Command {
 
 Select the node in one of these ways:
   -c FILE            the node on this machine, using the addresses and security settings in FILE
+  --from-env IMAGE   the node in this container, using its KAFKA_* variables in place of FILE
   kafka://HOST:PORT  the node at this address. If you list more addresses, separated by commas,
                      they are used only to find the quorum leader.
   k8s://NAMESPACE/NAME
@@ -79,6 +80,7 @@ Exit codes:
 		RunE: func(*cobra.Command, []string) error { return runReady(app, t, wait) },
 	}
 	t.register(app, cmd)
+	t.RegisterFromEnv(cmd)
 	cmd.Flags().DurationVar(&wait, "wait", 0, "how long to wait for the node to become ready (default: check once)")
 	app.Declare(cmd, source.Needs{Default: source.NoDefault, OnlyReads: true, Config: source.ConfigIsTarget})
 	return cmd

@@ -19,6 +19,9 @@ import (
 const ensureHelp = `Format a node's log directories if they are not formatted yet, and check that starting Kafka will
 not destroy data. Run this command before every start of Kafka, for example in an init container.
 
+In a container that is configured with KAFKA_* variables, pass --from-env instead of FILE and
+CLUSTER_ID (see 'kraftctl help images').
+
 A directory that has a meta.properties file is never changed. If a directory has data but has lost
 that file, ensure recreates the file and keeps the data.
 

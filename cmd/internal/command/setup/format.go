@@ -7,9 +7,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/ensure"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // formatOptions holds the flags that format and ensure share.
@@ -30,6 +32,9 @@ func NewFormat(app *cli.App) *cobra.Command {
 		Long: `Format the log directories that are listed in a node's configuration file. Run this command once,
 before you start Kafka on a new node. In scripts that run before every start, use 'kraftctl ensure'
 instead.
+
+In a container that is configured with KAFKA_* variables, pass --from-env instead of FILE and
+CLUSTER_ID (see 'kraftctl help images').
 
 All checks run before anything is written, and each directory is formatted atomically. A
 directory that is already formatted is never changed. It causes exit code 3 unless you
@@ -69,6 +74,15 @@ Exit codes:
 // register defines the shared flags on cmd.
 func (o *formatOptions) register(app *cli.App, cmd *cobra.Command) {
 	o.config.Register(cmd)
+	o.config.RegisterFromEnv(cmd)
+	resolveConfig := cmd.PreRunE
+	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
+		if err := resolveConfig(cmd, args); err != nil {
+			return err
+		}
+		return o.useImageClusterID(app, cmd)
+	}
+
 	o.req.Release = release.Newest()
 	RegisterRequest(cmd, &o.req)
 	flags := cmd.Flags()
@@ -79,6 +93,24 @@ func (o *formatOptions) register(app *cli.App, cmd *cobra.Command) {
 	flags.StringVar(&o.owner, "owner", "", "set the owner of the new files to `USER[:GROUP]` (requires root)")
 	flags.BoolVar(&o.dryRun, "dry-run", false, "show what would be written without writing anything")
 	app.RegisterOutput(cmd)
+}
+
+// useImageClusterID sets --cluster-id to the ID that the image uses, if the configuration comes
+// from the environment.
+func (o *formatOptions) useImageClusterID(app *cli.App, cmd *cobra.Command) error {
+	if !source.IsEnvironment(o.config.File) {
+		return nil
+	}
+
+	requested := o.req.ClusterID
+	if requested == ensure.Auto {
+		requested = ""
+	}
+	id, err := app.Opener.ImageClusterID(o.config.File, requested)
+	if err != nil {
+		return err
+	}
+	return cmd.Flags().Set("cluster-id", id)
 }
 
 // RegisterRequest adds the flags that 'kafka-storage format' has in the Kafka version

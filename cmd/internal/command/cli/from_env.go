@@ -1,0 +1,90 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/source"
+)
+
+// This file implements --from-env, which takes the place of a configuration file.
+
+const fromEnvFlag = "from-env"
+
+// fromEnvValue is the value of --from-env. It sets --config to the image's env:// address, so
+// that a command treats the environment like any other configuration.
+type fromEnvValue struct {
+	cmd   *cobra.Command
+	image string
+}
+
+func (v *fromEnvValue) String() string { return v.image }
+func (v *fromEnvValue) Type() string   { return "string" }
+
+func (v *fromEnvValue) Set(image string) error {
+	if images := source.EnvironmentImages(); !slices.Contains(images, image) {
+		return errors.New("must be " + strings.Join(images, " or "))
+	}
+	if v.cmd.Flags().Changed("config") {
+		return errors.New("cannot be combined with --config")
+	}
+	v.image = image
+	return v.cmd.Flags().Set("config", source.EnvironmentAddress(image))
+}
+
+// RegisterFromEnv adds --from-env to a command that has --config.
+func RegisterFromEnv(cmd *cobra.Command) {
+	images := source.EnvironmentImages()
+	cmd.Flags().Var(&fromEnvValue{cmd: cmd}, fromEnvFlag,
+		"read the configuration from KAFKA_* variables as this `image` does: "+strings.Join(images, " or "))
+
+	// This fails only for an undefined flag.
+	_ = cmd.RegisterFlagCompletionFunc(fromEnvFlag, cobra.FixedCompletions(images, cobra.ShellCompDirectiveNoFileComp))
+}
+
+// RegisterFromEnv adds --from-env. Call it after [ConfigOptions.Register].
+func (o *ConfigOptions) RegisterFromEnv(cmd *cobra.Command) {
+	RegisterFromEnv(cmd)
+	o.hasFromEnv = true
+}
+
+// checkFromEnv returns a usage error if --from-env was passed along with a file.
+func (o *ConfigOptions) checkFromEnv(cmd *cobra.Command) error {
+	if !cmd.Flags().Changed(fromEnvFlag) {
+		return nil
+	}
+	if address := source.EnvironmentAddress(cmd.Flag(fromEnvFlag).Value.String()); o.File != address {
+		return source.MultipleConfigsError([]string{address, o.File})
+	}
+	return nil
+}
+
+// WarnAboutIgnoredVariables prints a warning if the environment describes another node, or
+// other directories, than the file that the user has passed.
+func (app *App) WarnAboutIgnoredVariables(file *source.ConfigFile, overrides []config.Property) {
+	variables := app.Opener.IgnoredVariables(file, overrides)
+	if len(variables) == 0 {
+		return
+	}
+	app.Notes().Warn(fmt.Sprintf("using %s, which conflicts with %s in the environment; "+
+		"if Kafka's image reads its settings from variables, replace the file with --from-env %s",
+		file.Name, text.JoinFirstTen(variables), strings.Join(source.EnvironmentImages(), " or --from-env ")))
+}
+
+// NameVariables returns err with the variables for the settings that it mentions, if the
+// command has read its configuration from the environment.
+func (app *App) NameVariables(err error) error {
+	if explained, ok := errors.AsType[*ExitError](err); ok && explained.Err != nil {
+		message := strings.Join(slices.Concat([]string{err.Error(), explained.Hint}, explained.Details), "\n")
+		if variables := app.Opener.DescribeVariables(message); variables != "" {
+			explained.Details = append(explained.Details, variables)
+		}
+	}
+	return err
+}
