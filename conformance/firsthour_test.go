@@ -17,11 +17,15 @@ import (
 )
 
 // TestFirstHour follows docs/start/tutorial.md: it pastes what "init --local" prints,
-// then the shell blocks that check the cluster and stop it.
+// then the shell blocks that check the cluster and stop it, and starts the cluster again.
+// The path of the working directory has a space and a non-ASCII letter.
 func TestFirstHour(t *testing.T) {
 	beginParallel(t)
 	home := kafkaHome(t, fetchKafka(t, "4.3.1"))
-	work := durableDir(t)
+	work := filepath.Join(durableDir(t), "José's projects")
+	if err := os.Mkdir(work, 0o755); err != nil {
+		t.Fatal(err)
+	}
 	shell := func(script string) commandResult {
 		t.Helper()
 		bin := filepath.Dir(kraftctl(t))
@@ -32,18 +36,25 @@ func TestFirstHour(t *testing.T) {
 	created := shell("kraftctl init --local demo --kafka-home "+text.ShellQuote(home)).mustSucceed(t, "init")
 	_, startCommands, _ := strings.Cut(created.stdout, "wait for the nodes:\n")
 	t.Cleanup(func() { killByPIDFiles(t, filepath.Join(work, "demo")) })
-	started := shell(startCommands).mustSucceed(t, startCommands)
-	if strings.Count(started.stdout, "ready") < 3 {
-		t.Fatalf("%s\nwant 3 ready nodes, got %v", created.stdout, started)
+	start := func() {
+		t.Helper()
+		started := shell(startCommands).mustSucceed(t, startCommands)
+		if strings.Count(started.stdout, "ready") < 3 {
+			t.Fatalf("%s\nwant 3 ready nodes, got %v", created.stdout, started)
+		}
 	}
+	start()
 
 	// init may have chosen another port than the page, because Kafka's default can be in use.
 	page := mustReadFile(t, "../docs/start/tutorial.md")
-	block := textBetween(page, "\n```sh\n", "```")
+	blockOf := func(heading string) string {
+		return textBetween(textBetween(page, heading+"\n", "\n## "), "```sh\n", "```")
+	}
+	block := blockOf("Check the cluster") + blockOf("back up the metadata log")
 	config := mustReadFile(t, filepath.Join(work, "demo/kafka-1.properties"))
 	port := textBetween(config, "CONTROLLER://localhost:", "\n")
 	got := shell(strings.ReplaceAll(block, "localhost:9093", "localhost:"+port)).mustSucceed(t, block)
-	for _, want := range []string{"leader", "No problems found"} {
+	for _, want := range []string{"3 files", "is healthy", "No problems found", "was elected leader"} {
 		if !strings.Contains(got.stdout, want) {
 			t.Errorf("%s\nwant %q in the output, got %v", block, want, got)
 		}
@@ -56,7 +67,7 @@ func TestFirstHour(t *testing.T) {
 		t.Log("not stopping the nodes as the tutorial does, because lsof is not installed")
 		return
 	}
-	stop := textBetween(textBetween(page, "Stop the nodes\n", "\n## "), "```sh\n", "```")
+	stop := blockOf("Stop the nodes")
 	shell(stop).mustSucceed(t, stop)
 
 	// backup --stopped fails while Kafka holds its lock.
@@ -68,6 +79,7 @@ func TestFirstHour(t *testing.T) {
 		done
 	done`
 	shell(awaitExit).mustSucceed(t, "waiting for the nodes to exit")
+	start()
 }
 
 // durableDir returns a new directory outside /tmp, because kraftctl warns about log
@@ -87,13 +99,13 @@ func durableDir(t *testing.T) string {
 }
 
 // kafkaHome returns a minimal stand-in for an unpacked Kafka archive. Its start script
-// writes a PID file.
+// writes a PID file. Like Kafka's script, it passes LOG_DIR to Java without quotes.
 func kafkaHome(t *testing.T, k *kafkaRelease) string {
 	t.Helper()
 	home := t.TempDir()
 	script := fmt.Sprintf(`#!/bin/sh
 test "$1" = -daemon && mkdir -p "$LOG_DIR" || exit 2
-nohup java $KAFKA_HEAP_OPTS %s -cp %s kafka.Kafka "$2" >"$LOG_DIR/server.log" 2>&1 </dev/null &
+nohup java $KAFKA_HEAP_OPTS -Dkafka.logs.dir=$LOG_DIR %s -cp %s kafka.Kafka "$2" >"$LOG_DIR/server.log" 2>&1 </dev/null &
 echo $! >"$LOG_DIR/pid"
 `, strings.Join(k.javaFlags(t, "info"), " "), text.ShellQuote(k.classpath))
 

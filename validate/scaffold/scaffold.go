@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -226,12 +227,22 @@ func (r *Request) check() error {
 	}
 
 	for _, dir := range []string{r.LogDir, r.MetadataDir, r.TLSDir} {
-		if !strings.HasPrefix(dir, "/") || strings.ContainsAny(dir, ", \t\r\n\\#") {
-			return fmt.Errorf("invalid directory %q: must be an absolute path with no spaces, commas or "+
-				"backslashes", dir)
+		if !isUsableDirectory(dir) {
+			return fmt.Errorf("invalid directory %q: must be an absolute path with no commas, backslashes, "+
+				"control characters or trailing spaces", dir)
 		}
 	}
 	return nil
+}
+
+// isUsableDirectory reports whether dir is an absolute path, such as /data or C:/data, that Kafka
+// reads unchanged. Kafka splits log.dirs at commas, and trims each entry.
+func isUsableDirectory(dir string) bool {
+	hasDrive := dir != "" && strings.HasPrefix(dir[1:], ":/")
+	isAbsolute := hasDrive || strings.HasPrefix(dir, "/")
+	isMangled := strings.ContainsAny(dir, `,\`) || strings.ContainsFunc(dir, unicode.IsControl) ||
+		strings.HasSuffix(dir, " ")
+	return isAbsolute && !isMangled
 }
 
 // layOutNodes returns the nodes of the cluster with their IDs, hosts, ports and racks,

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"text/template"
 
+	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -17,9 +18,14 @@ var templateFiles embed.FS
 
 // templates parses the templates on first use, so that other commands do not pay for it.
 var templates = sync.OnceValue(func() *template.Template {
-	functions := template.FuncMap{"quote": text.ShellQuote, "join": strings.Join}
+	functions := template.FuncMap{"quote": text.ShellQuote, "join": strings.Join, "escape": escapeValue}
 	return template.Must(template.New("").Funcs(functions).ParseFS(templateFiles, "*.tmpl"))
 })
+
+// escapeValue escapes a value for server.properties, which Kafka reads as ISO 8859-1.
+func escapeValue(value string) string {
+	return java.EscapeValue(value, java.ToStream)
+}
 
 // Next returns instructions, with shell commands, for turning the files that [Plan]
 // generated into a running cluster. The files are assumed to be in r.Dir.
