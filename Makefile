@@ -37,7 +37,7 @@ export GOFLAGS     := -trimpath -gcflags=all=-dwarf=false -ldflags=-w $(shell $(
 build test test-root race mutate cross: export GOGC ?= 400
 
 .DEFAULT_GOAL := build
-.PHONY: help build demo test test-root test-tools race lint vuln fmt bench bench-large fuzz mutate conformance conformance-all conformance-kubernetes disasters faults protections facts docs generate cross image package clean
+.PHONY: help build demo test test-root test-tools test-windows race lint vuln fmt bench bench-large fuzz mutate conformance conformance-all conformance-kubernetes disasters faults protections facts docs generate cross image package clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | expand -t 24
@@ -69,6 +69,10 @@ test-tools: ## run the tests that need Helm, pre-commit, Chromium and other prog
 	GO=$(GO) .ci/render
 	GO=$(GO) .ci/hooks
 	GO=$(GO) .ci/browser
+
+test-windows: build ## run the four main jobs from the Windows build under wine; not part of CI
+	GOOS=windows GOARCH=amd64 $(BUILD) -o dist/kraftctl_windows_amd64.exe ./cmd/kraftctl
+	.ci/windows kraftctl dist/kraftctl_windows_amd64.exe
 
 race: ## run the tests of the packages that start goroutines under the race detector; needs a C compiler
 	@if command -v $${CC:-cc} >/dev/null; then \
