@@ -29,6 +29,32 @@ func TestBrokerIdentities(t *testing.T) {
 	l.runInOrder(t, "missing directory", l.returnMissingDirectory)
 }
 
+// TestClusterIDWithCarriageReturn adds a broker to a cluster whose ID kraftctl refuses for a new cluster.
+func TestClusterIDWithCarriageReturn(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	k := fetchKafka(t, "4.3.1")
+	controller := newNode(t, k, 1, "controller")
+	broker := newNode(t, k, 11, "broker")
+	staticQuorum(t, controller, broker)
+	controller.format(t)
+	controller.replaceInFile(t, "data/meta.properties", clusterID, clusterID+`\r`)
+	broker.writeConf(t)
+
+	if got := broker.ensure(t, "-t", clusterID+"\r"); got.code != 2 || !strings.Contains(got.stderr, "U+000D") {
+		t.Fatalf("ensure without a running controller: want exit code 2 and the character, got %v", got)
+	}
+
+	controller.start(t)
+	eventually(t, "ensure accepts the ID of the running cluster", func() error {
+		if got := broker.ensure(t, "-t", clusterID+"\r"); got.code != 0 {
+			return fmt.Errorf("%v", got)
+		}
+		return nil
+	})
+	startAll(t, broker)
+}
+
 func (l *metadataLab) formatWithRightClusterID(t *testing.T) {
 	n := l.nodes[1]
 	n.replaceInFile(t, "data/meta.properties", clusterID, "XcZZOzUqS4yHOjhMQB6JLQ")

@@ -28,6 +28,10 @@ type Request struct {
 	Owner  string // the owner of new files, as USER[:GROUP]; empty to keep the default owner
 	DryRun bool
 
+	// IsClusterIDKnown means that Format.ClusterID is certainly that of an existing cluster, so
+	// [CheckNewClusterID] does not apply.
+	IsClusterIDKnown bool
+
 	// AutoQuorum leaves it to [Run] whether a controller bootstraps a dynamic quorum or joins it.
 	AutoQuorum bool
 	// FirstVoter is the ID of the only controller that may bootstrap the cluster, or -1.

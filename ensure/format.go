@@ -67,6 +67,12 @@ func (r *Request) planFormatting(ctx context.Context, cluster *collect.Cluster) 
 		return plannedFormatting{}, err
 	}
 
+	if !r.IsClusterIDKnown {
+		if err := CheckNewClusterID(r.Env.Connector, req.Node, r.ExplicitClusterID()); err != nil {
+			return plannedFormatting{}, err
+		}
+	}
+
 	var explanation string
 	if r.usesAuto() {
 		explanation, err = r.resolveAuto(ctx, cluster, &req)
@@ -102,6 +108,7 @@ func (r *Request) newFormatRequest(stored *collect.Node) (format.Request, error)
 		return format.Request{}, err
 	}
 	input := &r.Node.input
+	r.Env.warn(input.File.Lint(version, input.Overrides))
 	settings, warnings, err := nodeconfig.Accept(input.File.Name, version, input.check(version), format.DependsOnKey)
 	r.Env.warn(warnings)
 	if err != nil {

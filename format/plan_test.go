@@ -153,7 +153,6 @@ func TestWarnings(t *testing.T) {
 	wantWarnings := []string{
 		"is not a canonical base64 UUID",
 		"contains lost+found",
-		"which may be cleared on reboot",       // root is a temporary directory
 		"stores the bootstrap records only in", // the request is not portable
 	}
 

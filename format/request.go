@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -65,6 +66,17 @@ func RequireClusterID(id string) error {
 		return fault.New(fault.Usage, ClusterIDHint, "--cluster-id is empty; nothing was formatted")
 	}
 	return nil
+}
+
+// FindInvisibleCharacter returns the first character of a cluster ID that is white space, a
+// control or formatting character such as a byte order mark, or not valid UTF-8.
+func FindInvisibleCharacter(id string) (character rune, found bool) {
+	for _, r := range id {
+		if unicode.IsSpace(r) || !unicode.IsGraphic(r) || r == unicode.ReplacementChar {
+			return r, true
+		}
+	}
+	return 0, false
 }
 
 // IsPortableToAnyVersion reports whether the request can be carried out without knowing the

@@ -2,8 +2,6 @@ package format
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -15,7 +13,7 @@ import (
 )
 
 // This file reports problems that Kafka's tool does not detect and that do not prevent
-// formatting.
+// formatting. Problems that the configuration alone reveals are rules of the linter.
 
 // addWarnings appends the warnings about the request, and then those about each directory,
 // to p.Warnings. unformatted lists the directories to be formatted.
@@ -32,7 +30,6 @@ func (p *Plan) addWarnings(unformatted []string) {
 		p.warnf("skipping unreadable log directory %s: %v", skipped.Path, skipped.Err)
 	}
 	for _, dir := range sortedDirectories(p.Node) {
-		p.warnTemporaryDir(dir)
 		p.warnLostAndFound(dir)
 	}
 	p.warnForeignDirs()
@@ -67,7 +64,7 @@ func (p *Plan) warnClusterID() {
 	}
 }
 
-// warnScram warns about SCRAM users that will not be created or cannot authenticate.
+// warnScram warns about SCRAM users that will not be created.
 func (p *Plan) warnScram() {
 	if len(p.Scram) == 0 {
 		return
@@ -76,7 +73,6 @@ func (p *Plan) warnScram() {
 		if !p.writesBootstrapRecords() {
 			p.Warnings = append(p.Warnings, IgnoredScramWarning)
 		}
-		p.warnScramBetweenControllers()
 		return
 	}
 
@@ -98,22 +94,6 @@ func (p *Plan) writesBootstrapRecords() bool {
 	return slices.ContainsFunc(p.Directories, func(work stage.Work) bool {
 		return p.isSameDir(work.Dir, p.Node.MetadataLogDir) && slices.ContainsFunc(work.Files, isCheckpoint)
 	})
-}
-
-// warnScramBetweenControllers warns if the controllers use SCRAM to authenticate to each
-// other. They cannot read the credentials from the log until there is a leader, and they
-// cannot elect a leader without authenticating. This was observed with Kafka 3.9.2, 4.1.2
-// and 4.4.0.
-func (p *Plan) warnScramBetweenControllers() {
-	node := p.Node
-	mechanism, _ := node.Text("sasl.mechanism.controller.protocol") // An empty value is not SCRAM.
-	usesScram := strings.HasPrefix(mechanism, "SCRAM-")
-	hasPeers := len(node.Voters)+len(node.BootstrapServers) > 1
-	usesSASL := strings.HasPrefix(node.ProtocolMap[node.ControllerListenerName()], "SASL_")
-	if hasPeers && usesSASL && usesScram {
-		p.warnf("no leader can be elected because the controllers authenticate to each other with %s; set "+
-			"sasl.mechanism.controller.protocol to a mechanism other than SCRAM", mechanism)
-	}
 }
 
 // warnUnportableVersion warns if the previous Kafka version does not support the chosen
@@ -141,17 +121,6 @@ func (p *Plan) warnSnapshotBootstrap() {
 		"Kafka %s stores the bootstrap records only in %s. Kafka 4.3 would silently ignore the initial %s, "+
 		"and brokers on Kafka 4.2 or earlier would fail to start",
 		p.Release, initialSnapshotPath, ignored)
-}
-
-// warnTemporaryDir warns if dir is on storage that may not survive a reboot.
-func (p *Plan) warnTemporaryDir(dir string) {
-	for _, tempDir := range []string{"/tmp", "/var/tmp", "/dev/shm", filepath.Clean(os.TempDir())} {
-		if fsx.Within(dir, tempDir) {
-			p.warnf("log directory %s is under %s, which may be cleared on reboot; set log.dirs to persistent storage",
-				dir, tempDir)
-			return
-		}
-	}
 }
 
 // warnLostAndFound warns if dir contains lost+found, which a broker mistakes for a

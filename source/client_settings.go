@@ -86,13 +86,18 @@ func (o *Opener) ClientSettings(file string) (remote.Settings, error) {
 // readClientFile reads the settings of a Kafka client. The files that they name, including
 // the JAAS file, are read with the permissions of the user who owns the settings.
 func (o *Opener) readClientFile(file clientFile) (remote.Settings, error) {
-	content, err := o.ReadConfig(file.name)
+	content, err := o.readProperties(file.name)
 	if err != nil {
 		hint := "pass the path of a client properties file to " + file.flag
 		if errors.Is(err, fs.ErrPermission) {
 			hint = fsx.PermissionHintFor(err)
 		}
 		return remote.Settings{}, fault.AsUsage(fault.FlagFileError("read", file.flag, file.name, err), hint)
+	}
+
+	// Unlike a node, a client of Kafka runs with the default settings.
+	if config.IsUTF16(content.Text) {
+		o.env.Console.WarnAbout(utf16Error(file.name), "The settings in the file have no effect.")
 	}
 
 	options := content.Options(release.Newest())

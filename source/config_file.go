@@ -8,12 +8,14 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/source/nodeconfig"
+	"github.com/kraftctl/kraftctl/validate"
 )
 
 // ConfigFile is the content of a configuration file, together with the permissions
@@ -38,8 +40,28 @@ func NewConfigFile(text []byte, options config.Options) *ConfigFile {
 }
 
 // ReadConfig reads a configuration file that the user has named; see [Opener.ReadFile]. The
-// owner of the file is assumed to be the user who runs the node.
+// owner of the file is assumed to be the user who runs the node. A file in UTF-16 is an error,
+// because Kafka finds no settings in it.
 func (o *Opener) ReadConfig(name string) (*ConfigFile, error) {
+	file, err := o.readProperties(name)
+	if err != nil {
+		return nil, err
+	}
+	if config.IsUTF16(file.Text) {
+		return nil, utf16Error(name)
+	}
+	return file, nil
+}
+
+// utf16Error returns the error for a properties file in UTF-16.
+func utf16Error(name string) error {
+	err := fmt.Errorf("%s is encoded as UTF-16, which Kafka cannot read", name)
+	return fault.AsUsage(&nodeconfig.Error{Err: err}, config.UTF16Hint)
+}
+
+// readProperties reads the properties file of a node or a client. It warns if a byte order mark
+// hides a key.
+func (o *Opener) readProperties(name string) (*ConfigFile, error) {
 	// The user has not named this file, so the permissions of its process continue to apply.
 	if o.localNode != nil && o.localNode.Name == name {
 		return o.localNode, nil
@@ -53,6 +75,8 @@ func (o *Opener) ReadConfig(name string) (*ConfigFile, error) {
 	if err != nil {
 		return nil, unreadableConfig(err)
 	}
+
+	o.warnOfByteOrderMark(name, text)
 
 	options := o.ReferenceOptions(authority)
 	options.FindJVM = o.jvmFinder(authority)
@@ -71,6 +95,20 @@ func (o *Opener) readConfigText(name string) ([]byte, fsx.Authority, error) {
 		return nil, authority, unreadableConfig(err)
 	}
 	return text, authority, nil
+}
+
+// warnOfByteOrderMark warns, once for each file, if a byte order mark hides a key from Kafka.
+func (o *Opener) warnOfByteOrderMark(name string, text []byte) {
+	key := config.KeyHiddenByBOM(text)
+	if key == "" {
+		return
+	}
+	if _, hasWarned := o.filesWithBOM.LoadOrStore(name, true); hasWarned {
+		return
+	}
+
+	err := fmt.Errorf("%s starts with a byte order mark", name)
+	o.env.Console.WarnAbout(fault.AsUsage(err, config.ByteOrderMarkHint), "Kafka ignores "+key+" on line 1.")
 }
 
 // ReadNodeConfigs calls [Opener.ReadConfig] for each name. It returns a usage error for a file
@@ -150,6 +188,19 @@ func (c *ConfigFile) Options(version release.Release, overrides ...config.Proper
 // Check parses the file and returns the problems that the given Kafka version finds in it.
 func (c *ConfigFile) Check(version release.Release, overrides ...config.Property) *config.Verdict {
 	return config.Check(c.Text, c.Options(version, overrides...))
+}
+
+// Lint returns a warning for each finding of [validate.CheckBeforeFormatting].
+func (c *ConfigFile) Lint(version release.Release, overrides []config.Property, extra ...*validate.Rule) []string {
+	var warnings []string
+	for _, f := range validate.CheckBeforeFormatting(c.Text, c.Options(version, overrides...), extra...) {
+		place := finding.Place{File: f.File, Line: f.Line}
+		if c.options.FromVariables {
+			place.Line = 0 // the user cannot open the generated text
+		}
+		warnings = append(warnings, fmt.Sprintf("%s: %s [%s]. %s", place, f.Message, f.Rule, f.Fix))
+	}
+	return warnings
 }
 
 // unreadableConfig returns the error for a configuration that cannot be opened or read.

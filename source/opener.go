@@ -5,6 +5,7 @@ import (
 	"io"
 	"io/fs"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -107,12 +108,18 @@ type Opener struct {
 	// the Opener within one scope add to the same list.
 	closers  *[]io.Closer
 	archives map[string]*openedArchive // by path or address
+
+	filesWithBOM *sync.Map // the names of the files whose byte order mark has been reported
 }
 
 // NewOpener returns an Opener for one command. The caller must call end, which closes everything
 // that was opened and stops all port-forwards.
 func NewOpener(env Env) (opener *Opener, end func()) {
-	outer := &Opener{Kubernetes: &Kubernetes{}, missingSnapshots: &remote.MissingSnapshots{}}
+	outer := &Opener{
+		Kubernetes:       &Kubernetes{},
+		missingSnapshots: &remote.MissingSnapshots{},
+		filesWithBOM:     &sync.Map{},
+	}
 	opener, endScope := outer.Scope(env)
 	return opener, func() {
 		endScope()

@@ -133,6 +133,14 @@ func readHead(path string) ([]byte, error) {
 
 // classifyContent returns the kind of a regular file that has the given name and begins with head.
 func classifyContent(name string, head []byte) PathKind {
+	// A configuration in UTF-16 would look binary. Reading it as a configuration names the encoding.
+	if config.IsUTF16(head) {
+		ascii := bytes.ReplaceAll(bytes.TrimLeft(head, "\xFE\xFF"), []byte{0}, nil)
+		if !config.IsUTF16(ascii) && classifyContent(name, ascii) == Config {
+			return Config
+		}
+	}
+
 	switch {
 	case bytes.ContainsFunc(head[:min(len(head), binarySniffBytes)], isBinaryControl):
 		return Binary
@@ -161,8 +169,7 @@ var settingLine = text.LazyRegexp(`^[\w.-]+\s*=`)
 // settings. Java parses any text as properties, so the keys alone would also identify a
 // manifest, a script or a server log that contains a node's settings.
 func hasPropertiesSyntax(content []byte) bool {
-	const byteOrderMark = "\uFEFF"
-	rest := strings.TrimPrefix(string(content), byteOrderMark)
+	rest := strings.TrimPrefix(string(content), config.ByteOrderMark)
 	if strings.HasPrefix(rest, "#!") {
 		return false
 	}

@@ -3,6 +3,7 @@ package validate
 import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
 // This file declares the rules that other code refers to by variable. Like all rules, they are
@@ -80,7 +81,7 @@ var (
 	EvenQuorum        = &Rule{Rule: warning("even-quorum"), cluster: checkEvenQuorum}
 	QuorumTooLarge    = &Rule{Rule: advice("quorum-too-large"), cluster: checkQuorumTooLarge}
 	RackUnbalanced    = &Rule{Rule: advice("rack-unbalanced"), cluster: checkRackUnbalanced}
-	LogDirInTmp       = &Rule{Rule: warning("log-dir-in-tmp"), file: checkLogDirInTmp}
+	LogDirInTmp       = &Rule{Rule: warning("log-dir-in-tmp"), file: checkLogDirInTmp, beforeFormatting: true}
 	MetadataDirShared = &Rule{
 		Rule:    advice("metadata-dir-shared"),
 		Profile: Production,
@@ -90,16 +91,44 @@ var (
 
 // These rules explain a syntax error better than Kafka's own message does.
 var (
-	inlineCommentRule     = &Rule{Rule: warning("inline-comment"), Textual: true, file: checkInlineComment}
-	ipv6UnbracketedRule   = &Rule{Rule: warning("ipv6-unbracketed"), file: checkIPv6Unbracketed}
-	quotedValueRule       = &Rule{Rule: warning("quoted-value"), Textual: true, file: checkQuotedValue}
+	inlineCommentRule = &Rule{
+		Rule:             warning("inline-comment"),
+		Textual:          true,
+		file:             checkInlineComment,
+		beforeFormatting: true,
+	}
+	ipv6UnbracketedRule = &Rule{Rule: warning("ipv6-unbracketed"), file: checkIPv6Unbracketed}
+	quotedValueRule     = &Rule{
+		Rule:             warning("quoted-value"),
+		Textual:          true,
+		file:             checkQuotedValue,
+		beforeFormatting: true,
+	}
 	trailingBackslashRule = &Rule{
-		Rule:    warning("trailing-backslash"),
-		Textual: true,
-		file:    checkTrailingBackslash,
+		Rule:             warning("trailing-backslash"),
+		Textual:          true,
+		file:             checkTrailingBackslash,
+		beforeFormatting: true,
 	}
 )
 
 // DataInPod reports data that is lost when Kubernetes recreates a pod. Package check adds
 // advice to it if the pods are already running.
 var DataInPod = &Rule{Rule: warning("data-in-pod"), cluster: checkDataInPod}
+
+// These rules are referred to by [CheckBeforeFormatting].
+var (
+	logDirRelativeRule = &Rule{Rule: warning("log-dir-relative"), file: checkLogDirRelative, beforeFormatting: true}
+
+	duplicateKeyRule = &Rule{
+		Rule:             warning("duplicate-key"),
+		Textual:          true,
+		file:             checkDuplicateKey,
+		beforeFormatting: true,
+	}
+	unresolvedPlaceholderRule = &Rule{
+		Rule:             warning(manifest.UnresolvedPlaceholder),
+		file:             checkUnresolvedPlaceholder,
+		beforeFormatting: true,
+	}
+)

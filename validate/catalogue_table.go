@@ -12,17 +12,17 @@ import (
 // come from package manifest, or from package config, whose error codes equal the slugs.
 var catalogue = []*Rule{
 	// Syntax of properties files
-	{Rule: warning("duplicate-key"), Textual: true, file: checkDuplicateKey},
+	duplicateKeyRule,
 	trailingBackslashRule,
 	{Rule: warning("byte-order-mark"), Textual: true, file: checkByteOrderMark},
-	{Rule: warning("non-ascii"), Textual: true, file: checkNonASCII},
-	{Rule: warning("windows-path"), Textual: true, file: checkWindowsPath},
+	{Rule: warning("non-ascii"), Textual: true, file: checkNonASCII, beforeFormatting: true},
+	{Rule: warning("windows-path"), Textual: true, file: checkWindowsPath, beforeFormatting: true},
 	{Rule: failure("bad-unicode-escape"), Textual: true},
 
 	// Values that Kafka does not read as intended
 	inlineCommentRule,
 	quotedValueRule,
-	{Rule: warning(manifest.UnresolvedPlaceholder), file: checkUnresolvedPlaceholder},
+	unresolvedPlaceholderRule,
 	{Rule: warning("null-value"), file: checkNullValue},
 	{Rule: failure("host-check-unknown"), file: checkHostCheckUnknown},
 	LoginUnreadable,
@@ -72,7 +72,7 @@ var catalogue = []*Rule{
 	{Rule: warning("jbod-unsupported"), Range: release.Until(release.V3_6), file: checkJBODUnsupported},
 	LogDirOverlap,
 	LogDirInTmp,
-	{Rule: warning("log-dir-relative"), file: checkLogDirRelative},
+	logDirRelativeRule,
 
 	// General best practices
 	{Rule: warning("super-users-separator"), file: checkSuperUsersSeparator},

@@ -96,7 +96,7 @@ func newNode(src *Source, opts Options) *node {
 	n := &node{Node: verdict.Node, src: src, patch: reading.Patch, verdict: verdict, props: verdict.Node.Props}
 
 	// A byte order mark hides the first key from Kafka, but the author intended to set it.
-	content, hasBOM := bytes.CutPrefix(src.Text, []byte(byteOrderMark))
+	content, hasBOM := bytes.CutPrefix(src.Text, []byte(config.ByteOrderMark))
 	if hasBOM {
 		n.Node = config.Check(content, reading).Node
 		n.props = n.Props
@@ -220,6 +220,12 @@ func (n *node) servesClients() bool { return n.broker || n.zkBroker }
 func (n *node) isUnknown(key string) bool {
 	value, _ := n.ExplicitValue(key)
 	return config.HasReference(value)
+}
+
+// isOverridden reports whether the value of key comes from an override instead of the file.
+func (n *node) isOverridden(key string) bool {
+	entry, isSet := n.props.Lookup(key)
+	return isSet && entry.KeyPos.IsZero()
 }
 
 // text returns the configured or default value of key. It returns "" if the value is

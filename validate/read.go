@@ -8,10 +8,12 @@ import (
 	"io/fs"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
 var (
 	errNotText = errors.New("not a text file")
+	errUTF16   = errors.New("the file is encoded as UTF-16; " + config.UTF16Hint)
 	errEmpty   = errors.New("the input is empty; if a command produced it, check whether that command failed")
 )
 
@@ -29,6 +31,9 @@ func readFile(fsys fsx.Reader, stdin io.Reader, name string) (text []byte, autho
 		text, err = fsys.ReadFile(name)
 	}
 
+	if err == nil && config.IsUTF16(text) {
+		return nil, authority, errUTF16
+	}
 	if err == nil && isBinary(text) {
 		return nil, authority, errNotText
 	}

@@ -53,6 +53,11 @@ type Rule struct {
 	// caution begins every fix of the rule, if the fix is safe only before the first start.
 	caution string
 
+	// beforeFormatting selects the rule for [CheckBeforeFormatting].
+	beforeFormatting bool
+
+	completed sync.Once // see [Rule.complete]
+
 	// At most one of the check functions is set. A rule without one is reported by package
 	// config or package manifest.
 	file    func(n *node, r *Rule)
@@ -117,6 +122,14 @@ var pages embed.FS
 // parsing the pages.
 var allRules = sync.OnceValue(func() []*Rule {
 	for _, r := range catalogue {
+		r.complete()
+	}
+	return catalogue
+})
+
+// complete fills in the defaults and the page of the rule, unless it has already done so.
+func (r *Rule) complete() {
+	r.completed.Do(func() {
 		if r.Profile == "" {
 			r.Profile = DefaultProfile
 		}
@@ -128,9 +141,8 @@ var allRules = sync.OnceValue(func() []*Rule {
 			r.Scope = ScopeCluster
 		}
 		r.loadPage()
-	}
-	return catalogue
-})
+	})
+}
 
 // loadPage sets the documentation and the examples from the rule's page.
 func (r *Rule) loadPage() {

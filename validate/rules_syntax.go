@@ -10,13 +10,11 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // This file has the rules about the syntax of a properties file.
-
-// byteOrderMark is the character that some editors write at the start of a UTF-8 file.
-const byteOrderMark = "\uFEFF"
 
 // checkDuplicateKey reports keys that are set twice with different values. Java keeps the last.
 func checkDuplicateKey(n *node, r *Rule) {
@@ -82,13 +80,9 @@ func isSetting(key string) bool {
 
 // checkByteOrderMark reports a byte order mark, which Java reads as part of the first key.
 func checkByteOrderMark(n *node, r *Rule) {
-	if !bytes.HasPrefix(n.src.Text, []byte(byteOrderMark)) {
+	key := config.KeyHiddenByBOM(n.src.Text)
+	if key == "" {
 		return
-	}
-
-	key := strings.TrimPrefix(n.lines[0].Key, byteOrderMark)
-	if key == "" || key[0] == '#' || key[0] == '!' {
-		return // the first line is blank or a comment, so no setting is lost
 	}
 
 	r.atLine(n, 1, key, "Kafka ignores %s because the file starts with a byte order mark", key).
@@ -99,14 +93,14 @@ func checkByteOrderMark(n *node, r *Rule) {
 func checkNonASCII(n *node, r *Rule) {
 	for i, line := range n.lines {
 		if i == 0 { // a byte order mark has its own rule
-			line.Text = bytes.TrimPrefix(line.Text, []byte(byteOrderMark))
-			line.Key = strings.TrimPrefix(line.Key, byteOrderMark)
+			line.Text = bytes.TrimPrefix(line.Text, []byte(config.ByteOrderMark))
+			line.Key = strings.TrimPrefix(line.Key, config.ByteOrderMark)
 		}
 
 		// Java does not recognize a comment after a byte order mark or a trailing backslash.
 		isMeantAsComment := line.Comment || bytes.HasPrefix(line.Text, []byte("#"))
 		offset := bytes.IndexFunc(line.Text, func(c rune) bool { return c > unicode.MaxASCII })
-		if isMeantAsComment || offset < 0 {
+		if isMeantAsComment || offset < 0 || n.isOverridden(line.Key) {
 			continue
 		}
 
@@ -123,16 +117,23 @@ func checkNonASCII(n *node, r *Rule) {
 // log.dirs=C:\kafka.
 var drivePath = text.LazyRegexp(`[=:\s,][A-Za-z]:\\[^\\]`)
 
+// singleBackslash matches an unescaped backslash before a name, as in C:/kafka\data. It does not
+// match the escapes that Java writes in a path, such as \: and \u00E9.
+var singleBackslash = text.LazyRegexp(`[^\\](\\\\)*\\[0-9A-Za-tv-z_]`)
+
 // checkWindowsPath reports Windows paths whose backslashes Java reads as escapes.
 func checkWindowsPath(n *node, r *Rule) {
 	for _, line := range n.lines {
-		mayHaveDrive := bytes.Contains(line.Text, []byte(`:\`)) // cheaper than the regular expression
-		if line.Comment || !mayHaveDrive {
+		if line.Comment || !bytes.Contains(line.Text, []byte(`\`)) || n.isOverridden(line.Key) {
 			continue
 		}
 
+		// Other values have legitimate escapes, so only a drive letter shows that they are paths.
+		isDirectory := line.Key == logDirsKey || line.Key == logDirKey || line.Key == metadataDirKey
+		losesBackslash := drivePath().Match(line.Text) || (isDirectory && singleBackslash().Match(line.Text))
+
 		// The message quotes the value, so secrets are skipped.
-		if !release.LooksSecret(line.Key) && drivePath().Match(line.Text) {
+		if losesBackslash && !release.LooksSecret(line.Key) {
 			value, _ := n.props.Get(line.Key)
 			r.atLine(n, line.First, line.Key, "Kafka drops the single backslashes in %s and reads the value as %q",
 				line.Key, value)

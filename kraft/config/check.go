@@ -25,7 +25,10 @@ func Check(text []byte, opts Options) *Verdict {
 	if malformed, ok := errors.AsType[*java.MalformedEscapeError](err); ok {
 		c.problems = append(c.problems, badEscapeProblem(malformed))
 	}
-	return c.check()
+
+	verdict := c.check()
+	blameByteOrderMark(verdict, text, opts)
+	return verdict
 }
 
 // badEscapeProblem describes a malformed \u escape without revealing a secret.

@@ -305,10 +305,11 @@ func (a *agent) runEnsure(ctx context.Context, node localNode, action recovery.A
 			ClusterID:            a.plan.ClusterID,
 			NoInitialControllers: a.plan.Mode != recovery.Static && settings.IsController(),
 		},
-		Owner:      owner,
-		DryRun:     action != recovery.Join,
-		FirstVoter: -1,
-		Allow:      a.env.Allow,
+		IsClusterIDKnown: true,
+		Owner:            owner,
+		DryRun:           action != recovery.Join,
+		FirstVoter:       -1,
+		Allow:            a.env.Allow,
 
 		// A deadline in the past keeps ensure from assuming a new cluster if no controller answers.
 		FirstDeploymentUntil: quorum.PastDeadline(),

@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/source"
+	"github.com/kraftctl/kraftctl/validate"
 )
 
 // formatOptions holds the flags that format and ensure share.
@@ -39,6 +40,10 @@ CLUSTER_ID (see 'kraftctl help images').
 All checks run before anything is written, and each directory is formatted atomically. A
 directory that is already formatted is never changed. It causes exit code 3 unless you
 pass --ignore-formatted.
+
+The findings of 'kraftctl validate' about the file's syntax and directories are printed as
+warnings. A cluster ID with white space or control characters is refused for an empty disk,
+unless the running controllers already have that ID.
 
 Exit codes:
   0  the directories were formatted, or were skipped because of --ignore-formatted
@@ -162,8 +167,17 @@ func (o *formatOptions) request(app *cli.App, cmd *cobra.Command) (format.Reques
 	}
 	req.Release = detected.Release
 
+	// The findings come first, because they may explain why Kafka rejects the file. The
+	// checks of ensure report SCRAM between controllers, but format does not run them.
+	if file, overrides, err := o.config.Read(app); err == nil {
+		warn(app, file.Lint(req.Release, overrides, validate.SCRAMBetweenControllers)...)
+	}
+
 	req.Node, err = o.config.Node(app, req.Release)
 	if err != nil {
+		return req, err
+	}
+	if err := ensure.CheckNewClusterID(app.Opener, req.Node, req.ClusterID); err != nil {
 		return req, err
 	}
 	err = o.readScramFiles(app, &req)
