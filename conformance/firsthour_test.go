@@ -105,7 +105,8 @@ func kafkaHome(t *testing.T, k *kafkaRelease) string {
 	home := t.TempDir()
 	script := fmt.Sprintf(`#!/bin/sh
 test "$1" = -daemon && mkdir -p "$LOG_DIR" || exit 2
-nohup java $KAFKA_HEAP_OPTS -Dkafka.logs.dir=$LOG_DIR %s -cp %s kafka.Kafka "$2" >"$LOG_DIR/server.log" 2>&1 </dev/null &
+nohup java $KAFKA_HEAP_OPTS -Dkafka.logs.dir=$LOG_DIR %s -cp %s kafka.Kafka "$2" \
+  >"$LOG_DIR/server.log" 2>&1 </dev/null &
 echo $! >"$LOG_DIR/pid"
 `, strings.Join(k.javaFlags(t, "info"), " "), text.ShellQuote(k.classpath))
 
