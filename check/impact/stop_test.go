@@ -136,3 +136,15 @@ func TestStopIfUntracked(t *testing.T) {
 		})
 	}
 }
+
+func TestAppendedAdviceIsPrinted(t *testing.T) {
+	next := impact.Wait("node 3 is down")
+	next.Append(". Remove voter 3")
+
+	if got, want := next.Sentence(), "do not restart any node yet: node 3 is down. Remove voter 3"; got != want {
+		t.Errorf("Sentence() = %q, want %q", got, want)
+	}
+	if want := "wait: node 3 is down. Remove voter 3"; next.Reason != want {
+		t.Errorf("Reason = %q, want %q", next.Reason, want)
+	}
+}

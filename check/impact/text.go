@@ -210,6 +210,12 @@ func adviceBetweenSteps(source Source) string {
 		"The order can change after each restart. " + nextStep + "\n"
 }
 
+// Append adds suffix to the explanation, both in Reason and in [Next.Sentence].
+func (n *Next) Append(suffix string) {
+	n.Reason += suffix
+	n.cause += suffix
+}
+
 // Sentence returns the reason in a form that can be printed on its own.
 func (n *Next) Sentence() string {
 	switch n.advice {

@@ -102,11 +102,11 @@ func (r *rollingRestart) stopOnImpact(next *impact.Next) *impact.Next {
 
 	if next.Report.AssumesMinISR() && !next.Report.Loss() {
 		if r.brokerErr != nil {
-			stopped.Reason += fmt.Sprintf(" (%v)", r.brokerErr)
+			stopped.Append(fmt.Sprintf(" (%v)", r.brokerErr))
 		}
-		stopped.Reason += ". Pass a broker's server.properties or address with -c"
+		stopped.Append(". Pass a broker's server.properties or address with -c")
 	}
-	stopped.Reason += fmt.Sprintf(". To restart %s anyway, pass --allow-impact", text.Nodes("node", next.Nodes))
+	stopped.Append(fmt.Sprintf(". To restart %s anyway, pass --allow-impact", text.Nodes("node", next.Nodes)))
 	return stopped
 }
 
@@ -285,5 +285,5 @@ func (r *rollingRestart) adviseOnVoters(next *impact.Next, status *quorum.Status
 		advice = fmt.Sprintf("A StatefulSet scale-down has removed %s. %s", text.Nodes("node", gone), advice)
 		r.scaleDownAdvice = advice
 	}
-	next.Reason += ". " + advice
+	next.Append(". " + advice)
 }
