@@ -143,6 +143,26 @@ linters:
             - github.com/kraftctl/kraftctl/metaprops
             - github.com/kraftctl/kraftctl/internal
           deny: *ours
+        explain:
+          list-mode: lax
+          files: ["${base-path}/explain/**", "!${base-path}/cmd/**", "!$test"]
+          allow:
+            - github.com/kraftctl/kraftctl/explain
+            - github.com/kraftctl/kraftctl/validate
+            - github.com/kraftctl/kraftctl/clusterid
+            - github.com/kraftctl/kraftctl/kraft
+            - github.com/kraftctl/kraftctl/internal
+          deny: *ours
+        scaffold:
+          list-mode: lax
+          files: ["${base-path}/scaffold/**", "!${base-path}/cmd/**", "!$test"]
+          allow:
+            - github.com/kraftctl/kraftctl/scaffold
+            - github.com/kraftctl/kraftctl/validate
+            - github.com/kraftctl/kraftctl/clusterid
+            - github.com/kraftctl/kraftctl/kraft
+            - github.com/kraftctl/kraftctl/internal
+          deny: *ours
         inspect:
           list-mode: lax
           files: ["${base-path}/inspect/**", "!${base-path}/cmd/**", "!$test"]
@@ -158,6 +178,7 @@ linters:
           files: ["${base-path}/source/**", "!${base-path}/cmd/**", "!$test"]
           allow:
             - github.com/kraftctl/kraftctl/source
+            - github.com/kraftctl/kraftctl/explain
             - github.com/kraftctl/kraftctl/validate
             - github.com/kraftctl/kraftctl/clusterid
             - github.com/kraftctl/kraftctl/kraft
@@ -187,6 +208,7 @@ linters:
             - github.com/kraftctl/kraftctl/collect
             - github.com/kraftctl/kraftctl/source
             - github.com/kraftctl/kraftctl/inspect
+            - github.com/kraftctl/kraftctl/explain
             - github.com/kraftctl/kraftctl/validate
             - github.com/kraftctl/kraftctl/format
             - github.com/kraftctl/kraftctl/clusterid

@@ -9,7 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/kube"
 	"github.com/kraftctl/kraftctl/source/podstatus"
-	"github.com/kraftctl/kraftctl/validate/explain"
+	"github.com/kraftctl/kraftctl/explain"
 )
 
 // Pod holds the facts about the Kubernetes pod of one node.

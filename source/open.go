@@ -16,7 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/validate"
-	"github.com/kraftctl/kraftctl/validate/explain"
+	"github.com/kraftctl/kraftctl/explain"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 

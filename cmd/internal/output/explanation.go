@@ -9,7 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
-	"github.com/kraftctl/kraftctl/validate/explain"
+	"github.com/kraftctl/kraftctl/explain"
 )
 
 const projectURL = "https://github.com/kraftctl/kraftctl"

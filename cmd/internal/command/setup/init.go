@@ -12,7 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/validate/scaffold"
+	"github.com/kraftctl/kraftctl/scaffold"
 )
 
 // initOptions holds the flags of "kraftctl init". Most flags set fields of the Request.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
-	"github.com/kraftctl/kraftctl/validate/scaffold"
+	"github.com/kraftctl/kraftctl/scaffold"
 )
 
 // configureLocalCluster chooses the directories, ports and programs for --local.

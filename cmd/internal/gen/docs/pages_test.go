@@ -14,7 +14,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/validate/explain"
+	"github.com/kraftctl/kraftctl/explain"
 )
 
 // The paths of the repository and its documentation, relative to this package.

@@ -8,7 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
-	"github.com/kraftctl/kraftctl/validate/explain"
+	"github.com/kraftctl/kraftctl/explain"
 )
 
 func TestRiskyRulesAreMarked(t *testing.T) {

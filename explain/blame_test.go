@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/validate/explain"
+	"github.com/kraftctl/kraftctl/explain"
 )
 
 func readRecordedLog(t *testing.T, name string) string {

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kraftctl/kraftctl/validate/explain"
+	"github.com/kraftctl/kraftctl/explain"
 )
 
 // logBuilder assembles a server log whose clock passes midnight.

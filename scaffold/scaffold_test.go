@@ -10,7 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
-	"github.com/kraftctl/kraftctl/validate/scaffold"
+	"github.com/kraftctl/kraftctl/scaffold"
 )
 
 // drawRequest generates a random valid request.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kraftctl/kraftctl/validate/explain"
+	"github.com/kraftctl/kraftctl/explain"
 )
 
 func TestReadLastingFaults(t *testing.T) {

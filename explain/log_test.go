@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/validate/explain"
+	"github.com/kraftctl/kraftctl/explain"
 )
 
 // Entries from which the test logs are assembled.

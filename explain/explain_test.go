@@ -11,7 +11,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
-	"github.com/kraftctl/kraftctl/validate/explain"
+	"github.com/kraftctl/kraftctl/explain"
 )
 
 func templatesOf(messages []*explain.Message) []string {
