@@ -389,10 +389,6 @@ linters:
       - path: ^(cmd/internal/(gen|bench)|conformance|internal/(corpus|fsx|golden|inputfs|simulate|testkit))/
         linters: [forbidigo]
         text: internal/stage writes files|internal/fsx opens files
-      # The copy that helm and kustomize run on is a private temporary directory.
-      - path: ^cmd/internal/renderer/
-        linters: [forbidigo]
-        text: internal/stage writes files
       - path: ^(source|conformance|internal|cmd/internal/(gen|bench))/
         linters: [forbidigo]
         text: only source parses|only source recognizes

@@ -4,12 +4,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/explain"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/kube"
 	"github.com/kraftctl/kraftctl/source/podstatus"
-	"github.com/kraftctl/kraftctl/explain"
 )
 
 // Pod holds the facts about the Kubernetes pod of one node.

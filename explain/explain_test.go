@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/explain"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
-	"github.com/kraftctl/kraftctl/explain"
 )
 
 func templatesOf(messages []*explain.Message) []string {
@@ -226,7 +226,7 @@ func TestClosest(t *testing.T) {
 // recordedConfigErrors returns the errors with which real Kafka versions rejected configurations.
 func recordedConfigErrors(t *testing.T) []string {
 	t.Helper()
-	file, err := os.Open("../../kraft/config/testdata/verdicts.jsonl.gz")
+	file, err := os.Open("../kraft/config/testdata/verdicts.jsonl.gz")
 	if err != nil {
 		t.Fatal(err)
 	}

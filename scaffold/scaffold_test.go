@@ -9,8 +9,8 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/validate"
 	"github.com/kraftctl/kraftctl/scaffold"
+	"github.com/kraftctl/kraftctl/validate"
 )
 
 // drawRequest generates a random valid request.

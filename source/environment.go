@@ -93,7 +93,12 @@ func (o *Opener) DescribeVariables(message string) string {
 // ImageClusterID returns the cluster ID with which the image at an env:// address formats the
 // storage. The image does that at every start, and exits if the disk has another ID. It is
 // therefore an error if requested, which may be empty, is a different ID.
+//
+// The result is "" if address is the name of an ordinary file.
 func (o *Opener) ImageClusterID(address, requested string) (string, error) {
+	if !IsEnvironment(address) {
+		return "", nil
+	}
 	launcher, err := launcherAt(address)
 	if err != nil {
 		return "", err

@@ -11,12 +11,12 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/explain"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/validate"
-	"github.com/kraftctl/kraftctl/explain"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 

@@ -197,7 +197,7 @@ var catalogue = []*Rule{
 
 	// Kubernetes
 	{Rule: failure("pods-never-ready"), cluster: checkPodsNeverReady},
-	{Rule: failure(voterUnreachableSlug), cluster: checkVoterUnreachable},
+	{Rule: failure("voter-unreachable"), cluster: checkVoterUnreachable},
 	{Rule: warning(manifest.VariableNotExpanded)},
 	{Rule: failure(manifest.VariableNotString)},
 	DataInPod,

@@ -29,8 +29,6 @@ func Check(sources []Source, opts Options) *Report {
 		report.Clusters = append(report.Clusters, c.summary())
 	}
 
-	// Ignore comments apply per file, so findings must have their final places first.
-	report.locateRendered(sources)
 	texts := textsOf(sources, opts.Metas)
 	report.suppress(commentsIn(texts, sources), opts)
 	report.addExcerpts(texts)

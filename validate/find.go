@@ -17,7 +17,6 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/filekind"
 	"github.com/kraftctl/kraftctl/validate/manifest"
-	"github.com/kraftctl/kraftctl/validate/recipe"
 )
 
 // Found is the result of [Find].
@@ -44,14 +43,6 @@ const Stdin = "-"
 // must be nil and fsys must be the result of [Confine], so that a configuration cannot reveal
 // what else is on this machine.
 func Find(fsys fsx.Reader, env func(string) (string, bool), stdin io.Reader, paths []string) (*Found, error) {
-	return FindAndRender(fsys, env, stdin, paths, nil)
-}
-
-// FindAndRender is like Find, but also renders Helm charts and Kustomize overlays, unless
-// renderer is nil.
-func FindAndRender(
-	fsys fsx.Reader, env func(string) (string, bool), stdin io.Reader, paths []string, renderer *Renderer,
-) (*Found, error) {
 	f := &finder{
 		fsys:     fsys,
 		env:      env,
@@ -74,7 +65,7 @@ func FindAndRender(
 
 	// Charts and overlays come first, so that their input files are not also loaded on their
 	// own. listUnchecked comes last, because it lists the files that no other step handled.
-	f.readProjects(renderer)
+	f.listProjects()
 	files := f.load(stdin)
 	if err := f.budget.Err(); err != nil {
 		return nil, err
@@ -97,7 +88,7 @@ func FindAndRender(
 	return &f.Found, nil
 }
 
-// finder holds the state of one call to [FindAndRender].
+// finder holds the state of one call to [Find].
 type finder struct {
 	Found
 	fsys fsx.Reader
@@ -118,9 +109,8 @@ type finder struct {
 
 	strimziOperators func() []manifest.StrimziOperator
 
-	unchecked []finding.Skipped  // whole files that are not checked
-	covered   map[string]bool    // files that were checked or reported, possibly through another file
-	recipes   *recipe.Repository // nil until a file is listed as not checked
+	unchecked []finding.Skipped // whole files that are not checked
+	covered   map[string]bool   // files that were checked or reported, possibly through another file
 }
 
 // allNames returns the names of the candidates, followed by those of the named files.
@@ -196,7 +186,7 @@ func (f *finder) addPropertiesFile(file *inputFile) {
 			return
 		}
 		if isTemplate(file.text) {
-			f.listWithRecipe(file.name, filekind.Template)
+			f.unchecked = append(f.unchecked, uncheckedFile(file.name, filekind.Template, ""))
 			return
 		}
 		source.Container.Assumptions = assumeComplete(file.text)

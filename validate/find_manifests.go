@@ -194,13 +194,14 @@ func (f *Found) addNodes(result manifest.Result) {
 	paths := sourcePaths(result)
 	deployments := map[string]*Deployment{}
 	for i, n := range result.Nodes {
-		key := deploymentKey(n)
+		// The files do not show which Compose profiles run together, so each profile counts as
+		// a deployment of its own.
+		key := n.Profile
 		if deployments[key] == nil {
 			deployments[key] = &Deployment{
 				File:      result.File,
 				LeftOut:   isIncomplete,
 				Scattered: result.Scattered,
-				Isolated:  n.Group != "",
 			}
 		}
 		f.Sources = append(f.Sources,
@@ -216,17 +217,6 @@ func (f *Found) addNodes(result manifest.Result) {
 	}
 
 	f.addSkipped(result)
-}
-
-// deploymentKey returns a key that is equal for the nodes of a file that start together.
-func deploymentKey(n manifest.Node) string {
-	if n.Group != "" {
-		return n.Group // a job of a GitHub workflow
-	}
-
-	// The files do not show which Compose profiles run together, so each profile counts as
-	// a deployment of its own.
-	return n.Profile
 }
 
 // sourcePaths returns a unique path for each node of a manifest, such as "compose.yaml#kafka"

@@ -142,8 +142,7 @@ func joinDeployment(clusters []*cluster, nodes []*node) []*cluster {
 // list the same quorum.
 func completeEachOther(deployed, existing []*node) bool {
 	// The nodes of a group are all of one kind, so the first node stands for the group.
-	canJoin := func(n *node) bool { return !n.isPropertiesFile() && !n.src.Deployment.Isolated }
-	if !canJoin(existing[0]) || !canJoin(deployed[0]) {
+	if existing[0].isPropertiesFile() || deployed[0].isPropertiesFile() {
 		return false
 	}
 	if !lacksNodes(deployed) || !lacksNodes(existing) {

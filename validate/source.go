@@ -8,7 +8,6 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/manifest"
-	"github.com/kraftctl/kraftctl/validate/render"
 )
 
 // Source is the configuration of one node, in any of the supported formats.
@@ -31,8 +30,6 @@ type Source struct {
 	Deployment *Deployment
 	// Err is the reason why the source could not be read. If it is set, only Path is valid.
 	Err error
-	// Rendered is the chart or overlay that the node comes from, or nil.
-	Rendered *render.Output
 
 	releaseAssumed bool // Release is a guess
 }
@@ -62,9 +59,6 @@ type Deployment struct {
 	// LeftOut means that the deployment may have nodes that are not among the sources, so
 	// rules do not report a node as missing.
 	LeftOut bool
-	// Isolated means that a CI job or a script starts the nodes. They are never grouped
-	// with the nodes of another deployment.
-	Isolated bool
 	// Scattered means that other files may define more nodes, so the number of brokers is
 	// not certain.
 	Scattered bool

@@ -88,11 +88,9 @@ func commentsIn(texts map[string][]byte, sources []Source) map[string][]Ignore {
 		comments[file] = ignoresIn(text, propertiesSyntax)
 	}
 
-	addRenderedComments(comments, sources)
-
-	// Origins holds the lines of all manifests that were read together. All nodes that were
-	// not rendered share the same map, so it is enough to read it from one of them.
-	hasOrigins := func(s Source) bool { return s.Container.Origins != nil && s.Rendered == nil }
+	// Origins holds the lines of all manifests that were read together. All nodes share the same
+	// map, so it is enough to read it from one of them.
+	hasOrigins := func(s Source) bool { return s.Container.Origins != nil }
 	if i := slices.IndexFunc(sources, hasOrigins); i >= 0 {
 		for file, lines := range sources[i].Container.Origins {
 			comments[file] = ignoresIn([]byte(strings.Join(lines, "\n")), yamlSyntax)

@@ -5,13 +5,11 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/validate/filekind"
-	"github.com/kraftctl/kraftctl/validate/recipe"
 )
 
 // NotCheckedRule is the pseudo rule name under which unchecked files and nodes are reported
@@ -27,17 +25,6 @@ func uncheckedFile(name string, kind *filekind.Kind, reason string) finding.Skip
 		Kind:    kind.Noun,
 		Because: cmp.Or(reason, kind.Reason),
 	}.WithFix(kind.FixFor(name))
-}
-
-// listWithRecipe lists a file as not checked, with the command that renders it if there is one.
-func (f *finder) listWithRecipe(name string, kind *filekind.Kind) {
-	if f.recipes == nil {
-		f.recipes = recipe.NewRepository(f.allNames(), func(name string) []byte {
-			content, _, _ := readFile(f.fsys, strings.NewReader(""), name) // an unreadable file has no arguments
-			return content
-		})
-	}
-	f.unchecked = append(f.unchecked, uncheckedFile(name, kind, "").WithFix(f.recipes.Fix(name, kind)))
 }
 
 // listUnchecked adds to f.NotChecked every file that configures a node but was neither checked
@@ -59,7 +46,7 @@ func (f *finder) listUnchecked(files []*inputFile) {
 		case f.covered[filepath.Clean(file.name)]:
 			continue
 		case file.kind != nil:
-			f.listWithRecipe(file.name, file.kind)
+			f.unchecked = append(f.unchecked, uncheckedFile(file.name, file.kind, ""))
 		case file.named:
 			f.Notes = append(f.Notes, "found no Kafka node in "+displayName(file.name))
 		}
@@ -101,7 +88,7 @@ func groupFiles(files []finding.Skipped) []finding.Skipped {
 }
 
 // withFewFixes limits the number of different fixes for each kind of file, because a repository
-// of examples can have dozens of inventories or releases with a command each.
+// of examples can have dozens of charts or values files with a command each.
 func withFewFixes(files []finding.Skipped) []finding.Skipped {
 	shown := map[string][]string{} // the fixes by kind
 	return sliceutil.Map(files, func(s finding.Skipped) finding.Skipped {

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/validate/render"
+	"github.com/kraftctl/kraftctl/validate/packaging"
 )
 
 // The patterns match single lines in lower case.
@@ -134,7 +134,7 @@ func (c *Classifier) Classify(name string, content []byte) *Kind {
 	case Source:
 		return classifySource(c.lower)
 	case YAML:
-		if render.IsKafkaValues(lowerName, content) {
+		if packaging.IsKafkaValues(lowerName, content) {
 			return HelmValues
 		}
 		return classifyYAML(lowerName, c.lower)

@@ -13,7 +13,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/validate/render"
+	"github.com/kraftctl/kraftctl/validate/packaging"
 )
 
 // Kind is a kind of file, with the explanation that a report gives if no node in the file
@@ -32,7 +32,7 @@ func (k *Kind) FixFor(file string) finding.Fix {
 	if k.command == nil {
 		return finding.Advice(k.Fix)
 	}
-	return finding.Advice(k.Fix).Run(k.command(render.Argument(file)))
+	return finding.Advice(k.Fix).Run(k.command(packaging.Argument(file)))
 }
 
 // Fixes and reasons that several kinds share.
@@ -89,7 +89,8 @@ var (
 	Ansible = &Kind{
 		Noun:   "Ansible file",
 		Reason: "the configuration is known only when the playbook runs",
-		Fix:    "Render one file per host and check the directory. For the steps, run 'kraftctl help ansible'.",
+		Fix: "Render one file per host and check the directory. For the steps, run 'kraftctl help ansible'. If " +
+			"the node runs in a container, run 'docker inspect NAME | kraftctl validate -' instead.",
 	}
 	Source = &Kind{
 		Noun:   "source file",
@@ -123,7 +124,7 @@ var (
 		Noun:   "template",
 		Reason: "placeholders have not been replaced with values yet",
 		Fix: "Render the template into a directory with one .properties or .yaml file per node, and pass the " +
-			"directory to 'kraftctl validate'.",
+			"directory to 'kraftctl validate'. See 'kraftctl help ansible' or 'kraftctl help terraform'.",
 	}
 	HelmValues = &Kind{
 		Noun:   "Helm values file",

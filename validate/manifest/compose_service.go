@@ -189,3 +189,13 @@ func (p *project) readVolume(entry *node) mount {
 func isVolumeName(source string) bool {
 	return source != "" && !strings.ContainsAny(source[:1], "./~$")
 }
+
+// parseVolumeOption parses the value of --volume: TARGET or SOURCE:TARGET[:MODE].
+func parseVolumeOption(value string) (source, target string) {
+	source, targetAndMode, hasSource := strings.Cut(value, ":")
+	if !hasSource {
+		return "", value
+	}
+	target, _, _ = strings.Cut(targetAndMode, ":")
+	return source, target
+}

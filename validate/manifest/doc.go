@@ -2,7 +2,7 @@
 // that each node would run with.
 //
 // It reads Compose files, Kubernetes workloads and ConfigMaps, the Kafka and KafkaNodePool
-// resources of Strimzi, the output of "docker inspect", and the services of GitHub Actions.
+// resources of Strimzi, and the output of "docker inspect".
 //
 // # Data flow
 //

@@ -12,7 +12,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/validate/render"
+	"github.com/kraftctl/kraftctl/validate/packaging"
 )
 
 // kustomization is a kustomization file of an overlay, a base or a component.
@@ -32,7 +32,7 @@ type overlays struct {
 
 // IsKustomization reports whether a file has one of the names of a kustomization file.
 func IsKustomization(name string) bool {
-	return slices.Contains(render.KustomizationNames, path.Base(name))
+	return slices.Contains(packaging.KustomizationNames, path.Base(name))
 }
 
 // content returns the content of a file, or nil if the file cannot be read.
@@ -81,10 +81,10 @@ func readOverlays(files []File, around Surroundings) *overlays {
 
 // readDir adds the first valid kustomization file in dir, if there is one.
 func (o *overlays) readDir(dir string) {
-	for _, name := range render.KustomizationNames {
+	for _, name := range packaging.KustomizationNames {
 		file := path.Join(dir, name)
 		data := o.content(file)
-		if parsed, err := render.ParseKustomization(data); err == nil && len(data) > 0 {
+		if parsed, err := packaging.ParseKustomization(data); err == nil && len(data) > 0 {
 			o.add(file, parsed)
 			return
 		}
@@ -107,7 +107,7 @@ func documentsOf(file string, data []byte) []*node {
 }
 
 // add records the kustomization in file with the changes that it makes.
-func (o *overlays) add(file string, parsed render.Kustomization) {
+func (o *overlays) add(file string, parsed packaging.Kustomization) {
 	dir := path.Dir(file)
 	k := &kustomization{file: file}
 	o.byDir[dir] = k
@@ -180,7 +180,7 @@ func (r *Result) leaveOutPatch() {
 		What:    "the Kustomize patch",
 		Because: "a patch is not a complete resource",
 		Fix: finding.Advice(
-			"To check the patched resources, run 'kraftctl validate --render' on the overlay's directory."),
+			"To check the patched resources, run 'kustomize build OVERLAY | kraftctl validate -'."),
 	}
 	r.LeftOut = append(r.LeftOut, LeftOut{Skipped: skipped, HasAdvice: true})
 }
@@ -218,7 +218,7 @@ func assumeUnpatched(n *Node, r *Result, builds []build) (Assumption, bool) {
 	}
 	return Assumption{
 		Text: "the overlay " + deployingBuilds[0].file + " does not fix the problem; " +
-			"to check the result of the overlay, pass --render",
+			"to check the overlay, pipe the output of 'kustomize build' to kraftctl",
 		Only: affectedNames(changes),
 	}, true
 }

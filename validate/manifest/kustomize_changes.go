@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/validate/render"
+	"github.com/kraftctl/kraftctl/validate/packaging"
 )
 
 // change is a modification that a kustomization makes to the resources that it includes.
@@ -45,7 +45,7 @@ var (
 
 // changesOfBuiltins returns what a kustomization changes by other means than patches, such
 // as replica counts, generated ConfigMaps and image overrides.
-func changesOfBuiltins(parsed render.Kustomization) []change {
+func changesOfBuiltins(parsed packaging.Kustomization) []change {
 	var changes []change
 	for _, name := range parsed.Scaled {
 		changes = append(changes, change{name: name, affectsAll: true})
@@ -71,7 +71,7 @@ func changesOfBuiltins(parsed render.Kustomization) []change {
 }
 
 // changesOfPatch returns what a strategic merge patch or a JSON 6902 patch changes.
-func changesOfPatch(docs []*node, target *render.Target) []change {
+func changesOfPatch(docs []*node, target *packaging.Target) []change {
 	// A patch that cannot be read may change anything in its target.
 	if len(docs) == 0 {
 		if target == nil {

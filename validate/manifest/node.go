@@ -91,10 +91,6 @@ type Node struct {
 	// lower case and have no trailing dot.
 	Routes map[string]Route
 
-	// Group separates the clusters of the different jobs in a GitHub workflow.
-	// It is empty for other files.
-	Group string
-
 	// Assumptions are the guesses on which the configuration rests.
 	Assumptions []Assumption
 

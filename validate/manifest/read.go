@@ -163,7 +163,6 @@ func Read(files []File, around Surroundings) []Result {
 	}
 
 	w.readComposeFiles(results)
-	w.readWorkflows(results)
 	w.readResources()
 	overlays.markPatchedNodes(results)
 

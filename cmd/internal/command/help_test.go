@@ -8,8 +8,8 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
 	"github.com/kraftctl/kraftctl/docs"
-	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/explain"
+	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
 // Users have only the binary, so a message must refer to a help topic or a URL.

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/explain"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
-	"github.com/kraftctl/kraftctl/explain"
 )
 
 const projectURL = "https://github.com/kraftctl/kraftctl"

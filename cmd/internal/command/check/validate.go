@@ -29,7 +29,6 @@ type validateOptions struct {
 	configs      []string // the values of --config, which are treated like PATH arguments
 	settingsFile string   // empty for ./.kraftctl.yaml
 	overrides    cli.Overrides
-	rendering    renderOptions
 	resolve      bool // follow references to the environment and to files outside PATH
 
 	// Selection of rules.
@@ -62,19 +61,14 @@ that found it. For more about a rule, run 'kraftctl explain RULE'.
 PATH is a file, a directory, a glob pattern, or - for standard input. These inputs are supported:
   - *.properties files
   - Docker Compose files, and the output of 'docker inspect'
-  - the services of GitHub Actions workflows
   - Kubernetes manifests, Strimzi resources, and the output of 'kubectl get -o yaml'
-  - Helm charts and Kustomize overlays, if you pass --render
 
-With --render, the command runs your helm, kustomize or kubectl program to generate the manifests,
-and then checks them. Findings point to the source file: a values file, template, base or patch. Pass
-a chart's values files with --values. Do not use --render on untrusted input: the program is not
-sandboxed, and can access whatever you can.
+The command does not interpret templates. For a Helm chart or a Kustomize overlay, pipe the output of
+'helm template' or 'kustomize build' to it. For Ansible and Terraform, render one file per node into a
+directory; see 'kraftctl help ansible' and 'kraftctl help terraform'.
 
-The command cannot check other files that configure a KRaft node, such as non-Helm templates,
-Dockerfiles and Terraform files. The report lists each such file as not checked, with the reason and
-the next step. To exit with code 1 in that case, pass --fail-on-unchecked. To check templates, render
-one file per node into a directory; see 'kraftctl help ansible' and 'kraftctl help terraform'.
+The report lists every other file that configures a KRaft node as not checked, with the reason and
+the next step. To exit with code 1 in that case, pass --fail-on-unchecked.
 
 The command reads the start scripts of containers, but never runs them. If a script computes a
 setting at run time, the report lists that setting as not checked.
@@ -114,7 +108,7 @@ Exit codes:
 		Example: `  kraftctl validate .
   kraftctl validate /etc/kafka/server.properties
   docker inspect my-kafka | kraftctl validate -
-  kraftctl validate --render --values production.yaml charts/kafka
+  helm template kafka charts/kafka --values production.yaml | kraftctl validate -
   kraftctl validate --profile production --kafka-version 3.9 configs/
   kraftctl validate --upgrade-from 3.9 --kafka-version 4.3 configs/
   kraftctl validate --output sarif configs/ > findings.sarif
@@ -160,7 +154,6 @@ func (o *validateOptions) register(app *cli.App, cmd *cobra.Command) {
 	flags.BoolVar(&o.writeBaseline, "write-baseline", false,
 		"record the current findings in the --baseline file instead of reporting them")
 	o.overrides.Register(cmd)
-	o.rendering.register(cmd)
 	flags.BoolVar(&o.OneCluster, "cluster", false, "treat all files as one cluster")
 	flags.BoolVar(&o.resolve, "resolve-references", false,
 		"resolve references to local environment variables, config providers and files outside PATH")
@@ -190,7 +183,7 @@ func runValidate(app *cli.App, o *validateOptions, isFlagSet func(name string) b
 	var failLevel finding.Severity
 	_ = failLevel.UnmarshalText([]byte(o.failLevel)) // the flag accepts only valid severities
 
-	files, err := o.filesUnder(paths, o.rendering.values...)
+	files, err := o.filesUnder(paths)
 	if err != nil {
 		return err
 	}
@@ -242,7 +235,7 @@ var lintRequirement = source.Requirement{
 	Hint:    "to check a running cluster or another host, use 'kraftctl doctor'",
 }
 
-// findSources reads the configurations under paths, and renders templates if requested.
+// findSources reads the configurations under paths.
 func (o *validateOptions) findSources(app *cli.App, files fileSystem, paths []string) (*validate.Found, error) {
 	if err := lintRequirement.Check(paths...); err != nil {
 		return nil, err
@@ -253,17 +246,10 @@ func (o *validateOptions) findSources(app *cli.App, files fileSystem, paths []st
 	if !o.resolve {
 		lookupEnv = nil
 	}
-	renderer, err := o.rendering.newRenderer(files)
-	if err != nil {
-		return nil, err
-	}
 
 	endStep := app.BeginReadingFiles("Searching for configurations")
 	defer endStep()
-	found, err := validate.FindAndRender(files, lookupEnv, app.In, paths, renderer)
-	if o.rendering.interrupted { // takes precedence over any error that the interrupt caused
-		return nil, errors.New("rendering was interrupted")
-	}
+	found, err := validate.Find(files, lookupEnv, app.In, paths)
 	if errors.Is(err, manifest.ErrOverBudget) {
 		return nil, cli.UsageError(err, "check fewer files or directories in each run")
 	}

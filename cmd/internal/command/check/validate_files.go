@@ -9,12 +9,14 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/validate"
-	"github.com/kraftctl/kraftctl/validate/render"
 )
 
 // fileSystem is [fsx.Confined], or [fsx.OS] if the user passed --resolve-references.
 type fileSystem interface {
-	render.Disk
+	fsx.Reader
+
+	// ReadConfig returns the content of a file and the authority of whoever can write it.
+	ReadConfig(name string) ([]byte, fsx.Authority, error)
 
 	// Resolve returns the path at which a file is to be replaced.
 	Resolve(name string) (string, error)

@@ -11,7 +11,6 @@ import (
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
@@ -103,16 +102,12 @@ func (o *formatOptions) register(app *cli.App, cmd *cobra.Command) {
 // useImageClusterID sets --cluster-id to the ID that the image uses, if the configuration comes
 // from the environment.
 func (o *formatOptions) useImageClusterID(app *cli.App, cmd *cobra.Command) error {
-	if !source.IsEnvironment(o.config.File) {
-		return nil
-	}
-
 	requested := o.req.ClusterID
 	if requested == ensure.Auto {
 		requested = ""
 	}
 	id, err := app.Opener.ImageClusterID(o.config.File, requested)
-	if err != nil {
+	if err != nil || id == "" {
 		return err
 	}
 	return cmd.Flags().Set("cluster-id", id)

@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
-	"github.com/kraftctl/kraftctl/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/scaffold"
+	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
 
 // configureLocalCluster chooses the directories, ports and programs for --local.

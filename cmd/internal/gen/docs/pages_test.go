@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
-	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/explain"
+	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
 // The paths of the repository and its documentation, relative to this package.

@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/explain"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
-	"github.com/kraftctl/kraftctl/explain"
 )
 
 func TestRiskyRulesAreMarked(t *testing.T) {

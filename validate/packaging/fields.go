@@ -1,4 +1,4 @@
-package render
+package packaging
 
 // This file reads fields of YAML that was decoded without a schema. The input is not
 // trusted, so a value of an unexpected type is ignored. Field names must be passed in the

@@ -1,4 +1,4 @@
-package render
+package packaging
 
 import (
 	"errors"
@@ -27,7 +27,6 @@ type Kustomization struct {
 	inputs           []string // patches and other files that change resources
 	changesResources bool     // it does more than list and label resources
 	isComponent      bool     // it can be rendered only as a part of another kustomization
-	unsafeField      string   // a field that can run plugins or download files
 
 	usesHelm      bool // it has the field helmCharts
 	hasKafkaChart bool // one of those charts is named after Kafka
@@ -49,8 +48,7 @@ type ImageChange struct {
 	NewName string // empty if only the tag or digest changes
 }
 
-// ParseKustomization reads the references in a kustomization file. A field that is not
-// known here could load a URL in a future Kustomize version, so it counts as unsafe.
+// ParseKustomization reads the references in a kustomization file.
 func ParseKustomization(data []byte) (Kustomization, error) {
 	const maxSize = 1 << 20 // decoding can take a hundred times the size of the text
 	if len(data) > maxSize {
@@ -98,7 +96,7 @@ func isDescriptive(field string) bool {
 // addReferences records the files, directories and charts that a field refers to. The
 // name of the field is as written in the file.
 func (k *Kustomization) addReferences(field string, value any) {
-	switch name := foldCase(field); name {
+	switch foldCase(field) {
 	case "kind":
 		k.isComponent = value == "Component"
 	case "resources", "bases":
@@ -114,16 +112,9 @@ func (k *Kustomization) addReferences(field string, value any) {
 		k.inputs = slices.Concat(k.inputs, stringsIn(value), stringsAt(value, "path"))
 	case "configmapgenerator", "secretgenerator":
 		k.inputs = append(k.inputs, generatorInputs(value)...)
-	case "nameprefix", "namesuffix", "images", "imagetags", "replicas", "vars":
-		// These change resources without reading further files.
 	case "helmcharts":
 		k.usesHelm = true
 		k.hasKafkaChart = slices.ContainsFunc(stringsAt(value, "name"), kafkaChartName().MatchString)
-		k.unsafeField = field
-	default:
-		if !isDescriptive(name) {
-			k.unsafeField = field
-		}
 	}
 }
 

@@ -1,19 +1,16 @@
-package render
+package packaging
 
 import (
 	"errors"
-	"fmt"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// maxQuotedFieldLength limits how much of a field's name appears in a message.
-const maxQuotedFieldLength = 40
+// maxFiles limits the files of one overlay that are examined.
+const maxFiles = 10_000
 
 // isRemote reports whether Kustomize might download a reference. It does so even if a
 // local directory has the same name.
@@ -28,17 +25,13 @@ func isRemoteKafka(reference string) bool {
 // An overlay is a kustomization together with its bases.
 type overlay struct {
 	fsys fsx.Reader
-	// read returns the content of the kustomization file name, which is in dir.
-	read func(dir, name string) ([]byte, error)
-	// include is called for each resource or patch that the kustomization in dir refers to.
-	include func(dir, name string) error
 
-	files            []string        // in order of precedence: patches come before their bases
+	files            []string        // the first is the top-level kustomization
 	seen             map[string]bool // the elements of files
 	loaded           []string        // the kustomizations among files that have been examined
 	changesResources bool            // some kustomization does more than list and label resources
 	isComponent      bool            // the top-level kustomization is a component
-	problem          *Problem        // the first reason not to render the overlay
+	isIncomplete     bool            // some file is remote, missing or invalid
 
 	usesHelm       bool // some kustomization has helmCharts
 	hasRemoteKafka bool // a remote base or chart is named after Kafka
@@ -52,28 +45,21 @@ func (o *overlay) load(file string) {
 		return
 	}
 	if len(o.files) > maxFiles {
-		o.refuse("the overlay has more than %d files", maxFiles)
+		o.isIncomplete = true
 		return
 	}
-	dir := path.Dir(file)
 	o.add(file)
 	o.loaded = append(o.loaded, file)
 
-	data, err := o.read(dir, file)
+	data, err := o.fsys.ReadFile(file)
 	if err != nil {
-		o.refuse("%v", err)
+		o.isIncomplete = true
 		return
 	}
 	k, err := ParseKustomization(data)
 	if err != nil {
-		o.refuse("%s is not valid YAML, or is too large", file)
+		o.isIncomplete = true
 		return
-	}
-
-	// Loading continues after an unsafe field, because discovery needs the other files.
-	if k.unsafeField != "" {
-		o.refuse("%s uses the field %q, which may run plugins or download files", file,
-			text.Truncate(k.unsafeField, maxQuotedFieldLength))
 	}
 
 	if k.hasKafkaChart || slices.ContainsFunc(k.Resources, isRemoteKafka) {
@@ -89,8 +75,6 @@ func (o *overlay) load(file string) {
 		o.isComponent = k.isComponent
 	}
 
-	// A later patch overrides an earlier one, so it comes first in o.files.
-	slices.Reverse(k.inputs)
 	for _, reference := range slices.Concat(k.inputs, k.Resources) {
 		o.follow(file, reference)
 	}
@@ -98,39 +82,21 @@ func (o *overlay) load(file string) {
 
 // follow adds the file or base that a kustomization file refers to.
 func (o *overlay) follow(file, reference string) {
-	// The reference is not printed, because a URL can contain credentials.
-	if isRemote(reference) {
-		o.refuse("%s refers to a remote resource, and kraftctl does not download files", file)
-		return
-	}
-	if path.IsAbs(reference) {
-		o.refuse("%s refers to an absolute path", file)
+	if isRemote(reference) || path.IsAbs(reference) {
+		o.isIncomplete = true
 		return
 	}
 
-	dir := path.Dir(file)
-	if climbsAboveRoot(dir, reference) {
-		o.refuse("%s refers to a path above the root directory", file)
-		return
-	}
-	name := path.Join(dir, reference)
+	name := path.Join(path.Dir(file), reference)
 	info, err := o.fsys.Stat(name)
-	if errors.Is(err, fsx.ErrOutside) {
-		o.hasOutsideFile = true
-		o.refuse("%s refers to a file outside the repository and the given paths", file)
-		return
-	}
-	if err != nil {
-		o.refuse("%s refers to a file that is missing or unreadable", file)
-		return
-	}
-	if info.IsDir() {
+	switch {
+	case err != nil:
+		o.isIncomplete = true
+		o.hasOutsideFile = o.hasOutsideFile || errors.Is(err, fsx.ErrOutside)
+	case info.IsDir():
 		o.loadBase(name)
-		return
-	}
-	o.add(name)
-	if err := o.include(dir, name); err != nil {
-		o.refuse("%v", err)
+	default:
+		o.add(name)
 	}
 }
 
@@ -145,14 +111,8 @@ func (o *overlay) loadBase(dir string) {
 		}
 	}
 	if !isFound {
-		o.refuse("directory %s has no kustomization.yaml", dir)
+		o.isIncomplete = true
 	}
-}
-
-// climbsAboveRoot reports whether a reference has more ".." elements than dir has parents.
-// Such a reference would lead out of the copy that Kustomize runs on.
-func climbsAboveRoot(dir, reference string) bool {
-	return !filepath.IsLocal(filepath.Join(CopyPath(dir), reference))
 }
 
 // root returns the path of the top-level kustomization file. It must be called after load.
@@ -163,13 +123,6 @@ func (o *overlay) add(name string) {
 	if !o.seen[name] {
 		o.seen[name] = true
 		o.files = append(o.files, name)
-	}
-}
-
-// refuse records why the overlay must not be rendered, unless there is already a reason.
-func (o *overlay) refuse(format string, args ...any) {
-	if o.problem == nil {
-		o.problem = &Problem{Reason: fmt.Sprintf(format, args...)}
 	}
 }
 
@@ -211,13 +164,10 @@ func discoverOverlays(fsys fsx.Reader, names []string) []Project {
 // loadOverlays loads each kustomization file among names as an overlay. It reads only
 // kustomization files, and not the resources and patches that they refer to.
 func loadOverlays(fsys fsx.Reader, names []string) []*overlay {
-	read := func(_, name string) ([]byte, error) { return fsys.ReadFile(name) }
-	ignore := func(_, _ string) error { return nil }
-
 	var overlays []*overlay
 	for _, name := range names {
 		if slices.Contains(KustomizationNames, path.Base(name)) {
-			o := &overlay{fsys: fsys, read: read, include: ignore, seen: map[string]bool{}}
+			o := &overlay{fsys: fsys, seen: map[string]bool{}}
 			o.load(path.Clean(name))
 			overlays = append(overlays, o)
 		}
@@ -226,7 +176,7 @@ func loadOverlays(fsys fsx.Reader, names []string) []*overlay {
 }
 
 // isBaseOfAny reports whether o is a base of one of the overlays that refer to it. Overlays
-// that refer to each other do not count as bases, so that their failure is reported.
+// that refer to each other do not count as bases, so that they are still listed.
 func (o *overlay) isBaseOfAny(referrers []*overlay) bool {
 	for _, referrer := range referrers {
 		if isCycle := o.seen[referrer.root()]; !isCycle {
@@ -239,7 +189,7 @@ func (o *overlay) isBaseOfAny(referrers []*overlay) bool {
 // onlyLists reports whether the overlay is valid and does nothing but list files that are
 // among sortedNames.
 func (o *overlay) onlyLists(sortedNames []string) bool {
-	if o.changesResources || o.problem != nil {
+	if o.changesResources || o.isIncomplete {
 		return false
 	}
 	for _, file := range o.files {

@@ -1,12 +1,8 @@
-// Package render finds the Helm charts and Kustomize overlays that deploy Kafka, and maps
-// their rendered manifests back to the source files. It does not start any process.
+// Package packaging finds the Helm charts and Kustomize overlays that deploy Kafka, so that the linter
+// can list each as a whole instead of misreading its templates and patches.
 //
-//	file names → Discover → Project → Prepare → Job → (helm, kustomize) → NewOutput → Locate
-//
-// A Job holds a copy of every file that the tool is expected to read, and the tool runs on that
-// copy. That is a precaution and not a security boundary, because it relies on predicting what
-// another program reads.
-package render
+// kraftctl does not run those tools. The user pipes their output to it; see [Project.Command].
+package packaging
 
 import (
 	"maps"
@@ -29,9 +25,6 @@ const (
 	Helm      Tool = "helm"
 	Kustomize Tool = "kustomize"
 )
-
-// ReleaseName is the release name that "helm template" uses by default.
-const ReleaseName = "release-name"
 
 const chartFile = "Chart.yaml"
 
@@ -62,8 +55,7 @@ func (p Project) Noun() string {
 }
 
 // Command returns the shell command with which a user renders the project.
-// values are the paths of values files, which apply only to a chart.
-func (p Project) Command(values []string) finding.Command {
+func (p Project) Command() finding.Command {
 	if p.usesHelm {
 		return finding.NewCommand("kustomize", "build", "--enable-helm", Argument(p.Dir()))
 	}
@@ -77,9 +69,6 @@ func (p Project) Command(values []string) finding.Command {
 		dir = "./" + dir
 	}
 	command := finding.NewCommand("helm", "template", Argument(dir))
-	for _, name := range values {
-		command = command.With("--values", Argument(name))
-	}
 	if p.hasDependencies {
 		return finding.Sequence(finding.NewCommand("helm", "dependency", "update", Argument(dir)), command)
 	}
@@ -93,14 +82,6 @@ func Argument(name string) string {
 	}
 	return name
 }
-
-// A Problem is the reason why a project was not rendered.
-type Problem struct {
-	Reason string
-	Next   finding.Fix // what the user can do; empty if the user must run the tool manually
-}
-
-func (p *Problem) Error() string { return p.Reason }
 
 // deploysNode matches text that deploys a Kafka node, as opposed to a Kafka client: the
 // key process.roles, the start script, an operator's resource, or an image of Kafka.
