@@ -18,6 +18,9 @@ inputs:
   fail-level:
     description: The least severity that fails the job, error, warning or info
     default: error
+  base:
+    description: The commit to compare with, to warn about changes that would harm a running cluster; empty for none
+    default: ${{ github.event.pull_request.base.sha }}
   sarif-file:
     description: A file for a SARIF report, to be uploaded with github/codeql-action/upload-sarif; empty for none
     default: ""
@@ -43,6 +46,8 @@ runs:
         KAFKA_VERSION: ${{ inputs.kafka-version }}
         PROFILE: ${{ inputs.profile }}
         FAIL_LEVEL: ${{ inputs.fail-level }}
+        BASE: ${{ inputs.base }}
+        PULL_REQUEST_BASE: ${{ github.event.pull_request.base.sha }}
         SARIF_FILE: ${{ inputs.sarif-file }}
         ARGS: ${{ inputs.args }}
       run: bash "$GITHUB_ACTION_PATH/.ci/action"

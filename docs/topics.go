@@ -49,6 +49,7 @@ var Topics = []Topic{
 	{Name: "strimzi", Page: "how-to/strimzi.md"},
 	{Name: "connect", Page: "how-to/connect.md"},
 	{Name: "ci", Page: "how-to/ci.md"},
+	{Name: "review-change", Page: "how-to/ci.md", Anchor: "review-a-change-to-a-running-cluster"},
 	{Name: "sql", Page: "how-to/sql.md"},
 	{Name: "glossary", Page: "reference/glossary.md"},
 	{Name: "guarantees", Page: "reference/guarantees.md"},

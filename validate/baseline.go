@@ -42,7 +42,9 @@ func identitiesOf(f *finding.Finding, file string) []Accepted {
 func (r *Report) Baseline(canonical func(file string) string) []byte {
 	b := Baseline{Version: baselineVersion, Findings: []Accepted{}}
 	for _, f := range r.Findings {
-		b.Findings = append(b.Findings, identitiesOf(&f, canonical(f.File))...)
+		if !r.isChange(&f) { // an entry has no old value, so it would also hide later changes
+			b.Findings = append(b.Findings, identitiesOf(&f, canonical(f.File))...)
+		}
 	}
 
 	text, _ := json.MarshalIndent(b, "", "  ") // strings and integers cannot fail
@@ -75,6 +77,10 @@ func (b *Baseline) Apply(report *Report, canonical func(file string) string) (st
 
 	matched := map[Accepted]bool{}
 	report.moveSuppressed(func(f *finding.Finding) (suppression, bool) {
+		if report.isChange(f) {
+			return suppression{}, false
+		}
+
 		isNew := false
 		for _, entry := range identitiesOf(f, canonical(f.File)) {
 			matched[entry] = true

@@ -204,6 +204,9 @@ var catalogue = []*Rule{
 	{Rule: warning(diskRootSlug), file: checkDiskRootAsLogDir},
 	{Rule: warning("retention-exceeds-disk"), file: checkRetentionExceedsDisk},
 
+	// Changes to a running cluster
+	unsafeChange,
+
 	// Strimzi
 	{Rule: warning(manifest.StrimziNoController)},
 	{Rule: warning(manifest.StrimziNoBroker)},

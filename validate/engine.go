@@ -28,6 +28,9 @@ func Check(sources []Source, opts Options) *Report {
 	for _, c := range clusters {
 		report.Clusters = append(report.Clusters, c.summary())
 	}
+	if opts.Base != nil {
+		report.addChanges(nodes, opts)
+	}
 
 	texts := textsOf(sources, opts.Metas)
 	report.suppress(commentsIn(texts, sources), opts)

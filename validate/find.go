@@ -27,6 +27,8 @@ type Found struct {
 	Notes      []string
 	NotChecked []finding.Skipped // nodes, settings and files that could not be checked
 	Partial    bool              // the only path is a file with one node, so other nodes may exist
+
+	outdated []Source // the nodes that are too old to be checked; see [manifest.Result.Outdated]
 }
 
 // Stdin is the path that stands for standard input.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 	"testing/fstest"
 
@@ -74,7 +75,18 @@ func checkFiles(t *testing.T, files []exampleFile, opts validate.Options) *valid
 		tree[f.Name] = f.Text
 	}
 
-	paths := slices.Collect(maps.Keys(tree))
+	// The directory base has the previous version of the other files.
+	paths := slices.DeleteFunc(slices.Collect(maps.Keys(tree)), func(name string) bool {
+		return strings.HasPrefix(name, "base/") && tree[strings.TrimPrefix(name, "base/")] != ""
+	})
+	if len(paths) < len(tree) {
+		base, err := validate.FindBase(tree.fs(), tree.fs(), nil, "base", paths)
+		if err != nil {
+			t.Fatalf("FindBase(%q): %v", paths, err)
+		}
+		opts.Base = base
+	}
+
 	found, err := validate.Find(tree.fs(), nil, nil, paths)
 	if err != nil {
 		t.Fatalf("Find(%q): %v", paths, err)

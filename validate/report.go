@@ -31,6 +31,8 @@ type Report struct {
 
 	// FailOnUnchecked makes an unchecked node, or a run without any node, a failure.
 	FailOnUnchecked bool `json:"-"`
+
+	oldValues map[changeID]string // for the findings about changes; see [Options.Base]
 }
 
 // HasUnreadableFiles reports whether a source could not be read.

@@ -97,6 +97,9 @@ type Options struct {
 	Partial bool
 	// Metas are the meta.properties files of the sources.
 	Metas []Meta
+	// Base, if not nil, is the previous version of the sources. Changes that would harm a cluster
+	// that runs it are reported as warnings.
+	Base *Base
 
 	Settings *Settings // the project's severities and ignores, or nil
 	Ignored  []string  // the slugs of rules whose findings are suppressed

@@ -32,8 +32,15 @@ func (r *Report) suppress(comments map[string][]Ignore, opts Options) {
 
 	// If a finding is ignored in several ways, the report names the first one below.
 	r.moveSuppressed(func(f *finding.Finding) (suppression, bool) {
-		applies := func(i Ignore) bool { return i.suppresses(f.Rule, f.File) }
-		if ignore, ok := sliceutil.Find(comments[f.File], applies); ok {
+		// An ignore that names an old value accepts only that change. A comment must name it, because
+		// the comment stays in the file and would otherwise hide later changes.
+		oldValue := r.oldValues[changeIDOf(f)]
+		commentApplies := func(i Ignore) bool { return i.suppresses(f.Rule, f.File) && i.oldValue() == oldValue }
+		applies := func(i Ignore) bool {
+			return i.suppresses(f.Rule, f.File) && (i.oldValue() == "" || i.oldValue() == oldValue)
+		}
+
+		if ignore, ok := sliceutil.Find(comments[f.File], commentApplies); ok {
 			return suppression{by: "comment", reason: ignore.Reason}, true
 		}
 		if slices.Contains(opts.Ignored, f.Rule) {

@@ -26,6 +26,7 @@ type DefaultChange struct {
 func (r *Report) findingsAfterUpgrade(sources []Source, opts Options) []finding.Finding {
 	opts.Release = *opts.UpgradeTo
 	opts.UpgradeTo = nil // Check would otherwise call this method again
+	opts.Base = nil
 	opts.Patch = release.Patch{}
 	opts.ReleaseAssumed = false
 

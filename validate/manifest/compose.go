@@ -18,6 +18,7 @@ import (
 type project struct {
 	*workspace
 	result  *Result
+	docs    []*node           // the files, with the override last
 	layers  []*node           // the services section of each file, with the override last
 	dotenv  map[string]string // the variables of the .env file in the same directory
 	configs *node             // the top-level configs section
@@ -88,6 +89,7 @@ func (w *workspace) newProject(r *Result, doc *node) *project {
 	return &project{
 		workspace: w,
 		result:    r,
+		docs:      []*node{doc},
 		layers:    []*node{doc.get("services")},
 		dotenv:    map[string]string{},
 		configs:   doc.get("configs"),
@@ -98,6 +100,7 @@ func (w *workspace) newProject(r *Result, doc *node) *project {
 func (p *project) addOverride(override *Result) {
 	if docs := override.parsed.docs; len(docs) > 0 {
 		override.Merged = true
+		p.docs = append(p.docs, docs[0])
 		p.layers = append(p.layers, docs[0].get("services"))
 	}
 }

@@ -167,21 +167,27 @@ func (s *service) applyRuntimeOptions(definition *node) {
 // a TARGET alone for an anonymous volume, or a mapping in the long syntax.
 func (p *project) readVolume(entry *node) mount {
 	var source, target string
+	var location Location
 	if entry.kind == yaml.MappingNode {
 		target = entry.text("target")
 		if entry.text("type") != "tmpfs" {
 			source = entry.text("source")
 		}
+		location = p.locate(p.substitute(source))
 	} else {
-		spec, _ := p.result.interpolate(entry.value, p.lookup)
+		spec, unset := p.result.interpolate(entry.value, p.lookup)
 		source, target = parseVolumeOption(spec)
 		if strings.HasPrefix(spec, ":") {
 			// The source is an unset variable. An empty source would mean an anonymous
 			// volume, so the entry as written stands in for the source.
 			source = entry.value
 		}
+		location = p.locate(source)
+		if unset != "" {
+			location = Location{Kind: UnknownLocation}
+		}
 	}
-	return mount{source: source, target: target, place: entry.Place, isVolume: isVolumeName(source)}
+	return mount{source: source, target: target, place: entry.Place, location: location, isVolume: isVolumeName(source)}
 }
 
 // isVolumeName reports whether the source of a Docker mount is the name of a volume. That

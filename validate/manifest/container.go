@@ -62,7 +62,6 @@ type container struct {
 	family           *family // nil if the container is not configured like a known image
 	hasKnownImage    bool    // the image belongs to family; otherwise the family is a guess
 	isReleaseCertain bool    // the tag is a supported version, "latest" or absent
-	isTooOld         bool    // the tag is a version before the oldest supported Kafka release
 }
 
 // readContainer adds the Kafka node of a container to r, or the reason why the node cannot
@@ -73,6 +72,9 @@ func (w *workspace) readContainer(r *Result, c container) {
 	}
 
 	c.identifyImage()
+	if c.PrecedesOldestRelease {
+		c.addOutdated(r)
+	}
 	cmd := c.interpret(r, c.startsKafka)
 
 	// A configuration file takes precedence over variables. First, the command may pass the
@@ -116,15 +118,33 @@ func (w *workspace) readContainer(r *Result, c container) {
 // identifyImage derives the family and the Kafka release from the container's image.
 func (c *container) identifyImage() {
 	c.image = parseImage(c.Image)
+	c.VersionPlace = c.imagePlace
 	c.family, c.hasKnownImage = familyOf(c.image, c.env)
 	if !c.hasKnownImage {
 		return
 	}
-	c.Release, c.isTooOld = c.family.releaseOf(c.image.tag)
+	c.Release, c.PrecedesOldestRelease = c.family.releaseOf(c.image.tag)
 	if c.family.kafkaVersions == nil {
 		c.Patch = release.PatchOf(c.image.tag)
 	}
 	c.isReleaseCertain = c.Release != nil || c.image.tag == "latest" || c.image.tag == ""
+}
+
+// addOutdated records a node that is too old to be checked, because it may be the base of an upgrade.
+func (c *container) addOutdated(r *Result) {
+	mode := "process.roles=" + unknownValue
+	if !isKRaft(c.env) {
+		if !c.env.isSet(VariableName(c.family.prefix, "zookeeper.connect")) {
+			return // the container runs a tool
+		}
+		mode = "zookeeper.connect=" + unknownValue
+	}
+
+	n := c.Node
+	n.Text = []byte(mode + "\n")
+	n.Lines = []finding.Place{{File: c.place.File, Line: c.place.Line}}
+	n.HasPersistentMount = c.hasPersistentMount()
+	r.Outdated = append(r.Outdated, n)
 }
 
 // reportUnclearServerStart leaves out a container that appears to run kafka-server-start

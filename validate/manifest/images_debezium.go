@@ -39,7 +39,7 @@ func (c *container) debeziumUsesZooKeeper() bool {
 	if c.Release != nil {
 		return *c.Release < release.V4_0
 	}
-	return c.isTooOld || c.env.isSet("ZOOKEEPER_CONNECT") || !c.env.isSet("NODE_ROLE")
+	return c.PrecedesOldestRelease || c.env.isSet("ZOOKEEPER_CONNECT") || !c.env.isSet("NODE_ROLE")
 }
 
 // debeziumProperties returns the properties that Debezium's image writes in KRaft mode.

@@ -35,6 +35,10 @@ type Node struct {
 	Release *release.Release
 	// Patch is the patch number in the tag or version, if it has one.
 	Patch release.Patch
+	// PrecedesOldestRelease is true if the tag is a version before the oldest supported release.
+	PrecedesOldestRelease bool
+	// VersionPlace is where Image is set.
+	VersionPlace finding.Place
 
 	// ClusterID is the ID with which the storage is formatted. It is empty if unknown.
 	ClusterID string
@@ -72,6 +76,8 @@ type Node struct {
 
 	// Storage maps each data directory to the volume that holds it.
 	Storage map[string]Volume
+	// HasPersistentMount is true if a volume outlives the container, whether or not Kafka uses it.
+	HasPersistentMount bool
 	// ProbedPorts lists the ports that must respond before the container is ready or healthy.
 	ProbedPorts []int
 	// BlockedProbe is the probe that cannot succeed until a pod is ready, or nil.
@@ -84,6 +90,8 @@ type Node struct {
 
 	// InPod is true if Kubernetes runs the node.
 	InPod bool
+	// Workload is the resource that creates the pod. It is the zero value outside of Kubernetes.
+	Workload Workload
 	// Ordered is the position that makes a StatefulSet create each pod only after the
 	// previous pod is ready. It is the zero Place if all pods are created at once.
 	Ordered finding.Place

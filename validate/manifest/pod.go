@@ -50,6 +50,7 @@ func (p pod) newContainer(spec *node, title string) container {
 		command:    spec.texts("args"),
 		memory:     spec.get("resources", "limits", "memory"),
 	}
+	c.Workload = p.workload(max(p.ordinal, 0))
 	c.readProbes()
 
 	if p.inStatefulSet() && p.text("spec", "podManagementPolicy") != "Parallel" {

@@ -19,14 +19,17 @@ func (p pod) readVolumeMount(entry *node) mount {
 	for _, volume := range p.spec.list("volumes") {
 		if volume.text("name") == m.name {
 			p.applyVolume(&m, volume, entry)
+			m.location = p.locate(volume)
 		}
 	}
 	for _, claim := range p.list("spec", "volumeClaimTemplates") {
 		if claim.text("metadata", "name") == m.name {
 			m.source = p.privateSource(m.name)
+			m.location = newLocation(Claim, m.name+"-"+p.name, p.namespace())
 			p.applyClaim(&m, claim)
 		}
 	}
+	m.location = m.location.below(m.subPath).below(entry.text("subPathExpr"))
 	if m.source == "" {
 		return m
 	}

@@ -47,6 +47,9 @@ type Result struct {
 
 	// LeftOut lists the nodes that could not be checked.
 	LeftOut []LeftOut
+	// Outdated has the nodes among LeftOut whose version is older than the oldest supported release.
+	// Their Text shows only whether they use ZooKeeper.
+	Outdated []Node
 	// Unknown lists the settings of Nodes whose values are not in the files.
 	Unknown []finding.Skipped
 	// Scattered is true if parts of the cluster are in other files, so more parts may exist.

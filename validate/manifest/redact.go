@@ -47,6 +47,14 @@ func (n *Node) redactSecrets() {
 		at.Excerpt = release.HideSecrets(at.Excerpt)
 	}
 	redact(&n.ClusterIDPlace)
+	redact(&n.VersionPlace)
+	redact(&n.Workload.NamePlace)
+	redact(&n.Workload.ClusterPlace)
+	redact(&n.Workload.ReplicasPlace)
+	for dir, volume := range n.Storage {
+		redact(&volume.Place)
+		n.Storage[dir] = volume
+	}
 	for i := range n.Lines {
 		redact(&n.Lines[i])
 	}

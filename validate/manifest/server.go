@@ -108,7 +108,7 @@ func (w *workspace) configureFromCall(c *container, cmd *command, call serverCal
 	case call.content == shell.Computed:
 		return nil, fmt.Errorf("kafka-server-start reads the file %s, whose content is unknown",
 			showPath(call.args.file))
-	case c.isTooOld:
+	case c.PrecedesOldestRelease:
 		return nil, errors.New(c.describeOldImage())
 	case call.argsErr != nil:
 		return nil, call.argsErr
@@ -156,7 +156,7 @@ func (cmd *command) configuresKRaft(content string, overrides []string) bool {
 // The effects are the commands that run before kafka-server-start.
 func (c *container) whyServerUnchecked(err error, effects [][]string) obstacle {
 	reason := err.Error()
-	if c.isTooOld {
+	if c.PrecedesOldestRelease {
 		return obstacle{reason: reason, advice: tooOldToCheck} // the generated file could not be checked either
 	}
 	if program := lastUnknownProgram(effects); program != nil {

@@ -15,6 +15,8 @@ type Volume struct {
 	// Source identifies the volume or the host directory. It is empty if the data is
 	// deleted together with the container.
 	Source string
+	// Location identifies the directory across versions of the manifest.
+	Location Location
 	// Root is true if the directory is the root of a file system.
 	Root bool
 	// Size is the size of the disk in bytes, or 0 if unknown.
@@ -32,6 +34,8 @@ type mount struct {
 	subPath string // the mounted part of a pod's volume; empty for the whole volume
 	source  string // the volume or host path; empty if it is deleted with the container
 	place   finding.Place
+
+	location Location // where the content of target persists
 
 	isVolume bool // the source is a volume instead of a host directory
 	isDisk   bool // the source is the root of a dedicated file system
@@ -79,16 +83,22 @@ func (c *container) mountOf(name string) mount {
 // volumeOf returns where a directory of the container is stored.
 func (c *container) volumeOf(dir string) Volume {
 	m := c.mountOf(dir)
-	if m.source == "" || c.anonymousVolumeBetween(m.target, dir) != "" {
+	if c.anonymousVolumeBetween(m.target, dir) != "" {
 		return Volume{Place: m.place}
 	}
 
 	subdirectory := strings.TrimPrefix(path.Clean(dir), m.target)
+	if m.source == "" {
+		return Volume{Location: m.location.below(subdirectory), Place: m.place}
+	}
+
 	volume := Volume{
 		Source: m.source + subdirectory,
 		Root:   m.isDisk && subdirectory == "",
 		Size:   m.size,
 		Place:  m.place,
+
+		Location: m.location.below(subdirectory),
 	}
 	if volume.Root {
 		volume.LostAndFound = m.claim.lostAndFound

@@ -18,6 +18,8 @@ import (
 // checkStorage records the volume of each data directory. It reports a container that has
 // a volume for data but stores no data on any volume.
 func (c *container) checkStorage(node *config.Node) {
+	c.HasPersistentMount = c.hasPersistentMount()
+
 	// The default data directory of an unknown image is unknown, too.
 	if !c.hasKnownImage && !node.IsSet("log.dirs") {
 		return
@@ -27,6 +29,7 @@ func (c *container) checkStorage(node *config.Node) {
 		c.Storage[dir] = c.volumeOf(dir)
 	}
 	c.Storage[node.MetadataLogDir] = c.volumeOf(node.MetadataLogDir)
+	c.HasPersistentMount = c.HasPersistentMount || c.persistsData()
 
 	if slices.Contains(c.Unknown, "log.dirs") {
 		return // the data may be on any volume
@@ -44,6 +47,13 @@ func (c *container) checkStorage(node *config.Node) {
 	if dataMount, found := sliceutil.Find(c.mounts, c.family.isDataMount); found {
 		c.reportUnusedVolume(dataMount, node.LogDirs[0])
 	}
+}
+
+// hasPersistentMount reports whether a mount that looks like a place for data outlives the container.
+func (c *container) hasPersistentMount() bool {
+	return slices.ContainsFunc(c.mounts, func(m mount) bool {
+		return m.location.Kind != Ephemeral && c.family != nil && c.family.isDataMount(m)
+	})
 }
 
 // persistsData reports whether any data directory outlives the container.

@@ -189,6 +189,7 @@ func (res resource) newStrimziNode(name string) Node {
 	n.Release, _ = apacheFamily.releaseOf(version)
 	if version != "" {
 		n.Image = "Kafka " + version
+		n.VersionPlace = res.at("spec", "kafka", "version")
 	}
 	return n
 }
@@ -203,6 +204,13 @@ func (res resource) addStrimziNodes(pods []strimziPod) {
 		props := res.strimziProperties(p, voters)
 		n := res.newStrimziNode(fmt.Sprintf("KafkaNodePool/%s[%d]", p.name(), p.index))
 		n.Storage = p.storage()
+		n.HasPersistentMount = slices.ContainsFunc(p.volumes(), func(v strimziVolume) bool {
+			return v.text("type") == "persistent-claim"
+		})
+		n.Workload = p.workload(p.index)
+		n.Workload.Cluster = res.name()
+		n.Workload.ClusterPlace = res.at("metadata", "name")
+		n.Workload.MetadataVersion = res.text("spec", "kafka", "metadataVersion")
 		n.writeProperties(n.Name+" of Kafka/"+res.name(), p.Place, props, res.result)
 
 		// Faults of the cluster or of a pool are reported only for its first node.
@@ -260,7 +268,12 @@ func (p strimziPod) storage() map[string]Volume {
 		case "ephemeral":
 			storage[v.logDir] = Volume{Place: v.Place}
 		case "persistent-claim":
-			storage[v.logDir] = Volume{Source: v.logDir, Size: parseBytes(v.text("size")), Place: v.Place}
+			storage[v.logDir] = Volume{
+				Source:   v.logDir,
+				Location: p.locate(v),
+				Size:     parseBytes(v.text("size")),
+				Place:    v.Place,
+			}
 		}
 	}
 	return storage

@@ -34,7 +34,7 @@ func (w *workspace) addFromVariables(r *Result, c *container, cmd *command) {
 	// release is supported and that the command leaves the file unchanged.
 	configMount := c.configMount()
 	mountsHostFile := configMount != nil && configMount.isRelativeBind()
-	if mountsHostFile && !c.isTooOld && commandChange == "" {
+	if mountsHostFile && !c.PrecedesOldestRelease && commandChange == "" {
 		r.addMounted(c.Name, configMount.source, c.whyMountMayChange())
 		return
 	}
@@ -105,9 +105,9 @@ func (c *container) whyConfigUnknown(props settings, commandChange string) obsta
 		func(key string) bool { return !props.has(key) })
 
 	switch {
-	case c.isTooOld && props.has("process.roles"):
+	case c.PrecedesOldestRelease && props.has("process.roles"):
 		return obstacle{reason: c.describeOldImage(), advice: tooOldToCheck}
-	case c.isTooOld:
+	case c.PrecedesOldestRelease:
 		reason := fmt.Sprintf("%s is older than Kafka %s and uses ZooKeeper", c.Image, release.Oldest())
 		return obstacle{reason: reason, advice: tooOldToCheck}
 	case commandChange != "":

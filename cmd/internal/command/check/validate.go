@@ -27,6 +27,7 @@ type validateOptions struct {
 
 	// Input.
 	configs      []string // the values of --config, which are treated like PATH arguments
+	base         string   // the previous version of the paths, or empty
 	settingsFile string   // empty for ./.kraftctl.yaml
 	overrides    cli.Overrides
 	resolve      bool // follow references to the environment and to files outside PATH
@@ -92,6 +93,10 @@ would reject or ignore, and the defaults that change.
 If you start Kafka with --override, pass the same settings with --set. They apply to every
 .properties file.
 
+To review a change to a running cluster, pass the previous version as --base: a directory, or a file
+of rendered manifests. The command then warns about changes to IDs, roles, storage, voters, internal
+listeners and the Kafka version that would harm the cluster. See 'kraftctl help review-change'.
+
 To suppress the findings of a rule, do one of the following:
   - Add the comment "# kraftctl:ignore RULE reason" anywhere in the configuration file.
   - List the rule under "ignore" in the .kraftctl.yaml file in your working directory.
@@ -109,6 +114,7 @@ Exit codes:
   kraftctl validate /etc/kafka/server.properties
   docker inspect my-kafka | kraftctl validate -
   helm template kafka charts/kafka --values production.yaml | kraftctl validate -
+  kraftctl validate --base ../main configs/
   kraftctl validate --profile production --kafka-version 3.9 configs/
   kraftctl validate --upgrade-from 3.9 --kafka-version 4.3 configs/
   kraftctl validate --output sarif configs/ > findings.sarif
@@ -150,6 +156,8 @@ func (o *validateOptions) register(app *cli.App, cmd *cobra.Command) {
 		"read kraftctl settings from this `file` (default: ./.kraftctl.yaml, if it exists)")
 	flags.StringArrayVarP(&o.configs, "config", "c", nil, "check this `file`, the same as a PATH argument (repeatable)")
 	flags.StringSliceVar(&o.Ignored, "ignore", nil, "suppress the findings of this `rule` (repeatable)")
+	flags.StringVar(&o.base, "base", "",
+		"warn about unsafe changes from the previous version in this directory or manifest `file`")
 	flags.StringVar(&o.baseline, "baseline", "", "suppress the findings recorded in this baseline `file`")
 	flags.BoolVar(&o.writeBaseline, "write-baseline", false,
 		"record the current findings in the --baseline file instead of reporting them")
@@ -190,6 +198,12 @@ func runValidate(app *cli.App, o *validateOptions, isFlagSet func(name string) b
 	found, err := o.findSources(app, files, paths)
 	if err != nil {
 		return err
+	}
+	if o.base != "" {
+		if o.Base, err = o.findBase(app, files, paths); err != nil {
+			return cli.UsageError(fmt.Errorf("cannot read --base %s: %w", o.base, err),
+				"pass a directory or a file of manifests, which may be empty if there is no previous version")
+		}
 	}
 	detected, err := o.configureLinter(app, isFlagSet, found, paths)
 	if err != nil {
@@ -257,6 +271,23 @@ func (o *validateOptions) findSources(app *cli.App, files fileSystem, paths []st
 		return nil, cli.UsageError(err, "pass a file, a directory, a quoted glob pattern, or - for standard input")
 	}
 	return found, nil
+}
+
+// findBase reads the previous version of paths, with the same restrictions as the current one.
+func (o *validateOptions) findBase(app *cli.App, current fileSystem, paths []string) (*validate.Base, error) {
+	if o.base == validate.Stdin {
+		return nil, errors.New("only PATH can be standard input")
+	}
+	files, err := o.filesUnder([]string{o.base})
+	if err != nil {
+		return nil, err
+	}
+
+	lookupEnv := app.LookupEnv
+	if !o.resolve {
+		lookupEnv = nil
+	}
+	return validate.FindBase(files, current, lookupEnv, o.base, paths)
 }
 
 // printReport writes the report in the format that --output selects.

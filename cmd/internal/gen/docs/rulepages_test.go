@@ -114,6 +114,10 @@ func reportedBy(rule output.RuleInfo) (string, error) {
 
 // reportedByValidate is like reportedBy, for a rule of package validate.
 func reportedByValidate(rule output.RuleInfo) string {
+	if rule.Slug == "unsafe-change" {
+		return "`kraftctl validate --base`, which compares a configuration with its previous version."
+	}
+
 	text := "`kraftctl validate` and `kraftctl doctor`, when they check a node's configuration."
 	if rule.Scope == validate.ScopeCluster {
 		text = "`kraftctl validate` and `kraftctl doctor`, when they check the configuration of a cluster."

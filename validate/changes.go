@@ -1,0 +1,348 @@
+package validate
+
+// This file reports the differences from a [Base] that would harm a running cluster. They are always
+// warnings, because the base may never have been deployed. An unknown value is never a difference.
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+// unsafeChange reports the changes that no rule about a single version describes.
+var unsafeChange = &Rule{Rule: warning("unsafe-change")}
+
+// oldValueMark precedes the old value in the ignore comment that accepts a change.
+const oldValueMark = "was="
+
+// A change is a finding about a difference from the base.
+type change struct {
+	*draft
+	oldValue string
+
+	// isPerNode is true if each line that makes the change affects another disk. Any other change
+	// is reported once for its cluster, however many files repeat it.
+	isPerNode bool
+}
+
+// A comparison has both versions of one cluster, and collects the changes.
+type comparison struct {
+	before  []*node    // all nodes of the base
+	after   []*node    // all current nodes
+	pairs   []nodePair // the nodes that run Kafka in both versions, with controllers first
+	removed []*node    // the nodes of the base that are certainly gone
+	partial bool       // the base may have more nodes
+
+	changes []*change
+}
+
+// add records a change at a key of a current node.
+func (c *comparison) add(rule *Rule, n *node, key, oldValue, format string, args ...any) *change {
+	f := &draft{rule: rule, node: n, Finding: rule.At(n.place(key), format, args...)}
+	f.Key = key
+	f.Cluster = n.cluster
+
+	added := &change{draft: f.warn(), oldValue: strings.Join(strings.Fields(oldValue), "")}
+	c.changes = append(c.changes, added)
+	return added
+}
+
+// explain sets the consequence and the fix of a change.
+func (ch *change) explain(why string, fix finding.Fix) *change {
+	ch.Why = why
+	ch.Fix = fix
+	return ch
+}
+
+// placeAt moves a change to a place in a manifest, unless the place is unknown.
+func (ch *change) placeAt(place finding.Place) *change {
+	if place.File != "" {
+		ch.Place = place
+	}
+	return ch
+}
+
+// addChanges compares nodes with opts.Base, and adds the findings to the report.
+func (r *Report) addChanges(nodes []*node, opts Options) {
+	base := opts.Base
+	baseOpts := Options{
+		Release:    opts.Release,
+		Reading:    opts.Reading,
+		Metas:      base.Metas,
+		OneCluster: opts.OneCluster,
+		Partial:    opts.Partial || base.Partial,
+	}
+	oldNodes := readNodes(base.Sources, baseOpts)
+	successors := base.pair(oldNodes, nodes)
+	r.Notes = append(r.Notes,
+		fmt.Sprintf("compared %d of %s with the base", len(successors), text.Count(len(nodes), "node")))
+
+	r.oldValues = map[changeID]string{}
+	maskAll := newValueMasker(slices.Concat(nodes, oldNodes))
+	for _, old := range clustersOf(oldNodes, baseOpts) {
+		c := base.newComparison(old.nodes, successors, opts)
+		c.partial = mayHaveMoreNodes(old.nodes, baseOpts)
+		c.check()
+
+		for _, repeats := range sliceutil.GroupBy(c.changes, (*change).identity) {
+			f := mergeRepeats(repeats, maskAll)
+			r.Findings = append(r.Findings, f)
+			r.oldValues[changeIDOf(&f)] = maskAll(repeats[0].oldValue)
+		}
+	}
+
+	slices.SortStableFunc(r.Findings, func(a, b finding.Finding) int {
+		return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line))
+	})
+}
+
+// identity returns a key that is equal for the repeats of one change within a cluster.
+func (ch *change) identity() string {
+	if ch.isPerNode {
+		return fmt.Sprint(ch.Rule, ch.Key, ch.File, ch.Line)
+	}
+	return ch.Rule + ch.oldValue
+}
+
+// mergeRepeats returns the finding for a change that several nodes may make.
+func mergeRepeats(repeats []*change, maskAll func(string) string) finding.Finding {
+	first := repeats[0]
+	if others := len(repeats) - 1; others > 0 && first.node.isPropertiesFile() { // otherwise, NodeNames lists them
+		first.evidence("the change also applies to %s", text.Count(others, "other node"))
+	}
+	first.Fix = first.Fix.Thenf("To accept this change, add this comment to the file: # %s %s %s%s",
+		ignoreMark, first.Rule, oldValueMark, first.oldValue)
+
+	f := first.finish(maskAll)
+	f.NodeNames = nodeNames(sliceutil.Map(repeats, func(ch *change) *draft { return ch.draft }))
+	return f
+}
+
+// changeID identifies the finding about a change within a report.
+type changeID struct {
+	file    string
+	line    int
+	message string
+}
+
+func changeIDOf(f *finding.Finding) changeID {
+	return changeID{file: f.File, line: f.Line, message: f.Message}
+}
+
+// isChange reports whether a finding is about a difference from the base.
+func (r *Report) isChange(f *finding.Finding) bool {
+	_, exists := r.oldValues[changeIDOf(f)]
+	return exists
+}
+
+// oldValue returns the value that the reason of an ignore names, or "" if it names none.
+func (i Ignore) oldValue() string {
+	word, _, _ := strings.Cut(i.Reason, " ")
+	if value, isMarked := strings.CutPrefix(word, oldValueMark); isMarked {
+		return value
+	}
+	return ""
+}
+
+// newComparison returns the comparison for a cluster of the base.
+func (b *Base) newComparison(before []*node, successors map[*node]*node, opts Options) *comparison {
+	c := &comparison{before: before}
+	isListed := map[*node]bool{}
+	for _, old := range before {
+		current := successors[old]
+		if current == nil || current.isInNoCluster() {
+			continue
+		}
+
+		c.pairs = append(c.pairs, nodePair{before: old, after: current})
+		if !isListed[current] {
+			c.after = append(c.after, current.peers...)
+			for _, peer := range current.peers {
+				isListed[peer] = true
+			}
+		}
+	}
+	slices.SortStableFunc(c.pairs, func(a, b nodePair) int {
+		return sliceutil.CompareTrueFirst(a.before.controller, b.before.controller)
+	})
+
+	c.removed = sliceutil.Filter(before, func(old *node) bool {
+		return successors[old] == nil && b.isRemoved(old, c.after, opts)
+	})
+	return c
+}
+
+// check records the changes of the cluster.
+func (c *comparison) check() {
+	if len(c.pairs) == 0 || !slices.ContainsFunc(c.before, (*node).keepsData) {
+		return
+	}
+
+	for _, p := range c.pairs {
+		c.checkMigration(p)
+	}
+
+	// The remaining checks apply to nodes that use KRaft in both versions.
+	usesKRaft := func(n *node) bool { return n.kraft || n.isUnknown(rolesKey) }
+	c.pairs = sliceutil.Filter(c.pairs, func(p nodePair) bool { return usesKRaft(p.before) && usesKRaft(p.after) })
+	if len(c.pairs) == 0 {
+		return
+	}
+
+	for _, p := range c.pairs {
+		c.checkRoles(p)
+		if !p.before.keepsData() {
+			continue
+		}
+
+		// The IDs and the version matter only if the node still has its old disk.
+		c.checkStorage(p)
+		if p.sharesDisk() {
+			c.checkClusterID(p)
+			c.checkNodeID(p)
+			c.checkVersion(p)
+		}
+	}
+
+	if c.pairs[0].after.src.Container.IsStrimzi {
+		c.checkNodePools()
+		return
+	}
+	c.checkQuorum()
+	c.checkConnections()
+}
+
+// clusterIDSource returns the manifest entry or the meta.properties file with the node's cluster ID.
+func (n *node) clusterIDSource() (*metaFile, bool) {
+	return sliceutil.Find(n.metas, func(m *metaFile) bool {
+		isKnown := m.ClusterID != "" && !config.HasReference(m.ClusterID)
+		return isKnown && (m.ClusterIDPlace != nil || n.isPropertiesFile())
+	})
+}
+
+func (c *comparison) checkClusterID(p nodePair) {
+	old, hadID := p.before.clusterIDSource()
+	current, hasID := p.after.clusterIDSource()
+	if !hadID || !hasID || old.ClusterID == current.ClusterID {
+		return
+	}
+
+	c.add(ClusterIDDiffers, p.after, "cluster.id", old.ClusterID,
+		"the cluster ID changes from %s to %s", old.ClusterID, current.ClusterID).
+		placeAt(current.place("cluster.id")).
+		explain("The disks were formatted with the old ID. Kafka's storage tool will reject them, "+
+			"and the nodes will not start.",
+			finding.Fixf("Keep the cluster ID %s.", old.ClusterID))
+}
+
+// isRenumbered reports whether the node's ID changes. Strimzi assigns the IDs itself.
+func (p nodePair) isRenumbered() bool {
+	isKnown := func(n *node) bool { return n.hasID && !n.isUnknown(n.idKey()) && !n.src.Container.IsStrimzi }
+	return isKnown(p.before) && isKnown(p.after) && p.before.id != p.after.id
+}
+
+func (c *comparison) checkNodeID(p nodePair) {
+	if !p.isRenumbered() {
+		return
+	}
+
+	key := p.after.idKey()
+	c.add(MetaNodeIDDiffers, p.after, key, fmt.Sprint(p.before.id),
+		"%s changes from %d to %d, but the node keeps its log directory", key, p.before.id, p.after.id).
+		explain(fmt.Sprintf("The node will fail to start, because its meta.properties has node ID %d.", p.before.id),
+			finding.Fixf("Keep node ID %d. To use another ID, add a new node with its own disk.", p.before.id)).
+		isPerNode = true
+}
+
+// checkRoles reports a node that loses a role or becomes a controller. A controller that also becomes
+// a broker is like an added broker.
+func (c *comparison) checkRoles(p nodePair) {
+	isKnown := func(n *node) bool { return n.kraft && !n.hasInvalidRole }
+	if !isKnown(p.before) || !isKnown(p.after) {
+		return
+	}
+
+	var why string
+	var fix finding.Fix
+	switch {
+	case p.before.broker && !p.after.broker:
+		why = "The node will no longer serve its replicas. Partitions without another replica will go offline."
+		fix = finding.Advice("Keep the broker role until you have reassigned the node's partitions to other brokers.")
+	case p.before.controller && !p.after.controller:
+		why = "The node remains a voter, but will no longer vote. Without a majority, the quorum has no leader."
+		fix = finding.Advice("Keep the controller role until the node is no longer a voter.").See(p.quorumTopic())
+	case !p.before.controller && p.after.controller:
+		why = "The role alone does not make the node a voter, and Kafka does not support adding static voters."
+		fix = finding.Advice("Keep the roles, or follow the procedure for adding a voter.").See(p.quorumTopic())
+	default:
+		return
+	}
+
+	oldRoles := p.before.roleNames()
+	c.add(unsafeChange, p.after, rolesKey, oldRoles,
+		"%s changes from %s to %s", rolesKey, oldRoles, p.after.roleNames()).
+		explain(why, fix).
+		isPerNode = true
+}
+
+func (n *node) roleNames() string {
+	return strings.Join(config.Roles{Broker: n.broker, Controller: n.controller}.Names(), ",")
+}
+
+// checkMigration reports a ZooKeeper broker that switches to KRaft without having taken part in a
+// migration.
+func (c *comparison) checkMigration(p nodePair) {
+	usedZooKeeper := p.before.IsSet(zookeeperKey) && !p.before.IsSet(rolesKey) && !p.before.IsSet(migrationKey)
+	if !usedZooKeeper || !p.after.kraft || !p.before.keepsData() {
+		return
+	}
+
+	c.add(unsafeChange, p.after, rolesKey, "zookeeper",
+		"%s switches the broker from ZooKeeper to KRaft without a migration", rolesKey).
+		explain("The topics are registered only in ZooKeeper, so the KRaft cluster will not have them.",
+			finding.Advice("Migrate the cluster on Kafka 3.9 first.").See("upgrade"))
+}
+
+// checkVersion reports a downgrade to an older release line, and an upgrade that skips a required
+// version. It uses the versions in the manifests, because [Options.Release] is the same for both.
+func (c *comparison) checkVersion(p nodePair) {
+	old := p.before.src.Container
+	current := p.after.src.Container
+	if current.Release == nil {
+		return
+	}
+
+	// Kafka 4 requires metadata.version 3.3-IV3 or later.
+	if old.PrecedesOldestRelease && *current.Release >= release.V4_0 {
+		c.add(unsafeChange, p.after, "image", old.Image,
+			"the image is upgraded directly from a version before Kafka 3.3 to Kafka %s", current.Release).
+			placeAt(current.VersionPlace).
+			explain("Kafka 4 cannot read the metadata of a cluster whose metadata.version is older than 3.3.",
+				finding.Advice("Upgrade to Kafka 3.9 and upgrade metadata.version first.").See("upgrade"))
+	}
+
+	if old.Release == nil || *old.Release <= *current.Release {
+		return
+	}
+
+	// Strimzi can hold the metadata version back, so that an upgrade can be rolled back.
+	pinned, _, _ := strings.Cut(old.Workload.MetadataVersion, "-")
+	if level, err := release.Parse(pinned); err == nil && level <= *current.Release {
+		return
+	}
+
+	c.add(unsafeChange, p.after, "version", old.Release.String(),
+		"the version is downgraded from Kafka %s to %s", old.Release, current.Release).
+		placeAt(current.VersionPlace).
+		explain(fmt.Sprintf("If the cluster was formatted with Kafka %s, or its feature levels were upgraded, "+
+			"the nodes will fail to start.", old.Release),
+			finding.Fixf("Stay on Kafka %s, unless 'kraftctl preflight' confirms that Kafka %s can load the metadata.",
+				old.Release, current.Release).See("upgrade"))
+}

@@ -1,0 +1,348 @@
+package validate
+
+// This file reports changes to the voters, and to the connections between the nodes.
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+const effectOfNewVoters = "Kafka does not support changing a static quorum. New voters with empty logs can elect " +
+	"a leader among themselves, and the cluster then loses its topics."
+
+// quorumTopic returns the help topic about changing the voters of the node's quorum.
+func (p nodePair) quorumTopic() string {
+	if len(p.before.voters) > 0 {
+		return "static-voters"
+	}
+	return "controllers"
+}
+
+// voterIDs returns the sorted IDs of the node's static voters.
+func (n *node) voterIDs() []int32 {
+	ids := sliceutil.Map(n.voters, func(v config.Voter) int32 { return v.ID })
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
+// checkQuorum reports changed static voters, and controllers that disappear.
+func (c *comparison) checkQuorum() {
+	// The controllers' lists define the quorum. A broker's list only leads it to the controllers.
+	deciding := sliceutil.Filter(c.pairs, func(p nodePair) bool { return p.before.controller })
+	if len(deciding) == 0 {
+		deciding = c.pairs
+	}
+
+	count := len(c.changes)
+	for _, p := range deciding {
+		c.checkVoters(p)
+	}
+	if len(c.changes) > count {
+		return // the removed controllers are a part of that change
+	}
+
+	removed := sliceutil.Filter(c.removed, func(n *node) bool { return n.controller && !c.hasController(n) })
+	if len(removed) == 0 {
+		return
+	}
+
+	names := sliceutil.Map(removed, func(n *node) string {
+		if n.hasID {
+			return fmt.Sprint(n.id)
+		}
+		return afterLast(n.src.Path, '#')
+	})
+	p := deciding[0]
+	ch := c.add(unsafeChange, p.after, p.after.firstSetKey(votersKey, bootstrapKey), strings.Join(names, ","),
+		"the change removes %s [%s]", text.Count(len(removed), "controller"), strings.Join(names, ",")).
+		explain("A deleted controller remains a voter. Without a majority of the voters, the quorum has no leader.",
+			finding.Advice("Keep each controller until it is no longer a voter.").See(p.quorumTopic()))
+	if workload := p.after.src.Container.Workload; workload.Name == removed[0].src.Container.Workload.Name {
+		ch.placeAt(workload.ReplicasPlace)
+	}
+}
+
+// hasController reports whether a current controller has the ID of a node of the base.
+func (c *comparison) hasController(old *node) bool {
+	return old.hasID && slices.ContainsFunc(c.after, func(n *node) bool { return n.controller && n.id == old.id })
+}
+
+// checkVoters compares the static voters of one node.
+func (c *comparison) checkVoters(p nodePair) {
+	oldIDs := p.before.voterIDs()
+	newIDs := p.after.voterIDs()
+	if len(oldIDs) == 0 || p.after.isUnknown(votersKey) {
+		return
+	}
+	oldValue := strings.Trim(text.IDList(oldIDs), "[]")
+
+	if len(newIDs) == 0 {
+		if p.after.controller && p.after.IsSet(bootstrapKey) && p.after.text(votersKey) == "" {
+			c.add(unsafeChange, p.after, bootstrapKey, "static",
+				"the quorum changes from static (%s) to dynamic", votersKey).
+				explain("The setting does not convert the quorum. Unless it has been converted, the controllers "+
+					"will have no voters, and no leader can be elected.",
+					finding.Advice("Convert the quorum first, which requires Kafka 4.1 or later.").See("controllers"))
+		}
+		return
+	}
+
+	if !slices.Equal(oldIDs, newIDs) {
+		if !slices.Equal(c.renumber(oldIDs), newIDs) { // otherwise, the node IDs have been reported
+			why := effectOfNewVoters
+			if !slices.ContainsFunc(newIDs, func(id int32) bool { return !slices.Contains(oldIDs, id) }) {
+				why = "Kafka does not support changing a static quorum. " +
+					"The remaining voters may lack committed metadata."
+			}
+			c.add(unsafeChange, p.after, votersKey, oldValue,
+				"the static voters change from %s to %s", text.IDList(oldIDs), text.IDList(newIDs)).
+				explain(why, finding.Advice("Keep the voters, or follow a tested procedure.").See("static-voters"))
+		}
+		return
+	}
+
+	// A minority of the voters can be replaced under their old IDs.
+	moved := sliceutil.Filter(p.before.voters, func(old config.Voter) bool {
+		current, _ := p.after.voter(old.ID)
+		return isNamed(old.Host) && isNamed(current.Host) && hostsDiffer(old.Host, current.Host)
+	})
+	if len(oldIDs) > 1 && 2*len(moved) >= len(oldIDs) {
+		hosts := sliceutil.Map(moved, func(v config.Voter) string { return v.Host })
+		c.add(unsafeChange, p.after, votersKey, strings.Join(sortedSet(hosts), ","),
+			"%d of the %d static voters change their hosts", len(moved), len(oldIDs)).
+			explain("Unless the old and new names lead to the same nodes, the quorum will lose its majority "+
+				"during a rolling restart. Voters with empty disks can elect a leader that has no topics.",
+				finding.Advice("Change the host of one voter at a time.").See("static-voters"))
+	}
+}
+
+// renumber returns the sorted IDs that nodes of the base have on their old disks in the current version.
+func (c *comparison) renumber(oldIDs []int32) []int32 {
+	ids := slices.Clone(oldIDs)
+	for _, p := range c.pairs {
+		if i := slices.Index(oldIDs, p.before.id); i >= 0 && p.isRenumbered() && p.sharesDisk() {
+			ids[i] = p.after.id
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// checkNodePools reports the Strimzi pools that disappear, and those that add or remove controllers.
+// Strimzi uses a static quorum.
+func (c *comparison) checkNodePools() {
+	anchor := c.pairs[0].after
+
+	for _, oldPool := range sliceutil.GroupBy(c.before, poolOf) {
+		old := oldPool[0]
+		name := poolOf(old)
+		if slices.ContainsFunc(oldPool, func(n *node) bool { return !slices.Contains(c.removed, n) }) {
+			continue
+		}
+		if old.keepsData() || old.controller {
+			c.add(unsafeChange, anchor, "KafkaNodePool", name, "node pool %s is removed or has no replicas", name).
+				placeAt(anchor.src.Container.Workload.NamePlace).
+				explain("Strimzi will delete the pool's pods. The cluster will lose the replicas and voters on them.",
+					finding.Fixf("Keep node pool %s while it has partition replicas or controllers.", name))
+		}
+	}
+
+	// A renamed pool and a changed role have their own findings.
+	for _, pool := range sliceutil.GroupBy(sliceutil.Filter(c.after, isController), poolOf) {
+		workload := pool[0].src.Container.Workload
+		var oldPool []*node
+		if p, found := sliceutil.Find(c.pairs, func(p nodePair) bool { return p.after == pool[0] }); found {
+			oldPool = sliceutil.Filter(c.before, func(n *node) bool { return poolOf(n) == poolOf(p.before) })
+		}
+
+		hasUnknownSize := func(n *node) bool { return n.src.Container.Workload.HasUnknownReplicas }
+		if len(oldPool) == len(pool) || slices.ContainsFunc(slices.Concat(oldPool, pool), hasUnknownSize) {
+			continue
+		}
+		c.add(unsafeChange, pool[0], "replicas", fmt.Sprintf("%s:%d", workload.Name, len(oldPool)),
+			"the controllers in node pool %s change from %d to %d", workload.Name, len(oldPool), len(pool)).
+			placeAt(workload.ReplicasPlace).
+			explain("The controllers of a Strimzi cluster are static voters, which Kafka cannot change. "+
+				"The quorum can lose its majority, or elect a leader with an empty log.",
+				finding.Advice("Keep the number of controllers.").See("static-voters"))
+	}
+}
+
+// An obstacle is the reason why one node cannot connect to another.
+type obstacle int
+
+const (
+	noObstacle obstacle = iota
+	otherName
+	otherPort
+	otherProtocol
+)
+
+// protocolObstacle compares the protocols of two ends, of which an empty one is unknown.
+func protocolObstacle(client, server string) obstacle {
+	if client != "" && server != "" && client != server {
+		return otherProtocol
+	}
+	return noObstacle
+}
+
+// replicationObstacle returns why a follower cannot fetch from a leader. The follower looks up its own
+// inter-broker listener in the leader's registration, so the port may change.
+func replicationObstacle(follower, leader *node) obstacle {
+	isKnown := follower.interBroker != "" && !follower.isUnknown(interProtocolKey) && len(leader.advertised) > 0
+	if !follower.broker || !leader.broker || !isKnown {
+		return noObstacle
+	}
+	if _, exists := findEndpoint(leader.advertised, follower.interBroker); !exists {
+		return otherName
+	}
+	return protocolObstacle(follower.protocol(follower.interBroker), leader.protocol(follower.interBroker))
+}
+
+// quorumObstacle returns why a node cannot use a controller.
+func quorumObstacle(client, controller *node) obstacle {
+	name := client.controllerName()
+	if !controller.controller || name == "" || controller.controllerName() == "" {
+		return noObstacle
+	}
+
+	// Since Kafka 3.9, a node looks up the leader's endpoint by its own listener name. Only a broker
+	// with static voters does not depend on that.
+	needsName := client.controller || len(client.bootstrap) > 0 && len(client.voters) == 0
+	if needsName && client.Release >= release.V3_9 && !controller.isControllerName(name) {
+		return otherName
+	}
+
+	ports := client.portsOf(controller)
+	listeners := sliceutil.Filter(controller.listeners, func(e config.Endpoint) bool {
+		return controller.isControllerName(e.Name)
+	})
+	isContacted := func(e config.Endpoint) bool { return slices.Contains(ports, e.Port) }
+	if reached, ok := sliceutil.Find(listeners, isContacted); ok {
+		return protocolObstacle(client.protocol(name), reached.Protocol)
+	}
+
+	// A port that the controller itself lists may be forwarded to its listener.
+	isForwarded := slices.ContainsFunc(controller.portsOf(controller), func(port int) bool {
+		return slices.Contains(ports, port)
+	})
+	if len(ports) > 0 && len(listeners) > 0 && !isForwarded {
+		return otherPort
+	}
+	return protocolObstacle(client.protocol(name), controller.protocol(controller.controllerName()))
+}
+
+// portsOf returns the ports on which the node may contact a controller.
+func (n *node) portsOf(controller *node) []int {
+	if voter, isVoter := n.voter(controller.id); isVoter && controller.hasID {
+		return []int{voter.Port}
+	}
+	return sliceutil.Map(n.bootstrap, func(address config.HostPort) int { return address.Port })
+}
+
+// rollingObstacle returns why a node that has been restarted cannot talk to a peer that has not. An
+// obstacle that also exists within one version is not caused by the restart, and has its own rule.
+func rollingObstacle(between func(client, server *node) obstacle, restarted, peer nodePair) obstacle {
+	either := func(a, b *node) obstacle { return max(between(a, b), between(b, a)) }
+	if either(restarted.before, peer.before) != noObstacle || either(restarted.after, peer.after) != noObstacle {
+		return noObstacle
+	}
+	return either(restarted.after, peer.before)
+}
+
+// checkConnections reports the listeners on which old and new nodes cannot talk to each other.
+func (c *comparison) checkConnections() {
+	// A few peers of each role stand for the others, which keeps the time linear.
+	const sampleSize = 3
+	controllers := sliceutil.Filter(c.pairs, func(p nodePair) bool { return p.before.controller })
+	brokers := sliceutil.Filter(c.pairs, func(p nodePair) bool { return p.before.broker })
+	peers := slices.Concat(controllers[:min(len(controllers), sampleSize)], brokers[:min(len(brokers), sampleSize)])
+
+	// The first node that makes a change is reported. Controllers come first, because the other nodes
+	// only follow their listeners.
+	var quorum, replication bool
+	for _, p := range c.pairs {
+		for _, peer := range peers {
+			// If the peers are not among the files, they are probably configured like this node.
+			if peer == p && !c.partial {
+				continue
+			}
+			if found := rollingObstacle(quorumObstacle, p, peer); found != noObstacle && !quorum {
+				quorum = c.reportControllerListener(p, found)
+			}
+			if found := rollingObstacle(replicationObstacle, p, peer); found != noObstacle && !replication {
+				replication = true
+				c.reportInterBrokerListener(p, found)
+			}
+		}
+	}
+}
+
+// addListenerFirst is the fix for a listener that cannot change in one rolling restart.
+var addListenerFirst = finding.Advice("Use three rolling restarts: add a second listener, switch the nodes to it, " +
+	"and then remove the old listener.")
+
+// reportControllerListener reports an obstacle between a node and the quorum. It returns false if the
+// node has not changed accordingly.
+func (c *comparison) reportControllerListener(p nodePair, found obstacle) bool {
+	const why = "During a rolling restart, restarted nodes cannot talk to the controllers that still have the old " +
+		"configuration. The quorum can lose its leader."
+	oldName := p.before.controllerName()
+	newName := p.after.controllerName()
+
+	if found == otherName || found == otherProtocol && oldName != newName {
+		oldNames := strings.Join(p.before.controllerNames, ",")
+		c.add(ControllerListenerNameDiffers, p.after, controllerKey, oldNames,
+			"%s changes from %s to %s", controllerKey, oldNames, strings.Join(p.after.controllerNames, ",")).
+			explain(why, finding.Fixf("Keep the controller listener %s.", oldName))
+		return true
+	}
+	if found == otherProtocol {
+		c.reportProtocol(p, oldName).explain(why, addListenerFirst)
+		return true
+	}
+
+	old, _ := findEndpoint(p.before.listeners, oldName)
+	current, _ := findEndpoint(p.after.listeners, oldName)
+	if old.Port == current.Port || current.Port == 0 {
+		return false
+	}
+	c.add(unsafeChange, p.after, listenersKey, fmt.Sprintf("%s:%d", oldName, old.Port),
+		"the port of controller listener %s changes from %d to %d", oldName, old.Port, current.Port).
+		explain(why, addListenerFirst)
+	return true
+}
+
+// reportInterBrokerListener reports an obstacle between the brokers.
+func (c *comparison) reportInterBrokerListener(p nodePair, found obstacle) {
+	const why = "During a rolling restart, restarted brokers and the other brokers cannot replicate from each other. " +
+		"Writes with acks=all can fail."
+	oldName := p.before.interBroker
+	newName := p.after.interBroker
+
+	switch {
+	case oldName != newName:
+		c.add(InterBrokerListenerDiffers, p.after, p.after.firstSetKey(interBrokerKey, interProtocolKey, listenersKey),
+			oldName, "the inter-broker listener changes from %s to %s", oldName, newName).
+			explain(why, addListenerFirst)
+	case found == otherProtocol:
+		c.reportProtocol(p, oldName).explain(why, addListenerFirst)
+	default:
+		c.add(InterBrokerListenerDiffers, p.after, p.after.advertisedBy, oldName,
+			"the broker no longer advertises a listener that other brokers use").
+			explain(why, addListenerFirst)
+	}
+}
+
+func (c *comparison) reportProtocol(p nodePair, listener string) *change {
+	old := p.before.protocol(listener)
+	return c.add(SecurityProtocolDiffers, p.after, protocolsKey, listener+":"+old,
+		"the protocol of listener %s changes from %s to %s", listener, old, p.after.protocol(listener))
+}
