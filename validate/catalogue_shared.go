@@ -59,6 +59,7 @@ var (
 	listenerAddressMismatch    = &Rule{Rule: warning("listener-address-mismatch"), cluster: reportMismatches}
 	listenerNotAdvertised      = &Rule{Rule: warning("listener-not-advertised"), cluster: reportMismatches}
 	SASLMechanismDiffers       = &Rule{Rule: failure("sasl-mechanism-differs"), cluster: reportMismatches}
+	votersDiffer               = &Rule{Rule: failure("voters-differ"), cluster: reportMismatches}
 	voterEndpointMismatch      = &Rule{Rule: failure("voter-endpoint-mismatch"), cluster: reportMismatches}
 )
 

@@ -101,7 +101,7 @@ var catalogue = []*Rule{
 	{Rule: warning("single-controller"), Profile: Production, cluster: checkSingleController},
 	QuorumTooLarge,
 	{Rule: warning("controllers-on-one-host"), cluster: checkControllersOnOneHost},
-	{Rule: failure("voters-differ"), cluster: checkVotersDiffer},
+	votersDiffer,
 	{Rule: warning("mixed-quorum-config"), Range: release.Since(release.V3_9), cluster: checkMixedQuorumConfig},
 	voterEndpointMismatch,
 	{Rule: failure("voter-not-a-controller"), cluster: checkVoterNotAController},
@@ -192,7 +192,7 @@ var catalogue = []*Rule{
 	{Rule: warning("clients-sent-to-localhost"), file: checkClientsSentToLocalhost},
 	{Rule: warning("advertised-port-not-published"), file: checkAdvertisedPortNotPublished},
 	{Rule: warning(manifest.HealthCheckFails)},
-	{Rule: failure("listener-unreachable"), file: checkListenerUnreachable},
+	{Rule: failure("listener-unreachable"), cluster: checkListenerUnreachable},
 	InternalTopicSegmentTooSmall,
 
 	// Kubernetes

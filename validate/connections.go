@@ -31,14 +31,15 @@ type topology struct {
 }
 
 // quorumChannel names the connections to the controllers. It is not a listener's name, because
-// the nodes of a static quorum need not agree on one.
+// the nodes of a static quorum need not agree on one. If the controllers have further listeners,
+// the channel of each is quorumChannel followed by the listener's name.
 const quorumChannel = "(quorum)"
 
 // An end is one side of a connection.
 type end struct {
 	node     *node // nil if the end comes from the metadata
 	id       int32
-	channel  string // quorumChannel, the name of a broker listener, or empty if no node uses the listener
+	channel  string // see quorumChannel; else the name of a broker listener, or empty if no node uses the listener
 	listener string
 
 	protocol     string
@@ -50,6 +51,7 @@ type end struct {
 type client struct {
 	end
 	mechanism string
+	voters    []config.Voter // the client's routes to the controllers of a static quorum
 }
 
 // A server is a listener of a node.
@@ -74,7 +76,7 @@ type channel struct {
 	clients []*client // empty if only applications use the listener
 }
 
-func (ch channel) isQuorum() bool { return ch.name == quorumChannel }
+func (ch channel) isQuorum() bool { return strings.HasPrefix(ch.name, quorumChannel) }
 
 func (ch channel) isInternal() bool { return ch.isQuorum() || len(ch.clients) > 0 }
 
@@ -82,9 +84,11 @@ func (ch channel) isInternal() bool { return ch.isQuorum() || len(ch.clients) > 
 func (t *topology) channels() []channel {
 	var channels []channel
 	for _, servers := range sliceutil.GroupBy(t.servers, func(s *server) string { return s.channel }) {
-		if name := servers[0].channel; name != "" {
-			clients := sliceutil.Filter(t.clients, func(c *client) bool { return c.channel == name })
-			channels = append(channels, channel{name: name, servers: servers, clients: clients})
+		ch := channel{name: servers[0].channel, servers: servers}
+		ch.clients = sliceutil.Filter(t.clients, func(c *client) bool { return c.channel == ch.name })
+		isSpare := ch.isQuorum() && ch.name != quorumChannel && len(ch.clients) == 0
+		if ch.name != "" && !isSpare {
+			channels = append(channels, ch)
 		}
 	}
 	return channels
@@ -103,9 +107,17 @@ func (c *cluster) topology() *topology {
 		hasRemoteClients: isDistributed && c.profile == Production,
 	}
 
+	var usualListener string
+	if n := majorityNode(c.controllers, (*node).controllerName, nil); n != nil {
+		usualListener = n.controllerName()
+	}
 	for _, n := range c.nodes {
-		t.servers = append(t.servers, n.servers()...)
-		t.clients = append(t.clients, n.clients()...)
+		t.servers = append(t.servers, n.servers(usualListener)...)
+	}
+
+	quorumServers := sliceutil.Filter(t.servers, (*server).servesQuorum)
+	for _, n := range c.nodes {
+		t.clients = append(t.clients, n.clients(n.channelToQuorum(quorumServers))...)
 		n.forEachQuorumAddress(func(_ string, address config.HostPort) {
 			if !slices.Contains(t.contacts, address) {
 				t.contacts = append(t.contacts, address)
@@ -119,16 +131,45 @@ func (c *cluster) topology() *topology {
 func (n *node) end(channel, listener string) end {
 	e := end{node: n, id: n.id, channel: channel, listener: listener, protocol: n.protocol(listener)}
 	e.protocolKey = n.firstSetKey(protocolsKey, listenersKey)
-	if channel == quorumChannel {
+	if e.servesQuorum() {
 		e.protocolKey = n.firstSetKey(protocolsKey, controllerKey)
 	}
 	return e
 }
 
+func (e *end) servesQuorum() bool { return strings.HasPrefix(e.channel, quorumChannel) }
+
+// acceptsPort reports whether the server binds or advertises port.
+func (s *server) acceptsPort(port int) bool {
+	return isPort(port) && (port == s.bound.Port || port == s.advertised.Port)
+}
+
+// channelToQuorum returns the channel of the controller listener to which the ports in the node's
+// voters or bootstrap servers lead. If they lead to none or to several, it returns quorumChannel.
+func (n *node) channelToQuorum(servers []*server) string {
+	var reached []string
+	n.forEachQuorumAddress(func(_ string, address config.HostPort) {
+		for _, s := range servers {
+			if s.acceptsPort(address.Port) {
+				reached = append(reached, s.channel)
+			}
+		}
+	})
+
+	if reached = sortedSet(reached); len(reached) == 1 {
+		return reached[0]
+	}
+	return quorumChannel
+}
+
 // clients returns the ends from which the node connects to other nodes.
-func (n *node) clients() []*client {
-	toQuorum := &client{end: n.end(quorumChannel, n.controllerName()), mechanism: n.valueTrait(controllerMechanismKey)}
+func (n *node) clients(channelToQuorum string) []*client {
+	toQuorum := &client{end: n.end(channelToQuorum, n.controllerName())}
+	toQuorum.mechanism = n.valueTrait(controllerMechanismKey)
 	toQuorum.mechanismKey = controllerMechanismKey
+	if voterMap(n) != "" {
+		toQuorum.voters = n.voters
+	}
 	if !n.servesClients() || n.interBroker == "" || n.isUnknown(interProtocolKey) {
 		return []*client{toQuorum}
 	}
@@ -150,13 +191,10 @@ func (n *node) clients() []*client {
 	return []*client{toQuorum, follower}
 }
 
-// servers returns the ends on which the node accepts connections.
-func (n *node) servers() []*server {
-	var servers []*server
-	if n.controller && n.controllerName() != "" {
-		servers = append(servers, n.quorumServer())
-	}
-
+// servers returns the ends on which the node accepts connections. usualListener is the listener
+// that most controllers use.
+func (n *node) servers(usualListener string) []*server {
+	servers := n.quorumServers(usualListener)
 	for _, e := range slices.Concat(n.advertised, n.listeners) {
 		if slices.ContainsFunc(servers, func(s *server) bool { return strings.EqualFold(s.listener, e.Name) }) {
 			continue
@@ -170,18 +208,35 @@ func (n *node) servers() []*server {
 	return servers
 }
 
-// quorumServer returns the listener on which a controller serves voters and brokers.
-func (n *node) quorumServer() *server {
-	s := n.server(quorumChannel, n.controllerName())
-	key, endpoint, _ := n.controllerEndpoint() // a missing endpoint is unknown
-	s.advertised = endpoint.HostPort
-	s.advertisedKey = key
-	s.isHidden = false // Kafka falls back to the bound address
-	s.isStatic = len(n.voters) > 0 || n.isUnknown(votersKey)
-	if voter, isVoter := n.voter(n.id); isVoter && n.hasID {
-		s.listed = voter.HostPort
+// quorumServers returns the listeners on which a controller serves voters and brokers. The one on
+// quorumChannel is usualListener if the node has it, and otherwise the node's first.
+func (n *node) quorumServers(usualListener string) []*server {
+	if !n.controller {
+		return nil
 	}
-	return s
+	if !n.isControllerName(usualListener) {
+		usualListener = n.controllerName()
+	}
+
+	var servers []*server
+	for _, listener := range n.controllerNames {
+		channel := quorumChannel
+		if !strings.EqualFold(listener, usualListener) {
+			channel += strings.ToUpper(listener)
+		}
+
+		s := n.server(channel, listener)
+		key, endpoint, _ := n.controllerEndpointOf(listener) // a missing endpoint is unknown
+		s.advertised = endpoint.HostPort
+		s.advertisedKey = key
+		s.isHidden = false // Kafka falls back to the bound address
+		s.isStatic = len(n.voters) > 0 || n.isUnknown(votersKey)
+		if voter, isVoter := n.voter(n.id); isVoter && n.hasID && listener == n.controllerName() {
+			s.listed = voter.HostPort
+		}
+		servers = append(servers, s)
+	}
+	return servers
 }
 
 // server returns the end for one of the node's listeners.

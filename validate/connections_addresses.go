@@ -89,12 +89,13 @@ func (t *topology) compareVoterEntries(ch channel) []mismatch {
 		}
 
 		m := mismatch{rule: voterEndpointMismatch, at: &s.end, key: votersKey, isCertain: true}
+		m.voter = config.Voter{ID: s.id, HostPort: s.listed}
 		switch {
 		case s.listed.Port != s.advertised.Port:
 			m.message = fmt.Sprintf("%s has port %d for controller %d, but its listener uses port %d",
 				votersKey, s.listed.Port, s.id, s.advertised.Port)
 			m.other = reference{s.node, s.advertisedKey, "the controller listener is defined here"}
-			if ch.mayBeBehindGateway(s) {
+			if ch.mayBeBehindGateway(s) || ch.mayAllBeForwarded() {
 				m.isCertain = false
 				m.why = "Other nodes will not reach this controller unless the port is forwarded."
 			}
@@ -118,6 +119,23 @@ func (ch channel) mayBeBehindGateway(s *server) bool {
 	}
 	return slices.ContainsFunc(ch.servers, func(peer *server) bool {
 		return peer.listed.Host == s.listed.Host && peer.listed.Port != s.listed.Port && peer.bound.Port == s.bound.Port
+	})
+}
+
+// mayAllBeForwarded reports whether each of several controllers is listed at another port than it
+// binds. A properties file does not show whether the machines forward that port.
+func (ch channel) mayAllBeForwarded() bool {
+	return len(ch.servers) > 1 && !slices.ContainsFunc(ch.servers, func(s *server) bool {
+		isListedElsewhere := isNamed(s.listed.Host) && !s.acceptsPort(s.listed.Port)
+		return !isListedElsewhere || !s.node.isPropertiesFile()
+	})
+}
+
+// mayShareLoopback reports whether all servers of a channel may run on one machine, and reach
+// each other through its loopback interface.
+func (t *topology) mayShareLoopback(ch channel) bool {
+	return !t.spansMachines() && !slices.ContainsFunc(ch.servers, func(s *server) bool {
+		return !isLoopback(s.advertised.Host) || s.node != nil && s.node.hasOwnNetwork()
 	})
 }
 
@@ -148,6 +166,7 @@ func (t *topology) findLoopbackAddresses(ch channel) []mismatch {
 	advertisesLoopback := func(s *server) bool { return isLoopback(s.advertised.Host) }
 	odd, _ := ch.oddServer(advertisesLoopback, func(s *server) bool { return isNamed(s.advertised.Host) })
 	isRemoteQuorum := ch.isQuorum() && t.spansMachines()
+	hasRemoteFollowers := t.hasRemoteBrokers && !t.mayShareLoopback(ch)
 	isContactedByName := t.hasSeveralNodes &&
 		slices.ContainsFunc(t.contacts, func(a config.HostPort) bool { return isNamed(a.Host) })
 
@@ -170,7 +189,8 @@ func (t *topology) findLoopbackAddresses(ch channel) []mismatch {
 			isSuspect = isContactedByName
 		case slices.ContainsFunc(ch.clients, func(c *client) bool { return c.name() == s.name() }):
 			m.message = "inter-broker " + m.message
-			m.isCertain = t.hasRemoteBrokers
+			m.isCertain = hasRemoteFollowers
+			isSuspect = t.hasRemoteBrokers
 		default:
 			m.why = "Clients on other hosts will connect to their own host instead of this broker."
 			isSuspect = t.hasRemoteClients

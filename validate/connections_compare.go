@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
 // This file compares the listeners, protocols and mechanisms at the two ends of each connection.
@@ -17,7 +18,8 @@ type mismatch struct {
 	rule      *Rule
 	at        *end
 	key       string
-	isCertain bool // no port forwarding, alias or shared machine can make the connection work
+	voter     config.Voter // the affected entry, if key is votersKey
+	isCertain bool         // no port forwarding, alias or shared machine can make the connection work
 
 	message  string
 	why, fix string // empty if the rule's text applies
@@ -53,8 +55,7 @@ func reportMismatches(c *cluster, r *Rule) {
 		}
 		switch m.key {
 		case votersKey:
-			voter, _ := m.at.node.voter(m.at.id)
-			f.pointAt(voterEntry(voter))
+			f.pointAt(voterEntry(m.voter))
 		case listenersKey, advertisedKey, protocolsKey, controllerKey:
 			f.pointAt(listenerEntry(m.at.listener))
 		}
@@ -67,7 +68,7 @@ func reportMismatches(c *cluster, r *Rule) {
 // compare returns everything that keeps, or may keep, a connection from working.
 func (t *topology) compare() []mismatch {
 	channels := t.channels()
-	mismatches := slices.Concat(t.findSharedAddresses(), findMissingListeners(channels))
+	mismatches := slices.Concat(t.findSharedAddresses(), findMissingListeners(channels), t.compareRoutes())
 	for _, ch := range channels {
 		mismatches = append(mismatches, t.compareAddresses(ch, mismatches)...)
 		mismatches = append(mismatches, ch.compareProtocols()...)
@@ -128,7 +129,8 @@ func (ch channel) protocolMismatch(e *end, usual *server) mismatch {
 
 func (e *end) usesSASL() bool { return strings.HasPrefix(e.protocol, "SASL_") }
 
-// compareMechanisms finds the clients whose SASL mechanism one of the servers does not enable.
+// compareMechanisms finds the clients whose SASL mechanism one of the servers does not enable. If
+// most clients use that mechanism and another server enables it, it reports the servers instead.
 func (ch channel) compareMechanisms() []mismatch {
 	action := "this broker authenticates to other brokers"
 	if ch.isQuorum() {
@@ -139,13 +141,26 @@ func (ch channel) compareMechanisms() []mismatch {
 	known := sliceutil.Filter(ch.clients, func(c *client) bool { return c.usesSASL() && c.mechanism != "" })
 	for _, clients := range sliceutil.GroupBy(known, func(c *client) string { return c.mechanism }) {
 		mechanism := clients[0].mechanism
-		s, isRejected := sliceutil.Find(ch.servers, func(s *server) bool {
-			return s.usesSASL() && s.mechanisms != nil && !slices.Contains(s.mechanisms, mechanism)
-		})
-		if !isRejected {
+		servers := sliceutil.Filter(ch.servers, func(s *server) bool { return s.usesSASL() && s.mechanisms != nil })
+		rejecting := sliceutil.Reject(servers, func(s *server) bool { return slices.Contains(s.mechanisms, mechanism) })
+		if len(rejecting) == 0 {
 			continue
 		}
 
+		if 2*len(clients) > len(known) && len(rejecting) < len(servers) {
+			for _, s := range rejecting {
+				mismatches = append(mismatches, mismatch{
+					rule: SASLMechanismDiffers, at: &s.end, key: s.mechanismKey, isCertain: true,
+					message: fmt.Sprintf("listener %s enables only %s, but other nodes authenticate with %s",
+						s.listener, strings.Join(s.mechanisms, ","), mechanism),
+					fix:   fmt.Sprintf("Add %s to %s.", mechanism, s.mechanismKey),
+					other: reference{clients[0].node, clients[0].mechanismKey, "a node that uses " + mechanism},
+				})
+			}
+			continue
+		}
+
+		s := rejecting[0]
 		for _, c := range clients {
 			mismatches = append(mismatches, mismatch{
 				rule: SASLMechanismDiffers, at: &c.end, key: c.mechanismKey, isCertain: true,

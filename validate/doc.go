@@ -20,4 +20,11 @@
 // compared with them. They therefore see whichever settings could be parsed. A value with an
 // unresolved reference or template counts as unknown, rather than as set or as the default,
 // so that no rule guesses what the value will be.
+//
+// # One finding for each mistake
+//
+// A wrong value often violates several rules. [Check] looks for values that differ from those of
+// a node's peers, applies the rules again with the peers' value, and merges the findings that
+// disappear into one finding at that value. A rule therefore need not know which other rules
+// report the same mistake.
 package validate

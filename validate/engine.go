@@ -19,6 +19,12 @@ func Check(sources []Source, opts Options) *Report {
 	nodes, clusters := applyRules(sources, opts)
 	softenVersionDependent(nodes, clusters, opts)
 
+	texts := textsOf(sources, opts.Metas)
+	comments := commentsIn(texts, sources)
+	for _, c := range clusters {
+		c.mergeConsequences(comments, opts)
+	}
+
 	report := &Report{
 		Release: opts.Release,
 		Profile: opts.Profile,
@@ -32,8 +38,7 @@ func Check(sources []Source, opts Options) *Report {
 		report.addChanges(nodes, opts)
 	}
 
-	texts := textsOf(sources, opts.Metas)
-	report.suppress(commentsIn(texts, sources), opts)
+	report.suppress(comments, opts)
 	report.addExcerpts(texts)
 
 	if opts.UpgradeTo != nil {

@@ -105,6 +105,8 @@ func mutate(text string, peer int) []mutation {
 var silentMutants = map[string]string{
 	`bootstrap.servers .*: (omitted|localhost|peer's host|unknown host)`: "harmless: the other bootstrap " +
 		"servers lead to the quorum",
+	`static .* wildcard .* (kafka1\S+ \S+voters 1|kafka3\S+ \S+voters 3)@.*: localhost`: "harmless: a " +
+		"controller can reach itself on the loopback interface",
 	`kafka[46]\S+ node.id .*: unused ID`: "harmless: a new broker can have any unused ID",
 	`dynamic .* node.id .*: unused ID`:   "undecidable: the IDs of dynamic voters are on the disks",
 	`dedicated .* kafka[13]\S+ listener.security.protocol.map (PLAINTEXT|EXTERNAL)`: "harmless: a controller " +

@@ -145,6 +145,7 @@ func readingOptions(src *Source, opts Options) config.Options {
 		reading = opts.Reading(src.Path)
 	}
 
+	reading.Overrides = slices.Concat(reading.Overrides, src.trial)
 	reading.File = src.Path
 	reading.Unknown = src.Container.Unknown
 	reading.Release = opts.Release

@@ -114,13 +114,18 @@ func (n *node) listenerSetting(listener, key string) (effectiveKey, value string
 // controllerEndpoint returns the address at which other nodes reach this controller, and
 // the key that defines it. Before Kafka 3.9, that key is always listeners.
 func (n *node) controllerEndpoint() (key string, endpoint config.Endpoint, ok bool) {
+	return n.controllerEndpointOf(n.controllerName())
+}
+
+// controllerEndpointOf is like controllerEndpoint for any of the controller listeners.
+func (n *node) controllerEndpointOf(listener string) (key string, endpoint config.Endpoint, ok bool) {
 	if n.hasAdvertised && n.advertisesControllers() {
-		if advertised, found := findEndpoint(n.advertised, n.controllerName()); found {
+		if advertised, found := findEndpoint(n.advertised, listener); found {
 			return advertisedKey, advertised, true
 		}
 	}
 
-	endpoint, ok = findEndpoint(n.listeners, n.controllerName())
+	endpoint, ok = findEndpoint(n.listeners, listener)
 	return listenersKey, endpoint, ok
 }
 

@@ -77,7 +77,22 @@ func checkSeveralControllerListeners(n *node, r *Rule) {
 // checkListenerUnreachable reports listeners that bind to a loopback address although other
 // hosts connect to them, and listeners that bind to an address that their container does not
 // have.
-func checkListenerUnreachable(n *node, r *Rule) {
+func checkListenerUnreachable(c *cluster, r *Rule) {
+	// If all controllers bind to loopback, each may have a proxy, which a properties file does not show.
+	mayHaveProxies := len(c.controllers) > 1 && !slices.ContainsFunc(c.controllers, func(n *node) bool {
+		listener, _ := findEndpoint(n.listeners, n.controllerName())
+		return !isLoopback(listener.Host) || !n.isPropertiesFile()
+	})
+
+	for _, n := range c.nodes {
+		if n.canBeCheckedBy(r) {
+			reportUnreachableListeners(n, r, mayHaveProxies)
+		}
+	}
+}
+
+// reportUnreachableListeners applies listener-unreachable to one node.
+func reportUnreachableListeners(n *node, r *Rule, mayHaveProxies bool) {
 	network := n.src.Container.Network
 	for _, l := range n.listeners {
 		remote := n.remoteAddress(l.Name)
@@ -86,7 +101,7 @@ func checkListenerUnreachable(n *node, r *Rule) {
 
 		switch {
 		case isLoopback(l.Host) && isNamed(remote.Host):
-			breaksQuorum := n.isControllerName(l.Name) && n.hasRemoteVoters(remote.Port)
+			breaksQuorum := n.isControllerName(l.Name) && n.hasRemoteVoters(remote.Port) && !mayHaveProxies
 			r.at(n, listenersKey, "listener %s binds to %s, but remote connections use %s", l.Name, l.Host, remote).
 				pointAt(listenerEntry(l.Name)).
 				severityIf(!breaksQuorum, finding.Warning).

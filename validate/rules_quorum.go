@@ -135,6 +135,12 @@ func checkMixedQuorumConfig(c *cluster, r *Rule) {
 // from that of the controllers.
 func checkControllerListenerNameDiffers(c *cluster, r *Rule) {
 	forEachDeviating(c.nodes, c.controllers, (*node).controllerName, nil, func(n, ref *node) {
+		// While a cluster moves to another listener, the controllers serve both.
+		lacksListener := func(other *node) bool { return !slices.Contains(other.controllerNames, n.controllerName()) }
+		if !slices.ContainsFunc(c.controllers, lacksListener) {
+			return
+		}
+
 		// In a static quorum, a different name is harmless, with one exception: since Kafka
 		// 3.9 (KIP-853), a controller exits if the leader has no listener with that name.
 		isStaticQuorum := len(n.voters) > 0

@@ -32,38 +32,6 @@ func voterMap(n *node) string {
 // bootstrapSet returns controller.quorum.bootstrap.servers as a [trait].
 func bootstrapSet(n *node) string { return asSet(text.Strings(n.bootstrap)) }
 
-// checkVotersDiffer reports nodes whose voter list differs from that of the majority.
-func checkVotersDiffer(c *cluster, r *Rule) {
-	forEachDeviating(c.nodes, c.nodes, voterMap, isController, func(n, ref *node) {
-		if difference, voter := compareVoters(n, ref); difference != "" {
-			r.at(n, votersKey, "%s", difference).pointAt(voterEntry(voter)).
-				compareWith(ref, votersKey, "one of the other nodes, for comparison")
-		}
-	})
-}
-
-// compareVoters describes the first certain difference between the voter lists of two
-// nodes, and returns the affected voter. The description is empty if the lists may be
-// equivalent.
-func compareVoters(n, ref *node) (difference string, voter config.Voter) {
-	for _, v := range n.voters {
-		other, ok := ref.voter(v.ID)
-		if !ok {
-			return fmt.Sprintf("voter %d is listed on this node but not on other nodes", v.ID), v
-		}
-		if other.Port != v.Port || hostsDiffer(other.Host, v.Host) {
-			return fmt.Sprintf("voter %d is %s on this node but %s on other nodes", v.ID, v.HostPort, other.HostPort), v
-		}
-	}
-
-	for _, v := range ref.voters {
-		if _, ok := n.voter(v.ID); !ok {
-			return fmt.Sprintf("voter %d is listed on other nodes but not on this node", v.ID), v
-		}
-	}
-	return "", config.Voter{}
-}
-
 // checkBootstrapServersDiffer reports nodes whose bootstrap servers differ from those of the
 // majority.
 func checkBootstrapServersDiffer(c *cluster, r *Rule) {
@@ -144,7 +112,8 @@ func checkVoterNotAController(c *cluster, r *Rule) {
 	}
 
 	hasUnknownID := slices.ContainsFunc(c.nodes, func(n *node) bool { return !n.hasID })
-	if c.partial || hasUnknownID {
+	hasCopiedID := len(countIDs(c.controllers)) < len(c.controllers)
+	if c.partial || hasUnknownID || hasCopiedID {
 		return // a voter that seems to be missing may exist
 	}
 
@@ -173,8 +142,12 @@ func checkVoterNotAController(c *cluster, r *Rule) {
 func (c *cluster) controllerAddresses() (ports map[int]bool, addresses map[config.HostPort]bool) {
 	ports = map[int]bool{}
 	addresses = map[config.HostPort]bool{}
+	var servers []*server
 	for _, n := range c.controllers {
-		s := n.quorumServer()
+		servers = append(servers, n.quorumServers(n.controllerName())...)
+	}
+
+	for _, s := range servers {
 		e := s.advertised
 		if e == (config.HostPort{}) {
 			continue
@@ -183,7 +156,7 @@ func (c *cluster) controllerAddresses() (ports map[int]bool, addresses map[confi
 		ports[e.Port] = true
 		addresses[e] = true
 		if !isNamed(e.Host) { // the controller may be reached at the hosts of its other listeners
-			for _, host := range n.hosts() {
+			for _, host := range s.node.hosts() {
 				addresses[config.HostPort{Host: host, Port: e.Port}] = true
 			}
 		}

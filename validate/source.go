@@ -31,7 +31,8 @@ type Source struct {
 	// Err is the reason why the source could not be read. If it is set, only Path is valid.
 	Err error
 
-	releaseAssumed bool // Release is a guess
+	releaseAssumed bool              // Release is a guess
+	trial          []config.Property // replaces settings of Text; see [cluster.tryCorrection]
 }
 
 // isGenerated reports whether Text was generated from a manifest, rather than read from a

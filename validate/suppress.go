@@ -30,27 +30,35 @@ func (r *Report) suppress(comments map[string][]Ignore, opts Options) {
 		}
 	}
 
-	// If a finding is ignored in several ways, the report names the first one below.
 	r.moveSuppressed(func(f *finding.Finding) (suppression, bool) {
-		// An ignore that names an old value accepts only that change. A comment must name it, because
-		// the comment stays in the file and would otherwise hide later changes.
-		oldValue := r.oldValues[changeIDOf(f)]
-		commentApplies := func(i Ignore) bool { return i.suppresses(f.Rule, f.File) && i.oldValue() == oldValue }
-		applies := func(i Ignore) bool {
-			return i.suppresses(f.Rule, f.File) && (i.oldValue() == "" || i.oldValue() == oldValue)
-		}
+		return findSuppression(f, r.oldValues[changeIDOf(f)], comments, opts)
+	})
+}
 
-		if ignore, ok := sliceutil.Find(comments[f.File], commentApplies); ok {
-			return suppression{by: "comment", reason: ignore.Reason}, true
-		}
-		if slices.Contains(opts.Ignored, f.Rule) {
-			return suppression{by: "flag"}, true
-		}
-		if ignore, ok := sliceutil.Find(settings.Ignores, applies); ok {
+// findSuppression reports whether f is ignored, and why. If f is ignored in several ways, it
+// returns the first one below. oldValue is empty unless f is about a change.
+func findSuppression(
+	f *finding.Finding, oldValue string, comments map[string][]Ignore, opts Options,
+) (suppression, bool) {
+	// An ignore that names an old value accepts only that change. A comment must name it, because
+	// the comment stays in the file and would otherwise hide later changes.
+	commentApplies := func(i Ignore) bool { return i.suppresses(f.Rule, f.File) && i.oldValue() == oldValue }
+	applies := func(i Ignore) bool {
+		return i.suppresses(f.Rule, f.File) && (i.oldValue() == "" || i.oldValue() == oldValue)
+	}
+
+	if ignore, ok := sliceutil.Find(comments[f.File], commentApplies); ok {
+		return suppression{by: "comment", reason: ignore.Reason}, true
+	}
+	if slices.Contains(opts.Ignored, f.Rule) {
+		return suppression{by: "flag"}, true
+	}
+	if opts.Settings != nil {
+		if ignore, ok := sliceutil.Find(opts.Settings.Ignores, applies); ok {
 			return suppression{by: "settings", reason: ignore.Reason}, true
 		}
-		return suppression{}, false
-	})
+	}
+	return suppression{}, false
 }
 
 // noteUnknownRules adds a note for each ignore comment whose rule does not exist.

@@ -46,6 +46,7 @@ func replaceOn(target int, oldnew ...string) func(int, string) string {
 func TestMistakesAcrossFiles(t *testing.T) {
 	const (
 		voters      = "controller.quorum.voters=" + threeVoters + "\n"
+		oneVoter    = "controller.quorum.voters=1@c1:9093\n" + singleBrokerFactors
 		twoReplicas = voters + "offsets.topic.replication.factor=2\ntransaction.state.log.replication.factor=2\n"
 		withAdmin   = twoReplicas +
 			"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,ADMIN:PLAINTEXT,CONTROLLER:PLAINTEXT\n"
@@ -117,6 +118,15 @@ log.dirs=${env:DIRS}
 			files: append(quorumFiles(nil),
 				nodeFile("d1", "broker", 11, withAdmin+"listeners=PLAINTEXT://d1:9092,ADMIN://127.0.0.1:9999\n"),
 				nodeFile("d2", "broker", 12, withAdmin+"listeners=PLAINTEXT://d2:9092,ADMIN://127.0.0.1:9999\n")),
+		},
+		{
+			name:    "brokers on loopback, possibly on one machine",
+			release: release.V4_3,
+			files: []exampleFile{
+				nodeFile("d1", "broker", 11, oneVoter+"listeners=PLAINTEXT://localhost:9011\n"),
+				nodeFile("d2", "broker", 12, oneVoter+"listeners=PLAINTEXT://localhost:9012\n"),
+			},
+			want: "warning advertised-localhost listeners:9, warning advertised-localhost listeners:9",
 		},
 		{
 			name:    "unresolved hosts and IDs are not compared",
