@@ -45,6 +45,14 @@ const Stdin = "-"
 // must be nil and fsys must be the result of [Confine], so that a configuration cannot reveal
 // what else is on this machine.
 func Find(fsys fsx.Reader, env func(string) (string, bool), stdin io.Reader, paths []string) (*Found, error) {
+	return FindWithSettings(fsys, env, stdin, paths, nil)
+}
+
+// FindWithSettings is like [Find], but also uses what a project's settings specify about the
+// deployment. settings may be nil.
+func FindWithSettings(
+	fsys fsx.Reader, env func(string) (string, bool), stdin io.Reader, paths []string, settings *Settings,
+) (*Found, error) {
 	f := &finder{
 		fsys:     fsys,
 		env:      env,
@@ -64,6 +72,9 @@ func Find(fsys fsx.Reader, env func(string) (string, bool), stdin io.Reader, pat
 
 	f.kustomizations = sliceutil.Filter(f.allNames(), manifest.IsKustomization)
 	f.strimziOperators = f.newOperatorSearch()
+	if settings != nil {
+		f.strimziVersion = settings.StrimziVersion
+	}
 
 	// Charts and overlays come first, so that their input files are not also loaded on their
 	// own. listUnchecked comes last, because it lists the files that no other step handled.
@@ -110,6 +121,7 @@ type finder struct {
 	kustomizations []string // the kustomization files, which often do not mention Kafka
 
 	strimziOperators func() []manifest.StrimziOperator
+	strimziVersion   string // see [Settings.StrimziVersion]
 
 	unchecked []finding.Skipped // whole files that are not checked
 	covered   map[string]bool   // files that were checked or reported, possibly through another file

@@ -18,7 +18,7 @@ import (
 // AddManifests adds the nodes in manifests that do not come from files, such as the objects
 // of a running Kubernetes cluster. They cannot refer to anything on this machine.
 func (f *Found) AddManifests(files []manifest.File) {
-	for _, result := range manifest.Read(files, manifest.Surroundings{}) {
+	for _, result := range manifest.Read(files, manifest.Surroundings{AreDeployed: true}) {
 		if result.Err != nil {
 			f.Sources = append(f.Sources, Source{Path: result.File, Err: result.Err})
 		}
@@ -49,6 +49,7 @@ func (f *finder) addManifestFiles(all []*inputFile) {
 		Kustomizations:   f.kustomizations,
 		Budget:           &f.budget,
 		StrimziOperators: f.strimziOperators,
+		StrimziVersion:   f.strimziVersion,
 	}
 	if f.env != nil {
 		surroundings.Env = f.lookupEnv

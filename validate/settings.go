@@ -23,6 +23,7 @@ const SettingsName = ".kraftctl.yaml"
 // Settings are a project's choices about rules, as written in .kraftctl.yaml:
 //
 //	kafka-version: "3.9"
+//	strimzi-version: 0.45.1
 //	profile: production
 //	severities:
 //	  rack-unbalanced: warning
@@ -38,6 +39,10 @@ type Settings struct {
 	// has an entry in Ignores.
 	Severities map[string]string
 	Ignores    []Ignore `yaml:"ignore"`
+
+	// StrimziVersion is the version of the Strimzi operator, such as "0.45.1", or empty. It takes
+	// precedence over the operators in the files.
+	StrimziVersion string `yaml:"strimzi-version"`
 
 	FailOnUnchecked bool `yaml:"fail-on-unchecked"` // the default of --fail-on-unchecked
 }
@@ -90,7 +95,7 @@ func ParseSettings(data []byte) (*Settings, error) {
 	// An empty file yields io.EOF, and is valid.
 	if err := decoder.Decode(&settings); err != nil && !errors.Is(err, io.EOF) {
 		const hint = "a kraftctl settings file must be YAML, and its valid keys are " +
-			"kafka-version, profile, fail-on-unchecked, severities and ignore"
+			"kafka-version, strimzi-version, profile, fail-on-unchecked, severities and ignore"
 		return nil, fault.New(fault.Usage, hint, "%s", settingsProblem(err))
 	}
 
@@ -107,8 +112,15 @@ func ParseSettings(data []byte) (*Settings, error) {
 	return &settings, nil
 }
 
-// validate returns an error if the settings name an unknown rule or severity.
+// fullVersion matches a version with a patch number, which decides what a Strimzi release supports.
+var fullVersion = text.LazyRegexp(`^\d+\.\d+\.\d+$`)
+
+// validate returns an error if the settings have an invalid version, or an unknown rule or severity.
 func (s *Settings) validate() error {
+	if s.StrimziVersion != "" && !fullVersion().MatchString(s.StrimziVersion) {
+		return fmt.Errorf("invalid strimzi-version %q: must be a full version, such as 0.45.1", s.StrimziVersion)
+	}
+
 	for slug, severity := range s.Severities {
 		if err := CheckSlug(slug); err != nil {
 			return err

@@ -153,7 +153,7 @@ func whyIncomplete(properties []byte) string {
 	}
 	props, _ := java.ParseProperties(properties) // the linter reports malformed escapes
 	for _, entry := range props.EffectiveEntries() {
-		if marker := TemplateMarker(entry.Value); marker != "" && entry.Value != unknownValue {
+		if marker := anyMarker(entry.Value); marker != "" && entry.Value != unknownValue {
 			return "the file is a template that contains " + marker
 		}
 	}

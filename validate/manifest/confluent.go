@@ -31,7 +31,7 @@ func (res resource) readConfluentOverrides() {
 		// The operator declares the config providers, and the value is on the pod's disk.
 		entry := parsed.Entries()[0]
 		if !strings.Contains(entry.Value, "${") {
-			props.set(setting{name: entry.Key, value: entry.Value, place: line.Place})
+			props.set(res.operatorSetting(entry.Key, entry.Value, line.Place))
 		}
 	}
 

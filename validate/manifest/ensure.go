@@ -39,7 +39,7 @@ func (c *container) readClusterIDOfEnsure(r *Result) {
 		}
 		id := flagValue(cmd.starts[0].Args, "--cluster-id")
 		isExplicit := id != "" && id != "auto"
-		isConcrete := shell.IsKnown(id) && TemplateMarker(id) == ""
+		isConcrete := shell.IsKnown(id) && anyMarker(id) == ""
 		if isExplicit && isConcrete {
 			c.ClusterID = id
 			c.ClusterIDPlace = c.pod.placeOf("--cluster-id", cmd.sources, spec.Place)

@@ -49,7 +49,7 @@ func scriptProperties(env settings, _ finding.Place) settings {
 	}
 
 	// By default, a broker listens on all interfaces, on the ports that it advertises.
-	if isBroker(env) && advertised.value != "" && !env.isSet("KAFKA_LISTENERS") {
+	if isBroker(env) && env.isSet(advertised.name) && !env.isSet("KAFKA_LISTENERS") {
 		listeners := advertised
 		listeners.name = "listeners"
 		listeners.value = advertisedHost().ReplaceAllString(advertised.value, "://0.0.0.0:")
@@ -58,7 +58,8 @@ func scriptProperties(env settings, _ finding.Place) settings {
 
 	// The password of the keystore is in a file, so a description stands in for the value.
 	keystore := env.get("KAFKA_SSL_KEYSTORE_FILENAME")
-	if keystore.value != "" && advertisesSSL(env) {
+	mayAdvertiseSSL := advertisesSSL(env) || advertised.whyUnknown != ""
+	if env.isSet("KAFKA_SSL_KEYSTORE_FILENAME") && mayAdvertiseSSL {
 		location := keystore
 		location.name = "ssl.keystore.location"
 		location.value = secretsDir + keystore.value

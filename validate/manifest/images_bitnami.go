@@ -3,11 +3,11 @@ package manifest
 // This file models how Bitnami's image turns variables into properties.
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/java"
 )
 
 // bitnamiKey returns the property that Bitnami's image derives from a KAFKA_CFG_ variable.
@@ -67,29 +67,96 @@ func bitnamiProperties(env settings, at finding.Place) settings {
 	if len(props) == 0 {
 		return nil
 	}
-	return withBitnamiDefaults(props, at)
-}
-
-// withBitnamiDefaults adds the properties that Bitnami's image sets unless a variable does.
-func withBitnamiDefaults(props settings, at finding.Place) settings {
-	setDefault := func(name, value string) {
-		props.setDefault(setting{name: name, value: value, place: at})
-	}
-
-	// The image derives more properties for TLS and SASL, but the rules read only these.
-	// Without a protocol map, the names of the listeners are their protocols.
-	protocols := cmp.Or(props.value("listener.security.protocol.map"), props.value("listeners"))
-	if strings.Contains(protocols, "SSL") {
-		setDefault("ssl.keystore.location", "/opt/bitnami/kafka/config/certs/kafka.keystore.jks")
-		// The password is in another variable, so a description stands in for the value.
-		setDefault("ssl.keystore.password", "(of KAFKA_CERTIFICATE_PASSWORD)")
-	}
-	if strings.Contains(protocols, "SASL_") {
-		setDefault("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512")
-	}
-
+	addBitnamiSecurity(&props, env, at)
 	for _, property := range shippedProperties("bitnami.properties", at) {
 		props.setDefault(property)
 	}
 	return props
+}
+
+// addBitnamiSecurity adds the TLS and SASL properties that Bitnami's image derives, unless a
+// variable sets them. It omits the truststore and the types of the stores, which no rule reads.
+//
+// Source: kafka_initialize, kafka_configure_ssl and kafka_configure_server_jaas in libkafka.sh.
+func addBitnamiSecurity(props *settings, env settings, at finding.Place) {
+	setDefault := func(name, value string) {
+		props.setDefault(setting{name: name, value: value, place: at})
+	}
+
+	// Without a protocol map, the names of the listeners are their protocols.
+	protocols := props.firstSet(setting{}, "listener.security.protocol.map", "listeners")
+	mayUse := func(protocol string) bool {
+		return protocols.whyUnknown != "" || strings.Contains(protocols.value, protocol)
+	}
+	if mayUse("SSL") {
+		setDefault("ssl.keystore.location", "/opt/bitnami/kafka/config/certs/kafka.keystore.jks")
+		// The password is in another variable, so a description stands in for the value.
+		setDefault("ssl.keystore.password", "(of KAFKA_CERTIFICATE_PASSWORD)")
+
+		clientAuth := env.firstSet(setting{value: "required", place: at}, "KAFKA_TLS_CLIENT_AUTH")
+		clientAuth.name = "ssl.client.auth"
+		props.setDefault(clientAuth)
+	}
+	if mayUse("SASL_") {
+		setDefault("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512")
+	}
+
+	for _, entry := range java.List(props.value("listener.security.protocol.map"), ",") {
+		listener, protocol, _ := strings.Cut(entry, ":")
+		for _, property := range bitnamiListenerProperties(*props, env, listener, protocol, at) {
+			property.name = "listener.name." + strings.ToLower(listener) + "." + property.name
+			if len(*props) < maxVariables {
+				props.setDefault(property)
+			}
+		}
+	}
+}
+
+// bitnamiListenerProperties returns the properties that Bitnami's image derives for one entry of
+// the protocol map, without the listener's prefix.
+func bitnamiListenerProperties(props, env settings, listener, protocol string, at finding.Place) settings {
+	isController := slices.Contains(java.List(props.value("controller.listener.names"), ","), listener)
+	isBound := strings.Contains(","+strings.ReplaceAll(props.value("listeners"), " ", ""), ","+listener+"://")
+	if !isController && !isBound {
+		return nil // Kafka ignores the properties
+	}
+
+	var derived settings
+	variable := "KAFKA_TLS_" + strings.ToUpper(listener) + "_CLIENT_AUTH"
+	if strings.HasSuffix(protocol, "SSL") && env.isSet(variable) {
+		clientAuth := env.get(variable)
+		clientAuth.name = "ssl.client.auth"
+		derived.set(clientAuth)
+	}
+	if !strings.HasPrefix(protocol, "SASL_") {
+		return derived
+	}
+
+	// The controller listener accepts only the mechanism that the node itself uses.
+	mechanisms := props.get("sasl.enabled.mechanisms")
+	if isController && props.isSet("sasl.mechanism.controller.protocol") {
+		mechanisms = props.get("sasl.mechanism.controller.protocol")
+		mechanisms.name = "sasl.enabled.mechanisms"
+		derived.set(mechanisms)
+	}
+
+	for _, mechanism := range []string{"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"} {
+		if slices.Contains(java.List(mechanisms.value, ","), mechanism) {
+			key := strings.ToLower(mechanism) + ".sasl.jaas.config"
+			derived.set(setting{name: key, place: at, whyUnknown: "the image generates the value"})
+		}
+	}
+	return derived
+}
+
+// bitnamiScriptsDir holds the scripts that Bitnami's image runs after it has written the configuration.
+const bitnamiScriptsDir = "/docker-entrypoint-initdb.d"
+
+// assumeNoBitnamiScripts records an assumption if the container mounts such scripts.
+func (c *container) assumeNoBitnamiScripts() {
+	hasScripts := func(m mount) bool { return strings.HasPrefix(m.target, bitnamiScriptsDir) }
+	if c.family == bitnamiFamily && slices.ContainsFunc(c.mounts, hasScripts) {
+		c.Assumptions = append(c.Assumptions,
+			Assumption{Text: "no script in " + bitnamiScriptsDir + " changes the configuration"})
+	}
 }

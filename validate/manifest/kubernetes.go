@@ -29,6 +29,10 @@ func (w *workspace) collectResources(r *Result) {
 		if doc.get("apiVersion") == nil {
 			continue
 		}
+		if !w.around.AreDeployed {
+			doc.applyDefaults()
+		}
+
 		items := []*node{doc}
 		if strings.HasSuffix(doc.text("kind"), "List") {
 			items = doc.list("items")
@@ -170,7 +174,7 @@ func (res resource) hasOwnerInFiles() bool {
 
 // readWorkload reads every container in every replica of a workload.
 func (res resource) readWorkload(kind string, podSpec *node) {
-	replicas := res.number(1, "spec", "replicas")
+	replicas, isCountKnown := res.replicas()
 	if replicas > maxReplicas {
 		res.result.addNote("only the first %d of %d replicas of %s/%s were checked",
 			maxReplicas, replicas, kind, res.name())
@@ -190,6 +194,9 @@ func (res resource) readWorkload(kind string, podSpec *node) {
 		}
 	}
 
+	if !isCountKnown && len(res.result.Nodes) > nodesBefore {
+		res.result.Scattered = true
+	}
 	if len(res.result.Nodes) == nodesBefore || len(res.result.LeftOut) > leftOutBefore {
 		res.doubtConfigMaps(kind+"/"+res.name(), podSpec)
 	}

@@ -33,6 +33,12 @@ type Surroundings struct {
 	// StrimziOperators returns the operators that the repository installs. If it is nil, Strimzi
 	// clusters are not compared with any operator.
 	StrimziOperators func() []StrimziOperator
+	// StrimziVersion is the operator's version according to the user. Unless it is empty, it takes
+	// the place of StrimziOperators.
+	StrimziVersion string
+	// AreDeployed is true if the files are the objects of a running cluster, in which no tool will
+	// replace a placeholder.
+	AreDeployed bool
 	// Budget is shared by all calls of one run, and already includes the text of the files. If it
 	// is nil, the call has a budget of its own.
 	Budget *Budget

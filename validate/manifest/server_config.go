@@ -120,7 +120,7 @@ func unknownSettings(properties []byte, reasons map[int]string) (settings, error
 		// A deployment tool may fill in a template before it applies the manifest. The
 		// reference to a config provider is not a template, and neither is a password that
 		// happens to contain a marker.
-		marker := TemplateMarker(entry.Value)
+		marker := anyMarker(entry.Value)
 		isProviderReference := marker == "${" && hasProviders
 		if marker != "" && !isProviderReference && !release.Sensitive(entry.Key) {
 			reason := "the value contains the template syntax " + marker

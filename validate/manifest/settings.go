@@ -14,7 +14,7 @@ type setting struct {
 
 	// whyUnknown is the reason why the value cannot be determined from the files. It is
 	// empty if the value is known. Otherwise, value holds at most a fragment, which
-	// madeUpHost uses to tell hosts apart.
+	// madeUpHost uses to tell hosts apart, or the text with its placeholders.
 	whyUnknown string
 }
 

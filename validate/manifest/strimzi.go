@@ -30,8 +30,10 @@ func (res resource) readStrimziCluster() {
 	cluster := res.name()
 	pools := res.strimziPools()
 	pods := strimziPods(cluster, pools)
-	if slices.ContainsFunc(pools, func(pool resource) bool { return pool.File != res.File }) {
-		res.result.Scattered = true
+	for _, pool := range pools {
+		if _, isCountKnown := pool.replicas(); !isCountKnown || pool.File != res.File {
+			res.result.Scattered = true
+		}
 	}
 	generated := res.generatedConfigMaps()
 	hasController := slices.ContainsFunc(pods, func(p strimziPod) bool { return p.Controller })
@@ -73,7 +75,7 @@ const passOneCluster = "pass one Kafka resource together with its node pools"
 // hasUnfilledRole reports whether a node pool is a skeleton, whose roles have yet to be filled in.
 func (res resource) hasUnfilledRole() bool {
 	return slices.ContainsFunc(res.texts("spec", "roles"), func(role string) bool {
-		return role == "" || TemplateMarker(role) != ""
+		return role == "" || anyMarker(role) != ""
 	})
 }
 
@@ -104,11 +106,12 @@ func strimziPods(cluster string, pools []resource) []strimziPod {
 			Broker:     slices.Contains(roleNames, "broker"),
 			Controller: slices.Contains(roleNames, "controller"),
 		}
-		replicas := min(pool.number(1, "spec", "replicas"), maxReplicas)
-		for index := range replicas {
+		replicas, _ := pool.replicas()
+		for index := range min(replicas, maxReplicas) {
 			id := len(pods)
 			// No valid name is longer than 253 bytes, and every node repeats those of all voters.
 			host := fmt.Sprintf("%.253s-%.253s-%d.%.253[1]s-kafka-brokers", cluster, pool.name(), id)
+			host = withoutPlaceholders(host)
 			pods = append(pods, strimziPod{resource: pool, Roles: roles, index: index, id: id, host: host})
 		}
 	}

@@ -135,7 +135,7 @@ var metadataVersionForm = text.LazyRegexp(`^\d+\.\d+(-IV\d+|\..*)?$`)
 // Source: KRaftUtils.validateMetadataVersion and KRaftVersionChangeCreator of Strimzi.
 func (res resource) checkMetadataVersion(n *Node) {
 	field := res.get("spec", "kafka", "metadataVersion")
-	if field.text() == "" || TemplateMarker(field.value) != "" || res.usesZooKeeper() {
+	if field.text() == "" || anyMarker(field.value) != "" || res.usesZooKeeper() {
 		return
 	}
 

@@ -13,7 +13,7 @@ import (
 
 // StrimziOperator is an installation of Strimzi's cluster operator.
 type StrimziOperator struct {
-	file    string
+	file    string // empty if the user has specified the version
 	version string // empty unless the file specifies an exact version
 }
 
@@ -118,8 +118,8 @@ func isClusterOperator(container *node) bool {
 // nearestOperators returns the operators that may manage a Kafka resource: those in its own
 // file, or else those in the closest directories.
 func (res resource) nearestOperators() []StrimziOperator {
-	if res.around.StrimziOperators == nil {
-		return nil
+	if version := res.around.StrimziVersion; version != "" {
+		return []StrimziOperator{{version: version}}
 	}
 	if own := strimziOperatorsIn(res.result.parsed.docs...); len(own) > 0 {
 		return own

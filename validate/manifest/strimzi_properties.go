@@ -67,7 +67,7 @@ func (res resource) strimziProperties(p strimziPod, voters setting) settings {
 
 	for _, f := range res.pairs("spec", "kafka", "config") {
 		if f.value.kind == yaml.ScalarNode && !f.value.null && !res.dropsKey(f.key.value) {
-			props.set(setting{name: f.key.value, value: f.value.value, place: f.key.Place})
+			props.set(res.operatorSetting(f.key.value, f.value.value, f.key.Place))
 		}
 	}
 	addStrimziProviders(&props, at)
@@ -112,7 +112,7 @@ func (res resource) strimziListeners(p strimziPod) settings {
 			continue
 		}
 		at = listener.Place
-		name := strings.ToUpper(listener.text("name")) + "-" + port
+		name := strings.ToUpper(withoutPlaceholders(listener.text("name"))) + "-" + port
 		listeners = append(listeners, name+"://:"+port)
 		advertised = append(advertised, name+"://"+p.host+":"+port)
 		protocols = append(protocols, name+":"+strimziProtocol(listener))
@@ -134,7 +134,7 @@ func (res resource) strimziListeners(p strimziPod) settings {
 // strimziProtocol returns the security protocol of an entry of spec.kafka.listeners.
 func strimziProtocol(listener *node) string {
 	protocol := "PLAINTEXT"
-	if listener.text("tls") == "true" {
+	if tls := listener.text("tls"); tls == "true" || anyMarker(tls) != "" { // no rule objects to TLS
 		protocol = "SSL"
 	}
 	authentication := listener.text("authentication", "type")

@@ -11,10 +11,17 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
+// specifyStrimziVersion is the advice for a cluster whose operator has an unknown version.
+const specifyStrimziVersion = "set strimzi-version in .kraftctl.yaml"
+
 // checkOperatorSupport reports a cluster that none of its possible operators supports.
 func (res resource) checkOperatorSupport(n *Node) {
+	if res.around.StrimziOperators == nil {
+		return
+	}
 	operators := res.nearestOperators()
 	if len(operators) == 0 {
+		res.skipOperatorSupport("the operator's version is not in the given files; " + specifyStrimziVersion)
 		return
 	}
 
@@ -41,19 +48,27 @@ func (res resource) checkOperatorSupport(n *Node) {
 	if origin == res.File {
 		origin = "the same manifests"
 	}
+	evidence := "this finding assumes that the operator in " + origin + " manages Kafka/" + res.name()
+	if origin == "" {
+		evidence = "the operator's version comes from the setting strimzi-version"
+	}
 	for _, fault := range faults {
-		n.Faults = append(n.Faults,
-			fault.WithEvidence("this finding assumes that the operator in "+origin+" manages Kafka/"+res.name()))
+		n.Faults = append(n.Faults, fault.WithEvidence(evidence))
 	}
 }
 
 // whyUnknown explains why the operator is not among strimziReleases.
 func (o StrimziOperator) whyUnknown() string {
 	if o.version == "" {
-		return o.file + " does not specify an exact Strimzi version"
+		return o.file + " does not specify an exact Strimzi version; " + specifyStrimziVersion
 	}
-	return fmt.Sprintf("%s installs Strimzi %s, which is not in kraftctl's list of releases (%s to %s)",
-		o.file, o.version, strimziReleases[0], strimziReleases[len(strimziReleases)-1])
+
+	origin := o.file + " installs"
+	if o.file == "" {
+		origin = "strimzi-version specifies"
+	}
+	return fmt.Sprintf("%s Strimzi %s, which is not in kraftctl's list of releases (%s to %s)",
+		origin, o.version, strimziReleases[0], strimziReleases[len(strimziReleases)-1])
 }
 
 func (res resource) skipOperatorSupport(reason string) {
@@ -96,7 +111,7 @@ func (r strimziRelease) checkAPIVersions(resources []resource) []finding.Finding
 	var rejected []resource
 	for _, res := range resources {
 		api, isStrimzi := strings.CutPrefix(res.text("apiVersion"), "kafka.strimzi.io/")
-		if isStrimzi && TemplateMarker(api) == "" && !slices.Contains(served, api) {
+		if isStrimzi && anyMarker(api) == "" && !slices.Contains(served, api) {
 			rejected = append(rejected, res)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 // configuration in a way that cannot be followed. It is empty if there is no such change.
 func (w *workspace) addFromVariables(r *Result, c *container, cmd *command) {
 	commandChange := c.applyCommand(cmd)
+	w.markSubstitutedVariables(c)
 	c.applyLocalDefaults()
 
 	props := c.deriveProperties(commandChange)
@@ -133,6 +134,7 @@ func (w *workspace) addWithProperties(r *Result, c *container, props settings) {
 	c.Prefix = c.family.prefix
 	c.Variables = c.family.variables
 	c.readClusterID()
+	c.assumeNoBitnamiScripts()
 
 	if c.hasKnownImage {
 		c.checkKnownImage(props)

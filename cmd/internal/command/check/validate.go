@@ -195,17 +195,24 @@ func runValidate(app *cli.App, o *validateOptions, isFlagSet func(name string) b
 	if err != nil {
 		return err
 	}
+	settings, notes, err := o.loadSettings()
+	if err != nil {
+		return err
+	}
+	o.applySettings(settings, isFlagSet)
+
 	found, err := o.findSources(app, files, paths)
 	if err != nil {
 		return err
 	}
+	found.Notes = append(found.Notes, notes...)
 	if o.base != "" {
 		if o.Base, err = o.findBase(app, files, paths); err != nil {
 			return cli.UsageError(fmt.Errorf("cannot read --base %s: %w", o.base, err),
 				"pass a directory or a file of manifests, which may be empty if there is no previous version")
 		}
 	}
-	detected, err := o.configureLinter(app, isFlagSet, found, paths)
+	detected, err := o.configureLinter(app, found, paths)
 	if err != nil {
 		return err
 	}
@@ -263,7 +270,7 @@ func (o *validateOptions) findSources(app *cli.App, files fileSystem, paths []st
 
 	endStep := app.BeginReadingFiles("Searching for configurations")
 	defer endStep()
-	found, err := validate.Find(files, lookupEnv, app.In, paths)
+	found, err := validate.FindWithSettings(files, lookupEnv, app.In, paths, o.Settings)
 	if errors.Is(err, manifest.ErrOverBudget) {
 		return nil, cli.UsageError(err, "check fewer files or directories in each run")
 	}

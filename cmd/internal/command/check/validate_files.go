@@ -43,7 +43,7 @@ func (o *validateOptions) filesUnder(paths []string, alsoReadable ...string) (fi
 
 // loadSettings reads the file that --settings names, or the one in the working directory. It
 // ignores the latter if it is a link to another place, and adds a note to found.
-func (o *validateOptions) loadSettings(found *validate.Found) (*validate.Settings, error) {
+func (o *validateOptions) loadSettings() (settings *validate.Settings, notes []string, err error) {
 	isNamed := o.settingsFile != ""
 	path := "."
 	if isNamed {
@@ -51,14 +51,14 @@ func (o *validateOptions) loadSettings(found *validate.Found) (*validate.Setting
 	}
 	files, err := o.filesUnder([]string{path})
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 
-	settings, err := cli.LoadSettings(files, o.settingsFile)
+	settings, err = cli.LoadSettings(files, o.settingsFile)
 	if !isNamed && errors.Is(err, fsx.ErrOutside) {
-		found.Notes = append(found.Notes, validate.SettingsName+" was ignored, because it is a symbolic link that "+
+		notes = append(notes, validate.SettingsName+" was ignored, because it is a symbolic link that "+
 			"leads out of the working directory; to use the file, pass its target with --settings")
-		return nil, nil
+		return nil, notes, nil
 	}
-	return settings, err
+	return settings, nil, err
 }

@@ -17,12 +17,8 @@ import (
 // configureLinter derives o.Options from the flags, the settings file and the files that
 // were found. It adds notes for the report to found, and returns the detected Kafka version.
 func (o *validateOptions) configureLinter(
-	app *cli.App, isFlagSet func(string) bool, found *validate.Found, paths []string,
+	app *cli.App, found *validate.Found, paths []string,
 ) (kafkaversion.Result, error) {
-	settings, err := o.loadSettings(found)
-	if err != nil {
-		return kafkaversion.Result{}, err
-	}
 	if err := checkIgnoredRules(o.Ignored); err != nil {
 		return kafkaversion.Result{}, err
 	}
@@ -30,7 +26,6 @@ func (o *validateOptions) configureLinter(
 	if err != nil {
 		return kafkaversion.Result{}, err
 	}
-	o.applySettings(settings, isFlagSet)
 	o.Profile, err = parseProfile(o.profile)
 	if err != nil {
 		return kafkaversion.Result{}, err

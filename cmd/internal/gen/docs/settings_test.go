@@ -45,6 +45,10 @@ func addSettingsSchema(pages map[string][]byte) error {
 			"description": `the Kafka release of the nodes, such as "3.9"`,
 			"type":        []string{"string", "number"},
 		},
+		"strimzi-version": object{
+			"description": "the version of the Strimzi operator, such as 0.45.1",
+			"type":        "string",
+		},
 		"profile": object{
 			"description": "which rules apply",
 			"enum":        []validate.Profile{validate.DefaultProfile, validate.Production},
