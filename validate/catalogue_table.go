@@ -123,6 +123,7 @@ var catalogue = []*Rule{
 	SASLMechanismDiffers,
 	SCRAMBetweenControllers,
 	NotAuthorized,
+	{Rule: warning("security-setting-missing"), cluster: checkSecuritySettingMissing},
 
 	// Node and cluster IDs
 	DuplicateNodeID,

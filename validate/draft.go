@@ -99,12 +99,12 @@ func (f *draft) advise(format string, args ...any) *draft {
 	return f
 }
 
-// warnOfDeletion puts a warning before advice that can change the effective value of key, if that key decides
+// warnOfDeletion adds a warning to advice that can change the effective value of key, if that key decides
 // which records Kafka keeps.
 func (f *draft) warnOfDeletion(key string) *draft {
 	if canDeleteRecords(key) {
-		f.Fix = finding.Advice("If the node has already run, check the value first, because a change can make " +
-			"Kafka permanently delete records.").Then(f.Fix)
+		f.Fix = f.Fix.Then(finding.Advice("If the node has already run, check the value first, because a change " +
+			"can make Kafka permanently delete records."))
 	}
 	return f
 }

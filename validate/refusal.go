@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/manifest"
@@ -42,7 +43,10 @@ func (n *node) reportRefusals() {
 		// A later error that involves several keys may merely follow from a reported mistake.
 		isLater := i > 0
 		mayBeConsequence := isLater && hasError && !problem.Single
-		if mayBeConsequence || isSuperseded(problem, ruleFindings) {
+		isRepeated := slices.ContainsFunc(n.verdict.Problems[:i], func(earlier *config.Problem) bool {
+			return earlier.Headline == problem.Headline
+		})
+		if mayBeConsequence || isRepeated || isSuperseded(problem, ruleFindings) {
 			continue
 		}
 
@@ -51,7 +55,7 @@ func (n *node) reportRefusals() {
 			rule = KafkaRejects
 		}
 
-		f := rule.at(n, problem.Key, "%s", problem.Message)
+		f := rule.at(n, problem.Key, "%s", problem.Headline).evidence("Kafka's error: %s", problem.Message)
 		if isLater {
 			f.evidence("Kafka logs only the first error in a configuration, so you may not find this one in its log")
 		}
@@ -72,13 +76,13 @@ func explainRefusal(f *draft, problem *config.Problem) {
 	}
 
 	if problem.Hint != "" {
-		f.Fix = finding.Advice(release.HideSecrets(problem.Hint))
+		f.Fix = finding.Advice(text.Sentence(release.HideSecrets(problem.Hint)))
 	}
 
 	// Kafka's messages do not always name the key. The quoted line shows the key, unless the key
 	// is not set, or a malformed escape is on a continuation line.
 	quotesKey := problem.Pos.Line > 0 && problem.Code != config.BadEscape
-	if !quotesKey && !strings.Contains(problem.Message, problem.Key) {
+	if !quotesKey && !strings.Contains(problem.Headline+problem.Message, problem.Key) {
 		f.evidence("the affected key is %s", problem.Key)
 	}
 }
@@ -136,8 +140,8 @@ func isSuperseded(problem *config.Problem, findings []*draft) bool {
 // resolvesOnlyOnHost reports whether the value of key has a reference that is unresolved
 // here, but that a declared config provider may resolve on the node's host.
 func (n *node) resolvesOnlyOnHost(key string) bool {
-	text, _ := n.ExplicitValue(key)
-	return config.HasReference(text) && n.firstUnresolvable(text) == ""
+	value, _ := n.ExplicitValue(key)
+	return config.HasReference(value) && n.firstUnresolvable(value) == ""
 }
 
 // isRejectedFor reports whether the value of key may be the reason why Kafka rejects the node.

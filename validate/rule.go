@@ -50,7 +50,7 @@ type Rule struct {
 	// ExampleNote explains the mistake in Bad.
 	ExampleNote string `json:"-"`
 
-	// caution begins every fix of the rule, if the fix is safe only before the first start.
+	// caution ends every fix of the rule, if the fix is safe only before the first start.
 	caution string
 
 	// beforeFormatting selects the rule for [CheckBeforeFormatting].
@@ -156,7 +156,7 @@ func (r *Rule) loadPage() {
 	r.setExamples(page.Files)
 }
 
-// cautions holds the first step of a fix, for each value of a page's "Changes" paragraph.
+// cautions holds the last step of a fix, for each value of a page's "Changes" paragraph.
 // The linter cannot observe whether a node has run, so it refers to the tested procedure.
 var cautions = map[string]string{
 	"voters": "Before you change the voters of a cluster that has already run, read 'kraftctl help static-voters'.",
@@ -164,12 +164,12 @@ var cautions = map[string]string{
 		"because Kafka does not move its data.",
 }
 
-// withCaution returns fix, preceded by the rule's caution if the fix lacks it.
+// withCaution returns fix, followed by the rule's caution if the fix lacks it.
 func (r *Rule) withCaution(fix finding.Fix) finding.Fix {
-	if strings.HasPrefix(fix.Text, r.caution) {
+	if strings.Contains(fix.Text, r.caution) {
 		return fix
 	}
-	return finding.Advice(r.caution).Then(fix)
+	return fix.Finally().Then(finding.Advice(r.caution))
 }
 
 // setDescription parses the comment of a page, which has one paragraph for each field. Only
@@ -185,11 +185,11 @@ func (r *Rule) setDescription(comment string) {
 			r.ExampleNote = note
 		} else if changed, found := strings.CutPrefix(paragraph, "Changes: "); found {
 			r.caution = cautions[changed]
-			r.Fix = r.caution + "\n" + r.Fix
 		} else {
 			r.What = strings.TrimSpace(r.What + " " + paragraph)
 		}
 	}
+	r.Fix = strings.TrimSpace(r.Fix + "\n" + r.caution)
 }
 
 // setExamples sets Bad and Good from the files of a page. An example is either one file named

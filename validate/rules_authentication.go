@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -61,6 +62,92 @@ func checkSSLKeystoreMissing(n *node, r *Rule) {
 				pointAt(listenerEntry(e.Name)).
 				advise("Set ssl.keystore.location for all listeners, or "+
 					"listener.name.%s.ssl.keystore.location for this listener only.", strings.ToLower(e.Name))
+		}
+	}
+}
+
+// A credentialKind is a group of settings with which a node proves its identity.
+type credentialKind struct {
+	protocol string   // a part of the names of the security protocols that need the settings
+	suffixes []string // the ends of the keys, which may have the prefix of a listener
+}
+
+var (
+	jaasSettings     = credentialKind{protocol: "SASL", suffixes: []string{jaasConfigKey}}
+	keystoreSettings = credentialKind{
+		protocol: "SSL",
+		suffixes: append([]string{"ssl.keystore.key"}, keystoreKeys...),
+	}
+)
+
+// keysOf returns the node's keys of this kind.
+func (k credentialKind) keysOf(n *node) []string {
+	var keys []string
+	for _, e := range n.entries {
+		if slices.ContainsFunc(k.suffixes, func(suffix string) bool { return strings.HasSuffix(e.Key, suffix) }) {
+			keys = append(keys, e.Key)
+		}
+	}
+	return keys
+}
+
+// isNeededBy reports whether key applies to a listener of n whose protocol needs this kind.
+func (k credentialKind) isNeededBy(n *node, key string) bool {
+	prefix, _ := n.splitListenerKey(key)
+	return slices.ContainsFunc(n.listenerNames(), func(listener string) bool {
+		applies := prefix == "" || strings.EqualFold(prefix, listener)
+		return applies && strings.Contains(n.protocol(listener), k.protocol)
+	})
+}
+
+// checkSecuritySettingMissing reports a node that lacks a JAAS or keystore setting of all its peers.
+func checkSecuritySettingMissing(c *cluster, r *Rule) {
+	const minNodes = 3 // of two nodes, neither is the exception
+
+	isComplete := func(n *node) bool {
+		return n.kraft && !n.src.Container.IsFragment && !n.src.Container.ExitsBeforeKafka
+	}
+	roles := func(n *node) config.Roles { return config.Roles{Broker: n.broker, Controller: n.controller} }
+	for _, peers := range sliceutil.GroupBy(sliceutil.Filter(c.nodes, isComplete), roles) {
+		if len(peers) >= minNodes {
+			reportMissingCredentials(r, peers, jaasSettings)
+			reportMissingCredentials(r, peers, keystoreSettings)
+		}
+	}
+}
+
+// reportMissingCredentials reports each of peers that is the only one without a key of a kind.
+func reportMissingCredentials(r *Rule, peers []*node, kind credentialKind) {
+	users := map[string]int{} // the number of nodes that set each key
+	for _, n := range peers {
+		for _, key := range kind.keysOf(n) {
+			users[key]++
+		}
+	}
+
+	for i, n := range peers {
+		// A key that no peer has, or a JAAS file, may replace the missing key.
+		hasOwnKey := slices.ContainsFunc(kind.keysOf(n), func(key string) bool { return users[key] == 1 })
+		options := n.src.Container.JavaOptions
+		mayHaveFile := kind.protocol == jaasSettings.protocol &&
+			(strings.Contains(options, "java.security.auth.login.config") || config.HasReference(options))
+
+		// An error about the node itself, such as ssl-keystore-missing, is the better explanation.
+		hasError := n.verdict.Refusal != nil ||
+			slices.ContainsFunc(n.findings, func(f *draft) bool { return f.Severity == finding.Error })
+		if hasOwnKey || mayHaveFile || hasError {
+			continue
+		}
+
+		peer := peers[(i+1)%len(peers)]
+		for _, key := range kind.keysOf(peer) {
+			if users[key] == len(peers)-1 && !n.IsSet(key) && kind.isNeededBy(n, key) {
+				r.at(n, key, "%s is not set on this node", key).
+					evidence("the %d other nodes with the same roles set it", users[key]).
+					advise("Set %s, with the credentials of this node.", key).
+					compareWith(peer, key, "one of the other nodes, for comparison")
+				break
+			}
 		}
 	}
 }

@@ -94,7 +94,7 @@ func TestDoctorOnBrokenDeployments(t *testing.T) {
 		{
 			name: "invalid value in the file",
 			edit: edit{from: "min.insync.replicas=2", to: "min.insync.replicas=two"},
-			want: `: error: Invalid value two for configuration min.insync.replicas`,
+			want: `: error: invalid value for min.insync.replicas`,
 		},
 		{
 			name: "invalid value in an override",
@@ -102,7 +102,7 @@ func TestDoctorOnBrokenDeployments(t *testing.T) {
 				from: "- node.id=$(NODE_ID)\n",
 				to:   "- node.id=$(NODE_ID)\n            - --override\n            - num.io.threads=0\n",
 			},
-			want: `: error: Invalid value 0 for configuration num.io.threads`,
+			want: `: error: invalid value for num.io.threads`,
 		},
 	}
 	for _, test := range tests {

@@ -128,6 +128,7 @@ func (c *checker) check() *Verdict {
 		// hideSecrets needs the key whose value the message quotes, so it runs first.
 		c.hideSecrets(problem)
 		c.moveToRelevantKey(problem)
+		c.blameMisspelling(problem)
 	}
 
 	// A step is skipped if it reads an invalid or unknown value.
@@ -140,6 +141,12 @@ func (c *checker) check() *Verdict {
 
 // verdict returns the result of the checks that have run.
 func (c *checker) verdict() *Verdict {
+	for _, problem := range c.problems {
+		if problem.Headline == "" {
+			problem.Headline = c.headline(problem)
+		}
+	}
+
 	if c.FromVariables {
 		for _, problem := range c.problems {
 			problem.Pos = Position{}

@@ -127,6 +127,7 @@ func (c *checker) hideSecrets(problem *Problem) {
 		mask := NewMasker(c.resolved)
 		problem.Message = mask(problem.Message)
 		problem.Hint = mask(problem.Hint)
+		problem.Headline = mask(problem.Headline)
 	}
 
 	value, _ := c.Props.Get(problem.Key)
@@ -134,5 +135,6 @@ func (c *checker) hideSecrets(problem *Problem) {
 	if containsSecret {
 		problem.Message = release.HideSecrets(problem.Message)
 		problem.Hint = release.HideSecrets(problem.Hint)
+		problem.Headline = release.HideSecrets(problem.Headline)
 	}
 }

@@ -15,6 +15,9 @@ type Problem struct {
 	Single  bool     // the problem does not depend on the values of other keys
 	Pos     Position // the position to show; zero if the cause is not in the file
 	Hint    string   // how to fix the problem, in one or two sentences
+
+	// Headline states the fault in a short sentence of our own. It is set in the problems of a [Verdict].
+	Headline string
 }
 
 // Error returns Kafka's message.

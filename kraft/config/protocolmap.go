@@ -193,6 +193,7 @@ func (c *checker) unmappedListenerProblem(name, message string) *Problem {
 		problem.Hint = "set controller.listener.names to the name of the controllers' listener"
 	default:
 		problem.Code = ListenerUnmapped
+		problem.Headline = unmappedHeadline(name)
 		problem.Hint = fmt.Sprintf(
 			"add %s:PLAINTEXT (or SSL, SASL_PLAINTEXT, SASL_SSL) to %s, or use a listener name that is already mapped",
 			name, protocolMapKey)

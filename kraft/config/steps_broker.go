@@ -139,11 +139,12 @@ func (c *checker) checkAdvertisedListenersExist() {
 		return
 	}
 
-	c.failAt(advertisedKey, unknown.Pos,
+	problem := c.failAt(advertisedKey, unknown.Pos,
 		fmt.Sprintf("advertised.listeners listener names must be equal to or a subset of the ones defined in "+
 			"listeners. Found %s. The valid options based on the current configuration are %s",
 			strings.Join(endpointNames(advertised), ","), strings.Join(endpointNames(c.Listeners), ",")),
 		fmt.Sprintf("add %s to listeners, or remove it from advertised.listeners", unknown.Name))
+	problem.Headline = "listener " + unknown.Name + " is in advertised.listeners but not in listeners"
 }
 
 // checkCordonedLogDirs requires either a list of log directories or a single *, which

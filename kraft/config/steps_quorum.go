@@ -229,12 +229,13 @@ func (c *checker) checkControllerNamesAreMapped() {
 		}
 
 		if c.ProtocolMap[name] == "" {
-			c.fail(controllerNamesKey,
+			problem = c.fail(controllerNamesKey,
 				fmt.Sprintf("Controller listener with name %s defined in controller.listener.names not found in "+
 					"listener.security.protocol.map  (an explicit security mapping for each controller listener is "+
 					"required if listener.security.protocol.map is non-empty, or if there are security protocols "+
 					"other than PLAINTEXT in use)", name),
 				fmt.Sprintf("add %s:PLAINTEXT (or SSL, SASL_PLAINTEXT, SASL_SSL) to %s", name, protocolMapKey))
+			problem.Headline = unmappedHeadline(name)
 			return
 		}
 	}

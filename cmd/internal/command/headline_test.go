@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -16,7 +15,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
 // This file checks the findings that commands print during TestScripts. The headline of a
@@ -38,14 +36,6 @@ var (
 		`\S*[/\\]\S*`,                   // a path
 		`\S+\.(properties|ya?ml)\S*`,    // the name of a configuration file
 	}, "|"))
-
-	// rulesWithKafkaText lists the rules whose headline in validate is a long message of Kafka,
-	// printed verbatim and without quotation marks.
-	rulesWithKafkaText = []config.Code{
-		config.QuorumMissing, config.BrokerIsVoter, config.ControllerIsNoVoter, config.ClientListenerOnController,
-		config.ControllerListenerOnBroker, config.ControllerNamesMissing, config.ControllerListenerMissing,
-		config.InterBrokerListenerMissing, config.ListenerUnmapped, config.SASLMechanismDisabled,
-	}
 )
 
 // runNotingHeadlines runs a command of a script, and writes a note for each headline that
@@ -93,10 +83,6 @@ func hasLongHeadline(line string) bool {
 	if _, isRule := finding.Lookup(rule); !isRule {
 		return false // The line only resembles a finding.
 	}
-	isError := strings.Contains(line, ": error: ")
-	if isError && slices.Contains(rulesWithKafkaText, config.Code(rule)) {
-		return false // The whole headline is Kafka's text.
-	}
 
 	ownText := uncontrolledText.ReplaceAllString(headline, "")
 	return utf8.RuneCountInString(ownText) > maxHeadline
@@ -115,7 +101,6 @@ func TestHasLongHeadline(t *testing.T) {
 		{name: "no severity", line: "node 1, a.properties:1: " + tooLong + " [born-in-kraft]", want: true},
 		{name: "long path", line: "a: error: cannot read /" + longest + " [disk-full]", want: false},
 		{name: "long quotation", line: `a: error: Kafka logs "` + longest + `" [disk-full]`, want: false},
-		{name: "message of Kafka", line: "a: error: " + tooLong + " [broker-in-voters]", want: false},
 		{name: "unknown rule", line: "a: error: " + tooLong + " [not-a-rule]", want: false},
 	}
 	for _, test := range tests {
