@@ -67,6 +67,10 @@ type Premises struct {
 	// MayBeCopies is true if the log directories may have been copied for diagnosis, without
 	// the topic data.
 	MayBeCopies bool
+
+	// OtherClusters are examined together with this cluster. A node that has the disk of another
+	// cluster is a cluster of its own, and its real peers are in one of these.
+	OtherClusters []*Cluster
 }
 
 // Intent is what the operator has stated about the cluster on the command line of ensure.
@@ -119,6 +123,10 @@ type Node struct {
 	// Layout is set if Config is unknown. It has the node's ID, roles, log directories and
 	// static voters, as a backup has recorded them or as the disks show them.
 	Layout *Config `json:"layout,omitempty"`
+
+	// ImageClusterID is the cluster ID with which the node's image starts Kafka. It is empty unless
+	// the configuration was read from the environment.
+	ImageClusterID string `json:"-"`
 
 	// IsRemote is true if the paths of the directories refer to another machine.
 	IsRemote bool `json:"remote,omitempty"`

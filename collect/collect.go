@@ -210,11 +210,12 @@ type clusterInputs struct {
 // configuredNode holds the means to query a node, and the facts that were collected so far.
 type configuredNode struct {
 	NodeSurvey
-	config    *Config
-	log       *source.ServerLog // nil if the server log was not found
-	member    quorum.Member
-	listeners []quorum.Listener
-	ready     bool
+	config         *Config
+	imageClusterID string            // see [Node.ImageClusterID]
+	log            *source.ServerLog // nil if the server log was not found
+	member         quorum.Member
+	listeners      []quorum.Listener
+	ready          bool
 
 	// brokerResponds is true if the broker listener has answered, even if the node is not ready.
 	brokerResponds bool
@@ -256,7 +257,7 @@ func (c *collector) addConfiguredNodes() []*source.ServerLog {
 			continue
 		}
 
-		node := &configuredNode{config: parsed}
+		node := &configuredNode{config: parsed, imageClusterID: file.ImageClusterID}
 		node.HasProcess = file.Process != nil
 		if c.queriesNodes() {
 			node.log = findServerLog(file, settings.NodeID)
@@ -401,6 +402,7 @@ func (c *collector) versionOf(cluster *clusterInputs) Fact[release.Release] {
 // node's user. It also returns the node's metadata log, or nil if the log was not opened.
 func (n *configuredNode) read(needs Needs) (*Node, *metalog.Log) {
 	node := &Node{Config: Observe(n.config), UsesJAASFile: needs.UsesJAASFile, Ready: n.ready}
+	node.ImageClusterID = n.imageClusterID
 	if needs.ConfigAssumption != "" {
 		node.Config = Assume(n.config, needs.ConfigAssumption)
 	}

@@ -3,6 +3,7 @@ package collect
 import (
 	"errors"
 	"io/fs"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -34,6 +35,8 @@ type Directory struct {
 	HasMetadataLog bool `json:"hasMetadataLog,omitempty"`
 	// OldMetadataLogs are the names of the metadata logs that were moved aside; see [metalog.OldLogName].
 	OldMetadataLogs []string `json:"oldMetadataLogs,omitempty"`
+	// NestedLogDirs has the meta.properties of each subdirectory that is formatted itself, by name.
+	NestedLogDirs map[string]Meta `json:"nestedLogDirs,omitempty"`
 	// UsedByBroker is true if the directory contains partitions, or has meta.properties and the
 	// checkpoint files that a broker creates at startup. It is false for a new disk.
 	UsedByBroker bool `json:"usedByBroker,omitempty"`
@@ -179,7 +182,26 @@ func readDirectory(disk fsx.FS, path string, readReplicas bool, loadMetadata met
 		})
 	}
 	dir.InaccessibleFile = owners.finish()
+	dir.findNestedLogDirs(disk, entries)
 	return dir
+}
+
+// findNestedLogDirs sets NestedLogDirs. A name such as kafka-1 looks like a partition, but opening every
+// partition would slow down each restart, so that is done only if there is another sign of a fault.
+func (d *Directory) findNestedLogDirs(disk fsx.FS, entries []fs.DirEntry) {
+	hasEmptyPartition := d.Contents.Known() && d.Contents.Value.Summary().HasNoSegment
+	opensPartitions := d.Meta.Value.State == Unformatted || hasEmptyPartition
+	for _, entry := range entries {
+		if !entry.IsDir() || !opensPartitions && !isForeignDirectory(entry) {
+			continue
+		}
+		if meta := ReadMeta(disk, filepath.Join(d.Path, entry.Name())).Value; meta.State == Formatted {
+			if d.NestedLogDirs == nil {
+				d.NestedLogDirs = map[string]Meta{}
+			}
+			d.NestedLogDirs[entry.Name()] = meta
+		}
+	}
 }
 
 // readFileSystemFacts sets ModTime, FreeBytes, TotalBytes and ReadOnly. What cannot be

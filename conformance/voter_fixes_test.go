@@ -81,7 +81,7 @@ func (l *metadataLab) replaceControllerDisk(t *testing.T) {
 	}
 	l.start(t, l.nodes[0], l.nodes[1], l.broker)
 	mustBeReady(t, l.nodes[0], l.nodes[1])
-	operator{kafka: l.kafka}.follow(t, options)
+	operator{kafka: l.kafka, cases: []string{"in an existing cluster"}}.follow(t, options)
 	l.start(t, n)
 
 	follows(t, risky.AddVoter)

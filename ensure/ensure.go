@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
 // AllowVariable is the environment variable that holds override tokens, separated by commas
@@ -124,39 +125,67 @@ func (r *Request) applyDecision(
 	result := newResult(cluster, decision, notChecked)
 	r.Env.Notes.Diagnose(result.Report)
 
-	switch decision.Action {
-	case start.Format:
+	if decision.Action == start.Wait || decision.Action == start.Refuse {
+		result.Refusal = blockedError(cluster.Nodes[0].Settings().Title(), decision, r.Strict)
+		return result, nil
+	}
+
+	var disk fsx.FS
+	if decision.Action == start.Format {
+		var err error
+		if disk, err = r.reviewPlan(formatting.assessment.Plan); err != nil {
+			return Result{}, err
+		}
+	} else {
+		r.warnOfIneffectiveFlags(cluster.Nodes[0].Settings())
+	}
+
+	// The decision covers only the findings. All other warnings have been reported by now.
+	if count := r.Env.Notes.WarningCount(); r.Strict && count > 0 {
+		result.Decision.Action = start.Refuse
+		result.Refusal = strictError(cluster.Nodes[0].Settings().Title(), count)
+		return result, nil
+	}
+
+	if decision.Action == start.Format {
 		if formatting.explanation != "" {
 			r.Env.Notes.Note(formatting.explanation)
 		}
 		result.Plan = formatting.assessment.Plan
-		if err := r.applyPlan(ctx, result.Plan); err != nil {
+		if err := r.applyPlan(ctx, result.Plan, disk); err != nil {
 			return Result{}, err
 		}
 		result.Changed = !r.DryRun && len(result.Plan.Directories) > 0
 		for _, step := range formatting.nextStep.Steps() {
 			r.Env.Notes.Note(step.Instruction(), step.Command.String())
 		}
-
-	case start.Start:
-		// All directories are formatted already.
-		if len(r.Format.Scram) > 0 {
-			r.Env.Notes.Warn(format.IgnoredScramWarning)
-		}
-
-	default: // start.Wait or start.Refuse
-		result.Refusal = blockedError(cluster.Nodes[0].Settings().Title(), decision, r.Strict)
 	}
 	return result, nil
 }
 
-// applyPlan reports the plan's warnings and, unless this is a dry run, writes its files.
-func (r *Request) applyPlan(ctx context.Context, plan *format.Plan) error {
+// reviewPlan reports the plan's warnings, and returns the file system to write to.
+func (r *Request) reviewPlan(plan *format.Plan) (fsx.FS, error) {
 	disk, warnings, err := plan.Target(r.Owner)
-	if err != nil {
-		return err
+	for _, warning := range warnings {
+		if plan.IsAdvice(warning) {
+			r.Env.Notes.Advise(warning)
+		} else {
+			r.Env.Notes.Warn(warning)
+		}
 	}
-	r.Env.warn(warnings)
+	return disk, err
+}
+
+// warnOfIneffectiveFlags reports the flags that have no effect because all directories are formatted.
+func (r *Request) warnOfIneffectiveFlags(node *config.Node) {
+	if len(r.Format.Scram) > 0 {
+		r.Env.Notes.Advise(format.IgnoredScramWarning)
+	}
+	r.Env.warn(format.ExistingOwnerWarnings(node.Disk, node.Directories(), r.Owner))
+}
+
+// applyPlan writes the plan's files to disk, unless this is a dry run.
+func (r *Request) applyPlan(ctx context.Context, plan *format.Plan, disk fsx.FS) error {
 	if r.DryRun {
 		return nil
 	}

@@ -83,6 +83,10 @@ func (p *fakeProcess) Note(message string, _ ...string) { p.notes = append(p.not
 
 func (p *fakeProcess) Warn(message string) { p.warnings = append(p.warnings, message) }
 
+func (p *fakeProcess) Advise(message string) { p.Note(message) }
+
+func (p *fakeProcess) WarningCount() int { return len(p.warnings) }
+
 func (p *fakeProcess) Diagnose(finding.Report) {}
 
 // newBroker returns the request for a broker whose only log directory is logDir.

@@ -33,6 +33,11 @@ type Notes interface {
 	Note(message string, details ...string)
 	// Warn reports a problem that does not keep the node from starting.
 	Warn(message string)
+	// Advise is like Warn for a message that a correct setup can cause too, such as a flag that
+	// is passed at every start but matters only at the first. [Request.Strict] ignores it.
+	Advise(message string)
+	// WarningCount returns how many warnings the process has reported, not counting those of Advise.
+	WarningCount() int
 	// Diagnose reports the outcome of the checks, before anything is written.
 	Diagnose(report finding.Report)
 }

@@ -110,7 +110,9 @@ func (r *Request) newFormatRequest(stored *collect.Node) (format.Request, error)
 	input := &r.Node.input
 	r.Env.warn(input.File.Lint(version, input.Overrides))
 	settings, warnings, err := nodeconfig.Accept(input.File.Name, version, input.check(version), format.DependsOnKey)
-	r.Env.warn(warnings)
+	for _, unresolved := range warnings {
+		r.Env.Notes.Advise(unresolved) // often a secret that only Kafka's container mounts
+	}
 	if err != nil {
 		return format.Request{}, err
 	}
@@ -119,6 +121,7 @@ func (r *Request) newFormatRequest(stored *collect.Node) (format.Request, error)
 	req.Rand = r.Env.Rand
 	req.Release = version
 	req.Node = settings
+	req.MatchesAnyCluster = r.ExplicitClusterID() == ""
 
 	// A controller that has its metadata log is only getting another disk. It stays in its
 	// quorum, whatever the flags say about how that quorum was bootstrapped.

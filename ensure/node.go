@@ -66,7 +66,7 @@ func LoadNode(input Input, notes Notes) (*Node, error) {
 
 	if inferred := inferFromDisk(parsed.Node); len(inferred) > 0 {
 		for _, property := range inferred {
-			notes.Warn(fmt.Sprintf("%s does not set %s; assuming %s=%s, based on the log directories",
+			notes.Advise(fmt.Sprintf("%s does not set %s; assuming %s=%s, based on the log directories",
 				options.File, property.Key, property.Key, property.Value))
 		}
 		options.Overrides = slices.Concat(options.Overrides, inferred)

@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/source/nodeconfig"
@@ -122,13 +123,24 @@ func blockedError(nodeName string, decision start.Decision, isStrict bool) error
 
 	isWarning := func(blocker start.Blocker) bool { return blocker.Severity == finding.Warning }
 	if isStrict && slices.ContainsFunc(decision.Blockers, isWarning) {
-		blocked.Details = []string{"--strict treats warnings as errors"}
+		blocked.Details = []string{strictDetail}
 	}
 	if tokens := OverrideTokens(decision); len(tokens) > 0 {
 		blocked.Hint = fmt.Sprintf("to accept the risk of data loss, add --allow %s to this command, or set %s=%[1]s",
 			strings.Join(tokens, ","), AllowVariable)
 	}
 	return blocked
+}
+
+const strictDetail = "--strict treats warnings as errors"
+
+// strictError returns the error for warnings that are not findings.
+func strictError(nodeName string, count int) error {
+	return &fault.Error{
+		Code:    fault.Conflict,
+		Err:     fmt.Errorf("do not start %s (nothing was changed): found %s", nodeName, text.Count(count, "warning")),
+		Details: []string{strictDetail},
+	}
 }
 
 // blockedHeadline returns the first line of a [blockedError], which names the greatest danger.

@@ -30,6 +30,9 @@ func (r *Request) assessDirectories(clusterID string) []Directory {
 			dir = r.assessUnreadable(loaded)
 		case metaprops.Empty:
 			dir = assessEmpty(r.Node.Disk, loaded.Path)
+			if err := r.checkNotParentOfOwnDir(loaded.Path, clusterID); err != nil {
+				dir = Directory{Path: loaded.Path, State: StateConflict, Reason: err.Error(), Hint: err.Hint}
+			}
 		default:
 			dir = r.assessFormatted(loaded, clusterID, mismatches[loaded.Path])
 		}

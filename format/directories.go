@@ -1,12 +1,17 @@
 package format
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
@@ -69,7 +74,8 @@ func hasMetaProperties(fsys fsx.FS, dir string) bool {
 func (p *Plan) scanByProperties() (directoryScan, error) {
 	ensemble := metaprops.Load(p.Node.Disk, sortedDirectories(p.Node))
 	if err := ensemble.Verify(p.ClusterID, p.Node.NodeID); err != nil {
-		const hint = "nothing was changed; run 'kraftctl info' to see the IDs in each log directory"
+		hint := fmt.Sprintf("nothing was changed; run 'kraftctl info %s' to see the IDs in each log directory",
+			strings.Join(sliceutil.Map(ensemble.PathsInState(metaprops.Formatted), text.ShellQuote), " "))
 		return directoryScan{}, conflictErrorf(hint, "%s", err)
 	}
 
@@ -113,8 +119,8 @@ func unreadableDirError(dir metaprops.Directory) error {
 // alreadyFormattedError returns the conflict for a formatted directory without
 // --ignore-formatted.
 func alreadyFormattedError(dir string) error {
-	const hint = "run 'kraftctl info' to see the directory's cluster ID and node ID, or 'kraftctl ensure' to " +
-		"format only unformatted directories"
+	hint := fmt.Sprintf("run 'kraftctl info %s' to see the directory's cluster ID and node ID, or use the "+
+		"ensure command to format only unformatted directories", text.ShellQuote(dir))
 	return conflictErrorf(hint, "Log directory %s is already formatted. "+
 		"Use --ignore-formatted to ignore this directory and format the others.", dir)
 }
@@ -196,6 +202,47 @@ func (r *Request) checkOutsideOtherNodes(dir string) error {
 	}
 	return conflictErrorf("choose a directory outside the other node's log directory",
 		"%s is inside %s, which is another node's log directory; that broker would fail to start", dir, outer)
+}
+
+// checkNotParentOfOwnDir rejects an unformatted directory if the node's former log directory is directly
+// inside it. The path in the configuration has then lost its last element, and the node would start
+// without its data.
+func (r *Request) checkNotParentOfOwnDir(dir, clusterID string) *fault.Error {
+	if r.Exact {
+		return nil // Kafka's tool does not make this check.
+	}
+	if _, err := r.Node.Disk.Stat(fsx.Join(dir, metalog.PartitionDir)); err == nil {
+		return nil // The node has used dir, which has only lost its meta.properties.
+	}
+
+	// A missing directory has no entries, and Apply reports any other error.
+	entries, _ := r.Node.Disk.ReadDir(dir)
+	for _, entry := range entries {
+		if !entry.IsDir() {
+			continue
+		}
+		nested := metaprops.Load(r.Node.Disk, []string{fsx.Join(dir, entry.Name())})[0]
+		stored := nested.Properties
+		isOwn := nested.State == metaprops.Formatted && stored.NodeID == r.Node.NodeID &&
+			(r.MatchesAnyCluster || stored.ClusterID == clusterID)
+		if _, isConfigured := r.findSameDir(sortedDirectories(r.Node), nested.Path); isOwn && !isConfigured {
+			return &fault.Error{
+				Code: fault.Conflict,
+				Err: fmt.Errorf("cannot format %s because its subdirectory %s is already a log directory of node %d",
+					dir, entry.Name(), r.Node.NodeID),
+				Hint: fmt.Sprintf("replace %s with %s in %s", dir, nested.Path, keyOfDirectory(r.Node, dir)),
+			}
+		}
+	}
+	return nil
+}
+
+// keyOfDirectory returns the configuration key that lists one of the node's log directories.
+func keyOfDirectory(node *config.Node, dir string) string {
+	if slices.Contains(node.LogDirs, dir) {
+		return "log.dirs"
+	}
+	return "metadata.log.dir"
 }
 
 // findSameDir returns the first of dirs that refers to the same directory as path.

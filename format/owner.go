@@ -11,6 +11,9 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/metaprops"
 )
 
 // unchangedGID is the group ID with which fsx.Owned leaves a file's group unchanged.
@@ -76,7 +79,37 @@ func (p *Plan) Target(owner string) (disk fsx.FS, warnings []string, err error) 
 	if disk, ok := p.Node.Disk.(fsx.OS); ok {
 		owned.OS = disk // keeps the permissions with which the node's disk is accessed
 	}
-	return owned, p.Warnings, nil
+	return owned, slices.Concat(p.Warnings, ExistingOwnerWarnings(p.Node.Disk, p.Formatted, owner)), nil
+}
+
+// ExistingOwnerWarnings returns a warning for each of the formatted directories whose files do not belong
+// to owner, the value of --owner. That flag applies only to new files. The directory itself is not
+// compared, because a mount point often belongs to root. An empty or invalid owner causes no warning.
+func ExistingOwnerWarnings(disk fsx.FS, formatted []string, owner string) []string {
+	if owner == "" {
+		return nil
+	}
+	wanted, err := parseOwner(owner)
+	if err != nil {
+		return nil
+	}
+
+	var warnings []string
+	for _, dir := range formatted {
+		for _, path := range []string{metaprops.FileIn(dir), fsx.Join(dir, metalog.PartitionDir)} {
+			info, err := disk.Stat(path)
+			if err != nil {
+				continue
+			}
+			if uid, ok := fsx.OwnerOf(info); ok && uid != wanted.UID {
+				warnings = append(warnings, fmt.Sprintf("--owner does not change existing files, and %s is owned by "+
+					"%s. To change the owner, stop Kafka and run: chown -R %s %s",
+					path, fsx.UserWithID(uid), text.ShellQuote(owner), text.ShellQuote(dir)))
+				break
+			}
+		}
+	}
+	return warnings
 }
 
 // rootOwnerWarnings returns a warning if root is about to create files in another user's

@@ -35,6 +35,7 @@ type Plan struct {
 	Aliases     []string           // duplicate paths of entries in Directories, such as symbolic links
 	Warnings    []string           // problems that do not prevent formatting
 
+	advice     []string                        // see IsAdvice
 	properties map[string]metaprops.Properties // the planned meta.properties, by directory
 }
 

@@ -35,6 +35,9 @@ func (p *Plan) addDirectories(dirs []string, usedIDs map[clusterid.ID]bool) erro
 		if err := p.checkOutsideOtherNodes(dir); err != nil {
 			return err
 		}
+		if err := p.checkNotParentOfOwnDir(dir, p.ClusterID); err != nil {
+			return err
+		}
 		if err := p.addDirectory(dir, usedIDs); err != nil {
 			return err
 		}

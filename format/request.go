@@ -37,6 +37,10 @@ type Request struct {
 	// read them.
 	Portable bool
 
+	// MatchesAnyCluster is true if the user has not specified ClusterID. A subdirectory that is
+	// formatted for this node ID then counts as the node's own, whatever its cluster ID is.
+	MatchesAnyCluster bool
+
 	// Exact reproduces known shortcomings of Kafka's tool: it formats directories that a
 	// node cannot start on, and it rejects an IPv6 listener with --standalone.
 	Exact bool

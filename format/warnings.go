@@ -39,6 +39,16 @@ func (p *Plan) warnf(format string, args ...any) {
 	p.Warnings = append(p.Warnings, fmt.Sprintf(format, args...))
 }
 
+// advisef is like warnf for a warning that a correct setup can cause too.
+func (p *Plan) advisef(format string, args ...any) {
+	p.warnf(format, args...)
+	p.advice = append(p.advice, fmt.Sprintf(format, args...))
+}
+
+// IsAdvice reports whether a correct setup can cause one of p.Warnings, for example because all nodes
+// get the same flags at every start.
+func (p *Plan) IsAdvice(warning string) bool { return slices.Contains(p.advice, warning) }
+
 // warnLostProperties warns that meta.properties is recreated in a directory with data. id
 // is the recovered directory ID, or nil if the metadata log has none.
 func (p *Plan) warnLostProperties(dir string, id *clusterid.ID) {
@@ -71,14 +81,14 @@ func (p *Plan) warnScram() {
 	}
 	if p.Node.IsController() {
 		if !p.writesBootstrapRecords() {
-			p.Warnings = append(p.Warnings, IgnoredScramWarning)
+			p.advisef(IgnoredScramWarning)
 		}
 		return
 	}
 
 	// Only controllers write their bootstrap records to the metadata log. This was observed
 	// with Kafka 4.3.1.
-	p.warnf("the SCRAM users will not be created because this node is not a controller. Pass --add-scram " +
+	p.advisef("the SCRAM users will not be created because this node is not a controller. Pass --add-scram " +
 		"when you format the initial controllers, " +
 		"or create the users in the running cluster with kafka-configs.sh")
 }
@@ -117,7 +127,7 @@ func (p *Plan) warnSnapshotBootstrap() {
 	if len(p.Scram) > 0 {
 		ignored = "feature levels and SCRAM users"
 	}
-	p.warnf("use --portable if Kafka 4.3 or earlier may start on this directory; otherwise, no action is needed. "+
+	p.advisef("use --portable if Kafka 4.3 or earlier may start on this directory; otherwise, no action is needed. "+
 		"Kafka %s stores the bootstrap records only in %s. Kafka 4.3 would silently ignore the initial %s, "+
 		"and brokers on Kafka 4.2 or earlier would fail to start",
 		p.Release, initialSnapshotPath, ignored)

@@ -1,6 +1,7 @@
 package source
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -24,6 +25,10 @@ type ConfigFile struct {
 	Name string // the path, an env:// address, or "-" for standard input
 	Text []byte
 	Disk fsx.OS // the file system with the permissions of the node's user
+
+	// ImageClusterID is the cluster ID with which the image of an env:// address starts Kafka. It is
+	// empty for a file, or if the image has no ID.
+	ImageClusterID string
 
 	// Process is the running Kafka process that uses the file, or nil. Only [Open] and
 	// [Opener.findLocalNode] look for it.
@@ -81,7 +86,11 @@ func (o *Opener) readProperties(name string) (*ConfigFile, error) {
 	options := o.ReferenceOptions(authority)
 	options.FindJVM = o.jvmFinder(authority)
 	options.FromVariables = IsEnvironment(name)
-	return &ConfigFile{Name: name, Text: text, Disk: disk, options: options, authority: authority}, nil
+	file := &ConfigFile{Name: name, Text: text, Disk: disk, options: options, authority: authority}
+	if launcher, err := launcherAt(name); err == nil {
+		file.ImageClusterID, _ = o.clusterIDOf(launcher)
+	}
+	return file, nil
 }
 
 // readConfigText returns the content of a configuration, and the permissions with which its
@@ -185,6 +194,9 @@ func (c *ConfigFile) Options(version release.Release, overrides ...config.Proper
 	return options
 }
 
+// IsFromVariables reports whether the configuration was generated from the environment.
+func (c *ConfigFile) IsFromVariables() bool { return c.options.FromVariables }
+
 // Check parses the file and returns the problems that the given Kafka version finds in it.
 func (c *ConfigFile) Check(version release.Release, overrides ...config.Property) *config.Verdict {
 	return config.Check(c.Text, c.Options(version, overrides...))
@@ -192,8 +204,15 @@ func (c *ConfigFile) Check(version release.Release, overrides ...config.Property
 
 // Lint returns a warning for each finding of [validate.CheckBeforeFormatting].
 func (c *ConfigFile) Lint(version release.Release, overrides []config.Property, extra ...*validate.Rule) []string {
+	// The linter judges the settings that the author intended, but formatting uses the directories that
+	// Kafka sees. The line is turned into a comment, and the byte order mark has its own warning.
+	text := c.Text
+	if slices.Contains(nodeconfig.LocationKeys, config.KeyHiddenByBOM(text)) {
+		text = bytes.Replace(text, []byte(config.ByteOrderMark), []byte("#"), 1)
+	}
+
 	var warnings []string
-	for _, f := range validate.CheckBeforeFormatting(c.Text, c.Options(version, overrides...), extra...) {
+	for _, f := range validate.CheckBeforeFormatting(text, c.Options(version, overrides...), extra...) {
 		place := finding.Place{File: f.File, Line: f.Line}
 		if c.options.FromVariables {
 			place.Line = 0 // the user cannot open the generated text

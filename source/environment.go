@@ -103,8 +103,7 @@ func (o *Opener) ImageClusterID(address, requested string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	variable, _ := o.env.LookupEnv(manifest.ClusterIDVariable)
-	id := cmp.Or(variable, launcher.DefaultClusterID())
+	id, isDefault := o.clusterIDOf(launcher)
 
 	const hint = "set " + manifest.ClusterIDVariable + " to the ID of the cluster, for both Kafka and kraftctl; " +
 		"for a new cluster, generate an ID with 'kraftctl random-uuid'"
@@ -114,11 +113,19 @@ func (o *Opener) ImageClusterID(address, requested string) (string, error) {
 	case requested != "" && requested != id:
 		return "", fault.New(fault.Usage, hint, "--cluster-id is %q, but %s will start Kafka with cluster ID %q",
 			requested, launcher.Image, id)
-	case variable == "":
-		o.env.Console.Note(fmt.Sprintf("%s is not set; using %s, the default cluster ID of %s",
-			manifest.ClusterIDVariable, id, launcher.Image))
+	case isDefault:
+		err := fmt.Errorf("%s is not set; using %s, the default cluster ID of %s",
+			manifest.ClusterIDVariable, id, launcher.Image)
+		o.env.Console.WarnAbout(err, "Kafka cannot tell this cluster's disks and nodes from those of another "+
+			"cluster with the default ID.")
 	}
 	return id, nil
+}
+
+// clusterIDOf returns the cluster ID that an image uses in this environment, which may be empty.
+func (o *Opener) clusterIDOf(launcher manifest.Launcher) (id string, isDefault bool) {
+	variable, _ := o.env.LookupEnv(manifest.ClusterIDVariable)
+	return cmp.Or(variable, launcher.DefaultClusterID()), variable == ""
 }
 
 // identityKeys are the settings that determine which node a configuration describes, and where
@@ -126,12 +133,9 @@ func (o *Opener) ImageClusterID(address, requested string) (string, error) {
 var identityKeys = slices.Concat([]string{"process.roles", "node.id"}, nodeconfig.LocationKeys)
 
 // IgnoredVariables returns the variables with which an image would give the node other roles,
-// another ID or other directories than file does. overrides take precedence over both.
+// another ID or other directories than file does. overrides take precedence over both, unless file
+// is the environment itself. The overrides are then what contradicts the variables.
 func (o *Opener) IgnoredVariables(file *ConfigFile, overrides []config.Property) []string {
-	if IsEnvironment(file.Name) {
-		return nil
-	}
-
 	var ignored []string
 	for _, key := range identityKeys {
 		variable := manifest.VariableName(manifest.VariablePrefix, key)
@@ -140,6 +144,9 @@ func (o *Opener) IgnoredVariables(file *ConfigFile, overrides []config.Property)
 			continue
 		}
 		withVariable := slices.Concat([]config.Property{{Key: key, Value: value}}, overrides)
+		if IsEnvironment(file.Name) {
+			withVariable = sliceutil.Reject(overrides, func(p config.Property) bool { return p.Key == key })
+		}
 		asPassed := file.Check(release.Newest(), overrides...).Node
 		if !isSameNode(asPassed, file.Check(release.Newest(), withVariable...).Node) {
 			ignored = append(ignored, variable)

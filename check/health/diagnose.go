@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/status"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // areas is the order in which areas are listed.
@@ -62,6 +63,8 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	for _, cluster := range clusters {
 		diagnosed := *cluster
 		diagnosed.Premises.MayBeCopies = true
+		isDiagnosed := func(c *collect.Cluster) bool { return c == cluster }
+		diagnosed.Premises.OtherClusters = sliceutil.Reject(clusters, isDiagnosed)
 		report := check.Run(&diagnosed, Checks())
 
 		// The metadata on a pod's volume may be outdated.

@@ -72,9 +72,47 @@ func checkMajoritySurvives(p *check.Pass) {
 
 	// The pods of a workload are all known, so checkLostVolumes covers them.
 	mayBeLost := len(census.unseen) > 0 && len(census.suspects()) > census.spare()
-	if mayBeLost && len(cluster.Pods) == 0 && !slices.ContainsFunc(p.Findings, plansRecovery) {
+	if !mayBeLost || len(cluster.Pods) > 0 || slices.ContainsFunc(p.Findings, plansRecovery) {
+		return
+	}
+
+	// A recovery from the disk of another cluster would replace the metadata of working voters.
+	hasTheVoters := func(other *collect.Cluster) bool { return mayBeQuorumOf(other, cluster.Nodes, census.unseen) }
+	if !slices.ContainsFunc(cluster.Premises.OtherClusters, hasTheVoters) {
 		reportSuspectedLoss(p, census)
 	}
+}
+
+// mayBeQuorumOf reports whether cluster has a leader, and may be where the nodes belong although their
+// disks have another cluster ID. It must have one of their unseen voters, and none of their node IDs on
+// other disks, because unrelated clusters often use the same IDs.
+func mayBeQuorumOf(cluster *collect.Cluster, nodes []*collect.Node, unseenVoters []int32) bool {
+	p := check.NewPass(cluster)
+	for _, stranger := range nodes {
+		if slices.ContainsFunc(p.AllNodes, func(n *check.Node) bool { return n.NodeID == stranger.Settings().NodeID }) {
+			return false
+		}
+	}
+	return slices.ContainsFunc(votersWithLeader(p), func(id int32) bool { return slices.Contains(unseenVoters, id) })
+}
+
+// votersWithLeader returns the voters of a quorum that has a leader, or probably has one because a
+// majority is running. Otherwise, it returns nil.
+func votersWithLeader(p *check.Pass) []int32 {
+	if leader := p.Cluster.LeaderQuery(); leader != nil {
+		var ids []int32
+		for _, voter := range leader.Status.Value.Voters {
+			ids = append(ids, voter.ID)
+		}
+		return ids
+	}
+
+	census, _ := countVoters(p)
+	isRunning := len(p.Cluster.Quorums) == 0 && majority.Reached(len(census.running), len(census.voters))
+	if isRunning || p.Cluster.LiveMetadata.Known() {
+		return census.voters
+	}
+	return nil
 }
 
 func plansRecovery(f finding.Finding) bool {
@@ -203,8 +241,7 @@ func withholdFormatting(p *check.Pass, hasRun bool) {
 			isOwnDisk := f.File == n.MetadataLogDir && f.MayBeSameNode(finding.Subject{NodeID: &n.NodeID})
 			return isOwnDisk && n.IsController() && !n.MetadataDirectory().HasData
 		})
-		format, advisesFormat := sliceutil.Find(f.Options, formats)
-		if !isEmptyController || !advisesFormat || !check.HasRule(f, loading.NotFormatted) {
+		if !isEmptyController || !slices.ContainsFunc(f.Options, formats) || !check.HasRule(f, loading.NotFormatted) {
 			continue
 		}
 
@@ -218,8 +255,8 @@ func withholdFormatting(p *check.Pass, hasRun bool) {
 		case quorum.IsOnlyController(n.Node):
 			continue
 		default:
-			format.If = "If the whole cluster is new"
-			fix.Options = append(fix.Options, format)
+			isForNewCluster := func(option finding.Option) bool { return option.If == start.IfClusterIsNew }
+			fix.Options = append(fix.Options, sliceutil.Filter(f.Options, isForNewCluster)...)
 			fix = fix.Casef("If the cluster has run before").
 				Thenf("Leave the disk empty until the quorum has a leader. To find out whether the quorum needs a " +
 					"recovery, run 'kraftctl doctor' on a node that still has its data.")

@@ -2,6 +2,7 @@ package start
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
@@ -9,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -144,30 +146,87 @@ func exitUnformatted(p *check.Pass, n *check.Node, dir *collect.Directory, kafka
 	if n.Outcome == check.Starts {
 		n.IsUnformatted = true
 	}
-	exitOnMetaProperties(p, n, unformattedFinding(n, dir), kafkaMessage)
+	exitOnMetaProperties(p, n, unformattedFinding(p, n, dir), kafkaMessage)
 }
 
 // unformattedFinding describes a directory without meta.properties. The fix depends on
 // whether the directory exists and has data.
-func unformattedFinding(n *check.Node, dir *collect.Directory) finding.Finding {
+func unformattedFinding(p *check.Pass, n *check.Node, dir *collect.Directory) finding.Finding {
 	place := finding.Place{File: dir.Path}
-
-	format := finding.Casef("If the node or the disk is new").
-		Thenf("Format it.").Run(ensureCommand(n, autoClusterID)).Does(finding.Format(n.NodeID)).
-		Risky(risky.FormatNewDisk, risky.Observed{risky.DirectoryHasNoData: !dir.HasData})
+	formatDisk := formatEmptyDiskFix(p, n, dir)
+	nested := ownNestedLogDirs(n, dir)
 
 	var f finding.Finding
 	switch {
+	case len(nested) > 0 && !dir.HasMetadataLog:
+		f = loading.NotFormatted.At(place, "the log directory is not formatted, but its subdirectory %s is", nested[0])
+		f.Fix = correctLogDirFix(n, dir, nested[0])
 	case dir.Absent:
 		f = loading.NotFormatted.At(place,
 			"the log directory does not exist; the disk is not mounted or the path has changed")
-		f.Fix = finding.Fixf("Mount the disk, or correct the path in the configuration file.").Then(format)
+		f.Fix = finding.Fixf("Mount the disk, or correct the path in the configuration file.").Then(formatDisk)
 	case dir.HasData:
 		f = loading.NotFormatted.At(place, "the log directory contains data but no meta.properties")
 		f.Fix = recreateMetaFix(n, dir, "Recreate meta.properties", finding.Command{})
 	default:
 		f = loading.NotFormatted.At(place, "the log directory is empty; the disk is not mounted or not formatted yet")
-		f.Fix = finding.Fixf("Mount the disk.").Then(format)
+		f.Fix = finding.Fixf("Mount the disk.").Then(formatDisk)
 	}
 	return f
+}
+
+// IfClusterIsNew is the condition of the option that formats an empty disk without a running cluster.
+const IfClusterIsNew = "If the whole cluster is new"
+
+// formatEmptyDiskFix returns the options for formatting an empty disk. Only the operator can tell
+// a new cluster from a replaced disk, and the command for the former would lose data on the latter.
+func formatEmptyDiskFix(p *check.Pass, n *check.Node, dir *collect.Directory) finding.Fix {
+	formatIf := func(condition string, command finding.Command) finding.Fix {
+		return finding.Casef("%s", condition).Thenf("Format it.").Run(command).Does(finding.Format(n.NodeID)).
+			Risky(risky.FormatNewDisk, risky.Observed{risky.DirectoryHasNoData: !dir.HasData})
+	}
+	command := ensureCommand(n, autoClusterID)
+
+	var fix finding.Fix
+	hasRun := func(other *check.Node) bool { return showsEarlierRun(other.Facts) }
+	if !p.Cluster.LiveMetadata.Known() && !slices.ContainsFunc(p.AllNodes, hasRun) {
+		fix = formatIf(IfClusterIsNew, command).Finally()
+	}
+
+	if quorum.IsOnlyController(n.Node) && dir.Path == n.MetadataLogDir && !n.Facts.HasMisplacedLog() {
+		return fix.Casef("If the cluster has run before and the disk is lost").
+			Thenf("Leave the new disk empty, because no other controller has the metadata. Recover the metadata " +
+				"from a broker or a backup.").See("lost-quorum")
+	}
+	return fix.Then(formatIf("If the node or the disk is new in an existing cluster",
+		command.With("--first-deployment-until", quorum.Past)))
+}
+
+// ownNestedLogDirs returns the names of the subdirectories of dir that are formatted for the node,
+// but are neither in its configuration nor copies of its log directories.
+func ownNestedLogDirs(n *check.Node, dir *collect.Directory) []string {
+	return sliceutil.Filter(sliceutil.SortedKeys(dir.NestedLogDirs), func(name string) bool {
+		meta := dir.NestedLogDirs[name]
+		isCopy := slices.ContainsFunc(n.Facts.Directories, func(own *collect.Directory) bool {
+			id := own.Meta.Value.DirectoryID
+			return id != nil && meta.DirectoryID != nil && *id == *meta.DirectoryID
+		})
+		isConfigured := n.Facts.Directory(filepath.Join(dir.Path, name)) != nil
+		clusterID := n.Facts.ClusterID()
+		isOwn := meta.NodeID != nil && *meta.NodeID == n.NodeID && (clusterID == "" || clusterID == meta.ClusterID)
+		return isOwn && !isCopy && !isConfigured
+	})
+}
+
+// correctLogDirFix returns the fix for a configuration that has the parent of the node's log directory.
+func correctLogDirFix(n *check.Node, dir *collect.Directory, name string) finding.Fix {
+	key := "metadata.log.dir"
+	if slices.Contains(n.LogDirs, dir.Path) {
+		key = "log.dirs"
+	}
+
+	nested := filepath.Join(dir.Path, name)
+	return finding.Fixf("Replace %s with %s in %s, because that subdirectory is a log directory of %s.",
+		dir.Path, nested, key, n.Title()).
+		Thenf("Do not move or delete %s.", nested)
 }

@@ -1,6 +1,7 @@
 package start
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -72,9 +73,9 @@ func checkDirectoryOwners(p *check.Pass, n *check.Node) {
 }
 
 // expectedOwner returns the IDs that each log directory of a node must have: node.id, and
-// --cluster-id or else the ID that prevails among the directories.
+// --cluster-id, the ID of the node's image or else the ID that prevails among the directories.
 func expectedOwner(cluster *collect.Cluster, n *collect.Node) identity.Owner {
-	expected := identity.Node(cluster.Intent.ClusterID, n.Settings().NodeID)
+	expected := identity.Node(cmp.Or(cluster.Intent.ClusterID, n.ImageClusterID), n.Settings().NodeID)
 	if stored := storedClusterIDs(n); expected.ClusterID == nil && len(stored) > 0 {
 		expected.ClusterID = new(stored.Prevailing())
 	}
@@ -119,6 +120,11 @@ func rejectOtherCluster(p *check.Pass, n *check.Node, dir *collect.Directory) {
 		return
 	}
 
+	if n.Facts.ImageClusterID != "" {
+		rejectForeignDirectory(p, n, imageClusterIDFinding(n, dir), "")
+		return
+	}
+
 	stored := storedClusterIDs(n.Facts)
 	f := validate.ClusterIDDiffers.Finding(place, "the log directories of %s have different cluster IDs", n.Title())
 	f = f.WithEvidence(fmt.Sprintf("%s has cluster ID %s, but another log directory has %s",
@@ -130,6 +136,19 @@ func rejectOtherCluster(p *check.Pass, n *check.Node, dir *collect.Directory) {
 	rejected, _ := sliceutil.Find(stored, func(c identity.Claim[string]) bool { return c.Value != stored[0].Value })
 	rejectForeignDirectory(p, n, f, fmt.Sprintf("Invalid cluster.id in: %s. Expected %s, but read %s",
 		metaprops.FileIn(rejected.Origin), stored[0].Value, rejected.Value))
+}
+
+// imageClusterIDFinding describes a directory that has another cluster ID than the node's image uses.
+func imageClusterIDFinding(n *check.Node, dir *collect.Directory) finding.Finding {
+	stored := metaprops.ShowClusterID(dir.Meta.Value.ClusterID)
+	f := validate.ClusterIDDiffers.Finding(finding.Place{File: metaprops.FileIn(dir.Path)},
+		"the cluster ID of the log directory does not match CLUSTER_ID")
+	f = f.WithEvidence(fmt.Sprintf("the directory has cluster ID %s, but the image will use %s",
+		stored, n.Facts.ImageClusterID))
+	f.Why = "The image runs 'kafka-storage format' at every start, and will exit because the IDs differ."
+	f.Fix = finding.Casef("If the disk belongs to this node").Thenf("Set CLUSTER_ID to %s.", stored).
+		Casef("If the disk belongs to another cluster").Thenf("Mount the correct disk, or correct log.dirs.")
+	return f
 }
 
 // replaceDirectoryFix returns the advice for a directory that does not belong with the node's others.
@@ -144,6 +163,15 @@ func checkClusterMembership(p *check.Pass, n *check.Node) {
 	reported := p.Cluster.ReportedClusterIDs
 	if !reported.Known() && reported.Reason.Cause != collect.NotCollected {
 		p.Skip("whether "+n.Title()+" belongs to the same cluster as its controllers", reported.Reason.String())
+	}
+
+	// checkDirectoryOwners does not examine a ready node, which will fail only at its next start.
+	if n.Facts.Ready && n.Facts.ImageClusterID != "" {
+		for _, dir := range n.Facts.Directories {
+			if identity.Compare(dir.Meta.Value.Owner(), expectedOwner(p.Cluster, n.Facts)).IsOtherCluster {
+				p.Report(asWarning(imageClusterIDFinding(n, dir)))
+			}
+		}
 	}
 
 	f, isForeign := otherClusterFinding(p, n)

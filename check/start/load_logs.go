@@ -101,7 +101,7 @@ func checkLoadLogs(p *check.Pass, n *check.Node) {
 			}
 
 			if isMistakenForPartition(p, &r) {
-				p.Report(mistakenPartitionFinding(replicaPath(stored), r.Name))
+				p.Report(mistakenPartitionFinding(n, dir, r.Name))
 			}
 		}
 	}
@@ -111,16 +111,25 @@ func checkLoadLogs(p *check.Pass, n *check.Node) {
 func exitOnForeignDirectory(p *check.Pass, n *check.Node, dir *collect.Directory, name string) {
 	path := filepath.Join(dir.Path, name)
 	f := foreignDirectory.At(finding.Place{File: path}, "subdirectory %s is not a partition directory", name)
-	f.Fix = foreignDirectory.FixGiven(risky.Observed{risky.DirectoryIsNotReplica: true})
+	f.Fix = foreignDirectoryFix(n, dir, name)
 	p.Exit(n, f, fmt.Sprintf("Found directory %s, '%s' is not in the form of topic-partition or "+
 		"topic-partition.uniqueId-delete (if marked for deletion).", path, name))
 }
 
-func mistakenPartitionFinding(path, name string) finding.Finding {
+// foreignDirectoryFix returns the fix for a subdirectory of dir that is not a partition.
+func foreignDirectoryFix(n *check.Node, dir *collect.Directory, name string) finding.Fix {
+	if slices.Contains(ownNestedLogDirs(n, dir), name) {
+		return correctLogDirFix(n, dir, name)
+	}
+	return foreignDirectory.FixGiven(risky.Observed{risky.DirectoryIsNotReplica: true})
+}
+
+func mistakenPartitionFinding(n *check.Node, dir *collect.Directory, name string) finding.Finding {
+	path := filepath.Join(dir.Path, name)
 	f := foreignDirectory.At(finding.Place{File: path}, "Kafka will mistake subdirectory %s for a partition", name)
 	f.Why = "The name has the form TOPIC-PARTITION, but no such topic exists. The broker will " +
 		"create a segment in the subdirectory and rename it to *-stray."
-	f.Fix = foreignDirectory.FixGiven(risky.Observed{risky.DirectoryIsNotReplica: true})
+	f.Fix = foreignDirectoryFix(n, dir, name)
 	return f
 }
 

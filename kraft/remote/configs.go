@@ -220,6 +220,13 @@ func removedKeys(node *config.Node, running map[string]BrokerConfig) []Differenc
 			continue
 		}
 
+		// An image also writes variables to the file that only its scripts use, such as
+		// KAFKA_SSL_KEYSTORE_FILENAME. They are not among the settings that kraftctl derives.
+		_, isKafkaKey := release.ConfigKeyReleases(key)
+		if node.FromVariables && !isKafkaKey && !strings.HasPrefix(key, "listener.name.") {
+			continue
+		}
+
 		diff := Difference{Key: key, Runs: release.Redacted}
 		if live.File != nil {
 			diff.Runs = release.HideSecrets(*live.File)

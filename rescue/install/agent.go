@@ -328,4 +328,6 @@ type noNotes struct{}
 
 func (noNotes) Note(string, ...string)  {}
 func (noNotes) Warn(string)             {}
+func (noNotes) Advise(string)           {}
+func (noNotes) WarningCount() int       { return 0 }
 func (noNotes) Diagnose(finding.Report) {}

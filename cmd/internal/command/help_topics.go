@@ -38,8 +38,8 @@ const exitCodesHelp = `kraftctl commands use these exit codes:
   3  The request conflicts with the current state, such as the data on disk. Nothing was changed.
   4  The command could not finish, for example because of an I/O error or an interrupt.
 
-'kraftctl ensure' exits with code 0 even if it warns that Kafka will fail to start. With --strict, any
-warning causes exit code 3.
+'kraftctl ensure' exits with code 0 even if it warns that Kafka will fail to start. With --strict, a
+warning causes exit code 3; 'kraftctl help ensure' lists the exceptions.
 
 Run 'kraftctl help COMMAND' for details about one command.
 

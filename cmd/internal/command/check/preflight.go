@@ -112,6 +112,9 @@ type preflightReport struct {
 
 	// Loads has an entry for each metadata log that the user passed, and each Kafka version.
 	Loads []survey.Summary `json:"reports,omitempty"`
+
+	// Warnings repeats the warnings on standard error, which are not findings.
+	Warnings []string `json:"warnings"`
 }
 
 // run predicts what happens when the nodes that args refer to start, and prints the result.
@@ -159,6 +162,7 @@ func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string)
 		}
 	}
 
+	report.Warnings = app.Warnings()
 	err = app.Print(report, cli.Text(preflightText(app, report.Report, logs, set.Configs())))
 	failsToLoad := func(log *passedLog) bool { return len(log.loadingVersions) == 0 }
 	return cli.Verdict(err, report.OK() && !slices.ContainsFunc(logs, failsToLoad))

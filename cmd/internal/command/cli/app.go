@@ -52,7 +52,8 @@ type App struct {
 
 	verbose *verboseLog // nil without --verbose
 
-	warnings []string // see [App.Warnings]
+	warnings    []string // see [App.Warnings]
+	adviceCount int      // how many of the warnings come from [Notes.Advise]
 
 	// rawErr is standard error without the writers that [App.PrintSafely] adds. Those
 	// writers are not safe for concurrent use, and they hold back incomplete lines.

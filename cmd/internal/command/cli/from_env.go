@@ -66,10 +66,15 @@ func (o *ConfigOptions) checkFromEnv(cmd *cobra.Command) error {
 }
 
 // WarnAboutIgnoredVariables prints a warning if the environment describes another node, or
-// other directories, than the file that the user has passed.
+// other directories, than the file or the overrides that the user has passed.
 func (app *App) WarnAboutIgnoredVariables(file *source.ConfigFile, overrides []config.Property) {
 	variables := app.Opener.IgnoredVariables(file, overrides)
 	if len(variables) == 0 {
+		return
+	}
+	if file.IsFromVariables() {
+		app.warn(fmt.Sprintf("using --set, which conflicts with %s in the environment; "+
+			"Kafka's image does not see --set, so change the variables instead", text.JoinFirstTen(variables)))
 		return
 	}
 	app.Notes().Warn(fmt.Sprintf("using %s, which conflicts with %s in the environment; "+

@@ -34,6 +34,15 @@ func (n Notes) Warn(message string) {
 	n.app.warn(message)
 }
 
+// Advise prints a warning that a correct setup can cause too.
+func (n Notes) Advise(message string) {
+	n.Warn(message)
+	n.app.adviceCount++
+}
+
+// WarningCount returns how many warnings the command has printed, not counting those of Advise.
+func (n Notes) WarningCount() int { return len(n.app.warnings) - n.app.adviceCount }
+
 // WarnAbout prints an error as a warning; see [App.Warn].
 func (n Notes) WarnAbout(err error, consequence string) {
 	n.app.Warn(err, consequence)

@@ -24,6 +24,9 @@ type readyJSON struct {
 	Version int            `json:"version"`
 	Ready   bool           `json:"ready"`
 	Checks  []quorum.Check `json:"checks"`
+
+	// Warnings repeats the warnings on standard error.
+	Warnings []string `json:"warnings"`
 }
 
 // NewReady returns the ready command.
@@ -136,7 +139,7 @@ func (t *target) checkReady(app *cli.App, node *config.Node, options remote.Opti
 	checks = append(checks, unchecked...)
 
 	hasFailed := slices.ContainsFunc(checks, func(c quorum.Check) bool { return c.State == quorum.NotReady })
-	return readyJSON{Version: 1, Ready: !hasFailed, Checks: checks}, nil
+	return readyJSON{Version: 1, Ready: !hasFailed, Checks: checks, Warnings: app.Warnings()}, nil
 }
 
 // describeChecks returns the lines of the text report.

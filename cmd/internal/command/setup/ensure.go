@@ -61,6 +61,13 @@ controller. The first voter bootstraps the cluster, and the other controllers jo
 requires a --first-deployment-until time in the future. Without that flag, a first voter with an
 empty disk waits for an existing cluster.
 
+With --strict, any warning blocks the start, and nothing is formatted. These warnings are exempt,
+because a correct setup can cause them:
+  - --add-scram has no effect on this node.
+  - Older Kafka versions would need --portable.
+  - A setting that formatting does not need has an unresolved config provider reference.
+  - node.id or process.roles was taken from the log directories.
+
 Exit codes:
   0  Kafka can be started; there may be warnings
   1  the node must wait, for example for other nodes to start; run the command again later
@@ -127,7 +134,7 @@ func (o *ensureOptions) register(app *cli.App, cmd *cobra.Command) {
 			return err
 		})
 	flags.DurationVar(&o.wait, "wait", 0, "maximum time to wait for other nodes that must start first")
-	flags.BoolVar(&o.strict, "strict", false, "exit with code 3 if there is any warning")
+	flags.BoolVar(&o.strict, "strict", false, "exit with code 3 and format nothing if there is a warning")
 	flags.StringSliceVar(&o.allow, "allow", nil,
 		"start the node despite the finding that this `token` identifies (repeatable; also "+ensure.AllowVariable+")")
 

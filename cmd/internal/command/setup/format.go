@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"bytes"
 	"fmt"
 	"strings"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/ensure"
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 )
@@ -200,6 +202,13 @@ func (o *formatOptions) readScramFiles(app *cli.App, req *format.Request) error 
 		content, err := app.Opener.ReadFile(name)
 		if err != nil {
 			return cli.UsageError(fmt.Errorf("--add-scram-file: %w", err), "")
+		}
+		if config.IsUTF16(content) {
+			return cli.UsageError(fmt.Errorf("--add-scram-file: %s is encoded as UTF-16", name), config.UTF16Hint)
+		}
+		if bytes.HasPrefix(content, []byte(config.ByteOrderMark)) {
+			err := fmt.Errorf("--add-scram-file: %s starts with a byte order mark", name)
+			return cli.UsageError(err, config.UTF16Hint)
 		}
 
 		for i, line := range strings.Split(string(content), "\n") {
