@@ -138,7 +138,8 @@ func (w *workspace) markSubstitutedVariables(c *container) {
 // checkShellSyntax reports a ${NAME} in a Kafka setting if NAME is a variable of the container.
 // The author then probably expects Kubernetes to expand it.
 func (c *container) checkShellSyntax(variable setting) {
-	isProperty := strings.HasPrefix(variable.name, c.family.prefix) && !slices.Contains(launcherVariables, variable.name)
+	isProperty := strings.HasPrefix(variable.name, c.family.prefix) &&
+		!slices.Contains(launcherVariables, variable.name)
 	if !isProperty || variable.whyUnknown != "" || len(c.Faults) >= maxVariables {
 		return
 	}
