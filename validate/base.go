@@ -11,8 +11,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
@@ -27,6 +29,36 @@ type Base struct {
 	currentRoot string
 
 	current fsx.Reader // the files of the current version
+
+	oldSettings, newSettings settingsFile // the settings files in root and currentRoot
+}
+
+// settingsFile is a [SettingsName] file. Its text is empty if the file cannot be read.
+type settingsFile struct {
+	name string
+	text []byte
+}
+
+func readSettingsFile(fsys fsx.Reader, dir string) settingsFile {
+	name := path.Join(dir, SettingsName)
+	text, _, _ := readFile(fsys, nil, name) // the file is optional
+	return settingsFile{name: name, text: text}
+}
+
+// version returns the kafka-version of the settings.
+func (f settingsFile) version() version {
+	settings, err := ParseSettings(f.text)
+	if err != nil {
+		return version{}
+	}
+	parsed, err := release.Parse(settings.KafkaVersion)
+	if err != nil {
+		return version{}
+	}
+
+	lines := strings.Split(string(f.text), "\n")
+	i := max(0, slices.IndexFunc(lines, func(line string) bool { return strings.HasPrefix(line, "kafka-version") }))
+	return version{release: &parsed, place: finding.Place{File: f.name, Line: i + 1, Column: 1, Excerpt: lines[i]}}
 }
 
 // FindBase reads the previous version of paths from name, which is a file or a directory in fsys.
@@ -50,6 +82,8 @@ func FindBase(fsys, current fsx.Reader, env func(string) (string, bool), name st
 		} else {
 			base.currentRoot = commonRoot(current, paths)
 		}
+		base.oldSettings = readSettingsFile(fsys, base.root)
+		base.newSettings = readSettingsFile(current, base.currentRoot)
 	}
 
 	found, err := Find(fsys, env, nil, basePaths)

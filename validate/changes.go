@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
 // unsafeChange reports the changes that no rule about a single version describes.
@@ -39,6 +40,9 @@ type comparison struct {
 	pairs   []nodePair // the nodes that run Kafka in both versions, with controllers first
 	removed []*node    // the nodes of the base that are certainly gone
 	partial bool       // the base may have more nodes
+
+	// The versions in the settings files apply to the nodes that do not specify one.
+	oldVersion, newVersion version
 
 	changes []*change
 }
@@ -153,7 +157,7 @@ func (i Ignore) oldValue() string {
 
 // newComparison returns the comparison for a cluster of the base.
 func (b *Base) newComparison(before []*node, successors map[*node]*node, opts Options) *comparison {
-	c := &comparison{before: before}
+	c := &comparison{before: before, oldVersion: b.oldSettings.version(), newVersion: b.newSettings.version()}
 	isListed := map[*node]bool{}
 	for _, old := range before {
 		current := successors[old]
@@ -219,27 +223,39 @@ func (c *comparison) check() {
 	c.checkConnections()
 }
 
-// clusterIDSource returns the manifest entry or the meta.properties file with the node's cluster ID.
-func (n *node) clusterIDSource() (*metaFile, bool) {
-	return sliceutil.Find(n.metas, func(m *metaFile) bool {
-		isKnown := m.ClusterID != "" && !config.HasReference(m.ClusterID)
-		return isKnown && (m.ClusterIDPlace != nil || n.isPropertiesFile())
-	})
+// clusterID returns the ID with which the node's storage is formatted, or "" if it is unknown.
+func (n *node) clusterID() (id string, place finding.Place) {
+	container := n.src.Container
+	switch {
+	case container.ClusterID != "":
+		id = container.ClusterID
+		place = container.ClusterIDPlace
+	case container.ScriptClusterID != "":
+		id = container.ScriptClusterID
+		place = container.ScriptClusterIDPlace
+	case n.isPropertiesFile() && len(n.metas) > 0:
+		id = n.metas[0].ClusterID
+		place = n.metas[0].place("cluster.id")
+	}
+
+	if config.HasReference(id) || manifest.TemplateMarker(id) != "" {
+		return "", place
+	}
+	return id, place
 }
 
 func (c *comparison) checkClusterID(p nodePair) {
-	old, hadID := p.before.clusterIDSource()
-	current, hasID := p.after.clusterIDSource()
-	if !hadID || !hasID || old.ClusterID == current.ClusterID {
+	old, _ := p.before.clusterID()
+	current, place := p.after.clusterID()
+	if old == "" || current == "" || old == current {
 		return
 	}
 
-	c.add(ClusterIDDiffers, p.after, "cluster.id", old.ClusterID,
-		"the cluster ID changes from %s to %s", old.ClusterID, current.ClusterID).
-		placeAt(current.place("cluster.id")).
+	c.add(ClusterIDDiffers, p.after, "cluster.id", old, "the cluster ID changes from %s to %s", old, current).
+		placeAt(place).
 		explain("The disks were formatted with the old ID. Kafka's storage tool will reject them, "+
-			"and the nodes will not start.",
-			finding.Fixf("Keep the cluster ID %s.", old.ClusterID))
+			"and a node that is formatted with the new ID cannot join the cluster.",
+			finding.Fixf("Keep the cluster ID %s.", old))
 }
 
 // isRenumbered reports whether the node's ID changes. Strimzi assigns the IDs itself.
@@ -261,8 +277,7 @@ func (c *comparison) checkNodeID(p nodePair) {
 		isPerNode = true
 }
 
-// checkRoles reports a node that loses a role or becomes a controller. A controller that also becomes
-// a broker is like an added broker.
+// checkRoles reports a node that loses or gains a role.
 func (c *comparison) checkRoles(p nodePair) {
 	isKnown := func(n *node) bool { return n.kraft && !n.hasInvalidRole }
 	if !isKnown(p.before) || !isKnown(p.after) {
@@ -281,6 +296,10 @@ func (c *comparison) checkRoles(p nodePair) {
 	case !p.before.controller && p.after.controller:
 		why = "The role alone does not make the node a voter, and Kafka does not support adding static voters."
 		fix = finding.Advice("Keep the roles, or follow the procedure for adding a voter.").See(p.quorumTopic())
+	case !p.before.broker && p.after.broker:
+		why = "The controller will be assigned partition replicas, which compete with the metadata log for its " +
+			"disk. To undo the change, you must reassign them."
+		fix = finding.Advice("Keep the roles, and add a separate broker.")
 	default:
 		return
 	}
@@ -311,38 +330,53 @@ func (c *comparison) checkMigration(p nodePair) {
 }
 
 // checkVersion reports a downgrade to an older release line, and an upgrade that skips a required
-// version. It uses the versions in the manifests, because [Options.Release] is the same for both.
+// version. It uses the versions in the files, because [Options.Release] is the same for both.
 func (c *comparison) checkVersion(p nodePair) {
 	old := p.before.src.Container
-	current := p.after.src.Container
-	if current.Release == nil {
+	from := p.before.versionOr(c.oldVersion)
+	to := p.after.versionOr(c.newVersion)
+	if to.release == nil {
 		return
 	}
 
 	// Kafka 4 requires metadata.version 3.3-IV3 or later.
-	if old.PrecedesOldestRelease && *current.Release >= release.V4_0 {
+	if old.PrecedesOldestRelease && *to.release >= release.V4_0 {
 		c.add(unsafeChange, p.after, "image", old.Image,
-			"the image is upgraded directly from a version before Kafka 3.3 to Kafka %s", current.Release).
-			placeAt(current.VersionPlace).
+			"the image is upgraded directly from a version before Kafka 3.3 to Kafka %s", to.release).
+			placeAt(to.place).
 			explain("Kafka 4 cannot read the metadata of a cluster whose metadata.version is older than 3.3.",
 				finding.Advice("Upgrade to Kafka 3.9 and upgrade metadata.version first.").See("upgrade"))
 	}
 
-	if old.Release == nil || *old.Release <= *current.Release {
+	if from.release == nil || *from.release <= *to.release {
 		return
 	}
 
 	// Strimzi can hold the metadata version back, so that an upgrade can be rolled back.
 	pinned, _, _ := strings.Cut(old.Workload.MetadataVersion, "-")
-	if level, err := release.Parse(pinned); err == nil && level <= *current.Release {
+	if level, err := release.Parse(pinned); err == nil && level <= *to.release {
 		return
 	}
 
-	c.add(unsafeChange, p.after, "version", old.Release.String(),
-		"the version is downgraded from Kafka %s to %s", old.Release, current.Release).
-		placeAt(current.VersionPlace).
+	c.add(unsafeChange, p.after, "version", from.release.String(),
+		"the version is downgraded from Kafka %s to %s", from.release, to.release).
+		placeAt(to.place).
 		explain(fmt.Sprintf("If the cluster was formatted with Kafka %s, or its feature levels were upgraded, "+
-			"the nodes will fail to start.", old.Release),
+			"the nodes will fail to start.", from.release),
 			finding.Fixf("Stay on Kafka %s, unless 'kraftctl preflight' confirms that Kafka %s can load the metadata.",
-				old.Release, current.Release).See("upgrade"))
+				from.release, to.release).See("upgrade"))
+}
+
+// A version is a Kafka version and the place that specifies it. release is nil if it is unknown.
+type version struct {
+	release *release.Release
+	place   finding.Place
+}
+
+// versionOr returns the version in the node's manifest, or fallback if the node has no image.
+func (n *node) versionOr(fallback version) version {
+	if n.isPropertiesFile() {
+		return fallback
+	}
+	return version{release: n.src.Container.Release, place: n.src.Container.VersionPlace}
 }

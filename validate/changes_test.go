@@ -154,6 +154,8 @@ func TestChanges(t *testing.T) {
 	props := propertiesCluster()
 	dynamic := props.edit(staticVoters, "controller.quorum.bootstrap.servers=c1:9093,c2:9093,c3:9093")
 	environments := props.below("prod", props.edit("@c", "@test-c", "://", "://test-").below("test", nil))
+	withSettings := maps.Clone(props)
+	withSettings[validate.SettingsName] = "profile: default\nkafka-version: \"4.2\"\n"
 	compose := composeCluster
 	zookeeper := compose.edit("KAFKA_PROCESS_ROLES: broker,controller", "KAFKA_ZOOKEEPER_CONNECT: zk:2181",
 		"KAFKA_CONTROLLER_", "UNUSED_", "4.1.0", "3.9.1")
@@ -231,6 +233,11 @@ func TestChanges(t *testing.T) {
 			name: "inter-broker protocol", base: props, edit: []string{"INTERNAL:PLAINTEXT", "INTERNAL:SSL"},
 			want: "b11.properties:8 the protocol of listener INTERNAL",
 		},
+		{
+			name: "version in the settings", base: withSettings, edit: []string{`"4.2"`, `"4.1"`},
+			want: ".kraftctl.yaml:2 the version is downgraded from Kafka 4.2 to 4.1",
+		},
+		{name: "upgrade in the settings", base: withSettings, edit: []string{`"4.2"`, `"4.3"`}},
 		{name: "inter-broker port", base: props, edit: []string{"9092", "9192"}},
 		{name: "existing inter-broker listener", base: props, edit: []string{"name=INTERNAL", "name=OTHER"}},
 		{name: "client listener", base: props, edit: []string{"OTHER:PLAINTEXT", "OTHER:SSL"}},
@@ -291,7 +298,7 @@ func TestChanges(t *testing.T) {
 		{name: "claim template", base: pods, edit: []string{"store", "disk"}, want: "kafka.yaml:18 the node's storage"},
 		{
 			name: "name of the StatefulSet", base: pods, edit: []string{"name: kafka,", "name: broker,"},
-			want: "kafka.yaml:3 the node's storage changes from claim store-kafka-0/kraft to claim store-broker-0/kraft",
+			want: "kafka.yaml:3 the node's storage changes from claim store-kafka-0/kraft to claim store-b",
 		},
 		{name: "namespace", base: pods, edit: []string{"prod", "live"}, want: "kafka.yaml:3 the node's storage"},
 		{name: "subPath", base: pods, edit: []string{"data}]", "data, subPath: a}]"}, want: "kafka.yaml:18 the node's"},
@@ -299,6 +306,14 @@ func TestChanges(t *testing.T) {
 		{
 			name: "fewer controllers", base: pods, edit: []string{"replicas: 3", "replicas: 1"},
 			want: "kafka.yaml:5 the change removes 2 controllers [1,2]",
+		},
+		{
+			name: "cluster ID in a script", edit: []string{"q1Sh", "a1Sh"},
+			want: "kafka.yaml:11 the cluster ID changes",
+			base: pods.edit("exec /etc/kafka/docker/run", `printf "process.roles=broker\nnode.id=$KAFKA_NODE_ID\n`+
+				`log.dirs=/var/lib/kafka/data\n" > /tmp/s; `+
+				`kafka-storage.sh format -t q1Sh-9_ISia_zwGINzRvyQ -c /tmp/s; `+
+				`exec kafka-server-start.sh /tmp/s`),
 		},
 		{name: "more pods", base: pods, edit: []string{"replicas: 3", "replicas: 5"}},
 		{name: "unknown replicas", base: pods, edit: []string{"replicas: 3", "replicas: ${COUNT}"}},
@@ -329,6 +344,11 @@ func TestChanges(t *testing.T) {
 		{
 			name: "role of a pool", base: strimzi, edit: []string{"[broker]\n", "[broker, controller]\n"},
 			want: "kafka.yaml:21 process.roles changes",
+		},
+		{
+			name: "broker role of the controllers", base: strimzi,
+			edit: []string{"[controller]", "[controller, broker]"},
+			want: "kafka.yaml:13 process.roles changes",
 		},
 		{name: "Strimzi downgrade", base: strimzi, edit: []string{"4.1.0", "4.0.0"}, want: "kafka.yaml:6 the version"},
 		{

@@ -38,6 +38,9 @@ func Check(sources []Source, opts Options) *Report {
 		report.addChanges(nodes, opts)
 	}
 
+	if base := opts.Base; base != nil {
+		comments[base.newSettings.name] = ignoresIn(base.newSettings.text, yamlSyntax) // for a downgrade
+	}
 	report.suppress(comments, opts)
 	report.addExcerpts(texts)
 

@@ -1,6 +1,14 @@
 package manifest
 
-import "github.com/kraftctl/kraftctl/kraft/release"
+import (
+	"cmp"
+	"path"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate/manifest/shell"
+)
 
 // ClusterIDEmpty is the rule about containers that format their storage with an empty cluster ID.
 const ClusterIDEmpty = "cluster-id-empty"
@@ -20,5 +28,45 @@ func (c *container) checkEmptyClusterID() {
 	}
 	if isKRaft(c.env) && !c.env.isSet("CLUSTER_ID") {
 		c.addFault(ClusterIDEmpty, "CLUSTER_ID", c.place, "CLUSTER_ID is not set, so the cluster ID will be empty", "")
+	}
+}
+
+// isStorageFormat reports whether a command is "kafka-storage format".
+func isStorageFormat(args []string) bool {
+	return len(args) > 1 && strings.TrimSuffix(path.Base(args[0]), ".sh") == "kafka-storage" && args[1] == "format"
+}
+
+// readScriptClusterID records the cluster ID with which the container's command or an init
+// container formats the storage, if the manifest shows it.
+func (c *container) readScriptClusterID(r *Result) {
+	formatters := []container{*c}
+	if c.pod != nil {
+		for _, spec := range c.pod.spec.list("initContainers") {
+			formatters = append(formatters, c.pod.newContainer(spec, c.Name))
+		}
+	}
+
+	for _, formatter := range formatters {
+		if !strings.Contains(formatter.commandLine(), "kafka-storage") {
+			continue
+		}
+		cmd := formatter.interpret(r, isStorageFormat)
+		if len(cmd.starts) == 0 {
+			continue
+		}
+
+		args := cmd.starts[0].Args
+		id := cmp.Or(flagValue(args, "--cluster-id"), flagValue(args, "-t"))
+		if id == "" || !shell.IsKnown(id) || hasPlaceholder(id) {
+			continue
+		}
+
+		c.ScriptClusterID = id
+		c.ScriptClusterIDPlace = formatter.place
+		if variable, found := sliceutil.Find(formatter.env, func(s setting) bool { return s.value == id }); found {
+			c.ScriptClusterIDPlace = variable.place
+		} else if c.pod != nil {
+			c.ScriptClusterIDPlace = c.pod.placeOf(id, cmd.sources, formatter.place)
+		}
 	}
 }

@@ -44,6 +44,10 @@ type Node struct {
 	ClusterID string
 	// ClusterIDPlace is where ClusterID is set.
 	ClusterIDPlace finding.Place
+	// ScriptClusterID is the ID that a start script passes to kafka-storage, and ScriptClusterIDPlace
+	// is where it is set. Unlike ClusterID, it may be used only under a condition.
+	ScriptClusterID      string
+	ScriptClusterIDPlace finding.Place
 	// GeneratesClusterID is true if no cluster ID is set and the image generates one for this node.
 	GeneratesClusterID bool
 

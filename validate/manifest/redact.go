@@ -47,6 +47,7 @@ func (n *Node) redactSecrets() {
 		at.Excerpt = release.HideSecrets(at.Excerpt)
 	}
 	redact(&n.ClusterIDPlace)
+	redact(&n.ScriptClusterIDPlace)
 	redact(&n.VersionPlace)
 	redact(&n.Workload.NamePlace)
 	redact(&n.Workload.ClusterPlace)

@@ -133,6 +133,7 @@ func (c *container) applyServerStart(r *Result, cmd *command, start shell.Start)
 	c.hasCustomScript = true // the requirements of the image's start script do not apply
 	c.startsDirectly = !runsUnknownProgram(start)
 	c.readClusterIDOfEnsure(r)
+	c.readScriptClusterID(r)
 	if c.hasKnownImage {
 		c.checkKnownImage(nil)
 	} else {

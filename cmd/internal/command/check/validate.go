@@ -294,6 +294,11 @@ func (o *validateOptions) findBase(app *cli.App, current fileSystem, paths []str
 	if !o.resolve {
 		lookupEnv = nil
 	}
+
+	// The settings file in the working directory has the Kafka version of properties files.
+	if withSettings, err := o.filesUnder(append(slices.Clone(paths), ".")); err == nil {
+		current = withSettings
+	}
 	return validate.FindBase(files, current, lookupEnv, o.base, paths)
 }
 
