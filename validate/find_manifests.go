@@ -220,7 +220,8 @@ func (f *Found) addNodes(result manifest.Result) {
 	outdatedPaths := sourcePaths(manifest.Result{File: result.File, Nodes: result.Outdated})
 	outdated := &Deployment{File: result.File}
 	for i, n := range result.Outdated {
-		f.outdated = append(f.outdated, Source{Path: outdatedPaths[i], Text: n.Text, Container: n, Deployment: outdated})
+		f.outdated = append(f.outdated,
+			Source{Path: outdatedPaths[i], Text: n.Text, Container: n, Deployment: outdated})
 	}
 
 	f.addSkipped(result)
