@@ -77,7 +77,7 @@ func FindBase(fsys, current fsx.Reader, env func(string) (string, bool), name st
 	if info.IsDir() && !slices.Contains(paths, Stdin) {
 		base.root = name
 		base.currentRoot = "."
-		if copies := copiesIn(fsys, name, paths); len(copies) > 0 {
+		if copies := copiesIn(fsys, name, sliceutil.Map(paths, relativeToWorkingDir)); len(copies) > 0 {
 			basePaths = copies
 		} else {
 			base.currentRoot = commonRoot(current, paths)
@@ -100,6 +100,20 @@ func FindBase(fsys, current fsx.Reader, env func(string) (string, bool), name st
 	found.Sources = append(found.Sources, found.outdated...)
 	base.Found = *found
 	return base, nil
+}
+
+// relativeToWorkingDir returns an absolute path relative to the working directory. It returns any
+// other path unchanged.
+func relativeToWorkingDir(name string) string {
+	workingDir, err := filepath.Abs(".")
+	if err != nil || !filepath.IsAbs(name) {
+		return name
+	}
+	relative, err := filepath.Rel(workingDir, name)
+	if err != nil {
+		return name // on another drive
+	}
+	return relative
 }
 
 // copiesIn returns the files and directories below dir that the relative paths and patterns match.
@@ -151,7 +165,11 @@ func relativeFile(n *node, root string) string {
 	if root == "" {
 		return ""
 	}
-	relative, err := filepath.Rel(root, n.file())
+	file := n.file()
+	if !filepath.IsAbs(root) {
+		file = relativeToWorkingDir(file)
+	}
+	relative, err := filepath.Rel(root, file)
 	if err != nil {
 		return n.file()
 	}
@@ -330,7 +348,10 @@ func (b *Base) isRemoved(old *node, peers []*node, opts Options) bool {
 // locationOf returns where the data in a directory of the node persists.
 func (n *node) locationOf(dir string) manifest.Location {
 	unknown := manifest.Location{Kind: manifest.UnknownLocation}
-	if dir == "" || strings.Contains(dir, "$") || manifest.TemplateMarker(dir) != "" {
+
+	// A stray backslash joins the next line, which may be a secret, to the directory.
+	hasJoinedLine := strings.Contains(dir, "=")
+	if dir == "" || hasJoinedLine || strings.Contains(dir, "$") || manifest.TemplateMarker(dir) != "" {
 		return unknown
 	}
 

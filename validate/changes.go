@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate/filekind"
 	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
@@ -87,9 +88,15 @@ func (r *Report) addChanges(nodes []*node, opts Options) {
 	successors := base.pair(oldNodes, nodes)
 	r.Notes = append(r.Notes,
 		fmt.Sprintf("compared %d of %s with the base", len(successors), text.Count(len(nodes), "node")))
+	for _, skipped := range base.NotChecked {
+		if skipped.Kind == filekind.InvalidYAML.Noun {
+			r.Notes = append(r.Notes, "cannot compare with "+skipped.File+": "+skipped.Because)
+		}
+	}
 
 	r.oldValues = map[changeID]string{}
-	maskAll := newValueMasker(slices.Concat(nodes, oldNodes))
+	maskValues := newValueMasker(slices.Concat(nodes, oldNodes))
+	maskAll := func(s string) string { return release.HideSecrets(maskValues(s)) }
 	for _, old := range clustersOf(oldNodes, baseOpts) {
 		c := base.newComparison(old.nodes, successors, opts)
 		c.partial = mayHaveMoreNodes(old.nodes, baseOpts)
