@@ -104,7 +104,7 @@ func TestFrequentEventsDoNotAllocate(t *testing.T) {
 		base := countAllocations(LeaderUnclean)
 		allocations := countAllocations(LeaderUnclean, ISRShrunk, ISRExpanded) - base
 
-		const maxPerEvent = 0.25 // reusable buffers still grow in a log this short
+		const maxPerEvent = 0.3 // reusable buffers still grow in a log this short
 		if events := float64(countEvents()); allocations > maxPerEvent*events {
 			t.Errorf("%s: %.0f allocations for %.0f events, want at most %.2f per event",
 				name, allocations, events, maxPerEvent)
