@@ -81,13 +81,13 @@ func (o *Opener) readEnvironment(address string) ([]byte, fsx.Authority, error) 
 	return properties, authority, nil
 }
 
-// DescribeVariables is [nodeconfig.DescribeVariables] if the command has read a configuration
+// DescribeVariables is [manifest.DescribeVariables] if the command has read a configuration
 // from the environment. Otherwise, it returns "".
 func (o *Opener) DescribeVariables(message string) string {
 	if !o.hasReadEnvironment {
 		return ""
 	}
-	return nodeconfig.DescribeVariables(message)
+	return manifest.DescribeVariables(message)
 }
 
 // ImageClusterID returns the cluster ID with which the image at an env:// address formats the

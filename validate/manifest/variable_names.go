@@ -1,4 +1,4 @@
-package nodeconfig
+package manifest
 
 import (
 	"slices"
@@ -6,7 +6,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/validate/manifest"
 )
 
 // settingName matches a word that may be a key. A key without a dot, such as "listeners", is also
@@ -21,13 +20,13 @@ func DescribeVariables(message string) string {
 	for _, word := range settingName().FindAllString(message, -1) {
 		key := strings.TrimSuffix(word, "=")
 		_, isKnown := release.ConfigKeyReleases(key)
-		pair := manifest.VariableName(manifest.VariablePrefix, key) + " sets " + key
+		pair := VariableName(VariablePrefix, key) + " sets " + key
 		if (isKnown || strings.HasPrefix(key, "listener.name.")) && !slices.Contains(pairs, pair) {
 			pairs = append(pairs, pair)
 		}
 	}
 	if strings.Contains(message, "--cluster-id") {
-		pairs = append(pairs, manifest.ClusterIDVariable+" sets --cluster-id")
+		pairs = append(pairs, ClusterIDVariable+" sets --cluster-id")
 	}
 
 	if len(pairs) == 0 {
