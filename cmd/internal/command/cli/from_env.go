@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -20,8 +21,10 @@ const fromEnvFlag = "from-env"
 // fromEnvValue is the value of --from-env. It sets --config to the image's env:// address, so
 // that a command treats the environment like any other configuration.
 type fromEnvValue struct {
-	cmd   *cobra.Command
-	image string
+	// Cobra keeps every flag with a completion in a global map, so a reference to the command or
+	// its flag set would keep the whole tree alive.
+	config *pflag.Flag
+	image  string
 }
 
 func (v *fromEnvValue) String() string { return v.image }
@@ -31,17 +34,18 @@ func (v *fromEnvValue) Set(image string) error {
 	if images := source.EnvironmentImages(); !slices.Contains(images, image) {
 		return errors.New("must be " + strings.Join(images, " or "))
 	}
-	if v.cmd.Flags().Changed("config") {
+	if v.config.Changed {
 		return errors.New("cannot be combined with --config")
 	}
 	v.image = image
-	return v.cmd.Flags().Set("config", source.EnvironmentAddress(image))
+	v.config.Changed = true
+	return v.config.Value.Set(source.EnvironmentAddress(image))
 }
 
 // RegisterFromEnv adds --from-env to a command that has --config.
 func RegisterFromEnv(cmd *cobra.Command) {
 	images := source.EnvironmentImages()
-	cmd.Flags().Var(&fromEnvValue{cmd: cmd}, fromEnvFlag,
+	cmd.Flags().Var(&fromEnvValue{config: cmd.Flag("config")}, fromEnvFlag,
 		"read the configuration from KAFKA_* variables as this `image` does: "+strings.Join(images, " or "))
 
 	// This fails only for an undefined flag.
