@@ -32,7 +32,10 @@ func (a *action) expand(t *testing.T, text string) string {
 	return actionExpression.ReplaceAllStringFunc(text, func(expression string) string {
 		name := actionExpression.FindStringSubmatch(expression)[1]
 		if input, ok := strings.CutPrefix(name, "inputs."); ok {
-			return a.Inputs[input].Default
+			return a.expand(t, a.Inputs[input].Default)
+		}
+		if strings.HasPrefix(name, "github.event.") {
+			return "" // the event is not a pull request
 		}
 		if name != "github.action_ref" {
 			t.Fatalf("the test does not support the expression %s", expression)
