@@ -200,7 +200,7 @@ func (c *hiddenCluster) verifyDeadBroker(t *testing.T) {
 	c.host.send(t, "stop 6")
 	c.mustNeverPass(t, "oncall", 4, "status", 1, "node 6 is down", "2 partitions are offline")
 	c.mustNeverPass(t, "oncall", 4, "doctor", 1, "broker 6 is down", "audit-0", "host of node 6")
-	c.mustNeverPass(t, "app", 4, "doctor", 1, "broker 6 is down")
+	c.mustNeverPass(t, "app", 4, "doctor", 1, "broker 6 is fenced") // app may not describe the quorum
 	c.expect(t, "oncall", 4, "inspect partitions --offline", 0, "audit 0")
 }
 

@@ -124,7 +124,7 @@ func TestSecureControllers(t *testing.T) {
 			name:     "a broker",
 			server:   n.address(),
 			protocol: "PLAINTEXT",
-			command:  "inspect features",
+			command:  "inspect acls",
 			wantCode: exitUsage,
 			wantText: "is a broker, and only controllers serve the metadata log",
 		},

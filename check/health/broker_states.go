@@ -56,10 +56,9 @@ func reportBrokerStates(p *check.Pass, health *brokerHealth) {
 			continue
 		}
 		place := p.PlaceOfNode(node.ID, health.source)
-		local := p.LocalNode(node.ID)
 
 		switch {
-		case local != nil && local.Facts.IsDown() && node.State != nodestate.Starting:
+		case node.IsLocallyDown && node.State != nodestate.Starting:
 			// checkReadiness has the details.
 		case !node.IsNeeded:
 			p.Report(unusedBrokerFinding(node.ID, place, health))

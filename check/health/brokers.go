@@ -148,8 +148,9 @@ func topicsOf(partitions []impact.Partition) []string {
 // isDown reports whether a broker is unregistered or fenced, or is about to be fenced.
 func (h *brokerHealth) isDown(id int32) bool {
 	broker := h.metadata.Brokers[id]
-	state := h.states.Node(id).State
-	return broker == nil || broker.Fenced || state == nodestate.Down || state == nodestate.CutOff
+	node := h.states.Node(id)
+	hasLeft := node.State == nodestate.Down || node.State == nodestate.CutOff
+	return broker == nil || broker.Fenced || hasLeft || node.IsLocallyDown
 }
 
 // checkBrokers reports the brokers that are down or lagging, and the partitions that are

@@ -130,6 +130,7 @@ func (f facts) node(id int32, isVoter bool, replica *quorum.Replica) Node {
 	isCurrentObserver := f.leader != nil && !isVoter && contact.Progress == collect.Applying
 	node.Fetches = f.fetches(replica) || isCurrentObserver
 
+	node.IsLocallyDown = f.isLocallyDown(id)
 	route, isUnreachable := f.failedRoute(id)
 	node.State = decide(signs{
 		broker:        broker,
@@ -140,7 +141,7 @@ func (f facts) node(id int32, isVoter bool, replica *quorum.Replica) Node {
 		answers:       contact.HasAnswered(),
 		progress:      contact.Progress,
 		isUnreachable: isUnreachable,
-		isLocallyDown: f.isLocallyDown(id),
+		isLocallyDown: node.IsLocallyDown,
 	})
 
 	switch {

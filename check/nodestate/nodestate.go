@@ -89,6 +89,9 @@ type Node struct {
 	SharesAddress bool `json:"-"`
 	// Fetches is true if the quorum leader is known to hear from the node.
 	Fetches bool `json:"-"`
+	// IsLocallyDown is true if a node with this ID is on this machine, and none of its listeners is
+	// open. The state can still be [Up], if another node uses the same ID.
+	IsLocallyDown bool `json:"-"`
 	// IsNeeded is false if neither the quorum nor a partition depends on the node. That applies to
 	// an observer, and to a broker that was stopped after all of its replicas were moved.
 	IsNeeded bool `json:"-"`

@@ -1,4 +1,4 @@
-// This file decides whether a failed connection says something about a broker, or only about the
+// This file decides whether a failed connection is a fault of the broker, or only of the
 // machine on which kraftctl runs. It counts only if the same kind of connection works for a peer.
 
 package nodestate
