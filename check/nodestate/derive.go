@@ -131,10 +131,16 @@ func (f facts) node(id int32, isVoter bool, replica *quorum.Replica) Node {
 	node.Fetches = f.fetches(replica) || isCurrentObserver
 
 	node.IsLocallyDown = f.isLocallyDown(id)
+
+	// A leader that lists no observer at all may have just been elected, so the absence of an
+	// unfenced broker proves nothing.
+	isUnlistedByNewLeader := replica == nil && f.leader != nil && len(f.leader.Observers) == 0 &&
+		broker != nil && !broker.Fenced && !node.Fetches
+
 	route, isUnreachable := f.failedRoute(id)
 	node.State = decide(signs{
 		broker:        broker,
-		hasQuorum:     f.leader != nil,
+		hasQuorum:     f.leader != nil && !isUnlistedByNewLeader,
 		fetches:       node.Fetches,
 		isBehind:      f.fetches(replica) && !replica.IsCaughtUp(),
 		hasOtherDisk:  isVoter && f.leader != nil && !node.Fetches && !f.leader.IsSilent(id),

@@ -95,7 +95,8 @@ func TestSummarize(t *testing.T) {
 			},
 			status.Healthy, "",
 		},
-		{"broker without contact", func(f facts) { f.leader.Observers = nil }, status.Unhealthy, "node 4 is down"},
+		{"broker without contact", func(f facts) { f.leader.Observers[0].ID = 5 }, status.Unhealthy, "node 4 is down"},
+		{"new leader without observers", func(f facts) { f.leader.Observers = nil }, status.Healthy, ""},
 		{"starting", func(f facts) { f.state.Brokers[3].Fenced = true }, status.Unhealthy, "node 3 is starting"},
 		{
 			"controlled shutdown", func(f facts) { f.state.Brokers[4].InControlledShutdown = true },
