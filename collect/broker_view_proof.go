@@ -56,7 +56,7 @@ func chooseBroker(
 			return
 		}
 
-		// An address such as localhost:9092 can lead to another cluster on this machine.
+		// An address such as localhost:9092 may belong to another cluster on this machine.
 		other, err := conn.DescribeCluster(ctx, address)
 		if err != nil || other.ClusterID != cluster.ClusterID {
 			return

@@ -133,7 +133,8 @@ func (f facts) node(id int32, isVoter bool, replica *quorum.Replica) Node {
 	node.IsLocallyDown = f.isLocallyDown(id)
 
 	// A leader that lists no observer at all may have just been elected, so the absence of an
-	// unfenced broker proves nothing.
+	// unfenced broker proves nothing. The state is then Unfenced rather than Up: the only evidence is
+	// a heartbeat within broker.session.timeout.ms.
 	isUnlistedByNewLeader := replica == nil && f.leader != nil && len(f.leader.Observers) == 0 &&
 		broker != nil && !broker.Fenced && !node.Fetches
 
@@ -159,8 +160,8 @@ func (f facts) node(id int32, isVoter bool, replica *quorum.Replica) Node {
 		node.Evidence = []string{contact.Failure.Message}
 	case contact.Progress == collect.NotApplying:
 		node.Evidence = []string{fmt.Sprintf(
-			"its metadata did not advance from offset %d, while the cluster is at offset %d or later",
-			contact.AppliedOffset, f.metadata.Provenance.Offset)}
+			"the metadata of broker %d did not advance from offset %d, while the cluster is at offset %d or later",
+			id, contact.AppliedOffset, f.metadata.Provenance.Offset)}
 	}
 	return node
 }
