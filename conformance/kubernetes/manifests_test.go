@@ -90,8 +90,8 @@ func TestRole(t *testing.T) {
 			t.Errorf("%s\nwant standard error to mention %q", got, method)
 		}
 	}
-	checkUses("port-forward", "quorum", "status", "--verbose")
-	checkUses("exec", "inspect", "verify", "--verbose")
+	checkUses("port-forward", "quorum", "status", "--trace")
+	checkUses("exec", "inspect", "verify", "--trace")
 
 	// With the wrong cluster ID, ensure (the third init container) refuses to start the node
 	// and exits with code 3. No container is then running.

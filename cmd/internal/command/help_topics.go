@@ -108,7 +108,7 @@ Flags:
                     The default is $KRAFTCTL_REMOTE_COMMAND, or else kraftctl.
   --remote-timeout  Maximum time to collect one host (default 5m).
   --timeout         Maximum time to establish a connection.
-  --verbose         Show the ssh commands.
+  --trace           Show the ssh commands.
 
 If a host is unreachable, denies access or does not have kraftctl:
   doctor            lists the host as not checked
@@ -164,7 +164,7 @@ Flags:
   --image                    kraftctl image for helper containers. The default is the kraftctl image
                              that the pod already uses, for example in an init container.
   --remote-timeout           Maximum time to read the volumes of one pod (default 5m).
-  --verbose                  Show the kubectl commands.
+  --trace                    Show the kubectl commands.
 
 Required permissions in the namespace:
   get             configmaps, services, pods/log

@@ -122,7 +122,7 @@ func newEmptyRoot(app *cli.App) *cobra.Command {
 // addSharedBehavior adds the flags, help, error handling and address notations that all
 // commands in root share.
 func addSharedBehavior(app *cli.App, root *cobra.Command) {
-	app.RegisterVerbose(root)
+	app.RegisterVerbosity(root)
 	configureHelp(root)
 	registerPathCompletions(root)
 

@@ -50,7 +50,8 @@ type App struct {
 
 	needs map[*cobra.Command]func() source.Needs // see [App.Declare]
 
-	verbose *verboseLog // nil without --verbose
+	verbose bool      // see [App.IsVerbose]
+	trace   *traceLog // nil without --trace
 
 	warnings    []string // see [App.Warnings]
 	adviceCount int      // how many of the warnings come from [Notes.Advise]

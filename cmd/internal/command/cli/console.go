@@ -32,9 +32,9 @@ type console struct {
 	Notes
 }
 
-// LogCommand logs the command line of a child process for --verbose.
+// LogCommand logs the command line of a child process for --trace.
 func (c console) LogCommand(words []string) {
-	c.app.verbose.printf("running %s", strings.Join(text.FormatEach(words, text.ShellQuote), " "))
+	c.app.trace.printf("running %s", strings.Join(text.FormatEach(words, text.ShellQuote), " "))
 }
 
 // LogDial logs an attempt to connect to a server. address is the address that was dialed,
@@ -45,10 +45,10 @@ func (c console) LogDial(server, address string, err error) {
 		destination += " at " + address
 	}
 	if err != nil {
-		c.app.verbose.printf("could not connect to %s (%v)", destination, err)
+		c.app.trace.printf("could not connect to %s (%v)", destination, err)
 		return
 	}
-	c.app.verbose.printf("connected to %s", destination)
+	c.app.trace.printf("connected to %s", destination)
 }
 
 // TrackReads returns a file system whose reads count toward the progress line.

@@ -42,7 +42,7 @@ func (app *App) DetectKafkaVersion(sources kafkaversion.Sources) (kafkaversion.R
 }
 
 // FindKafkaVersion detects the Kafka version from exactly the given sources, and logs the
-// result for --verbose.
+// result for --trace.
 func (app *App) FindKafkaVersion(sources kafkaversion.Sources) (kafkaversion.Result, error) {
 	detected, err := sources.Find()
 	if err != nil {
@@ -50,9 +50,9 @@ func (app *App) FindKafkaVersion(sources kafkaversion.Sources) (kafkaversion.Res
 	}
 
 	if detected.Guess != "" {
-		app.verbose.printf("the Kafka version was not detected (%s)", detected.Guess)
+		app.trace.printf("the Kafka version was not detected (%s)", detected.Guess)
 	} else {
-		app.verbose.printf("using Kafka version %s from %s", detected.Release, detected.From)
+		app.trace.printf("using Kafka version %s from %s", detected.Release, detected.From)
 	}
 	return detected, nil
 }

@@ -50,8 +50,8 @@ func (p *progress) begin(describe func() string) (end func()) {
 // BeginReadingFiles is like [progress.Begin], and adds the number of files that have been opened
 // since the call.
 func (app *App) BeginReadingFiles(description string) (end func()) {
-	// There is only one observer of reads, and --verbose uses it to print each file's name.
-	if app.Progress == nil || app.IsVerbose() {
+	// There is only one observer of reads, and --trace uses it to print each file's name.
+	if app.Progress == nil || app.trace != nil {
 		return app.Progress.Begin(description)
 	}
 

@@ -108,7 +108,8 @@ const maxListedFlags = 10
 func listFlags(cmd *cobra.Command) string {
 	var names []string
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		isCommon := f.Name == "help" || f.Name == "verbose" || slices.Contains(ConnectionFlags, f.Name)
+		isCommon := slices.Contains([]string{"help", "trace", "verbose"}, f.Name) ||
+			slices.Contains(ConnectionFlags, f.Name)
 		if !f.Hidden && !isCommon {
 			names = append(names, "--"+f.Name)
 		}
