@@ -94,7 +94,7 @@ func explainOpenError(path string, err error, missingHint string) error {
 
 // OpenArchive opens and verifies the archive at path, or on standard input if path is "-".
 func (o *Opener) OpenArchive(path string) (*archive.Archive, error) {
-	const hint = "specify an archive created by 'kraftctl backup' or 'kraftctl inspect bundle'"
+	const hint = "specify an archive created by 'kraftctl backup'"
 	if IsCluster(path) || IsHost(path) || isTextFile(path) {
 		return nil, fault.New(fault.Usage, hint, "%s is %s, not a local archive", path, describeArgument(path))
 	}

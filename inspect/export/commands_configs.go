@@ -155,11 +155,7 @@ func (s *script) isRegisteredBroker(id string) bool {
 // records the others as losses of subject.
 func (s *script) acceptedSettings(subject string, entity entityType, c *configs) []setting {
 	for _, key := range c.Hidden {
-		reason := lostSecret
-		if c.redacted[key] {
-			reason = lostRedacted
-		}
-		s.recordLoss(reason, subject+", "+key)
+		s.recordLoss(lostSecret, subject+", "+key)
 	}
 
 	var accepted []setting

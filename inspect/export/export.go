@@ -38,8 +38,7 @@ type Options struct {
 	Kinds  []Kind   // kinds to export; their order does not affect the output
 	Topics []string // topics to export, which must exist in the image; nil means all
 
-	// ShowSecrets includes SCRAM keys and sensitive configuration values. Values that an
-	// incident bundle replaced with [release.Redacted] are unknown and stay hidden.
+	// ShowSecrets includes SCRAM keys and sensitive configuration values.
 	ShowSecrets bool
 
 	Origin string // human-readable source of the image

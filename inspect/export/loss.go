@@ -2,7 +2,6 @@ package export
 
 import (
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // Result summarizes the script that [WriteCommands] wrote.
@@ -40,11 +39,7 @@ var (
 	}
 	lostPlacement = &Reason{What: "topic", Why: "a partition has no replicas to place"}
 
-	lostSecret   = &Reason{What: "configuration", Why: "the value is secret; pass --show-secrets to include it"}
-	lostRedacted = &Reason{
-		What: "configuration",
-		Why:  "the value was replaced by " + release.Redacted + " when the incident bundle was created",
-	}
+	lostSecret = &Reason{What: "configuration", Why: "the value is secret; pass --show-secrets to include it"}
 	lostConfig = &Reason{
 		What: "configuration",
 		Why:  "kafka-configs.sh or the cluster does not accept the configuration",
@@ -63,7 +58,7 @@ var (
 // allReasons lists the reasons in the order of [Result.Losses].
 var allReasons = []*Reason{
 	lostPartitionGaps, lostPlacement,
-	lostSecret, lostRedacted, lostConfig, lostResource, lostQuota,
+	lostSecret, lostConfig, lostResource, lostQuota,
 	lostCredential, lostToken, lostACL,
 	lostTopicID,
 }

@@ -100,7 +100,7 @@ func visitUsers(img *image.Image, opts *Options, yield func(object)) {
 			Mechanism:  image.NameOrNumber(image.Mechanisms, key.Mechanism),
 			Iterations: stored.Iterations,
 		}
-		if opts.ShowSecrets && !stored.Redacted() {
+		if opts.ShowSecrets {
 			exported.Salt = base64.StdEncoding.EncodeToString(stored.Salt)
 			exported.StoredKey = base64.StdEncoding.EncodeToString(stored.StoredKey)
 			exported.ServerKey = base64.StdEncoding.EncodeToString(stored.ServerKey)

@@ -17,15 +17,12 @@ type configs struct {
 	// Configs may be shared with the image and must not be modified.
 	Configs map[string]string `json:"configs"`
 	// Hidden lists the sorted keys that were omitted from Configs because their values
-	// are secret or redacted.
+	// are secret.
 	Hidden []string `json:"hiddenConfigs,omitempty"`
-	// redacted is true for the hidden keys whose values are unknown, because they were
-	// replaced when the image's source, an incident bundle, was created.
-	redacted map[string]bool
 }
 
-// configsOf returns the configuration of r. It hides redacted values, and also sensitive
-// values unless opts.ShowSecrets is set.
+// configsOf returns the configuration of r. It hides sensitive values unless
+// opts.ShowSecrets is set.
 func configsOf(img *image.Image, r image.Resource, opts *Options) configs {
 	all := img.Configs[r]
 	c := configs{Configs: all}
@@ -34,11 +31,12 @@ func configsOf(img *image.Image, r image.Resource, opts *Options) configs {
 	}
 
 	// The values of broker loggers are log levels, which are never secret.
-	showSensitive := opts.ShowSecrets || r.Type == image.BrokerLoggerConfig
+	if opts.ShowSecrets || r.Type == image.BrokerLoggerConfig {
+		return c
+	}
+
 	for key, value := range all {
-		isRedacted := image.IsRedactedValue(value)
-		isSecret := !showSensitive && release.SensitiveValue(key, value)
-		if !isRedacted && !isSecret {
+		if !release.SensitiveValue(key, value) {
 			continue
 		}
 
@@ -46,11 +44,9 @@ func configsOf(img *image.Image, r image.Resource, opts *Options) configs {
 		// key has to be removed.
 		if c.Hidden == nil {
 			c.Configs = maps.Clone(all)
-			c.redacted = map[string]bool{}
 		}
 		delete(c.Configs, key)
 		c.Hidden = append(c.Hidden, key)
-		c.redacted[key] = isRedacted
 	}
 	slices.Sort(c.Hidden)
 	return c

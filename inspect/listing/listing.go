@@ -22,7 +22,6 @@ const (
 	Active  State = "active"  // the segment to which the node appends
 	Deleted State = "deleted" // Kafka has marked the file for deletion
 	Partial State = "partial" // a snapshot that is being written or was never finished
-	Corrupt State = "damaged" // the file contains corrupt data
 )
 
 // MaxDamage is the maximum length of [Summary.Damage].
@@ -182,20 +181,18 @@ func Summarize(file *metalog.File, opts Options) (*Summary, error) {
 			summary.Types[recordType] += *count
 		}
 	}
-	summary.State = stateOf(summary)
+	summary.State = stateOf(file.Name)
 	return summary, readErr
 }
 
-// stateOf returns the state of a file as far as its name and content show it. It returns
-// Sealed for the active segment, which only [List] can identify.
-func stateOf(summary *Summary) State {
+// stateOf returns the state of a file as far as its name shows it. It returns Sealed for the
+// active segment, which only [List] can identify.
+func stateOf(name metalog.Name) State {
 	switch {
-	case summary.Name.Deleted:
+	case name.Deleted:
 		return Deleted
-	case summary.Name.Partial:
+	case name.Partial:
 		return Partial
-	case summary.DamageCount > 0:
-		return Corrupt
 	default:
 		return Sealed
 	}

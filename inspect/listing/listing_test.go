@@ -99,7 +99,7 @@ func TestListReportsFileStates(t *testing.T) {
 		got = append(got, summary.State)
 	}
 
-	want := []listing.State{listing.Partial, listing.Corrupt, listing.Deleted, listing.Active}
+	want := []listing.State{listing.Partial, listing.Sealed, listing.Deleted, listing.Active}
 	if !slices.Equal(got, want) {
 		t.Errorf("states = %v, want %v", got, want)
 	}

@@ -246,3 +246,17 @@ func TestWriteFailsOnUnreadableFile(t *testing.T) {
 		})
 	}
 }
+
+func TestReadRejectsUnknownKind(t *testing.T) {
+	var buf bytes.Buffer
+	if _, err := archive.Write(&buf, "sample", "kraftctl test", created, nil, nil); err != nil {
+		t.Fatal(err)
+	}
+
+	_, err := archive.Read(&buf, "sample.tar.zst", inputfs.Options{TempDir: t.TempDir()})
+
+	const want = `unknown kind "sample"`
+	if err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("Read error = %v, want one that contains %q", err, want)
+	}
+}

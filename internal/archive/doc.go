@@ -1,7 +1,7 @@
-// Package archive reads and writes the file format of backups and incident bundles: a
-// zstd-compressed tar file whose last entry is a manifest.
+// Package archive reads and writes the file format of backups: a zstd-compressed tar
+// file whose last entry is a manifest.
 //
-// A backup, for example, has the following entries:
+// A backup has the following entries:
 //
 //	meta.properties
 //	bootstrap.checkpoint

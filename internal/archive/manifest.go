@@ -38,9 +38,6 @@ type Kind string
 const (
 	// Backup is an archive of the metadata log of one node, and of the facts about its disks.
 	Backup Kind = "backup"
-	// Bundle is an archive of the files that are needed to investigate an incident. It
-	// covers several nodes and contains no secrets.
-	Bundle Kind = "bundle"
 	// Collection is what earlier builds called a backup with the facts about a node's disks.
 	// Such archives are read, but no longer written.
 	Collection Kind = "collection"
@@ -107,7 +104,7 @@ func readManifest(fsys fs.FS, displayName string) (*Manifest, error) {
 			"%s: the archive has an invalid %s: %w", displayName, ManifestName, err)
 	}
 	if err != nil {
-		return nil, fault.New(fault.Usage, "pass a file created by 'kraftctl backup' or 'kraftctl inspect bundle'",
+		return nil, fault.New(fault.Usage, "pass a file created by 'kraftctl backup'",
 			"%q is not a kraftctl archive (%s is missing or invalid)", displayName, ManifestName)
 	}
 
@@ -118,6 +115,12 @@ func readManifest(fsys fs.FS, displayName string) (*Manifest, error) {
 	}
 	if manifest.computeDigest() != manifest.Digest {
 		return nil, modifiedError(displayName, "%s does not match its digest", ManifestName)
+	}
+
+	// An archive of another kind may have altered records, so no node may be restored from it.
+	if manifest.Kind != Backup && manifest.Kind != Collection {
+		return nil, fault.New(fault.Usage, "pass a file created by 'kraftctl backup'",
+			"%s: the archive has the unknown kind %q", displayName, manifest.Kind)
 	}
 	return manifest, nil
 }

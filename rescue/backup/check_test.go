@@ -83,9 +83,9 @@ func TestCheckDetectsWrongManifest(t *testing.T) {
 	}
 }
 
-func TestParseDetailsRejectsBundle(t *testing.T) {
-	bundle := archive.Manifest{Kind: archive.Bundle, Details: []byte(`{"nodeId":2}`)}
-	if _, err := backup.ParseDetails(&bundle); err == nil {
-		t.Error("ParseDetails succeeded for a bundle, want an error")
+func TestParseDetailsRejectsCollection(t *testing.T) {
+	collection := archive.Manifest{Kind: archive.Collection, Details: []byte(`{"nodeId":2}`)}
+	if _, err := backup.ParseDetails(&collection); err == nil {
+		t.Error("ParseDetails succeeded for a collection, want an error")
 	}
 }

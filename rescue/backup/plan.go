@@ -4,7 +4,6 @@ package backup
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"syscall"
 	"time"
@@ -155,9 +154,6 @@ func assemblePlan(node *nodeReader, identity *nodeIdentity, files *logFiles, log
 		details.LacksLog = true
 		return plan, nil
 	}
-	if secret := log.state.Redacted(); secret != "" {
-		return nil, bundleError(node, secret)
-	}
 	details.describeRecords(files, log)
 
 	if identity.err != nil {
@@ -204,15 +200,6 @@ func (d *Details) describeRecords(files *logFiles, log *examinedLog) {
 	if extent.End == 0 && log.damage == nil {
 		d.warnf("the backup contains no metadata because the log is empty and there is no snapshot")
 	}
-}
-
-// bundleError returns the error for a log that comes from an incident bundle. secret names
-// a value that the bundle has redacted.
-func bundleError(node *nodeReader, secret string) error {
-	return unusablePathError(node.displayPath(node.Dir),
-		"pass a node's log directory or a backup archive instead",
-		fmt.Errorf("cannot back up an incident bundle (from 'kraftctl inspect bundle') because its secrets were "+
-			"removed (%s)", secret))
 }
 
 // findMissingSegments returns the evidence that the node's log, which ends at endOffset, has lost its

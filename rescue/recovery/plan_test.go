@@ -8,7 +8,6 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/kraftctl/kraftctl/inspect/bundle"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/fault"
@@ -207,20 +206,6 @@ func TestNewPlanErrors(t *testing.T) {
 			nodes: static[:1],
 			opts:  Options{Dead: []int32{2, 3}, Node: defaultSeedNode, From: "9"},
 			want:  `invalid value "9" for --copy`,
-		},
-		{
-			name: "a bundle",
-			nodes: []*node{
-				newNode(1).elect(1, 1, 1, 2, 3).add(1,
-					&metadata.ConfigRecord{
-						ResourceType: image.BrokerConfig,
-						ResourceName: "",
-						Name:         "ssl.keystore.password",
-						Value:        metadata.NullString{String: bundle.Marker, Valid: true},
-					}),
-			},
-			opts: Options{Dead: []int32{2, 3}, Node: defaultSeedNode},
-			want: "secrets were removed (configuration ssl.keystore.password)",
 		},
 		{
 			name:  "empty log",

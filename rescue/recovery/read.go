@@ -37,12 +37,6 @@ func readSourceLog(source *copies.Copy) (*metalog.Log, *replayed, error) {
 	if fault := source.SnapshotFault; fault != nil && fault.Voters != nil {
 		end.state.SetVoters(fault.Voters)
 	}
-
-	if secret := end.state.Redacted(); secret != "" {
-		return nil, nil, usageError("pass the node's log directory or a backup archive instead",
-			"cannot recover from %s because it is an incident bundle whose secrets were removed (%s)",
-			source.Name, secret)
-	}
 	return valid, end, nil
 }
 

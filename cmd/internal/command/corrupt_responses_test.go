@@ -146,7 +146,6 @@ log.dirs=%[2]s
 		},
 		"export":                   {"all", cluster},
 		"status":                   {cluster},
-		"inspect bundle":           {cluster, "--out", filepath.Join(dir, "bundle.tar.zst")},
 		"inspect compare":          {cluster, cluster},
 		"inspect diff":             {cluster, "1000", "2000"}, // two offsets in the served log
 		"inspect state":            {cluster, "/"},

@@ -33,7 +33,6 @@ var sharedMeanings = map[string]string{
 	"output":               "^output format",
 	"reassigning":          "^show only .*partitions that are being reassigned",
 	"release-version":      `metadata\.version|feature levels`,
-	"report":               `PREFIX\.report\.txt and PREFIX\.report\.json`,
 	"show-secrets":         "^(print|include) .*secret",
 	"to":                   "^(stop after|compare up to) this",
 	"topic":                "^(select|show only .*) this topic",

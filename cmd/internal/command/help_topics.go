@@ -132,7 +132,7 @@ kraftctl accesses Kubernetes by running your kubectl. What it reads depends on t
   - 'doctor' reads the specification, state, logs and volumes of each pod. If Kafka is running in any
     pod, 'doctor' also queries the running cluster.
   - 'recover' and 'preflight' read the volumes of all pods. So do the 'inspect' subcommands compare,
-    verify, ls, disks and bundle.
+    verify and ls.
   - All other commands query the running cluster, as they do for kafka://HOST:PORT.
 
 To query the running cluster, kraftctl opens a port-forward to each pod that it needs. Port-forwards

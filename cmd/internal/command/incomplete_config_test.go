@@ -23,7 +23,6 @@ var configCommands = []string{
 	"kraftctl ensure -c $CONFIG -t $ID --kafka-version 4.3 --dry-run --timeout 1ms --wait 1ms",
 	"kraftctl format -c $CONFIG -t $ID --kafka-version 4.3 --dry-run --ignore-formatted --standalone",
 	"kraftctl info -c $CONFIG --kafka-version 4.3",
-	"kraftctl inspect bundle $LOG -c $CONFIG --out $LOG.tar.zst --dry-run",
 	"kraftctl inspect impact $LOG -c $CONFIG --down 1",
 	"kraftctl restart-order $LOG -c $CONFIG",
 	"kraftctl migration $LOG -c $CONFIG",

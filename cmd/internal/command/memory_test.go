@@ -35,7 +35,6 @@ var logReaders = []struct {
 	{line: "info DIR"},
 	{line: "inspect acls DIR"},
 	{line: "inspect brokers DIR"},
-	{line: "inspect bundle DIR --out DIR-bundle.tar.zst"},
 	{line: "inspect compare DIR DIR", alwaysTested: true},
 	{line: "inspect configs DIR"},
 	{line: "inspect controllers DIR"},

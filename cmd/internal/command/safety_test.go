@@ -76,7 +76,6 @@ func hostileInvocations(t *testing.T, parent, node1, node2 string) map[string][]
 		"format":          {{"-c", config, "-t", hostile("id"), "--kafka-version", "4.0"}},
 		"info":            {{"-c", config}, {node1}},
 		"inspect":         {{node1}},
-		"inspect bundle":  {{node1, node2, "--out", filepath.Join(parent, "bundle.tar.zst")}},
 		"inspect compare": {{node1, node2}},
 		"inspect diff":    {{node1, node2}, {node1, node2, "-o", "unified"}, {node1, "2", "20"}},
 		"inspect dump":    {{node1}, {node1, "-o", "json"}},

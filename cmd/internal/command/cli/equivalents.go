@@ -44,7 +44,7 @@ const (
 	verifyHint  = "run 'kraftctl inspect verify DIR' to check a metadata log and its indexes for corruption"
 	restoreHint = "run 'kraftctl recover plan BACKUP' to plan the restore of a backup; it changes nothing"
 	impactHint  = "run 'kraftctl inspect impact DIR --down ID' to predict what happens if nodes stop"
-	bundleHint  = "run 'kraftctl inspect bundle DIR... --out FILE' to create an archive without secrets"
+	shareHint   = "run 'kraftctl doctor DIR --html FILE' to create a report without secrets"
 	shellHint   = "run 'kraftctl inspect shell DIR', where DIR is a log directory or a snapshot file"
 )
 
@@ -90,7 +90,7 @@ var equivalents = map[string][]equivalent{
 		{words: "check", hint: "run 'kraftctl backup verify FILE' to check a backup"},
 		{
 			words: "--redact --redacted --no-secrets --without-secrets --sanitize --mask",
-			hint:  "a backup must contain the secrets so that it can be restored; " + bundleHint,
+			hint:  "a backup must contain the secrets so that it can be restored; " + shareHint,
 		},
 	},
 	"kraftctl preflight": {
@@ -330,7 +330,7 @@ var guesses = []equivalent{
 	},
 	{words: "events", hint: "run 'kraftctl inspect timeline DIR' to show elections, ISR changes and other events"},
 	{words: "metadata", hint: "run 'kraftctl inspect --help' for the commands that read the cluster metadata"},
-	{words: "support-bundle", hint: bundleHint},
+	{words: "support-bundle", hint: shareHint},
 }
 
 // findEquivalent returns the hint for an unknown subcommand or flag of cmd, or "" if there is

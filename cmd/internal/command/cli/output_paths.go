@@ -84,11 +84,11 @@ func findSameDir(dirs []string, dir string) (string, bool) {
 }
 
 // CheckArchive returns an error if an archive cannot be created at the output path, so
-// that a command can fail before it reads sourceDirs. kind names the archive in messages.
-func (p *OutputPaths) CheckArchive(kind string, sourceDirs ...string) error {
+// that a command can fail before it reads sourceDirs.
+func (p *OutputPaths) CheckArchive(sourceDirs ...string) error {
 	if p.Out == inputfs.Stdin {
 		return UsageError(
-			fmt.Errorf("cannot write a %s to standard output because it must be read back for verification", kind),
+			errors.New("cannot write a backup to standard output because it must be read back for verification"),
 			"pass a file name, for example --out controller1.tar.zst")
 	}
 	if err := p.CheckOutside(sourceDirs...); err != nil {

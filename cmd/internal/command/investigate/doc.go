@@ -4,7 +4,7 @@
 // The doctor command reads its arguments with package collect, and passes the facts to
 // check/health.
 //
-// Commands that work on records or files (dump, ls, verify, compare, timeline, bundle) pass
+// Commands that work on records or files (dump, ls, verify, compare, timeline) pass
 // the logs to a library package such as inspect/dump. Commands that work on the cluster state
 // (state, diff, shell, impact, export and the resource lists) use a [StateLoader] to replay a
 // log into an in-memory image of the metadata. The resource lists, such as "inspect topics",

@@ -237,10 +237,6 @@ func runExport(app *cli.App, objectType, path string, f *exportFlags) error {
 	if err != nil {
 		return err
 	}
-	if example := img.Redacted(); f.ShowSecrets && example != "" {
-		app.Logf("kraftctl: warning: cannot show secrets from %s, because it is an incident bundle in "+
-			"which they were replaced with %s (for example, for %s)\n", path, release.Redacted, example)
-	}
 
 	options, err := f.newOptions(img, objectType, loader)
 	if err != nil {

@@ -27,7 +27,7 @@ run 'kraftctl info DIR'.
 
 The commands usually read DIR, a node's log directory. You can also pass:
   - a single file, such as a log segment or snapshot, or - for standard input
-  - an archive, or a path inside an archive, such as incident.tar.zst/node-1
+  - an archive, or a path inside an archive, such as disks.tar.gz/node1
   - the controllers of a running cluster, as kafka://HOST:PORT[,HOST:PORT] or k8s://NAMESPACE/NAME
 
 If you omit DIR, the commands use $KRAFTCTL_ADDRESS, or else the Kafka process on this machine (see
@@ -42,8 +42,8 @@ If you omit DIR, the commands use $KRAFTCTL_ADDRESS, or else the Kafka process o
 		}),
 	}
 
-	const incidentGroup = "Investigate an incident:"
-	addGroup(cmd, incidentGroup, newInspectTimeline(app), newInspectHistory(app), newInspectDiff(app))
+	addGroup(cmd, "Investigate an incident:",
+		newInspectTimeline(app), newInspectHistory(app), newInspectDiff(app))
 	addGroup(cmd, "Check health and risk:",
 		newInspectVerify(app), newInspectCompare(app), newInspectImpact(app))
 	addGroup(cmd, "Browse records and metadata:",
@@ -54,10 +54,6 @@ If you omit DIR, the commands use $KRAFTCTL_ADDRESS, or else the Kafka process o
 		lists = append(lists, newInspectView(app, &views[i]))
 	}
 	addGroup(cmd, "List cluster resources:", lists...)
-
-	bundle := newInspectBundle(app)
-	bundle.GroupID = incidentGroup
-	cmd.AddCommand(bundle)
 
 	app.RegisterRemote(cmd.PersistentFlags())
 	app.RegisterHosts(cmd.PersistentFlags())

@@ -33,11 +33,12 @@ leader epochs and timestamps that it covers, and the number of batches and recor
 PATH is a node's log directory, a segment or snapshot file, or an archive.
 
 The STATE column shows one of:
-  sealed   the file is complete, and Kafka no longer writes to it
+  sealed   Kafka no longer writes to the file
   active   Kafka appends new records to this segment
   deleted  Kafka has marked the file for deletion
-  partial  the snapshot is incomplete
-  damaged  the file is corrupt`,
+  partial  Kafka has not finished writing the snapshot
+
+The command does not check the files for corruption. To do that, run 'kraftctl inspect verify'.`,
 		Example: `  kraftctl inspect ls /var/lib/kafka
   kraftctl inspect ls /var/lib/kafka --all-types`,
 		Args: cobra.MinimumNArgs(1),
@@ -52,7 +53,8 @@ The STATE column shows one of:
 	return cmd
 }
 
-// runLs lists the segments and snapshots at paths. The exit code is 1 if a file is corrupt.
+// runLs lists the segments and snapshots at paths. It gives no verdict on corruption, because
+// it does not decode records or compare files as inspect verify does.
 func runLs(app *cli.App, paths []string, allTypes bool) error {
 	targets, err := app.Opener.OpenTargets(paths, source.MetadataAndTopics)
 	if err != nil {
@@ -70,8 +72,17 @@ func runLs(app *cli.App, paths []string, allTypes bool) error {
 	}
 
 	err = app.Print(newListJSON(files), func(out io.Writer) error { return writeList(out, files, allTypes) })
-	isCorrupt := slices.ContainsFunc(files, func(f *listing.Summary) bool { return f.DamageCount > 0 })
-	return cli.Verdict(err, !isCorrupt)
+	if err != nil {
+		return err
+	}
+
+	for _, f := range files {
+		if f.DamageCount > 0 {
+			app.Logf("kraftctl: warning: the counts of %s omit data that could not be read; "+
+				"for details, run 'kraftctl inspect verify'\n", f.Path)
+		}
+	}
+	return nil
 }
 
 // listTarget returns a summary of each segment and snapshot of a target.

@@ -28,7 +28,6 @@ type fileJSON struct {
 	EndEpoch    *int64           `json:"snapshotEpoch,omitempty"`
 	Epochs      []listing.Epoch  `json:"epochs"`
 	Types       map[string]int64 `json:"types"` // the number of records of each type
-	Damage      int64            `json:"damageCount"`
 }
 
 // newListJSON returns the JSON report for files.
@@ -48,7 +47,6 @@ func newListJSON(files []*listing.Summary) listJSON {
 			LastTime:    image.Timestamp(f.LastTime),
 			Epochs:      append([]listing.Epoch{}, f.Epochs...), // never null
 			Types:       f.Types,
-			Damage:      f.DamageCount,
 		}
 		if f.Name.Kind == metalog.Snapshot {
 			file.EndOffset = nonNegative(f.Name.Offset)

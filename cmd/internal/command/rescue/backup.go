@@ -139,7 +139,7 @@ func runBackup(app *cli.App, args []string, flags *backupFlags) error {
 	paths := flags.series.pathsAt(timestamp)
 	checkDirs := func(...string) error { return nil }
 	if paths.Out != "" && paths.Out != inputfs.Stdin { // a dry run does not need --out
-		if err := paths.CheckArchive("backup", args...); err != nil {
+		if err := paths.CheckArchive(args...); err != nil {
 			return err
 		}
 		checkDirs = paths.CheckOutside

@@ -134,7 +134,7 @@ func writeListedBackups(w io.Writer, backups []listedBackup) error {
 		fmt.Fprint(out, text.Escapef("%s: %s created %s by %s, digest %s\n",
 			listed.File, listed.Kind, listed.Created, listed.Tool, listed.Digest))
 
-		// Other kinds of archives, such as incident bundles, have no backup details.
+		// A collection has no backup details.
 		if details, err := backup.ParseDetails(listed.Manifest); err == nil {
 			for _, line := range details.Lines() {
 				fmt.Fprintf(out, "  %s\n", text.Escape(line))
@@ -161,8 +161,8 @@ func newBackupVerify(app *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "verify FILE...",
 		Short: "Verify that backup archives are complete and unmodified",
-		Long: `Verify archives that 'kraftctl backup' or 'kraftctl inspect bundle' created, before you rely on
-them. Pass - as FILE to read an archive from standard input.
+		Long: `Verify archives that 'kraftctl backup' created, before you rely on them. Pass - as FILE to read
+an archive from standard input.
 
 The command runs two checks:
   - It compares every file in the archive with its checksum.

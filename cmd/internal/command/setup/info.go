@@ -51,6 +51,8 @@ directory (DIR). DIR can also be an archive, or ssh://HOST/PATH (see 'kraftctl h
 With FILE, the standard output is the same as that of 'kafka-storage info'. kraftctl also detects
 additional problems, such as a mismatched node ID, and prints them as warnings on standard error.
 
+The command does not check the metadata log for corruption. To do that, run 'kraftctl inspect verify'.
+
 Exit codes:
   0  all directories are formatted
   1  a directory is missing, unformatted or inconsistent

@@ -9,7 +9,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/format"
-	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -36,8 +35,6 @@ type logDirReport struct {
 	Releases    string              `json:"releases,omitempty"` // the Kafka versions that support Metadata
 	Features    []format.NamedLevel `json:"features,omitempty"`
 	Log         *logExtent          `json:"log,omitempty"`
-	Valid       int                 `json:"validFileCount"` // the number of files without corruption
-	Damaged     int                 `json:"damagedFileCount"`
 	Notes       []string            `json:"notes"` // explanations of missing values
 }
 
@@ -52,28 +49,23 @@ type logExtent struct {
 	NewestSnapshot int64  `json:"newestSnapshotEndOffset"` // -1 if there is no snapshot
 }
 
-// printLogDirs prints a summary of the directory of each log. The exit code is 1 if a file is corrupt.
+// printLogDirs prints a summary of the directory of each log. It gives no verdict on corruption,
+// which is the job of inspect verify.
 func printLogDirs(app *cli.App, logs []*metalog.Log) error {
 	reports := []*logDirReport{}
-	damaged := 0
 	for _, log := range logs {
-		r := newLogDirReport(log.LogDir())
-		reports = append(reports, r)
-		damaged += r.Damaged
+		reports = append(reports, newLogDirReport(log.LogDir()))
 	}
 
 	report := logDirsReport{Version: 1, Directories: reports}
-	err := app.Print(report, func(out io.Writer) error { return writeLogDirs(out, reports) })
-	return cli.Verdict(err, damaged == 0)
+	return app.Print(report, func(out io.Writer) error { return writeLogDirs(out, reports) })
 }
 
 // newLogDirReport examines a log directory. Errors become notes in the report.
 func newLogDirReport(dir metalog.LogDir) *logDirReport {
 	r := &logDirReport{Directory: dir.Path, Roles: []string{}, Notes: []string{}}
 	r.addIdentity(dir) // sets r.NodeID, which addRolesAndFeatures needs
-	r.Valid, r.Damaged = countFiles(dir.Log)
 	if unsupported := dir.Log.CheckDistribution(); unsupported != nil {
-		r.Damaged = 0 // the files may be valid for that distribution
 		r.Notes = append(r.Notes, unsupported.Error())
 	}
 
@@ -113,20 +105,6 @@ func (r *logDirReport) addIdentity(dir metalog.LogDir) {
 		r.NodeID = &properties.NodeID
 	}
 	r.DirectoryID = properties.Directory()
-}
-
-// countFiles verifies the files of log, and counts the valid and the damaged ones.
-func countFiles(log *metalog.Log) (valid, damaged int) {
-	for _, file := range verify.Log(log).Files {
-		switch file.Verdict {
-		case verify.Ignored: // neither valid nor damaged
-		case verify.Damaged:
-			damaged++
-		default:
-			valid++
-		}
-	}
-	return valid, damaged
 }
 
 // readExtent returns the range of log. If the end of the log cannot be read, it returns the

@@ -50,12 +50,6 @@ func (r *logDirReport) writeText(out io.Writer) {
 		r.Log.writeText(out)
 	}
 
-	integrity := text.Count(r.Valid, "file") + " valid"
-	if r.Damaged > 0 {
-		integrity += fmt.Sprintf(", %d damaged; for details, run kraftctl inspect verify %s",
-			r.Damaged, text.ShellQuote(r.Directory))
-	}
-	writeProperty(out, "integrity", integrity)
 	for _, note := range r.Notes {
 		writeProperty(out, "note", note)
 	}
