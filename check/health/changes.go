@@ -36,6 +36,9 @@ type recentChange struct {
 	// another. It may restore the original password, but a new salt makes that impossible to tell.
 	correctsPassword bool
 
+	// isOfDeletedTopics is true if the change concerns only topics that were deleted later.
+	isOfDeletedTopics bool
+
 	// isFirstACL is true if the change adds an ACL to a resource that had none.
 	isFirstACL bool
 
@@ -83,15 +86,16 @@ func recentChanges(p *check.Pass) []recentChange {
 func assessChanges(changes []timeline.Change, cluster disks.Cluster) []recentChange {
 	metadata := cluster.Metadata
 	assessed := make([]recentChange, len(changes))
-	for i, change := range changes {
+	for i, change := range withoutDeletedTopics(changes, metadata) {
 		assessed[i] = recentChange{Change: change, summary: summarizeChange(change)}
+		assessed[i].isOfDeletedTopics = len(change.Topics) == 0 && len(changes[i].Topics) > 0
 	}
 	markReplacedChanges(assessed)
 	markACLChanges(assessed, metadata)
 
 	for i := range assessed {
 		change := &assessed[i]
-		if isUndone(change.Change, metadata) {
+		if change.isOfDeletedTopics || isUndoneCordon(change.Change, metadata) {
 			change.summary.Superseded = true
 		}
 		if !change.summary.Superseded {
@@ -102,6 +106,26 @@ func assessChanges(changes []timeline.Change, cluster disks.Cluster) []recentCha
 	slices.Reverse(assessed)
 	sortSimultaneousChanges(assessed)
 	return assessed
+}
+
+// withoutDeletedTopics returns a copy of changes, which must be in log order, in which only a deletion
+// lists a topic that has since been deleted. A change names a topic, but applies to the topic that had
+// the name at that time. Deleting a topic also deletes its configurations, without a record for each.
+func withoutDeletedTopics(changes []timeline.Change, metadata *image.Image) []timeline.Change {
+	deletedLater := map[string]bool{}
+	isDeleted := func(topic string) bool { return deletedLater[topic] || metadata.Topics.ByName(topic) == nil }
+
+	result := slices.Clone(changes)
+	for i, change := range slices.Backward(changes) {
+		if change.Kind != timeline.TopicDeleted {
+			result[i].Topics = sliceutil.Reject(change.Topics, isDeleted)
+			continue
+		}
+		for _, topic := range change.Topics {
+			deletedLater[topic] = true
+		}
+	}
+	return result
 }
 
 // assess sets the risk, canFailClients and the revert command of a change that is in effect.
@@ -163,7 +187,9 @@ func markReplacedChanges(changes []recentChange) {
 	for i := range changes {
 		current := &changes[i]
 		subject := current.Edit.Subject
-		if subject == "" {
+
+		// A new topic has none of the values of a deleted topic with the same name.
+		if subject == "" || current.isOfDeletedTopics {
 			continue
 		}
 		if restart := latestRestart[subject]; restart != nil {
@@ -201,30 +227,19 @@ func (c *recentChange) supersede(previous *recentChange) {
 	c.correctsPassword = isSecondPassword && followsClosely && !previous.correctsPassword
 }
 
-// isUndone detects a change that is no longer in force although no later change has the
-// same subject.
-func isUndone(change timeline.Change, metadata *image.Image) bool {
-	exists := func(topic string) bool { return metadata.Topics.ByName(topic) != nil }
-	switch change.Kind {
-	case timeline.ConfigChanged:
-		// Deleting a topic also deletes its configurations, without a record for each.
-		return change.Edit.Resource.Type == image.TopicConfig && !exists(change.Edit.Resource.Name)
-	case timeline.PartitionsAdded:
-		return len(change.Topics) == 1 && !exists(change.Topics[0])
-	case timeline.DirectoryCordoned:
-		if len(change.Nodes) == 0 || change.Edit.After == nil {
-			return false
-		}
-		broker := metadata.Brokers[change.Nodes[0]]
-		if broker == nil {
-			return true
-		}
-		cordonedByChange := strings.Split(*change.Edit.After, ",")
-		isFromChange := func(directoryID string) bool { return slices.Contains(cordonedByChange, directoryID) }
-		return !slices.ContainsFunc(text.Strings(broker.Cordoned), isFromChange)
-	default:
+// isUndoneCordon reports whether a change cordoned log directories that are no longer cordoned.
+// No later change has the same subject in that case.
+func isUndoneCordon(change timeline.Change, metadata *image.Image) bool {
+	if change.Kind != timeline.DirectoryCordoned || len(change.Nodes) == 0 || change.Edit.After == nil {
 		return false
 	}
+	broker := metadata.Brokers[change.Nodes[0]]
+	if broker == nil {
+		return true
+	}
+	cordonedByChange := strings.Split(*change.Edit.After, ",")
+	isFromChange := func(directoryID string) bool { return slices.Contains(cordonedByChange, directoryID) }
+	return !slices.ContainsFunc(text.Strings(broker.Cordoned), isFromChange)
 }
 
 // sortSimultaneousChanges orders each run of changes with the same time by their harm.

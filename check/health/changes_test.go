@@ -448,10 +448,49 @@ func TestOnlyPossibleCausesAreRelevantToFinding(t *testing.T) {
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			changes := assessChanges([]timeline.Change{test.change}, disks.Cluster{Metadata: image.New()})
+			changes := assessChanges([]timeline.Change{test.change}, clusterWithTopics("orders", "new-orders"))
 			if got := len(relevantChanges(test.finding, new(int32(testBroker)), changes)) > 0; got != test.want {
 				t.Errorf("the change is relevant to %s: %t, want %t", test.finding.Rule, got, test.want)
 			}
 		})
+	}
+}
+
+// clusterWithTopics returns a cluster that has only the named topics, without partitions.
+func clusterWithTopics(names ...string) disks.Cluster {
+	state := image.New()
+	for i, name := range names {
+		state.Topics.Put(metadata.UUID{0: byte(i + 1)}, name, nil)
+	}
+	return disks.Cluster{Metadata: state}
+}
+
+func TestChangesOfDeletedTopicDoNotApplyToItsSuccessor(t *testing.T) {
+	ofTopic := func(second int64, kind timeline.Kind) timeline.Change {
+		return timeline.Change{Time: image.Timestamp(second), Offset: second, Kind: kind, Topics: []string{"orders"}}
+	}
+	setRetention := func(second int64, before, after string) timeline.Change {
+		change := ofTopic(second, timeline.ConfigChanged)
+		change.Edit = brokerConfigChange(second, "retention.ms", &before, &after).Edit
+		change.Edit.Resource = image.Resource{Type: image.TopicConfig, Name: "orders"}
+		return change
+	}
+
+	const deletion = 5
+	changes := []timeline.Change{
+		setRetention(1, "600000", "900000"),
+		ofTopic(2, timeline.PartitionsAdded),
+		ofTopic(3, timeline.ReassignmentBegun),
+		ofTopic(4, timeline.LeaderUnclean),
+		ofTopic(deletion, timeline.TopicDeleted),
+		setRetention(6, "800000", "600000"), // does not restore a value of the new topic
+	}
+	for _, change := range assessChanges(changes, clusterWithTopics("orders")) {
+		if want := change.Offset < deletion; change.summary.Superseded != want {
+			t.Errorf("offset %d: Superseded = %t, want %t", change.Offset, change.summary.Superseded, want)
+		}
+		if want := change.Offset > deletion; (change.summary.Revert != "") != want {
+			t.Errorf("offset %d: Revert = %q, want a command: %t", change.Offset, change.summary.Revert, want)
+		}
 	}
 }

@@ -69,8 +69,9 @@ func checkTopicChanges(p *check.Pass) {
 		return
 	}
 	now := presentTime(p)
-	deletions := changeTimes(p, timeline.TopicDeleted, now)
-	extensions := changeTimes(p, timeline.PartitionsAdded, now)
+	changes := withoutDeletedTopics(p.Cluster.Recent.Value.Changes, metadata)
+	deletions := changeTimes(changes, timeline.TopicDeleted, now)
+	extensions := changeTimes(changes, timeline.PartitionsAdded, now)
 
 	for _, topic := range internalTopics {
 		policy := metadata.Configs[image.Resource{Type: image.TopicConfig, Name: topic.name}]["cleanup.policy"]
@@ -106,7 +107,7 @@ func checkTopicChanges(p *check.Pass) {
 	}
 
 	// Without the setting, an operator has requested the election and knows about the loss.
-	elections := changeTimes(p, timeline.LeaderUnclean, now)
+	elections := changeTimes(changes, timeline.LeaderUnclean, now)
 	automatic := sliceutil.Filter(sliceutil.SortedKeys(elections), func(topic string) bool {
 		return allowsUncleanElection(p, metadata, topic)
 	})
@@ -118,9 +119,9 @@ func checkTopicChanges(p *check.Pass) {
 }
 
 // changeTimes returns, by topic, the changes of one kind within repetitionPeriod before now.
-func changeTimes(p *check.Pass, kind timeline.Kind, now image.Timestamp) map[string]series {
+func changeTimes(changes []timeline.Change, kind timeline.Kind, now image.Timestamp) map[string]series {
 	byTopic := map[string]series{}
-	for _, change := range p.Cluster.Recent.Value.Changes {
+	for _, change := range changes {
 		if change.Kind != kind || timeBetween(change.Time, now) > repetitionPeriod {
 			continue
 		}
