@@ -37,9 +37,9 @@ type FieldChange struct {
 	Secret bool `json:"-"`
 }
 
-// Diff returns the changes from a to b in tree order. It ignores the provenance. Topics
-// are matched by name, so a topic that was deleted and recreated is reported as a change
-// of its ID.
+// Diff returns the changes from a to b in tree order. It ignores the provenance. A topic
+// is identified by its ID: if a name has another ID in b, the old topic and its configuration are
+// reported as removed, and the new ones as added.
 func Diff(a, b *Image) []Change { return slices.Collect(Changes(a, b)) }
 
 // Changes is like [Diff], but yields the changes one at a time, because there may be as
@@ -62,6 +62,8 @@ func Changes(a, b *Image) iter.Seq[Change] {
 				// The position in the log is not part of the cluster state.
 			case "quorum":
 				diffQuorum(a, b, emit)
+			case "configs":
+				diffConfigs(a, b, emit)
 			case "topics":
 				diffTopics(a, b, emit)
 			default:
@@ -126,10 +128,49 @@ func diffNodes(path string, a, b *Node, emit func(Change)) {
 		emit(c)
 	}
 
+	for _, name := range childNames(a, b) {
+		diffNodes(Join(path, name), a.Child(name), b.Child(name), emit)
+	}
+}
+
+// childNames returns the names of the children of a and b, in tree order and without duplicates.
+func childNames(a, b *Node) []string {
 	names := slices.Concat(a.Names(), b.Names())
 	slices.SortFunc(names, CompareNatural)
-	for _, name := range slices.Compact(names) {
-		diffNodes(Join(path, name), a.Child(name), b.Child(name), emit)
+	return slices.Compact(names)
+}
+
+// replaceNodes reports all of a as removed and all of b as added. Either node may be nil.
+func replaceNodes(path string, a, b *Node, emit func(Change)) {
+	diffNodes(path, a, nil, emit)
+	diffNodes(path, nil, b, emit)
+}
+
+// isRecreated reports whether name belongs to different topics in a and b.
+func isRecreated(a, b *Image, name string) bool {
+	topicA := a.Topics.ByName(name)
+	topicB := b.Topics.ByName(name)
+	return topicA != nil && topicB != nil && topicA.ID != topicB.ID
+}
+
+// diffConfigs compares /configs. A configuration refers to its topic by name, but is deleted with
+// the topic, so a new topic with that name shares no values with the old one.
+func diffConfigs(a, b *Image, emit func(Change)) {
+	configsA := a.configsNode()
+	configsB := b.configsNode()
+	for _, resourceType := range childNames(configsA, configsB) {
+		resourcesA := configsA.Child(resourceType)
+		resourcesB := configsB.Child(resourceType)
+		isTopic := resourceType == NameOrNumber(ConfigTypes, TopicConfig)
+
+		for _, name := range childNames(resourcesA, resourcesB) {
+			path := "/configs/" + resourceType + "/" + name
+			if isTopic && isRecreated(a, b, name) {
+				replaceNodes(path, resourcesA.Child(name), resourcesB.Child(name), emit)
+			} else {
+				diffNodes(path, resourcesA.Child(name), resourcesB.Child(name), emit)
+			}
+		}
 	}
 }
 
@@ -155,7 +196,7 @@ func findField(fields []Field, name string) (Field, bool) {
 	return sliceutil.Find(fields, func(f Field) bool { return f.Name == name })
 }
 
-// diffTopics compares topics by name. For speed, it builds tree nodes only for the
+// diffTopics compares /topics/byName. For speed, it builds tree nodes only for the
 // partitions that differ.
 func diffTopics(a, b *Image, emit func(Change)) {
 	names := slices.Collect(maps.Keys(a.Topics.byName))
@@ -166,13 +207,9 @@ func diffTopics(a, b *Image, emit func(Change)) {
 		topicA := a.Topics.ByName(name)
 		topicB := b.Topics.ByName(name)
 		path := "/topics/byName/" + name
-		if topicA == nil || topicB == nil {
-			diffNodes(path, topicA.node(), topicB.node(), emit)
+		if topicA == nil || topicB == nil || isRecreated(a, b, name) {
+			replaceNodes(path, topicA.node(), topicB.node(), emit)
 			continue
-		}
-		if topicA.ID != topicB.ID {
-			field := FieldChange{Old: topicA.ID.String(), New: topicB.ID.String()}
-			emit(Change{Path: path + "/id", Operation: Changed, Fields: []FieldChange{field}})
 		}
 
 		ids := append(topicA.IDs(), topicB.IDs()...)

@@ -51,7 +51,10 @@ func TestDiff(t *testing.T) {
 				partition(newFooID, 0, replicas...),
 				broker(1, brokerEpoch),
 			).Image(),
-			want: []string{"changed /topics/byName/foo/id"},
+			want: []string{
+				"removed /topics/byName/foo/0", "removed /topics/byName/foo/id", "removed /topics/byName/foo/name",
+				"added /topics/byName/foo/0", "added /topics/byName/foo/id", "added /topics/byName/foo/name",
+			},
 		},
 	}
 	for _, test := range tests {
@@ -64,5 +67,23 @@ func TestDiff(t *testing.T) {
 				t.Errorf("Diff() = %q, want %q", got, test.want)
 			}
 		})
+	}
+}
+
+func TestDiffOfRecreatedTopicReplacesItsConfiguration(t *testing.T) {
+	retention := &metadata.ConfigRecord{
+		ResourceType: image.TopicConfig, ResourceName: "foo", Name: "retention.ms", Value: metadata.Str("7"),
+	}
+	before := replay(foo, retention).Image()
+	after := replay(&metadata.TopicRecord{Name: "foo", TopicId: uuid(fooID + 1)}, retention).Image()
+
+	var got []image.Operation
+	for _, c := range image.Diff(before, after) {
+		if c.Path == "/configs/topic/foo/retention.ms" {
+			got = append(got, c.Operation)
+		}
+	}
+	if want := []image.Operation{image.Removed, image.Added}; !slices.Equal(got, want) {
+		t.Errorf("the changes of retention.ms are %q, want %q", got, want)
 	}
 }

@@ -68,17 +68,16 @@ func classifyChanges(changes []image.Change) (lost, added []image.Change, routin
 // isRoutineChange reports whether a removal or modification is part of normal operation.
 func isRoutineChange(change image.Change) bool {
 	// A path starts with its section, as in /topics/byName/orders/0.
-	section, subpath, _ := strings.Cut(strings.TrimPrefix(change.Path, "/"), "/")
+	section, _, _ := strings.Cut(strings.TrimPrefix(change.Path, "/"), "/")
 	isModification := change.Operation == image.Changed
 
 	switch section {
 	case "topics":
-		// Leaders, ISRs and epochs change all the time. Replicas and topic IDs do not.
+		// Leaders, ISRs and epochs change all the time. Replicas do not.
 		isReassigned := slices.ContainsFunc(change.Fields, func(field image.FieldChange) bool {
 			return field.Name == "replicas"
 		})
-		isRecreated := strings.HasSuffix(subpath, "/id")
-		return isModification && !isReassigned && !isRecreated
+		return isModification && !isReassigned
 	case "brokers", "features":
 		// Brokers register again and features are upgraded, but neither should disappear.
 		return isModification

@@ -230,7 +230,7 @@ func TestRecreatedTopicIsALoss(t *testing.T) {
 	)
 
 	compared := examine(t, zkmigration.Input{Logs: l.logs(), Backup: backup}).Compared
-	want := []string{"/topics/byName/a/id"}
+	want := []string{"/topics/byName/a/0", "/topics/byName/a/id"}
 	if got := changedPaths(compared.Lost); !slices.Equal(got, want) {
 		t.Errorf("lost paths = %q, want %q", got, want)
 	}
