@@ -22,7 +22,7 @@ const maxExamples = 3
 func (e *Event) describe(buffer []byte) []byte {
 	switch {
 	case e.Kind == TopicCreated && e.Text == "":
-		e.Text = describeCreatedTopics(e.Topics, e.Count)
+		e.Text = e.describeCreatedTopics()
 	case len(e.partitions) > 0:
 		e.summarizePartitions()
 		buffer = e.appendDescription(buffer[:0])
@@ -33,8 +33,12 @@ func (e *Event) describe(buffer []byte) []byte {
 
 // describeCreatedTopics describes a TopicCreated event. An event with several topics follows
 // the separate events of the first topics in a series, so its description says "more".
-func describeCreatedTopics(topics []string, partitionCount int) string {
-	partitions := text.Count(partitionCount, "partition")
+func (e *Event) describeCreatedTopics() string {
+	topics := e.Topics
+	partitions := text.Count(e.Count, "partition")
+	if len(topics) == 1 && e.newTopicID != "" {
+		return "topic " + topics[0] + " was created again with " + partitions + " and the new ID " + e.newTopicID
+	}
 	if len(topics) == 1 {
 		return "topic " + topics[0] + " was created with " + partitions
 	}

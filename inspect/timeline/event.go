@@ -50,8 +50,9 @@ type Event struct {
 	isOpen bool
 
 	// For TopicCreated only.
-	seriesIndex   int32 // the 1-based position in a series of consecutive topic creations
-	nextPartition int32 // the partition ID that is expected next for the last topic
+	seriesIndex   int32  // the 1-based position in a series of consecutive topic creations
+	nextPartition int32  // the partition ID that is expected next for the last topic
+	newTopicID    string // set if the topic reuses the name of a deleted topic
 
 	// For folded events, which combine the same change to several partitions.
 	subject    *subject // the wording of the description

@@ -28,6 +28,9 @@ type observer struct {
 	// deposedAt has the time at which each broker last lost the leadership of a partition.
 	deposedAt map[int32]int64
 
+	// deletedNames has the names of the deleted topics that have not been created again.
+	deletedNames map[string]bool
+
 	health       healthTracker
 	tracksHealth bool // true only for the HTML page
 	isFirstPart  bool // no earlier part of the log was read; see samplesCurrentRecord

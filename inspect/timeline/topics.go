@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -29,6 +30,12 @@ func (o *observer) openCreation() *Event {
 func (o *observer) reportTopicCreation(r *metadata.TopicRecord) {
 	name := strings.Clone(r.Name) // the record's buffer will be reused
 
+	isRecreation := o.deletedNames[name]
+	if isRecreation {
+		delete(o.deletedNames, name)
+		o.closeEventsOf(name)
+	}
+
 	previous := o.openCreation()
 	switch {
 	case previous == nil, o.opts.Topic != "": // a selected topic must not share an event with others
@@ -41,6 +48,21 @@ func (o *observer) reportTopicCreation(r *metadata.TopicRecord) {
 		previous.nextPartition = 0
 		previous.LastOffset = o.step.Offset
 		previous.LastTime = o.step.Timestamp
+	}
+
+	if isRecreation {
+		o.lastCreated.newTopicID = r.TopicId.String()
+	}
+}
+
+// closeEventsOf keeps further records from joining the folded events that include a topic. Those
+// events belong to a deleted topic, and must not absorb the changes of a new topic with its name.
+func (o *observer) closeEventsOf(name string) {
+	isOfTopic := func(change partitionChange) bool { return change.topic == name }
+	for _, e := range o.waiting {
+		if e.isOpen && slices.ContainsFunc(e.partitions, isOfTopic) {
+			e.isOpen = false
+		}
 	}
 }
 
@@ -70,6 +92,11 @@ func (o *observer) reportTopicDeletion(r *metadata.RemoveTopicRecord) {
 		}
 		o.sampleHealth()
 	}
+
+	if o.deletedNames == nil {
+		o.deletedNames = map[string]bool{}
+	}
+	o.deletedNames[topic.Name] = true
 
 	e := o.startEvent(TopicDeleted)
 	e.Topics = append(e.Topics, topic.Name)
