@@ -71,7 +71,7 @@ func visitTopics(img *image.Image, opts *Options, yield func(object)) {
 		doc.Metadata.Name = name
 		doc.Metadata.ID = t.ID.String()
 		doc.Spec.Partitions = t.Len()
-		doc.Spec.Internal = internalTopics[name]
+		doc.Spec.Internal = IsInternalTopic(name)
 		doc.Spec.configs = configsOf(img, image.Resource{Type: image.TopicConfig, Name: name}, opts)
 
 		doc.Spec.Assignment = doc.Spec.Assignment[:0]
@@ -103,3 +103,6 @@ func commonReplicationFactor(partitions []placement) int {
 	}
 	return mostCommon
 }
+
+// IsInternalTopic reports whether a script creates the topic only if [Options.IncludeInternal] is set.
+func IsInternalTopic(name string) bool { return internalTopics[name] }

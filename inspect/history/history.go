@@ -5,11 +5,13 @@
 // [ExpandPath] expands what a user types into such a path. [Replay] replays the metadata
 // log and compares the subtree at the path before and after each record that can affect it.
 // [Between] compares two states instead, and [Writer] prints the results of both.
+// [ReadLifetimes] finds when each topic was created and deleted.
 package history
 
 import (
 	"errors"
 	"iter"
+	"slices"
 
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -35,6 +37,9 @@ type Change struct {
 	Initial bool `json:"initial,omitempty"`
 	// Paths lists what changed at or below the watched path.
 	Paths []image.Change `json:"changes"`
+
+	// deletedTopic is set if the record deletes a topic.
+	deletedTopic *image.Topic
 }
 
 // unknownController is the value of [Change.Controller] if the leader is not known.
@@ -74,6 +79,11 @@ func Replay(
 
 // Between returns the differences between two states at or below path.
 func Between(from, to *image.Image, path string) iter.Seq[image.Change] {
+	// image.Changes lists each topic only once, under its name.
+	if IsAtOrBelow(path, topicsByID) {
+		return slices.Values(image.DiffNodes(path, from.Root().Find(path), to.Root().Find(path)))
+	}
+
 	return func(yield func(image.Change) bool) {
 		for change := range image.Changes(from, to) {
 			if IsAtOrBelow(change.Path, path) && !yield(change) {

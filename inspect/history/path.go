@@ -130,19 +130,41 @@ func SplitTopicPartition(name string) (topic string, partition int32, ok bool) {
 	return name[:hyphen], int32(number), true
 }
 
-// PartitionPath turns a topic path such as "/topics/byName/orders-0" into the partition path
-// "/topics/byName/orders/0". It returns false unless path is that of a topic whose name has
-// the form TOPIC-PARTITION.
-func PartitionPath(path string) (string, bool) {
-	name, isTopic := strings.CutPrefix(path, topicsByName+"/")
+// Alternatives returns what else path can mean if it starts with the name of a topic that does not
+// exist. The name can be a topic ID, and "/topics/byName/orders-0" can be the partition
+// "/topics/byName/orders/0".
+func Alternatives(path string) []string {
+	subpath, isTopic := strings.CutPrefix(path, topicsByName+"/")
 	if !isTopic {
-		return "", false
+		return nil
 	}
-	topic, partition, ok := SplitTopicPartition(name)
-	if !ok {
-		return "", false
+
+	var paths []string
+	if topic, partition, ok := SplitTopicPartition(subpath); ok {
+		paths = append(paths, fmt.Sprintf("%s/%s/%d", topicsByName, topic, partition))
 	}
-	return fmt.Sprintf("%s/%s/%d", topicsByName, topic, partition), true
+	name, _, _ := strings.Cut(subpath, "/")
+	if _, err := clusterid.Parse(name); err == nil {
+		paths = append(paths, topicsByID+"/"+subpath)
+	}
+	return paths
+}
+
+// TopicSelector returns the topic or partition that path refers to, as an argument for
+// [Lifetimes.Explain]. It returns "" if path is not below a topic or its configuration.
+func TopicSelector(path string) string {
+	for _, directory := range []string{topicsByName, topicsByID, configs + "/topic"} {
+		subpath, ok := strings.CutPrefix(path, directory+"/")
+		if !ok {
+			continue
+		}
+		topic, child, _ := strings.Cut(subpath, "/")
+		if _, err := image.ByNumber(child); err == nil && directory == topicsByName {
+			return topic + "-" + child
+		}
+		return topic
+	}
+	return ""
 }
 
 // splitPath returns the directory that contains path, and the last element of path.

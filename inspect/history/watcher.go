@@ -124,6 +124,11 @@ func (w *watcher) apply(step *metalog.Step) error {
 	}
 
 	state := w.builder.Image()
+	var deletedTopic *image.Topic
+	if removal, ok := step.Record.Record.(*metadata.RemoveTopicRecord); ok {
+		deletedTopic = state.Topics.ByID(removal.TopicId)
+	}
+
 	changes := w.applyAndDiff(step)
 	if len(changes) == 0 {
 		return nil
@@ -136,6 +141,8 @@ func (w *watcher) apply(step *metalog.Step) error {
 		Controller: state.Leader.ID,
 		Record:     recordTypeName(step),
 		Paths:      changes,
+
+		deletedTopic: deletedTopic,
 	})
 }
 

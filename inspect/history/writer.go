@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"slices"
 	"strconv"
 
 	"github.com/kraftctl/kraftctl/internal/encode"
@@ -20,6 +21,9 @@ type Writer struct {
 	ShowSecrets bool
 	// Colored highlights paths with ANSI escape sequences.
 	Colored bool
+	// Verbose always prints the epoch and the directory IDs of a partition. By default, [Writer.Text]
+	// and [Writer.Difference] print them only if nothing else has changed.
+	Verbose bool
 }
 
 // Text writes a heading with the time and offset of a change, and then a line for each path.
@@ -37,6 +41,10 @@ func (w *Writer) Text(change *Change) error {
 	for i := range change.Paths {
 		out = append(out, "  "...)
 		out = w.appendPathChange(out, &change.Paths[i])
+	}
+	if topic := change.deletedTopic; topic != nil {
+		out = fmt.Appendf(out, "  topic %s (ID %s) was deleted; a later topic with this name is a different topic\n",
+			text.Escape(topic.Name), topic.ID)
 	}
 	_, err := w.Out.Write(out)
 	return err
@@ -130,13 +138,25 @@ func (w *Writer) appendPathChange(out []byte, change *image.Change) []byte {
 		out = append(out, resetColor...)
 	}
 
+	omitsBookkeeping := !w.Verbose && IsAtOrBelow(change.Path, "/topics") &&
+		slices.ContainsFunc(change.Fields, func(field image.FieldChange) bool { return !isBookkeeping(field) })
+
 	separator := ": "
 	for _, field := range change.Fields {
+		if omitsBookkeeping && isBookkeeping(field) {
+			continue
+		}
 		out = append(out, separator...)
 		out = w.appendField(out, field, change.Operation)
 		separator = ", "
 	}
 	return append(out, '\n')
+}
+
+// isBookkeeping reports whether a field of a partition only accompanies the changes that matter to an
+// operator. Kafka raises the partition epoch for every change, and each replica has a directory ID.
+func isBookkeeping(field image.FieldChange) bool {
+	return field.Name == "partitionEpoch" || field.Name == "directories"
 }
 
 // appendField appends the name of a field and those of its values that exist for the

@@ -20,8 +20,15 @@ func (s *Session) forEachMatch(patterns []string, notFoundFormat string, visit f
 	root := match{path: "/", name: "/", node: s.Root}
 	for _, pattern := range patterns {
 		found := s.matchGlob(s.absolute(pattern), root, func(m match) { visit(pattern, m) })
-		if !found {
-			fmt.Fprintf(s.out, notFoundFormat+"\n", s.escape(pattern))
+		if found {
+			continue
+		}
+
+		fmt.Fprintf(s.out, notFoundFormat+"\n", s.escape(pattern))
+		if s.NotFound != nil {
+			for _, line := range s.NotFound(s.current, s.absolute(pattern)) {
+				fmt.Fprintf(s.out, "  %s\n", s.escape(line))
+			}
 		}
 	}
 }

@@ -37,6 +37,8 @@ type Session struct {
 	Colored bool
 	// ShowSecrets prints passwords and keys instead of redacting them.
 	ShowSecrets bool
+	// Verbose sets [history.Writer.Verbose] for diff and log.
+	Verbose bool
 
 	// State returns the state at a point in the log, in the syntax of "inspect state --at". An
 	// empty point means the end of the log. If State is nil, at, diff and log are unavailable.
@@ -44,6 +46,8 @@ type Session struct {
 	// History calls found for each change at or below a path, from the beginning of the log.
 	// It must be set if State is set.
 	History func(path string, found func(*history.Change) error) error
+	// NotFound returns lines that explain why an absolute path does not exist in state. It may be nil.
+	NotFound func(state *image.Image, path string) []string
 
 	// out is the output of the running command. It retains the first write error, which Run
 	// reports, so the commands do not check each write.

@@ -74,7 +74,7 @@ func (s *Session) log(args []string) error {
 
 // changeWriter returns a writer that prints changes with the session's settings.
 func (s *Session) changeWriter() *history.Writer {
-	return &history.Writer{Out: s.out, ShowSecrets: s.ShowSecrets, Colored: s.Colored}
+	return &history.Writer{Out: s.out, ShowSecrets: s.ShowSecrets, Colored: s.Colored, Verbose: s.Verbose}
 }
 
 // describePosition returns the offset, epoch and time of the last record in a state.

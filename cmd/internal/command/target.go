@@ -113,6 +113,7 @@ func (r *targetResolver) resolve(args []string) ([]string, error) {
 	}
 	r.args = args
 	r.isResolved = true
+	r.app.ConnectionArguments = cli.ConnectionArguments(r.cmd)
 	return args, nil
 }
 

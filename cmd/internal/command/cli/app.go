@@ -43,6 +43,9 @@ type App struct {
 	Output   string    // the value of --output
 	Progress *progress // nil unless standard error is a terminal
 
+	// ConnectionArguments are the flags that another command needs to reach the same target.
+	ConnectionArguments []string
+
 	// Opener opens the arguments, and Collections decodes the collections among them. Both belong
 	// to the current scope; see [App.Scope].
 	Opener      *source.Opener

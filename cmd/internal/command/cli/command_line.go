@@ -35,6 +35,17 @@ func Arguments(cmd *cobra.Command, args []string, without ...string) []string {
 	return words
 }
 
+// ConnectionArguments returns the words of [Arguments] that set one of the [ConnectionFlags].
+func ConnectionArguments(cmd *cobra.Command) []string {
+	var others []string
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		if !slices.Contains(ConnectionFlags, f.Name) {
+			others = append(others, f.Name)
+		}
+	})
+	return Arguments(cmd, nil, others...)
+}
+
 // flagWords returns the command-line words that set f to its current value.
 func flagWords(f *pflag.Flag) []string {
 	name := "--" + f.Name

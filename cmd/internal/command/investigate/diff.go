@@ -41,7 +41,11 @@ one node's metadata log, or the metadata of two nodes:
 
 POINT is an offset (1200), a time (2026-01-31T12:00:00Z) or an age (15m means 15 minutes ago).
 
-To use A or B as it was at an earlier point, append @POINT, as in controller1@1200.`,
+To use A or B as it was at an earlier point, append @POINT, as in controller1@1200.
+
+A topic that was deleted and created again is shown as one removed and one added topic.
+
+` + bookkeepingHelp,
 		Example: `  kraftctl inspect diff /var/lib/kafka --from 1200 --to 1295
   kraftctl inspect diff /var/lib/kafka --from 1h --path /topics
   kraftctl inspect diff controller1/ controller2/ --output unified`,
@@ -159,7 +163,12 @@ func printDiff(app *cli.App, before, after *diffSide, flags *diffFlags) (int, er
 	}
 
 	out := bufio.NewWriter(app.Out)
-	w := history.Writer{Out: out, ShowSecrets: flags.showSecrets, Colored: output.Colored(app.Out, app.LookupEnv)}
+	w := history.Writer{
+		Out:         out,
+		ShowSecrets: flags.showSecrets,
+		Colored:     output.Colored(app.Out, app.LookupEnv),
+		Verbose:     app.IsVerbose(),
+	}
 	write := w.Difference
 	if app.Output == outputUnified {
 		write = w.Unified

@@ -70,7 +70,7 @@ func addEffectiveFlag(app *cli.App, cmd *cobra.Command, flags *viewFlags) {
 			if err != nil {
 				return err
 			}
-			return printView(app, state, effectiveView(effective), flags)
+			return printView(app, loader, state, effectiveView(effective), flags)
 		})
 	}
 }

@@ -268,7 +268,7 @@ func runExport(app *cli.App, objectType, path string, f *exportFlags) error {
 func (f *exportFlags) newOptions(
 	img *image.Image, objectType string, loader *StateLoader,
 ) (export.Options, error) {
-	kinds, topics, err := f.selectObjects(img, objectType)
+	kinds, topics, err := f.selectObjects(img, objectType, loader)
 	if err != nil {
 		return export.Options{}, err
 	}
@@ -320,7 +320,9 @@ func loadExportImage(loader *StateLoader, at string) (*image.Image, error) {
 
 // selectObjects returns the kinds of objects to export and the sorted names of the topics.
 // The names are nil if the export is not limited to specific topics.
-func (f *exportFlags) selectObjects(img *image.Image, objectType string) ([]export.Kind, []string, error) {
+func (f *exportFlags) selectObjects(
+	img *image.Image, objectType string, loader *StateLoader,
+) ([]export.Kind, []string, error) {
 	if len(f.topics) == 0 {
 		return exportKinds[objectType], nil, nil
 	}
@@ -329,12 +331,12 @@ func (f *exportFlags) selectObjects(img *image.Image, objectType string) ([]expo
 	for _, name := range f.topics {
 		found := topicsNamed(img, name)
 		if len(found) == 0 {
-			return nil, nil, &cli.ExitError{
+			return nil, nil, loader.missingTopicError(img, name, &cli.ExitError{
 				Code: cli.ExitFindings,
 				Err: fmt.Errorf("topic %q does not exist in the metadata as of offset %d",
 					name, img.Provenance.Offset),
 				Hint: "list the topics with 'kraftctl inspect topics DIR'",
-			}
+			})
 		}
 		topics = append(topics, sliceutil.Map(found, func(t *image.Topic) string { return t.Name })...)
 	}

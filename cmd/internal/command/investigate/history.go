@@ -14,6 +14,10 @@ import (
 	"github.com/kraftctl/kraftctl/source"
 )
 
+// bookkeepingHelp is a paragraph in the help of inspect history and inspect diff.
+const bookkeepingHelp = `The text output omits the partition epoch and the directory IDs of a partition,
+unless nothing else has changed. To always see them, pass --verbose.`
+
 // newInspectHistory returns the "inspect history" command.
 func newInspectHistory(app *cli.App) *cobra.Command {
 	var within metalog.Range
@@ -41,6 +45,11 @@ includes its own configuration, but not the cluster-wide defaults.
 
 You can shorten partition/orders-0 to orders-0, but a topic named orders-0 takes precedence. PATH
 can also be a path that 'kraftctl inspect state' accepts, such as /topics/byName/orders/0.
+
+A topic that was deleted and created again is two topics. The name selects both. To select one,
+pass its topic ID in place of the name.
+
+` + bookkeepingHelp + `
 
 Secrets are masked unless you pass --show-secrets. The exit code is 1 if no changes are found.`,
 		Example: `  kraftctl inspect history /var/lib/kafka topic/orders
@@ -74,7 +83,7 @@ func runHistory(app *cli.App, dir, path string, within *metalog.Range, showSecre
 	}
 
 	out := cli.NewStream(app)
-	w := history.Writer{Out: out, ShowSecrets: showSecrets}
+	w := history.Writer{Out: out, ShowSecrets: showSecrets, Verbose: app.IsVerbose()}
 	write := w.JSONLine
 	if app.Output == cli.OutputText {
 		write = w.Text
@@ -109,10 +118,13 @@ func writeHistory(
 		return false, err
 	}
 
-	// A name such as orders-0 means a partition only if no topic has that name.
-	if partition, ok := history.PartitionPath(path); ok && !exists {
+	// A name means a partition or a topic ID only if no topic has that name.
+	for _, alternative := range history.Alternatives(path) {
+		if exists {
+			break
+		}
 		loader.quiet = true // the first pass has reported any corruption
-		if err := loader.replayChanges(partition, within, visit); err != nil {
+		if err := loader.replayChanges(alternative, within, visit); err != nil {
 			return false, err
 		}
 	}

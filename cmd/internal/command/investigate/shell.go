@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/inspect/shell"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/source"
 )
@@ -65,7 +66,11 @@ func runInspectShell(app *cli.App, path string, words []string, flags *StateFlag
 		Dir:         "/",
 		ShowSecrets: flags.showSecrets,
 		Colored:     output.Colored(app.Out, app.LookupEnv),
+		Verbose:     app.IsVerbose(),
 		State:       loader.At,
+		NotFound: func(state *image.Image, path string) []string {
+			return loader.explainMissingTopic(state, history.TopicSelector(path))
+		},
 		History: func(resource string, visit func(*history.Change) error) error {
 			return loader.replayChanges(resource, metalog.Whole(), visit)
 		},

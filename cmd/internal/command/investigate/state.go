@@ -79,21 +79,20 @@ func runState(app *cli.App, args []string, flags *StateFlags) error {
 	// Loading the partitions is expensive, so they are skipped if path cannot contain any.
 	overlapsTopics := history.IsAtOrBelow("/topics", path) || history.IsAtOrBelow(path, "/topics")
 	flags.SkipPartitions = !overlapsTopics
-	return WithState(app, args[0], flags, func(_ *StateLoader, img *image.Image) error {
+	return WithState(app, args[0], flags, func(loader *StateLoader, img *image.Image) error {
 		if len(args) == 1 && app.Output == cli.OutputText {
 			app.Notes().Note("to see more, pass a path such as /brokers or /; for an overview, run 'kraftctl status'")
 		}
-		return printState(app, img, path, flags.showSecrets)
+		node, nodePath, err := findNode(img, path)
+		if err != nil {
+			return loader.missingTopicError(img, history.TopicSelector(path), err)
+		}
+		return printState(app, img, node, nodePath, flags.showSecrets)
 	})
 }
 
-// printState prints the subtree at path in the format that --output selects.
-func printState(app *cli.App, img *image.Image, path string, showSecrets bool) error {
-	node, nodePath, err := findNode(img, path)
-	if err != nil {
-		return err
-	}
-
+// printState prints node, the subtree of img at nodePath, in the format that --output selects.
+func printState(app *cli.App, img *image.Image, node *image.Node, nodePath string, showSecrets bool) error {
 	switch app.Output {
 	case cli.OutputText:
 		session := &shell.Session{Root: node, Dir: "/", ShowSecrets: showSecrets}
@@ -119,17 +118,17 @@ func printState(app *cli.App, img *image.Image, path string, showSecrets bool) e
 }
 
 // findNode returns the node of the metadata tree that path refers to, and the path of that node.
-// The two paths differ if path ends in TOPIC-PARTITION.
+// The two paths differ if path has TOPIC-PARTITION or a topic ID in place of a topic name.
 func findNode(img *image.Image, path string) (node *image.Node, nodePath string, err error) {
 	root := img.Root()
 	if node = root.Find(path); node != nil {
 		return node, path, nil
 	}
 
-	// A name such as orders-0 means a partition only if no topic has that name.
-	if partitionPath, ok := history.PartitionPath(path); ok {
-		if node = root.Find(partitionPath); node != nil {
-			return node, partitionPath, nil
+	// A name means a partition or a topic ID only if no topic has that name.
+	for _, alternative := range history.Alternatives(path) {
+		if node = root.Find(alternative); node != nil {
+			return node, alternative, nil
 		}
 	}
 

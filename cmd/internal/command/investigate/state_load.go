@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -38,6 +39,8 @@ type StateLoader struct {
 	isDistributionChecked bool
 
 	hasNotedExtensions bool
+
+	lifetimes history.Lifetimes // nil until a topic is not found
 }
 
 // openStateLoader opens the log or single file at path, which may have the form DIR@POINT. If

@@ -106,14 +106,14 @@ func newInspectView(app *cli.App, v *view) *cobra.Command {
 			flags.showsVoters = v.name == votersView
 			return WithState(app, args[0], &flags.StateFlags, func(loader *StateLoader, img *image.Image) error {
 				if loader.broker == nil {
-					return printView(app, img, v, &flags)
+					return printView(app, loader, img, v, &flags)
 				}
 				failure := loader.broker.ReassignmentsFailure
 				if failure != nil && v.hasPartitionFilters && flags.requires(reassigning) {
 					return cli.UsageError(fmt.Errorf("cannot list the reassignments: %s", failure.Message),
 						"check that the quorum has a leader, and that you have the Describe permission on the cluster")
 				}
-				return printView(app, img, v.withEmptyColumns(unknownColumns(loader.broker)), &flags)
+				return printView(app, loader, img, v.withEmptyColumns(unknownColumns(loader.broker)), &flags)
 			})
 		},
 	}
@@ -149,7 +149,7 @@ func (v *view) withEmptyColumns(keys []string) *view {
 
 // printView prints the rows of v that flags select. The exit code is 1 if there are NAME
 // arguments and no row matches.
-func printView(app *cli.App, img *image.Image, v *view, flags *viewFlags) error {
+func printView(app *cli.App, loader *StateLoader, img *image.Image, v *view, flags *viewFlags) error {
 	flags.resolveNames(img, v)
 
 	hasRows := false
@@ -165,10 +165,27 @@ func printView(app *cli.App, img *image.Image, v *view, flags *viewFlags) error 
 		return err
 	}
 
-	if hasRows {
-		return nil
+	var err error
+	if !hasRows {
+		err = reportNoRows(app, img, v, flags)
 	}
-	return reportNoRows(app, img, v, flags)
+	if !v.hasTopicFilter {
+		return err
+	}
+
+	// A missing topic is the error if it is all that was requested, and otherwise a note.
+	if err != nil && len(flags.names) == 1 && flags.topic == "" {
+		return loader.missingTopicError(img, flags.names[0], err)
+	}
+	loader.noteMissingTopic(img, flags.topic)
+
+	// In the list of configurations, a name that has matched is usually a key, not a topic.
+	if !hasRows || (len(flags.names) > 1 && v.needsPartitions) {
+		for _, name := range flags.names {
+			loader.noteMissingTopic(img, name)
+		}
+	}
+	return err
 }
 
 // printRows prints rows in the format that --output selects.

@@ -178,7 +178,9 @@ func rowHasName(row []any, pattern string) bool {
 // topicsNamed returns the topics that match selector, sorted by name. The selector is a
 // topic name, a topic ID or a glob pattern. An empty selector matches all topics.
 func topicsNamed(img *image.Image, selector string) []*image.Topic {
-	selector = resolveTopicID(img, selector)
+	if topic := topicWithID(img, selector); topic != nil {
+		return []*image.Topic{topic}
+	}
 
 	var topics []*image.Topic
 	for _, name := range img.Topics.Names() {
@@ -192,10 +194,17 @@ func topicsNamed(img *image.Image, selector string) []*image.Topic {
 
 // resolveTopicID returns the name of the topic whose ID is s, or s if there is no such topic.
 func resolveTopicID(img *image.Image, s string) string {
-	if id, err := clusterid.Parse(s); err == nil {
-		if topic := img.Topics.ByID(id); topic != nil {
-			return topic.Name
-		}
+	if topic := topicWithID(img, s); topic != nil {
+		return topic.Name
 	}
 	return s
+}
+
+// topicWithID returns the topic whose ID is s, or nil.
+func topicWithID(img *image.Image, s string) *image.Topic {
+	id, err := clusterid.Parse(s)
+	if err != nil {
+		return nil
+	}
+	return img.Topics.ByID(id)
 }

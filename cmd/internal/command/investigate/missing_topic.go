@@ -1,0 +1,120 @@
+package investigate
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/inspect/export"
+	"github.com/kraftctl/kraftctl/inspect/history"
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
+)
+
+// This file tells the user what happened to a topic that a command cannot find. A selector is what
+// the user has passed for the topic; see [history.Lifetimes.Explain].
+
+// missingTopicError returns notFound, unless the log explains why selector matches no topic in img.
+// It then returns that explanation as an error with the same exit code.
+func (l *StateLoader) missingTopicError(img *image.Image, selector string, notFound error) error {
+	lines := l.explainMissingTopic(img, selector)
+	if lines == nil {
+		return notFound
+	}
+	return &cli.ExitError{Code: fault.KindOf(notFound), Err: errors.New(lines[0]), Details: lines[1:]}
+}
+
+// noteMissingTopic prints a note if the log explains why selector matches no topic in img.
+func (l *StateLoader) noteMissingTopic(img *image.Image, selector string) {
+	if lines := l.explainMissingTopic(img, selector); lines != nil {
+		l.app.Notes().Note(lines[0], lines[1:]...)
+	}
+}
+
+// explainMissingTopic returns a headline and further lines, or nil if there is nothing to explain.
+func (l *StateLoader) explainMissingTopic(img *image.Image, selector string) []string {
+	// The search reads the whole log, which is not worth it for a topic that exists.
+	if l.Log == nil || selector == "" || len(topicsNamed(img, selector)) > 0 || hasPartition(img, selector) {
+		return nil
+	}
+	if l.lifetimes == nil {
+		// The explanation is only advice, so an error must not replace the command's own result.
+		l.lifetimes, _ = history.ReadLifetimes(l.Log)
+	}
+
+	absence := l.lifetimes.Explain(selector, img.Provenance.Offset)
+	switch {
+	case absence == nil:
+		return nil
+	case absence.WasDeleted:
+		return l.describeDeletion(absence)
+	default:
+		topic := absence.Topic
+		return []string{
+			fmt.Sprintf("topic %q did not exist yet at offset %d", topic.Name, img.Provenance.Offset),
+			fmt.Sprintf("The topic was created at %s with ID %s.", formatMoment(topic.Created), topic.ID),
+			"To see its last state:",
+			"  " + l.exportCommand(topic).String(),
+		}
+	}
+}
+
+// hasPartition reports whether name has the form TOPIC-PARTITION, and img has that partition.
+func hasPartition(img *image.Image, name string) bool {
+	topic, number, isPartition := history.SplitTopicPartition(name)
+	_, exists := img.Topics.ByName(topic).Partition(number)
+	return isPartition && exists
+}
+
+// describeDeletion returns the lines that report a deleted topic.
+func (l *StateLoader) describeDeletion(absence *history.Absence) []string {
+	topic := absence.Topic
+	lines := []string{
+		fmt.Sprintf("topic %q was deleted at %s", topic.Name, formatMoment(topic.Deleted)),
+		fmt.Sprintf("The topic had %s and ID %s.", text.Count(topic.Partitions, "partition"), topic.ID),
+	}
+	if count := absence.OtherDeletions; count > 0 {
+		lines = append(lines, "The log also has "+text.Count(count, "earlier topic")+" with this name.")
+	}
+	lines = append(lines, "To see its last state:", "  "+l.exportCommand(topic).String())
+
+	script := l.exportCommand(topic).With("--output", formatCommands)
+	if export.IsInternalTopic(topic.Name) {
+		script = script.With("--include-internal")
+	}
+	lines = append(lines, "To print a script that creates the topic again (its records will not come back):",
+		"  "+script.String())
+
+	// The script passes --if-not-exists, so it would succeed without creating the topic.
+	if successor := absence.Successor; successor != nil {
+		lines = append(lines,
+			fmt.Sprintf("A new topic with this name was created at %s.", formatMoment(successor.Created)),
+			"While the new topic exists, the script cannot create the deleted topic again.")
+	}
+	return lines
+}
+
+// exportCommand returns the command that prints the last state of a topic.
+func (l *StateLoader) exportCommand(topic *history.Lifetime) finding.Command {
+	// Kafka rejects a name that would be read as a glob or cannot be printed, but a log can have one.
+	selector := topic.Name
+	if selector == "" || strings.ContainsAny(selector, `*?[\`) || text.Escape(selector) != selector {
+		selector = topic.ID.String()
+	}
+
+	command := finding.NewCommand("kraftctl", "export", "topics", l.Path).With(l.app.ConnectionArguments...)
+	command = command.With("--topic", selector)
+	if topic.Deleted != nil {
+		command = command.With("--at", strconv.FormatInt(topic.Deleted.Offset-1, 10))
+	}
+	return command
+}
+
+// formatMoment returns a text such as "2026-01-31T12:00:00.000Z (offset 962)".
+func formatMoment(moment *history.Moment) string {
+	return fmt.Sprintf("%s (offset %d)", moment.Time, moment.Offset)
+}

@@ -1,0 +1,93 @@
+package history_test
+
+import (
+	"bytes"
+	"fmt"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/inspect/history"
+	"github.com/kraftctl/kraftctl/internal/testkit/lab"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+)
+
+func TestExplainAbsence(t *testing.T) {
+	const epoch = 1
+	first := metadata.UUID{0: 1}
+	second := metadata.UUID{0: 2}
+	third := metadata.UUID{0: 3}
+	node := lab.NewNode(1).Append(epoch,
+		&metadata.NoOpRecord{},
+		&metadata.TopicRecord{Name: "orders", TopicId: first}, // offset 1
+		&metadata.PartitionRecord{TopicId: first, PartitionId: 0},
+		&metadata.PartitionRecord{TopicId: first, PartitionId: 1},
+		&metadata.RemoveTopicRecord{TopicId: first},            // offset 4
+		&metadata.TopicRecord{Name: "orders", TopicId: second}, // offset 5
+		&metadata.PartitionRecord{TopicId: second, PartitionId: 0},
+		&metadata.BeginTransactionRecord{},
+		&metadata.RemoveTopicRecord{TopicId: second},
+		&metadata.AbortTransactionRecord{},
+		&metadata.RemoveTopicRecord{TopicId: second},          // offset 10
+		&metadata.TopicRecord{Name: "orders", TopicId: third}, // offset 11
+	)
+	lifetimes, err := history.ReadLifetimes(node.Log(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	tests := []struct {
+		selector string
+		offset   int64
+		want     string
+	}{
+		{selector: "orders", offset: 0, want: "created at 1"},
+		{selector: "orders", offset: 3},
+		{selector: "orders", offset: 4, want: "deleted at 4 after 0 others"},
+		{selector: "orders", offset: 9},
+		{selector: "orders", offset: 10, want: "deleted at 10 after 1 others"},
+		{selector: "ord*", offset: 10, want: "deleted at 10 after 1 others"},
+		{selector: "orders", offset: 11},
+		{selector: first.String(), offset: 11, want: "deleted at 4 after 0 others"},
+		{selector: third.String(), offset: 10, want: "created at 11"},
+		{selector: "orders-1", offset: 11, want: "deleted at 4 after 0 others"},
+		{selector: "orders-2", offset: 10},
+		{selector: "payments", offset: 10},
+	}
+	for _, test := range tests {
+		got := ""
+		switch absence := lifetimes.Explain(test.selector, test.offset); {
+		case absence == nil:
+		case absence.WasDeleted:
+			got = fmt.Sprintf("deleted at %d after %d others", absence.Topic.Deleted.Offset, absence.OtherDeletions)
+		default:
+			got = fmt.Sprintf("created at %d", absence.Topic.Created.Offset)
+		}
+		if got != test.want {
+			t.Errorf("Explain(%q, %d) = %q, want %q", test.selector, test.offset, got, test.want)
+		}
+	}
+}
+
+func TestBookkeepingIsShownIfNothingElseChanged(t *testing.T) {
+	epoch := image.FieldChange{Name: "partitionEpoch", Old: int64(1), New: int64(2)}
+	directories := image.FieldChange{Name: "directories", Old: []string{"a"}, New: []string{"b"}}
+	leader := image.FieldChange{Name: "leader", Old: int64(1), New: int64(2)}
+	changed := func(path string, fields ...image.FieldChange) image.Change {
+		return image.Change{Path: path, Operation: image.Changed, Fields: fields}
+	}
+
+	var out bytes.Buffer
+	writer := history.Writer{Out: &out}
+	err := writer.Text(&history.Change{Paths: []image.Change{
+		changed("/topics/byName/a/0", leader, epoch, directories),
+		changed("/topics/byName/a/1", epoch, directories),
+		changed("/brokers/1", image.FieldChange{Name: "epoch", Old: int64(1), New: int64(2)}, directories),
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	checkContains(t, out.String(),
+		"/a/0: leader 1 → 2\n",
+		"/a/1: partitionEpoch 1 → 2, directories [a] → [b]\n",
+		"/brokers/1: epoch 1 → 2, directories [a] → [b]\n")
+}
