@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -75,8 +76,9 @@ func findIncident(rows []*pageRow, health []Health, offset *int64) int {
 		}
 	}
 
-	if index, ok := lastTrouble(rows); ok {
-		return index
+	startup := startupLength(rows)
+	if index, ok := lastTrouble(rows[startup:], health); ok {
+		return startup + index
 	}
 	return len(rows) - 1
 }
@@ -94,9 +96,23 @@ func unhealthySince(samples []Health) (since int64, ok bool) {
 	return since, ok
 }
 
-// lastTrouble returns the index of the first row in the last run of alarming rows.
-func lastTrouble(rows []*pageRow) (index int, ok bool) {
+// startupLength returns the number of rows before the first broker of a new cluster was unfenced.
+// Elections are normal while the controllers start one after another.
+func startupLength(rows []*pageRow) int {
+	if len(rows) == 0 || !rows[0].isFirstElection() {
+		return 0
+	}
+	return max(slices.IndexFunc(rows, func(row *pageRow) bool { return row.kind == BrokerUnfenced }), 0)
+}
+
+// lastTrouble returns the index of the first row in the last run of alarming rows. A run ends with
+// a long pause, or with a recovery that leaves all partitions healthy.
+func lastTrouble(rows []*pageRow, health []Health) (index int, ok bool) {
 	for i, row := range slices.Backward(rows) {
+		isRecovery := row.kind == BrokerUnfenced || row.kind == ISRExpanded
+		if ok && isRecovery && wasHealthyBefore(health, rows[index].time) {
+			break
+		}
 		if !row.isAlarming() {
 			continue
 		}
@@ -109,9 +125,22 @@ func lastTrouble(rows []*pageRow) (index int, ok bool) {
 	return index, ok
 }
 
+// wasHealthyBefore reports whether all partitions were healthy just before a time.
+func wasHealthyBefore(samples []Health, timestamp int64) bool {
+	next, _ := slices.BinarySearchFunc(samples, timestamp, func(sample Health, timestamp int64) int {
+		return cmp.Compare(sample.Time, timestamp)
+	})
+	_, isUnhealthy := unhealthySince(samples[max(next-1, 0):next])
+	return !isUnhealthy
+}
+
 // isAlarming reports whether r may be part of an incident. The election that creates a cluster is not.
 func (r *pageRow) isAlarming() bool {
+	return (r.level == Warn || r.level == Bad) && !r.isFirstElection()
+}
+
+// isFirstElection reports whether r is the election that creates a cluster.
+func (r *pageRow) isFirstElection() bool {
 	// A running cluster may not serve offset 0.
-	isFirstElection := r.kind == ControllerElected && r.offset <= 1
-	return (r.level == Warn || r.level == Bad) && !isFirstElection
+	return r.kind == ControllerElected && r.offset <= 1
 }

@@ -48,6 +48,32 @@ func TestFindIncident(t *testing.T) {
 			health:     []Health{{Time: minute, UnderReplicated: 1}},
 			wantOffset: 60,
 		},
+		{
+			name: "a recovery ends an incident",
+			events: []*pageRow{
+				at(10, BrokerFenced), at(11, ISRExpanded), at(12, ISRShrunk), at(13, BrokerFenced), at(14, ISRExpanded),
+			},
+			health: []Health{
+				{Time: 10 * minute, UnderReplicated: 1},
+				{Time: 11 * minute},
+				{Time: 12 * minute, UnderReplicated: 1},
+				{Time: 14 * minute},
+			},
+			wantOffset: 12,
+		},
+		{
+			name:       "a partial recovery does not",
+			events:     []*pageRow{at(10, BrokerFenced), at(11, ISRExpanded), at(12, ISRShrunk), at(14, ISRExpanded)},
+			health:     []Health{{Time: 10 * minute, UnderReplicated: 1}, {Time: 14 * minute}},
+			wantOffset: 10,
+		},
+		{
+			name: "elections while the cluster starts",
+			events: []*pageRow{
+				at(0, ControllerElected), at(2, ControllerElected), at(3, BrokerUnfenced), at(4, TopicCreated),
+			},
+			wantOffset: 4,
+		},
 		{name: "diverged logs", events: []*pageRow{at(5, HistoryDiverged), at(60, ISRShrunk)}, wantOffset: 5},
 	}
 	for _, test := range tests {

@@ -12,8 +12,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-// This file writes the overview with which the text form begins. Each of its lines starts with
-// "#", so that scripts can tell it from the events.
+// This file writes the overview with which the text form begins or ends. Each of its lines starts
+// with "#", so that scripts can tell it from the events.
 
 // maxListedGaps is the number of periods without a leader that the overview lists.
 const maxListedGaps = 5
@@ -23,6 +23,14 @@ type overview struct {
 	total       int
 	first, last int64 // the earliest and the latest known time, or 0
 	byKind      map[Kind]*kindTotal
+	outages     map[int32]*outageTotal // by broker ID
+}
+
+// An outageTotal summarizes the times that one broker stopped serving clients.
+type outageTotal struct {
+	count      int
+	controlled int   // how many of the outages began with a controlled shutdown
+	latest     int64 // the time of the latest outage
 }
 
 // A kindTotal summarizes the events of one kind.
@@ -46,10 +54,54 @@ func (o *overview) add(e *Event) {
 	}
 	total.count++
 	total.latest = max(total.latest, e.Time)
+
+	// Diverged logs may each record the same outage.
+	if e.departure != 0 && e.History == mainHistory {
+		o.addOutage(e)
+	}
 }
 
-// write writes the number of events of each kind, the most severe kind first.
-func (o *overview) write(out io.Writer) {
+// addOutage counts an event with which a broker departed.
+func (o *overview) addOutage(e *Event) {
+	broker := e.Nodes[0]
+	total := o.outages[broker]
+	if total == nil {
+		total = new(outageTotal)
+		o.outages[broker] = total
+	}
+
+	total.count++
+	if e.departure == controlledDeparture {
+		total.controlled++
+	}
+	total.latest = max(total.latest, e.Time)
+}
+
+// write writes the overview, including the gaps between terms.
+func (o *overview) write(out io.Writer, terms []Term) {
+	o.writeKinds(out)
+	writeLeaderGaps(out, leaderGaps(terms))
+	o.writeOutages(out)
+}
+
+// writeOutages writes the number of outages of each broker that had any.
+func (o *overview) writeOutages(out io.Writer) {
+	count := 0
+	for _, total := range o.outages {
+		count += total.count
+	}
+
+	title := fmt.Sprintf("#\n# %s\n", text.Count(count, "broker outage"))
+	const headings = "#   BROKER\tOUTAGES\tCONTROLLED SHUTDOWNS\tLATEST"
+	text.Table(out, title, headings, sliceutil.SortedKeys(o.outages), func(broker int32) string {
+		total := o.outages[broker]
+		return fmt.Sprintf("#   %d\t%d\t%d\t%s",
+			broker, total.count, total.controlled, image.FormatTime(total.latest))
+	})
+}
+
+// writeKinds writes the number of events of each kind, the most severe kind first.
+func (o *overview) writeKinds(out io.Writer) {
 	title := "# " + text.Count(o.total, "event")
 	if o.first > 0 {
 		title += fmt.Sprintf(" from %s to %s", image.FormatTime(o.first), image.FormatTime(o.last))

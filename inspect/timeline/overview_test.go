@@ -64,6 +64,19 @@ func TestOverviewListsLeaderGaps(t *testing.T) {
 	checkContains(t, text, "2026-11-21T06:22:00.612Z  319ms  controller 1 in epoch 5")
 }
 
+func TestSummaryCanFollowTheEvents(t *testing.T) {
+	events := readEvents(t, timeline.DefaultOptions(), quorumLog(t))
+	summary, list, _ := strings.Cut(renderText(t, events, 0), "#\n# Columns")
+
+	var out strings.Builder
+	if _, err := timeline.WriteText(&out, events.Timeline, timeline.TextOptions{EndsWithSummary: true}); err != nil {
+		t.Fatal(err)
+	}
+	if want := "# Columns" + list + "#\n" + summary; out.String() != want {
+		t.Errorf("got\n%s\nwant\n%s", &out, want)
+	}
+}
+
 func TestDamageIsNotALeaderGap(t *testing.T) {
 	const (
 		nodeID       = 1

@@ -40,6 +40,8 @@ const resetColor = "\x1b[0m"
 type TextOptions struct {
 	// Limit is the number of events to write, counted from the end. 0 means all.
 	Limit int
+	// EndsWithSummary writes the overview after the events, where it stays visible on a terminal.
+	EndsWithSummary bool
 	// Colored highlights events by level.
 	Colored bool
 	// Wrap, unless it is nil, is applied to each event's line, for example to fit a terminal.
@@ -53,7 +55,7 @@ type TextOptions struct {
 // Without a limit, the log is read twice, so that the events do not have to be stored until
 // the overview is complete.
 func WriteText(w io.Writer, t *Timeline, opts TextOptions) (omitted int, err error) {
-	counts := overview{byKind: map[Kind]*kindTotal{}}
+	counts := overview{byKind: map[Kind]*kindTotal{}, outages: map[int32]*outageTotal{}}
 	latest := latestEvents{limit: opts.Limit}
 	for e, err := range t.undescribedEvents() {
 		if err != nil {
@@ -72,9 +74,10 @@ func WriteText(w io.Writer, t *Timeline, opts TextOptions) (omitted int, err err
 	if counts.total == 0 {
 		return 0, out.Flush()
 	}
-	counts.write(out)
-	writeLeaderGaps(out, leaderGaps(t.terms))
-	fmt.Fprint(out, "#\n")
+	if !opts.EndsWithSummary {
+		counts.write(out, t.terms)
+		fmt.Fprint(out, "#\n")
+	}
 
 	events := t.rawEvents()
 	if opts.Limit > 0 {
@@ -84,7 +87,12 @@ func WriteText(w io.Writer, t *Timeline, opts TextOptions) (omitted int, err err
 	if omitted > 0 {
 		fmt.Fprintf(out, "# Showing the latest %d of %d events\n", len(latest.ring), counts.total)
 	}
-	return omitted, errors.Join(t.writeEvents(out, events, opts), out.Flush())
+	err = t.writeEvents(out, events, opts)
+	if err == nil && opts.EndsWithSummary {
+		fmt.Fprint(out, "#\n")
+		counts.write(out, t.terms)
+	}
+	return omitted, errors.Join(err, out.Flush())
 }
 
 // writeEvents writes the legend, and one line for each event.
