@@ -2,51 +2,109 @@ package source
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// A Point is a position in a metadata log, given as an offset or as a time.
+// A Point is a position in a metadata log as the user wrote it: an offset or a time. A time may lack
+// its date or its zone, which a [Locator] supplies. The zero value is no position.
 type Point struct {
-	Value  int64 // an offset or, if IsTime is true, milliseconds since the Unix epoch
-	IsTime bool
+	text    string
+	kind    pointKind
+	offset  int64       // for offsetKind
+	written writtenTime // for timeKind
 }
 
-// timePoint returns the point for the time t.
-func timePoint(t time.Time) Point {
-	return Point{Value: t.UnixMilli(), IsTime: true}
+type pointKind int
+
+const (
+	offsetKind pointKind = iota + 1
+	timeKind
+)
+
+// instantPoint returns the point for the time t, which the user wrote as text.
+func instantPoint(text string, t time.Time) Point {
+	return Point{text: text, kind: timeKind, written: writtenTime{clock: t, hasDate: true, hasZone: true}}
 }
 
-var errInvalidPoint = errors.New("must be an offset (1295), a time (2026-01-31T12:00:00Z) or an age (15m)")
+// IsZero reports whether p is no position.
+func (p Point) IsZero() bool { return p.kind == 0 }
 
-// timeLayouts are the formats that [ParseTime] accepts.
-var timeLayouts = []string{
-	time.RFC3339,
-	"2006-01-02 15:04:05Z07:00", // how Ansible prints a YAML timestamp without quotes
-	"2006-01-02T15:04:05",
-	"2006-01-02 15:04:05",
-	"2006-01-02T15:04",
-	"2006-01-02 15:04",
-	"2006-01-02",
+// IsTime reports whether p is a time or an age.
+func (p Point) IsTime() bool { return p.kind == timeKind }
+
+// isIncomplete reports whether p is a time that lacks its date or its zone.
+func (p Point) isIncomplete() bool { return p.IsTime() && (!p.written.hasDate || !p.written.hasZone) }
+
+// String describes p for a message. A complete time is in UTC.
+func (p Point) String() string {
+	switch {
+	case p.kind == offsetKind:
+		return "offset " + strconv.FormatInt(p.offset, 10)
+	case p.IsTime() && !p.isIncomplete():
+		return image.FormatTime(p.millis())
+	default:
+		return p.text
+	}
 }
+
+// millis returns a complete time in milliseconds since the Unix epoch.
+func (p Point) millis() int64 { return p.written.clock.UnixMilli() }
+
+// endOffset returns the offset that follows p, or [metalog.End] if p is not an offset.
+func (p Point) endOffset() int64 {
+	if p.kind != offsetKind || p.offset == metalog.End {
+		return metalog.End
+	}
+	return p.offset + 1
+}
+
+// endOfSecond returns the last millisecond of the second that starts at a complete time. It returns
+// other points unchanged.
+func (p Point) endOfSecond() Point {
+	if !p.IsTime() {
+		return p
+	}
+	return instantPoint(p.text, p.written.clock.Add(time.Second-time.Millisecond))
+}
+
+// isAfter reports whether p, which must be complete, lies after a record.
+func (p Point) isAfter(record metalog.Position) bool {
+	if p.IsTime() {
+		return p.millis() > record.Time
+	}
+	return p.offset > record.Offset
+}
+
+var errInvalidPoint = errors.New(
+	"must be an offset (1295), a time (2026-01-31T12:00:00Z, '2026-01-31 13:00:00,261' or 13:00) or an age (15m)")
+
+// A number with 13 digits is a timestamp in milliseconds, such as CreateTime in a dump. At 1,000
+// records per second, a log would take 30 years to reach such an offset.
+const (
+	minTimestamp = 1e12
+	maxTimestamp = 1e13 - 1
+)
 
 // ParsePoint parses an offset, a time, or an age relative to now. An age is a Go duration or
 // a number of days such as "2d". Its sign is optional: "15m" and "-15m" are both in the past.
 func ParsePoint(s string, now time.Time) (Point, error) {
-	if offset, err := strconv.ParseInt(s, 10, 64); err == nil && offset >= 0 {
-		return Point{Value: offset}, nil
+	if number, err := strconv.ParseInt(s, 10, 64); err == nil && number >= 0 {
+		if number >= minTimestamp && number <= maxTimestamp {
+			return instantPoint(s, time.UnixMilli(number)), nil
+		}
+		return Point{text: s, kind: offsetKind, offset: number}, nil
 	}
 	if t, ok := parseAge(s, now); ok {
-		return timePoint(t), nil
+		return instantPoint(s, t), nil
 	}
-	if t, err := ParseTime(s); err == nil {
-		return timePoint(t), nil
+	if written, ok := parseWrittenTime(s); ok {
+		return Point{text: s, kind: timeKind, written: written}, nil
 	}
 	return Point{}, errInvalidPoint
 }
@@ -67,16 +125,6 @@ func parseAge(s string, now time.Time) (time.Time, bool) {
 		return time.Time{}, false
 	}
 	return now.Add(-duration), true
-}
-
-// ParseTime parses an RFC 3339 time or an abbreviation of one. The default zone is UTC.
-func ParseTime(text string) (time.Time, error) {
-	for _, layout := range timeLayouts {
-		if at, err := time.Parse(layout, text); err == nil {
-			return at, nil
-		}
-	}
-	return time.Time{}, errors.New("must be a time, such as 2026-01-31T12:00:00Z")
 }
 
 // AttachPoints converts the arguments DIR POINT [POINT] to two arguments of the form DIR[@POINT].
@@ -123,30 +171,6 @@ func SplitPoint(path string) (dir, point string) {
 		return path, ""
 	}
 	return path[:at], suffix
-}
-
-// EndAt returns the exclusive end offset up to which log must be read to include position,
-// which has the syntax of [ParsePoint]. log is nil for a single file, in which case position
-// must be an offset.
-func (o *Opener) EndAt(log *metalog.Log, position string) (int64, error) {
-	point, err := ParsePoint(position, o.env.Now())
-	if err != nil {
-		return 0, fault.AsUsage(fmt.Errorf("invalid log position %q: %w", position, err), "")
-	}
-	if !point.IsTime {
-		return point.Value + 1, nil
-	}
-
-	if log == nil {
-		return 0, fault.AsUsage(errors.New("cannot select records by time when reading a single log file"),
-			"pass the log directory that contains the file, or specify an offset instead of a time")
-	}
-	end, err := log.EndAt(point.Value)
-	if err != nil {
-		return 0, fault.AsUsage(fmt.Errorf("%s: %w", log.LogDir().Path, err),
-			"run 'kraftctl inspect ls' to see the time range of the log")
-	}
-	return end, nil
 }
 
 // withPoint reverses [SplitPoint].

@@ -176,7 +176,7 @@ func (o *Opener) rewindSource(src *inputfs.Source, dirs []metalog.LogDir, point 
 			continue
 		}
 
-		end, err := o.EndAt(dir.Log, point)
+		end, err := o.Locator().EndAt(dir.Log, point)
 		if err != nil {
 			return nil, err
 		}

@@ -23,6 +23,9 @@ type command struct {
 	// needsLog is true if the command requires Session.State and Session.History.
 	needsLog bool
 
+	// takesPoints is true if a date and the time of day after it are one argument.
+	takesPoints bool
+
 	// run executes the command. The caller has checked the number of arguments.
 	run func(s *Session, args []string) error
 }
@@ -38,12 +41,13 @@ var errExit = errors.New("exit")
 func allCommands() []command {
 	return []command{
 		{
-			name:     "at",
-			usage:    "[POINT]",
-			help:     "Switch to an offset, a time, a duration ago (-15m), or the end.",
-			maxArgs:  1,
-			needsLog: true,
-			run:      (*Session).at,
+			name:        "at",
+			usage:       "[POINT]",
+			help:        "Switch to an offset, a time, a duration ago (-15m), or the end.",
+			maxArgs:     1,
+			needsLog:    true,
+			takesPoints: true,
+			run:         (*Session).at,
 		},
 		{
 			name:    "cat",
@@ -61,13 +65,14 @@ func allCommands() []command {
 			run:     (*Session).cd,
 		},
 		{
-			name:     "diff",
-			usage:    diffUsage,
-			help:     "Compare with another offset or time, or compare two points.",
-			minArgs:  1,
-			maxArgs:  3,
-			needsLog: true,
-			run:      (*Session).diff,
+			name:        "diff",
+			usage:       diffUsage,
+			help:        "Compare with another offset or time, or compare two points.",
+			minArgs:     1,
+			maxArgs:     3,
+			needsLog:    true,
+			takesPoints: true,
+			run:         (*Session).diff,
 		},
 		{
 			name: "exit",

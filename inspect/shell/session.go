@@ -96,6 +96,9 @@ func (s *Session) Run(w io.Writer, words ...string) error {
 	args := words[1:]
 
 	cmd, found := s.findCommand(name)
+	if cmd.takesPoints {
+		args = joinTimes(args)
+	}
 	switch {
 	case !found:
 		return fmt.Errorf("invalid choice: '%s' (choose from '%s')", name, strings.Join(s.commandNames(""), "', '"))

@@ -3,6 +3,7 @@ package shell
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -13,6 +14,25 @@ import (
 
 // diffUsage describes the arguments of diff. A point is an offset or a time in the log.
 const diffUsage = "POINT [POINT] [PATH]"
+
+// joinTimes joins each date with the time of day that follows it, so that a time from Kafka's
+// server log, such as [2026-01-31 13:00:00,261], needs no quotes.
+func joinTimes(words []string) []string {
+	var joined []string
+	followsDate := false
+	for _, word := range words {
+		isTimeOfDay := strings.Contains(word, ":") && !strings.ContainsAny(word, "T/")
+		if followsDate && isTimeOfDay {
+			joined[len(joined)-1] += " " + word
+		} else {
+			joined = append(joined, word)
+		}
+
+		_, err := time.Parse(time.DateOnly, strings.TrimPrefix(word, "["))
+		followsDate = err == nil
+	}
+	return joined
+}
 
 // at switches to the given point in the log, or to the end of the log.
 func (s *Session) at(args []string) error {

@@ -82,6 +82,18 @@ func (v *View) End() (end metalog.OffsetAndEpoch, ok bool, err error) {
 	return metalog.OffsetAndEpoch{}, false, nil
 }
 
+// First returns the first record that the leader serves. It reports false if all records are in a
+// snapshot.
+func (v *View) First() (first metalog.Position, ok bool, err error) {
+	for file, err := range v.Pieces(Part{Range: metalog.Whole()}) {
+		if err != nil {
+			return metalog.Position{}, false, err
+		}
+		return file.First()
+	}
+	return metalog.Position{}, false, nil
+}
+
 // openPiece presents fetched batches as a segment file.
 func (v *View) openPiece(data []byte, uncommitted bool) (*metalog.File, error) {
 	first, err := record.ParseHeader(data)

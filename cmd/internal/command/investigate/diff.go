@@ -39,7 +39,8 @@ one node's metadata log, or the metadata of two nodes:
   diff DIR --from POINT --to POINT  between two points in that log
   diff A B                          between two log directories or snapshots
 
-POINT is an offset (1200), a time (2026-01-31T12:00:00Z) or an age (15m means 15 minutes ago).
+POINT is an offset (1200), a time (2026-01-31T12:00:00Z), a local time ('2026-01-31 13:00:00,261'
+or 13:00) or an age (15m means 15 minutes ago).
 
 To use A or B as it was at an earlier point, append @POINT, as in controller1@1200.
 
@@ -61,8 +62,7 @@ A topic that was deleted and created again is shown as one removed and one added
 
 	flags.registerVersionAndSecrets(cmd)
 	app.RegisterOutput(cmd, outputUnified)
-	cmd.Flags().StringVar(&flags.from, "from", "",
-		"compare from this `point`: an offset, an RFC 3339 time, or an age (15m is 15 minutes ago)")
+	cmd.Flags().StringVar(&flags.from, "from", "", "compare from this `point`: "+cli.PointForms)
 	cmd.Flags().StringVar(&flags.to, "to", "", "compare up to this `point` (default: the end of the log)")
 	cmd.Flags().StringVar(&flags.path, "path", "",
 		"compare only the metadata under this `path`, such as /brokers or /topics/byName/orders")
@@ -96,8 +96,9 @@ func (f *diffFlags) operands(args []string) (from, to string, err error) {
 
 // diffSide is one of the two states that are compared.
 type diffSide struct {
-	path string
-	img  *image.Image
+	path   string
+	img    *image.Image
+	loader *StateLoader
 }
 
 // label identifies the state in the header of a text report.
@@ -116,13 +117,7 @@ func (s *diffSide) jsonObject() map[string]any {
 // runDiff prints the differences between two states, each given as DIR[@POINT]. The exit code
 // is 1 if a log is corrupt, or if there are differences and --exit-code was passed.
 func runDiff(app *cli.App, from, to string, flags *diffFlags) error {
-	// Two points in the same log share a loader, so that the log is opened only once.
-	loaders := map[string]*StateLoader{}
-	before, err := loadDiffSide(app, from, flags, loaders)
-	if err != nil {
-		return err
-	}
-	after, err := loadDiffSide(app, to, flags, loaders)
+	before, after, err := loadDiffSides(app, from, to, flags)
 	if err != nil {
 		return err
 	}
@@ -133,27 +128,49 @@ func runDiff(app *cli.App, from, to string, flags *diffFlags) error {
 	}
 
 	failsOnChanges := flags.exitCode && count > 0
-	isCorrupt := loaders[before.path].Damages > 0 || loaders[after.path].Damages > 0
+	isCorrupt := before.loader.Damages > 0 || after.loader.Damages > 0
 	return cli.Verdict(nil, !failsOnChanges && !isCorrupt)
 }
 
-// loadDiffSide loads the state at arg, which has the form DIR[@POINT]. It uses the loader for
-// DIR in loaders, and adds one if there is none.
-func loadDiffSide(app *cli.App, arg string, flags *diffFlags, loaders map[string]*StateLoader) (*diffSide, error) {
-	path, point := source.SplitPoint(arg)
-	if loaders[path] == nil {
-		loader, err := flags.open(app, path)
-		if err != nil {
-			return nil, err
+// loadDiffSides loads the states at from and to, which have the form DIR[@POINT]. Two points in
+// the same log are the ends of a period, and share a loader.
+func loadDiffSides(app *cli.App, from, to string, flags *diffFlags) (before, after *diffSide, err error) {
+	fromPath, fromPoint := source.SplitPoint(from)
+	toPath, toPoint := source.SplitPoint(to)
+	if fromPath != toPath {
+		if before, err = loadDiffSide(app, from, flags); err != nil {
+			return nil, nil, err
 		}
-		loaders[path] = loader
+		after, err = loadDiffSide(app, to, flags)
+		return before, after, err
 	}
 
-	img, err := loaders[path].At(point)
+	loader, err := flags.open(app, fromPath)
+	if err != nil {
+		return nil, nil, err
+	}
+	start, end, err := loader.locator().EndsAt(loader.Log, fromPoint, toPoint)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	before = &diffSide{path: fromPath, loader: loader}
+	if before.img, err = loader.stateBefore(start); err != nil {
+		return nil, nil, err
+	}
+	after = &diffSide{path: toPath, loader: loader}
+	after.img, err = loader.stateBefore(end)
+	return before, after, err
+}
+
+// loadDiffSide loads the state at arg, which has the form DIR[@POINT].
+func loadDiffSide(app *cli.App, arg string, flags *diffFlags) (*diffSide, error) {
+	loader, err := flags.open(app, arg)
 	if err != nil {
 		return nil, err
 	}
-	return &diffSide{path: path, img: img}, nil
+	img, err := loader.At("")
+	return &diffSide{path: loader.Path, img: img, loader: loader}, err
 }
 
 // printDiff prints the changes from before to after, and returns their number.

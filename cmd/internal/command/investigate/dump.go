@@ -56,7 +56,7 @@ code 1.`,
   kraftctl inspect dump /var/lib/kafka --output jsonl --jq 'select(.data.leader == 3) | .offset'`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			paths, err := cli.ApplyEndPoints(app, &flags.within, args)
+			paths, err := cli.ApplyEndPoints(app, &flags.period, args)
 			if err != nil {
 				return err
 			}
@@ -90,6 +90,9 @@ func runDump(app *cli.App, paths []string, flags *dumpFlags) error {
 	}
 	targets, err := app.Opener.OpenTargets(paths, source.MetadataAndTopics)
 	if err != nil {
+		return err
+	}
+	if flags.within, err = app.Opener.Locator().Range(flags.period, targets.List...); err != nil {
 		return err
 	}
 	if err := resolveTopics(app, targets, paths, &opts); err != nil {

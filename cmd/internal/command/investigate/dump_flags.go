@@ -27,7 +27,8 @@ const outputCompact = "compact"
 type dumpFlags struct {
 	dump.Options
 
-	within      metalog.Range // --from, --to and --only-at
+	period      source.Period // --from, --to and --only-at
+	within      metalog.Range // the records of period and --tail, once the logs are open
 	types       []string      // --type
 	topic       string        // --topic, or the topic of --partition TOPIC-PARTITION
 	partition   string        // --partition: a number or TOPIC-PARTITION
@@ -48,7 +49,7 @@ func (f *dumpFlags) register(app *cli.App, cmd *cobra.Command) {
 	format.Usage += " (default: compact on a terminal, otherwise text)"
 	format.DefValue = ""
 
-	cli.RegisterRange(app, cmd, &f.within)
+	cli.RegisterPeriod(app, cmd, &f.period)
 	flags.BoolVar(&f.NoData, "no-data", false, "omit the record payloads")
 	flags.BoolVar(&f.HeadersOnly, "headers-only", false, "print only batch headers")
 	flags.BoolVar(&f.ShowSecrets, "show-secrets", false, "print secrets instead of masking them")
@@ -85,7 +86,7 @@ func (f *dumpFlags) complete(app *cli.App, flags *pflag.FlagSet) error {
 	if flags.Changed("tail") && f.tail < 1 {
 		return cli.UsageError(fmt.Errorf("invalid value %d for --tail: must be at least 1", f.tail), "")
 	}
-	if f.within != metalog.Whole() || f.tail > 0 {
+	if !f.period.IsWhole() || f.tail > 0 {
 		f.Filter.Range = &f.within
 	}
 	f.Filter.Epoch = optionalInt32(flags, "epoch")

@@ -20,7 +20,7 @@ unless nothing else has changed. To always see them, pass --verbose.`
 
 // newInspectHistory returns the "inspect history" command.
 func newInspectHistory(app *cli.App) *cobra.Command {
-	var within metalog.Range
+	var period source.Period
 	var showSecrets bool
 	cmd := &cobra.Command{
 		Use:   "history DIR PATH",
@@ -61,23 +61,27 @@ Secrets are masked unless you pass --show-secrets. The exit code is 1 if no chan
 		RunE: func(_ *cobra.Command, args []string) error {
 			// The parts of PATH can also be separate arguments, as in "broker 3".
 			path := history.ExpandPath(strings.Join(args[1:], "/"))
-			return runHistory(app, args[0], path, &within, showSecrets)
+			return runHistory(app, args[0], path, period, showSecrets)
 		},
 	}
 	app.RegisterFormats(cmd, streamFormats...)
-	cli.RegisterRange(app, cmd, &within)
+	cli.RegisterPeriod(app, cmd, &period)
 	cmd.Flags().BoolVar(&showSecrets, "show-secrets", false, "print secrets instead of masking them")
 	app.Declare(cmd, source.NeedsLogAndNames)
 	return cmd
 }
 
 // runHistory prints the changes to the resource at path in the metadata tree.
-func runHistory(app *cli.App, dir, path string, within *metalog.Range, showSecrets bool) error {
-	paths, err := cli.ApplyEndPoints(app, within, []string{dir})
+func runHistory(app *cli.App, dir, path string, period source.Period, showSecrets bool) error {
+	paths, err := cli.ApplyEndPoints(app, &period, []string{dir})
 	if err != nil {
 		return err
 	}
 	loader, err := openStateLoader(app, paths[0], release.Newest())
+	if err != nil {
+		return err
+	}
+	within, err := loader.locator().Range(period, loader.target)
 	if err != nil {
 		return err
 	}
@@ -88,13 +92,13 @@ func runHistory(app *cli.App, dir, path string, within *metalog.Range, showSecre
 	if app.Output == cli.OutputText {
 		write = w.Text
 	}
-	exists, err := writeHistory(loader, path, *within, write)
+	exists, err := writeHistory(loader, path, within, write)
 	if err := errors.Join(err, out.Close()); err != nil {
 		return err
 	}
 
 	if !exists {
-		return noChangesError(loader.Log, path, *within)
+		return noChangesError(loader.Log, path, within)
 	}
 	if out.Empty() {
 		noteEmpty(app, "changes", loader.Log)

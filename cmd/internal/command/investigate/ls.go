@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 	"text/tabwriter"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -18,6 +17,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/listing"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/source"
 )
 
@@ -163,7 +163,7 @@ func formatTime(ms int64) string {
 	if ms < 0 {
 		return "-"
 	}
-	return time.UnixMilli(ms).UTC().Format("2006-01-02T15:04:05Z")
+	return image.FormatTime(ms)
 }
 
 // ByteSize formats n bytes in the largest binary unit that fits, up to TiB: "19.5 KiB".

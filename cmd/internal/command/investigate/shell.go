@@ -35,7 +35,8 @@ history and exit) and adds these:
   diff POINT  compare with the metadata as it was at POINT
   log PATH    list the changes to a path, such as /topics/byName/orders
 
-POINT is an offset (1295), a time (2026-01-31T12:00:00Z) or an age (15m means 15 minutes ago).
+POINT is an offset (1295), a time (2026-01-31T12:00:00Z), a local time ('2026-01-31 13:00:00,261'
+or 13:00) or an age (15m means 15 minutes ago).
 
 If you pass COMMAND, the shell runs that command and exits. Otherwise, it reads commands from
 standard input. On a terminal, press Tab to complete commands and paths.`,

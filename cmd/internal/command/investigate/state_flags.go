@@ -14,8 +14,7 @@ import (
 )
 
 // atUsage is the help of the --at flag.
-const atUsage = "use the metadata as it was at this `position`: an offset, an RFC 3339 time, " +
-	"or an age (15m is 15 minutes ago)"
+const atUsage = "use the metadata as it was at this `position`: " + cli.PointForms
 
 // StateFlags holds the flags of commands that load the cluster state at some point.
 type StateFlags struct {
@@ -26,6 +25,10 @@ type StateFlags struct {
 	// SkipPartitions is not a flag. A command sets it if it does not need the partitions of
 	// topics, to save time and memory.
 	SkipPartitions bool
+
+	// LocatesQuietly suppresses the notes and warnings about At, for a command that explains
+	// that position itself.
+	LocatesQuietly bool
 
 	// acceptsBrokerView is not a flag either. A command sets it if a [collect.BrokerView] has what
 	// the command needs.
@@ -86,6 +89,7 @@ func WithState(app *cli.App, path string, f *StateFlags, use func(*StateLoader, 
 	if f.SkipPartitions {
 		loader.Skip = metadata.IsValidPartitionRecord
 	}
+	loader.locatesQuietly = f.LocatesQuietly
 	img, err := loader.At(f.At)
 	if err != nil {
 		return err

@@ -30,6 +30,8 @@ type StateLoader struct {
 	point  string // the POINT of DIR@POINT; empty for the end of the log
 	quiet  bool   // suppresses reports when the log is read a second time
 
+	locatesQuietly bool // see [StateFlags.LocatesQuietly]
+
 	// broker is set instead of a log if the state comes from a broker; see [openBrokerView].
 	broker *collect.BrokerState
 
@@ -96,11 +98,23 @@ func (l *StateLoader) chooseLog(logs []*metalog.Log) (*metalog.Log, error) {
 // At returns the state at a point in the syntax of [source.ParsePoint]. An empty point means the
 // POINT of DIR@POINT if there was one, and otherwise the end of the log.
 func (l *StateLoader) At(point string) (*image.Image, error) {
-	end, err := l.endOffset(cmp.Or(point, l.point))
+	end, err := l.locator().EndAt(l.Log, cmp.Or(point, l.point))
 	if err != nil {
 		return nil, err
 	}
+	return l.stateBefore(end)
+}
 
+// locator returns the locator for the points in the log.
+func (l *StateLoader) locator() source.Locator {
+	if l.locatesQuietly {
+		return l.app.Opener.Locator().Quiet()
+	}
+	return l.app.Opener.Locator()
+}
+
+// stateBefore returns the state that the records before the offset end produce.
+func (l *StateLoader) stateBefore(end int64) (*image.Image, error) {
 	img, err := l.load(end)
 	if unknown, ok := errors.AsType[*metalog.UnknownError](err); ok {
 		return nil, cli.UsageError(err, fmt.Sprintf("specify offset %d (the last record in the oldest usable "+
@@ -135,14 +149,6 @@ func (l *StateLoader) addStoredLeader(img *image.Image) {
 	}
 	const unknownOffset = -1
 	img.Leader = image.Leader{ID: quorum.LeaderID, Epoch: quorum.LeaderEpoch, Offset: unknownOffset}
-}
-
-// endOffset returns the exclusive end offset for a point, or [image.End] if point is empty.
-func (l *StateLoader) endOffset(point string) (int64, error) {
-	if point == "" {
-		return image.End, nil
-	}
-	return l.app.Opener.EndAt(l.Log, point)
 }
 
 // load replays the records before the offset end.

@@ -23,9 +23,10 @@ const defaultTimelineLimit = 200
 // timelineFlags holds the flags of inspect timeline.
 type timelineFlags struct {
 	timeline.Options
-	html  cli.HTMLFile
-	kinds []string // the unvalidated form of Options.Kinds
-	limit int
+	period source.Period // the unresolved form of Options.Range
+	html   cli.HTMLFile
+	kinds  []string // the unvalidated form of Options.Kinds
+	limit  int
 }
 
 // newInspectTimeline returns the "inspect timeline" command.
@@ -46,9 +47,10 @@ The timeline includes:
   - failed log directories, and metadata snapshots
   - changes to topics, configurations, ACLs, quotas, users, features and voters
 
-The text output begins with the number of events of each kind, and the gaps in which the quorum had
-no leader. It then lists the latest 200 events; use --limit to change that number. JSON Lines output
-and the HTML page always include all events.
+The text output lists the latest 200 events; use --limit to change that number. JSON Lines output
+and the HTML page always include all events. A summary counts the events of each kind, the gaps in
+which the quorum had no leader, and the outages of each broker. On a terminal, the summary follows
+the events; otherwise it precedes them.
 
 Each line shows the time, the offsets, the quorum's epoch and leader, the kind of event and a
 description. The epoch and leader are abbreviated, so "e3 c1" means epoch 3, controller 1.
@@ -80,7 +82,7 @@ To get the timeline as a self-contained web page with search and filters, pass -
 // register adds the flags to cmd.
 func (f *timelineFlags) register(app *cli.App, cmd *cobra.Command) {
 	app.RegisterFormats(cmd, streamFormats...)
-	cli.RegisterRange(app, cmd, &f.Range)
+	cli.RegisterPeriod(app, cmd, &f.period)
 
 	flags := cmd.Flags()
 	flags.StringSliceVar(&f.kinds, "kind", nil,
@@ -130,8 +132,11 @@ func runTimeline(app *cli.App, paths []string, flags *timelineFlags) error {
 		return err
 	}
 
-	_, logs, err := app.Opener.OpenLogs(paths, source.OneLogPerNode)
+	targets, logs, err := app.Opener.OpenLogs(paths, source.OneLogPerNode)
 	if err != nil {
+		return err
+	}
+	if flags.Range, err = app.Opener.Locator().Range(flags.period, targets.List...); err != nil {
 		return err
 	}
 	events, err := timeline.Read(logs, flags.Options)
@@ -170,9 +175,10 @@ func printEvents(app *cli.App, events *timeline.Timeline, logs []*metalog.Log, l
 	omitted := 0
 	if app.Output == cli.OutputText {
 		omitted, err = timeline.WriteText(out, events, timeline.TextOptions{
-			Limit:   limit,
-			Colored: output.Colored(app.Out, app.LookupEnv),
-			Wrap:    output.LineWrapper(app.Out),
+			Limit:           limit,
+			EndsWithSummary: output.IsTerminal(app.Out),
+			Colored:         output.Colored(app.Out, app.LookupEnv),
+			Wrap:            output.LineWrapper(app.Out),
 		})
 	} else {
 		err = timeline.WriteJSONLines(out, events)

@@ -186,6 +186,9 @@ func printNextRestart(app *cli.App, address string, flags restartFlags) error {
 	}
 
 	restart := &rollingRestart{restartFlags: flags, app: app, address: address, down: map[int32]bool{}}
+	if err := restart.resolveStartTime(); err != nil {
+		return err
+	}
 	return restart.run()
 }
 

@@ -16,7 +16,6 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
-	"github.com/kraftctl/kraftctl/source"
 )
 
 const (
@@ -34,6 +33,8 @@ type rollingRestart struct {
 	restartFlags
 	app     *cli.App
 	address string
+
+	startTime time.Time // the value of --from; zero if that is absent or an offset
 
 	initial  *image.Image   // the metadata when the restart began; nil until it is loaded
 	current  *image.Image   // the metadata at the last poll
@@ -175,7 +176,8 @@ func (r *rollingRestart) poll() (next *impact.Next, err error) {
 
 	// The metadata at --from does not change, so it is loaded only once.
 	if r.initial == nil && r.since != "" {
-		atStart := investigate.StateFlags{At: r.since, SkipPartitions: true}
+		// A restart that has just begun is often newer than the last record, which needs no warning.
+		atStart := investigate.StateFlags{At: r.since, SkipPartitions: true, LocatesQuietly: true}
 		keep := func(_ *investigate.StateLoader, img *image.Image) error {
 			r.initial = img
 			return nil
@@ -231,13 +233,23 @@ func (r *rollingRestart) evaluate(loader *investigate.StateLoader, img *image.Im
 	return next, nil
 }
 
+// resolveStartTime sets r.startTime. The time must have a date, because a time of day that is
+// slightly ahead of the log would mean the previous day.
+func (r *rollingRestart) resolveStartTime() error {
+	locator := r.app.Opener.Locator()
+	start, err := locator.Parse(r.since)
+	if err != nil || !start.IsTime() {
+		return err
+	}
+	r.startTime, err = locator.Time(start)
+	return err
+}
+
 // checkStartTime rejects a --from time in the future, because no node would count as restarted
 // until then. clusterNow is the controllers' clock, in milliseconds since the Unix epoch.
 func (r *rollingRestart) checkStartTime(clusterNow int64) error {
 	latestStart := clusterNow + pollInterval.Milliseconds() // tolerates a small clock skew
-	start, err := source.ParsePoint(r.since, r.app.Now())
-	isTime := err == nil && start.IsTime // false if --from is absent or an offset
-	if !isTime || start.Value <= latestStart {
+	if r.startTime.UnixMilli() <= latestStart {
 		return nil
 	}
 

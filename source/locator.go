@@ -1,0 +1,329 @@
+package source
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// A Locator finds points in metadata logs, and tells the user what they select. Every --at, --from,
+// --to and PATH@POINT goes through it, so these rules hold for all commands:
+//
+//   - A time without a zone is local.
+//   - A time of day means its last occurrence in the log. At the end of a period, it means its
+//     first occurrence after the start.
+//   - The state at a point before the log is an error. After the log, it is the last state,
+//     with a warning.
+//   - A period that starts before the log starts with the log.
+type Locator struct {
+	now       time.Time
+	lookupEnv func(key string) (string, bool)
+	console   locatorConsole // nil if nothing is reported
+}
+
+// locatorConsole is the part of [Console] that a [Locator] uses.
+type locatorConsole interface {
+	Note(message string, details ...string)
+	WarnAbout(err error, consequence string)
+}
+
+// Locator returns a Locator that reports to the console of o.
+func (o *Opener) Locator() Locator {
+	return Locator{now: o.env.Now(), lookupEnv: o.env.LookupEnv, console: o.env.Console}
+}
+
+// Quiet returns a copy of l that prints no notes or warnings.
+func (l Locator) Quiet() Locator {
+	l.console = nil
+	return l
+}
+
+func (l Locator) note(message string, details ...string) {
+	if l.console != nil {
+		l.console.Note(message, details...)
+	}
+}
+
+func (l Locator) warn(err error, consequence string) {
+	if l.console != nil {
+		l.console.WarnAbout(err, consequence)
+	}
+}
+
+// Parse is like [ParsePoint], but returns the zero Point for "", and otherwise a usage error.
+func (l Locator) Parse(position string) (Point, error) {
+	if position == "" {
+		return Point{}, nil
+	}
+	point, err := ParsePoint(position, l.now)
+	if err != nil {
+		return Point{}, fault.AsUsage(fmt.Errorf("invalid log position %q: %w", position, err), "")
+	}
+	return point, nil
+}
+
+// Time returns the time of a point without consulting a log. The point must be a time.
+func (l Locator) Time(p Point) (time.Time, error) {
+	if !p.written.hasDate {
+		return time.Time{}, fault.New(fault.Usage, "specify a date and a time, such as 2026-01-31T12:00:00Z",
+			"the time %q has no date", p.text)
+	}
+	past := l.windowOf(nil)
+	p, err := l.complete(p, past, lastWithin(past))
+	return p.written.clock, err
+}
+
+// EndAt returns the exclusive end offset up to which log must be read for the state at position,
+// which has the syntax of [ParsePoint]. For "", it returns [metalog.End]. log is nil for a single
+// file, in which case position must be an offset.
+func (l Locator) EndAt(log *metalog.Log, position string) (int64, error) {
+	_, end, err := l.EndsAt(log, "", position)
+	return end, err
+}
+
+// EndsAt is like [Locator.EndAt] for the states at the start and at the end of a period.
+func (l Locator) EndsAt(log *metalog.Log, from, to string) (start, end int64, err error) {
+	fromPoint, err := l.Parse(from)
+	if err != nil {
+		return 0, 0, err
+	}
+	toPoint, err := l.Parse(to)
+	if err != nil {
+		return 0, 0, err
+	}
+	if from == "" && to == "" {
+		return metalog.End, metalog.End, nil
+	}
+
+	var extent metalog.Extent
+	hasRecords := false
+	if log != nil {
+		if extent, hasRecords, err = log.Extent(); err != nil {
+			return 0, 0, err
+		}
+	}
+	if !hasRecords {
+		if fromPoint.IsTime() || toPoint.IsTime() {
+			return 0, 0, noTimesError(log)
+		}
+		return fromPoint.endOffset(), toPoint.endOffset(), nil
+	}
+
+	fromPoint, toPoint, err = l.completePeriod(fromPoint, toPoint, l.windowOf([]metalog.Extent{extent}))
+	if err != nil {
+		return 0, 0, err
+	}
+	if start, err = l.locateStart(log, extent, fromPoint); err != nil {
+		return 0, 0, err
+	}
+	end, err = l.locate(log, extent, toPoint)
+	return start, end, err
+}
+
+// noTimesError returns the error for a time in a log without records, or in a single file if log
+// is nil.
+func noTimesError(log *metalog.Log) error {
+	if log == nil {
+		return fault.AsUsage(errors.New("cannot select records by time when reading a single log file"),
+			"pass the log directory that contains the file, or specify an offset instead of a time")
+	}
+	return fault.New(fault.Usage, "pass the log directory of a node that has run",
+		"cannot select records by time, because the metadata log in %s is empty", log.LogDir().Path)
+}
+
+// A tooEarlyError reports that the state at a point is no longer known.
+type tooEarlyError struct {
+	point  Point
+	log    string
+	states metalog.Extent // the records after which the state is known
+}
+
+func (e *tooEarlyError) Error() string {
+	return fmt.Sprintf("%s is before the start of the metadata in %s, which covers %s",
+		e.point, e.log, describeExtent(e.states))
+}
+
+// locateStart is like [Locator.locate], but selects the oldest state in place of an earlier one.
+func (l Locator) locateStart(log *metalog.Log, extent metalog.Extent, p Point) (int64, error) {
+	end, err := l.locate(log, extent, p)
+	tooEarly, ok := errors.AsType[*tooEarlyError](err)
+	if !ok {
+		return end, err
+	}
+
+	// A running cluster may not serve offset 0, which holds only the first election.
+	first := tooEarly.states.First.Offset
+	if first <= 1 {
+		l.note(tooEarly.Error(), fmt.Sprintf("Starting at offset %d.", first))
+	} else {
+		l.warn(tooEarly, fmt.Sprintf("Starting at offset %d. The result lacks all earlier changes.", first))
+	}
+	return first + 1, nil
+}
+
+// locate returns the exclusive end offset for the state at p, which must be complete.
+func (l Locator) locate(log *metalog.Log, extent metalog.Extent, p Point) (int64, error) {
+	if p.IsZero() {
+		return metalog.End, nil
+	}
+	end := p.endOffset()
+	if p.IsTime() {
+		var err error
+		if end, err = log.EndAt(p.millis()); err != nil && !errors.Is(err, metalog.ErrTooEarly) {
+			return 0, err
+		}
+	}
+
+	states, err := knownStates(log, extent, end)
+	if err != nil {
+		return 0, err
+	}
+	name := log.LogDir().Path
+	switch {
+	case end <= states.First.Offset && (p.IsTime() || states.First.Offset > 1):
+		return 0, fault.AsUsage(&tooEarlyError{point: p, log: name, states: states},
+			"specify an offset or a time in that range, or use an older backup")
+	case end > extent.Last.Offset && p.isAfter(extent.Last):
+		l.warn(fmt.Errorf("%s is after the end of the log in %s, which covers %s", p, name, describeExtent(extent)),
+			"Using the end of the log.")
+	case p.IsTime():
+		l.note(fmt.Sprintf("selected offset %d in %s, the last record at or before %s",
+			min(end-1, extent.Last.Offset), name, p))
+	}
+	return end, nil
+}
+
+// knownStates returns the records after which the state of a log is known. If the first segments
+// were deleted, these begin with the oldest snapshot. That snapshot is not read, and extent is
+// returned, if the state before the offset end is certainly known.
+func knownStates(log *metalog.Log, extent metalog.Extent, end int64) (metalog.Extent, error) {
+	snapshot, hasSnapshot := log.SnapshotBefore(end)
+	isReplayable := hasSnapshot && snapshot.Offset > 0 && snapshot.Offset >= extent.First.Offset
+	if isReplayable && end > extent.First.Offset || extent.First.Offset == 0 {
+		return extent, nil
+	}
+
+	oldest, ok, err := log.OldestSnapshotEnd()
+	if ok {
+		extent.First = oldest
+	}
+	return extent, err
+}
+
+// describeExtent formats an extent for a message.
+func describeExtent(extent metalog.Extent) string {
+	offsets := fmt.Sprintf("offsets %d to %d", extent.First.Offset, extent.Last.Offset)
+	if extent.First.Time <= 0 || extent.Last.Time <= 0 {
+		return offsets
+	}
+	return fmt.Sprintf("%s (%s to %s)",
+		offsets, image.FormatTime(extent.First.Time), image.FormatTime(extent.Last.Time))
+}
+
+// A Period selects records. Its bounds are inclusive, and a zero Point is no bound.
+type Period struct {
+	From, To Point
+	Only     Point // selects one offset, or the second that starts at a time
+}
+
+// IsWhole reports whether p selects all records.
+func (p Period) IsWhole() bool { return p.From.IsZero() && p.To.IsZero() && p.Only.IsZero() }
+
+// Range returns the records that period selects in targets.
+func (l Locator) Range(period Period, targets ...Target) (metalog.Range, error) {
+	// The extent of a running cluster's log takes additional requests.
+	var extents []metalog.Extent
+	var err error
+	if period.From.isIncomplete() || period.To.isIncomplete() || period.Only.isIncomplete() {
+		if extents, err = extentsOf(targets); err != nil {
+			return metalog.Range{}, err
+		}
+	}
+
+	logs := l.windowOf(extents)
+	from, to, err := l.completePeriod(period.From, period.To, logs)
+	if err != nil {
+		return metalog.Range{}, err
+	}
+	only, err := l.complete(period.Only, logs, lastWithin(logs))
+	if err != nil {
+		return metalog.Range{}, err
+	}
+
+	if period.To.isIncomplete() {
+		l.warnIfOutside(to, extents)
+	}
+
+	selected := metalog.Whole()
+	narrow(&selected, from, to)
+	narrow(&selected, only, only.endOfSecond())
+	return selected, nil
+}
+
+// warnIfOutside warns if a period ends before or after all of extents, as it often does with a time
+// from another zone.
+func (l Locator) warnIfOutside(to Point, extents []metalog.Extent) {
+	logs := l.windowOf(extents)
+	if logs.first.IsZero() || logs.contains(to.written.clock) {
+		return
+	}
+
+	place, consequence := "after the end", "Reading to the end of the log."
+	if to.written.clock.Before(logs.first) {
+		place, consequence = "before the start", "No records are selected."
+	}
+	l.warn(fmt.Errorf("%s is %s of the log, which covers %s to %s", to, place,
+		image.FormatTime(logs.first.UnixMilli()), image.FormatTime(logs.last.UnixMilli())), consequence)
+}
+
+// narrow removes the records before from and after to from r. The points must be complete.
+func narrow(r *metalog.Range, from, to Point) {
+	switch from.kind {
+	case offsetKind:
+		r.From = max(r.From, from.offset)
+	case timeKind:
+		r.FromTime = max(r.FromTime, from.millis())
+	}
+
+	switch to.kind {
+	case offsetKind:
+		r.To = min(r.To, to.offset)
+	case timeKind:
+		r.ToTime = min(r.ToTime, to.millis())
+	}
+}
+
+// extentsOf returns the extents of those logs and single segments in targets that have records.
+func extentsOf(targets []Target) ([]metalog.Extent, error) {
+	var extents []metalog.Extent
+	add := func(extent metalog.Extent, found bool, err error) error {
+		if found {
+			extents = append(extents, extent)
+		}
+		return err
+	}
+
+	for _, target := range targets {
+		for _, log := range target.Logs {
+			if err := add(log.Extent()); err != nil {
+				return nil, err
+			}
+		}
+		if target.File == "" || metalog.ParseName(target.File).Kind != metalog.Segment {
+			continue
+		}
+
+		f, err := target.OpenFile()
+		if err != nil {
+			return nil, err
+		}
+		if err := errors.Join(add(f.Extent()), f.Close()); err != nil {
+			return nil, err
+		}
+	}
+	return extents, nil
+}
