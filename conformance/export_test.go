@@ -4,6 +4,7 @@ package conformance
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -48,6 +49,54 @@ func TestExport(t *testing.T) {
 			mustHaveSameMetadata(t, exported[0], recreated[0])
 		})
 	}
+}
+
+// TestRecreateDeletedTopic follows the command that inspect prints for a topic that was deleted from
+// a running cluster.
+func TestRecreateDeletedTopic(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	k := fetchKafka(t, "4.3.1")
+	n := newNode(t, k, 1, combinedRoles)
+	staticQuorum(t, n)
+	n.format(t)
+	startAll(t, n)
+
+	const topic = "-orders" // a valid name that looks like a flag
+	client := connect(t, n.address())
+	admin := kadm.NewClient(client)
+	createAssignedTopic(t, client, topic, map[string]string{"retention.ms": "86400000"}, []int32{1}, []int32{1})
+	produce(t, client, topic, "lost")
+	if _, err := admin.DeleteTopic(requestContext(t), topic); err != nil {
+		t.Fatal(err)
+	}
+
+	lookup := []string{"inspect", "topics", "kafka://" + n.controllerAddress(), "--", topic}
+	deleted := runCommand(t, n.dir, kraftctl(t), lookup...).stderr
+	t.Log(deleted)
+	lines := strings.Split(strings.TrimSpace(deleted), "\n")
+	arguments, isCommand := strings.CutPrefix(strings.TrimSpace(lines[len(lines)-1]), "kraftctl ")
+	if !isCommand {
+		t.Fatalf("the report does not end with a command:\n%s", deleted)
+	}
+	script := runCommand(t, n.dir, "sh", "-c", `"$0" `+arguments, kraftctl(t))
+	script.mustSucceed(t, arguments)
+	runScript(t, k, script.stdout, n.address())
+
+	configs := runCommand(t, n.dir, kraftctl(t), "inspect", "configs", n.logDir, "--topic", topic).stdout
+	if !strings.Contains(configs, "86400000") {
+		t.Errorf("the new topic lacks retention.ms=86400000:\n%s", configs)
+	}
+	eventually(t, "the new topic has 2 empty partitions", func() error {
+		ends, err := admin.ListEndOffsets(requestContext(t), topic)
+		if err := errors.Join(err, ends.Error()); err != nil {
+			return err
+		}
+		if got := ends[topic]; len(got) != 2 || got[0].Offset != 0 || got[1].Offset != 0 {
+			return fmt.Errorf("end offsets: %v", got)
+		}
+		return nil
+	})
 }
 
 // newExportCluster returns two formatted nodes with an authorizer: a combined node and a
