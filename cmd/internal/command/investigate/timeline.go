@@ -9,9 +9,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
+	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/source"
@@ -87,7 +90,7 @@ func (f *timelineFlags) register(app *cli.App, cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringSliceVar(&f.kinds, "kind", nil,
 		"show only events of these `kinds`, such as leader-unclean,broker-fenced")
-	flags.StringVar(&f.Topic, "topic", "", "show only events about this `topic` (name or glob)")
+	flags.StringVar(&f.Topic, "topic", "", "show only events about this `topic` (name, ID or glob)")
 	flags.Int32("broker", 0, "show only events about the broker with this `ID`")
 	flags.IntVar(&f.limit, "limit", defaultTimelineLimit,
 		"list only this `number` of the latest events in text output; 0 lists all")
@@ -139,6 +142,9 @@ func runTimeline(app *cli.App, paths []string, flags *timelineFlags) error {
 	if flags.Range, err = app.Opener.Locator().Range(flags.period, targets.List...); err != nil {
 		return err
 	}
+	if err := selectTopicByID(logs, &flags.Options); err != nil {
+		return err
+	}
 	events, err := timeline.Read(logs, flags.Options)
 	if err != nil {
 		return err
@@ -154,6 +160,37 @@ func runTimeline(app *cli.App, paths []string, flags *timelineFlags) error {
 		err = metalog.CheckDistributions(logs)
 	}
 	return cli.Verdict(err, !events.Damaged)
+}
+
+// selectTopicByID replaces a topic ID in opts with the topic's name, because events refer to topics
+// by name. It limits the range to the lifetime of that topic, because other topics can have the
+// name before and afterward.
+func selectTopicByID(logs []*metalog.Log, opts *timeline.Options) error {
+	id, err := clusterid.Parse(opts.Topic)
+	if isID := err == nil; !isID {
+		return nil
+	}
+
+	for _, log := range logs {
+		lifetimes, err := history.ReadLifetimes(log)
+		if err != nil {
+			return err
+		}
+		topic, found := sliceutil.Find(lifetimes, func(topic *history.Lifetime) bool { return topic.ID == id })
+		if !found {
+			continue
+		}
+
+		opts.Topic = topic.Name
+		if topic.Created != nil {
+			opts.From = max(opts.From, topic.Created.Offset)
+		}
+		if topic.Deleted != nil {
+			opts.To = min(opts.To, topic.Deleted.Offset)
+		}
+		return nil
+	}
+	return nil
 }
 
 // writePage writes the timeline to the file in --html.
