@@ -99,7 +99,7 @@ func (r *Resolver) findInEnvironment() (string, error) {
 func (r *Resolver) findInProcesses() (string, error) {
 	file, err := r.Opener.findLocalNode(r.ProcDir)
 	if file != "" {
-		r.Opener.env.Console.Note("using " + file + " from the Kafka process on this machine")
+		r.Opener.env.Console.Note(describeDiscovery([]string{file}, 1))
 	}
 	return file, err
 }

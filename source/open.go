@@ -36,10 +36,15 @@ type Args struct {
 	// SkipVolumes makes k8s://NAMESPACE/NAME stand only for the running cluster, so that no helper
 	// container is needed.
 	SkipVolumes bool
+
+	// Quiet omits the note about the nodes that are found on this machine. It is for a command that
+	// has opened the same arguments before.
+	Quiet bool
 }
 
 // Open determines what each argument is, and opens it. If there are no arguments, it looks for
 // Kafka processes on this machine, and then for a configuration file in the standard locations.
+// It prints a note about what it has found there.
 //
 // It returns a usage error for a mistake in the arguments, such as a path that does not exist,
 // and if they contain nothing to examine. A host that is down, or an archive that is corrupt,
@@ -51,6 +56,7 @@ func Open(ctx context.Context, args Args, opener *Opener) (*Set, error) {
 	b := &setBuilder{
 		opener:         opener,
 		onlyNodes:      args.OnlyNodes,
+		quiet:          args.Quiet,
 		queriesBrokers: !args.OnlyNodes || args.SkipVolumes,
 		configs:        slices.Clone(args.Configs),
 		stdin:          opener.env.Stdin,
@@ -98,6 +104,7 @@ type setBuilder struct {
 	set            Set
 	opener         *Opener
 	onlyNodes      bool
+	quiet          bool
 	queriesBrokers bool      // a cluster on Kubernetes also needs port-forwards to its brokers
 	stdin          io.Reader // yields standard input, even after that has been classified
 

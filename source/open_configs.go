@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // This file reads the configuration files of the nodes on this machine for [Open].
@@ -44,6 +45,9 @@ func (b *setBuilder) addConfiguredNodes(shouldDiscover bool) error {
 		}
 	}
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	if shouldDiscover && !b.quiet {
+		b.opener.env.Console.Note(describeDiscovery(names, len(processes)))
+	}
 
 	var nodes []*Node
 	for _, name := range names {
@@ -93,6 +97,18 @@ func discoverConfigs(processes []*Process) []string {
 		return []string{name}
 	}
 	return nil
+}
+
+// describeDiscovery returns the note about the files that [discoverConfigs] has chosen.
+func describeDiscovery(names []string, processCount int) string {
+	origin := "from the Kafka process on this machine"
+	switch {
+	case processCount == 0:
+		origin = "from a standard location, because no Kafka process was found on this machine"
+	case processCount > 1:
+		origin = "from the Kafka processes on this machine"
+	}
+	return "using " + text.And(names) + " " + origin
 }
 
 // readConfigInUse reads a configuration file, and sets [ConfigFile.Process].

@@ -66,7 +66,7 @@ Select the cluster in one of these ways:
                      shows how old that state is. DIR@POINT selects an earlier offset or time.
 
 Without arguments, the command uses $KRAFTCTL_ADDRESS (see 'kraftctl help environment'). If that is
-not set, it looks for a Kafka node on this machine.
+not set, it looks for a Kafka node on this machine. A note on standard error names what it chose.
 
 --watch prints the overview, and then a line for each change, until you press Ctrl-C. With --output
 json, it prints a complete report for each change. --wait returns as soon as the cluster is healthy.
@@ -169,7 +169,7 @@ func (o *statusOptions) summarize(
 			}
 		}
 	}
-	sources := source.Args{Names: args, Configs: o.Configs, OnlyNodes: true, SkipVolumes: true}
+	sources := source.Args{Names: args, Configs: o.Configs, OnlyNodes: true, SkipVolumes: true, Quiet: isRepeated}
 	set, err := source.Open(ctx, sources, scope.Opener)
 	if err != nil {
 		return nil, err
