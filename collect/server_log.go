@@ -55,8 +55,11 @@ type LogError struct {
 	Count   int `json:"count,omitempty"`
 	Seconds int `json:"seconds,omitempty"`
 
-	// Cause and Fix are empty unless package explain recognizes the message.
-	Cause string `json:"cause,omitempty"`
+	// Headline, Details, Cause and Fix are empty unless package explain recognizes the message.
+	// Headline names the fault, and Details is the part of Cause that Headline does not repeat.
+	Headline string `json:"headline,omitempty"`
+	Details  string `json:"details,omitempty"`
+	Cause    string `json:"cause,omitempty"`
 	finding.Fix
 	// Harmless is true if the message may not be a problem at all.
 	Harmless bool `json:"harmless,omitempty"`
@@ -267,6 +270,7 @@ func newLogError(logged explain.Blame, nodes []*config.Node) LogError {
 		Storage:     (*StorageFault)(logged.StorageFault()),
 	}
 	if logged.Known != nil {
+		entry.Headline, entry.Details = logged.Known.Summarize(entry.Message)
 		entry.Cause = logged.Known.Cause
 		entry.Fix = logged.Known.Fix
 		entry.LacksReplicas = logged.Known.LacksReplicas

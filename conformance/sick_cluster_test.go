@@ -52,7 +52,7 @@ func TestDoctorSickCluster(t *testing.T) {
 	waitForCleanReport(t, nodes)
 
 	stopLogins := keepFailingLogins(t, steady)
-	waitForFirstFinding(t, nodes, "repeated-log-message: the server log of node 11 has the same message")
+	waitForFirstFinding(t, nodes, "repeated-log-message: node 11: the username or password is wrong")
 	stopLogins()
 
 	for range 3 {

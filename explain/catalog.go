@@ -33,6 +33,8 @@ type Message struct {
 	// down or slow. The fault is then on another broker.
 	LacksReplicas bool `json:"-"`
 
+	// headline replaces the first sentence of Cause in [Message.Summarize], unless it is empty.
+	headline string
 	// isDecisive is true if the message is an error code, such as BROKER_ID_NOT_REGISTERED,
 	// that explains a failure better than the surrounding message does.
 	isDecisive bool
@@ -64,6 +66,9 @@ func Messages() []Message { return loadCatalog() }
 //	Socket server failed to bind to …
 //	  cause: Another process is using the port.
 //	  fix: Stop that process.
+//
+// The first sentence of "cause" is the headline of a finding. If that sentence is too long or does not
+// name the fault, the entry also has a "headline"; see [Message.Summarize].
 //
 // Each "fix" is one step. Prohibitions ("forbid") precede the steps, "case" begins an option, and
 // "see" names a help topic. "run" adds a command to the preceding step, and "action" adds a
@@ -99,6 +104,8 @@ func parseAttributes(attributes string) Message {
 	for line := range strings.SplitSeq(attributes, "\n") {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), ": ")
 		switch name {
+		case "headline":
+			message.headline = value
 		case "cause":
 			message.Cause = value
 		case "fix":

@@ -64,10 +64,15 @@ func problemFromLog(pod *collect.Pod) podProblem {
 	}
 	if logged != nil && !logged.NonFatal {
 		f := explainLogged(finding.Finding{}, *logged)
-		return podProblem{
-			rule: nodeStopped, summary: "Kafka exited with an error",
+		problem := podProblem{
+			rule: nodeStopped, summary: "Kafka exited with an unrecognized error",
 			evidence: f.Evidence, why: f.Why, fix: logged.Fix.Or(readLog),
 		}
+		if logged.Headline != "" {
+			problem.summary = logged.Headline
+			problem.why = strings.TrimSpace("Kafka exited with this error. " + logged.Details)
+		}
+		return problem
 	}
 
 	const quotedLines = 3

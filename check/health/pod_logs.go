@@ -157,9 +157,7 @@ func checkOperatorLog(p *check.Pass, operator *collect.ContainerLog, pods []*col
 	}
 	for _, logged := range messages {
 		if logged.Cause != "" && !logged.Harmless {
-			f := nodeLog.At(finding.Place{File: operator.Log.Path}, "the Strimzi operator logs an error about %s",
-				"cluster "+pods[0].Strimzi.Name)
-			p.Report(explainLogged(f, logged))
+			p.Report(loggedFinding(nodeLog, operator.Log, logged, "Strimzi operator"))
 		}
 	}
 }

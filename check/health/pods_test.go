@@ -75,9 +75,9 @@ func TestCheckPodsNamesTheCause(t *testing.T) {
 			log:    noMetaLogged,
 			want:   "Kafka does not see the log",
 		},
-		{name: "never formatted", pod: kafka, log: noMetaLogged, want: "Kafka exited with an error"},
+		{name: "never formatted", pod: kafka, log: noMetaLogged, want: "no log directory is formatted"},
 		{name: "full claim", pod: kafka, log: fullDisk("/data1/log"), want: "pod kafka-0: claim data-1 is full"},
-		{name: "full /tmp", pod: kafka, log: fullDisk("/tmp/x"), want: "Kafka exited with an error"},
+		{name: "full /tmp", pod: kafka, log: fullDisk("/tmp/x"), want: "pod kafka-0: a disk is full"},
 		{
 			name:   "out of memory",
 			pod:    kafka,

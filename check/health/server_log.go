@@ -120,13 +120,16 @@ func reportLogErrors(p *check.Pass, rule *finding.Rule, log *collect.ServerLog, 
 	}
 
 	for _, logged := range log.Errors.Value {
-		f := rule.At(finding.Place{File: log.Path}, "%s reports a problem", logName(logged, owner))
-		if rule == nodeLog && logged.NonFatal && logged.LacksReplicas {
+		var f finding.Finding
+		switch {
+		case rule == nodeLog && logged.NonFatal && logged.LacksReplicas:
 			f = failedWritesFinding(log, logged, owner)
-		}
-		f = explainLogged(f, logged)
-		if rule == nodeStopped && logged.NonFatal {
+		case rule == nodeStopped && logged.NonFatal:
+			f = rule.At(finding.Place{File: log.Path}, "%s has stopped without logging a fatal error", owner)
+			f = explainLogged(f, logged)
 			f.Why = whyNoFatalError(logged)
+		default:
+			f = loggedFinding(rule, log, logged, owner)
 		}
 		if logged.Harmless {
 			f.Severity = finding.Warning
@@ -153,29 +156,49 @@ func reportRecurringMessages(p *check.Pass, log *collect.ServerLog, owner string
 		if slices.ContainsFunc(reported, recurring.IsSameMessage) {
 			continue
 		}
-		place := finding.Place{File: log.Path}
-		name := logName(recurring, owner)
 
 		var f finding.Finding
 		switch {
 		case recurring.Count == 0:
-			f = loggedFault.At(place, "%s reports a lasting problem", name)
+			f = loggedFinding(loggedFault, log, recurring, owner)
 		case recurring.LacksReplicas:
 			f = failedWritesFinding(log, recurring, owner)
 			f.Message += " " + describeRepetition(recurring)
+		case recurring.Headline == "":
+			f = repeatedLogMessage.At(finding.Place{File: log.Path}, "%s has the same message %s",
+				logName(recurring, owner), describeRepetition(recurring))
+			f = explainLogged(f, recurring)
 		default:
-			f = repeatedLogMessage.At(place, "%s has the same message %s", name, describeRepetition(recurring))
+			f = loggedFinding(repeatedLogMessage, log, recurring, owner).
+				WithEvidence("the message appears " + describeRepetition(recurring))
 		}
-		p.Report(explainLogged(f, recurring))
+		p.Report(f)
 	}
 	for _, companion := range log.Companions {
 		reportRecurringMessages(p, companion, owner, nil)
 	}
 }
 
+// loggedFinding returns a finding whose headline names the fault behind a logged message. owner is
+// empty if the node is unknown.
+func loggedFinding(rule *finding.Rule, log *collect.ServerLog, logged collect.LogError, owner string) finding.Finding {
+	place := finding.Place{File: log.Path}
+	if logged.Headline == "" {
+		return explainLogged(rule.At(place, "%s has an unrecognized error", logName(logged, owner)), logged)
+	}
+
+	f := explainLogged(rule.At(place, "%s", logged.Headline), logged)
+	if source := cmp.Or(logged.Source, owner); source != "" {
+		f.Message = source + ": " + f.Message
+	}
+	f.Why = cmp.Or(logged.Details, rule.Why)
+	return f
+}
+
 // failedWritesFinding returns the finding for a message about writes that were not replicated.
 func failedWritesFinding(log *collect.ServerLog, logged collect.LogError, owner string) finding.Finding {
-	return writesNotReplicated.At(finding.Place{File: log.Path}, "%s reports failed writes", logName(logged, owner))
+	f := writesNotReplicated.At(finding.Place{File: log.Path}, "%s reports failed writes", logName(logged, owner))
+	return explainLogged(f, logged)
 }
 
 // isUnknownMessage reports whether f quotes a logged message that kraftctl cannot explain.
@@ -191,7 +214,9 @@ func mergeLoggedWarnings(findings []finding.Finding) []finding.Finding {
 	for _, f := range findings {
 		isMergeable := check.HasRule(f, repeatedLogMessage, loggedFault, writesNotReplicated) && !isUnknownMessage(f)
 		index := slices.IndexFunc(merged, func(first finding.Finding) bool {
-			return isMergeable && first.Rule == f.Rule && first.Why == f.Why && first.Cluster == f.Cluster
+			// The headlines name different nodes, so the explanation has to identify the fault.
+			isSameFault := first.Rule == f.Rule && first.Why == f.Why && first.Fix.Equal(f.Fix)
+			return isMergeable && isSameFault && first.Cluster == f.Cluster
 		})
 		switch {
 		case index < 0:
