@@ -139,7 +139,7 @@ var breakages = []breakage{
 	{
 		name:      "a corrupt file of a partition",
 		inject:    corruptPartitionMetadata,
-		wantFirst: `log-directory-offline: line 1: expected "version: 0", found "garbage"`,
+		wantFirst: "log-directory-offline: the partition.metadata of ",
 		repair:    startBroker13,
 	},
 	{

@@ -92,13 +92,13 @@ func checkRefusedAtStart(n *node, r *Rule) {
 	isVersionGuessed := n.src.Deployment != nil && n.src.Release == nil
 	for _, late := range n.LateFailures() {
 		if late.Stops {
-			r.at(n, late.Key, "Kafka will exit during startup because of %s", late.Key).
-				evidence("%s", late.Message).
+			r.at(n, late.Key, "%s", late.Headline).
+				evidence("Kafka's error: %s", late.Message).
 				severityIf(late.Removed && isVersionGuessed, finding.Warning).
 				advise("%s", late.Hint)
 		} else {
-			r.at(n, late.Key, "connections to listener %s will fail because of %s", late.Listener, late.Key).
-				evidence("%s", late.Message).
+			r.at(n, late.Key, "%s", late.Headline).
+				evidence("Kafka's error: %s", late.Message).
 				because("The node will start, but clients will not be able to use this listener.").
 				advise("%s", late.Hint)
 		}

@@ -20,7 +20,8 @@ func TestBadCRCIsDamage(t *testing.T) {
 	if got := requireFinding(t, report, "damage").Type; got != "bad-crc" {
 		t.Errorf("type of damage = %q, want bad-crc", got)
 	}
-	assertTextContains(t, report, "kraftctl inspect verify .", "lost from the metadata log: offset")
+	assertTextContains(t, report, "kraftctl inspect verify .", "CRC mismatch",
+		"warning: starting this node will delete metadata offsets 2 to 3 [damage]")
 }
 
 // Kafka rebuilds indexes and does not load superseded snapshots, so damage to those files

@@ -3,6 +3,7 @@
 package loading
 
 import (
+	"fmt"
 	"path/filepath"
 
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
@@ -15,8 +16,9 @@ import (
 
 func describeRejectedConfig(r *survey.Result, o survey.Obstacle) finding.Finding {
 	// Package validate registers and documents the rules for configurations.
-	rule := finding.Rule{Slug: o.Type, Why: startingStops}
-	f := rule.At(placeOf(o), "Kafka %s rejects the configuration: %s", r.Release, o.Cause)
+	rule := finding.Rule{Slug: o.Type}
+	f := rule.At(placeOf(o), "%s", o.Headline)
+	f.Why = fmt.Sprintf("Kafka %s will reject the configuration and exit during startup.", r.Release)
 	f.Fix = finding.Advice("Fix the errors that this command reports.").
 		Run(finding.NewCommand("kraftctl", "validate", o.File, "--kafka-version", r.Release.String()))
 	return f
@@ -31,16 +33,16 @@ func describeMetaProperties(r *survey.Result, o survey.Obstacle) finding.Finding
 			metalog.PartitionDir)
 		f.Fix = finding.Advice("To check these files too, pass the node's whole log directory.")
 	case survey.MetaMissing:
-		f = NotFormatted.At(placeOf(o), "the file is missing, so Kafka treats the directory as unformatted")
+		f = NotFormatted.At(placeOf(o), "meta.properties is missing, so Kafka treats the directory as unformatted")
 		f.Fix = finding.Casef("If the directory is a copy").Thenf("Copy meta.properties too.").
 			Casef("Otherwise").Thenf("Run 'kraftctl preflight' with the node's configuration file to get the fix.")
 	case survey.MetaUnparsable:
-		f = MetaProperties.At(placeOf(o), "cannot parse the file: %s", o.Cause)
+		f = MetaProperties.At(placeOf(o), "meta.properties is corrupt").WithEvidence(o.Cause)
 	case survey.MetaLacksNodeID:
-		f = MetaProperties.At(placeOf(o), "the file is corrupt; it has no node ID")
+		f = MetaProperties.At(placeOf(o), "meta.properties has no node ID")
 	default:
 		f = MetaProperties.At(placeOf(o),
-			"the file has version 0 (ZooKeeper mode), but Kafka %s requires version 1 in KRaft mode", r.Release)
+			"meta.properties has version 0 (ZooKeeper mode), but Kafka %s requires version 1 in KRaft mode", r.Release)
 		f.Fix = finding.Advice("Use Kafka 3.4 or later.")
 	}
 	return f
@@ -58,7 +60,8 @@ func DescribeForeignFile(path string) (finding.Finding, string) {
 }
 
 func describeCorruptBootstrap(r *survey.Result, o survey.Obstacle) finding.Finding {
-	f := bootstrapDamaged.At(placeOf(o), "the file is corrupt; it has no metadata.version record")
+	f := bootstrapDamaged.At(placeOf(o), "%s is corrupt; it has no metadata.version record",
+		filepath.Base(o.File))
 	if r.InitializesLog {
 		f.Fix = formatAgainFix(r, finding.Advice("Format the node again."))
 	} else {
@@ -69,7 +72,7 @@ func describeCorruptBootstrap(r *survey.Result, o survey.Obstacle) finding.Findi
 }
 
 func describeChangedVoters(r *survey.Result, o survey.Obstacle) finding.Finding {
-	f := VotersChanged.At(placeOf(o), "the file lists voters %s, but controller.quorum.voters has %s",
+	f := VotersChanged.At(placeOf(o), "quorum-state lists voters %s, but controller.quorum.voters has %s",
 		text.IDList(r.RecordedVoters), text.IDList(r.ConfiguredVoters))
 	f.Fix = finding.Forbidf(finding.Action{}, "Do not change controller.quorum.voters or quorum-state yet.").
 		Thenf("The safe fix depends on the other controllers. To query them, run this on the node's host.").
@@ -79,6 +82,10 @@ func describeChangedVoters(r *survey.Result, o survey.Obstacle) finding.Finding 
 
 func describeDamage(r *survey.Result, o survey.Obstacle) finding.Finding {
 	f := Damage.At(placeOf(o), "%s", o.Cause)
+	if o.Headline != "" {
+		f.Message = o.Headline
+		f = f.WithEvidence(o.Cause)
+	}
 	f.Fix = damageFix(r, o)
 
 	// If the fix repairs a file that stops the node, the details change nothing.

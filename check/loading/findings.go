@@ -50,7 +50,9 @@ func summarize(r *survey.Result, o survey.Obstacle, file string) string {
 func Describe(r *survey.Result, o survey.Obstacle) finding.Finding {
 	f := describeKind(r, o)
 	f.Fix = versionFix(r, o).Or(f.Fix)
-	if records := affectedRecords(o); records != "" {
+
+	// A damaged file has its own description of the records that are lost.
+	if records := affectedRecords(o); records != "" && o.Kind != survey.DamagedFile {
 		f.Evidence = slices.Concat([]string{"affects " + records}, f.Evidence)
 	}
 
@@ -120,7 +122,8 @@ func describeKind(r *survey.Result, o survey.Obstacle) finding.Finding {
 	case survey.BootstrapCorrupt:
 		return describeCorruptBootstrap(r, o)
 	case survey.QuorumVersion:
-		return quorumState.At(placeOf(o), "the file has data_version %d, but Kafka %s supports at most data_version %d",
+		return quorumState.At(placeOf(o),
+			"quorum-state has data_version %d, but Kafka %s supports at most data_version %d",
 			*o.RecordVersion, r.Release, o.Highest).
 			WithEvidence("Kafka 3.8 and later writes data_version 1 for a dynamic quorum")
 	case survey.VotersDiffer:

@@ -117,12 +117,12 @@ func TestFindingLocations(t *testing.T) {
 		{
 			name:  "missing file",
 			files: files{"meta.properties": ""},
-			want:  "meta.properties: error: the file is missing",
+			want:  "meta.properties: error: meta.properties is missing",
 		},
 		{
 			name:  "file without records",
 			files: files{quorumState: dataVersion7},
-			want: "quorum-state: error: the file has data_version 7, " +
+			want: "quorum-state: error: quorum-state has data_version 7, " +
 				"but Kafka 4.1 supports at most data_version 1",
 		},
 	}

@@ -25,7 +25,7 @@ func init() {
 // checkLogDamage reports corruption in the log on which the report is based.
 func checkLogDamage(p *check.Pass, s *zkmigration.State) {
 	for _, problem := range s.Problems {
-		f := loading.Damage.At(s.LogPlace(), "%s", problem)
+		f := loading.Damage.At(s.LogPlace(), "a part of the metadata log cannot be replayed").WithEvidence(problem)
 		f.Fix = finding.Advice("Run 'kraftctl inspect verify' to locate the corruption, " +
 			"or run this command with another node's log directory.")
 		p.Report(f)
@@ -64,7 +64,8 @@ func checkRejectedConfigs(p *check.Pass, s *zkmigration.State) {
 				continue // reported by checkUnresolvedConfigs
 			}
 			f := validate.KafkaRejects.Finding(finding.Place{File: c.File, Line: problem.Pos.Line},
-				"Kafka %s rejects the configuration: %s", s.Input.Release, problem.Message)
+				"%s", problem.Headline).
+				WithEvidence(fmt.Sprintf("Kafka %s rejects the configuration: %s", s.Input.Release, problem.Message))
 			f.Fix = finding.Advice(problem.Hint)
 			reportForNode(p, c.ID, f)
 		}

@@ -95,7 +95,8 @@ func checkDuplicateLogDirs(p *check.Pass, n *check.Node) {
 // component rejects when it starts.
 func checkSettingsRejectedLater(p *check.Pass, n *check.Node) {
 	for _, problem := range n.LateFailures() {
-		f := validate.RefusedAtStart.Finding(n.Place(problem.Key), "%s", problem.Message)
+		f := validate.RefusedAtStart.Finding(n.Place(problem.Key), "%s", problem.Headline).
+			WithEvidence("Kafka's error: " + problem.Message)
 		f.Key = problem.Key
 		f.Fix = finding.Advice(problem.Hint)
 		if problem.Stops {

@@ -148,19 +148,21 @@ func reportBadFile(p *check.Pass, n *check.Node, dir *collect.Directory, file co
 
 	switch file.Fault {
 	case collect.ReadFailed:
-		n.Offline[dir.Path] = offlineFinding(file.Path, file.Error,
-			finding.Advice("Check dmesg for disk errors, and repair or replace the disk."))
+		n.Offline[dir.Path] = offlineFinding(file.Path, "cannot read "+describeFile(file),
+			finding.Advice("Check dmesg for disk errors, and repair or replace the disk.")).WithEvidence(file.Error)
 	case collect.CorruptCheckpoint:
-		n.Offline[dir.Path] = offlineFinding(file.Path, file.Error, corruptCheckpointFix(p, n, dir, file.Path))
+		n.Offline[dir.Path] = offlineFinding(file.Path, describeFile(file)+" is corrupt",
+			corruptCheckpointFix(p, n, dir, file.Path)).WithEvidence(file.Error)
 	case collect.CorruptTopicIDFile:
-		n.Offline[dir.Path] = offlineFinding(file.Path, file.Error, writeTopicIDFix(p, n, dir, file.Path, file.Topic))
+		n.Offline[dir.Path] = offlineFinding(file.Path, describeFile(file)+" is corrupt",
+			writeTopicIDFix(p, n, dir, file.Path, file.Topic)).WithEvidence(file.Error)
 
 	case collect.EmptyTopicIDFile:
 		f := partitionFileDamaged.At(place, "partition.metadata is empty")
 		f.Fix = writeTopicIDFix(p, n, dir, file.Path, file.Topic)
 		p.Exit(n, f, `Cannot invoke "java.lang.CharSequence.length()" because "this.text" is null`)
 	case collect.NonNumericLeaderEpoch:
-		f := partitionFileDamaged.At(place, "%s", file.Error)
+		f := partitionFileDamaged.At(place, "%s is corrupt", describeFile(file)).WithEvidence(file.Error)
 		f.Fix = corruptCheckpointFix(p, n, dir, file.Path)
 		p.Exit(n, f, "NumberFormatException")
 		n.MarkFaulty(collect.KindReplicas)
@@ -178,6 +180,16 @@ func reportBadFile(p *check.Pass, n *check.Node, dir *collect.Directory, file co
 			Risky(risky.RenameForeignFile, risky.Observed{risky.FileNameIsForeign: true})
 		p.Report(f)
 	}
+}
+
+// describeFile returns a phrase such as "the leader-epoch-checkpoint of orders-1". A file that
+// belongs to no partition is described by its name.
+func describeFile(file collect.BadFile) string {
+	name := filepath.Base(file.Path)
+	if file.Topic == "" {
+		return name
+	}
+	return "the " + name + " of " + filepath.Base(filepath.Dir(file.Path))
 }
 
 // exitOnForeignFile reports a file in a partition's directory whose name Kafka cannot parse.

@@ -30,6 +30,7 @@ type Fault struct {
 // explain sets p.Kafka and p.Effect from the outcome of the simulation. p is a problem of f.
 func (s *startup) explain(f *verify.File, p *Fault) {
 	p.Kafka = p.text
+	p.Deleted = ""
 	p.Effect = Harmless
 
 	isInLog := f.Kind == metalog.Segment || f.Kind == metalog.Snapshot
@@ -114,5 +115,6 @@ func (s *startup) explainTruncation(p *Fault) {
 		return
 	}
 	p.Effect = Loses
-	p.Kafka += fmt.Sprintf("; %s unless another controller has them", s.describeLoss())
+	p.Deleted = s.deletedOffsets()
+	p.Kafka += fmt.Sprintf("; %s will be lost unless another controller has them", p.Deleted)
 }

@@ -50,8 +50,9 @@ func (s *startup) lostRecords() int64 {
 func (s *startup) describeStart() string {
 	switch {
 	case s.removesRecords():
-		return fmt.Sprintf("will start and resume at offset %d; %s unless another node has those records",
-			s.end, s.describeLoss())
+		return fmt.Sprintf(
+			"will start and resume at offset %d; %s will be lost unless another node has those records",
+			s.end, s.deletedOffsets())
 	case s.missingSegments:
 		return fmt.Sprintf("will start and resume at offset %d without the records of the missing segments", s.end)
 	default:
@@ -59,7 +60,7 @@ func (s *startup) describeStart() string {
 	}
 }
 
-// describeLoss names the offsets that recovery removes.
-func (s *startup) describeLoss() string {
-	return verify.FormatOffsets(s.end, s.lastOffset) + " will be lost"
+// deletedOffsets names the offsets that recovery removes.
+func (s *startup) deletedOffsets() string {
+	return verify.FormatOffsets(s.end, s.lastOffset)
 }

@@ -3,6 +3,7 @@ package verify
 import (
 	"errors"
 	"fmt"
+	"path/filepath"
 
 	"github.com/kraftctl/kraftctl/inspect/listing"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -64,10 +65,29 @@ type Problem struct {
 	// Kafka ...", as in "will rebuild the index". Package load sets it.
 	Kafka string `json:"consequence,omitempty"`
 
+	// Deleted names the offsets that Kafka deletes at startup because of this problem, as in
+	// "offsets 3 to 9", or is empty. They include those of Lost. Package load sets it.
+	Deleted string `json:"-"`
+
 	// FailsBatchCheck is true if a batch of a segment has an invalid size or CRC.
 	FailsBatchCheck bool `json:"-"`
 	// OutOfRange is set if a batch ends with an offset that its segment cannot contain.
 	OutOfRange *int64 `json:"-"`
+}
+
+// Headline names the fault of the file at path. It returns "" if Message already does that, and is
+// not the error of a parser.
+func (p *Problem) Headline(path string) string {
+	name := filepath.Base(path)
+	switch p.Kind {
+	case metalog.BadCRC, metalog.BadLength, metalog.BadMagic:
+		return name + " has a corrupt record batch"
+	case metalog.Undecodable, InvalidText:
+		return name + " has a record that cannot be decoded"
+	case Unreadable:
+		return name + " is corrupt or unreadable"
+	}
+	return ""
 }
 
 // newProblem converts damage to a Problem.

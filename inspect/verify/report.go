@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -87,6 +88,7 @@ func (r *Report) KeepOnlyBatchProblems() {
 
 		for _, p := range f.Problems {
 			p.Kafka = ""
+			p.Deleted = ""
 		}
 		r.Valid = r.Valid && f.Verdict != Damaged
 	}
@@ -141,8 +143,12 @@ func (f *File) writeText(b *strings.Builder) {
 	b.WriteString("\n")
 
 	for _, p := range f.Problems {
-		fmt.Fprintf(b, "           %s: %s%s\n", p.Kind, p.formatLocation(), p.Message)
-		if p.Lost != "" {
+		headline := p.Headline(f.Path)
+		fmt.Fprintf(b, "           %s: %s%s\n", p.Kind, p.formatLocation(), cmp.Or(headline, p.Message))
+		if headline != "" {
+			fmt.Fprintf(b, "             %s\n", p.Message)
+		}
+		if p.Lost != "" && p.Deleted == "" {
 			fmt.Fprintf(b, "             cannot be read: %s\n", p.Lost)
 		}
 		if p.Kafka != "" {
@@ -159,13 +165,13 @@ func (f *File) writeText(b *strings.Builder) {
 }
 
 // formatLocation returns a prefix such as "byte 61, offset 3: ", or "" if the problem
-// has no location.
+// has no location. It omits the offsets if a later line names those that are lost.
 func (p *Problem) formatLocation() string {
 	var parts []string
 	if p.Position >= 0 {
 		parts = append(parts, fmt.Sprintf("byte %d", p.Position))
 	}
-	if p.FirstOffset >= 0 {
+	if p.FirstOffset >= 0 && p.Lost == "" && p.Deleted == "" {
 		parts = append(parts, FormatOffsets(int64(p.FirstOffset), int64(p.LastOffset)))
 	}
 	if len(parts) == 0 {

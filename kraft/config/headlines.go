@@ -42,7 +42,7 @@ func (c *checker) headline(problem *Problem) string {
 	case problem.Code == ControllerIsNoVoter:
 		return fmt.Sprintf("controller %d is not in %s", c.integer("node.id"), votersKey)
 	case problem.Code == MigrationIncomplete:
-		return problem.Key + " is missing or invalid for a ZooKeeper migration"
+		return problem.Key + " must be set for a ZooKeeper migration"
 	case problem.Code == PortOutOfRange:
 		return "invalid port in " + problem.Key
 	case !c.IsSet(problem.Key):

@@ -42,7 +42,27 @@ func (n *Node) LateFailures() []LateFailure {
 	for _, name := range slices.Compact(names) {
 		found = append(found, n.listenerFailures(name)...)
 	}
+
+	for _, failure := range found {
+		failure.Headline = failure.headline()
+	}
 	return found
+}
+
+// headline returns the headline that the check has set, or else a general one.
+func (f LateFailure) headline() string {
+	switch {
+	case f.Headline != "":
+		return f.Headline
+	case f.Stops:
+		return "invalid value for " + f.Key
+	}
+	return "connections to listener " + f.Listener + " will fail because of " + f.Key
+}
+
+// missingClassHeadline returns the headline for a key that names a class that Kafka does not have.
+func missingClassHeadline(key string) string {
+	return key + " names a class that does not exist"
 }
 
 // componentProblems returns the exceptions that components other than the listeners throw
@@ -74,9 +94,10 @@ func (n *Node) superUserProblems() []*Problem {
 		return nil
 	}
 	return []*Problem{{
-		Key:     "super.users",
-		Message: "expected a string in format principalType:principalName but got " + user,
-		Hint:    "add the principal type in super.users, as in User:" + user,
+		Key:      "super.users",
+		Headline: "an entry in super.users has no principal type",
+		Message:  "expected a string in format principalType:principalName but got " + user,
+		Hint:     "add the principal type in super.users, as in User:" + user,
 	}}
 }
 
@@ -151,9 +172,10 @@ func (n *Node) builtInClassProblems() []*Problem {
 			continue
 		}
 		problems = append(problems, &Problem{
-			Key:     builtIn.key,
-			Message: "ClassNotFoundException: " + class,
-			Hint:    "correct the class name in " + builtIn.key + "; Kafka's built-in class is " + builtIn.class,
+			Key:      builtIn.key,
+			Headline: missingClassHeadline(builtIn.key),
+			Message:  "ClassNotFoundException: " + class,
+			Hint:     "correct the class name in " + builtIn.key + "; Kafka's built-in class is " + builtIn.class,
 		})
 	}
 	return problems

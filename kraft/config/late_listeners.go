@@ -47,10 +47,11 @@ func (n *Node) saslFailure(listener string) (LateFailure, bool) {
 		value := n.originals[key]
 		if n.Release >= release.V4_0 && strings.HasPrefix(value, removedOAuthPackage) {
 			problem := &Problem{
-				Key:     key,
-				Message: classNotFound(value),
-				Pos:     n.Pos(key),
-				Hint:    movedOAuthClassHint(value),
+				Key:      key,
+				Headline: missingClassHeadline(key),
+				Message:  classNotFound(value),
+				Pos:      n.Pos(key),
+				Hint:     movedOAuthClassHint(value),
 			}
 			return LateFailure{Problem: problem, Listener: listener, Stops: true, Removed: true}, true
 		}
@@ -109,9 +110,10 @@ func findUnknownLoginModule(key, value string) *Problem {
 		return nil
 	}
 	return &Problem{
-		Key:     key,
-		Message: "No LoginModule found for " + login.Module,
-		Hint:    "correct the login module in " + key + "; Kafka provides " + loginPackage + text.Or(loginModules),
+		Key:      key,
+		Headline: missingClassHeadline(key),
+		Message:  "No LoginModule found for " + login.Module,
+		Hint:     "correct the login module in " + key + "; Kafka provides " + loginPackage + text.Or(loginModules),
 	}
 }
 

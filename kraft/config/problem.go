@@ -16,7 +16,8 @@ type Problem struct {
 	Pos     Position // the position to show; zero if the cause is not in the file
 	Hint    string   // how to fix the problem, in one or two sentences
 
-	// Headline states the fault in a short sentence of our own. It is set in the problems of a [Verdict].
+	// Headline states the fault in a short sentence of our own. It is set in the problems
+	// of a [Verdict] and of a [LateFailure].
 	Headline string
 }
 

@@ -84,8 +84,9 @@ func (n *Node) tieredStorageProblems() []*Problem {
 	problems := n.localRetentionProblems()
 	if n.Release >= release.V3_6 && !n.IsSet("remote.log.storage.manager.class.name") {
 		return append(problems, &Problem{
-			Key:     tieredKey,
-			Message: "java.lang.NullPointerException",
+			Key:      tieredKey,
+			Headline: "tiered storage is enabled, but remote.log.storage.manager.class.name is not set",
+			Message:  "java.lang.NullPointerException",
 			Hint: "set remote.log.storage.manager.class.name to the tiered storage plugin's class, and " +
 				"remote.log.storage.manager.class.path to its JAR files",
 		})
@@ -95,9 +96,10 @@ func (n *Node) tieredStorageProblems() []*Problem {
 	listenerHint := "set " + RemoteMetadataListenerKey + " to a broker listener, such as " + n.InterBrokerListenerName
 	if n.LacksRemoteMetadataAddress() && n.ExitsWithoutRemoteMetadata() {
 		return append(problems, &Problem{
-			Key:     tieredKey,
-			Message: "Stopping the server as it failed to initialize topic-based RLMM resources",
-			Hint:    listenerHint,
+			Key:      tieredKey,
+			Headline: "tiered storage is enabled, but " + RemoteMetadataListenerKey + " is not set",
+			Message:  "Stopping the server as it failed to initialize topic-based RLMM resources",
+			Hint:     listenerHint,
 		})
 	}
 

@@ -71,7 +71,7 @@ func findConfigObstacles(configs []*zkmigration.Config) []finding.Finding {
 			f.Fix = finding.Advice("Migrate the broker to KRaft on Kafka 3.9.")
 		case refusal != nil:
 			f = validate.KafkaRejects.Finding(finding.Place{File: c.File, Line: refusal.Pos.Line},
-				"Kafka 4.0 rejects the configuration: %s", refusal.Message)
+				"%s", refusal.Headline).WithEvidence("Kafka 4.0 rejects the configuration: " + refusal.Message)
 			f.Fix = finding.Advice(refusal.Hint)
 		default:
 			continue

@@ -31,10 +31,9 @@ var (
 
 	// uncontrolledText matches the parts of a headline whose length kraftctl does not control.
 	uncontrolledText = regexp.MustCompile(strings.Join([]string{
-		`rejects the configuration: .*`, // a message of Kafka
-		`"[^"]*"`,                       // quoted text
-		`\S*[/\\]\S*`,                   // a path
-		`\S+\.(properties|ya?ml)\S*`,    // the name of a configuration file
+		`"[^"]*"`,                    // quoted text
+		`\S*[/\\]\S*`,                // a path
+		`\S+\.(properties|ya?ml)\S*`, // the name of a configuration file
 	}, "|"))
 )
 

@@ -197,6 +197,7 @@ var Table = []Key{
 	{"hasMajority", Bool, "whether a majority of the voters remains"},
 	{"hash", Text, "the SHA-256 of a plan"},
 	{"hazard", Text, "why a node must not start"},
+	{"headline", Text, "a short sentence that names a fault"},
 	{"helpTopic", Text, "the page of 'kraftctl help' that has the background"},
 	{"hidden", Texts, "data that a Kafka version does not see"},
 	{"highWatermark", Number, "the offset below which all records are committed"},

@@ -26,6 +26,7 @@ func (c *surveyor) checkConfig(verdict *config.Verdict) {
 	}
 
 	o := ConfigRejected.in(verdict.Node.File)
+	o.Headline = verdict.Refusal.Headline
 	o.Cause = fmt.Sprint(verdict.Refusal)
 	o.Type = verdict.Refusal.Rule()
 	o.Log = []string{verdict.Refusal.Message}

@@ -109,13 +109,17 @@ func (c *surveyor) reportDamagedFile(file load.DamagedFile) {
 // damageObstacle describes a problem in the file at path.
 func damageObstacle(path string, problem *verify.Problem) Obstacle {
 	o := DamagedFile.in(path)
+	o.Headline = problem.Headline(path)
 	o.Cause = problem.Message
 	o.Type = string(problem.Kind)
 	if problem.FirstOffset >= 0 {
 		o.Offset = new(int64(problem.FirstOffset))
 	}
 
-	if problem.Lost != "" {
+	if problem.Deleted != "" {
+		o.Headline = "starting this node will delete metadata " + problem.Deleted
+		o.Cause = "the segment is corrupt: " + problem.Message
+	} else if problem.Lost != "" {
 		o.Details = append(o.Details, "lost from the metadata log: "+problem.Lost)
 	}
 	o.Details = append(o.Details, "at startup, Kafka "+problem.Kafka)

@@ -41,7 +41,7 @@ type Kind string
 
 // The kinds of obstacles. A comment names the fields that are specific to the kind.
 const (
-	ConfigRejected   Kind = "config-rejected" // Cause, Type
+	ConfigRejected   Kind = "config-rejected" // Headline, Cause, Type
 	PartitionOnly    Kind = "partition-only"
 	MetaMissing      Kind = "meta-missing"
 	MetaUnparsable   Kind = "meta-unparsable" // Cause
@@ -66,7 +66,7 @@ const (
 	MigrationUnfinished Kind = "migration-unfinished" // Cause is the state
 	ZooKeeperBroker     Kind = "zookeeper-broker"
 	InconsistentRecord  Kind = "inconsistent-record" // Cause
-	DamagedFile         Kind = "damaged-file"        // Cause, Type, Details
+	DamagedFile         Kind = "damaged-file"        // Headline, Cause, Type, Details
 	TopicConfig         Kind = "topic-config"
 )
 
@@ -116,6 +116,9 @@ type Obstacle struct {
 	Role   Role   `json:"role"`
 	File   string `json:"file,omitempty"`
 	Cause  string `json:"message,omitempty"` // the underlying error or value; see [Kind]
+
+	// Headline names the fault if Cause does not, because Cause is the error of a parser or of Kafka.
+	Headline string `json:"headline,omitempty"`
 
 	// These fields describe the affected records, if any. The offsets are nil in a snapshot.
 	Count           int64  `json:"recordCount,omitempty"`
