@@ -100,29 +100,36 @@ type topicScanner struct {
 // Work collects the topics in a chunk.
 func (s *topicScanner) Work(c *metalog.Chunk) error {
 	s.found = s.found[:0]
-	return c.Entries(func(e *metalog.Entry) bool {
-		isIntactBatch := e.Batch.Data != nil && e.Damage == nil
-		if !isIntactBatch || e.Batch.Control() {
-			return true
-		}
+	return c.UnverifiedBatches(s.scanBatch)
+}
 
-		s.records.Start(&e.Batch.Batch, e.Batch.Data)
-		s.view.batch = &e.Batch
-		for s.records.Next() {
-			s.view.rec = s.records.Record()
+// scanBatch collects the topics in a batch, unless its CRC is wrong.
+func (s *topicScanner) scanBatch(b *metalog.Batch) {
+	if b.Control() {
+		return
+	}
+
+	countBefore := len(s.found)
+	isMetadataLog := s.view.stateDecoder == nil
+	s.view.batch = b
+	s.records.Start(&b.Batch, b.Data)
+	for s.records.Next() {
+		rec := s.records.Record()
+		if !isMetadataLog || b.TypeOf(rec).Number == topicRecordKey {
+			s.view.rec = rec
 			s.collect(&s.view)
 		}
-		return true
-	})
+	}
+
+	// Few batches have a topic, so the CRC is verified last.
+	if len(s.found) > countBefore && record.CheckCRC(b.Data) != nil {
+		s.found = s.found[:countBefore]
+	}
 }
 
 // collect keeps the topics for which r has both a name and an ID.
 func (s *topicScanner) collect(r *recordView) {
 	r.identify()
-	isMetadataLog := r.stateDecoder == nil
-	if isMetadataLog && r.typ.Number != topicRecordKey {
-		return
-	}
 	r.decode()
 
 	if topic, ok := r.value.Record.(*metadata.TopicRecord); ok {
@@ -152,7 +159,7 @@ func (s *topicScanner) Deliver() (bool, error) {
 	for _, rec := range s.found {
 		s.names.add(&rec)
 		if s.topic != nil && s.topic.matchesRecord(&rec) {
-			s.topic.ids[rec.TopicId] = true
+			s.topic.ids.Add(rec.TopicId)
 			s.topic.names[rec.Name] = true
 		}
 	}

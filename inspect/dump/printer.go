@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
@@ -22,6 +23,11 @@ type printer struct {
 	err     error              // from the jq query
 
 	count int64 // the number of records or batches that this printer has printed
+
+	// unprinted is the current batch until its line has been printed. A filter usually rejects
+	// all records of a batch, so the line is formatted only when it is needed.
+	unprinted *metalog.Entry
+	topics    *metadata.TopicFilter // for the current batch; may be nil
 
 	// Memory that is reused for each batch or record.
 	records      record.Iterator
@@ -90,29 +96,40 @@ func (p *printer) printEntry(e *metalog.Entry) {
 		return
 	}
 
-	// A snapshot's batch can be several megabytes. Grow the buffer for it in one step.
-	const outputBytesPerInputByte = 4 // an estimate
-	p.out = slices.Grow(p.out, outputBytesPerInputByte*len(e.Batch.Data))
-
 	start := len(p.out)
-	p.printBatchHeader(e)
+	p.unprinted = e
 	if opts.HeadersOnly {
+		p.printBatchHeader()
 		p.commitAt(start, e.Batch.BaseOffset)
 		return
 	}
 
-	// Remove the batch's line again if the filter rejects all its records. The compact format
+	printsAllRecords := !opts.Filter.selectsRecords()
+	if printsAllRecords {
+		// A snapshot's batch can be several megabytes. Grow the buffer for it in one step.
+		const outputBytesPerInputByte = 4 // an estimate
+		p.out = slices.Grow(p.out, outputBytesPerInputByte*len(e.Batch.Data))
+		p.printBatchHeader() // even if the batch has no records
+	}
+
+	// Remove the batch's line again if [Filter.Grep] rejects all its records. The compact format
 	// has no such line.
 	countBefore := p.count
 	p.printRecords(e)
-	allRejected := p.count == countBefore && opts.Filter.selectsRecords()
+	allRejected := p.count == countBefore && !printsAllRecords
 	if allRejected && !opts.Compact {
 		p.out = p.out[:start]
 	}
 }
 
-// printBatchHeader prints the line that describes a batch, if the format has one.
-func (p *printer) printBatchHeader(e *metalog.Entry) {
+// printBatchHeader prints the line that describes the current batch once, if the format has one.
+func (p *printer) printBatchHeader() {
+	e := p.unprinted
+	if e == nil {
+		return
+	}
+	p.unprinted = nil
+
 	opts := &p.dumper.opts
 	isDamaged := e.Damage != nil
 	switch {
@@ -143,6 +160,7 @@ func (p *printer) addDamage(d *metalog.Damage) {
 func (p *printer) printRecords(e *metalog.Entry) {
 	p.view.batch = &e.Batch
 	p.view.isDamaged = e.Damage != nil
+	p.topics = p.dumper.opts.Filter.Topic.filterFor(&p.view)
 	p.records.Start(&e.Batch.Batch, e.Batch.Data)
 
 	var parsed int64
@@ -162,8 +180,10 @@ func (p *printer) printRecords(e *metalog.Entry) {
 func (p *printer) printRecordsForward() (parsed int64) {
 	for !p.dumper.reachedLimit() && p.records.Next() {
 		parsed++
-		p.view.rec = p.records.Record()
-		p.printRecord()
+		if rec := p.records.Record(); !p.isOtherTopic(rec) {
+			p.view.rec = rec
+			p.printRecord()
+		}
 	}
 	return parsed
 }
@@ -173,6 +193,11 @@ func (p *printer) printRecordsForward() (parsed int64) {
 func (p *printer) printRecordsBackward() (parsed int64) {
 	p.buffered = p.buffered[:0]
 	for !p.dumper.reachedLimit() && p.records.Next() {
+		parsed++
+		if p.isOtherTopic(p.records.Record()) {
+			continue
+		}
+
 		// The iterator reuses the record and its list of headers.
 		rec := *p.records.Record()
 		rec.Headers = slices.Clone(rec.Headers)
@@ -183,7 +208,12 @@ func (p *printer) printRecordsBackward() (parsed int64) {
 		p.view.rec = &p.buffered[i]
 		p.printRecord()
 	}
-	return int64(len(p.buffered))
+	return parsed
+}
+
+// isOtherTopic reports whether [Filter.Topic] rejects rec without decoding it.
+func (p *printer) isOtherTopic(rec *record.Record) bool {
+	return p.topics != nil && p.topics.Excludes(rec.Value)
 }
 
 // selectRecord decodes as much of the record in p.view as is needed, and reports whether
@@ -254,6 +284,8 @@ func (p *printer) printRecord() {
 		p.compactRecord()
 		return
 	}
+
+	p.printBatchHeader()
 
 	r := &p.view
 	start := len(p.out)

@@ -3,6 +3,7 @@ package dump
 import (
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -22,28 +23,37 @@ var topicRecordKey = (*metadata.TopicRecord)(nil).APIKey()
 // A Topic selects topics by name, ID or glob pattern. A name can stand for several IDs if
 // the topic was deleted and created again.
 type Topic struct {
-	glob  string
-	names map[string]bool        // the set of selected names
-	ids   map[metadata.UUID]bool // the set of selected IDs
+	glob  string               // empty if the pattern has no special characters
+	names map[string]bool      // the set of selected names
+	ids   metadata.TopicFilter // the set of selected IDs
+
+	// decodesAll disables [Topic.filterFor], so that tests can compare the results.
+	decodesAll bool
 }
 
 // NewTopic returns a selector for a topic name, topic ID or glob pattern. Call [LearnTopics] to
 // resolve it to the names and IDs in a log.
 func NewTopic(pattern string) *Topic {
-	t := &Topic{glob: pattern, names: map[string]bool{pattern: true}, ids: map[metadata.UUID]bool{}}
+	t := &Topic{names: map[string]bool{pattern: true}}
+	if strings.ContainsAny(pattern, `*?[\`) {
+		t.glob = pattern
+	}
 	if id, err := clusterid.Parse(pattern); err == nil {
-		t.ids[id] = true
+		t.ids.Add(id)
 	}
 	return t
 }
 
 // HasID reports whether t has at least one topic ID, either given or found by [LearnTopics].
-func (t *Topic) HasID() bool { return len(t.ids) > 0 }
+func (t *Topic) HasID() bool { return t.ids.Len() > 0 }
 
 // matchesName reports whether t selects the topic with the given name.
 func (t *Topic) matchesName(name string) bool {
 	if t.names[name] {
 		return true
+	}
+	if t.glob == "" {
+		return false
 	}
 	matches, err := path.Match(t.glob, name)
 	return err == nil && matches // a malformed pattern matches nothing
@@ -51,21 +61,30 @@ func (t *Topic) matchesName(name string) bool {
 
 // matchesAny reports whether t selects any of the topics with the given names or IDs.
 func (t *Topic) matchesAny(names []string, ids []metadata.UUID) bool {
-	return slices.ContainsFunc(names, t.matchesName) ||
-		slices.ContainsFunc(ids, func(id metadata.UUID) bool { return t.ids[id] })
+	return slices.ContainsFunc(names, t.matchesName) || slices.ContainsFunc(ids, t.ids.Has)
+}
+
+// filterFor returns the filter that rejects records of the batch in r without decoding them, or nil
+// if there is none. t may be nil.
+func (t *Topic) filterFor(r *recordView) *metadata.TopicFilter {
+	hasMetadataRecords := r.stateDecoder == nil && !r.batch.Control()
+	if t == nil || t.decodesAll || !hasMetadataRecords {
+		return nil
+	}
+	return &t.ids
 }
 
 // matchesRecord reports whether rec refers to a selected topic.
 func (t *Topic) matchesRecord(rec metadata.Record) bool {
 	switch r := rec.(type) {
 	case *metadata.TopicRecord:
-		return t.ids[r.TopicId] || t.matchesName(r.Name)
+		return t.ids.Has(r.TopicId) || t.matchesName(r.Name)
 	case *metadata.PartitionRecord:
-		return t.ids[r.TopicId]
+		return t.ids.Has(r.TopicId)
 	case *metadata.PartitionChangeRecord:
-		return t.ids[r.TopicId]
+		return t.ids.Has(r.TopicId)
 	case *metadata.RemoveTopicRecord:
-		return t.ids[r.TopicId]
+		return t.ids.Has(r.TopicId)
 	case *metadata.ClearElrRecord:
 		return t.matchesName(r.TopicName)
 	case *metadata.ConfigRecord:

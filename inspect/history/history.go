@@ -53,12 +53,23 @@ func Replay(
 	log *metalog.Log, path string, within metalog.Range,
 	onDamage func(*metalog.Damage), onChange func(*Change) error,
 ) (metalog.Extensions, error) {
+	const skipsRecords = true
+	return replay(log, path, within, skipsRecords, onDamage, onChange)
+}
+
+// replay implements [Replay]. Tests pass false for skipsRecords to compare the results.
+func replay(
+	log *metalog.Log, path string, within metalog.Range, skipsRecords bool,
+	onDamage func(*metalog.Damage), onChange func(*Change) error,
+) (metalog.Extensions, error) {
 	span, err := within.Span(log)
 	if err != nil {
 		return nil, err
 	}
 	w := newWatcher(path, onChange)
-	span.Skip = w.canSkip
+	if skipsRecords {
+		span.Skip = w.canSkip
+	}
 
 	for step, err := range log.Replay(span) {
 		if damage, ok := errors.AsType[*metalog.Damage](err); ok {

@@ -24,8 +24,7 @@ type watcher struct {
 	// irrelevantTypes has the API keys of the record types that cannot affect the path.
 	irrelevantTypes map[int16]bool
 	// relevantTopics has the IDs of the topics whose partitions can affect the path.
-	relevantTopics map[metadata.UUID]bool
-	decoder        metadata.Decoder
+	relevantTopics metadata.TopicFilter
 }
 
 func newWatcher(path string, onChange func(*Change) error) *watcher {
@@ -34,8 +33,8 @@ func newWatcher(path string, onChange func(*Change) error) *watcher {
 		onChange:        onChange,
 		builder:         image.NewBuilder(image.Options{}),
 		irrelevantTypes: map[int16]bool{},
-		relevantTopics:  map[metadata.UUID]bool{},
 	}
+	w.relevantTopics.Selects = w.isRelevantTopic
 	for _, recordType := range metadata.Types() {
 		w.irrelevantTypes[recordType.APIKey] = w.isIrrelevantType(recordType.New())
 	}
@@ -46,6 +45,11 @@ func newWatcher(path string, onChange func(*Change) error) *watcher {
 // watched path. The fields of sample are empty, so only the top-level directories of the paths
 // that it affects are meaningful.
 func (w *watcher) isIrrelevantType(sample metadata.Record) bool {
+	// The deletion of a topic also removes its configuration, which it finds by the topic's name.
+	if _, isTopic := sample.(*metadata.TopicRecord); isTopic {
+		return false
+	}
+
 	affected := w.builder.Image().AffectedPaths(sample)
 	if len(affected) == 0 {
 		return false // the sample reveals nothing about its type
@@ -76,38 +80,22 @@ func (w *watcher) overlaps(path string) bool {
 	return IsAtOrBelow(path, w.path) || IsAtOrBelow(w.path, path)
 }
 
-// canSkip reports whether an encoded record does not have to be replayed. Most records of a log
-// concern the partitions of other topics, and no other state depends on those.
-//
-// canSkip must see the records in log order, because it learns from each TopicRecord
-// whether the later records of that topic are relevant.
+// canSkip reports whether an encoded record does not have to be replayed. It must see the
+// records in log order; see [metadata.TopicFilter.Skip].
 func (w *watcher) canSkip(value []byte) bool {
-	if topicID, _, ok := metadata.PartitionOf(value); ok {
-		return !w.relevantTopics[topicID]
+	if w.relevantTopics.Skip(value) {
+		return true
 	}
 
 	// An encoded record starts with one byte for the frame version, followed by the API key.
+	// A record that may be malformed or unknown is replayed, so that it is reported.
 	const apiKeyIndex = 1
-	if len(value) <= apiKeyIndex {
-		return false
-	}
-	apiKey := int16(value[apiKeyIndex])
-	if apiKey != (*metadata.TopicRecord)(nil).APIKey() {
-		return w.irrelevantTypes[apiKey]
-	}
-
-	w.trackTopic(value)
-	return false
+	return len(value) > apiKeyIndex && w.irrelevantTypes[int16(value[apiKeyIndex])] && metadata.IsCertainlyValid(value)
 }
 
-// trackTopic marks the topic of an encoded TopicRecord as relevant if it can affect the
-// watched path.
-func (w *watcher) trackTopic(value []byte) {
-	rec, _, _ := w.decoder.Decode(value) // Replay decodes the record again and reports errors
-	topic, ok := rec.(*metadata.TopicRecord)
-	if ok && slices.ContainsFunc(w.builder.Image().AffectedPaths(topic), w.overlaps) {
-		w.relevantTopics[topic.TopicId] = true
-	}
+// isRelevantTopic reports whether the partitions of a new topic can affect the watched path.
+func (w *watcher) isRelevantTopic(topic *metadata.TopicRecord) bool {
+	return slices.ContainsFunc(w.builder.Image().AffectedPaths(topic), w.overlaps)
 }
 
 // apply replays one record and reports how it changes the watched path.

@@ -103,9 +103,12 @@ func (o *observer) advance(step *metalog.Step, isSelected bool) {
 func (o *observer) observeTransition(t *image.Transition, isSelected bool) {
 	o.consumed.Record = &t.Record
 	o.advance(&o.consumed, isSelected)
-	if t.IsNew {
+	switch {
+	case t.Topic == nil:
+		// The record only shows that the leader was still writing.
+	case t.IsNew:
 		o.reportNewPartition(t.Topic, &t.After)
-	} else {
+	default:
 		o.reportTransition(t)
 	}
 	o.trackTerm()

@@ -127,7 +127,7 @@ func (r *partReader) finish() {
 // readPart passes the events of p to yield, and stores the resulting state, terms and health
 // samples in t. wantsMore is false after an error, or if yield returned false.
 func (t *Timeline) readPart(p *part, yield func(*Event) bool) (wantsMore bool, err error) {
-	reader := t.newPartReader(p, image.Options{}, yield)
+	reader := t.newPartReader(p, image.Options{PartitionsOf: t.newTopicFilter()}, yield)
 	o := reader.observer
 	t.builder = o.builder
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // This file selects the events of one topic or broker. Changes of partitions are selected
@@ -27,6 +28,17 @@ func (o *Options) wantsTopic(name string) bool {
 	}
 	matches, err := path.Match(o.Topic, name)
 	return err == nil && matches
+}
+
+// newTopicFilter returns a filter for one replay, or nil if the partitions of all topics are needed.
+func (t *Timeline) newTopicFilter() *metadata.TopicFilter {
+	// The health chart counts the partitions of all topics.
+	if t.opts.Topic == "" || t.tracksHealth || t.opts.replaysAllTopics {
+		return nil
+	}
+	return &metadata.TopicFilter{
+		Selects: func(topic *metadata.TopicRecord) bool { return t.opts.wantsTopic(topic.Name) },
+	}
 }
 
 // wantsBrokers reports whether [Options.Broker] selects a change that affects the given brokers.

@@ -15,7 +15,9 @@ import (
 
 // reportConfig reports a change of a dynamic configuration.
 func (o *observer) reportConfig(r *metadata.ConfigRecord) {
-	if !o.wants(ConfigChanged) {
+	// The description is expensive, so it is not built for a topic that is not selected.
+	isOtherTopic := r.ResourceType == image.TopicConfig && !o.opts.wantsTopic(r.ResourceName)
+	if !o.wants(ConfigChanged) || isOtherTopic {
 		return
 	}
 

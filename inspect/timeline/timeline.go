@@ -33,6 +33,8 @@ type Options struct {
 	recordsEdits bool // the caller needs the [Edit] of each event
 	// findsDepartures tells abrupt departures of brokers from unclear ones.
 	findsDepartures bool
+	// replaysAllTopics disables the [metadata.TopicFilter], so that tests can compare the results.
+	replaysAllTopics bool
 }
 
 // DefaultOptions returns options that select all events and fold changes within one second.

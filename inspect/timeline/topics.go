@@ -28,6 +28,10 @@ func (o *observer) openCreation() *Event {
 // reportTopicCreation adds a topic to a TopicCreated event, which the topic's
 // PartitionRecords will also join.
 func (o *observer) reportTopicCreation(r *metadata.TopicRecord) {
+	if !o.opts.wantsTopic(r.Name) {
+		o.lastCreated = nil // the previous topic is complete
+		return
+	}
 	name := strings.Clone(r.Name) // the record's buffer will be reused
 
 	isRecreation := o.deletedNames[name]
@@ -91,6 +95,10 @@ func (o *observer) reportTopicDeletion(r *metadata.RemoveTopicRecord) {
 			o.health.remove(&p)
 		}
 		o.sampleHealth()
+	}
+
+	if !o.opts.wantsTopic(topic.Name) {
+		return
 	}
 
 	if o.deletedNames == nil {

@@ -59,6 +59,13 @@ func (b *Builder) ConsumeObserved(r *metalog.Record, value []byte) bool {
 }
 
 func (b *Builder) consume(r *metalog.Record, value []byte, isObserved bool) bool {
+	// The filter must see every record, because a transaction can create a selected topic.
+	isOtherTopic := b.opts.PartitionsOf != nil && b.opts.PartitionsOf.Skip(value)
+	if isOtherTopic && !b.inTransaction {
+		b.drop(r, isObserved)
+		return true
+	}
+
 	topicID, number, isPartitionRecord := metadata.PartitionOf(value)
 	if !isPartitionRecord || b.inTransaction {
 		return false
@@ -75,6 +82,16 @@ func (b *Builder) consume(r *metalog.Record, value []byte, isObserved bool) bool
 		b.advanceProvenance()
 	}
 	return isConsumed
+}
+
+// drop advances past a record without applying it.
+func (b *Builder) drop(r *metalog.Record, isObserved bool) {
+	b.current = r
+	if isObserved {
+		b.applyPendingChanges() // their transitions come first
+		b.reportNoEffect(positionOf(r))
+	}
+	b.advanceProvenance()
 }
 
 // consumeNewPartition applies an encoded PartitionRecord, if it is valid and creates a partition
@@ -165,6 +182,9 @@ func (b *Builder) applyPendingChanges() {
 		c := &pending[i]
 		if c.target == nil {
 			b.reportUnknownPartition(c.topic, c.topicID, c.number)
+			if c.isObserved {
+				b.reportNoEffect(c.position)
+			}
 			continue
 		}
 		before := *c.target

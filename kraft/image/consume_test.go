@@ -183,6 +183,10 @@ func TestTransitionsMatchTheImage(t *testing.T) {
 	for seed := range uint64(300) {
 		var got, want []string
 		observed := image.NewBuilder(image.Options{OnTransition: func(t *image.Transition) {
+			if t.Topic == nil {
+				got = append(got, fmt.Sprintf("offset %d: no effect", t.Record.Offset))
+				return
+			}
 			got = append(got, describe(t.Record.Offset, t.Before, !t.IsNew), describe(t.Record.Offset, t.After, true))
 		}})
 		reference := image.NewBuilder(image.Options{})
@@ -205,6 +209,8 @@ func TestTransitionsMatchTheImage(t *testing.T) {
 				observed.Apply(record)
 			} else if exists {
 				want = append(want, describe(offset, before, existed), describe(offset, after, exists))
+			} else {
+				want = append(want, fmt.Sprintf("offset %d: no effect", offset))
 			}
 		}
 

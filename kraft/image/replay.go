@@ -18,8 +18,12 @@ type Options struct {
 	// IgnoreLeaders omits [LeaderNotReplica], the only problem whose detection slows a replay down.
 	IgnoreLeaders bool
 
+	// PartitionsOf, if not nil, lets [Builder.Consume] drop the partition records of all other topics.
+	// The partitions of those topics are then incomplete, and OnProblem is not reliable for them.
+	PartitionsOf *metadata.TopicFilter
+
 	// OnTransition is called, in log order, for the records that [Builder.ConsumeObserved] has
-	// applied. It must not retain its argument or pass records to the builder.
+	// consumed. It must not retain its argument or pass records to the builder.
 	OnTransition func(*Transition)
 }
 

@@ -6,7 +6,10 @@ import "github.com/kraftctl/kraftctl/kraft/metalog"
 type Transition struct {
 	// Record has only the file, offset, epoch and timestamp of the record.
 	Record metalog.Record
-	Topic  *Topic
+
+	// Topic is nil if the record had no effect, because its partition does not exist or
+	// [Options.PartitionsOf] excludes it. Only Record is valid then.
+	Topic *Topic
 
 	// Before and After are the states of the partition. Before is not valid if IsNew is true.
 	// Their Directories may be nil unless the record replaces those of an existing partition.
@@ -27,14 +30,25 @@ func positionOf(r *metalog.Record) recordPosition {
 	return recordPosition{file: r.File, offset: r.Offset, timestamp: r.Timestamp, epoch: r.Epoch}
 }
 
-// startTransition sets the fields of the builder's reusable transition that all records have.
-func (b *Builder) startTransition(at recordPosition, topic *Topic, number int32, after *partition) *Transition {
+// transitionAt returns the builder's reusable transition, with the given position and topic.
+func (b *Builder) transitionAt(at recordPosition, topic *Topic) *Transition {
 	t := &b.transition
 	t.Record.File = at.file
 	t.Record.Offset = at.offset
 	t.Record.Timestamp = at.timestamp
 	t.Record.Epoch = at.epoch
 	t.Topic = topic
+	return t
+}
+
+// reportNoEffect passes the position of a record that changed nothing to the observer.
+func (b *Builder) reportNoEffect(at recordPosition) {
+	b.opts.OnTransition(b.transitionAt(at, nil))
+}
+
+// startTransition sets the fields that all transitions of a partition have.
+func (b *Builder) startTransition(at recordPosition, topic *Topic, number int32, after *partition) *Transition {
+	t := b.transitionAt(at, topic)
 	topic.lists.viewWithoutDirectories(&t.After, number, after)
 	return t
 }

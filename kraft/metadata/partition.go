@@ -22,16 +22,22 @@ const (
 // PartitionChangeRecord. It returns false for other types and for unknown versions. Both
 // types start with these fields in all versions, so the rest is not read.
 func PartitionOf(value []byte) (topic UUID, partition int32, ok bool) {
-	if len(value) < partitionStateOffset || value[frameVersionOffset] != frameVersion {
+	if !hasPartitionPrefix(value) {
 		return UUID{}, 0, false
+	}
+	return UUID(value[topicIDOffset:]), int32(binary.BigEndian.Uint32(value[partitionIDOffset:])), true
+}
+
+// hasPartitionPrefix reports whether value starts with the header of a partition record of a known
+// version, a partition number and a topic ID.
+func hasPartitionPrefix(value []byte) bool {
+	if len(value) < partitionStateOffset || value[frameVersionOffset] != frameVersion {
+		return false
 	}
 
 	key := value[apiKeyOffset]
 	isPartition := key == partitionKey || key == partitionChangeKey
-	if !isPartition || value[versionOffset] > shapes[key].latest {
-		return UUID{}, 0, false
-	}
-	return UUID(value[topicIDOffset:]), int32(binary.BigEndian.Uint32(value[partitionIDOffset:])), true
+	return isPartition && value[versionOffset] <= shapes[key].latest
 }
 
 // IsPartitionChange reports whether the header of an encoded record has the type
@@ -42,8 +48,7 @@ func IsPartitionChange(value []byte) bool {
 
 // IsValidPartitionRecord reports whether value is certain to be a valid partition record.
 func IsValidPartitionRecord(value []byte) bool {
-	_, _, ok := PartitionOf(value)
-	return ok && IsCertainlyValid(value)
+	return hasPartitionPrefix(value) && IsCertainlyValid(value)
 }
 
 // AppendPartition appends the start of the JSON object of an encoded partition record:

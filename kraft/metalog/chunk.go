@@ -37,6 +37,23 @@ func (c *Chunk) Entries(visit func(e *Entry) bool) error {
 	return nil
 }
 
+// UnverifiedBatches calls visit for each batch whose header is not damaged, without verifying its
+// CRC. It serves a search that needs few of the batches, and verifies those with [record.CheckCRC].
+// visit must not retain b or its bytes.
+func (c *Chunk) UnverifiedBatches(visit func(b *Batch)) error {
+	var entry Entry
+	for i := range c.frames {
+		fr := &c.frames[i]
+		if err := entry.loadUnverified(c.File, fr, c.data[fr.chunkPos:]); err != nil {
+			return err
+		}
+		if fr.isBatch && entry.Damage == nil {
+			visit(&entry.Batch)
+		}
+	}
+	return nil
+}
+
 // Backward is like [Chunk.Entries], but visits the entries from last to first.
 func (c *Chunk) Backward(visit func(e *Entry) bool) error {
 	var entry Entry

@@ -23,27 +23,15 @@ func (e *Entry) err() error {
 // load sets e from a frame of f whose bytes are at the start of data. It verifies the CRC
 // unless the framer has already done so.
 func (e *Entry) load(f *File, fr *frame, data []byte) error {
-	e.Damage = fr.damage
-	if !fr.isBatch {
-		e.Batch = Batch{}
-		return nil
+	if err := e.loadUnverified(f, fr, data); err != nil {
+		return err
 	}
-	if int64(len(data)) < fr.size {
-		return fmt.Errorf("%s@%d: the file was truncated while it was being read", f.Path, fr.pos)
-	}
-
-	data = data[:fr.size:fr.size]
-	header, _ := record.ParseHeader(data) // A frame is never smaller than a header.
-	header.BaseOffset = fr.baseOffset     // The scanner may have repaired it.
-	e.Batch.Batch = header
-	e.Batch.File = f
-	e.Batch.Position = fr.pos
-	e.Batch.Data = data
-	if fr.crcVerified {
+	if !fr.isBatch || fr.crcVerified {
 		return nil
 	}
 
-	if computed := record.Checksum(data); computed != header.CRC {
+	header := &e.Batch.Batch
+	if computed := record.Checksum(e.Batch.Data); computed != header.CRC {
 		e.Damage = &Damage{
 			File:        f.Path,
 			Position:    fr.pos,
@@ -54,5 +42,26 @@ func (e *Entry) load(f *File, fr *frame, data []byte) error {
 			Err:         fmt.Errorf("CRC mismatch (stored %08x, computed %08x)", header.CRC, computed),
 		}
 	}
+	return nil
+}
+
+// loadUnverified is like load, but does not verify the CRC.
+func (e *Entry) loadUnverified(f *File, fr *frame, data []byte) error {
+	e.Damage = fr.damage
+	if !fr.isBatch {
+		e.Batch = Batch{}
+		return nil
+	}
+	if int64(len(data)) < fr.size {
+		return fmt.Errorf("%s@%d: the file was truncated while it was being read", f.Path, fr.pos)
+	}
+
+	data = data[:fr.size:fr.size]
+	header := &e.Batch.Batch
+	header.SetHeader(data)            // A frame is never smaller than a header.
+	header.BaseOffset = fr.baseOffset // The scanner may have repaired it.
+	e.Batch.File = f
+	e.Batch.Position = fr.pos
+	e.Batch.Data = data
 	return nil
 }

@@ -111,33 +111,35 @@ func (f *framer) hasValidCRC(pos, size int64) bool {
 	return int64(len(data)) >= size && record.CheckCRC(data[:size]) == nil
 }
 
-// frameAt returns the frame that starts at pos.
-func (f *framer) frameAt(pos int64) frame {
+// readFrame stores the frame that starts at pos in fr, which is faster than returning a copy.
+func (f *framer) readFrame(fr *frame, pos int64) {
 	header := f.view(pos, record.HeaderSize)
 	size := plausibleSize(header)
 	end := pos + size
 	if size == 0 || end > f.end {
-		return f.damagedFrameAt(pos)
+		*fr = f.damagedFrameAt(pos)
+		return
 	}
 
 	// In the common case, the next header confirms the length.
-	fr := frame{pos: pos, size: size, extent: parseExtent(header), isBatch: true}
+	*fr = frame{pos: pos, size: size, isBatch: true}
+	fr.extent = parseExtent(header)
 	isBoundary, continues := f.checkBoundary(end, fr.lastOffset+1)
 	if continues {
-		return fr
+		return
 	}
 
 	fr.crcVerified = f.hasValidCRC(pos, size)
 	if fr.crcVerified {
-		return fr
+		return
 	}
 
 	// A corrupt length can span other batches. Only if there are none is the region a
 	// single batch with a wrong CRC.
 	if isBoundary && f.resync(pos+1, end) == end {
-		return fr
+		return
 	}
-	return f.damagedFrameAt(pos)
+	*fr = f.damagedFrameAt(pos)
 }
 
 // checkBoundary reports whether pos is the end of the file or the start of a complete

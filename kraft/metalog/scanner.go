@@ -56,7 +56,7 @@ func (s *scanner) advance(fr *frame) bool {
 		return false
 	}
 
-	*fr = s.frameAt(s.pos)
+	s.readFrame(fr, s.pos)
 	s.pos += fr.size
 	s.refillBudget(fr.size)
 

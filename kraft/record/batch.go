@@ -175,22 +175,29 @@ func ParseHeader(data []byte) (Batch, error) {
 		return Batch{}, &TruncatedError{Want: HeaderSize, Have: int64(len(data))}
 	}
 
+	var b Batch
+	b.SetHeader(data)
+	return b, nil
+}
+
+// SetHeader is like [ParseHeader], but overwrites b, which is faster than copying a result. data
+// must have at least [HeaderSize] bytes.
+func (b *Batch) SetHeader(data []byte) {
+	_ = data[HeaderSize-1] // Eliminate the later bounds checks.
 	be := binary.BigEndian
-	return Batch{
-		BaseOffset:      int64(be.Uint64(data)),
-		Length:          int32(be.Uint32(data[lengthPos:])),
-		LeaderEpoch:     int32(be.Uint32(data[epochPos:])),
-		Magic:           int8(data[magicPos]),
-		CRC:             be.Uint32(data[crcPos:]),
-		Attributes:      int16(be.Uint16(data[attributesPos:])),
-		LastOffsetDelta: int32(be.Uint32(data[lastOffsetDeltaPos:])),
-		BaseTimestamp:   int64(be.Uint64(data[baseTimestampPos:])),
-		MaxTimestamp:    int64(be.Uint64(data[maxTimestampPos:])),
-		ProducerID:      int64(be.Uint64(data[producerIDPos:])),
-		ProducerEpoch:   int16(be.Uint16(data[producerEpochPos:])),
-		BaseSequence:    int32(be.Uint32(data[baseSequencePos:])),
-		Count:           int32(be.Uint32(data[countPos:])),
-	}, nil
+	b.BaseOffset = int64(be.Uint64(data))
+	b.Length = int32(be.Uint32(data[lengthPos:]))
+	b.LeaderEpoch = int32(be.Uint32(data[epochPos:]))
+	b.Magic = int8(data[magicPos])
+	b.CRC = be.Uint32(data[crcPos:])
+	b.Attributes = int16(be.Uint16(data[attributesPos:]))
+	b.LastOffsetDelta = int32(be.Uint32(data[lastOffsetDeltaPos:]))
+	b.BaseTimestamp = int64(be.Uint64(data[baseTimestampPos:]))
+	b.MaxTimestamp = int64(be.Uint64(data[maxTimestampPos:]))
+	b.ProducerID = int64(be.Uint64(data[producerIDPos:]))
+	b.ProducerEpoch = int16(be.Uint16(data[producerEpochPos:]))
+	b.BaseSequence = int32(be.Uint32(data[baseSequencePos:]))
+	b.Count = int32(be.Uint32(data[countPos:]))
 }
 
 // Parse returns the header and the bytes of the batch at the start of data. The bytes include

@@ -32,11 +32,12 @@ const (
 // 'make bench-large'.
 func (it *Iterator) readSimple() bool {
 	const (
-		maxPrefixSize = 12 // the largest total size of the fields before the value
-		minLength     = 7  // the length of a record with a one-byte value
+		maxPrefixSize = 9 // the largest total size of the fields between the length and the value
+		minLength     = 7 // the length of a record with a one-byte value
 	)
 
-	// This check keeps all reads of the fields before the value within bounds.
+	// The checks of maxPrefixSize keep all reads of the fields before the value within bounds. They
+	// accept a batch that has only a NoOpRecord.
 	data := it.rd.Peek()
 	if len(data) < maxPrefixSize {
 		return false
@@ -48,7 +49,7 @@ func (it *Iterator) readSimple() bool {
 		return false
 	}
 	end := start + length
-	if end > len(data) {
+	if end > len(data) || start+maxPrefixSize > len(data) {
 		return false
 	}
 

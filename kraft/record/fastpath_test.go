@@ -11,6 +11,7 @@ func FuzzReadSimple(f *testing.F) {
 	seeds := []Record{
 		{Value: []byte("abc")},
 		{OffsetDelta: 70, Value: make([]byte, 100)},
+		{Value: []byte("noop")},
 		{OffsetDelta: 9000},
 		{Key: []byte("k"), Value: []byte{}},
 	}

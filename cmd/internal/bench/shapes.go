@@ -54,6 +54,8 @@ const (
 	segment     = "DIR/" + segmentName
 	decodeArgs  = dumpTool + "--cluster-metadata-decoder --files " + segment
 
+	oneTopic = "*-000012" // the generated topics are numbered
+
 	shortJobRepeat = 25 // job.repeat of commands that take only milliseconds
 )
 
@@ -125,6 +127,8 @@ var shapes = []shape{
 		jobs: []job{
 			{args: "inspect timeline DIR"},
 			{args: "inspect timeline DIR -o jsonl"},
+			{args: "inspect timeline DIR --topic " + oneTopic},
+			{args: "inspect dump DIR --topic " + oneTopic},
 		},
 	},
 	{
@@ -144,6 +148,7 @@ var shapes = []shape{
 			{args: "inspect timeline DIR"},
 			{label: "`inspect timeline --html`", args: "inspect timeline DIR --html -"},
 			{args: "inspect dump DIR"},
+			{args: "inspect dump DIR --topic " + oneTopic},
 			{args: "inspect verify DIR"},
 			{args: "export all DIR"},
 			{args: "doctor DIR", exitCode: 1},
