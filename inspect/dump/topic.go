@@ -23,9 +23,10 @@ var topicRecordKey = (*metadata.TopicRecord)(nil).APIKey()
 // A Topic selects topics by name, ID or glob pattern. A name can stand for several IDs if
 // the topic was deleted and created again.
 type Topic struct {
-	glob  string               // empty if the pattern has no special characters
-	names map[string]bool      // the set of selected names
-	ids   metadata.TopicFilter // the set of selected IDs
+	pattern string
+	isGlob  bool                 // the pattern has special characters
+	names   map[string]bool      // the names of the selected IDs
+	ids     metadata.TopicFilter // the set of selected IDs
 
 	// decodesAll disables [Topic.filterFor], so that tests can compare the results.
 	decodesAll bool
@@ -34,10 +35,7 @@ type Topic struct {
 // NewTopic returns a selector for a topic name, topic ID or glob pattern. Call [LearnTopics] to
 // resolve it to the names and IDs in a log.
 func NewTopic(pattern string) *Topic {
-	t := &Topic{names: map[string]bool{pattern: true}}
-	if strings.ContainsAny(pattern, `*?[\`) {
-		t.glob = pattern
-	}
+	t := &Topic{pattern: pattern, isGlob: strings.ContainsAny(pattern, `*?[\`), names: map[string]bool{}}
 	if id, err := clusterid.Parse(pattern); err == nil {
 		t.ids.Add(id)
 	}
@@ -48,14 +46,17 @@ func NewTopic(pattern string) *Topic {
 func (t *Topic) HasID() bool { return t.ids.Len() > 0 }
 
 // matchesName reports whether t selects the topic with the given name.
-func (t *Topic) matchesName(name string) bool {
-	if t.names[name] {
+func (t *Topic) matchesName(name string) bool { return t.names[name] || t.matchesPattern(name) }
+
+// matchesPattern reports whether the pattern itself selects name, as opposed to a topic ID with that name.
+func (t *Topic) matchesPattern(name string) bool {
+	if name == t.pattern {
 		return true
 	}
-	if t.glob == "" {
+	if !t.isGlob {
 		return false
 	}
-	matches, err := path.Match(t.glob, name)
+	matches, err := path.Match(t.pattern, name)
 	return err == nil && matches // a malformed pattern matches nothing
 }
 
@@ -78,7 +79,8 @@ func (t *Topic) filterFor(r *recordView) *metadata.TopicFilter {
 func (t *Topic) matchesRecord(rec metadata.Record) bool {
 	switch r := rec.(type) {
 	case *metadata.TopicRecord:
-		return t.ids.Has(r.TopicId) || t.matchesName(r.Name)
+		// An ID must not select another topic that has had the same name.
+		return t.ids.Has(r.TopicId) || t.matchesPattern(r.Name)
 	case *metadata.PartitionRecord:
 		return t.ids.Has(r.TopicId)
 	case *metadata.PartitionChangeRecord:
