@@ -139,7 +139,7 @@ var breakages = []breakage{
 	{
 		name:      "a corrupt file of a partition",
 		inject:    corruptPartitionMetadata,
-		wantFirst: "log-directory-offline: the partition.metadata of ",
+		wantFirst: "log-directory-offline: the partition.metadata of invoices-0 is corrupt",
 		repair:    startBroker13,
 	},
 	{
