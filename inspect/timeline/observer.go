@@ -101,6 +101,12 @@ func (o *observer) advance(step *metalog.Step, isSelected bool) {
 
 // observeTransition is like observe, for a record that the builder has applied without decoding it.
 func (o *observer) observeTransition(t *image.Transition, isSelected bool) {
+	// If a topic is selected, nearly all records have no effect, and no event is waiting.
+	if t.Topic == nil && len(o.waiting) == 0 && isSelected && o.continuesTerm(&t.Record) {
+		o.extendTerm(&t.Record)
+		return
+	}
+
 	o.consumed.Record = &t.Record
 	o.advance(&o.consumed, isSelected)
 	switch {

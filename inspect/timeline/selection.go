@@ -26,6 +26,9 @@ func (o *Options) wantsTopic(name string) bool {
 	if o.Topic == "" {
 		return true
 	}
+	if isGlob := strings.ContainsAny(o.Topic, `*?[\`); !isGlob {
+		return name == o.Topic // much faster than path.Match
+	}
 	matches, err := path.Match(o.Topic, name)
 	return err == nil && matches
 }

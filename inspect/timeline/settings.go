@@ -15,9 +15,9 @@ import (
 
 // reportConfig reports a change of a dynamic configuration.
 func (o *observer) reportConfig(r *metadata.ConfigRecord) {
-	// The description is expensive, so it is not built for a topic that is not selected.
-	isOtherTopic := r.ResourceType == image.TopicConfig && !o.opts.wantsTopic(r.ResourceName)
-	if !o.wants(ConfigChanged) || isOtherTopic {
+	// The description is expensive, so it is not built for an event that the selected topic hides.
+	isHidden := o.opts.Topic != "" && (r.ResourceType != image.TopicConfig || !o.opts.wantsTopic(r.ResourceName))
+	if !o.wants(ConfigChanged) || isHidden {
 		return
 	}
 
