@@ -89,12 +89,12 @@ var breakages = []breakage{
 	},
 	{
 		name:      "controllers without a vote",
-		wantFirst: "controller-never-votes: controller 2 is an observer",
+		wantFirst: "controller-is-observer: controller 2 is an observer",
 		always:    true,
 	},
 	{
 		name:      "one controller without a vote",
-		wantFirst: "controller-never-votes: controller 3 is an observer",
+		wantFirst: "controller-is-observer: controller 3 is an observer",
 		always:    true,
 	},
 	{
@@ -105,7 +105,7 @@ var breakages = []breakage{
 				n.set(key, strings.ReplaceAll(n.property(key), storePassword, "rotated-"+storePassword))
 			})
 		},
-		wantFirst: "broker-login-refused: node 13 cannot replicate from brokers 11 and 12",
+		wantFirst: "broker-authentication-failed: node 13 cannot replicate from brokers 11 and 12",
 		repair:    restartBroker13,
 		always:    true,
 		secured:   true,
@@ -124,7 +124,7 @@ var breakages = []breakage{
 	{
 		name:      "a broker that was stopped",
 		inject:    func(t *testing.T, c *breakageCluster) { c.send(t, "stop 13") },
-		wantFirst: "not-ready: node 13 is not running",
+		wantFirst: "node-not-ready: node 13 is not running",
 		repair:    startBroker13,
 	},
 	{
@@ -156,7 +156,7 @@ var breakages = []breakage{
 				n.set("initial.broker.registration.timeout.ms", "5000")
 			})
 		},
-		wantFirst: "broker-for-controller: node 13 expects a controller at",
+		wantFirst: "controller-address-is-broker: node 13 expects a controller at",
 		repair:    restartAfterFailedStart,
 	},
 	{
@@ -172,7 +172,7 @@ var breakages = []breakage{
 	{
 		name:      "one of two disks that failed",
 		inject:    addCorruptDisk,
-		wantFirst: "meta-properties: cannot read meta.properties: Unable to read node.id",
+		wantFirst: "meta-properties-invalid: cannot read meta.properties: Unable to read node.id",
 		repair:    startBroker13,
 	},
 }
@@ -369,7 +369,7 @@ func (c *breakageCluster) breakAndRepair(t *testing.T, b *breakage) {
 
 	isUnresolved := func(f doctorFinding) bool {
 		isSameFinding := f.Rule == finding.Rule && f.File == finding.File
-		return isSameFinding || f.Rule == "not-ready"
+		return isSameFinding || f.Rule == "node-not-ready"
 	}
 	eventually(t, "the finding is gone", func() error {
 		report := runDoctor(t, c.nodes)

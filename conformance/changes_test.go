@@ -165,7 +165,7 @@ func (c *changedCluster) testMessageSizeLimit(t *testing.T) {
 func (c *changedCluster) testDenyRule(t *testing.T) {
 	requireFullSuite(t)
 	c.lockOut(t, kadm.NewACLs().Clusters().Deny("User:node").DenyHosts("*").Operations(kadm.OpClusterAction))
-	c.diagnoseByAddress(t, "recent-change: possible cause: ACL added: User:node DENY")
+	c.diagnoseByAddress(t, "change-affects-brokers: possible cause: ACL added: User:node DENY")
 	c.repair(t, c.diagnose(t, "acl-locks-out-brokers: "))
 }
 
@@ -189,7 +189,7 @@ func (c *changedCluster) testFirstClusterACL(t *testing.T) {
 			t.Errorf("doctor blames the throttle instead of the ACL: %+v", finding)
 		}
 	}
-	c.repair(t, c.diagnoseByAddress(t, "recent-change: possible cause: ACL added: User:monitor ALLOW"))
+	c.repair(t, c.diagnoseByAddress(t, "change-affects-brokers: possible cause: ACL added: User:monitor ALLOW"))
 }
 
 func (c *changedCluster) testTinyQuota(t *testing.T) {

@@ -44,7 +44,7 @@ func TestDisks(t *testing.T) {
 	for _, want := range []string{
 		"not in the cluster metadata: gone-0",
 		"the topic ID differs from the cluster metadata: other-0",
-		"has the only replica [last-replica]\n  partitions: lost-0",
+		"has the only replica [last-replica-lost]\n  partitions: lost-0",
 	} {
 		if got.code != exitProblem || !strings.Contains(got.stdout, want) {
 			t.Fatalf("preflight: want exit code %d and %q, got %v", exitProblem, want, got)

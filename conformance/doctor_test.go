@@ -103,7 +103,7 @@ var brokerFaults = []brokerFault{
 		},
 		wantLog:         "DUPLICATE_BROKER_REGISTRATION",
 		wantWithCluster: "duplicate-node-id: ",
-		wantWithBroker:  "node-log: ",
+		wantWithBroker:  "server-log-error: ",
 		always:          true,
 	},
 	{
@@ -114,8 +114,8 @@ var brokerFaults = []brokerFault{
 			}
 		},
 		wantLog:         "quorum-state",
-		wantWithCluster: "damage: ",
-		wantWithBroker:  "damage: ",
+		wantWithCluster: "metadata-file-corrupt: ",
+		wantWithBroker:  "metadata-file-corrupt: ",
 		always:          true,
 	},
 	{
@@ -126,7 +126,7 @@ var brokerFaults = []brokerFault{
 		},
 		wantLog:         "could not be established",
 		wantWithCluster: "voter",
-		wantWithBroker:  "controllers: no quorum leader responded",
+		wantWithBroker:  "quorum-unavailable: no quorum leader responded",
 	},
 	{
 		name: "an advertised name that does not exist",
@@ -137,8 +137,8 @@ var brokerFaults = []brokerFault{
 			n.replaceInFile(t, "server.properties", "node.id=12", "node.id=12\n"+advertised)
 		},
 		wantLog:         "Kafka Server started",
-		wantWithCluster: "advertised-address: ",
-		wantWithBroker:  "advertised-address: ",
+		wantWithCluster: "advertised-address-unreachable: ",
+		wantWithBroker:  "advertised-address-unreachable: ",
 		always:          true,
 	},
 	{
@@ -149,7 +149,7 @@ var brokerFaults = []brokerFault{
 		},
 		wantLog:         "controller1-.invalid",
 		wantWithCluster: "voter",
-		wantWithBroker:  "controllers: no quorum leader responded: controller1-.invalid:9093 cannot be resolved",
+		wantWithBroker:  "quorum-unavailable: no quorum leader responded: controller1-.invalid:9093 cannot be resolved",
 	},
 	{
 		name: "TLS to controllers that speak plain text",
@@ -263,7 +263,7 @@ func checkFrozenBroker(t *testing.T, nodes []*node, broker *node) {
 	if err := broker.proc.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
-	waitForFirstFinding(t, nodes, "not-ready: node 12 is not ready")
+	waitForFirstFinding(t, nodes, "node-not-ready: node 12 is not ready")
 
 	_ = broker.proc.cmd.Process.Signal(syscall.SIGCONT) // a failure shows in the wait below
 	waitForCleanReport(t, nodes)
@@ -276,7 +276,7 @@ func checkLostQuorum(t *testing.T, nodes []*node, h *jvmHost) {
 	h.send(t, "stop 3")
 	eventually(t, "doctor reports only that the quorum has no leader", func() error {
 		report := runDoctor(t, nodes)
-		if !strings.HasPrefix(report.firstFinding(), "controllers: no quorum leader responded") {
+		if !strings.HasPrefix(report.firstFinding(), "quorum-unavailable: no quorum leader responded") {
 			return errors.New(report.firstFinding())
 		}
 		if len(report.Findings) > 1 {
@@ -405,7 +405,7 @@ func TestDoctorCertificates(t *testing.T) {
 			})
 
 			got := runDoctor(t, nodes).firstFinding()
-			if !strings.HasPrefix(got, "certificate: ") || !strings.Contains(got, tt.want) {
+			if !strings.HasPrefix(got, "certificate-invalid: ") || !strings.Contains(got, tt.want) {
 				t.Errorf("first finding is %q, want a certificate finding with %q", got, tt.want)
 			}
 		})
@@ -466,7 +466,7 @@ func TestDoctorUnreachableAddress(t *testing.T) {
 		waitForBroker(t, n)
 	}
 
-	want := "advertised-address: broker 3 is unreachable from here at its advertised address " + wrong
+	want := "advertised-address-unreachable: broker 3 is unreachable from here at its advertised address " + wrong
 	waitForFirstFinding(t, nodes[2:], want)
 	waitForFirstFinding(t, nil, want, "kafka://"+bootstrap)
 	if findings := runDoctor(t, nil, "kafka://"+bootstrap).Findings; len(findings) != 1 {

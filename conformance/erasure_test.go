@@ -190,8 +190,8 @@ func TestEmptyDisk(t *testing.T) {
 			c.startOthers(t, survivingHost)
 
 			got := runCommand(t, c.doomed.dir, kraftctl(t), "doctor", c.doomed.conf)
-			if first, _, _ := strings.Cut(got.stdout, "\n"); !strings.HasSuffix(first, "[last-replica]") {
-				t.Errorf("the first finding of doctor is not last-replica:\n%s", got.stdout)
+			if first, _, _ := strings.Cut(got.stdout, "\n"); !strings.HasSuffix(first, "[last-replica-lost]") {
+				t.Errorf("the first finding of doctor is not last-replica-lost:\n%s", got.stdout)
 			}
 			c.runPrintedElection(t, c.ensure(t))
 			c.mustHaveAllRecords(t)

@@ -150,7 +150,7 @@ func TestReplacedVoterWithoutLeader(t *testing.T) {
 	mustRemoveAll(t, n.logDir)
 	n.format(t, "--no-initial-controllers")
 	l.start(t, n)
-	waitForFirstFinding(t, l.nodes, "voter-other-disk: ")
+	waitForFirstFinding(t, l.nodes, "voter-rejoined-with-new-disk: ")
 
 	l.stop(t, l.nodes[0])
 	waitForFirstFinding(t, l.nodes, "voter-directory-id-differs: node 3 ")
@@ -158,7 +158,7 @@ func TestReplacedVoterWithoutLeader(t *testing.T) {
 
 	l.start(t, l.nodes[0])
 	follows(t, risky.AddVoter)
-	operator{kafka: l.kafka}.follow(t, waitForFirstFinding(t, []*node{n}, "voter-other-disk: ").FixOptions)
+	operator{kafka: l.kafka}.follow(t, waitForFirstFinding(t, []*node{n}, "voter-rejoined-with-new-disk: ").FixOptions)
 	l.checkAndWrite(t)
 	waitUntilUnreported(t, l.nodes, "voter-directory-id-differs")
 }
@@ -182,7 +182,7 @@ func TestUnregisteredController(t *testing.T) {
 	})
 	startPortForwardAt(t, address, n.controllerAddress())
 
-	f := waitForFirstFinding(t, nil, "controller-unregistered: controller 1 ", controllersURL(n))
+	f := waitForFirstFinding(t, nil, "controller-registration-missing: controller 1 ", controllersURL(n))
 	operator{kafka: l.kafka, nodes: l.nodes, start: l.start, stop: l.stop}.follow(t, f.FixOptions)
 	mustBeReady(t, n)
 	waitForFirstFinding(t, nil, noFindings, controllersURL(n))

@@ -65,7 +65,8 @@ func TestDoctorProbes(t *testing.T) {
 
 	t.Run("an expired certificate that is still served", func(t *testing.T) {
 		writePEMKeystore(t, keystore, time.Now().AddDate(1, 0, 0))
-		diagnoseAndFix(t, nodes, "certificate: listener EXTERNAL of node 2 serves a certificate that expired on")
+		diagnoseAndFix(t, nodes,
+			"certificate-invalid: listener EXTERNAL of node 2 serves a certificate that expired on")
 	})
 
 	t.Run("a hanging transaction", func(t *testing.T) { testHangingTransaction(t, first, nodes) })
@@ -215,7 +216,7 @@ func testOldTransaction(t *testing.T, first *node, nodes []*node) {
 
 	// A minute after the timeout, it is.
 	time.Sleep(time.Until(opened.Add(75 * time.Second)))
-	diagnoseAndFix(t, nodes, "old-transaction: a transaction has been open in partition abandoned-0")
+	diagnoseAndFix(t, nodes, "transaction-timeout-exceeded: a transaction has been open in partition abandoned-0")
 }
 
 // diagnoseAndFix waits until doctor's first finding begins with want, runs the fix of that

@@ -185,7 +185,7 @@ func (c *randomCluster) mayStart(t *testing.T, r nodeReturn, n *node) bool {
 	}
 	blocker := report.Findings[0]
 	c.decided(fmt.Sprintf("followed ensure (%s)", blocker.Rule))
-	if blocker.Rule == "replica-put-aside" && r.includes(n) {
+	if blocker.Rule == "stray-replica" && r.includes(n) {
 		c.moveReplicasAway(t, n, blocker)
 	} else {
 		c.followCure(t, r, blocker.FixOptions)

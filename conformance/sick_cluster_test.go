@@ -65,7 +65,7 @@ func TestDoctorSickCluster(t *testing.T) {
 	if err := client.ProduceSync(requestContext(t), record).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
-	waitForFirstFinding(t, nodes, "record-timestamps: the record timestamps of topic seconds are in seconds")
+	waitForFirstFinding(t, nodes, "record-timestamps-invalid: the record timestamps of topic seconds are in seconds")
 }
 
 // restartOneByOne performs a rolling restart. The controllers run in h, and the brokers in their own JVMs.

@@ -213,7 +213,7 @@ func (c *trial) compare(t *testing.T) {
 // predictsRace reports whether a finding predicts a problem that depends on timing.
 func (c *trial) predictsRace() bool {
 	for _, f := range c.prediction.Findings {
-		isConditional := f.Rule == "never-joins" && strings.Contains(f.Message, "will not join the cluster if ")
+		isConditional := f.Rule == "node-cannot-join" && strings.Contains(f.Message, "will not join the cluster if ")
 		if isConditional || slices.Contains(raceRules, f.Rule) {
 			return true
 		}
@@ -223,7 +223,7 @@ func (c *trial) predictsRace() bool {
 
 // raceRules lists the rules that predict a race, such as which node is elected first. A
 // start can succeed in spite of them.
-var raceRules = []string{"last-replica", "leader-lacks-metadata", "quorum-state-contradicts"}
+var raceRules = []string{"last-replica-lost", "leader-lacks-metadata", "quorum-state-inconsistent"}
 
 // addressCounter counts the addresses that nextAddress has returned.
 var addressCounter atomic.Uint32

@@ -120,8 +120,8 @@ func waitForObserverFinding(t *testing.T, broker *node) {
 		if voters := strings.Count(got.stdout, "endpoints"); voters != 2 {
 			return fmt.Errorf("%d voters, want 2: %s", voters, got.stdout)
 		}
-		if got.code != exitProblem || !strings.Contains(got.stdout, "controller-never-votes") {
-			return fmt.Errorf("want the finding controller-never-votes, got %v", got)
+		if got.code != exitProblem || !strings.Contains(got.stdout, "controller-is-observer") {
+			return fmt.Errorf("want the finding controller-is-observer, got %v", got)
 		}
 		return nil
 	})

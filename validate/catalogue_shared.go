@@ -11,7 +11,7 @@ import (
 
 // These rules describe faults that package check also detects, from other evidence.
 var (
-	LoginUnreadable               = &Rule{Rule: failure("login-unreadable"), file: checkLoginUnreadable}
+	LoginUnreadable               = &Rule{Rule: failure("jaas-config-invalid"), file: checkLoginUnreadable}
 	AdvertisedUnroutable          = &Rule{Rule: failure("advertised-unroutable"), file: checkAdvertisedUnroutable}
 	AdvertisedMissing             = &Rule{Rule: advice("advertised-missing"), cluster: checkAdvertisedMissing}
 	ClusterIDDiffers              = &Rule{Rule: failure("cluster-id-differs"), cluster: checkClusterIDDiffers}
@@ -25,7 +25,7 @@ var (
 	MetaNodeIDDiffers       = &Rule{Rule: failure("meta-node-id-differs"), cluster: checkMetaNodeIDDiffers}
 	NotAuthorized           = &Rule{Rule: failure("not-authorized"), cluster: checkNotAuthorized}
 	PortConflict            = &Rule{Rule: failure("port-conflict"), cluster: checkPortConflict}
-	RefusedAtStart          = &Rule{Rule: failure("refused-at-start"), file: checkRefusedAtStart}
+	RefusedAtStart          = &Rule{Rule: failure("value-rejected-at-startup"), file: checkRefusedAtStart}
 	SCRAMBetweenControllers = &Rule{
 		Rule: failure("scram-between-controllers"),
 		file: checkSCRAMBetweenControllers,

@@ -24,7 +24,7 @@ var catalogue = []*Rule{
 	quotedValueRule,
 	unresolvedPlaceholderRule,
 	{Rule: warning("null-value"), file: checkNullValue},
-	{Rule: failure("host-check-unknown"), file: checkHostCheckUnknown},
+	{Rule: failure("endpoint-identification-invalid"), file: checkHostCheckUnknown},
 	LoginUnreadable,
 	RefusedAtStart,
 	{Rule: warning("listener-prefix-case"), file: checkListenerPrefixCase},

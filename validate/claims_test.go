@@ -79,7 +79,7 @@ func TestClaims(t *testing.T) {
 		rootBusybox   = initContainer("image: busybox, securityContext: {runAsUser: 0}")
 		formatInit    = initContainer("image: 'apache/kafka:4.1.0', command: [kafka-storage.sh, format]")
 	)
-	storageRules := []string{"data-not-on-volume", "bind-mount-owner", "disk-root-as-log-dir", "data-in-pod"}
+	storageRules := []string{"data-not-on-volume", "volume-owned-by-root", "disk-root-as-log-dir", "data-in-pod"}
 
 	tests := []struct {
 		name  string
@@ -117,30 +117,30 @@ func TestClaims(t *testing.T) {
 			want:  "",
 		},
 
-		{name: "no fsGroup", edits: []edit{noFSGroup}, want: "warning bind-mount-owner"},
-		{name: "no fsGroup with a subPath", edits: []edit{noFSGroup, withSubPath}, want: "warning bind-mount-owner"},
+		{name: "no fsGroup", edits: []edit{noFSGroup}, want: "warning volume-owned-by-root"},
+		{name: "no fsGroup with a subPath", edits: []edit{noFSGroup, withSubPath}, want: "warning volume-owned-by-root"},
 		{
 			name:  "no fsGroup in an unknown image",
 			edits: []edit{noFSGroup, unknownImage},
-			want:  "warning bind-mount-owner",
+			want:  "warning volume-owned-by-root",
 		},
-		{name: "no fsGroup on a disk", edits: []edit{noFSGroup, onDisk}, want: "error bind-mount-owner"},
+		{name: "no fsGroup on a disk", edits: []edit{noFSGroup, onDisk}, want: "error volume-owned-by-root"},
 		{
 			name:  "no fsGroup and no user on a disk",
 			edits: []edit{noFSGroup, onDisk, noUser},
-			want:  "warning bind-mount-owner",
+			want:  "warning volume-owned-by-root",
 		},
-		{name: "no fsGroup on local-path", edits: []edit{noFSGroup, onLocalPath}, want: "info bind-mount-owner"},
+		{name: "no fsGroup on local-path", edits: []edit{noFSGroup, onLocalPath}, want: "info volume-owned-by-root"},
 		{
 			name:  "no fsGroup as root",
 			edits: []edit{noFSGroup, {from: "runAsUser: 1000", to: "runAsUser: 0"}},
 			want:  "",
 		},
-		{name: "ensure cannot chown", edits: []edit{noFSGroup, noUser, ensureInit}, want: "warning bind-mount-owner"},
+		{name: "ensure cannot chown", edits: []edit{noFSGroup, noUser, ensureInit}, want: "warning volume-owned-by-root"},
 		{
 			name:  "init container inherits the user",
 			edits: []edit{noFSGroup, busybox},
-			want:  "warning bind-mount-owner",
+			want:  "warning volume-owned-by-root",
 		},
 		{name: "init container is root by default", edits: []edit{noFSGroup, noUser, busybox}, want: ""},
 		{name: "init container is root", edits: []edit{noFSGroup, rootBusybox}, want: ""},

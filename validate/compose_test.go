@@ -58,7 +58,7 @@ func TestOAuthURL(t *testing.T) {
 			"      KAFKA_LISTENER_NAME_LOGIN_OAUTHBEARER_SASL_SERVER_CALLBACK_HANDLER_CLASS: " +
 			"org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler\n" +
 			"      KAFKA_SASL_OAUTHBEARER_JWKS_ENDPOINT_URL: https://idp.example/jwks\n"
-		refused = "error refused-at-start sasl.oauthbearer.jwks.endpoint.url:16"
+		refused = "error value-rejected-at-startup sasl.oauthbearer.jwks.endpoint.url:16"
 	)
 	text := strings.Replace(singleNodeCompose, "KAFKA_LISTENERS: ", "KAFKA_LISTENERS: LOGIN://:9094,", 1)
 	text += oauthVariables

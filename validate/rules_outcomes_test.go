@@ -71,21 +71,21 @@ func TestTieredSettings(t *testing.T) {
 		"remote.log.storage.manager.class.name=com.example.Own\n"
 	const listener = "remote.log.metadata.manager.listener.name=PLAINTEXT\n"
 	tests := []struct{ settings, rule, want string }{
-		{settings: "", rule: "refused-at-start", want: "error"},
-		{settings: "remote.log.metadata.manager.class.name=com.example.Own\n", rule: "refused-at-start"},
-		{settings: listener + "log.local.retention.ms=604800000\n", rule: "refused-at-start"},
-		{settings: listener + "log.local.retention.ms=604800001\n", rule: "refused-at-start", want: "error"},
-		{settings: listener + "log.local.retention.ms=-1\n", rule: "refused-at-start", want: "error"},
-		{settings: listener + "log.local.retention.ms=-1\nlog.retention.hours=-1\n", rule: "refused-at-start"},
+		{settings: "", rule: "value-rejected-at-startup", want: "error"},
+		{settings: "remote.log.metadata.manager.class.name=com.example.Own\n", rule: "value-rejected-at-startup"},
+		{settings: listener + "log.local.retention.ms=604800000\n", rule: "value-rejected-at-startup"},
+		{settings: listener + "log.local.retention.ms=604800001\n", rule: "value-rejected-at-startup", want: "error"},
+		{settings: listener + "log.local.retention.ms=-1\n", rule: "value-rejected-at-startup", want: "error"},
+		{settings: listener + "log.local.retention.ms=-1\nlog.retention.hours=-1\n", rule: "value-rejected-at-startup"},
 		{
 			settings: listener + "log.local.retention.ms=60001\nlog.retention.minutes=1\n",
-			rule:     "refused-at-start",
+			rule:     "value-rejected-at-startup",
 			want:     "error",
 		},
-		{settings: listener + "log.local.retention.bytes=9\n", rule: "refused-at-start"},
+		{settings: listener + "log.local.retention.bytes=9\n", rule: "value-rejected-at-startup"},
 		{
 			settings: listener + "log.local.retention.bytes=9\nlog.retention.bytes=8\n",
-			rule:     "refused-at-start",
+			rule:     "value-rejected-at-startup",
 			want:     "error",
 		},
 		{settings: listener, rule: "replication-factor-exceeds-brokers", want: "warning"},

@@ -127,20 +127,20 @@ func TestMistakesInOneFile(t *testing.T) {
 			name:    "login without a semicolon",
 			release: release.V4_3,
 			text:    saslBroker + "a=\"b\"\n",
-			want:    "error login-unreadable listener.name.client.plain.sasl.jaas.config:9",
+			want:    "error jaas-config-invalid listener.name.client.plain.sasl.jaas.config:9",
 		},
 		{
 			name:    "login with a quotation mark in the password",
 			release: release.V4_3,
 			text:    saslBroker + "a=\"b\"c\";\n",
-			want:    "error login-unreadable listener.name.client.plain.sasl.jaas.config:9",
+			want:    "error jaas-config-invalid listener.name.client.plain.sasl.jaas.config:9",
 		},
 		{name: "login with a # in the password", release: release.V4_3, text: saslBroker + "a=\"b # c\";\n", want: ""},
 		{
 			name:    "unused login",
 			release: release.V4_3,
 			text:    strings.ReplaceAll(saslBroker, "CLIENT:SASL_PLAINTEXT", "CLIENT:PLAINTEXT") + "a=b\n",
-			want:    "warning login-unreadable listener.name.client.plain.sasl.jaas.config:9",
+			want:    "warning jaas-config-invalid listener.name.client.plain.sasl.jaas.config:9",
 		},
 		{
 			name:    "no value in a template",
@@ -170,7 +170,7 @@ func TestMistakesInOneFile(t *testing.T) {
 			name:    "unknown endpoint identification algorithm",
 			release: release.V4_3,
 			text:    tlsBroker + "ssl.endpoint.identification.algorithm=null\n",
-			want:    "error host-check-unknown ssl.endpoint.identification.algorithm:11",
+			want:    "error endpoint-identification-invalid ssl.endpoint.identification.algorithm:11",
 		},
 		{
 			name:    "unknown endpoint identification algorithm on a client listener",

@@ -7,7 +7,7 @@ import (
 
 // endlessMove is the rule for a reassignment that adds and removes the same replica.
 var endlessMove = finding.Register(finding.Rule{
-	Slug:     "endless-move",
+	Slug:     "reassignment-cannot-complete",
 	Severity: finding.Warning,
 	What: "A partition reassignment can never complete. While the partition was being moved, it was reassigned " +
 		"back to its original brokers with 'kafka-reassign-partitions.sh --additional'.",
@@ -20,7 +20,7 @@ var endlessMove = finding.Register(finding.Rule{
 // LastReplica is the rule for a broker that can become the leader of a partition although
 // it has lost the partition's records.
 var LastReplica = finding.Register(finding.Rule{
-	Slug:     "last-replica",
+	Slug:     "last-replica-lost",
 	Severity: finding.Error,
 	What: "A broker is the last in-sync replica of a partition, but its disk no longer has the partition's " +
 		"records, for example because the disk failed, was replaced or is not mounted.",

@@ -14,7 +14,7 @@ import (
 )
 
 var advertisedAddress = finding.Register(finding.Rule{
-	Slug:     "advertised-address",
+	Slug:     "advertised-address-unreachable",
 	Severity: finding.Error,
 	What:     "A broker is unreachable at the address in its advertised.listeners.",
 	Why: "After bootstrapping, clients connect to the address in advertised.listeners. Clients that cannot " +

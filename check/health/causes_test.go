@@ -45,7 +45,9 @@ func TestGroupByCause(t *testing.T) {
 				newFinding(notReady, finding.Error, "a"),
 				newFinding(&validate.ClusterIDDiffers.Rule, finding.Error, "b"),
 			},
-			want: []string{"cluster-id-differs in b", "not-ready in a", "not-ready in b", "last-replica in a"},
+			want: []string{
+				"cluster-id-differs in b", "node-not-ready in a", "node-not-ready in b", "last-replica-lost in a",
+			},
 		},
 		{
 			name: "a missing leader explains why a node is not ready",
@@ -53,7 +55,7 @@ func TestGroupByCause(t *testing.T) {
 				newFinding(notReady, finding.Error, "a"),
 				newFinding(controllersUnavailable, finding.Error, "b"),
 			},
-			want: []string{"controllers in b", "  not-ready in a"},
+			want: []string{"quorum-unavailable in b", "  node-not-ready in a"},
 		},
 		{
 			name: "an unreachable leader precedes log errors, and explains its followers",
@@ -62,7 +64,7 @@ func TestGroupByCause(t *testing.T) {
 				newFinding(nodeLog, finding.Error, "b"),
 				newFinding(leaderUnreachable, finding.Error, "c"),
 			},
-			want: []string{"partition-leader-unreachable in c", "  replicas-not-in-sync in a", "node-log in b"},
+			want: []string{"partition-leader-unreachable in c", "  replicas-not-in-sync in a", "server-log-error in b"},
 		},
 		{
 			name: "independent faults with the same consequence",
@@ -79,7 +81,7 @@ func TestGroupByCause(t *testing.T) {
 				with(newFinding(controllersUnavailable, finding.Error, "a"), otherFix),
 				newFinding(controllersUnavailable, finding.Error, "b"),
 			},
-			want: []string{"controllers in a", "  controllers in b", "controllers in a"},
+			want: []string{"quorum-unavailable in a", "  quorum-unavailable in b", "quorum-unavailable in a"},
 		},
 		{
 			name: "the problems of different controllers",
@@ -120,7 +122,7 @@ func TestGroupByCause(t *testing.T) {
 				newFinding(notReady, finding.Warning, "a"),
 				newFinding(controllersUnavailable, finding.Warning, "b"),
 			},
-			want: []string{"controllers in b", "not-ready in a"},
+			want: []string{"quorum-unavailable in b", "node-not-ready in a"},
 		},
 	}
 
@@ -158,11 +160,11 @@ func TestConclusion(t *testing.T) {
 		},
 		{
 			findings: []finding.Finding{at(controllersUnavailable), at(everyoneDenied)},
-			want:     []string{"The cause was not found. Main symptom: controllers"},
+			want:     []string{"The cause was not found. Main symptom: quorum-unavailable"},
 		},
 		{
 			findings: []finding.Finding{at(serviceMissing), at(controllersUnavailable), at(disks.LastReplica)},
-			want:     []string{"Most likely cause: service-missing", "Greatest danger: last-replica"},
+			want:     []string{"Most likely cause: service-missing", "Greatest danger: last-replica-lost"},
 		},
 	}
 	for _, test := range tests {
@@ -261,12 +263,12 @@ func TestObservedFaultsAreGrouped(t *testing.T) {
 		{
 			name:     "wrong timestamps explain only the deletion",
 			findings: []finding.Finding{deletion, at(wrongTimestamps, "kafka")},
-			want:     []string{"record-timestamps"},
+			want:     []string{"record-timestamps-invalid"},
 		},
 		{
 			name:     "another lasting fault",
 			findings: []finding.Finding{at(loggedFault, "1.log"), at(wrongTimestamps, "kafka")},
-			want:     []string{"record-timestamps", "logged-fault"},
+			want:     []string{"record-timestamps-invalid", "server-log-lasting-fault"},
 		},
 	}
 	for _, test := range tests {
@@ -293,8 +295,8 @@ func TestRepairWaitsForLastReplica(t *testing.T) {
 		want    string
 	}{
 		{"host", hold, false, "Renew."},
-		{"pod", hold, true, "Resolve the last-replica finding, then run this check again."},
-		{"only replica", search, true, "Resolve the node's last-replica finding first. Renew."},
+		{"pod", hold, true, "Resolve the last-replica-lost finding, then run this check again."},
+		{"only replica", search, true, "Resolve the node's last-replica-lost finding first. Renew."},
 	}
 	for _, test := range tests {
 		place := finding.Place{File: "a"}

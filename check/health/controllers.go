@@ -19,7 +19,7 @@ import (
 )
 
 var controllersUnavailable = finding.Register(finding.Rule{
-	Slug:     "controllers",
+	Slug:     "quorum-unavailable",
 	Severity: finding.Error,
 	What:     "The controller quorum has no leader, or some controllers are unreachable or lagging.",
 	Why:      "Without a leader, metadata cannot change and brokers cannot start.",
@@ -27,7 +27,7 @@ var controllersUnavailable = finding.Register(finding.Rule{
 })
 
 var brokerForController = finding.Register(finding.Rule{
-	Slug:     "broker-for-controller",
+	Slug:     "controller-address-is-broker",
 	Severity: finding.Error,
 	What:     "A controller address in a node's configuration file points to a broker listener.",
 	Why:      "A node cannot join the cluster through a broker listener, so it will never become ready.",
@@ -36,7 +36,7 @@ var brokerForController = finding.Register(finding.Rule{
 })
 
 var damagedLeader = finding.Register(finding.Rule{
-	Slug:     "damaged-leader",
+	Slug:     "leader-metadata-corrupt",
 	Severity: finding.Error,
 	What:     "The active controller returns metadata records that cannot be decoded.",
 	Why:      "The controller may fail to restart, and a controller with a new disk may be unable to catch up.",

@@ -22,7 +22,7 @@ import (
 )
 
 var controllerUnregistered = finding.Register(finding.Rule{
-	Slug:     "controller-unregistered",
+	Slug:     "controller-registration-missing",
 	Severity: finding.Warning,
 	What: "A controller replicates the metadata log but has not registered, although metadata.version is 3.7 or " +
 		"later. A controller may not try again after its first attempt has timed out.",

@@ -8,7 +8,7 @@ import (
 )
 
 var notReady = finding.Register(finding.Rule{
-	Slug:     "not-ready",
+	Slug:     "node-not-ready",
 	Severity: finding.Error,
 	What:     "A node is unreachable, or is running but not ready to serve requests.",
 	Why:      "The node cannot serve clients or other nodes until it is ready.",

@@ -19,7 +19,7 @@ import (
 )
 
 var suspectChange = finding.Register(finding.Rule{
-	Slug:     "recent-change",
+	Slug:     "change-affects-brokers",
 	Severity: finding.Error,
 	What: "An ACL, a configuration or a credential that brokers depend on was changed. " +
 		"Shortly afterwards, a broker was fenced or left the ISR of a partition. The change is still in effect.",

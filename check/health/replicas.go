@@ -20,7 +20,7 @@ import (
 )
 
 var replicasDiffer = finding.Register(finding.Rule{
-	Slug:     "replicas",
+	Slug:     "replica-assignment-mismatch",
 	Severity: finding.Warning,
 	What: "The replicas in a broker's log directories do not match the assignments in the cluster metadata. For a " +
 		"stopped broker, a difference that the next start resolves is reported only as information.",
@@ -29,7 +29,7 @@ var replicasDiffer = finding.Register(finding.Rule{
 })
 
 var mostRecentReplica = finding.Register(finding.Rule{
-	Slug:     "most-recent-replica",
+	Slug:     "leaderless-partition-has-replicas",
 	Severity: finding.Info,
 	What:     "A partition has no leader, and the given log directories contain some of its replicas.",
 	Why:      "If Kafka elects a replica that is behind, the other replicas delete their newer records.",

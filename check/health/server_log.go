@@ -22,7 +22,7 @@ var nodeStopped = finding.Register(finding.Rule{
 })
 
 var nodeLog = finding.Register(finding.Rule{
-	Slug:     "node-log",
+	Slug:     "server-log-error",
 	Severity: finding.Error,
 	What: "A server log contains an error. 'kraftctl doctor' reads the logs that you pass to it, and the " +
 		"logs of running nodes that are not ready or not in sync.",
@@ -40,7 +40,7 @@ var repeatedLogMessage = finding.Register(finding.Rule{
 })
 
 var loggedFault = finding.Register(finding.Rule{
-	Slug:     "logged-fault",
+	Slug:     "server-log-lasting-fault",
 	Severity: finding.Warning,
 	What: "A running node has logged a fault whose effect remains: it ran out of memory, its log cleaner failed, " +
 		"retention deleted new records because of their timestamps, or a broker in a pod marked replicas as stray.",

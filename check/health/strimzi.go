@@ -26,7 +26,7 @@ var strimziRejected = finding.Register(finding.Rule{
 })
 
 var strimziCondition = finding.Register(finding.Rule{
-	Slug:     "strimzi-condition",
+	Slug:     "strimzi-resource-not-ready",
 	Severity: finding.Warning,
 	What: "The status of a Strimzi resource has the condition NotReady. The operator's own warnings, a paused " +
 		"reconciliation and a condition about an earlier generation are reported with the severity info.",
@@ -35,7 +35,7 @@ var strimziCondition = finding.Register(finding.Rule{
 })
 
 var strimziClusterID = finding.Register(finding.Rule{
-	Slug:     "strimzi-cluster-id",
+	Slug:     "strimzi-cluster-id-differs",
 	Severity: finding.Error,
 	What: "The volume of a Strimzi node has a different cluster ID than the operator expects. This happens when the " +
 		"Kafka resource and its pools are created again over their old claims, because the operator generates a " +

@@ -13,7 +13,7 @@ import (
 )
 
 var wrongTimestamps = finding.Register(finding.Rule{
-	Slug:     "record-timestamps",
+	Slug:     "record-timestamps-invalid",
 	Severity: finding.Warning,
 	What: "The largest record timestamp of a topic is in seconds instead of milliseconds, or is more than a day " +
 		"in the future. kraftctl queries one partition of each topic on each broker.",

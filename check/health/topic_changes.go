@@ -38,7 +38,7 @@ var repeatedDeletion = finding.Register(finding.Rule{
 })
 
 var uncleanElection = finding.Register(finding.Rule{
-	Slug:     "unclean-election",
+	Slug:     "out-of-sync-replica-elected",
 	Severity: finding.Warning,
 	What: "A replica that was out of sync became a partition's leader in the last hour, and " +
 		"unclean.leader.election.enable is true for the topic in the running cluster.",

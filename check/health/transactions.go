@@ -33,7 +33,7 @@ var HangingTransaction = finding.Register(finding.Rule{
 })
 
 var oldTransaction = finding.Register(finding.Rule{
-	Slug:     "old-transaction",
+	Slug:     "transaction-timeout-exceeded",
 	Severity: finding.Warning,
 	What:     "A transaction is still open although its timeout has expired.",
 	Why:      "Consumers with isolation.level=read_committed cannot read past the start of an open transaction.",

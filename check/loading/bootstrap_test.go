@@ -153,7 +153,7 @@ func TestBootstrapRecordsMissingFromLog(t *testing.T) {
 	t.Run("loads on 4.2", func(t *testing.T) {
 		report := check(t, fsys, "4.2")
 		assertVerdict(t, report, survey.Loads)
-		assertEffect(t, report, "records-not-in-log", survey.Note)
+		assertEffect(t, report, "bootstrap-records-not-in-log", survey.Note)
 	})
 
 	t.Run("other nodes lack the records on 4.2", func(t *testing.T) {
@@ -181,7 +181,7 @@ func TestIgnoredBootstrapRecords(t *testing.T) {
 			"bootstrap.checkpoint": snapshotOf(metadataVersion(29)),
 			bootstrapSnapshot:      snapshotOf(metadataVersion(29), scramUser("alice")),
 		})
-		f := requireFinding(t, check(t, fsys, "4.3"), "records-ignored")
+		f := requireFinding(t, check(t, fsys, "4.3"), "bootstrap-records-ignored")
 
 		const wantMessage = "no other file has them " +
 			"(affects 2 records; Kafka will initialize the metadata log from bootstrap.checkpoint instead;"
@@ -201,7 +201,7 @@ func TestIgnoredBootstrapRecords(t *testing.T) {
 			files{bootstrapSnapshot: snapshotOf(metadataVersion(7), scramUser("alice"))},
 			batch(1, metadataVersion(7)),
 		)
-		f := requireFinding(t, check(t, fsys, "4.3"), "records-ignored")
+		f := requireFinding(t, check(t, fsys, "4.3"), "bootstrap-records-ignored")
 		const want = "(affects 2 records; the node would start without"
 		if got := f.Finding.MessageWithEvidence(); !strings.Contains(got, want) {
 			t.Errorf("message = %q, want it to contain %q", got, want)
@@ -213,7 +213,7 @@ func TestIgnoredBootstrapRecords(t *testing.T) {
 
 	t.Run("log without metadata.version", func(t *testing.T) {
 		fsys := newDirectory(files{bootstrapSnapshot: snapshotOf(metadataVersion(7))}, batch(1, noOp()))
-		f := requireFinding(t, check(t, fsys, "3.5"), "records-ignored")
+		f := requireFinding(t, check(t, fsys, "3.5"), "bootstrap-records-ignored")
 		if strings.HasPrefix(f.Finding.Fix.Text, runNode) {
 			t.Errorf("fix = %q, want no advice to run the node", f.Finding.Fix.Text)
 		}

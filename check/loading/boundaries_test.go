@@ -47,13 +47,13 @@ func TestFindingsAtRuleBoundaries(t *testing.T) {
 			name:    "bootstrap records are only in the bootstrap snapshot",
 			release: "4.2",
 			fsys:    newDirectory(files{bootstrapSnapshot: snapshotOf(metadataVersion(29))}, batch(1, noOp())),
-			want:    "note records-not-in-log",
+			want:    "note bootstrap-records-not-in-log",
 		},
 		{
 			name:    "two voters in a bootstrap snapshot",
 			release: "4.1",
 			fsys:    newDirectory(files{bootstrapSnapshot: bootstrapSnapshotOf(2, metadataVersion(21))}),
-			want:    "ignored records-not-in-log",
+			want:    "ignored bootstrap-records-not-in-log",
 		},
 		{
 			name:    "two voters in quorum-state",
@@ -61,7 +61,7 @@ func TestFindingsAtRuleBoundaries(t *testing.T) {
 			fsys: newDirectory(
 				files{bootstrapSnapshot: snapshotOf(metadataVersion(21)), quorumState: twoVoters},
 			),
-			want: "ignored records-not-in-log",
+			want: "ignored bootstrap-records-not-in-log",
 		},
 		{
 			name:    "one voter in quorum-state",
@@ -69,7 +69,7 @@ func TestFindingsAtRuleBoundaries(t *testing.T) {
 			fsys: newDirectory(
 				files{bootstrapSnapshot: snapshotOf(metadataVersion(21)), quorumState: staticState},
 			),
-			want: "note records-not-in-log",
+			want: "note bootstrap-records-not-in-log",
 		},
 		{
 			name:    "a quorum-state without voters",
@@ -82,13 +82,13 @@ func TestFindingsAtRuleBoundaries(t *testing.T) {
 			name:    "a quorum-state with only a data_version",
 			release: "4.4",
 			fsys:    newDirectory(files{quorumState: `{"data_version":1}`}, batch(1, metadataVersion(7))),
-			want:    "damaged damage",
+			want:    "damaged metadata-file-corrupt",
 		},
 		{
 			name:    "a broken meta.properties is reported once",
 			release: "4.4",
 			fsys:    newDirectory(files{"meta.properties": "version=1\n"}, batch(1, metadataVersion(7))),
-			want:    "stops meta-properties",
+			want:    "stops meta-properties-invalid",
 		},
 		{
 			name:    "Kafka 3.9 checks the bootstrap level before quorum-state",
@@ -96,7 +96,7 @@ func TestFindingsAtRuleBoundaries(t *testing.T) {
 			fsys: newDirectory(
 				files{"bootstrap.checkpoint": snapshotOf(metadataVersion(22)), quorumState: futureState},
 			),
-			want: "stops bootstrap-level @1, stops quorum-state",
+			want: "stops bootstrap-level-unsupported @1, stops quorum-state-unsupported",
 		},
 		{
 			name:    "Kafka 4.0 checks the bootstrap level after quorum-state",
@@ -104,7 +104,7 @@ func TestFindingsAtRuleBoundaries(t *testing.T) {
 			fsys: newDirectory(
 				files{"bootstrap.checkpoint": snapshotOf(metadataVersion(26)), quorumState: futureState},
 			),
-			want: "stops quorum-state, stops bootstrap-level @1",
+			want: "stops quorum-state-unsupported, stops bootstrap-level-unsupported @1",
 		},
 		{
 			name:    "an ignored field does not end the scan",
@@ -114,7 +114,7 @@ func TestFindingsAtRuleBoundaries(t *testing.T) {
 				batch(1, metadataVersion(30), atVersion(metadata.NewRegisterBrokerRecord(), 0)),
 				batch(3, atVersion(metadata.NewBrokerRegistrationChangeRecord(), 3)),
 			),
-			want: "stops feature-level @1, ignored record-version @3",
+			want: "stops feature-level-unsupported @1, ignored record-version-unsupported @3",
 		},
 		{
 			name:    "the records of bootstrap.checkpoint and the bootstrap snapshot are the same",
@@ -132,7 +132,7 @@ func TestFindingsAtRuleBoundaries(t *testing.T) {
 				"bootstrap.checkpoint": snapshotOf(metadataVersion(29)),
 				bootstrapSnapshot:      snapshotOf(metadataVersion(29), scramUser("alice")),
 			}),
-			want: "ignored records-ignored",
+			want: "ignored bootstrap-records-ignored",
 		},
 	}
 

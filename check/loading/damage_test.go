@@ -17,11 +17,11 @@ func TestBadCRCIsDamage(t *testing.T) {
 
 	report := check(t, newDirectory(nil, batch(1, metadataVersion(7)), damaged, batch(3, noOp())), "4.4")
 	assertVerdict(t, report, survey.Damaged)
-	if got := requireFinding(t, report, "damage").Type; got != "bad-crc" {
+	if got := requireFinding(t, report, "metadata-file-corrupt").Type; got != "bad-crc" {
 		t.Errorf("type of damage = %q, want bad-crc", got)
 	}
 	assertTextContains(t, report, "kraftctl inspect verify .", "CRC mismatch",
-		"warning: starting this node will delete metadata offsets 2 to 3 [damage]")
+		"warning: starting this node will delete metadata offsets 2 to 3 [metadata-file-corrupt]")
 }
 
 // Kafka rebuilds indexes and does not load superseded snapshots, so damage to those files
@@ -74,7 +74,7 @@ func TestEffectOfDamageDependsOnFile(t *testing.T) {
 			report := check(t, fsys, "4.2")
 			assertVerdict(t, report, test.want)
 			if test.wantNote != "" {
-				assertEffect(t, report, "damage", survey.Note)
+				assertEffect(t, report, "metadata-file-corrupt", survey.Note)
 				assertTextContains(t, report, test.wantNote)
 			}
 		})
@@ -98,7 +98,7 @@ func TestDamagedMetadataVersionIsReportedOnlyAsDamage(t *testing.T) {
 	if len(report.Findings) != 1 {
 		t.Errorf("findings = %q, want only the damage", summarizeFindings(report))
 	}
-	assertEffect(t, report, "damage", survey.Breaks)
+	assertEffect(t, report, "metadata-file-corrupt", survey.Breaks)
 }
 
 // A snapshot that ends after its header has no corrupt batch, but later records refer to
@@ -124,8 +124,8 @@ func TestDamageInCoveredSegment(t *testing.T) {
 	corrupt(fsys[segment].Data)
 
 	report := check(t, fsys, "4.4")
-	assertEffect(t, report, "damage", survey.Breaks)
-	if got := requireFinding(t, report, "damage").File; got != segment {
+	assertEffect(t, report, "metadata-file-corrupt", survey.Breaks)
+	if got := requireFinding(t, report, "metadata-file-corrupt").File; got != segment {
 		t.Errorf("damaged file = %s, want %s", got, segment)
 	}
 	isIgnoredSegment := func(f survey.FileUse) bool { return f.File == segment && f.Use == "ignored" }
@@ -139,7 +139,7 @@ func TestDamageInCoveredSegment(t *testing.T) {
 func TestNewerQuorumStateIsNotDamage(t *testing.T) {
 	state := strings.Replace(staticState, `"data_version":0`, `"data_version":2`, 1)
 	report := check(t, newDirectory(files{quorumState: state}, batch(1, metadataVersion(21))), "4.2")
-	assertFindings(t, report, "stops quorum-state")
+	assertFindings(t, report, "stops quorum-state-unsupported")
 	assertFatalMessage(t, report, "data_version (2) is not within the min (0) and max (1) supported version")
 }
 
@@ -149,13 +149,13 @@ func TestInvalidQuorumStateIsReportedOnce(t *testing.T) {
 		content string
 		want    string // "EFFECT RULE" of the only finding
 	}{
-		{name: "empty object", content: "{}", want: "damaged damage"},
-		{name: "empty file", content: "", want: "damaged damage"},
-		{name: "newer version", content: `{"data_version":9}`, want: "stops quorum-state"},
+		{name: "empty object", content: "{}", want: "damaged metadata-file-corrupt"},
+		{name: "empty file", content: "", want: "damaged metadata-file-corrupt"},
+		{name: "newer version", content: `{"data_version":9}`, want: "stops quorum-state-unsupported"},
 		{
 			name:    "missing field",
 			content: strings.Replace(staticState, `"leaderEpoch":1,`, "", 1),
-			want:    "damaged damage",
+			want:    "damaged metadata-file-corrupt",
 		},
 	}
 

@@ -18,8 +18,8 @@ func TestDowngradedLevelInLogIsFatal(t *testing.T) {
 
 	report := check(t, newDirectory(nil, batches...), "4.0")
 	assertVerdict(t, report, survey.Fails)
-	assertFindings(t, report, "stops feature-level @1")
-	if got := *requireFinding(t, report, "feature-level").Level; got != 29 {
+	assertFindings(t, report, "stops feature-level-unsupported @1")
+	if got := *requireFinding(t, report, "feature-level-unsupported").Level; got != 29 {
 		t.Errorf("rejected level = %d, want 29", got)
 	}
 	assertTextContains(t, report,
@@ -225,7 +225,7 @@ func TestKRaftVersionAsMetadataRecord(t *testing.T) {
 	for _, version := range []string{"3.9", "4.0", "4.4"} {
 		report := check(t, fsys, version)
 		assertVerdict(t, report, survey.Loads)
-		assertEffect(t, report, "kraft-version-record", survey.Note)
+		assertEffect(t, report, "kraft-version-upgrade-attempted", survey.Note)
 		assertFeatureNames(t, report, "metadata.version")
 	}
 	assertVerdict(t, check(t, fsys, "3.7"), survey.Fails)

@@ -149,7 +149,7 @@ func hasUpgrade(r *judgedLog, feature string) bool {
 }
 
 // summarizeFindings lists the effect, rule and offset (if any) of each finding, as in
-// "stops quorum-state, ignored record-type @2".
+// "stops quorum-state-unsupported, ignored record-type-unsupported @2".
 func summarizeFindings(r *judgedLog) string {
 	var summaries []string
 	for _, f := range r.Findings {

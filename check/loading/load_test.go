@@ -77,6 +77,6 @@ func TestInconsistentRecord(t *testing.T) {
 func TestForeignFile(t *testing.T) {
 	fsys := newDirectory(files{metalog.PartitionDir + "/notes.log": "text"}, batch(1, metadataVersion(21)))
 	report := check(t, fsys, "4.2")
-	assertFindings(t, report, "stops foreign-segment")
+	assertFindings(t, report, "stops foreign-file")
 	assertFatalMessage(t, report, `NumberFormatException: For input string: "notes"`)
 }

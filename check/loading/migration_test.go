@@ -45,13 +45,13 @@ func TestOnlyLastMigrationStateIsReported(t *testing.T) {
 			name:    "a broker in ZooKeeper mode",
 			release: "4.0",
 			records: []versionedRecord{zkBroker()},
-			want:    "note zookeeper-broker @2",
+			want:    "note zookeeper-broker-registered @2",
 		},
 		{
 			name:    "two brokers in ZooKeeper mode",
 			release: "4.0",
 			records: []versionedRecord{zkBroker(), zkBroker()},
-			want:    "note zookeeper-broker @2",
+			want:    "note zookeeper-broker-registered @2",
 		},
 		{
 			name:    "a broker in ZooKeeper mode on a release that supports it",

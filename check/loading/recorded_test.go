@@ -71,7 +71,7 @@ func (s *recordedStart) assertSameState(t *testing.T, r *judgedLog) {
 	}
 
 	hidden := firstWithEffect(r, survey.Hides)
-	reportsIgnoredRecords := hidden != nil && hidden.Rule == "records-ignored"
+	reportsIgnoredRecords := hidden != nil && hidden.Rule == "bootstrap-records-ignored"
 	if reportsIgnoredRecords && len(s.Users) > 0 {
 		t.Errorf("the server loaded users %v, but the report lists ignored records:\n%s", s.Users, textOf(r))
 	}

@@ -22,7 +22,7 @@ func TestHighestVersionOfEveryRecordType(t *testing.T) {
 
 			t.Run(recordType.Name+" on "+rel.String(), func(t *testing.T) {
 				known := newDirectory(nil, batch(1, metadataVersion(7), atVersion(recordType.New(), highest)))
-				if report := check(t, known, rel.String()); hasFinding(report, "record-version") {
+				if report := check(t, known, rel.String()); hasFinding(report, "record-version-unsupported") {
 					t.Errorf("the supported version %d was reported:\n%s", highest, textOf(report))
 				}
 
@@ -51,7 +51,7 @@ func assertNewerVersionReported(t *testing.T, report *judgedLog, typeName string
 	}
 	want += ")"
 
-	f := requireFinding(t, report, "record-version")
+	f := requireFinding(t, report, "record-version-unsupported")
 	if got := f.Finding.MessageWithEvidence(); got != want {
 		t.Errorf("message = %q, want %q", got, want)
 	}
@@ -85,7 +85,7 @@ func TestRecordTypeIsReportedOnlyByReleasesThatLackIt(t *testing.T) {
 			_, isKnown := recordType.HighestIn(rel)
 			want := !isKnown
 			report := check(t, fsys, rel.String())
-			if got := hasFinding(report, "record-type"); got != want {
+			if got := hasFinding(report, "record-type-unsupported"); got != want {
 				t.Errorf("%s on Kafka %s: reported = %t, want %t:\n%s",
 					recordType.Name, rel, got, want, textOf(report))
 			}
@@ -204,13 +204,13 @@ func TestKafka33SkipsBatchWithUnknownRecord(t *testing.T) {
 			name:    "after a bad level",
 			release: "3.3",
 			batches: [][]byte{batch(1, metadataVersion(7)), batch(2, metadataVersion(8), unknownRecord)},
-			want:    "ignored record-type @3",
+			want:    "ignored record-type-unsupported @3",
 		},
 		{
 			name:    "before a bad level",
 			release: "3.3",
 			batches: [][]byte{batch(1, metadataVersion(7)), batch(2, unknownRecord, metadataVersion(8))},
-			want:    "ignored record-type @2",
+			want:    "ignored record-type-unsupported @2",
 		},
 		{
 			name:    "in another batch",
@@ -220,7 +220,7 @@ func TestKafka33SkipsBatchWithUnknownRecord(t *testing.T) {
 				batch(2, unknownRecord),
 				batch(3, metadataVersion(8)),
 			},
-			want: "ignored record-type @2, stops feature-level @3",
+			want: "ignored record-type-unsupported @2, stops feature-level-unsupported @3",
 		},
 		{
 			name:    "the level is also in a valid batch",
@@ -230,13 +230,13 @@ func TestKafka33SkipsBatchWithUnknownRecord(t *testing.T) {
 				batch(2, metadataVersion(8)),
 				batch(3, metadataVersion(8), unknownRecord),
 			},
-			want: "stops feature-level @2, ignored record-type @4",
+			want: "stops feature-level-unsupported @2, ignored record-type-unsupported @4",
 		},
 		{
 			name:    "later releases fail",
 			release: "3.4",
 			batches: [][]byte{batch(1, metadataVersion(7)), batch(2, metadataVersion(9), unknownRecord)},
-			want:    "stops record-type @3, stops feature-level @2",
+			want:    "stops record-type-unsupported @3, stops feature-level-unsupported @2",
 		},
 	}
 
@@ -263,9 +263,11 @@ func TestFindingsAreInStartupOrder(t *testing.T) {
 
 	// The first two findings are in bootstrap.checkpoint and quorum-state.
 	const (
-		beforeLog     = "stops record-type @1, stops quorum-state, "
-		batchByBatch  = beforeLog + "stops feature-level @2, stops record-type @5, stops feature-level @4"
-		decodingFirst = beforeLog + "stops record-type @5, stops feature-level @2, stops feature-level @4"
+		beforeLog    = "stops record-type-unsupported @1, stops quorum-state-unsupported, "
+		batchByBatch = beforeLog + "stops feature-level-unsupported @2, stops record-type-unsupported @5, " +
+			"stops feature-level-unsupported @4"
+		decodingFirst = beforeLog + "stops record-type-unsupported @5, stops feature-level-unsupported @2, " +
+			"stops feature-level-unsupported @4"
 	)
 	tests := []struct {
 		name           string
@@ -280,7 +282,7 @@ func TestFindingsAreInStartupOrder(t *testing.T) {
 			name:           "invalid meta.properties first",
 			release:        "4.4",
 			metaProperties: "version=1\n",
-			want:           "stops meta-properties, " + decodingFirst,
+			want:           "stops meta-properties-invalid, " + decodingFirst,
 		},
 	}
 
@@ -314,8 +316,8 @@ func TestControlRecordsDetermineQuorumKind(t *testing.T) {
 	dynamic := newDirectory(nil, levelBatch, controlBatch(2, version1, voters))
 	t.Run("dynamic quorum on 3.8", func(t *testing.T) {
 		report := check(t, dynamic, "3.8")
-		assertFindings(t, report, "stops dynamic-quorum @2")
-		if got := *requireFinding(t, report, "dynamic-quorum").LastOffset; got != 3 {
+		assertFindings(t, report, "stops dynamic-quorum-unsupported @2")
+		if got := *requireFinding(t, report, "dynamic-quorum-unsupported").LastOffset; got != 3 {
 			t.Errorf("LastOffset = %d, want 3", got)
 		}
 	})

@@ -56,10 +56,10 @@ var releaseCases = []struct {
 			{
 				until:   "3.3",
 				verdict: survey.LoadsIgnoring,
-				rule:    "record-type",
+				rule:    "record-type-unsupported",
 				message: unknownTypeMessage,
 			},
-			{until: "3.5", verdict: survey.Fails, rule: "record-type", message: unknownTypeMessage},
+			{until: "3.5", verdict: survey.Fails, rule: "record-type-unsupported", message: unknownTypeMessage},
 			{until: newest, verdict: survey.Loads},
 		},
 	},
@@ -78,10 +78,10 @@ var releaseCases = []struct {
 			{
 				until:   "3.3",
 				verdict: survey.LoadsIgnoring,
-				rule:    "record-type",
+				rule:    "record-type-unsupported",
 				message: unknownTypeMessage,
 			},
-			{until: newest, verdict: survey.Fails, rule: "record-type", message: unknownTypeMessage},
+			{until: newest, verdict: survey.Fails, rule: "record-type-unsupported", message: unknownTypeMessage},
 		},
 	},
 	{
@@ -95,11 +95,11 @@ var releaseCases = []struct {
 			{
 				until:   "3.7",
 				verdict: survey.Fails,
-				rule:    "feature-level",
+				rule:    "feature-level-unsupported",
 				message: unsupportedLevel("foo.version", 3),
 				ranges:  []string{"0"},
 			},
-			{until: newest, verdict: survey.Fails, rule: "record-type", message: unknownTypeMessage},
+			{until: newest, verdict: survey.Fails, rule: "record-type-unsupported", message: unknownTypeMessage},
 		},
 	},
 	{
@@ -112,13 +112,13 @@ var releaseCases = []struct {
 			{
 				until:   "3.7",
 				verdict: survey.Fails,
-				rule:    "feature-level",
+				rule:    "feature-level-unsupported",
 				message: "No MetadataVersion with metadata version 35",
 			},
 			{
 				until:   "3.9",
 				verdict: survey.Fails,
-				rule:    "feature-level",
+				rule:    "feature-level-unsupported",
 				message: "No MetadataVersion with feature level 35",
 			},
 			{until: newest, verdict: survey.Loads},
@@ -139,7 +139,7 @@ var releaseCases = []struct {
 			batch(1, metadataVersion(7)),
 		),
 		outcomes: []outcome{
-			{until: newest, verdict: survey.Fails, rule: "record-type", message: unknownTypeMessage},
+			{until: newest, verdict: survey.Fails, rule: "record-type-unsupported", message: unknownTypeMessage},
 		},
 	},
 	{
@@ -152,7 +152,7 @@ var releaseCases = []struct {
 			batch(1, metadataVersion(7)),
 		),
 		outcomes: []outcome{
-			{until: "4.3", verdict: survey.Fails, rule: "record-type", message: unknownTypeMessage},
+			{until: "4.3", verdict: survey.Fails, rule: "record-type-unsupported", message: unknownTypeMessage},
 			{until: newest, verdict: survey.Loads},
 		},
 	},
@@ -160,7 +160,7 @@ var releaseCases = []struct {
 		name: "records only in a bootstrap snapshot, with a log",
 		fsys: newDirectory(files{bootstrapSnapshot: snapshotOf(metadataVersion(7))}, batch(1, noOp())),
 		outcomes: []outcome{
-			{until: "3.5", verdict: survey.LoadsIgnoring, rule: "records-ignored"},
+			{until: "3.5", verdict: survey.LoadsIgnoring, rule: "bootstrap-records-ignored"},
 			{until: "4.2", verdict: survey.Loads},
 			{
 				until:   newest,
@@ -177,9 +177,9 @@ var releaseCases = []struct {
 		),
 		outcomes: []outcome{
 			{until: "3.3", verdict: survey.Loads},
-			{until: "3.5", verdict: survey.LoadsIgnoring, rule: "records-ignored"},
+			{until: "3.5", verdict: survey.LoadsIgnoring, rule: "bootstrap-records-ignored"},
 			{until: "4.2", verdict: survey.Loads},
-			{until: "4.3", verdict: survey.LoadsIgnoring, rule: "records-ignored"},
+			{until: "4.3", verdict: survey.LoadsIgnoring, rule: "bootstrap-records-ignored"},
 			{until: newest, verdict: survey.Loads},
 		},
 	},
@@ -190,13 +190,13 @@ var releaseCases = []struct {
 			{
 				until:   "3.6",
 				verdict: survey.Fails,
-				rule:    "quorum-state",
+				rule:    "quorum-state-unsupported",
 				message: "QuorumStateData: unable to locate field 'clusterId', which is mandatory in version 1",
 			},
 			{
 				until:   "3.7",
 				verdict: survey.Fails,
-				rule:    "quorum-state",
+				rule:    "quorum-state-unsupported",
 				message: "Unknown data version of 1",
 			},
 			{until: newest, verdict: survey.Loads},
@@ -223,13 +223,13 @@ var releaseCases = []struct {
 			{
 				until:   "3.7",
 				verdict: survey.Fails,
-				rule:    "dynamic-quorum",
+				rule:    "dynamic-quorum-unsupported",
 				message: "controller.quorum.voters must contain a parseable set of voters",
 			},
 			{
 				until:   "3.8",
 				verdict: survey.Fails,
-				rule:    "dynamic-quorum",
+				rule:    "dynamic-quorum-unsupported",
 				message: "Next offset -1 must be greater than or equal to 0",
 			},
 			{until: newest, verdict: survey.Loads},
@@ -243,7 +243,7 @@ var releaseCases = []struct {
 			{
 				until:   newest,
 				verdict: survey.Fails,
-				rule:    "feature-level",
+				rule:    "feature-level-unsupported",
 				message: unsupportedLevel("metadata.version", 6),
 				ranges:  []string{"7-25", "7-27", "7-29", "7-30", "7-33"},
 			},
@@ -256,7 +256,7 @@ var releaseCases = []struct {
 			{
 				until:   "3.3",
 				verdict: survey.LoadsIgnoring,
-				rule:    "record-type",
+				rule:    "record-type-unsupported",
 				message: "Unknown metadata id 21",
 			},
 			{until: "3.9", verdict: survey.Loads},
@@ -274,7 +274,7 @@ var releaseCases = []struct {
 			{
 				until:   "3.3",
 				verdict: survey.LoadsIgnoring,
-				rule:    "record-type",
+				rule:    "record-type-unsupported",
 				message: "Unknown metadata id 21",
 			},
 			{until: newest, verdict: survey.Loads},
@@ -321,7 +321,7 @@ var releaseCases = []struct {
 			{
 				until:   "3.3",
 				verdict: survey.Fails,
-				rule:    "meta-properties",
+				rule:    "meta-properties-invalid",
 				message: "Expected version 1, but got version 0",
 			},
 			{until: newest, verdict: survey.Loads},
@@ -338,13 +338,13 @@ var releaseCases = []struct {
 			{
 				until:   "3.3",
 				verdict: survey.LoadsIgnoring,
-				rule:    "record-layout",
+				rule:    "record-layout-unsupported",
 				message: "Failed to deserialize record with type 11",
 			},
 			{
 				until:   "3.4",
 				verdict: survey.Fails,
-				rule:    "record-layout",
+				rule:    "record-layout-unsupported",
 				message: "Failed to deserialize record with type 11",
 			},
 			{until: newest, verdict: survey.Loads},

@@ -41,7 +41,7 @@ var (
 	})
 
 	MetaProperties = finding.Register(finding.Rule{
-		Slug:     "meta-properties",
+		Slug:     "meta-properties-invalid",
 		Severity: finding.Error,
 		What: "A meta.properties file is empty, incomplete or unreadable, which can happen after a power " +
 			"failure. Kafka 3.3 also rejects a file that was written in ZooKeeper mode.",
@@ -51,7 +51,7 @@ var (
 	})
 
 	quorumState = finding.Register(finding.Rule{
-		Slug:     "quorum-state",
+		Slug:     "quorum-state-unsupported",
 		Severity: finding.Error,
 		What: "The quorum-state file has a data_version that the Kafka version that you plan to run " +
 			"does not support.",
@@ -60,7 +60,7 @@ var (
 	})
 
 	ForeignSegment = finding.Register(finding.Rule{
-		Slug:     "foreign-segment",
+		Slug:     "foreign-file",
 		Severity: finding.Error,
 		What: "A partition's directory contains a file that Kafka did not create, but that has one of Kafka's " +
 			"extensions: .log, .index, .timeindex, .txnindex, .snapshot, .swap or .cleaned. In the metadata log's " +
@@ -72,7 +72,7 @@ var (
 	})
 
 	Damage = finding.Register(finding.Rule{
-		Slug:     "damage",
+		Slug:     "metadata-file-corrupt",
 		Severity: finding.Error,
 		What:     "A file in the metadata log directory is corrupt, truncated or missing.",
 		Why:      "Metadata records may be lost, or the node may fail to start.",
@@ -94,7 +94,7 @@ var (
 // Rules about records that the release does not support.
 var (
 	recordType = finding.Register(finding.Rule{
-		Slug:     "record-type",
+		Slug:     "record-type-unsupported",
 		Severity: finding.Error,
 		What: "The metadata log contains a record type that the Kafka version that you plan to run " +
 			"does not support.",
@@ -103,7 +103,7 @@ var (
 	})
 
 	recordVersion = finding.Register(finding.Rule{
-		Slug:     "record-version",
+		Slug:     "record-version-unsupported",
 		Severity: finding.Error,
 		What: "The metadata log contains a record version that the Kafka version that you plan to run " +
 			"does not support.",
@@ -112,7 +112,7 @@ var (
 	})
 
 	recordLayout = finding.Register(finding.Rule{
-		Slug:     "record-layout",
+		Slug:     "record-layout-unsupported",
 		Severity: finding.Error,
 		What:     "The metadata log contains SCRAM credentials in a format that Kafka 3.4 and earlier cannot read.",
 		Why:      loadingStops,
@@ -120,7 +120,7 @@ var (
 	})
 
 	featureLevel = finding.Register(finding.Rule{
-		Slug:     "feature-level",
+		Slug:     "feature-level-unsupported",
 		Severity: finding.Error,
 		What:     "The metadata log sets a feature level that the Kafka version that you plan to run does not support.",
 		Why:      loadingStops,
@@ -128,7 +128,7 @@ var (
 	})
 
 	bootstrapLevel = finding.Register(finding.Rule{
-		Slug:     "bootstrap-level",
+		Slug:     "bootstrap-level-unsupported",
 		Severity: finding.Error,
 		What: "A new node was formatted with a feature level that the Kafka version that you plan to " +
 			"run does not support.",
@@ -137,7 +137,7 @@ var (
 	})
 
 	bootstrapDamaged = finding.Register(finding.Rule{
-		Slug:     "bootstrap-damaged",
+		Slug:     "bootstrap-checkpoint-incomplete",
 		Severity: finding.Error,
 		What:     "bootstrap.checkpoint has no metadata.version record. This can happen after a power failure.",
 		Why:      startingStops,
@@ -145,7 +145,7 @@ var (
 	})
 
 	kraftVersionRecord = finding.Register(finding.Rule{
-		Slug:     "kraft-version-record",
+		Slug:     "kraft-version-upgrade-attempted",
 		Severity: finding.Info,
 		What:     "The metadata log shows an attempt to upgrade kraft.version of a static quorum on Kafka 3.9 or 4.0.",
 		Why:      "Kafka 3.9 and 4.0 record the upgrade but do not apply it, so the quorum is still static.",
@@ -162,7 +162,7 @@ var (
 	})
 
 	dynamicQuorum = finding.Register(finding.Rule{
-		Slug:     "dynamic-quorum",
+		Slug:     "dynamic-quorum-unsupported",
 		Severity: finding.Error,
 		What: "The cluster uses a dynamic quorum, but the Kafka version that you plan to run supports " +
 			"only static quorums.",
@@ -174,7 +174,7 @@ var (
 // Rules about metadata that the release ignores.
 var (
 	recordsIgnored = finding.Register(finding.Rule{
-		Slug:     "records-ignored",
+		Slug:     "bootstrap-records-ignored",
 		Severity: finding.Warning,
 		What: "Some metadata records exist only in the bootstrap snapshot " +
 			"(00000000000000000000-0000000000.checkpoint), and the Kafka version that you plan to " +
@@ -184,7 +184,7 @@ var (
 	})
 
 	recordsNotInLog = finding.Register(finding.Rule{
-		Slug:     "records-not-in-log",
+		Slug:     "bootstrap-records-not-in-log",
 		Severity: finding.Warning,
 		What: "The initial metadata records exist only in the bootstrap snapshot " +
 			"(00000000000000000000-0000000000.checkpoint), and the Kafka version that you plan to " +
@@ -204,7 +204,7 @@ var (
 	})
 
 	zkBroker = finding.Register(finding.Rule{
-		Slug:     "zookeeper-broker",
+		Slug:     "zookeeper-broker-registered",
 		Severity: finding.Info,
 		What: "The metadata log shows that a broker registered in ZooKeeper mode during a migration to " +
 			"KRaft. 'kraftctl preflight' reports this when you check the log against Kafka 4.0 or " +

@@ -137,7 +137,7 @@ func TestFindingLocations(t *testing.T) {
 func TestFindingsInSnapshotAndLogAreSeparate(t *testing.T) {
 	fsys := newDirectory(files{snapshotPath(3): snapshotOf(metadataVersion(7), unknownRecord)},
 		batch(1, metadataVersion(7), noOp()), batch(3, unknownRecord))
-	assertFindings(t, check(t, fsys, "4.1"), "stops record-type, stops record-type @3")
+	assertFindings(t, check(t, fsys, "4.1"), "stops record-type-unsupported, stops record-type-unsupported @3")
 }
 
 // segmentWith returns a first segment that sets metadata.version at offset 1 and continues
@@ -159,7 +159,7 @@ func TestLongDetailListIsTruncated(t *testing.T) {
 
 	report := check(t, newDirectory(files{bootstrapSnapshot: snapshotOf(records...)}), "4.3")
 	want := append(slices.Clone(paths[:maxDetails]), "... and 2 more")
-	if got := requireFinding(t, report, "records-ignored").Details; !slices.Equal(got, want) {
+	if got := requireFinding(t, report, "bootstrap-records-ignored").Details; !slices.Equal(got, want) {
 		t.Errorf("details = %q, want %q", got, want)
 	}
 }

@@ -12,7 +12,7 @@ import (
 // Rules about the logs and configuration files in the input (input.go).
 
 var copiesDisagreeRule = finding.Register(finding.Rule{
-	Slug:     "copies-disagree",
+	Slug:     "migration-logs-disagree",
 	Severity: finding.Error,
 	What: "You passed the log directories of several nodes to 'kraftctl migration', and their metadata logs " +
 		"have diverged or one of the logs is corrupt.",
@@ -23,7 +23,7 @@ var copiesDisagreeRule = finding.Register(finding.Rule{
 })
 
 var configUnresolvedRule = finding.Register(finding.Rule{
-	Slug:     "config-unresolved",
+	Slug:     "migration-config-unresolved",
 	Severity: finding.Warning,
 	What: "A setting in a node's configuration file refers to a config provider, as in ${file:...}, and " +
 		"'kraftctl migration' cannot resolve the reference on this machine.",
@@ -34,7 +34,7 @@ var configUnresolvedRule = finding.Register(finding.Rule{
 })
 
 var copyGivenUpRule = finding.Register(finding.Rule{
-	Slug:     "copy-given-up",
+	Slug:     "migration-copy-aborted",
 	Severity: finding.Warning,
 	What: "During a ZooKeeper migration, the active controller started to copy the metadata from " +
 		"ZooKeeper to the KRaft metadata log, but the attempt was aborted.",
@@ -47,7 +47,7 @@ var copyGivenUpRule = finding.Register(finding.Rule{
 // Rules about whether the brokers can register with the controllers (brokers.go).
 
 var brokerIDGeneratedRule = finding.Register(finding.Rule{
-	Slug:     "broker-id-generated",
+	Slug:     "migration-broker-id-generated",
 	Severity: finding.Error,
 	What: "A broker that you plan to migrate from ZooKeeper does not set broker.id, so it uses an " +
 		"automatically generated ID.",
@@ -57,7 +57,7 @@ var brokerIDGeneratedRule = finding.Register(finding.Rule{
 })
 
 var ibpDiffersRule = finding.Register(finding.Rule{
-	Slug:     "ibp-differs",
+	Slug:     "migration-ibp-differs",
 	Severity: finding.Error,
 	What: "During a ZooKeeper migration, a broker's inter.broker.protocol.version differs from the " +
 		"metadata.version of the KRaft controllers.",
@@ -67,7 +67,7 @@ var ibpDiffersRule = finding.Register(finding.Rule{
 })
 
 var jbodRule = finding.Register(finding.Rule{
-	Slug:     "jbod",
+	Slug:     "migration-jbod-unsupported",
 	Severity: finding.Error,
 	What: "A broker that you plan to migrate from ZooKeeper has multiple log directories (JBOD), but its " +
 		"Kafka version or its inter.broker.protocol.version is below 3.7.",
@@ -78,7 +78,7 @@ var jbodRule = finding.Register(finding.Rule{
 })
 
 var brokerNotPreparedRule = finding.Register(finding.Rule{
-	Slug:     "broker-not-prepared",
+	Slug:     "migration-broker-not-prepared",
 	Severity: finding.Error,
 	What: "During a ZooKeeper migration, a broker in ZooKeeper mode does not have the migration enabled " +
 		"in its configuration file.",
@@ -91,7 +91,7 @@ var brokerNotPreparedRule = finding.Register(finding.Rule{
 })
 
 var brokerNotRegisteredRule = finding.Register(finding.Rule{
-	Slug:     "broker-not-registered",
+	Slug:     "migration-broker-not-registered",
 	Severity: finding.Error,
 	What:     "During a ZooKeeper migration, a broker has not registered with the KRaft controllers.",
 	Why:      "The migration cannot continue until every broker has registered.",
@@ -103,7 +103,7 @@ var brokerNotRegisteredRule = finding.Register(finding.Rule{
 // Rules about switching the brokers to KRaft mode (broker_mode.go).
 
 var brokerTooEarlyRule = finding.Register(finding.Rule{
-	Slug:     "broker-too-early",
+	Slug:     "migration-broker-too-early",
 	Severity: finding.Error,
 	What: "During a ZooKeeper migration, a broker is configured for KRaft mode (process.roles=broker) " +
 		"before the controllers have copied the metadata from ZooKeeper.",
@@ -115,7 +115,7 @@ var brokerTooEarlyRule = finding.Register(finding.Rule{
 })
 
 var brokerOnZooKeeperRule = finding.Register(finding.Rule{
-	Slug:     "broker-on-zookeeper",
+	Slug:     "migration-broker-on-zookeeper",
 	Severity: finding.Error,
 	What: "During a ZooKeeper migration, the metadata has been copied to the KRaft controllers (the " +
 		"dual-write stage), but a broker is still running in ZooKeeper mode. This is expected until you " +
@@ -128,7 +128,7 @@ var brokerOnZooKeeperRule = finding.Register(finding.Rule{
 })
 
 var brokerLeftBehindRule = finding.Register(finding.Rule{
-	Slug:     "broker-left-behind",
+	Slug:     "migration-broker-left-behind",
 	Severity: finding.Error,
 	What:     "A ZooKeeper migration was finalized while a broker was still running in ZooKeeper mode.",
 	Why:      "The broker no longer receives metadata updates and cannot rejoin the cluster in ZooKeeper mode.",
@@ -139,7 +139,7 @@ var brokerLeftBehindRule = finding.Register(finding.Rule{
 
 // ConfigOnZooKeeper is the rule for a configuration file that is still set up for ZooKeeper.
 var ConfigOnZooKeeper = finding.Register(finding.Rule{
-	Slug:     "config-on-zookeeper",
+	Slug:     "migration-config-on-zookeeper",
 	Severity: finding.Error,
 	What: "A broker's configuration file is still set up for ZooKeeper mode, but the broker needs KRaft " +
 		"mode. Either the broker already runs in KRaft mode, the ZooKeeper migration is finalized, or you " +
@@ -152,7 +152,7 @@ var ConfigOnZooKeeper = finding.Register(finding.Rule{
 })
 
 var brokerFencedRule = finding.Register(finding.Rule{
-	Slug:     "broker-fenced",
+	Slug:     "migration-broker-fenced",
 	Severity: finding.Warning,
 	What: "During or after a ZooKeeper migration, a broker is fenced because it is down or has not caught " +
 		"up with the metadata log.",
@@ -165,7 +165,7 @@ var brokerFencedRule = finding.Register(finding.Rule{
 // Rules about the cluster as a whole (cluster.go).
 
 var releaseCannotMigrateRule = finding.Register(finding.Rule{
-	Slug:     "release-cannot-migrate",
+	Slug:     "migration-needs-kafka-3",
 	Severity: finding.Error,
 	What: "A cluster still depends on ZooKeeper, but the Kafka version that 'kraftctl migration' detected " +
 		"or was given with --kafka-version cannot migrate to KRaft.",
@@ -175,7 +175,7 @@ var releaseCannotMigrateRule = finding.Register(finding.Rule{
 })
 
 var metadataVersionTooLowRule = finding.Register(finding.Rule{
-	Slug:     "metadata-version-too-low",
+	Slug:     "migration-metadata-version-too-low",
 	Severity: finding.Error,
 	What:     "The KRaft controllers for a ZooKeeper migration have a metadata.version below 3.4.",
 	Why:      "The migration cannot start, because it requires metadata.version 3.4-IV0 or later.",
@@ -185,7 +185,7 @@ var metadataVersionTooLowRule = finding.Register(finding.Rule{
 })
 
 var copyUnfinishedRule = finding.Register(finding.Rule{
-	Slug:     "copy-unfinished",
+	Slug:     "migration-copy-unfinished",
 	Severity: finding.Warning,
 	What: "During a ZooKeeper migration, the active controller has started to copy the metadata from " +
 		"ZooKeeper to the KRaft metadata log, but has not finished.",
@@ -195,7 +195,7 @@ var copyUnfinishedRule = finding.Register(finding.Rule{
 })
 
 var replicasOnUnknownBrokerRule = finding.Register(finding.Rule{
-	Slug:     "replicas-on-unknown-broker",
+	Slug:     "migration-replicas-on-unknown-broker",
 	Severity: finding.Warning,
 	What: "During a ZooKeeper migration, partitions have replicas on a broker that is not registered with " +
 		"the KRaft controllers.",
@@ -208,7 +208,7 @@ var replicasOnUnknownBrokerRule = finding.Register(finding.Rule{
 // Rules about the KRaft controllers (controllers.go).
 
 var controllerFlagMissingRule = finding.Register(finding.Rule{
-	Slug:     "controller-flag-missing",
+	Slug:     "migration-controller-flag-missing",
 	Severity: finding.Error,
 	What: "A KRaft controller that is meant to take over a ZooKeeper cluster does not set " +
 		"zookeeper.metadata.migration.enable=true in its configuration file.",
@@ -220,7 +220,7 @@ var controllerFlagMissingRule = finding.Register(finding.Rule{
 })
 
 var controllerCombinedRule = finding.Register(finding.Rule{
-	Slug:     "controller-combined",
+	Slug:     "migration-controller-combined",
 	Severity: finding.Error,
 	What: "A controller for a ZooKeeper migration also has the broker role " +
 		"(process.roles=broker,controller).",
@@ -230,7 +230,7 @@ var controllerCombinedRule = finding.Register(finding.Rule{
 })
 
 var controllerNotRegisteredRule = finding.Register(finding.Rule{
-	Slug:     "controller-not-registered",
+	Slug:     "migration-controller-not-registered",
 	Severity: finding.Error,
 	What: "During a ZooKeeper migration, a controller that is a voter in the quorum has not registered " +
 		"with the active controller.",
@@ -241,7 +241,7 @@ var controllerNotRegisteredRule = finding.Register(finding.Rule{
 })
 
 var controllerNotReadyRule = finding.Register(finding.Rule{
-	Slug:     "controller-not-ready",
+	Slug:     "migration-controller-not-ready",
 	Severity: finding.Error,
 	What: "During a ZooKeeper migration, a controller that is a voter in the quorum was started without " +
 		"the migration enabled. Its registration shows zkMigrationReady=false.",
@@ -251,7 +251,7 @@ var controllerNotReadyRule = finding.Register(finding.Rule{
 })
 
 var controllerWouldFinaliseRule = finding.Register(finding.Rule{
-	Slug:     "controller-would-finalise",
+	Slug:     "migration-finalizing-too-early",
 	Severity: finding.Error,
 	What: "During a ZooKeeper migration, a controller no longer has " +
 		"zookeeper.metadata.migration.enable=true, although some brokers still run in ZooKeeper mode.",
@@ -262,7 +262,7 @@ var controllerWouldFinaliseRule = finding.Register(finding.Rule{
 })
 
 var finalisingHasBegunRule = finding.Register(finding.Rule{
-	Slug:     "finalising-has-begun",
+	Slug:     "migration-finalizing",
 	Severity: finding.Warning,
 	What: "In the last step of a ZooKeeper migration, all brokers run in KRaft mode and a controller no " +
 		"longer has zookeeper.metadata.migration.enable=true. This is expected if you are finalizing the " +
@@ -274,7 +274,7 @@ var finalisingHasBegunRule = finding.Register(finding.Rule{
 })
 
 var encoderSecretMissingRule = finding.Register(finding.Rule{
-	Slug:     "encoder-secret-missing",
+	Slug:     "migration-encoder-secret-missing",
 	Severity: finding.Warning,
 	What: "During a ZooKeeper migration, the brokers set password.encoder.secret, but a KRaft controller " +
 		"does not set it or has a different value.",
@@ -285,7 +285,7 @@ var encoderSecretMissingRule = finding.Register(finding.Rule{
 })
 
 var controllerAuthorizerMissingRule = finding.Register(finding.Rule{
-	Slug:     "controller-authorizer-missing",
+	Slug:     "migration-controller-authorizer-missing",
 	Severity: finding.Warning,
 	What: "During a ZooKeeper migration, the brokers set authorizer.class.name, but a KRaft controller " +
 		"does not.",
@@ -299,7 +299,7 @@ var controllerAuthorizerMissingRule = finding.Register(finding.Rule{
 
 // NotMigrated is the rule for a cluster that has not begun to migrate.
 var NotMigrated = finding.Register(finding.Rule{
-	Slug:     "not-migrated",
+	Slug:     "migration-not-started",
 	Severity: finding.Error,
 	What: "The cluster still runs in ZooKeeper mode and has not started a migration to KRaft. 'kraftctl " +
 		"migration' reports this when it checks whether the cluster is ready for Kafka 4.",

@@ -12,7 +12,7 @@ import (
 
 // BrokerLoginRefused is the rule for a broker that other brokers do not accept.
 var BrokerLoginRefused = finding.Register(finding.Rule{
-	Slug:     "broker-login-refused",
+	Slug:     "broker-authentication-failed",
 	Severity: finding.Error,
 	What:     "A broker cannot authenticate to other brokers on the inter-broker listener.",
 	Why:      "The broker serves clients, but its replicas fall behind and the partitions become under-replicated.",

@@ -15,7 +15,7 @@ import (
 
 // Certificate is the rule for a certificate that a node cannot load, or that others reject.
 var Certificate = finding.Register(finding.Rule{
-	Slug:     "certificate",
+	Slug:     "certificate-invalid",
 	Severity: finding.Error,
 	What: "A listener's TLS certificate is missing, unreadable, expired or about to expire, does not match the " +
 		"host name, or is not trusted by other nodes.",

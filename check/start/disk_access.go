@@ -28,7 +28,7 @@ var DiskFull = finding.Register(finding.Rule{
 
 // FileOwner is the rule for a file that Kafka's user cannot access.
 var FileOwner = finding.Register(finding.Rule{
-	Slug:     "file-owner",
+	Slug:     "file-owner-differs",
 	Severity: finding.Error,
 	What: "A file in a log directory has a different owner than the other files, " +
 		"and Kafka cannot read or write it.",

@@ -14,7 +14,7 @@ import (
 )
 
 var partitionTwice = finding.Register(finding.Rule{
-	Slug:     "partition-twice",
+	Slug:     "partition-in-two-directories",
 	Severity: finding.Error,
 	What: "The same partition exists in two log directories of a broker. This can happen when a failed disk " +
 		"comes back.",

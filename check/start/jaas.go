@@ -12,7 +12,7 @@ import (
 )
 
 var loginMissing = finding.Register(finding.Rule{
-	Slug:     "login-missing",
+	Slug:     "jaas-config-missing",
 	Severity: finding.Error,
 	What: "A SASL listener has no JAAS configuration, either in the configuration file or in the file " +
 		"named by java.security.auth.login.config.",

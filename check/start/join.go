@@ -11,7 +11,7 @@ import (
 )
 
 var neverJoins = finding.Register(finding.Rule{
-	Slug:     "never-joins",
+	Slug:     "node-cannot-join",
 	Severity: finding.Error,
 	What: "A node cannot connect to the active controller, or the controller rejects it because of its cluster " +
 		"ID, security protocol, credentials or certificate.",

@@ -16,7 +16,7 @@ import (
 )
 
 var cannotListen = finding.Register(finding.Rule{
-	Slug:     "cannot-listen",
+	Slug:     "listener-cannot-bind",
 	Severity: finding.Error,
 	What: "A node cannot use an address in listeners. The port is in use, the address does not belong to this " +
 		"machine, or the host name resolves to a loopback address.",

@@ -53,7 +53,7 @@ log.dirs=/d
 				t.Fatalf("findings = %+v, want exactly one", report.Findings)
 			}
 			got := report.Findings[0]
-			if want := "cannot-listen"; got.Rule != want {
+			if want := "listener-cannot-bind"; got.Rule != want {
 				t.Errorf("rule = %s, want %s", got.Rule, want)
 			}
 			if got.Severity != test.want {

@@ -39,7 +39,7 @@ var foreignDirectory = finding.Register(finding.Rule{
 })
 
 var partitionFileDamaged = finding.Register(finding.Rule{
-	Slug:     "partition-file-damaged",
+	Slug:     "partition-file-corrupt",
 	Severity: finding.Error,
 	What: "A partition's partition.metadata or leader-epoch-checkpoint file is empty or corrupt. This can " +
 		"happen after a power failure.",

@@ -18,7 +18,7 @@ import (
 
 // NoLeader is the rule for controllers that cannot elect a leader.
 var NoLeader = finding.Register(finding.Rule{
-	Slug:     "no-leader",
+	Slug:     "quorum-cannot-elect-leader",
 	Severity: finding.Error,
 	What:     "The controllers that are being started cannot elect a leader.",
 	Why:      "Without an active controller, brokers cannot start and cluster metadata cannot change.",

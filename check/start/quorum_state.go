@@ -12,7 +12,7 @@ import (
 
 // QuorumStateContradicts is the rule for controllers that disagree about the leader of an epoch.
 var QuorumStateContradicts = finding.Register(finding.Rule{
-	Slug:     "quorum-state-contradicts",
+	Slug:     "quorum-state-inconsistent",
 	Severity: finding.Error,
 	What: "A controller's quorum-state file disagrees with the other controllers about the leader of an epoch. " +
 		"The file was deleted, edited or restored from an older copy.",

@@ -80,7 +80,7 @@ func TestFixRecreatesPartitionMetadata(t *testing.T) {
 	}
 
 	recreatesFile := func(f finding.Finding) bool {
-		return f.Rule == "replica-put-aside" &&
+		return f.Rule == "stray-replica" &&
 			strings.Contains(f.Fix.Text, `printf 'version: 0\ntopic_id: `) &&
 			strings.HasSuffix(f.Fix.Text, "/partition.metadata")
 	}

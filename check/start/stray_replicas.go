@@ -16,7 +16,7 @@ import (
 
 // StrayReplica is the rule for a replica that a broker will mark as stray.
 var StrayReplica = finding.Register(finding.Rule{
-	Slug:     "replica-put-aside",
+	Slug:     "stray-replica",
 	Severity: finding.Error,
 	What: "A broker's log directory contains a replica that does not match the cluster metadata, and the metadata " +
 		"does not show that the topic was deleted or that the replica was reassigned.",

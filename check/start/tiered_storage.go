@@ -25,7 +25,7 @@ const enableTieredStorage = "Set remote.log.storage.system.enable=true and copy 
 	"from the other brokers."
 
 var remoteMetadataPartitions = finding.Register(finding.Rule{
-	Slug:     "tiered-metadata-partitions",
+	Slug:     "tiered-metadata-partitions-differ",
 	Severity: finding.Error,
 	What: "The __remote_log_metadata topic has a different number of partitions than a broker with tiered storage " +
 		"expects (50 by default).",

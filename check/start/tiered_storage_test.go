@@ -99,7 +99,7 @@ remote.log.storage.system.enable=true
 
 		findings := check.Run(cluster, health.Checks()).Findings
 		got := slices.ContainsFunc(findings, func(f finding.Finding) bool {
-			return f.Rule == "tiered-metadata-partitions"
+			return f.Rule == "tiered-metadata-partitions-differ"
 		})
 		if got != want {
 			t.Errorf("with %q, reported = %t, want %t: %+v", setting, got, want, findings)

@@ -48,7 +48,7 @@ func checkZooKeeperAuthorizer(p *check.Pass, n *check.Node) {
 
 // BornInKRaft is the rule for a migration to controllers that have already created a cluster.
 var BornInKRaft = finding.Register(finding.Rule{
-	Slug:     "born-in-kraft",
+	Slug:     "migration-not-enabled-at-bootstrap",
 	Severity: finding.Error,
 	What: "A node is configured for a ZooKeeper migration, but the controllers were first started without " +
 		"zookeeper.metadata.migration.enable=true. Their metadata log shows a cluster that was created in KRaft mode.",

@@ -100,8 +100,8 @@ func (c *strimziCluster) testNewClusterID(t *testing.T) {
 	c.create(t, c.manifest())
 	c.awaitFailure(t, c.pod("dual", 0))
 
-	c.checkFirstFinding(t, `\[strimzi-cluster-id\]`, allowIdentity, "--image="+kraftctlImage)
-	c.checkFirstFinding(t, `\[strimzi-cluster-id\]`)
+	c.checkFirstFinding(t, `\[strimzi-cluster-id-differs\]`, allowIdentity, "--image="+kraftctlImage)
+	c.checkFirstFinding(t, `\[strimzi-cluster-id-differs\]`)
 	for _, command := range c.fixes(t)[0].Commands() {
 		c.paste(t, command.String()).mustSucceed(t)
 	}

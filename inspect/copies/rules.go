@@ -6,7 +6,7 @@ import "github.com/kraftctl/kraftctl/internal/finding"
 // node once had. [Assess] reports them in [Copy.Findings].
 var (
 	Empty = finding.Register(finding.Rule{
-		Slug:     "copy-empty",
+		Slug:     "metadata-log-empty",
 		Severity: finding.Warning,
 		What:     "A node's metadata log contains no records, as on a newly formatted disk.",
 		Why: "A voter with an empty log votes for any candidate, so a controller that lacks committed " +
@@ -15,7 +15,7 @@ var (
 	})
 
 	Damaged = finding.Register(finding.Rule{
-		Slug:     "copy-damaged",
+		Slug:     "metadata-log-corrupt",
 		Severity: finding.Warning,
 		What:     "A node's metadata log is corrupt, either from the start or after some valid records.",
 		Why: "On startup, Kafka truncates the log at the first corrupt batch and ignores all later " +
@@ -25,7 +25,7 @@ var (
 	})
 
 	Truncated = finding.Register(finding.Rule{
-		Slug:     "copy-truncated",
+		Slug:     "metadata-log-ends-in-batch",
 		Severity: finding.Warning,
 		What:     "A node's metadata log ends in the middle of a record batch.",
 		Why: "The incomplete batch cannot be read. If the batch was committed, this node lacks committed " +
@@ -35,7 +35,7 @@ var (
 	})
 
 	Backup = finding.Register(finding.Rule{
-		Slug:     "copy-backup",
+		Slug:     "metadata-log-from-backup",
 		Severity: finding.Warning,
 		What: "A node's metadata log was read from a backup, or only up to an earlier point, so it may not " +
 			"show the node's latest state.",
@@ -45,7 +45,7 @@ var (
 	})
 
 	Replaced = finding.Register(finding.Rule{
-		Slug:     "copy-replaced",
+		Slug:     "metadata-log-on-replaced-disk",
 		Severity: finding.Warning,
 		What: "A voter's metadata log is on a replacement disk. The directory ID in its meta.properties " +
 			"differs from the directory ID that the quorum has recorded for the voter.",
@@ -56,7 +56,7 @@ var (
 	})
 
 	Unconfirmed = finding.Register(finding.Rule{
-		Slug:     "copy-epoch-unconfirmed",
+		Slug:     "metadata-log-epoch-unconfirmed",
 		Severity: finding.Warning,
 		What: "A leader epoch in a node's metadata log may be corrupt. The epoch is higher than the epoch " +
 			"in the node's quorum-state file, or higher than the epoch of the same batch on another node.",
@@ -68,7 +68,7 @@ var (
 	})
 
 	Outdated = finding.Register(finding.Rule{
-		Slug:     "copy-outdated",
+		Slug:     "metadata-log-outdated",
 		Severity: finding.Warning,
 		What: "A node's metadata log is older than a state that the node had already reached, for example " +
 			"because its disk was restored from a snapshot. Another node's log shows that this node had " +

@@ -24,7 +24,7 @@ type (
 var (
 	// OtherDisk is the rule for a running controller whose disk is not the one in the voter set.
 	OtherDisk = finding.Register(finding.Rule{
-		Slug:     "voter-other-disk",
+		Slug:     "voter-rejoined-with-new-disk",
 		Severity: finding.Warning,
 		What: "In a dynamic quorum, a controller is running with a different directory ID than the one that the " +
 			"quorum has recorded for that voter. This happens when the controller's disk is replaced or " +
@@ -35,7 +35,7 @@ var (
 	})
 
 	ruleNeverVotes = finding.Register(finding.Rule{
-		Slug:     "controller-never-votes",
+		Slug:     "controller-is-observer",
 		Severity: finding.Warning,
 		What: "In a dynamic quorum, a controller is running but has not been added as a voter. It only replicates " +
 			"the metadata log, as an observer.",

@@ -178,7 +178,7 @@ func TestComposeFaults(t *testing.T) {
 			name:  "ZooKeeper with the latest image",
 			image: "confluentinc/cp-kafka",
 			env:   zooKeeperBroker,
-			want:  "zookeeper-gone zookeeper.connect",
+			want:  "zookeeper-mode-unsupported zookeeper.connect",
 		},
 		{name: "ZooKeeper with cp-kafka 7.9", image: confluent, env: zooKeeperBroker},
 		{name: "ZooKeeper with an unknown tag", image: "confluentinc/cp-kafka:${TAG}", env: zooKeeperBroker},
@@ -187,7 +187,7 @@ func TestComposeFaults(t *testing.T) {
 			name:  "cluster ID must be a UUID up to 3.6",
 			image: "apache/kafka:3.6.0",
 			env:   broker + ", CLUSTER_ID: mine",
-			want:  "cluster-id-refused cluster.id",
+			want:  "cluster-id-not-uuid cluster.id",
 		},
 		{name: "any cluster ID since 3.7", image: "apache/kafka:3.7.0", env: broker + ", CLUSTER_ID: mine"},
 		{

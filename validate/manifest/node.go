@@ -112,15 +112,15 @@ type Node struct {
 
 // The IDs of the rules that report [Node.Faults].
 const (
-	ContainerExits   = "container-exits"    // the container exits before it starts Kafka
-	ZooKeeperGone    = "zookeeper-gone"     // a Kafka 4 image is configured for ZooKeeper
-	ImageGone        = "image-gone"         // the image can no longer be pulled
-	BindMountOwner   = "bind-mount-owner"   // the image's user cannot write to a host directory
-	DataNotOnVolume  = "data-not-on-volume" // Kafka does not write to the mounted volume
-	YAMLKeyRepeated  = "yaml-key-repeated"  // a mapping has a duplicate key
-	HeapTooLarge     = "heap-too-large"     // the heap does not fit into the container's memory
-	NeverReady       = "pods-never-ready"   // a health check cannot succeed
-	ClusterIDRefused = "cluster-id-refused" // kafka-storage rejects the cluster ID
+	ContainerExits   = "container-exits"            // the container exits before it starts Kafka
+	ZooKeeperGone    = "zookeeper-mode-unsupported" // a Kafka 4 image is configured for ZooKeeper
+	ImageGone        = "image-discontinued"         // the image can no longer be pulled
+	BindMountOwner   = "volume-owned-by-root"       // the image's user cannot write to a host directory
+	DataNotOnVolume  = "data-not-on-volume"         // Kafka does not write to the mounted volume
+	YAMLKeyRepeated  = "yaml-key-repeated"          // a mapping has a duplicate key
+	HeapTooLarge     = "heap-too-large"             // the heap does not fit into the container's memory
+	NeverReady       = "pods-never-ready"           // a health check cannot succeed
+	ClusterIDRefused = "cluster-id-not-uuid"        // kafka-storage rejects the cluster ID
 )
 
 // addFault records a problem of the container under the given rule ID.

@@ -13,13 +13,13 @@ import (
 
 // The IDs of the rules that report faults of Strimzi resources.
 const (
-	StrimziNoController    = "strimzi-no-controller"     // the cluster has no controller pool
-	StrimziNoBroker        = "strimzi-no-broker"         // the cluster has no broker pool
-	StrimziMetadataVersion = "strimzi-metadata-version"  // the operator rejects the metadata version
-	StrimziKafkaVersion    = "strimzi-kafka-version"     // the operator does not support the Kafka version
-	StrimziAPIVersion      = "strimzi-api-version"       // the operator does not support the API version
-	StrimziIgnoredKey      = "strimzi-ignored-key"       // the operator drops a key
-	StrimziReference       = "strimzi-numeric-reference" // the operator rejects a reference to a config provider
+	StrimziNoController    = "strimzi-no-controller"             // the cluster has no controller pool
+	StrimziNoBroker        = "strimzi-no-broker"                 // the cluster has no broker pool
+	StrimziMetadataVersion = "strimzi-metadata-version-invalid"  // the operator rejects the metadata version
+	StrimziKafkaVersion    = "strimzi-kafka-version-unsupported" // the operator does not support the Kafka version
+	StrimziAPIVersion      = "strimzi-api-version-unsupported"   // the operator does not support the API version
+	StrimziIgnoredKey      = "strimzi-ignored-key"               // the operator drops a key
+	StrimziReference       = "strimzi-numeric-reference"         // the operator rejects a provider reference
 )
 
 // usesZooKeeper reports whether a Kafka resource describes a cluster in ZooKeeper mode.

@@ -79,7 +79,7 @@ func TestConversionAdvice(t *testing.T) {
 // conversionFix returns the fix for the first broker that still runs in ZooKeeper mode.
 func conversionFix(t *testing.T, report *progress.Report) string {
 	t.Helper()
-	return requireFinding(t, report.Blockers(), "broker-on-zookeeper").Fix.Text
+	return requireFinding(t, report.Blockers(), "migration-broker-on-zookeeper").Fix.Text
 }
 
 // Without a configuration, ACLs in the log show that the broker needs an authorizer.
@@ -185,7 +185,7 @@ func TestMissingMigrationSettingsWithoutControllerConfig(t *testing.T) {
 // preparationFix returns the fix for the first broker that lacks the migration settings.
 func preparationFix(t *testing.T, report *progress.Report) string {
 	t.Helper()
-	return requireFinding(t, report.Blockers(), "broker-not-prepared").Fix.Text
+	return requireFinding(t, report.Blockers(), "migration-broker-not-prepared").Fix.Text
 }
 
 // A restart is advised only if the broker can register with its current configuration.
@@ -207,7 +207,8 @@ func TestAdviceForUnregisteredBroker(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			report := examineLog(t, atStage(t, zkmigration.PreMigration), configSpec{migratingBroker, test.addedLine})
-			assertPrefix(t, requireFinding(t, report.Blockers(), "broker-not-registered").Fix.Text, test.wantPrefix)
+			blocker := requireFinding(t, report.Blockers(), "migration-broker-not-registered")
+			assertPrefix(t, blocker.Fix.Text, test.wantPrefix)
 		})
 	}
 }
@@ -241,7 +242,8 @@ func TestAdviceForUnreadyController(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			l := newLog(t).metadataVersion(level39).state(statePreMigration).unreadyController(controllerID)
 			report := examineLog(t, l, test.configs...)
-			assertEqual(t, "fix", requireFinding(t, report.Blockers(), "controller-not-ready").Fix.Text, test.want)
+			blocker := requireFinding(t, report.Blockers(), "migration-controller-not-ready")
+			assertEqual(t, "fix", blocker.Fix.Text, test.want)
 		})
 	}
 }
@@ -255,5 +257,5 @@ func TestDefaultProtocolVersionDependsOnRelease(t *testing.T) {
 		Configs: readConfigsFor(t, migrationCorpus(t), release.V3_8, withoutProtocol),
 		Release: release.V3_8,
 	})
-	requireFinding(t, report.Blockers(), "ibp-differs")
+	requireFinding(t, report.Blockers(), "migration-ibp-differs")
 }

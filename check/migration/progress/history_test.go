@@ -38,11 +38,11 @@ func TestVotersMustRegisterWithMigrationEnabled(t *testing.T) {
 		log          func(l *logBuilder) // continues a log in state PRE_MIGRATION
 		wantBlockers []string
 	}{
-		{name: "not registered", log: keepLog, wantBlockers: []string{"controller-not-registered"}},
+		{name: "not registered", log: keepLog, wantBlockers: []string{"migration-controller-not-registered"}},
 		{
 			name:         "migration disabled",
 			log:          func(l *logBuilder) { l.unreadyController(controllerID) },
-			wantBlockers: []string{"controller-not-ready"},
+			wantBlockers: []string{"migration-controller-not-ready"},
 		},
 		{
 			name: "restarted with the migration enabled",
@@ -54,7 +54,7 @@ func TestVotersMustRegisterWithMigrationEnabled(t *testing.T) {
 				l.unreadyController(controllerID).readyController(controllerID)
 				l.zkBroker(1).state(stateMigration).unreadyController(controllerID)
 			},
-			wantBlockers: []string{"broker-on-zookeeper", "controller-would-finalise"},
+			wantBlockers: []string{"migration-broker-on-zookeeper", "migration-finalizing-too-early"},
 		},
 	}
 
@@ -72,12 +72,12 @@ func TestLowMetadataVersionBlocksMigration(t *testing.T) {
 	t.Run("without a migration state", func(t *testing.T) {
 		report := examineLog(t, newLog(t).metadataVersion(level33), configSpec{zkBroker})
 		assertEqual(t, "Origin", report.Origin, zkmigration.FromKRaft)
-		assertRules(t, report.Blockers(), "born-in-kraft")
+		assertRules(t, report.Blockers(), "migration-not-enabled-at-bootstrap")
 	})
 
 	t.Run("in pre-migration", func(t *testing.T) {
 		l := newLog(t).metadataVersion(level33).state(statePreMigration).readyController(controllerID)
-		assertRules(t, examineLog(t, l).Blockers(), "metadata-version-too-low")
+		assertRules(t, examineLog(t, l).Blockers(), "migration-metadata-version-too-low")
 	})
 }
 
@@ -209,7 +209,7 @@ func TestDamageInRealLog(t *testing.T) {
 		const positionInsideBatch = 5000
 		corrupt := slices.Clone(original)
 		corrupt[positionInsideBatch] ^= 1
-		requireFinding(t, blockersWithSegment(t, corrupt), "damage")
+		requireFinding(t, blockersWithSegment(t, corrupt), "metadata-file-corrupt")
 	})
 
 	t.Run("incomplete last batch", func(t *testing.T) {

@@ -82,7 +82,7 @@ func TestIntactCopyIsPreferredToDamagedCopy(t *testing.T) {
 	bad.corruptAt(position)
 
 	report := examine(t, zkmigration.Input{Logs: slices.Concat(bad.openAt("bad"), good.openAt("good"))})
-	blocker := requireFinding(t, report.Blockers(), "copies-disagree")
+	blocker := requireFinding(t, report.Blockers(), "migration-logs-disagree")
 	assertEqual(t, "Log.Name", report.Log.Name, "good")
 	assertEqual(t, "blocker.File", blocker.File, "bad")
 	assertEqual(t, "Message", blocker.Message, "this metadata log is corrupt")
@@ -99,14 +99,14 @@ func TestDamagedCopyEndsAtItsDamage(t *testing.T) {
 
 	report := examine(t, zkmigration.Input{Logs: slices.Concat(bad.openAt("bad"), short.openAt("short"))})
 	assertEqual(t, "Log.Name", report.Log.Name, "short")
-	requireFinding(t, report.Blockers(), "copies-disagree")
+	requireFinding(t, report.Blockers(), "migration-logs-disagree")
 }
 
 func TestDivergedCopyIsReported(t *testing.T) {
 	l := atStage(t, zkmigration.DualWrite).topic("b", 1).topic("c", 1).topic("d", 1)
 	common := l.logs() // opened first, because divergedCopies appends to l
 	report := examine(t, zkmigration.Input{Logs: slices.Concat(common, divergedCopies(l))})
-	assertPrefix(t, requireFinding(t, report.Blockers(), "copies-disagree").Message,
+	assertPrefix(t, requireFinding(t, report.Blockers(), "migration-logs-disagree").Message,
 		"this metadata log differs from the log that this report is based on (")
 }
 

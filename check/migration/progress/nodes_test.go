@@ -17,13 +17,13 @@ func TestBrokerAndControllerWithSameID(t *testing.T) {
 
 	t.Run("controller has the broker's ID", func(t *testing.T) {
 		report := examineLog(t, l, configSpec{migratingController, "node.id=1"}, configSpec{migratingBroker})
-		fix := requireFinding(t, report.Blockers(), "broker-on-zookeeper").Fix.Text
+		fix := requireFinding(t, report.Blockers(), "migration-broker-on-zookeeper").Fix.Text
 		assertContains(t, fix, "(broker1.stage2-migrating.properties:1)")
 	})
 
 	t.Run("broker has the controller's ID", func(t *testing.T) {
 		report := examineLog(t, l, configSpec{migratingBroker, "broker.id=3000"}, configSpec{plainController})
-		blocker := requireFinding(t, report.Blockers(), "controller-would-finalise")
+		blocker := requireFinding(t, report.Blockers(), "migration-finalizing-too-early")
 		assertEqual(t, "blocker.File", blocker.File, "controller3000.properties")
 	})
 }
@@ -69,7 +69,7 @@ func TestZeroIsAValidNodeID(t *testing.T) {
 
 	t.Run("in a configuration", func(t *testing.T) {
 		report := examineLog(t, atStage(t, zkmigration.PreMigration), configSpec{migratingBroker, "broker.id=0"})
-		assertRules(t, report.Blockers(), "broker-not-registered")
+		assertRules(t, report.Blockers(), "migration-broker-not-registered")
 		assertNodeIDs(t, report.Blockers(), 0)
 	})
 }

@@ -191,7 +191,7 @@ func TestClusterCreatedInKRaftMode(t *testing.T) {
 
 	t.Run("configurations that expect a migration", func(t *testing.T) {
 		report := examineLog(t, l, configSpec{migratingController}, configSpec{zkBroker})
-		assertRules(t, report.Blockers(), "born-in-kraft")
+		assertRules(t, report.Blockers(), "migration-not-enabled-at-bootstrap")
 		assertEqual(t, "len(Blockers)", len(report.Blockers()), 2) // one for each configuration
 	})
 }

@@ -17,12 +17,12 @@ func TestObstaclesToKafka4(t *testing.T) {
 		"hybrid": {
 			dir:           stage2,
 			configs:       []configSpec{{migratingBroker}},
-			wantObstacles: []string{"config-on-zookeeper", "migration-unfinished"},
+			wantObstacles: []string{"migration-config-on-zookeeper", "migration-unfinished"},
 		},
 		"migration not started": {
 			dir:           stage0,
 			configs:       []configSpec{{zkBroker}},
-			wantObstacles: []string{"config-on-zookeeper", "not-migrated"},
+			wantObstacles: []string{"migration-config-on-zookeeper", "migration-not-started"},
 		},
 		"a setting that Kafka 4.0 rejects": {
 			dir:           stage4,
@@ -49,7 +49,7 @@ func TestObstaclesToKafka4(t *testing.T) {
 func TestOldMetadataVersionIsAnObstacleToKafka4(t *testing.T) {
 	const level33IV0 = 4
 	report := examineLog(t, newLog(t).metadataVersion(level33IV0))
-	assertRules(t, report.Kafka4.Obstacles, "feature-level")
+	assertRules(t, report.Kafka4.Obstacles, "feature-level-unsupported")
 }
 
 // A cluster that runs Kafka 4 has nothing left to migrate, so its configurations are not
@@ -97,5 +97,5 @@ func TestKafka4IsNotReachedWithZooKeeperBroker(t *testing.T) {
 	readiness := examineLog(t, newLog(t).metadataVersion(level41), configSpec{zkBroker}).Kafka4
 	assertEqual(t, "readiness.Reached", readiness.Reached, false)
 	assertEqual(t, "readiness.Ready", readiness.Ready, false)
-	requireFinding(t, readiness.Obstacles, "config-on-zookeeper")
+	requireFinding(t, readiness.Obstacles, "migration-config-on-zookeeper")
 }

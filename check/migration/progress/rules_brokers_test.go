@@ -13,7 +13,7 @@ import (
 
 // brokerCases covers the rules about the settings and the health of brokers.
 var brokerCases = map[string]ruleCases{
-	"broker-id-generated": {
+	"migration-broker-id-generated": {
 		raised: []situation{
 			{name: "no broker.id", stages: atNone, configs: []configSpec{{zkBroker, "-broker.id"}}},
 			{name: "no broker.id", stages: atPreMigration, configs: []configSpec{{zkBroker, "-broker.id"}}},
@@ -60,7 +60,7 @@ var brokerCases = map[string]ruleCases{
 			},
 		},
 	},
-	"ibp-differs": {
+	"migration-ibp-differs": {
 		raised: []situation{
 			{
 				name:    "a migrating broker",
@@ -109,7 +109,7 @@ var brokerCases = map[string]ruleCases{
 			{name: "a KRaft broker", stages: atDualWrite, configs: []configSpec{{kraftBroker, ibpIs + "3.8"}}},
 		},
 	},
-	"jbod": {
+	"migration-jbod-unsupported": {
 		raised: []situation{
 			{
 				name:    "an old protocol",
@@ -220,7 +220,7 @@ var brokerCases = map[string]ruleCases{
 			},
 		},
 	},
-	"broker-fenced": {
+	"migration-broker-fenced": {
 		raised: []situation{{name: "fenced", stages: afterCopy, log: func(l *logBuilder) { l.fencedBroker(1) }}},
 		notRaised: []situation{
 			{name: "never fenced", stages: afterCopy},
@@ -240,7 +240,7 @@ var brokerCases = map[string]ruleCases{
 
 // brokerModeCases covers the rules about whether a broker runs in ZooKeeper or KRaft mode.
 var brokerModeCases = map[string]ruleCases{
-	"broker-not-prepared": {
+	"migration-broker-not-prepared": {
 		raised: []situation{
 			{name: "no migration settings", stages: atPreMigration, configs: []configSpec{{zkBroker}}},
 			{
@@ -281,7 +281,7 @@ var brokerModeCases = map[string]ruleCases{
 			},
 		},
 	},
-	"broker-not-registered": {
+	"migration-broker-not-registered": {
 		raised: []situation{
 			{
 				name:    "a migrating broker",
@@ -330,7 +330,7 @@ var brokerModeCases = map[string]ruleCases{
 			},
 		},
 	},
-	"broker-too-early": {
+	"migration-broker-too-early": {
 		raised: []situation{
 			{name: "in KRaft mode", stages: atPreMigration, configs: []configSpec{{kraftBroker}}},
 		},
@@ -339,13 +339,13 @@ var brokerModeCases = map[string]ruleCases{
 			{name: "after the metadata is copied", stages: atDualWrite, configs: []configSpec{{kraftBroker}}},
 			{name: "a controller", stages: atPreMigration, configs: []configSpec{{plainController}}},
 			{
-				name:    "a combined node, which controller-combined reports",
+				name:    "a combined node, which migration-controller-combined reports",
 				stages:  atPreMigration,
 				configs: []configSpec{{plainController, "process.roles=broker,controller"}},
 			},
 		},
 	},
-	"broker-on-zookeeper": {
+	"migration-broker-on-zookeeper": {
 		raised: []situation{
 			{name: "no configuration file", stages: atDualWrite},
 			{
@@ -374,14 +374,14 @@ var brokerModeCases = map[string]ruleCases{
 			},
 		},
 	},
-	"broker-left-behind": {
+	"migration-broker-left-behind": {
 		raised: []situation{{name: "on ZooKeeper", stages: atFinalised}},
 		notRaised: []situation{
 			{name: "restarted in KRaft mode", stages: atFinalised, log: convertBroker},
 			{name: "not finalized yet", stages: atDualWrite},
 		},
 	},
-	"config-on-zookeeper": {
+	"migration-config-on-zookeeper": {
 		raised: []situation{
 			{
 				name:    "a converted broker with its old configuration",

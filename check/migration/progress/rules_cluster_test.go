@@ -13,7 +13,7 @@ import (
 
 // clusterCases covers the rules about the cluster as a whole.
 var clusterCases = map[string]ruleCases{
-	"release-cannot-migrate": {
+	"migration-needs-kafka-3": {
 		raised: []situation{
 			{name: "Kafka 4.0", stages: atNone, configs: []configSpec{{zkBroker}}, release: release.V4_0},
 			{name: "Kafka 4.0", stages: duringMigration, release: release.V4_0},
@@ -25,7 +25,7 @@ var clusterCases = map[string]ruleCases{
 			{name: "already finalized", stages: atFinalised, release: release.V4_0},
 		},
 	},
-	"born-in-kraft": {
+	"migration-not-enabled-at-bootstrap": {
 		raised: []situation{
 			{
 				name:    "a controller with the migration enabled",
@@ -56,7 +56,7 @@ var clusterCases = map[string]ruleCases{
 			},
 		},
 	},
-	"metadata-version-too-low": {
+	"migration-metadata-version-too-low": {
 		raised: []situation{
 			{
 				name:           "formatted with 3.3",
@@ -243,7 +243,7 @@ var clusterCases = map[string]ruleCases{
 			},
 		},
 	},
-	"copy-unfinished": {
+	"migration-copy-unfinished": {
 		raised: []situation{
 			{
 				name:   "an open copy transaction",
@@ -269,7 +269,7 @@ var clusterCases = map[string]ruleCases{
 			},
 		},
 	},
-	"replicas-on-unknown-broker": {
+	"migration-replicas-on-unknown-broker": {
 		raised: []situation{
 			{
 				name:   "an unregistered broker",

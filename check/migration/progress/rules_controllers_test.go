@@ -8,7 +8,7 @@ package progress_test
 
 // controllerCases covers the rules about the settings and registrations of controllers.
 var controllerCases = map[string]ruleCases{
-	"controller-flag-missing": {
+	"migration-controller-flag-missing": {
 		raised: []situation{
 			{name: "migration setting missing", stages: atNone, configs: []configSpec{{zkBroker}, {plainController}}},
 			{
@@ -45,7 +45,7 @@ var controllerCases = map[string]ruleCases{
 			{name: "a broker", stages: atPreMigration, configs: []configSpec{{kraftBroker}}},
 		},
 	},
-	"controller-combined": {
+	"migration-controller-combined": {
 		raised: []situation{
 			{
 				name:    "both roles",
@@ -77,7 +77,7 @@ var controllerCases = map[string]ruleCases{
 			},
 		},
 	},
-	"controller-not-registered": {
+	"migration-controller-not-registered": {
 		raised: []situation{
 			{
 				name:   "two of three voters unregistered",
@@ -108,7 +108,7 @@ var controllerCases = map[string]ruleCases{
 			},
 		},
 	},
-	"controller-not-ready": {
+	"migration-controller-not-ready": {
 		raised: []situation{
 			{
 				name:   "zkMigrationReady is false",
@@ -121,7 +121,7 @@ var controllerCases = map[string]ruleCases{
 			{name: "an observer", stages: atPreMigration, log: func(l *logBuilder) { l.unreadyController(3005) }},
 		},
 	},
-	"controller-would-finalise": {
+	"migration-finalizing-too-early": {
 		raised: []situation{
 			{
 				name:    "configured without the migration",
@@ -161,7 +161,7 @@ var controllerCases = map[string]ruleCases{
 			},
 		},
 	},
-	"finalising-has-begun": {
+	"migration-finalizing": {
 		raised: []situation{
 			{
 				name:    "configured without the migration",
@@ -191,7 +191,7 @@ var controllerCases = map[string]ruleCases{
 			},
 		},
 	},
-	"encoder-secret-missing": {
+	"migration-encoder-secret-missing": {
 		raised: []situation{
 			{
 				name:    "not set on the controller",
@@ -233,7 +233,7 @@ var controllerCases = map[string]ruleCases{
 			},
 		},
 	},
-	"controller-authorizer-missing": {
+	"migration-controller-authorizer-missing": {
 		raised: []situation{
 			{
 				name:    "not set on the controller",

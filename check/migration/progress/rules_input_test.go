@@ -15,7 +15,7 @@ func upgradeToKafka4(l *logBuilder) {
 
 // inputCases covers the rules about the logs and configuration files themselves.
 var inputCases = map[string]ruleCases{
-	"damage": {
+	"metadata-file-corrupt": {
 		raised: []situation{
 			{name: "a corrupt batch", stages: anyStage, log: corruptBatch},
 			{
@@ -34,7 +34,7 @@ var inputCases = map[string]ruleCases{
 			},
 		},
 	},
-	"copies-disagree": {
+	"migration-logs-disagree": {
 		raised: []situation{
 			{name: "another record at the same offset", stages: onceStarted, copies: divergedCopies},
 			{
@@ -98,7 +98,7 @@ var inputCases = map[string]ruleCases{
 			},
 		},
 	},
-	"config-unresolved": {
+	"migration-config-unresolved": {
 		raised: []situation{
 			{
 				name:    "a reference in a numeric setting",
@@ -134,7 +134,7 @@ var inputCases = map[string]ruleCases{
 			},
 		},
 	},
-	"copy-given-up": {
+	"migration-copy-aborted": {
 		raised: []situation{
 			{
 				name:   "the only attempt was aborted",

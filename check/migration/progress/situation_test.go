@@ -55,14 +55,14 @@ var (
 
 // warningRules lists the rules whose findings do not block the migration.
 var warningRules = []string{
-	"config-unresolved",
-	"copy-given-up",
-	"copy-unfinished",
-	"replicas-on-unknown-broker",
-	"broker-fenced",
-	"finalising-has-begun",
-	"encoder-secret-missing",
-	"controller-authorizer-missing",
+	"migration-config-unresolved",
+	"migration-copy-aborted",
+	"migration-copy-unfinished",
+	"migration-replicas-on-unknown-broker",
+	"migration-broker-fenced",
+	"migration-finalizing",
+	"migration-encoder-secret-missing",
+	"migration-controller-authorizer-missing",
 	"zookeeper-leftover",
 }
 

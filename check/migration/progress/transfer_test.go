@@ -22,7 +22,7 @@ func TestAbortedCopyHasNoEffect(t *testing.T) {
 		report := examineLog(t, abortedLog(t))
 		assertEqual(t, "Stage", report.Stage, zkmigration.PreMigration)
 		assertEqual(t, "Transfer", report.Transfer, nil)
-		assertRules(t, report.Warnings(), "copy-given-up")
+		assertRules(t, report.Warnings(), "migration-copy-aborted")
 		if len(report.Aborted) != 1 {
 			t.Fatalf("aborted copies = %+v, want one", report.Aborted)
 		}
@@ -46,7 +46,7 @@ func TestUnfinishedCopyIsNotAStage(t *testing.T) {
 	assertEqual(t, "transfer.End", transfer.End, nil)
 	assertEqual(t, "transfer.Records", transfer.Records, recordsPerTopic)
 	assertContains(t, report.Why, "not finished")
-	assertRules(t, report.Warnings(), "copy-unfinished")
+	assertRules(t, report.Warnings(), "migration-copy-unfinished")
 }
 
 func TestOtherTransactionIsNotACopy(t *testing.T) {

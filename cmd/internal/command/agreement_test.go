@@ -29,15 +29,18 @@ import (
 var (
 	// rulesThatNeedConfigs compare the disks with the controller settings. They are not checked
 	// without a configuration file, which then must be listed.
-	rulesThatNeedConfigs = []string{"new-controller-too-early", "quorum-without-voters", "never-joins"}
+	rulesThatNeedConfigs = []string{"new-controller-too-early", "quorum-without-voters", "node-cannot-join"}
 
 	// identityRules report a disk that does not show which node it belongs to. The directories
 	// alone then form other nodes or clusters, with other faults.
-	identityRules = []string{"meta-properties", "meta-node-id-differs", "never-joins"}
+	identityRules = []string{"meta-properties-invalid", "meta-node-id-differs", "node-cannot-join"}
 
 	// laterObstacles has the rule of a second fault in some recorded starts. The simulated start ends
 	// at a node's first fatal fault, but preflight lists every fault of a log that was passed directly.
-	laterObstacles = map[string]string{"4.1.2-75898fed99": "damage", "3.9.2-d73440b779": "bootstrap-level"}
+	laterObstacles = map[string]string{
+		"4.1.2-75898fed99": "metadata-file-corrupt",
+		"3.9.2-d73440b779": "bootstrap-level-unsupported",
+	}
 )
 
 // diskScenario is a cluster whose nodes have been written to a temporary directory.

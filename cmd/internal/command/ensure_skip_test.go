@@ -28,7 +28,7 @@ func TestEnsureAfterCleanShutdown(t *testing.T) {
 		wantCode int
 		wantText string
 	}{
-		{name: "deleted file", change: os.Remove, wantCode: exitConflict, wantText: "[replica-put-aside]"},
+		{name: "deleted file", change: os.Remove, wantCode: exitConflict, wantText: "[stray-replica]"},
 		{name: "truncated file", change: truncate, wantCode: 0, wantText: "already formatted"},
 		{name: "strict", change: truncate, flags: "--strict", wantCode: exitConflict, wantText: "is empty"},
 	}

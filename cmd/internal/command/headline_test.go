@@ -97,7 +97,7 @@ func TestHasLongHeadline(t *testing.T) {
 	}{
 		{name: "at the limit", line: "a.properties:1: error: " + longest + " [disk-full]", want: false},
 		{name: "over the limit", line: "a.properties:1: error: " + tooLong + " [disk-full]", want: true},
-		{name: "no severity", line: "node 1, a.properties:1: " + tooLong + " [born-in-kraft]", want: true},
+		{name: "no severity", line: "node 1, a.properties:1: " + tooLong + " [disk-full]", want: true},
 		{name: "long path", line: "a: error: cannot read /" + longest + " [disk-full]", want: false},
 		{name: "long quotation", line: `a: error: Kafka logs "` + longest + `" [disk-full]`, want: false},
 		{name: "unknown rule", line: "a: error: " + tooLong + " [not-a-rule]", want: false},

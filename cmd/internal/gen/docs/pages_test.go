@@ -155,7 +155,7 @@ func TestRulesAreUniqueAndExplained(t *testing.T) {
 	}
 
 	// These rules come from different packages, which must all have registered theirs.
-	for _, slug := range []string{"voters-differ", "last-replica"} {
+	for _, slug := range []string{"voters-differ", "last-replica-lost"} {
 		if !seen[slug] {
 			t.Errorf("rule %s is not registered", slug)
 		}

@@ -31,13 +31,16 @@ var reporters = []struct {
 	{
 		commands: "`kraftctl migration`, which checks the progress of a migration from ZooKeeper to KRaft",
 		rules: []string{
-			"broker-fenced", "broker-id-generated", "broker-left-behind", "broker-not-prepared",
-			"broker-not-registered", "broker-on-zookeeper", "broker-too-early", "config-on-zookeeper",
-			"config-unresolved", "controller-authorizer-missing", "controller-combined", "controller-flag-missing",
-			"controller-not-ready", "controller-not-registered", "controller-would-finalise", "copies-disagree",
-			"copy-given-up", "copy-unfinished", "encoder-secret-missing", "finalising-has-begun", "ibp-differs",
-			"jbod", "metadata-version-too-low", "not-migrated",
-			"release-cannot-migrate", "replicas-on-unknown-broker",
+			"migration-broker-fenced", "migration-broker-id-generated", "migration-broker-left-behind",
+			"migration-broker-not-prepared", "migration-broker-not-registered", "migration-broker-on-zookeeper",
+			"migration-broker-too-early", "migration-config-on-zookeeper", "migration-config-unresolved",
+			"migration-controller-authorizer-missing", "migration-controller-combined",
+			"migration-controller-flag-missing", "migration-controller-not-ready",
+			"migration-controller-not-registered", "migration-copy-aborted", "migration-copy-unfinished",
+			"migration-encoder-secret-missing", "migration-finalizing", "migration-finalizing-too-early",
+			"migration-ibp-differs", "migration-jbod-unsupported", "migration-logs-disagree",
+			"migration-metadata-version-too-low", "migration-needs-kafka-3", "migration-not-started",
+			"migration-replicas-on-unknown-broker",
 		},
 	},
 	{
@@ -48,34 +51,36 @@ var reporters = []struct {
 		commands: "`kraftctl inspect compare`, which compares the metadata logs of several nodes, " +
 			"for example after an outage",
 		rules: []string{
-			"copy-backup", "copy-damaged", "copy-empty", "copy-epoch-unconfirmed", "copy-outdated", "copy-replaced",
-			"copy-truncated",
+			"metadata-log-corrupt", "metadata-log-empty", "metadata-log-ends-in-batch",
+			"metadata-log-epoch-unconfirmed", "metadata-log-from-backup", "metadata-log-on-replaced-disk",
+			"metadata-log-outdated",
 		},
 	},
 	{
 		commands: "`kraftctl quorum status` and `kraftctl doctor`, when they check a running cluster",
 		rules: []string{
-			"controller-never-votes", "controller-unreachable", "leader-loading", "no-spare-voter", "second-cluster",
-			"two-leaders", "voter-behind", "voter-other-disk",
+			"controller-is-observer", "controller-unreachable", "leader-loading", "no-spare-voter",
+			"second-cluster", "two-leaders", "voter-behind", "voter-rejoined-with-new-disk",
 		},
 	},
 	{
 		commands: "`kraftctl doctor`, when it diagnoses a node or a cluster",
 		rules: []string{
-			"advertised-address", "broker-down", "broker-for-controller", "controllers", "damaged-leader",
-			"edited-configuration", "endless-move", "node-log", "node-stopped",
-			"not-ready", "overridden-configuration", "replicas", "replicas-not-in-sync",
+			"advertised-address-unreachable", "broker-down", "controller-address-is-broker", "edited-configuration",
+			"leader-metadata-corrupt", "node-not-ready", "node-stopped", "overridden-configuration",
+			"quorum-unavailable", "reassignment-cannot-complete", "replica-assignment-mismatch",
+			"replicas-not-in-sync", "server-log-error",
 		},
 	},
 	{
 		commands: "`kraftctl preflight` and `kraftctl ensure`, before you start a node, and `kraftctl doctor`",
 		rules: []string{
-			"broker-login-refused", "certificate", "directory-not-formatted", "disk-full", "file-owner",
-			"foreign-directory", "last-replica", "leader-epoch-ahead", "leader-lacks-metadata",
-			"log-directory-offline", "login-missing", "meta-properties", "metadata-log-elsewhere",
-			"never-joins", "no-leader", "partition-file-damaged", "partition-twice",
-			"quorum-state-contradicts", "quorum-without-voters", "replay-fails", "replica-put-aside",
-			"time-index-untrimmed", "voters-changed", "foreign-segment", "unflushed-records-lost",
+			"broker-authentication-failed", "certificate-invalid", "directory-not-formatted", "disk-full",
+			"file-owner-differs", "foreign-directory", "foreign-file", "jaas-config-missing", "last-replica-lost",
+			"leader-epoch-ahead", "leader-lacks-metadata", "log-directory-offline", "meta-properties-invalid",
+			"metadata-log-elsewhere", "node-cannot-join", "partition-file-corrupt", "partition-in-two-directories",
+			"quorum-cannot-elect-leader", "quorum-state-inconsistent", "quorum-without-voters", "replay-fails",
+			"stray-replica", "time-index-untrimmed", "unflushed-records-lost", "voters-changed",
 		},
 	},
 	{
@@ -86,14 +91,15 @@ var reporters = []struct {
 		commands: "`kraftctl preflight` and `kraftctl doctor`, when they check whether a Kafka version can start " +
 			"from a log directory",
 		rules: []string{
-			"bootstrap-damaged", "bootstrap-level", "damage", "dynamic-quorum", "feature-level",
-			"migration-unfinished", "no-metadata-version", "quorum-state", "record-layout", "record-type",
-			"record-version", "records-ignored", "records-not-in-log",
+			"bootstrap-checkpoint-incomplete", "bootstrap-level-unsupported", "bootstrap-records-ignored",
+			"bootstrap-records-not-in-log", "dynamic-quorum-unsupported", "feature-level-unsupported",
+			"metadata-file-corrupt", "migration-unfinished", "no-metadata-version", "quorum-state-unsupported",
+			"record-layout-unsupported", "record-type-unsupported", "record-version-unsupported",
 		},
 	},
 	{
 		commands: "`kraftctl preflight`, when it checks whether a Kafka version can start from a log directory",
-		rules:    []string{"kraft-version-record", "zookeeper-broker"},
+		rules:    []string{"kraft-version-upgrade-attempted", "zookeeper-broker-registered"},
 	},
 }
 
