@@ -30,6 +30,7 @@ func TestLinks(t *testing.T) {
 		"docs/contributing/*.md",
 		"docs/rules/README.md",
 		"docs/errors/README.md",
+		"findings/*.md",
 		"testdata/*/*/*.md",
 	}
 	var pages []string
