@@ -8,6 +8,7 @@ GOVULNCHECK   := v1.10.0
 GREMLINS      := 0.6.0
 MUTATOR       := .bin/gremlins-$(GREMLINS)
 VULNDB        ?= https://vuln.go.dev
+VULN_REQUIRED ?= false
 SNAPSHOT      ?= --snapshot
 FUZZTIME      ?= 20s
 KAFKA         ?= 4.0
@@ -88,6 +89,8 @@ lint: $(LINTER) ## run golangci-lint, which includes go vet and the layer rules 
 vuln: ## look for known vulnerabilities in what the binary calls; needs the database of the Go project, or a copy of it as VULNDB
 	@if curl -sSf --max-time 20 -o /dev/null $(VULNDB)/index/db.json; then \
 	  $(GO) run golang.org/x/vuln/cmd/govulncheck@$(GOVULNCHECK) -db $(VULNDB) ./cmd/kraftctl; \
+	elif [ $(VULN_REQUIRED) = true ]; then \
+	  echo 'cannot reach $(VULNDB), so no module was checked for known vulnerabilities' >&2; exit 1; \
 	else \
 	  echo '!!! GOVULNCHECK SKIPPED: $(VULNDB) cannot be reached, no module was checked for known vulnerabilities' >&2; \
 	fi

@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [conformance-all, conformance-kubernetes, disasters DISASTERS=1-100, fuzz]
+        target: [conformance-all, conformance-kubernetes, disasters DISASTERS=1-100, fuzz, vuln VULN_REQUIRED=true]
     runs-on: ubuntu-latest
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
