@@ -1,11 +1,11 @@
 package main
 
 import (
-	"flag"
 	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
 	"github.com/kraftctl/kraftctl/explain"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/testkit/golden"
 )
 
 // The paths of the repository and its documentation, relative to this package.
@@ -22,8 +23,6 @@ var (
 	repoDir = filepath.Join("..", "..", "..", "..")
 	docsDir = filepath.Join(repoDir, "docs")
 )
-
-var update = flag.Bool("update", false, "regenerate the pages in docs")
 
 // generatedDirs lists the subdirectories of docsDir that contain only generated pages.
 var generatedDirs = []string{"commands", "rules", "errors", "json"}
@@ -34,7 +33,7 @@ func TestPages(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if *update {
+	if golden.Updating() {
 		writePages(t, pages)
 	}
 
@@ -135,6 +134,9 @@ func TestMessagesNameExistingRules(t *testing.T) {
 	}
 }
 
+// ruleName matches two or more lowercase words that are joined by hyphens.
+var ruleName = regexp.MustCompile(`^[a-z0-9]+(-[a-z0-9]+)+$`)
+
 func TestRulesAreUniqueAndExplained(t *testing.T) {
 	seen := map[string]bool{}
 	for _, rule := range finding.Rules() {
@@ -143,6 +145,9 @@ func TestRulesAreUniqueAndExplained(t *testing.T) {
 		}
 		seen[rule.Slug] = true
 
+		if !ruleName.MatchString(rule.Slug) {
+			t.Errorf("rule %s does not name a subject and a fault; see docs/contributing/new-rule.md", rule.Slug)
+		}
 		if rule.What == "" {
 			t.Errorf("rule %s has an empty What", rule.Slug)
 		}
