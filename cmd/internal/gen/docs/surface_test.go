@@ -45,7 +45,8 @@ func TestSurface(t *testing.T) {
 
 // commandSurface describes cmd, its subcommands, and the flags that each of them declares.
 func commandSurface(cmd *cobra.Command) []string {
-	path := cmd.CommandPath()
+	// Without the spaces, the tests of printed commands do not mistake a line for an example.
+	path := strings.ReplaceAll(cmd.CommandPath(), " ", ".")
 	lines := []string{"command " + path}
 	for _, alias := range cmd.Aliases {
 		lines = append(lines, fmt.Sprintf("command %s (alias %s)", path, alias))
