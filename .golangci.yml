@@ -109,6 +109,20 @@ linters:
             - github.com/kraftctl/kraftctl/clusterid
             - github.com/kraftctl/kraftctl/internal
           deny: *ours
+        # The library returns facts and typed errors. The layers above add hints and exit codes.
+        library:
+          list-mode: lax
+          files:
+            - "${base-path}/clusterid/**"
+            - "${base-path}/metaprops/**"
+            - "${base-path}/kraft/**"
+            - "!${base-path}/kraft/remote/**"
+            - "!${base-path}/kraft/quorum/**"
+            - "!$test"
+          deny:
+            - { pkg: github.com/kraftctl/kraftctl/internal/fault, desc: &facts "the library returns facts; its callers add hints, fixes and exit codes" }
+            - { pkg: github.com/kraftctl/kraftctl/internal/finding, desc: *facts }
+            - { pkg: github.com/kraftctl/kraftctl/internal/risky, desc: *facts }
         remote:
           list-mode: lax
           files: ["${base-path}/kraft/remote/**", "${base-path}/kraft/quorum/**", "!${base-path}/cmd/**", "!$test"]
@@ -334,6 +348,7 @@ linters:
         - { pattern: '^time\.(Now|Since|Until)$', msg: "the clock is passed in as a value" }
         - { pattern: '^os\.(Open|OpenRoot|OpenInRoot|ReadFile|ReadDir|DirFS)$', msg: "internal/fsx opens files: as root, it reads with the rights of whoever decides what a path leads to" }
         - { pattern: '^os\.(Create|CreateTemp|WriteFile|OpenFile|CopyFS|Rename|Truncate|Remove(All)?|Mkdir(All|Temp)?|Link|Symlink|Chmod|L?[Cc]hown)$', msg: "internal/stage writes files" }
+        - { pattern: '^metaprops\.Read$', msg: "it has the permissions of the process; pass the node's disk to format.LoadDirectories" }
         # Only package source classifies arguments. TestOnlySourceRecognizesSchemes covers string matching.
         - { pattern: '^((remote|kube)\.ParseAddress|transport\.(Parse|Scheme)|kube\.(Scheme|PodSegment))$', msg: "only source parses addresses" }
         - { pattern: '^(inputfs\.(Open|IsPacked)|config\.IsNodeConfig)$', msg: "only source recognizes an argument by its content" }

@@ -52,6 +52,13 @@ type Node struct {
 	reportedReplicas map[string]bool       // see MarkReplicasReported
 }
 
+// Place returns the node's configuration file, and the position of the value of the first of keys
+// that the file sets.
+func (n *Node) Place(keys ...string) finding.Place {
+	pos := n.Pos(keys...)
+	return finding.Place{File: n.File, Line: pos.Line, Column: pos.Column}
+}
+
 // StoredReplica is a replica together with its log directory.
 type StoredReplica struct {
 	collect.Replica

@@ -6,6 +6,7 @@ import (
 	"go/token"
 	"io/fs"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -27,6 +28,41 @@ func TestPublicAPIHasNoInternalTypes(t *testing.T) {
 	for _, root := range []string{".", "../metaprops", "../kraft"} {
 		if err := filepath.WalkDir(root, visit); err != nil {
 			t.Fatal(err)
+		}
+	}
+}
+
+// commandMention matches a flag, or kraftctl with a command in quotation marks.
+var commandMention = regexp.MustCompile("[ \"`']--[a-z]|['`]kraftctl [a-z]|this command")
+
+// TestLibraryNamesNoCommands checks that the messages of the library packages leave commands and
+// flags to the layers above. The linter checks their imports.
+func TestLibraryNamesNoCommands(t *testing.T) {
+	for _, dir := range []string{"../metaprops", "../kraft/config", "../kraft/metalog", "../kraft/image"} {
+		paths, err := filepath.Glob(dir + "/*.go")
+		if err != nil || len(paths) == 0 {
+			t.Fatalf("the Go files in %s are %q (error: %v), want at least one", dir, paths, err)
+		}
+		for _, path := range paths {
+			if !strings.HasSuffix(path, "_test.go") {
+				checkFileStrings(t, path)
+			}
+		}
+	}
+}
+
+// checkFileStrings reports each string literal in a Go file that names a command or a flag.
+func checkFileStrings(t *testing.T, path string) {
+	t.Helper()
+	files := token.NewFileSet()
+	file, err := parser.ParseFile(files, path, nil, parser.SkipObjectResolution)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for node := range ast.Preorder(file) {
+		if literal, ok := node.(*ast.BasicLit); ok && commandMention.MatchString(literal.Value) {
+			t.Errorf("%s: %s names a command or a flag", files.Position(node.Pos()), literal.Value)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -33,7 +34,7 @@ type Directory struct {
 	HasData bool `json:"hasData,omitempty"`
 	// HasMetadataLog is true if the directory contains __cluster_metadata-0.
 	HasMetadataLog bool `json:"hasMetadataLog,omitempty"`
-	// OldMetadataLogs are the names of the metadata logs that were moved aside; see [metalog.OldLogName].
+	// OldMetadataLogs are the names of the metadata logs that were moved aside; see [copies.OldLogName].
 	OldMetadataLogs []string `json:"oldMetadataLogs,omitempty"`
 	// NestedLogDirs has the meta.properties of each subdirectory that is formatted itself, by name.
 	NestedLogDirs map[string]Meta `json:"nestedLogDirs,omitempty"`
@@ -283,7 +284,7 @@ func isDirectory(files fs.FS, entry fs.DirEntry) bool {
 
 // ReadMeta reads only the meta.properties file of a log directory.
 func ReadMeta(disk fsx.FS, path string) Fact[Meta] {
-	loaded := metaprops.Load(disk, []string{path})[0]
+	loaded := format.LoadDirectories(disk, []string{path})[0]
 	switch {
 	case loaded.State == metaprops.Empty:
 		return Observe(Meta{State: Unformatted})

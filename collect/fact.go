@@ -6,9 +6,9 @@ import (
 	"io/fs"
 	"syscall"
 
+	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
@@ -119,7 +119,7 @@ const (
 	CorruptMetadata Cause = "corrupt-metadata"
 
 	// OtherDistribution means that the metadata is not that of Apache Kafka; see
-	// [metalog.DistributionError].
+	// [distribution.Error].
 	OtherDistribution Cause = "other-distribution"
 
 	// NotAvailable means that Kafka may have access to something that kraftctl lacks,
@@ -156,7 +156,7 @@ func ReasonOf(cause Cause, err error) Reason {
 
 // fileErrorReason classifies an error that occurred while reading local files.
 func fileErrorReason(err error) Reason {
-	if unsupported, ok := errors.AsType[*metalog.DistributionError](err); ok {
+	if unsupported, ok := errors.AsType[*distribution.Error](err); ok {
 		return Reason{
 			Cause:   OtherDistribution,
 			Subject: "everything that depends on the cluster metadata",

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/internal/archive"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -22,7 +23,7 @@ const InUseByNode = "by a running node"
 func (c *Collections) ReadCopies(
 	targets *source.Targets, logs []*metalog.Log, nodeIDs []int32, now time.Time,
 ) ([]*copies.Copy, error) {
-	if err := metalog.CheckDistributions(logs); err != nil {
+	if err := distribution.CheckLogs(logs...); err != nil {
 		return nil, err
 	}
 	logCopies, err := copies.Read(logs)

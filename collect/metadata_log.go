@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
@@ -163,13 +164,13 @@ func readMetadataLog(node *Node, log *metalog.Log, needs *Needs) (*MetadataLog, 
 	return result, nil
 }
 
-// checkDistribution returns a [*metalog.DistributionError] if l was read from the log of another
+// checkDistribution returns a [*distribution.Error] if l was read from the log of another
 // distribution. It reads log again only if a fault may have kept the features from being loaded.
 func (l *MetadataLog) checkDistribution(log *metalog.Log) error {
 	if l.Survey.HasFault() || l.EndOffset == 0 {
-		return log.CheckDistribution()
+		return distribution.CheckLogs(log)
 	}
-	return metalog.CheckFeatures(log.LogDir().Path, l.State.Features)
+	return distribution.CheckFeatures(log.LogDir().Path, l.State.Features)
 }
 
 // forgetReplicasOfOtherDistribution makes the node's replicas unknown if its metadata log is from

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
@@ -239,7 +239,7 @@ func fetchMetadata(connector Connector, options remote.Options) Fact[*Metadata] 
 	state, err := connector.ClusterState(options)
 	if err == nil {
 		return gather(func() (*Metadata, error) {
-			return &Metadata{state}, metalog.CheckFeatures("the cluster", state.Features)
+			return &Metadata{state}, distribution.CheckFeatures("the cluster", state.Features)
 		})
 	}
 

@@ -5,6 +5,7 @@ package collect
 import (
 	"cmp"
 
+	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -73,9 +74,9 @@ func loadState(disks *nodeDisks) Fact[StoredMetadata] {
 	// Damage can hide the features from the replay.
 	var unsupported error
 	if damage != nil {
-		unsupported = log.CheckDistribution()
+		unsupported = distribution.CheckLogs(log)
 	} else if state.Known() {
-		unsupported = metalog.CheckFeatures(log.LogDir().Path, state.Value.Features)
+		unsupported = distribution.CheckFeatures(log.LogDir().Path, state.Value.Features)
 	}
 
 	switch {

@@ -52,7 +52,7 @@ func openListenerStores(configuration Fact[*Config], listener string) Fact[Store
 		}
 	}
 
-	properties, err := settings.ClientProperties(listener)
+	properties, _, err := settings.ClientProperties(listener)
 	if err != nil {
 		return NotKnown[Stores](Reason{Cause: NotAvailable, Message: err.Error()})
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -175,7 +176,7 @@ func (l rejoinLab) brokerLog() string {
 
 func (l rejoinLab) moveLogAside(t *testing.T) {
 	t.Helper()
-	operator{kafka: l.kafka}.run(t, metalog.MoveAsideCommand(l.broker.logDir, release.LevelStray))
+	operator{kafka: l.kafka}.run(t, copies.MoveAsideCommand(l.broker.logDir, release.LevelStray))
 }
 
 // corruptLog stops the broker, corrupts its newest snapshot and the record of its newest topic,

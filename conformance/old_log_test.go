@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -30,8 +31,8 @@ func TestOldLogIsIgnored(t *testing.T) {
 			segments := map[string]string{}
 			for range moves {
 				h.send(t, "stop 1")
-				operator{kafka: k}.run(t, metalog.MoveAsideCommand(n.logDir, metadataVersion))
-				for _, dir := range globFiles(t, n.logDir, metalog.OldLogName("*", metadataVersion)) {
+				operator{kafka: k}.run(t, copies.MoveAsideCommand(n.logDir, metadataVersion))
+				for _, dir := range globFiles(t, n.logDir, copies.OldLogName("*", metadataVersion)) {
 					segment := filepath.Join(dir, metalog.SegmentName(0))
 					if _, isKnown := segments[segment]; !isKnown {
 						segments[segment] = mustReadFile(t, segment)

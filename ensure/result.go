@@ -16,7 +16,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/source/nodeconfig"
 )
 
@@ -102,7 +101,7 @@ func describeDirectory(dir *collect.Directory, clusterID string, nodeID int32) f
 	case comparison.IsOtherCluster:
 		described.State = format.StateConflict
 		described.Reason = fmt.Sprintf("the directory belongs to cluster %s, not to cluster %s",
-			metaprops.ShowClusterID(meta.ClusterID), metaprops.ShowClusterID(clusterID))
+			identity.ShowClusterID(meta.ClusterID), identity.ShowClusterID(clusterID))
 	case comparison.IsOtherNode:
 		described.State = format.StateConflict
 		described.Reason = fmt.Sprintf("the directory belongs to node %d, not to node %d", *meta.NodeID, nodeID)

@@ -15,7 +15,7 @@ import (
 
 // assessDirectories returns the state of each log directory.
 func (r *Request) assessDirectories(clusterID string) []Directory {
-	ensemble := metaprops.Load(r.Node.Disk, sortedDirectories(r.Node))
+	ensemble := LoadDirectories(r.Node.Disk, sortedDirectories(r.Node))
 	mismatches := ensemble.Conflicts(clusterID, r.Node.NodeID)
 
 	// The metadata log directory is formatted first. If any directory is formatted, the

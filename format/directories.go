@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -72,7 +73,7 @@ func hasMetaProperties(fsys fsx.FS, dir string) bool {
 // scanByProperties scans like Kafka 3.7 and later, which read every meta.properties and
 // require it to match this cluster and node.
 func (p *Plan) scanByProperties() (directoryScan, error) {
-	ensemble := metaprops.Load(p.Node.Disk, sortedDirectories(p.Node))
+	ensemble := LoadDirectories(p.Node.Disk, sortedDirectories(p.Node))
 	if err := ensemble.Verify(p.ClusterID, p.Node.NodeID); err != nil {
 		hint := fmt.Sprintf("nothing was changed; run 'kraftctl info %s' to see the IDs in each log directory",
 			strings.Join(sliceutil.Map(ensemble.PathsInState(metaprops.Formatted), text.ShellQuote), " "))
@@ -190,7 +191,7 @@ func ancestors(dir string) []string {
 // checkOutsideOtherNodes rejects a new directory inside another node's log directory,
 // because a broker does not start if its log directory has an unknown subdirectory.
 func (r *Request) checkOutsideOtherNodes(dir string) error {
-	outer, addsSubdir, found := metaprops.EnclosingLogDir(r.Node.Disk, dir)
+	outer, addsSubdir, found := EnclosingLogDir(r.Node.Disk, dir)
 	if !found || !addsSubdir {
 		return nil
 	}
@@ -221,7 +222,7 @@ func (r *Request) checkNotParentOfOwnDir(dir, clusterID string) *fault.Error {
 		if !entry.IsDir() {
 			continue
 		}
-		nested := metaprops.Load(r.Node.Disk, []string{fsx.Join(dir, entry.Name())})[0]
+		nested := LoadDirectories(r.Node.Disk, []string{fsx.Join(dir, entry.Name())})[0]
 		stored := nested.Properties
 		isOwn := nested.State == metaprops.Formatted && stored.NodeID == r.Node.NodeID &&
 			(r.MatchesAnyCluster || stored.ClusterID == clusterID)
@@ -253,5 +254,5 @@ func (r *Request) findSameDir(dirs []string, path string) (string, bool) {
 // isSameDir reports whether two paths refer to the same directory, either after
 // normalization or on disk.
 func (r *Request) isSameDir(a, b string) bool {
-	return metaprops.JavaPath(a) == metaprops.JavaPath(b) || fsx.Same(r.Node.Disk, a, b)
+	return java.Path(a) == java.Path(b) || fsx.Same(r.Node.Disk, a, b)
 }

@@ -14,4 +14,6 @@
 //
 // [VersionMapping] and [Dependencies] implement the read-only subcommands of
 // kafka-storage.
+//
+// The errors of this package name the flags that the fields of a Request correspond to.
 package format

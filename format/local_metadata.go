@@ -109,7 +109,7 @@ func ReadMetadataVersion(fsys fsx.FS, dir string) (int16, error) {
 // interrupted format.
 func ReadClusterID(node *config.Node) (clusterID string, isEmpty bool) {
 	hasData := false
-	for _, dir := range metaprops.Load(node.Disk, sortedDirectories(node)) {
+	for _, dir := range LoadDirectories(node.Disk, sortedDirectories(node)) {
 		// A directory that cannot be listed counts as having no partitions.
 		partitions, _ := metalog.Partitions(fsx.Dir(node.Disk, dir.Path))
 		if dir.State != metaprops.Empty || len(partitions) > 0 {

@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
@@ -66,7 +67,7 @@ func lookupGroupID(name string) string {
 // Target returns the file system to pass to [Plan.Apply], and the warnings to print before
 // that call, which include p.Warnings. owner is the value of --owner, USER[:GROUP]. Unless it
 // is empty, the file system assigns all new files and directories to that owner.
-func (p *Plan) Target(owner string) (disk fsx.FS, warnings []string, err error) {
+func (p *Plan) Target(owner string) (disk config.FS, warnings []string, err error) {
 	if owner == "" {
 		return p.Node.Disk, slices.Concat(p.Warnings, p.rootOwnerWarnings()), nil
 	}

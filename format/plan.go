@@ -4,9 +4,10 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -57,7 +58,7 @@ func newEmptyPlan(req Request) *Plan {
 		// If the metadata log directory is also listed in log.dirs, use the same spelling
 		// for both, so that the paths can be compared as strings.
 		for _, dir := range node.LogDirs {
-			if metaprops.JavaPath(dir) == metaprops.JavaPath(node.MetadataLogDir) {
+			if java.Path(dir) == java.Path(node.MetadataLogDir) {
 				node.MetadataLogDir = dir
 			}
 		}
@@ -172,8 +173,9 @@ func (p *Plan) Lines() []string {
 }
 
 // Apply writes the planned files. Each directory is formatted atomically (see
-// [stage.Make]), so an interrupted run can be completed by formatting again.
-func (p *Plan) Apply(ctx context.Context, fsys fsx.FS) error {
+// [stage.Make]), so an interrupted run can be completed by formatting again. fsys is
+// p.Node.Disk, or the result of [Plan.Target].
+func (p *Plan) Apply(ctx context.Context, fsys config.FS) error {
 	if err := removeBlankProperties(fsys, p.Directories); err != nil {
 		return err
 	}

@@ -151,7 +151,7 @@ func (p *Plan) warnForeignDirs() {
 		return
 	}
 
-	for _, loaded := range metaprops.Load(p.Node.Disk, p.Formatted) {
+	for _, loaded := range LoadDirectories(p.Node.Disk, p.Formatted) {
 		switch loaded.State {
 		case metaprops.Unreadable:
 			p.warnf("log directory %s is treated as formatted, but its meta.properties cannot be read: %v",

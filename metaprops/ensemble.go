@@ -1,6 +1,7 @@
 package metaprops
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -39,12 +40,7 @@ type Directory struct {
 type Ensemble []Directory
 
 // FS is the part of a file system that this package reads. Names are operating system
-// paths. This implementation reads the local disk:
-//
-//	type disk struct{}
-//
-//	func (disk) ReadFile(name string) ([]byte, error)   { return os.ReadFile(name) }
-//	func (disk) Stat(name string) (fs.FileInfo, error) { return os.Stat(name) }
+// paths. [Read] needs none, and the Disk of a config.Node is one.
 type FS interface {
 	ReadFile(name string) ([]byte, error)
 	Stat(name string) (fs.FileInfo, error)
@@ -60,20 +56,32 @@ func Load(fsys FS, dirs []string) Ensemble {
 	return ensemble
 }
 
-// RecoveringSuffix is appended to the name of meta.properties while `kraftctl recover`
+// Read reads the meta.properties of a log directory on the local disk. The error wraps
+// [fs.ErrNotExist] if the directory is not formatted, and [ErrRecoveryUnfinished] if it must not be.
+func Read(dir string) (Properties, error) {
+	loaded := loadDirectory(fsx.OS{}, dir)
+	if loaded.State == Formatted {
+		return loaded.Properties, nil
+	}
+	if pathErr, ok := errors.AsType[*fs.PathError](loaded.Err); ok {
+		return Properties{}, pathErr
+	}
+	return Properties{}, &fs.PathError{Op: "read", Path: FileIn(dir), Err: cmp.Or(loaded.Err, fs.ErrNotExist)}
+}
+
+// RecoveringSuffix is appended to the name of meta.properties while a disaster recovery
 // replaces the metadata log. Renaming the file keeps Kafka from starting, and the renamed
 // file shows that the directory must not be formatted as a new one.
 const RecoveringSuffix = ".recovering"
 
 // ErrRecoveryUnfinished is the error of a directory in which a recovery was interrupted.
-var ErrRecoveryUnfinished = errors.New(
-	"a recovery has not finished replacing the metadata log; run 'kraftctl recover apply' again to finish")
+var ErrRecoveryUnfinished = errors.New("a recovery has not finished replacing the metadata log")
 
 // loadDirectory reads the meta.properties of one directory and determines its state.
 func loadDirectory(fsys FS, path string) Directory {
 	data, err := fsys.ReadFile(FileIn(path))
 	if errors.Is(err, fs.ErrNotExist) {
-		if exists(fsys, FileIn(path)+RecoveringSuffix) {
+		if _, err := fsys.Stat(FileIn(path) + RecoveringSuffix); err == nil {
 			return Directory{Path: path, State: Unreadable, Err: ErrRecoveryUnfinished}
 		}
 		return Directory{Path: path, State: Empty}
@@ -143,31 +151,4 @@ func (e Ensemble) Verify(cluster string, node int32) error {
 		}
 	}
 	return nil
-}
-
-// EnclosingLogDir returns the nearest ancestor of dir that is a formatted log directory,
-// and whether there is one. It does not examine the root or the current directory.
-//
-// The result addsSubdir is true if creating dir would add a new subdirectory to logDir.
-// A broker does not start if its log directory has an unknown subdirectory.
-func EnclosingLogDir(fsys FS, dir string) (logDir string, addsSubdir, found bool) {
-	child := dir
-	for {
-		parent := fsx.Parent(child)
-		isRoot := parent == fsx.Parent(parent)
-		if parent == "." || isRoot {
-			return "", false, false
-		}
-		if exists(fsys, FileIn(parent)) {
-			addsSubdir = !exists(fsys, child)
-			return parent, addsSubdir, true
-		}
-		child = parent
-	}
-}
-
-// exists reports whether a file or directory exists. An inaccessible one counts as missing.
-func exists(fsys FS, name string) bool {
-	_, err := fsys.Stat(name)
-	return err == nil
 }

@@ -2,6 +2,9 @@ package metaprops_test
 
 import (
 	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"syscall"
 	"testing"
 
@@ -58,5 +61,21 @@ func TestLoadWithoutPermission(t *testing.T) {
 	}
 	if !errors.Is(dir.Err, syscall.EACCES) {
 		t.Errorf("Err = %v; want %v", dir.Err, syscall.EACCES)
+	}
+}
+
+func TestReadErrors(t *testing.T) {
+	tests := map[string]error{
+		"other": fs.ErrNotExist,
+		metaprops.Name + metaprops.RecoveringSuffix: metaprops.ErrRecoveryUnfinished,
+	}
+	for file, want := range tests {
+		dir := t.TempDir()
+		if err := os.WriteFile(filepath.Join(dir, file), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := metaprops.Read(dir); !errors.Is(err, want) {
+			t.Errorf("Read of a directory with the file %s: error = %v, want %v", file, err, want)
+		}
 	}
 }

@@ -9,7 +9,23 @@ import (
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
-func Example() {
+// This example reads the meta.properties of a log directory on the local disk.
+func ExampleRead() {
+	properties, err := metaprops.Read("testdata/node1")
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println("node:", properties.NodeID)
+	fmt.Println("cluster:", properties.ClusterID)
+	fmt.Println("directory:", properties.DirectoryID)
+
+	// Output:
+	// node: 1
+	// cluster: AAAAAAAAQACAAAAAAAAAAQ
+	// directory: 1buBFqJQvwx5wTlRomTlhA
+}
+
+func ExampleParse() {
 	properties, err := metaprops.Parse([]byte("version=1\nnode.id=1\ncluster.id=XcZZOzUqS4yHOjhMQB6JLQ\n"))
 	if err != nil {
 		log.Fatal(err)

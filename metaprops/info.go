@@ -88,7 +88,7 @@ func (i *inspection) addProblem(format string, args ...any) {
 
 // inspectDir adds one directory to the report.
 func (i *inspection) inspectDir(fsys FS, rel release.Release, dir string) error {
-	path := JavaPath(dir)
+	path := java.Path(dir)
 	stat, err := fsys.Stat(dir)
 	if err != nil {
 		// Java's Files.exists treats every error as a missing file.
@@ -117,9 +117,9 @@ func (i *inspection) inspectDir(fsys FS, rel release.Release, dir string) error 
 	}
 
 	if rel <= release.V3_6 {
-		return i.compareEntries(JavaPath(name), raw)
+		return i.compareEntries(java.Path(name), raw)
 	}
-	i.compareIDs(JavaPath(name), raw)
+	i.compareIDs(java.Path(name), raw)
 	return nil
 }
 

@@ -1,6 +1,7 @@
 // Package metaprops reads and writes meta.properties, the file that marks a Kafka log
-// directory as formatted and ties it to a cluster and a node. [Parse] and
-// [Properties.Marshal] handle one file; [Load] and [Inspect] read all directories of a node.
+// directory as formatted and ties it to a cluster and a node. [Read] reads the file
+// in a local directory, and [Parse] and [Properties.Marshal] convert its content. [Load] and
+// [Inspect] read all directories of a node.
 //
 // A file that Kafka writes in KRaft mode looks like this:
 //
@@ -229,18 +230,6 @@ func formatEntries(entries map[string]string) string {
 	return "{" + strings.Join(pairs, ", ") + "}"
 }
 
-// JavaPath normalizes a Unix path as java.io.File and java.nio.file.Path do. It removes
-// repeated and trailing slashes, but keeps "." and "..".
-func JavaPath(path string) string {
-	for strings.Contains(path, "//") {
-		path = strings.ReplaceAll(path, "//", "/")
-	}
-	if path == "/" {
-		return path
-	}
-	return strings.TrimSuffix(path, "/")
-}
-
 // DescribeMismatch explains why the directory does not belong to the given cluster and
 // node, as in "belongs to node 2, not to node 1". It returns "" if every ID that the file
 // has matches.
@@ -252,12 +241,4 @@ func (p Properties) DescribeMismatch(cluster string, node int32) string {
 		return fmt.Sprintf("belongs to node %d, not to node %d", p.NodeID, node)
 	}
 	return ""
-}
-
-// ShowClusterID returns a cluster ID for use in a sentence, where an empty ID would be invisible.
-func ShowClusterID(id string) string {
-	if id == "" {
-		return `"" (empty)`
-	}
-	return id
 }

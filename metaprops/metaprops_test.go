@@ -139,19 +139,3 @@ func TestParseErrors(t *testing.T) {
 		})
 	}
 }
-
-func TestJavaPath(t *testing.T) {
-	tests := map[string]string{
-		"/a//b/":    "/a/b",
-		"a":         "a",
-		"./d1":      "./d1",
-		"/":         "/",
-		"":          "",
-		"/x/../y//": "/x/../y",
-	}
-	for path, want := range tests {
-		if got := metaprops.JavaPath(path); got != want {
-			t.Errorf("JavaPath(%q) = %q; want %q", path, got, want)
-		}
-	}
-}

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	commonConfigFlag     = config.ClientFileFlag
+	commonConfigFlag     = remote.ClientFileFlag
 	brokerConfigFlag     = "--broker-command-config"
 	controllerConfigFlag = "--controller-command-config"
 )
@@ -103,13 +103,13 @@ func (o *Opener) readClientFile(file clientFile) (remote.Settings, error) {
 	options := content.Options(release.Newest())
 	properties, resolved, err := config.ParseClientProperties(content.Text, options)
 	if err != nil {
-		return remote.Settings{}, err
+		return remote.Settings{}, explainClientFile(err, options)
 	}
 
 	// A JAAS error does not fail the read. It is passed on as the reason why the settings
 	// cannot be used.
 	jvm := o.jvmFromEnvironment(content.authority)
-	loginErr := jvm.AddClientLogin(properties)
+	loginErr := remote.AddClientLogin(jvm, properties)
 	return remote.Settings{
 		Properties: properties,
 		Resolved:   resolved,
@@ -117,4 +117,23 @@ func (o *Opener) readClientFile(file clientFile) (remote.Settings, error) {
 		JVM:        &jvm,
 		Unusable:   loginErr,
 	}, nil
+}
+
+// explainClientFile returns an error of [config.ParseClientProperties] as a usage error with a hint.
+func explainClientFile(err error, options config.Options) error {
+	if problem, ok := errors.AsType[*config.Problem](err); ok {
+		return fault.AsUsage(err, problem.Hint)
+	}
+
+	unresolved, ok := errors.AsType[*config.UnresolvedError](err)
+	switch {
+	case !ok:
+		return fault.AsUsage(err, "")
+	case options.Shared:
+		return fault.New(fault.Usage, fsx.SharedConfigHint, "%s: %s: cannot resolve %s: %w",
+			unresolved.File, unresolved.Key, unresolved.Reference, fsx.ErrSharedConfig)
+	default:
+		return fault.New(fault.Usage, "correct the reference, or add its provider to config.providers",
+			"%s: %s: no value found for %s", unresolved.File, unresolved.Key, unresolved.Reference)
+	}
 }

@@ -61,7 +61,7 @@ func (o *Opener) ReadConfig(name string) (*ConfigFile, error) {
 // utf16Error returns the error for a properties file in UTF-16.
 func utf16Error(name string) error {
 	err := fmt.Errorf("%s is encoded as UTF-16, which Kafka cannot read", name)
-	return fault.AsUsage(&nodeconfig.Error{Err: err}, config.UTF16Hint)
+	return fault.AsUsage(&nodeconfig.Error{Err: err}, validate.UTF16Hint)
 }
 
 // readProperties reads the properties file of a node or a client. It warns if a byte order mark

@@ -7,6 +7,8 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/kraft/remote/kerberos"
 )
 
 // This file finds the system properties of a Kafka JVM, which name the JAAS file and
@@ -30,19 +32,19 @@ func (o *Opener) jvmFinder(authority fsx.Authority) func(*config.Node) config.JV
 }
 
 func namesLoginFile(jvm config.JVM) bool {
-	return jvm.Properties[config.JAASFileProperty] != "" || jvm.Properties[config.KerberosFileProperty] != "" ||
+	return jvm.Properties[remote.JAASFileProperty] != "" || jvm.Properties[kerberos.FileProperty] != "" ||
 		jvm.Getenv("KRB5_CONFIG") != ""
 }
 
 // jvmFromEnvironment returns the JVM that Kafka's scripts would start with KAFKA_OPTS.
 func (o *Opener) jvmFromEnvironment(authority fsx.Authority) config.JVM {
 	options, _ := o.env.LookupEnv("KAFKA_OPTS")
-	properties := config.SystemProperties(strings.Fields(options))
+	properties := parseSystemProperties(strings.Fields(options))
 	if authority.Restricted() {
 		// Another user's JAAS file could refer to secrets among root's system properties.
 		properties = map[string]string{
-			config.JAASFileProperty:     properties[config.JAASFileProperty],
-			config.KerberosFileProperty: properties[config.KerberosFileProperty],
+			remote.JAASFileProperty: properties[remote.JAASFileProperty],
+			kerberos.FileProperty:   properties[kerberos.FileProperty],
 		}
 	}
 	return config.JVM{
@@ -83,4 +85,16 @@ func directoryReader(openDisk func() (fsx.OS, error)) func(string) ([]fs.DirEntr
 		}
 		return disk.ReadDir(name)
 	}
+}
+
+// parseSystemProperties returns the -Dname=value options among the options of a JVM.
+func parseSystemProperties(options []string) map[string]string {
+	properties := map[string]string{}
+	for _, option := range options {
+		if definition, ok := strings.CutPrefix(option, "-D"); ok {
+			name, value, _ := strings.Cut(definition, "=")
+			properties[name] = value
+		}
+	}
+	return properties
 }

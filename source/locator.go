@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -221,7 +221,7 @@ func describeExtent(extent metalog.Extent) string {
 		return offsets
 	}
 	return fmt.Sprintf("%s (%s to %s)",
-		offsets, image.FormatTime(extent.First.Time), image.FormatTime(extent.Last.Time))
+		offsets, text.FormatTime(extent.First.Time), text.FormatTime(extent.Last.Time))
 }
 
 // A Period selects records. Its bounds are inclusive, and a zero Point is no bound.
@@ -277,7 +277,7 @@ func (l Locator) warnIfOutside(to Point, extents []metalog.Extent) {
 		place, consequence = "before the start", "No records are selected."
 	}
 	l.warn(fmt.Errorf("%s is %s of the log, which covers %s to %s", to, place,
-		image.FormatTime(logs.first.UnixMilli()), image.FormatTime(logs.last.UnixMilli())), consequence)
+		text.FormatTime(logs.first.UnixMilli()), text.FormatTime(logs.last.UnixMilli())), consequence)
 }
 
 // narrow removes the records before from and after to from r. The points must be complete.

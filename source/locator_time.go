@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -134,7 +134,7 @@ func (l Locator) complete(p Point, logs window, rule dayRule) (Point, error) {
 		details = append(details, "To select an earlier day, add the date.")
 	}
 	l.note(fmt.Sprintf("read %q as %s, which is %s",
-		p.text, instant.Format("2006-01-02 15:04:05.999 MST"), image.FormatTime(instant.UnixMilli())), details...)
+		p.text, instant.Format("2006-01-02 15:04:05.999 MST"), text.FormatTime(instant.UnixMilli())), details...)
 	return instantPoint(p.text, instant), nil
 }
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -47,7 +47,7 @@ func (p Point) String() string {
 	case p.kind == offsetKind:
 		return "offset " + strconv.FormatInt(p.offset, 10)
 	case p.IsTime() && !p.isIncomplete():
-		return image.FormatTime(p.millis())
+		return text.FormatTime(p.millis())
 	default:
 		return p.text
 	}

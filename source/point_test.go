@@ -6,7 +6,7 @@ import (
 	"time"
 	_ "time/tzdata" // the machine may have no time zone database
 
-	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // locatorIn returns a quiet locator for a value of TZ.
@@ -51,7 +51,7 @@ func TestPointForms(t *testing.T) {
 			"20260131T120000Z", "2026-01-31T13:00", "2026-01-31 13:00:00", "13:00", "12:00Z", "07:00-05",
 		},
 		"2026-01-31T12:00:00.261Z": {
-			image.FormatTime(1769860800261), "1769860800261",
+			text.FormatTime(1769860800261), "1769860800261",
 			"2026-01-31 13:00:00,261", "[2026-01-31 13:00:00,261]", "[2026-01-31 13:00:00,261", "13:00:00,261",
 			"[2026-01-31 13:00:00,261] INFO [BrokerServer id=1] Starting broker",
 			"[2026-01-31T13:00:00.261+0100]", "[2026-01-31 12:00:00,261Z]",

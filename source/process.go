@@ -132,7 +132,7 @@ func readProcess(procDir string, args []string) *Process {
 		Overrides:        parseOverrides(kafkaArgs[1:]),
 		Env:              env,
 		workingDir:       workingDir,
-		systemProperties: config.SystemProperties(slices.Concat(implicitOptions, jvmArgs)),
+		systemProperties: parseSystemProperties(slices.Concat(implicitOptions, jvmArgs)),
 		LogFile:          findProcessLog(procDir, workingDir, jvmArgs),
 		ClientsJar:       findClientsJar(workingDir, jvmArgs),
 	}

@@ -91,7 +91,7 @@ func (o *Opener) OpenTargets(paths []string, selection LogSelection) (*Targets, 
 
 	if selection == OneLogPerNode {
 		for i, target := range targets.List {
-			targets.List[i].Logs = metalog.OnePerNode(target.Logs)
+			targets.List[i].Logs = onePerNode(target.Logs)
 		}
 	}
 	return targets, nil
@@ -237,7 +237,7 @@ func (t Target) singleFileError() error {
 }
 
 // EnclosingLogs returns the logs of t or, if t is a single file, the log in the file's directory.
-// They show which distribution has written t; see [metalog.CheckDistributions].
+// They show which distribution has written t; see [metalog.Log.Distribution].
 func (t Target) EnclosingLogs() []*metalog.Log {
 	if t.File != "" {
 		dir := path.Dir(t.File)
@@ -246,4 +246,41 @@ func (t Target) EnclosingLogs() []*metalog.Log {
 		}
 	}
 	return t.Logs
+}
+
+// onePerNode filters out each empty log whose node has another log in the list. Kafka writes
+// bootstrap.checkpoint to every log directory of a node, but keeps the metadata log in only
+// one of them. If all logs of a node are empty, the first is kept.
+func onePerNode(logs []*metalog.Log) []*metalog.Log {
+	if len(logs) < 2 {
+		return logs
+	}
+
+	type nodeKey struct {
+		clusterID string
+		nodeID    int32
+	}
+	indexByNode := map[nodeKey]int{} // index in kept
+	var kept []*metalog.Log
+	for _, log := range logs {
+		props, err := log.LogDir().Properties()
+		if err != nil || props.NoNodeID || props.NoClusterID {
+			kept = append(kept, log) // The node is unknown.
+			continue
+		}
+
+		node := nodeKey{clusterID: props.ClusterID, nodeID: props.NodeID}
+		i, seen := indexByNode[node]
+		switch {
+		case seen && log.IsEmpty():
+			continue
+		case seen && kept[i].IsEmpty():
+			kept[i] = log
+		default:
+			// This is the node's first log, or a second log that also has records.
+			indexByNode[node] = len(kept)
+			kept = append(kept, log)
+		}
+	}
+	return kept
 }

@@ -56,7 +56,7 @@ func (o *Opener) ReadLocations(file string) (*config.Node, error) {
 	for _, reference := range parsed.Unresolved {
 		if slices.Contains(nodeconfig.LocationKeys, reference.Key) {
 			return nil, fault.AsUsage(errors.New(nodeconfig.DescribeUnresolved(file, reference)),
-				reference.Hint+", or pass the log directory instead of the configuration file")
+				nodeconfig.UnresolvedHint(reference)+", or pass the log directory instead of the configuration file")
 		}
 	}
 	return parsed.Node, nil

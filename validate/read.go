@@ -11,9 +11,13 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
+// UTF16Hint is the fix for a file for which [config.IsUTF16] is true.
+const UTF16Hint = "save the file as ASCII, or as UTF-8 without a byte order mark; in PowerShell, use " +
+	"Set-Content -Encoding ascii instead of >"
+
 var (
 	errNotText = errors.New("not a text file")
-	errUTF16   = errors.New("the file is encoded as UTF-16; " + config.UTF16Hint)
+	errUTF16   = errors.New("the file is encoded as UTF-16; " + UTF16Hint)
 	errEmpty   = errors.New("the input is empty; if a command produced it, check whether that command failed")
 )
 

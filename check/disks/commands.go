@@ -11,7 +11,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
-	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
@@ -126,7 +126,7 @@ func BrokerConnection(metadata *image.Image, configFlag string) []string {
 	}
 
 	placeholder := fmt.Sprintf("BROKER%d:PORT", broker.ID)
-	server := config.AddressOrPlaceholder(remote.Server(endpoint.Host, endpoint.Port), placeholder)
+	server := text.AddressOrPlaceholder(remote.Server(endpoint.Host, endpoint.Port), placeholder)
 	if isPlaintext(endpoint) {
 		return []string{"--bootstrap-server", server}
 	}

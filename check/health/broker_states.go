@@ -11,7 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 var brokerBehind = finding.Register(finding.Rule{
@@ -131,7 +131,7 @@ func unavailableBrokerFinding(node nodestate.Node, place finding.Place, health *
 	f := brokerDown.At(place, "broker %d is %s", id, node.State.Phrase())
 	f.NodeID = &id
 	f.Why = fmt.Sprintf("The broker's replicas are unavailable, according to the metadata at offset %d (%s).",
-		metadata.Provenance.Offset, image.FormatTime(metadata.Provenance.Timestamp))
+		metadata.Provenance.Offset, text.FormatTime(metadata.Provenance.Timestamp))
 	if health.view != nil {
 		f.Why = fmt.Sprintf("The broker's replicas are unavailable, according to the broker at %s.", health.view.Server)
 	}

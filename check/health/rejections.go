@@ -36,7 +36,7 @@ func reportRejection(p *check.Pass, client *check.Node, listener string, reason 
 
 	node := client.Title()
 	server := rejection.Server
-	place := func(key string) finding.Place { return client.Place(start.ListenerPrefix(listener)+key, key) }
+	place := func(key string) finding.Place { return client.Place(config.ListenerPrefix(listener)+key, key) }
 	restart := finding.Advice("Restart each node that you changed.").Does(finding.Restart())
 	var f finding.Finding
 	switch rejection.Kind {

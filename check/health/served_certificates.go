@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
@@ -178,7 +179,7 @@ func reloadKeystoreCommand(p *check.Pass, listener *collect.TLSListener) (path s
 		running = n.Facts.RunningConfig.Value
 	}
 
-	key := start.ListenerPrefix(listener.Name) + start.KeystoreKey
+	key := config.ListenerPrefix(listener.Name) + start.KeystoreKey
 	path = cmp.Or(runningValue(running, key), runningValue(running, start.KeystoreKey))
 	if path == "" || isInternalListener(running, listener.Name) || !p.Cluster.LiveMetadata.Known() {
 		return "", finding.Command{}

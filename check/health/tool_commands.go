@@ -14,7 +14,6 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
@@ -216,7 +215,7 @@ func controllerConnection(metadata *image.Image) []string {
 
 	endpoint := controller.Endpoints[0]
 	address := remote.Server(endpoint.Host, endpoint.Port)
-	flags := []string{"--bootstrap-controller", config.AddressOrPlaceholder(address, "CONTROLLER:PORT")}
+	flags := []string{"--bootstrap-controller", text.AddressOrPlaceholder(address, "CONTROLLER:PORT")}
 	if endpoint.Protocol != plaintext {
 		flags = append(flags, "--command-config", "client.properties")
 	}

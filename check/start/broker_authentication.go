@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
 // BrokerLoginRefused is the rule for a broker that other brokers do not accept.
@@ -110,7 +111,7 @@ func interBrokerLoginPlace(broker *check.Node) finding.Place {
 	mechanism, _ := broker.Text("sasl.mechanism.inter.broker.protocol")
 	return broker.Place(
 		mechanismPrefix(listener, mechanism)+key,
-		ListenerPrefix(listener)+key,
+		config.ListenerPrefix(listener)+key,
 		key,
 		"inter.broker.listener.name",
 	)
@@ -120,7 +121,7 @@ func interBrokerLoginPlace(broker *check.Node) finding.Place {
 // inter-broker listener. A connection then uses either that entry or the one in the file,
 // depending on when Kafka created the connection.
 func hasDynamicCredentials(n *check.Node) bool {
-	prefix := ListenerPrefix(n.InterBrokerListenerName)
+	prefix := config.ListenerPrefix(n.InterBrokerListenerName)
 	for key := range n.Effective.Applied {
 		if strings.HasPrefix(key, prefix) && strings.HasSuffix(key, ".jaas.config") {
 			return true

@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
@@ -133,7 +134,7 @@ func checkReplacedStores(p *check.Pass, n *check.Node, listener string, fact col
 
 	dynamic := collect.DynamicConfigs(p.Cluster.NewestMetadata(), n.NodeID)
 	origin := "dynamic broker configs override the TLS settings of this listener"
-	if location, ok := dynamic.Broker[ListenerPrefix(listener)+KeystoreKey]; ok {
+	if location, ok := dynamic.Broker[config.ListenerPrefix(listener)+KeystoreKey]; ok {
 		origin = "the certificate is in the keystore " + ShownValue(KeystoreKey, location) +
 			", which is set by a dynamic broker config"
 	}
@@ -169,7 +170,7 @@ func checkStoresLoad(p *check.Pass, n *check.Node, listener string) *remote.Stor
 
 // KeystorePlace returns the setting that names the keystore of a listener.
 func KeystorePlace(n *check.Node, listener string) finding.Place {
-	return n.Place(ListenerPrefix(listener)+KeystoreKey, KeystoreKey, "listeners")
+	return n.Place(config.ListenerPrefix(listener)+KeystoreKey, KeystoreKey, "listeners")
 }
 
 // RejectedCertificateFinding describes a certificate of owner that another node does not accept.

@@ -16,8 +16,8 @@ import (
 // protocol or credentials. It returns nil if the server accepts them, or if that cannot be
 // determined. metadata is nil while there is no leader.
 func authenticationFailure(p *check.Pass, l Link, metadata *image.Image) *check.ConnectionFailure {
-	clientSettings, clientErr := l.client.ClientProperties(l.clientListener)
-	serverSettings, serverErr := l.server.ClientProperties(l.serverListener)
+	clientSettings, _, clientErr := l.client.ClientProperties(l.clientListener)
+	serverSettings, _, serverErr := l.server.ClientProperties(l.serverListener)
 
 	protocol := clientSettings["security.protocol"]
 	expected := serverSettings["security.protocol"]
@@ -65,7 +65,7 @@ func authenticationFailure(p *check.Pass, l Link, metadata *image.Image) *check.
 // authentication to a plugin, or "". The credentials are then not in the JAAS entry.
 func callbackHandlerKey(l Link, mechanism string) string {
 	firstSetKey := func(n *check.Node, listener, name string) string {
-		keys := []string{mechanismPrefix(listener, mechanism) + name, ListenerPrefix(listener) + name, name}
+		keys := []string{mechanismPrefix(listener, mechanism) + name, config.ListenerPrefix(listener) + name, name}
 		for _, key := range keys {
 			if n.IsSet(key) {
 				return key
@@ -79,14 +79,9 @@ func callbackHandlerKey(l Link, mechanism string) string {
 	)
 }
 
-// ListenerPrefix returns the prefix of the settings that apply to one listener.
-func ListenerPrefix(listener string) string {
-	return "listener.name." + strings.ToLower(listener) + "."
-}
-
 // mechanismPrefix returns the prefix of the settings for one SASL mechanism of a listener.
 func mechanismPrefix(listener, mechanism string) string {
-	return ListenerPrefix(listener) + strings.ToLower(mechanism) + "."
+	return config.ListenerPrefix(listener) + strings.ToLower(mechanism) + "."
 }
 
 func rejectedCredentials(detail, fix string) *check.ConnectionFailure {

@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -45,9 +46,9 @@ func connectionToVoters(n *check.Node) []string {
 	const placeholder = "CONTROLLER:9093"
 	address := placeholder
 	if len(n.Voters) > 0 {
-		address = config.AddressOrPlaceholder(n.Voters[0].HostPort.String(), placeholder)
+		address = text.AddressOrPlaceholder(n.Voters[0].HostPort.String(), placeholder)
 	} else if len(n.BootstrapServers) > 0 {
-		address = config.AddressOrPlaceholder(n.BootstrapServers[0], placeholder)
+		address = text.AddressOrPlaceholder(n.BootstrapServers[0], placeholder)
 	}
 
 	connection := []string{"--bootstrap-controller", address}

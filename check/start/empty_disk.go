@@ -9,10 +9,10 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
 var emptyDisk = finding.Register(finding.Rule{
@@ -318,7 +318,7 @@ func clientSettingsFix(reason collect.Reason) finding.Fix {
 	switch {
 	case reason.Hint == "":
 		return withClientSettingsOption(finding.Advice("Correct the security settings that kraftctl uses to connect."))
-	case reason.HintFlag == config.ClientFileFlag:
+	case reason.HintFlag == remote.ClientFileFlag:
 		return hintFix(reason)
 	default:
 		return withClientSettingsOption(hintFix(reason))

@@ -105,7 +105,7 @@ func rejectOtherCluster(p *check.Pass, n *check.Node, dir *collect.Directory) {
 	if expected := p.Cluster.Intent.ClusterID; expected != "" {
 		f := validate.ClusterIDDiffers.Finding(place, "the log directory belongs to another cluster")
 		f = f.WithEvidence(fmt.Sprintf("the directory has cluster ID %s, but --cluster-id is %s",
-			metaprops.ShowClusterID(meta.ClusterID), expected))
+			identity.ShowClusterID(meta.ClusterID), expected))
 		f.Why = "The node would not join the intended cluster."
 		f.Fix = finding.Fixf("Check the IDs on disk.").
 			Run(finding.NewCommand("kraftctl", "info", "-c", n.ConfigArgument())).
@@ -128,7 +128,7 @@ func rejectOtherCluster(p *check.Pass, n *check.Node, dir *collect.Directory) {
 	stored := storedClusterIDs(n.Facts)
 	f := validate.ClusterIDDiffers.Finding(place, "the log directories of %s have different cluster IDs", n.Title())
 	f = f.WithEvidence(fmt.Sprintf("%s has cluster ID %s, but another log directory has %s",
-		dir.Path, metaprops.ShowClusterID(meta.ClusterID), stored.Prevailing()))
+		dir.Path, identity.ShowClusterID(meta.ClusterID), stored.Prevailing()))
 	f.Fix = replaceDirectoryFix(n, dir)
 	f = explainZooKeeperDisk(p, n, f)
 
@@ -140,7 +140,7 @@ func rejectOtherCluster(p *check.Pass, n *check.Node, dir *collect.Directory) {
 
 // imageClusterIDFinding describes a directory that has another cluster ID than the node's image uses.
 func imageClusterIDFinding(n *check.Node, dir *collect.Directory) finding.Finding {
-	stored := metaprops.ShowClusterID(dir.Meta.Value.ClusterID)
+	stored := identity.ShowClusterID(dir.Meta.Value.ClusterID)
 	f := validate.ClusterIDDiffers.Finding(finding.Place{File: metaprops.FileIn(dir.Path)},
 		"the cluster ID of the log directory does not match CLUSTER_ID")
 	f = f.WithEvidence(fmt.Sprintf("the directory has cluster ID %s, but the image will use %s",

@@ -44,7 +44,7 @@ func checkJAAS(p *check.Pass, n *check.Node) {
 			continue
 		}
 		mechanisms := initial.List("sasl.enabled.mechanisms")
-		if own, ok := n.ExplicitValue(ListenerPrefix(listener.Name) + "sasl.enabled.mechanisms"); ok {
+		if own, ok := n.ExplicitValue(config.ListenerPrefix(listener.Name) + "sasl.enabled.mechanisms"); ok {
 			mechanisms = strings.Split(own, ",")
 		}
 		for _, mechanism := range mechanisms {

@@ -308,9 +308,9 @@ func moveLogsAsideFix(p *check.Pass, ids ...int32) finding.Fix {
 		n := p.LocalNode(id)
 		if n == nil {
 			return finding.Fixf("%s In its metadata log directory, run:", move).
-				Run(metalog.MoveAsideCommand("", metadataVersion(p)))
+				Run(copies.MoveAsideCommand("", metadataVersion(p)))
 		}
-		commands = append(commands, metalog.MoveAsideCommand(n.MetadataLogDir, metadataVersion(p)))
+		commands = append(commands, copies.MoveAsideCommand(n.MetadataLogDir, metadataVersion(p)))
 	}
 	return finding.Fixf("%s For %s, run:", move, text.Nodes("node", ids)).Run(finding.Sequence(commands...))
 }

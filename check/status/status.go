@@ -12,6 +12,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -274,7 +275,7 @@ func (s *Summary) addMetadata(metadata *image.Image) {
 
 	// Of all extensions, only these can hide a change to a broker or partition.
 	if skipped := metadata.Extensions.Only(metalog.UnknownVersion); len(skipped) > 0 {
-		s.addUnknown("some metadata changes", collect.Reason{Message: skipped.SkipNote()})
+		s.addUnknown("some metadata changes", collect.Reason{Message: distribution.SkipNote(skipped)})
 	}
 }
 

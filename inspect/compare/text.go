@@ -145,7 +145,7 @@ func (c *CopyReport) Row() []string {
 	}
 
 	offsets := copies.FormatOffsets(c.StartOffset, c.EndOffset)
-	lastTime := image.FormatTime(int64(c.LastTime))
+	lastTime := text.FormatTime(int64(c.LastTime))
 	if lastTime == "" {
 		lastTime = "-"
 	}
@@ -216,7 +216,7 @@ func writeSide(out io.Writer, side Side) {
 
 	fmt.Fprintf(out, "  %s: offsets %d-%d, epoch %d, %s, %d bytes at byte %d of %s, CRC %08x\n",
 		side.Copy, batch.BaseOffset, batch.LastOffset, batch.LeaderEpoch,
-		image.FormatTime(int64(batch.Time)), batch.Size, batch.Position, batch.File, batch.CRC)
+		text.FormatTime(int64(batch.Time)), batch.Size, batch.Position, batch.File, batch.CRC)
 	if batch.Damage != "" {
 		fmt.Fprintf(out, "    corrupt: %s\n", batch.Damage)
 	}

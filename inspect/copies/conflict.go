@@ -197,5 +197,5 @@ func (h History) describe(divergedAt int64) string {
 	}
 	return fmt.Sprintf("The version of the log on %s has offsets %d to %d, ends in epoch %d, and "+
 		"was last written at %s.",
-		owners, divergedAt, h.End-1, h.LastEpoch, image.FormatTime(int64(h.LastTime)))
+		owners, divergedAt, h.End-1, h.LastEpoch, text.FormatTime(int64(h.LastTime)))
 }

@@ -132,7 +132,7 @@ func (r Rejoin) Steps() finding.Fix {
 	if r.LogDir == "" {
 		where = ", working in the node's metadata log directory"
 	}
-	makeRoom := metalog.MoveAsideCommand(r.LogDir, r.MetadataVersion)
+	makeRoom := MoveAsideCommand(r.LogDir, r.MetadataVersion)
 	if r.Snapshot.HasReplicasOf(r.NodeID) {
 		return finding.Fixf("While %s is stopped, move its metadata log aside%s.", r.Node, where).Run(makeRoom).
 			Thenf("Start %s, which will fetch the leader's log.", r.Node).Does(finding.Start(r.NodeID))

@@ -75,7 +75,7 @@ func (s *script) writePreamble(img *image.Image) {
 	opts := s.options
 	s.write("#!/bin/sh\n")
 	s.writeComment(fmt.Sprintf("Exported by %s from %s at offset %d, %s",
-		opts.Tool, opts.Origin, img.Provenance.Offset, image.FormatTime(img.Provenance.Timestamp)))
+		opts.Tool, opts.Origin, img.Provenance.Offset, text.FormatTime(img.Provenance.Timestamp)))
 	s.writeComment("Requires the Kafka " + opts.Release.String() + " tools on the PATH. " +
 		"You can run this script again after a failure.")
 

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // This file writes the commands that create topics.
@@ -127,7 +127,7 @@ func (t *topic) replicaAssignment() (string, bool) {
 		if i > 0 {
 			list = append(list, ',')
 		}
-		list = image.AppendNumbers(list, replicas, ":")
+		list = text.AppendNumbers(list, replicas, ":")
 	}
 
 	if len(list) > maxArgumentLength {

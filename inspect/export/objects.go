@@ -3,6 +3,7 @@ package export
 import (
 	"slices"
 
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -71,7 +72,7 @@ func newOrigin(img *image.Image, opts *Options) *origin {
 	doc.Spec.Source = opts.Origin
 	doc.Spec.Offset = img.Provenance.Offset
 	doc.Spec.Epoch = img.Provenance.Epoch
-	doc.Spec.Time = image.FormatTime(img.Provenance.Timestamp)
+	doc.Spec.Time = text.FormatTime(img.Provenance.Timestamp)
 	doc.Spec.Complete = opts.DamagedParts == 0
 	doc.Spec.Kinds = slices.Sorted(slices.Values(opts.Kinds))
 	doc.Spec.Features = img.Features

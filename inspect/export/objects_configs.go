@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -93,6 +94,6 @@ func compareResources(a, b image.Resource) int {
 	case a.Name == "" || b.Name == "":
 		return strings.Compare(a.Name, b.Name)
 	default:
-		return image.CompareNatural(a.Name, b.Name)
+		return text.CompareNatural(a.Name, b.Name)
 	}
 }

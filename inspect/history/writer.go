@@ -197,7 +197,7 @@ func (w *Writer) appendValue(out []byte, value any, isSecret bool) []byte {
 		return strconv.AppendInt(out, value, 10)
 	case []int32:
 		out = append(out, '[')
-		out = image.AppendNumbers(out, value, " ")
+		out = text.AppendNumbers(out, value, " ")
 		return append(out, ']')
 	default:
 		return text.AppendEscaped(out, fmt.Append(nil, value))

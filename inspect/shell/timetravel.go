@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/inspect/history"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -100,7 +101,7 @@ func (s *Session) changeWriter() *history.Writer {
 // describePosition returns the offset, epoch and time of the last record in a state.
 func describePosition(state *image.Image) string {
 	position := state.Provenance
-	return fmt.Sprintf("offset %d, epoch %d, %s", position.Offset, position.Epoch, image.FormatTime(position.Timestamp))
+	return fmt.Sprintf("offset %d, epoch %d, %s", position.Offset, position.Epoch, text.FormatTime(position.Timestamp))
 }
 
 // optionalArgument returns the first argument, or "" if there is none.

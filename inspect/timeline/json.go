@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/kraftctl/kraftctl/internal/encode"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -64,7 +65,7 @@ func appendTimeMember(dst []byte, opening string, ms int64) []byte {
 	if image.Timestamp(ms).IsZero() {
 		return dst
 	}
-	dst = image.AppendTime(append(dst, opening...), ms)
+	dst = text.AppendTime(append(dst, opening...), ms)
 	return append(dst, `",`...)
 }
 

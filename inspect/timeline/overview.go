@@ -9,7 +9,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
 // This file writes the overview with which the text form begins or ends. Each of its lines starts
@@ -96,7 +95,7 @@ func (o *overview) writeOutages(out io.Writer) {
 	text.Table(out, title, headings, sliceutil.SortedKeys(o.outages), func(broker int32) string {
 		total := o.outages[broker]
 		return fmt.Sprintf("#   %d\t%d\t%d\t%s",
-			broker, total.count, total.controlled, image.FormatTime(total.latest))
+			broker, total.count, total.controlled, text.FormatTime(total.latest))
 	})
 }
 
@@ -104,7 +103,7 @@ func (o *overview) writeOutages(out io.Writer) {
 func (o *overview) writeKinds(out io.Writer) {
 	title := "# " + text.Count(o.total, "event")
 	if o.first > 0 {
-		title += fmt.Sprintf(" from %s to %s", image.FormatTime(o.first), image.FormatTime(o.last))
+		title += fmt.Sprintf(" from %s to %s", text.FormatTime(o.first), text.FormatTime(o.last))
 	}
 
 	bySeverity := []Level{Bad, Warn, Good, Info}
@@ -114,7 +113,7 @@ func (o *overview) writeKinds(out io.Writer) {
 	})
 	text.Table(out, title+"\n", "#   KIND\tCOUNT\tLATEST", present, func(kind Kind) string {
 		total := o.byKind[kind]
-		return fmt.Sprintf("#   %s\t%d\t%s", kind, total.count, cmp.Or(image.FormatTime(total.latest), "-"))
+		return fmt.Sprintf("#   %s\t%d\t%s", kind, total.count, cmp.Or(text.FormatTime(total.latest), "-"))
 	})
 }
 
@@ -164,7 +163,7 @@ func writeLeaderGaps(out io.Writer, gaps []leaderGap) {
 		if gap.after.Leader >= 0 {
 			election = fmt.Sprintf("controller %d in %s", gap.after.Leader, election)
 		}
-		return fmt.Sprintf("#   %s\t%s\t%s", image.FormatTime(gap.before.To), formatGap(gap.duration()), election)
+		return fmt.Sprintf("#   %s\t%s\t%s", text.FormatTime(gap.before.To), formatGap(gap.duration()), election)
 	})
 }
 

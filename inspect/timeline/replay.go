@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -138,7 +139,7 @@ func (t *Timeline) readPart(p *part, yield func(*Event) bool) (wantsMore bool, e
 		span.Skip = metadata.IsValidPartitionRecord
 	}
 
-	isOtherDistribution := sync.OnceValue(func() bool { return p.log.CheckDistribution() != nil })
+	isOtherDistribution := sync.OnceValue(func() bool { return distribution.CheckLogs(p.log) != nil })
 	for step, err := range p.log.Replay(span) {
 		if damage, ok := errors.AsType[*metalog.Damage](err); ok {
 			if damage.Kind == metalog.Undecodable && isOtherDistribution() {

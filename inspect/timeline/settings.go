@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -147,7 +148,7 @@ func (o *observer) reportToken(r *metadata.DelegationTokenRecord) {
 		action = "renewed"
 	}
 	o.emit(TokenChanged, nil, "delegation token %s for %s was %s (expires %s)",
-		r.TokenId, r.Owner, action, image.FormatTime(r.ExpirationTimestamp))
+		r.TokenId, r.Owner, action, text.FormatTime(r.ExpirationTimestamp))
 }
 
 // observeMigration applies a ZkMigrationStateRecord and reports a change of the state.

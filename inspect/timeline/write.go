@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
 const outputBufferSize = 64 << 10
@@ -101,7 +100,7 @@ func (t *Timeline) writeEvents(out *bufio.Writer, events iter.Seq2[*Event, error
 
 	// Consecutive events often have the same time, which is then formatted only once.
 	var lastTime int64
-	formattedTime := image.FormatTime(lastTime)
+	formattedTime := text.FormatTime(lastTime)
 
 	var line []byte // reused for each event
 	for e, err := range events {
@@ -110,7 +109,7 @@ func (t *Timeline) writeEvents(out *bufio.Writer, events iter.Seq2[*Event, error
 		}
 		if e.Time != lastTime {
 			lastTime = e.Time
-			formattedTime = image.FormatTime(e.Time)
+			formattedTime = text.FormatTime(e.Time)
 		}
 
 		line = append(line[:0], formattedTime...)

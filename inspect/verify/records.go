@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/inspect/listing"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
@@ -34,7 +35,7 @@ func (v *verifier) checkRecords(f *metalog.File, indexes indexSet) (*File, error
 
 	result := summarizedFile(f, summary)
 	reportDamage(f, result, indexes)
-	if note := summary.Extensions.SkipNote(); note != "" {
+	if note := distribution.SkipNote(summary.Extensions); note != "" {
 		result.addNote("%s", note)
 	}
 	if summary.Extensions.Has(metalog.UnknownType) {

@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -59,7 +61,7 @@ func momentOf(r *metalog.Record) *Moment {
 	return &Moment{
 		Offset:      r.Offset,
 		LeaderEpoch: r.Epoch,
-		Time:        image.FormatTime(r.Timestamp),
+		Time:        text.FormatTime(r.Timestamp),
 		AtOrBefore:  r.InSnapshot(),
 		File:        r.File.Path,
 	}
@@ -141,7 +143,7 @@ func readHistory(log *metalog.Log, version release.Release) (*History, error) {
 		}
 	}
 	builder.Finish()
-	if note := h.Image.Extensions.Records().SkipNote(); note != "" {
+	if note := distribution.SkipNote(h.Image.Extensions.Records()); note != "" {
 		h.Problems = append(h.Problems, note)
 	}
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/compare"
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -21,7 +22,7 @@ type CopyRead struct {
 
 // selectLatestLog compares logs, and returns the most recent one and the comparison.
 func selectLatestLog(logs []*metalog.Log) (*metalog.Log, *compare.Report, error) {
-	if err := metalog.CheckDistributions(logs); err != nil {
+	if err := distribution.CheckLogs(logs...); err != nil {
 		return nil, nil, err
 	}
 	logCopies, err := copies.Read(logs)

@@ -20,6 +20,9 @@ const (
 	Failure                  // the command started but could not complete
 )
 
+// FinishRecoveryHint is the advice for a log directory in which a recovery was interrupted.
+const FinishRecoveryHint = "run 'kraftctl recover apply' again to finish"
+
 // Error is an error with its kind and a hint.
 type Error struct {
 	Code    Kind

@@ -93,3 +93,11 @@ func Duplicates[N any](nodes []N, ownerOf func(N) Owner) iter.Seq2[N, N] {
 		}
 	}
 }
+
+// ShowClusterID returns a cluster ID for use in a sentence, where an empty ID would be invisible.
+func ShowClusterID(id string) string {
+	if id == "" {
+		return `"" (empty)`
+	}
+	return id
+}

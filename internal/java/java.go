@@ -118,3 +118,15 @@ func appendScientific(dst []byte, v float64) []byte {
 	dst = append(dst, 'E')
 	return strconv.AppendInt(dst, int64(exponent), 10)
 }
+
+// Path normalizes a Unix path as java.io.File and java.nio.file.Path do. It removes
+// repeated and trailing slashes, but keeps "." and "..".
+func Path(path string) string {
+	for strings.Contains(path, "//") {
+		path = strings.ReplaceAll(path, "//", "/")
+	}
+	if path == "/" {
+		return path
+	}
+	return strings.TrimSuffix(path, "/")
+}

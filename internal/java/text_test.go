@@ -89,3 +89,19 @@ func TestParseIntFailsWithJavaMessage(t *testing.T) {
 		})
 	}
 }
+
+func TestPath(t *testing.T) {
+	tests := map[string]string{
+		"/a//b/":    "/a/b",
+		"a":         "a",
+		"./d1":      "./d1",
+		"/":         "/",
+		"":          "",
+		"/x/../y//": "/x/../y",
+	}
+	for path, want := range tests {
+		if got := java.Path(path); got != want {
+			t.Errorf("Path(%q) = %q; want %q", path, got, want)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package text
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 )
 
@@ -86,4 +87,19 @@ func FormatEach[T any](list []T, format func(T) string) []string {
 		texts[i] = format(item)
 	}
 	return texts
+}
+
+// FormatNumbers formats a list of numbers as "1, 2, 3".
+func FormatNumbers(list []int32) string { return string(AppendNumbers(nil, list, ", ")) }
+
+// AppendNumbers appends the numbers in list to dst, in decimal and with separator
+// between them, and returns the extended buffer.
+func AppendNumbers(dst []byte, list []int32, separator string) []byte {
+	for i, n := range list {
+		if i > 0 {
+			dst = append(dst, separator...)
+		}
+		dst = strconv.AppendInt(dst, int64(n), 10)
+	}
+	return dst
 }

@@ -2,6 +2,8 @@ package text
 
 import (
 	"fmt"
+	"net"
+	"strconv"
 	"strings"
 )
 
@@ -56,4 +58,21 @@ func needsQuoting(r rune) bool {
 	default:
 		return !strings.ContainsRune("%+,-./:=@_", r)
 	}
+}
+
+// safeHost matches the host names and IP addresses that Kafka accepts, none of which a shell interprets.
+var safeHost = LazyRegexp(`^[0-9a-zA-Z%._:-]+$`)
+
+// AddressOrPlaceholder returns server if it is a valid HOST:PORT, and placeholder
+// otherwise. Use it for an address in a command or setting that the user will copy: a host
+// name from a log or a server can contain characters that a shell would interpret.
+func AddressOrPlaceholder(server, placeholder string) string {
+	host, port, err := net.SplitHostPort(server)
+	if err != nil || !safeHost().MatchString(host) {
+		return placeholder
+	}
+	if _, err := strconv.ParseUint(port, 10, 16); err != nil {
+		return placeholder
+	}
+	return server
 }

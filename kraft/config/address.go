@@ -28,20 +28,6 @@ var hostPattern = text.LazyRegexp(`^` + hostChars + `$`)
 // isValidHost reports whether host has only the characters that Kafka allows in a host.
 func isValidHost(host string) bool { return hostPattern().MatchString(host) }
 
-// AddressOrPlaceholder returns server if it is a valid HOST:PORT, and placeholder
-// otherwise. Use it for an address in a command or setting that the user will copy: a host
-// name from a log or a server can contain characters that a shell would interpret.
-func AddressOrPlaceholder(server, placeholder string) string {
-	host, port, err := net.SplitHostPort(server)
-	if err != nil || host == "" || !isValidHost(host) {
-		return placeholder
-	}
-	if _, err := strconv.ParseUint(port, 10, 16); err != nil {
-		return placeholder
-	}
-	return server
-}
-
 // IsWildcard reports whether the host of a listener stands for all local addresses.
 func IsWildcard(host string) bool {
 	// "0" is a short form of 0.0.0.0 that netip does not parse.

@@ -1,40 +1,47 @@
 package config
 
 import (
+	"fmt"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
-// ClientFileFlag is the flag that replaces a node's client settings with those in a file.
-const ClientFileFlag = "--command-config"
+// UnresolvedError reports a security setting of a client that has a provider reference without a value.
+type UnresolvedError struct {
+	File      string // see Options.File
+	Key       string // the setting, as it is named in the file
+	Reference string // the reference as written
+}
+
+func (e *UnresolvedError) Error() string {
+	return fmt.Sprintf("%s: %s: cannot resolve %s in this environment", e.File, e.Key, e.Reference)
+}
 
 // ParseClientProperties reads a client.properties file as Kafka's tools do, and resolves
-// its provider references. An unresolved reference in a security setting is an error,
-// because its text would be mistaken for a password or a path. All errors have the kind
-// [fault.Usage].
+// its provider references. An unresolved reference in a security setting is an
+// [*UnresolvedError], because its text would be mistaken for a password or a path. If a
+// provider fails, the error wraps a [*Problem].
 //
 // resolved is like [Verdict.Resolved].
 func ParseClientProperties(text []byte, opts Options) (settings, resolved map[string]string, err error) {
 	props, err := java.ParseProperties(text)
 	if err != nil {
-		return nil, nil, fault.New(fault.Usage, "", "%s: %w", opts.File, err)
+		return nil, nil, fmt.Errorf("%s: %w", opts.File, err)
 	}
 
 	c := newChecker(props, opts)
 	c.resolveProviders()
 	if len(c.problems) > 0 {
 		problem := c.problems[0]
-		return nil, nil, fault.New(fault.Usage, problem.Hint, "%s: %s: %w", opts.File, problem.Key, problem)
+		return nil, nil, fmt.Errorf("%s: %s: %w", opts.File, problem.Key, problem)
 	}
 
 	settings = map[string]string{}
 	for _, entry := range props.EffectiveEntries() {
 		if ref := c.unresolvedRefs[entry.Key]; ref != "" && isSecuritySetting(entry.Key) {
-			return nil, nil, unresolvedClientSettingError(opts, entry.Key, ref)
+			return nil, nil, &UnresolvedError{File: opts.File, Key: entry.Key, Reference: ref}
 		}
 		settings[entry.Key] = java.Trim(c.originals[entry.Key])
 	}
@@ -46,29 +53,13 @@ func isSecuritySetting(key string) bool {
 	return group == "security" || group == "ssl" || group == "sasl"
 }
 
-// unresolvedClientSettingError explains why the reference ref in key has no value.
-func unresolvedClientSettingError(opts Options, key, ref string) error {
-	if opts.Shared {
-		return fault.New(fault.Usage, fsx.SharedConfigHint, "%s: %s: cannot resolve %s: %w",
-			opts.File, key, ref, fsx.ErrSharedConfig)
-	}
-	return fault.New(fault.Usage, "correct the reference, or add its provider to config.providers",
-		"%s: %s: no value found for %s", opts.File, key, ref)
-}
-
 // ClientProperties returns the settings with which the node itself connects to a listener,
-// under the keys that a client.properties file uses. If a setting that the listener's
-// protocol needs has an unresolved reference, it returns the settings and an error.
+// under the keys that a client.properties file uses. sourceKeys has the key in the node's
+// configuration from which each setting comes. If a setting that the listener's protocol needs
+// has an unresolved reference, the maps are returned with an [*UnresolvedError].
 //
 // Source: ChannelBuilders.clientChannelBuilder and JaasContext.loadServerContext.
-func (n *Node) ClientProperties(listener string) (map[string]string, error) {
-	settings, _, err := n.clientProperties(listener)
-	return settings, err
-}
-
-// clientProperties is like [Node.ClientProperties], but also returns the key in the node's
-// configuration from which each setting comes.
-func (n *Node) clientProperties(listener string) (settings, sourceKeys map[string]string, err error) {
+func (n *Node) ClientProperties(listener string) (settings, sourceKeys map[string]string, err error) {
 	// Controller listeners have their own key for the SASL mechanism.
 	mechanismSource := mechanismKey
 	if n.IsControllerListener(listener) {
@@ -96,8 +87,8 @@ func (n *Node) securitySettings(listener, mechanism string) (settings, sourceKey
 	// Each prefix overrides the less specific ones before it.
 	prefixes := []string{
 		"",
-		listenerPrefix(listener),
-		listenerPrefix(listener) + strings.ToLower(mechanism) + ".",
+		ListenerPrefix(listener),
+		ListenerPrefix(listener) + strings.ToLower(mechanism) + ".",
 	}
 
 	settings = map[string]string{}
@@ -131,9 +122,7 @@ func (n *Node) checkResolved(protocol string, sourceKeys map[string]string) erro
 
 		key := sourceKeys[name]
 		if ref := n.unresolvedRefs[key]; ref != "" {
-			return fault.New(fault.Usage,
-				"run the command as the Kafka user in the node's environment, or pass --command-config",
-				"%s: %s: cannot resolve %s in this environment", n.File, key, ref).Recommending(ClientFileFlag)
+			return &UnresolvedError{File: n.File, Key: key, Reference: ref}
 		}
 	}
 	return nil

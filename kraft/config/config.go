@@ -6,7 +6,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// FS is the file system of a machine.
+// FS is the file system of a machine. Other modules need not implement it: without
+// [Options.Disk], [Node.Disk] is the local disk.
 type FS = fsx.FS
 
 // Position is a line and column in a file, both starting at 1. The zero value means that
@@ -17,7 +18,7 @@ type Position = java.Position
 type Properties = java.Properties
 
 // Property is a setting from outside the file, as passed with kafka-server-start
-// --override or kraftctl --set.
+// --override.
 type Property struct{ Key, Value string }
 
 // Options controls how a file is read. The zero value applies the rules of Kafka 3.3 and
@@ -40,7 +41,8 @@ type Options struct {
 	Env func(name string) (string, bool)
 
 	// Disk is read by FileConfigProvider and DirectoryConfigProvider, and becomes
-	// [Node.Disk]. If Disk is nil, the providers find no files.
+	// [Node.Disk]. If Disk is nil, the providers find only the files that ReadFile supplies,
+	// and Node.Disk is the local disk.
 	Disk FS
 
 	// User is the user that runs the node, if this process is root and reads files with
@@ -111,7 +113,12 @@ type Unresolved struct {
 	Pos       Position // the position of the reference
 	Reference string   // the reference as written
 	Reason    string   // why the reference was not replaced
-	Hint      string   // how to make the reference resolve
+
+	Provider        string // the name of the provider in the reference
+	IsDeclared      bool   // config.providers lists Provider, and its class is set
+	FromEnvironment bool   // the provider reads environment variables
+	Shared          bool   // see Options.Shared
+	User            string // see Options.User
 
 	// Class is the provider's class if it is not built into Kafka. Such a provider cannot
 	// be run here, so the reference may still resolve on the node.

@@ -16,10 +16,6 @@ const ByteOrderMark = "\uFEFF"
 // ByteOrderMarkHint is the fix for a file for which [KeyHiddenByBOM] returns a key.
 const ByteOrderMarkHint = "save the file without a byte order mark (BOM), so that Kafka reads its first line"
 
-// UTF16Hint is the fix for a file for which [IsUTF16] is true.
-const UTF16Hint = "save the file as ASCII, or as UTF-8 without a byte order mark; in PowerShell, use " +
-	"Set-Content -Encoding ascii instead of >"
-
 // KeyHiddenByBOM returns the key that Kafka ignores because a byte order mark precedes it. It
 // returns "" if there is no mark, or if the first line is blank or a comment.
 func KeyHiddenByBOM(text []byte) string {

@@ -3,6 +3,7 @@ package config
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -111,4 +112,17 @@ func parseLoginOption(tokens *java.Tokenizer) (key, value string, ok bool) {
 		return "", "", false
 	}
 	return key, tokens.Text, true
+}
+
+// Format returns the login as a value of sasl.jaas.config, with every name and value quoted:
+//
+//	"a.Module" required "password"="x" "username"="admin";
+func (l *Login) Format() string {
+	escape := strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`, "\r", `\r`).Replace
+	var out strings.Builder
+	out.WriteString(`"` + escape(l.Module) + `" required`)
+	for _, key := range slices.Sorted(maps.Keys(l.Options)) {
+		out.WriteString(` "` + escape(key) + `"="` + escape(l.Options[key]) + `"`)
+	}
+	return out.String() + ";"
 }

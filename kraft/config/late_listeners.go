@@ -14,7 +14,7 @@ import (
 
 // listenerFailures returns at most one SASL failure and one TLS failure of a listener.
 func (n *Node) listenerFailures(listener string) []LateFailure {
-	settings, err := n.ClientProperties(listener)
+	settings, _, err := n.ClientProperties(listener)
 	protocol := settings["security.protocol"]
 
 	var failures []LateFailure
@@ -38,7 +38,7 @@ func (n *Node) listenerFailures(listener string) []LateFailure {
 // saslFailure returns a failure for the first setting of a listener that names a Kafka
 // class that does not exist, and whether there is one.
 func (n *Node) saslFailure(listener string) (LateFailure, bool) {
-	prefix := listenerPrefix(listener)
+	prefix := ListenerPrefix(listener)
 	for _, key := range sliceutil.SortedKeys(n.originals) {
 		if !strings.HasPrefix(key, prefix) {
 			continue
@@ -83,7 +83,7 @@ func (n *Node) tlsFailure(listener string, settings map[string]string) (LateFail
 // locateListenerProblem sets the position of a problem. If the listener overrides the
 // problem's key, it also adds the listener's prefix to the key.
 func (n *Node) locateListenerProblem(listener string, problem *Problem) {
-	if listenerKey := listenerPrefix(listener) + problem.Key; n.IsSet(listenerKey) {
+	if listenerKey := ListenerPrefix(listener) + problem.Key; n.IsSet(listenerKey) {
 		problem.Key = listenerKey
 	}
 	problem.Pos = n.Pos(problem.Key)

@@ -19,8 +19,8 @@ const nonRoutableHost = "0.0.0.0"
 const emptyControllerNameHint = "remove the extra comma from " + controllerNamesKey +
 	", or add the missing listener name"
 
-// listenerPrefix returns the prefix of the keys that apply to only one listener.
-func listenerPrefix(name string) string { return "listener.name." + strings.ToLower(name) + "." }
+// ListenerPrefix returns the prefix of the keys that apply to only one listener.
+func ListenerPrefix(name string) string { return "listener.name." + strings.ToLower(name) + "." }
 
 // parseControllerListenerNames parses controller.listener.names. Up to Kafka 4.0, spaces around
 // a comma are part of the names, and an empty name counts as an entry.

@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -177,15 +176,6 @@ func (n *Node) Pos(keys ...string) Position {
 		}
 	}
 	return Position{}
-}
-
-// Place is a position together with its file.
-type Place = finding.Place
-
-// Place is like [Node.Pos], but includes the name of the file.
-func (n *Node) Place(keys ...string) Place {
-	pos := n.Pos(keys...)
-	return Place{File: n.File, Line: pos.Line, Column: pos.Column}
 }
 
 // Title returns a name for the node in messages, such as "node 1".

@@ -28,7 +28,7 @@ func (n *Node) IsSuperUser(principal string) bool { return slices.Contains(n.Sup
 // or "none". A SASL listener uses only the setting with its own prefix (KIP-684).
 func (n *Node) ClientAuth(listener string) string {
 	const key = "ssl.client.auth"
-	value, _ := n.ExplicitValue(listenerPrefix(listener) + key)
+	value, _ := n.ExplicitValue(ListenerPrefix(listener) + key)
 	usesSASL := strings.HasPrefix(n.ProtocolMap[strings.ToUpper(listener)], "SASL")
 	if value == "" && !usesSASL {
 		value, _ = n.ExplicitValue(key)
@@ -46,7 +46,7 @@ func (n *Node) ClientAuth(listener string) string {
 func (n *Node) PrincipalAt(listener string, server *Node, serverListener string) (
 	principal string, usesCertificate bool,
 ) {
-	settings, err := n.ClientProperties(listener)
+	settings, _, err := n.ClientProperties(listener)
 	if err != nil || listener == "" {
 		return "", false
 	}

@@ -297,28 +297,25 @@ func (c *checker) explainUnresolved(entry java.Entry, ref reference, class strin
 		Pos:       entry.PositionAt(ref.offset),
 		Reference: ref.text,
 		Reason:    "the config provider has no such value",
+
+		Provider:        ref.provider,
+		IsDeclared:      class != "",
+		FromEnvironment: class == envProvider,
+		Shared:          c.opts.Shared,
+		User:            c.opts.User,
 	}
 
 	isBuiltIn := class == envProvider || class == fileProvider || class == directoryProvider
 	switch {
 	case class == "":
 		unresolved.Reason = "config.providers does not list the provider " + ref.provider
-		unresolved.Hint = "add " + ref.provider + " to config.providers and set config.providers." +
-			ref.provider + ".class"
 	case !isBuiltIn:
 		unresolved.Class = class
 		unresolved.Reason = "kraftctl cannot run " + class
-		unresolved.Hint = "use one of Kafka's built-in config providers"
 	case c.opts.Shared:
 		unresolved.Reason = fsx.ErrSharedConfig.Error()
-		unresolved.Hint = "make the configuration file writable only by its owner (chmod go-w)"
 	case c.opts.User != "":
 		unresolved.Reason = "no value was found when reading as " + c.opts.User + ", the node's user"
-		unresolved.Hint = "run this command as " + c.opts.User + " with the node's environment variables and files"
-	case class == envProvider:
-		unresolved.Hint = "run this command with the same environment variables as the node"
-	default:
-		unresolved.Hint = "add the value to the file or directory that the reference names"
 	}
 	return unresolved
 }

@@ -209,7 +209,7 @@ func (c *checker) checkInterBrokerMechanism() {
 	}
 
 	// The listener's own setting, if there is one, overrides the general key.
-	listenerKey := listenerPrefix(c.InterBrokerListenerName) + enabledMechanismsKey
+	listenerKey := ListenerPrefix(c.InterBrokerListenerName) + enabledMechanismsKey
 	if c.failed[listenerKey] {
 		return
 	}

@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // Operation is the kind of a [Change].
@@ -136,7 +137,7 @@ func diffNodes(path string, a, b *Node, emit func(Change)) {
 // childNames returns the names of the children of a and b, in tree order and without duplicates.
 func childNames(a, b *Node) []string {
 	names := slices.Concat(a.Names(), b.Names())
-	slices.SortFunc(names, CompareNatural)
+	slices.SortFunc(names, text.CompareNatural)
 	return slices.Compact(names)
 }
 

@@ -40,8 +40,8 @@ var (
 	// (org.apache.kafka.metadata.migration.ZkMigrationState).
 	MigrationStates = []string{"NONE", "MIGRATION", "PRE_MIGRATION", "POST_MIGRATION", "ZK"}
 
-	// SecurityProtocols are the names of the security protocols by ID.
-	SecurityProtocols = []string{"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}
+	// securityProtocols are the names of the security protocols by ID.
+	securityProtocols = []string{"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}
 
 	// ResourceTypes is org.apache.kafka.common.resource.ResourceType by number.
 	ResourceTypes = []string{
@@ -94,8 +94,8 @@ func ProtocolName(id int16) string {
 	if id < 0 {
 		return ""
 	}
-	if int(id) >= len(SecurityProtocols) {
+	if int(id) >= len(securityProtocols) {
 		return strconv.Itoa(int(id))
 	}
-	return SecurityProtocols[id]
+	return securityProtocols[id]
 }

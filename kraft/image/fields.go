@@ -14,7 +14,7 @@ func (img *Image) provenanceFields() []Field {
 	return []Field{
 		{Name: "offset", Value: p.Offset},
 		{Name: "epoch", Value: int64(p.Epoch)},
-		{Name: "time", Value: FormatTime(p.Timestamp)},
+		{Name: "time", Value: text.FormatTime(p.Timestamp)},
 	}
 }
 
@@ -63,10 +63,10 @@ func (b *Broker) fields() []Field {
 		{Name: "rack", Value: nullable(b.Rack)},
 		{Name: "listeners", Value: text.Strings(b.Endpoints)},
 		{Name: "features", Value: formatFeatures(b.Features)},
-		{Name: "directories", Value: FormatIDs(b.Directories)},
+		{Name: "directories", Value: formatIDs(b.Directories)},
 	}
 	if len(b.Cordoned) > 0 {
-		fields = append(fields, Field{Name: "cordoned", Value: FormatIDs(b.Cordoned)})
+		fields = append(fields, Field{Name: "cordoned", Value: formatIDs(b.Cordoned)})
 	}
 	if b.MigratingZK {
 		fields = append(fields, Field{Name: "migratingZk", Value: true})
@@ -85,7 +85,7 @@ func (c *Controller) fields() []Field {
 }
 
 // fields returns the fields of a partition. They must match those of partitionEncoder in
-// 'kraftctl inspect state', which writes the same fields without allocating.
+// package investigate, which writes the same fields without allocating.
 func (p *Partition) fields() []Field {
 	fields := make([]Field, 0, 7) // six fixed fields, and usually the directories
 	fields = append(fields,
@@ -102,7 +102,7 @@ func (p *Partition) fields() []Field {
 	fields = appendIfNotEmpty(fields, "elr", p.ELR)
 	fields = appendIfNotEmpty(fields, "lastKnownElr", p.LastKnownELR)
 	if p.HasDirectories() {
-		fields = append(fields, Field{Name: "directories", Value: FormatIDs(p.Directories)})
+		fields = append(fields, Field{Name: "directories", Value: formatIDs(p.Directories)})
 	}
 	return fields
 }
@@ -162,5 +162,5 @@ func formatFeatures(ranges map[string]Range) []string {
 	})
 }
 
-// FormatIDs formats each ID in base64url, as Kafka does.
-func FormatIDs(ids []metadata.UUID) []string { return text.FormatEach(ids, metadata.UUID.String) }
+// formatIDs formats each ID in base64url, as Kafka does.
+func formatIDs(ids []metadata.UUID) []string { return text.FormatEach(ids, metadata.UUID.String) }

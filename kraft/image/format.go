@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -38,7 +39,7 @@ func (f Field) Text(showSecrets bool) string {
 	case []byte:
 		return base64.StdEncoding.EncodeToString(v)
 	case []int32:
-		return "[" + FormatNumbers(v) + "]"
+		return "[" + text.FormatNumbers(v) + "]"
 	case []string:
 		return "[" + strings.Join(v, ", ") + "]"
 	}
@@ -84,19 +85,4 @@ func Masked(changes []Change, showSecrets bool) []Change {
 		masked[i] = Change{Path: c.Path, Operation: c.Operation, Fields: fields}
 	}
 	return masked
-}
-
-// FormatNumbers formats a list of numbers as "1, 2, 3".
-func FormatNumbers(list []int32) string { return string(AppendNumbers(nil, list, ", ")) }
-
-// AppendNumbers appends the numbers in list to text, in decimal and with separator
-// between them, and returns the extended buffer.
-func AppendNumbers(text []byte, list []int32, separator string) []byte {
-	for i, n := range list {
-		if i > 0 {
-			text = append(text, separator...)
-		}
-		text = strconv.AppendInt(text, int64(n), 10)
-	}
-	return text
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // Node is a directory or a leaf in a tree of paths. Nodes are created on demand, so the
@@ -105,8 +107,10 @@ func (n *Node) Names() []string {
 	return n.list()
 }
 
-// Sorted returns the names of the children in [CompareNatural] order.
-func (n *Node) Sorted() []string { return slices.SortedFunc(slices.Values(n.Names()), CompareNatural) }
+// Sorted returns the names of the children in [text.CompareNatural] order.
+func (n *Node) Sorted() []string {
+	return slices.SortedFunc(slices.Values(n.Names()), text.CompareNatural)
+}
 
 // Child returns the named child, or nil if there is none.
 func (n *Node) Child(name string) *Node {
@@ -141,31 +145,4 @@ func Join(path, name string) string {
 		return path + name
 	}
 	return path + "/" + name
-}
-
-// CompareNatural is a comparison function that sorts numbers first, by value, and then other
-// names lexically.
-func CompareNatural(a, b string) int {
-	aIsNumber := isNumber(a)
-	bIsNumber := isNumber(b)
-	switch {
-	case aIsNumber && bIsNumber && len(a) != len(b):
-		// Without leading zeros, the longer number is the larger one.
-		return len(a) - len(b)
-	case aIsNumber && !bIsNumber:
-		return -1
-	case bIsNumber && !aIsNumber:
-		return 1
-	}
-	return strings.Compare(a, b)
-}
-
-// isNumber reports whether s is a decimal number without a sign or leading zeros.
-func isNumber(s string) bool {
-	// Most names start with a letter, and are rejected without a scan.
-	if s == "" || s[0] > '9' {
-		return false
-	}
-	hasLeadingZero := s[0] == '0' && s != "0"
-	return !hasLeadingZero && strings.Trim(s, "0123456789") == ""
 }

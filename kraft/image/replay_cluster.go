@@ -136,7 +136,7 @@ func (b *Builder) registerController(r *metadata.RegisterControllerRecord) {
 		Features:       map[string]Range{},
 	}
 	for _, e := range r.EndPoints {
-		if e.SecurityProtocol < 0 || int(e.SecurityProtocol) >= len(SecurityProtocols) {
+		if e.SecurityProtocol < 0 || int(e.SecurityProtocol) >= len(securityProtocols) {
 			b.reportSkipped(BadRegistration, controllerPath(r.ControllerId),
 				"controller %d registered a listener with unknown security protocol %d",
 				r.ControllerId, e.SecurityProtocol)

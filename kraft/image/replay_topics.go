@@ -41,8 +41,8 @@ func (b *Builder) removeTopic(r *metadata.RemoveTopicRecord) {
 }
 
 // advancesEpochs reports whether r is a later state of the existing partition old. Kafka
-// replaces the partition in that case. The kraftctl commands recover and restore write
-// such records to raise epochs.
+// replaces the partition in that case. A disaster recovery writes such records to raise
+// epochs.
 func advancesEpochs(r *metadata.PartitionRecord, old *partition) bool {
 	if r.LeaderEpoch < old.leaderEpoch || r.PartitionEpoch < old.epoch {
 		return false

@@ -42,7 +42,7 @@ func (q *Quota) node() *Node {
 // Tree returns a directory of the topics by name and by ID. The fields function supplies
 // the value of each partition.
 func (t *Topics) Tree(fields func(*Partition) []Field) *Node {
-	node := func(topic *Topic) *Node { return topic.Node(fields) }
+	node := func(topic *Topic) *Node { return topic.nodeWith(fields) }
 	return Nodes{
 		"byName": DirOf(t.byName, ByName, node),
 		"byId":   DirOf(t.byID, clusterid.Parse, node),
@@ -54,12 +54,12 @@ func (t *Topic) node() *Node {
 	if t == nil {
 		return nil
 	}
-	return t.Node((*Partition).fields)
+	return t.nodeWith((*Partition).fields)
 }
 
-// Node returns a directory with the name, the ID and the partitions of the topic. The
+// nodeWith returns a directory with the name, the ID and the partitions of the topic. The
 // fields function supplies the value of each partition.
-func (t *Topic) Node(fields func(*Partition) []Field) *Node {
+func (t *Topic) nodeWith(fields func(*Partition) []Field) *Node {
 	list := func() []string {
 		names := make([]string, 0, t.Len()+2)
 		names = append(names, "name", "id")

@@ -5,75 +5,42 @@ package metalog
 
 import (
 	"bytes"
-	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
+// Distribution is a product other than Apache Kafka that writes a metadata log.
+type Distribution struct {
+	Name    string // the name of the product
+	Feature string // the feature by which it is recognized
+}
+
 // distributions lists the features that only another distribution finalizes.
-var distributions = []DistributionError{
+var distributions = []Distribution{
 	{Name: "Confluent Server", Feature: "confluent.metadata.version"},
 	{Name: "AutoMQ", Feature: "automq.version"},
 }
 
-// DistributionError reports metadata that another distribution than Apache Kafka has written.
-type DistributionError struct {
-	Name    string   // the name of the product
-	Feature string   // the feature by which it was recognized, or ""
-	Topics  []string // the diskless topics by which it was recognized, if Feature is empty
-	Source  string   // the path or address of the metadata
-}
-
-// Error names the source, the distribution and the evidence.
-func (e *DistributionError) Error() string {
-	evidence := "feature " + e.Feature
-	if e.Feature == "" {
-		evidence = "diskless topics: " + text.JoinFirstTen(e.Topics)
-	}
-	return fmt.Sprintf("%s has metadata of %s (%s), which kraftctl does not support", e.Source, e.Name, evidence)
-}
-
-// As makes the error a usage error with a hint.
-func (e *DistributionError) As(target any) bool {
-	return fault.As(target, fault.Usage, e, "use the tools of "+e.Name+" to examine or repair the metadata")
-}
-
-// CheckFeatures returns a [*DistributionError] if the finalized feature levels of source are those
-// of another distribution, and otherwise nil.
-func CheckFeatures(source string, levels map[string]int16) error {
-	for _, distribution := range distributions {
-		if levels[distribution.Feature] > 0 {
-			distribution.Source = source
-			return &distribution
-		}
-	}
-	return nil
-}
-
-// CheckDisklessTopics returns a [*DistributionError] if source has the given diskless topics,
-// and nil if there are none. Only what depends on those topics needs this check.
-func CheckDisklessTopics(source string, topics []string) error {
-	if len(topics) == 0 {
-		return nil
-	}
-	return &DistributionError{Name: "Inkless", Topics: topics, Source: source}
+// DistributionOf returns the distribution that has finalized the given feature levels. It reports
+// false if nothing distinguishes them from those of Apache Kafka.
+func DistributionOf(levels map[string]int16) (Distribution, bool) {
+	return sliceutil.Find(distributions, func(d Distribution) bool { return levels[d.Feature] > 0 })
 }
 
 // isDistributionFeature reports whether only another distribution has a feature with this name.
 func isDistributionFeature(name string) bool {
-	return slices.ContainsFunc(distributions, func(d DistributionError) bool { return d.Feature == name })
+	return slices.ContainsFunc(distributions, func(d Distribution) bool { return d.Feature == name })
 }
 
-// CheckDistribution is like [CheckFeatures] for the features in the log's files. It reads all
+// Distribution is like [DistributionOf] for the features in the log's files. It reads all
 // snapshots and segments, and skips what it cannot read.
-func (l *Log) CheckDistribution() error {
+func (l *Log) Distribution() (Distribution, bool) {
 	if l.IsTopic {
-		return nil
+		return Distribution{}, false
 	}
 
 	levels := map[string]int16{}
@@ -87,7 +54,7 @@ func (l *Log) CheckDistribution() error {
 	if !hasRecords && l.Bootstrap.Kind == Bootstrap {
 		l.readDistributionFeatures(l.Bootstrap, levels)
 	}
-	return CheckFeatures(l.LogDir().Path, levels)
+	return DistributionOf(levels)
 }
 
 // readDistributionFeatures adds to levels the features of other distributions in a file. It
@@ -112,7 +79,7 @@ func (l *Log) readDistributionFeatures(name Name, levels map[string]int16) (hasB
 // addDistributionFeatures adds to levels the features in b, if b mentions another distribution.
 func addDistributionFeatures(b *Batch, levels map[string]int16) {
 	// Searching the bytes is much faster than decoding. Kafka does not compress metadata.
-	isMentioned := func(d DistributionError) bool { return bytes.Contains(b.Data, []byte(d.Feature)) }
+	isMentioned := func(d Distribution) bool { return bytes.Contains(b.Data, []byte(d.Feature)) }
 	if b.Control() || !slices.ContainsFunc(distributions, isMentioned) {
 		return
 	}
@@ -124,14 +91,4 @@ func addDistributionFeatures(b *Batch, levels map[string]int16) {
 			levels[strings.Clone(feature.Name)] = feature.FeatureLevel
 		}
 	}
-}
-
-// CheckDistributions returns the first error of [Log.CheckDistribution] for logs.
-func CheckDistributions(logs []*Log) error {
-	for _, log := range logs {
-		if err := log.CheckDistribution(); err != nil {
-			return err
-		}
-	}
-	return nil
 }

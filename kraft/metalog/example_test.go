@@ -2,14 +2,37 @@ package metalog_test
 
 import (
 	"fmt"
+	"log"
+	"os"
 	"testing/fstest"
 
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// This example reads a log from memory. For a real node, use os.DirFS("/var/lib/kafka").
+// This example iterates over the records in the log directory of a node.
 func Example() {
+	metadataLog, err := metalog.OpenLog(os.DirFS("testdata/node1"), metalog.PartitionDir, "node 1")
+	if err != nil {
+		log.Fatal(err)
+	}
+	for r, err := range metadataLog.Records(metalog.Since(0)) {
+		if err != nil {
+			log.Fatal(err) // After a *metalog.Damage, the loop could also continue.
+		}
+		if topic, ok := r.Record.(*metadata.TopicRecord); ok {
+			fmt.Printf("offset %d: topic %s\n", r.Offset, topic.Name)
+		}
+	}
+
+	// Output:
+	// offset 16: topic plain-0
+	// offset 18: topic plain-1
+	// offset 22: topic plain-2
+}
+
+// This example builds a log in memory and reads it.
+func ExampleBatchBuilder() {
 	// Build a log with one record.
 	const (
 		recordVersion = 0
@@ -19,13 +42,13 @@ func Example() {
 	segment.Values(timestamp, metadata.AppendFramed(nil, &metadata.TopicRecord{Name: "orders"}, recordVersion))
 	files := fstest.MapFS{"__cluster_metadata-0/00000000000000000000.log": {Data: segment.Data}}
 
-	log, err := metalog.OpenLog(files, "__cluster_metadata-0", "example")
+	built, err := metalog.OpenLog(files, "__cluster_metadata-0", "example")
 	if err != nil {
 		fmt.Println(err)
 		return
 	}
 
-	for r, err := range log.Records(metalog.Since(0)) {
+	for r, err := range built.Records(metalog.Since(0)) {
 		if err != nil {
 			fmt.Println(err) // Iteration continues after damage.
 			continue

@@ -27,7 +27,7 @@ const (
 	// makes is missing from a replayed state.
 	UnknownVersion
 	// DistributionFeature is a record about a feature that only another distribution has. The
-	// feature may have been removed since; see [Log.CheckDistribution].
+	// feature may have been removed since; see [Log.Distribution].
 	DistributionFeature
 )
 
@@ -193,16 +193,6 @@ func (x Extensions) Skipped() Extensions { return x.Only(UnknownField, UnknownTy
 
 // String lists the extensions in a phrase.
 func (x Extensions) String() string { return text.And(text.Strings(x)) }
-
-// SkipNote returns the clause with which a command reports what it has left out, or "" if it
-// has understood everything.
-func (x Extensions) SkipNote() string {
-	skipped := x.Skipped()
-	if len(skipped) == 0 {
-		return ""
-	}
-	return "skipped " + skipped.String() + ", which a fork or a newer Kafka version may have written"
-}
 
 // disklessKeys are the topic settings with which Aiven's Inkless keeps the records of a topic in
 // object storage. Its early versions use the second one. The prefix "log." forms the name of the

@@ -124,8 +124,8 @@ func (l *Log) hasFile(kind Kind) bool {
 	return slices.ContainsFunc(l.Files, func(name Name) bool { return name.Kind == kind })
 }
 
-// isEmpty reports whether the log has neither segments nor snapshots.
-func (l *Log) isEmpty() bool { return len(l.Segments) == 0 && len(l.Snapshots) == 0 }
+// IsEmpty reports whether the log has neither segments nor snapshots.
+func (l *Log) IsEmpty() bool { return len(l.Segments) == 0 && len(l.Snapshots) == 0 }
 
 // isTopicPartition reports whether dir belongs to a topic other than __cluster_metadata.
 // Without a valid partition.metadata file, dir is assumed to hold a metadata log.

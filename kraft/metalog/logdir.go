@@ -57,42 +57,5 @@ func (d LogDir) Properties() (metaprops.Properties, error) {
 
 // HasMetadata reports whether the directory has segments, snapshots or a bootstrap snapshot.
 func (d LogDir) HasMetadata() bool {
-	return !d.Log.isEmpty() || d.Log.Bootstrap.Kind == Bootstrap
-}
-
-// OnePerNode filters out each empty log whose node has another log in the list. Kafka writes
-// bootstrap.checkpoint to every log directory of a node, but keeps the metadata log in only
-// one of them. If all logs of a node are empty, the first is kept.
-func OnePerNode(logs []*Log) []*Log {
-	if len(logs) < 2 {
-		return logs
-	}
-
-	type nodeKey struct {
-		clusterID string
-		nodeID    int32
-	}
-	indexByNode := map[nodeKey]int{} // index in kept
-	var kept []*Log
-	for _, log := range logs {
-		props, err := log.LogDir().Properties()
-		if err != nil || props.NoNodeID || props.NoClusterID {
-			kept = append(kept, log) // The node is unknown.
-			continue
-		}
-
-		node := nodeKey{clusterID: props.ClusterID, nodeID: props.NodeID}
-		i, seen := indexByNode[node]
-		switch {
-		case seen && log.isEmpty():
-			continue
-		case seen && kept[i].isEmpty():
-			kept[i] = log
-		default:
-			// This is the node's first log, or a second log that also has records.
-			indexByNode[node] = len(kept)
-			kept = append(kept, log)
-		}
-	}
-	return kept
+	return !d.Log.IsEmpty() || d.Log.Bootstrap.Kind == Bootstrap
 }

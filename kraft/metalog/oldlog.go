@@ -1,29 +1,21 @@
-// This file names the metadata logs that are kept after they have been replaced. An old log
-// may be the last copy, so it stays in its log directory, where a rename is atomic and the
-// storage is persistent.
-
 package metalog
 
-import (
-	"path/filepath"
+// This file recognizes the metadata logs that are kept in their log directory after they have been
+// replaced.
 
-	"github.com/kraftctl/kraftctl/internal/finding"
+import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// movedAsidePattern matches the names that [MoveAsideCommand] creates.
+// movedAsidePattern matches the name of a log that an operator has renamed with the time and a
+// [StraySuffix], such as __cluster_metadata-0.20260131T120000Z-stray.
 var movedAsidePattern = text.LazyRegexp(`^` + PartitionDir + `\.\d{8}T\d{6}Z-stray`)
 
-// OldLogName returns a name under which Kafka ignores a metadata log in a log directory, such
-// as __cluster_metadata-0.LABEL-stray. label must not contain dots or spaces. metadataVersion
-// is the cluster's level of metadata.version, or 0 if it is unknown.
-func OldLogName(label string, metadataVersion int16) string {
-	return PartitionDir + "." + label + oldLogSuffix(metadataVersion)
-}
-
-// oldLogSuffix returns the part of an [OldLogName] that follows the label.
-func oldLogSuffix(metadataVersion int16) string {
+// StraySuffix returns the suffix with which Kafka ignores a metadata log whose directory is named
+// __cluster_metadata-0.LABEL and that suffix. metadataVersion is the cluster's level of
+// metadata.version, or 0 if it is unknown.
+func StraySuffix(metadataVersion int16) string {
 	// Kafka treats the directory as an inactive replica, and skips inactive replicas of the
 	// metadata log (kafka.log.LogManager.loadLogs; observed on 3.6.2 to 4.4.0).
 	suffix := "-stray"
@@ -34,14 +26,4 @@ func oldLogSuffix(metadataVersion int16) string {
 		suffix += "-future"
 	}
 	return suffix
-}
-
-// Command is a command line for the operator. Its String method quotes it for a shell.
-type Command = finding.Command
-
-// MoveAsideCommand returns a shell command that renames the metadata log in logDir to an
-// [OldLogName] with the current time. If logDir is empty, the command must run in the node's
-// metadata log directory.
-func MoveAsideCommand(logDir string, metadataVersion int16) Command {
-	return finding.MoveAsideAs(filepath.Join(logDir, PartitionDir), oldLogSuffix(metadataVersion))
 }

@@ -1,5 +1,8 @@
 // Package quorum inspects and changes the controller quorum of a running KRaft cluster.
 //
+// This package is not part of the API. It serves only the commands of kraftctl, and its errors
+// name their flags.
+//
 // The voters of a quorum elect a leader, which writes the metadata log. Brokers and
 // controllers that are not voters replicate the log as observers. A static quorum has its
 // voters in controller.quorum.voters. A dynamic quorum (KIP-853) stores them in the log and

@@ -1,6 +1,8 @@
 package quorum
 
 import (
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -34,6 +36,9 @@ func MemberOf(node *config.Node, hostname string) (Member, error) {
 
 	dirs := metaprops.Load(node.Disk, []string{node.MetadataLogDir})
 	dir := dirs[0] // Load returns one entry for each path.
+	if errors.Is(dir.Err, metaprops.ErrRecoveryUnfinished) {
+		return member, fmt.Errorf("%w; %s", dir.Err, fault.FinishRecoveryHint)
+	}
 	if dir.Err != nil {
 		return member, dir.Err
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
@@ -116,7 +116,7 @@ func (s *Status) BootstrapServers() string {
 	var servers []string
 	for _, voter := range s.Voters {
 		for _, server := range voter.Servers() {
-			servers = append(servers, config.AddressOrPlaceholder(server, fmt.Sprintf("HOST%d:PORT", voter.ID)))
+			servers = append(servers, text.AddressOrPlaceholder(server, fmt.Sprintf("HOST%d:PORT", voter.ID)))
 		}
 	}
 	return strings.Join(servers, ",")

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // This file locates the quorum leader.
@@ -216,7 +216,7 @@ func (c *Cluster) confirmLeader(ctx context.Context, candidate leaderInfo) error
 	if err != nil {
 		return fault.New(fault.Failure,
 			"specify a reachable address of the leader, or pass --resolve "+
-				config.AddressOrPlaceholder(candidate.server, "NAME:PORT")+"=HOST:PORT",
+				text.AddressOrPlaceholder(candidate.server, "NAME:PORT")+"=HOST:PORT",
 			"cannot query the quorum leader (node %d at %s): %w", candidate.id, candidate.server, err)
 	}
 	return nil

@@ -1,5 +1,8 @@
 // Package remote queries a running Kafka cluster over the Kafka protocol.
 //
+// This package is not part of the API. It serves only the commands of kraftctl, and its errors
+// name their flags.
+//
 // [Connect] creates a [Cluster] from addresses and the settings of a Java client.properties
 // file. A Cluster opens one connection per server on first use, and sends one request at a
 // time on it. Unlike a general-purpose client, it sends each request once and to the server

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
 // This file turns the errors of a connection into messages and hints for the user.
@@ -169,7 +168,7 @@ func (e *notKafkaError) explain(server string) *fault.Error {
 		return fault.New(fault.Usage, "specify the port of a Kafka listener", "%s is a web server, not Kafka", server)
 	case e.isTLSAlert():
 		return fault.New(fault.Usage, "set security.protocol to SSL or SASL_SSL in the --command-config file",
-			"%s requires TLS", server).Recommending(config.ClientFileFlag)
+			"%s requires TLS", server).Recommending(ClientFileFlag)
 	}
 	return fault.New(fault.Usage, "specify the port of a Kafka listener",
 		"%s did not respond with the Kafka protocol: %w", server, e)

@@ -16,7 +16,7 @@ import (
 
 // useKerberos sets up GSSAPI with the keytab or the ticket cache of the login module.
 func (s *security) useKerberos(properties map[string]string, jaas *config.Login) error {
-	if jaas.Module != config.KerberosModule {
+	if jaas.Module != kerberosModule {
 		hint := "set " + s.settings.originOf("sasl.mechanism") + " to the mechanism of the login module"
 		return unusable("sasl.jaas.config", hint, errors.New("GSSAPI, the default mechanism, requires Krb5LoginModule"))
 	}

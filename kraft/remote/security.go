@@ -139,12 +139,12 @@ const loginSyntaxHint = `use the form org.apache.kafka.common.security.scram.Scr
 	`username="..." password="...";`
 
 const missingLoginHint = "set sasl.jaas.config, or name a JAAS file with KAFKA_OPTS=-D" +
-	config.JAASFileProperty + "=FILE"
+	JAASFileProperty + "=FILE"
 
 // useSASL sets up the SASL mechanism with the credentials in sasl.jaas.config.
 func (s *security) useSASL(properties map[string]string) error {
-	mechanism := config.ClientMechanism(properties)
-	if !slices.Contains(config.SupportedMechanisms, mechanism) {
+	mechanism := clientMechanism(properties)
+	if !slices.Contains(supportedMechanisms, mechanism) {
 		return unsupported("sasl.mechanism", mechanism)
 	}
 
@@ -176,7 +176,7 @@ func parseJAAS(value string) (*config.Login, error) {
 	if err != nil {
 		return nil, unusable("sasl.jaas.config", loginSyntaxHint, err)
 	}
-	if !strings.HasPrefix(jaas.Module, kafkaSecurityPackage) && jaas.Module != config.KerberosModule {
+	if !strings.HasPrefix(jaas.Module, kafkaSecurityPackage) && jaas.Module != kerberosModule {
 		return nil, unsupported("sasl.jaas.config", "the login module "+jaas.Module)
 	}
 	return jaas, nil

@@ -8,6 +8,9 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
+// ClientFileFlag is the flag that replaces a node's client settings with those in a file.
+const ClientFileFlag = "--command-config"
+
 // Settings are the security settings for one listener. The fields are the same as in [Options].
 type Settings struct {
 	Properties map[string]string                 // the settings of a Java client.properties file
@@ -44,10 +47,10 @@ func (o *Options) UseListener(node *config.Node, listener string) {
 	if node.IsControllerListener(listener) {
 		o.Role = Controller
 	}
-	o.Properties, o.Origins, o.Unusable = node.ConnectionProperties(listener)
+	o.Properties, o.Origins, o.Unusable = connectionProperties(node, listener)
 	o.Resolved = node.ResolvedValues()
 	o.ReadFile = node.ReadFile
-	o.JVM = node.KerberosJVM(o.Properties)
+	o.JVM = kerberosJVM(node, o.Properties)
 }
 
 // NoteController records that a server is a controller, so that [Options.ControllerSettings]

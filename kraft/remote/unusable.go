@@ -26,7 +26,7 @@ var ErrUnsupported = errors.New("not supported")
 // unsupported returns an [ErrUnsupported] for the setting key. what describes its value.
 func unsupported(key, what string) error {
 	cause := &settingError{key: key, err: fmt.Errorf("%s is %w", what, ErrUnsupported)}
-	return &fault.Error{Code: fault.Usage, Err: cause, Hint: supportedSettingsHint, HintFlag: config.ClientFileFlag}
+	return &fault.Error{Code: fault.Usage, Err: cause, Hint: supportedSettingsHint, HintFlag: ClientFileFlag}
 }
 
 // settingError is an error in the value of one client setting.
@@ -92,14 +92,14 @@ func (s Settings) explainUnusable(err error) error {
 
 // recommendClientFile adds the advice to use --command-config, unless err already has it.
 func recommendClientFile(err *fault.Error) {
-	if err.HintFlag == config.ClientFileFlag {
+	if err.HintFlag == ClientFileFlag {
 		return
 	}
 	if err.Hint != "" {
 		err.Hint += "; "
 	}
 	err.Hint += "to connect with other client settings, pass --command-config FILE"
-	err.HintFlag = config.ClientFileFlag
+	err.HintFlag = ClientFileFlag
 }
 
 // originOf returns the name that the setting key has in the user's file.
@@ -148,7 +148,7 @@ func (s Settings) blamePlugin(err error) error {
 		Err:      &settingError{key: key, err: cause},
 		Details:  []string{"kraftctl tried to connect without the plugin, but failed: " + err.Error()},
 		Hint:     "pass --command-config FILE with client settings that work without a plugin",
-		HintFlag: config.ClientFileFlag,
+		HintFlag: ClientFileFlag,
 	})
 }
 

@@ -382,7 +382,7 @@ log.dirs=` + dir
 
 	// Omitting secrets must not shift the line numbers.
 	const wantLine = 16 // 4 lines from configuredRequest, and 12 from properties
-	if line := settings.Place("log.dirs").Line; line != wantLine {
+	if line := settings.Pos("log.dirs").Line; line != wantLine {
 		t.Errorf("log.dirs is on line %d, want %d", line, wantLine)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/archive"
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
@@ -195,7 +195,7 @@ func (d *Details) describeRecords(files *logFiles, log *examinedLog) {
 	d.EndOffset = extent.End
 	d.LastEpoch = extent.LastEpoch
 	if hasValidRecords(extent) && len(extent.Pieces) > 0 {
-		d.LastTime = image.FormatTime(extent.LastTime)
+		d.LastTime = text.FormatTime(extent.LastTime)
 	}
 	if extent.End == 0 && log.damage == nil {
 		d.warnf("the backup contains no metadata because the log is empty and there is no snapshot")

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/internal/archive"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -48,7 +49,7 @@ func examineLog(node *nodeReader, files *logFiles) (*examinedLog, error) {
 
 	// The records of another distribution can look corrupt, and must not be cut off.
 	if examined.damage != nil {
-		if unsupported := node.log.CheckDistribution(); unsupported != nil {
+		if unsupported := distribution.CheckLogs(node.log); unsupported != nil {
 			return nil, unsupported
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
@@ -65,6 +66,6 @@ func earlierRecordsGoneError(log *metalog.Log) error {
 		log.LogDir().Path)
 	const unknownMetadataVersion = 0
 	hint := fmt.Sprintf("in that directory, run: %s; if the directory contains %[2]s.HASH-stray from the recovery, "+
-		"rename that to %[2]s", metalog.MoveAsideCommand("", unknownMetadataVersion), metalog.PartitionDir)
+		"rename that to %[2]s", copies.MoveAsideCommand("", unknownMetadataVersion), metalog.PartitionDir)
 	return fault.AsUsage(err, hint)
 }

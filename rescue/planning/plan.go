@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -257,7 +258,7 @@ func checkOutsideLogDirs(dir string) error {
 		return fault.AsUsage(err, "")
 	}
 
-	logDir, breaksLogDir, found := metaprops.EnclosingLogDir(fsx.OS{}, abs)
+	logDir, breaksLogDir, found := format.EnclosingLogDir(fsx.OS{}, abs)
 	if !found || !breaksLogDir {
 		return nil
 	}

@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // refuseDisks returns the error for a contradiction between a node's disks and the plan.
@@ -44,7 +44,7 @@ func (p *Plan) refuseNewerLog(machine *Machine) *fault.Error {
 			"new topics, users and ACLs.",
 		"To give up those changes instead, stop Kafka on this node, move its metadata log aside, and run this " +
 			"command again. To move the log, run: " +
-			metalog.MoveAsideCommand(node.MetadataLogDir, p.metadataVersion()).String(),
+			copies.MoveAsideCommand(node.MetadataLogDir, p.metadataVersion()).String(),
 	}
 	return refusal
 }

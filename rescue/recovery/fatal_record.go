@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -39,7 +40,7 @@ func checkDistribution(e *evidence) error {
 		node := e.opts.Configs[id]
 		files = append(files, node.ExplicitValue)
 	}
-	return metalog.CheckDisklessTopics(e.source.Name, e.state.DisklessTopics(files...))
+	return distribution.CheckDisklessTopics(e.source.Name, e.state.DisklessTopics(files...))
 }
 
 // checkReplayable refuses a source log that has a fatal record.

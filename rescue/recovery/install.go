@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
@@ -143,11 +144,11 @@ func (p *Plan) SetAsideLog(machine *Machine) error {
 
 // oldLogName returns the name under which this plan keeps a metadata log that it has replaced.
 func (p *Plan) oldLogName() string {
-	return metalog.OldLogName(fmt.Sprintf("%.8s", p.Hash), p.metadataVersion())
+	return copies.OldLogName(fmt.Sprintf("%.8s", p.Hash), p.metadataVersion())
 }
 
 // swap describes the replacement of a node's metadata log. The new log is prepared in a
-// -future directory, which Kafka skips as it does the old log; see [metalog.OldLogName].
+// -future directory, which Kafka skips as it does the old log; see [copies.OldLogName].
 func (p *Plan) swap(machine *Machine) *stage.Swap {
 	return &stage.Swap{
 		Dir:    machine.Node.MetadataLogDir,

@@ -10,7 +10,6 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
@@ -217,7 +216,7 @@ func (r *Rebuild) noteUnusableLogs(logs []*copies.Copy, voters []int32) {
 		default:
 			r.warnings = append(r.warnings, fmt.Sprintf("The metadata log of broker %d is unusable. Before you "+
 				"recover that broker, run in its metadata log directory: %s",
-				log.NodeID, metalog.MoveAsideCommand("", r.FeatureLevels[release.MetadataVersionFeature])))
+				log.NodeID, copies.MoveAsideCommand("", r.FeatureLevels[release.MetadataVersionFeature])))
 		}
 	}
 }

@@ -93,7 +93,7 @@ func lostUserWarnings(nodes nodeSettings) sentences {
 
 // connectsWithSCRAM reports whether a node uses SCRAM when it connects to a listener of another node.
 func connectsWithSCRAM(n *config.Node, listener string) bool {
-	settings, _ := n.ClientProperties(listener) // an unresolved password does not affect the mechanism
+	settings, _, _ := n.ClientProperties(listener) // an unresolved password does not affect the mechanism
 	_, isSCRAM := scram.Mechanisms[settings["sasl.mechanism"]]
 	return isSCRAM && strings.HasPrefix(settings["security.protocol"], "SASL")
 }

@@ -149,7 +149,7 @@ func controllerAddresses(state *image.Image) []string {
 		for _, endpoint := range controller.Endpoints {
 			// A listener without a host binds every interface and has no address to connect to.
 			address := config.HostPort{Host: endpoint.Host, Port: int(endpoint.Port)}.String()
-			if endpoint.Host != "" && endpoint.Port != 0 && config.AddressOrPlaceholder(address, "") == address {
+			if endpoint.Host != "" && endpoint.Port != 0 && text.AddressOrPlaceholder(address, "") == address {
 				addresses = append(addresses, address)
 			}
 		}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
@@ -80,7 +79,7 @@ func (c *RankedCopy) columns() string {
 		lastEpoch = fmt.Sprint(c.LastEpoch)
 	}
 
-	lastTime := cmp.Or(image.FormatTime(int64(c.LastTime)), "-")
+	lastTime := cmp.Or(text.FormatTime(int64(c.LastTime)), "-")
 	return fmt.Sprintf("%s\t%s\t%s\t%s\t%s\t%d\t%s", node, role, usable, lastEpoch, lastTime, c.CurrentEpoch, c.Name)
 }
 

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
@@ -94,7 +93,7 @@ func describeMetadataLoss(p *Plan) string {
 
 // describeSourceTime returns when the last record of the source log was written.
 func (p *Plan) describeSourceTime() string {
-	return cmp.Or(image.FormatTime(int64(p.sourceLog().LastTime)), "at an unknown time")
+	return cmp.Or(text.FormatTime(int64(p.sourceLog().LastTime)), "at an unknown time")
 }
 
 // describeRecordLoss returns the summary of the topic records that are or may be lost.

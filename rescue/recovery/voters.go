@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // decideVoters returns the voters of the new quorum. directoryID belongs to the seed node,
@@ -69,5 +69,5 @@ func checkVoter(voter Voter, mode Mode) error {
 // hasInvalidAddress reports whether the address of endpoint is not a valid HOST:PORT.
 func hasInvalidAddress(endpoint Endpoint) bool {
 	address := endpoint.Address()
-	return config.AddressOrPlaceholder(address, "") != address
+	return text.AddressOrPlaceholder(address, "") != address
 }

@@ -68,7 +68,25 @@ func UnresolvedError(file string, reference config.Unresolved) error {
 	return &fault.Error{
 		Code: fault.Usage,
 		Err:  &Error{Err: errors.New(DescribeUnresolved(file, reference))},
-		Hint: reference.Hint + ", or pass the value with --set " + reference.Key + "=VALUE",
+		Hint: UnresolvedHint(reference) + ", or pass the value with --set " + reference.Key + "=VALUE",
+	}
+}
+
+// UnresolvedHint returns how to make reference resolve.
+func UnresolvedHint(reference config.Unresolved) string {
+	switch {
+	case !reference.IsDeclared:
+		return fmt.Sprintf("add %[1]s to config.providers and set config.providers.%[1]s.class", reference.Provider)
+	case reference.Class != "":
+		return "use one of Kafka's built-in config providers"
+	case reference.Shared:
+		return "make the configuration file writable only by its owner (chmod go-w)"
+	case reference.User != "":
+		return "run this command as " + reference.User + " with the node's environment variables and files"
+	case reference.FromEnvironment:
+		return "run this command with the same environment variables as the node"
+	default:
+		return "add the value to the file or directory that the reference names"
 	}
 }
 

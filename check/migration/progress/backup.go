@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -37,7 +38,7 @@ func compareWithBackup(s *zkmigration.State) *Comparison {
 	return &Comparison{
 		Backup:     s.Backup.Log.LogDir().Path,
 		LastOffset: end.Offset,
-		Time:       image.FormatTime(end.Timestamp),
+		Time:       text.FormatTime(end.Timestamp),
 		Stage:      s.Backup.CurrentStage(),
 		Younger:    end.Timestamp > s.Image.Provenance.Timestamp,
 		Lost:       image.Masked(lost, showSecrets),

@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -187,6 +188,6 @@ func describeLog(h *zkmigration.History) *LogRead {
 		Name:       h.Log.LogDir().Path,
 		LastOffset: end.Offset,
 		LastEpoch:  end.Epoch,
-		Time:       image.FormatTime(end.Timestamp),
+		Time:       text.FormatTime(end.Timestamp),
 	}
 }

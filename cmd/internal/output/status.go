@@ -13,7 +13,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
 // maxStatusRows keeps the overview of a large cluster on one screen of 24 lines.
@@ -43,7 +42,7 @@ func ClusterOverview(s *status.Summary, now time.Time) string {
 		lines = append(lines,
 			"Stored in\t"+s.Directory,
 			fmt.Sprintf("As of\t%s (%s), offset %d",
-				image.FormatTime(s.Time.UnixMilli()), formatAge(now.Sub(s.Time)), s.Offset))
+				text.FormatTime(s.Time.UnixMilli()), formatAge(now.Sub(s.Time)), s.Offset))
 	}
 
 	if s.Broker != "" {

@@ -1,5 +1,8 @@
 // Package kerberos implements the SASL mechanism GSSAPI from the options of Java's Krb5LoginModule.
 //
+// This package is not part of the API. It serves only the commands of kraftctl, and its errors
+// name their flags.
+//
 // The protocols come from franz-go and gokrb5. This package reads krb5.conf, the keytab and the
 // ticket cache for them, so that the setups that work with kinit and Java also work here, and so
 // that each file is read with the permissions of the user who named it.

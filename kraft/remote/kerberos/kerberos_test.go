@@ -26,7 +26,7 @@ func testJVM(t *testing.T, dir, profile string) config.JVM {
 	path := filepath.Join(t.TempDir(), "krb5.conf")
 	writeFile(t, path, profile)
 	return config.JVM{
-		Properties: map[string]string{config.KerberosFileProperty: path},
+		Properties: map[string]string{FileProperty: path},
 		Dir:        dir,
 		ReadFile:   os.ReadFile,
 		ReadDir:    os.ReadDir,

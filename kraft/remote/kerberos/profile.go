@@ -23,10 +23,13 @@ import (
 // This file reads krb5.conf. The parser of gokrb5 is not used, because it ignores includes, keeps
 // only the last [realms] section, and rejects valid values of settings that a login does not need.
 
+// FileProperty is the Java system property that names krb5.conf.
+const FileProperty = "java.security.krb5.conf"
+
 // maxProfileFiles limits the number of included files, which also ends a cycle of includes.
 const maxProfileFiles = 200
 
-const profileHint = "name the Kerberos configuration with KAFKA_OPTS=-D" + config.KerberosFileProperty +
+const profileHint = "name the Kerberos configuration with KAFKA_OPTS=-D" + FileProperty +
 	"=FILE or KRB5_CONFIG=FILE"
 
 // A profile is the content of krb5.conf and the files that it includes.
@@ -46,7 +49,7 @@ type relation struct {
 // readProfile reads the file that the JVM names, or else the files that kinit would read.
 func readProfile(jvm config.JVM) (*profile, error) {
 	names := filepath.SplitList(cmp.Or(jvm.Getenv("KRB5_CONFIG"), "/etc/krb5.conf"))
-	if name := jvm.Properties[config.KerberosFileProperty]; name != "" {
+	if name := jvm.Properties[FileProperty]; name != "" {
 		names = []string{name}
 	}
 

@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/loading"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -68,7 +69,7 @@ func passedLogs(app *cli.App, set *source.Set, overrides []config.Property) ([]*
 	}
 
 	for _, passed := range logs {
-		if err := passed.log.CheckDistribution(); err != nil {
+		if err := distribution.CheckLogs(passed.log); err != nil {
 			return nil, err
 		}
 	}

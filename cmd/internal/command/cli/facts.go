@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
@@ -44,7 +45,7 @@ func newestAcceptingVersion(files []*source.ConfigFile, overrides []config.Prope
 // answer is unknown, because Kafka may be started with another environment.
 func (app *App) UsesJAASFile() collect.Fact[bool] {
 	options, _ := app.LookupEnv("KAFKA_OPTS")
-	if strings.Contains(options, config.JAASFileProperty) {
+	if strings.Contains(options, remote.JAASFileProperty) {
 		return collect.Observe(true)
 	}
 	return collect.NotKnown[bool](collect.Reason{

@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/internal/encode"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/source"
 )
@@ -104,7 +105,7 @@ type diffSide struct {
 // label identifies the state in the header of a text report.
 func (s *diffSide) label() string {
 	provenance := s.img.Provenance
-	return fmt.Sprintf("%s (offset %d, %s)", s.path, provenance.Offset, image.FormatTime(provenance.Timestamp))
+	return fmt.Sprintf("%s (offset %d, %s)", s.path, provenance.Offset, text.FormatTime(provenance.Timestamp))
 }
 
 // jsonObject identifies the state in a JSON report.

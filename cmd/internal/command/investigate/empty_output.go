@@ -7,7 +7,6 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/dump"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/source"
 )
@@ -29,7 +28,7 @@ func noteEmpty(app *cli.App, noun string, logs ...*metalog.Log) {
 			continue
 		}
 		app.Logf("kraftctl: note: no matching %s in %s (the log ends at offset %d, %s)\n",
-			noun, dir, end.Offset-1, image.FormatTime(end.Time))
+			noun, dir, end.Offset-1, text.FormatTime(end.Time))
 	}
 }
 

@@ -17,7 +17,6 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/listing"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/source"
 )
 
@@ -163,7 +162,7 @@ func formatTime(ms int64) string {
 	if ms < 0 {
 		return "-"
 	}
-	return image.FormatTime(ms)
+	return text.FormatTime(ms)
 }
 
 // ByteSize formats n bytes in the largest binary unit that fits, up to TiB: "19.5 KiB".

@@ -174,5 +174,5 @@ func printLeaves(out io.Writer, path string, node *image.Node, showSecrets bool)
 // provenanceJSON returns the log position of a state, for JSON reports.
 func provenanceJSON(img *image.Image) map[string]any {
 	p := img.Provenance
-	return map[string]any{"offset": p.Offset, "epoch": p.Epoch, "time": image.FormatTime(p.Timestamp)}
+	return map[string]any{"offset": p.Offset, "epoch": p.Epoch, "time": text.FormatTime(p.Timestamp)}
 }

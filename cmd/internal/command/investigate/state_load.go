@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -243,7 +244,7 @@ func (l *StateLoader) reportProblem(p image.Problem) {
 // reportExtensions prints what a state lacks because kraftctl does not understand it. It prints
 // only one note, even if several states are loaded.
 func (l *StateLoader) reportExtensions(extensions metalog.Extensions) {
-	if note := extensions.SkipNote(); note != "" && !l.hasNotedExtensions {
+	if note := distribution.SkipNote(extensions); note != "" && !l.hasNotedExtensions {
 		l.hasNotedExtensions = true
 		l.Report("note: %s", note)
 	}
@@ -251,7 +252,7 @@ func (l *StateLoader) reportExtensions(extensions metalog.Extensions) {
 
 // noteSkipped prints what a command has left out because kraftctl does not understand it.
 func noteSkipped(app *cli.App, extensions metalog.Extensions) {
-	if note := extensions.SkipNote(); note != "" {
+	if note := distribution.SkipNote(extensions); note != "" {
 		app.Logf("kraftctl: note: %s\n", note)
 	}
 }
@@ -265,7 +266,7 @@ func (l *StateLoader) Report(format string, args ...any) {
 	}
 	if !l.isDistributionChecked {
 		l.isDistributionChecked = true
-		l.Unsupported = metalog.CheckDistributions(l.target.EnclosingLogs())
+		l.Unsupported = distribution.CheckLogs(l.target.EnclosingLogs()...)
 		if l.Unsupported != nil {
 			l.app.Logf("kraftctl: warning: %v; the result may be incomplete\n", l.Unsupported)
 		}

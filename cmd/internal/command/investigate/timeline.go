@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
+	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -157,7 +158,7 @@ func runTimeline(app *cli.App, paths []string, flags *timelineFlags) error {
 	}
 	noteSkipped(app, events.Extensions)
 	if err == nil && (events.Damaged || events.Extensions.Has(metalog.DistributionFeature)) {
-		err = metalog.CheckDistributions(logs)
+		err = distribution.CheckLogs(logs...)
 	}
 	return cli.Verdict(err, !events.Damaged)
 }

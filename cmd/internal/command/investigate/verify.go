@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -89,7 +90,7 @@ func runVerify(app *cli.App, paths []string, flags verifyFlags) error {
 	// The search for another distribution reads the logs again, so it needs a reason.
 	var unsupported error
 	if !isHealthy || report.Extensions().Has(metalog.DistributionFeature) {
-		unsupported = metalog.CheckDistributions(allLogs)
+		unsupported = distribution.CheckLogs(allLogs...)
 	}
 	if unsupported != nil {
 		report.KeepOnlyBatchProblems()

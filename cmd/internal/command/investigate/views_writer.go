@@ -122,7 +122,7 @@ func appendCell(line []byte, cell any) []byte {
 		return appendCell(line, &v)
 	case *[]int32:
 		if len(*v) > 0 {
-			return image.AppendNumbers(line, *v, ",")
+			return text.AppendNumbers(line, *v, ",")
 		}
 	case string:
 		shown = v

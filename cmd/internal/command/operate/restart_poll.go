@@ -253,7 +253,7 @@ func (r *rollingRestart) checkStartTime(clusterNow int64) error {
 		return nil
 	}
 
-	clock := image.FormatTime(clusterNow)
+	clock := text.FormatTime(clusterNow)
 	return cli.UsageError(fmt.Errorf("--from %s is in the future; the controllers' clock shows %s", r.since, clock),
 		"check the clocks of this machine and the controllers, then pass a --from time in the past")
 }

@@ -204,11 +204,11 @@ func (o *formatOptions) readScramFiles(app *cli.App, req *format.Request) error 
 			return cli.UsageError(fmt.Errorf("--add-scram-file: %w", err), "")
 		}
 		if config.IsUTF16(content) {
-			return cli.UsageError(fmt.Errorf("--add-scram-file: %s is encoded as UTF-16", name), config.UTF16Hint)
+			return cli.UsageError(fmt.Errorf("--add-scram-file: %s is encoded as UTF-16", name), validate.UTF16Hint)
 		}
 		if bytes.HasPrefix(content, []byte(config.ByteOrderMark)) {
 			err := fmt.Errorf("--add-scram-file: %s starts with a byte order mark", name)
-			return cli.UsageError(err, config.UTF16Hint)
+			return cli.UsageError(err, validate.UTF16Hint)
 		}
 
 		for i, line := range strings.Split(string(content), "\n") {

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
+	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -93,7 +94,7 @@ Exit codes:
 // would report a problem.
 func runInfo(app *cli.App, node *config.Node) error {
 	dirs := node.Directories()
-	ensemble := metaprops.Load(node.Disk, dirs)
+	ensemble := format.LoadDirectories(node.Disk, dirs)
 	for _, dir := range ensemble {
 		// kafka-storage would misreport such a directory as not formatted.
 		if errors.Is(dir.Err, fs.ErrPermission) {

@@ -9,7 +9,9 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/format"
+	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -65,7 +67,7 @@ func printLogDirs(app *cli.App, logs []*metalog.Log) error {
 func newLogDirReport(dir metalog.LogDir) *logDirReport {
 	r := &logDirReport{Directory: dir.Path, Roles: []string{}, Notes: []string{}}
 	r.addIdentity(dir) // sets r.NodeID, which addRolesAndFeatures needs
-	if unsupported := dir.Log.CheckDistribution(); unsupported != nil {
+	if unsupported := distribution.CheckLogs(dir.Log); unsupported != nil {
 		r.Notes = append(r.Notes, unsupported.Error())
 	}
 
@@ -115,7 +117,7 @@ func readExtent(log *metalog.Log) (*logExtent, error) {
 	extent := &logExtent{
 		EndOffset:      end.Offset,
 		LastEpoch:      end.Epoch,
-		LastTime:       image.FormatTime(max(end.Time, unknown)),
+		LastTime:       text.FormatTime(max(end.Time, unknown)),
 		Segments:       len(log.Segments),
 		Snapshots:      len(log.Snapshots),
 		NewestSnapshot: unknown,

@@ -7,9 +7,9 @@ import (
 	"text/tabwriter"
 
 	"github.com/kraftctl/kraftctl/format"
+	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/metaprops"
 )
 
 // This file writes the text form of the summary that "kraftctl info DIR" prints.
@@ -38,7 +38,7 @@ func (r *logDirReport) writeText(out io.Writer) {
 		writeProperty(out, "node", node)
 	}
 	if r.ClusterID != nil {
-		writeProperty(out, "cluster", metaprops.ShowClusterID(*r.ClusterID))
+		writeProperty(out, "cluster", identity.ShowClusterID(*r.ClusterID))
 	}
 	writeProperty(out, "directory ID", r.DirectoryID)
 	if r.Metadata != "" {

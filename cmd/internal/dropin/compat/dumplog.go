@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/inspect/dump"
+	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/metaprops"
 )
 
 // DumpLog implements kafka-dump-log. The exported fields are its options.
@@ -65,7 +65,7 @@ const outputBufferSize = 64 << 10
 func (d *DumpLog) Run(files []string) (damaged bool, err error) {
 	d.out = bufio.NewWriterSize(d.Out, outputBufferSize)
 	for _, file := range files {
-		if err := d.printFile(metaprops.JavaPath(file)); err != nil {
+		if err := d.printFile(java.Path(file)); err != nil {
 			return d.damaged, errors.Join(err, d.out.Flush())
 		}
 	}

@@ -8,7 +8,9 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // This file formats the content of the files in the tree of kafka-metadata-shell, for which
@@ -19,15 +21,15 @@ func partitionText(p *image.Partition) string {
 	return fmt.Sprintf("PartitionRegistration(replicas=[%s], directories=%s, isr=[%s], "+
 		"removingReplicas=[%s], addingReplicas=[%s], elr=[%s], lastKnownElr=[%s], "+
 		"leader=%d, leaderRecoveryState=%s, leaderEpoch=%d, partitionEpoch=%d)",
-		image.FormatNumbers(p.Replicas), idList(p.Directories), image.FormatNumbers(p.ISR),
-		image.FormatNumbers(p.Removing), image.FormatNumbers(p.Adding),
-		image.FormatNumbers(p.ELR), image.FormatNumbers(p.LastKnownELR),
+		text.FormatNumbers(p.Replicas), idList(p.Directories), text.FormatNumbers(p.ISR),
+		text.FormatNumbers(p.Removing), text.FormatNumbers(p.Adding),
+		text.FormatNumbers(p.ELR), text.FormatNumbers(p.LastKnownELR),
 		p.Leader, image.EnumName(image.RecoveryStates, p.Recovery), p.LeaderEpoch, p.Epoch)
 }
 
 // idList formats ids like a Java list.
 func idList(ids []clusterid.ID) string {
-	return "[" + strings.Join(image.FormatIDs(ids), ", ") + "]"
+	return "[" + strings.Join(sliceutil.Map(ids, metadata.UUID.String), ", ") + "]"
 }
 
 // brokerText matches org.apache.kafka.metadata.BrokerRegistration.toString.

@@ -1,4 +1,4 @@
-package metalog_test
+package copies_test
 
 import (
 	"os"
@@ -9,6 +9,8 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -19,7 +21,7 @@ func TestOldLogName(t *testing.T) {
 		release.LevelStray - 1: "__cluster_metadata-0.old-stray-future",
 		release.LevelStray:     "__cluster_metadata-0.old-stray",
 	} {
-		if got := metalog.OldLogName("old", level); got != want {
+		if got := copies.OldLogName("old", level); got != want {
 			t.Errorf("OldLogName at level %d = %q, want %q", level, got, want)
 		}
 	}
@@ -31,7 +33,7 @@ func TestMoveAsideCommandKeepsEarlierCopies(t *testing.T) {
 	}
 	const firstTime, secondTime = "20260131T120000Z", "20260131T120001Z"
 	logDir := filepath.Join(t.TempDir(), "it's a $dir")
-	command := metalog.MoveAsideCommand(logDir, release.LevelStray).String()
+	command := copies.MoveAsideCommand(logDir, release.LevelStray).String()
 
 	// moveAt creates a log with one file, and runs the command at the given time.
 	moveAt := func(now, file string) error {
@@ -47,8 +49,8 @@ func TestMoveAsideCommandKeepsEarlierCopies(t *testing.T) {
 		t.Fatalf("%s: %v", command, err)
 	}
 
-	first := filepath.Join(logDir, metalog.OldLogName(firstTime, release.LevelStray))
-	second := filepath.Join(logDir, metalog.OldLogName(secondTime, release.LevelStray))
+	first := filepath.Join(logDir, copies.OldLogName(firstTime, release.LevelStray))
+	second := filepath.Join(logDir, copies.OldLogName(secondTime, release.LevelStray))
 	want := []string{filepath.Join(first, "a"), filepath.Join(second, "b")}
 	if got, err := filepath.Glob(filepath.Join(logDir, "*", "*")); err != nil || !slices.Equal(got, want) {
 		t.Errorf("the files are %q (error: %v), want %q", got, err, want)
@@ -69,13 +71,14 @@ func TestFindSkipsLogThatWasMovedAside(t *testing.T) {
 	if err := os.CopyFS(logDir, files); err != nil {
 		t.Fatal(err)
 	}
-	command := metalog.MoveAsideCommand(logDir, release.LevelStray).String()
+	command := copies.MoveAsideCommand(logDir, release.LevelStray).String()
 	if output, err := exec.Command("sh", "-c", command).CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v: %s", command, err, output)
 	}
 
 	found, err := metalog.Find(os.DirFS(logDir), ".", "data")
-	if got, want := paths(found), []string{"data"}; err != nil || !slices.Equal(got, want) {
+	got := sliceutil.Map(found, func(dir metalog.LogDir) string { return dir.Path })
+	if want := []string{"data"}; err != nil || !slices.Equal(got, want) {
 		t.Errorf("Find = %q, %v; want %q", got, err, want)
 	}
 }

@@ -1,0 +1,26 @@
+package copies
+
+// This file names the metadata logs that are kept after they have been replaced. An old log
+// may be the last copy, so it stays in its log directory, where a rename is atomic and the
+// storage is persistent.
+
+import (
+	"path/filepath"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// OldLogName returns a name under which Kafka ignores a metadata log in a log directory, such
+// as __cluster_metadata-0.LABEL-stray. label must not contain dots or spaces. metadataVersion
+// is the cluster's level of metadata.version, or 0 if it is unknown.
+func OldLogName(label string, metadataVersion int16) string {
+	return metalog.PartitionDir + "." + label + metalog.StraySuffix(metadataVersion)
+}
+
+// MoveAsideCommand returns a shell command that renames the metadata log in logDir to an
+// [OldLogName] with the current time, which [metalog.Find] skips. If logDir is empty, the command
+// must run in the node's metadata log directory.
+func MoveAsideCommand(logDir string, metadataVersion int16) finding.Command {
+	return finding.MoveAsideAs(filepath.Join(logDir, metalog.PartitionDir), metalog.StraySuffix(metadataVersion))
+}
