@@ -186,6 +186,11 @@ func (o *Opener) rewindSource(src *inputfs.Source, dirs []metalog.LogDir, point 
 		}
 		o.CloseWithScope(earlier)
 		src.FS = earlier
+
+		if earlier.End < end {
+			o.Locator().note(fmt.Sprintf("reading %s up to offset %d, because offset %d is inside a record batch",
+				dir.Path, earlier.End-1, end-1))
+		}
 	}
 
 	src.DisplayPath += "@" + point

@@ -23,18 +23,22 @@ type writtenTime struct {
 var (
 	dateLayouts  = []string{"2006-01-02T", "2006-01-02 ", ""}
 	clockLayouts = []string{"15:04:05", "15:04"}
-	zoneLayouts  = []string{"", "Z07:00", "Z0700", "Z07", " Z07:00", " Z0700", " UTC"}
+	zoneLayouts  = []string{"", "Z07:00", "Z0700", "Z07", " Z07:00", " Z0700", " Z07", " UTC"}
 )
 
 // backupTimeLayout is the layout of {time} in the name of a backup.
 const backupTimeLayout = "20060102T150405Z"
 
 // parseWrittenTime parses a date, a time of day, or both. Kafka's server log encloses the time in
-// brackets, which may be followed by the rest of the line.
+// brackets, which may be followed by the rest of the line or by a zone that the user has appended.
 func parseWrittenTime(text string) (written writtenTime, ok bool) {
 	text = strings.TrimSpace(text)
-	if inBrackets, _, found := strings.Cut(text+" ", "] "); found {
+	if inBrackets, rest, found := strings.Cut(text, "]"); found {
+		isRestOfLine := strings.HasPrefix(rest, " ") && !isZone(rest)
 		text = inBrackets
+		if !isRestOfLine {
+			text += rest
+		}
 	}
 	text = strings.TrimPrefix(text, "[")
 
@@ -55,6 +59,14 @@ func parseWrittenTime(text string) (written writtenTime, ok bool) {
 		}
 	}
 	return writtenTime{}, false
+}
+
+// isZone reports whether text has one of the zoneLayouts.
+func isZone(text string) bool {
+	return slices.ContainsFunc(zoneLayouts, func(layout string) bool {
+		_, err := time.Parse(layout, text)
+		return err == nil
+	})
 }
 
 // ParseTime parses a time with a date. Unlike in a [Point], the default zone is UTC, so that a

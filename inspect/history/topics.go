@@ -93,6 +93,8 @@ type Absence struct {
 
 	// OtherDeletions is the number of earlier topics with the same name.
 	OtherDeletions int
+	// OtherNames lists the other deleted topics that a glob matches, in order of creation.
+	OtherNames []string
 	// Successor is the topic that has the same name at the end of the log, or nil.
 	Successor *Lifetime
 }
@@ -102,7 +104,8 @@ type Absence struct {
 // at that offset, or nowhere in the log.
 func (l Lifetimes) Explain(selector string, offset int64) *Absence {
 	var deleted, future *Lifetime
-	for _, topic := range l.Select(selector) {
+	matches := l.Select(selector)
+	for _, topic := range matches {
 		switch {
 		case topic.Created != nil && topic.Created.Offset > offset:
 			if future == nil {
@@ -117,7 +120,13 @@ func (l Lifetimes) Explain(selector string, offset int64) *Absence {
 
 	switch {
 	case deleted != nil:
-		return l.explainDeletion(deleted)
+		absence := l.explainDeletion(deleted)
+		for _, topic := range matches {
+			if topic.Name != deleted.Name && topic.Deleted != nil && topic.Deleted.Offset <= offset {
+				absence.OtherNames = append(absence.OtherNames, topic.Name)
+			}
+		}
+		return absence
 	case future != nil:
 		return &Absence{Topic: future}
 	default:

@@ -84,6 +84,10 @@ func (p *Problem) Headline(path string) string {
 		return name + " has a corrupt record batch"
 	case metalog.Undecodable, InvalidText:
 		return name + " has a record that cannot be decoded"
+	case metalog.Truncated:
+		return name + " is truncated"
+	case metalog.Overlap, metalog.EpochBack, metalog.BadOffset:
+		return name + " has a record batch that is out of order"
 	case Unreadable:
 		return name + " is corrupt or unreadable"
 	}

@@ -15,8 +15,13 @@ import (
 // log at startup. It leaves quorum-state unchanged, because its earlier content is unknown.
 type Earlier struct {
 	fs.FS
+
+	// End is the first offset that the view hides. It is less than the requested offset if that
+	// offset is inside a batch.
+	End int64
+
 	dir string // directory of the log
-	end int64  // first hidden offset
+	end int64  // the requested offset
 
 	lastSegmentPath string // last visible segment, or "" if there is none
 	lastSegment     *File
@@ -36,7 +41,7 @@ func (l *Log) Earlier(fsys fs.FS, end int64) (*Earlier, error) {
 		return nil, &UnknownError{Log: l.LogDir().Path, Before: base.Offset}
 	}
 
-	e := &Earlier{FS: fsys, dir: l.Dir, end: end, overlay: inputfs.Files(nil)}
+	e := &Earlier{FS: fsys, End: end, dir: l.Dir, end: end, overlay: inputfs.Files(nil)}
 	for _, segment := range l.Segments {
 		if segment.Offset < end {
 			e.lastSegmentPath = path.Join(l.Dir, segment.Base)
@@ -70,6 +75,7 @@ func (e *Earlier) overlayLastSegment() error {
 	for b := range s.batches { //nolint:errcheck // damage is skipped, and s.err keeps I/O errors
 		if b.Data != nil && b.NextOffset() > e.end {
 			visibleSize = b.Position
+			e.End = min(e.End, b.BaseOffset)
 			break
 		}
 	}

@@ -66,7 +66,7 @@ A topic that was deleted and created again is shown as one removed and one added
 	cmd.Flags().StringVar(&flags.from, "from", "", "compare from this `point`: "+cli.PointForms)
 	cmd.Flags().StringVar(&flags.to, "to", "", "compare up to this `point` (default: the end of the log)")
 	cmd.Flags().StringVar(&flags.path, "path", "",
-		"compare only the metadata under this `path`, such as /brokers or /topics/byName/orders")
+		"compare only the metadata under this `path`, such as /brokers or topic/orders")
 	cmd.Flags().BoolVar(&flags.exitCode, "exit-code", false, "exit with code 1 if there are differences")
 	app.Declare(cmd, source.NeedsLogs)
 	return cmd
@@ -123,6 +123,10 @@ func runDiff(app *cli.App, from, to string, flags *diffFlags) error {
 		return err
 	}
 
+	if flags.path, err = resolveDiffPath(before, after, flags.path); err != nil {
+		return err
+	}
+
 	count, err := printDiff(app, before, after, flags)
 	if err != nil {
 		return err
@@ -172,6 +176,24 @@ func loadDiffSide(app *cli.App, arg string, flags *diffFlags) (*diffSide, error)
 	}
 	img, err := loader.At("")
 	return &diffSide{path: loader.Path, img: img, loader: loader}, err
+}
+
+// resolveDiffPath expands the value of --path. It fails if neither state has that path, because
+// the result would be mistaken for proof that nothing has changed.
+func resolveDiffPath(before, after *diffSide, input string) (string, error) {
+	if input == "" {
+		return "", nil
+	}
+
+	path := history.ExpandPath(input)
+	if _, found, err := findNode(before.img, path); err == nil {
+		return found, nil
+	}
+	_, found, err := findNode(after.img, path)
+	if err != nil {
+		return "", after.loader.missingTopicError(after.img, history.TopicSelector(path), err)
+	}
+	return found, nil
 }
 
 // printDiff prints the changes from before to after, and returns their number.

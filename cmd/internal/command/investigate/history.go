@@ -138,7 +138,10 @@ func writeHistory(
 // noChangesError returns the error for a resource that does not occur in the log.
 func noChangesError(log *metalog.Log, path string, within metalog.Range) error {
 	hint := "check the name with 'kraftctl inspect state DIR /'; changes in deleted log segments cannot be shown"
-	if within != metalog.Whole() {
+	switch {
+	case strings.ContainsAny(history.TopicSelector(path), "*?["):
+		hint = "this command needs an exact name; to select topics with a glob, use 'kraftctl inspect timeline --topic'"
+	case within != metalog.Whole():
 		hint = "only part of the log was read; try again without --from, --to and --only-at"
 	}
 	err := fmt.Errorf("%s: the metadata log contains no changes to %s", log.LogDir().Path, path)

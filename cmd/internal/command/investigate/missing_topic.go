@@ -80,6 +80,12 @@ func (l *StateLoader) describeDeletion(absence *history.Absence) []string {
 	if count := absence.OtherDeletions; count > 0 {
 		lines = append(lines, "The log also has "+text.Count(count, "earlier topic")+" with this name.")
 	}
+	if names := absence.OtherNames; len(names) > 0 {
+		const maxNames = 10
+		shown := strings.Join(names[:min(len(names), maxNames)], ", ")
+		lines = append(lines, fmt.Sprintf("The pattern also matches %s, including: %s",
+			text.Count(len(names), "other deleted topic"), shown))
+	}
 	lines = append(lines, "To see its last state:", "  "+l.exportCommand(topic).String())
 
 	script := l.exportCommand(topic).With("--output", formatCommands)

@@ -58,8 +58,11 @@ func (r *logDirReport) writeText(out io.Writer) {
 // writeText writes the lines about the segments, the snapshots and the last record.
 func (e *logExtent) writeText(out io.Writer) {
 	if e.Segments > 0 {
-		segments := text.Count(e.Segments, "segment")
-		writeProperty(out, "log", fmt.Sprintf("offsets %d to %d in %s", e.FirstOffset, e.EndOffset-1, segments))
+		records := "no records"
+		if e.EndOffset > e.FirstOffset {
+			records = fmt.Sprintf("offsets %d to %d", e.FirstOffset, e.EndOffset-1)
+		}
+		writeProperty(out, "log", records+" in "+text.Count(e.Segments, "segment"))
 	}
 	if e.Snapshots > 0 {
 		snapshots := fmt.Sprintf("%d (the newest has end offset %d)", e.Snapshots, e.NewestSnapshot)
