@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
-	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -213,9 +212,11 @@ func (c *ConfigFile) Lint(version release.Release, overrides []config.Property, 
 
 	var warnings []string
 	for _, f := range validate.CheckBeforeFormatting(text, c.Options(version, overrides...), extra...) {
-		place := finding.Place{File: f.File, Line: f.Line}
-		if c.options.FromVariables {
-			place.Line = 0 // the user cannot open the generated text
+		// The commands that format read only one file, so the line identifies the place. The user
+		// cannot open the text that was generated from variables.
+		place := f.File
+		if f.Line > 0 && !c.options.FromVariables {
+			place = fmt.Sprintf("configuration line %d", f.Line)
 		}
 		warnings = append(warnings, fmt.Sprintf("%s: %s [%s]. %s", place, f.Message, f.Rule, f.Fix))
 	}
