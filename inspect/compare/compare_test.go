@@ -49,7 +49,7 @@ func compareLogs(t *testing.T, opts compare.Options, logs ...*metalog.Log) *comp
 
 // textOf returns the text form of the report.
 func textOf(report *compare.Report) string {
-	return golden.Sections(report.Sections(finding.Fix.String))
+	return golden.Sections(report.Sections(finding.Fix.String, 0))
 }
 
 // assertTextContains checks that the report contains each part, ignoring line breaks and

@@ -5,11 +5,11 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -18,19 +18,24 @@ import (
 const maxShownChanges = 10
 
 // Sections returns the text form of the report: the conclusion, and then the evidence.
-// formatFix returns the lines of a fix, without control characters.
-func (r *Report) Sections(formatFix func(finding.Fix) string) []finding.Section {
+// formatFix returns the lines of a fix, without control characters. The table of copies is fitted
+// to width, unless width is 0.
+func (r *Report) Sections(formatFix func(finding.Fix) string, width int) []finding.Section {
 	// Names and values come from untrusted logs and may contain control characters.
 	escaped := text.Escaped(r)
 	conclusion := "Conclusion\n- " + strings.Join(escaped.Verdict.Words, "\n- ") + "\n\n"
 	for _, fix := range r.Verdict.Fixes {
 		conclusion += formatFix(fix) + "\n"
 	}
+
+	var overview, analysis strings.Builder
+	escaped.writeOverview(&overview, width)
+	escaped.writeAnalysis(&analysis)
 	return []finding.Section{
 		{Text: conclusion},
-		{Text: alignColumns(escaped.writeOverview)},
+		{Text: overview.String()},
 		escaped.findingsSection(),
-		{Text: alignColumns(escaped.writeAnalysis)},
+		{Text: analysis.String()},
 	}
 }
 
@@ -41,19 +46,6 @@ func (r *Report) DifferenceText() string {
 	escaped := text.Escaped(r)
 	escaped.writeNotes(&b)
 	escaped.writeDifference(&b)
-	return b.String()
-}
-
-// alignColumns returns the output of write, in which tabs separate the columns of tables.
-func alignColumns(write func(io.Writer)) string {
-	const (
-		tabWidth = 4
-		padding  = 2 // spaces between columns
-	)
-	var b strings.Builder
-	out := tabwriter.NewWriter(&b, 0, tabWidth, padding, ' ', 0)
-	write(out)
-	_ = out.Flush() // writing to a strings.Builder cannot fail
 	return b.String()
 }
 
@@ -74,7 +66,7 @@ func (r *Report) findingsSection() finding.Section {
 }
 
 // writeOverview writes the voters and the copies.
-func (r *Report) writeOverview(out io.Writer) {
+func (r *Report) writeOverview(out io.Writer, width int) {
 	if r.ClusterID != "" {
 		fmt.Fprintf(out, "Cluster %s, ", r.ClusterID)
 	}
@@ -84,7 +76,7 @@ func (r *Report) writeOverview(out io.Writer) {
 	}
 	fmt.Fprint(out, "\n\n")
 
-	r.writeCopies(out)
+	r.writeCopies(out, width)
 }
 
 // writeAnalysis writes how the copies differ, and who could be elected with them.
@@ -96,11 +88,12 @@ func (r *Report) writeAnalysis(out io.Writer) {
 }
 
 // writeCopies writes the table of copies, followed by their notes.
-func (r *Report) writeCopies(out io.Writer) {
-	fmt.Fprintln(out, strings.Join(Headings(), "\t"))
+func (r *Report) writeCopies(out io.Writer, width int) {
+	t := table.Table{Columns: copyColumns}
 	for _, c := range r.Copies {
-		fmt.Fprintln(out, strings.Join(c.Row(), "\t"))
+		t.AddStrings(c.Row())
 	}
+	fmt.Fprint(out, t.Fit(width))
 	r.writeNotes(out)
 }
 
@@ -113,12 +106,20 @@ func (r *Report) writeNotes(out io.Writer) {
 	}
 }
 
-// Headings returns the headings of the table of copies.
-func Headings() []string {
-	return []string{
-		"NODE", "ROLE", "OFFSETS", "LAST EPOCH", "LAST RECORD", "KNOWN LEADER", "VOTED FOR", "COMPARISON", "SOURCE",
-	}
+var copyColumns = []table.Column{
+	{Heading: "NODE"},
+	{Heading: "ROLE"},
+	{Heading: "OFFSETS"},
+	{Heading: "LAST EPOCH"},
+	{Heading: "LAST RECORD", HideOrder: 1},
+	{Heading: "KNOWN LEADER", HideOrder: 3},
+	{Heading: "VOTED FOR", HideOrder: 2},
+	{Heading: "COMPARISON"},
+	{Heading: "SOURCE", HideOrder: 4, IsElastic: true},
 }
+
+// Headings returns the headings of the table of copies.
+func Headings() []string { return table.Headings(copyColumns) }
 
 // Row returns the cells of the copy's row in the table of copies. They are not escaped.
 func (c *CopyReport) Row() []string {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -90,13 +91,18 @@ func (o *overview) writeOutages(out io.Writer) {
 		count += total.count
 	}
 
-	title := fmt.Sprintf("#\n# %s\n", text.Count(count, "broker outage"))
-	const headings = "#   BROKER\tOUTAGES\tCONTROLLED SHUTDOWNS\tLATEST"
-	text.Table(out, title, headings, sliceutil.SortedKeys(o.outages), func(broker int32) string {
+	title := "#\n# " + text.Count(count, "broker outage")
+	outages := commentTable(title, "BROKER", "OUTAGES", "CONTROLLED SHUTDOWNS", "LATEST")
+	for _, broker := range sliceutil.SortedKeys(o.outages) {
 		total := o.outages[broker]
-		return fmt.Sprintf("#   %d\t%d\t%d\t%s",
-			broker, total.count, total.controlled, text.FormatTime(total.latest))
-	})
+		outages.Add(broker, total.count, total.controlled, text.FormatTime(total.latest))
+	}
+	fmt.Fprint(out, outages)
+}
+
+// commentTable returns an empty table whose lines begin with "#", like the rest of the overview.
+func commentTable(title string, headings ...string) *table.Table {
+	return &table.Table{Title: title + "\n", Indent: "#   ", Columns: table.Columns(headings...)}
 }
 
 // writeKinds writes the number of events of each kind, the most severe kind first.
@@ -111,10 +117,12 @@ func (o *overview) writeKinds(out io.Writer) {
 	slices.SortStableFunc(present, func(a, b Kind) int {
 		return cmp.Compare(slices.Index(bySeverity, levels[a]), slices.Index(bySeverity, levels[b]))
 	})
-	text.Table(out, title+"\n", "#   KIND\tCOUNT\tLATEST", present, func(kind Kind) string {
+	counts := commentTable(title, "KIND", "COUNT", "LATEST")
+	for _, kind := range present {
 		total := o.byKind[kind]
-		return fmt.Sprintf("#   %s\t%d\t%s", kind, total.count, cmp.Or(text.FormatTime(total.latest), "-"))
-	})
+		counts.Add(kind, total.count, cmp.Or(text.FormatTime(total.latest), "-"))
+	}
+	fmt.Fprint(out, counts)
 }
 
 // A leaderGap is the period between the last record of one quorum leader and the first record of
@@ -158,13 +166,15 @@ func writeLeaderGaps(out io.Writer, gaps []leaderGap) {
 		gaps = gaps[:maxListedGaps]
 		slices.SortFunc(gaps, func(a, b leaderGap) int { return cmp.Compare(a.after.Epoch, b.after.Epoch) })
 	}
-	text.Table(out, title+"\n", "#   FROM\tUP TO\tENDED BY", gaps, func(gap leaderGap) string {
+	listed := commentTable(title, "FROM", "UP TO", "ENDED BY")
+	for _, gap := range gaps {
 		election := fmt.Sprintf("epoch %d", gap.after.Epoch)
 		if gap.after.Leader >= 0 {
 			election = fmt.Sprintf("controller %d in %s", gap.after.Leader, election)
 		}
-		return fmt.Sprintf("#   %s\t%s\t%s", text.FormatTime(gap.before.To), formatGap(gap.duration()), election)
-	})
+		listed.Add(text.FormatTime(gap.before.To), formatGap(gap.duration()), election)
+	}
+	fmt.Fprint(out, listed)
 }
 
 // formatGap formats a duration with a precision that suits its length.

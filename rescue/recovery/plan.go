@@ -267,7 +267,7 @@ func (p *Plan) sourceLog() RankedCopy {
 // written.
 func (p *Plan) Work(out, prefix string) stage.Work {
 	report := fmt.Sprintf("Directory %q has the recovered metadata log of this plan.\n\n%s\nPlan %s\n",
-		out, VerboseText(p), p.Hash)
+		out, VerboseText(p, 0), p.Hash)
 	return stage.Work{
 		Dir:          out,
 		RequireEmpty: true,

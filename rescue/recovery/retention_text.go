@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -49,16 +50,18 @@ func (w *planWriter) writeSuspensions(retention *Retention) {
 // writeSuspensionTable writes the table of the suspended topics, of which there are count.
 func (w *planWriter) writeSuspensionTable(groups []SuspendedTopics, count int) {
 	const inherited = "broker default"
-	fmt.Fprintln(w, "  TOPIC\tRETENTION.MS IN SOURCE LOG\tRETENTION.BYTES IN SOURCE LOG\tEFFECT OF THESE SETTINGS")
+	t := table.Table{Indent: "  ", Columns: table.Columns(
+		"TOPIC", "RETENTION.MS IN SOURCE LOG", "RETENTION.BYTES IN SOURCE LOG", "EFFECT OF THESE SETTINGS")}
 
 	listed := 0
 	for _, group := range groups {
 		for _, topic := range group.Topics[:min(len(group.Topics), maxListedSuspensions-listed)] {
-			fmt.Fprintf(w, "  %s\t%s\t%s\t%s\n", topic, cmp.Or(group.Milliseconds, inherited),
+			t.Add(topic, cmp.Or(group.Milliseconds, inherited),
 				cmp.Or(group.Bytes, inherited), suspensionReasons[group.Reason])
 			listed++
 		}
 	}
+	w.WriteString(t.String())
 	if more := count - listed; more > 0 {
 		fmt.Fprintf(w, "  ... and %d more; use --output json to list all\n", more)
 	}

@@ -216,12 +216,8 @@ func TestNodeTableCollapsesBrokers(t *testing.T) {
 		list = append(list, Node{ID: id, Roles: []string{"controller"}, Task: "waits"})
 	}
 
-	var out strings.Builder
-	w := newPlanWriter(&out)
-	w.writeNodes(list)
-	if err := w.Flush(); err != nil {
-		t.Fatal(err)
-	}
+	var out planWriter
+	out.writeNodes(list)
 
 	want := `
 NODE   ROLES       STATE     ACTION

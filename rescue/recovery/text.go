@@ -3,11 +3,10 @@ package recovery
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
+	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -18,9 +17,13 @@ func Text(plan *Plan) string {
 }
 
 // VerboseText is like [Text], but also explains how the plan was derived from the metadata logs
-// and the disks.
-func VerboseText(plan *Plan) string {
-	return formatPlan(plan, (*planWriter).writeReview, (*planWriter).writeReasoning)
+// and the disks. The table of those logs is fitted to width, unless width is 0. The other tables
+// have instructions and data loss warnings, so they are always complete.
+func VerboseText(plan *Plan, width int) string {
+	return formatPlan(plan, func(w *planWriter, p *Plan) {
+		w.writeReview(p)
+		w.writeReasoning(p, width)
+	})
 }
 
 // MissingInputText says which disks the plan lacks, or returns "" if it can be reviewed. It replaces
@@ -46,8 +49,8 @@ func MissingInputText(plan *Plan, given Consent) string {
 	})
 }
 
-// formatPlan returns the text that parts write, in order.
-func formatPlan(plan *Plan, parts ...func(*planWriter, *Plan)) string {
+// formatPlan returns the text that write produces.
+func formatPlan(plan *Plan, write func(*planWriter, *Plan)) string {
 	// Escaping copies the plan. Drop the fields that the text does not show, because they
 	// can have a million entries.
 	shown := *plan
@@ -57,16 +60,12 @@ func formatPlan(plan *Plan, parts ...func(*planWriter, *Plan)) string {
 	shown.HighWatermarks = nil
 	escaped := text.Escaped(&shown)
 
-	var b strings.Builder
+	var w planWriter
 	if plan.runningLeader != nil {
-		b.WriteString(plan.runningLeader.describe())
+		w.WriteString(plan.runningLeader.describe())
 	}
-	w := newPlanWriter(&b)
-	for _, write := range parts {
-		write(w, escaped)
-	}
-	_ = w.Flush() // writing to a strings.Builder cannot fail
-	return b.String()
+	write(&w, escaped)
+	return w.String()
 }
 
 // writeReview writes the sections on which the operator's decision depends.
@@ -80,17 +79,8 @@ func (w *planWriter) writeReview(p *Plan) {
 	w.writeList("Warnings", slices.Concat(damagedLogWarnings(p), p.Warnings, retentionWarnings(&p.Retention)))
 }
 
-// planWriter writes the sections of a plan, and aligns tab-separated columns.
-type planWriter struct{ *tabwriter.Writer }
-
-// newPlanWriter returns a planWriter that separates columns with two spaces.
-func newPlanWriter(out io.Writer) *planWriter {
-	const (
-		tabWidth = 4
-		padding  = 2
-	)
-	return &planWriter{Writer: tabwriter.NewWriter(out, 0, tabWidth, padding, ' ', 0)}
-}
+// planWriter writes the sections of a plan.
+type planWriter struct{ strings.Builder }
 
 // section starts a section with the given title.
 func (w *planWriter) section(title string) { fmt.Fprintf(w, "\n%s\n", title) }
@@ -169,21 +159,22 @@ func (w *planWriter) writeNodes(nodes []Node) {
 		return
 	}
 	shareRow := func(a, b Node) bool {
-		return b.ID == a.ID+1 && a.columns() == b.columns() && !slices.Contains(a.Roles, roleController)
+		return b.ID == a.ID+1 && slices.Equal(a.cells(), b.cells()) && !slices.Contains(a.Roles, roleController)
 	}
 
-	fmt.Fprintln(w, "\nNODE\tROLES\tSTATE\tACTION")
+	t := table.Table{Title: "\n", Columns: table.Columns("NODE", "ROLES", "STATE", "ACTION")}
 	for _, row := range groupConsecutive(nodes, shareRow) {
 		ids := fmt.Sprint(row[0].ID)
 		if len(row) > 1 {
 			ids += fmt.Sprintf("-%d", row[len(row)-1].ID)
 		}
-		fmt.Fprintf(w, "%s\t%s\n", ids, row[0].columns())
+		t.AddStrings(append([]string{ids}, row[0].cells()...))
 	}
+	w.WriteString(t.String())
 }
 
-// columns returns the tab-separated roles, state and action of the node.
-func (n *Node) columns() string {
+// cells returns the roles, state and action of the node.
+func (n *Node) cells() []string {
 	state := "survives"
 	switch {
 	case n.Dead:
@@ -193,5 +184,5 @@ func (n *Node) columns() string {
 	case n.PartlyLost || len(n.DeadDirectories) > 0:
 		state = "partly lost"
 	}
-	return strings.Join(n.Roles, ",") + "\t" + state + "\t" + n.Task
+	return []string{strings.Join(n.Roles, ","), state, n.Task}
 }

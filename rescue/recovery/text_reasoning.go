@@ -7,15 +7,16 @@ import (
 	"fmt"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
 // writeReasoning writes how the plan follows from the metadata logs and the brokers' disks.
-func (w *planWriter) writeReasoning(p *Plan) {
+func (w *planWriter) writeReasoning(p *Plan, width int) {
 	w.writeDecisions(p)
 	if p.Rebuild == nil {
-		w.writeCopies(p.Copies)
+		w.writeCopies(p.Copies, width)
 		w.writeList("Committed metadata records", explainCommitted(&p.Loss))
 	}
 	w.writeList("Replicas", explainReplicas(p))
@@ -45,20 +46,29 @@ func (w *planWriter) writeDecisions(p *Plan) {
 }
 
 // writeCopies writes the table of the compared metadata logs, followed by their problems.
-func (w *planWriter) writeCopies(logs []RankedCopy) {
+func (w *planWriter) writeCopies(logs []RankedCopy, width int) {
 	w.section("Metadata logs that were compared (most recent first)")
-	fmt.Fprintln(w, "  NODE\tROLE\tUSABLE OFFSETS\tLAST RECORD EPOCH\tLAST RECORD TIME\tHIGHEST EPOCH SEEN\tPATH")
+	t := table.Table{Indent: "  ", Columns: []table.Column{
+		{Heading: "NODE"},
+		{Heading: "ROLE"},
+		{Heading: "USABLE OFFSETS"},
+		{Heading: "LAST RECORD EPOCH"},
+		{Heading: "LAST RECORD TIME", HideOrder: 1},
+		{Heading: "HIGHEST EPOCH SEEN", HideOrder: 2},
+		{Heading: "PATH", IsElastic: true},
+	}}
 	for _, log := range logs {
-		fmt.Fprintf(w, "  %s\n", log.columns())
+		t.Add(log.cells()...)
 	}
+	w.WriteString(t.Fit(width))
 
 	for _, log := range logs {
 		w.writeList("Problems with the metadata log in "+log.Name, log.Troubles)
 	}
 }
 
-// columns returns the tab-separated row of the log in the table of writeCopies.
-func (c *RankedCopy) columns() string {
+// cells returns the row of the log in the table of writeCopies.
+func (c *RankedCopy) cells() []any {
 	node := "?"
 	if c.NodeID != nil {
 		node = fmt.Sprint(*c.NodeID)
@@ -80,7 +90,7 @@ func (c *RankedCopy) columns() string {
 	}
 
 	lastTime := cmp.Or(text.FormatTime(int64(c.LastTime)), "-")
-	return fmt.Sprintf("%s\t%s\t%s\t%s\t%s\t%d\t%s", node, role, usable, lastEpoch, lastTime, c.CurrentEpoch, c.Name)
+	return []any{node, role, usable, lastEpoch, lastTime, c.CurrentEpoch, c.Name}
 }
 
 // explainCommitted returns the argument from Raft's rules about which records the plan keeps.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
@@ -67,11 +68,12 @@ func (w *planWriter) writeAdoptions(adoptions []reconcile.Adoption) {
 	}
 
 	w.section("Topics and partitions that are added to the metadata from the brokers' disks")
-	fmt.Fprintln(w, "  TOPIC\tTOPIC ID\tPARTITIONS\tREPLICAS\tCHANGE")
+	t := table.Table{Indent: "  ", Columns: table.Columns("TOPIC", "TOPIC ID", "PARTITIONS", "REPLICAS", "CHANGE")}
 	for _, adoption := range adoptions[:min(len(adoptions), maxListedAdoptions)] {
-		fmt.Fprintf(w, "  %s\t%s\t%d\t%s\t%s\n", adoption.Topic, adoption.TopicID, adoption.Count,
+		t.Add(adoption.Topic, adoption.TopicID, adoption.Count,
 			describeReplicaCount(adoption), describeAdoption(adoption))
 	}
+	w.WriteString(t.String())
 	if more := len(adoptions) - maxListedAdoptions; more > 0 {
 		fmt.Fprintf(w, "  ... and %d more; use --output json to list all\n", more)
 	}

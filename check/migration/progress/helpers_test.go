@@ -196,7 +196,7 @@ func examineLog(t testing.TB, l *logBuilder, specs ...configSpec) *progress.Repo
 // textOf returns the text form of a report.
 func textOf(t *testing.T, report *progress.Report) string {
 	t.Helper()
-	return golden.Sections(report.Sections())
+	return golden.Sections(report.Sections(0))
 }
 
 // rulesOf returns the distinct rules of findings in sorted order.

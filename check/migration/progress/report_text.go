@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -36,20 +37,20 @@ var modeLabels = map[zkmigration.Mode]string{
 // JSON output is complete.
 const MaxListItems = 20
 
-// Sections returns the text form of the report.
-func (r *Report) Sections() []finding.Section {
+// Sections returns the text form of the report. The table of nodes is fitted to width, unless
+// width is 0.
+func (r *Report) Sections(width int) []finding.Section {
 	r = text.Escaped(r)
 
 	var state strings.Builder
 	writeStage(&state, r)
 	writeSources(&state, r)
-	text.Table(&state, "\nSTAGES\n", "", r.Stages, formatTransition)
+	writeStages(&state, r.Stages)
 	writeAbortedTransfers(&state, r.Aborted)
 	if r.Transfer != nil {
 		writeTransfer(&state, r.Transfer)
 	}
-	const nodeHeader = "  ID\tROLE\tRUNNING AS\tREGISTERED AT\tCONFIGURED AS\tMETA.PROPERTIES\tCONFIGURATION FILE"
-	text.Table(&state, "\nNODES\n", nodeHeader, r.Nodes, formatNode)
+	writeNodes(&state, r.Nodes, width)
 
 	var steps strings.Builder
 	writeStep(&steps, nextStepsTitle(r), r.Next)
@@ -173,14 +174,18 @@ func describeCopy(c zkmigration.CopyRead) string {
 	return fmt.Sprintf("%s (last offset %d)", relation, lastOffset)
 }
 
-// formatTransition returns a tab-separated row for the table of stages.
-func formatTransition(t zkmigration.Transition) string {
-	since := "since"
-	if t.AtOrBefore {
-		since = "at or before"
+// writeStages writes when each stage began.
+func writeStages(out *strings.Builder, transitions []zkmigration.Transition) {
+	stages := table.Table{Title: "\nSTAGES\n", Indent: "  "}
+	for _, t := range transitions {
+		since := "since"
+		if t.AtOrBefore {
+			since = "at or before"
+		}
+		stages.Add(label(t.Stage), since, fmt.Sprintf("offset %d", t.Offset), fmt.Sprintf("epoch %d", t.LeaderEpoch),
+			t.Time, t.State)
 	}
-	return fmt.Sprintf("  %s\t%s\toffset %d\tepoch %d\t%s\t%s",
-		label(t.Stage), since, t.Offset, t.LeaderEpoch, t.Time, t.State)
+	out.WriteString(stages.String())
 }
 
 // writeAbortedTransfers writes the aborted attempts to copy the metadata from ZooKeeper.
@@ -205,14 +210,34 @@ func writeTransfer(out *strings.Builder, transfer *zkmigration.Transfer) {
 	fmt.Fprintf(out, "\nCOPIED FROM ZOOKEEPER: %s%s (%s)\n",
 		text.Count(transfer.Records, "metadata record"), extent, method)
 
-	types := sliceutil.Filter(zkmigration.TransferredTypes, func(name string) bool { return transfer.Types[name] != 0 })
-	text.Table(out, "", "  RECORD TYPE\tCOUNT", types, func(name string) string {
-		return fmt.Sprintf("  %s\t%d", name, transfer.Types[name])
-	})
+	counts := table.Table{Indent: "  ", Columns: table.Columns("RECORD TYPE", "COUNT")}
+	for _, name := range zkmigration.TransferredTypes {
+		if count := transfer.Types[name]; count != 0 {
+			counts.Add(name, count)
+		}
+	}
+	out.WriteString(counts.String())
 }
 
-// formatNode returns a tab-separated row for the table of nodes.
-func formatNode(n zkmigration.Node) string {
+// writeNodes writes the table of nodes.
+func writeNodes(out *strings.Builder, nodes []zkmigration.Node, width int) {
+	t := table.Table{Title: "\nNODES\n", Indent: "  ", Columns: []table.Column{
+		{Heading: "ID"},
+		{Heading: "ROLE"},
+		{Heading: "RUNNING AS"},
+		{Heading: "REGISTERED AT", HideOrder: 1},
+		{Heading: "CONFIGURED AS"},
+		{Heading: "META.PROPERTIES"},
+		{Heading: "CONFIGURATION FILE", HideOrder: 2, IsElastic: true},
+	}}
+	for _, n := range nodes {
+		t.Add(nodeRow(n)...)
+	}
+	out.WriteString(t.Fit(width))
+}
+
+// nodeRow returns the cells of a node in the table of nodes.
+func nodeRow(n zkmigration.Node) []any {
 	id := "?"
 	if n.ID >= 0 {
 		id = fmt.Sprint(n.ID)
@@ -233,10 +258,9 @@ func formatNode(n zkmigration.Node) string {
 		metaVersion = fmt.Sprintf("v%d", *n.MetaVersion)
 	}
 
-	cells := []string{
+	return []any{
 		id, formatRole(n), runningAs, registeredAt, modeLabels[n.Configured], metaVersion, cmp.Or(n.Config, "none"),
 	}
-	return "  " + strings.Join(cells, "\t")
 }
 
 // formatRole returns the cell for the ROLE column, such as "controller, voter".

@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/docs"
+	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -116,10 +117,13 @@ func formatTopic(name string, width int) (string, bool) {
 
 // listTopics returns the text of topicIndex.
 func listTopics() string {
+	guides := table.Table{Title: "Runbooks and guides (run 'kraftctl help TOPIC'):\n", Indent: "  "}
+	for _, topic := range docs.Topics {
+		guides.Add(topic.Name, topic.Title())
+	}
+
 	var b strings.Builder
-	text.Table(&b, "Runbooks and guides (run 'kraftctl help TOPIC'):\n", "", docs.Topics, func(t docs.Topic) string {
-		return "  " + t.Name + "\t" + t.Title()
-	})
+	b.WriteString(guides.String())
 	fmt.Fprintf(&b, "\nOther topics:\n  %s\n", strings.Join(slices.Sorted(maps.Keys(helpTopics)), ", "))
 	b.WriteString("\nTo list the topics of a Kafka cluster, run 'kraftctl inspect topics'.\n")
 	return b.String()

@@ -21,6 +21,8 @@ import (
 type Options struct {
 	// Color enables ANSI colors in text output.
 	Color bool
+	// TableWidth is the width to which the tables in text output are fitted, or 0.
+	TableWidth int
 	// Version is the version of kraftctl, which SARIF output includes.
 	Version string
 	// FailLevel is the lowest severity that fails the run. JUnit output marks findings

@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/kraftctl/kraftctl/check/nodestate"
 	"github.com/kraftctl/kraftctl/check/status"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -19,13 +19,13 @@ import (
 const maxStatusRows = 12
 
 // Status returns the overview of a cluster. It ends with the verdict and, unless all is well,
-// with doctor as the next step.
-func (r Renderer) Status(summary *status.Summary, now time.Time, doctor finding.Command) string {
+// with doctor as the next step. The table of nodes is fitted to width.
+func (r Renderer) Status(summary *status.Summary, now time.Time, doctor finding.Command, width int) string {
 	notChecked := r.NotChecked(summary.NotChecked)
 	summary = text.Escaped(summary)
 
 	sections := []string{
-		ClusterOverview(summary, now), formatNodes(summary), formatPods(summary), r.formatNotes(summary),
+		ClusterOverview(summary, now), formatNodes(summary, width), formatPods(summary), r.formatNotes(summary),
 		notChecked, formatVerdict(summary, doctor),
 	}
 	return strings.Join(slices.DeleteFunc(sections, func(section string) bool { return section == "" }), "\n")
@@ -37,16 +37,15 @@ func ClusterOverview(s *status.Summary, now time.Time) string {
 		return ""
 	}
 
-	var lines []string
+	var overview table.Table
 	if s.Directory != "" {
-		lines = append(lines,
-			"Stored in\t"+s.Directory,
-			fmt.Sprintf("As of\t%s (%s), offset %d",
-				text.FormatTime(s.Time.UnixMilli()), formatAge(now.Sub(s.Time)), s.Offset))
+		overview.Add("Stored in", s.Directory)
+		overview.Add("As of", fmt.Sprintf("%s (%s), offset %d",
+			text.FormatTime(s.Time.UnixMilli()), formatAge(now.Sub(s.Time)), s.Offset))
 	}
 
 	if s.Broker != "" {
-		lines = append(lines, "Reported by\tthe broker at "+s.Broker)
+		overview.Add("Reported by", "the broker at "+s.Broker)
 	}
 
 	cluster := cmp.Or(s.ClusterID, "ID unknown")
@@ -61,7 +60,10 @@ func ClusterOverview(s *status.Summary, now time.Time) string {
 	if s.Partitions != nil {
 		partitions = fmt.Sprintf("%d in %s (%s)", s.All, text.Count(s.Topics, "topic"), s.Conditions())
 	}
-	return alignColumns(append(lines, "Cluster\t"+cluster, "Active controller\t"+leader, "Partitions\t"+partitions))
+	overview.Add("Cluster", cluster)
+	overview.Add("Active controller", leader)
+	overview.Add("Partitions", partitions)
+	return overview.String()
 }
 
 // formatAge formats an age in its largest unit that gives at least 2, as in "3 hours ago".
@@ -83,7 +85,7 @@ func formatAge(age time.Duration) string {
 
 // formatNodes returns the table of nodes. If there are too many, it prefers the nodes with a
 // problem, and then the voters.
-func formatNodes(s *status.Summary) string {
+func formatNodes(s *status.Summary, width int) string {
 	if len(s.Nodes) == 0 {
 		return ""
 	}
@@ -99,19 +101,19 @@ func formatNodes(s *status.Summary) string {
 		listed = listed[:maxStatusRows-1]
 	}
 
-	rows := []string{strings.Join(NodeHeadings, "\t")}
+	nodes := table.Table{Columns: table.Columns(NodeHeadings...)}
 	for _, node := range listed {
-		rows = append(rows, strings.Join(NodeRow(node), "\t"))
+		nodes.AddStrings(NodeRow(node))
 	}
 	if len(omitted) == 0 {
-		return alignColumns(rows)
+		return nodes.Fit(width)
 	}
 
 	groups := sliceutil.GroupBy(omitted, func(node nodestate.Node) nodestate.State { return node.State })
 	counts := sliceutil.Map(groups, func(nodes []nodestate.Node) string {
 		return fmt.Sprintf("%d %s", len(nodes), nodes[0].State)
 	})
-	return alignColumns(rows) + fmt.Sprintf("... and %d more nodes (%s); --output json lists all nodes\n",
+	return nodes.Fit(width) + fmt.Sprintf("... and %d more nodes (%s); --output json lists all nodes\n",
 		len(omitted), strings.Join(counts, ", "))
 }
 
@@ -175,14 +177,4 @@ func formatVerdict(s *status.Summary, doctor finding.Command) string {
 		}
 	}
 	return b.String() + nextStep
-}
-
-// alignColumns joins lines whose columns are separated by tabs.
-func alignColumns(lines []string) string {
-	const padding = 2
-	var b strings.Builder
-	table := tabwriter.NewWriter(&b, 0, 0, padding, ' ', 0)
-	fmt.Fprintln(table, strings.Join(lines, "\n"))
-	_ = table.Flush() // a strings.Builder never fails
-	return b.String()
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check/status"
+	"github.com/kraftctl/kraftctl/internal/table"
 )
 
 // formatPods returns the tables of the pods and of the conditions of their Strimzi resources.
@@ -11,23 +12,20 @@ func formatPods(s *status.Summary) string {
 	if len(s.Pods) == 0 {
 		return ""
 	}
-	pods := []string{"POD\tSTATE"}
+	pods := table.Table{Columns: table.Columns("POD", "STATE")}
 	for _, pod := range s.Pods {
-		pods = append(pods, pod.Name+"\t"+withReason(string(pod.State), pod.Reason))
-	}
-	if len(s.ResourceConditions) == 0 {
-		return alignColumns(pods)
+		pods.Add(pod.Name, withReason(string(pod.State), pod.Reason))
 	}
 
-	conditions := []string{"RESOURCE\tCONDITION"}
+	conditions := table.Table{Title: "\n", Columns: table.Columns("RESOURCE", "CONDITION")}
 	for _, condition := range s.ResourceConditions {
 		description := strings.TrimSuffix(withReason(condition.Type, condition.Reason)+": "+condition.Message, ": ")
 		if condition.IsStale {
 			description += " (before the last change to the resource)"
 		}
-		conditions = append(conditions, condition.Kind+" "+condition.Name+"\t"+description)
+		conditions.Add(condition.Kind+" "+condition.Name, description)
 	}
-	return alignColumns(pods) + "\n" + alignColumns(conditions)
+	return pods.String() + conditions.String()
 }
 
 func withReason(state, reason string) string {

@@ -23,7 +23,7 @@ func TestStatusOfLargeClusterFitsOneScreen(t *testing.T) {
 	summary.Nodes[59].State = nodestate.Down
 	summary.Nodes[59].IsNeeded = true
 
-	got := Renderer{}.Status(summary, time.Time{}, finding.NewCommand("kraftctl", "doctor"))
+	got := Renderer{}.Status(summary, time.Time{}, finding.NewCommand("kraftctl", "doctor"), 0)
 	if lines := strings.Count(got, "\n"); lines > 24 {
 		t.Errorf("got %d lines, want at most 24:\n%s", lines, got)
 	}

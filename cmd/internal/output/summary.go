@@ -11,6 +11,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/validate"
 )
@@ -26,7 +27,7 @@ type severityCounts [finding.Error + 1]int
 
 // writeNodeTable writes a row for each file with findings. If there are many such files,
 // it lists only those with errors.
-func (t *textReport) writeNodeTable(report *validate.Report) {
+func (t *textReport) writeNodeTable(report *validate.Report, width int) {
 	counts := map[string]*severityCounts{}
 	for _, f := range report.Findings {
 		if counts[f.File] == nil {
@@ -43,9 +44,18 @@ func (t *textReport) writeNodeTable(report *validate.Report) {
 		shown = sliceutil.Filter(files, func(file validate.File) bool { return counts[file.Path][finding.Error] > 0 })
 	}
 
-	text.Table(&t.b, "", "NODE\tROLES\tERRORS\tWARNINGS\tINFO\tFILE", shown, func(file validate.File) string {
-		return nodeRow(file, counts[file.Path])
-	})
+	nodes := table.Table{Columns: []table.Column{
+		{Heading: "NODE"},
+		{Heading: "ROLES"},
+		{Heading: "ERRORS"},
+		{Heading: "WARNINGS"},
+		{Heading: "INFO"},
+		{Heading: "FILE", IsElastic: true},
+	}}
+	for _, file := range shown {
+		nodes.Add(fileRow(file, counts[file.Path])...)
+	}
+	t.b.WriteString(nodes.Fit(width))
 	if omitted := len(files) - len(shown); omitted > 0 {
 		t.printf("Not shown: %s with only warnings or suggestions\n", text.Count(omitted, "file"))
 	}
@@ -54,19 +64,18 @@ func (t *textReport) writeNodeTable(report *validate.Report) {
 	}
 }
 
-// nodeRow returns the tab-separated cells of a file in the node table.
-func nodeRow(file validate.File, counts *severityCounts) string {
+// fileRow returns the cells of a file in the node table.
+func fileRow(file validate.File, counts *severityCounts) []any {
 	id := "?"
 	if file.NodeID != nil {
 		id = strconv.Itoa(int(*file.NodeID))
 	}
 	roles := cmp.Or(strings.Join(file.Roles, ","), "?")
-	return fmt.Sprintf("%s\t%s\t%d\t%d\t%d\t%s",
-		id, roles, counts[finding.Error], counts[finding.Warning], counts[finding.Info], plain(file.Path))
+	return []any{id, roles, counts[finding.Error], counts[finding.Warning], counts[finding.Info], plain(file.Path)}
 }
 
 // writeClusterTable shows how the files were grouped if they form more than one cluster.
-func (t *textReport) writeClusterTable(clusters []validate.ClusterSummary) {
+func (t *textReport) writeClusterTable(clusters []validate.ClusterSummary, width int) {
 	if len(clusters) < 2 {
 		return
 	}
@@ -74,9 +83,15 @@ func (t *textReport) writeClusterTable(clusters []validate.ClusterSummary) {
 	title := fmt.Sprintf("Checked %d clusters separately (pass --cluster to treat all files as one cluster):\n",
 		len(clusters))
 	shown := clusters[:min(len(clusters), maxClusterRows)]
-	text.Table(&t.b, title, "  CLUSTER\tSIZE\tCONTENTS", shown, func(c validate.ClusterSummary) string {
-		return fmt.Sprintf("  %s\t%s\t%s", plain(c.Name), text.Count(len(c.Files), "node"), plain(c.Why))
-	})
+	groups := table.Table{Title: title, Indent: "  ", Columns: []table.Column{
+		{Heading: "CLUSTER"},
+		{Heading: "SIZE"},
+		{Heading: "CONTENTS", IsElastic: true},
+	}}
+	for _, c := range shown {
+		groups.Add(plain(c.Name), text.Count(len(c.Files), "node"), plain(c.Why))
+	}
+	t.b.WriteString(groups.Fit(width))
 	if omitted := len(clusters) - len(shown); omitted > 0 {
 		t.printf("  and %d more\n", omitted)
 	}

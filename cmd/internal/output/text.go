@@ -47,8 +47,8 @@ func Text(out io.Writer, report *validate.Report, o Options) error {
 		t.printf("note: %s\n", plain(note))
 	}
 	t.b.WriteString(Renderer{Verbose: true}.NotChecked(validate.GroupSkipped(report.NotChecked)))
-	t.writeNodeTable(report)
-	t.writeClusterTable(report.Clusters)
+	t.writeNodeTable(report, o.TableWidth)
+	t.writeClusterTable(report.Clusters, o.TableWidth)
 	t.writeSummary(report)
 
 	_, err := out.Write(t.b.Bytes())

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check/loading"
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
+	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -136,7 +137,8 @@ func logTitle(r *survey.Summary) string {
 
 // writeFeatures writes a table that compares the feature levels with the supported ranges.
 func writeFeatures(b *strings.Builder, r *survey.Summary) {
-	text.Table(b, "\nFeature levels\n", "", r.Features, func(f survey.Feature) string {
+	features := table.Table{Title: "\nFeature levels\n", Indent: "  "}
+	for _, f := range r.Features {
 		var problem string
 		switch {
 		case f.Level > f.Highest:
@@ -146,17 +148,20 @@ func writeFeatures(b *strings.Builder, r *survey.Summary) {
 		}
 
 		supported := survey.FormatLevelRange(image.Range{Min: f.Lowest, Max: f.Highest})
-		return fmt.Sprintf("  %s\t%s\tKafka %s supports %s\t%s",
-			f.Name, survey.FormatLevel(f.Name, f.Level), r.Release, supported, problem)
-	})
+		features.Add(f.Name, survey.FormatLevel(f.Name, f.Level),
+			fmt.Sprintf("Kafka %s supports %s", r.Release, supported), problem)
+	}
+	b.WriteString(features.String())
 }
 
 // writeFiles writes a table of the files and how the release would use them.
 func writeFiles(b *strings.Builder, r *survey.Summary) {
 	title := fmt.Sprintf("\nFiles, and how Kafka %s would use them at startup\n", r.Release)
-	text.Table(b, title, "", abbreviatedFiles(r), func(f survey.FileUse) string {
-		return fmt.Sprintf("  %s\t%s\t%s", f.Use, f.File, f.Why)
-	})
+	files := table.Table{Title: title, Indent: "  "}
+	for _, f := range abbreviatedFiles(r) {
+		files.Add(f.Use, f.File, f.Why)
+	}
+	b.WriteString(files.String())
 }
 
 // abbreviatedFiles returns r.Files with relative paths. It shortens each sequence of files
@@ -194,14 +199,17 @@ func groupSimilarFiles(files []survey.FileUse) [][]survey.FileUse {
 // writeUpgrades writes a table of the optional upgrades, followed by advice about them.
 func writeUpgrades(b *strings.Builder, r *survey.Summary) {
 	title := fmt.Sprintf("\nOptional feature level upgrades, once all nodes run Kafka %s\n", r.Release)
-	text.Table(b, title, "", r.Upgrades, func(upgrade survey.FeatureUpgrade) string {
+	upgrades := table.Table{Title: title, Indent: "  "}
+	for _, upgrade := range r.Upgrades {
 		reversibility := "can be downgraded later"
 		if !upgrade.Reversible {
 			reversibility = "cannot be downgraded later"
 		}
-		return fmt.Sprintf("  %s\t%s → %s\t%s", upgrade.Name,
-			survey.FormatLevel(upgrade.Name, upgrade.From), survey.FormatLevel(upgrade.Name, upgrade.To), reversibility)
-	})
+		levels := survey.FormatLevel(upgrade.Name, upgrade.From) + " → " +
+			survey.FormatLevel(upgrade.Name, upgrade.To)
+		upgrades.Add(upgrade.Name, levels, reversibility)
+	}
+	b.WriteString(upgrades.String())
 	if len(r.Upgrades) > 0 {
 		writeUpgradeAdvice(b, r)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/source"
 )
@@ -41,7 +42,8 @@ func preflightText(app *cli.App, report *check.Report, logs []*passedLog, files 
 	if !app.IsVerbose() {
 		findings = foldFailedElection(findings)
 	}
-	rest := renderer.Findings(findings) + outcomesText(report, files) + renderer.NotChecked(report.NotChecked)
+	rest := renderer.Findings(findings) + outcomesText(report, files, app.TableWidth()) +
+		renderer.NotChecked(report.NotChecked)
 	if len(logs) > 0 && rest != "" {
 		b.WriteString("\n")
 	}
@@ -95,19 +97,24 @@ func loadsText(app *cli.App, logs []*passedLog) string {
 }
 
 // outcomesText formats the outcomes of the configured nodes, and the result of the election.
-func outcomesText(report *check.Report, files []*source.ConfigFile) string {
+func outcomesText(report *check.Report, files []*source.ConfigFile, width int) string {
 	nodes := sliceutil.Filter(report.Nodes, func(n check.NodeOutcome) bool {
 		return slices.ContainsFunc(files, func(file *source.ConfigFile) bool { return file.Name == n.File })
 	})
-	nodes = text.Escaped(nodes) // paths and messages can contain control characters
+	configured := table.Table{Columns: []table.Column{
+		{Heading: "NODE"},
+		{Heading: "ROLES"},
+		{Heading: "ON KAFKA " + report.KafkaVersion.String()},
+		{Heading: "FILE", IsElastic: true},
+	}}
+	for _, n := range nodes {
+		configured.Add(n.NodeID, strings.Join(n.Roles, ","), outcomeLabels[n.Outcome], n.File)
+	}
 
 	var b strings.Builder
-	header := "NODE\tROLES\tON KAFKA " + report.KafkaVersion.String() + "\tFILE"
-	text.Table(&b, "", header, nodes, func(n check.NodeOutcome) string {
-		return fmt.Sprintf("%d\t%s\t%s\t%s", n.NodeID, strings.Join(n.Roles, ","), outcomeLabels[n.Outcome], n.File)
-	})
+	b.WriteString(configured.Fit(width))
 
-	outcomes := text.Escaped(report.Nodes)
+	outcomes := text.Escaped(report.Nodes) // paths and messages can contain control characters
 	nodesByMessage := map[string][]int32{}
 	for _, n := range outcomes {
 		if n.NodeID >= 0 {

@@ -3,15 +3,14 @@ package check
 import (
 	"errors"
 	"fmt"
-	"io"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
@@ -305,18 +304,16 @@ func (o *validateOptions) findBase(app *cli.App, current fileSystem, paths []str
 // printReport writes the report in the format that --output selects.
 func printReport(app *cli.App, report *validate.Report, failLevel finding.Severity) error {
 	out := app.Out
-	width := 0
 	if app.Output == cli.OutputText {
-		width = output.WrapWidth(out)
 		out = output.Wrapped(out)
 	}
 	options := output.Options{
-		Color:     output.Colored(app.Out, app.LookupEnv),
-		Version:   cli.VersionText(),
-		FailLevel: failLevel,
+		Color:      output.Colored(app.Out, app.LookupEnv),
+		TableWidth: app.TableWidth(),
+		Version:    cli.VersionText(),
+		FailLevel:  failLevel,
 	}
-	write := func(w io.Writer) error { return output.Reporters[app.Output](w, report, options) }
-	if err := output.FitTables(out, width, write); err != nil {
+	if err := output.Reporters[app.Output](out, report, options); err != nil {
 		return &cli.ExitError{Code: cli.ExitFailure, Err: fmt.Errorf("cannot write the report: %w", err)}
 	}
 	return nil
@@ -350,9 +347,9 @@ func listRules(app *cli.App) error {
 		rows = append(rows, output.NewRuleInfo(&rule.Rule))
 	}
 
-	var table strings.Builder
-	text.Table(&table, "", "RULE\tSEVERITY\tSCOPE\tVERSIONS\tPROFILE", rows, func(r output.RuleInfo) string {
-		return fmt.Sprintf("%s\t%s\t%s\t%s–%s\t%s", r.Slug, r.Severity, r.Scope, r.Since, r.Until, r.Profile)
-	})
-	return app.Print(map[string]any{"version": 1, "rules": rows}, cli.Text(table.String()))
+	rules := table.Table{Columns: table.Columns("RULE", "SEVERITY", "SCOPE", "VERSIONS", "PROFILE")}
+	for _, r := range rows {
+		rules.Add(r.Slug, r.Severity, r.Scope, fmt.Sprintf("%s–%s", r.Since, r.Until), r.Profile)
+	}
+	return app.Print(map[string]any{"version": 1, "rules": rows}, cli.Text(rules.Fit(app.TableWidth())))
 }

@@ -90,9 +90,11 @@ func (app *App) Print(value any, writeText func(io.Writer) error) error {
 	case OutputYAML:
 		return encode.YAML(app.Out, value)
 	}
-	out := output.Highlighted(output.Wrapped(app.Out), app.LookupEnv)
-	return output.FitTables(out, output.WrapWidth(app.Out), writeText)
+	return writeText(output.Highlighted(output.Wrapped(app.Out), app.LookupEnv))
 }
+
+// TableWidth returns the width to which tables on standard output are fitted, or 0 for a pipe.
+func (app *App) TableWidth() int { return output.WrapWidth(app.Out) }
 
 // Text returns a function for [App.Print] that writes s unchanged.
 func Text(s string) func(io.Writer) error {

@@ -95,7 +95,8 @@ func runCompare(app *cli.App, args []string, opts compare.Options) error {
 		app.Logf("kraftctl: note: compared the records but not the cluster states, because a log has %s\n",
 			report.Skipped)
 	}
-	err = app.Print(report, cli.Text(app.Renderer().Sections(report.Sections(app.Renderer().Fix))))
+	renderer := app.Renderer()
+	err = app.Print(report, cli.Text(renderer.Sections(report.Sections(renderer.Fix, app.TableWidth()))))
 	return cli.Verdict(err, report.Agree())
 }
 

@@ -154,9 +154,9 @@ func effectiveView(effective *config.Effective) *view {
 		noun: "effective configurations",
 		columns: []column{
 			{heading: "KEY", key: "key"},
-			{heading: "SOURCE", key: "source"},
+			{heading: "SOURCE", key: "source", hideOrder: 1, isElastic: true},
 			{heading: "STATE", key: "state"},
-			{heading: "VALUE", key: "value"},
+			{heading: "VALUE", key: "value", isElastic: true},
 		},
 		rows: func(_ *image.Image, flags *viewFlags, add func(...any)) {
 			for _, r := range rows {

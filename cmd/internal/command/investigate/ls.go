@@ -3,19 +3,19 @@ package investigate
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"maps"
 	"path"
 	"runtime"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/listing"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/source"
 )
@@ -70,7 +70,7 @@ func runLs(app *cli.App, paths []string, allTypes bool) error {
 		files = append(files, listed...)
 	}
 
-	err = app.Print(newListJSON(files), func(out io.Writer) error { return writeList(out, files, allTypes) })
+	err = app.Print(newListJSON(files), cli.Text(formatList(files, allTypes, app.TableWidth())))
 	if err != nil {
 		return err
 	}
@@ -114,28 +114,35 @@ func listTarget(targets *source.Targets, target source.Target, opts listing.Opti
 	return files, nil
 }
 
-// writeList writes a table of files for each directory. The files of a directory must be
-// adjacent in files.
-func writeList(w io.Writer, files []*listing.Summary, allTypes bool) error {
-	out := tabwriter.NewWriter(w, 0, 8, 2, ' ', 0)
-	previousDir := ""
-	for i, f := range text.Escaped(files) {
-		dir := inputfs.Join(f.Path, "..")
-		if i == 0 || dir != previousDir {
-			if i > 0 {
-				fmt.Fprintln(out)
-			}
-			fmt.Fprintf(out, "%s\nFILE\tSTATE\tOFFSETS\tEPOCHS\tFROM\tTO\tBATCHES\tRECORDS\tSIZE\tTYPES\n", dir)
-			previousDir = dir
-		}
+// listColumns are the columns of the table of files.
+var listColumns = []table.Column{
+	{Heading: "FILE", IsElastic: true},
+	{Heading: "STATE"},
+	{Heading: "OFFSETS"},
+	{Heading: "EPOCHS"},
+	{Heading: "FROM", HideOrder: 3},
+	{Heading: "TO", HideOrder: 4},
+	{Heading: "BATCHES", HideOrder: 2},
+	{Heading: "RECORDS"},
+	{Heading: "SIZE"},
+	{Heading: "TYPES", HideOrder: 1, IsElastic: true},
+}
 
-		fmt.Fprintf(out, "%s\t%s\t%s\t%s\t%s\t%s\t%d\t%d\t%s\t%s\n",
-			path.Base(f.Path), f.State,
+// formatList returns a table of files for each directory, fitted to width. The files of a directory
+// must be adjacent in files.
+func formatList(files []*listing.Summary, allTypes bool, width int) string {
+	var tables []*table.Table
+	for _, f := range files {
+		title := text.Escape(inputfs.Join(f.Path, "..")) + "\n"
+		if len(tables) == 0 || tables[len(tables)-1].Title != title {
+			tables = append(tables, &table.Table{Title: title, Columns: listColumns})
+		}
+		tables[len(tables)-1].Add(path.Base(f.Path), f.State,
 			formatRange(f.FirstOffset, f.NextOffset-1), formatEpochs(f.Epochs),
 			formatTime(f.FirstTime), formatTime(f.LastTime),
 			f.Batches, f.Records, ByteSize(f.Size), formatTypeCounts(f.Types, allTypes))
 	}
-	return out.Flush()
+	return strings.Join(sliceutil.Map(tables, func(t *table.Table) string { return t.Fit(width) }), "\n")
 }
 
 // formatRange formats an inclusive range. A negative first means that the range is empty.

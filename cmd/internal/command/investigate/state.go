@@ -1,12 +1,9 @@
 package investigate
 
 import (
-	"bufio"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
@@ -14,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/inspect/shell"
 	"github.com/kraftctl/kraftctl/internal/encode"
+	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/source"
@@ -98,13 +96,11 @@ func printState(app *cli.App, img *image.Image, node *image.Node, nodePath strin
 		session := &shell.Session{Root: node, Dir: "/", ShowSecrets: showSecrets}
 		return session.Run(app.Out, "tree", "/")
 	case outputTable:
-		out := bufio.NewWriter(app.Out)
-		tab := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-		printLeaves(tab, nodePath, node, showSecrets)
-		if err := tab.Flush(); err != nil {
-			return err
-		}
-		return out.Flush()
+		var leaves table.Table
+		return leaves.Stream(app.Out, 0, func(add func(...any)) error {
+			addLeaves(add, nodePath, node, showSecrets)
+			return nil
+		})
 	default: // JSON or YAML, which need no text form
 		tree := treeEncoder{showSecrets: showSecrets}
 		report := map[string]any{
@@ -160,14 +156,14 @@ func missingPathHint(root *image.Node, path string) string {
 	return "the entries under " + ancestor + " are: " + strings.Join(names, ", ")
 }
 
-// printLeaves prints the path and the fields of each leaf at or below node.
-func printLeaves(out io.Writer, path string, node *image.Node, showSecrets bool) {
+// addLeaves adds a row with the path and the fields of each leaf at or below node.
+func addLeaves(add func(...any), path string, node *image.Node, showSecrets bool) {
 	for _, name := range node.Sorted() {
-		printLeaves(out, image.Join(path, name), node.Child(name), showSecrets)
+		addLeaves(add, image.Join(path, name), node.Child(name), showSecrets)
 	}
 	values := text.FormatEach(node.Fields(), func(f image.Field) string { return f.Line("=", showSecrets) })
 	if len(values) > 0 {
-		fmt.Fprintf(out, "%s\t%s\n", text.Escape(path), text.Escape(strings.Join(values, " ")))
+		add(path, strings.Join(values, " "))
 	}
 }
 

@@ -48,6 +48,10 @@ type column struct {
 	heading string // in a table
 	key     string // in a JSON object
 
+	// These fields apply if the table is too wide for the terminal; see [table.Column].
+	hideOrder int
+	isElastic bool
+
 	// wideOnly hides the column unless --output is wide, so that the default table fits
 	// in 120 columns.
 	wideOnly bool
@@ -194,13 +198,12 @@ func printRows(app *cli.App, img *image.Image, v *view, flags *viewFlags, rows r
 		return encode.Lines(app.Out, v.objects(rows))
 	}
 
-	layout := v.layout(app.Output, flags)
 	report := map[string]any{"version": 1, "view": v.name, "provenance": provenanceJSON(img), "rows": v.objects(rows)}
 	return app.Print(encode.Sorted(report), func(out io.Writer) error {
-		if layout.isComplete {
-			out = output.Highlighted(app.Out, app.LookupEnv)
+		if flags.needsCompleteValues(app.Output) {
+			return v.writeTable(output.Highlighted(app.Out, app.LookupEnv), 0, app.Output, flags, rows)
 		}
-		return writeView(out, v, layout, rows)
+		return v.writeTable(out, app.TableWidth(), app.Output, flags, rows)
 	})
 }
 

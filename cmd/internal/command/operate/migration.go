@@ -101,7 +101,7 @@ func runMigration(app *cli.App, args []string, o *migrationOptions) error {
 
 	renderer := app.VerboseRenderer()
 	renderer.MaxListed = progress.MaxListItems
-	err = app.Print(report, cli.Text(renderer.Sections(report.Sections())))
+	err = app.Print(report, cli.Text(renderer.Sections(report.Sections(app.TableWidth()))))
 	if err == nil && report.Valid() && len(report.NotChecked) > 0 {
 		return &cli.ExitError{Code: cli.ExitUsage}
 	}

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"text/tabwriter"
 	"text/template"
 	"time"
 
@@ -20,6 +19,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
@@ -139,7 +139,7 @@ func runStatus(app *cli.App, t *target) error {
 	if app.Output == outputOpenMetrics {
 		err = writeMetrics(app.Out, report)
 	} else {
-		err = app.Print(report, func(out io.Writer) error { return printStatus(out, app.VerboseRenderer(), report) })
+		err = app.Print(report, cli.Text(formatStatus(report, app.VerboseRenderer(), app.TableWidth())))
 	}
 	return cli.Verdict(err, len(report.Findings) == 0)
 }
@@ -176,29 +176,34 @@ func (t *target) findingPlace(cluster *remote.Cluster) finding.Place {
 	return finding.Place{File: remote.Scheme + cluster.Servers()[0]}
 }
 
-// printStatus writes the text form of a report.
-func printStatus(out io.Writer, renderer output.Renderer, report statusJSON) error {
+// formatStatus returns the text form of a report, with a table that is fitted to width.
+func formatStatus(report statusJSON, renderer output.Renderer, width int) string {
+	out := new(strings.Builder)
 	report.Status = text.Escaped(report.Status)
 	fmt.Fprintf(out, "Cluster  %s\n", cmp.Or(report.ClusterID, "(ID unknown)"))
 	fmt.Fprintf(out, "Leader   node %d, epoch %d, high watermark %d\n",
 		report.LeaderID, report.LeaderEpoch, report.HighWatermark)
 	fmt.Fprintf(out, "Voters   %d (fault tolerance: %d)\n\n", len(report.Voters), report.FaultTolerance)
 
-	if err := printReplicaTable(out, report.Status, nodestate.Table{Nodes: report.Nodes}); err != nil {
-		return err
-	}
+	out.WriteString(replicaTable(report.Status, nodestate.Table{Nodes: report.Nodes}).Fit(width))
 
 	if problems := renderer.Report(report.Report); problems != "" {
 		fmt.Fprintf(out, "\n%s\n", strings.TrimRight(problems, "\n"))
 	}
-	return nil
+	return out.String()
 }
 
-// printReplicaTable writes one row for each voter, followed by one for each observer.
-func printReplicaTable(out io.Writer, status *quorum.Status, states nodestate.Table) error {
-	const padding = 2
-	table := tabwriter.NewWriter(out, 0, 0, padding, ' ', 0)
-	fmt.Fprintln(table, "NODE\tROLE\tSTATE\tLAG\tLAST CONTACT\tDIRECTORY ID\tENDPOINTS")
+// replicaTable has one row for each voter, followed by one for each observer.
+func replicaTable(status *quorum.Status, states nodestate.Table) *table.Table {
+	replicas := &table.Table{Columns: []table.Column{
+		{Heading: "NODE"},
+		{Heading: "ROLE"},
+		{Heading: "STATE"},
+		{Heading: "LAG"},
+		{Heading: "LAST CONTACT"},
+		{Heading: "DIRECTORY ID", HideOrder: 1},
+		{Heading: "ENDPOINTS", IsElastic: true},
+	}}
 	for i, replica := range slices.Concat(status.Voters, status.Observers) {
 		isVoter := i < len(status.Voters)
 		var role string
@@ -215,10 +220,9 @@ func printReplicaTable(out io.Writer, status *quorum.Status, states nodestate.Ta
 		state := cmp.Or(states.Node(replica.ID).State, nodestate.Down)
 		directoryID := cmp.Or(replica.DirectoryID, "-")
 		endpoints := cmp.Or(strings.Join(replica.Endpoints, " "), "-")
-		fmt.Fprintf(table, "%d\t%s\t%s\t%d\t%s\t%s\t%s\n",
-			replica.ID, role, state, replica.Lag, formatAge(replica.FetchedAgo), directoryID, endpoints)
+		replicas.Add(replica.ID, role, state, replica.Lag, formatAge(replica.FetchedAgo), directoryID, endpoints)
 	}
-	return table.Flush()
+	return replicas
 }
 
 // formatAge formats an age in milliseconds. A negative age is unknown.

@@ -17,11 +17,8 @@ func TestStatusPrintsReportLikeOtherCommands(t *testing.T) {
 		Report: finding.NewReport([]finding.Finding{f}, []finding.Skipped{skipped}),
 	}
 
-	var out strings.Builder
-	if err := printStatus(&out, output.Renderer{}, report); err != nil {
-		t.Fatal(err)
-	}
-	if want := (output.Renderer{}).Report(report.Report); !strings.HasSuffix(out.String(), "\n\n"+want) {
-		t.Errorf("printStatus() wrote:\n%s\nwant it to end with:\n%s", &out, want)
+	got := formatStatus(report, output.Renderer{}, 0)
+	if want := (output.Renderer{}).Report(report.Report); !strings.HasSuffix(got, "\n\n"+want) {
+		t.Errorf("formatStatus() returned:\n%s\nwant it to end with:\n%s", got, want)
 	}
 }

@@ -209,7 +209,7 @@ func (o *statusOptions) print(
 	app *cli.App, previous, summary *status.Summary, doctor finding.Command, isLast bool,
 ) error {
 	writeOverview := func(out io.Writer) error {
-		return cli.Text(app.VerboseRenderer().Status(summary, app.Now(), doctor))(out)
+		return cli.Text(app.VerboseRenderer().Status(summary, app.Now(), doctor, app.TableWidth()))(out)
 	}
 
 	switch {

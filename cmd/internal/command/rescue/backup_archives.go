@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
@@ -16,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/archive"
 	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/rescue/backup"
 )
@@ -89,7 +89,7 @@ func runBackupLs(app *cli.App, paths []string, withReplicas bool) error {
 	}
 	endStep()
 
-	writeText := func(w io.Writer) error { return writeListedBackups(w, backups) }
+	writeText := func(w io.Writer) error { return writeListedBackups(w, backups, app.TableWidth()) }
 	if err := app.Print(listedBackupsReport(backups, addFailure), writeText); err != nil {
 		return err
 	}
@@ -120,13 +120,8 @@ func listedBackupsReport(backups []listedBackup, onError func(error)) encode.Mem
 	}
 }
 
-// writeListedBackups writes a summary and a table of files for each archive to w.
-func writeListedBackups(w io.Writer, backups []listedBackup) error {
-	const (
-		tabWidth = 8
-		padding  = 2
-	)
-	out := tabwriter.NewWriter(w, 0, tabWidth, padding, ' ', 0)
+// writeListedBackups writes a summary and a table of files for each archive to out.
+func writeListedBackups(out io.Writer, backups []listedBackup, width int) error {
 	for i, listed := range backups {
 		if i > 0 {
 			fmt.Fprintln(out)
@@ -141,14 +136,20 @@ func writeListedBackups(w io.Writer, backups []listedBackup) error {
 			}
 		}
 
-		fmt.Fprintf(out, "FILE\tMODE\tMODIFIED\tSIZE\tSHA-256\n")
-		for _, f := range text.Escaped(listed.Files) {
-			fmt.Fprintf(out, "%s\t%s\t%s\t%s\t%s\n", f.Name, f.Mode, f.Modified, investigate.ByteSize(f.Size), f.SHA256)
+		files := table.Table{Columns: []table.Column{
+			{Heading: "FILE", IsElastic: true},
+			{Heading: "MODE", HideOrder: 2},
+			{Heading: "MODIFIED"},
+			{Heading: "SIZE"},
+			{Heading: "SHA-256", HideOrder: 1},
+		}}
+		for _, f := range listed.Files {
+			files.Add(f.Name, f.Mode, f.Modified, investigate.ByteSize(f.Size), f.SHA256)
 		}
-		if err := out.Flush(); err != nil {
+		if _, err := io.WriteString(out, files.Fit(width)); err != nil {
 			return err
 		}
-		if err := listed.replicas.writeTable(w); err != nil {
+		if err := listed.replicas.writeTable(out, width); err != nil {
 			return err
 		}
 	}

@@ -3,19 +3,16 @@
 package rescue
 
 import (
-	"bufio"
 	"fmt"
 	"io"
-	"strconv"
 	"time"
-	"unicode/utf8"
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/investigate"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/archive"
-	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -115,50 +112,19 @@ func describeDefects(replica *collect.Replica) []string {
 	return notes
 }
 
-// replicaRow is a row in the table of replicas.
-type replicaRow [6]string
-
-// row returns the cells of a replica in the table.
-func (r listedReplica) row() replicaRow {
-	return replicaRow{
-		text.Escape(r.Directory), text.Escape(r.Name), r.TopicID.String(),
-		strconv.FormatInt(r.EndOffset, 10), strconv.FormatInt(r.HighWatermark, 10), investigate.ByteSize(r.Bytes),
-	}
-}
-
-// writeTable writes a table of the replicas, or nothing if there are none. It visits the replicas
-// twice, because a tabwriter would keep all rows in memory to align them.
-func (s storedReplicas) writeTable(w io.Writer) error {
-	headings := replicaRow{"DIRECTORY", "PARTITION", "TOPIC ID", "END OFFSET", "HIGH WATERMARK", "SIZE"}
-	const lastColumn = len(headings) - 1
-
-	var widths [lastColumn]int
-	measure := func(row replicaRow) {
-		for i := range widths {
-			widths[i] = max(widths[i], utf8.RuneCountInString(row[i]))
-		}
-	}
-	measure(headings)
-	isEmpty := true
-	err := s.forEach(func(replica listedReplica) {
-		measure(replica.row())
-		isEmpty = false
+// writeTable writes a table of the replicas that is fitted to width, or nothing if there are none.
+func (s storedReplicas) writeTable(out io.Writer, width int) error {
+	replicas := table.Table{Title: "\n", Columns: []table.Column{
+		{Heading: "DIRECTORY"},
+		{Heading: "PARTITION"},
+		{Heading: "TOPIC ID", HideOrder: 1},
+		{Heading: "END OFFSET"},
+		{Heading: "HIGH WATERMARK"},
+		{Heading: "SIZE"},
+	}}
+	return replicas.Stream(out, width, func(add func(...any)) error {
+		return s.forEach(func(r listedReplica) {
+			add(r.Directory, r.Name, r.TopicID, r.EndOffset, r.HighWatermark, investigate.ByteSize(r.Bytes))
+		})
 	})
-	if err != nil || isEmpty {
-		return err
-	}
-
-	out := bufio.NewWriter(w) // retains the first write error for Flush
-	write := func(row replicaRow) {
-		for i, width := range widths {
-			fmt.Fprintf(out, "%-*s  ", width, row[i])
-		}
-		fmt.Fprintln(out, row[lastColumn])
-	}
-	fmt.Fprintln(out)
-	write(headings)
-	if err := s.forEach(func(replica listedReplica) { write(replica.row()) }); err != nil {
-		return err
-	}
-	return out.Flush()
 }

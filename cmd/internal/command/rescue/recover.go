@@ -291,7 +291,7 @@ func printPlan(app *cli.App, plan *recovery.Plan, given recovery.Consent) error 
 	var report string
 	switch missing := recovery.MissingInputText(plan, given); {
 	case app.IsVerbose():
-		report = recovery.VerboseText(plan) + steps + ending + "\n"
+		report = recovery.VerboseText(plan, app.TableWidth()) + steps + ending + "\n"
 	case missing != "":
 		report = missing + steps
 	default:

@@ -4,10 +4,11 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/identity"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -16,67 +17,64 @@ import (
 
 // writeLogDirs writes the text form of the reports, separated by blank lines.
 func writeLogDirs(out io.Writer, reports []*logDirReport) error {
-	tab := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	for i, r := range text.Escaped(reports) {
-		if i > 0 {
-			fmt.Fprintln(tab)
-		}
-		r.writeText(tab)
-	}
-	return tab.Flush()
+	blocks := sliceutil.Map(reports, func(r *logDirReport) string {
+		properties := &table.Table{Indent: "  "}
+		r.addProperties(properties)
+		return text.Escape(r.Directory) + "\n" + properties.String()
+	})
+	_, err := io.WriteString(out, strings.Join(blocks, "\n"))
+	return err
 }
 
-// writeText writes the directory, and a tab-separated line for each property that is known.
-func (r *logDirReport) writeText(out io.Writer) {
-	fmt.Fprintln(out, r.Directory)
-
+// addProperties adds a row for each property of the directory that is known.
+func (r *logDirReport) addProperties(t *table.Table) {
 	if r.NodeID != nil {
 		node := fmt.Sprint(*r.NodeID)
 		if len(r.Roles) > 0 {
 			node += ", " + strings.Join(r.Roles, " and ")
 		}
-		writeProperty(out, "node", node)
+		addProperty(t, "node", node)
 	}
 	if r.ClusterID != nil {
-		writeProperty(out, "cluster", identity.ShowClusterID(*r.ClusterID))
+		addProperty(t, "cluster", identity.ShowClusterID(*r.ClusterID))
 	}
-	writeProperty(out, "directory ID", r.DirectoryID)
+	addProperty(t, "directory ID", r.DirectoryID)
 	if r.Metadata != "" {
-		writeProperty(out, "metadata.version", fmt.Sprintf("%s (Kafka %s)", r.Metadata, r.Releases))
+		addProperty(t, "metadata.version", fmt.Sprintf("%s (Kafka %s)", r.Metadata, r.Releases))
 	}
-	writeProperty(out, "features", strings.Join(featureTexts(r.Features), ", "))
+	addProperty(t, "features", strings.Join(featureTexts(r.Features), ", "))
 
 	if r.Log != nil {
-		r.Log.writeText(out)
+		r.Log.addProperties(t)
 	}
 
 	for _, note := range r.Notes {
-		writeProperty(out, "note", note)
+		addProperty(t, "note", note)
 	}
 }
 
-// writeText writes the lines about the segments, the snapshots and the last record.
-func (e *logExtent) writeText(out io.Writer) {
+// addProperties adds the rows about the segments, the snapshots and the last record.
+func (e *logExtent) addProperties(t *table.Table) {
 	if e.Segments > 0 {
 		records := "no records"
 		if e.EndOffset > e.FirstOffset {
 			records = fmt.Sprintf("offsets %d to %d", e.FirstOffset, e.EndOffset-1)
 		}
-		writeProperty(out, "log", records+" in "+text.Count(e.Segments, "segment"))
+		addProperty(t, "log", records+" in "+text.Count(e.Segments, "segment"))
 	}
 	if e.Snapshots > 0 {
 		snapshots := fmt.Sprintf("%d (the newest has end offset %d)", e.Snapshots, e.NewestSnapshot)
-		writeProperty(out, "snapshots", snapshots)
+		addProperty(t, "snapshots", snapshots)
 	}
 	if e.LastTime != "" {
-		writeProperty(out, "last record", fmt.Sprintf("%s, epoch %d", e.LastTime, e.LastEpoch))
+		addProperty(t, "last record", fmt.Sprintf("%s, epoch %d", e.LastTime, e.LastEpoch))
 	}
 }
 
-// writeProperty writes an indented line with a name and a value, unless value is empty.
-func writeProperty(out io.Writer, name, value string) {
+// addProperty adds a row with a name and a value, unless value is empty.
+func addProperty(t *table.Table, name, value string) {
 	if value != "" {
-		fmt.Fprintf(out, "  %s\t%s\n", name, value)
+		t.Add(name, value)
 	}
 }
 
