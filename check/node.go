@@ -4,7 +4,6 @@ import (
 	"iter"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -284,7 +284,7 @@ func (n *Node) LocalPartitions(metadata *image.Image) iter.Seq2[*image.Topic, im
 
 // PartitionName returns the name of a partition in the form TOPIC-PARTITION.
 func PartitionName(topic *image.Topic, partition *image.Partition) string {
-	return topic.Name + "-" + strconv.Itoa(int(partition.ID))
+	return metadata.PartitionName(topic.Name, partition.ID)
 }
 
 // replacedStores returns the keystores and truststores that dynamic configs make a broker

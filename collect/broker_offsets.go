@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
@@ -77,24 +78,24 @@ func (b *Brokers) Close() {
 }
 
 // PartitionOffsets holds one offset for each of some partitions.
-type PartitionOffsets = map[remote.TopicPartition]int64
+type PartitionOffsets = map[metadata.TopicPartition]int64
 
 // EndOffsets asks the leaders of partitions for their log end offsets.
-func (b *Brokers) EndOffsets(partitions []remote.TopicPartition) (PartitionOffsets, *Reason) {
+func (b *Brokers) EndOffsets(partitions []metadata.TopicPartition) (PartitionOffsets, *Reason) {
 	return b.queryLeaders(partitions, (*remote.Cluster).LogEndOffsets)
 }
 
 // StartOffsets asks the leaders of partitions for their log start offsets.
-func (b *Brokers) StartOffsets(partitions []remote.TopicPartition) (PartitionOffsets, *Reason) {
+func (b *Brokers) StartOffsets(partitions []metadata.TopicPartition) (PartitionOffsets, *Reason) {
 	return b.queryLeaders(partitions, (*remote.Cluster).LogStartOffsets)
 }
 
 // queryLeaders omits the partitions that do not exist or have no leader.
 func (b *Brokers) queryLeaders(
-	partitions []remote.TopicPartition,
-	list func(*remote.Cluster, context.Context, string, int32, []remote.TopicPartition) (PartitionOffsets, error),
+	partitions []metadata.TopicPartition,
+	list func(*remote.Cluster, context.Context, string, int32, []metadata.TopicPartition) (PartitionOffsets, error),
 ) (PartitionOffsets, *Reason) {
-	byLeader := map[int32][]remote.TopicPartition{}
+	byLeader := map[int32][]metadata.TopicPartition{}
 	for _, name := range partitions {
 		if partition, exists := b.state.Topics.ByName(name.Topic).Partition(name.Partition); exists {
 			byLeader[partition.Leader] = append(byLeader[partition.Leader], name)
@@ -142,7 +143,7 @@ func (b *Brokers) GroupOffsets(limit int) ([]remote.GroupOffset, *Reason) {
 
 	// The ends are read last. Otherwise, a group that keeps up with its producers would seem to be ahead.
 	partitions := sliceutil.Map(committed, remote.GroupOffset.TopicPartition)
-	slices.SortFunc(partitions, comparePartitions)
+	slices.SortFunc(partitions, metadata.TopicPartition.Compare)
 	ends, endsFailure := b.EndOffsets(slices.Compact(partitions))
 
 	var compared []remote.GroupOffset

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/source"
 )
@@ -64,8 +65,8 @@ type brokerTarget struct {
 	broker *image.Broker
 	conn   *remote.Cluster // nil if the broker has not answered
 
-	led    []remote.TopicPartition // the partitions that the broker leads
-	moving []remote.TopicPartition // the broker's partitions that are being reassigned
+	led    []metadata.TopicPartition // the partitions that the broker leads
+	moving []metadata.TopicPartition // the broker's partitions that are being reassigned
 
 	coordinatesGroups bool // the broker leads a partition of __consumer_offsets
 }
@@ -173,9 +174,9 @@ func (c *clusterInputs) brokerTargets(isSelected brokerFilter) []*brokerTarget {
 
 // assignPartitions sets the led and moving partitions of the targets, which are keyed by
 // broker ID.
-func assignPartitions(byID map[int32]*brokerTarget, metadata *image.Image) {
-	for topic, partition := range metadata.Topics.All() {
-		name := remote.TopicPartition{Topic: topic.Name, Partition: partition.ID}
+func assignPartitions(byID map[int32]*brokerTarget, state *image.Image) {
+	for topic, partition := range state.Topics.All() {
+		name := metadata.TopicPartition{Topic: topic.Name, Partition: partition.ID}
 		if leader := byID[partition.Leader]; leader != nil {
 			leader.led = append(leader.led, name)
 			leader.coordinatesGroups = leader.coordinatesGroups || topic.Name == coordinator.OffsetsTopic

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
@@ -31,8 +32,8 @@ func IsNearlyFull(dir remote.LogDir) bool {
 }
 
 // queryLogDirs sets [BrokerProbe.LogDirs].
-func (t *brokerTarget) queryLogDirs(metadata *image.Image) {
-	slices.SortFunc(t.moving, comparePartitions)
+func (t *brokerTarget) queryLogDirs(state *image.Image) {
+	slices.SortFunc(t.moving, metadata.TopicPartition.Compare)
 	partitions := t.moving[:min(maxSizedReplicas, len(t.moving))]
 	dirs, err := t.conn.LogDirs(context.Background(), t.Address, partitions)
 	if err != nil {
@@ -46,9 +47,9 @@ func (t *brokerTarget) queryLogDirs(metadata *image.Image) {
 
 	// For a nearly full disk, the sizes of the other replicas are requested too. They only
 	// improve the advice, so a failure does not matter.
-	for topic, partition := range metadata.Topics.All() {
+	for topic, partition := range state.Topics.All() {
 		if len(partition.Adding) == 0 && slices.Contains(partition.Replicas, t.NodeID) {
-			partitions = append(partitions, remote.TopicPartition{Topic: topic.Name, Partition: partition.ID})
+			partitions = append(partitions, metadata.TopicPartition{Topic: topic.Name, Partition: partition.ID})
 		}
 	}
 	partitions = partitions[:min(maxSizedReplicasWhenFull, len(partitions))]
@@ -57,17 +58,13 @@ func (t *brokerTarget) queryLogDirs(metadata *image.Image) {
 	}
 }
 
-func comparePartitions(a, b remote.TopicPartition) int {
-	return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
-}
-
 // queryOpenTransactions sets [BrokerProbe.OpenTransactions] for at most limit partitions.
 // It first compares offsets, because a partition can have any number of producers, and
 // most partitions have no open transaction.
 func (t *brokerTarget) queryOpenTransactions(limit int, now time.Time) {
 	ctx := context.Background()
 	if len(t.led) > limit {
-		slices.SortFunc(t.led, comparePartitions)
+		slices.SortFunc(t.led, metadata.TopicPartition.Compare)
 		t.led = t.led[:limit]
 		t.TransactionsFailure = limitReason(limit, "partitions on each broker of this cluster")
 	}
@@ -83,8 +80,8 @@ func (t *brokerTarget) queryOpenTransactions(limit int, now time.Time) {
 	}
 
 	// The largest gaps come first, so that the limit drops the smallest ones.
-	unstable := slices.SortedFunc(maps.Keys(gaps), func(a, b remote.TopicPartition) int {
-		return cmp.Or(cmp.Compare(gaps[b], gaps[a]), comparePartitions(a, b))
+	unstable := slices.SortedFunc(maps.Keys(gaps), func(a, b metadata.TopicPartition) int {
+		return cmp.Or(cmp.Compare(gaps[b], gaps[a]), a.Compare(b))
 	})
 	if len(unstable) > maxUnstablePartitions {
 		unstable = unstable[:maxUnstablePartitions]
@@ -99,7 +96,7 @@ func (t *brokerTarget) queryOpenTransactions(limit int, now time.Time) {
 		return now.Sub(time.UnixMilli(transaction.LastTimestamp)).Abs() < recentWrite
 	})
 	slices.SortFunc(t.OpenTransactions, func(a, b remote.OpenTransaction) int {
-		byPartition := comparePartitions(a.TopicPartition(), b.TopicPartition())
+		byPartition := a.TopicPartition().Compare(b.TopicPartition())
 		return cmp.Or(byPartition, cmp.Compare(a.StartOffset, b.StartOffset))
 	})
 }
@@ -121,9 +118,9 @@ func (t *brokerTarget) queryCoordinator(producerIDs []int64) {
 // queryMaxTimestamps sets [BrokerProbe.MaxTimestamps]. A producer usually writes to all partitions
 // of a topic, so one of them is enough. Kafka itself sets the timestamps of its internal topics.
 func (t *brokerTarget) queryMaxTimestamps() {
-	sample := slices.SortedFunc(slices.Values(t.led), comparePartitions)
-	sample = slices.CompactFunc(sample, func(a, b remote.TopicPartition) bool { return a.Topic == b.Topic })
-	sample = slices.DeleteFunc(sample, func(p remote.TopicPartition) bool { return strings.HasPrefix(p.Topic, "__") })
+	sample := slices.SortedFunc(slices.Values(t.led), metadata.TopicPartition.Compare)
+	sample = slices.CompactFunc(sample, func(a, b metadata.TopicPartition) bool { return a.Topic == b.Topic })
+	sample = slices.DeleteFunc(sample, func(p metadata.TopicPartition) bool { return strings.HasPrefix(p.Topic, "__") })
 	if len(sample) == 0 {
 		return
 	}

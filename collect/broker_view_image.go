@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
@@ -60,7 +61,7 @@ func (s *BrokerState) readImage(ctx context.Context, conn *remote.Cluster, detai
 	}
 
 	// Like DescribeQuorum, this request needs an active controller and Describe on the cluster.
-	var moves map[remote.TopicPartition]remote.Reassignment
+	var moves map[metadata.TopicPartition]remote.Reassignment
 	s.ReassignmentsFailure = &Reason{Cause: s.Quorum.Reason.Cause, Message: noControllerQueried}
 	if s.Quorum.Known() {
 		s.addQuorum()
@@ -68,7 +69,7 @@ func (s *BrokerState) readImage(ctx context.Context, conn *remote.Cluster, detai
 		s.ReassignmentsFailure = failureOf(err)
 	}
 
-	var eligible map[remote.TopicPartition]remote.EligibleLeaders
+	var eligible map[metadata.TopicPartition]remote.EligibleLeaders
 	if detail >= withELR && s.Image.Features[elrFeature] > 0 {
 		eligible, err = conn.EligibleLeaders(ctx, s.Server, topicsWithShrunkISR(listed.Topics))
 		s.ELRFailure = failureOf(err)
@@ -141,7 +142,7 @@ func topicsWithShrunkISR(topics []kmsg.MetadataResponseTopic) []string {
 // addTopics adds the topics of a Metadata response, and the brokers that only their replicas name.
 func (s *BrokerState) addTopics(
 	topics []kmsg.MetadataResponseTopic,
-	moves map[remote.TopicPartition]remote.Reassignment, eligible map[remote.TopicPartition]remote.EligibleLeaders,
+	moves map[metadata.TopicPartition]remote.Reassignment, eligible map[metadata.TopicPartition]remote.EligibleLeaders,
 ) {
 	added := &s.Image.Topics
 	var partitions []image.Partition
@@ -154,7 +155,7 @@ func (s *BrokerState) addTopics(
 
 		partitions = partitions[:0]
 		for _, p := range topic.Partitions {
-			name := remote.TopicPartition{Topic: *topic.Topic, Partition: p.Partition}
+			name := metadata.TopicPartition{Topic: *topic.Topic, Partition: p.Partition}
 			partitions = append(partitions, image.Partition{
 				ID:           p.Partition,
 				Leader:       p.Leader,

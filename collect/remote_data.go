@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // The settings that enable tiered storage.
@@ -43,18 +44,12 @@ func HasRemoteStorageEnabled(metadata *image.Image, topic string) bool {
 type RemoteStorage struct {
 	metadata *image.Image // may be nil
 
-	listed       map[topicPartition]coordinator.RemotePartition // from __remote_log_metadata
-	checkpointed map[topicPartition]checkpointedStart
+	listed       map[metadata.TopicIDPartition]coordinator.RemotePartition // from __remote_log_metadata
+	checkpointed map[metadata.TopicIDPartition]checkpointedStart
 	unclassified map[clusterid.ID]bool // see Tiering.UnclassifiedTopics
 
 	isInUse        bool // something other than a checkpoint shows that the cluster uses tiered storage
 	hasAllCatalogs bool // every partition of __remote_log_metadata was read completely
-}
-
-// topicPartition identifies a partition.
-type topicPartition struct {
-	topic  clusterid.ID
-	number int32
 }
 
 // checkpointedStart is a [TieredReplica] and the reliability of its checkpoint.
@@ -65,11 +60,11 @@ type checkpointedStart struct {
 
 // NewRemoteStorage indexes the evidence in the metadata, which may be nil, and in the log
 // directories of any number of brokers. It performs no I/O, and accepts spilled directories.
-func NewRemoteStorage(metadata *image.Image, dirs []*Directory) *RemoteStorage {
+func NewRemoteStorage(state *image.Image, dirs []*Directory) *RemoteStorage {
 	s := &RemoteStorage{
-		metadata:     metadata,
-		listed:       map[topicPartition]coordinator.RemotePartition{},
-		checkpointed: map[topicPartition]checkpointedStart{},
+		metadata:     state,
+		listed:       map[metadata.TopicIDPartition]coordinator.RemotePartition{},
+		checkpointed: map[metadata.TopicIDPartition]checkpointedStart{},
 		unclassified: map[clusterid.ID]bool{},
 	}
 
@@ -99,7 +94,7 @@ func NewRemoteStorage(metadata *image.Image, dirs []*Directory) *RemoteStorage {
 // addCheckpoint keeps the most informative checkpoint of each partition: a current one, and
 // among equals the one with the most records that are not on its broker's disk.
 func (s *RemoteStorage) addCheckpoint(start checkpointedStart) {
-	id := topicPartition{topic: start.TopicID, number: start.Partition}
+	id := metadata.TopicIDPartition{TopicID: start.TopicID, Partition: start.Partition}
 	other, exists := s.checkpointed[id]
 	isBetter := start.isCurrent
 	if start.isCurrent == other.isCurrent {
@@ -139,7 +134,8 @@ func (s *RemoteStorage) addCatalogs(catalogs map[int32][]SegmentCatalog) {
 				continue
 			}
 			for _, partition := range replica.Partitions {
-				s.listed[topicPartition{topic: partition.TopicID, number: partition.Partition}] = partition
+				id := metadata.TopicIDPartition{TopicID: partition.TopicID, Partition: partition.Partition}
+				s.listed[id] = partition
 			}
 		}
 	}
@@ -163,7 +159,7 @@ func (s *RemoteStorage) HasData(topicID clusterid.ID, partition int32) Fact[bool
 	if s.metadata != nil {
 		topic = s.metadata.Topics.ByID(topicID)
 	}
-	id := topicPartition{topic: topicID, number: partition}
+	id := metadata.TopicIDPartition{TopicID: topicID, Partition: partition}
 	_, isListed := s.listed[id]
 	start, isCheckpointed := s.checkpointed[id]
 
@@ -204,7 +200,7 @@ func (s *RemoteStorage) HasDiskEvidence() bool {
 // __remote_log_metadata lists. Kafka's default metadata manager cannot find such segments.
 // The result is meaningful only after [Directory.ReadSegmentCatalogs].
 func (s *RemoteStorage) HasUnlistedData(topicID clusterid.ID, partition int32) bool {
-	id := topicPartition{topic: topicID, number: partition}
+	id := metadata.TopicIDPartition{TopicID: topicID, Partition: partition}
 	start := s.checkpointed[id]
 	listed, isListed := s.listed[id]
 	switch {

@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
@@ -25,12 +25,7 @@ type toolPartition struct {
 }
 
 func (p toolPartition) String() string {
-	return p.Topic + "-" + strconv.Itoa(int(p.Partition))
-}
-
-// partitionName returns the name of a partition, such as "orders-0".
-func partitionName(topic *image.Topic, partition *image.Partition) string {
-	return toolPartition{Topic: topic.Name, Partition: partition.ID}.String()
+	return metadata.PartitionName(p.Topic, p.Partition)
 }
 
 // selectPartitions returns the partitions for which include is true. It considers only

@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // Erasure describes the partitions that a broker would erase if it started without their
@@ -49,7 +50,7 @@ func (c Cluster) PredictErasure(
 	var electable []toolPartition // the erased partitions that have a replica on a running peer
 	peers := map[int32]bool{}     // the other brokers with a replica of an erased partition
 	for topic, partition := range c.Metadata.Topics.WithPlacement(isReplicatedOnBroker) {
-		name := partitionName(topic, &partition)
+		name := metadata.PartitionName(topic.Name, partition.ID)
 		if !mayBeLastInSync(broker, &partition, isUnsettled) || !isLost(&partition, name) || c.isDiskless(topic.Name) {
 			continue
 		}

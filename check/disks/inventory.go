@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -49,7 +50,7 @@ func TakeInventories(dirs []*collect.Directory, metadata *image.Image, diskless 
 
 // findMissing returns the value of [Inventory.Missing] for each directory that has one.
 func findMissing(
-	dirs []*collect.Directory, index *collect.ReplicaIndex, metadata *image.Image, diskless []string,
+	dirs []*collect.Directory, index *collect.ReplicaIndex, state *image.Image, diskless []string,
 ) map[*collect.Directory][]string {
 	usable := sliceutil.Filter(dirs, func(dir *collect.Directory) bool { return CheckComparable(dir) == nil })
 	isOnBroker := func(placement *image.Partition) bool {
@@ -59,14 +60,14 @@ func findMissing(
 	}
 
 	missing := map[*collect.Directory][]string{}
-	for topic, partition := range metadata.Topics.WithPlacement(isOnBroker) {
+	for topic, partition := range state.Topics.WithPlacement(isOnBroker) {
 		// A broker serves a replica from whichever directory has it (seen on 4.3.1).
-		name := partitionName(topic, &partition)
+		name := metadata.PartitionName(topic.Name, partition.ID)
 		if _, isDiskless := slices.BinarySearch(diskless, topic.Name); isDiskless || index.Contains(name) {
 			continue
 		}
 		for _, dir := range usable {
-			if isAssignedTo(dir, &partition, metadata) {
+			if isAssignedTo(dir, &partition, state) {
 				missing[dir] = append(missing[dir], name)
 			}
 		}
@@ -120,13 +121,13 @@ type OfflinePartition struct {
 }
 
 // FindOfflinePartitions returns the partitions without a leader that have a replica in dirs.
-func FindOfflinePartitions(dirs []*collect.Directory, metadata *image.Image) []OfflinePartition {
+func FindOfflinePartitions(dirs []*collect.Directory, state *image.Image) []OfflinePartition {
 	offline := []OfflinePartition{}
-	for topic, partition := range metadata.Topics.Unsettled() {
+	for topic, partition := range state.Topics.Unsettled() {
 		if !partition.Offline() {
 			continue
 		}
-		name := partitionName(topic, &partition)
+		name := metadata.PartitionName(topic.Name, partition.ID)
 		if ends := RankReplicas(dirs, name, partition.Replicas); len(ends) > 0 {
 			offline = append(offline, OfflinePartition{Partition: name, InSync: partition.InSync(), Replicas: ends})
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 var brokerDown = finding.Register(finding.Rule{
@@ -68,7 +69,7 @@ type brokerHealth struct {
 	affectedByBroker map[int32][]*impact.Partition
 	// listed records the affected partitions that a finding has named, so that
 	// reportUnavailablePartitions does not repeat them.
-	listed map[partitionID]bool
+	listed map[metadata.TopicPartition]bool
 
 	// unavailableReplicas are the partitions of each broker that is fenced or not registered.
 	unavailableReplicas map[int32][]string
@@ -78,8 +79,8 @@ type brokerHealth struct {
 }
 
 // newBrokerHealth finds the affected partitions.
-func newBrokerHealth(p *check.Pass, metadata *image.Image, source finding.Place) *brokerHealth {
-	model := impact.Cluster{State: metadata, Defaults: map[string]string{}}
+func newBrokerHealth(p *check.Pass, state *image.Image, source finding.Place) *brokerHealth {
+	model := impact.Cluster{State: state, Defaults: map[string]string{}}
 	if view := p.Cluster.BrokerView; view != nil {
 		maps.Copy(model.Defaults, view.TopicDefaults)
 	}
@@ -88,14 +89,14 @@ func newBrokerHealth(p *check.Pass, metadata *image.Image, source finding.Place)
 	}
 
 	return &brokerHealth{
-		metadata:            metadata,
+		metadata:            state,
 		source:              source,
-		advice:              p.AdviceBasis(metadata, !p.Cluster.StoredMetadata.Known()),
+		advice:              p.AdviceBasis(state, !p.Cluster.StoredMetadata.Known()),
 		view:                p.Cluster.BrokerView,
 		states:              nodeStates(p),
 		affected:            affectedPartitions(model),
-		listed:              map[partitionID]bool{},
-		unavailableReplicas: partitionsOnUnavailableBrokers(metadata),
+		listed:              map[metadata.TopicPartition]bool{},
+		unavailableReplicas: partitionsOnUnavailableBrokers(state),
 	}
 }
 
@@ -134,7 +135,7 @@ func indexByBroker(partitions []impact.Partition, metadata *image.Image) map[int
 // adds them to h.listed.
 func (h *brokerHealth) withListedPartitions(f finding.Finding, partitions []impact.Partition) finding.Finding {
 	for _, partition := range partitions {
-		h.listed[idOf(partition)] = true
+		h.listed[partition.TopicPartition()] = true
 	}
 	f.AddTopics(topicsOf(partitions)...)
 	return f.WithEvidence(describeEffects(partitions)...)
@@ -266,7 +267,7 @@ func describeEffects(partitions []impact.Partition) []string {
 		var names []string
 		for _, partition := range partitions {
 			if partition.Effect == row.effect {
-				names = append(names, fmt.Sprintf("%s-%d", partition.Topic, partition.Partition))
+				names = append(names, partition.TopicPartition().String())
 			}
 		}
 		if len(names) > 0 {

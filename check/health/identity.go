@@ -16,6 +16,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
@@ -145,7 +146,7 @@ func checkAbandonedReplicas(p *check.Pass) {
 		for _, r := range replicas {
 			topic := state.Topics.ByID(r.TopicID).Name
 			topics = append(topics, topic)
-			partitions = append(partitions, fmt.Sprintf("%s-%d", topic, r.Partition))
+			partitions = append(partitions, metadata.PartitionName(topic, r.Partition))
 		}
 
 		last := replicas[len(replicas)-1]

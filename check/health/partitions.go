@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 var brokerUnregistered = finding.Register(finding.Rule{
@@ -111,7 +112,7 @@ func unregisteredBrokerFinding(p *check.Pass, health *brokerHealth, id int32) fi
 func reportUnavailablePartitions(p *check.Pass, health *brokerHealth) {
 	var offline, belowMinISR []impact.Partition
 	for _, partition := range health.affected {
-		if health.listed[idOf(partition)] {
+		if health.listed[partition.TopicPartition()] {
 			continue
 		}
 		switch partition.Effect {
@@ -178,7 +179,7 @@ func offlinePartitionsFinding(health *brokerHealth, offline []impact.Partition) 
 // can elect cleanly, and the sorted IDs of the brokers that have those replicas.
 func splitByCandidates(metadata *image.Image, offline []impact.Partition) (with, without []string, candidates []int32) {
 	for _, listed := range offline {
-		name := fmt.Sprintf("%s-%d", listed.Topic, listed.Partition)
+		name := listed.TopicPartition().String()
 		partition, _ := metadata.Topics.ByName(listed.Topic).Partition(listed.Partition)
 		if brokers := partition.Candidates(); len(brokers) > 0 {
 			with = append(with, name)
@@ -193,47 +194,37 @@ func splitByCandidates(metadata *image.Image, offline []impact.Partition) (with,
 
 func listPartitions(partitions []impact.Partition) string {
 	names := text.FormatEach(partitions, func(partition impact.Partition) string {
-		return fmt.Sprintf("%s-%d", partition.Topic, partition.Partition)
+		return partition.TopicPartition().String()
 	})
 	return "affected: " + text.JoinFirstTen(names)
-}
-
-// partitionID identifies a partition.
-type partitionID struct {
-	topic string
-	index int32
-}
-
-func idOf(partition impact.Partition) partitionID {
-	return partitionID{topic: partition.Topic, index: partition.Partition}
 }
 
 // affectedPartitions is like [impact.Cluster.AffectedPartitions], except that a partition
 // without a leader counts as offline even if the controller could elect one.
 func affectedPartitions(model impact.Cluster) []impact.Partition {
 	predicted := model.AffectedPartitions()
-	isPredictedOffline := map[partitionID]bool{}
+	isPredictedOffline := map[metadata.TopicPartition]bool{}
 	for _, partition := range predicted {
 		if partition.Effect == impact.Offline {
-			isPredictedOffline[idOf(partition)] = true
+			isPredictedOffline[partition.TopicPartition()] = true
 		}
 	}
 
 	// Find the partitions without a leader for which the model predicts a milder effect.
 	var leaderless []impact.Partition
-	isLeaderless := map[partitionID]bool{}
+	isLeaderless := map[metadata.TopicPartition]bool{}
 	for topic, partition := range model.State.Topics.Unsettled() {
-		id := partitionID{topic: topic.Name, index: partition.ID}
+		id := metadata.TopicPartition{Topic: topic.Name, Partition: partition.ID}
 		if partition.Offline() && !isPredictedOffline[id] {
 			isLeaderless[id] = true
-			offline := impact.Partition{Topic: id.topic, Partition: id.index, Effect: impact.Offline}
+			offline := impact.Partition{Topic: id.Topic, Partition: id.Partition, Effect: impact.Offline}
 			leaderless = append(leaderless, offline)
 		}
 	}
 
 	// Replace the milder entries. The result is sorted by effect, so offline partitions go first.
 	predicted = slices.DeleteFunc(predicted, func(partition impact.Partition) bool {
-		return isLeaderless[idOf(partition)]
+		return isLeaderless[partition.TopicPartition()]
 	})
 	return append(leaderless, predicted...)
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 var stalledReassignment = finding.Register(finding.Rule{
@@ -111,7 +111,7 @@ func checkReassignments(p *check.Pass) {
 
 // sizesByBroker holds the size in bytes of each replica, by broker ID. It has an entry for
 // each broker that has reported its log directories.
-type sizesByBroker map[int32]map[remote.TopicPartition]int64
+type sizesByBroker map[int32]map[metadata.TopicPartition]int64
 
 // replicaSizes returns the size in bytes of each replica that the brokers have reported.
 func replicaSizes(probes []*collect.BrokerProbe) sizesByBroker {
@@ -120,10 +120,10 @@ func replicaSizes(probes []*collect.BrokerProbe) sizesByBroker {
 		if !probe.LogDirs.Known() {
 			continue
 		}
-		sizes[probe.NodeID] = map[remote.TopicPartition]int64{}
+		sizes[probe.NodeID] = map[metadata.TopicPartition]int64{}
 		for _, dir := range probe.LogDirs.Value {
 			for _, replica := range dir.Replicas {
-				name := remote.TopicPartition{Topic: replica.Topic, Partition: replica.Partition}
+				name := metadata.TopicPartition{Topic: replica.Topic, Partition: replica.Partition}
 				sizes[probe.NodeID][name] = replica.Bytes
 			}
 		}
@@ -134,10 +134,10 @@ func replicaSizes(probes []*collect.BrokerProbe) sizesByBroker {
 // findIncomingMoves sums up the moving replicas by the broker that receives them. A single
 // replica cannot be judged, because it may be waiting while the broker copies others.
 // before and after are the sizes from the two queries.
-func findIncomingMoves(metadata *image.Image, before, after sizesByBroker) map[int32]*incomingMove {
+func findIncomingMoves(state *image.Image, before, after sizesByBroker) map[int32]*incomingMove {
 	moves := map[int32]*incomingMove{}
-	for topic, partition := range metadata.Topics.All() {
-		name := remote.TopicPartition{Topic: topic.Name, Partition: partition.ID}
+	for topic, partition := range state.Topics.All() {
+		name := metadata.TopicPartition{Topic: topic.Name, Partition: partition.ID}
 		for _, id := range partition.Adding {
 			// Other checks report a missing leader, and a broker that is down.
 			if slices.Contains(partition.ISR, id) || partition.Offline() || before[id] == nil {
@@ -154,8 +154,8 @@ func findIncomingMoves(metadata *image.Image, before, after sizesByBroker) map[i
 			move.remaining += max(0, leaderSize-after[id][name])
 			move.partitions = append(move.partitions, name.String())
 			move.topics = append(move.topics, topic.Name)
-			move.addThrottle(metadata, "leader", partition.Leader, name)
-			move.addThrottle(metadata, "follower", id, name)
+			move.addThrottle(state, "leader", partition.Leader, name)
+			move.addThrottle(state, "follower", id, name)
 		}
 	}
 	return moves
@@ -163,8 +163,8 @@ func findIncomingMoves(metadata *image.Image, before, after sizesByBroker) map[i
 
 // addThrottle adds the quota that applies to a broker's replica, if any. side is "leader" or
 // "follower". Kafka throttles only the replicas that the topic's config lists (KIP-73).
-func (m *incomingMove) addThrottle(metadata *image.Image, side string, broker int32, name remote.TopicPartition) {
-	topicConfigs := metadata.Configs[image.Resource{Type: image.TopicConfig, Name: name.Topic}]
+func (m *incomingMove) addThrottle(state *image.Image, side string, broker int32, name metadata.TopicPartition) {
+	topicConfigs := state.Configs[image.Resource{Type: image.TopicConfig, Name: name.Topic}]
 	if !listsReplica(topicConfigs[side+".replication.throttled.replicas"], name.Partition, broker) {
 		return
 	}
@@ -172,7 +172,7 @@ func (m *incomingMove) addThrottle(metadata *image.Image, side string, broker in
 	// The broker's own rate takes precedence over the cluster-wide default.
 	key := side + ".replication.throttled.rate"
 	for _, entity := range []string{strconv.Itoa(int(broker)), ""} {
-		value := metadata.Configs[image.Resource{Type: image.BrokerConfig, Name: entity}][key]
+		value := state.Configs[image.Resource{Type: image.BrokerConfig, Name: entity}][key]
 		rate, err := strconv.ParseInt(strings.TrimSpace(value), 10, 64)
 		if err != nil {
 			continue

@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // An Effect is the consequence of an outage for a partition. Greater values are worse.
@@ -116,6 +117,11 @@ type Partition struct {
 	// WaitsFor lists the unavailable replicas that can lead an offline partition when they
 	// return.
 	WaitsFor []int32 `json:"waitsForNodeIds"`
+}
+
+// TopicPartition identifies the partition.
+func (p Partition) TopicPartition() metadata.TopicPartition {
+	return metadata.TopicPartition{Topic: p.Topic, Partition: p.Partition}
 }
 
 // A Quorum is the predicted state of the controller quorum during an outage.

@@ -107,7 +107,7 @@ func describeQuorum(q *Quorum) string {
 
 // describe explains the effect on the partition while the nodes in down are stopped.
 func (p *Partition) describe(down []int32) string {
-	name := fmt.Sprintf("%s-%d", p.Topic, p.Partition)
+	name := p.TopicPartition().String()
 	switch p.Effect {
 	case Offline:
 		line := fmt.Sprintf("%s: no leader until %s back", name, nodesAre(p.WaitsFor))

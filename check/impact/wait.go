@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // reasonsToWait describes the reassignments in progress, the nodes in inService that are
@@ -59,7 +60,7 @@ func (c *Cluster) findLaggingReplicas() laggingReplicas {
 			}
 		}
 		if isMoving {
-			lag.moving = append(lag.moving, fmt.Sprintf("%s-%d", topic.Name, p.ID))
+			lag.moving = append(lag.moving, metadata.PartitionName(topic.Name, p.ID))
 		}
 	}
 	return lag

@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // LogDirectoryOffline is the rule for a log directory that Kafka treats as a failed disk.
@@ -93,7 +94,7 @@ func checkLoadLogs(p *check.Pass, n *check.Node) {
 			stored := check.StoredReplica{Replica: r, Dir: dir}
 			if mayHaveDuplicates {
 				// Kafka parses the number, so t-00 is the same partition as t-0.
-				partition := fmt.Sprintf("%s-%d", r.Topic, r.Partition)
+				partition := metadata.PartitionName(r.Topic, r.Partition)
 				if other, isDuplicate := byPartition[partition]; isDuplicate {
 					exitOnDuplicatePartition(p, n, partition, other, stored)
 				}

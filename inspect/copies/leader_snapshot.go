@@ -3,7 +3,6 @@
 package copies
 
 import (
-	"fmt"
 	"path/filepath"
 	"slices"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -59,7 +59,7 @@ func ReadLeaderSnapshot(log *metalog.Log) (*LeaderSnapshot, error) {
 	for topic, partition := range current.Topics.All() {
 		for _, broker := range partition.Replicas {
 			if !IsAssigned(snapshot, topic.ID, partition.ID, broker) {
-				name := fmt.Sprintf("%s-%d", topic.Name, partition.ID)
+				name := metadata.PartitionName(topic.Name, partition.ID)
 				result.NewerReplicas[broker] = append(result.NewerReplicas[broker], name)
 			}
 		}

@@ -152,13 +152,13 @@ func compactSubject(rec metadata.Record, names TopicNames) (subject string, omit
 		return names.nameOrID(r.TopicId), nil
 	case *metadata.PartitionChangeRecord:
 		// Kafka writes only the fields that changed. An empty list is a change too.
-		return fmt.Sprintf("%s-%d", names.nameOrID(r.TopicId), r.PartitionId), []string{"topicId", "partitionId"}
+		return metadata.PartitionName(names.nameOrID(r.TopicId), r.PartitionId), []string{"topicId", "partitionId"}
 	case *metadata.PartitionRecord:
 		omitted = []string{"topicId", "partitionId", "directories"}
 		if len(r.AddingReplicas) == 0 && len(r.RemovingReplicas) == 0 {
 			omitted = append(omitted, "addingReplicas", "removingReplicas")
 		}
-		return fmt.Sprintf("%s-%d", names.nameOrID(r.TopicId), r.PartitionId), omitted
+		return metadata.PartitionName(names.nameOrID(r.TopicId), r.PartitionId), omitted
 	case *metadata.ConfigRecord:
 		if r.ResourceType == configTopic {
 			return r.ResourceName, []string{"resourceType", "resourceName"}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // RemoteLogTopic is the topic in which Kafka's default RemoteLogMetadataManager lists the
@@ -97,12 +98,7 @@ func (s *RemoteSegments) Replay(value []byte) error {
 // Partitions returns the partitions that have a completely copied segment, sorted by topic
 // name and partition number.
 func (s *RemoteSegments) Partitions() []RemotePartition {
-	type partitionID struct {
-		topic  clusterid.ID
-		number int32
-	}
-
-	positions := map[partitionID]int{}
+	positions := map[metadata.TopicIDPartition]int{}
 	var partitions []RemotePartition
 	for _, segment := range s.segments {
 		if segment.State != copyFinished {
@@ -110,7 +106,7 @@ func (s *RemoteSegments) Partitions() []RemotePartition {
 		}
 
 		owner := segment.Segment.Partition
-		id := partitionID{topic: owner.TopicID, number: owner.Number}
+		id := metadata.TopicIDPartition{TopicID: owner.TopicID, Partition: owner.Number}
 		if _, isListed := positions[id]; !isListed {
 			positions[id] = len(partitions)
 			partitions = append(partitions, RemotePartition{

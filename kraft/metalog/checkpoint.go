@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // This file parses Kafka's text checkpoint files. The first line of such a file is the version,
@@ -56,7 +58,7 @@ func ParsePartitionOffsets(data []byte) (map[string]int64, error) {
 
 	offsets := make(map[string]int64, len(entries))
 	for _, entry := range entries {
-		offsets[entry.topic+"-"+strconv.Itoa(int(entry.number))] = entry.offset
+		offsets[metadata.PartitionName(entry.topic, entry.number)] = entry.offset
 	}
 	return offsets, nil
 }

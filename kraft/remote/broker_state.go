@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // MetadataOffset returns the offset of the last metadata record that server has applied, which
@@ -66,16 +67,16 @@ type Reassignment struct{ Adding, Removing []int32 }
 
 // Reassignments returns the reassignments in progress. A broker forwards the request, and does not
 // answer while it cannot reach an active controller.
-func (c *Cluster) Reassignments(ctx context.Context, server string) (map[TopicPartition]Reassignment, error) {
+func (c *Cluster) Reassignments(ctx context.Context, server string) (map[metadata.TopicPartition]Reassignment, error) {
 	resp, err := kmsg.NewPtrListPartitionReassignmentsRequest().RequestWith(ctx, c.At(server))
 	if err != nil {
 		return nil, err
 	}
 
-	moves := map[TopicPartition]Reassignment{}
+	moves := map[metadata.TopicPartition]Reassignment{}
 	for _, topic := range resp.Topics {
 		for _, p := range topic.Partitions {
-			name := TopicPartition{Topic: topic.Topic, Partition: p.Partition}
+			name := metadata.TopicPartition{Topic: topic.Topic, Partition: p.Partition}
 			moves[name] = Reassignment{Adding: p.AddingReplicas, Removing: p.RemovingReplicas}
 		}
 	}
@@ -91,10 +92,10 @@ const topicsPerRequest = 200
 // EligibleLeaders returns the eligible leader replicas of the partitions of some topics.
 func (c *Cluster) EligibleLeaders(
 	ctx context.Context, server string, topics []string,
-) (map[TopicPartition]EligibleLeaders, error) {
+) (map[metadata.TopicPartition]EligibleLeaders, error) {
 	const maxPages = 1000 // each has up to 2000 partitions
 
-	eligible := map[TopicPartition]EligibleLeaders{}
+	eligible := map[metadata.TopicPartition]EligibleLeaders{}
 	for batch := range slices.Chunk(topics, topicsPerRequest) {
 		req := kmsg.NewPtrDescribeTopicPartitionsRequest()
 		for _, name := range batch {
@@ -112,7 +113,7 @@ func (c *Cluster) EligibleLeaders(
 			for _, topic := range resp.Topics {
 				for _, p := range topic.Partitions {
 					if len(p.EligibleLeaderReplicas)+len(p.LastKnownELR) > 0 {
-						name := TopicPartition{Topic: truncateMessage(topic.Topic), Partition: p.Partition}
+						name := metadata.TopicPartition{Topic: truncateMessage(topic.Topic), Partition: p.Partition}
 						eligible[name] = EligibleLeaders{ELR: p.EligibleLeaderReplicas, LastKnownELR: p.LastKnownELR}
 					}
 				}

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
@@ -28,7 +29,7 @@ func TestBrokerQueriesReportRefusals(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer cluster.Close()
-	partitions := []remote.TopicPartition{{Topic: "a"}}
+	partitions := []metadata.TopicPartition{{Topic: "a"}}
 
 	t.Run("LogDirs", func(t *testing.T) {
 		_, err := cluster.LogDirs(t.Context(), server, nil)

@@ -8,6 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // groupsPerRequest is small because a group can have offsets for thousands of partitions.
@@ -26,8 +28,8 @@ type GroupOffset struct {
 }
 
 // TopicPartition returns the partition that the group reads.
-func (g GroupOffset) TopicPartition() TopicPartition {
-	return TopicPartition{Topic: g.Topic, Partition: g.Partition}
+func (g GroupOffset) TopicPartition() metadata.TopicPartition {
+	return metadata.TopicPartition{Topic: g.Topic, Partition: g.Partition}
 }
 
 // Compare orders positions by group, topic and partition.

@@ -6,6 +6,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // LogDir is a log directory as its broker reports it.
@@ -30,7 +32,7 @@ type ReplicaSize struct {
 
 // LogDirs returns the log directories of a broker, with the sizes of the given partitions.
 // The list of partitions may be empty.
-func (c *Cluster) LogDirs(ctx context.Context, server string, partitions []TopicPartition) ([]LogDir, error) {
+func (c *Cluster) LogDirs(ctx context.Context, server string, partitions []metadata.TopicPartition) ([]LogDir, error) {
 	request := kmsg.NewPtrDescribeLogDirsRequest()
 	request.Topics = []kmsg.DescribeLogDirsRequestTopic{} // nil would select all partitions
 	for topic, ids := range groupByTopic(partitions) {

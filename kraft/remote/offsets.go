@@ -9,18 +9,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
-
-// TopicPartition identifies a partition by the name of its topic.
-type TopicPartition struct {
-	Topic     string
-	Partition int32
-}
-
-// String returns the name of the partition, such as orders-0.
-func (p TopicPartition) String() string {
-	return fmt.Sprintf("%s-%d", p.Topic, p.Partition)
-}
 
 // The timestamps that select the ends of a log in a ListOffsets request.
 const (
@@ -34,8 +25,8 @@ const maxTimestamp = -3
 // MaxTimestamps asks a broker for the largest record timestamp of partitions that it leads, in
 // milliseconds since 1970. It omits empty partitions, and returns the first error among the others.
 func (c *Cluster) MaxTimestamps(
-	ctx context.Context, server string, partitions []TopicPartition,
-) (map[TopicPartition]int64, error) {
+	ctx context.Context, server string, partitions []metadata.TopicPartition,
+) (map[metadata.TopicPartition]int64, error) {
 	request := kmsg.NewPtrListOffsetsRequest()
 	request.Topics = offsetQueries(partitions, maxTimestamp)
 	response, err := request.RequestWith(ctx, c.At(server))
@@ -43,12 +34,12 @@ func (c *Cluster) MaxTimestamps(
 		return nil, err
 	}
 
-	timestamps := map[TopicPartition]int64{}
+	timestamps := map[metadata.TopicPartition]int64{}
 	var firstErr error
 	for _, topic := range response.Topics {
 		for _, answer := range topic.Partitions {
 			if answer.ErrorCode == 0 && answer.Timestamp > 0 {
-				timestamps[TopicPartition{Topic: topic.Topic, Partition: answer.Partition}] = answer.Timestamp
+				timestamps[metadata.TopicPartition{Topic: topic.Topic, Partition: answer.Partition}] = answer.Timestamp
 			}
 			if firstErr == nil {
 				firstErr = partitionError(server, "Describe", topic.Topic, answer.ErrorCode)
@@ -64,24 +55,24 @@ func (c *Cluster) MaxTimestamps(
 // The request identifies itself as the broker replicaID, because a client receives only the
 // high watermark, which lags behind after a leader election (ReplicaManager.fetchOffset).
 func (c *Cluster) LogEndOffsets(
-	ctx context.Context, server string, replicaID int32, partitions []TopicPartition,
-) (map[TopicPartition]int64, error) {
+	ctx context.Context, server string, replicaID int32, partitions []metadata.TopicPartition,
+) (map[metadata.TopicPartition]int64, error) {
 	return c.listOffsets(ctx, server, replicaID, partitions, latestTimestamp)
 }
 
 // LogStartOffsets is like [Cluster.LogEndOffsets] for the first offsets of the partitions. The
 // log of a tiered partition starts in remote storage.
 func (c *Cluster) LogStartOffsets(
-	ctx context.Context, server string, replicaID int32, partitions []TopicPartition,
-) (map[TopicPartition]int64, error) {
+	ctx context.Context, server string, replicaID int32, partitions []metadata.TopicPartition,
+) (map[metadata.TopicPartition]int64, error) {
 	return c.listOffsets(ctx, server, replicaID, partitions, earliestTimestamp)
 }
 
 // listOffsets queries the given timestamp, in as many requests as the size of a response requires.
 func (c *Cluster) listOffsets(
-	ctx context.Context, server string, replicaID int32, partitions []TopicPartition, timestamp int64,
-) (map[TopicPartition]int64, error) {
-	offsets := map[TopicPartition]int64{}
+	ctx context.Context, server string, replicaID int32, partitions []metadata.TopicPartition, timestamp int64,
+) (map[metadata.TopicPartition]int64, error) {
+	offsets := map[metadata.TopicPartition]int64{}
 	var firstErr error
 	for chunk := range slices.Chunk(partitions, partitionsPerRequest) {
 		reported, err := c.requestOffsets(ctx, server, replicaID, chunk, timestamp)
@@ -96,8 +87,8 @@ func (c *Cluster) listOffsets(
 
 // requestOffsets sends one ListOffsets request. The map is nil if the whole request fails.
 func (c *Cluster) requestOffsets(
-	ctx context.Context, server string, replicaID int32, partitions []TopicPartition, timestamp int64,
-) (map[TopicPartition]int64, error) {
+	ctx context.Context, server string, replicaID int32, partitions []metadata.TopicPartition, timestamp int64,
+) (map[metadata.TopicPartition]int64, error) {
 	request := kmsg.NewPtrListOffsetsRequest()
 	request.ReplicaID = replicaID
 	request.Topics = offsetQueries(partitions, timestamp)
@@ -107,7 +98,7 @@ func (c *Cluster) requestOffsets(
 		return nil, err
 	}
 
-	offsets := map[TopicPartition]int64{}
+	offsets := map[metadata.TopicPartition]int64{}
 	var errs []error
 	for _, topic := range response.Topics {
 		for _, answer := range topic.Partitions {
@@ -115,7 +106,7 @@ func (c *Cluster) requestOffsets(
 				errs = append(errs, fmt.Errorf("%s: partition %s-%d: %w", server, topic.Topic, answer.Partition, err))
 				continue
 			}
-			offsets[TopicPartition{Topic: topic.Topic, Partition: answer.Partition}] = answer.Offset
+			offsets[metadata.TopicPartition{Topic: topic.Topic, Partition: answer.Partition}] = answer.Offset
 		}
 	}
 
@@ -129,7 +120,7 @@ func (c *Cluster) requestOffsets(
 }
 
 // offsetQueries groups partitions by topic for a ListOffsets request, preserving their order.
-func offsetQueries(partitions []TopicPartition, timestamp int64) []kmsg.ListOffsetsRequestTopic {
+func offsetQueries(partitions []metadata.TopicPartition, timestamp int64) []kmsg.ListOffsetsRequestTopic {
 	var topics []kmsg.ListOffsetsRequestTopic
 	topicIndex := map[string]int{}
 	for _, partition := range partitions {
@@ -149,7 +140,7 @@ func offsetQueries(partitions []TopicPartition, timestamp int64) []kmsg.ListOffs
 }
 
 // groupByTopic returns the partition numbers of each topic.
-func groupByTopic(partitions []TopicPartition) map[string][]int32 {
+func groupByTopic(partitions []metadata.TopicPartition) map[string][]int32 {
 	groups := map[string][]int32{}
 	for _, partition := range partitions {
 		groups[partition.Topic] = append(groups[partition.Topic], partition.Partition)

@@ -7,6 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // partitionsPerRequest keeps a response below maxResponseBytes even if each partition belongs to
@@ -24,9 +26,9 @@ const (
 // The broker must lead the partitions. If some partitions cannot be queried, it returns
 // the results for the others along with an error.
 func (c *Cluster) UnstableOffsets(
-	ctx context.Context, server string, partitions []TopicPartition,
-) (map[TopicPartition]int64, error) {
-	unstable := map[TopicPartition]int64{}
+	ctx context.Context, server string, partitions []metadata.TopicPartition,
+) (map[metadata.TopicPartition]int64, error) {
+	unstable := map[metadata.TopicPartition]int64{}
 	var firstErr error
 	for chunk := range slices.Chunk(partitions, partitionsPerRequest) {
 		// The high watermark is read first. Otherwise, records that arrive between the two
@@ -54,14 +56,14 @@ func (c *Cluster) UnstableOffsets(
 
 // listedOffsets is the content of a ListOffsets response.
 type listedOffsets struct {
-	byPartition map[TopicPartition]int64 // omits the partitions that failed
-	firstErr    error                    // the first error of a single partition; see partitionError
+	byPartition map[metadata.TopicPartition]int64 // omits the partitions that failed
+	firstErr    error                             // the first error of a single partition; see partitionError
 }
 
 // latestOffsets returns the end offset of each partition at the given isolation level.
 // It returns an error only if the whole request fails.
 func (c *Cluster) latestOffsets(
-	ctx context.Context, server string, partitions []TopicPartition, isolation int8,
+	ctx context.Context, server string, partitions []metadata.TopicPartition, isolation int8,
 ) (listedOffsets, error) {
 	request := kmsg.NewPtrListOffsetsRequest()
 	request.IsolationLevel = isolation
@@ -71,11 +73,12 @@ func (c *Cluster) latestOffsets(
 		return listedOffsets{}, err
 	}
 
-	offsets := listedOffsets{byPartition: map[TopicPartition]int64{}}
+	offsets := listedOffsets{byPartition: map[metadata.TopicPartition]int64{}}
 	for _, topic := range response.Topics {
 		for _, answer := range topic.Partitions {
 			if answer.ErrorCode == 0 {
-				offsets.byPartition[TopicPartition{Topic: topic.Topic, Partition: answer.Partition}] = answer.Offset
+				name := metadata.TopicPartition{Topic: topic.Topic, Partition: answer.Partition}
+				offsets.byPartition[name] = answer.Offset
 			} else if offsets.firstErr == nil {
 				offsets.firstErr = partitionError(server, "Describe", topic.Topic, answer.ErrorCode)
 			}
@@ -112,15 +115,15 @@ type OpenTransaction struct {
 }
 
 // TopicPartition returns the partition to which the transaction has written.
-func (t OpenTransaction) TopicPartition() TopicPartition {
-	return TopicPartition{Topic: t.Topic, Partition: t.Partition}
+func (t OpenTransaction) TopicPartition() metadata.TopicPartition {
+	return metadata.TopicPartition{Topic: t.Topic, Partition: t.Partition}
 }
 
 // OpenTransactions returns the open transactions in partitions that a broker leads (KIP-664).
 // If some partitions cannot be queried, it returns the results for the others along with
 // the first error.
 func (c *Cluster) OpenTransactions(
-	ctx context.Context, server string, partitions []TopicPartition,
+	ctx context.Context, server string, partitions []metadata.TopicPartition,
 ) ([]OpenTransaction, error) {
 	request := kmsg.NewPtrDescribeProducersRequest()
 	for topic, ids := range groupByTopic(partitions) {
@@ -236,7 +239,7 @@ func newTransaction(state kmsg.DescribeTransactionsResponseTransactionState) Tra
 	}
 	for _, topic := range state.Topics {
 		for _, id := range topic.Partitions {
-			partition := TopicPartition{Topic: topic.Topic, Partition: id}
+			partition := metadata.TopicPartition{Topic: topic.Topic, Partition: id}
 			transaction.Partitions = append(transaction.Partitions, partition.String())
 		}
 	}

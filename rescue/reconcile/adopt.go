@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // Adoption describes partitions that exist on the brokers' disks but not in the metadata.
@@ -137,7 +138,7 @@ func (c *cluster) adopt(id clusterid.ID, numbers []int32) (adoptedTopic, error) 
 	topic := adoptedTopic{
 		Adoption:    Adoption{Topic: name, TopicID: id.String(), Count: int(highestNumber) + 1},
 		id:          id,
-		lastBrokers: c.brokersOf(PartitionID{Topic: id, Number: highestNumber}),
+		lastBrokers: c.brokersOf(metadata.TopicIDPartition{TopicID: id, Partition: highestNumber}),
 	}
 
 	if existing := c.in.Metadata.Topics.ByID(id); existing != nil {
@@ -196,7 +197,8 @@ func (t *adoptedTopic) checkGaps(missingInTotal int) error {
 func (c *cluster) replicaCountRange(topic *adoptedTopic) (lowest, highest int) {
 	lowest = len(topic.lastBrokers) // A partition that is on no disk gets these brokers.
 	for number := range topic.newNumbers {
-		if found := c.index.replicasOf(PartitionID{Topic: topic.id, Number: number}); len(found) > 0 {
+		id := metadata.TopicIDPartition{TopicID: topic.id, Partition: number}
+		if found := c.index.replicasOf(id); len(found) > 0 {
 			lowest = min(lowest, len(found))
 			highest = max(highest, len(found))
 		}
@@ -215,7 +217,7 @@ func (t *adoptedTopic) newNumbers(yield func(int32) bool) {
 
 // initialPartition returns the state of an adopted partition before its replicas are ranked.
 func (c *cluster) initialPartition(topic *adoptedTopic, number int32) image.Partition {
-	brokers := c.brokersOf(PartitionID{Topic: topic.id, Number: number})
+	brokers := c.brokersOf(metadata.TopicIDPartition{TopicID: topic.id, Partition: number})
 	if len(brokers) == 0 {
 		brokers = topic.lastBrokers
 	}
@@ -240,10 +242,10 @@ func (c *cluster) topicName(id clusterid.ID, numbers []int32) (string, error) {
 		"and create the plan again"
 
 	// Each listed partition has a replica. All replicas are compared with the first one.
-	lowestPartition := PartitionID{Topic: id, Number: numbers[0]}
+	lowestPartition := metadata.TopicIDPartition{TopicID: id, Partition: numbers[0]}
 	first := c.index.replicasOf(lowestPartition)[0]
 	for _, number := range numbers {
-		for _, replica := range c.index.replicasOf(PartitionID{Topic: id, Number: number}) {
+		for _, replica := range c.index.replicasOf(metadata.TopicIDPartition{TopicID: id, Partition: number}) {
 			if replica.topic != first.topic {
 				return "", fault.New(fault.Conflict, hint,
 					"directories %s on broker %d and %s on broker %d have the same topic ID (%s) "+
@@ -260,7 +262,7 @@ func (c *cluster) topicName(id clusterid.ID, numbers []int32) (string, error) {
 }
 
 // brokersOf returns the brokers on which a partition was found, in ascending order.
-func (c *cluster) brokersOf(id PartitionID) []int32 {
+func (c *cluster) brokersOf(id metadata.TopicIDPartition) []int32 {
 	var brokers []int32
 	for _, replica := range c.index.replicasOf(id) {
 		brokers = append(brokers, replica.brokerID)
@@ -274,7 +276,7 @@ func (c *cluster) brokersOf(id PartitionID) []int32 {
 func (c *cluster) brokersOfTopic(id clusterid.ID) []int32 {
 	brokers := map[int32]bool{}
 	for _, number := range c.index.numbersOf(id) {
-		for _, brokerID := range c.brokersOf(PartitionID{Topic: id, Number: number}) {
+		for _, brokerID := range c.brokersOf(metadata.TopicIDPartition{TopicID: id, Partition: number}) {
 			brokers[brokerID] = true
 		}
 	}

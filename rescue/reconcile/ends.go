@@ -7,6 +7,8 @@ import (
 	"errors"
 	"iter"
 	"slices"
+
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // Ends maps a topic name to the ends of its partitions, sorted by partition number. The
@@ -46,7 +48,7 @@ func (e Ends) All() iter.Seq2[string, PartitionEnd] {
 	return func(yield func(string, PartitionEnd) bool) {
 		for topic, ends := range e {
 			for _, end := range ends {
-				if !yield(partitionName(topic, end.number), end) {
+				if !yield(metadata.PartitionName(topic, end.number), end) {
 					return
 				}
 			}
@@ -130,7 +132,7 @@ func (b *endsBuilder) add(partition *Partition, leaders []int32, ev *partitionEv
 
 	ends := b.ends[partition.Topic]
 	if ends == nil {
-		ends = make([]PartitionEnd, 0, len(ev.index.topics[ev.id.Topic].partitions))
+		ends = make([]PartitionEnd, 0, len(ev.index.topics[ev.id.TopicID].partitions))
 	}
 	if index, exists := searchEnds(ends, partition.ID); exists {
 		ends[index] = added

@@ -8,6 +8,7 @@ import (
 	"maps"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // The suffixes that Kafka gives to the directory of an inactive replica.
@@ -79,7 +80,7 @@ func (c *cluster) inactivePartitions(suffix string) map[int32]map[string]bool {
 func (c *cluster) brokersDeleting(topic string, numbers []int32) []int32 {
 	names := map[string]bool{}
 	for _, number := range numbers {
-		names[partitionName(topic, number)] = true
+		names[metadata.PartitionName(topic, number)] = true
 	}
 
 	brokers := map[int32]bool{}

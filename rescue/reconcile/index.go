@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/varint"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -216,7 +217,7 @@ func (x *replicaIndex) compareHistories(dir *examinedDirectory) error {
 	}
 
 	for replica := range loaded.Contents.Value.Replicas.All() {
-		id := PartitionID{Topic: replica.TopicID, Number: replica.Partition}
+		id := metadata.TopicIDPartition{TopicID: replica.TopicID, Partition: replica.Partition}
 		ranked, verdict := x.find(id, nil)
 		if verdict != mayHaveDiverged {
 			continue
@@ -224,7 +225,7 @@ func (x *replicaIndex) compareHistories(dir *examinedDirectory) error {
 
 		best := &ranked[0]
 		if best.examinedDirectory == dir && best.name() == replica.Name {
-			packed := x.topics[id.Topic].partition(id.Number)
+			packed := x.topics[id.TopicID].partition(id.Partition)
 			packed.setDivergence(findDivergence(ranked, replica.Epochs))
 		}
 	}
@@ -234,14 +235,14 @@ func (x *replicaIndex) compareHistories(dir *examinedDirectory) error {
 // gradeDivergences applies [gradeDivergence] to each partition that has diverged. Few partitions
 // have, so the leader epoch histories of all their replicas fit in memory.
 func (x *replicaIndex) gradeDivergences() error {
-	histories := map[PartitionID]map[int32][]metalog.EpochStart{} // the inner key is a broker ID
+	histories := map[metadata.TopicIDPartition]map[int32][]metalog.EpochStart{} // the inner key is a broker ID
 	wanted := make([][]foundReplica, len(x.directories))
 	for topicID, topic := range x.topics {
 		for _, partition := range topic.partitions {
 			if topic.partition(partition.number).divergence() != diverged {
 				continue
 			}
-			id := PartitionID{Topic: topicID, Number: partition.number}
+			id := metadata.TopicIDPartition{TopicID: topicID, Partition: partition.number}
 			histories[id] = map[int32][]metalog.EpochStart{}
 			for _, replica := range x.replicasOf(id) {
 				wanted[replica.directoryIndex] = append(wanted[replica.directoryIndex], replica)
@@ -259,24 +260,25 @@ func (x *replicaIndex) gradeDivergences() error {
 		}
 		for _, found := range replicas {
 			replica, _ := loaded.Contents.Value.Replicas.Find(found.name()) // It was indexed from this list.
-			if byBroker := histories[PartitionID{Topic: replica.TopicID, Number: found.number}]; byBroker != nil {
+			id := metadata.TopicIDPartition{TopicID: replica.TopicID, Partition: found.number}
+			if byBroker := histories[id]; byBroker != nil {
 				byBroker[found.brokerID] = replica.Epochs
 			}
 		}
 	}
 
 	for id, byBroker := range histories {
-		x.topics[id.Topic].partition(id.Number).setDivergence(gradeDivergence(x.replicasOf(id), byBroker))
+		x.topics[id.TopicID].partition(id.Partition).setDivergence(gradeDivergence(x.replicasOf(id), byBroker))
 	}
 	return nil
 }
 
 // find returns the replicas of a partition, best first, and whether they have diverged.
 // It overwrites buffer, which may be nil.
-func (x *replicaIndex) find(id PartitionID, buffer []foundReplica) ([]foundReplica, divergence) {
+func (x *replicaIndex) find(id metadata.TopicIDPartition, buffer []foundReplica) ([]foundReplica, divergence) {
 	replicas := buffer[:0]
-	topic := x.topics[id.Topic]
-	packed := topic.partition(id.Number)
+	topic := x.topics[id.TopicID]
+	packed := topic.partition(id.Partition)
 	if packed == nil {
 		return replicas, notDiverged
 	}
@@ -284,7 +286,7 @@ func (x *replicaIndex) find(id PartitionID, buffer []foundReplica) ([]foundRepli
 	replicas = slices.Grow(replicas, usualReplicationFactor)
 	previousEnd := absoluteOffsets
 	for unread := packed.replicas(); len(unread) > 0; {
-		replicas = append(replicas, foundReplica{topic: topic.name, number: id.Number})
+		replicas = append(replicas, foundReplica{topic: topic.name, number: id.Partition})
 		replica := &replicas[len(replicas)-1]
 		x.unpack(&unread, replica, previousEnd)
 		previousEnd = replica.end.EndOffset
@@ -304,7 +306,7 @@ func (x *replicaIndex) topicsMissingFrom(topics *image.Topics) map[clusterid.ID]
 }
 
 // replicasOf returns the ranked replicas of a partition.
-func (x *replicaIndex) replicasOf(id PartitionID) []foundReplica {
+func (x *replicaIndex) replicasOf(id metadata.TopicIDPartition) []foundReplica {
 	replicas, _ := x.find(id, nil)
 	return replicas
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // Input is the recovered metadata and what is known about the brokers' disks.
@@ -25,7 +26,7 @@ type Input struct {
 
 	// LastToLeaveISR maps a partition to the broker that most recently left its ISR because
 	// of a controlled shutdown.
-	LastToLeaveISR map[PartitionID]int32
+	LastToLeaveISR map[metadata.TopicIDPartition]int32
 
 	// Inventories has at most one entry for each broker. A dead broker has an inventory if
 	// some of its disks survived.
@@ -43,12 +44,6 @@ type Input struct {
 
 	// RestartingBrokers are stopped for the recovery, because they are also controllers.
 	RestartingBrokers []int32
-}
-
-// PartitionID identifies a partition.
-type PartitionID struct {
-	Topic  clusterid.ID
-	Number int32 // the index of the partition in its topic
 }
 
 // Inventory lists the replicas on one broker's disks.

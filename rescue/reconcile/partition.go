@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // replicaState is what is known about the replica that is assigned to a broker.
@@ -24,7 +25,7 @@ const (
 // A best replica is one that no other replica on the disks is ahead of.
 type partitionEvidence struct {
 	*cluster
-	id  PartitionID
+	id  metadata.TopicIDPartition
 	old *image.Partition // the state in the recovered metadata
 
 	// replicas are those found on the disks, best (most up to date) first. They can be on
@@ -62,7 +63,7 @@ func (d *decision) differsFrom(old *image.Partition) bool {
 // gatherEvidence looks up the replicas of a partition. old is the partition's state in the
 // metadata. The replicas are stored in buffer, which may be nil, to avoid an allocation.
 func (c *cluster) gatherEvidence(topicID clusterid.ID, old *image.Partition, buffer []foundReplica) partitionEvidence {
-	id := PartitionID{Topic: topicID, Number: old.ID}
+	id := metadata.TopicIDPartition{TopicID: topicID, Partition: old.ID}
 	ev := partitionEvidence{cluster: c, id: id, old: old}
 	ev.replicas, ev.divergence = c.index.find(id, buffer)
 	for _, replica := range ev.replicas {

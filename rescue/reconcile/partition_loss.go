@@ -90,7 +90,7 @@ func (ev *partitionEvidence) dependsOnUnflushedRecords(candidates []int32) bool 
 // the metadata is complete, because the topic may otherwise have been deleted after the end of the
 // recovered log. That is unlikely if other partitions of the topic still exist.
 func (ev *partitionEvidence) riskWithoutReplicas() Risk {
-	foundOtherPartitions := ev.index.topics[ev.id.Topic] != nil
+	foundOtherPartitions := ev.index.topics[ev.id.TopicID] != nil
 	switch {
 	case ev.in.MetadataIsComplete:
 		return certain(NoReplica)

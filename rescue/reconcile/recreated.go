@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // Recreation describes a topic whose name is on the disks with two IDs.
@@ -93,7 +94,7 @@ func (c *cluster) readTopicAges(conflicts map[string][]clusterid.ID) (*topicAges
 	ages := &topicAges{cluster: c, hasLaterEpoch: map[[2]int32]bool{}, firstTimes: map[clusterid.ID]int64{}}
 	for id := range c.index.topics {
 		for _, number := range c.index.numbersOf(id) {
-			ages.compareEpochs(c.index.replicasOf(PartitionID{Topic: id, Number: number}))
+			ages.compareEpochs(c.index.replicasOf(metadata.TopicIDPartition{TopicID: id, Partition: number}))
 		}
 	}
 
@@ -165,7 +166,7 @@ func (r *Result) addSupersededLosses(losses lossList) {
 	names := map[string]bool{}
 	for _, recreation := range r.Recreations {
 		for _, number := range r.cluster.index.numbersOf(recreation.oldID) {
-			names[partitionName(recreation.Topic, number)] = true
+			names[metadata.PartitionName(recreation.Topic, number)] = true
 		}
 	}
 	for _, name := range sliceutil.SortedKeys(names) {

@@ -193,7 +193,7 @@ func (r *Result) checkDeclaredTopics() error {
 // remoteLoss returns why a partition of a tiered topic loses its records in remote storage,
 // or the empty Cause. next is the new state of the partition.
 func (ev *partitionEvidence) remoteLoss(next *image.Partition) Cause {
-	hasRemoteData := ev.remote.HasData(ev.id.Topic, ev.id.Number)
+	hasRemoteData := ev.remote.HasData(ev.id.TopicID, ev.id.Partition)
 	if !hasRemoteData.Value {
 		return ""
 	}
@@ -203,7 +203,7 @@ func (ev *partitionEvidence) remoteLoss(next *image.Partition) Cause {
 	if isGone && !ev.hasData() && !ev.anyInState(next.Replicas, replicaUnexamined) {
 		return RemoteDataDeleted
 	}
-	if ev.hasSeenAllBrokers && ev.remote.HasUnlistedData(ev.id.Topic, ev.id.Number) {
+	if ev.hasSeenAllBrokers && ev.remote.HasUnlistedData(ev.id.TopicID, ev.id.Partition) {
 		return RemoteDataUnlisted
 	}
 	return ""
@@ -214,13 +214,13 @@ func (ev *partitionEvidence) remoteLoss(next *image.Partition) Cause {
 // the leader's leader-epoch-checkpoint (observed on 4.4.0).
 func (ev *partitionEvidence) endangersRemoteData(brokerID int32) bool {
 	replica := ev.replicaOn(brokerID)
-	return replica != nil && replica.lacksEpochs && !replica.isRunning && ev.mayBeTiered[ev.id.Topic]
+	return replica != nil && replica.lacksEpochs && !replica.isRunning && ev.mayBeTiered[ev.id.TopicID]
 }
 
 // removeWithoutEpochs removes the brokers that endanger remote data from the possible leaders
 // of next, if an intact best replica remains. It reports whether it has removed any.
 func (ev *partitionEvidence) removeWithoutEpochs(next *image.Partition) bool {
-	if !ev.mayBeTiered[ev.id.Topic] {
+	if !ev.mayBeTiered[ev.id.TopicID] {
 		return false
 	}
 
@@ -250,7 +250,7 @@ func (r *Result) partitionsOnlyInRemoteStorage() []string {
 		topicID, _, exists := r.initialState(listed.Topic, listed.Partition)
 		isRecovered := exists && topicID == listed.TopicID
 		if !isRecovered && !r.cluster.deletedTopics[listed.TopicID] && isValidTopicName(listed.Topic) {
-			names = append(names, partitionName(listed.Topic, listed.Partition))
+			names = append(names, metadata.PartitionName(listed.Topic, listed.Partition))
 		}
 	}
 	return names

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"strconv"
 
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // noEpoch is the leader epoch of a log without records. It is below every real epoch.
@@ -96,12 +96,7 @@ func (r *foundReplica) name() string {
 	if r.nonstandardName != "" {
 		return r.nonstandardName
 	}
-	return partitionName(r.topic, r.number)
-}
-
-// partitionName returns TOPIC-PARTITION, as Kafka names the directory of a replica.
-func partitionName(topic string, number int32) string {
-	return topic + "-" + strconv.Itoa(int(number))
+	return metadata.PartitionName(r.topic, r.number)
 }
 
 // rankReplicas sorts the replicas of one partition in place, the most up-to-date first,

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // Partition is the new state of a partition.
@@ -47,7 +48,7 @@ func (p *Partition) IsUnclean() bool {
 
 // Name returns TOPIC-PARTITION.
 func (p *Partition) Name() string {
-	return partitionName(p.Topic, p.ID)
+	return metadata.PartitionName(p.Topic, p.ID)
 }
 
 // Partition returns the new state of one partition. The boolean is false if the partition
@@ -138,7 +139,7 @@ func (r *Result) allEvidence(yield func(topic string, ev *partitionEvidence) boo
 func newPartition(topic string, ev *partitionEvidence, decided decision) Partition {
 	partition := Partition{
 		Topic:      topic,
-		TopicID:    ev.id.Topic,
+		TopicID:    ev.id.TopicID,
 		Partition:  decided.partition,
 		Missing:    decided.missing,
 		Truncation: decided.truncation,

@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
@@ -125,7 +126,7 @@ func (d *TopicData) newEnds() newEnds {
 	return ends
 }
 
-func (e newEnds) find(partition remote.TopicPartition) (offset int64, isKnown bool) {
+func (e newEnds) find(partition metadata.TopicPartition) (offset int64, isKnown bool) {
 	if end, exists := e.onDisks.Find(partition.Topic, partition.Partition); exists {
 		return end.Position().EndOffset, true
 	}

@@ -19,13 +19,8 @@ func formatOffsets(from, end int64) string {
 	return fmt.Sprintf("offsets %d to %d", from, end-1)
 }
 
-// joinPartitionName returns the name of a partition in the form TOPIC-PARTITION.
-func joinPartitionName(topic string, partition int32) string {
-	return fmt.Sprintf("%s-%d", topic, partition)
-}
-
-// splitPartitionName is the inverse of joinPartitionName. isValid is false for a name that
-// joinPartitionName does not return, such as orders-01.
+// splitPartitionName is the inverse of metadata.PartitionName. isValid is false for a name
+// that PartitionName does not return, such as orders-01.
 func splitPartitionName(name string) (topic string, partition int32, isValid bool) {
 	separator := strings.LastIndexByte(name, '-')
 	if separator < 0 {

@@ -1,5 +1,7 @@
 package recovery
 
+import "github.com/kraftctl/kraftctl/kraft/metadata"
+
 // ReportedOffsets holds the log start offsets and log end offsets that the partition leaders
 // reported.
 type ReportedOffsets struct {
@@ -12,16 +14,10 @@ type ReportedOffsets struct {
 
 // OffsetQuery identifies a partition whose end offset must be checked.
 type OffsetQuery struct {
-	Topic     string
-	Partition int32
-	Leader    int32 // the broker to query
+	metadata.TopicPartition
+	Leader int32 // the broker to query
 	// NeedsStart is true if the start offset must be checked as well.
 	NeedsStart bool
-}
-
-// Name returns TOPIC-PARTITION.
-func (q OffsetQuery) Name() string {
-	return joinPartitionName(q.Topic, q.Partition)
 }
 
 // OffsetQueries returns the partitions for which the plan expects an end offset, sorted by
@@ -46,10 +42,9 @@ func (p *Plan) OffsetQueries(cluster *Cluster) []OffsetQuery {
 		end, wasStopped := p.TopicData.Ends.Find(topic.Name, partition.ID)
 		_, hasStart := end.StartOffset()
 		queries = append(queries, OffsetQuery{
-			Topic:      topic.Name,
-			Partition:  partition.ID,
-			Leader:     partition.Leader,
-			NeedsStart: wasStopped && hasStart && !isResumed[topic.Name],
+			TopicPartition: metadata.TopicPartition{Topic: topic.Name, Partition: partition.ID},
+			Leader:         partition.Leader,
+			NeedsStart:     wasStopped && hasStart && !isResumed[topic.Name],
 		})
 	}
 	return queries
@@ -91,7 +86,7 @@ type offsetCheck struct {
 func (p *Plan) compareOffsets(queries []OffsetQuery, reported *ReportedOffsets) offsetCheck {
 	var check offsetCheck
 	for _, query := range queries {
-		name := query.Name()
+		name := query.String()
 		planned, _ := p.TopicData.Ends.Find(query.Topic, query.Partition) // exists if NeedsStart is true
 		expectedEnd, _ := p.expectedEnd(query.Topic, query.Partition)
 		expectedStart, _ := planned.StartOffset()

@@ -9,7 +9,6 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
-	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
 // replayed is the state at the end of a metadata log, as a node that starts from the log
@@ -21,7 +20,7 @@ type replayed struct {
 	openTransaction int64
 	// lastToLeaveISR maps a partition to the last broker that left its ISR during a
 	// controlled shutdown.
-	lastToLeaveISR map[reconcile.PartitionID]int32
+	lastToLeaveISR map[metadata.TopicIDPartition]int32
 	// stoppingBrokers lists the brokers that are in controlled shutdown.
 	stoppingBrokers []int32
 	// fatal is the first record that cannot be replayed, or nil.
@@ -58,7 +57,7 @@ func replay(log *metalog.Log) (*replayed, error) {
 
 // replaySpan applies the records in a span of log.
 func replaySpan(log *metalog.Log, span metalog.Span, opts replayOptions) (*replayed, error) {
-	result := &replayed{openTransaction: -1, lastToLeaveISR: map[reconcile.PartitionID]int32{}}
+	result := &replayed{openTransaction: -1, lastToLeaveISR: map[metadata.TopicIDPartition]int32{}}
 	builder := image.NewBuilder(image.Options{
 		Release:       release.Newest(),
 		OnProblem:     result.noteProblem,
@@ -144,7 +143,7 @@ func (r *replayed) noteShutdownDepartures(state *image.Image, change *metadata.P
 	partition, _ := topic.Partition(change.PartitionId) // an unknown partition has an empty ISR
 	for _, id := range partition.ISR {
 		if slices.Contains(r.stoppingBrokers, id) && !slices.Contains(change.Isr, id) {
-			r.lastToLeaveISR[reconcile.PartitionID{Topic: change.TopicId, Number: change.PartitionId}] = id
+			r.lastToLeaveISR[metadata.TopicIDPartition{TopicID: change.TopicId, Partition: change.PartitionId}] = id
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -310,9 +311,7 @@ func (o *Observer) queryBrokers(connector collect.Connector, route collect.Broke
 	brokers := collect.ConnectBrokers(connector, route, peer)
 	defer brokers.Close()
 
-	partitionOf := func(q OffsetQuery) remote.TopicPartition {
-		return remote.TopicPartition{Topic: q.Topic, Partition: q.Partition}
-	}
+	partitionOf := func(q OffsetQuery) metadata.TopicPartition { return q.TopicPartition }
 	withStart := sliceutil.Filter(queries, func(q OffsetQuery) bool { return q.NeedsStart })
 	ends, endsFailure := brokers.EndOffsets(sliceutil.Map(queries, partitionOf))
 	starts, startsFailure := brokers.StartOffsets(sliceutil.Map(withStart, partitionOf))

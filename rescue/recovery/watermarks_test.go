@@ -7,6 +7,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 )
 
@@ -14,7 +15,7 @@ func TestReadHighWatermarks(t *testing.T) {
 	current := clusterid.ID{4}
 	running := func(id clusterid.ID, number int32, committed, end int64) reconcile.Inventory {
 		replicas := collect.NewReplicaList(collect.Replica{
-			Name: joinPartitionName("orders", number), Topic: "orders", TopicID: id, Partition: number,
+			Name: metadata.PartitionName("orders", number), Topic: "orders", TopicID: id, Partition: number,
 			EndOffset: end, Checkpoint: collect.Checkpoint{HighWatermark: committed},
 		})
 		dir := &collect.Directory{Contents: collect.Observe(&collect.Contents{Replicas: replicas})}

@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // This file selects the rows of a view by its flags and NAME arguments.
@@ -27,14 +28,8 @@ type viewFlags struct {
 	broker   int32                          // --broker, or noNodeID
 	required [len(partitionConditions)]bool // whether the flag of each condition was passed
 
-	names           []string         // the NAME arguments
-	namedPartitions []topicPartition // the NAME arguments of the form TOPIC-PARTITION
-}
-
-// topicPartition identifies a partition by its topic name and number.
-type topicPartition struct {
-	topic     string
-	partition int32
+	names           []string                  // the NAME arguments
+	namedPartitions []metadata.TopicPartition // the NAME arguments of the form TOPIC-PARTITION
 }
 
 // A partitionCondition is an abnormal state of a partition.
@@ -131,7 +126,7 @@ func (f *viewFlags) resolveNames(img *image.Image, v *view) {
 		// A name such as orders-0 means a partition only if no topic has that name.
 		topic, partition, ok := history.SplitTopicPartition(name)
 		if ok && v.listsPartitions && img.Topics.ByName(name) == nil {
-			f.namedPartitions = append(f.namedPartitions, topicPartition{topic: topic, partition: partition})
+			f.namedPartitions = append(f.namedPartitions, metadata.TopicPartition{Topic: topic, Partition: partition})
 		}
 	}
 }
@@ -141,7 +136,7 @@ func (f *viewFlags) matchesRow(row []any) bool {
 	// There are named partitions only if the rows start with a topic and a partition number.
 	const topicCell, partitionCell = 0, 1
 	for _, named := range f.namedPartitions {
-		if row[topicCell] == named.topic && row[partitionCell] == named.partition {
+		if row[topicCell] == named.Topic && row[partitionCell] == named.Partition {
 			return true
 		}
 	}

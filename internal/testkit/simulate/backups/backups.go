@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/archive"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -177,7 +178,7 @@ func newReplica(topic string, topicID clusterid.ID, partition, leaderEpoch int32
 	topicVariation := 1000 * int64(topicID[1])
 
 	replica := collect.Replica{
-		Name:           fmt.Sprintf("%s-%d", topic, partition),
+		Name:           metadata.PartitionName(topic, partition),
 		Topic:          topic,
 		Partition:      partition,
 		TopicID:        topicID,
