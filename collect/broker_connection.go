@@ -135,7 +135,7 @@ func (c *clusterInputs) tryRegisteredListeners(
 		var servers []string
 		for _, endpoint := range target.broker.Endpoints {
 			if endpoint.Protocol == conn.Protocol() {
-				servers = append(servers, remote.Server(endpoint.Host, endpoint.Port))
+				servers = append(servers, endpoint.Address())
 			}
 		}
 		if len(servers) > 0 {

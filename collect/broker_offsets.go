@@ -61,7 +61,7 @@ func accessAsPeer(peer *config.Node, query BrokerQuery) brokerAccess {
 	for id, broker := range query.State.Brokers {
 		for _, endpoint := range broker.Endpoints {
 			if strings.EqualFold(endpoint.Name, peer.InterBrokerListenerName) {
-				access.addresses[id] = remote.Server(endpoint.Host, endpoint.Port)
+				access.addresses[id] = endpoint.Address()
 			}
 		}
 	}

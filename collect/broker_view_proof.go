@@ -77,7 +77,7 @@ func unfencedServers(state *image.Image) map[int32]string {
 	servers := map[int32]string{}
 	for id, broker := range state.Brokers {
 		if !broker.Fenced {
-			servers[id] = remote.Server(broker.Endpoints[0].Host, broker.Endpoints[0].Port)
+			servers[id] = broker.Endpoints[0].Address()
 		}
 	}
 	return servers

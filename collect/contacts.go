@@ -88,7 +88,7 @@ func (c *collector) contactBrokers(cluster *clusterInputs, connector Connector) 
 		contact.Address = access.addresses[id]
 		contact.IsForClients = contact.Address != "" && r.Address != "" && r.broker != "" && !r.IsForwarded
 		if contact.Address == "" {
-			contact.Address = remote.Server(broker.Endpoints[0].Host, broker.Endpoints[0].Port)
+			contact.Address = broker.Endpoints[0].Address()
 		}
 		return contact
 	})

@@ -3,7 +3,6 @@ package collect
 import (
 	"slices"
 
-	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/podstatus"
 )
@@ -44,7 +43,7 @@ func serversOfNodes(cluster *Cluster) map[int32][]string {
 	if cluster.LiveMetadata.Known() {
 		for id, broker := range cluster.LiveMetadata.Value.Brokers {
 			for _, endpoint := range broker.Endpoints {
-				servers[id] = append(servers[id], remote.Server(endpoint.Host, endpoint.Port))
+				servers[id] = append(servers[id], endpoint.Address())
 			}
 		}
 	}

@@ -147,7 +147,7 @@ func (c *clusterInputs) registeredTLSListeners() []*TLSListener {
 			continue // covered by localTLSListeners
 		}
 		for _, endpoint := range endpoints[id] {
-			address := remote.Server(endpoint.Host, endpoint.Port)
+			address := endpoint.Address()
 
 			// On this machine, another machine's loopback address leads to a different server.
 			isForeignLoopback := isLoopback(address) && !isLoopback(status.Answered)

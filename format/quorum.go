@@ -78,7 +78,7 @@ func (r *Request) standaloneVoters() ([]Voter, error) {
 	isRejectedIPv6 := r.Exact && strings.Contains(endpoint.Host, ":")
 	if !isValidPort || isRejectedIPv6 {
 		return nil, r.configErrorf("listeners", "correct the host and port of the controller listener",
-			"cannot use %s:%d as the controller's address", endpoint.Host, endpoint.Port)
+			"cannot use %s as the controller's address", endpoint.HostPort)
 	}
 
 	directoryID, err := clusterid.New(r.Rand)

@@ -119,13 +119,13 @@ func checkClientsSentToLocalhost(n *node, r *Rule) {
 			}
 		}
 
-		host := clients[0].Host
+		address := config.HostPort{Host: clients[0].Host, Port: listener.Port}
 		r.at(n, n.advertisedBy, "listener %s advertises %s, which other containers cannot reach",
 			listener.Name, advertised.HostPort).
-			evidence("services that connect to %s:%d: %s", host, listener.Port, text.JoinFirstTen(names)).
+			evidence("services that connect to %s: %s", address, text.JoinFirstTen(names)).
 			pointAt(listenerEntry(listener.Name)).
-			advise("Use %s://%s:%d in advertised.listeners. For clients on the host, add a listener on a "+
-				"separate port, such as HOST://localhost:29092.", listener.Name, host, listener.Port).
+			advise("Use %s://%s in advertised.listeners. For clients on the host, add a listener on a "+
+				"separate port, such as HOST://localhost:29092.", listener.Name, address).
 			addRelated(clients[0].Place, "a client that uses this listener")
 	}
 }

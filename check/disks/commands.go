@@ -13,7 +13,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
-	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
 // toolPartition is a partition in the JSON input of Kafka's tools. Only
@@ -121,7 +120,7 @@ func BrokerConnection(metadata *image.Image, configFlag string) []string {
 	}
 
 	placeholder := fmt.Sprintf("BROKER%d:PORT", broker.ID)
-	server := text.AddressOrPlaceholder(remote.Server(endpoint.Host, endpoint.Port), placeholder)
+	server := text.AddressOrPlaceholder(endpoint.Address(), placeholder)
 	if isPlaintext(endpoint) {
 		return []string{"--bootstrap-server", server}
 	}

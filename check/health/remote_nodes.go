@@ -54,7 +54,7 @@ func referToHosts(findings []finding.Finding, cluster *collect.Cluster) {
 func hostSuffix(cluster *collect.Cluster, id int32) string {
 	if live := cluster.LiveMetadata; live.Known() {
 		if broker := live.Value.Brokers[id]; broker != nil && len(broker.Endpoints) > 0 {
-			return " (" + remote.Server(broker.Endpoints[0].Host, broker.Endpoints[0].Port) + ")"
+			return " (" + broker.Endpoints[0].Address() + ")"
 		}
 	}
 	if leader := cluster.LeaderQuery(); leader != nil {

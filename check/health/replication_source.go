@@ -10,7 +10,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
@@ -68,7 +67,7 @@ func unreachableLeaderFinding(
 	place := p.PlaceOfNode(leader, health.source, "advertised.listeners", "listeners")
 	listener := "the inter-broker listener"
 	if endpoint, found := interBrokerEndpoint(p, health.metadata.Brokers[leader]); found {
-		address := remote.Server(endpoint.Host, endpoint.Port)
+		address := endpoint.Address()
 		listener = fmt.Sprintf("inter-broker listener %s (%s)", endpoint.Name, address)
 	}
 

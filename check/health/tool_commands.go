@@ -15,7 +15,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
 // maxArgumentLength limits the names and values from the metadata log in a printed command.
@@ -214,7 +213,7 @@ func controllerConnection(metadata *image.Image) []string {
 	}
 
 	endpoint := controller.Endpoints[0]
-	address := remote.Server(endpoint.Host, endpoint.Port)
+	address := endpoint.Address()
 	flags := []string{"--bootstrap-controller", text.AddressOrPlaceholder(address, "CONTROLLER:PORT")}
 	if endpoint.Protocol != plaintext {
 		flags = append(flags, "--command-config", "client.properties")

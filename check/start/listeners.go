@@ -90,14 +90,14 @@ func attributeListener(p *check.Pass, n *check.Node, f finding.Finding, listener
 	if hasListenerInFile(n, listener.Name) {
 		// The file has the listener at another address, so this address comes from the broker's
 		// snapshot. It applies at the next start even if the dynamic config is changed now.
-		f.Fix = finding.Fixf("Make sure that the broker can listen on %s:%d for one more start, because it will load "+
-			"that address from its metadata snapshot.", listener.Host, listener.Port).
+		f.Fix = finding.Fixf("Make sure that the broker can listen on %s for one more start, because it will load "+
+			"that address from its metadata snapshot.", listener.HostPort).
 			Casef("To move listener %s to another address after that start", listener.Name)
 	} else {
 		// Only the dynamic config has the listener, so the value in the file removes it.
 		suggestion, _ = n.Text("listeners")
 		f = f.WithEvidence("the configuration file has listeners=" + ShownValue("listeners", suggestion))
-		f.Fix = finding.Fixf("Make sure that the broker can listen on %s:%d.", listener.Host, listener.Port).
+		f.Fix = finding.Fixf("Make sure that the broker can listen on %s.", listener.HostPort).
 			Casef("If you do not need listener %s", listener.Name)
 	}
 	// The change of the dynamic config is the step of the option that was just begun.
@@ -157,7 +157,7 @@ func checkListeners(p *check.Pass, n *check.Node) {
 
 // checkBind reports the result of trying to bind to the address of one listener.
 func checkBind(p *check.Pass, n *check.Node, listener config.Endpoint, bind collect.Fact[collect.Bind]) {
-	subject := fmt.Sprintf("whether %s can listen on %s:%d", n.Title(), listener.Host, listener.Port)
+	subject := fmt.Sprintf("whether %s can listen on %s", n.Title(), listener.HostPort)
 	if !bind.Known() {
 		p.Skip(subject, bind.Reason.String())
 		return
@@ -182,8 +182,7 @@ func checkBind(p *check.Pass, n *check.Node, listener config.Endpoint, bind coll
 		return
 	}
 
-	f := cannotListen.At(n.Place("listeners"), "%s cannot listen on %s:%d: %s",
-		n.Title(), listener.Host, listener.Port, cause)
+	f := cannotListen.At(n.Place("listeners"), "%s cannot listen on %s: %s", n.Title(), listener.HostPort, cause)
 	f.Why = cmp.Or(failure.why, f.Why)
 	f.Fix = failure.fix
 	p.Exit(n, attributeListener(p, n, f, listener), bindErrorMessage(listener, failure.javaError))

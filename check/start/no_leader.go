@@ -266,7 +266,7 @@ func setVotersFix(nodes []*check.Node) string {
 	for _, n := range nodes {
 		for _, listener := range n.Listeners {
 			if n.IsController() && n.IsControllerListener(listener.Name) {
-				voters = append(voters, fmt.Sprintf("%d@%s:%d", n.NodeID, listener.Host, listener.Port))
+				voters = append(voters, fmt.Sprintf("%d@%s", n.NodeID, listener.HostPort))
 			}
 		}
 	}

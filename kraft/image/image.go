@@ -36,6 +36,7 @@ package image
 
 import (
 	"maps"
+	"net"
 	"slices"
 	"strconv"
 
@@ -170,10 +171,13 @@ type Endpoint struct {
 	Protocol int16  `json:"-"` // the ID of the security protocol, -1 if unknown
 }
 
+// Address returns host:port, with brackets around an IPv6 host.
+func (e Endpoint) Address() string { return net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))) }
+
 // String formats the endpoint as "NAME://host:port". The security protocol follows in
 // parentheses if it differs from the listener name.
 func (e Endpoint) String() string {
-	text := e.Name + "://" + e.Host + ":" + strconv.Itoa(int(e.Port))
+	text := e.Name + "://" + e.Address()
 	if protocol := ProtocolName(e.Protocol); protocol != "" && protocol != e.Name {
 		text += " (" + protocol + ")"
 	}

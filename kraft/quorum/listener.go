@@ -73,7 +73,7 @@ func withOwnListener(
 	if advertised.Host == "" {
 		advertised.Host = "localhost"
 	}
-	server := remote.Server(advertised.Host, advertised.Port)
+	server := advertised.HostPort.String()
 	others := sliceutil.Reject(options.Servers, func(other string) bool { return other == server })
 	options.Servers = append([]string{server}, others...)
 

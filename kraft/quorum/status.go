@@ -191,7 +191,7 @@ func newStatus(
 			continue
 		}
 		for _, listener := range node.Listeners {
-			voter.Endpoints = append(voter.Endpoints, EndpointText(listener.Name, listener.Host, int(listener.Port)))
+			voter.Endpoints = append(voter.Endpoints, listener.Name+"://"+remote.Server(listener.Host, listener.Port))
 		}
 	}
 	return status
@@ -228,9 +228,4 @@ func newReplicas(
 	}
 	slices.SortFunc(replicas, func(a, b Replica) int { return cmp.Compare(a.ID, b.ID) })
 	return replicas
-}
-
-// EndpointText formats an endpoint in Kafka's notation, NAME://HOST:PORT.
-func EndpointText(name, host string, port int) string {
-	return name + "://" + remote.Server(host, port)
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
@@ -148,7 +147,7 @@ func controllerAddresses(state *image.Image) []string {
 	for _, controller := range state.Controllers {
 		for _, endpoint := range controller.Endpoints {
 			// A listener without a host binds every interface and has no address to connect to.
-			address := config.HostPort{Host: endpoint.Host, Port: int(endpoint.Port)}.String()
+			address := endpoint.Address()
 			if endpoint.Host != "" && endpoint.Port != 0 && text.AddressOrPlaceholder(address, "") == address {
 				addresses = append(addresses, address)
 			}

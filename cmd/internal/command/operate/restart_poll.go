@@ -15,7 +15,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
-	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
 const (
@@ -162,7 +161,7 @@ func (r *rollingRestart) refusesConnections(id int32) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), pollInterval)
 	defer cancel()
 	endpoint := broker.Endpoints[0]
-	_, err = conn.Versions(ctx, remote.Server(endpoint.Host, endpoint.Port))
+	_, err = conn.Versions(ctx, endpoint.Address())
 	return errors.Is(err, syscall.ECONNREFUSED)
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -56,12 +57,8 @@ func AddControllerLine(mode ChangeMode, member quorum.Member) string {
 	if mode == DryRun {
 		verb = "DRY RUN of adding"
 	}
-	endpoints := make([]string, len(member.Endpoints))
-	for i, e := range member.Endpoints {
-		endpoints[i] = quorum.EndpointText(e.Name, e.Host, e.Port)
-	}
 	return fmt.Sprintf("%s controller %d with directory id %s and endpoints: %s",
-		verb, member.ID, member.DirectoryID, strings.Join(endpoints, ", "))
+		verb, member.ID, member.DirectoryID, strings.Join(text.Strings(member.Endpoints), ", "))
 }
 
 // statusFormat is the layout of describe --status.
