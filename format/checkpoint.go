@@ -3,11 +3,11 @@ package format
 import (
 	"io/fs"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -101,37 +101,36 @@ func (p *Plan) quorumRecords() []metadata.Control {
 		control = append(control, &metadata.KRaftVersionRecord{KRaftVersion: level})
 	}
 	if p.Voters != nil {
-		control = append(control, newVotersRecord(p.Voters, p.Node.ControllerListenerName()))
+		control = append(control, newVotersRecord(p.Voters))
 	}
 	return control
 }
 
-// newVotersRecord returns the record that Kafka writes for voters. Every endpoint is named
-// after listener, in upper case.
+// newVotersRecord returns the record that Kafka writes for voters.
 //
 // Source: org.apache.kafka.raft.VoterSet.
-func newVotersRecord(voters []Voter, listener string) *metadata.VotersRecord {
+func newVotersRecord(voters []image.Voter) *metadata.VotersRecord {
 	// Kafka stores the voters in a HashMap and then iterates over a copy of that map. The
 	// order must be reproduced for the file to be identical.
-	ids := sliceutil.Map(voters, func(voter Voter) int32 { return voter.ID })
+	ids := sliceutil.Map(voters, func(voter image.Voter) int32 { return voter.ID })
 	idsInMap := java.HashOrder(ids, java.IntHash, java.DefaultBuckets)
 	idsInCopy := java.HashOrder(idsInMap, java.IntHash, java.CopyBuckets(len(ids)))
 
-	const maxKRaftVersion = 1
 	votersRecord := &metadata.VotersRecord{}
 	for _, id := range idsInCopy {
 		voter, _ := findVoter(voters, id) // Every ID comes from voters.
-		endpoint := metadata.VoterEndpoint{
-			Name: strings.ToUpper(listener),
-			Host: voter.Host,
-			Port: uint16(voter.Port),
+		entry := metadata.Voter{
+			VoterId:          voter.ID,
+			VoterDirectoryId: voter.Directory,
+			KRaftVersionFeature: metadata.KRaftVersionFeature{
+				MinSupportedVersion: voter.Versions.Min,
+				MaxSupportedVersion: voter.Versions.Max,
+			},
 		}
-		votersRecord.Voters = append(votersRecord.Voters, metadata.Voter{
-			VoterId:             voter.ID,
-			VoterDirectoryId:    voter.Directory,
-			Endpoints:           []metadata.VoterEndpoint{endpoint},
-			KRaftVersionFeature: metadata.KRaftVersionFeature{MaxSupportedVersion: maxKRaftVersion},
-		})
+		for _, e := range voter.Endpoints {
+			entry.Endpoints = append(entry.Endpoints, metadata.VoterEndpoint{Name: e.Name, Host: e.Host, Port: e.Port})
+		}
+		votersRecord.Voters = append(votersRecord.Voters, entry)
 	}
 	return votersRecord
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
@@ -29,7 +30,7 @@ type Plan struct {
 	Levels map[string]int16
 
 	Records     []metadata.Record  // the bootstrap records
-	Voters      []Voter            // the initial voters of a dynamic quorum, or nil
+	Voters      []image.Voter      // the initial voters of a dynamic quorum, or nil
 	Skipped     metaprops.Ensemble // directories that are skipped because they are unreadable
 	Formatted   []string           // directories that are already formatted
 	Directories []stage.Work       // directories to format, starting with the metadata directory

@@ -12,16 +12,9 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
-
-// Voter is an initial voter of a dynamic quorum (KIP-853).
-type Voter struct {
-	ID              int32        // node.id
-	config.HostPort              // the address of the controller listener
-	Directory       clusterid.ID // the ID of the metadata log directory
-}
 
 // quorumHint is the fix for a controller of a dynamic quorum that has no quorum flag.
 const quorumHint = "for a new cluster, pass --standalone on one controller or --initial-controllers on every " +
@@ -29,7 +22,7 @@ const quorumHint = "for a new cluster, pass --standalone on one controller or --
 
 // initialVoters returns the voters selected by --standalone or --initial-controllers, or
 // nil if the node is formatted without voters.
-func (r *Request) initialVoters() ([]Voter, error) {
+func (r *Request) initialVoters() ([]image.Voter, error) {
 	if !r.hasBehavior(release.ChoosesLevels) {
 		return nil, nil // Dynamic quorums were added in Kafka 3.9.
 	}
@@ -44,7 +37,7 @@ func (r *Request) initialVoters() ([]Voter, error) {
 			"--standalone and --initial-controllers require a dynamic quorum, but controller.quorum.voters "+
 				"configures a static quorum")
 	case r.InitialControllers != nil:
-		return parseVoters(*r.InitialControllers)
+		return r.parseVoters(*r.InitialControllers)
 	case r.Standalone:
 		return r.standaloneVoters()
 	case isDynamicController && !r.NoInitialControllers:
@@ -56,7 +49,7 @@ func (r *Request) initialVoters() ([]Voter, error) {
 
 // standaloneVoters returns this node as the only voter, with its advertised controller
 // endpoint and a new directory ID.
-func (r *Request) standaloneVoters() ([]Voter, error) {
+func (r *Request) standaloneVoters() ([]image.Voter, error) {
 	node := r.Node
 	if !node.IsController() {
 		return nil, r.configErrorf("process.roles", "remove --standalone when you format a broker",
@@ -85,32 +78,28 @@ func (r *Request) standaloneVoters() ([]Voter, error) {
 	if err != nil {
 		return nil, err
 	}
-	return []Voter{{
-		ID:        node.NodeID,
-		HostPort:  config.HostPort{Host: normalizeHost(endpoint.Host), Port: endpoint.Port},
-		Directory: directoryID,
-	}}, nil
+	return []image.Voter{r.newVoter(node.NodeID, directoryID, endpoint.Host, uint16(endpoint.Port))}, nil
 }
 
 // parseVoters parses the value of --initial-controllers and returns the voters sorted by
 // ID.
 //
 // Source: org.apache.kafka.raft.DynamicVoters.parse.
-func parseVoters(list string) ([]Voter, error) {
+func (r *Request) parseVoters(list string) ([]image.Voter, error) {
 	const syntaxHint = "write each voter as ID@HOST:PORT:DIRECTORY-ID, " +
 		"for example 1@kafka1:9093:MvDxzVmcRsaTz33bUuRU6A, " +
 		"separated by commas; generate directory IDs with 'kraftctl random-uuid'"
 	const duplicateHint = "give each voter in --initial-controllers a different ID " +
 		"(the first part of ID@HOST:PORT:DIRECTORY-ID)"
 
-	var voters []Voter
+	var voters []image.Voter
 	for entry := range strings.SplitSeq(list, ",") {
 		entry = java.Trim(entry)
 		if entry == "" {
 			continue
 		}
 
-		voter, ok := parseVoter(entry)
+		voter, ok := r.parseVoter(entry)
 		if !ok {
 			return nil, usageErrorf(syntaxHint, "invalid voter %q in --initial-controllers", entry)
 		}
@@ -123,48 +112,65 @@ func parseVoters(list string) ([]Voter, error) {
 		return nil, usageErrorf(syntaxHint, "--initial-controllers must list at least one voter")
 	}
 
-	slices.SortFunc(voters, func(a, b Voter) int { return cmp.Compare(a.ID, b.ID) })
+	slices.SortFunc(voters, func(a, b image.Voter) int { return cmp.Compare(a.ID, b.ID) })
 	return voters, nil
 }
 
 // parseVoter parses ID@HOST:PORT:DIRECTORY-ID and reports whether the entry is valid.
-func parseVoter(entry string) (Voter, bool) {
+func (r *Request) parseVoter(entry string) (image.Voter, bool) {
 	idText, location, _ := strings.Cut(entry, "@")
 	id, err := java.ParseInt(idText, 32)
 	if err != nil || id < 0 {
-		return Voter{}, false
+		return image.Voter{}, false
 	}
 
 	// An IPv6 host contains colons, so the directory ID is split off from the right.
 	lastColon := strings.LastIndexByte(location, ':')
 	if lastColon < 0 {
-		return Voter{}, false
+		return image.Voter{}, false
 	}
 	address := location[:lastColon]
 	directoryID, err := clusterid.Parse(location[lastColon+1:])
 	if err != nil {
-		return Voter{}, false
+		return image.Voter{}, false
 	}
 
 	host, portText, err := net.SplitHostPort(address)
 	if err != nil {
-		return Voter{}, false
+		return image.Voter{}, false
 	}
 	port, err := strconv.ParseUint(portText, 10, 16)
 	if err != nil {
-		return Voter{}, false
+		return image.Voter{}, false
 	}
 
-	return Voter{
-		ID:        int32(id),
-		HostPort:  config.HostPort{Host: normalizeHost(host), Port: int(port)},
+	return r.newVoter(int32(id), directoryID, host, uint16(port)), true
+}
+
+// newVoter returns an initial voter as Kafka records it. Its only endpoint is named after
+// this node's first controller listener, even if the voter is another node.
+func (r *Request) newVoter(id int32, directoryID clusterid.ID, host string, port uint16) image.Voter {
+	const (
+		maxKRaftVersion = 1
+		unknownProtocol = -1
+	)
+	endpoint := image.Endpoint{
+		Name:     strings.ToUpper(r.Node.ControllerListenerName()),
+		Host:     normalizeHost(host),
+		Port:     port,
+		Protocol: unknownProtocol,
+	}
+	return image.Voter{
+		ID:        id,
 		Directory: directoryID,
-	}, true
+		Endpoints: []image.Endpoint{endpoint},
+		Versions:  image.Range{Max: maxKRaftVersion},
+	}
 }
 
 // findVoter returns the voter with the given node ID and reports whether it exists.
-func findVoter(voters []Voter, id int32) (Voter, bool) {
-	return sliceutil.Find(voters, func(voter Voter) bool { return voter.ID == id })
+func findVoter(voters []image.Voter, id int32) (image.Voter, bool) {
+	return sliceutil.Find(voters, func(voter image.Voter) bool { return voter.ID == id })
 }
 
 // normalizeHost formats host like Java's InetSocketAddress.getHostString. An empty host

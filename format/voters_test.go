@@ -3,6 +3,7 @@ package format_test
 import (
 	"cmp"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -11,7 +12,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/format"
-	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -44,7 +45,7 @@ func TestVoterHosts(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			plan := mustPlan(t, quorumRequest(t, fmt.Sprintf("1@%s:9093:%s", test.host, voterDirectory)))
-			if got := plan.Voters[0].Host; got != test.want {
+			if got := plan.Voters[0].Endpoints[0].Host; got != test.want {
 				t.Errorf("host %q became %q, want %q", test.host, got, test.want)
 			}
 		})
@@ -99,20 +100,24 @@ func TestVotersRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		ids := rapid.SliceOfNDistinct(rapid.Int32Range(0, maxNodeID), 1, maxVoters, rapid.ID[int32]).Draw(t, "ids")
 		var entries []string
-		var want []format.Voter
+		var want []image.Voter
 		for _, id := range ids {
-			voter := format.Voter{
-				ID: id,
-				HostPort: config.HostPort{
-					Host: rapid.StringMatching(`[a-z][a-z0-9.-]{0,20}`).Draw(t, "host"),
-					Port: int(rapid.Uint16().Draw(t, "port")),
-				},
+			endpoint := image.Endpoint{
+				Name:     "CONTROLLER",
+				Host:     rapid.StringMatching(`[a-z][a-z0-9.-]{0,20}`).Draw(t, "host"),
+				Port:     rapid.Uint16().Draw(t, "port"),
+				Protocol: -1,
+			}
+			voter := image.Voter{
+				ID:        id,
+				Endpoints: []image.Endpoint{endpoint},
+				Versions:  image.Range{Max: 1},
 				Directory: clusterid.ID(rapid.SliceOfN(rapid.Byte(), idSize, idSize).Draw(t, "directory")),
 			}
 			want = append(want, voter)
-			entries = append(entries, fmt.Sprintf("%d@%s:%s", id, voter.HostPort, voter.Directory))
+			entries = append(entries, fmt.Sprintf("%d@%s:%s", id, endpoint.Address(), voter.Directory))
 		}
-		slices.SortFunc(want, func(a, b format.Voter) int { return cmp.Compare(a.ID, b.ID) })
+		slices.SortFunc(want, func(a, b image.Voter) int { return cmp.Compare(a.ID, b.ID) })
 
 		req := base
 		req.InitialControllers = new(strings.Join(entries, " , "))
@@ -121,7 +126,7 @@ func TestVotersRoundTrip(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		if !slices.Equal(plan.Voters, want) {
+		if !reflect.DeepEqual(plan.Voters, want) {
 			t.Fatalf("voters for %q = %+v, want %+v", *req.InitialControllers, plan.Voters, want)
 		}
 	})

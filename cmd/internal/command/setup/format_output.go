@@ -82,7 +82,7 @@ func newPlanJSON(plan *format.Plan, isDryRun bool, warnings []string) planJSON {
 	for _, voter := range plan.Voters {
 		report.Voters = append(report.Voters, voterJSON{
 			ID:          voter.ID,
-			Endpoints:   []string{voter.HostPort.String()},
+			Endpoints:   sliceutil.Map(voter.Endpoints, image.Endpoint.Address),
 			DirectoryID: voter.Directory.String(),
 		})
 	}
