@@ -9,7 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
 )
 
 // TestOldBackupOverNewerData loses every controller and rebuilds the quorum from a backup
@@ -101,7 +101,7 @@ func (r *rescue) writeWithNewProducers(t *testing.T, topic, label string) map[in
 // reuse of producer IDs and epochs.
 func (r *rescue) recoverFromBackup(t *testing.T, archive string) {
 	t.Helper()
-	follows(t, risky.RecoverWithUnseenBrokers)
+	follows(t, procedures.RecoverWithUnseenBrokers)
 	r.destroyMetadataLogs(t, 4, 5, 6)
 
 	args := []string{archive, "--dead", "1,2,3", "--as-node", "1", "--out", filepath.Join(r.nodes[1].dir, "seed")}

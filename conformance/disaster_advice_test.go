@@ -15,6 +15,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
 )
 
 // This file follows the advice that a recovery gives in addition to its steps. The seed is the
@@ -26,7 +27,7 @@ var moveLogCommand = regexp.MustCompile(`mv -n \S*__cluster_metadata-0 .*?-stray
 // moveLogsOfDeadVoters declares two controllers dead although they have their disks.
 // recover apply must move their metadata logs aside, and keep them.
 func moveLogsOfDeadVoters(t *testing.T, c *disasterCluster) {
-	follows(t, risky.MoveDeadVoterLog)
+	follows(t, procedures.MoveDeadVoterLog)
 	c.cutPower()
 
 	args := append(c.brokerDirs(4, 5, 6), c.nodes[1].logDir, c.nodes[2].logDir, c.nodes[3].logDir)
@@ -113,7 +114,7 @@ func returnWithOldQuorum(t *testing.T, c *disasterCluster) {
 // giveUpLateTopic recovers from a controller that has missed a topic. When kraftctl refuses the
 // brokers' disks, the operator gives up that topic. The records of the other topics must survive.
 func giveUpLateTopic(t *testing.T, c *disasterCluster) {
-	follows(t, risky.RecoverWithUnseenBrokers, risky.GiveUpUnplannedData)
+	follows(t, procedures.RecoverWithUnseenBrokers, procedures.GiveUpUnplannedData)
 	c.stopNode(t, 1)
 	c.createTopic(t, lateTopic, 2)
 	c.produce(t, lateTopic, 300)

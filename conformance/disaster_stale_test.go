@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -182,7 +183,7 @@ func resumeRetentionAsPrinted(t *testing.T, c *disasterCluster, verified recover
 // loseEveryReplica destroys both replicas of a partition. The operator accepts that loss when
 // applying the plan, so recover apply must let the replacement brokers start.
 func loseEveryReplica(t *testing.T, c *disasterCluster) {
-	follows(t, risky.AcceptPlannedLoss)
+	follows(t, procedures.AcceptPlannedLoss)
 	c.createAssignedTopic(t, twoReplicaTopic, nil, []int32{5, 6})
 	c.produce(t, twoReplicaTopic, 100)
 	c.mustHaveFullISRs(t)

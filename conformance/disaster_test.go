@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
 )
 
 // This file contains the scenarios of TestDisasters. Each one damages a running cluster,
@@ -104,7 +104,7 @@ func loseUnflushedData(t *testing.T, c *disasterCluster) {
 // lacks a topic and a partition. It also lists broker 4 as in sync, although that broker
 // missed the later records and is the first to start.
 func loseAllButOldBackup(t *testing.T, c *disasterCluster) {
-	follows(t, risky.RestoreBackup)
+	follows(t, procedures.RestoreBackup)
 	archive := backUp(t, c.nodes[1])
 	c.createTopic(t, lateTopic, 2)
 	c.addPartition(t)
@@ -167,7 +167,7 @@ func loseAllButStaleController(t *testing.T, c *disasterCluster) {
 // replanAfterElection recovers from a stale controller without the brokers' disks. The operator
 // learns of the brokers' newer metadata only after the recovered quorum has elected a leader.
 func replanAfterElection(t *testing.T, c *disasterCluster) {
-	follows(t, risky.ReplaceRecoveryPlan)
+	follows(t, procedures.ReplaceRecoveryPlan)
 	c.stopNode(t, 1)
 	c.createTopic(t, lateTopic, 2)
 	c.produce(t, lateTopic, 300)
@@ -184,7 +184,7 @@ func replanAfterElection(t *testing.T, c *disasterCluster) {
 // loseAllInSyncReplicas destroys two controllers and the two brokers that are in sync. The
 // operator first tries to recover without accepting the loss of their latest records.
 func loseAllInSyncReplicas(t *testing.T, c *disasterCluster) {
-	follows(t, risky.AcceptPlannedLoss)
+	follows(t, procedures.AcceptPlannedLoss)
 	c.stopNode(t, 4)
 
 	// The next records reach only brokers 5 and 6, so they are not expected to survive.
@@ -271,7 +271,7 @@ func listDiskAgain(t *testing.T, c *disasterCluster) {
 // loseEveryMetadataLog leaves nothing but topic data. Broker 4, which is the first to start,
 // has missed the latest records.
 func loseEveryMetadataLog(t *testing.T, c *disasterCluster) {
-	follows(t, risky.RebuildWithoutMetadata)
+	follows(t, procedures.RebuildWithoutMetadata)
 	c.stopNode(t, 4)
 	c.produce(t, mainTopic, 1000)
 

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
 )
 
 // TestDisks verifies that a starting broker treats its replicas as preflight predicted.
@@ -127,7 +128,7 @@ func TestStrayPutBack(t *testing.T) {
 // followStrayRunbook restores the topic "orders" on a running node, with the commands of the runbook.
 func followStrayRunbook(t *testing.T, n *node) {
 	t.Helper()
-	follows(t, risky.RestoreStrayReplica)
+	follows(t, procedures.RestoreStrayReplica)
 	scripts := runbookScripts(t, "stray-replicas.md", "## Restore the records")
 	runScript(t, n.kafka, strings.ReplaceAll(scripts[0], "BROKER:9092", n.address()), "")
 	n.stop(t)

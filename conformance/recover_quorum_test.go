@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -22,7 +22,7 @@ import (
 func TestNewAddresses(t *testing.T) {
 	requireFullSuite(t)
 	beginParallel(t)
-	follows(t, risky.ChangeVoterAddresses)
+	follows(t, procedures.ChangeVoterAddresses)
 	r := newRescue(t, fetchKafka(t, "4.3.1"), &disasterCase{roles: dedicatedNodes})
 	r.write(t, "precious", 600)
 	r.killAllHosts()
@@ -62,7 +62,7 @@ func (n *node) changeControllerPort(t *testing.T) {
 func TestTheDeadReturn(t *testing.T) {
 	requireFullSuite(t)
 	beginParallel(t)
-	follows(t, risky.RollBackRecovery)
+	follows(t, procedures.RollBackRecovery)
 	r := newRescue(t, fetchKafka(t, "4.3.1"), &disasterCase{roles: threeCombinedNodes})
 	r.write(t, "precious", 600)
 	r.killAllHosts()
@@ -87,7 +87,7 @@ func TestTheDeadReturn(t *testing.T) {
 	if err != nil || len(oldLogs) != 1 {
 		t.Fatalf("the recovery has kept the logs %v (%v), want one", oldLogs, err)
 	}
-	rollback := documentedScript(t, "../docs/runbooks/special-cases.md", risky.RollBackRecovery, map[string]string{
+	rollback := documentedScript(t, "../docs/runbooks/special-cases.md", procedures.RollBackRecovery, map[string]string{
 		"dir":  survivor.logDir,
 		"hash": textBetween(filepath.Base(oldLogs[0]), ".", "-stray"),
 	})

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
 )
 
 // This file tests "kraftctl recover" end to end: it destroys part of a cluster, follows the
@@ -200,7 +200,7 @@ func TestNoRecordIsLost(t *testing.T) {
 
 // runDisasterCase starts a cluster, writes records, causes the disaster and recovers from it.
 func runDisasterCase(t *testing.T, version string, c *disasterCase) {
-	follows(t, risky.InstallSeed)
+	follows(t, procedures.InstallSeed)
 	start := time.Now()
 	r := newRescue(t, fetchKafka(t, version), c)
 	r.write(t, "precious", 3000)

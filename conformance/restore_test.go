@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
-	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
 )
 
 // TestRestore backs up a running node, deletes its directory and restores it. The node
@@ -65,7 +65,7 @@ func TestRestoreWithoutAnyDisk(t *testing.T) {
 	for _, version := range sample(1, []string{"4.3.1", "3.9.2", "3.6.2"}) {
 		t.Run(version, func(t *testing.T) {
 			beginParallel(t)
-			follows(t, risky.RestoreBackup, risky.AcceptPlannedLoss)
+			follows(t, procedures.RestoreBackup, procedures.AcceptPlannedLoss)
 			const topic = "precious"
 			disaster := &disasterCase{roles: dedicatedNodes, lost: []int{1, 2, 3, 4, 5, 6}}
 			r := newRescue(t, fetchKafka(t, version), disaster)

@@ -16,8 +16,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
 )
 
 // crashingBrokerID is the broker that has a JVM of its own, so that it can be killed alone.
@@ -106,7 +106,7 @@ func (c restartCase) run(t *testing.T) {
 	// The loop records its start time in whole seconds, and the metadata log must reach
 	// back to that time.
 	time.Sleep(3 * time.Second)
-	follows(t, risky.RestartNode)
+	follows(t, procedures.RestartNode)
 	guide.run(t, guide.restartLoop(t, c.program))
 	order := guide.restartedNodes()
 	if !c.crash && len(order) != len(nodes) {

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
 )
 
 // TestRunbookProcedures follows the procedures that only the documentation describes, on a cluster
@@ -21,7 +22,7 @@ func TestRunbookProcedures(t *testing.T) {
 	beginParallel(t)
 	c := newFilledTieredCluster(t)
 
-	follows(t, risky.MoveLogDirectory)
+	follows(t, procedures.MoveLogDirectory)
 	c.moveLogDirectory(t, 11, filepath.Join(c.nodes[11].logDir, "kraft"))
 	c.moveLogDirectory(t, 1, filepath.Join(t.TempDir(), "new", "disk"))
 	c.mustKeepTieredRecords(t, replicatedTiered, unreplicatedTiered)
@@ -43,7 +44,7 @@ func (c *tieredCluster) moveLogDirectory(t *testing.T, id int, newDir string) {
 		t.Fatal(err)
 	}
 
-	script := documentedScript(t, "../docs/how-to/deploy.md", risky.MoveLogDirectory,
+	script := documentedScript(t, "../docs/how-to/deploy.md", procedures.MoveLogDirectory,
 		map[string]string{"old": n.logDir, "new": newDir})
 	c.run(t, nodeCommand{Node: id, Line: script})
 	n.logDir = newDir

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -111,7 +111,7 @@ func startWithoutController(t *testing.T, h *jvmHost, brokers []*node) {
 // discardFatalRecord recovers from logs that all have a record which no controller can replay. A
 // topic is newer than that record, so the plan must take it from the brokers' disks.
 func discardFatalRecord(t *testing.T, c *disasterCluster) {
-	follows(t, risky.EndSeedEarlier)
+	follows(t, procedures.EndSeedEarlier)
 	var offset int64
 	eventually(t, "the metadata log ends with a NoOpRecord", func() error {
 		isNoOp := false

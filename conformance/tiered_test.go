@@ -14,6 +14,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -111,7 +112,7 @@ func (c *tieredCluster) loseOnlyReplica(t *testing.T) {
 		t.Fatalf("%d remote segments exist after the refusal, want %d", got, segmentCount)
 	}
 
-	follows(t, risky.GiveUpTieredReplica)
+	follows(t, procedures.GiveUpTieredReplica)
 	if got, want := c.countRemoteRecords(t, unreplicatedTiered), len(c.written[unreplicatedTiered][0]); got != want {
 		t.Fatalf("LOST: the remote segments that the operator can copy have %d records, want %d", got, want)
 	}
@@ -151,7 +152,7 @@ func TestTieredEpochRepairs(t *testing.T) {
 	mustRemoveAll(t, file)
 	c.mustRefuseStart(t, 11, "tiered-epochs-missing")
 
-	follows(t, risky.RebuildLeaderEpochs)
+	follows(t, procedures.RebuildLeaderEpochs)
 	script := runbookScripts(t, "tiered-topics.md", "### Rebuild the file")[0]
 	script = strings.ReplaceAll(script, "/var/lib/kafka/data", c.nodes[11].logDir)
 	c.run(t, nodeCommand{Node: 11, Line: script})
@@ -165,7 +166,7 @@ func TestTieredEpochRepairs(t *testing.T) {
 func TestTieredRecoveryFromBackup(t *testing.T) {
 	requireFullSuite(t)
 	beginParallel(t)
-	follows(t, risky.RestoreBackup)
+	follows(t, procedures.RestoreBackup)
 	c := newTieredCluster(t, "4.3.1")
 	c.createPartition(t, replicatedTiered, map[string]string{"cleanup.policy": "compact"}, 11, 12)
 	archive := c.backUpController(t)

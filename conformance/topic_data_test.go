@@ -19,6 +19,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
 )
 
 // These tests follow the risky fixes for a broker's files and for lost brokers. Their cluster has
@@ -379,7 +380,7 @@ func TestReplaceBrokerDisk(t *testing.T) {
 	c.stopNodes(t, 12, 11)
 	c.destroyFirstDisks(t, 12)
 
-	follows(t, risky.ReplaceBrokerDisk)
+	follows(t, procedures.ReplaceBrokerDisk)
 	format := strings.NewReplacer("server.properties", c.nodes[12].conf, "CLUSTER_ID", clusterID).
 		Replace(runbookScripts(t, "lost-disk.md", "## Replace the disk")[0])
 	c.ensureAndStart(t, 11)

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
 )
 
 // queryReport is the union of the JSON fields that the tests read from the ready and quorum
@@ -221,7 +221,7 @@ func convertToDynamicQuorum(t *testing.T, h *jvmHost, nodes []*node, broker *nod
 	writeOrders(t, broker, int32(broker.id))
 	ageCluster(t, nodes...)
 
-	follows(t, risky.MakeQuorumDynamic)
+	follows(t, procedures.MakeQuorumDynamic)
 	plan := first.mustQuery(t, exitOK, "quorum", "make-dynamic", "--dry-run")
 	if len(plan.Steps) != 1 || len(plan.Next) != 3 {
 		t.Fatalf("the plan is %+v, want 1 action and 3 next steps", plan)

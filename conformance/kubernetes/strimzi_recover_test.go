@@ -9,13 +9,13 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
 )
 
 // TestStrimziRecoverFromEmptyCluster loses two of three volumes while the third node cannot start.
 // The two empty nodes form a new cluster, in which a client creates the topic again.
 func TestStrimziRecoverFromEmptyCluster(t *testing.T) {
-	follows(t, risky.RecoverStrimzi)
+	follows(t, procedures.RecoverStrimzi)
 	c := startStrimzi(t, pool{name: "dual", roles: dualRole, replicas: 3})
 	claimsAreOld := time.After(time.Minute) // doctor takes claims of the same age for a first deployment
 	c.writeRecordsAfterSnapshot(t, 3000)
@@ -95,7 +95,7 @@ func (c *strimziCluster) stopPendingSurvivor(t *testing.T, survivor, cause strin
 // TestStrimziRecoverWithoutClaims recovers dedicated controllers after two of their claims were
 // deleted. The broker keeps its JBOD volumes, and is running when the recovery begins.
 func TestStrimziRecoverWithoutClaims(t *testing.T) {
-	follows(t, risky.RecoverStrimzi)
+	follows(t, procedures.RecoverStrimzi)
 	c := startStrimzi(t,
 		pool{name: "broker", roles: brokerRole, replicas: 1, volumes: 2},
 		pool{name: "controller", roles: controllerRole, replicas: 3})

@@ -7,8 +7,8 @@ var GroupIsAhead = &Fact{
 }
 
 // ResetGroup keeps a group from skipping the new records of a partition that has become shorter.
-var ResetGroup = register(Procedure{
+var ResetGroup = &Procedure{
 	Name:     "reset-group",
 	Action:   "Move the offset of a consumer group or share group back to the end of a partition.",
 	ReliesOn: []*Fact{GroupIsAhead},
-})
+}

@@ -3,157 +3,150 @@
 package risky
 
 // RenameForeignFile renames a file such as dump.log in the directory of a partition.
-var RenameForeignFile = register(Procedure{
+var RenameForeignFile = &Procedure{
 	Name:     "rename-foreign-file",
 	Action:   "Rename a file that Kafka mistakes for one of a partition's own files.",
 	ReliesOn: []*Fact{FileNameIsForeign},
-})
+}
 
 // RenameQuorumState discards a node's record of the last election.
-var RenameQuorumState = register(Procedure{
+var RenameQuorumState = &Procedure{
 	Name: "rename-corrupt-quorum-state",
 	Action: "Let the other controllers elect a leader, if there are any. Then rename the node's corrupt " +
 		"quorum-state file, and start the node.",
 	ReliesOn: []*Fact{MetadataFileIsCorrupt},
-})
+}
 
 // RenameMetadataEpochs applies only to the metadata log, which is never tiered.
-var RenameMetadataEpochs = register(Procedure{
+var RenameMetadataEpochs = &Procedure{
 	Name:     "rename-metadata-epoch-checkpoint",
 	Action:   "Rename the corrupt leader-epoch-checkpoint of the metadata log, so that Kafka rebuilds the file.",
 	ReliesOn: []*Fact{MetadataFileIsCorrupt},
-})
+}
 
 // RenameBootstrapCheckpoint discards the records with which a new cluster would start.
-var RenameBootstrapCheckpoint = register(Procedure{
+var RenameBootstrapCheckpoint = &Procedure{
 	Name:     "rename-bootstrap-checkpoint",
 	Action:   "Rename a bootstrap.checkpoint that is corrupt, or that the Kafka version cannot read.",
 	ReliesOn: []*Fact{BootstrapRecordsAreUnused},
-})
+}
 
 // RenameCoveredSegments keeps Kafka from discarding the records after a snapshot.
-var RenameCoveredSegments = register(Procedure{
+var RenameCoveredSegments = &Procedure{
 	Name:     "rename-covered-segments",
 	Action:   "Rename the segments of the only voter's metadata log, up to and including a corrupt segment.",
 	ReliesOn: []*Fact{SnapshotCoversSegments},
-})
+}
 
 // MoveCorruptSnapshot makes a node load an older snapshot, or replay its whole log.
-var MoveCorruptSnapshot = register(Procedure{
+var MoveCorruptSnapshot = &Procedure{
 	Name:     "move-corrupt-snapshot",
 	Action:   "Move aside a metadata snapshot that is corrupt, or that contradicts the log.",
 	ReliesOn: []*Fact{SegmentsCoverSnapshot},
-})
+}
 
 // StartCompleteVoters is the advice that it is safe to start some voters.
-var StartCompleteVoters = register(Procedure{
+var StartCompleteVoters = &Procedure{
 	Name: "start-complete-voters",
 	Action: "Start the voters that have complete metadata logs. Start any other voter only after a leader " +
 		"has been elected.",
 	ReliesOn: []*Fact{ElectionKeepsRecords},
-})
+}
 
 // RefetchMetadataLog replaces a node's metadata log without losing a topic.
-var RefetchMetadataLog = register(Procedure{
+var RefetchMetadataLog = &Procedure{
 	Name:     "refetch-metadata-log",
 	Action:   "Move a stopped node's metadata log aside, so that the node fetches the log of the quorum leader.",
 	ReliesOn: []*Fact{LeaderHasNodeHistory, LeaderSnapshotHasReplicas},
-})
+}
 
 // CopyLeaderMetadataLog replaces the metadata log of a broker that cannot safely fetch it.
-var CopyLeaderMetadataLog = register(Procedure{
+var CopyLeaderMetadataLog = &Procedure{
 	Name:     "copy-leader-metadata-log",
 	Action:   "Move a stopped node's metadata log aside, and install a copy of the leader's segments and snapshots.",
 	ReliesOn: []*Fact{LeaderHasNodeHistory},
-})
+}
 
 // DiscardDivergedLog ends a split brain, and loses the changes of one side.
-var DiscardDivergedLog = register(Procedure{
+var DiscardDivergedLog = &Procedure{
 	Name: "discard-diverged-metadata-log",
 	Action: "If you accept the loss of the changes that only one side of a split brain has, move the metadata " +
 		"logs of that side's controllers and brokers aside. Give a broker a copy of the leader's log unless the " +
 		"leader's newest snapshot has all of its replicas.",
 	ReliesOn: []*Fact{DivergedTopicsAreKnown},
-})
+}
 
 // RestoreOldVoters undoes a change of a static quorum.
-var RestoreOldVoters = register(Procedure{
+var RestoreOldVoters = &Procedure{
 	Name: "restore-old-voters",
 	Action: "If the new voters have never elected a leader, or you have discarded their logs, restore the " +
 		"previous controller.quorum.voters. Then start new voters one at a time.",
 	ReliesOn: []*Fact{NewVotersHaveNoLeader},
-})
+}
 
 // AcceptNewVoters completes a change of a static quorum.
-var AcceptNewVoters = register(Procedure{
+var AcceptNewVoters = &Procedure{
 	Name:     "accept-new-voters",
 	Action:   "Keep the new controller.quorum.voters, and move the quorum-state file with the old voters aside.",
 	ReliesOn: []*Fact{LeaderHasNodeHistory},
-})
+}
 
 // AddVoter also replaces a voter whose disk is new.
-var AddVoter = register(Procedure{
+var AddVoter = &Procedure{
 	Name:     "add-voter",
 	Action:   "Make a running controller a voter with 'kraftctl quorum add-controller'.",
 	ReliesOn: []*Fact{QuorumIsDynamic},
-})
+}
 
 // RemoveVoter shrinks a dynamic quorum.
-var RemoveVoter = register(Procedure{
+var RemoveVoter = &Procedure{
 	Name: "remove-voter",
 	Action: "If a controller has been removed permanently, remove its vote with " +
 		"'kraftctl quorum remove-controller'.",
 	ReliesOn: []*Fact{QuorumIsDynamic},
-})
-
-// MakeQuorumDynamic cannot be undone.
-var MakeQuorumDynamic = register(Procedure{
-	Name:     "make-quorum-dynamic",
-	Action:   "Convert a static quorum with 'kraftctl quorum make-dynamic', and then reconfigure each node.",
-	ReliesOn: []*Fact{ControllersSupportConversion},
-})
+}
 
 // RecreateMetaProperties restores the identity of a log directory that has data.
-var RecreateMetaProperties = register(Procedure{
+var RecreateMetaProperties = &Procedure{
 	Name:     "recreate-meta-properties",
 	Action:   "Rename a corrupt meta.properties, if there is one, and recreate the file with 'kraftctl ensure'.",
 	ReliesOn: []*Fact{MetaPropertiesIsLost},
-})
+}
 
 // RestoreDirectoryID gives a disk the vote that the quorum has recorded for it.
-var RestoreDirectoryID = register(Procedure{
+var RestoreDirectoryID = &Procedure{
 	Name:     "restore-directory-id",
 	Action:   "Add the directory ID that the metadata log records for a voter to the voter's meta.properties.",
 	ReliesOn: []*Fact{VoterHasOriginalLog},
-})
+}
 
 // MoveMetadataLogBack restores the identity of a voter whose log was moved without its meta.properties.
-var MoveMetadataLogBack = register(Procedure{
+var MoveMetadataLogBack = &Procedure{
 	Name:     "move-metadata-log-back",
 	Action:   "Move a voter's metadata log back to the log directory that has the voter's directory ID.",
 	ReliesOn: []*Fact{VoterHasOriginalLog},
-})
+}
 
 // FormatNewDisk formats a node so that it joins the existing cluster.
-var FormatNewDisk = register(Procedure{
+var FormatNewDisk = &Procedure{
 	Name:     "format-new-disk",
 	Action:   "If a node or its disk is new, format the empty log directory with 'kraftctl ensure'.",
 	ReliesOn: []*Fact{DirectoryHasNoData},
-})
+}
 
 // FormatAgain corrects a mistake in formatting before the first start.
-var FormatAgain = register(Procedure{
+var FormatAgain = &Procedure{
 	Name:     "format-again",
 	Action:   "Move the contents of an unused node's log directories elsewhere, and format the node again.",
 	ReliesOn: []*Fact{NodeIsUnused},
-})
+}
 
 // DowngradeFeatures prepares a cluster for an older Kafka version.
-var DowngradeFeatures = register(Procedure{
+var DowngradeFeatures = &Procedure{
 	Name:     "downgrade-feature-levels",
 	Action:   "Downgrade the feature levels that an older Kafka version does not support, and wait for a snapshot.",
 	ReliesOn: []*Fact{DowngradeKeepsRecordFormat},
-})
+}
 
 // verifyMetadataLog is how to find out which files of a metadata log are intact.
 const verifyMetadataLog = "Run 'kraftctl inspect verify' on the log directory to see which files are corrupt, " +

@@ -5,8 +5,8 @@
 // voters, or calls a start or a loss safe. Editing a configuration file is not risky unless it
 // has one of those effects.
 //
-// Several rules, messages and runbooks often give the same advice in different words. This
-// package has one [Procedure] for each distinct action, and every place that gives the advice
+// Several rules, messages and runbooks often give the same advice in different words. There
+// is one [Procedure] for each distinct action, and every place that gives the advice
 // refers to it:
 //
 //   - A check calls Risky on its finding.Fix, and passes the facts that it has observed. If one
@@ -18,15 +18,10 @@
 // Package internal/testkit/fixes recognizes common wordings of risky advice, so that the tests
 // find a forgotten mark.
 //
-// Each procedure has a test in conformance/ that creates the fault on real Kafka, runs the
-// commands as they are printed, and counts the records afterward. That test calls
-// follows(t, risky.Name). The tests of this package fail if a procedure has no such test.
+// This package has only the procedures that the binary refers to. Package
+// internal/testkit/procedures has the others, and the list of all procedures, to which a
+// new one must be added.
 package risky
-
-import (
-	"cmp"
-	"slices"
-)
 
 // Procedure is an action that loses data unless certain facts hold.
 type Procedure struct {
@@ -69,29 +64,3 @@ func (p *Procedure) Unobserved(observed Observed) *Fact {
 
 // MarshalText returns the name of the procedure.
 func (p *Procedure) MarshalText() ([]byte, error) { return []byte(p.Name), nil }
-
-// procedures changes only during initialization.
-var procedures []*Procedure
-
-// register adds a procedure to the list and returns it.
-func register(p Procedure) *Procedure {
-	procedures = append(procedures, &p)
-	return &p
-}
-
-// Procedures returns all procedures, sorted by name.
-func Procedures() []*Procedure {
-	return slices.SortedFunc(slices.Values(procedures), func(a, b *Procedure) int {
-		return cmp.Compare(a.Name, b.Name)
-	})
-}
-
-// Lookup finds a procedure by a name that comes from a page. Code that needs a
-// particular procedure should refer to its variable instead.
-func Lookup(name string) (*Procedure, bool) {
-	i := slices.IndexFunc(procedures, func(p *Procedure) bool { return p.Name == name })
-	if i < 0 {
-		return nil, false
-	}
-	return procedures[i], true
-}

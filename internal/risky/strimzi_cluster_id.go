@@ -1,12 +1,12 @@
 package risky
 
 // RestoreStrimziClusterID lets the nodes of a re-created Strimzi cluster start on their old volumes.
-var RestoreStrimziClusterID = register(Procedure{
+var RestoreStrimziClusterID = &Procedure{
 	Name: "restore-strimzi-cluster-id",
 	Action: "Pause the Strimzi operator, set status.clusterId of the Kafka resource to the ID on the volumes, and " +
 		"resume.",
 	ReliesOn: []*Fact{AllVolumesHaveOneClusterID, AllControllerClaimsAreInUse},
-})
+}
 
 // AllVolumesHaveOneClusterID rules out that a node works with the ID that the operator expects.
 var AllVolumesHaveOneClusterID = &Fact{

@@ -56,14 +56,6 @@ var (
 		HowToFindOut: "While the broker is stopped, run 'kraftctl inspect partitions'.",
 	}
 
-	// OutageLeavesPartitionsWritable is the result of the prediction in check/impact.
-	OutageLeavesPartitionsWritable = &Fact{
-		Statement: "Without the node, the quorum keeps its majority, and every partition keeps a leader and " +
-			"min.insync.replicas in-sync replicas.",
-		HowToFindOut: "Run 'kraftctl inspect impact kafka://CONTROLLER:PORT --down ID' to see what would become " +
-			"unavailable.",
-	}
-
 	// RetentionAppliesToTopic excludes the topics whose old records are state, or are not local.
 	RetentionAppliesToTopic = &Fact{
 		Statement:    "The topic is not internal or tiered, and its cleanup.policy includes delete.",
@@ -126,12 +118,6 @@ var (
 		HowToFindOut: "A listed directory is the broker's only copy of a partition that is still assigned to " +
 			"the broker. Back up the directory before you start the broker.",
 	}
-
-	// StrayTopicIsGone distinguishes a lost topic from a replica that was reassigned.
-	StrayTopicIsGone = &Fact{
-		Statement:    "The topic of the stray replica no longer exists in the cluster metadata.",
-		HowToFindOut: "Run 'kraftctl inspect topics' to see whether the topic exists.",
-	}
 )
 
 // Facts about tiered partitions.
@@ -141,18 +127,6 @@ var (
 		Statement: "Another stopped replica has intact leader epochs, and ends at the same offset and leader epoch.",
 		HowToFindOut: "Pass the configuration files of both brokers to 'kraftctl preflight', which compares the " +
 			"replicas.",
-	}
-
-	// SegmentCatalogIsComplete is needed to list the leader epochs of the remote segments.
-	SegmentCatalogIsComplete = &Fact{
-		Statement:    "An up-to-date replica of each partition of __remote_log_metadata is available.",
-		HowToFindOut: "Run 'kraftctl inspect partitions' to see which brokers have __remote_log_metadata.",
-	}
-
-	// RemoteSegmentsAreCopied is known only to the operator.
-	RemoteSegmentsAreCopied = &Fact{
-		Statement:    "The partition's segments have been copied out of remote storage.",
-		HowToFindOut: "Look up the location of the segments in the documentation of your storage plugin.",
 	}
 
 	// NoReplicaRunsUntiered matters because such a replica has moved the log start offset to its
@@ -190,178 +164,142 @@ var (
 // Procedures that change the replicas or the leader of a partition.
 var (
 	// ElectUncleanLeader gives up the records that only the unavailable replicas have.
-	ElectUncleanLeader = register(Procedure{
+	ElectUncleanLeader = &Procedure{
 		Name: "elect-unclean-leader",
 		Action: "If the last in-sync replica of a partition is permanently lost, elect an out-of-sync replica, " +
 			"which may lack the latest records.",
 		ReliesOn: []*Fact{AssignmentsAreCurrent, NoNewReplicaOfTieredPartition},
-	})
+	}
 
 	// RestartPartitionEmpty gives up all records of a partition.
-	RestartPartitionEmpty = register(Procedure{
+	RestartPartitionEmpty = &Procedure{
 		Name: "restart-partition-empty",
 		Action: "If the only replica of a partition is permanently lost, reassign the partition and elect the new, " +
 			"empty replica.",
 		ReliesOn: []*Fact{AssignmentsAreCurrent, PartitionHasNoRemoteData},
-	})
+	}
 
 	// CancelReassignment makes Kafka delete the new replicas.
-	CancelReassignment = register(Procedure{
+	CancelReassignment = &Procedure{
 		Name:     "cancel-reassignment",
 		Action:   "Cancel a reassignment that cannot complete, which deletes the new replicas.",
 		ReliesOn: []*Fact{AssignmentsAreCurrent, OriginalReplicaIsInSync},
-	})
+	}
 
 	// UnregisterBroker removes a broker from the cluster metadata.
-	UnregisterBroker = register(Procedure{
+	UnregisterBroker = &Procedure{
 		Name:     "unregister-broker",
 		Action:   "If a broker was removed permanently, unregister it.",
 		ReliesOn: []*Fact{AssignmentsAreCurrent, BrokerHasNoReplicas},
-	})
-
-	// RestartNode is the advice of "restart-order" and "inspect impact".
-	RestartNode = register(Procedure{
-		Name:     "restart-node",
-		Action:   "Restart the node that a rolling restart can take down next.",
-		ReliesOn: []*Fact{AssignmentsAreCurrent, OutageLeavesPartitionsWritable},
-	})
+	}
 
 	// ReduceRetention deletes records on every replica.
-	ReduceRetention = register(Procedure{
+	ReduceRetention = &Procedure{
 		Name:     "reduce-retention",
 		Action:   "If the oldest records of a topic are dispensable, lower retention.bytes to free a full disk.",
 		ReliesOn: []*Fact{RetentionAppliesToTopic},
-	})
+	}
 )
 
 // Procedures that change a broker's log directory.
 var (
-	// ReplaceBrokerDisk is described in docs/runbooks/lost-disk.md. ensure observes its facts.
-	ReplaceBrokerDisk = register(Procedure{
-		Name:     "replace-broker-disk",
-		Action:   "If a broker's disk is permanently lost, format the new disk with 'kraftctl ensure'.",
-		ReliesOn: []*Fact{AssignmentsAreCurrent, OtherReplicaCanLead},
-	})
-
 	// RefetchReplica also repairs a tiered replica that has lost its leader epochs.
-	RefetchReplica = register(Procedure{
+	RefetchReplica = &Procedure{
 		Name: "refetch-replica",
 		Action: "If the leader's replica is intact, move a corrupt replica aside, so that the broker copies the " +
 			"partition from the leader.",
 		ReliesOn: []*Fact{OtherReplicaCanLead, BrokerCannotBeElected},
-	})
+	}
 
 	// StartWithoutOnlyReplica calls a start harmless.
-	StartWithoutOnlyReplica = register(Procedure{
+	StartWithoutOnlyReplica = &Procedure{
 		Name:     "start-without-only-replica",
 		Action:   "If the records of a partition's only replica cannot be found, start the broker without them.",
 		ReliesOn: []*Fact{AssignmentsAreCurrent, PartitionHasNoRemoteData},
-	})
+	}
 
 	// IgnoreLeftoverReplicas lets Kafka delete a *-delete directory, or replace a replica with its
 	// *-future directory.
-	IgnoreLeftoverReplicas = register(Procedure{
+	IgnoreLeftoverReplicas = &Procedure{
 		Name:     "ignore-leftover-replicas",
 		Action:   "Start a broker with *-delete or *-future directories, and let it finish deleting or moving them.",
 		ReliesOn: []*Fact{LeftoverIsNotLastCopy},
-	})
+	}
 
 	// RebuildIndexes deletes files that Kafka derives from the segments.
-	RebuildIndexes = register(Procedure{
+	RebuildIndexes = &Procedure{
 		Name:     "rebuild-indexes",
 		Action:   "Delete the index files of a partition's last segment, so that Kafka rebuilds them.",
 		ReliesOn: []*Fact{BrokerStoppedCleanly},
-	})
+	}
 
 	// RenameCorruptCheckpoint makes Kafka start without the offsets in the file.
-	RenameCorruptCheckpoint = register(Procedure{
+	RenameCorruptCheckpoint = &Procedure{
 		Name:     "rename-corrupt-checkpoint",
 		Action:   "Rename a corrupt checkpoint file of a stopped broker, so that Kafka recreates it.",
 		ReliesOn: []*Fact{CheckpointIsDispensable},
-	})
+	}
 
 	// WriteTopicID replaces partition.metadata.
-	WriteTopicID = register(Procedure{
+	WriteTopicID = &Procedure{
 		Name:     "write-topic-id",
 		Action:   "Write the topic's ID to a missing or corrupt partition.metadata file of a stopped broker.",
 		ReliesOn: []*Fact{TopicIDIsKnown, TopicWasNotRecreated},
-	})
+	}
 
 	// MoveForeignDirectory lets a broker start that would fail to parse the directory's name.
-	MoveForeignDirectory = register(Procedure{
+	MoveForeignDirectory = &Procedure{
 		Name:     "move-foreign-directory",
 		Action:   "Move a subdirectory that is not a partition out of a broker's log directory.",
 		ReliesOn: []*Fact{DirectoryIsNotReplica},
-	})
+	}
 
 	// SetDuplicateReplicaAside chooses between two copies of a partition on one broker.
-	SetDuplicateReplicaAside = register(Procedure{
+	SetDuplicateReplicaAside = &Procedure{
 		Name:     "set-duplicate-replica-aside",
 		Action:   "Rename the outdated copy of a partition that exists in two log directories of a broker.",
 		ReliesOn: []*Fact{DuplicateIsPrefix},
-	})
-
-	// RestoreStrayReplica is described in 'kraftctl help stray-replicas'.
-	RestoreStrayReplica = register(Procedure{
-		Name:     "restore-stray-replica",
-		Action:   "Recreate a lost topic, and replace its empty partition directories with the stray directories.",
-		ReliesOn: []*Fact{StrayTopicIsGone, PartitionHasNoRemoteData},
-	})
+	}
 )
 
 // Procedures for tiered partitions. 'kraftctl help tiered-topics' describes them.
 var (
 	// CopyLeaderEpochs replaces leader-epoch-checkpoint with that of another replica.
-	CopyLeaderEpochs = register(Procedure{
+	CopyLeaderEpochs = &Procedure{
 		Name:     "copy-leader-epochs",
 		Action:   "Copy the leader-epoch-checkpoint of a tiered partition from another replica.",
 		ReliesOn: []*Fact{PeerHasSameLog},
-	})
-
-	// RebuildLeaderEpochs replaces leader-epoch-checkpoint with a file that a script computes.
-	RebuildLeaderEpochs = register(Procedure{
-		Name:     "rebuild-leader-epochs",
-		Action:   "Rebuild the leader-epoch-checkpoint of a tiered partition from its remote and local segments.",
-		ReliesOn: []*Fact{SegmentCatalogIsComplete},
-	})
-
-	// GiveUpTieredReplica makes Kafka delete the remote segments of a partition.
-	GiveUpTieredReplica = register(Procedure{
-		Name: "give-up-tiered-replica",
-		Action: "If the only replica of a tiered partition is permanently lost, copy its remote segments, and then " +
-			"start the broker without the replica.",
-		ReliesOn: []*Fact{RemoteSegmentsAreCopied},
-	})
+	}
 
 	// RestoreTieringSetting deletes remote segments if it comes too late.
-	RestoreTieringSetting = register(Procedure{
+	RestoreTieringSetting = &Procedure{
 		Name:     "restore-tiering-setting",
 		Action:   "Set remote.storage.enable=true again before any broker has started without the setting.",
 		ReliesOn: []*Fact{NoReplicaRunsUntiered},
-	})
+	}
 )
 
 // Procedures for a migration from ZooKeeper.
 var (
 	// ReformatMigrationControllers discards the controllers' metadata logs.
-	ReformatMigrationControllers = register(Procedure{
+	ReformatMigrationControllers = &Procedure{
 		Name:     "reformat-migration-controllers",
 		Action:   "Move the log directories of unused controllers aside, and format the controllers again.",
 		ReliesOn: []*Fact{ControllersHaveNoTopics},
-	})
+	}
 
 	// FinalizeMigration cannot be undone.
-	FinalizeMigration = register(Procedure{
+	FinalizeMigration = &Procedure{
 		Name:     "finalize-migration",
 		Action:   "Finalize a migration from ZooKeeper by restarting the controllers with the migration disabled.",
 		ReliesOn: []*Fact{AllBrokersUseKRaft},
-	})
+	}
 
 	// RollBackMigration discards the controllers' metadata logs and two znodes.
-	RollBackMigration = register(Procedure{
+	RollBackMigration = &Procedure{
 		Name: "roll-back-migration",
 		Action: "Once the controllers have written all changes to ZooKeeper, remove them and return the brokers to " +
 			"ZooKeeper mode.",
 		ReliesOn: []*Fact{MigrationIsNotFinalized},
-	})
+	}
 )

@@ -20,17 +20,17 @@ const howToDescribeTransaction = "Check the state of the producer's transaction 
 // Procedures that end a hanging transaction.
 var (
 	// AbortTransaction writes an abort marker (KIP-664).
-	AbortTransaction = register(Procedure{
+	AbortTransaction = &Procedure{
 		Name:     "abort-transaction",
 		Action:   "Abort a hanging transaction, which hides its records from read_committed consumers.",
 		ReliesOn: []*Fact{CoordinatorReportsNoCommit},
-	})
+	}
 
 	// CommitHangingTransaction would also expose a late record of an aborted transaction.
-	CommitHangingTransaction = register(Procedure{
+	CommitHangingTransaction = &Procedure{
 		Name: "commit-hanging-transaction",
 		Action: "If the application committed the records of a hanging transaction, commit another transaction " +
 			"with the same transactional ID in that partition.",
 		ReliesOn: []*Fact{CoordinatorReportsCommit},
-	})
+	}
 )

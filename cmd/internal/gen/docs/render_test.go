@@ -19,7 +19,7 @@ import (
 	"github.com/kraftctl/kraftctl/docs"
 	"github.com/kraftctl/kraftctl/explain"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 )
@@ -55,7 +55,7 @@ func renderPages(root *cobra.Command) (map[string][]byte, error) {
 	err = errors.Join(
 		addCommandPages(pages, root),
 		addRulePages(pages),
-		addPage(pages, "rules/risky-procedures.md", "risky", risky.Procedures()),
+		addPage(pages, "rules/risky-procedures.md", "risky", procedures.All()),
 		addErrorPages(pages),
 		addPage(pages, "json/README.md", "keys", keys.Table),
 		addSettingsSchema(pages),

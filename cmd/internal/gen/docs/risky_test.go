@@ -7,8 +7,8 @@ import (
 
 	"github.com/kraftctl/kraftctl/explain"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
+	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
 )
 
 func TestRiskyRulesAreMarked(t *testing.T) {
@@ -32,7 +32,7 @@ func TestConstantStepsAreShort(t *testing.T) {
 	for _, rule := range finding.Rules() {
 		checkSteps(rule.Slug, rule.Fix)
 	}
-	for _, procedure := range risky.Procedures() {
+	for _, procedure := range procedures.All() {
 		for _, fact := range procedure.ReliesOn {
 			checkSteps(procedure.Name, fact.HowToFindOut)
 		}
@@ -60,7 +60,7 @@ func TestRiskySectionsAreMarked(t *testing.T) {
 			title, _, _ := strings.Cut(section, "\n")
 			marks := mark.FindAllStringSubmatch(section, -1)
 			for _, match := range marks {
-				if _, exists := risky.Lookup(match[1]); !exists {
+				if _, exists := procedures.Lookup(match[1]); !exists {
 					t.Errorf("docs/%s: section %q names the unknown procedure %s", name, title, match[1])
 				}
 			}

@@ -1,4 +1,4 @@
-package risky_test
+package procedures_test
 
 import (
 	"go/ast"
@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
 )
 
-const repository = "../.."
+const repository = "../../.."
 
 func TestEveryProcedureIsFollowedOnRealKafka(t *testing.T) {
 	isFollowed := map[string]bool{}
@@ -26,24 +26,30 @@ func TestEveryProcedureIsFollowedOnRealKafka(t *testing.T) {
 	inspectFiles(t, filepath.Join(repository, "conformance", "*_test.go"), recordFollowed)
 	inspectFiles(t, filepath.Join(repository, "conformance", "kubernetes", "*_test.go"), recordFollowed)
 
-	variables := procedureVariables(t)
-	if len(variables) != len(risky.Procedures()) {
-		t.Fatalf("found %d variables for %d procedures; assign each result of register to a variable",
-			len(variables), len(risky.Procedures()))
-	}
-	for _, name := range variables {
-		if !isFollowed["risky."+name] {
-			t.Errorf("no test in conformance/ calls follows(t, risky.%s); "+
+	for _, name := range procedureVariables(t) {
+		if !isFollowed[name] {
+			t.Errorf("no test in conformance/ calls follows(t, %s); "+
 				"test the procedure on real Kafka, or remove the advice", name)
 		}
 	}
 }
 
+// A procedure that All lists twice fails TestProceduresAreDescribed, so counting is enough.
+func TestAllListsEveryProcedure(t *testing.T) {
+	variables := procedureVariables(t)
+	if got := len(procedures.All()); got != len(variables) {
+		t.Errorf("All returns %d procedures, want these %d: %v", got, len(variables), variables)
+	}
+}
+
 func TestProceduresAreDescribed(t *testing.T) {
-	for _, procedure := range risky.Procedures() {
-		if found, _ := risky.Lookup(procedure.Name); found != procedure {
+	isTaken := map[string]bool{}
+	for _, procedure := range procedures.All() {
+		if isTaken[procedure.Name] {
 			t.Errorf("two procedures have the name %q", procedure.Name)
 		}
+		isTaken[procedure.Name] = true
+
 		if len(procedure.ReliesOn) == 0 {
 			t.Errorf("%s does not state the facts that it relies on", procedure.Name)
 		}
@@ -60,16 +66,18 @@ func TestProceduresAreDescribed(t *testing.T) {
 	}
 }
 
-// procedureVariables returns the names of the variables that hold a result of register.
+// procedureVariables returns the variables that hold a procedure, in the form PACKAGE.NAME.
 func procedureVariables(t *testing.T) []string {
 	t.Helper()
 	var names []string
-	inspectFiles(t, "*.go", func(node ast.Node) {
-		spec, ok := node.(*ast.ValueSpec)
-		if ok && len(spec.Values) == 1 && strings.HasPrefix(types.ExprString(spec.Values[0]), "register(") {
-			names = append(names, spec.Names[0].Name)
-		}
-	})
+	for _, dir := range []string{"internal/risky", "internal/testkit/procedures"} {
+		inspectFiles(t, filepath.Join(repository, dir, "*.go"), func(node ast.Node) {
+			spec, ok := node.(*ast.ValueSpec)
+			if ok && len(spec.Values) == 1 && strings.Contains(types.ExprString(spec.Values[0]), "Procedure{") {
+				names = append(names, filepath.Base(dir)+"."+spec.Names[0].Name)
+			}
+		})
+	}
 	return names
 }
 
