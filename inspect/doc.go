@@ -1,0 +1,29 @@
+// Package inspect has no code. The packages below it implement 'kraftctl inspect', which
+// reads Kafka's metadata logs and never changes them.
+//
+// Start with dump, which prints the records of logs and snapshots as kafka-dump-log does.
+// It is the shortest path from the files to the output: package metalog splits the files
+// into batches, package metadata decodes the records, and dump filters and prints them.
+//
+// Two more packages work on the files:
+//
+//   - listing summarizes the contents of each file.
+//   - verify detects corruption, and reports which records can no longer be read.
+//
+// These packages work on the cluster state that package image builds from the records:
+//
+//   - shell browses the state as a tree, like kafka-metadata-shell.
+//   - export writes topics, configurations, users and ACLs as YAML, JSON or commands.
+//   - timeline derives events, such as the election of a controller.
+//   - history lists the changes to one object.
+//
+// These packages draw conclusions, on which the checks and 'kraftctl recover' also rely:
+//
+//   - load predicts how a Kafka version loads a node's log, and load/survey lists the files
+//     and records that the version would fail on or ignore.
+//   - copies determines which records were committed, and which node's log can be trusted.
+//   - compare reports where the logs of several nodes agree or diverge.
+//   - zkmigration reads the state of a migration from ZooKeeper.
+//
+// Flags, terminals and exit codes belong to cmd/internal/command/investigate.
+package inspect
