@@ -49,8 +49,9 @@ var (
 		Action: "Move the contents of a log directory to a new path, and change the path in the node's configuration.",
 		ReliesOn: []*risky.Fact{
 			{
-				Statement:    "The node is stopped, and its log directory outlives the process.",
-				HowToFindOut: "Check that the log directory is on a persistent disk or volume, and the node is stopped.",
+				Statement: "The node is stopped, and its log directory outlives the process.",
+				HowToFindOut: "Check that the log directory is on a persistent disk or volume, " +
+					"and the node is stopped.",
 			},
 			{
 				Statement:    "The new directory is empty.",
