@@ -70,7 +70,7 @@ func TestStartUpOnExtensions(t *testing.T) {
 				t.Errorf("inspect verify: want exit code 0 and a note about the record, got %v", verified)
 			}
 			predicted := runCommand(t, n.dir, kraftctl(t), "preflight", n.logDir, "--kafka-version", "4.3")
-			if strings.Contains(predicted.stdout, "DOES NOT LOAD") == tt.starts {
+			if strings.Contains(predicted.stdout, "will fail to start") == tt.starts {
 				t.Errorf("preflight: want a prediction that the log loads: %t, got %v", tt.starts, predicted)
 			}
 

@@ -3,7 +3,6 @@
 package conformance
 
 import (
-	"encoding/json"
 	"fmt"
 	"maps"
 	"os"
@@ -15,13 +14,17 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftctl/kraftctl/inspect/load/survey"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// The verdicts of preflight on whether a Kafka version can start on a directory.
+// The verdicts on whether a Kafka version can start on a directory.
 const (
-	verdictLoads       = "loads"
-	verdictIgnores     = "loads-but-ignores" // Kafka starts, but without the formatted SCRAM users
-	verdictDoesNotLoad = "does-not-load"
+	verdictLoads       = survey.Loads
+	verdictIgnores     = survey.LoadsIgnoring // Kafka starts, but without the formatted SCRAM users
+	verdictDoesNotLoad = survey.Fails
 )
 
 // preflightDir describes how to prepare a directory on which several Kafka versions are
@@ -113,7 +116,7 @@ var levelsOfKafka40 = map[string]int16{
 type preflightPair struct {
 	dir     string // key in preflightDirs
 	version string // Kafka version that is started
-	verdict string
+	verdict survey.Verdict
 
 	// withoutBootstrap removes bootstrap.checkpoint before the start, as preflight advises.
 	withoutBootstrap bool
@@ -180,9 +183,7 @@ func TestPreflightJoining(t *testing.T) {
 	leader.format(t, "--standalone")
 	kraftctlFormatterFor("4.2.1")(t, joiner, "--no-initial-controllers").mustSucceed(t, "format")
 	startAll(t, leader)
-	if r := runPreflight(t, joiner, "--config", joiner.conf); r.Verdict != verdictLoads {
-		t.Errorf("preflight reports %s, want loads: %v", r.Verdict, r.Obstacles)
-	}
+	runPreflight(t, joiner, "--config", joiner.conf).mustSucceed(t, "preflight")
 	joiner.start(t)
 	addVoter(t, leader, joiner)
 	mustHaveVoters(t, leader.address(), 1, 2)
@@ -265,19 +266,6 @@ func lowerLevels(t *testing.T, n *node, levels map[string]int16) {
 	}
 }
 
-// preflightReport is the part of preflight's JSON output that the test reads.
-type preflightReport struct {
-	Verdict  string
-	Features []struct {
-		Name  string
-		Level int16
-	}
-	Obstacles []struct {
-		Kind, Effect, Message string
-		Log                   []string `json:"kafkaMessages"`
-	}
-}
-
 // check verifies preflight's verdict and a real start on a copy of template's directory.
 func (p *preflightPair) check(t *testing.T, d *preflightDir, template *node) {
 	n := newNode(t, fetchKafka(t, p.version), 1, combinedRoles)
@@ -294,46 +282,66 @@ func (p *preflightPair) check(t *testing.T, d *preflightDir, template *node) {
 		}
 	}
 
-	report := runPreflight(t, n)
-	if report.Verdict != p.verdict {
-		t.Errorf("preflight reports %s, want %s: %v", report.Verdict, p.verdict, report.Obstacles)
+	predicted := runPreflight(t, n)
+	if got := preflightVerdict(predicted); got != p.verdict {
+		t.Errorf("preflight predicts %s, want %s: %v", got, p.verdict, predicted)
 	}
+	surveyed := surveyDirectory(t, n)
 
 	n.start(t)
 	if got := n.waitForVerdict(t, d.hasUser); got != p.verdict {
 		t.Errorf("starting Kafka %s has the outcome %s, want %s", p.version, got, p.verdict)
 	}
 	if n.proc.hasExited() {
-		report.mustPredictLog(t, n)
+		mustPredictLog(t, surveyed, n)
 	} else {
-		report.mustPredictFeatures(t, n)
+		mustPredictFeatures(t, surveyed, n)
 	}
 	n.stop(t)
 }
 
-// runPreflight runs preflight for the node's release and checks its exit code.
-func runPreflight(t *testing.T, n *node, args ...string) *preflightReport {
+// runPreflight runs preflight on the node's log directory, for the node's release.
+func runPreflight(t *testing.T, n *node, args ...string) commandResult {
 	t.Helper()
-	args = append([]string{"preflight", n.logDir, "--kafka-version", n.kafka.version, "--output", "json"}, args...)
-	r := runCommand(t, n.dir, kraftctl(t), args...)
-	var all struct{ Reports []*preflightReport }
-	if err := json.Unmarshal([]byte(r.stdout), &all); err != nil || len(all.Reports) != 1 {
-		t.Fatalf("preflight: exit %d, %v\n%s%s", r.code, err, r.stdout, r.stderr)
+	args = append([]string{"preflight", n.logDir, "--kafka-version", n.kafka.version}, args...)
+	return runCommand(t, n.dir, kraftctl(t), args...)
+}
+
+// preflightVerdict classifies preflight's report on one node. It returns "" if the command failed.
+func preflightVerdict(r commandResult) survey.Verdict {
+	switch {
+	case r.code == exitOK:
+		return verdictLoads
+	case r.code != exitProblem:
+		return ""
+	case strings.Contains(r.stdout, "has errors (see above)"):
+		return verdictIgnores
+	default:
+		return verdictDoesNotLoad
 	}
-	report := all.Reports[0]
-	want := exitProblem
-	if report.Verdict == verdictLoads {
-		want = exitOK
+}
+
+// surveyDirectory returns the facts on which preflight's findings about the node's log are based.
+func surveyDirectory(t *testing.T, n *node) *survey.Result {
+	t.Helper()
+	version, err := release.Parse(n.kafka.version)
+	if err != nil {
+		t.Fatal(err)
 	}
-	if r.code != want {
-		t.Errorf("exit code %d for %s, want %d", r.code, report.Verdict, want)
+	dirs, err := metalog.Find(os.DirFS(n.logDir), ".", n.logDir)
+	if err != nil || len(dirs) != 1 {
+		t.Fatalf("metalog.Find(%s) = %v, %v; want one directory", n.logDir, dirs, err)
 	}
-	return report
+	surveyed, _, err := survey.Take(dirs[0].Log, survey.Options{Release: version})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return surveyed
 }
 
 // waitForVerdict waits until the node is ready or has exited, and returns the matching verdict.
 // hasUser reports whether the directory was formatted with a SCRAM user.
-func (n *node) waitForVerdict(t *testing.T, hasUser bool) string {
+func (n *node) waitForVerdict(t *testing.T, hasUser bool) survey.Verdict {
 	t.Helper()
 	var exited bool
 	eventually(t, "the node is ready or has exited", func() error {
@@ -353,24 +361,24 @@ func (n *node) waitForVerdict(t *testing.T, hasUser bool) string {
 	return verdictLoads
 }
 
-// mustPredictFeatures compares the report with the feature levels of a running node.
-func (r *preflightReport) mustPredictFeatures(t *testing.T, n *node) {
+// mustPredictFeatures compares the survey with the feature levels of a running node.
+func mustPredictFeatures(t *testing.T, r *survey.Result, n *node) {
 	t.Helper()
 	want := map[string]int16{}
 	for _, f := range r.Features {
 		want[f.Name] = f.Level
 	}
 	if got := finalizedFeatures(t, n.address()); !maps.Equal(got, want) {
-		t.Errorf("the features are %v, preflight reports %v", got, want)
+		t.Errorf("the features are %v, the survey has %v", got, want)
 	}
 }
 
 // mustPredictLog checks that an obstacle predicts the exit of the node. If the first such
 // obstacle quotes messages of Kafka, the node must have logged one of them.
-func (r *preflightReport) mustPredictLog(t *testing.T, n *node) {
+func mustPredictLog(t *testing.T, r *survey.Result, n *node) {
 	t.Helper()
 	for _, f := range r.Obstacles {
-		if f.Effect != "stops" {
+		if f.Effect != survey.Stops {
 			continue
 		}
 		if len(f.Log) > 0 && !slices.ContainsFunc(f.Log, n.logContains) {
@@ -378,5 +386,5 @@ func (r *preflightReport) mustPredictLog(t *testing.T, n *node) {
 		}
 		return
 	}
-	t.Error("preflight has no obstacle that stops the node")
+	t.Error("the survey has no obstacle that stops the node")
 }

@@ -152,8 +152,8 @@ func TestLowestSupportedLevel(t *testing.T) {
 	assertTextContains(t, belowLowest,
 		"4.0 supports levels 7 to 25",
 		"No MetadataVersion with feature level 6. Valid feature levels are from 7 to 26.")
-	if len(belowLowest.Upgrades) > 0 {
-		t.Errorf("upgrades from an unsupported level = %v, want none", belowLowest.Upgrades)
+	if belowLowest.Upgrade != nil {
+		t.Errorf("upgrade from an unsupported level = %v, want none", belowLowest.Upgrade)
 	}
 }
 
@@ -172,12 +172,11 @@ func TestUpgradeReversibility(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			upgrades := check(t, newDirectory(nil, batch(1, metadataVersion(test.from))), "4.2").Upgrades
-			if len(upgrades) == 0 {
+			got := check(t, newDirectory(nil, batch(1, metadataVersion(test.from))), "4.2").Upgrade
+			if got == nil {
 				t.Fatalf("no upgrade from level %d, want one to level %d", test.from, highest)
 			}
 
-			got := upgrades[0]
 			if got.From != test.from {
 				t.Errorf("upgrade starts at level %d, want %d", got.From, test.from)
 			}
@@ -192,8 +191,8 @@ func TestUpgradeReversibility(t *testing.T) {
 
 	t.Run("from the highest level", func(t *testing.T) {
 		report := check(t, newDirectory(nil, batch(1, metadataVersion(highest))), "4.2")
-		if hasUpgrade(report, "metadata.version") {
-			t.Errorf("upgrades from level %d = %v, want none of metadata.version", highest, report.Upgrades)
+		if report.Upgrade != nil {
+			t.Errorf("upgrade from level %d = %v, want none", highest, report.Upgrade)
 		}
 	})
 }

@@ -1,7 +1,6 @@
 package loading_test
 
 import (
-	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -127,10 +126,6 @@ func TestDamageInCoveredSegment(t *testing.T) {
 	assertEffect(t, report, "metadata-file-corrupt", survey.Breaks)
 	if got := requireFinding(t, report, "metadata-file-corrupt").File; got != segment {
 		t.Errorf("damaged file = %s, want %s", got, segment)
-	}
-	isIgnoredSegment := func(f survey.FileUse) bool { return f.File == segment && f.Use == "ignored" }
-	if !slices.ContainsFunc(report.Files, isIgnoredSegment) {
-		t.Errorf("files = %+v, want %s to be ignored", report.Files, segment)
 	}
 }
 

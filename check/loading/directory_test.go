@@ -22,7 +22,7 @@ func TestOldReleasesIgnoreSnapshot(t *testing.T) {
 	assertVerdict(t, report, survey.Fails)
 	assertTextContains(t, report,
 		"Unknown metadata id 77",
-		"Kafka 3.5 replays the log from offset 0 instead",
+		"Kafka 3.5 replays the log from offset 0",
 		"the older segments are deleted")
 
 	for _, version := range []string{"3.6", "3.9", "4.4"} {
@@ -152,9 +152,4 @@ func TestMetaProperties(t *testing.T) {
 			}
 		})
 	}
-}
-
-func TestReportMentionsAddedDirectoryID(t *testing.T) {
-	report := check(t, newDirectory(nil, batch(1, metadataVersion(7))), "4.4")
-	assertTextContains(t, report, "4.4 adds a directory.id")
 }

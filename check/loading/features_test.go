@@ -1,12 +1,13 @@
 package loading_test
 
 import (
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/check/loading"
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
+	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -191,30 +192,14 @@ func TestLogLargerThanReadBuffer(t *testing.T) {
 	assertFeatureNames(t, report, "metadata.version", "share.version")
 }
 
-func TestSuggestedUpgrades(t *testing.T) {
-	report := check(t, newDirectory(nil, batch(1, metadataVersion(25))), "4.2")
-	want := []survey.FeatureUpgrade{
-		{Name: "metadata.version", From: 25, To: 29, Reversible: true},
-		{Name: "kraft.version", From: 0, To: 1, Reversible: false},
-		{Name: "transaction.version", From: 0, To: 2, Reversible: true},
-		{Name: "group.version", From: 0, To: 1, Reversible: true},
-		{Name: "eligible.leader.replicas.version", From: 0, To: 1, Reversible: true},
-		{Name: "share.version", From: 0, To: 1, Reversible: true},
-		{Name: "streams.version", From: 0, To: 1, Reversible: true},
-	}
-	if !reflect.DeepEqual(report.Upgrades, want) {
-		t.Errorf("upgrades = %+v, want %+v", report.Upgrades, want)
-	}
-}
+func TestBlockedUpgradeNamesTheController(t *testing.T) {
+	upgrade := &survey.Upgrade{From: 27, To: 30, BlockedBy: []int32{3}}
+	f := loading.DescribeUpgrade(&survey.Result{Release: parseRelease(t, "4.3"), Upgrade: upgrade})
+	fixes.Check(t, f)
 
-// Upgrading kraft.version requires Kafka 4.1. Kafka 4.0.2 reports success but does nothing.
-func TestKRaftVersionUpgradeRequiresKafka41(t *testing.T) {
-	fsys := newDirectory(nil, batch(1, metadataVersion(21)))
-	wantByVersion := map[string]bool{"3.9": false, "4.0": false, "4.1": true, "4.4": true}
-	for version, want := range wantByVersion {
-		if got := hasUpgrade(check(t, fsys, version), "kraft.version"); got != want {
-			t.Errorf("Kafka %s: kraft.version upgrade suggested = %t, want %t", version, got, want)
-		}
+	const want = "the old registration of controller 3 blocks the upgrade of metadata.version to 30 (4.3-IV0)"
+	if f.Message != want {
+		t.Errorf("DescribeUpgrade(%+v) has the message %q, want %q", upgrade, f.Message, want)
 	}
 }
 

@@ -72,6 +72,9 @@ func Describe(r *survey.Result, o survey.Obstacle) finding.Finding {
 func AddFindings(report *finding.Report, r *survey.Result, isCopy bool) {
 	for o, f := range Findings(r) {
 		f.NodeID = r.NodeID
+		if o.Effect == survey.Hides && r.Verdict == survey.LoadsIgnoring {
+			f.Severity = finding.Error // the node would run without a part of its metadata
+		}
 		if isCopy {
 			f.Fix = f.Fix.ForOriginalOf(r.Directory)
 		}

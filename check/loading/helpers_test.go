@@ -143,11 +143,6 @@ func hasFinding(r *judgedLog, rule string) bool {
 	return slices.ContainsFunc(r.Findings, func(f judgedObstacle) bool { return f.Rule == rule })
 }
 
-// hasUpgrade reports whether the report suggests an upgrade of the feature.
-func hasUpgrade(r *judgedLog, feature string) bool {
-	return slices.ContainsFunc(r.Upgrades, func(u survey.FeatureUpgrade) bool { return u.Name == feature })
-}
-
 // summarizeFindings lists the effect, rule and offset (if any) of each finding, as in
 // "stops quorum-state-unsupported, ignored record-type-unsupported @2".
 func summarizeFindings(r *judgedLog) string {
@@ -236,7 +231,7 @@ func findingsText(r *judgedLog) string {
 
 // textOf lists the findings, and the facts that are not part of them.
 func textOf(r *judgedLog) string {
-	lines := append([]string{findingsText(r), "initial records: " + r.Reads.Bootstrap}, formatFileUses(r)...)
+	lines := []string{findingsText(r), "initial records: " + r.Reads.Bootstrap}
 	for _, o := range r.Obstacles {
 		lines = append(lines, o.Log...)
 	}

@@ -21,7 +21,7 @@ func TestBrokerDoesNotApplyBootstrapCheckpoint(t *testing.T) {
 
 	report := check(t, fsys, "4.2", broker)
 	assertVerdict(t, report, survey.Loads)
-	assertTextContains(t, report, "the node fetches its initial records from the active controller")
+	assertTextContains(t, report, "initial records: leader")
 
 	assertVerdict(t, check(t, fsys, "3.9", broker), survey.Fails)
 
@@ -37,7 +37,7 @@ func TestBootstrapCheckpointInDataDirectoryIsIgnored(t *testing.T) {
 	})
 	report := check(t, fsys, "3.9")
 	assertVerdict(t, report, survey.Loads)
-	assertTextContains(t, report, "initial records: elsewhere", "ignored bootstrap.checkpoint")
+	assertTextContains(t, report, "initial records: elsewhere")
 }
 
 // A broker's checkpoint files identify a data directory, unless it has a metadata log.
@@ -124,8 +124,7 @@ func TestJoiningController(t *testing.T) {
 
 	t.Run("a snapshot without voters implies joining", func(t *testing.T) {
 		assertVerdict(t, check(t, formattedBy44, "4.3"), survey.Loads)
-		assertTextContains(t, check(t, formattedBy44, "4.4"),
-			"not applied; the node fetches its initial records from the active controller")
+		assertTextContains(t, check(t, formattedBy44, "4.4"), "initial records: leader")
 	})
 }
 

@@ -180,7 +180,7 @@ var (
 			"(00000000000000000000-0000000000.checkpoint), and the Kafka version that you plan to " +
 			"run ignores them.",
 		Why: "The node will start without these metadata records.",
-		Fix: "Use a Kafka version that loads the records. To find one, pass --kafka-version all to preflight.",
+		Fix: "Use a Kafka version that loads the records. To check a version, pass it as --kafka-version.",
 	})
 
 	recordsNotInLog = finding.Register(finding.Rule{

@@ -242,9 +242,8 @@ func TestRejectedConfigIsFatal(t *testing.T) {
 	assertVerdict(t, report, survey.Fails)
 	requireFindingCount(t, report, 2)
 
-	// No upgrades are suggested for a node that fails, and JSON must encode that as [].
-	if report.Upgrades == nil || len(report.Upgrades) > 0 {
-		t.Errorf("Upgrades = %#v, want an empty, non-nil slice", report.Upgrades)
+	if report.Upgrade != nil {
+		t.Errorf("Upgrade = %+v, want none for a node that fails", report.Upgrade)
 	}
 }
 

@@ -51,25 +51,6 @@ func TestText(t *testing.T) {
 	}
 }
 
-// Empty lists are encoded as [], and unknown values are omitted.
-func TestJSONHasNoNulls(t *testing.T) {
-	encoded, err := json.Marshal(check(t, newDirectory(files{"meta.properties": ""}), "4.4").Summary)
-	if err != nil {
-		t.Fatal(err)
-	}
-	const wantReads = `"reads":{"firstOffset":0,"endOffset":0,"recordCount":0,"bootstrap":"default"}`
-	for _, part := range []string{`"raises":[]`, wantReads} {
-		if !strings.Contains(string(encoded), part) {
-			t.Errorf("JSON does not contain %s: %s", part, encoded)
-		}
-	}
-	for _, part := range []string{"null", "nodeId", "clusterId"} {
-		if strings.Contains(string(encoded), part) {
-			t.Errorf("JSON unexpectedly contains %s: %s", part, encoded)
-		}
-	}
-}
-
 // Records with the same fault share a line, which shows their number and offsets.
 func TestFindingLocations(t *testing.T) {
 	dataVersion7 := strings.Replace(dynamicState, `"data_version":1`, `"data_version":7`, 1)

@@ -22,12 +22,6 @@ var placeholderConnection = []string{"--bootstrap-server", "HOST:PORT"}
 // featuresTool is the start of every kafka-features.sh command in a step.
 var featuresTool = finding.NewCommand("kafka-features.sh", placeholderConnection...)
 
-// ChangeVersionCommand returns the command that sets metadata.version to a level. direction is
-// "upgrade" or "downgrade".
-func ChangeVersionCommand(direction string, level int16) finding.Command {
-	return featuresTool.With(direction, "--feature", fmt.Sprintf("%s=%d", release.MetadataVersionFeature, level))
-}
-
 // versionFix returns the procedure that lets the release read all records in r. It is the same
 // for every obstacle that it removes, and empty if it does not remove o.
 func versionFix(r *survey.Result, o survey.Obstacle) finding.Fix {
@@ -87,7 +81,7 @@ func formatAgainFix(r *survey.Result, format finding.Fix) finding.Fix {
 
 func upgradeFix(level int16) finding.Fix {
 	return finding.Advice("Upgrade metadata.version while the cluster runs Kafka 3.3 to 3.9.").
-		Run(ChangeVersionCommand("upgrade", level))
+		Run(featuresTool.With("upgrade", "--feature", fmt.Sprintf("%s=%d", release.MetadataVersionFeature, level)))
 }
 
 // obsoleteRecordsFix keeps the release from reading records that it rejects, through a downgrade,

@@ -16,7 +16,7 @@ import (
 
 // These are the words with which reports describe a problem.
 var (
-	errorWords   = []string{"damaged", "offline", "down", "unhealthy", "DAMAGED", "DOES NOT LOAD"}
+	errorWords   = []string{"damaged", "offline", "down", "unhealthy", "DAMAGED"}
 	warningWords = []string{"under-replicated", "fenced", "behind", "unformatted"}
 )
 

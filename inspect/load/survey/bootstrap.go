@@ -4,10 +4,8 @@
 package survey
 
 import (
-	"fmt"
 	"maps"
 
-	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -52,14 +50,6 @@ func (c *surveyor) checkBootstrap() error {
 		c.loaded.levels[release.MetadataVersionFeature] = defaultLevel(c.rel)
 	}
 
-	hasCheckpoint := c.log.Bootstrap.Base != ""
-	usesCheckpoint := hasCheckpoint && file == c.log.Bootstrap
-	if usesCheckpoint {
-		c.addFileUse(c.checkpointPath(), useRead, c.describeInitialRecordsUse())
-	} else if hasCheckpoint {
-		c.addFileUse(c.checkpointPath(), useIgnored, "the bootstrap snapshot contains the initial metadata records")
-	}
-
 	initial, err := c.scanInitialRecords(file)
 	if err != nil {
 		return err
@@ -72,6 +62,7 @@ func (c *surveyor) checkBootstrap() error {
 	// Every release requires a metadata.version in an existing bootstrap.checkpoint
 	// (org.apache.kafka.metadata.bootstrap.BootstrapMetadata.fromRecords). The file counts
 	// as corrupt only if no other obstacle explains why the record is missing.
+	usesCheckpoint := c.log.Bootstrap.Base != "" && file == c.log.Bootstrap
 	isCorrupt := !initial.hasMetadataVersion() && len(initial.obstacles) == 0
 	if usesCheckpoint && isCorrupt {
 		c.addObstacles(c.corruptCheckpointObstacle())
@@ -122,35 +113,4 @@ func (c *surveyor) isUnused() bool {
 	hadRecords := c.prediction.EndOffset > 0 || c.prediction.EarlierRecords != ""
 	hadLeader := c.quorum != nil && c.quorum.LeaderID >= 0
 	return !hadRecords && !hadLeader && !c.wasUsedByBroker()
-}
-
-// bootstrapSnapshotUse returns how the release uses a bootstrap snapshot that it does not
-// load as a regular snapshot.
-func (c *surveyor) bootstrapSnapshotUse() (use, why string) {
-	switch {
-	case c.bootstrapSnapshotRecords == 0:
-		return useRead, "provides the voters; contains no metadata records"
-	case initializesFromSnapshot.Contains(c.rel) && c.logIsEmpty():
-		return useRead, c.describeInitialRecordsUse()
-	case initializesFromSnapshot.Contains(c.rel):
-		return useRead, "only the voters are used; the log already has metadata records"
-	case load.SkipsBootstrapSnapshot.Contains(c.rel):
-		return useRead, fmt.Sprintf("only the voters are used; Kafka %s skips metadata records in a bootstrap snapshot",
-			c.rel)
-	case load.ReplaysFromZero.Contains(c.rel):
-		return useIgnored, fmt.Sprintf("Kafka %s replays the log from offset 0 instead", c.rel)
-	default:
-		return useIgnored, "a newer snapshot exists"
-	}
-}
-
-// describeInitialRecordsUse explains whether the node applies its own initial records.
-func (c *surveyor) describeInitialRecordsUse() string {
-	switch {
-	case !c.logIsEmpty():
-		return "not applied; the log already has metadata records"
-	case c.fetchesInitialRecords():
-		return "not applied; the node fetches its initial records from the active controller"
-	}
-	return "provides the initial metadata records"
 }

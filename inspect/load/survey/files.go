@@ -4,10 +4,8 @@ package survey
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -48,11 +46,6 @@ func (c *surveyor) wasUsedByBroker() bool {
 	})
 }
 
-// addFileUse adds a [FileUse] to the result.
-func (c *surveyor) addFileUse(file, use, why string) {
-	c.result.Files = append(c.result.Files, FileUse{File: strings.TrimPrefix(file, "./"), Use: use, Why: why})
-}
-
 // checkMetaProperties checks meta.properties, and copies its IDs to the result.
 func (c *surveyor) checkMetaProperties() error {
 	path := inputfs.Join(c.dir, metaprops.Name)
@@ -69,7 +62,7 @@ func (c *surveyor) checkMetaProperties() error {
 	if err != nil {
 		o := MetaUnparsable.in(path)
 		o.Cause = err.Error()
-		c.reportInvalidMetaProperties(o)
+		c.addObstacles(o)
 		return nil //nolint:nilerr // an invalid file is a result of the survey
 	}
 
@@ -77,42 +70,17 @@ func (c *surveyor) checkMetaProperties() error {
 	if properties.NoNodeID {
 		o := MetaLacksNodeID.in(path)
 		o.Log = []string{"Error: node ID not found in " + c.dir}
-		c.reportInvalidMetaProperties(o)
+		c.addObstacles(o)
 		return nil
 	}
 
 	c.result.NodeID = &properties.NodeID
-	c.checkMetaPropertiesVersion(path, properties)
-	return nil
-}
-
-// checkMetaPropertiesVersion reports how the release handles the version and the
-// directory.id of the valid meta.properties at path.
-func (c *surveyor) checkMetaPropertiesVersion(path string, properties metaprops.Properties) {
-	version := fmt.Sprintf("version %d", properties.Version)
-	hasDirectoryID := properties.DirectoryID != nil
-	usesDirectoryID := supportsDirectoryIDs.Contains(c.rel)
-
-	switch {
-	case properties.IsFromZooKeeper() && rejectsZkMetaProperties.Contains(c.rel):
+	if properties.IsFromZooKeeper() && rejectsZkMetaProperties.Contains(c.rel) {
 		o := MetaVersion.in(path)
 		o.Log = []string{"Expected version 1, but got version 0"}
 		c.addObstacles(o)
-		c.addFileUse(path, useMisread, version+" (ZooKeeper mode)")
-	case hasDirectoryID && !usesDirectoryID:
-		why := fmt.Sprintf("%s; Kafka %s ignores directory.id and leaves it in place", version, c.rel)
-		c.addFileUse(path, useRead, why)
-	case !hasDirectoryID && usesDirectoryID:
-		c.addFileUse(path, useRead, fmt.Sprintf("%s; Kafka %s adds a directory.id at startup", version, c.rel))
-	default:
-		c.addFileUse(path, useRead, version)
 	}
-}
-
-// reportInvalidMetaProperties adds o, and lists its file as rejected.
-func (c *surveyor) reportInvalidMetaProperties(o Obstacle) {
-	c.addObstacles(o)
-	c.addFileUse(o.File, useRead, "rejected as invalid")
+	return nil
 }
 
 // reportMissingMetaProperties reports that path does not exist. That is expected if only
@@ -126,5 +94,4 @@ func (c *surveyor) reportMissingMetaProperties(path string) {
 	o := MetaMissing.in(path)
 	o.Log = []string{noMetaPropertiesMessage.forRelease(c.rel)}
 	c.addObstacles(o)
-	c.addFileUse(path, useMissing, "the directory is not formatted")
 }

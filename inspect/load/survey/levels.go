@@ -64,11 +64,7 @@ func (c *surveyor) loadedFeatures() []Feature {
 	names := sliceutil.SortedKeys(c.loaded.levels)
 	return sliceutil.Map(names, func(name string) Feature {
 		supported := SupportedLevels(c.rel, name, c.node.UnstableFeatureVersions)
-		feature := Feature{Name: name, Level: c.loaded.levels[name], Lowest: supported.Min, Highest: supported.Max}
-		if name == release.MetadataVersionFeature {
-			feature.VersionName = release.MetadataVersionName(feature.Level)
-		}
-		return feature
+		return Feature{Name: name, Level: c.loaded.levels[name], Lowest: supported.Min, Highest: supported.Max}
 	})
 }
 

@@ -1,10 +1,9 @@
-// This file reports the snapshot and segments that a release loads.
+// This file checks the snapshot and segments that a release loads.
 
 package survey
 
 import (
 	"errors"
-	"fmt"
 	"iter"
 	"slices"
 
@@ -17,9 +16,6 @@ import (
 func (c *surveyor) checkMetadataLog() error {
 	if c.isDataDirectory() {
 		c.result.Reads.Bootstrap = InitializedElsewhere
-		if c.log.Bootstrap.Kind == metalog.Bootstrap {
-			c.addFileUse(c.checkpointPath(), useIgnored, "Kafka reads this file only from the metadata log directory")
-		}
 		return nil
 	}
 	if err := c.checkQuorumState(); err != nil {
@@ -47,9 +43,6 @@ func (c *surveyor) checkMetadataLog() error {
 	if err := c.checkBootstrap(); err != nil {
 		return err
 	}
-	c.addSnapshotUses(visible)
-	c.addSegmentUses(visible)
-
 	if c.lacksMetadataVersion() {
 		c.addObstacles(c.missingVersionObstacle())
 	}
@@ -71,47 +64,9 @@ func (c *surveyor) countMetadataRecords(name metalog.Name) (int64, error) {
 func summarizeReads(visible *metalog.Log, loaded *scanner) Reads {
 	reads := Reads{Records: loaded.records, EndOffset: loaded.endOffset}
 	if snapshot, ok := visible.SnapshotBefore(metalog.End); ok {
-		reads.Snapshot = snapshot.Base
-		reads.FirstOffset = snapshot.Offset
 		reads.EndOffset = max(loaded.endOffset, snapshot.Offset)
-	} else if len(visible.Segments) > 0 {
-		reads.FirstOffset = visible.Segments[0].Offset
 	}
 	return reads
-}
-
-// addSnapshotUses reports how the release uses each snapshot, including the skipped ones.
-func (c *surveyor) addSnapshotUses(visible *metalog.Log) {
-	start, hasSnapshot := visible.SnapshotBefore(metalog.End)
-	for _, snapshot := range c.log.Snapshots {
-		path := c.log.Path(snapshot.Base)
-		switch {
-		case hasSnapshot && snapshot == start:
-			c.addFileUse(path, useRead, "loading starts from this snapshot")
-		case load.IsBootstrapSnapshot(snapshot):
-			use, why := c.bootstrapSnapshotUse()
-			c.addFileUse(path, use, why)
-		case load.ReplaysFromZero.Contains(c.rel) && len(visible.Snapshots) == 0:
-			c.addFileUse(path, useIgnored, fmt.Sprintf("Kafka %s replays the log from offset 0 instead", c.rel))
-		default:
-			c.addFileUse(path, useIgnored, "a newer snapshot exists")
-		}
-	}
-}
-
-// addSegmentUses reports from which offset the release reads each segment.
-func (c *surveyor) addSegmentUses(visible *metalog.Log) {
-	start, hasSnapshot := visible.SnapshotBefore(metalog.End) // start.Offset is 0 without a snapshot
-	segments := c.log.Segments
-	for i, segment := range segments {
-		path := c.log.Path(segment.Base)
-		endsBeforeStart := i+1 < len(segments) && segments[i+1].Offset <= start.Offset
-		if hasSnapshot && endsBeforeStart {
-			c.addFileUse(path, useIgnored, "its records are included in the snapshot")
-		} else {
-			c.addFileUse(path, useRead, fmt.Sprintf("starting at offset %d", max(segment.Offset, start.Offset)))
-		}
-	}
 }
 
 // readFile calls visit for each readable record of a file. It does nothing if name is zero.

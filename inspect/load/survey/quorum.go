@@ -35,11 +35,9 @@ func (c *surveyor) checkQuorumState() error {
 		// version, so checkDamage must not report the file as corrupt.
 		c.quorum = &quorum
 		c.quorumIsTooNewToParse = parseErr != nil
-		c.addFileUse(path, useMisread, fmt.Sprintf("data_version %d", version))
 		c.addObstacles(c.quorumVersionObstacle(path, version))
 	case parseErr == nil:
 		c.quorum = &quorum
-		c.addFileUse(path, useRead, fmt.Sprintf("data_version %d", quorum.DataVersion))
 		c.checkStaticVoters(path)
 	default:
 		// The file is corrupt, which checkDamage reports.

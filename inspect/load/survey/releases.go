@@ -32,9 +32,6 @@ var (
 	// supportsDynamicQuorum releases can read the voters from the log (KIP-853).
 	supportsDynamicQuorum = release.Since(release.V3_9)
 
-	// supportsDirectoryIDs releases store a directory.id in meta.properties (KIP-858).
-	supportsDirectoryIDs = release.Since(release.V3_7)
-
 	// rejectsZkMetaProperties releases reject version 0 (ZooKeeper mode) of meta.properties.
 	rejectsZkMetaProperties = release.Until(release.V3_3)
 

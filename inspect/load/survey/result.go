@@ -6,9 +6,19 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// A Result is a [Summary], and the facts that decide how its obstacles can be removed.
+// A Result describes how one release loads one directory.
 type Result struct {
-	Summary
+	Directory string          `json:"directory"`    // path of the log directory, for messages
+	Release   release.Release `json:"kafkaVersion"` // release that was checked, such as "4.3"
+	Verdict   Verdict         `json:"verdict"`
+	NodeID    *int32          `json:"nodeId,omitempty"`
+	ClusterID string          `json:"clusterId,omitempty"`
+	Reads     Reads           `json:"reads"`             // what the release would load
+	Features  []Feature       `json:"features"`          // feature levels that the release would load, by name
+	Obstacles []Obstacle      `json:"obstacles"`         // in the order in which the node encounters them
+	Upgrade   *Upgrade        `json:"upgrade,omitempty"` // nil unless Verdict is [Loads]
+
+	// The remaining fields decide how the obstacles can be removed.
 
 	ConfigFile string `json:"configFile,omitempty"` // "" if it is unknown
 
@@ -45,19 +55,53 @@ type InvalidTopics struct {
 	KafkaMessage string            `json:"kafkaMessage"`
 }
 
-// newResult returns a result without obstacles. Its lists are empty instead of nil, so that
-// they are encoded as [] in JSON.
-func newResult(dir string, rel release.Release) *Result {
-	return &Result{Summary: Summary{
-		Version:   1,
-		Directory: dir,
-		Release:   rel,
-		Observed:  rel.Observed(),
-		Features:  []Feature{},
-		Obstacles: []Obstacle{},
-		Files:     []FileUse{},
-		Upgrades:  []FeatureUpgrade{},
-	}}
+// A Verdict is the outcome of loading a directory.
+type Verdict string
+
+// The verdicts of a result.
+const (
+	Loads         Verdict = "loads"             // the release starts and loads all metadata
+	LoadsIgnoring Verdict = "loads-but-ignores" // the release starts but ignores some metadata
+	Damaged       Verdict = "damaged"           // damaged files are the only obstacle
+	Fails         Verdict = "does-not-load"     // the release fails to start
+	MustNotStart  Verdict = "must-not-start"    // the node would start, but lose data or never become ready
+)
+
+// Reads describes the records that a release loads from a directory.
+type Reads struct {
+	// EndOffset is the offset after the last record that is read, or 0 if there is no log.
+	EndOffset int64 `json:"endOffset"`
+	// Records is the number of metadata records in the snapshot and the segments.
+	Records int64 `json:"recordCount"`
+	// Bootstrap is the source of the initial records of an empty log: the name of a file,
+	// "default", "leader" or "elsewhere". It is "" if the log has metadata records.
+	Bootstrap string `json:"bootstrap,omitempty"`
+}
+
+// The values of [Reads.Bootstrap] that are not file names.
+const (
+	InitializedByDefault = "default"   // the release uses its default settings
+	InitializedByLeader  = "leader"    // the node fetches the records from the active controller
+	InitializedElsewhere = "elsewhere" // the directory is not the node's metadata directory
+)
+
+// A Feature is a feature level that the release would load.
+type Feature struct {
+	Name  string `json:"name"`
+	Level int16  `json:"level"`
+	// Lowest and Highest bound the levels that the release supports. Both are 0 for a
+	// feature that it does not know.
+	Lowest  int16 `json:"lowest"`
+	Highest int16 `json:"highest"`
+}
+
+// An Upgrade is an upgrade of metadata.version that is possible once all nodes run the release.
+type Upgrade struct {
+	From       int16 `json:"fromLevel"`
+	To         int16 `json:"toLevel"`
+	Reversible bool  `json:"reversible"` // whether metadata.version can be downgraded to From again
+	// BlockedBy lists former voters whose registrations make Kafka reject the upgrade.
+	BlockedBy []int32 `json:"blockedBy,omitempty"`
 }
 
 // verdicts lists the verdict that each effect causes, the most severe first.
@@ -71,15 +115,14 @@ var verdicts = []struct {
 	{Hides, LoadsIgnoring},
 }
 
-// DecisiveObstacle returns the first obstacle with the most severe effect, and the resulting
-// verdict. The obstacle is nil if the verdict is [Loads].
-func (r *Result) DecisiveObstacle() (*Obstacle, Verdict) {
+// verdict returns the verdict that follows from the most severe effect of the obstacles.
+func (r *Result) verdict() Verdict {
 	for _, v := range verdicts {
-		if i := slices.IndexFunc(r.Obstacles, func(o Obstacle) bool { return o.Effect == v.effect }); i >= 0 {
-			return &r.Obstacles[i], v.verdict
+		if r.Has(func(o Obstacle) bool { return o.Effect == v.effect }) {
+			return v.verdict
 		}
 	}
-	return nil, Loads
+	return Loads
 }
 
 // Has reports whether match returns true for any obstacle.

@@ -97,7 +97,7 @@ func newSurveyor(log *metalog.Log, opts Options) *surveyor {
 		log:    log,
 		dir:    dir,
 		loaded: newScanner(opts.Release, node),
-		result: newResult(dir, opts.Release),
+		result: &Result{Directory: dir, Release: opts.Release},
 	}
 	if snapshot, ok := sliceutil.Find(log.Snapshots, load.IsBootstrapSnapshot); ok {
 		c.bootstrapSnapshot = snapshot
@@ -142,8 +142,8 @@ func (c *surveyor) completeResult() {
 	result.Features = c.loadedFeatures()
 
 	slices.SortStableFunc(result.Obstacles, compareStartupOrder)
-	_, result.Verdict = result.DecisiveObstacle()
-	result.Upgrades = c.possibleUpgrades() // depends on the verdict
+	result.Verdict = result.verdict()
+	result.Upgrade = c.possibleUpgrade() // depends on the verdict
 
 	result.ConfigFile = c.node.File
 	result.CorruptionIsFatal = c.prediction.Failure.IsDamage()

@@ -1,4 +1,4 @@
-// This file determines the feature level upgrades that a release makes possible.
+// This file determines the upgrade of metadata.version that a release makes possible.
 
 package survey
 
@@ -9,48 +9,19 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// firstKRaftVersionUpgrade is the first release that can upgrade kraft.version. Kafka 3.9.2
-// and 4.0.2 report success but leave the quorum static.
-const firstKRaftVersionUpgrade = release.V4_1
-
-// possibleUpgrades returns the features that can be upgraded once all nodes run the
-// release, starting with metadata.version. The result is never nil.
-func (c *surveyor) possibleUpgrades() []FeatureUpgrade {
-	upgrades := []FeatureUpgrade{}
+// possibleUpgrade returns the upgrade to the release's default metadata.version, or nil.
+func (c *surveyor) possibleUpgrade() *Upgrade {
 	current, hasVersion := c.loaded.levels[release.MetadataVersionFeature]
-	if c.result.Verdict == Fails || !hasVersion {
-		return upgrades
-	}
-
 	target := defaultLevel(c.rel)
-	if current < target {
-		upgrades = append(upgrades, FeatureUpgrade{
-			Name:       release.MetadataVersionFeature,
-			From:       current,
-			To:         target,
-			Reversible: LowestDowngrade(target) <= current,
-			BlockedBy:  c.blockingControllers(target),
-		})
+	if c.result.Verdict != Loads || !hasVersion || current >= target {
+		return nil
 	}
-
-	for _, feature := range c.rel.Features() {
-		isKRaftVersion := feature.Name == release.KRaftVersionFeature
-		if isKRaftVersion && c.rel < firstKRaftVersionUpgrade {
-			continue
-		}
-
-		from := c.loaded.levels[feature.Name]
-		to := feature.Default(c.rel, target)
-		if from < to {
-			upgrades = append(upgrades, FeatureUpgrade{
-				Name:       feature.Name,
-				From:       from,
-				To:         to,
-				Reversible: !isKRaftVersion, // kraft.version cannot be downgraded
-			})
-		}
+	return &Upgrade{
+		From:       current,
+		To:         target,
+		Reversible: LowestDowngrade(target) <= current,
+		BlockedBy:  c.blockingControllers(target),
 	}
-	return upgrades
 }
 
 // blockingControllers returns the former voters whose registrations prevent an upgrade of

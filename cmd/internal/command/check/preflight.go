@@ -13,7 +13,6 @@ import (
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/collect"
-	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -22,9 +21,6 @@ import (
 	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
-
-// allReleases is the value of --kafka-version that selects every supported version.
-const allReleases = "all"
 
 // preflightOptions holds the flags of the preflight command.
 type preflightOptions struct {
@@ -60,18 +56,13 @@ listeners and certificates, and queries any other controllers over the network. 
 For a Compose file, the command checks the configuration of each Kafka service, and compares it with
 the meta.properties files in the service's bind mounts.
 
-Before an upgrade or downgrade, pass the target version as --kafka-version. For each argument other
-than FILE, and for a running cluster at kafka://HOST:PORT, the report also shows:
-  - whether the target version can load the metadata log
-  - which records or feature levels prevent loading, with Kafka's error and the fix
-  - which topics have a config value that the target version rejects
-  - whether you can upgrade metadata.version afterward
+Before an upgrade or downgrade, pass the target version as --kafka-version. The findings include the
+records, feature levels and topic configs that this version would reject or ignore. To check those for
+a running cluster, pass kafka://HOST:PORT. For each argument other than FILE, the report also shows
+whether you can upgrade metadata.version afterward.
 
-With --verbose, the report also lists the feature levels, the possible feature upgrades, and how Kafka
-uses each file.
-
-To check those metadata logs against every supported Kafka version, pass --kafka-version all. The
-command also does this if you omit --kafka-version and no Kafka installation is detected.
+If you omit --kafka-version and no Kafka installation is detected, the command assumes the newest
+version that accepts the files.
 
 Exit codes:
   0  no error was found; corruption that Kafka recovers from at startup is a warning
@@ -82,16 +73,14 @@ Exit codes:
   kraftctl preflight /var/lib/kafka --kafka-version 4.4
   kraftctl preflight backup.tar.zst --kafka-version 3.9
   kraftctl preflight kafka://controller1:9093 --kafka-version 4.4
-  kraftctl preflight /var/lib/kafka
-  kraftctl preflight /var/lib/kafka -c server.properties --kafka-version 4.0 ` +
-			`--output json | jq -r '.reports[].verdict'`,
+  kraftctl preflight /var/lib/kafka -c server.properties --output json | jq -r '.nodes[].verdict'`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return opts.run(cmd.Context(), app, args)
 		},
 	}
 
 	cmd.Flags().StringVar(&opts.kafkaVersion, "kafka-version", "",
-		fmt.Sprintf("Kafka `version` to check against: %s to %s, or all (default: auto-detect)",
+		fmt.Sprintf("Kafka `version` to check against: %s to %s (default: auto-detect)",
 			release.Oldest(), release.Newest()))
 	cmd.Flags().StringArrayVarP(&opts.configs, "config", "c", nil,
 		"server.properties `file` of a node; can also be passed as an argument (repeatable)")
@@ -109,9 +98,6 @@ Exit codes:
 // preflightReport is the result of preflight. Its JSON form is stable at version 1.
 type preflightReport struct {
 	*check.Report
-
-	// Loads has an entry for each metadata log that the user passed, and each Kafka version.
-	Loads []survey.Summary `json:"reports,omitempty"`
 
 	// Warnings repeats the warnings on standard error, which are not findings.
 	Warnings []string `json:"warnings"`
@@ -134,8 +120,11 @@ func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string)
 	if err != nil {
 		return err
 	}
-	version, err := o.checkVersions(app, set, logs, overrides)
+	version, err := o.chooseVersion(app, set, logs, overrides)
 	if err != nil {
+		return err
+	}
+	if err := surveyLogs(logs, version.Value, overrides); err != nil {
 		return err
 	}
 
@@ -156,16 +145,13 @@ func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string)
 		check.NameVariables(report.Findings, cluster.Nodes)
 	}
 	report.NotChecked = slices.Concat(report.NotChecked, elsewhere, uncheckedContainers(set))
-	for _, log := range logs {
-		for _, result := range log.surveys {
-			report.Loads = append(report.Loads, result.Summary)
-		}
+	if report.OK() && version.Certainty != collect.Assumed {
+		report.Findings = append(report.Findings, upgradeFindings(logs)...)
 	}
 
 	report.Warnings = app.Warnings()
-	err = app.Print(report, cli.Text(preflightText(app, report.Report, logs, set.Configs())))
-	failsToLoad := func(log *passedLog) bool { return len(log.loadingVersions) == 0 }
-	return cli.Verdict(err, report.OK() && !slices.ContainsFunc(logs, failsToLoad))
+	err = app.Print(report, cli.Text(preflightText(app, report.Report)))
+	return cli.Verdict(err, report.OK())
 }
 
 // open opens the arguments. Unlike doctor, preflight fails if one of them cannot be read,
@@ -204,20 +190,12 @@ func requireArguments(clusters []*collect.Cluster, args []string) error {
 	return nil
 }
 
-// checkVersions checks logs against the Kafka version that is specified or detected, or else
-// against all versions. It returns the version with which to simulate the start.
-func (o *preflightOptions) checkVersions(
+// chooseVersion returns the Kafka version that is specified or detected, or else an assumption that
+// fits the files.
+func (o *preflightOptions) chooseVersion(
 	app *cli.App, set *source.Set, logs []*passedLog, overrides []config.Property,
 ) (collect.Fact[release.Release], error) {
 	var unknown collect.Fact[release.Release]
-	if o.kafkaVersion == allReleases {
-		if len(logs) == 0 {
-			return unknown, cli.UsageError(errors.New("--kafka-version all requires a log directory"),
-				"pass a single version with --kafka-version, or pass a log directory to check against all versions")
-		}
-		return checkAllVersions(logs, overrides)
-	}
-
 	detected, err := app.DetectKafkaVersion(kafkaversion.Sources{Flag: o.kafkaVersion, Paths: set.InstallationPaths})
 	if err != nil {
 		return unknown, err
@@ -226,17 +204,19 @@ func (o *preflightOptions) checkVersions(
 
 	switch {
 	case len(logs) == 0:
-		// If the version is a guess, VersionFact may have chosen one that fits the files better.
-		detected.Release = version.Value
-		app.NoteAssumedVersion(detected)
 	case detected.Guess != "":
-		return checkAllVersions(logs, overrides)
+		newest, err := newestLoadingVersion(logs, overrides)
+		if err != nil {
+			return unknown, err
+		}
+		version = cli.AssumeVersion(newest)
 	case detected.From != kafkaversion.Flag:
-		app.Logf(
-			"kraftctl: note: checking against Kafka %s (from %s); pass --kafka-version all to check every version\n",
-			detected.Release, detected.From)
+		app.Logf("kraftctl: note: checking against Kafka %s (from %s)\n", detected.Release, detected.From)
 	}
-	return version, checkLogs(logs, []release.Release{version.Value}, overrides)
+
+	detected.Release = version.Value
+	app.NoteAssumedVersion(detected)
+	return version, nil
 }
 
 // uncheckedContainers returns what is not checked about the nodes in Compose files.
@@ -276,7 +256,7 @@ func preflightNeeds(
 }
 
 // checkStarts runs the checks on each cluster, and returns the combined report. It includes
-// the findings about logs, whose verdicts in turn reflect the errors of their nodes.
+// the findings about logs.
 func checkStarts(clusters []*collect.Cluster, checks check.List, logs []*passedLog) *check.Report {
 	var reports []*check.Report
 	unmatched := slices.Clone(logs)
@@ -294,11 +274,7 @@ func checkStarts(clusters []*collect.Cluster, checks check.List, logs []*passedL
 			report.NotChecked = append(report.NotChecked, skipped)
 		}
 		for _, node := range cluster.Nodes {
-			// Nodes on different machines can have the same paths.
-			subject := finding.Subject{NodeID: new(node.Settings().NodeID)}
-			isAboutNode := func(f finding.Finding) bool { return node.Owns(f.File) && f.MayBeSameNode(subject) }
 			if log, found := sliceutil.Find(logs, func(log *passedLog) bool { return log.belongsTo(node) }); found {
-				log.reflectStartFindings(sliceutil.Filter(report.Findings, isAboutNode))
 				log.addFindingsTo(&report.Report)
 				unmatched = slices.DeleteFunc(unmatched, func(other *passedLog) bool { return other == log })
 			}

@@ -1,10 +1,9 @@
-// This file checks how Kafka versions load the metadata logs that were passed to preflight.
+// This file checks how a Kafka version loads the metadata logs that were passed to preflight.
 
 package check
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"slices"
 
@@ -32,9 +31,9 @@ type passedLog struct {
 	config         *source.ConfigFile
 	isOwnDirectory bool
 
-	// These fields are set by checkLogs.
-	surveys         []*survey.Result  // one for each Kafka version
-	loadingVersions []release.Release // the versions that start with all usable metadata
+	// These fields are set by surveyLogs.
+	verified *verify.Report // the same for all Kafka versions
+	survey   *survey.Result
 }
 
 // passedLogs returns the logs in set, including those of its running clusters.
@@ -98,47 +97,43 @@ func removeNodesOnOtherMachines(set *source.Set, logs []*passedLog, overrides []
 	}}
 }
 
-// checkAllVersions checks logs against every Kafka version. It returns the assumption that the
-// nodes run the newest version that loads as many of the logs as any.
-func checkAllVersions(logs []*passedLog, overrides []config.Property) (collect.Fact[release.Release], error) {
-	err := checkLogs(logs, release.All(), overrides)
-
-	best := release.Newest()
-	mostLoaded := 0
-	for _, version := range release.All() {
-		loaded := sliceutil.Filter(logs, func(log *passedLog) bool {
-			return slices.Contains(log.loadingVersions, version)
-		})
-		if len(loaded) >= mostLoaded {
-			best = version
-			mostLoaded = len(loaded)
+// newestLoadingVersion returns the newest Kafka version that loads all of the logs without ignoring
+// any metadata. If no version does, it returns the newest version.
+func newestLoadingVersion(logs []*passedLog, overrides []config.Property) (release.Release, error) {
+	failsToLoad := func(log *passedLog) bool {
+		recoversFromDamage := log.survey.Verdict == survey.Damaged && !log.survey.CorruptionIsFatal
+		return log.survey.Verdict != survey.Loads && !recoversFromDamage
+	}
+	for _, version := range slices.Backward(release.All()) {
+		if err := surveyLogs(logs, version, overrides); err != nil {
+			return 0, err
+		}
+		if !slices.ContainsFunc(logs, failsToLoad) {
+			return version, nil
 		}
 	}
-	assumption := fmt.Sprintf("the node runs Kafka %s; pass --kafka-version if it does not", best)
-	return collect.Assume(best, assumption), err
+	return release.Newest(), nil
 }
 
-// checkLogs checks every log against every version.
-func checkLogs(logs []*passedLog, versions []release.Release, overrides []config.Property) error {
+// surveyLogs sets the survey of each log to that for a Kafka version.
+func surveyLogs(logs []*passedLog, version release.Release, overrides []config.Property) error {
 	for _, log := range logs {
-		verified := verify.Log(log.log) // the same for all versions
-
-		for _, version := range versions {
-			options := survey.Options{Release: version, Verified: verified}
-			if log.config != nil {
-				options.Config = log.config.Check(version, overrides...)
-			}
-			result, _, err := survey.Take(log.log, options)
-			if err != nil {
-				return err
-			}
-
-			log.surveys = append(log.surveys, result)
-			recoversFromDamage := result.Verdict == survey.Damaged && !result.CorruptionIsFatal
-			if result.Verdict == survey.Loads || recoversFromDamage {
-				log.loadingVersions = append(log.loadingVersions, version)
-			}
+		if log.survey != nil && log.survey.Release == version {
+			continue
 		}
+		if log.verified == nil {
+			log.verified = verify.Log(log.log)
+		}
+
+		options := survey.Options{Release: version, Verified: log.verified}
+		if log.config != nil {
+			options.Config = log.config.Check(version, overrides...)
+		}
+		result, _, err := survey.Take(log.log, options)
+		if err != nil {
+			return err
+		}
+		log.survey = result
 	}
 	return nil
 }
@@ -151,24 +146,24 @@ func (l *passedLog) belongsTo(node *collect.Node) bool {
 	return node.LogPath == l.log.LogDir().Path
 }
 
-// reflectStartFindings keeps the verdict on l from suggesting a safe start if its node has an error
-// outside the log. It does nothing if several Kafka versions were checked.
-func (l *passedLog) reflectStartFindings(findings []finding.Finding) {
-	if len(l.surveys) != 1 || l.surveys[0].Verdict == survey.Fails {
-		return
-	}
-	result := l.surveys[0]
-	for _, f := range findings {
-		isAboutLog := result.Has(func(o survey.Obstacle) bool { return loading.Describe(result, o).Rule == f.Rule })
-		if f.Severity == finding.Error && !isAboutLog {
-			result.Verdict = survey.MustNotStart
-		}
-	}
+// addFindingsTo adds the findings about l that report lacks.
+func (l *passedLog) addFindingsTo(report *finding.Report) {
+	loading.AddFindings(report, l.survey, !l.isLocal)
 }
 
-// addFindingsTo adds the findings about l to report, if only one Kafka version was checked.
-func (l *passedLog) addFindingsTo(report *finding.Report) {
-	if len(l.surveys) == 1 {
-		loading.AddFindings(report, l.surveys[0], !l.isLocal)
+// upgradeFindings describes the upgrades of metadata.version that the logs allow. The nodes of a
+// cluster share one finding, unless their logs differ.
+func upgradeFindings(logs []*passedLog) []finding.Finding {
+	var findings []finding.Finding
+	for _, log := range logs {
+		if log.survey.Upgrade == nil {
+			continue
+		}
+		f := loading.DescribeUpgrade(log.survey)
+		isSame := func(other finding.Finding) bool { return other.MessageWithEvidence() == f.MessageWithEvidence() }
+		if !slices.ContainsFunc(findings, isSame) {
+			findings = append(findings, f)
+		}
 	}
+	return findings
 }

@@ -13,10 +13,8 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/source"
 )
 
 // outcomeLabels describe the outcomes in the text report.
@@ -24,15 +22,12 @@ var outcomeLabels = map[check.Outcome]string{
 	check.Starts:         "will start",
 	check.Exits:          "will fail to start",
 	check.NeverReady:     "will never become ready",
+	check.NoFaultOnDisk:  "can load its files",
 	check.OutcomeUnknown: "unknown (see below)",
 }
 
-// preflightText formats the verdicts on the logs, the findings, and
-// the outcome for each node that has one of the configuration files. It ends with the greatest danger.
-func preflightText(app *cli.App, report *check.Report, logs []*passedLog, files []*source.ConfigFile) string {
-	var b strings.Builder
-	b.WriteString(loadsText(app, logs))
-
+// preflightText formats the findings and the outcome for each node. It ends with the greatest danger.
+func preflightText(app *cli.App, report *check.Report) string {
 	// An unknown outcome needs its reason.
 	renderer := app.Renderer()
 	if slices.ContainsFunc(report.Nodes, func(n check.NodeOutcome) bool { return n.Outcome == check.OutcomeUnknown }) {
@@ -42,12 +37,15 @@ func preflightText(app *cli.App, report *check.Report, logs []*passedLog, files 
 	if !app.IsVerbose() {
 		findings = foldFailedElection(findings)
 	}
-	rest := renderer.Findings(findings) + outcomesText(report, files, app.TableWidth()) +
-		renderer.NotChecked(report.NotChecked)
-	if len(logs) > 0 && rest != "" {
-		b.WriteString("\n")
+
+	var b strings.Builder
+	b.WriteString(renderer.Findings(findings))
+	b.WriteString(outcomesText(report, app.TableWidth()))
+	if len(report.Nodes) == 0 && report.OK() {
+		// A running cluster has no nodes to start, and its report would otherwise be empty.
+		fmt.Fprintf(&b, "Found no errors (checked against Kafka %s).\n", report.KafkaVersion)
 	}
-	b.WriteString(rest)
+	b.WriteString(renderer.NotChecked(report.NotChecked))
 
 	danger, found := report.GreatestDanger()
 	if found && (danger.Severity == finding.Error || danger.Prohibits(finding.Start())) {
@@ -75,44 +73,32 @@ func foldFailedElection(findings []finding.Finding) []finding.Finding {
 	return folded
 }
 
-// loadsText returns the verdict on each log if one version was checked, and otherwise one line for
-// each directory and version.
-func loadsText(app *cli.App, logs []*passedLog) string {
-	var b strings.Builder
-	for i, log := range logs {
-		if len(log.surveys) > 1 {
-			b.WriteString(text.Escape(log.surveys[0].Directory) + "\n")
-			for _, result := range log.surveys {
-				b.WriteString(versionLine(result))
-			}
-			continue
-		}
-
-		if i > 0 && app.IsVerbose() {
-			b.WriteString("\n")
-		}
-		b.WriteString(logText(&log.surveys[0].Summary, app.IsVerbose()))
+// describeOutcome returns the label of a node's outcome. A node that was passed without its
+// configuration must not appear to be ready if an error may be about it.
+func describeOutcome(n check.NodeOutcome, findings []finding.Finding) string {
+	isErrorOfNode := func(f finding.Finding) bool {
+		return f.Severity == finding.Error && f.MayBeSameNode(finding.Subject{NodeID: &n.NodeID})
 	}
-	return b.String()
+	if n.Outcome == check.NoFaultOnDisk && slices.ContainsFunc(findings, isErrorOfNode) {
+		return "has errors (see above)"
+	}
+	return outcomeLabels[n.Outcome]
 }
 
-// outcomesText formats the outcomes of the configured nodes, and the result of the election.
-func outcomesText(report *check.Report, files []*source.ConfigFile, width int) string {
-	nodes := sliceutil.Filter(report.Nodes, func(n check.NodeOutcome) bool {
-		return slices.ContainsFunc(files, func(file *source.ConfigFile) bool { return file.Name == n.File })
-	})
-	configured := table.Table{Columns: []table.Column{
+// outcomesText formats the outcomes of the nodes, and the result of the election.
+func outcomesText(report *check.Report, width int) string {
+	nodes := table.Table{Columns: []table.Column{
 		{Heading: "NODE"},
 		{Heading: "ROLES"},
 		{Heading: "ON KAFKA " + report.KafkaVersion.String()},
 		{Heading: "FILE", IsElastic: true},
 	}}
-	for _, n := range nodes {
-		configured.Add(n.NodeID, strings.Join(n.Roles, ","), outcomeLabels[n.Outcome], n.File)
+	for _, n := range report.Nodes {
+		nodes.Add(n.NodeID, strings.Join(n.Roles, ","), describeOutcome(n, report.Findings), n.File)
 	}
 
 	var b strings.Builder
-	b.WriteString(configured.Fit(width))
+	b.WriteString(nodes.Fit(width))
 
 	outcomes := text.Escaped(report.Nodes) // paths and messages can contain control characters
 	nodesByMessage := map[string][]int32{}

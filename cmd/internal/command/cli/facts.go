@@ -25,8 +25,12 @@ func VersionFact(
 		return collect.Observe(detected.Release)
 	}
 
-	assumed := newestAcceptingVersion(files, overrides)
-	return collect.Assume(assumed, fmt.Sprintf("the node runs Kafka %s; pass --kafka-version if it does not", assumed))
+	return AssumeVersion(newestAcceptingVersion(files, overrides))
+}
+
+// AssumeVersion returns the assumption that the nodes run a Kafka version.
+func AssumeVersion(version release.Release) collect.Fact[release.Release] {
+	return collect.Assume(version, fmt.Sprintf("the node runs Kafka %s; pass --kafka-version if it does not", version))
 }
 
 // newestAcceptingVersion returns the newest Kafka version that accepts all of the files. If

@@ -99,7 +99,7 @@ var reporters = []struct {
 	},
 	{
 		commands: "`kraftctl preflight`, when it checks whether a Kafka version can start from a log directory",
-		rules:    []string{"kraft-version-upgrade-attempted", "zookeeper-broker-registered"},
+		rules:    []string{"kraft-version-upgrade-attempted", "metadata-version-outdated", "zookeeper-broker-registered"},
 	},
 }
 

@@ -1,0 +1,44 @@
+package loading
+
+import (
+	"fmt"
+
+	"github.com/kraftctl/kraftctl/inspect/load/survey"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/release"
+)
+
+var metadataVersionOutdated = finding.Register(finding.Rule{
+	Slug:     "metadata-version-outdated",
+	Severity: finding.Info,
+	What: "metadata.version is lower than the default of the Kafka version that you plan to run. The finding " +
+		"states whether the upgrade can be reverted, and whether the registration of a removed controller blocks it.",
+	Why: "Features that require a later metadata.version remain disabled.",
+	Fix: "Upgrade metadata.version when you no longer need to roll back Kafka; see 'kraftctl help upgrade'.",
+})
+
+// DescribeUpgrade returns the finding for r.Upgrade, which must not be nil.
+func DescribeUpgrade(r *survey.Result) finding.Finding {
+	upgrade := r.Upgrade
+	f := metadataVersionOutdated.At(finding.Place{File: r.Directory},
+		"metadata.version %s can be upgraded to %s once all nodes run Kafka %s",
+		survey.FormatLevel(release.MetadataVersionFeature, upgrade.From),
+		survey.FormatLevel(release.MetadataVersionFeature, upgrade.To), r.Release)
+	if !upgrade.Reversible {
+		f = f.WithEvidence("the upgrade cannot be reverted")
+	}
+	if len(upgrade.BlockedBy) == 0 {
+		return f
+	}
+
+	removed := text.Nodes("controller", upgrade.BlockedBy)
+	f.Message = fmt.Sprintf("the old registration of %s blocks the upgrade of metadata.version to %s",
+		removed, survey.FormatLevel(release.MetadataVersionFeature, upgrade.To))
+	f.Why = "Kafka rejects the upgrade unless every registered controller supports the level, " +
+		"including controllers that are no longer in the quorum."
+	f.Fix = finding.Casef("If a controller is permanently gone").
+		Thenf("Create a new, empty controller with its node ID ('kraftctl format --no-initial-controllers').").
+		Thenf("Start the new controller once on Kafka %s, then stop it.", r.Release)
+	return f
+}
