@@ -118,7 +118,11 @@ func TestClaims(t *testing.T) {
 		},
 
 		{name: "no fsGroup", edits: []edit{noFSGroup}, want: "warning volume-owned-by-root"},
-		{name: "no fsGroup with a subPath", edits: []edit{noFSGroup, withSubPath}, want: "warning volume-owned-by-root"},
+		{
+			name:  "no fsGroup with a subPath",
+			edits: []edit{noFSGroup, withSubPath},
+			want:  "warning volume-owned-by-root",
+		},
 		{
 			name:  "no fsGroup in an unknown image",
 			edits: []edit{noFSGroup, unknownImage},
@@ -136,7 +140,11 @@ func TestClaims(t *testing.T) {
 			edits: []edit{noFSGroup, {from: "runAsUser: 1000", to: "runAsUser: 0"}},
 			want:  "",
 		},
-		{name: "ensure cannot chown", edits: []edit{noFSGroup, noUser, ensureInit}, want: "warning volume-owned-by-root"},
+		{
+			name:  "ensure cannot chown",
+			edits: []edit{noFSGroup, noUser, ensureInit},
+			want:  "warning volume-owned-by-root",
+		},
 		{
 			name:  "init container inherits the user",
 			edits: []edit{noFSGroup, busybox},

@@ -264,12 +264,24 @@ func describeAvailableVoters(nodes []*check.Node, voters []int32) string {
 func setVotersFix(nodes []*check.Node) string {
 	var voters []string
 	for _, n := range nodes {
-		for _, listener := range n.Listeners {
-			if n.IsController() && n.IsControllerListener(listener.Name) {
-				voters = append(voters, fmt.Sprintf("%d@%s", n.NodeID, listener.HostPort))
-			}
+		if address, ok := voterAddress(n); ok {
+			voters = append(voters, fmt.Sprintf("%d@%s", n.NodeID, address))
 		}
 	}
 	return "Set controller.quorum.voters=" + strings.Join(voters, ",") +
 		" on every node. A static quorum does not get its voters from controller.quorum.bootstrap.servers."
+}
+
+// voterAddress returns the address at which other nodes reach n, if n is a controller. If its
+// configuration names no host, the address has a placeholder.
+func voterAddress(n *check.Node) (config.HostPort, bool) {
+	listener, found := sliceutil.Find(slices.Concat(n.Advertised, n.Listeners), func(e config.Endpoint) bool {
+		return strings.EqualFold(e.Name, n.ControllerListenerName())
+	})
+
+	address := listener.HostPort
+	if config.IsWildcard(address.Host) {
+		address.Host = "HOST"
+	}
+	return address, found && n.IsController()
 }
