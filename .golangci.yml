@@ -96,6 +96,14 @@ linters:
             - github.com/kraftctl/kraftctl/clusterid
             - github.com/kraftctl/kraftctl/internal
           deny: *ours
+        datadir:
+          list-mode: lax
+          files: ["${base-path}/kraft/datadir/**", "!${base-path}/cmd/**", "!$test"]
+          allow:
+            - github.com/kraftctl/kraftctl/kraft/metalog
+            - github.com/kraftctl/kraftctl/clusterid
+            - github.com/kraftctl/kraftctl/internal
+          deny: *ours
         image:
           list-mode: lax
           files: ["${base-path}/kraft/image/**", "!${base-path}/cmd/**", "!$test"]

@@ -12,7 +12,6 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // BestMetadata returns p.Metadata, or else the newest metadata on any disk, or nil.
@@ -37,7 +36,7 @@ func (p *Pass) MayHaveRemoteData(topicID clusterid.ID, partition int32) bool {
 // AdviceBasis returns metadata together with what the advice about its partitions must know.
 // isLive tells whether metadata comes from the running cluster. A broker's view never counts as live.
 func (p *Pass) AdviceBasis(metadata *image.Image, isLive bool) disks.Cluster {
-	files := sliceutil.Map(p.GivenNodes, func(n *Node) metalog.Settings { return n.ExplicitValue })
+	files := sliceutil.Map(p.GivenNodes, func(n *Node) func(string) (string, bool) { return n.ExplicitValue })
 	return disks.Cluster{
 		DisklessTopics: metadata.DisklessTopics(files...),
 		Metadata:       metadata,

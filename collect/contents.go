@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/kraft/datadir"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -277,7 +278,7 @@ func (r *contentsReader) checkInactiveFileNames(directory, topic string) error {
 func listInvalidNames(entries []fs.DirEntry) []string {
 	var names []string
 	for _, entry := range entries {
-		if !entry.IsDir() && metalog.HasInvalidOffset(entry.Name()) {
+		if !entry.IsDir() && datadir.HasInvalidOffset(entry.Name()) {
 			names = append(names, entry.Name())
 		}
 	}

@@ -142,7 +142,7 @@ func readMetadataLog(node *Node, log *metalog.Log, needs *Needs) (*MetadataLog, 
 		HasTornTail:    prediction.HasTornTail,
 		SnapshotFault:  prediction.SnapshotFault,
 		QuorumState:    prediction.Quorum,
-		ForeignFiles:   log.ForeignFiles(),
+		ForeignFiles:   load.ForeignFiles(log),
 		Loss:           prediction.Loss,
 		EarlierRecords: prediction.EarlierRecords,
 	}

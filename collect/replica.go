@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/kraft/datadir"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -221,7 +222,7 @@ const noOffset = -1
 func (r *contentsReader) reportMisnamedSegments(replica *Replica, segments []metalog.Name, misnamed []string) int64 {
 	highest := int64(noOffset)
 	for _, name := range misnamed {
-		offset, isValid := metalog.OffsetInFileName(name)
+		offset, isValid := datadir.OffsetInFileName(name)
 		exists := slices.ContainsFunc(segments, func(segment metalog.Name) bool { return segment.Offset == offset })
 		if isValid && !exists {
 			r.addBadFile(path.Join(replica.Name, name), replica.Topic, MisnamedSegment, nil)

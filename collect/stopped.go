@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/kraft/datadir"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
@@ -108,13 +109,13 @@ func firstBatchTime(files fs.FS, name string, info fs.FileInfo) (int64, error) {
 }
 
 // hasOpenTransaction combines a replica's producer snapshot with the batches at the end of its log.
-func hasOpenTransaction(snapshot []metalog.ProducerStateEntry, unflushed transactionStates) bool {
+func hasOpenTransaction(snapshot []datadir.ProducerStateEntry, unflushed transactionStates) bool {
 	for _, isOpen := range unflushed {
 		if isOpen {
 			return true
 		}
 	}
-	return slices.ContainsFunc(snapshot, func(producer metalog.ProducerStateEntry) bool {
+	return slices.ContainsFunc(snapshot, func(producer datadir.ProducerStateEntry) bool {
 		_, hasEnded := unflushed[producer.ProducerID]
 		return producer.CurrentTxnFirstOffset >= 0 && !hasEnded
 	})
@@ -123,7 +124,7 @@ func hasOpenTransaction(snapshot []metalog.ProducerStateEntry, unflushed transac
 // readLatestProducers returns the entries of the latest valid producer
 // snapshot of a replica, or nil if there is none. Kafka writes such a snapshot whenever it rolls
 // a segment or shuts down cleanly.
-func readLatestProducers(files fs.FS, directory string, entries []fs.DirEntry) []metalog.ProducerStateEntry {
+func readLatestProducers(files fs.FS, directory string, entries []fs.DirEntry) []datadir.ProducerStateEntry {
 	for _, entry := range slices.Backward(entries) {
 		if metalog.ParseName(entry.Name()).Kind != metalog.ProducerState {
 			continue
@@ -139,7 +140,7 @@ func readLatestProducers(files fs.FS, directory string, entries []fs.DirEntry) [
 }
 
 // readProducerSnapshot parses an OFFSET.snapshot file of up to [fsx.MaxRead] bytes.
-func readProducerSnapshot(files fs.FS, name string) ([]metalog.ProducerStateEntry, error) {
+func readProducerSnapshot(files fs.FS, name string) ([]datadir.ProducerStateEntry, error) {
 	file, err := files.Open(name)
 	if err != nil {
 		return nil, err
@@ -150,5 +151,5 @@ func readProducerSnapshot(files fs.FS, name string) ([]metalog.ProducerStateEntr
 	if err != nil {
 		return nil, err
 	}
-	return metalog.ParseProducerState(data)
+	return datadir.ParseProducerState(data)
 }

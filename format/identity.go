@@ -8,7 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/datadir"
 )
 
 // This file recovers the identity of a directory that has lost its meta.properties. The
@@ -30,7 +30,7 @@ func (r *Request) recoverIdentity(dir string, usedIDs map[clusterid.ID]bool) (di
 	}
 
 	// A missing directory has no partitions, and Apply reports any other error.
-	partitions, _ := metalog.Partitions(fsx.Dir(r.Node.Disk, dir))
+	partitions, _ := datadir.Partitions(fsx.Dir(r.Node.Disk, dir))
 	metadataDir := r.Node.MetadataLogDir
 	if len(partitions) == 0 && dir != metadataDir {
 		return directoryIdentity{}, nil
@@ -75,7 +75,7 @@ func (r *Request) recoverIdentity(dir string, usedIDs map[clusterid.ID]bool) (di
 // partitions that it contains, of which there must be at least one. It returns a conflict
 // unless the assignments place those partitions on nodeID, in at most one absent directory.
 func (m *localMetadata) identifyByPartitions(
-	dir string, nodeID int32, partitions []metalog.Partition, usedIDs map[clusterid.ID]bool,
+	dir string, nodeID int32, partitions []datadir.Partition, usedIDs map[clusterid.ID]bool,
 ) (directoryIdentity, error) {
 	if owner, found := m.findOtherOwner(nodeID, partitions); found {
 		return directoryIdentity{}, conflictErrorf("mount the disk of this node, or correct node.id",
@@ -118,7 +118,7 @@ func (m *localMetadata) identifyByPartitions(
 
 // assignedDirectories returns the directory ID of each replica that nodeID has among the
 // given partitions, according to the metadata.
-func (m *localMetadata) assignedDirectories(nodeID int32, partitions []metalog.Partition) []clusterid.ID {
+func (m *localMetadata) assignedDirectories(nodeID int32, partitions []datadir.Partition) []clusterid.ID {
 	var ids []clusterid.ID
 	for _, onDisk := range partitions {
 		partition, exists := m.Topics.ByID(onDisk.TopicID).Partition(onDisk.Number)
@@ -136,7 +136,7 @@ func (m *localMetadata) assignedDirectories(nodeID int32, partitions []metalog.P
 // that is not nodeID. Two brokers can share many partitions, so a broker counts as an owner
 // only if it has a replica of all of them. Partitions that are not in the metadata are
 // ignored. If nodeID is one of several owners, it takes precedence and found is false.
-func (m *localMetadata) findOtherOwner(nodeID int32, partitions []metalog.Partition) (owner int32, found bool) {
+func (m *localMetadata) findOtherOwner(nodeID int32, partitions []datadir.Partition) (owner int32, found bool) {
 	knownPartitions := 0
 	replicaCounts := map[int32]int{}
 	for _, onDisk := range partitions {

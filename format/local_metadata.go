@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/datadir"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -111,7 +112,7 @@ func ReadClusterID(node *config.Node) (clusterID string, isEmpty bool) {
 	hasData := false
 	for _, dir := range LoadDirectories(node.Disk, sortedDirectories(node)) {
 		// A directory that cannot be listed counts as having no partitions.
-		partitions, _ := metalog.Partitions(fsx.Dir(node.Disk, dir.Path))
+		partitions, _ := datadir.Partitions(fsx.Dir(node.Disk, dir.Path))
 		if dir.State != metaprops.Empty || len(partitions) > 0 {
 			hasData = true
 		}

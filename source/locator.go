@@ -99,10 +99,10 @@ func (l Locator) EndsAt(log *metalog.Log, from, to string) (start, end int64, er
 		return metalog.End, metalog.End, nil
 	}
 
-	var extent metalog.Extent
+	var extent logExtent
 	hasRecords := false
 	if log != nil {
-		if extent, hasRecords, err = log.Extent(); err != nil {
+		if extent, hasRecords, err = extentOfLog(log); err != nil {
 			return 0, 0, err
 		}
 	}
@@ -113,7 +113,7 @@ func (l Locator) EndsAt(log *metalog.Log, from, to string) (start, end int64, er
 		return fromPoint.endOffset(), toPoint.endOffset(), nil
 	}
 
-	fromPoint, toPoint, err = l.completePeriod(fromPoint, toPoint, l.windowOf([]metalog.Extent{extent}))
+	fromPoint, toPoint, err = l.completePeriod(fromPoint, toPoint, l.windowOf([]logExtent{extent}))
 	if err != nil {
 		return 0, 0, err
 	}
@@ -139,7 +139,7 @@ func noTimesError(log *metalog.Log) error {
 type tooEarlyError struct {
 	point  Point
 	log    string
-	states metalog.Extent // the records after which the state is known
+	states logExtent // the records after which the state is known
 }
 
 func (e *tooEarlyError) Error() string {
@@ -148,7 +148,7 @@ func (e *tooEarlyError) Error() string {
 }
 
 // locateStart is like [Locator.locate], but selects the oldest state in place of an earlier one.
-func (l Locator) locateStart(log *metalog.Log, extent metalog.Extent, p Point) (int64, error) {
+func (l Locator) locateStart(log *metalog.Log, extent logExtent, p Point) (int64, error) {
 	end, err := l.locate(log, extent, p)
 	tooEarly, ok := errors.AsType[*tooEarlyError](err)
 	if !ok {
@@ -166,7 +166,7 @@ func (l Locator) locateStart(log *metalog.Log, extent metalog.Extent, p Point) (
 }
 
 // locate returns the exclusive end offset for the state at p, which must be complete.
-func (l Locator) locate(log *metalog.Log, extent metalog.Extent, p Point) (int64, error) {
+func (l Locator) locate(log *metalog.Log, extent logExtent, p Point) (int64, error) {
 	if p.IsZero() {
 		return metalog.End, nil
 	}
@@ -200,14 +200,14 @@ func (l Locator) locate(log *metalog.Log, extent metalog.Extent, p Point) (int64
 // knownStates returns the records after which the state of a log is known. If the first segments
 // were deleted, these begin with the oldest snapshot. That snapshot is not read, and extent is
 // returned, if the state before the offset end is certainly known.
-func knownStates(log *metalog.Log, extent metalog.Extent, end int64) (metalog.Extent, error) {
+func knownStates(log *metalog.Log, extent logExtent, end int64) (logExtent, error) {
 	snapshot, hasSnapshot := log.SnapshotBefore(end)
 	isReplayable := hasSnapshot && snapshot.Offset > 0 && snapshot.Offset >= extent.First.Offset
 	if isReplayable && end > extent.First.Offset || extent.First.Offset == 0 {
 		return extent, nil
 	}
 
-	oldest, ok, err := log.OldestSnapshotEnd()
+	oldest, ok, err := oldestSnapshotEnd(log)
 	if ok {
 		extent.First = oldest
 	}
@@ -215,7 +215,7 @@ func knownStates(log *metalog.Log, extent metalog.Extent, end int64) (metalog.Ex
 }
 
 // describeExtent formats an extent for a message.
-func describeExtent(extent metalog.Extent) string {
+func describeExtent(extent logExtent) string {
 	offsets := fmt.Sprintf("offsets %d to %d", extent.First.Offset, extent.Last.Offset)
 	if extent.First.Time <= 0 || extent.Last.Time <= 0 {
 		return offsets
@@ -236,7 +236,7 @@ func (p Period) IsWhole() bool { return p.From.IsZero() && p.To.IsZero() && p.On
 // Range returns the records that period selects in targets.
 func (l Locator) Range(period Period, targets ...Target) (metalog.Range, error) {
 	// The extent of a running cluster's log takes additional requests.
-	var extents []metalog.Extent
+	var extents []logExtent
 	var err error
 	if period.From.isIncomplete() || period.To.isIncomplete() || period.Only.isIncomplete() {
 		if extents, err = extentsOf(targets); err != nil {
@@ -266,7 +266,7 @@ func (l Locator) Range(period Period, targets ...Target) (metalog.Range, error) 
 
 // warnIfOutside warns if a period ends before or after all of extents, as it often does with a time
 // from another zone.
-func (l Locator) warnIfOutside(to Point, extents []metalog.Extent) {
+func (l Locator) warnIfOutside(to Point, extents []logExtent) {
 	logs := l.windowOf(extents)
 	if logs.first.IsZero() || logs.contains(to.written.clock) {
 		return
@@ -298,9 +298,9 @@ func narrow(r *metalog.Range, from, to Point) {
 }
 
 // extentsOf returns the extents of those logs and single segments in targets that have records.
-func extentsOf(targets []Target) ([]metalog.Extent, error) {
-	var extents []metalog.Extent
-	add := func(extent metalog.Extent, found bool, err error) error {
+func extentsOf(targets []Target) ([]logExtent, error) {
+	var extents []logExtent
+	add := func(extent logExtent, found bool, err error) error {
 		if found {
 			extents = append(extents, extent)
 		}
@@ -309,7 +309,7 @@ func extentsOf(targets []Target) ([]metalog.Extent, error) {
 
 	for _, target := range targets {
 		for _, log := range target.Logs {
-			if err := add(log.Extent()); err != nil {
+			if err := add(extentOfLog(log)); err != nil {
 				return nil, err
 			}
 		}
@@ -321,7 +321,7 @@ func extentsOf(targets []Target) ([]metalog.Extent, error) {
 		if err != nil {
 			return nil, err
 		}
-		if err := errors.Join(add(f.Extent()), f.Close()); err != nil {
+		if err := errors.Join(add(extentOfSegment(f)), f.Close()); err != nil {
 			return nil, err
 		}
 	}

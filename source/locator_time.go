@@ -9,7 +9,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // A window is the period that one or more logs cover. Both bounds are inclusive.
@@ -18,7 +17,7 @@ type window struct{ first, last time.Time }
 func (w window) contains(t time.Time) bool { return !t.Before(w.first) && !t.After(w.last) }
 
 // windowOf returns the period that extents cover. If that is unknown, it returns the whole past.
-func (l Locator) windowOf(extents []metalog.Extent) window {
+func (l Locator) windowOf(extents []logExtent) window {
 	var times []int64
 	for _, extent := range extents {
 		if extent.Last.Time > 0 {

@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/metalog/rewind"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 )
 
@@ -180,7 +181,7 @@ func (o *Opener) rewindSource(src *inputfs.Source, dirs []metalog.LogDir, point 
 		if err != nil {
 			return nil, err
 		}
-		earlier, err := dir.Log.Earlier(src.FS, end)
+		earlier, err := rewind.Before(dir.Log, src.FS, end)
 		if err != nil {
 			return nil, fault.AsUsage(err, "run 'kraftctl inspect ls' to see the offsets and times that the log covers")
 		}
@@ -201,7 +202,7 @@ func (o *Opener) rewindSource(src *inputfs.Source, dirs []metalog.LogDir, point 
 // was before an offset. Unlike DIR@POINT, it does not change the name of the target.
 func (t *Targets) Rewind(index int, log *metalog.Log, offset int64) error {
 	target := &t.List[index]
-	earlier, err := log.Earlier(target.Src.FS, offset)
+	earlier, err := rewind.Before(log, target.Src.FS, offset)
 	if err != nil {
 		return err
 	}

@@ -119,7 +119,7 @@ func snapshotPath(n *check.Node, name string) string {
 
 // contradictsOwnLogFinding describes a snapshot of another history that the node's own log reveals.
 func contradictsOwnLogFinding(p *check.Pass, n *check.Node, fault *metalog.SnapshotFault) finding.Finding {
-	f := SnapshotDiverged.At(finding.Place{File: snapshotPath(n, fault.Loaded())},
+	f := SnapshotDiverged.At(finding.Place{File: snapshotPath(n, loadedSnapshot(fault))},
 		"%s has a metadata snapshot from a history that its log has replaced", n.Title())
 	f = f.WithEvidence(fault.Evidence)
 
@@ -256,7 +256,7 @@ func wrongVotersFinding(n *check.Node, fault *metalog.SnapshotFault) finding.Fin
 	if fault.IsDisputed {
 		headline = "the metadata snapshots of %s and another node have different voters"
 	}
-	f := SnapshotVotersDiffer.At(finding.Place{File: snapshotPath(n, fault.Loaded())}, headline, n.Title())
+	f := SnapshotVotersDiffer.At(finding.Place{File: snapshotPath(n, loadedSnapshot(fault))}, headline, n.Title())
 	f = f.WithEvidence(fault.Evidence)
 
 	if fault.IsRedundant {
@@ -275,4 +275,9 @@ func wrongVotersFinding(n *check.Node, fault *metalog.SnapshotFault) finding.Fin
 			finding.NewCommand("kraftctl", "quorum", "add-controller", "-c", voterConfig))).
 		Risky(risky.RemoveVoter, isDynamic).Risky(risky.AddVoter, isDynamic)
 	return f
+}
+
+// loadedSnapshot returns the file name of the faulty snapshot that the node loads.
+func loadedSnapshot(fault *metalog.SnapshotFault) string {
+	return fault.Snapshots[len(fault.Snapshots)-1]
 }

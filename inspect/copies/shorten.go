@@ -4,13 +4,14 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/metalog/rewind"
 )
 
 // Before returns the copy as it would be if the log had only the batches that lie entirely before
 // the offset end. The result may have no valid part. The error is a [*metalog.UnknownError] if
 // the log does not reach back that far.
 func (c *Copy) Before(end int64) (*Copy, error) {
-	view, err := c.Log.Earlier(c.Log.FS(), end)
+	view, err := rewind.Before(c.Log, c.Log.FS(), end)
 	if err != nil {
 		return nil, err
 	}

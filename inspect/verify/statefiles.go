@@ -5,6 +5,7 @@ import (
 	"io/fs"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/kraft/datadir"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
@@ -64,7 +65,7 @@ func (*verifier) checkMetaProperties(f *File, data []byte) error {
 
 // checkProducerState checks a producer snapshot.
 func (v *verifier) checkProducerState(f *File, data []byte) error {
-	entries, err := metalog.ParseProducerState(data)
+	entries, err := datadir.ParseProducerState(data)
 	if err != nil {
 		return err
 	}

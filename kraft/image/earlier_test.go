@@ -8,9 +8,10 @@ import (
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/metalog/rewind"
 )
 
-// TestEarlierLogs checks Log.Earlier, which returns a view of the files with only the
+// TestEarlierLogs checks rewind.Before, which returns a view of the files with only the
 // batches before an offset. The log in that view must end at a batch boundary and replay
 // to the state at that boundary.
 func TestEarlierLogs(t *testing.T) {
@@ -43,29 +44,29 @@ func TestEarlierLogs(t *testing.T) {
 // checkEarlier checks that the view of log before end has the log end offset wantEnd.
 func checkEarlier(t *testing.T, log *metalog.Log, files fs.FS, node string, end, wantEnd int64) {
 	t.Helper()
-	view, err := log.Earlier(files, end)
+	view, err := rewind.Before(log, files, end)
 	var unknown *metalog.UnknownError
 	if errors.As(err, &unknown) && end < unknown.Before {
 		// The log no longer reaches back to this offset.
 		return
 	}
 	if err != nil {
-		t.Fatalf("Earlier(%d): %v", end, err)
+		t.Fatalf("Before(%d): %v", end, err)
 	}
 	defer view.Close()
 
 	earlier := openLog(t, view, node)
 	logEnd, err := earlier.End()
 	if err != nil {
-		t.Fatalf("Earlier(%d): End: %v", end, err)
+		t.Fatalf("Before(%d): End: %v", end, err)
 	}
 	if logEnd.Offset != wantEnd {
-		t.Errorf("Earlier(%d): end offset = %d, want %d", end, logEnd.Offset, wantEnd)
+		t.Errorf("Before(%d): end offset = %d, want %d", end, logEnd.Offset, wantEnd)
 	}
 
 	want := load(t, log, wantEnd)
 	got := load(t, earlier, image.End)
 	if changes := image.Diff(want, got); len(changes) > 0 {
-		t.Errorf("Earlier(%d): got %d differences starting at %s, want none", end, len(changes), changes[0].Path)
+		t.Errorf("Before(%d): got %d differences starting at %s, want none", end, len(changes), changes[0].Path)
 	}
 }

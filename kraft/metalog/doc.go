@@ -22,6 +22,12 @@
 // metadata transactions to that stream. [ChunkReader] and [Work] process a large file on
 // several goroutines.
 //
+// # State files
+//
+// [Log.Quorum] reads quorum-state. [ParseEpochs] and [ParsePartitionMetadata] parse the
+// content of leader-epoch-checkpoint and partition.metadata, which [Log.ReadFile] returns.
+// [ReadIndex] iterates over an index, and [LogDir.Properties] reads meta.properties.
+//
 // # Damage and errors
 //
 // Corruption does not stop a reader. The corrupt region is reported as a [*Damage] with its

@@ -92,6 +92,23 @@ func (l *Log) endOfSegments() (OffsetAndEpoch, error) {
 	return empty, nil
 }
 
+// A Position is the offset and the timestamp of a record.
+type Position struct {
+	Offset int64
+	Time   int64 // in Unix milliseconds, or -1 if unknown
+}
+
+// First returns the first record of a segment, and reports whether the segment contains a batch.
+func (f *File) First() (first Position, found bool, err error) {
+	s := f.newScanner(0, seekReadSize)
+	for b := range s.batches { //nolint:errcheck // damage is skipped, and s.err keeps I/O errors
+		if b.Data != nil {
+			return Position{Offset: b.BaseOffset, Time: min(b.BaseTimestamp, b.MaxTimestamp)}, true, nil
+		}
+	}
+	return Position{}, false, s.err
+}
+
 // End returns the end of a segment, and reports whether the segment contains a batch.
 func (f *File) End() (end OffsetAndEpoch, found bool, err error) {
 	s := f.scanAfterSeek(f.SeekOffset(End))

@@ -6,7 +6,6 @@ package metalog
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -193,38 +192,3 @@ func (x Extensions) Skipped() Extensions { return x.Only(UnknownField, UnknownTy
 
 // String lists the extensions in a phrase.
 func (x Extensions) String() string { return text.And(text.Strings(x)) }
-
-// disklessKeys are the topic settings with which Aiven's Inkless keeps the records of a topic in
-// object storage. Its early versions use the second one. The prefix "log." forms the name of the
-// brokers' default. Inkless finalizes no feature, and its other topics are those of Apache Kafka.
-var disklessKeys = []string{"diskless.enable", "inkless.enable"}
-
-// A Settings function returns the value of a configuration key, and whether the key is set.
-type Settings func(key string) (value string, isSet bool)
-
-// IsDiskless reports whether the brokers need no directory for the replicas of a topic. own has
-// the settings of the topic. isDefault is the result of [IsDisklessByDefault].
-func IsDiskless(topic string, own map[string]string, isDefault bool) bool {
-	for _, key := range disklessKeys {
-		if value, isSet := own[key]; isSet {
-			return isTrue(value)
-		}
-	}
-	isInternal := strings.HasPrefix(topic, "__")
-	return isDefault && !isInternal
-}
-
-// IsDisklessByDefault reports whether the settings of a broker make topics diskless. The first
-// of the sources that has a value takes precedence.
-func IsDisklessByDefault(sources ...Settings) bool {
-	for _, settings := range sources {
-		for _, key := range disklessKeys {
-			if value, isSet := settings("log." + key); isSet {
-				return isTrue(value)
-			}
-		}
-	}
-	return false
-}
-
-func isTrue(value string) bool { return strings.EqualFold(strings.TrimSpace(value), "true") }

@@ -9,7 +9,12 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/inputfs"
+	"github.com/kraftctl/kraftctl/internal/text"
 )
+
+// movedAsidePattern matches the name of a log that an operator has renamed with the time and a
+// suffix that makes Kafka ignore it, such as __cluster_metadata-0.20260131T120000Z-stray.
+var movedAsidePattern = text.LazyRegexp(`^` + PartitionDir + `\.\d{8}T\d{6}Z-stray`)
 
 // maxSearchDepth is the number of directory levels that [Find] descends.
 const maxSearchDepth = 6

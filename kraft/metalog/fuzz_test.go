@@ -7,6 +7,7 @@ import (
 	"testing/fstest"
 
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
+	"github.com/kraftctl/kraftctl/kraft/datadir"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -122,7 +123,7 @@ func FuzzStateFiles(f *testing.F) {
 		_, _ = metalog.ParseQuorum(data)
 		_, _ = metalog.ParseEpochs(data)
 		_, _ = metalog.ParsePartitionMetadata(data)
-		_, _ = metalog.ParseProducerState(data)
+		_, _ = datadir.ParseProducerState(data)
 		metalog.ParseName(string(data))
 	})
 }

@@ -46,9 +46,6 @@ func (f *SnapshotFault) Affects(snapshot Name) bool {
 	return f != nil && slices.Contains(f.Snapshots, snapshot.Base)
 }
 
-// Loaded returns the file name of the snapshot that the node loads.
-func (f *SnapshotFault) Loaded() string { return f.Snapshots[len(f.Snapshots)-1] }
-
 // FindSnapshotFault returns how the newest snapshot contradicts the segments. It returns nil if the
 // snapshot does not, or if damage or deleted segments prevent the comparison. It returns only I/O errors.
 //

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
+	"github.com/kraftctl/kraftctl/kraft/datadir"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -22,7 +23,7 @@ func TestStateFilesOfCorpus(t *testing.T) {
 		case metalog.PartitionMetadata:
 			_, err = metalog.ParsePartitionMetadata(f.Data)
 		case metalog.ProducerState:
-			_, err = metalog.ParseProducerState(f.Data)
+			_, err = datadir.ParseProducerState(f.Data)
 		case metalog.OffsetIndex, metalog.TimeIndex:
 			_, err = readIndex(f.Data, name.Kind, name.Offset)
 		default:
@@ -68,43 +69,6 @@ func TestParsePartitionMetadataErrors(t *testing.T) {
 			_, err := metalog.ParsePartitionMetadata([]byte(test.input))
 			if err == nil || !strings.Contains(err.Error(), test.wantErr) {
 				t.Errorf("ParsePartitionMetadata(%q): error = %v, want %q", test.input, err, test.wantErr)
-			}
-		})
-	}
-}
-
-// emptyProducerState is a producer snapshot without entries.
-var emptyProducerState = []byte{
-	0, 1, // version
-	0x48, 0x67, 0x4b, 0xc7, // CRC
-	0, 0, 0, 0, // entry count
-}
-
-func TestParseProducerState(t *testing.T) {
-	entries, err := metalog.ParseProducerState(emptyProducerState)
-	if err != nil {
-		t.Fatalf("ParseProducerState(%x): %v", emptyProducerState, err)
-	}
-	if len(entries) != 0 {
-		t.Errorf("ParseProducerState(%x) = %v, want no entries", emptyProducerState, entries)
-	}
-}
-
-func TestParseProducerStateErrors(t *testing.T) {
-	tests := map[string]struct {
-		data []byte
-		want string
-	}{
-		"truncated header":     {data: []byte{0, 1, 0x48, 0x67, 0x4b}, want: "too short"},
-		"unknown version":      {data: []byte{0, 2, 0x48, 0x67, 0x4b, 0xc7, 0, 0, 0, 0}, want: "version 2"},
-		"modified entry count": {data: []byte{0, 1, 0x48, 0x67, 0x4b, 0xc7, 0, 0, 0, 1}, want: "CRC"},
-	}
-
-	for name, test := range tests {
-		t.Run(name, func(t *testing.T) {
-			_, err := metalog.ParseProducerState(test.data)
-			if err == nil || !strings.Contains(err.Error(), test.want) {
-				t.Errorf("ParseProducerState(%x): error = %v, want %q", test.data, err, test.want)
 			}
 		})
 	}

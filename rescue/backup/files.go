@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/internal/archive"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -84,7 +85,7 @@ func openLogFiles(node *nodeReader, selected selection) (*logFiles, error) {
 func openNames(node *nodeReader, names []metalog.Name) (archive.Files, error) {
 	var files archive.Files
 	for _, name := range names {
-		if metalog.IsForeignName(name.Base) {
+		if load.IsForeignName(name.Base) {
 			continue
 		}
 		file, err := node.open(partitionPrefix + name.Base)
@@ -101,7 +102,7 @@ func openNames(node *nodeReader, names []metalog.Name) (archive.Files, error) {
 func foreignPlaceholders(log *metalog.Log) archive.Files {
 	var files archive.Files
 	for _, name := range log.Files {
-		if metalog.IsForeignName(name.Base) {
+		if load.IsForeignName(name.Base) {
 			empty := inputfs.Bytes(nil, time.Unix(0, 0))
 			placeholder := archive.File{Name: partitionPrefix + name.Base, Mode: defaultFileMode, Content: empty}
 			files = append(files, placeholder)

@@ -14,7 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/datadir"
 	"github.com/kraftctl/kraftctl/rescue/backup"
 	"github.com/kraftctl/kraftctl/rescue/reconcile"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
@@ -128,7 +128,7 @@ func (r *Request) isEmptyReplacement(node *collect.Node) bool {
 // has in it, even if there are none.
 func (r *Request) isBrokerDirectory(path string) bool {
 	// A directory that cannot be listed is reported when it is opened as a metadata log.
-	partitions, _ := metalog.Partitions(fsx.Dir(fsx.OS{}, path))
+	partitions, _ := datadir.Partitions(fsx.Dir(fsx.OS{}, path))
 	needsCheckpoints := len(partitions) == 0
 	dir := collect.ReadDirectory(fsx.OS{}, filepath.ToSlash(path), needsCheckpoints)
 	id := dir.Meta.Value.NodeID

@@ -35,7 +35,7 @@ func isFatalProblem(p image.Problem) bool {
 // checkDistribution refuses a cluster with diskless topics. The plan would mistake their replicas
 // for lost ones, and the seed would lack the fields that tell where their records are.
 func checkDistribution(e *evidence) error {
-	var files []metalog.Settings
+	var files []func(string) (string, bool)
 	for _, id := range sliceutil.SortedKeys(e.opts.Configs) {
 		node := e.opts.Configs[id]
 		files = append(files, node.ExplicitValue)

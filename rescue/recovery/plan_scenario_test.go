@@ -25,6 +25,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/datadir"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -260,7 +261,7 @@ func producerSnapshot(t *testing.T, producerID string, isInTransaction bool) *fs
 		t.Fatal(err)
 	}
 
-	entry := metalog.ProducerStateEntry{ProducerID: id, CurrentTxnFirstOffset: -1}
+	entry := datadir.ProducerStateEntry{ProducerID: id, CurrentTxnFirstOffset: -1}
 	if isInTransaction {
 		entry.CurrentTxnFirstOffset = 0
 	}

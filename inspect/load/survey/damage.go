@@ -55,7 +55,7 @@ func (c *surveyor) checkReplay() {
 
 // checkFileNames adds an obstacle for each file whose name Kafka cannot parse.
 func (c *surveyor) checkFileNames() {
-	for _, path := range c.log.ForeignFiles() {
+	for _, path := range load.ForeignFiles(c.log) {
 		o := ForeignFile.in(path)
 		if kafkaMessage := ForeignFileMessage(path); kafkaMessage != "" {
 			o.Log = []string{kafkaMessage}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/dump"
 	"github.com/kraftctl/kraftctl/inspect/verify"
+	"github.com/kraftctl/kraftctl/kraft/datadir"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -95,7 +96,7 @@ func (d *DumpLog) printProducerSnapshot(file *metalog.File) error {
 	if err != nil {
 		return err
 	}
-	producers, err := metalog.ParseProducerState(data)
+	producers, err := datadir.ParseProducerState(data)
 	if err != nil {
 		d.reportDamage(fmt.Errorf("%s: this is not a valid snapshot of producers: %w", file.Path, err))
 	}

@@ -1,4 +1,4 @@
-package metalog_test
+package rewind_test
 
 import (
 	"errors"
@@ -6,7 +6,9 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/metalog/rewind"
 )
 
 var errUnreadable = errors.New("the file cannot be read")
@@ -39,10 +41,13 @@ func (f unreadableFile) Close() error {
 	return f.File.Close()
 }
 
-func TestEarlierClosesSegmentAfterReadError(t *testing.T) {
-	const batches, recordsPerBatch = 3, 1
+func TestBeforeClosesSegmentAfterReadError(t *testing.T) {
+	var segment metalog.BatchBuilder
+	for range 3 {
+		segment.Values(0, metadata.AppendFramed(nil, &metadata.NoOpRecord{}, 0))
+	}
 	files := fstest.MapFS{
-		metalog.PartitionDir + "/00000000000000000000.log": {Data: encodeBatches(batches, recordsPerBatch)},
+		metalog.PartitionDir + "/00000000000000000000.log": {Data: segment.Data},
 	}
 	log, err := metalog.OpenLog(files, metalog.PartitionDir, metalog.PartitionDir)
 	if err != nil {
@@ -51,14 +56,14 @@ func TestEarlierClosesSegmentAfterReadError(t *testing.T) {
 
 	const end = 2 // an offset within the segment
 	fsys := &unreadableFS{MapFS: files}
-	view, err := log.Earlier(fsys, end)
+	view, err := rewind.Before(log, fsys, end)
 	if !errors.Is(err, errUnreadable) {
-		t.Fatalf("Earlier(%d) error = %v, want %v", end, err, errUnreadable)
+		t.Fatalf("Before(%d) error = %v, want %v", end, err, errUnreadable)
 	}
 	if view != nil {
-		t.Errorf("Earlier(%d) returned a view with the error, want nil", end)
+		t.Errorf("Before(%d) returned a view with the error, want nil", end)
 	}
 	if fsys.openFiles != 0 {
-		t.Errorf("Earlier(%d) left %d files open, want 0", end, fsys.openFiles)
+		t.Errorf("Before(%d) left %d files open, want 0", end, fsys.openFiles)
 	}
 }

@@ -1,4 +1,4 @@
-package metalog
+package datadir
 
 import (
 	"encoding/binary"
