@@ -12,7 +12,8 @@
 //
 // These packages work on the cluster state that package image builds from the records:
 //
-//   - shell browses the state as a tree, like kafka-metadata-shell.
+//   - tree presents the state as a tree of paths, and compares two states.
+//   - shell browses that tree, like kafka-metadata-shell.
 //   - export writes topics, configurations, users and ACLs as YAML, JSON or commands.
 //   - timeline derives events, such as the election of a controller.
 //   - history lists the changes to one object.

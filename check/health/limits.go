@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/impact"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -190,7 +191,7 @@ func ownerName(resource image.Resource) string {
 	if resource.Name == "" {
 		return "all brokers"
 	}
-	return image.NameOrNumber(image.ConfigTypes, resource.Type) + " " + resource.Name
+	return tree.NameOrNumber(tree.ConfigTypes, resource.Type) + " " + resource.Name
 }
 
 // hasNoEffect reports whether a value cannot restrict clients. That is the case for a broker
@@ -199,9 +200,9 @@ func ownerName(resource image.Resource) string {
 func hasNoEffect(resource image.Resource, key string, metadata *image.Image) bool {
 	switch resource.Type {
 	case image.BrokerConfig:
-		id, err := image.ByNumber(resource.Name)
+		id, err := strconv.ParseInt(resource.Name, 10, 32)
 		// The cluster-wide default has no broker ID as its name.
-		return err == nil && metadata.Brokers[id] == nil
+		return err == nil && metadata.Brokers[int32(id)] == nil
 	case image.TopicConfig:
 		policy, isSet := metadata.Configs[resource]["cleanup.policy"]
 		return strings.HasPrefix(key, "retention.") && isSet && !strings.Contains(policy, "delete")

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -30,7 +31,7 @@ func assertStateIsComplete(t *testing.T, log *metalog.Log, prediction *load.Pred
 	if err != nil {
 		t.Fatal(err)
 	}
-	if changes := image.Diff(want, prediction.State); len(changes) > 0 {
+	if changes := tree.Diff(want, prediction.State); len(changes) > 0 {
 		t.Errorf("the predicted state differs from that of image.Load: %+v", changes)
 	}
 	if !reflect.DeepEqual(prediction.State.Provenance, want.Provenance) {

@@ -2,10 +2,12 @@ package compare
 
 import (
 	"errors"
+	"maps"
 	"slices"
 	"sync"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -26,7 +28,7 @@ type StateDifference struct {
 	Removed int `json:"removedCount"`
 	Changed int `json:"changedCount"`
 	// Changes lists the first changes that lead from the reference to the copy.
-	Changes []image.Change `json:"changes"`
+	Changes []tree.Change `json:"changes"`
 
 	// unknown lists the records that either state lacks. If there are any, nothing was compared.
 	unknown metalog.Extensions
@@ -161,11 +163,27 @@ func stateMatchesLog(load stateLoader, log *metalog.Log, offset int64) (bool, er
 		return false, err
 	}
 
-	isEqual, err := state.Equals(log, offset)
+	other, sameTopics, err := state.MatchTopics(log, offset)
 	if errors.As(err, new(*metalog.UnknownError)) {
 		return false, nil
 	}
-	return isEqual, err
+	if err != nil || !sameTopics {
+		return false, err
+	}
+
+	// The topics are equal, so exclude them from the diff. Equal configurations are
+	// excluded too, because every topic may have some and maps are faster to compare.
+	trimmed := *state // a shallow copy, so that state is not modified
+	trimmed.Topics = other.Topics
+	if maps.EqualFunc(trimmed.Configs, other.Configs, maps.Equal) {
+		trimmed.Configs = nil
+		other.Configs = nil
+	}
+
+	for range tree.Changes(&trimmed, other) {
+		return false, nil // one change is enough
+	}
+	return true, nil
 }
 
 // compareState compares the state of c before offset with the reference's. It returns nil
@@ -184,30 +202,30 @@ func compareState(c *copies.Copy, refState stateLoader, offset int64, showSecret
 		Copy:       c.Name,
 		SameOffset: offset != image.End,
 		Offset:     min(offset, c.End),
-		Changes:    []image.Change{},
+		Changes:    []tree.Change{},
 	}
 	if refImage.IsIncomplete() || copyImage.IsIncomplete() {
 		d.unknown = slices.Concat(refImage.Extensions.Records(), copyImage.Extensions.Records())
 		return d, nil
 	}
-	for change := range image.Changes(refImage, copyImage) {
+	for change := range tree.Changes(refImage, copyImage) {
 		d.add(change, showSecrets)
 	}
 	return d, nil
 }
 
 // add counts change, and lists it unless d already lists maxChanges changes.
-func (d *StateDifference) add(change image.Change, showSecrets bool) {
+func (d *StateDifference) add(change tree.Change, showSecrets bool) {
 	switch change.Operation {
-	case image.Added:
+	case tree.Added:
 		d.Added++
-	case image.Removed:
+	case tree.Removed:
 		d.Removed++
 	default:
 		d.Changed++
 	}
 	if len(d.Changes) < maxChanges {
-		d.Changes = append(d.Changes, image.Masked([]image.Change{change}, showSecrets)...)
+		d.Changes = append(d.Changes, tree.Masked([]tree.Change{change}, showSecrets)...)
 	}
 }
 

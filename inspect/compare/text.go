@@ -7,11 +7,11 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
 // maxShownChanges limits how many state changes the text lists for each copy.
@@ -271,15 +271,15 @@ func (d *StateDifference) formatChanges(limit int) string {
 }
 
 // formatChange returns a change as one line that starts with "+", "-" or "~".
-func formatChange(c image.Change) string {
+func formatChange(c tree.Change) string {
 	switch c.Operation {
-	case image.Added:
+	case tree.Added:
 		return "+ " + c.Path
-	case image.Removed:
+	case tree.Removed:
 		return "- " + c.Path
 	}
 
-	fields := text.FormatEach(c.Fields, func(f image.FieldChange) string {
+	fields := text.FormatEach(c.Fields, func(f tree.FieldChange) string {
 		return strings.TrimSpace(fmt.Sprintf("%s %v → %v", f.Name, valueOrNone(f.Old), valueOrNone(f.New)))
 	})
 	return "~ " + c.Path + ": " + strings.Join(fields, ", ")

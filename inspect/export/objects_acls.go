@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -38,20 +39,20 @@ func compareACLs(a, b *image.ACL) int {
 	// Most ACLs differ in their resource. Return early for them, because cmp.Or evaluates
 	// all of its arguments, and comparing enum names is slow.
 	if a.ResourceType != b.ResourceType {
-		return image.CompareEnumNames(image.ResourceTypes, a.ResourceType, b.ResourceType)
+		return tree.CompareEnumNames(image.ResourceTypes, a.ResourceType, b.ResourceType)
 	}
 	if a.PatternType != b.PatternType {
-		return image.CompareEnumNames(image.PatternTypes, a.PatternType, b.PatternType)
+		return tree.CompareEnumNames(image.PatternTypes, a.PatternType, b.PatternType)
 	}
 	if a.ResourceName != b.ResourceName {
 		return strings.Compare(a.ResourceName, b.ResourceName)
 	}
 	return cmp.Or(
 		// The operands are swapped to put ALLOW before DENY.
-		image.CompareEnumNames(image.Permissions, b.Permission, a.Permission),
+		tree.CompareEnumNames(image.Permissions, b.Permission, a.Permission),
 		strings.Compare(a.Principal, b.Principal),
 		strings.Compare(a.Host, b.Host),
-		image.CompareEnumNames(image.Operations, a.Operation, b.Operation),
+		tree.CompareEnumNames(image.Operations, a.Operation, b.Operation),
 		slices.Compare(a.ID[:], b.ID[:]),
 	)
 }

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -97,7 +98,7 @@ func visitUsers(img *image.Image, opts *Options, yield func(object)) {
 
 		stored := img.Users[key]
 		exported := credential{
-			Mechanism:  image.NameOrNumber(image.Mechanisms, key.Mechanism),
+			Mechanism:  tree.NameOrNumber(image.Mechanisms, key.Mechanism),
 			Iterations: stored.Iterations,
 		}
 		if opts.ShowSecrets {

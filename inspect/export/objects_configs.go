@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -78,7 +79,7 @@ func visitResources(img *image.Image, opts *Options, yield func(object)) {
 
 	for _, r := range list {
 		doc := &resource{header: newHeader(KindConfig), Spec: configsOf(img, r, opts)}
-		doc.Metadata.Type = image.NameOrNumber(image.ConfigTypes, r.Type)
+		doc.Metadata.Type = tree.NameOrNumber(tree.ConfigTypes, r.Type)
 		doc.Metadata.Name = r.Name
 		doc.Metadata.Default = r.Name == ""
 		yield(doc)

@@ -13,6 +13,7 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -36,7 +37,7 @@ type Change struct {
 	// The earlier history is not available.
 	Initial bool `json:"initial,omitempty"`
 	// Paths lists what changed at or below the watched path.
-	Paths []image.Change `json:"changes"`
+	Paths []tree.Change `json:"changes"`
 
 	// deletedTopic is set if the record deletes a topic.
 	deletedTopic *image.Topic
@@ -89,14 +90,14 @@ func replay(
 }
 
 // Between returns the differences between two states at or below path.
-func Between(from, to *image.Image, path string) iter.Seq[image.Change] {
-	// image.Changes lists each topic only once, under its name.
+func Between(from, to *image.Image, path string) iter.Seq[tree.Change] {
+	// tree.Changes lists each topic only once, under its name.
 	if IsAtOrBelow(path, topicsByID) {
-		return slices.Values(image.DiffNodes(path, from.Root().Find(path), to.Root().Find(path)))
+		return slices.Values(tree.DiffNodes(path, tree.Root(from).Find(path), tree.Root(to).Find(path)))
 	}
 
-	return func(yield func(image.Change) bool) {
-		for change := range image.Changes(from, to) {
+	return func(yield func(tree.Change) bool) {
+		for change := range tree.Changes(from, to) {
 			if IsAtOrBelow(change.Path, path) && !yield(change) {
 				return
 			}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -85,7 +86,7 @@ func joinPath(directory, subpath string) string {
 
 // isTopLevelName reports whether the root of an image has a child with the given name.
 func isTopLevelName(name string) bool {
-	return slices.Contains(image.New().Root().Names(), name)
+	return slices.Contains(tree.Root(image.New()).Names(), name)
 }
 
 // partitionSubpath turns "orders-0" into "orders/0". It returns any other name unchanged.
@@ -159,7 +160,7 @@ func TopicSelector(path string) string {
 			continue
 		}
 		topic, child, _ := strings.Cut(subpath, "/")
-		if _, err := image.ByNumber(child); err == nil && directory == topicsByName {
+		if _, err := tree.ByNumber(child); err == nil && directory == topicsByName {
 			return topic + "-" + child
 		}
 		return topic

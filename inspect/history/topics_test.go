@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/history"
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/testkit/lab"
-	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
@@ -69,19 +69,19 @@ func TestExplainAbsence(t *testing.T) {
 }
 
 func TestBookkeepingIsShownIfNothingElseChanged(t *testing.T) {
-	epoch := image.FieldChange{Name: "partitionEpoch", Old: int64(1), New: int64(2)}
-	directories := image.FieldChange{Name: "directories", Old: []string{"a"}, New: []string{"b"}}
-	leader := image.FieldChange{Name: "leader", Old: int64(1), New: int64(2)}
-	changed := func(path string, fields ...image.FieldChange) image.Change {
-		return image.Change{Path: path, Operation: image.Changed, Fields: fields}
+	epoch := tree.FieldChange{Name: "partitionEpoch", Old: int64(1), New: int64(2)}
+	directories := tree.FieldChange{Name: "directories", Old: []string{"a"}, New: []string{"b"}}
+	leader := tree.FieldChange{Name: "leader", Old: int64(1), New: int64(2)}
+	changed := func(path string, fields ...tree.FieldChange) tree.Change {
+		return tree.Change{Path: path, Operation: tree.Changed, Fields: fields}
 	}
 
 	var out bytes.Buffer
 	writer := history.Writer{Out: &out}
-	err := writer.Text(&history.Change{Paths: []image.Change{
+	err := writer.Text(&history.Change{Paths: []tree.Change{
 		changed("/topics/byName/a/0", leader, epoch, directories),
 		changed("/topics/byName/a/1", epoch, directories),
-		changed("/brokers/1", image.FieldChange{Name: "epoch", Old: int64(1), New: int64(2)}, directories),
+		changed("/brokers/1", tree.FieldChange{Name: "epoch", Old: int64(1), New: int64(2)}, directories),
 	}})
 	if err != nil {
 		t.Fatal(err)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -50,7 +51,7 @@ func (w *watcher) isIrrelevantType(sample metadata.Record) bool {
 		return false
 	}
 
-	affected := w.builder.Image().AffectedPaths(sample)
+	affected := tree.AffectedPaths(w.builder.Image(), sample)
 	if len(affected) == 0 {
 		return false // the sample reveals nothing about its type
 	}
@@ -95,7 +96,7 @@ func (w *watcher) canSkip(value []byte) bool {
 
 // isRelevantTopic reports whether the partitions of a new topic can affect the watched path.
 func (w *watcher) isRelevantTopic(topic *metadata.TopicRecord) bool {
-	return slices.ContainsFunc(w.builder.Image().AffectedPaths(topic), w.overlaps)
+	return slices.ContainsFunc(tree.AffectedPaths(w.builder.Image(), topic), w.overlaps)
 }
 
 // apply replays one record and reports how it changes the watched path.
@@ -135,19 +136,19 @@ func (w *watcher) apply(step *metalog.Step) error {
 }
 
 // applyAndDiff applies one record to the state, and returns how the watched subtree has changed.
-func (w *watcher) applyAndDiff(step *metalog.Step) []image.Change {
+func (w *watcher) applyAndDiff(step *metalog.Step) []tree.Change {
 	state := w.builder.Image()
 	paths := w.affectedPaths(step)
-	before := make([]*image.Node, len(paths))
+	before := make([]*tree.Node, len(paths))
 	for i, path := range paths {
-		before[i] = deepCopy(state.Root().Find(path))
+		before[i] = deepCopy(tree.Root(state).Find(path))
 	}
 
 	w.builder.Step(step)
 
-	var changes []image.Change
+	var changes []tree.Change
 	for i, path := range paths {
-		changes = append(changes, image.DiffNodes(path, before[i], state.Root().Find(path))...)
+		changes = append(changes, tree.DiffNodes(path, before[i], tree.Root(state).Find(path))...)
 	}
 	return changes
 }
@@ -162,9 +163,9 @@ func (w *watcher) reportSnapshot() error {
 	w.unreportedSnapshot = nil
 
 	state := w.builder.Image()
-	var content []image.Change
+	var content []tree.Change
 	for _, path := range w.watchedPaths() {
-		content = append(content, image.DiffNodes(path, nil, state.Root().Find(path))...)
+		content = append(content, tree.DiffNodes(path, nil, tree.Root(state).Find(path))...)
 	}
 	if len(content) == 0 {
 		return nil
@@ -193,7 +194,7 @@ func (w *watcher) affectedPaths(step *metalog.Step) []string {
 
 	var paths []string
 	watchedPaths := w.watchedPaths()
-	for _, touched := range w.builder.Image().AffectedPaths(rec) {
+	for _, touched := range tree.AffectedPaths(w.builder.Image(), rec) {
 		// The tree lists each topic twice. Report the change only under the topic's name.
 		if IsAtOrBelow(touched, topicsByID) && !IsAtOrBelow(w.path, topicsByID) {
 			continue
@@ -213,16 +214,16 @@ func (w *watcher) affectedPaths(step *metalog.Step) []string {
 
 // deepCopy returns a copy of a subtree that later records do not change. The original nodes read
 // directly from the image.
-func deepCopy(node *image.Node) *image.Node {
+func deepCopy(node *tree.Node) *tree.Node {
 	if node == nil {
 		return nil
 	}
 	if !node.IsDir() {
 		fields := node.Fields()
-		return image.Leaf(func() []image.Field { return fields })
+		return tree.Leaf(func() []tree.Field { return fields })
 	}
 
-	children := image.Nodes{}
+	children := tree.Nodes{}
 	for _, name := range node.Names() {
 		children[name] = deepCopy(node.Child(name))
 	}

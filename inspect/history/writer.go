@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -53,14 +53,14 @@ func (w *Writer) Text(change *Change) error {
 // JSONLine writes a change as a JSON object on one line. It does not modify change.
 func (w *Writer) JSONLine(change *Change) error {
 	masked := *change
-	masked.Paths = image.Masked(change.Paths, w.ShowSecrets)
+	masked.Paths = tree.Masked(change.Paths, w.ShowSecrets)
 	const noIndent = ""
 	return encode.JSON(w.Out, noIndent).Encode(masked)
 }
 
 // Difference writes a heading with from and to, which describe two states, and then a line for
 // each of the changes between those states. It returns the number of changes.
-func (w *Writer) Difference(from, to string, changes iter.Seq[image.Change]) (count int, err error) {
+func (w *Writer) Difference(from, to string, changes iter.Seq[tree.Change]) (count int, err error) {
 	// If the heading cannot be written, the next write reports the error.
 	fmt.Fprintf(w.Out, "from %s\n  to %s\n", text.Escape(from), text.Escape(to))
 
@@ -81,7 +81,7 @@ func (w *Writer) Difference(from, to string, changes iter.Seq[image.Change]) (co
 
 // Unified is like [Writer.Difference], but uses the format of diff -u, with a hunk for each path.
 // It writes nothing if there are no changes.
-func (w *Writer) Unified(from, to string, changes iter.Seq[image.Change]) (count int, err error) {
+func (w *Writer) Unified(from, to string, changes iter.Seq[tree.Change]) (count int, err error) {
 	for change := range changes {
 		var hunk []byte
 		if count == 0 {
@@ -91,8 +91,8 @@ func (w *Writer) Unified(from, to string, changes iter.Seq[image.Change]) (count
 
 		hunk = fmt.Appendf(hunk, "@@ %s @@\n", text.Escape(change.Path))
 		for _, field := range change.Fields {
-			before := image.Field{Name: field.Name, Value: field.Old, Secret: field.Secret}
-			after := image.Field{Name: field.Name, Value: field.New, Secret: field.Secret}
+			before := tree.Field{Name: field.Name, Value: field.Old, Secret: field.Secret}
+			after := tree.Field{Name: field.Name, Value: field.New, Secret: field.Secret}
 			hunk = w.appendUnifiedLine(hunk, '-', before)
 			hunk = w.appendUnifiedLine(hunk, '+', after)
 		}
@@ -104,7 +104,7 @@ func (w *Writer) Unified(from, to string, changes iter.Seq[image.Change]) (count
 }
 
 // appendUnifiedLine appends one side of a changed field, unless the field is absent on that side.
-func (w *Writer) appendUnifiedLine(hunk []byte, sign rune, field image.Field) []byte {
+func (w *Writer) appendUnifiedLine(hunk []byte, sign rune, field tree.Field) []byte {
 	if field.Value == nil {
 		return hunk
 	}
@@ -120,14 +120,14 @@ const (
 )
 
 // operationStyles defines how the line of each operation starts.
-var operationStyles = map[image.Operation]struct{ sign, color string }{
-	image.Added:   {sign: "+ ", color: green},
-	image.Removed: {sign: "- ", color: red},
-	image.Changed: {sign: "~ ", color: yellow},
+var operationStyles = map[tree.Operation]struct{ sign, color string }{
+	tree.Added:   {sign: "+ ", color: green},
+	tree.Removed: {sign: "- ", color: red},
+	tree.Changed: {sign: "~ ", color: yellow},
 }
 
 // appendPathChange appends a line such as "~ /quorum: leader 1 → 2, epoch 3 → 4".
-func (w *Writer) appendPathChange(out []byte, change *image.Change) []byte {
+func (w *Writer) appendPathChange(out []byte, change *tree.Change) []byte {
 	style := operationStyles[change.Operation]
 	if w.Colored {
 		out = append(out, style.color...)
@@ -139,7 +139,7 @@ func (w *Writer) appendPathChange(out []byte, change *image.Change) []byte {
 	}
 
 	omitsBookkeeping := !w.Verbose && IsAtOrBelow(change.Path, "/topics") &&
-		slices.ContainsFunc(change.Fields, func(field image.FieldChange) bool { return !isBookkeeping(field) })
+		slices.ContainsFunc(change.Fields, func(field tree.FieldChange) bool { return !isBookkeeping(field) })
 
 	separator := ": "
 	for _, field := range change.Fields {
@@ -155,13 +155,13 @@ func (w *Writer) appendPathChange(out []byte, change *image.Change) []byte {
 
 // isBookkeeping reports whether a field of a partition only accompanies the changes that matter to an
 // operator. Kafka raises the partition epoch for every change, and each replica has a directory ID.
-func isBookkeeping(field image.FieldChange) bool {
+func isBookkeeping(field tree.FieldChange) bool {
 	return field.Name == "partitionEpoch" || field.Name == "directories"
 }
 
 // appendField appends the name of a field and those of its values that exist for the
 // operation, such as "leader 1 → 2".
-func (w *Writer) appendField(out []byte, field image.FieldChange, operation image.Operation) []byte {
+func (w *Writer) appendField(out []byte, field tree.FieldChange, operation tree.Operation) []byte {
 	// A path that holds a single value has one field without a name.
 	if field.Name != "" {
 		out = text.AppendEscaped(out, []byte(field.Name))
@@ -169,9 +169,9 @@ func (w *Writer) appendField(out []byte, field image.FieldChange, operation imag
 	}
 
 	switch operation {
-	case image.Added:
+	case tree.Added:
 		return w.appendValue(out, field.New, field.Secret)
-	case image.Removed:
+	case tree.Removed:
 		return w.appendValue(out, field.Old, field.Secret)
 	default:
 		out = w.appendValue(out, field.Old, field.Secret)

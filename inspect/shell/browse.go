@@ -5,8 +5,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
 // This file implements the commands that browse the tree. Their messages, including the
@@ -85,7 +85,7 @@ func (s *Session) tree(patterns []string) error {
 
 // printTree prints the fields of a file, or everything below a directory, in the format of
 // Kafka's ShellNodePrinter.
-func (s *Session) printTree(node *image.Node, indent string) {
+func (s *Session) printTree(node *tree.Node, indent string) {
 	for _, field := range node.Fields() {
 		_, _ = s.out.WriteString(indent + s.escape(field.Line(": ", s.ShowSecrets)) + "\n")
 	}
@@ -107,7 +107,7 @@ func (s *Session) find(patterns []string) error {
 }
 
 // printPaths prints the path of node and the paths of all its descendants.
-func (s *Session) printPaths(path string, node *image.Node) error {
+func (s *Session) printPaths(path string, node *tree.Node) error {
 	// Kafka's tree lists the quota of a default entity, but has no node for that name. Kafka's
 	// shell fails there, and so does find.
 	if node == nil {
@@ -117,7 +117,7 @@ func (s *Session) printPaths(path string, node *image.Node) error {
 
 	_, _ = s.out.WriteString(s.escape(path) + "\n")
 	for _, name := range s.childNames(node) {
-		if err := s.printPaths(image.Join(path, name), node.Child(name)); err != nil {
+		if err := s.printPaths(tree.Join(path, name), node.Child(name)); err != nil {
 			return err
 		}
 	}

@@ -7,17 +7,17 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/inspect/tree"
 )
 
 // dirOfFiles returns a directory in which the file NAME has the content "is NAME".
-func dirOfFiles(names ...string) *image.Node {
+func dirOfFiles(names ...string) *tree.Node {
 	listNames := func() []string { return names }
-	return image.Dir(listNames, func(name string) *image.Node {
+	return tree.Dir(listNames, func(name string) *tree.Node {
 		if !slices.Contains(names, name) {
 			return nil
 		}
-		return image.Scalar("is " + name)
+		return tree.Scalar("is " + name)
 	})
 }
 
@@ -26,18 +26,18 @@ func dirOfFiles(names ...string) *image.Node {
 //	/a/9, /a/10, /a/x  files with one value each
 //	/b/kept            a file with a normal field and a secret field
 //	/b/lost            a name that is listed but has no node, as in Kafka's tree of quotas
-func sampleTree() *image.Node {
-	kept := image.Leaf(func() []image.Field {
-		return []image.Field{
+func sampleTree() *tree.Node {
+	kept := tree.Leaf(func() []tree.Field {
+		return []tree.Field{
 			{Name: "open", Value: int64(1)},
 			{Name: "hidden", Value: []byte("key"), Secret: true},
 		}
 	})
-	return image.Nodes{
+	return tree.Nodes{
 		"a": dirOfFiles("10", "9", "x"),
-		"b": image.Dir(
+		"b": tree.Dir(
 			func() []string { return []string{"lost", "kept"} },
-			func(name string) *image.Node { return image.Nodes{"kept": kept}[name] },
+			func(name string) *tree.Node { return tree.Nodes{"kept": kept}[name] },
 		),
 	}.Dir()
 }

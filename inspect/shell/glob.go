@@ -4,15 +4,15 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
 // match is a node that a glob pattern has selected.
 type match struct {
 	path string // absolute
 	name string // the last element of path
-	node *image.Node
+	node *tree.Node
 }
 
 // matchGlob calls visit for each node that pattern selects below start, in the order of Kafka's
@@ -33,7 +33,7 @@ func (s *Session) matchGlob(pattern string, start match, visit func(match)) bool
 
 	found := false
 	for _, name := range names {
-		child := match{path: image.Join(start.path, name), name: name, node: start.node.Child(name)}
+		child := match{path: tree.Join(start.path, name), name: name, node: start.node.Child(name)}
 		if child.node == nil {
 			continue
 		}

@@ -1,7 +1,7 @@
 // Package shell presents the cluster metadata as a tree of directories and files, like
 // kafka-metadata-shell.
 //
-// A [Session] runs Kafka's commands, such as ls, find, cat and tree, on a tree of [image.Node]
+// A [Session] runs Kafka's commands, such as ls, find, cat and tree, on a tree of [tree.Node]
 // values, and supports the same globs. If the session has access to the log, the additional
 // commands at, diff and log show other points in time. The caller reads the input lines and
 // handles the terminal.
@@ -17,6 +17,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/inspect/history"
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -24,7 +25,7 @@ import (
 // Session is the state of one shell. It is not safe for concurrent use.
 type Session struct {
 	// Root is the tree to browse. [Session.Open] sets it.
-	Root *image.Node
+	Root *tree.Node
 	// Dir is the working directory as an absolute path.
 	Dir string
 
@@ -64,7 +65,7 @@ func (s *Session) Open(point string) error {
 	if err != nil {
 		return err
 	}
-	s.Root = state.Root()
+	s.Root = tree.Root(state)
 	s.current = state
 	return nil
 }
@@ -119,7 +120,7 @@ func (s *Session) Run(w io.Writer, words ...string) error {
 }
 
 // childNames returns the names in a directory, in the order in which the session prints them.
-func (s *Session) childNames(dir *image.Node) []string {
+func (s *Session) childNames(dir *tree.Node) []string {
 	if s.Exact {
 		return slices.Sorted(slices.Values(dir.Names()))
 	}

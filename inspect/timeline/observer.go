@@ -3,6 +3,7 @@ package timeline
 import (
 	"fmt"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -198,7 +199,7 @@ func (o *observer) reportBeforeApply(record metadata.Record) {
 		o.reportCredential(r)
 	case *metadata.RemoveUserScramCredentialRecord:
 		o.emit(UserChanged, nil, "the %s credential of user %s was removed",
-			image.NameOrNumber(image.Mechanisms, r.Mechanism), r.Name)
+			tree.NameOrNumber(image.Mechanisms, r.Mechanism), r.Name)
 	case *metadata.DelegationTokenRecord:
 		o.reportToken(r)
 	case *metadata.RemoveDelegationTokenRecord:

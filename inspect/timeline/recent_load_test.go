@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -199,7 +200,7 @@ func TestRecentBuilderAgreesWithSeparateReplays(t *testing.T) {
 		if got := builder.Recent(); !reflect.DeepEqual(got, want) {
 			t.Errorf("decodesAll=%v: got events %+v, want %+v", decodesAll, got, want)
 		}
-		if changes := image.Diff(wantState, builder.Image()); len(changes) > 0 {
+		if changes := tree.Diff(wantState, builder.Image()); len(changes) > 0 {
 			t.Errorf("decodesAll=%v: the state differs at %s", decodesAll, changes[0].Path)
 		}
 	}

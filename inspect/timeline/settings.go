@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -58,7 +59,7 @@ func (o *observer) describeConfigChange(r *metadata.ConfigRecord) string {
 	if resourceName == "" {
 		resourceName = "defaults (cluster-wide)"
 	}
-	resourceType := image.NameOrNumber(image.ConfigTypes, r.ResourceType)
+	resourceType := tree.NameOrNumber(tree.ConfigTypes, r.ResourceType)
 	return resourceType + " " + resourceName + ": " + r.Name + " changed from " + before + " to " + after
 }
 
@@ -138,7 +139,7 @@ func (o *observer) reportCredential(r *metadata.UserScramCredentialRecord) {
 		action = "changed"
 	}
 	o.emit(UserChanged, nil, "the %s credential of user %s was %s",
-		image.NameOrNumber(image.Mechanisms, r.Mechanism), r.Name, action)
+		tree.NameOrNumber(image.Mechanisms, r.Mechanism), r.Name, action)
 }
 
 // reportToken reports a delegation token that is issued or renewed.

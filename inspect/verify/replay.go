@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -17,7 +18,7 @@ type Replay struct {
 	// PartitionCount is the number of partitions at the end of the log.
 	PartitionCount int `json:"partitionCount"`
 	// Snapshots holds the comparison of each snapshot with the replayed state.
-	Snapshots []image.CheckedSnapshot `json:"comparisons"`
+	Snapshots []CheckedSnapshot `json:"comparisons"`
 	// Problems lists the records and snapshots that contradict the replayed state.
 	Problems []image.Problem `json:"contradictions"`
 }
@@ -26,8 +27,8 @@ type Replay struct {
 // an error if the log cannot be read.
 func (r *Report) Replay(log *metalog.Log) error {
 	// Empty lists are encoded as [], not as null.
-	result := &Replay{Log: log.Path(""), Snapshots: []image.CheckedSnapshot{}, Problems: []image.Problem{}}
-	state, snapshots, err := image.CheckSnapshots(log, image.Options{
+	result := &Replay{Log: log.Path(""), Snapshots: []CheckedSnapshot{}, Problems: []image.Problem{}}
+	state, snapshots, err := CheckSnapshots(log, image.Options{
 		Release:   release.Newest(),
 		OnProblem: func(p image.Problem) { result.Problems = append(result.Problems, p) },
 	})
@@ -37,7 +38,7 @@ func (r *Report) Replay(log *metalog.Log) error {
 
 	const showSecrets = false
 	for _, snapshot := range snapshots {
-		snapshot.Changes = image.Masked(snapshot.Changes, showSecrets)
+		snapshot.Changes = tree.Masked(snapshot.Changes, showSecrets)
 		result.Snapshots = append(result.Snapshots, snapshot)
 	}
 	result.PartitionCount = state.Topics.Partitions()
@@ -57,7 +58,7 @@ func (r *Replay) writeText(out io.Writer) {
 		}
 	}
 	for _, p := range r.Problems {
-		if p.Kind != image.SnapshotDiffers {
+		if p.Kind != SnapshotDiffers {
 			inconsistent++
 		}
 	}

@@ -4,12 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"path"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
+	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -42,7 +43,7 @@ func load(t testing.TB, log *metalog.Log, end int64) *image.Image {
 // checkSameState checks that got and want have the same contents and provenance.
 func checkSameState(t *testing.T, label string, got, want *image.Image) {
 	t.Helper()
-	if changes := image.Diff(want, got); len(changes) > 0 {
+	if changes := tree.Diff(want, got); len(changes) > 0 {
 		t.Errorf("%s: got %d differences, want none; first: %+v", label, len(changes), changes[0])
 	}
 	if got.Provenance != want.Provenance {
@@ -90,7 +91,7 @@ func TestRealLogsAreValid(t *testing.T) {
 		log := openLog(t, files, node)
 		opts := image.Options{Release: release.Newest()}
 		opts.OnProblem = func(p image.Problem) {
-			isOrphan := p.Kind == image.SnapshotDiffers && p.Path == orphanedConfig
+			isOrphan := p.Kind == verify.SnapshotDiffers && p.Path == orphanedConfig
 			if isOrphan && strings.HasSuffix(node, "/broker2") {
 				orphans++
 				return
@@ -98,7 +99,7 @@ func TestRealLogsAreValid(t *testing.T) {
 			t.Errorf("%s: unexpected problem %v at %s", node, &p, p.Path)
 		}
 
-		_, checked, err := image.CheckSnapshots(log, opts)
+		_, checked, err := verify.CheckSnapshots(log, opts)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -143,7 +144,7 @@ func TestStateAtAnOffset(t *testing.T) {
 		want := load(t, &firstSnapshotOnly, end)
 
 		// The quorum may differ, because a snapshot does not record the leader.
-		for _, change := range image.Diff(want, got) {
+		for _, change := range tree.Diff(want, got) {
 			if change.Path != "/quorum" {
 				t.Errorf("at %d: got a change of %s, want none", end, change.Path)
 			}
@@ -224,42 +225,4 @@ func TestEndAt(t *testing.T) {
 	if end, err := log.EndAt(farFuture); err != nil || end != image.End {
 		t.Errorf("EndAt(far future) = %d, %v; want End", end, err)
 	}
-}
-
-// TestTree checks that every leaf in the tree of a real cluster can be found by its path.
-func TestTree(t *testing.T) {
-	files := corpus.Load(t, corpusDir)
-	for _, node := range corpusNodes(t, files) {
-		t.Run(node, func(t *testing.T) {
-			root := load(t, openLog(t, files, node), image.End).Root()
-			leaves := leavesOf("/", root)
-			if len(leaves) < 5 {
-				t.Errorf("got %d leaves, want at least 5", len(leaves))
-			}
-
-			for leafPath, leaf := range leaves {
-				found := root.Find(leafPath)
-				if found == nil {
-					t.Errorf("Find(%q) = nil, want a leaf", leafPath)
-					continue
-				}
-				if len(found.Fields()) != len(leaf.Fields()) {
-					t.Errorf("Find(%q) has fields %v, want %v", leafPath, found.Fields(), leaf.Fields())
-				}
-			}
-		})
-	}
-}
-
-// leavesOf returns the leaves at or below n by their paths. The path of n is nodePath.
-func leavesOf(nodePath string, n *image.Node) map[string]*image.Node {
-	if !n.IsDir() {
-		return map[string]*image.Node{nodePath: n}
-	}
-
-	all := map[string]*image.Node{}
-	for _, name := range n.Names() {
-		maps.Copy(all, leavesOf(image.Join(nodePath, name), n.Child(name)))
-	}
-	return all
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -175,7 +176,7 @@ func plainReplay(log *metalog.Log, end int64) *image.Image {
 func checkEqualsPlainReplay(t *testing.T, label string, got *image.Image, log *metalog.Log, end int64) {
 	t.Helper()
 	want := plainReplay(log, end)
-	if changes := image.Diff(want, got); len(changes) > 0 {
+	if changes := tree.Diff(want, got); len(changes) > 0 {
 		t.Fatalf("%s before offset %d: got differences %v, want none", label, end, changes)
 	}
 	if got.Provenance.Offset != want.Provenance.Offset {

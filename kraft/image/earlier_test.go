@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -66,7 +67,7 @@ func checkEarlier(t *testing.T, log *metalog.Log, files fs.FS, node string, end,
 
 	want := load(t, log, wantEnd)
 	got := load(t, earlier, image.End)
-	if changes := image.Diff(want, got); len(changes) > 0 {
+	if changes := tree.Diff(want, got); len(changes) > 0 {
 		t.Errorf("Before(%d): got %d differences starting at %s, want none", end, len(changes), changes[0].Path)
 	}
 }

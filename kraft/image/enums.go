@@ -1,9 +1,6 @@
 package image
 
-import (
-	"slices"
-	"strconv"
-)
+import "strconv"
 
 // The types of resources that have configurations
 // (org.apache.kafka.common.config.ConfigResource.Type).
@@ -24,15 +21,6 @@ const (
 // The names of the values of Kafka's enumerations. The index or key of a name is the
 // number that metadata records store. Callers must not modify these variables.
 var (
-	// ConfigTypes are the names that resource types have in paths such as /configs/topic.
-	ConfigTypes = map[int8]string{
-		TopicConfig:         "topic",
-		BrokerConfig:        "broker",
-		BrokerLoggerConfig:  "broker-logger",
-		ClientMetricsConfig: "client-metrics",
-		GroupConfig:         "group",
-	}
-
 	// Mechanisms are the names of SCRAM mechanisms.
 	Mechanisms = map[int8]string{ScramSHA256: "SCRAM-SHA-256", ScramSHA512: "SCRAM-SHA-512"}
 
@@ -72,20 +60,6 @@ func EnumName(names []string, number int8) string {
 		return names[0]
 	}
 	return names[number]
-}
-
-// CompareEnumNames compares a and b by their positions in an enumeration such as
-// [Operations]. A name that is not in the enumeration sorts first.
-func CompareEnumNames(names []string, a, b string) int {
-	return slices.Index(names, a) - slices.Index(names, b)
-}
-
-// NameOrNumber returns names[number], or the number in decimal if it has no name.
-func NameOrNumber(names map[int8]string, number int8) string {
-	if name, ok := names[number]; ok {
-		return name
-	}
-	return strconv.Itoa(int(number))
 }
 
 // ProtocolName returns the name of a security protocol. It returns "" for a negative ID,

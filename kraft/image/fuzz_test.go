@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -51,15 +52,15 @@ func FuzzReplay(f *testing.F) {
 		b.Finish()
 
 		img := b.Image()
-		if len(leavesOf("/", img.Root())) == 0 {
+		if len(tree.DiffNodes("/", nil, tree.Root(img))) == 0 {
 			t.Error("the image has no leaves, want at least one")
 		}
-		if changes := image.Diff(img, consuming.Image()); len(changes) != 0 {
+		if changes := tree.Diff(img, consuming.Image()); len(changes) != 0 {
 			t.Errorf("Diff of the images without and with Consume = %+v, want no changes", changes)
 		}
 
 		// The comparison with an empty image must not panic.
-		image.Diff(image.New(), img)
+		tree.Diff(image.New(), img)
 	})
 }
 

@@ -3,7 +3,7 @@
 // node holds in memory. It also includes the state of the Raft layer: the leader, the
 // voters and kraft.version.
 //
-//	metalog.Records ──► Builder.Apply ──► Image ──► Root (tree of paths) ──► Diff, find, print
+//	metalog.Records ──► Builder.Apply ──► Image
 //	                        │
 //	                        └─► Problem (a record that contradicts the state)
 //
@@ -14,19 +14,6 @@
 // effect atomically at the end, and are discarded if the transaction is aborted or never
 // ends (KIP-868). A record that cannot be applied is reported as a [Problem] and skipped,
 // as Kafka's loader does after logging a fault.
-//
-// # Paths
-//
-// Every entry of an image has a path that is stable across releases:
-//
-//	/brokers/3                   /configs/topic/foo/retention.ms    /topics/byName/foo/0
-//	/controllers/1               /configs/broker/<default>/…        /topics/byId/UUID/0
-//	/voters/1                    /quotas/user(alice)/…              /users/alice/SCRAM-SHA-256
-//	/features/metadata.version   /acls/UUID                         /tokens/ID
-//	/quorum, /producerIds, /migration, /provenance
-//
-// SCRAM keys and sensitive configuration values are [Field] values with Secret set. They
-// are redacted unless the caller asks for secrets.
 //
 // # Memory
 //

@@ -1,6 +1,10 @@
 package image
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+)
 
 // ProblemKind classifies a [Problem]. Its values appear in JSON output.
 type ProblemKind string
@@ -27,14 +31,13 @@ const (
 	UnfinishedTransaction ProblemKind = "unfinished-transaction" // the log ends inside a transaction
 	UnknownRecord         ProblemKind = "unknown-record"         // the record type is not part of the cluster metadata
 	LeaderEpochBack       ProblemKind = "leader-epoch-back"      // a quorum leader has a lower epoch
-	SnapshotDiffers       ProblemKind = "snapshot-differs"       // a snapshot differs from the replayed log
 )
 
 // Problem describes a record that contradicts the state before it.
 type Problem struct {
 	Offset      int64       `json:"offset"`
 	Kind        ProblemKind `json:"kind"`
-	Path        string      `json:"path,omitempty"` // the affected entry of the image, if any
+	Path        string      `json:"path,omitempty"` // the affected entry, such as /brokers/3, if any
 	Message     string      `json:"message"`
 	Consequence string      `json:"consequence"` // how a Kafka node reacts to the record
 	Skipped     bool        `json:"skipped"`     // the record was not applied, as in Kafka
@@ -89,3 +92,15 @@ func (b *Builder) report(p Problem) {
 	}
 	b.opts.OnProblem(p)
 }
+
+// path returns the path of a partition of t under /topics/byName.
+func (t *Topic) path(id int32) string { return fmt.Sprintf("/topics/byName/%s/%d", t.Name, id) }
+
+// partitionPath returns the path of a partition under /topics/byId.
+func partitionPath(topicID metadata.UUID, partitionID int32) string {
+	return fmt.Sprintf("/topics/byId/%s/%d", topicID.String(), partitionID)
+}
+
+func controllerPath(id int32) string { return fmt.Sprintf("/controllers/%d", id) }
+
+func brokerPath(id int32) string { return fmt.Sprintf("/brokers/%d", id) }

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -42,7 +43,7 @@ func TestRecordsWithoutPartitions(t *testing.T) {
 		got.Leader = want.Leader
 		got.Voters = want.Voters
 		got.KRaftVersion = want.KRaftVersion
-		if changes := image.Diff(want, got); len(changes) > 0 {
+		if changes := tree.Diff(want, got); len(changes) > 0 {
 			t.Errorf("%s: the replayed records differ from the state: %+v", dir, changes)
 		}
 	}

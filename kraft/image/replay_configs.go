@@ -72,7 +72,7 @@ func entityOf(r *metadata.ClientQuotaRecord) []QuotaEntity {
 func QuotaEntityName(r *metadata.ClientQuotaRecord) string {
 	components := sliceutil.Map(entityOf(r), func(e QuotaEntity) string {
 		if e.Default {
-			return e.Type + "(" + defaultName + ")"
+			return e.Type + "(<default>)"
 		}
 		return e.Type + "(" + entityEscapes.Replace(*e.Name) + ")"
 	})

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -524,7 +525,7 @@ func TestConfigsAndQuotasAreSetAndRemoved(t *testing.T) {
 	}
 
 	builder := replay(foo, set("a", "1"), set("b", "2"), quota)
-	root := builder.Image().Root()
+	root := tree.Root(builder.Image())
 	if got := root.Find("/configs/topic/foo").Names(); len(got) != 2 {
 		t.Errorf("configs of topic foo = %v, want a and b", got)
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/archive"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -173,7 +174,7 @@ func checkBackupOfLog(t *testing.T, fsys fs.FS, dir string, opts backup.Options)
 	checkDetails(t, got.details, state)
 
 	original := loadImage(t, fsys, dir, image.End)
-	if changes := image.Diff(original, state); len(changes) > 0 {
+	if changes := tree.Diff(original, state); len(changes) > 0 {
 		t.Errorf("the backup ends at offset %d and differs from the log: %v", got.details.EndOffset, changes)
 	}
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -197,7 +198,7 @@ func TestAdvanceKeepsPartitionStateInOldestVersion(t *testing.T) {
 	source := voterWithTopic(reassigning, jbod, elr, offline)
 	p := mustPlan(t, withoutVoters2And3, source)
 	seed := seedLog(t, p)
-	for _, change := range image.Diff(loadStrictly(t, source.open(t)), loadStrictly(t, seed)) {
+	for _, change := range tree.Diff(loadStrictly(t, source.open(t)), loadStrictly(t, seed)) {
 		if change.Path != "/quorum" && !isAdvance(change) {
 			t.Errorf("unexpected change: %+v", change)
 		}
@@ -224,8 +225,8 @@ func TestAdvanceKeepsPartitionStateInOldestVersion(t *testing.T) {
 }
 
 // isAdvance reports whether a change affects only producer IDs or the epochs of a partition.
-func isAdvance(change image.Change) bool {
-	isOther := func(f image.FieldChange) bool { return f.Name != "leaderEpoch" && f.Name != "partitionEpoch" }
+func isAdvance(change tree.Change) bool {
+	isOther := func(f tree.FieldChange) bool { return f.Name != "leaderEpoch" && f.Name != "partitionEpoch" }
 	return change.Path == "/producerIds" || !slices.ContainsFunc(change.Fields, isOther)
 }
 

@@ -9,6 +9,7 @@ import (
 	"testing/fstest"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/inspect/verify"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/stage"
@@ -102,7 +103,7 @@ func TestSeedOfRealClusters(t *testing.T) {
 			if report := verify.Log(seed); !report.Valid {
 				t.Errorf("the seed does not verify: %+v", report)
 			}
-			for _, c := range image.Diff(loadImage(t, logs[0]), loadImage(t, seed)) {
+			for _, c := range tree.Diff(loadImage(t, logs[0]), loadImage(t, seed)) {
 				if !slices.Contains(test.mayDiffer, c.Path) && !isAdvance(c) && !isSuspension(p, c.Path) {
 					t.Errorf("the seed's state differs at %s", c.Path)
 				}

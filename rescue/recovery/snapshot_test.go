@@ -19,7 +19,7 @@ import (
 func checkSeedSnapshot(tb testing.TB, p *Plan) {
 	tb.Helper()
 	log := seedLog(tb, p)
-	state, snapshots, err := image.CheckSnapshots(log, image.Options{OnProblem: func(problem image.Problem) {
+	state, snapshots, err := verify.CheckSnapshots(log, image.Options{OnProblem: func(problem image.Problem) {
 		if isFatalProblem(problem) {
 			tb.Errorf("the seed cannot be replayed: %v", &problem)
 		}

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
 // Comparison lists the changes to the metadata since a backup. The changes are sorted by
@@ -21,9 +21,9 @@ type Comparison struct {
 	Younger    bool              `json:"younger"` // the backup is newer than the current log
 
 	// Lost lists the objects that should have survived, but are missing or different.
-	Lost []image.Change `json:"lostChanges"`
+	Lost []tree.Change `json:"lostChanges"`
 	// New lists the objects that are not in the backup.
-	New []image.Change `json:"newChanges"`
+	New []tree.Change `json:"newChanges"`
 	// Usual counts the changes from normal operation, such as those of leaders, ISRs,
 	// epochs and registrations.
 	Usual int `json:"usualChangeCount"`
@@ -31,7 +31,7 @@ type Comparison struct {
 
 // compareWithBackup compares the current metadata with s.Backup, which must not be nil.
 func compareWithBackup(s *zkmigration.State) *Comparison {
-	lost, added, routineCount := classifyChanges(image.Diff(s.Backup.Image, s.Image))
+	lost, added, routineCount := classifyChanges(tree.Diff(s.Backup.Image, s.Image))
 
 	const showSecrets = false
 	end := s.Backup.Image.Provenance
@@ -41,21 +41,21 @@ func compareWithBackup(s *zkmigration.State) *Comparison {
 		Time:       text.FormatTime(end.Timestamp),
 		Stage:      s.Backup.CurrentStage(),
 		Younger:    end.Timestamp > s.Image.Provenance.Timestamp,
-		Lost:       image.Masked(lost, showSecrets),
-		New:        image.Masked(added, showSecrets),
+		Lost:       tree.Masked(lost, showSecrets),
+		New:        tree.Masked(added, showSecrets),
 		Usual:      routineCount,
 	}
 }
 
 // classifyChanges separates the losses from the additions, and counts the changes that are
 // part of normal operation.
-func classifyChanges(changes []image.Change) (lost, added []image.Change, routineCount int) {
+func classifyChanges(changes []tree.Change) (lost, added []tree.Change, routineCount int) {
 	for _, change := range changes {
 		isTopicName := strings.HasPrefix(change.Path, "/topics/") && strings.HasSuffix(change.Path, "/name")
 		switch {
 		case isTopicName:
 			// The change of the topic's ID already shows what happened to the topic.
-		case change.Operation == image.Added:
+		case change.Operation == tree.Added:
 			added = append(added, change)
 		case isRoutineChange(change):
 			routineCount++
@@ -67,15 +67,15 @@ func classifyChanges(changes []image.Change) (lost, added []image.Change, routin
 }
 
 // isRoutineChange reports whether a removal or modification is part of normal operation.
-func isRoutineChange(change image.Change) bool {
+func isRoutineChange(change tree.Change) bool {
 	// A path starts with its section, as in /topics/byName/orders/0.
 	section, _, _ := strings.Cut(strings.TrimPrefix(change.Path, "/"), "/")
-	isModification := change.Operation == image.Changed
+	isModification := change.Operation == tree.Changed
 
 	switch section {
 	case "topics":
 		// Leaders, ISRs and epochs change all the time. Replicas do not.
-		isReassigned := slices.ContainsFunc(change.Fields, func(field image.FieldChange) bool {
+		isReassigned := slices.ContainsFunc(change.Fields, func(field tree.FieldChange) bool {
 			return field.Name == "replicas"
 		})
 		return isModification && !isReassigned

@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -48,7 +49,7 @@ func TestComparisonWithRealBackup(t *testing.T) {
 	})
 }
 
-func changedPaths(changes []image.Change) []string {
+func changedPaths(changes []tree.Change) []string {
 	var paths []string
 	for _, change := range changes {
 		paths = append(paths, change.Path)

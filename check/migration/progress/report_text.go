@@ -7,12 +7,12 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/inspect/compare"
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
 // goals completes the phrase "to ..." in a heading, for each value of Step.To.
@@ -398,7 +398,7 @@ func writeComparison(out *strings.Builder, c *Comparison) {
 
 // formatChange returns the operation and the path of c. If only one field changed, it adds
 // the new value, or the old value for a removal.
-func formatChange(c image.Change) string {
+func formatChange(c tree.Change) string {
 	line := fmt.Sprintf("%-8s %s", c.Operation, c.Path)
 	if len(c.Fields) == 1 {
 		field := c.Fields[0]

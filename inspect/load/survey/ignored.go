@@ -10,6 +10,7 @@ import (
 	"fmt"
 
 	"github.com/kraftctl/kraftctl/inspect/load"
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -56,7 +57,7 @@ func (c *surveyor) checkIgnoredRecords(visible *metalog.Log) error {
 
 // ignoredRecordsObstacle describes the metadata in the bootstrap snapshot that the node
 // would start without.
-func (c *surveyor) ignoredRecordsObstacle(changes []image.Change) Obstacle {
+func (c *surveyor) ignoredRecordsObstacle(changes []tree.Change) Obstacle {
 	o := RecordsIgnored.in(c.log.Path(c.bootstrapSnapshot.Base))
 	o.Count = c.bootstrapSnapshotRecords
 	o.Details = describeChanges(changes)
@@ -124,7 +125,7 @@ func (c *surveyor) unreplicatedRecordsObstacle() Obstacle {
 
 // ignoredMetadata returns the changes from the state that the release would load to the
 // state that the whole directory describes.
-func (c *surveyor) ignoredMetadata(visible *metalog.Log) ([]image.Change, error) {
+func (c *surveyor) ignoredMetadata(visible *metalog.Log) ([]tree.Change, error) {
 	complete := image.NewBuilder(image.Options{})
 	loaded := image.NewBuilder(image.Options{})
 
@@ -146,12 +147,12 @@ func (c *surveyor) ignoredMetadata(visible *metalog.Log) ([]image.Change, error)
 	if err != nil {
 		return nil, err
 	}
-	return image.Diff(loaded.Image(), complete.Image()), nil
+	return tree.Diff(loaded.Image(), complete.Image()), nil
 }
 
 // describeChanges returns a line for each of the first maxShownChanges changes, and a final
 // line that counts the omitted changes.
-func describeChanges(changes []image.Change) []string {
+func describeChanges(changes []tree.Change) []string {
 	lines := sliceutil.Map(changes[:min(len(changes), maxShownChanges)], describeChange)
 	if omitted := len(changes) - maxShownChanges; omitted > 0 {
 		lines = append(lines, fmt.Sprintf("... and %d more", omitted))
@@ -161,7 +162,7 @@ func describeChanges(changes []image.Change) []string {
 
 // describeChange returns the path of the changed entry. It adds the new value if the change
 // affects a single field that is not secret.
-func describeChange(change image.Change) string {
+func describeChange(change tree.Change) string {
 	if len(change.Fields) != 1 {
 		return change.Path
 	}

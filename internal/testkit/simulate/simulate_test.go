@@ -67,7 +67,7 @@ func TestWriteProducesValidFiles(t *testing.T) {
 func TestSnapshotsMatchLog(t *testing.T) {
 	log := writeLog(t, simulate.Options{Size: 4 * mib, SegmentSize: mib, Seed: 7, Partitions: 5000})
 
-	state, snapshots, err := image.CheckSnapshots(log, image.Options{
+	state, snapshots, err := verify.CheckSnapshots(log, image.Options{
 		Release:   release.Newest(),
 		OnProblem: func(problem image.Problem) { t.Errorf("problem during replay: %v", &problem) },
 		Damaged:   func(damage *metalog.Damage) { t.Errorf("damage during replay: %v", damage) },

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/shell"
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -84,7 +85,7 @@ func completeStatePath(img *image.Image, _ []string, word string) []string {
 
 // completeShellLine completes a command of the metadata shell. line has the preceding words.
 func completeShellLine(img *image.Image, line []string, word string) []string {
-	session := shell.Session{Root: img.Root(), Dir: "/"}
+	session := shell.Session{Root: tree.Root(img), Dir: "/"}
 	return session.Complete(strings.Join(append(slices.Clone(line), word), " "))
 }
 

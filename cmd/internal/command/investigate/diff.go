@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/inspect/history"
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -227,7 +228,7 @@ func printStructuredDiff(app *cli.App, before, after *diffSide, flags *diffFlags
 	items := encode.Items(func(add func(any)) {
 		for change := range changes {
 			count++
-			masked := image.Masked([]image.Change{change}, flags.showSecrets)
+			masked := tree.Masked([]tree.Change{change}, flags.showSecrets)
 			add(masked[0])
 		}
 	})

@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/inspect/shell"
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -90,7 +91,7 @@ func runState(app *cli.App, args []string, flags *StateFlags) error {
 }
 
 // printState prints node, the subtree of img at nodePath, in the format that --output selects.
-func printState(app *cli.App, img *image.Image, node *image.Node, nodePath string, showSecrets bool) error {
+func printState(app *cli.App, img *image.Image, node *tree.Node, nodePath string, showSecrets bool) error {
 	switch app.Output {
 	case cli.OutputText:
 		session := &shell.Session{Root: node, Dir: "/", ShowSecrets: showSecrets}
@@ -102,12 +103,12 @@ func printState(app *cli.App, img *image.Image, node *image.Node, nodePath strin
 			return nil
 		})
 	default: // JSON or YAML, which need no text form
-		tree := treeEncoder{showSecrets: showSecrets}
+		encoder := treeEncoder{showSecrets: showSecrets}
 		report := map[string]any{
 			"version":    1,
 			"path":       nodePath,
 			"provenance": provenanceJSON(img),
-			"data":       tree.value(node),
+			"data":       encoder.value(node),
 		}
 		return app.Print(encode.Sorted(report), nil)
 	}
@@ -115,8 +116,8 @@ func printState(app *cli.App, img *image.Image, node *image.Node, nodePath strin
 
 // findNode returns the node of the metadata tree that path refers to, and the path of that node.
 // The two paths differ if path has TOPIC-PARTITION or a topic ID in place of a topic name.
-func findNode(img *image.Image, path string) (node *image.Node, nodePath string, err error) {
-	root := img.Root()
+func findNode(img *image.Image, path string) (node *tree.Node, nodePath string, err error) {
+	root := tree.Root(img)
 	if node = root.Find(path); node != nil {
 		return node, path, nil
 	}
@@ -133,7 +134,7 @@ func findNode(img *image.Image, path string) (node *image.Node, nodePath string,
 }
 
 // missingPathHint lists the entries of the deepest existing ancestor of path.
-func missingPathHint(root *image.Node, path string) string {
+func missingPathHint(root *tree.Node, path string) string {
 	ancestor := "/"
 	node := root
 	for name := range strings.FieldsFuncSeq(path, func(r rune) bool { return r == '/' }) {
@@ -141,7 +142,7 @@ func missingPathHint(root *image.Node, path string) string {
 		if child == nil {
 			break
 		}
-		ancestor = image.Join(ancestor, name)
+		ancestor = tree.Join(ancestor, name)
 		node = child
 	}
 
@@ -157,11 +158,11 @@ func missingPathHint(root *image.Node, path string) string {
 }
 
 // addLeaves adds a row with the path and the fields of each leaf at or below node.
-func addLeaves(add func(...any), path string, node *image.Node, showSecrets bool) {
+func addLeaves(add func(...any), path string, node *tree.Node, showSecrets bool) {
 	for _, name := range node.Sorted() {
-		addLeaves(add, image.Join(path, name), node.Child(name), showSecrets)
+		addLeaves(add, tree.Join(path, name), node.Child(name), showSecrets)
 	}
-	values := text.FormatEach(node.Fields(), func(f image.Field) string { return f.Line("=", showSecrets) })
+	values := text.FormatEach(node.Fields(), func(f tree.Field) string { return f.Line("=", showSecrets) })
 	if len(values) > 0 {
 		add(path, strings.Join(values, " "))
 	}

@@ -5,12 +5,13 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
-// treeEncoder converts the tree of [image.Image.Root] to values for package encode. Directories
+// treeEncoder converts the tree of [tree.Root] to values for package encode. Directories
 // and leaves with several fields become objects, whose members are sorted by name.
 type treeEncoder struct {
 	showSecrets bool
@@ -19,7 +20,7 @@ type treeEncoder struct {
 
 // value returns the JSON or YAML value of node. The children of node are converted lazily, while
 // the result is being encoded.
-func (e *treeEncoder) value(node *image.Node) any {
+func (e *treeEncoder) value(node *tree.Node) any {
 	if topic := node.Topic(); topic != nil {
 		return e.topic(topic)
 	}
@@ -29,7 +30,7 @@ func (e *treeEncoder) value(node *image.Node) any {
 	if isScalar {
 		return fields[0].DisplayValue(e.showSecrets)
 	}
-	slices.SortFunc(fields, func(a, b image.Field) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortFunc(fields, func(a, b tree.Field) int { return strings.Compare(a.Name, b.Name) })
 
 	return encode.Members(func(add func(string, any)) {
 		for _, f := range fields {
@@ -58,7 +59,7 @@ func (e *treeEncoder) topic(topic *image.Topic) encode.Members {
 		members := encode.Members(e.partition.addMembers)
 		for _, name := range names {
 			// Neither lookup can fail, because name is the ID of one of the topic's partitions.
-			id, _ := image.ByNumber(name)
+			id, _ := tree.ByNumber(name)
 			e.partition.current, _ = topic.Partition(id)
 			add(name, members)
 		}

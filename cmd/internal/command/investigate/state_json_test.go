@@ -7,20 +7,21 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // topicNode returns the directory of a topic with the given partitions.
-func topicNode(partitions []image.Partition) *image.Node {
+func topicNode(partitions []image.Partition) *tree.Node {
 	img := image.New()
 	img.Topics.Put(metadata.UUID{1}, "orders", partitions)
-	return img.Root().Find("/topics/byName/orders")
+	return tree.Root(img).Find("/topics/byName/orders")
 }
 
 // encodeNode returns the JSON encoding of node, followed by its YAML encoding.
-func encodeNode(t *rapid.T, node *image.Node) string {
+func encodeNode(t *rapid.T, node *tree.Node) string {
 	t.Helper()
 	var out strings.Builder
 	value := new(treeEncoder).value(node)
@@ -43,7 +44,7 @@ func TestTopicEncodingMatchesTree(t *testing.T) {
 		topic := topicNode(partitions.Draw(t, "partitions"))
 
 		// This node has the same children, but is not recognized as a topic.
-		plainDirectory := image.Dir(topic.Names, topic.Child)
+		plainDirectory := tree.Dir(topic.Names, topic.Child)
 		got := encodeNode(t, topic)
 		want := encodeNode(t, plainDirectory)
 		if got != want {

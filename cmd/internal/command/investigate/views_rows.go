@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -71,7 +72,7 @@ func voterRows(img *image.Image, _ *viewFlags, add func(...any)) {
 
 // configRows adds a row for each key of each dynamic configuration.
 func configRows(img *image.Image, f *viewFlags, add func(...any)) {
-	configs := img.Root().Child("configs")
+	configs := tree.Root(img).Child("configs")
 	for _, kind := range configs.Sorted() {
 		resources := configs.Child(kind)
 		for _, name := range resources.Sorted() {
@@ -116,7 +117,7 @@ func userRows(img *image.Image, f *viewFlags, add func(...any)) {
 		return strings.Compare(sortKey(a), sortKey(b))
 	})
 
-	secret := func(key []byte) string { return image.Field{Value: key, Secret: true}.Text(f.showSecrets) }
+	secret := func(key []byte) string { return tree.Field{Value: key, Secret: true}.Text(f.showSecrets) }
 	for _, user := range users {
 		credential := img.Users[user]
 		add(user.Name, image.Mechanisms[user.Mechanism], credential.Iterations,
@@ -136,9 +137,9 @@ func aclRows(img *image.Image, _ *viewFlags, add func(...any)) {
 func compareACLs(a, b *image.ACL) int {
 	return cmp.Or(
 		cmp.Compare(a.Principal, b.Principal),
-		image.CompareEnumNames(image.ResourceTypes, a.ResourceType, b.ResourceType),
+		tree.CompareEnumNames(image.ResourceTypes, a.ResourceType, b.ResourceType),
 		cmp.Compare(a.ResourceName, b.ResourceName),
-		image.CompareEnumNames(image.Operations, a.Operation, b.Operation),
+		tree.CompareEnumNames(image.Operations, a.Operation, b.Operation),
 		cmp.Compare(a.ID.String(), b.ID.String()),
 	)
 }

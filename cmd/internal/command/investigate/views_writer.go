@@ -5,10 +5,10 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/table"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
 // This file writes a view as a table.
@@ -78,7 +78,7 @@ func appendCell(line []byte, cell any) []byte {
 		shown = strings.Join(v, ",")
 	default:
 		const showSecrets = true // the row functions have already masked any secrets
-		shown = image.Field{Value: cell}.Text(showSecrets)
+		shown = tree.Field{Value: cell}.Text(showSecrets)
 	}
 	if shown == "" {
 		return append(line, '-')

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -17,18 +18,18 @@ import (
 //
 // Source: org.apache.kafka.shell, org.apache.kafka.image.node, and the toString methods in
 // org.apache.kafka.metadata.
-func ShellTree(file *metalog.File, onDamage func(*metalog.Damage)) (*image.Node, error) {
+func ShellTree(file *metalog.File, onDamage func(*metalog.Damage)) (*tree.Node, error) {
 	img, err := loadImage(file, onDamage)
 	if err != nil {
 		return nil, err
 	}
 
 	newest := release.Newest()
-	local := image.Nodes{
-		"version":  image.Scalar(newest.Observed()),
-		"commitId": image.Scalar(newest.Commit()),
+	local := tree.Nodes{
+		"version":  tree.Scalar(newest.Observed()),
+		"commitId": tree.Scalar(newest.Commit()),
 	}
-	return image.Nodes{"local": local.Dir(), "image": imageTree(img)}.Dir(), nil
+	return tree.Nodes{"local": local.Dir(), "image": imageTree(img)}.Dir(), nil
 }
 
 // loadImage returns the metadata state that results from applying the records in file.
@@ -56,9 +57,9 @@ func loadImage(file *metalog.File, onDamage func(*metalog.Damage)) (*image.Image
 }
 
 // lazyLeaf returns a constructor for leaves that call toString only when they are read.
-func lazyLeaf[V any](toString func(V) string) func(V) *image.Node {
-	return func(value V) *image.Node {
-		return image.Leaf(func() []image.Field { return []image.Field{{Value: toString(value)}} })
+func lazyLeaf[V any](toString func(V) string) func(V) *tree.Node {
+	return func(value V) *tree.Node {
+		return tree.Leaf(func() []tree.Field { return []tree.Field{{Value: toString(value)}} })
 	}
 }
 
@@ -66,7 +67,7 @@ func lazyLeaf[V any](toString func(V) string) func(V) *image.Node {
 const isoTimeLayout = "2006-01-02T15:04:05.999Z"
 
 // imageTree returns /image.
-func imageTree(img *image.Image) *image.Node {
+func imageTree(img *image.Image) *tree.Node {
 	nextProducerID := int64(-1) // shown if no producer IDs have been assigned
 	if img.ProducerIDs != nil {
 		nextProducerID = *img.ProducerIDs
@@ -74,56 +75,56 @@ func imageTree(img *image.Image) *image.Node {
 	provenance := fmt.Sprintf("offset %d, epoch %d, time %s[UTC]", img.Provenance.Offset, img.Provenance.Epoch,
 		time.UnixMilli(img.Provenance.Timestamp).UTC().Format(isoTimeLayout))
 
-	cluster := image.Nodes{
-		"brokers":     image.DirOf(img.Brokers, image.ByNumber, lazyLeaf(brokerText)),
-		"controllers": image.DirOf(img.Controllers, image.ByNumber, lazyLeaf(controllerText)),
+	cluster := tree.Nodes{
+		"brokers":     tree.DirOf(img.Brokers, tree.ByNumber, lazyLeaf(brokerText)),
+		"controllers": tree.DirOf(img.Controllers, tree.ByNumber, lazyLeaf(controllerText)),
 	}
-	topics := img.Topics.Tree(func(partition *image.Partition) []image.Field {
-		return []image.Field{{Value: partitionText(partition)}}
+	topics := tree.Topics(&img.Topics, func(partition *image.Partition) []tree.Field {
+		return []tree.Field{{Value: partitionText(partition)}}
 	})
-	credentials := image.Nodes{
+	credentials := tree.Nodes{
 		"SCRAM-SHA-256": scramTree(img, image.ScramSHA256),
 		"SCRAM-SHA-512": scramTree(img, image.ScramSHA512),
 	}
 
-	return image.Nodes{
-		"provenance":      image.Scalar(provenance),
+	return tree.Nodes{
+		"provenance":      tree.Scalar(provenance),
 		"features":        featuresTree(img.Features),
 		"cluster":         cluster.Dir(),
 		"topics":          topics,
 		"configs":         configsTree(img.Configs),
 		"clientQuotas":    quotasTree(img.Quotas),
-		"producerIds":     image.Nodes{"nextProducerId": image.Scalar(nextProducerID)}.Dir(),
-		"acls":            image.Nodes{"byId": image.DirOf(img.ACLs, clusterid.Parse, lazyLeaf(aclText))}.Dir(),
+		"producerIds":     tree.Nodes{"nextProducerId": tree.Scalar(nextProducerID)}.Dir(),
+		"acls":            tree.Nodes{"byId": tree.DirOf(img.ACLs, clusterid.Parse, lazyLeaf(aclText))}.Dir(),
 		"scram":           credentials.Dir(),
-		"delegationToken": image.DirOf(img.Tokens, image.ByName, lazyLeaf(tokenText)),
+		"delegationToken": tree.DirOf(img.Tokens, tree.ByName, lazyLeaf(tokenText)),
 	}.Dir()
 }
 
 // featuresTree returns /image/features.
-func featuresTree(levels map[string]int16) *image.Node {
+func featuresTree(levels map[string]int16) *tree.Node {
 	version := "Optional.empty"
 	if v, ok := release.Newest().MetadataVersionAt(levels[release.MetadataVersionFeature]); ok {
 		version = "Optional[" + v.Name + "]"
 	}
 
-	features := image.Nodes{"metadataVersion": image.Scalar(version)}
+	features := tree.Nodes{"metadataVersion": tree.Scalar(version)}
 	for name, level := range levels {
 		if name != release.MetadataVersionFeature && name != release.KRaftVersionFeature {
-			features["finalized_"+name] = image.Scalar(int64(level))
+			features["finalized_"+name] = tree.Scalar(int64(level))
 		}
 	}
 	return features.Dir()
 }
 
 // scramTree returns the directory of one mechanism in /image/scram.
-func scramTree(img *image.Image, mechanism int8) *image.Node {
-	users := image.Nodes{}
+func scramTree(img *image.Image, mechanism int8) *tree.Node {
+	users := tree.Nodes{}
 	for user, credential := range img.Users {
 		if user.Mechanism != mechanism {
 			continue
 		}
-		users[user.Name] = image.Scalar(fmt.Sprintf(
+		users[user.Name] = tree.Scalar(fmt.Sprintf(
 			"ScramCredentialData(salt=%x, storedKey=%x, serverKey=%x, iterations=%d)",
 			credential.Salt, credential.StoredKey, credential.ServerKey, credential.Iterations))
 	}
@@ -146,13 +147,13 @@ func showsConfig(resourceType int8, key string) bool {
 }
 
 // configsTree returns /image/configs. It omits the resources that have no visible key.
-func configsTree(configs map[image.Resource]map[string]string) *image.Node {
-	resources := image.Nodes{}
+func configsTree(configs map[image.Resource]map[string]string) *tree.Node {
+	resources := tree.Nodes{}
 	for resource, settings := range configs {
-		visible := image.Nodes{}
+		visible := tree.Nodes{}
 		for key, value := range settings {
 			if showsConfig(resource.Type, key) {
-				visible[key] = image.Scalar(value)
+				visible[key] = tree.Scalar(value)
 			}
 		}
 		if len(visible) == 0 {
@@ -169,7 +170,7 @@ func configsTree(configs map[image.Resource]map[string]string) *image.Node {
 //
 // Source: org.apache.kafka.common.config.ConfigResource.Type.
 func resourceName(resource image.Resource) string {
-	typeName := image.ConfigTypes[resource.Type]
+	typeName := tree.ConfigTypes[resource.Type]
 	if typeName == "" {
 		typeName = "unknown"
 	}
@@ -184,14 +185,14 @@ func resourceName(resource image.Resource) string {
 var quotaEscapes = strings.NewReplacer(`\`, `\\`, `(`, `\(`, `)`, `\)`)
 
 // quotasTree returns /image/clientQuotas.
-func quotasTree(quotas map[string]*image.Quota) *image.Node {
-	newLimit := func(limit float64) *image.Node { return image.Scalar(limit) }
+func quotasTree(quotas map[string]*image.Quota) *tree.Node {
+	newLimit := func(limit float64) *tree.Node { return tree.Scalar(limit) }
 
-	entries := image.Nodes{}
+	entries := tree.Nodes{}
 	for _, quota := range quotas {
 		name, isComplete := quotaName(quota)
 		if isComplete {
-			entries[name] = image.DirOf(quota.Values, image.ByName, newLimit)
+			entries[name] = tree.DirOf(quota.Values, tree.ByName, newLimit)
 			continue
 		}
 

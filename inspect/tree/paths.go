@@ -1,9 +1,10 @@
-package image
+package tree
 
 import (
 	"fmt"
 	"strconv"
 
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
@@ -13,7 +14,7 @@ const defaultName = "<default>"
 // AffectedPaths returns the paths that a metadata record or control record affects. The image
 // must be the state before the record, because it supplies the topic names. Transaction
 // markers and records that do not change the state have no paths.
-func (img *Image) AffectedPaths(rec any) []string {
+func AffectedPaths(img *image.Image, rec any) []string {
 	switch r := rec.(type) {
 	case *metadata.TopicRecord:
 		return topicPaths(r.Name, r.TopicId, "")
@@ -24,9 +25,9 @@ func (img *Image) AffectedPaths(rec any) []string {
 		}
 		return nil
 	case *metadata.PartitionRecord:
-		return img.topicPathsByID(r.TopicId, "/"+strconv.Itoa(int(r.PartitionId)))
+		return topicPathsByID(img, r.TopicId, "/"+strconv.Itoa(int(r.PartitionId)))
 	case *metadata.PartitionChangeRecord:
-		return img.topicPathsByID(r.TopicId, "/"+strconv.Itoa(int(r.PartitionId)))
+		return topicPathsByID(img, r.TopicId, "/"+strconv.Itoa(int(r.PartitionId)))
 	case *metadata.ClearElrRecord:
 		if t := img.Topics.ByName(r.TopicName); t != nil {
 			return topicPaths(t.Name, t.ID, "")
@@ -51,7 +52,7 @@ func (img *Image) AffectedPaths(rec any) []string {
 	return fixedPaths(rec)
 }
 
-// fixedPaths implements [Image.AffectedPaths] for records that concern neither topics nor node
+// fixedPaths implements [AffectedPaths] for records that concern neither topics nor node
 // registrations. Their paths do not depend on the image.
 func fixedPaths(rec any) []string {
 	switch r := rec.(type) {
@@ -59,7 +60,7 @@ func fixedPaths(rec any) []string {
 		resource := resourceNameInPath(r.ResourceName)
 		return []string{"/configs/" + NameOrNumber(ConfigTypes, r.ResourceType) + "/" + resource + "/" + r.Name}
 	case *metadata.ClientQuotaRecord:
-		return []string{"/quotas/" + QuotaEntityName(r) + "/" + r.Key}
+		return []string{"/quotas/" + image.QuotaEntityName(r) + "/" + r.Key}
 	case *metadata.FeatureLevelRecord:
 		return []string{"/features/" + r.Name}
 	case *metadata.ProducerIdsRecord:
@@ -69,9 +70,9 @@ func fixedPaths(rec any) []string {
 	case *metadata.RemoveAccessControlEntryRecord:
 		return []string{"/acls/" + r.Id.String()}
 	case *metadata.UserScramCredentialRecord:
-		return []string{"/users/" + r.Name + "/" + NameOrNumber(Mechanisms, r.Mechanism)}
+		return []string{"/users/" + r.Name + "/" + NameOrNumber(image.Mechanisms, r.Mechanism)}
 	case *metadata.RemoveUserScramCredentialRecord:
-		return []string{"/users/" + r.Name + "/" + NameOrNumber(Mechanisms, r.Mechanism)}
+		return []string{"/users/" + r.Name + "/" + NameOrNumber(image.Mechanisms, r.Mechanism)}
 	case *metadata.DelegationTokenRecord:
 		return []string{"/tokens/" + r.TokenId}
 	case *metadata.RemoveDelegationTokenRecord:
@@ -86,7 +87,7 @@ func fixedPaths(rec any) []string {
 	return nil
 }
 
-// resourceNameInPath returns the path element for the name of a [Resource].
+// resourceNameInPath returns the path element for the name of a [image.Resource].
 func resourceNameInPath(name string) string {
 	if name == "" {
 		return defaultName
@@ -96,7 +97,7 @@ func resourceNameInPath(name string) string {
 
 // topicPathsByID is like topicPaths, but looks up the name. An unknown topic has only the
 // path by ID.
-func (img *Image) topicPathsByID(id metadata.UUID, suffix string) []string {
+func topicPathsByID(img *image.Image, id metadata.UUID, suffix string) []string {
 	if t := img.Topics.ByID(id); t != nil {
 		return topicPaths(t.Name, id, suffix)
 	}
@@ -106,14 +107,6 @@ func (img *Image) topicPathsByID(id metadata.UUID, suffix string) []string {
 // topicPaths returns the two paths of a topic, by name and by ID, followed by suffix.
 func topicPaths(name string, id metadata.UUID, suffix string) []string {
 	return []string{"/topics/byName/" + name + suffix, "/topics/byId/" + id.String() + suffix}
-}
-
-// path returns the path of a partition of t under /topics/byName.
-func (t *Topic) path(id int32) string { return fmt.Sprintf("/topics/byName/%s/%d", t.Name, id) }
-
-// partitionPath returns the path of a partition under /topics/byId.
-func partitionPath(topicID metadata.UUID, partitionID int32) string {
-	return fmt.Sprintf("/topics/byId/%s/%d", topicID.String(), partitionID)
 }
 
 func controllerPath(id int32) string { return fmt.Sprintf("/controllers/%d", id) }

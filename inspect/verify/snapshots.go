@@ -1,38 +1,47 @@
-package image
+package verify
 
 import (
 	"errors"
 	"io/fs"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
+// SnapshotDiffers is the kind of problem for a snapshot that differs from the replayed log.
+const SnapshotDiffers image.ProblemKind = "snapshot-differs"
+
 // CheckedSnapshot is the result of comparing a snapshot with the replayed log.
 type CheckedSnapshot struct {
-	Name     string   `json:"snapshot"`
-	Compared bool     `json:"compared"` // false if the log lacks the records that the snapshot covers
-	Changes  []Change `json:"changes"`  // from the replayed state to the snapshot
+	Name     string        `json:"snapshot"`
+	Compared bool          `json:"compared"` // false if the log lacks the records that the snapshot covers
+	Changes  []tree.Change `json:"changes"`  // from the replayed state to the snapshot
 }
 
 // CheckSnapshots replays the whole log and compares each snapshot with the replayed state
 // at the same offset. It returns the final image and one result per snapshot. Each
 // difference is also reported as [SnapshotDiffers] to opts.OnProblem, which must not be
 // nil.
-func CheckSnapshots(log *metalog.Log, opts Options) (*Image, []CheckedSnapshot, error) {
+func CheckSnapshots(log *metalog.Log, opts image.Options) (*image.Image, []CheckedSnapshot, error) {
 	checked := make([]CheckedSnapshot, len(log.Snapshots))
 	for i, snapshot := range log.Snapshots {
 		checked[i].Name = snapshot.Base
 	}
 
-	b := NewBuilder(opts)
+	b := image.NewBuilder(opts)
 	next := 0 // the index of the first snapshot that the replay has not passed
 	sawLogRecord := false
 	skipsBootstrap := hasUnusedBootstrapSnapshot(log)
 	for r, readErr := range log.Records(metalog.Since(0)) {
 		if readErr != nil {
-			if err := b.reportDamage(readErr); err != nil {
-				return nil, nil, err
+			damage, isDamage := errors.AsType[*metalog.Damage](readErr)
+			if !isDamage {
+				return nil, nil, readErr
+			}
+			if opts.Damaged != nil {
+				opts.Damaged(damage)
 			}
 			continue
 		}
@@ -52,24 +61,29 @@ func CheckSnapshots(log *metalog.Log, opts Options) (*Image, []CheckedSnapshot, 
 			if !sawLogRecord {
 				continue
 			}
-			if err := b.compareSnapshot(log, log.Snapshots[next], &checked[next]); err != nil {
+			result, err := compareSnapshot(log, log.Snapshots[next], b.Image(), opts)
+			if err != nil {
 				return nil, nil, err
 			}
+			checked[next] = result
 		}
 		sawLogRecord = true
 		b.Apply(r)
 	}
 	b.Finish()
+	state := b.Image()
 
 	// The loop does not reach a snapshot that was taken at the very end of the log.
-	endOffset := b.img.Provenance.Offset + 1
+	endOffset := state.Provenance.Offset + 1
 	hasSnapshotAtEnd := next < len(checked) && log.Snapshots[next].Offset == endOffset
 	if sawLogRecord && hasSnapshotAtEnd {
-		if err := b.compareSnapshot(log, log.Snapshots[next], &checked[next]); err != nil {
-			return b.img, checked, err
+		result, err := compareSnapshot(log, log.Snapshots[next], state, opts)
+		if err != nil {
+			return state, checked, err
 		}
+		checked[next] = result
 	}
-	return b.img, checked, nil
+	return state, checked, nil
 }
 
 // hasUnusedBootstrapSnapshot reports whether the replay starts from the snapshot that formatting
@@ -84,41 +98,45 @@ func hasUnusedBootstrapSnapshot(log *metalog.Log) bool {
 			return false
 		}
 		feature, isFeature := r.Record.(*metadata.FeatureLevelRecord)
-		if isFeature && !r.InSnapshot() && feature.Name == MetadataVersionFeature {
+		if isFeature && !r.InSnapshot() && feature.Name == image.MetadataVersionFeature {
 			return true
 		}
 	}
 	return false
 }
 
-// compareSnapshot compares a snapshot with the current state and fills in result.
-func (b *Builder) compareSnapshot(log *metalog.Log, snapshot metalog.Name, result *CheckedSnapshot) error {
+// compareSnapshot compares a snapshot with the replayed state at the same offset.
+func compareSnapshot(
+	log *metalog.Log, snapshot metalog.Name, state *image.Image, opts image.Options,
+) (CheckedSnapshot, error) {
+	result := CheckedSnapshot{Name: snapshot.Base}
+
 	f, err := log.Open(snapshot)
 	if errors.Is(err, fs.ErrNotExist) { // a running node removed the snapshot
-		return nil
+		return result, nil
 	}
 	if err != nil {
-		return err
+		return result, err
 	}
 	defer f.Close()
 
-	img, err := LoadFile(f, End, Options{Damaged: b.opts.Damaged})
+	img, err := image.LoadFile(f, image.End, image.Options{Damaged: opts.Damaged})
 	if err != nil {
-		return err
+		return result, err
 	}
 
 	// An unknown record may explain any difference.
-	if img.IsIncomplete() || b.img.IsIncomplete() {
-		return nil
+	if img.IsIncomplete() || state.IsIncomplete() {
+		return result, nil
 	}
 
 	// A snapshot does not record the leader, so that must not count as a difference.
-	img.Leader = b.img.Leader
+	img.Leader = state.Leader
 
 	result.Compared = true
-	result.Changes = Diff(b.img, img)
+	result.Changes = tree.Diff(state, img)
 	for _, change := range result.Changes {
-		b.opts.OnProblem(Problem{
+		opts.OnProblem(image.Problem{
 			Offset:  snapshot.Offset - 1, // the last record that the snapshot covers
 			Kind:    SnapshotDiffers,
 			Path:    change.Path,
@@ -127,15 +145,15 @@ func (b *Builder) compareSnapshot(log *metalog.Log, snapshot metalog.Name, resul
 				"than a node that replayed the log",
 		})
 	}
-	return nil
+	return result, nil
 }
 
 // describeSnapshotChange explains how one entry of a snapshot differs from the replayed log.
-func describeSnapshotChange(snapshot string, operation Operation) string {
+func describeSnapshotChange(snapshot string, operation tree.Operation) string {
 	switch operation {
-	case Added:
+	case tree.Added:
 		return "snapshot " + snapshot + " contains an entry that is not in the log"
-	case Removed:
+	case tree.Removed:
 		return "snapshot " + snapshot + " lacks an entry that is in the log"
 	default:
 		return "snapshot " + snapshot + " and the log have different values for an entry"

@@ -1,4 +1,4 @@
-package image
+package tree
 
 import (
 	"maps"
@@ -6,26 +6,27 @@ import (
 	"strconv"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // Root returns the image as a tree. The package documentation lists the paths.
-func (img *Image) Root() *Node {
+func Root(img *image.Image) *Node {
 	return Nodes{
-		"provenance":  Leaf(img.provenanceFields),
-		"quorum":      Leaf(img.quorumFields),
-		"voters":      DirOf(img.Voters, ByNumber, leafOf((*Voter).fields)),
+		"provenance":  leafOf(provenanceFields)(img),
+		"quorum":      leafOf(quorumFields)(img),
+		"voters":      DirOf(img.Voters, ByNumber, leafOf(voterFields)),
 		"features":    DirOf(img.Features, ByName, func(level int16) *Node { return Scalar(int64(level)) }),
-		"migration":   Leaf(img.migrationFields),
-		"brokers":     DirOf(img.Brokers, ByNumber, leafOf((*Broker).fields)),
-		"controllers": DirOf(img.Controllers, ByNumber, leafOf((*Controller).fields)),
-		"topics":      img.Topics.Tree((*Partition).fields),
-		"configs":     img.configsNode(),
-		"quotas":      DirOf(img.Quotas, ByName, (*Quota).node),
-		"producerIds": Leaf(img.producerFields),
-		"acls":        DirOf(img.ACLs, clusterid.Parse, leafOf((*ACL).fields)),
-		"users":       img.usersNode(),
-		"tokens":      DirOf(img.Tokens, ByName, leafOf((*Token).fields)),
+		"migration":   leafOf(migrationFields)(img),
+		"brokers":     DirOf(img.Brokers, ByNumber, leafOf(brokerFields)),
+		"controllers": DirOf(img.Controllers, ByNumber, leafOf(controllerFields)),
+		"topics":      Topics(&img.Topics, partitionFields),
+		"configs":     configsNode(img),
+		"quotas":      DirOf(img.Quotas, ByName, quotaNode),
+		"producerIds": leafOf(producerFields)(img),
+		"acls":        DirOf(img.ACLs, clusterid.Parse, leafOf(aclFields)),
+		"users":       usersNode(img),
+		"tokens":      DirOf(img.Tokens, ByName, leafOf(tokenFields)),
 	}.Dir()
 }
 
@@ -34,32 +35,47 @@ func leafOf[V any](fields func(V) []Field) func(V) *Node {
 	return func(v V) *Node { return Leaf(func() []Field { return fields(v) }) }
 }
 
-// node returns a directory with the limits of q by quota key.
-func (q *Quota) node() *Node {
+// quotaNode returns a directory with the limits of q by quota key.
+func quotaNode(q *image.Quota) *Node {
 	return DirOf(q.Values, ByName, func(limit float64) *Node { return Scalar(limit) })
 }
 
-// Tree returns a directory of the topics by name and by ID. The fields function supplies
+// Topics returns a directory of the topics by name and by ID. The fields function supplies
 // the value of each partition.
-func (t *Topics) Tree(fields func(*Partition) []Field) *Node {
-	node := func(topic *Topic) *Node { return topic.nodeWith(fields) }
+func Topics(topics *image.Topics, fields func(*image.Partition) []Field) *Node {
+	byName := func(name string) *Node { return topicNodeWith(topics.ByName(name), fields) }
+
+	listIDs := func() []string {
+		names := make([]string, 0, topics.Len())
+		for id := range topics.IDs() {
+			names = append(names, id.String())
+		}
+		return names
+	}
+	byID := func(name string) *Node {
+		id, err := clusterid.Parse(name)
+		if err != nil {
+			return nil
+		}
+		return topicNodeWith(topics.ByID(id), fields)
+	}
+
 	return Nodes{
-		"byName": DirOf(t.byName, ByName, node),
-		"byId":   DirOf(t.byID, clusterid.Parse, node),
+		"byName": Dir(topics.Names, byName),
+		"byId":   Dir(listIDs, byID),
 	}.Dir()
 }
 
-// node returns the topic's directory with the default fields, or nil for a nil topic.
-func (t *Topic) node() *Node {
+// topicNode returns the topic's directory with the default fields, or nil for a nil topic.
+func topicNode(t *image.Topic) *Node { return topicNodeWith(t, partitionFields) }
+
+// topicNodeWith returns a directory with the name, the ID and the partitions of the topic,
+// or nil for a nil topic. The fields function supplies the value of each partition.
+func topicNodeWith(t *image.Topic, fields func(*image.Partition) []Field) *Node {
 	if t == nil {
 		return nil
 	}
-	return t.nodeWith((*Partition).fields)
-}
 
-// nodeWith returns a directory with the name, the ID and the partitions of the topic. The
-// fields function supplies the value of each partition.
-func (t *Topic) nodeWith(fields func(*Partition) []Field) *Node {
 	list := func() []string {
 		names := make([]string, 0, t.Len()+2)
 		names = append(names, "name", "id")
@@ -106,13 +122,13 @@ func distinctNames[K comparable, V any](m map[K]V, name func(K) string) func() [
 }
 
 // configsNode returns /configs, which has a directory for each resource type in use.
-func (img *Image) configsNode() *Node {
-	list := distinctNames(img.Configs, func(r Resource) string { return NameOrNumber(ConfigTypes, r.Type) })
+func configsNode(img *image.Image) *Node {
+	list := distinctNames(img.Configs, func(r image.Resource) string { return NameOrNumber(ConfigTypes, r.Type) })
 
 	child := func(name string) *Node {
 		for r := range img.Configs {
 			if NameOrNumber(ConfigTypes, r.Type) == name {
-				return img.resourcesNode(r.Type)
+				return resourcesNode(img, r.Type)
 			}
 		}
 		return nil
@@ -121,7 +137,7 @@ func (img *Image) configsNode() *Node {
 }
 
 // resourcesNode returns the directory of the configured resources of one type.
-func (img *Image) resourcesNode(resourceType int8) *Node {
+func resourcesNode(img *image.Image, resourceType int8) *Node {
 	list := func() []string {
 		var names []string
 		for r := range img.Configs {
@@ -133,7 +149,7 @@ func (img *Image) resourcesNode(resourceType int8) *Node {
 	}
 
 	child := func(name string) *Node {
-		resource := Resource{Type: resourceType}
+		resource := image.Resource{Type: resourceType}
 		if name != defaultName {
 			resource.Name = name
 		}
@@ -154,20 +170,20 @@ func (img *Image) resourcesNode(resourceType int8) *Node {
 }
 
 // usersNode returns /users, which has the SCRAM credentials by user and mechanism.
-func (img *Image) usersNode() *Node {
-	list := distinctNames(img.Users, func(u User) string { return u.Name })
+func usersNode(img *image.Image) *Node {
+	list := distinctNames(img.Users, func(u image.User) string { return u.Name })
 
 	child := func(name string) *Node {
-		mechanisms := map[string]*Credential{}
-		for number, mechanism := range Mechanisms {
-			if c, ok := img.Users[User{Name: name, Mechanism: number}]; ok {
+		mechanisms := map[string]*image.Credential{}
+		for number, mechanism := range image.Mechanisms {
+			if c, ok := img.Users[image.User{Name: name, Mechanism: number}]; ok {
 				mechanisms[mechanism] = c
 			}
 		}
 		if len(mechanisms) == 0 {
 			return nil
 		}
-		return DirOf(mechanisms, ByName, leafOf((*Credential).fields))
+		return DirOf(mechanisms, ByName, leafOf(credentialFields))
 	}
 	return Dir(list, child)
 }

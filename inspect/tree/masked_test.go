@@ -1,4 +1,4 @@
-package image_test
+package tree_test
 
 import (
 	"encoding/json"
@@ -6,17 +6,17 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/inspect/tree"
 )
 
 // TestMaskedEncodesNonFiniteQuotas checks that quota values for which JSON has no number
 // are encoded as strings.
 func TestMaskedEncodesNonFiniteQuotas(t *testing.T) {
-	field := image.FieldChange{Old: math.NaN(), New: math.Inf(1)}
-	changes := []image.Change{{Fields: []image.FieldChange{field}}}
+	field := tree.FieldChange{Old: math.NaN(), New: math.Inf(1)}
+	changes := []tree.Change{{Fields: []tree.FieldChange{field}}}
 
 	const showSecrets = false
-	got, err := json.Marshal(image.Masked(changes, showSecrets))
+	got, err := json.Marshal(tree.Masked(changes, showSecrets))
 	if err != nil {
 		t.Fatalf("Marshal: %v", err)
 	}

@@ -1,10 +1,11 @@
-package image_test
+package tree_test
 
 import (
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -38,7 +39,7 @@ func TestAffectedPaths(t *testing.T) {
 			if checked < minRecords {
 				t.Errorf("checked %d records, want at least %d", checked, minRecords)
 			}
-			if changes := image.Diff(builder.Image(), load(t, log, image.End)); len(changes) > 0 {
+			if changes := tree.Diff(builder.Image(), load(t, log, image.End)); len(changes) > 0 {
 				t.Errorf("got differences from Load: %+v, want none", changes)
 			}
 		})
@@ -53,7 +54,7 @@ func applyAndCheckPaths(t *testing.T, builder *image.Builder, step *metalog.Step
 
 	// Decoded strings alias the read buffer, so keep copies.
 	var paths []string
-	for _, path := range builder.Image().AffectedPaths(rec) {
+	for _, path := range tree.AffectedPaths(builder.Image(), rec) {
 		paths = append(paths, strings.Clone(path))
 	}
 
@@ -95,6 +96,6 @@ func isDeletion(rec metadata.Record) bool {
 }
 
 func anyPathExists(img *image.Image, paths []string) bool {
-	root := img.Root()
+	root := tree.Root(img)
 	return slices.ContainsFunc(paths, func(p string) bool { return root.Find(p) != nil })
 }

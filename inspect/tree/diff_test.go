@@ -1,9 +1,10 @@
-package image_test
+package tree_test
 
 import (
 	"slices"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
@@ -17,7 +18,7 @@ func TestDiff(t *testing.T) {
 	shrinkISR := func(r *metadata.PartitionChangeRecord) { r.Isr = []int32{1} }
 
 	// Every case is compared with this state: partition foo-0 and broker 1.
-	before := replay(foo, partition(fooID, 0, replicas...), broker(1, brokerEpoch)).Image()
+	before := replay(foo, partition(fooID, 0, replicas...), broker(1, brokerEpoch))
 
 	tests := []struct {
 		name  string
@@ -36,7 +37,7 @@ func TestDiff(t *testing.T) {
 				partition(fooID, 1, 2, 1),
 				change(fooID, 0, shrinkISR),
 				broker(2, brokerEpoch+1),
-			).Image(),
+			),
 			want: []string{
 				"removed /brokers/1",
 				"added /brokers/2",
@@ -50,7 +51,7 @@ func TestDiff(t *testing.T) {
 				&metadata.TopicRecord{Name: "foo", TopicId: uuid(newFooID)},
 				partition(newFooID, 0, replicas...),
 				broker(1, brokerEpoch),
-			).Image(),
+			),
 			want: []string{
 				"removed /topics/byName/foo/0", "removed /topics/byName/foo/id", "removed /topics/byName/foo/name",
 				"added /topics/byName/foo/0", "added /topics/byName/foo/id", "added /topics/byName/foo/name",
@@ -60,7 +61,7 @@ func TestDiff(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			var got []string
-			for _, c := range image.Diff(before, test.after) {
+			for _, c := range tree.Diff(before, test.after) {
 				got = append(got, string(c.Operation)+" "+c.Path)
 			}
 			if !slices.Equal(got, test.want) {
@@ -74,16 +75,16 @@ func TestDiffOfRecreatedTopicReplacesItsConfiguration(t *testing.T) {
 	retention := &metadata.ConfigRecord{
 		ResourceType: image.TopicConfig, ResourceName: "foo", Name: "retention.ms", Value: metadata.Str("7"),
 	}
-	before := replay(foo, retention).Image()
-	after := replay(&metadata.TopicRecord{Name: "foo", TopicId: uuid(fooID + 1)}, retention).Image()
+	before := replay(foo, retention)
+	after := replay(&metadata.TopicRecord{Name: "foo", TopicId: uuid(fooID + 1)}, retention)
 
-	var got []image.Operation
-	for _, c := range image.Diff(before, after) {
+	var got []tree.Operation
+	for _, c := range tree.Diff(before, after) {
 		if c.Path == "/configs/topic/foo/retention.ms" {
 			got = append(got, c.Operation)
 		}
 	}
-	if want := []image.Operation{image.Removed, image.Added}; !slices.Equal(got, want) {
+	if want := []tree.Operation{tree.Removed, tree.Added}; !slices.Equal(got, want) {
 		t.Errorf("the changes of retention.ms are %q, want %q", got, want)
 	}
 }

@@ -1,4 +1,4 @@
-package image
+package tree
 
 import (
 	"encoding/base64"

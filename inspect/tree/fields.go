@@ -1,15 +1,16 @@
-package image
+package tree
 
 import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
-// This file defines the fields that each kind of leaf shows in the tree of [Image.Root].
+// This file defines the fields that each kind of leaf shows in the tree of [Root].
 // Their names and order are part of the stable output.
 
-func (img *Image) provenanceFields() []Field {
+func provenanceFields(img *image.Image) []Field {
 	p := img.Provenance
 	return []Field{
 		{Name: "offset", Value: p.Offset},
@@ -18,7 +19,7 @@ func (img *Image) provenanceFields() []Field {
 	}
 }
 
-func (img *Image) quorumFields() []Field {
+func quorumFields(img *image.Image) []Field {
 	return []Field{
 		{Name: "leader", Value: int64(img.Leader.ID)},
 		{Name: "epoch", Value: int64(img.Leader.Epoch)},
@@ -28,22 +29,22 @@ func (img *Image) quorumFields() []Field {
 }
 
 // migrationFields returns the ZooKeeper migration state, or "" if none was recorded.
-func (img *Image) migrationFields() []Field {
+func migrationFields(img *image.Image) []Field {
 	if img.Migration == nil {
 		return []Field{{Value: ""}}
 	}
-	return []Field{{Value: EnumName(MigrationStates, *img.Migration)}}
+	return []Field{{Value: image.EnumName(image.MigrationStates, *img.Migration)}}
 }
 
 // producerFields returns the next producer ID, or -1 if no block of IDs was allocated.
-func (img *Image) producerFields() []Field {
+func producerFields(img *image.Image) []Field {
 	if img.ProducerIDs == nil {
 		return []Field{{Name: "next", Value: int64(-1)}}
 	}
 	return []Field{{Name: "next", Value: *img.ProducerIDs}}
 }
 
-func (v *Voter) fields() []Field {
+func voterFields(v *image.Voter) []Field {
 	return []Field{
 		{Name: "id", Value: int64(v.ID)},
 		{Name: "directory", Value: v.Directory.String()},
@@ -52,7 +53,7 @@ func (v *Voter) fields() []Field {
 	}
 }
 
-func (b *Broker) fields() []Field {
+func brokerFields(b *image.Broker) []Field {
 	fields := []Field{
 		{Name: "id", Value: int64(b.ID)},
 		{Name: "epoch", Value: b.Epoch},
@@ -74,7 +75,7 @@ func (b *Broker) fields() []Field {
 	return fields
 }
 
-func (c *Controller) fields() []Field {
+func controllerFields(c *image.Controller) []Field {
 	return []Field{
 		{Name: "id", Value: int64(c.ID)},
 		{Name: "incarnation", Value: c.Incarnation.String()},
@@ -84,9 +85,9 @@ func (c *Controller) fields() []Field {
 	}
 }
 
-// fields returns the fields of a partition. They must match those of partitionEncoder in
-// package investigate, which writes the same fields without allocating.
-func (p *Partition) fields() []Field {
+// partitionFields returns the fields of a partition. They must match those of partitionEncoder
+// in package investigate, which writes the same fields without allocating.
+func partitionFields(p *image.Partition) []Field {
 	fields := make([]Field, 0, 7) // six fixed fields, and usually the directories
 	fields = append(fields,
 		Field{Name: "leader", Value: int64(p.Leader)},
@@ -94,7 +95,7 @@ func (p *Partition) fields() []Field {
 		Field{Name: "partitionEpoch", Value: int64(p.Epoch)},
 		Field{Name: "replicas", Value: p.Replicas},
 		Field{Name: "isr", Value: p.ISR},
-		Field{Name: "recovery", Value: EnumName(RecoveryStates, p.Recovery)},
+		Field{Name: "recovery", Value: image.EnumName(image.RecoveryStates, p.Recovery)},
 	)
 
 	fields = appendIfNotEmpty(fields, "adding", p.Adding)
@@ -114,7 +115,7 @@ func appendIfNotEmpty(fields []Field, name string, brokers []int32) []Field {
 	return append(fields, Field{Name: name, Value: brokers})
 }
 
-func (a *ACL) fields() []Field {
+func aclFields(a *image.ACL) []Field {
 	return []Field{
 		{Name: "principal", Value: a.Principal},
 		{Name: "permission", Value: a.Permission},
@@ -126,7 +127,7 @@ func (a *ACL) fields() []Field {
 	}
 }
 
-func (c *Credential) fields() []Field {
+func credentialFields(c *image.Credential) []Field {
 	return []Field{
 		{Name: "iterations", Value: int64(c.Iterations)},
 		{Name: "salt", Value: c.Salt, Secret: true},
@@ -135,7 +136,7 @@ func (c *Credential) fields() []Field {
 	}
 }
 
-func (t *Token) fields() []Field {
+func tokenFields(t *image.Token) []Field {
 	return []Field{
 		{Name: "id", Value: t.ID},
 		{Name: "owner", Value: t.Owner},
@@ -156,7 +157,7 @@ func nullable(s metadata.NullString) any {
 }
 
 // formatFeatures formats each feature as "name min-max", sorted by name.
-func formatFeatures(ranges map[string]Range) []string {
+func formatFeatures(ranges map[string]image.Range) []string {
 	return text.FormatEach(sliceutil.SortedKeys(ranges), func(name string) string {
 		return name + " " + ranges[name].String()
 	})

@@ -1,4 +1,4 @@
-package image
+package tree
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
 // Node is a directory or a leaf in a tree of paths. Nodes are created on demand, so the
@@ -17,7 +18,7 @@ type Node struct {
 	list   func() []string         // nil for a leaf
 	child  func(name string) *Node // nil for a leaf
 	fields func() []Field          // nil for a directory
-	topic  *Topic                  // set only for the directory of a topic
+	topic  *image.Topic            // set only for the directory of a topic
 }
 
 // Field is one value of a leaf. A leaf that is a single string or number has one field
@@ -92,7 +93,7 @@ func (n *Node) IsDir() bool { return n != nil && n.list != nil }
 
 // Topic returns the topic if n is the directory of a topic, and otherwise nil. Reading
 // the partitions from the topic is much faster than visiting their nodes.
-func (n *Node) Topic() *Topic {
+func (n *Node) Topic() *image.Topic {
 	if n == nil {
 		return nil
 	}

@@ -1,14 +1,14 @@
-package image
+package tree
 
 import (
 	"iter"
-	"maps"
 	"reflect"
 	"slices"
 	"strconv"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
 // Operation is the kind of a [Change].
@@ -41,11 +41,11 @@ type FieldChange struct {
 // Diff returns the changes from a to b in tree order. It ignores the provenance. A topic
 // is identified by its ID: if a name has another ID in b, the old topic and its configuration are
 // reported as removed, and the new ones as added.
-func Diff(a, b *Image) []Change { return slices.Collect(Changes(a, b)) }
+func Diff(a, b *image.Image) []Change { return slices.Collect(Changes(a, b)) }
 
 // Changes is like [Diff], but yields the changes one at a time, because there may be as
 // many changes as partitions.
-func Changes(a, b *Image) iter.Seq[Change] {
+func Changes(a, b *image.Image) iter.Seq[Change] {
 	return func(yield func(Change) bool) {
 		// The diff functions cannot stop early, so emit discards the remaining changes.
 		stopped := false
@@ -55,8 +55,8 @@ func Changes(a, b *Image) iter.Seq[Change] {
 			}
 		}
 
-		rootA := a.Root()
-		rootB := b.Root()
+		rootA := Root(a)
+		rootB := Root(b)
 		for _, name := range rootA.Sorted() {
 			switch name {
 			case "provenance":
@@ -78,9 +78,9 @@ func Changes(a, b *Image) iter.Seq[Change] {
 const unknownQuorumValue int64 = -1
 
 // diffQuorum compares /quorum, ignoring values that are unknown in either image.
-func diffQuorum(a, b *Image, emit func(Change)) {
-	oldFields := a.quorumFields()
-	newFields := b.quorumFields()
+func diffQuorum(a, b *image.Image, emit func(Change)) {
+	oldFields := quorumFields(a)
+	newFields := quorumFields(b)
 
 	// An image that was loaded from a snapshot has no leader, but its provenance has an
 	// epoch that can be compared with the leader epoch of the other image.
@@ -148,7 +148,7 @@ func replaceNodes(path string, a, b *Node, emit func(Change)) {
 }
 
 // isRecreated reports whether name belongs to different topics in a and b.
-func isRecreated(a, b *Image, name string) bool {
+func isRecreated(a, b *image.Image, name string) bool {
 	topicA := a.Topics.ByName(name)
 	topicB := b.Topics.ByName(name)
 	return topicA != nil && topicB != nil && topicA.ID != topicB.ID
@@ -156,13 +156,13 @@ func isRecreated(a, b *Image, name string) bool {
 
 // diffConfigs compares /configs. A configuration refers to its topic by name, but is deleted with
 // the topic, so a new topic with that name shares no values with the old one.
-func diffConfigs(a, b *Image, emit func(Change)) {
-	configsA := a.configsNode()
-	configsB := b.configsNode()
+func diffConfigs(a, b *image.Image, emit func(Change)) {
+	configsA := configsNode(a)
+	configsB := configsNode(b)
 	for _, resourceType := range childNames(configsA, configsB) {
 		resourcesA := configsA.Child(resourceType)
 		resourcesB := configsB.Child(resourceType)
-		isTopic := resourceType == NameOrNumber(ConfigTypes, TopicConfig)
+		isTopic := resourceType == NameOrNumber(ConfigTypes, image.TopicConfig)
 
 		for _, name := range childNames(resourcesA, resourcesB) {
 			path := "/configs/" + resourceType + "/" + name
@@ -199,9 +199,8 @@ func findField(fields []Field, name string) (Field, bool) {
 
 // diffTopics compares /topics/byName. For speed, it builds tree nodes only for the
 // partitions that differ.
-func diffTopics(a, b *Image, emit func(Change)) {
-	names := slices.Collect(maps.Keys(a.Topics.byName))
-	names = slices.AppendSeq(names, maps.Keys(b.Topics.byName))
+func diffTopics(a, b *image.Image, emit func(Change)) {
+	names := slices.Concat(a.Topics.Names(), b.Topics.Names())
 	slices.Sort(names)
 
 	for _, name := range slices.Compact(names) {
@@ -209,7 +208,7 @@ func diffTopics(a, b *Image, emit func(Change)) {
 		topicB := b.Topics.ByName(name)
 		path := "/topics/byName/" + name
 		if topicA == nil || topicB == nil || isRecreated(a, b, name) {
-			replaceNodes(path, topicA.node(), topicB.node(), emit)
+			replaceNodes(path, topicNode(topicA), topicNode(topicB), emit)
 			continue
 		}
 
@@ -220,14 +219,14 @@ func diffTopics(a, b *Image, emit func(Change)) {
 			partitionB, inB := topicB.Partition(id)
 			if inA != inB || !samePartition(&partitionA, &partitionB) {
 				number := strconv.Itoa(int(id))
-				diffNodes(path+"/"+number, topicA.node().Child(number), topicB.node().Child(number), emit)
+				diffNodes(path+"/"+number, topicNode(topicA).Child(number), topicNode(topicB).Child(number), emit)
 			}
 		}
 	}
 }
 
 // samePartition reports whether a and b are equal in all fields except ID.
-func samePartition(a, b *Partition) bool {
+func samePartition(a, b *image.Partition) bool {
 	return a.Leader == b.Leader &&
 		a.LeaderEpoch == b.LeaderEpoch &&
 		a.Epoch == b.Epoch &&

@@ -1,43 +1,29 @@
 package image
 
 import (
-	"maps"
-
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
-// Equals reports whether the state of log before offset end is certain to equal img. It
+// MatchTopics reports whether the state of log before offset end is certain to have the
+// same topics and partitions as img. If so, rest is that state without its topics. It
 // compares topics while reading them, so it needs a fraction of the time and memory of
-// [Load] and [Changes]. A false result is inconclusive: it is also returned when records
-// after the snapshot change topics.
-func (img *Image) Equals(log *metalog.Log, end int64) (bool, error) {
-	// Topic records that match img are skipped, so they never become part of other.
+// [Load]. A false result is inconclusive: it is also returned when records after the
+// snapshot change topics.
+func (img *Image) MatchTopics(log *metalog.Log, end int64) (rest *Image, ok bool, err error) {
+	// Topic records that match img are skipped, so they never become part of rest.
 	matcher := topicMatcher{topics: &img.Topics}
 	states := States{Log: log, Skip: matcher.match}
-	other, err := states.Before(end)
+	rest, err = states.Before(end)
 	if err != nil {
-		return false, err
+		return nil, false, err
 	}
 
 	sameCounts := matcher.topicCount == img.Topics.Len() && matcher.partitionCount == img.Topics.Partitions()
 	if matcher.mismatch || !sameCounts {
-		return false, nil
+		return nil, false, nil
 	}
-
-	// The topics are equal, so exclude them from the diff. Equal configurations are
-	// excluded too, because every topic may have some and maps are faster to compare.
-	trimmed := *img // a shallow copy, so that img is not modified
-	trimmed.Topics = other.Topics
-	if maps.EqualFunc(trimmed.Configs, other.Configs, maps.Equal) {
-		trimmed.Configs = nil
-		other.Configs = nil
-	}
-
-	for range Changes(&trimmed, other) {
-		return false, nil // one change is enough
-	}
-	return true, nil
+	return rest, true, nil
 }
 
 // topicMatcher compares a stream of encoded records with the topics of an image.
