@@ -359,7 +359,7 @@ linters:
         - { pattern: '^metaprops\.Read$', msg: "it has the permissions of the process; pass the node's disk to format.LoadDirectories" }
         # Only package source classifies arguments. TestOnlySourceRecognizesSchemes covers string matching.
         - { pattern: '^((remote|kube)\.ParseAddress|transport\.(Parse|Scheme)|kube\.(Scheme|PodSegment))$', msg: "only source parses addresses" }
-        - { pattern: '^(inputfs\.(Open|IsPacked)|config\.IsNodeConfig)$', msg: "only source recognizes an argument by its content" }
+        - { pattern: '^(inputfs\.(Open|IsPacked)|filekind\.IsNodeConfig)$', msg: "only source recognizes an argument by its content" }
         - { pattern: '^(os\.(Stat|Lstat)|(path|filepath)\.Ext|filepath\.Glob)$', msg: "commands ask source what a path is" }
         - { pattern: '^source\.(Is[A-Z].*|May[A-Z].*|Has[A-Z].*|LooksLikePath|ClassifyPath|Opener\.(Find|Refresh)Workload)$', msg: "commands declare their needs; see source.Needs and source.Requirement" }
         - { pattern: '^zkmigration\.Read(Config)?$', msg: "only collect reads the state of a migration" }
@@ -415,8 +415,8 @@ linters:
       - path: ^(source|conformance|internal|cmd/internal/(gen|bench))/
         linters: [forbidigo]
         text: only source parses|only source recognizes
-      # The linter searches directories for configurations, and zkmigration also accepts those of ZooKeeper mode.
-      - path: ^(validate|inspect/zkmigration)/
+      # The linter searches directories for configurations, and a migration also accepts those of ZooKeeper mode.
+      - path: ^(validate/|collect/migration\.go$)
         linters: [forbidigo]
         text: only source recognizes
       # Libraries examine files that are not arguments.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/redact"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
@@ -24,7 +25,7 @@ func (r *Report) maskResolvedValues(cluster *collect.Cluster) {
 		return
 	}
 
-	mask := config.NewMasker(confidential...)
+	mask := redact.NewMasker(confidential...)
 	maskFinding := func(f *finding.Finding) {
 		f.Message = mask(f.Message)
 		f.Why = mask(f.Why)

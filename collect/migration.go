@@ -7,8 +7,10 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/fault"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/source"
+	"github.com/kraftctl/kraftctl/validate/filekind"
 )
 
 // collectMigration is [Collect] for [KindMigration]. The only cluster has no [Node], because a broker
@@ -67,12 +69,30 @@ func (m *migrationInput) addNode(node *source.Node) error {
 }
 
 func (m *migrationInput) addConfig(file *source.ConfigFile) error {
-	parsed, err := zkmigration.ReadConfig(file.Text, file.Options(m.Release))
+	parsed, err := parseMigrationConfig(file.Text, file.Options(m.Release))
 	if err != nil {
 		return fault.AsUsage(err, "pass the server.properties of a broker or controller")
 	}
 	m.Configs = append(m.Configs, parsed)
 	return nil
+}
+
+// errNotNodeConfig means that a properties file is not the configuration of a Kafka node.
+var errNotNodeConfig = errors.New("not a Kafka node configuration file")
+
+// parseMigrationConfig is like [zkmigration.ReadConfig], but wraps errNotNodeConfig if data
+// does not configure a node.
+func parseMigrationConfig(data []byte, opts config.Options) (*zkmigration.Config, error) {
+	parsed, err := zkmigration.ReadConfig(data, opts)
+	if err != nil {
+		return nil, err
+	}
+
+	// A ZooKeeper broker requires only zookeeper.connect, because its ID can be generated.
+	if !filekind.IsNodeConfig(data) && parsed.Value(zkmigration.ConnectKey) == "" {
+		return nil, fmt.Errorf("%s: %w", opts.File, errNotNodeConfig)
+	}
+	return parsed, nil
 }
 
 func (m *migrationInput) addDirs(dirs []source.Dir) error {
@@ -97,7 +117,7 @@ func (m *migrationInput) addDirs(dirs []source.Dir) error {
 func (m *migrationInput) addCandidates(node *source.Node) error {
 	countBefore := len(m.Configs)
 	for _, file := range node.Candidates {
-		if err := m.addConfig(file); err != nil && !errors.Is(err, zkmigration.ErrNotNodeConfig) {
+		if err := m.addConfig(file); err != nil && !errors.Is(err, errNotNodeConfig) {
 			return err
 		}
 	}

@@ -96,7 +96,7 @@ func (m *migrationInput) queryBroker(conn *remote.Cluster, broker *zkmigration.B
 	delete(running, zkmigration.NodeIDKey)
 	file, secrets := remote.AsProperties(running, zkmigration.IBPKey)
 	options := config.Options{File: remote.Scheme + broker.Address, Release: m.Release, Unknown: secrets}
-	broker.Config, err = zkmigration.ReadConfig(file, options)
+	broker.Config, err = parseMigrationConfig(file, options)
 	if err != nil {
 		return err
 	}

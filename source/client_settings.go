@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -96,7 +97,7 @@ func (o *Opener) readClientFile(file clientFile) (remote.Settings, error) {
 	}
 
 	// Unlike a node, a client of Kafka runs with the default settings.
-	if config.IsUTF16(content.Text) {
+	if java.IsUTF16(content.Text) {
 		o.env.Console.WarnAbout(utf16Error(file.name), "The settings in the file have no effect.")
 	}
 

@@ -11,11 +11,13 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
+	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/source/nodeconfig"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/filekind"
 )
 
 // ConfigFile is the content of a configuration file, together with the permissions
@@ -51,7 +53,7 @@ func (o *Opener) ReadConfig(name string) (*ConfigFile, error) {
 	if err != nil {
 		return nil, err
 	}
-	if config.IsUTF16(file.Text) {
+	if java.IsUTF16(file.Text) {
 		return nil, utf16Error(name)
 	}
 	return file, nil
@@ -107,7 +109,7 @@ func (o *Opener) readConfigText(name string) ([]byte, fsx.Authority, error) {
 
 // warnOfByteOrderMark warns, once for each file, if a byte order mark hides a key from Kafka.
 func (o *Opener) warnOfByteOrderMark(name string, text []byte) {
-	key := config.KeyHiddenByBOM(text)
+	key := java.KeyHiddenByBOM(text)
 	if key == "" {
 		return
 	}
@@ -116,7 +118,7 @@ func (o *Opener) warnOfByteOrderMark(name string, text []byte) {
 	}
 
 	err := fmt.Errorf("%s starts with a byte order mark", name)
-	o.env.Console.WarnAbout(fault.AsUsage(err, config.ByteOrderMarkHint), "Kafka ignores "+key+" on line 1.")
+	o.env.Console.WarnAbout(fault.AsUsage(err, java.ByteOrderMarkHint), "Kafka ignores "+key+" on line 1.")
 }
 
 // ReadNodeConfigs calls [Opener.ReadConfig] for each name. It returns a usage error for a file
@@ -128,7 +130,7 @@ func (o *Opener) ReadNodeConfigs(names []string) ([]*ConfigFile, error) {
 		if err != nil {
 			return nil, err
 		}
-		if filepath.Base(name) == metaprops.Name || !config.IsNodeConfig(file.Text) {
+		if filepath.Base(name) == metaprops.Name || !filekind.IsNodeConfig(file.Text) {
 			const hint = "pass the node's server.properties or its log directory"
 			err := fault.New(fault.Usage, hint, "file %s is not a Kafka server configuration file", name)
 			return nil, ExplainConfigError(err, name, "a configuration file", hint)
@@ -206,8 +208,8 @@ func (c *ConfigFile) Lint(version release.Release, overrides []config.Property, 
 	// The linter judges the settings that the author intended, but formatting uses the directories that
 	// Kafka sees. The line is turned into a comment, and the byte order mark has its own warning.
 	text := c.Text
-	if slices.Contains(nodeconfig.LocationKeys, config.KeyHiddenByBOM(text)) {
-		text = bytes.Replace(text, []byte(config.ByteOrderMark), []byte("#"), 1)
+	if slices.Contains(nodeconfig.LocationKeys, java.KeyHiddenByBOM(text)) {
+		text = bytes.Replace(text, []byte(java.ByteOrderMark), []byte("#"), 1)
 	}
 
 	var warnings []string

@@ -9,10 +9,11 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
+	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
+	"github.com/kraftctl/kraftctl/validate/filekind"
 )
 
 // PathKind is what a path on this machine contains.
@@ -134,9 +135,9 @@ func readHead(path string) ([]byte, error) {
 // classifyContent returns the kind of a regular file that has the given name and begins with head.
 func classifyContent(name string, head []byte) PathKind {
 	// A configuration in UTF-16 would look binary. Reading it as a configuration names the encoding.
-	if config.IsUTF16(head) {
+	if java.IsUTF16(head) {
 		ascii := bytes.ReplaceAll(bytes.TrimLeft(head, "\xFE\xFF"), []byte{0}, nil)
-		if !config.IsUTF16(ascii) && classifyContent(name, ascii) == Config {
+		if !java.IsUTF16(ascii) && classifyContent(name, ascii) == Config {
 			return Config
 		}
 	}
@@ -146,7 +147,7 @@ func classifyContent(name string, head []byte) PathKind {
 		return Binary
 	case name == metaprops.Name:
 		return Text // it has a node.id, but belongs to a log directory
-	case hasPropertiesSyntax(head) && config.IsNodeConfig(head):
+	case hasPropertiesSyntax(head) && filekind.IsNodeConfig(head):
 		return Config
 	case filepath.Ext(name) == ".properties":
 		// The user needs to learn what the file lacks, for example because it is empty.
@@ -169,7 +170,7 @@ var settingLine = text.LazyRegexp(`^[\w.-]+\s*=`)
 // settings. Java parses any text as properties, so the keys alone would also identify a
 // manifest, a script or a server log that contains a node's settings.
 func hasPropertiesSyntax(content []byte) bool {
-	rest := strings.TrimPrefix(string(content), config.ByteOrderMark)
+	rest := strings.TrimPrefix(string(content), java.ByteOrderMark)
 	if strings.HasPrefix(rest, "#!") {
 		return false
 	}

@@ -5,9 +5,9 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/java"
-	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
+	"github.com/kraftctl/kraftctl/validate/internal/secret"
 )
 
 // addExcerpts gives each place in the findings the source line that it points to, with
@@ -52,7 +52,7 @@ func (c *excerptCache) fill(place *finding.Place) {
 func redactLines(text []byte) []string {
 	// If a multi-line secret lacks a trailing backslash, Java parses its remaining lines
 	// as properties of their own. Not even the keys of such lines may be shown.
-	isSecretFragment := config.SecretFragments(text)
+	isSecretFragment := secret.Fragments(text)
 
 	var redacted []string
 	for i, line := range java.Lines(text) {

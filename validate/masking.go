@@ -3,7 +3,7 @@ package validate
 import (
 	"strings"
 
-	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/internal/redact"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -16,7 +16,7 @@ func newValueMasker(nodes []*node) func(text string) string {
 			n.src.Container.Resolved, // variables of a manifest
 			n.verdict.Resolved)       // Kafka's config providers
 	}
-	return config.NewMasker(resolved...)
+	return redact.NewMasker(resolved...)
 }
 
 // hideQuotedValue hides the secrets in the value of key, wherever a text quotes that value.

@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate/internal/secret"
 )
 
 // Configuration keys that several rules use.
@@ -96,7 +97,7 @@ func newNode(src *Source, opts Options) *node {
 	n := &node{Node: verdict.Node, src: src, patch: reading.Patch, verdict: verdict, props: verdict.Node.Props}
 
 	// A byte order mark hides the first key from Kafka, but the author intended to set it.
-	content, hasBOM := bytes.CutPrefix(src.Text, []byte(config.ByteOrderMark))
+	content, hasBOM := bytes.CutPrefix(src.Text, []byte(java.ByteOrderMark))
 	if hasBOM {
 		n.Node = config.Check(content, reading).Node
 		n.props = n.Props
@@ -117,7 +118,7 @@ func newNode(src *Source, opts Options) *node {
 // parseEntries sets the entries and the lines of the node, without those that may be part
 // of a secret.
 func (n *node) parseEntries() {
-	n.secretLines = config.SecretFragments(n.src.Text)
+	n.secretLines = secret.Fragments(n.src.Text)
 	for _, e := range n.props.EffectiveEntries() {
 		if n.secretLines[e.KeyPos.Line] {
 			n.secretLineKeys = append(n.secretLineKeys, e.Key)

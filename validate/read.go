@@ -8,10 +8,10 @@ import (
 	"io/fs"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/internal/java"
 )
 
-// UTF16Hint is the fix for a file for which [config.IsUTF16] is true.
+// UTF16Hint is the fix for a file for which [java.IsUTF16] is true.
 const UTF16Hint = "save the file as ASCII, or as UTF-8 without a byte order mark; in PowerShell, use " +
 	"Set-Content -Encoding ascii instead of >"
 
@@ -35,7 +35,7 @@ func readFile(fsys fsx.Reader, stdin io.Reader, name string) (text []byte, autho
 		text, err = fsys.ReadFile(name)
 	}
 
-	if err == nil && config.IsUTF16(text) {
+	if err == nil && java.IsUTF16(text) {
 		return nil, authority, errUTF16
 	}
 	if err == nil && isBinary(text) {

@@ -10,7 +10,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -80,7 +79,7 @@ func isSetting(key string) bool {
 
 // checkByteOrderMark reports a byte order mark, which Java reads as part of the first key.
 func checkByteOrderMark(n *node, r *Rule) {
-	key := config.KeyHiddenByBOM(n.src.Text)
+	key := java.KeyHiddenByBOM(n.src.Text)
 	if key == "" {
 		return
 	}
@@ -93,8 +92,8 @@ func checkByteOrderMark(n *node, r *Rule) {
 func checkNonASCII(n *node, r *Rule) {
 	for i, line := range n.lines {
 		if i == 0 { // a byte order mark has its own rule
-			line.Text = bytes.TrimPrefix(line.Text, []byte(config.ByteOrderMark))
-			line.Key = strings.TrimPrefix(line.Key, config.ByteOrderMark)
+			line.Text = bytes.TrimPrefix(line.Text, []byte(java.ByteOrderMark))
+			line.Key = strings.TrimPrefix(line.Key, java.ByteOrderMark)
 		}
 
 		// Java does not recognize a comment after a byte order mark or a trailing backslash.

@@ -12,7 +12,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/validate/filekind"
 	"github.com/kraftctl/kraftctl/validate/manifest"
@@ -142,12 +141,12 @@ func (s *scanner) scan(name string) *inputFile {
 
 // isNodeProperties reports whether a properties file configures a Kafka node.
 func isNodeProperties(content []byte) bool {
-	return containsAny(content, propertyWords) && config.IsNodeConfig(content)
+	return containsAny(content, propertyWords) && filekind.IsNodeConfig(content)
 }
 
 // isOtherProgramProperties reports whether a properties file is not even a part of a node's configuration.
 func isOtherProgramProperties(content []byte) bool {
-	return !config.IsNodeConfig(content) && config.HasOtherProgramKeys(content)
+	return !filekind.IsNodeConfig(content) && filekind.HasOtherProgramKeys(content)
 }
 
 // mayBeManifest reports whether a file is worth passing to the manifest reader.
@@ -251,7 +250,7 @@ func readNamed(fsys fsx.Reader, stdin io.Reader, file *inputFile) {
 		file.format = noReader // such as the kafka.properties of a client
 	case slices.Contains([]*filekind.Kind{nil, filekind.Properties, filekind.Config, filekind.Backup}, file.kind):
 		file.format = propertiesFormat
-	case file.kind == filekind.Template && config.IsNodeConfig(file.text) && !isTemplate(file.text):
+	case file.kind == filekind.Template && filekind.IsNodeConfig(file.text) && !isTemplate(file.text):
 		file.format = propertiesFormat // the file only looked like a template
 	}
 }

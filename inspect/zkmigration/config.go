@@ -1,7 +1,6 @@
 package zkmigration
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 
@@ -49,9 +48,6 @@ const (
 	KRaftAuthorizer     = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 )
 
-// ErrNotNodeConfig means that a properties file is not the configuration of a Kafka node.
-var ErrNotNodeConfig = errors.New("not a Kafka node configuration file")
-
 // Config is the configuration file of one node. Use [ReadConfig] to create it.
 type Config struct {
 	File string // name of the file in messages
@@ -72,17 +68,12 @@ type Config struct {
 }
 
 // ReadConfig parses a server.properties file as the Kafka version in opts would. It
-// returns an error if data is not a valid properties file, and wraps [ErrNotNodeConfig] if data
-// does not configure a node. Invalid settings are left for the checks to report.
+// returns an error if data is not a valid properties file. Invalid settings are left for
+// the checks to report.
 func ReadConfig(data []byte, opts config.Options) (*Config, error) {
 	c := &Config{File: opts.File, Verdict: config.Check(data, opts)}
 	if refusal := c.Verdict.Refusal; refusal != nil && refusal.Code == config.BadEscape {
 		return nil, fmt.Errorf("%s: %s", finding.Place{File: opts.File, Line: refusal.Pos.Line}, refusal.Message)
-	}
-
-	// A ZooKeeper broker requires only zookeeper.connect, because its ID can be generated.
-	if !config.IsNodeConfig(data) && c.Value(ConnectKey) == "" {
-		return nil, fmt.Errorf("%s: %w", opts.File, ErrNotNodeConfig)
 	}
 
 	kafka4Opts := opts

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"slices"
@@ -255,4 +256,20 @@ func (c *checker) controllerEndpoints() []Endpoint {
 		}
 	}
 	return endpoints
+}
+
+// blameByteOrderMark replaces the hint of each problem that disappears with the byte order mark.
+// Such a hint would otherwise tell the user to set a key that is on the first line.
+func blameByteOrderMark(verdict *Verdict, text []byte, opts Options) {
+	if len(verdict.Problems) == 0 || java.KeyHiddenByBOM(text) == "" {
+		return
+	}
+
+	intended := Check(bytes.TrimLeft(text, java.ByteOrderMark), opts)
+	for _, problem := range verdict.Problems {
+		isSame := func(other *Problem) bool { return other.Message == problem.Message }
+		if !slices.ContainsFunc(intended.Problems, isSame) {
+			problem.Hint = java.ByteOrderMarkHint
+		}
+	}
 }

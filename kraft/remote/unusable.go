@@ -8,7 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
-	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/internal/redact"
 )
 
 // This file defines the errors for security settings that kraftctl cannot use: those that are
@@ -70,7 +70,7 @@ func (s Settings) explainUnusable(err error) error {
 		cause = &settingError{key: s.originOf(setting.key), err: setting.err}
 	}
 
-	mask := config.NewMasker(s.Resolved)
+	mask := redact.NewMasker(s.Resolved)
 	explained := &fault.Error{Code: fault.Usage, Err: &unusableError{err: cause, message: mask(cause.Error())}}
 	if original, ok := errors.AsType[*fault.Error](err); ok {
 		explained.Hint = original.Hint
@@ -168,5 +168,5 @@ func (s Settings) findPlugin() (key, class string) {
 // Plugin returns the Java class in the security settings that the connections do without, or "".
 func (c *Cluster) Plugin() string {
 	_, class := c.security.settings.findPlugin()
-	return config.NewMasker(c.security.settings.Resolved)(class)
+	return redact.NewMasker(c.security.settings.Resolved)(class)
 }

@@ -4,6 +4,9 @@
 // Recognition has two steps. [ByName] selects the files that are worth opening, and
 // [Classifier.Classify] searches their content for settings that only a Kafka node has. Neither step
 // parses a file, so malformed input needs no special treatment.
+//
+// [IsNodeConfig] and [HasOtherProgramKeys] decide from the keys of a properties file
+// whether it configures a node or another program.
 package filekind
 
 import (

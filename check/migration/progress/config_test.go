@@ -1,7 +1,6 @@
 package progress_test
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -100,22 +99,6 @@ func TestReadConfigIdentifiesNode(t *testing.T) {
 			assertEqual(t, "Mode", got.Mode, test.wantMode)
 			assertEqual(t, "Broker", got.Broker, test.wantBroker)
 			assertEqual(t, "Controller", got.Controller, test.wantController)
-		})
-	}
-}
-
-func TestReadConfigRejectsOtherFiles(t *testing.T) {
-	textByName := map[string]string{
-		"empty file":    "",
-		"ZooKeeper":     "dataDir=/zk\nclientPort=2181",
-		"Kafka Connect": "bootstrap.servers=a:1\ngroup.id=x",
-	}
-	for name, text := range textByName {
-		t.Run(name, func(t *testing.T) {
-			_, err := zkmigration.ReadConfig([]byte(text), configOptions)
-			if !errors.Is(err, zkmigration.ErrNotNodeConfig) {
-				t.Errorf("ReadConfig(%q) error = %v, want %v", text, err, zkmigration.ErrNotNodeConfig)
-			}
 		})
 	}
 }

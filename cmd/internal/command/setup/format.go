@@ -10,8 +10,8 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/ensure"
 	"github.com/kraftctl/kraftctl/format"
+	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 )
@@ -203,10 +203,10 @@ func (o *formatOptions) readScramFiles(app *cli.App, req *format.Request) error 
 		if err != nil {
 			return cli.UsageError(fmt.Errorf("--add-scram-file: %w", err), "")
 		}
-		if config.IsUTF16(content) {
+		if java.IsUTF16(content) {
 			return cli.UsageError(fmt.Errorf("--add-scram-file: %s is encoded as UTF-16", name), validate.UTF16Hint)
 		}
-		if bytes.HasPrefix(content, []byte(config.ByteOrderMark)) {
+		if bytes.HasPrefix(content, []byte(java.ByteOrderMark)) {
 			err := fmt.Errorf("--add-scram-file: %s starts with a byte order mark", name)
 			return cli.UsageError(err, validate.UTF16Hint)
 		}

@@ -1,11 +1,6 @@
-package config
+package java
 
-import (
-	"bytes"
-	"slices"
-
-	"github.com/kraftctl/kraftctl/internal/java"
-)
+import "bytes"
 
 // This file recognizes the encodings that Windows tools write. Kafka reads every properties
 // file as ISO 8859-1, and its errors never mention the encoding.
@@ -24,7 +19,7 @@ func KeyHiddenByBOM(text []byte) string {
 		return ""
 	}
 
-	lines := java.Lines(content)
+	lines := Lines(content)
 	if len(lines) == 0 || lines[0].Comment {
 		return ""
 	}
@@ -51,20 +46,4 @@ func IsUTF16(text []byte) bool {
 		}
 	}
 	return true
-}
-
-// blameByteOrderMark replaces the hint of each problem that disappears with the byte order mark.
-// Such a hint would otherwise tell the user to set a key that is on the first line.
-func blameByteOrderMark(verdict *Verdict, text []byte, opts Options) {
-	if len(verdict.Problems) == 0 || KeyHiddenByBOM(text) == "" {
-		return
-	}
-
-	intended := Check(bytes.TrimLeft(text, ByteOrderMark), opts)
-	for _, problem := range verdict.Problems {
-		isSame := func(other *Problem) bool { return other.Message == problem.Message }
-		if !slices.ContainsFunc(intended.Problems, isSame) {
-			problem.Hint = ByteOrderMarkHint
-		}
-	}
 }

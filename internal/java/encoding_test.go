@@ -1,9 +1,9 @@
-package config_test
+package java_test
 
 import (
 	"testing"
 
-	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/internal/java"
 )
 
 func TestIsUTF16(t *testing.T) {
@@ -17,7 +17,7 @@ func TestIsUTF16(t *testing.T) {
 		"\uFEFFprocess.roles=broker\n": false,
 		string(make([]byte, 64)):       false, // the start of a log segment
 	} {
-		if got := config.IsUTF16([]byte(text)); got != want {
+		if got := java.IsUTF16([]byte(text)); got != want {
 			t.Errorf("IsUTF16(%q) = %v, want %v", text, got, want)
 		}
 	}
@@ -31,7 +31,7 @@ func TestKeyHiddenByBOM(t *testing.T) {
 		"\uFEFF":                     "",
 		"node.id=1":                  "",
 	} {
-		if got := config.KeyHiddenByBOM([]byte(text)); got != want {
+		if got := java.KeyHiddenByBOM([]byte(text)); got != want {
 			t.Errorf("KeyHiddenByBOM(%q) = %q, want %q", text, got, want)
 		}
 	}

@@ -1,4 +1,5 @@
-package config
+// Package secret finds the lines of a properties file that the linter must not print.
+package secret
 
 import (
 	"bytes"
@@ -9,14 +10,14 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// SecretFragments returns the numbers, counted from 1, of the lines of a properties file
+// Fragments returns the numbers, counted from 1, of the lines of a properties file
 // that may be part of a secret although Java parses them as properties of their own.
 // Neither the key nor the value of such a line may be printed.
 //
 // A fragment results when a multi-line secret, such as a JAAS configuration or a PEM key,
 // lacks a trailing backslash. It extends to the next blank line or plausible property.
 // A key that includes its quoted secret because the separator is missing is a fragment too.
-func SecretFragments(file []byte) map[int]bool {
+func Fragments(file []byte) map[int]bool {
 	fragments := map[int]bool{}
 	afterSecret := false // the previous property is a secret or a fragment of one
 	for i, line := range java.Lines(file) {

@@ -1,18 +1,16 @@
-package config_test
+package secret_test
 
 import (
 	"maps"
 	"slices"
-	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate/internal/secret"
 )
 
-// TestSecretFragments checks which lines are recognized as parts of a secret that a syntax
+// TestFragments checks which lines are recognized as parts of a secret that a syntax
 // error separated from its key.
-func TestSecretFragments(t *testing.T) {
+func TestFragments(t *testing.T) {
 	const jaas = "sasl.jaas.config=Module required"
 	tests := []struct {
 		name string
@@ -72,31 +70,9 @@ func TestSecretFragments(t *testing.T) {
 
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			got := slices.Sorted(maps.Keys(config.SecretFragments([]byte(test.text))))
+			got := slices.Sorted(maps.Keys(secret.Fragments([]byte(test.text))))
 			if !slices.Equal(got, test.want) {
-				t.Errorf("SecretFragments(%q) = %v, want %v", test.text, got, test.want)
-			}
-		})
-	}
-}
-
-func TestProblemsDoNotQuoteSecrets(t *testing.T) {
-	const secret = "Zq7"
-	tests := []struct{ name, text string }{
-		{name: "stray backslash", text: "num.io.threads=3\\\nssl.key.password=" + secret + "example\n"},
-		{name: "malformed escape", text: "ssl.key.password=a\\u" + secret + "example\n"},
-	}
-
-	for _, test := range tests {
-		t.Run(test.name, func(t *testing.T) {
-			verdict := config.Check([]byte(test.text), config.Options{Release: release.V4_3})
-			if verdict.Refusal == nil {
-				t.Errorf("Check(%q) accepted the file, want a refusal", test.text)
-			}
-			for _, problem := range verdict.Problems {
-				if strings.Contains(problem.Message+problem.Hint, secret) {
-					t.Errorf("Check(%q) quotes the secret: %s (%s)", test.text, problem.Message, problem.Hint)
-				}
+				t.Errorf("Fragments(%q) = %v, want %v", test.text, got, test.want)
 			}
 		})
 	}

@@ -1,4 +1,4 @@
-package config
+package filekind
 
 import (
 	"slices"
@@ -9,14 +9,24 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
+// This file tells the properties files of Kafka nodes from those of other programs.
+
+const (
+	zookeeperKey = "zookeeper.connect"
+	listenersKey = "listeners"
+	logDirsKey   = "log.dirs"
+)
+
 var (
 	// kraftKeys are keys that no program other than a Kafka node has.
-	kraftKeys = []string{rolesKey, votersKey, bootstrapKey, controllerNamesKey}
+	kraftKeys = []string{
+		"process.roles", "controller.quorum.voters", "controller.quorum.bootstrap.servers", "controller.listener.names",
+	}
 
 	// nodeKeys are typical of a Kafka node, but other programs use some of them too.
 	nodeKeys = []string{
-		"node.id", "broker.id", zookeeperKey, logDirsKey, logDirKey, listenersKey, advertisedKey, protocolMapKey,
-		interBrokerKey,
+		"node.id", "broker.id", zookeeperKey, logDirsKey, "log.dir", listenersKey, "advertised.listeners",
+		"listener.security.protocol.map", "inter.broker.listener.name",
 	}
 
 	// clientKeys show that a program connects to Kafka.

@@ -1,10 +1,10 @@
-package config_test
+package filekind_test
 
 import (
 	"strings"
 	"testing"
 
-	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/validate/filekind"
 )
 
 // TestIsNodeConfig checks that a Kafka node's configuration is distinguished
@@ -80,7 +80,7 @@ func TestIsNodeConfig(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			text := strings.ReplaceAll(test.settings, " ", "\n")
-			if got := config.IsNodeConfig([]byte(text)); got != test.want {
+			if got := filekind.IsNodeConfig([]byte(text)); got != test.want {
 				t.Errorf("IsNodeConfig(%q) = %t, want %t", text, got, test.want)
 			}
 		})
