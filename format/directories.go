@@ -1,6 +1,7 @@
 package format
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -117,13 +118,16 @@ func unreadableDirError(dir metaprops.Directory) error {
 	return conflictErrorf(hint, "cannot read log directory %s: %s", dir.Path, dir.Err)
 }
 
+// ErrAlreadyFormatted means that a log directory is formatted, and [Request.IgnoreFormatted] is false.
+var ErrAlreadyFormatted = errors.New("already formatted")
+
 // alreadyFormattedError returns the conflict for a formatted directory without
 // --ignore-formatted.
 func alreadyFormattedError(dir string) error {
 	hint := fmt.Sprintf("run 'kraftctl info %s' to see the directory's cluster ID and node ID, or use the "+
 		"ensure command to format only unformatted directories", text.ShellQuote(dir))
-	return conflictErrorf(hint, "Log directory %s is already formatted. "+
-		"Use --ignore-formatted to ignore this directory and format the others.", dir)
+	return conflictErrorf(hint, "Log directory %s is %w. "+
+		"Use --ignore-formatted to ignore this directory and format the others.", dir, ErrAlreadyFormatted)
 }
 
 // checkPaths rejects paths that Kafka's tool would format but that a node cannot start on.

@@ -43,10 +43,14 @@ type Plan struct {
 
 // NewPlan validates req and plans the formatting without writing anything.
 //
-// An invalid request results in a [fault.Usage] error, and a request that contradicts the
-// data on disk in a [fault.Conflict] error. The plan is never nil: after an error, it holds
-// the decisions made so far and must not be applied.
+// It fails if the request is invalid or contradicts the data on disk. If a directory is already
+// formatted, the error matches [ErrAlreadyFormatted]. The plan is never nil: after an error, it
+// holds the decisions made so far and must not be applied.
 func NewPlan(req Request) (*Plan, error) {
+	if err := req.checkRequiredFields(); err != nil {
+		return &Plan{Request: req}, err
+	}
+
 	plan := newEmptyPlan(req)
 	err := plan.build()
 	return plan, err

@@ -1,6 +1,7 @@
 package format
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -14,7 +15,8 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
-// Request holds the arguments of `kafka-storage format`.
+// Request holds the arguments of `kafka-storage format`. Release, Node, ClusterID, Now and Rand
+// are required. Node must come from a configuration that [config.Check] has accepted.
 type Request struct {
 	Release         release.Release // the Kafka version to imitate
 	Node            *config.Node    // the log directories are read from Node.Disk
@@ -47,6 +49,22 @@ type Request struct {
 
 	Now  time.Time // the timestamp written to snapshots and meta.properties
 	Rand io.Reader // the source of directory IDs and SCRAM salts
+}
+
+// checkRequiredFields returns an error if the caller has omitted a field that has no default.
+func (r *Request) checkRequiredFields() error {
+	switch {
+	case r.Node == nil:
+		return errors.New("the request has no Node")
+	case r.Rand == nil:
+		return errors.New("the request has no Rand; use crypto/rand.Reader")
+	case r.Exact:
+		return nil // Kafka's tool decides about the IDs
+	case r.Node.NodeID < 0:
+		return errors.New("the configuration has no valid node.id")
+	default:
+		return RequireClusterID(r.ClusterID)
+	}
 }
 
 // relevantKeys lists the configuration keys that affect formatting.

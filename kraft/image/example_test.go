@@ -11,7 +11,8 @@ import (
 
 // This example loads the state of a cluster from the log directory of a node.
 func Example() {
-	metadataLog, err := metalog.OpenLog(os.DirFS("../metalog/testdata/node1"), metalog.PartitionDir, "node 1")
+	const dir = "../metalog/testdata/node1/" + metalog.PartitionDir
+	metadataLog, err := metalog.OpenLog(os.DirFS("../metalog/testdata/node1"), metalog.PartitionDir, dir)
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -123,8 +123,10 @@ func (s *States) loadSequentially(b *Builder, span metalog.Span) (*Image, error)
 	return b.load(r.Records(s.Skip, nil), span.To)
 }
 
-// Load returns the state of a log before an offset; see [States.Before]. If damaged is
-// not nil, it is called for corrupt data.
+// Load returns the state of a log before the offset end, which is exclusive; see [States.Before].
+//
+// Corrupt data is not an error: it is skipped, so the state can lack any number of records. Only
+// the calls of damaged show that. Pass nil only if the log was verified, or if the loss is acceptable.
 func Load(log *metalog.Log, end int64, damaged func(*metalog.Damage)) (*Image, error) {
 	s := States{Log: log, Options: Options{Damaged: damaged}}
 	return s.Before(end)

@@ -12,7 +12,8 @@ import (
 
 // This example iterates over the records in the log directory of a node.
 func Example() {
-	metadataLog, err := metalog.OpenLog(os.DirFS("testdata/node1"), metalog.PartitionDir, "node 1")
+	const dir = "testdata/node1/" + metalog.PartitionDir
+	metadataLog, err := metalog.OpenLog(os.DirFS("testdata/node1"), metalog.PartitionDir, dir)
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -49,7 +49,8 @@ type Log struct {
 }
 
 // OpenLog lists the log in the directory dir of fsys. Messages refer to the directory as
-// displayPath.
+// displayPath. For the log directory of a node, dir is [PartitionDir]. A directory without segments
+// or snapshots is an empty log, so use [Find] if you do not know where the log is.
 func OpenLog(fsys fs.FS, dir, displayPath string) (*Log, error) {
 	entries, err := fs.ReadDir(fsys, dir)
 	if err != nil {
