@@ -85,7 +85,22 @@ const (
 
 	// NoFaultOnDisk means that no problem was found, but the node's configuration is unknown.
 	NoFaultOnDisk Outcome = "no-fault-on-disk"
+	// HasErrors is like NoFaultOnDisk, but the report has an error that may be about the node.
+	HasErrors Outcome = "has-errors"
 )
+
+// MarkNodesWithErrors sets the outcome [HasErrors]. A node that was passed without its
+// configuration must not appear to be ready if an error may be about it.
+func (r *Report) MarkNodesWithErrors() {
+	for i, n := range r.Nodes {
+		isErrorOfNode := func(f finding.Finding) bool {
+			return f.Severity == finding.Error && f.MayBeSameNode(finding.Subject{NodeID: &n.NodeID})
+		}
+		if n.Outcome == NoFaultOnDisk && slices.ContainsFunc(r.Findings, isErrorOfNode) {
+			r.Nodes[i].Outcome = HasErrors
+		}
+	}
+}
 
 // NodeOutcome is the prediction for one node.
 type NodeOutcome struct {

@@ -149,6 +149,7 @@ func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string)
 		report.Findings = append(report.Findings, upgradeFindings(logs)...)
 	}
 
+	report.MarkNodesWithErrors()
 	report.Warnings = app.Warnings()
 	err = app.Print(report, cli.Text(preflightText(app, report.Report)))
 	return cli.Verdict(err, report.OK())

@@ -23,6 +23,7 @@ var outcomeLabels = map[check.Outcome]string{
 	check.Exits:          "will fail to start",
 	check.NeverReady:     "will never become ready",
 	check.NoFaultOnDisk:  "can load its files",
+	check.HasErrors:      "has errors (see above)",
 	check.OutcomeUnknown: "unknown (see below)",
 }
 
@@ -73,28 +74,16 @@ func foldFailedElection(findings []finding.Finding) []finding.Finding {
 	return folded
 }
 
-// describeOutcome returns the label of a node's outcome. A node that was passed without its
-// configuration must not appear to be ready if an error may be about it.
-func describeOutcome(n check.NodeOutcome, findings []finding.Finding) string {
-	isErrorOfNode := func(f finding.Finding) bool {
-		return f.Severity == finding.Error && f.MayBeSameNode(finding.Subject{NodeID: &n.NodeID})
-	}
-	if n.Outcome == check.NoFaultOnDisk && slices.ContainsFunc(findings, isErrorOfNode) {
-		return "has errors (see above)"
-	}
-	return outcomeLabels[n.Outcome]
-}
-
 // outcomesText formats the outcomes of the nodes, and the result of the election.
 func outcomesText(report *check.Report, width int) string {
 	nodes := table.Table{Columns: []table.Column{
 		{Heading: "NODE"},
 		{Heading: "ROLES"},
 		{Heading: "ON KAFKA " + report.KafkaVersion.String()},
-		{Heading: "FILE", IsElastic: true},
+		{Heading: "FILE", IsElastic: true, HideOrder: 1},
 	}}
 	for _, n := range report.Nodes {
-		nodes.Add(n.NodeID, strings.Join(n.Roles, ","), describeOutcome(n, report.Findings), n.File)
+		nodes.Add(n.NodeID, strings.Join(n.Roles, ","), outcomeLabels[n.Outcome], n.File)
 	}
 
 	var b strings.Builder
