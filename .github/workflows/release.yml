@@ -73,6 +73,7 @@ jobs:
     if: github.event_name == 'release' && !github.event.release.prerelease
     runs-on: ubuntu-latest
     permissions:
+      contents: read # the name of the latest release
       packages: write
     steps:
       # The digest must not change, because the attestation refers to it.
@@ -80,5 +81,9 @@ jobs:
         env:
           GITHUB_TOKEN: ${{ github.token }}
         run: |
+          # A patch of an older version must not move the tag backward.
+          latest=$(gh release view --repo "$GITHUB_REPOSITORY" --json tagName --jq .tagName)
+          [ "$latest" = "$GITHUB_REF_NAME" ] || exit 0
+
           skopeo login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GITHUB_TOKEN"
           skopeo copy --all --preserve-digests "docker://$IMAGE:${GITHUB_REF_NAME#v}" "docker://$IMAGE:latest"
