@@ -198,7 +198,7 @@ var catalogue = []*Rule{
 
 	// Kubernetes
 	{Rule: failure("pods-never-ready"), cluster: checkPodsNeverReady},
-	{Rule: failure("voter-unreachable"), cluster: checkVoterUnreachable},
+	{Rule: failure("voter-address-has-no-controller"), cluster: checkVoterUnreachable},
 	{Rule: warning(manifest.VariableNotExpanded)},
 	{Rule: failure(manifest.VariableNotString)},
 	DataInPod,

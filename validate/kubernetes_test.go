@@ -92,7 +92,7 @@ func TestKubernetes(t *testing.T) {
 		return fmt.Sprintf("error pods-never-ready controller.quorum.voters:%d", line)
 	}
 	unreachable := func(line int) string {
-		return fmt.Sprintf("error voter-unreachable controller.quorum.voters:%d", line)
+		return fmt.Sprintf("error voter-address-has-no-controller controller.quorum.voters:%d", line)
 	}
 
 	tests := []struct {
@@ -128,7 +128,7 @@ func TestKubernetes(t *testing.T) {
 		{
 			name:  "DNS names under a Service with an address, without a probe",
 			edits: []edit{withClusterIP, noProbe},
-			want:  "warning voter-unreachable controller.quorum.voters:27",
+			want:  "warning voter-address-has-no-controller controller.quorum.voters:27",
 		},
 		{
 			name:  "DNS names under another Service",

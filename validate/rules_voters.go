@@ -123,7 +123,7 @@ func checkVoterNotAController(c *cluster, r *Rule) {
 			continue // another file may start the voter on that machine
 		}
 		if ref.src.Container.Routes[v.Host].WhyUnresolvable != "" {
-			continue // reported by voter-unreachable
+			continue // reported by voter-address-has-no-controller
 		}
 		if c.ids[v.ID] == nil && !slices.Contains(missing, v.ID) {
 			missing = append(missing, v.ID)

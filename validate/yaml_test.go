@@ -221,7 +221,7 @@ func TestComposeClusterErrors(t *testing.T) {
 		{
 			name:     "voter has an unknown host name",
 			edits:    []composeEdit{{from: "1@k1:", to: "1@kafka1:"}},
-			wantRule: "voter-unreachable",
+			wantRule: "voter-address-has-no-controller",
 		},
 		{
 			name:  "voter uses the container name",
@@ -234,7 +234,7 @@ func TestComposeClusterErrors(t *testing.T) {
 		{
 			name:     "voter is on a separate network",
 			edits:    []composeEdit{addToService("k1", "networks: [own]")},
-			wantRule: "voter-unreachable",
+			wantRule: "voter-address-has-no-controller",
 		},
 		{
 			name:  "voter is also on the default network",

@@ -12,7 +12,7 @@ import (
 )
 
 var rejectsClients = finding.Register(finding.Rule{
-	Slug:     "config-rejects-clients",
+	Slug:     "broker-rejects-default-clients",
 	Severity: finding.Warning,
 	What: "A running broker rejects Java clients that use their default settings, because of a limit in the " +
 		"broker's configuration file. For example, the broker's group.max.session.timeout.ms is lower than the " +

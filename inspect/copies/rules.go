@@ -15,7 +15,7 @@ var (
 	})
 
 	Damaged = finding.Register(finding.Rule{
-		Slug:     "metadata-log-corrupt",
+		Slug:     "metadata-log-unreadable",
 		Severity: finding.Warning,
 		What:     "A node's metadata log is corrupt, either from the start or after some valid records.",
 		Why: "On startup, Kafka truncates the log at the first corrupt batch and ignores all later " +

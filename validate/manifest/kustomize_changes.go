@@ -32,7 +32,7 @@ var (
 	versionDependent = []string{ContainerExits, ZooKeeperGone, ClusterIDRefused, "advertised-unroutable"}
 
 	// serviceDependent are the findings that a change to a Service can fix.
-	serviceDependent = []string{"voter-unreachable", NeverReady, "KAFKA_PORT"}
+	serviceDependent = []string{"voter-address-has-no-controller", NeverReady, "KAFKA_PORT"}
 
 	// inertFields are the fields of a resource that do not influence any error.
 	inertFields = strings.Fields(`apiVersion kind metadata name resources affinity tolerations nodeSelector
@@ -59,7 +59,7 @@ func changesOfBuiltins(parsed packaging.Kustomization) []change {
 		}
 	}
 	if parsed.SetsNamespace {
-		changes = append(changes, change{affected: []string{"voter-unreachable"}})
+		changes = append(changes, change{affected: []string{"voter-address-has-no-controller"}})
 	}
 	if parsed.Renames {
 		changes = append(changes, change{affected: serviceDependent})

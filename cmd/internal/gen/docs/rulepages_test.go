@@ -51,9 +51,9 @@ var reporters = []struct {
 		commands: "`kraftctl inspect compare`, which compares the metadata logs of several nodes, " +
 			"for example after an outage",
 		rules: []string{
-			"metadata-log-corrupt", "metadata-log-empty", "metadata-log-ends-in-batch",
-			"metadata-log-epoch-unconfirmed", "metadata-log-from-backup", "metadata-log-on-replaced-disk",
-			"metadata-log-outdated",
+			"metadata-log-empty", "metadata-log-ends-in-batch", "metadata-log-epoch-unconfirmed",
+			"metadata-log-from-backup", "metadata-log-on-replaced-disk", "metadata-log-outdated",
+			"metadata-log-unreadable",
 		},
 	},
 	{
@@ -99,7 +99,9 @@ var reporters = []struct {
 	},
 	{
 		commands: "`kraftctl preflight`, when it checks whether a Kafka version can start from a log directory",
-		rules:    []string{"kraft-version-upgrade-attempted", "metadata-version-outdated", "zookeeper-broker-registered"},
+		rules: []string{
+			"kraft-version-upgrade-attempted", "metadata-version-outdated", "zookeeper-broker-registered",
+		},
 	},
 }
 
