@@ -31,11 +31,12 @@ BUILD   := $(GO) build -buildvcs=$(VCS) -ldflags '-s -w $(STAMPS)'
 
 # Every target compiles with the same settings, so that each package is compiled only once. That includes
 # the go commands that the tests run. The binary has no debug information, so none is generated.
+# The go command compiles packages in parallel, so threads within the compiler (-c) only add overhead.
 export CGO_ENABLED := 0
-export GOFLAGS     := -trimpath -gcflags=all=-dwarf=false -ldflags=-w $(shell $(GO) env GOFLAGS)
+export GOFLAGS     := -trimpath '-gcflags=all=-dwarf=false -c=1' -ldflags=-w $(shell $(GO) env GOFLAGS)
 
 # The compiler and the linker otherwise spend much of their time collecting garbage.
-build test test-root race mutate cross: export GOGC ?= 400
+build test test-root race mutate cross: export GOGC ?= 800
 
 .DEFAULT_GOAL := build
 .PHONY: help build demo test test-root test-tools test-windows race lint vuln fmt bench bench-large fuzz mutate conformance conformance-all conformance-kubernetes disasters faults protections facts docs generate cross image package clean

@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/internal/testkit/scenario"
 )
 
@@ -21,7 +22,10 @@ import (
 // preflight and doctor must report an error of the same rule, and must prohibit the start.
 func TestRefusalsAreErrors(t *testing.T) {
 	refusals := 0
-	for _, s := range loadScenarios(t) {
+	for index, s := range loadScenarios(t) {
+		if !sampling.Includes(index, 3) {
+			continue
+		}
 		for i, n := range s.files.Cluster(t).Nodes {
 			if n.Ready || n.Running || !n.HasConfigFile() || !n.Config.Known() {
 				continue

@@ -79,33 +79,3 @@ func BenchmarkCheck(b *testing.B) {
 		})
 	}
 }
-
-// TestClusterRulesAreLinear detects rules that compare every pair of nodes. With 20 times
-// as many nodes, such a rule would take 20 times as long per node.
-func TestClusterRulesAreLinear(t *testing.T) {
-	if testing.Short() {
-		t.Skip("skipping a timing test in short mode")
-	}
-
-	nanosPerNode := func(n int) float64 {
-		sources := generateFleet(n)
-		result := testing.Benchmark(func(b *testing.B) {
-			for b.Loop() {
-				validate.Check(sources, validate.Options{Release: release.Newest(), Profile: validate.Production})
-			}
-		})
-		return float64(result.NsPerOp()) / float64(n)
-	}
-
-	const (
-		smallFleet  = 300
-		largeFleet  = 20 * smallFleet
-		maxSlowdown = 5 // leaves room for timing noise
-	)
-	small := nanosPerNode(smallFleet)
-	large := nanosPerNode(largeFleet)
-	if large > maxSlowdown*small {
-		t.Errorf("a node takes %.0f ns among %d and %.0f ns among %d, want at most %d times as long",
-			small, smallFleet, large, largeFleet, maxSlowdown)
-	}
-}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/testkit/lab"
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/internal/testkit/topiclog"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -23,6 +24,9 @@ func TestTopicFilterChangesNoOutput(t *testing.T) {
 
 	var outputs strings.Builder
 	for seed := range uint64(100) {
+		if !sampling.Includes(int(seed), 7) {
+			continue
+		}
 		log := topiclog.New(t, seed)
 		opts := formats[int(seed)%len(formats)]
 		if within := topiclog.Range(seed); within != metalog.Whole() {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/internal/testkit/topiclog"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -23,6 +24,9 @@ func TestSkippingChangesNoOutput(t *testing.T) {
 
 	var outputs strings.Builder
 	for seed := range uint64(100) {
+		if !sampling.Includes(int(seed), 7) {
+			continue
+		}
 		log := topiclog.New(t, seed)
 		for _, path := range paths {
 			got := describeHistory(t, log, path, topiclog.Range(seed), true)

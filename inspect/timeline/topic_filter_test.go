@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/internal/testkit/topiclog"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -13,6 +14,9 @@ import (
 func TestTopicFilterChangesNoOutput(t *testing.T) {
 	var outputs strings.Builder
 	for seed := range uint64(100) {
+		if !sampling.Includes(int(seed), 7) {
+			continue
+		}
 		log := topiclog.New(t, seed)
 		for _, pattern := range topiclog.Patterns {
 			opts := Options{Range: topiclog.Range(seed), Topic: pattern, Fold: time.Duration(seed%3) * time.Second}

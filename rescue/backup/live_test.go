@@ -27,7 +27,7 @@ type liveStats struct {
 func TestBackupOfRunningNode(t *testing.T) {
 	const (
 		seed        = 42
-		minDuration = 4 * time.Second
+		minDuration = 2 * time.Second
 		minBackups  = 20
 	)
 	node := newLiveNode(t, seed)

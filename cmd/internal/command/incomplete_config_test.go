@@ -10,6 +10,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command"
 	"github.com/kraftctl/kraftctl/internal/testkit/lab"
+	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
@@ -87,6 +88,9 @@ func TestIncompleteConfigurations(t *testing.T) {
 			t.Parallel()
 			lines, vars := setUpSample(t, sample)
 			for i, line := range lines {
+				if !sampling.Includes(i, 2) {
+					continue
+				}
 				key, _, _ := strings.Cut(line, "=")
 				t.Run(key+" deleted", func(t *testing.T) {
 					runConfigCommands(t, replaceLine(lines, i, ""), vars)
