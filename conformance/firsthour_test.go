@@ -70,10 +70,12 @@ func TestFirstHour(t *testing.T) {
 	stop := blockOf("Stop the nodes")
 	shell(stop).mustSucceed(t, stop)
 
-	// backup --stopped fails while Kafka holds its lock.
+	// backup --stopped fails while Kafka holds its lock. A combined node releases the lock before
+	// its controller closes its port, so also wait until the process has closed its output.
 	const awaitExit = `for node in 1 2 3; do
 		tries=0
-		until kraftctl backup -c demo/kafka-$node.properties --stopped --dry-run; do
+		until kraftctl backup -c demo/kafka-$node.properties --stopped --dry-run &&
+			! lsof -t demo/kafka-$node/logs/server.log; do
 			[ $((tries += 1)) -lt 60 ] || exit 1
 			sleep 1
 		done
