@@ -350,9 +350,12 @@ var volatileTopicFields = []string{
 func mustHaveSameMetadata(t *testing.T, exported, recreated *node) {
 	t.Helper()
 	var aclChanges []stateChange
+	var topicChanges []stateChange
 	aliceRemoved := false
 	for _, c := range diffState(t, exported.dir, exported.logDir, recreated.logDir) {
 		switch {
+		case c.section() == "topics" || strings.HasPrefix(c.Path, "/configs/topic/"):
+			topicChanges = append(topicChanges, c)
 		case c.section() == "acls":
 			aclChanges = append(aclChanges, c)
 		case c.Operation == "removed" && strings.HasPrefix(c.Path, "/users/alice/"):
@@ -366,20 +369,48 @@ func mustHaveSameMetadata(t *testing.T, exported, recreated *node) {
 	if !aliceRemoved {
 		t.Error("inspect diff does not list the SCRAM credential of alice as removed")
 	}
+	mustRecreateTopics(t, topicChanges)
 	mustRecreateACLs(t, aclChanges)
 }
 
-// differsBetweenAnyClusters reports whether c concerns only registrations, the quorum,
-// generated IDs or leadership.
+// differsBetweenAnyClusters reports whether c concerns only registrations, the quorum or
+// generated IDs.
 func (c stateChange) differsBetweenAnyClusters() bool {
-	switch c.section() {
-	case "brokers", "controllers", "voters", "quorum", "producerIds", "provenance":
-		return true
-	case "topics":
-		isNewID := c.Operation == "changed" && strings.HasSuffix(c.Path, "/id")
-		return isNewID || c.changesOnly(volatileTopicFields)
+	sections := []string{"brokers", "controllers", "voters", "quorum", "producerIds", "provenance"}
+	return slices.Contains(sections, c.section())
+}
+
+// mustRecreateTopics checks that the changes of topics and their configurations cancel each other
+// out. A recreated topic has a new ID, so each of its parts appears as one removal and one addition.
+func mustRecreateTopics(t *testing.T, changes []stateChange) {
+	t.Helper()
+	balances := map[string]int{} // additions minus removals, by path and content
+	for _, c := range changes {
+		if c.section() == "topics" && strings.HasSuffix(c.Path, "/id") {
+			continue
+		}
+
+		stable := stateChange{Operation: c.Operation}
+		for _, field := range c.Fields {
+			if !slices.Contains(volatileTopicFields, field.Name) {
+				stable.Fields = append(stable.Fields, field)
+			}
+		}
+		if key := c.Path + " " + stable.content(); c.Operation == "removed" {
+			balances[key]--
+		} else {
+			balances[key]++
+		}
 	}
-	return false
+
+	if len(balances) == 0 {
+		t.Error("inspect diff lists no topic, although every topic has a new ID")
+	}
+	for key, balance := range balances {
+		if balance != 0 {
+			t.Errorf("the new cluster differs: %s has a balance of %+d, want 0", key, balance)
+		}
+	}
 }
 
 // mustRecreateACLs checks that the ACL changes cancel each other out. A recreated ACL has a
