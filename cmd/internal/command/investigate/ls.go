@@ -77,8 +77,8 @@ func runLs(app *cli.App, paths []string, allTypes bool) error {
 
 	for _, f := range files {
 		if f.DamageCount > 0 {
-			app.Logf("kraftctl: warning: the counts of %s omit data that could not be read; "+
-				"for details, run 'kraftctl inspect verify'\n", f.Path)
+			app.Logf("kraftctl: warning: the counts of %s may be wrong; "+
+				"to check the file, run: kraftctl inspect verify %s\n", f.Path, text.ShellQuote(f.Path))
 		}
 	}
 	return nil
