@@ -18,10 +18,8 @@
 // topic records with the program in the client directory, which runs in a pod.
 //
 // The tests named TestStrimzi run the real Strimzi operator, and are not part of the short run.
-// They are skipped unless KRAFTCTL_STRIMZI_CLONE is the path of a clone of
-// strimzi/strimzi-kafka-operator. For the local cluster, the operator is compiled from that
-// clone, which requires JDK 21 or later. The tests install the operator and its cluster-wide
-// resources for the namespace kraftctl-test-strimzi, and do not uninstall them. To use an
-// operator that is already installed, set KRAFTCTL_STRIMZI_NAMESPACE to its namespace, which it
-// must watch. Some tests stop the operator for a while, and one cordons all Kubernetes nodes.
+// They need your own cluster, with an installed operator that supports Kafka 4.3.1. Set
+// KRAFTCTL_STRIMZI_NAMESPACE to the operator's namespace, which it must watch. Without that
+// variable, the tests are skipped. Some tests stop the operator for a while, and one cordons all
+// Kubernetes nodes. docs/how-to/strimzi.md states when they last ran.
 package kubernetes

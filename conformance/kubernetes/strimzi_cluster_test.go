@@ -5,28 +5,22 @@
 package kubernetes
 
 import (
-	"cmp"
 	"crypto/rand"
 	"fmt"
 	"os"
-	"os/exec"
 	"strings"
 	"testing"
 	"time"
 )
 
 const (
-	// cluster/strimzi.sh builds the images of these versions.
-	strimziVersion      = "1.2.0"
 	strimziKafkaVersion = "4.3.1"
 
 	operatorDeployment = "deployment/strimzi-cluster-operator"
 )
 
-var (
-	strimziClone     = os.Getenv("KRAFTCTL_STRIMZI_CLONE")
-	strimziNamespace = cmp.Or(os.Getenv("KRAFTCTL_STRIMZI_NAMESPACE"), "kraftctl-test-strimzi")
-)
+// strimziNamespace is the namespace of the installed operator, or empty if there is none.
+var strimziNamespace = os.Getenv("KRAFTCTL_STRIMZI_NAMESPACE")
 
 // pool describes a KafkaNodePool.
 type pool struct {
@@ -64,12 +58,12 @@ func startStrimzi(t *testing.T, pools ...pool) *strimziCluster {
 // claims at the end of the test. It skips the test unless the operator is available.
 func newStrimzi(t *testing.T, pools ...pool) *strimziCluster {
 	t.Helper()
-	skipIfShort(t)
-	if strimziClone == "" {
-		const reason = "set KRAFTCTL_STRIMZI_CLONE to a clone of strimzi/strimzi-kafka-operator"
+	if strimziNamespace == "" {
+		const reason = "set KRAFTCTL_STRIMZI_NAMESPACE to the namespace of an installed Strimzi operator"
 		fmt.Fprintf(os.Stderr, "!!! %s SKIPPED: nothing was checked on Strimzi; %s\n", t.Name(), reason)
 		t.Skip(reason)
 	}
+	skipIfShort(t)
 
 	brokers := 0
 	for _, p := range pools {
@@ -87,9 +81,7 @@ func newStrimzi(t *testing.T, pools ...pool) *strimziCluster {
 	}
 	c := &strimziCluster{namespace: ns, cluster: name, pools: pools}
 
-	if ns.kubectl("get", operatorDeployment).code != 0 {
-		c.installOperator(t)
-	}
+	ns.kubectl("get", operatorDeployment).mustSucceed(t)
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Log(c.kubectl("get", "kafka", c.cluster, "--output=jsonpath={.status}"))
@@ -100,26 +92,6 @@ func newStrimzi(t *testing.T, pools ...pool) *strimziCluster {
 		c.kubectl("delete", "persistentvolumeclaims", c.selector(), "--wait=false").mustSucceed(t)
 	})
 	return c
-}
-
-// installOperator installs the operator from the install folder of the clone. It stays for the
-// following tests.
-func (c *strimziCluster) installOperator(t *testing.T) {
-	t.Helper()
-	git := func(args ...string) string {
-		return run(exec.Command("git", append([]string{"-C", strimziClone}, args...)...)).mustSucceed(t)
-	}
-	const folder = strimziVersion + ":install/cluster-operator/"
-	documents := []string{"apiVersion: v1\nkind: Namespace\nmetadata: {name: " + c.name + "}"}
-	for file := range strings.FieldsSeq(git("ls-tree", "--name-only", folder)) {
-		document := git("show", folder+file)
-		documents = append(documents, strings.ReplaceAll(document, "namespace: myproject", "namespace: "+c.name))
-	}
-
-	apply := c.kubectlCommand("apply", "--server-side", "--filename=-")
-	apply.Stdin = strings.NewReader(strings.Join(documents, "\n---\n"))
-	run(apply).mustSucceed(t)
-	c.startOperator(t)
 }
 
 // stopOperator stops the operator until startOperator is called or the test ends. In the

@@ -7,7 +7,6 @@
 #   cluster.sh down            stop the cluster, and delete its state and volumes
 #   cluster.sh push NAME TAR   serve an OCI archive ("make image") under a name, such as example.com/kraftctl:1
 #   cluster.sh kafka VERSION   serve a stand-in for the image apache/kafka:VERSION
-#   cluster.sh strimzi CLONE   serve stand-ins for Strimzi's images, compiled from a clone of its repository
 #   cluster.sh run COMMAND...  run a command in the cluster's network, with kubectl and KUBECONFIG
 #
 # All files are in $KRAFTCTL_CLUSTER_DIR (default: ~/.cache/kraftctl-conformance/kubernetes).
@@ -32,8 +31,6 @@ export KUBECONFIG=$state/kubeconfig KUBECACHEDIR=$state/kubectl-cache
 
 # shellcheck source=images.sh
 source "$here/images.sh"
-# shellcheck source=strimzi.sh
-source "$here/strimzi.sh"
 
 fail() {
   echo "$*" >&2
@@ -370,7 +367,6 @@ case ${1:-} in
   check | install | up | down | run | node) "$@" ;;
   push) python3 "$here/registry.py" push "$dir/registry" "$2" "$3" ;;
   kafka) build_kafka_image "$2" ;;
-  strimzi) build_strimzi_images "$2" ;;
   *)
     sed -n '2,/^set /s/^# \?//p' "$self" >&2
     exit 2
