@@ -47,7 +47,7 @@ func (img *Image) RecordsWithoutPartitions() iter.Seq2[metadata.Record, int16] {
 }
 
 // oldestVersion returns the first version of r that has all of the fields that r uses. Among the
-// records in this file, only RegisterBrokerRecord has several versions.
+// records of [Image.RecordsWithoutPartitions], only RegisterBrokerRecord has several versions.
 func oldestVersion(r metadata.Record) int16 {
 	broker, isBroker := r.(*metadata.RegisterBrokerRecord)
 	switch {
@@ -200,4 +200,48 @@ func (img *Image) emitCredentials(emit func(metadata.Record)) {
 			ExpirationTimestamp: int64(token.Expires),
 		})
 	}
+}
+
+// The versions of PartitionRecord that added fields.
+const (
+	partitionVersionWithDirectories = 1
+	partitionVersionWithELR         = 2 // eligible leader replicas
+)
+
+// Record returns the record that recreates p in the topic with the given ID. It shares the slices of p.
+//
+// The version is the oldest that holds the state. The cluster has already written the
+// fields of that version, so its metadata.version supports them.
+func (p *Partition) Record(topic metadata.UUID) (r metadata.PartitionRecord, version int16) {
+	r = metadata.PartitionRecord{
+		TopicId:             topic,
+		PartitionId:         p.ID,
+		Replicas:            p.Replicas,
+		Isr:                 p.ISR,
+		RemovingReplicas:    p.Removing,
+		AddingReplicas:      p.Adding,
+		Leader:              p.Leader,
+		LeaderRecoveryState: p.Recovery,
+		LeaderEpoch:         p.LeaderEpoch,
+		PartitionEpoch:      p.Epoch,
+	}
+
+	// Kafka rejects a record unless it has no directories or one for each replica. It reads
+	// a record without directories as if all of them were zero.
+	hasDirectories := slices.ContainsFunc(p.Directories, func(id metadata.UUID) bool {
+		return id != metadata.UUID{}
+	})
+	if hasDirectories && len(p.Directories) == len(p.Replicas) {
+		r.Directories = p.Directories
+		version = partitionVersionWithDirectories
+	}
+	if len(p.ELR) > 0 {
+		r.EligibleLeaderReplicas = p.ELR
+		version = partitionVersionWithELR
+	}
+	if len(p.LastKnownELR) > 0 {
+		r.LastKnownElr = p.LastKnownELR
+		version = partitionVersionWithELR
+	}
+	return r, version
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"iter"
 	"math"
-	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -152,8 +151,9 @@ func (a Advance) records(state *image.Image, partitions iter.Seq[reconcile.Parti
 				margin = max(margin, 1)
 			}
 
+			// A PartitionChangeRecord cannot be used, because it only increments epochs by one.
 			var version int16
-			*record, version = partitionRecord(part.TopicID, &part.Partition)
+			*record, version = part.Record(part.TopicID)
 			record.LeaderEpoch = advanceEpoch(part.LeaderEpoch, margin)
 			record.PartitionEpoch = advanceEpoch(part.Epoch, margin)
 			keepsEpochs := record.LeaderEpoch == part.LeaderEpoch && record.PartitionEpoch == part.Epoch
@@ -171,49 +171,4 @@ func encodeProducerIDs(next int64) []byte {
 	// Broker -1 is what Kafka writes in snapshots.
 	record := &metadata.ProducerIdsRecord{BrokerId: -1, BrokerEpoch: -1, NextProducerId: next}
 	return metadata.AppendFramed(nil, record, 0)
-}
-
-// The versions of PartitionRecord that added fields.
-const (
-	partitionVersionWithDirectories = 1
-	partitionVersionWithELR         = 2 // eligible leader replicas
-)
-
-// partitionRecord returns the record that replaces the state of a partition with part.
-// A PartitionChangeRecord cannot be used, because it only increments epochs by one.
-//
-// The version is the oldest that holds the state. The cluster has already written the
-// fields of that version, so its metadata.version supports them.
-func partitionRecord(topic metadata.UUID, part *image.Partition) (r metadata.PartitionRecord, version int16) {
-	r = metadata.PartitionRecord{
-		TopicId:             topic,
-		PartitionId:         part.ID,
-		Replicas:            part.Replicas,
-		Isr:                 part.ISR,
-		RemovingReplicas:    part.Removing,
-		AddingReplicas:      part.Adding,
-		Leader:              part.Leader,
-		LeaderRecoveryState: part.Recovery,
-		LeaderEpoch:         part.LeaderEpoch,
-		PartitionEpoch:      part.Epoch,
-	}
-
-	// Kafka rejects a record unless it has no directories or one for each replica. It reads
-	// a record without directories as if all of them were zero.
-	hasDirectories := slices.ContainsFunc(part.Directories, func(id metadata.UUID) bool {
-		return id != metadata.UUID{}
-	})
-	if hasDirectories && len(part.Directories) == len(part.Replicas) {
-		r.Directories = part.Directories
-		version = partitionVersionWithDirectories
-	}
-	if len(part.ELR) > 0 {
-		r.EligibleLeaderReplicas = part.ELR
-		version = partitionVersionWithELR
-	}
-	if len(part.LastKnownELR) > 0 {
-		r.LastKnownElr = part.LastKnownELR
-		version = partitionVersionWithELR
-	}
-	return r, version
 }
