@@ -269,3 +269,23 @@ func TestUsedNodeIsNotFormattedAgain(t *testing.T) {
 		})
 	}
 }
+
+// The voters in the log replace those in the bootstrap snapshot.
+func TestVotersAddedBeforeTheFirstSnapshot(t *testing.T) {
+	voters := metadata.NewVotersRecord()
+	voters.Voters = []metadata.Voter{{VoterId: 1}, {VoterId: 2}}
+	fsys := newDirectory(
+		files{bootstrapSnapshot: bootstrapSnapshotOf(1, metadataVersion(29))},
+		batch(1, metadataVersion(29)),
+		controlBatch(2, voters),
+	)
+	for _, version := range []string{"4.3", "4.4"} {
+		report := check(t, fsys, version, withVoters(1))
+		if hasFinding(report, "bootstrap-records-ignored") {
+			t.Errorf("Kafka %s: findings = %s, want no ignored records", version, summarizeFindings(report))
+		}
+		if report.HasNoRivalVoter {
+			t.Errorf("Kafka %s: HasNoRivalVoter = true, want false for voters 1 and 2", version)
+		}
+	}
+}

@@ -18,7 +18,7 @@ import (
 // any earlier records.
 var WholeLog = metalog.Span{From: metalog.End, To: metalog.End, AsKafka: true}
 
-// An Observer receives every readable record of [Prediction.Visible] once, in order, even if
+// An Observer receives every readable record that the release reads once, in order, even if
 // recovery would remove the record or the node would fail before it. A record is valid only
 // during the call.
 type Observer interface {
@@ -131,9 +131,15 @@ func (r *replay) runOptimistically(observer Observer) error {
 	return err
 }
 
-// isVisible reports whether record is part of [Prediction.Visible].
+// isVisible reports whether the release reads record.
 func (r *replay) isVisible(record *metalog.Record) bool {
-	return !r.skipsSnapshot || !record.InSnapshot()
+	return !r.skipsSnapshot || IsReadWithoutSnapshot(record)
+}
+
+// IsReadWithoutSnapshot reports whether a release that skips the bootstrap snapshot still reads
+// record. The Raft layer always reads that snapshot's control records, which define the first voters.
+func IsReadWithoutSnapshot(record *metalog.Record) bool {
+	return !record.InSnapshot() || record.Control != nil
 }
 
 // needsExplanation reports whether an optimistic replay has shown that something is wrong with

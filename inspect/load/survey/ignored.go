@@ -33,19 +33,19 @@ func (c *surveyor) checkSnapshotOnlyRecords(visible *metalog.Log) error {
 	if loadsSnapshot {
 		return c.checkUnreplicatedRecords()
 	}
-	return c.checkIgnoredRecords(visible)
+	return c.checkIgnoredRecords()
 }
 
 // checkIgnoredRecords reports the metadata that the node lacks because the release skips the
 // bootstrap snapshot.
-func (c *surveyor) checkIgnoredRecords(visible *metalog.Log) error {
+func (c *surveyor) checkIgnoredRecords() error {
 	// Nothing is lost if an empty log is filled from the snapshot or by the active controller.
 	getsInitialRecords := initializesFromSnapshot.Contains(c.rel) || c.fetchesInitialRecords()
 	if c.logIsEmpty() && getsInitialRecords {
 		return nil
 	}
 
-	changes, err := c.ignoredMetadata(visible)
+	changes, err := c.ignoredMetadata()
 	if err != nil {
 		return err
 	}
@@ -125,17 +125,16 @@ func (c *surveyor) unreplicatedRecordsObstacle() Obstacle {
 
 // ignoredMetadata returns the changes from the state that the release would load to the
 // state that the whole directory describes.
-func (c *surveyor) ignoredMetadata(visible *metalog.Log) ([]tree.Change, error) {
+func (c *surveyor) ignoredMetadata() ([]tree.Change, error) {
 	complete := image.NewBuilder(image.Options{})
 	loaded := image.NewBuilder(image.Options{})
 
-	// The release reads the control records of the bootstrap snapshot, which list the voters,
-	// even though it skips the metadata records.
-	err := errors.Join(
-		visitRecords(c.log.Records(load.WholeLog), complete.Apply),
-		visitRecords(visible.Records(load.WholeLog), loaded.Apply),
-		c.readControlRecords(c.bootstrapSnapshot, loaded.Apply),
-	)
+	err := visitRecords(c.log.Records(load.WholeLog), func(record *metalog.Record) {
+		complete.Apply(record)
+		if load.IsReadWithoutSnapshot(record) {
+			loaded.Apply(record)
+		}
+	})
 
 	// Add the initial records that the release would write to an empty log.
 	switch c.result.Reads.Bootstrap {

@@ -5,9 +5,7 @@ package survey
 import (
 	"errors"
 	"iter"
-	"slices"
 
-	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -28,14 +26,7 @@ func (c *surveyor) checkMetadataLog() error {
 	}
 	c.bootstrapSnapshotRecords = count
 
-	// A release that skips the metadata records of the bootstrap snapshot still sees its
-	// control records, which define the voters.
 	visible := c.prediction.Visible
-	if !slices.ContainsFunc(visible.Snapshots, load.IsBootstrapSnapshot) {
-		if err := c.readControlRecords(c.bootstrapSnapshot, c.loaded.Record); err != nil {
-			return err
-		}
-	}
 	c.result.Reads = summarizeReads(visible, c.loaded)
 	c.addObstacles(c.loaded.obstacles...)
 
@@ -81,15 +72,6 @@ func (c *surveyor) readFile(name metalog.Name, visit func(*metalog.Record)) erro
 	}
 	err = visitRecords(file.Records(0), visit)
 	return errors.Join(err, file.Close())
-}
-
-// readControlRecords is like readFile, but visits only control records.
-func (c *surveyor) readControlRecords(name metalog.Name, visit func(*metalog.Record)) error {
-	return c.readFile(name, func(r *metalog.Record) {
-		if r.Control != nil {
-			visit(r)
-		}
-	})
 }
 
 // visitRecords calls visit for each readable record. It skips damage, which checkDamage
