@@ -214,7 +214,13 @@ func (d *nodeDisks) readDirectories(version release.Release, needs Needs) *Node 
 	})
 
 	node := NodeOfDirectories(dirs, version, needs.Overrides)
-	node.Running = slices.ContainsFunc(d.dirs, func(dir source.Dir) bool { return dir.IsLocal && isLocked(dir.Path) })
+	node.Running = slices.ContainsFunc(d.dirs, func(dir source.Dir) bool {
+		if !dir.IsLocal {
+			return false
+		}
+		isInUse, _ := source.IsInUse(fsx.OS{}, dir.Path) // a node counts as running only with evidence
+		return isInUse
+	})
 	return node
 }
 

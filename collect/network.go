@@ -13,6 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/remote"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // NodeNetwork describes how a stopped node's addresses behave on this machine.
@@ -56,7 +57,7 @@ const (
 // whether it can open the given listeners.
 func probeNetwork(settings *config.Node, listeners []config.Endpoint) Fact[*NodeNetwork] {
 	network := &NodeNetwork{UnresolvedVoters: findUnresolvedVoters(settings)}
-	if isLocked(settings.MetadataLogDir) {
+	if isRunning, _ := source.IsInUse(fsx.OS{}, settings.MetadataLogDir); isRunning {
 		return Observe(network) // the node itself holds its ports
 	}
 
@@ -83,16 +84,6 @@ func (c *Cluster) probeAddedListeners() {
 			}
 		}
 	}
-}
-
-// isLocked reports whether a Kafka process holds the lock on a log directory.
-func isLocked(dir string) bool {
-	lock, err := fsx.OS{}.LockNode(dir)
-	if err == nil {
-		_ = lock.Close() // nothing was written
-	}
-	_, isHeld := errors.AsType[*fsx.HeldError](err)
-	return isHeld
 }
 
 // probeBind tests an address without taking its port, because the node may be starting.

@@ -21,7 +21,7 @@ import (
 func (o *Opener) jvmFinder(authority fsx.Authority) func(*config.Node) config.JVM {
 	return func(node *config.Node) config.JVM {
 		fromEnvironment := o.jvmFromEnvironment(authority)
-		if process := FindProcess(node.File, node.MetadataLogDir); process != nil {
+		if process := findProcessOf(node.File, node.MetadataLogDir); process != nil {
 			jvm := jvmOfProcess(process, authority)
 			if namesLoginFile(jvm) || !namesLoginFile(fromEnvironment) {
 				return jvm

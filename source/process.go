@@ -27,6 +27,8 @@ type Process struct {
 	Overrides  []config.Property
 	Env        map[string]string // contains secrets
 
+	pid              int
+	procDir          string            // for example /proc/123
 	workingDir       string            // empty if it is unknown
 	systemProperties map[string]string // contains secrets
 
@@ -59,14 +61,8 @@ func findProcessesIn(procDir string) []*Process {
 	return processes
 }
 
-// HasProcess reports whether a Kafka process uses a configuration file and may write to
-// dir. Unlike the lock in the directory, this also detects a node that is still starting.
-func HasProcess(configFile, dir string) bool {
-	return FindProcess(configFile, dir) != nil
-}
-
-// FindProcess returns the process that [HasProcess] detects, or nil.
-func FindProcess(configFile, dir string) *Process {
+// findProcessOf returns a Kafka process that uses a configuration file and may write to dir, or nil.
+func findProcessOf(configFile, dir string) *Process {
 	info, err := os.Stat(dir)
 	if err != nil {
 		return nil
@@ -126,11 +122,14 @@ func readProcess(procDir string, args []string) *Process {
 
 	// The JVM puts the options in these variables before those on its command line.
 	implicitOptions := strings.Fields(env["JAVA_TOOL_OPTIONS"] + " " + env["JDK_JAVA_OPTIONS"])
+	pid, _ := strconv.Atoi(filepath.Base(procDir)) // Linux names the directory after the ID
 	return &Process{
 		User:             user,
 		ConfigFile:       resolvePath(workingDir, kafkaArgs[0]),
 		Overrides:        parseOverrides(kafkaArgs[1:]),
 		Env:              env,
+		pid:              pid,
+		procDir:          procDir,
 		workingDir:       workingDir,
 		systemProperties: parseSystemProperties(slices.Concat(implicitOptions, jvmArgs)),
 		LogFile:          findProcessLog(procDir, workingDir, jvmArgs),

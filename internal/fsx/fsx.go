@@ -108,7 +108,7 @@ func (e *LockedError) Error() string {
 // As classifies the error as a conflict; see [fault.As].
 func (e *LockedError) As(target any) bool { return fault.As(target, fault.Conflict, e, "") }
 
-// HeldError reports that a running Kafka node has locked a log directory.
+// HeldError reports that a running Kafka node is using a log directory.
 type HeldError struct {
 	Path string
 	PID  int // the node's process ID, or 0 if it is unknown

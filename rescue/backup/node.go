@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/kraftctl/kraftctl/collect"
@@ -15,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // This file reads the facts about the disks of a node on this machine.
@@ -40,8 +40,7 @@ func (r *Request) LogDirectories() []string {
 // ReadNode reads the facts about the disks of a node, which may be running, and returns the node
 // as the source of a backup.
 func ReadNode(request Request) (*Source, error) {
-	isRunning := func() (bool, error) { return IsRunning(request.Disk, request.LogDirectories()) }
-	wasRunning, err := isRunning()
+	wasRunning, err := request.isRunning()
 	if err != nil {
 		return nil, err
 	}
@@ -66,7 +65,7 @@ func ReadNode(request Request) (*Source, error) {
 		Dir:         metalog.PartitionDir,
 		DisplayRoot: logDir,
 		Facts:       &collect.Collection{Time: request.Time.UTC(), Version: request.Version, Node: node},
-		isRunning:   isRunning,
+		isRunning:   request.isRunning,
 	}, nil
 }
 
@@ -201,29 +200,14 @@ func checkFormatted(dir *collect.Directory) error {
 	return nil
 }
 
-// IsRunning reports whether another process holds the lock of one of the log directories.
-// It tries each lock and releases it at once, because Kafka fails to start without it.
-func IsRunning(disk fsx.FS, dirs []string) (bool, error) {
-	for _, dir := range dirs {
-		lock, err := disk.LockNode(dir)
-		_, isHeld := errors.AsType[*fsx.HeldError](err)
-		isFailedDisk := errors.Is(err, syscall.EIO) || errors.Is(err, syscall.EROFS)
-
-		switch {
-		case isHeld:
-			return true, nil
-		case err == nil:
-			if err := lock.Close(); err != nil {
-				return false, err
-			}
-		case isFailedDisk:
-			// Kafka cannot use this directory either. readNode records the failure.
-		case errors.Is(err, fs.ErrPermission):
-			return false, fault.New(fault.Usage, fsx.PermissionHintFor(err),
-				"cannot read log directory %q: %w", dir, err)
-		default:
-			return false, fmt.Errorf("cannot determine whether Kafka is running: %w", err)
-		}
+// isRunning reports whether Kafka is using one of the node's log directories.
+func (r *Request) isRunning() (bool, error) {
+	isInUse, err := source.IsInUse(r.Disk, r.LogDirectories()...)
+	switch {
+	case errors.Is(err, fs.ErrPermission):
+		return false, fault.New(fault.Usage, fsx.PermissionHintFor(err), "cannot read log directory: %w", err)
+	case err != nil:
+		return false, fmt.Errorf("cannot determine whether Kafka is running: %w", err)
 	}
-	return false, nil
+	return isInUse, nil
 }

@@ -21,7 +21,6 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/rescue/recovery"
-	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
 )
 
@@ -88,8 +87,7 @@ func (a *agent) readMachine(req request, node localNode) (*recovery.Machine, err
 		return nil, err
 	}
 
-	// Kafka locks its directories only some seconds after its process has started.
-	machine.Running = machine.Running || req.MayRestart || node.file != nil && source.HasProcess(node.file.Name, dir)
+	machine.Running = machine.Running || req.MayRestart
 	machine.Arguments = node.arguments
 	return machine, nil
 }

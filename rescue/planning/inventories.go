@@ -6,6 +6,8 @@ package planning
 import (
 	"cmp"
 	"context"
+	"errors"
+	"io/fs"
 	"path/filepath"
 	"slices"
 
@@ -80,8 +82,8 @@ func (c configuredDirs) readInventories(
 			continue
 		}
 
-		isRunning, err := isNodeRunning(path)
-		if err != nil {
+		isRunning, err := source.IsInUse(fsx.OS{}, path)
+		if err != nil && !errors.Is(err, fs.ErrPermission) { // see lockNode
 			return nil, err
 		}
 		dir := c.readBrokerDirectory(path, isRunning)
@@ -100,15 +102,6 @@ func (c configuredDirs) readInventories(
 func hasBrokerData(dir *collect.Directory) bool {
 	hasReplicas := dir.Contents.Known() && dir.Contents.Value.Replicas.Len() > 0
 	return hasReplicas && dir.Meta.Value.NodeID != nil
-}
-
-// isNodeRunning reports whether a Kafka process has locked the log directory.
-func isNodeRunning(dir string) (bool, error) {
-	lock, holder, err := lockNode(dir)
-	if err != nil {
-		return false, err
-	}
-	return holder != "", lock.Close()
 }
 
 // compareBrokerIDs orders inventories by broker ID.

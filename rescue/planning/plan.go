@@ -10,7 +10,6 @@ import (
 	"io/fs"
 	"path/filepath"
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/kraftctl/kraftctl/collect"
@@ -215,11 +214,11 @@ func (locks nodeLocks) release() {
 	}
 }
 
-// lockNode tries to take Kafka's lock on a log directory. If a running node has the lock,
+// lockNode tries to take Kafka's lock on a log directory. If a node is using the directory,
 // holder is a phrase such as "by process 123". Unless err is set, the caller must close
 // lock, which has no effect if the lock was not acquired.
 func lockNode(dir string) (lock io.Closer, holder string, err error) {
-	lock, err = fsx.OS{}.LockNode(dir)
+	lock, err = source.LockUnused(fsx.OS{}, dir)
 	if held, isHeld := errors.AsType[*fsx.HeldError](err); isHeld {
 		holder = "by a running node"
 		if held.PID > 0 {
@@ -228,9 +227,8 @@ func lockNode(dir string) (lock io.Closer, holder string, err error) {
 		return io.NopCloser(nil), holder, nil
 	}
 
-	// The lock cannot be tested without write permission, and no node can run on a
-	// read-only file system.
-	if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) {
+	// A plan only reads the directory. 'recover apply' tests the lock again before it changes a node.
+	if errors.Is(err, fs.ErrPermission) {
 		return io.NopCloser(nil), "", nil
 	}
 	return lock, "", err

@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
 	"github.com/kraftctl/kraftctl/metaprops"
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // Machine is what the disks of a node show about its progress in a recovery, whose goal is
@@ -59,7 +60,7 @@ const (
 // ReadMachine examines the directories of a node. It returns an error if they belong to
 // another node or cluster.
 func (p *Plan) ReadMachine(node *config.Node, fsys fsx.FS) (*Machine, error) {
-	isRunning, err := isAnyLocked(fsys, node.Directories())
+	isRunning, err := source.IsInUse(fsys, node.Directories()...)
 	if err != nil {
 		return nil, stage.WrapError("look at", err)
 	}
@@ -104,24 +105,6 @@ func (m *Machine) metadataDirectory() metaprops.Directory {
 		return dir.Path == m.Node.MetadataLogDir
 	})
 	return dir
-}
-
-// isAnyLocked reports whether another process holds the lock of any of the log
-// directories.
-func isAnyLocked(fsys fsx.FS, dirs []string) (bool, error) {
-	for _, dir := range dirs {
-		lock, err := fsys.LockNode(dir)
-		_, isHeld := errors.AsType[*fsx.HeldError](err)
-		switch {
-		case isHeld:
-			return true, nil
-		case err == nil:
-			_ = lock.Close() // the lock was taken only to test whether it is free
-		case !errors.Is(err, fs.ErrNotExist):
-			return false, err
-		}
-	}
-	return false, nil
 }
 
 // readMetadataLog sets the fields of machine that describe its metadata log.

@@ -12,7 +12,6 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
-	"github.com/kraftctl/kraftctl/rescue/backup"
 	"github.com/kraftctl/kraftctl/source"
 )
 
@@ -114,7 +113,7 @@ func markIfRunning(app *cli.App, c *copies.Copy, path string, target source.Targ
 		// that has just been read from its host is recent enough.
 		c.Backup = false
 	case target.IsLocal():
-		if isRunning, err := backup.IsRunning(fsx.OS{}, []string{c.Name}); err == nil && isRunning {
+		if isRunning, err := source.IsInUse(fsx.OS{}, c.Name); err == nil && isRunning {
 			c.InUse = collect.InUseByNode
 		}
 	}
