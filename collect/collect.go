@@ -19,7 +19,10 @@ import (
 type Needs struct {
 	Kinds   Kinds
 	Version Fact[release.Release]
-	Now     func() time.Time // if it is nil, [Cluster.Time] is zero
+	// IsVersionTarget is true if the nodes will run exactly Version, even if their registrations
+	// show that they have run a version that is newer than kraftctl.
+	IsVersionTarget bool
+	Now             func() time.Time // if it is nil, [Cluster.Time] is zero
 
 	// Opener reaches running clusters. If it is nil, no server is queried. With [RunningKinds],
 	// every node and address is queried, until the opener's deadline. Otherwise, only the

@@ -121,6 +121,7 @@ func readMetadataLog(node *Node, log *metalog.Log, needs *Needs) (*MetadataLog, 
 	}
 	options := survey.Options{
 		Release:             node.Settings().Release,
+		IsTarget:            needs.IsVersionTarget,
 		Config:              settings,
 		VerifyOnlyIfDamaged: !needs.VerifyAllSegments,
 		LogFilesOnly:        true,

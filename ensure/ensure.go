@@ -29,6 +29,13 @@ type Request struct {
 	Owner  string // the owner of new files, as USER[:GROUP]; empty to keep the default owner
 	DryRun bool
 
+	// InputErrors are the faults of inputs that only formatting needs. [Run] returns the first if
+	// a directory has to be formatted, and otherwise reports them as warnings.
+	InputErrors []error
+	// ScramError is such a fault in the source of Format.Scram. Strict does not apply to its
+	// warning, because a file with passwords is often deleted after the first start.
+	ScramError error
+
 	// IsClusterIDKnown means that Format.ClusterID is certainly that of an existing cluster, so
 	// [CheckNewClusterID] does not apply.
 	IsClusterIDKnown bool

@@ -4,6 +4,7 @@
 package ensure
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -40,7 +41,19 @@ func (r *Request) planIfNeeded(ctx context.Context, cluster *collect.Cluster) (p
 
 	// A directory of another cluster or node is reported by the checks, not by the planner.
 	if needsFormatting && !start.HasForeignDirectory(cluster) {
+		if err := cmp.Or(cmp.Or(r.InputErrors...), r.ScramError); err != nil {
+			return plannedFormatting{}, err
+		}
 		return r.planFormatting(ctx, cluster)
+	}
+
+	// Nothing will be formatted, so the inputs of formatting must not keep the node from starting.
+	const consequence = ". This will become an error when a log directory has to be formatted"
+	for _, err := range r.InputErrors {
+		r.Env.Notes.Warn(err.Error() + consequence)
+	}
+	if r.ScramError != nil {
+		r.Env.Notes.Advise(r.ScramError.Error() + consequence)
 	}
 	if !r.usesAuto() {
 		return plannedFormatting{}, nil
@@ -50,9 +63,8 @@ func (r *Request) planIfNeeded(ctx context.Context, cluster *collect.Cluster) (p
 		cluster.Intent.ClusterID = stored.ClusterID()
 	}
 
-	// Nothing will be formatted, so a misuse of "auto" must not keep the node from starting.
 	if err := r.checkAutoFlags(stored.Settings(), r.Format.NoInitialControllers); err != nil {
-		r.Env.Notes.Warn(err.Error() + ". This will become an error when a log directory has to be formatted")
+		r.Env.Notes.Warn(err.Error() + consequence)
 	}
 	return plannedFormatting{}, nil
 }
@@ -143,6 +155,9 @@ func (r *Request) formattingVersion(stored *collect.Node) (release.Release, erro
 	if err != nil {
 		return 0, err
 	}
+	if detected.Release.IsFuture() && !r.Node.input.Detected.Release.IsFuture() {
+		note = kafkaversion.FutureNote(detected.Release) // only the log has revealed the version
+	}
 	if note != "" {
 		r.Env.Notes.Note(note)
 	}
@@ -153,8 +168,11 @@ func (r *Request) formattingVersion(stored *collect.Node) (release.Release, erro
 // is a guess or does not support the log's metadata.version. Otherwise, it returns in.Detected.
 func (in *Input) correctVersionFromLog(stored *collect.Node) kafkaversion.Result {
 	detected := in.Detected
-	if !stored.MetadataLog.Known() {
+	if !stored.MetadataLog.Known() || detected.Release.IsFuture() {
 		return detected
+	}
+	if detected.Guess != "" && in.Version.Value.IsFuture() {
+		return kafkaversion.Result{Release: in.Version.Value, From: "the node's registration"}
 	}
 	level := stored.MetadataLog.Value.State.Features[release.MetadataVersionFeature]
 	if level <= 0 {

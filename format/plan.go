@@ -58,6 +58,9 @@ func NewPlan(req Request) (*Plan, error) {
 
 // newEmptyPlan returns a plan that holds only req, with its own copy of req.Node.
 func newEmptyPlan(req Request) *Plan {
+	// A future version can read the files of the newest known one, as it does after an upgrade.
+	req.Release = req.Release.Known()
+
 	node := *req.Node
 	if !req.Exact {
 		// If the metadata log directory is also listed in log.dirs, use the same spelling

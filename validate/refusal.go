@@ -65,6 +65,13 @@ func (n *node) reportRefusals() {
 			downgradeRefusal(f)
 		}
 	}
+
+	for _, problem := range n.verdict.Uncertain {
+		KafkaRejects.at(n, problem.Key, "%s", problem.Headline).warn().
+			because("The node will fail to start unless Kafka "+n.Release.String()+" supports the value.").
+			advise("Look up the value in the documentation of Kafka %s.", n.Release).
+			evidence("for Kafka %s: %s", n.Release.Known(), problem.Hint)
+	}
 }
 
 // explainRefusal adds the context that Kafka's message lacks to f.

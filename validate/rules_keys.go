@@ -61,6 +61,12 @@ func checkUnknownKey(n *node, r *Rule) {
 			continue
 		}
 
+		if n.Release.IsFuture() {
+			r.at(n, key, "%s is not a key of Kafka %s, but resembles %s", key, n.Release.Known(), similar).
+				because("The key is either new or misspelled. Kafka ignores a misspelled key.").
+				advise("Look up %s in the documentation of Kafka %s.", key, n.Release)
+			continue
+		}
 		if n.IsSet(similar) {
 			r.at(n, key, "unknown key %s is ignored by Kafka %s", key, n.Release).
 				because(fmt.Sprintf("The similar key %s is already set, so renaming this key could "+
@@ -105,6 +111,11 @@ func checkForeignKey(n *node, r *Rule) {
 			evidence("keys: %s", text.JoinFirstTen(shownNames))
 	}
 	f.Key = firstName
+	if n.Release.IsFuture() {
+		f.Message += " as of Kafka " + n.Release.Known().String()
+		f.because("Kafka "+n.Release.String()+" may have keys that kraftctl does not recognize.").
+			advise("Before you remove a key, look it up in the documentation of Kafka %s.", n.Release)
+	}
 
 	const backslashAdvice = "If a " + release.Redacted + " line continues a multi-line secret, add the missing " +
 		"trailing backslash to the previous line. The text is hidden because it may be part of a secret."

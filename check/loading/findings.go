@@ -50,6 +50,9 @@ func summarize(r *survey.Result, o survey.Obstacle, file string) string {
 func Describe(r *survey.Result, o survey.Obstacle) finding.Finding {
 	f := describeKind(r, o)
 	f.Fix = versionFix(r, o).Or(f.Fix)
+	if o.IsFromFuture() {
+		f = describeFuture(r, o)
+	}
 
 	// A damaged file has its own description of the records that are lost.
 	if records := affectedRecords(o); records != "" && o.Kind != survey.DamagedFile {

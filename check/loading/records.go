@@ -49,17 +49,34 @@ func describeLevel(r *survey.Result, o survey.Obstacle) finding.Finding {
 		o.Feature, level, r.Release, survey.FormatLevelRange(image.Range{Min: o.Lowest, Max: o.Highest}))
 
 	switch {
-	case o.Effect == survey.Note:
-		f.Message = fmt.Sprintf("metadata.version %s is newer than Kafka %s, the latest version that kraftctl supports",
-			level, r.Release)
-		f.Why = "The node's registration shows that it supports this level, but kraftctl may miss a problem."
-		f.Fix = finding.Advice("Upgrade kraftctl.")
 	case o.Kind == survey.BootstrapLevel && r.ConfigFile == "":
 		f.Why = "A controller that bootstraps a cluster will exit. Broker-only nodes and controllers that " +
 			"join an existing cluster do not use this file. Pass --config to check which applies."
 	case o.Kind == survey.FeatureLevel && o.Role == survey.ControllerRole:
 		f.Why = "A controller or combined node will exit. A broker-only node will never become ready."
 	}
+	return f
+}
+
+// describeFuture describes an obstacle for which [survey.Obstacle.IsFromFuture] is true.
+func describeFuture(r *survey.Result, o survey.Obstacle) finding.Finding {
+	var subject string
+	switch o.Kind {
+	case survey.RecordType:
+		subject = "record " + o.Type
+	case survey.RecordVersion:
+		subject = fmt.Sprintf("version %d of %s", *o.RecordVersion, o.Type)
+	case survey.QuorumVersion:
+		subject = fmt.Sprintf("version %d of quorum-state", *o.RecordVersion)
+	default:
+		subject = o.Feature + " " + survey.FormatLevel(o.Feature, *o.Level)
+	}
+
+	f := describeKind(r, o)
+	f.Message = fmt.Sprintf("%s is newer than Kafka %s, the latest version that kraftctl supports",
+		subject, release.Newest())
+	f.Why = "The node's Kafka version is newer too, but kraftctl may miss a problem."
+	f.Fix = finding.Advice("Upgrade kraftctl.")
 	return f
 }
 

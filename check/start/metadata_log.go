@@ -6,6 +6,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 var metadataLogShortened = finding.Register(finding.Rule{
@@ -65,6 +66,10 @@ func checkMetadataLogIsSupported(p *check.Pass, n *check.Node) {
 		return
 	}
 
+	if obstacle, found := sliceutil.Find(surveyed.Obstacles, survey.Obstacle.IsFromFuture); found {
+		f := loading.Describe(surveyed, obstacle)
+		p.SkipWithFix("the new features in the metadata log", f.Message, f.Fix)
+	}
 	for obstacle, f := range loading.Findings(surveyed) {
 		if obstacle.Effect == survey.Hides && !obstacle.IsCorruption() {
 			f.Severity = finding.Error

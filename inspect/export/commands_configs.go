@@ -69,7 +69,8 @@ func isReadOnlyBrokerKey(version release.Release, key string) bool {
 // supportsKey reports whether the given Kafka version supports key for this entity type.
 func (e entityType) supportsKey(version release.Release, key string) bool {
 	if e.name != brokersEntity {
-		return e.keys == nil || e.keys.Knows(version, key)
+		mayBeNew := version.IsFuture() && !e.keys.KnownToAnyRelease(key)
+		return e.keys == nil || e.keys.Knows(version, key) || mayBeNew
 	}
 
 	// A broker key that no version defines is accepted, because it may belong to a plugin.

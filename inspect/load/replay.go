@@ -80,9 +80,10 @@ func newReplay(log, visible *metalog.Log, newBuilder BuilderFactory) *replay {
 
 	r.snapshot, r.expectsHeader = r.log.SnapshotBefore(metalog.End)
 	r.builder = newBuilder(r.log, image.Options{
-		Release:       release.Newest(),
-		OnProblem:     r.handleProblem,
-		IgnoreLeaders: true,
+		Release:            release.Newest(),
+		OnProblem:          r.handleProblem,
+		IgnoreLeaders:      true,
+		TrustRegistrations: true,
 	})
 	return r
 }

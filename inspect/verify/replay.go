@@ -29,8 +29,9 @@ func (r *Report) Replay(log *metalog.Log) error {
 	// Empty lists are encoded as [], not as null.
 	result := &Replay{Log: log.Path(""), Snapshots: []CheckedSnapshot{}, Problems: []image.Problem{}}
 	state, snapshots, err := CheckSnapshots(log, image.Options{
-		Release:   release.Newest(),
-		OnProblem: func(p image.Problem) { result.Problems = append(result.Problems, p) },
+		Release:            release.Newest(),
+		TrustRegistrations: true,
+		OnProblem:          func(p image.Problem) { result.Problems = append(result.Problems, p) },
 	})
 	if err != nil {
 		return err

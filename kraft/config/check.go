@@ -54,8 +54,9 @@ type checker struct {
 	// Node holds the values that have been computed so far.
 	Node
 
-	opts     Options
-	problems []*Problem
+	opts      Options
+	problems  []*Problem
+	uncertain []*Problem // see Verdict.Uncertain
 
 	// failed contains the keys and derived values that later checks cannot rely on,
 	// because they are invalid or unknown.
@@ -160,6 +161,7 @@ func (c *checker) verdict() *Verdict {
 	verdict := &Verdict{
 		Node:       &c.Node,
 		Problems:   c.problems,
+		Uncertain:  c.uncertain,
 		Unresolved: c.unresolved,
 		Resolved:   c.resolved,
 		Lookups:    c.lookups,

@@ -83,6 +83,10 @@ type Verdict struct {
 	// Refusal is the first of Problems, or nil if Kafka accepts the file.
 	Refusal *Problem
 
+	// Uncertain lists the values that the newest known version rejects, but that a future
+	// version may have added. It is empty unless Options.Release is a future version.
+	Uncertain []*Problem
+
 	// Unresolved lists the provider references for which no value was found.
 	Unresolved []Unresolved
 

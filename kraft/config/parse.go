@@ -82,6 +82,9 @@ func (c *checker) parseKey(def *release.ConfigKey) bool {
 
 	reason, hint := c.runValidator(def, parsed)
 	if reason != "" {
+		if def.Values != "" && c.tolerateNewChoice(def.Name, parsed.text, hint) {
+			return true
+		}
 		c.failInvalid(def.Name, parsed.text, reason, hint)
 		return false
 	}
@@ -256,6 +259,9 @@ func (c *checker) checkList(def *release.ConfigKey, value string) bool {
 			continue // any item is allowed
 		}
 		if reason, hint := c.runValidator(def, parsedValue{text: item.text}); reason != "" {
+			if c.tolerateNewChoice(def.Name, item.text, hint) {
+				continue
+			}
 			problem := c.failInvalid(def.Name, item.text, reason, hint)
 			problem.Pos = c.valuePosAt(def.Name, item.offset)
 			return false

@@ -15,6 +15,10 @@ type Options struct {
 	OnProblem func(Problem)         // if not nil, called for records that contradict the state
 	Release   release.Release       // determines which feature levels are reported as unknown
 
+	// TrustRegistrations omits [UnknownFeatureLevel] for a level that no known release has, if a
+	// node has registered support for it. It applies only if Release is the newest known release.
+	TrustRegistrations bool
+
 	// IgnoreLeaders omits [LeaderNotReplica], the only problem whose detection slows a replay down.
 	IgnoreLeaders bool
 
@@ -41,6 +45,8 @@ type Builder struct {
 	snapshotTime *int64            // the timestamp in the snapshot header, or nil
 	failed       bool              // stops [States.loadOptimistically] at the first fault
 	interned     map[string]string // see [Builder.intern]
+
+	futureLevels []levelAt // see [Builder.checkLevel]
 
 	// The state of [Builder.Consume]. The caches hold the stored form of earlier records.
 	decoder        metadata.Decoder
@@ -130,6 +136,7 @@ func (b *Builder) inSnapshot() bool { return b.current.File != nil && b.current.
 // after the last record.
 func (b *Builder) Finish() {
 	b.applyPendingChanges()
+	b.reportUnregisteredLevels()
 	if b.inTransaction {
 		// Problems take their offset from the current record.
 		b.current = &metalog.Record{Offset: b.transactionStart}

@@ -92,10 +92,7 @@ func (b *Builder) replayFeatureLevel(r *metadata.FeatureLevelRecord) {
 
 	// A node of b.opts.Release would fail on an unsupported level. The level is applied
 	// anyway, because it is part of the state of the cluster.
-	if !supportsLevel(b.opts.Release, name, r.FeatureLevel) {
-		b.reportApplied(UnknownFeatureLevel, "/features/"+name, "%s level %d is not supported by Kafka %s",
-			name, r.FeatureLevel, b.opts.Release)
-	}
+	b.checkLevel(name, r.FeatureLevel)
 	if r.FeatureLevel == 0 {
 		delete(b.img.Features, name)
 		return

@@ -31,7 +31,7 @@ func (t *Type) Highest() int16 { return int16(len(t.Releases) - 1) }
 func (t *Type) HighestIn(r release.Release) (int16, bool) {
 	// Releases is sorted, so r has the versions before the first one from a later release.
 	versionCount := sort.Search(len(t.Releases), func(version int) bool { return t.Releases[version] > r })
-	isSupported := versionCount > 0 && r <= t.Until
+	isSupported := versionCount > 0 && r.Known() <= t.Until
 	return int16(versionCount - 1), isSupported
 }
 

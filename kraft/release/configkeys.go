@@ -179,6 +179,7 @@ func configKeyRows(name string) []ConfigKey {
 // It returns nil for a new release whose keys have not been generated yet. The generator
 // itself runs in that state; see docs/contributing/new-release.md.
 func ConfigKeys(r Release) []*ConfigKey {
+	r = r.Known()
 	if int(r) >= len(configKeyOrder) {
 		return nil
 	}

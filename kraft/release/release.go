@@ -16,7 +16,9 @@ import (
 // Release is a line of Apache Kafka releases, such as 3.9. Patch releases of a line use
 // the same file formats and, except for each [PatchDefect], interpret a configuration in
 // the same way. Releases are ordered: a < b means that a is older than b.
-type Release int8
+//
+// A Release can also be newer than the tables; see [Release.IsFuture].
+type Release int16
 
 // The release lines in which KRaft is ready for production.
 const (
@@ -67,7 +69,12 @@ func All() []Release {
 }
 
 // String returns the line's name, such as "3.9".
-func (r Release) String() string { return lines[r].name }
+func (r Release) String() string {
+	if r.IsFuture() {
+		return fmt.Sprintf("%d.%d", int(r/minorsPerMajor), int(r%minorsPerMajor))
+	}
+	return lines[r].name
+}
 
 // MarshalText returns the line's name.
 func (r Release) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
@@ -79,10 +86,10 @@ func (r *Release) UnmarshalText(text []byte) (err error) {
 }
 
 // Observed returns the patch release whose behavior the tables record, such as "3.9.2".
-func (r Release) Observed() string { return lines[r].observed }
+func (r Release) Observed() string { return lines[r.Known()].observed }
 
 // Commit returns the commit the observed patch release was built from, as Kafka prints it.
-func (r Release) Commit() string { return lines[r].commit }
+func (r Release) Commit() string { return lines[r.Known()].commit }
 
 // Range is a span of release lines, both ends included.
 type Range struct {
@@ -90,8 +97,9 @@ type Range struct {
 	Until Release `json:"until"`
 }
 
-// Contains reports whether r lies within the range.
-func (span Range) Contains(r Release) bool { return span.Since <= r && r <= span.Until }
+// Contains reports whether r lies within the range. A range that includes the newest line
+// also includes all future lines.
+func (span Range) Contains(r Release) bool { return span.Since <= r && r.Known() <= span.Until }
 
 // Since returns the range from r to the newest line.
 func Since(r Release) Range { return Range{Since: r, Until: Newest()} }
@@ -102,15 +110,15 @@ func Until(r Release) Range { return Range{Since: Oldest(), Until: r} }
 // never is a range that contains no release, because it ends before it starts.
 var never = Range{Since: V3_4, Until: V3_3}
 
-// UnknownError reports that Text is not the version of a known release line.
+// UnknownError reports that Text is not the version of a known or future release line.
 type UnknownError struct{ Text string }
 
 // Error lists the valid versions, and adds a hint if the text looks like a version of
 // Confluent Platform.
 func (e *UnknownError) Error() string {
-	text := fmt.Sprintf("unknown Kafka version %q: must be %s to %s, with an optional patch number (such as %s)",
-		e.Text, Oldest(), Newest(), Newest().Observed())
-	if r, err := ParseConfluent(e.Text); err == nil {
+	text := fmt.Sprintf("unknown Kafka version %q: must be %s to %d.x, with an optional patch number (such as %s)",
+		e.Text, Oldest(), lastFutureMajor(), Newest().Observed())
+	if r, err := ParseConfluent(e.Text); err == nil && !r.IsFuture() {
 		text += fmt.Sprintf("; Confluent Platform %s includes Kafka %s", e.Text, r)
 	}
 	return text
@@ -120,6 +128,8 @@ func (e *UnknownError) Error() string {
 // patch number and suffixes, as in "4.1.0-rc1", "3.9.0.redhat-00001" and "3.7.2.1".
 // Versions that end in "-ccs" or "-ce" are parsed by [ParseConfluent]. The error is an
 // [*UnknownError].
+//
+// A version after [Newest] is a future line, up to the end of the next major version.
 func Parse(text string) (Release, error) {
 	_, suffix, _ := strings.Cut(text, "-")
 	if suffix == "ccs" || suffix == "ce" {
@@ -156,6 +166,9 @@ func parse(text string, majorOffset int) (Release, error) {
 		if line.name == name {
 			return Release(i), nil
 		}
+	}
+	if future, ok := parseFuture(major-majorOffset, minorText); ok {
+		return future, nil
 	}
 	return 0, &UnknownError{Text: text}
 }

@@ -40,8 +40,11 @@ func checkParse(t *testing.T, text string, want release.Release) {
 }
 
 func TestParseErrorListsValidVersions(t *testing.T) {
-	validRange := "3.3 to " + release.Newest().String()
-	invalid := []string{"", "4", "3.2", "9.9", "4.4.x", "latest", "4..1", "7.9.1", "7.2.0-ccs", "7.9.1-ccs-test"}
+	validRange := "3.3 to 5.x"
+	invalid := []string{
+		"43", "3.10", "6.0", "4.100", "4.05", "5.-1", "5.5.0-ccs",
+		"", "4", "3.2", "9.9", "4.4.x", "latest", "4..1", "7.9.1", "7.2.0-ccs", "7.9.1-ccs-test",
+	}
 	for _, text := range invalid {
 		t.Run(text, func(t *testing.T) {
 			_, err := release.Parse(text)
@@ -59,5 +62,24 @@ func TestParseAcceptsNamesOfAllReleases(t *testing.T) {
 	for _, r := range release.All() {
 		checkParse(t, r.String(), r)
 		checkParse(t, r.Observed(), r)
+	}
+}
+
+func TestFutureReleasesUseNewestTables(t *testing.T) {
+	newest := release.Newest()
+	previous := newest
+	for _, name := range []string{release.Next().String(), "4.19", "5.0", "5.10"} {
+		r, err := release.Parse(name + ".1")
+		if err != nil || r.String() != name || r <= previous || r.Known() != newest {
+			t.Fatalf("Parse(%s.1) = %s, %v; want a future release after %s", name, r, err, previous)
+		}
+		previous = r
+
+		if got, want := len(release.ConfigKeys(r)), len(release.ConfigKeys(newest)); got != want {
+			t.Errorf("Kafka %s has %d keys, want %d", r, got, want)
+		}
+		if got, want := r.LatestStableMetadataVersion(), newest.LatestStableMetadataVersion(); got != want {
+			t.Errorf("Kafka %s has metadata.version %s, want %s", r, got.Name, want.Name)
+		}
 	}
 }

@@ -68,7 +68,7 @@ func (a *agent) readConfig(arg argument) (localNode, error) {
 		return localNode{}, err
 	}
 
-	versions := release.All()
+	versions := append(release.All(), release.Next())
 	for _, version := range versions[slices.Index(versions, a.plan.FormatRelease()):] {
 		if verdict := file.Check(version); verdict.Refusal == nil {
 			settings = verdict.Node

@@ -15,14 +15,20 @@ import (
 // the files that this version writes.
 //
 // If all such versions reject the configuration, it returns the newest, so that the caller
-// reports why. If no version supports level, it returns the zero Result.
+// reports why. A level above all known ones means [release.Next]. For any other level that
+// no version supports, it returns the zero Result.
 func ForLevel(level int16, dir string, check func(release.Release) *config.Verdict) Result {
+	from := "metadata.version in " + dir
+	if level > release.Newest().LatestMetadataVersion().Level {
+		return Result{Release: release.Next(), From: from}
+	}
+
 	var detected Result
 	for _, version := range release.All() {
 		if !supportsLevel(version, level) {
 			continue
 		}
-		detected = Result{Release: version, From: "metadata.version in " + dir}
+		detected = Result{Release: version, From: from}
 		if check(version).Refusal == nil {
 			break
 		}
@@ -42,7 +48,7 @@ func supportsLevel(version release.Release, level int16) bool {
 
 // RequireForFormatting returns an error if the Kafka version is only a guess, because a node
 // does not start on files that were written for a newer version. Otherwise, it returns a note
-// for the user, which is empty if the user specified the version.
+// for the user, which is empty if the user specified the version or if [FutureNote] applies.
 //
 // isPortable is true if the files do not depend on the version. commandLine is the user's
 // command, which the hint repeats.
@@ -54,7 +60,7 @@ func (r Result) RequireForFormatting(isPortable bool, commandLine string) (note 
 		hint := "set KAFKA_HOME, or pass the version that this node runs (see kafka-topics.sh --version): " +
 			commandLine + " --kafka-version VERSION"
 		return "", fault.New(fault.Usage, hint, "%s", r.Guess)
-	case r.From != Flag && r.From != Variable:
+	case r.From != Flag && r.From != Variable && !r.Release.IsFuture():
 		return fmt.Sprintf("detected Kafka %s (from %s)", r.Release, r.From), nil
 	}
 	return "", nil

@@ -15,6 +15,7 @@
 package kafkaversion
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -66,36 +67,43 @@ func (r Result) isSupported() bool {
 }
 
 // Find returns the version from the first source that has one. It returns a
-// [*release.UnknownError] if the flag, the variable or the setting is invalid.
+// [*release.UnknownError] if the flag, the variable or the setting is invalid. The result is
+// then that of the remaining sources, for a command that must continue.
 func (s Sources) Find() (Result, error) {
 	explicit := []struct{ value, source string }{
 		{value: s.Flag, source: Flag},
 		{value: s.getenv(Variable), source: Variable},
 		{value: s.Settings, source: s.SettingsName},
 	}
+	var invalid error
 	for _, setting := range explicit {
 		if setting.value == "" {
 			continue
 		}
 		version, err := release.Parse(setting.value)
 		if err != nil {
-			return Result{}, fmt.Errorf("%s: %w", setting.source, err)
+			invalid = cmp.Or(invalid, fmt.Errorf("%s: %w", setting.source, err))
+			continue
 		}
-		return Result{Release: version, Patch: release.PatchOf(setting.value), From: setting.source}, nil
+		return Result{Release: version, Patch: release.PatchOf(setting.value), From: setting.source}, invalid
 	}
+	return s.detect(), invalid
+}
 
+// detect returns the version from the sources that the user does not set explicitly.
+func (s Sources) detect() Result {
 	if s.Manifests.isFound() {
-		return s.Manifests, nil
+		return s.Manifests
 	}
 	if result := s.findInstallation(); result.isFound() {
-		return result, nil
+		return result
 	}
 	if s.Directory != nil {
 		if result := s.Directory(); result.isFound() {
-			return result, nil
+			return result
 		}
 	}
-	return Result{Release: release.Newest(), Guess: "cannot detect the Kafka version"}, nil
+	return Result{Release: release.Newest(), Guess: "cannot detect the Kafka version"}
 }
 
 // findInstallation returns the version of the first installation found through s.Paths,
@@ -120,4 +128,10 @@ func (s Sources) findInstallation() Result {
 func (s Sources) getenv(key string) string {
 	value, _ := s.LookupEnv(key)
 	return value
+}
+
+// FutureNote returns the note that a command prints once if its Kafka version is newer than kraftctl.
+func FutureNote(version release.Release) string {
+	return fmt.Sprintf("Kafka %s is newer than this kraftctl; using the rules of Kafka %s. "+
+		"Upgrade kraftctl to check new settings and features", version, version.Known())
 }

@@ -41,6 +41,11 @@ func Accept(
 		warnings = append(warnings, UnresolvedWarning(file, reference))
 	}
 
+	for _, problem := range verdict.Uncertain {
+		warnings = append(warnings, fmt.Sprintf("%s: %s; assuming that Kafka %s supports the value",
+			finding.Place{File: file, Line: problem.Pos.Line}, problem.Headline, version))
+	}
+
 	if verdict.Refusal != nil {
 		return nil, warnings, RejectedError(file, version, verdict)
 	}

@@ -165,14 +165,14 @@ func metadataVersionProblem(value string, kafka *release.Release) string {
 		return "Strimzi requires 3.3 or later"
 	}
 
-	// A release that kraftctl does not know counts as newer than all that it knows.
-	isFutureRelease := metadataRelease == nil
+	// A number that is too high even for a future release counts as newer than all releases.
+	isTooHigh := metadataRelease == nil
 	if kafka != nil {
-		if isFutureRelease || *metadataRelease > *kafka {
+		if isTooHigh || *metadataRelease > *kafka {
 			return "must not be newer than Kafka " + kafka.String()
 		}
 	}
-	if isFutureRelease {
+	if isTooHigh || metadataRelease.IsFuture() {
 		return "" // its metadata versions are unknown
 	}
 

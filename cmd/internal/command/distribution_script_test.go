@@ -68,3 +68,34 @@ func imitateExtension(ts *testscript.TestScript, _ bool, args []string) {
 		extensions[args[0]])
 	ts.Check(os.CopyFS(ts.MkAbs("."), node.Files()))
 }
+
+// imitateFutureKafka implements "future registered|unregistered|record". It writes the log directory
+// node1, whose log has feature levels that no known release supports, and which lacks the last
+// in-sync replica of the topic clicks. With "record", the log also has a record of an unknown type.
+func imitateFutureKafka(ts *testscript.TestScript, _ bool, args []string) {
+	if len(args) != 1 {
+		ts.Fatalf("usage: future registered|unregistered|record")
+	}
+
+	registration := &metadata.RegisterBrokerRecord{BrokerId: 1, BrokerEpoch: 3, Fenced: true}
+	if args[0] != "unregistered" {
+		registration.Features = []metadata.BrokerFeature{
+			{Name: "metadata.version", MinSupportedVersion: 7, MaxSupportedVersion: 99},
+			{Name: "future.version", MaxSupportedVersion: 1},
+		}
+	}
+
+	const epoch = 1
+	topicID := metadata.UUID{1}
+	node := lab.NewNode(1).Elect(epoch, 1, 1).SetQuorumState(epoch, 1, 1).Append(epoch,
+		&metadata.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: 99},
+		&metadata.FeatureLevelRecord{Name: "future.version", FeatureLevel: 1},
+		registration,
+		&metadata.UnfenceBrokerRecord{Id: 1, Epoch: 3},
+		&metadata.TopicRecord{Name: "clicks", TopicId: topicID},
+		&metadata.PartitionRecord{TopicId: topicID, Replicas: []int32{1, 2}, Isr: []int32{1}, Leader: 1})
+	if args[0] == "record" {
+		node.Append(epoch, &metadata.Unknown{Key: 501, Raw: []byte{0}})
+	}
+	ts.Check(os.CopyFS(ts.MkAbs("."), node.Files()))
+}

@@ -88,6 +88,7 @@ func TestScripts(t *testing.T) {
 			"cluster":          serveCluster,
 			"brokers":          serveBrokers,
 			"distribution":     imitateDistribution,
+			"future":           imitateFutureKafka,
 			"extension":        imitateExtension,
 			"faultycontroller": serveFaultyController,
 		},

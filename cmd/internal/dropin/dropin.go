@@ -67,7 +67,11 @@ func (inv *invocation) main() int {
 	if err != nil {
 		return inv.fail(err)
 	}
-	inv.release = detected.Release
+	inv.release = detected.Release.Known()
+	if detected.Release.IsFuture() {
+		// A drop-in promises the exact behavior of Kafka's tool, which is unknown for this version.
+		detected.Guess = fmt.Sprintf("Kafka %s (from %s) is newer than this kraftctl", detected.Release, detected.From)
+	}
 
 	// If the installed Kafka has an unsupported version, its own tool is the safer choice.
 	isGuess := detected.Guess != ""

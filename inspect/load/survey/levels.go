@@ -5,7 +5,6 @@ package survey
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -66,42 +65,6 @@ func (c *surveyor) loadedFeatures() []Feature {
 		supported := SupportedLevels(c.rel, name, c.node.UnstableFeatureVersions)
 		return Feature{Name: name, Level: c.loaded.levels[name], Lowest: supported.Min, Highest: supported.Max}
 	})
-}
-
-// acceptRegisteredLevel turns obstacles about a metadata.version that is newer than any known
-// release into notes, if the node's own registration supports that level. Such a node runs
-// a Kafka version that is newer than kraftctl.
-func (c *surveyor) acceptRegisteredLevel() {
-	if c.rel != release.Newest() || c.result.NodeID == nil {
-		return
-	}
-
-	nodeID := *c.result.NodeID
-	// A node can register as a controller, as a broker, or as both.
-	highestRegistered := max(c.loaded.controllerMaxLevels[nodeID], c.loaded.brokerMaxLevels[nodeID])
-	runsNewerVersion := false
-	for i := range c.result.Obstacles {
-		o := &c.result.Obstacles[i]
-		if o.Feature != release.MetadataVersionFeature || o.Level == nil {
-			continue
-		}
-		isNewer := *o.Level > defaultLevel(c.rel)
-		nodeSupportsLevel := *o.Level <= highestRegistered
-		if !isNewer || !nodeSupportsLevel {
-			continue
-		}
-
-		o.Effect = Note
-		o.Log = nil
-		runsNewerVersion = true
-	}
-
-	// That version may also support the records that the newest known release rejects.
-	if runsNewerVersion {
-		c.result.Obstacles = slices.DeleteFunc(c.result.Obstacles, func(o Obstacle) bool {
-			return o.Kind == RecordType || o.Kind == RecordVersion
-		})
-	}
 }
 
 // FormatLevel returns level as a number. For metadata.version, it adds the level's name.

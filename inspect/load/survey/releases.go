@@ -49,7 +49,7 @@ type kafkaMessage []struct {
 // forRelease returns the wording that r uses.
 func (m kafkaMessage) forRelease(r release.Release) string {
 	for _, wording := range m {
-		if r <= wording.until {
+		if r.Known() <= wording.until {
 			return wording.text
 		}
 	}

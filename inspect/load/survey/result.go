@@ -43,6 +43,10 @@ type Result struct {
 	// InvalidTopics is set for [TopicConfig].
 	InvalidTopics *InvalidTopics `json:"invalidTopics,omitempty"`
 
+	// HasFutureRegistration is true if the node has registered support for a feature level that
+	// no known release supports.
+	HasFutureRegistration bool `json:"-"`
+
 	// SnapshotConfigs has the dynamic broker configs in the snapshot that the release loads, by
 	// broker ID, or "" for the cluster-wide defaults. It contains secrets.
 	SnapshotConfigs map[string]map[string]string `json:"-"`

@@ -35,8 +35,8 @@ type scanner struct {
 	levels    map[string]int16 // nonzero feature levels by name
 	voters    []int32          // voters in the last VotersRecord
 
-	// The highest metadata.version that each node's registration supports, by node ID.
-	controllerMaxLevels, brokerMaxLevels map[int32]int16
+	// The highest metadata.version that each controller's registration supports, by node ID.
+	controllerMaxLevels map[int32]int16
 
 	snapshotConfigs map[string]map[string]string // see Result.SnapshotConfigs
 }
@@ -48,7 +48,6 @@ func newScanner(rel release.Release, node *config.Node) *scanner {
 		allowsUnstable:            node.UnstableFeatureVersions,
 		levels:                    map[string]int16{},
 		controllerMaxLevels:       map[int32]int16{},
-		brokerMaxLevels:           map[int32]int16{},
 		snapshotConfigs:           map[string]map[string]string{},
 		maxPartitionVersion:       highestVersion(&metadata.PartitionRecord{}, rel),
 		maxPartitionChangeVersion: highestVersion(&metadata.PartitionChangeRecord{}, rel),
@@ -144,11 +143,6 @@ func (s *scanner) applyRecord(r *metalog.Record) {
 	case *metadata.UnregisterControllerRecord:
 		delete(s.controllerMaxLevels, record.ControllerId)
 	case *metadata.RegisterBrokerRecord:
-		for _, feature := range record.Features {
-			if feature.Name == release.MetadataVersionFeature {
-				s.brokerMaxLevels[record.BrokerId] = feature.MaxSupportedVersion
-			}
-		}
 		s.checkZkBroker(r, record)
 	}
 }

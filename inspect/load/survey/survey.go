@@ -16,6 +16,10 @@ type Options struct {
 	// Release is the Kafka release that would load the directory.
 	Release release.Release
 
+	// IsTarget is true if the node will run exactly Release, as after a rollback. Otherwise,
+	// the newest known release also stands for a future one that the node has registered.
+	IsTarget bool
+
 	// Config is the result of checking the node's configuration against Release, or nil if
 	// the configuration is unknown.
 	Config *config.Verdict
@@ -125,7 +129,7 @@ func (c *surveyor) run(opts Options) (*Result, error) {
 		c.checkTopics()
 	}
 
-	c.acceptRegisteredLevel()
+	c.tolerateFutureMetadata(opts.IsTarget)
 	c.completeResult()
 	return c.result, nil
 }

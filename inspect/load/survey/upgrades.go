@@ -13,7 +13,8 @@ import (
 func (c *surveyor) possibleUpgrade() *Upgrade {
 	current, hasVersion := c.loaded.levels[release.MetadataVersionFeature]
 	target := defaultLevel(c.rel)
-	if c.result.Verdict != Loads || !hasVersion || current >= target {
+	isTargetKnown := !c.rel.IsFuture()
+	if !isTargetKnown || c.result.Verdict != Loads || !hasVersion || current >= target {
 		return nil
 	}
 	return &Upgrade{

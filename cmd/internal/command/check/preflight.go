@@ -124,7 +124,7 @@ func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string)
 	if err != nil {
 		return err
 	}
-	if err := surveyLogs(logs, version.Value, overrides); err != nil {
+	if err := surveyLogs(logs, version, overrides); err != nil {
 		return err
 	}
 
@@ -204,7 +204,7 @@ func (o *preflightOptions) chooseVersion(
 	version := cli.VersionFact(detected, set.Configs(), overrides)
 
 	switch {
-	case len(logs) == 0:
+	case len(logs) == 0 || version.Value.IsFuture():
 	case detected.Guess != "":
 		newest, err := newestLoadingVersion(logs, overrides)
 		if err != nil {
@@ -240,6 +240,7 @@ func preflightNeeds(
 	needs := collect.Needs{
 		Kinds:             checks.Needs(),
 		Version:           version,
+		IsVersionTarget:   version.Certainty == collect.Observed,
 		Now:               app.Now,
 		Opener:            app.Opener,
 		Overrides:         overrides,

@@ -105,7 +105,7 @@ func newestLoadingVersion(logs []*passedLog, overrides []config.Property) (relea
 		return log.survey.Verdict != survey.Loads && !recoversFromDamage
 	}
 	for _, version := range slices.Backward(release.All()) {
-		if err := surveyLogs(logs, version, overrides); err != nil {
+		if err := surveyLogs(logs, cli.AssumeVersion(version), overrides); err != nil {
 			return 0, err
 		}
 		if !slices.ContainsFunc(logs, failsToLoad) {
@@ -116,7 +116,8 @@ func newestLoadingVersion(logs []*passedLog, overrides []config.Property) (relea
 }
 
 // surveyLogs sets the survey of each log to that for a Kafka version.
-func surveyLogs(logs []*passedLog, version release.Release, overrides []config.Property) error {
+func surveyLogs(logs []*passedLog, fact collect.Fact[release.Release], overrides []config.Property) error {
+	version := fact.Value
 	for _, log := range logs {
 		if log.survey != nil && log.survey.Release == version {
 			continue
@@ -125,7 +126,7 @@ func surveyLogs(logs []*passedLog, version release.Release, overrides []config.P
 			log.verified = verify.Log(log.log)
 		}
 
-		options := survey.Options{Release: version, Verified: log.verified}
+		options := survey.Options{Release: version, IsTarget: fact.Certainty == collect.Observed, Verified: log.verified}
 		if log.config != nil {
 			options.Config = log.config.Check(version, overrides...)
 		}

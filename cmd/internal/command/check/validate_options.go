@@ -50,7 +50,24 @@ func (o *validateOptions) configureLinter(
 			return kafkaversion.Result{}, err
 		}
 	}
+	if newest := o.newestRelease(found); newest.IsFuture() {
+		found.Notes = append(found.Notes, kafkaversion.FutureNote(newest))
+	}
 	return detected, nil
+}
+
+// newestRelease returns the newest Kafka version against which any source is checked.
+func (o *validateOptions) newestRelease(found *validate.Found) release.Release {
+	newest := o.Release
+	if o.UpgradeTo != nil {
+		newest = *o.UpgradeTo
+	}
+	for _, source := range found.Sources {
+		if source.Release != nil {
+			newest = max(newest, *source.Release)
+		}
+	}
+	return newest
 }
 
 // checkIgnoredRules returns a usage error unless each value of --ignore names a rule.

@@ -59,6 +59,8 @@ type App struct {
 	warnings    []string // see [App.Warnings]
 	adviceCount int      // how many of the warnings come from [Notes.Advise]
 
+	hasNotedFutureVersion bool // some commands detect the Kafka version more than once
+
 	// rawErr is standard error without the writers that [App.PrintSafely] adds. Those
 	// writers are not safe for concurrent use, and they hold back incomplete lines.
 	rawErr io.Writer

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/collect"
@@ -17,7 +16,7 @@ import (
 // start. Each result is a [collect.Fact]: a value that was observed, assumed, or is unknown.
 
 // VersionFact returns the Kafka version that was detected. If detection failed, it assumes
-// the newest version that accepts all of the files.
+// a version that fits the files and the metadata logs of their nodes.
 func VersionFact(
 	detected kafkaversion.Result, files []*source.ConfigFile, overrides []config.Property,
 ) collect.Fact[release.Release] {
@@ -25,24 +24,12 @@ func VersionFact(
 		return collect.Observe(detected.Release)
 	}
 
-	return AssumeVersion(newestAcceptingVersion(files, overrides))
+	return AssumeVersion(collect.GuessVersion(files, overrides))
 }
 
 // AssumeVersion returns the assumption that the nodes run a Kafka version.
 func AssumeVersion(version release.Release) collect.Fact[release.Release] {
 	return collect.Assume(version, fmt.Sprintf("the node runs Kafka %s; pass --kafka-version if it does not", version))
-}
-
-// newestAcceptingVersion returns the newest Kafka version that accepts all of the files. If
-// no version does, it returns the newest version.
-func newestAcceptingVersion(files []*source.ConfigFile, overrides []config.Property) release.Release {
-	for _, version := range slices.Backward(release.All()) {
-		isRejected := func(file *source.ConfigFile) bool { return file.Check(version, overrides...).Refusal != nil }
-		if !slices.ContainsFunc(files, isRejected) {
-			return version
-		}
-	}
-	return release.Newest()
 }
 
 // UsesJAASFile reports whether KAFKA_OPTS points Kafka to a JAAS file. If it does not, the

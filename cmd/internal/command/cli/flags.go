@@ -108,3 +108,35 @@ func RegisterNodeID(flags *pflag.FlagSet, id *int32, name, usage string) {
 	flags.Int32Var(id, name, noNodeID, usage)
 	flags.Lookup(name).DefValue = "0" // pflag omits a zero default from the help
 }
+
+// DeferParseError makes flag accept an invalid value. The usage error is passed to report
+// instead, so that the command can decide later whether it needs the flag.
+func DeferParseError(flag *pflag.Flag, report func(error)) {
+	tolerate := func(parse func(string) error) func(string) error {
+		return func(value string) error {
+			// A flag in place of the value means that the rest of the command line is misread too.
+			err := parse(value)
+			if err == nil || strings.HasPrefix(value, "-") {
+				return err
+			}
+			report(UsageError(parseError(flag, value, err), ""))
+			return nil
+		}
+	}
+
+	// Completion finds the choices of a flag through the type of its value.
+	if value, ok := flag.Value.(*Value); ok {
+		value.parse = tolerate(value.parse)
+		return
+	}
+	flag.Value = wrappedValue{Value: flag.Value, set: tolerate(flag.Value.Set)}
+}
+
+// wrappedValue replaces the Set method of a flag's value.
+type wrappedValue struct {
+	pflag.Value
+	set func(string) error
+}
+
+// Set parses value.
+func (v wrappedValue) Set(value string) error { return v.set(value) }

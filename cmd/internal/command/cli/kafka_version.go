@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -21,13 +22,10 @@ func RegisterKafkaVersion(cmd *cobra.Command, into *string) {
 }
 
 // DetectKafkaVersion detects the Kafka version from sources, the environment, and the
-// kraftctl settings file in the working directory.
+// kraftctl settings file in the working directory. Even with an error, it returns the version
+// from the usable sources.
 func (app *App) DetectKafkaVersion(sources kafkaversion.Sources) (kafkaversion.Result, error) {
-	settings, err := LoadSettings(fsx.OS{}, "")
-	if err != nil {
-		return kafkaversion.Result{}, err
-	}
-
+	settings, settingsErr := LoadSettings(fsx.OS{}, "")
 	sources.LookupEnv = app.LookupEnv
 	if settings != nil {
 		sources.Settings = settings.KafkaVersion
@@ -36,9 +34,13 @@ func (app *App) DetectKafkaVersion(sources kafkaversion.Sources) (kafkaversion.R
 
 	detected, err := app.FindKafkaVersion(sources)
 	if err != nil {
-		return kafkaversion.Result{}, UsageError(err, "")
+		err = UsageError(err, "")
 	}
-	return detected, nil
+	if detected.Release.IsFuture() && !app.hasNotedFutureVersion {
+		app.hasNotedFutureVersion = true
+		app.Notes().Note(kafkaversion.FutureNote(detected.Release))
+	}
+	return detected, cmp.Or(settingsErr, err)
 }
 
 // FindKafkaVersion detects the Kafka version from exactly the given sources, and logs the

@@ -196,17 +196,22 @@ func invalidValueError(cmd *cobra.Command, e *pflag.InvalidValueError) error {
 	if name == "output" && cmd.Flags().Lookup("out") != nil {
 		hint = "to write to a file, use --out " + text.ShellQuote(e.GetValue())
 	}
-	return UsageError(fmt.Errorf("invalid value %q for --%s: %s", e.GetValue(), name, describeInvalidValue(e)), hint)
+	return UsageError(parseError(e.GetFlag(), e.GetValue(), errors.Unwrap(e)), hint)
+}
+
+// parseError returns the error for a value that the parser of flag has rejected with cause.
+func parseError(flag *pflag.Flag, value string, cause error) error {
+	return fmt.Errorf("invalid value %q for --%s: %s", value, flag.Name, describeInvalidValue(flag, cause))
 }
 
 // describeInvalidValue returns what is wrong with a value, without strconv's terminology.
-func describeInvalidValue(e *pflag.InvalidValueError) string {
-	numErr, ok := errors.AsType[*strconv.NumError](e)
+func describeInvalidValue(flag *pflag.Flag, cause error) string {
+	numErr, ok := errors.AsType[*strconv.NumError](cause)
 	if !ok {
-		return errors.Unwrap(e).Error()
+		return cause.Error()
 	}
 
-	kind := e.GetFlag().Value.Type()
+	kind := flag.Value.Type()
 	switch {
 	case kind == "bool":
 		return "must be true or false"

@@ -52,7 +52,12 @@ type StateLoader struct {
 func openStateLoader(app *cli.App, path string, version release.Release) (*StateLoader, error) {
 	l := &StateLoader{app: app}
 	l.Path, l.point = source.SplitPoint(path)
-	l.Options = image.Options{Release: version, OnProblem: l.reportProblem, Damaged: l.reportDamage}
+	l.Options = image.Options{
+		Release:            version,
+		TrustRegistrations: true,
+		OnProblem:          l.reportProblem,
+		Damaged:            l.reportDamage,
+	}
 
 	targets, err := app.Opener.OpenTargets([]string{l.Path}, source.OneLogPerNode)
 	if err != nil {

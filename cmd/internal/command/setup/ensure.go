@@ -11,6 +11,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/ensure"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/source"
 	"github.com/kraftctl/kraftctl/source/kafkaversion"
@@ -24,6 +25,9 @@ CLUSTER_ID (see 'kraftctl help images').
 
 A directory that has a meta.properties file is never changed. If a directory has data but has lost
 that file, ensure recreates the file and keeps the data.
+
+If no directory has to be formatted, an invalid input that only formatting needs causes at most a
+warning. Examples are the Kafka version, --add-scram-file and the flags that set up the quorum.
 
 If Kafka will merely fail to start or become ready, ensure prints a warning and exits with code 0.
 It blocks the start only in these cases:
@@ -63,7 +67,8 @@ empty disk waits for an existing cluster.
 
 With --strict, any warning blocks the start, and nothing is formatted. These warnings are exempt,
 because a correct setup can cause them:
-  - --add-scram has no effect on this node.
+  - --add-scram has no effect on this node, or --add-scram-file is unreadable and not needed.
+  - A setting has an unknown value, and Kafka is newer than kraftctl.
   - Older Kafka versions would need --portable.
   - A setting that formatting does not need has an unresolved config provider reference.
   - node.id or process.roles was taken from the log directories.
@@ -109,6 +114,8 @@ type ensureOptions struct {
 	wait       time.Duration
 	strict     bool
 	allow      []string // the override tokens from --allow
+
+	inputErrors []error // see [ensure.Request.InputErrors]
 }
 
 // register defines the flags of format, and the additional flags of ensure, on cmd.
@@ -138,19 +145,27 @@ func (o *ensureOptions) register(app *cli.App, cmd *cobra.Command) {
 	flags.StringSliceVar(&o.allow, "allow", nil,
 		"start the node despite the finding that this `token` identifies (repeatable; also "+ensure.AllowVariable+")")
 
-	for _, flag := range manualQuorumFlags {
-		cmd.MarkFlagsMutuallyExclusive("quorum", flag)
+	for _, name := range []string{
+		"quorum", "first-voter", "first-deployment-until", "standalone", "no-initial-controllers", "portable",
+	} {
+		cli.DeferParseError(flags.Lookup(name), o.addInputError)
 	}
 }
 
-// parseDeadline parses the value of --first-deployment-until.
+// addInputError records the fault of an input that only formatting needs.
+func (o *ensureOptions) addInputError(err error) {
+	o.inputErrors = append(o.inputErrors, err)
+}
+
+// parseDeadline parses the value of --first-deployment-until. With an error, it returns a time in
+// the past, so that a typo never makes the checks assume a new cluster.
 func parseDeadline(value string) (time.Time, error) {
 	if value == quorum.Past {
 		return quorum.PastDeadline(), nil
 	}
 	deadline, err := source.ParseTime(value)
 	if err != nil {
-		return time.Time{}, fmt.Errorf("%w, or %q if the cluster already exists", err, quorum.Past)
+		return quorum.PastDeadline(), fmt.Errorf("%w, or %q if the cluster already exists", err, quorum.Past)
 	}
 	return deadline, nil
 }
@@ -193,9 +208,13 @@ func (o *ensureOptions) newRequest(app *cli.App, cmd *cobra.Command) (ensure.Req
 	if err := checkClusterID(cmd, o.req.ClusterID); err != nil {
 		return ensure.Request{}, err
 	}
-	if err := o.readScramFiles(app, &o.req); err != nil {
-		return ensure.Request{}, err
+	modes := sliceutil.Filter(append([]string{"quorum"}, manualQuorumFlags...), cmd.Flags().Changed)
+	if len(modes) > 1 {
+		slices.Sort(modes)
+		err := fmt.Errorf("--%s and --%s cannot be used together", modes[0], modes[1])
+		o.addInputError(cli.UsageError(err, "remove one of the flags"))
 	}
+	scramErr := o.readScramFiles(app, &o.req)
 	node, err := o.loadNode(app)
 	if err != nil {
 		return ensure.Request{}, err
@@ -205,6 +224,8 @@ func (o *ensureOptions) newRequest(app *cli.App, cmd *cobra.Command) (ensure.Req
 		Env:                  app.EnsureEnv(),
 		Node:                 node,
 		Format:               o.req,
+		InputErrors:          o.inputErrors,
+		ScramError:           scramErr,
 		Owner:                o.owner,
 		DryRun:               o.dryRun,
 		AutoQuorum:           o.isAutoQuorum(cmd, node),
@@ -223,7 +244,7 @@ func (o *ensureOptions) loadNode(app *cli.App) (*ensure.Node, error) {
 		kafkaversion.Sources{Flag: o.config.KafkaVersion, Paths: []string{o.config.File}},
 	)
 	if err != nil {
-		return nil, err
+		o.addInputError(err) // the checks can work with an assumed version
 	}
 	file, overrides, err := o.config.Read(app)
 	if err != nil {

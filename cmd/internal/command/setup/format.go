@@ -72,6 +72,7 @@ Exit codes:
 		},
 	}
 	o.register(app, cmd)
+	cmd.MarkFlagsMutuallyExclusive(manualQuorumFlags...)
 	cmd.Flags().BoolVarP(&o.req.IgnoreFormatted, "ignore-formatted", "g", false,
 		"skip directories that are already formatted")
 	return cmd
@@ -90,7 +91,7 @@ func (o *formatOptions) register(app *cli.App, cmd *cobra.Command) {
 	}
 
 	o.req.Release = release.Newest()
-	RegisterRequest(cmd, &o.req)
+	registerRequestFlags(cmd, &o.req)
 	flags := cmd.Flags()
 	flags.StringArrayVar(&o.scramFiles, "add-scram-file", nil,
 		"read --add-scram values from this `file`, one per line (- for standard input)")
@@ -118,6 +119,14 @@ func (o *formatOptions) useImageClusterID(app *cli.App, cmd *cobra.Command) erro
 // RegisterRequest adds the flags that 'kafka-storage format' has in the Kafka version
 // req.Release. Their values are stored in req.
 func RegisterRequest(cmd *cobra.Command, req *format.Request) {
+	registerRequestFlags(cmd, req)
+	if req.Release >= release.V3_9 {
+		cmd.MarkFlagsMutuallyExclusive(manualQuorumFlags...)
+	}
+}
+
+// registerRequestFlags is like [RegisterRequest], but accepts any combination of the flags.
+func registerRequestFlags(cmd *cobra.Command, req *format.Request) {
 	flags := cmd.Flags()
 	flags.StringVarP(&req.ClusterID, "cluster-id", "t", "",
 		"cluster `ID`, the same on every node (generate one with 'kraftctl random-uuid')")
@@ -141,7 +150,6 @@ func RegisterRequest(cmd *cobra.Command, req *format.Request) {
 			"initial `voters` of a new dynamic quorum, as ID@HOST:PORT:DIRECTORY-ID,...")
 		flags.BoolVarP(&req.NoInitialControllers, "no-initial-controllers", "N", false,
 			"format this controller to join an existing dynamic quorum")
-		cmd.MarkFlagsMutuallyExclusive("standalone", "initial-controllers", "no-initial-controllers")
 	}
 }
 

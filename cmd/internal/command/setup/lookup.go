@@ -35,7 +35,7 @@ func (l Lookup) nativeCommand(app *cli.App, long, example string) *cobra.Command
 		if err != nil {
 			return err
 		}
-		report, lines, err := l.Answer(version)
+		report, lines, err := l.Answer(version.Known())
 		if err != nil {
 			return err
 		}
