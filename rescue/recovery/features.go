@@ -68,8 +68,12 @@ func findUsedFeatures(state *image.Image, since int64, inventories []reconcile.I
 
 // oldestReleaseFor returns the oldest Kafka version that supports the metadata.version of state.
 func oldestReleaseFor(state *image.Image) release.Release {
+	level := state.Features[release.MetadataVersionFeature]
+	if level > release.Newest().LatestStableMetadataVersion().Level {
+		return release.Next()
+	}
 	for _, candidate := range release.All() {
-		version, isKnown := candidate.MetadataVersionAt(state.Features[release.MetadataVersionFeature])
+		version, isKnown := candidate.MetadataVersionAt(level)
 		if isKnown && version.Stable(candidate) {
 			return candidate
 		}

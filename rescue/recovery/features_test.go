@@ -20,6 +20,7 @@ func TestFindUsedFeatures(t *testing.T) {
 		want            []UsedFeature
 	}{
 		{"upgraded later", kafka40, logEnd + 1, []UsedFeature{{Name: name, Level: 1, IsRestored: true}}},
+		{"newer than kraftctl", 99, logEnd + 1, []UsedFeature{{Name: name, Level: 1, IsRestored: true}}},
 		{"may be early access", kafka39, logEnd + 1, []UsedFeature{{Name: name, Level: 1}}},
 		{"downgraded on purpose", kafka40, logEnd - 1, nil},
 	}
@@ -33,5 +34,13 @@ func TestFindUsedFeatures(t *testing.T) {
 		if got := findUsedFeatures(state, logEnd, []reconcile.Inventory{inventory}); !slices.Equal(got, test.want) {
 			t.Errorf("%s: got %#v, want %#v", test.name, got, test.want)
 		}
+	}
+}
+
+func TestPlanKeepsUnknownMetadataVersion(t *testing.T) {
+	var p Plan
+	p.Quorum.MetadataVersion = "99"
+	if level, version := p.metadataVersion(), p.FormatRelease(); level != 99 || version != release.Newest() {
+		t.Errorf("got level %d and Kafka %s, want level 99 and Kafka %s", level, version, release.Newest())
 	}
 }

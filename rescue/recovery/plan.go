@@ -3,6 +3,7 @@ package recovery
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/kraftctl/kraftctl/check/disks"
@@ -94,7 +95,8 @@ type Plan struct {
 // Quorum describes the metadata quorum according to the chosen copy of the log.
 type Quorum struct {
 	KRaftVersion int16 `json:"kraftVersion"` // 0 for a static quorum, 1 for a dynamic one
-	// MetadataVersion is a name such as "3.9-IV0", or empty if the log does not set it.
+	// MetadataVersion is a name such as "3.9-IV0", or the level if it is newer than kraftctl. It is
+	// empty if the log does not set it.
 	MetadataVersion string  `json:"metadataVersion,omitempty"`
 	Voters          []int32 `json:"voterIds"`
 	Dead            []int32 `json:"deadNodeIds"` // permanently lost nodes
@@ -292,6 +294,9 @@ func (p *Plan) FormatRelease() release.Release {
 
 // metadataVersion returns the level of the cluster's metadata.version, or 0 if it is unknown.
 func (p *Plan) metadataVersion() int16 {
+	if level, err := strconv.ParseInt(p.Quorum.MetadataVersion, 10, 16); err == nil {
+		return int16(level)
+	}
 	version, _ := p.FormatRelease().ParseMetadataVersion(p.Quorum.MetadataVersion)
 	return version.Level
 }

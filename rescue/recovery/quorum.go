@@ -8,7 +8,6 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // newQuorum describes how the quorum is formed again.
@@ -67,7 +66,7 @@ func findLogOfNode(e *evidence, nodeID int32) *copies.Copy {
 func describeQuorum(logs *copies.Assessment, state *image.Image) Quorum {
 	return Quorum{
 		KRaftVersion:    state.KRaftVersion,
-		MetadataVersion: release.MetadataVersionName(state.Features[image.MetadataVersionFeature]),
+		MetadataVersion: state.MetadataVersionName(),
 		Voters:          logs.Voters,
 		Dead:            logs.Dead,
 		Surviving:       logs.Surviving,
