@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -23,6 +24,29 @@ func (n *Node) EffectiveVoterIDs() []int32 {
 		return slices.Sorted(maps.Keys(n.Log.State.Voters))
 	}
 	return n.VoterIDs()
+}
+
+// KnownVoterIDs is like [Node.EffectiveVoterIDs], but falls back on the quorum-state file if the node
+// has lost its voters. In a dynamic quorum, that file names only the last leader.
+func (n *Node) KnownVoterIDs() []int32 {
+	if voters := n.EffectiveVoterIDs(); len(voters) > 0 {
+		return voters
+	}
+	if state := n.Log.QuorumState; state != nil && len(state.Voters) == 0 && state.LeaderID >= 0 {
+		return []int32{state.LeaderID}
+	}
+	return n.Facts.RecordedVoters()
+}
+
+// IsOnlyVoter reports whether the node's files show no other voter, in a static or a dynamic quorum.
+// A dynamic quorum keeps its voters in the metadata log, so without that log the bootstrap servers decide.
+func (n *Node) IsOnlyVoter() bool {
+	isOther := func(id int32) bool { return id != n.NodeID }
+	if !n.IsController() || slices.ContainsFunc(n.KnownVoterIDs(), isOther) {
+		return false
+	}
+	knowsAllVoters := len(n.EffectiveVoterIDs()) > 0 || len(n.Facts.RecordedVoters()) > 0
+	return knowsAllVoters || quorum.IsOnlyController(n.Node)
 }
 
 // IsVoterFor reports whether n will run as a controller that other counts as a voter.

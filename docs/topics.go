@@ -32,6 +32,7 @@ var Topics = []Topic{
 	{Name: "lost-quorum", Page: "runbooks/lost-quorum.md"},
 	{Name: "special-cases", Page: "runbooks/special-cases.md"},
 	{Name: "clients-after-recovery", Page: "runbooks/special-cases.md", Anchor: "resume-the-clients"},
+	{Name: "lost-metadata-log", Page: "runbooks/special-cases.md", Anchor: "recover-the-only-controller"},
 	{Name: "lost-nodes", Page: "runbooks/special-cases.md", Anchor: "list-every-lost-node-in---dead"},
 	{Name: "returned-nodes", Page: "runbooks/special-cases.md", Anchor: "if-a-lost-disk-returns"},
 	{Name: "roll-back-recovery", Page: "runbooks/special-cases.md", Anchor: "roll-back-a-recovery"},

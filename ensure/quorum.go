@@ -186,7 +186,7 @@ func (r *Request) decideBootstrap(
 		cluster.Time = newcomer.Now
 		return start.AwaitCluster(cluster, collect.ReasonOf(cause, err))
 	})
-	if decision.Action == start.Wait {
+	if decision.Action != start.Format {
 		return quorum.Decision{}, &waitError{decision: decision}
 	}
 	return choice, err
@@ -194,7 +194,7 @@ func (r *Request) decideBootstrap(
 
 // waitError reports that formatting cannot be planned until other nodes are running.
 type waitError struct {
-	decision start.Decision // its action is [start.Wait]
+	decision start.Decision // its action is [start.Wait], or [start.Refuse] if there are no such nodes
 }
 
 func (e *waitError) Error() string { return e.decision.Blockers[0].Message }

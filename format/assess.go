@@ -48,8 +48,9 @@ func (r *Request) assessDirectories(clusterID string) []Directory {
 
 // secondBootstrapReason explains the conflict for a node that has lost its metadata log.
 const secondBootstrapReason = "the metadata log directory is empty, but the node's other log directories are " +
-	"formatted. Bootstrapping the quorum again would cause a split brain; use --no-initial-controllers, then " +
-	"run 'kraftctl quorum add-controller'"
+	"formatted. Bootstrapping the quorum again would cause a split brain or lose the metadata. If the cluster " +
+	"has other controllers, use --no-initial-controllers, then run 'kraftctl quorum add-controller'. Otherwise, " +
+	"see 'kraftctl help lost-metadata-log'"
 
 // wouldBootstrapQuorum reports whether formatting dir would start a new quorum.
 func (r *Request) wouldBootstrapQuorum(dir Directory) bool {

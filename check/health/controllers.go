@@ -46,17 +46,19 @@ var damagedLeader = finding.Register(finding.Rule{
 
 func init() {
 	register(check.Check{
-		Subject:  "the controllers",
-		Needs:    collect.KindQuorum,
-		Optional: collect.KindConfig | collect.KindVoters | collect.KindStores | nodestate.Kinds,
-		Cluster:  checkControllersRespond,
+		Subject: "the controllers",
+		Needs:   collect.KindQuorum,
+		Optional: collect.KindConfig | collect.KindVoters | collect.KindStores | collect.KindDirectories |
+			collect.KindMetadataLog | nodestate.Kinds,
+		Cluster: checkControllersRespond,
 	})
 	register(check.Check{
 		Subject: "the voters",
 		Needs:   collect.KindQuorum,
 		Wants: collect.KindConfig | collect.KindVoters | collect.KindMetadataLog | collect.KindReadiness |
 			collect.KindLeader,
-		Cluster: checkControllersHaveVoters,
+		Optional: collect.KindDirectories | collect.KindReplicas | collect.KindIntent,
+		Cluster:  checkControllersHaveVoters,
 	})
 	register(check.Check{
 		Subject: "the controller quorum",
@@ -184,6 +186,11 @@ func reportMissingLeader(p *check.Pass, query *collect.QuorumQuery) {
 		}
 		f.Fix = finding.Advice("Check that a majority of the controllers is running, and that the brokers can " +
 			"connect to the controller listener.")
+	case len(down) == 1 && p.LocalNode(down[0]).IsOnlyVoter():
+		f.Fix = startFix("node", down...)
+		if start.HasEmptyLog(p.LocalNode(down[0])) {
+			f.Fix = start.OnlyIfClusterIsNew(f.Fix)
+		}
 	default:
 		f.Fix = startControllersFix(down, others, reason.Hint)
 	}
@@ -204,6 +211,11 @@ func checkControllersHaveVoters(p *check.Pass) {
 	isLeaderless := func(query *collect.QuorumQuery) bool { return query.Status.Reason.Cause == collect.NoLeader }
 	if p.Cluster.LeaderQuery() != nil || !slices.ContainsFunc(p.Cluster.Quorums, isLeaderless) {
 		return
+	}
+
+	// The simulated start leaves out the controllers that are already running.
+	if f, isLost := start.FindLostVoters(p); isLost && !slices.ContainsFunc(p.Findings, plansRecovery) {
+		p.Report(f)
 	}
 
 	for _, n := range sliceutil.Filter(check.Configured(p.AllNodes), isStuckWithoutVoters) {

@@ -6,6 +6,7 @@ package health
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/disks"
@@ -252,10 +253,12 @@ func withholdFormatting(p *check.Pass, hasRun bool) {
 			fix.Procedures = nil
 			fix = finding.Forbidf(finding.Format(n.NodeID), "Do not format the disk while the quorum has no leader.").
 				Then(fix).Casef("If the disk is new").Thenf("Run this command again when the quorum has a leader.")
-		case quorum.IsOnlyController(n.Node):
+		case n.IsOnlyVoter():
 			continue
 		default:
-			isForNewCluster := func(option finding.Option) bool { return option.If == start.IfClusterIsNew }
+			isForNewCluster := func(option finding.Option) bool {
+				return strings.HasPrefix(option.If, start.IfClusterIsNew)
+			}
 			fix.Options = append(fix.Options, sliceutil.Filter(f.Options, isForNewCluster)...)
 			fix = fix.Casef("If the cluster has run before").
 				Thenf("Leave the disk empty until the quorum has a leader. To find out whether the quorum needs a " +

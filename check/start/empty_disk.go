@@ -94,9 +94,14 @@ func mayHaveLostData(p *check.Pass, n *check.Node) bool {
 // AwaitCluster returns the decision for the only node in cluster if it cannot be formatted until
 // a controller reports the cluster, because the cluster ID or the voters are not known before
 // then. For the same reason, there is no override. reason is why no controller has done so.
+// The only voter is refused instead, because its wait would never end.
 func AwaitCluster(cluster *collect.Cluster, reason collect.Reason) Decision {
 	p := check.NewPass(cluster)
 	n := p.Nodes[0]
+	if n.IsOnlyVoter() && reason.Cause == collect.Unreachable {
+		return Decision{Action: Refuse, Blockers: []Blocker{{Hazard: noClusterToJoinHazard(p, n)}}}
+	}
+
 	hazard := emptyDiskHazard(p, n, reason)
 	if n.HasMetadataRecords() {
 		hazard.Message = n.Title() + " has lost its meta.properties and must wait until the cluster is running"
@@ -109,6 +114,26 @@ func AwaitCluster(cluster *collect.Cluster, reason collect.Reason) Decision {
 	return Decision{Action: Wait, Blockers: []Blocker{{Hazard: hazard}}}
 }
 
+// noClusterToJoinHazard explains why the only voter cannot be formatted to join a running cluster.
+func noClusterToJoinHazard(p *check.Pass, n *check.Node) check.Hazard {
+	f := emptyDisk.At(finding.Place{File: n.File}, "%s is not formatted and has no other controller to join", n.Title())
+	if n.HasMetadataRecords() {
+		f.Why = "kraftctl needs the cluster ID to recreate meta.properties."
+		f.Fix = n.ForbidStart().
+			Then(recreateMetaFix(n, n.MetadataDirectory(), "Recreate meta.properties", finding.Command{}))
+		return check.Hazard{Finding: f, Remedy: check.FixOnly}
+	}
+
+	f.Why = "If the cluster has run before, bootstrapping it again would lose all of its topics, users and ACLs."
+	f.Fix = n.ForbidStart()
+	if !showsEarlierRun(n.Facts) {
+		f.Fix = f.Fix.Casef(IfClusterIsNew).Thenf("Pass --first-voter %d as the only quorum flag, and set "+
+			"--first-deployment-until to a time in the near future.", n.NodeID).Finally()
+	}
+	f.Fix = f.Fix.Then(recoverLostLogsFix(p, []int32{n.NodeID}))
+	return check.Hazard{Finding: f, Remedy: check.FixOnly}
+}
+
 // evidenceOfLostLog returns a clause that shows that a controller has lost its metadata log
 // since an earlier run. It returns "" if the controller has its log, if this may be its first
 // start after formatting, or if it cannot take part in an election with other voters.
@@ -117,16 +142,7 @@ func evidenceOfLostLog(n *check.Node) string {
 	if !n.IsController() || !hasEmptyLog || n.Exits() || len(n.EffectiveVoterIDs()) == 1 {
 		return ""
 	}
-
-	// A broker creates its checkpoint files before the first election, but no replicas.
-	switch earlierLeader := evidenceOfEarlierLeader(n); {
-	case earlierLeader != "":
-		return earlierLeader
-	case n.ReplicaCount() > 0:
-		return "the node has " + text.Count(n.ReplicaCount(), "replica") + " from an earlier run"
-	default:
-		return evidenceOfRemovedLog(n)
-	}
+	return evidenceOfEarlierRun(n)
 }
 
 // evidenceOfRemovedLog returns a clause that shows that the directory of the metadata log was

@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
@@ -31,8 +32,7 @@ func checkEmptyLogElection(p *check.Pass, n *check.Node) {
 	}
 
 	self := []int32{n.NodeID}
-	isSoleVoter := slices.Equal(n.EffectiveVoterIDs(), self) || slices.Equal(intent.InitialVoters, self)
-	if !isSoleVoter {
+	if !electsItself(n) && !slices.Equal(intent.InitialVoters, self) {
 		warnAboutEmptyController(p, n)
 		return
 	}
@@ -40,32 +40,75 @@ func checkEmptyLogElection(p *check.Pass, n *check.Node) {
 	f := StaleLeader.At(finding.Place{File: n.MetadataLogDir},
 		"%s is the only voter and would start the cluster with an empty metadata log", n.Title())
 	f.Why = "The cluster would lose all of its topics, users and ACLs, and brokers would mark their replicas as stray."
-	f.Fix = finding.Advice("Mount the node's original disk.").
-		Casef("If the metadata log is permanently lost").
-		Thenf("Use 'kraftctl recover plan' with a broker's log directory or a backup.")
+	f.Fix = recoverLostLogsFix(p, self)
 
-	// A formatted node with both roles may be a whole new cluster that starts late. If it
-	// has replicas, checkStrayReplicas protects them.
+	// A formatted node with both roles may be a whole new cluster that starts late.
 	mayBeLateFirstStart := n.IsBroker() && !n.MetadataDirectory().WillBeFormatted
+
+	atRisk := replicasLostWithLog(n)
 
 	// The empty log is a hazard only if there is evidence that the cluster already exists.
 	switch earlierLeader := evidenceOfEarlierLeader(n); {
 	case earlierLeader != "":
 		f = f.WithEvidence(earlierLeader)
 
+	case len(atRisk) > 0:
+		f = f.WithEvidence(evidenceOfEarlierRun(n))
+
 	case p.Cluster.IsDeployed() && !mayBeLateFirstStart:
 		f = f.WithEvidence("the cluster should already exist, because " + describeDeadline(intent.FirstDeploymentUntil))
 		f.Fix = withNewClusterOption(f.Fix)
 
 	default:
-		// The earlier run may have ended before the first election, so this is only a warning.
-		if removedLog := evidenceOfRemovedLog(n); removedLog != "" && n.ReplicaCount() == 0 {
+		// No topic records are known to be at risk, and the earlier run may have ended before the
+		// first election, so this is only a warning.
+		if earlierRun := evidenceOfEarlierRun(n); earlierRun != "" && HasEmptyLog(n) && !hasZooKeeperDisk(n) {
 			f.Severity = finding.Warning
-			p.Report(f.WithEvidence(removedLog))
+			p.Report(f.WithEvidence(earlierRun))
 		}
 		return
 	}
-	p.Hazard(check.Hazard{Finding: explainZooKeeperDisk(p, n, f)})
+
+	if len(atRisk) > 0 {
+		f = f.WithEvidence("would become stray: " + text.JoinFirstTen(atRisk))
+	}
+	p.Hazard(check.Hazard{Finding: explainZooKeeperDisk(p, n, f), Affected: atRisk})
+}
+
+// electsItself reports whether a node is the only voter, and Kafka will find that voter at startup.
+func electsItself(n *check.Node) bool {
+	return n.IsOnlyVoter() && len(n.EffectiveVoterIDs()) > 0
+}
+
+// replicasLostWithLog returns the sorted names of the replicas with records on a broker that has
+// lost its metadata log.
+func replicasLostWithLog(n *check.Node) []string {
+	if !n.IsBroker() || !HasEmptyLog(n) || hasZooKeeperDisk(n) {
+		return nil
+	}
+
+	var names []string
+	for _, dir := range n.LoadedDirectories() {
+		for r := range dir.Contents.Value.Replicas.All() {
+			if r.HasRecords {
+				names = append(names, r.Name)
+			}
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// replicasHeldByEmptyLog returns the sorted names of the replicas for which checkEmptyLogElection
+// already blocks the start of a node.
+func replicasHeldByEmptyLog(p *check.Pass, n *check.Node) []string {
+	for _, hazard := range p.Hazards {
+		isOwn := hazard.NodeID != nil && *hazard.NodeID == n.NodeID
+		if isOwn && check.HasRule(hazard.Finding, StaleLeader) && HasEmptyLog(n) {
+			return hazard.Affected
+		}
+	}
+	return nil
 }
 
 // describeDeadline returns a clause about a value of --first-deployment-until that has passed.

@@ -21,7 +21,7 @@ func init() {
 		Subject:      "the log directories",
 		Stage:        check.StageFormatting,
 		Needs:        collect.KindDirectories,
-		Optional:     collect.KindVoters | collect.KindVersion,
+		Optional:     collect.KindVoters | collect.KindVersion | collect.KindMetadataLog,
 		FindsHazards: true,
 		EachNode:     checkFormatting,
 	})
@@ -113,31 +113,19 @@ func recreateMetaFix(n *check.Node, dir *collect.Directory, action string, renam
 	hasIDElsewhere := slices.ContainsFunc(n.Facts.Directories, func(other *collect.Directory) bool {
 		return other != dir && other.Meta.Value.HasClusterID()
 	})
-	isOnlyVoter := quorum.IsOnlyController(n.Node) || slices.Equal(n.EffectiveVoterIDs(), []int32{n.NodeID})
+	hasNoPeerToQuery := n.IsOnlyVoter() || quorum.IsOnlyController(n.Node)
 
 	var fix finding.Fix
 	clusterID := autoClusterID
-	if isOnlyVoter && !hasIDElsewhere {
-		clusterID = "CLUSTER_ID"
+	if hasNoPeerToQuery && !hasIDElsewhere {
+		clusterID = clusterIDPlaceholder
 		fix = finding.Advice("Replace CLUSTER_ID with the cluster's ID, which is in the meta.properties of " +
 			"any broker and in old server logs.")
 	}
-	return fix.Thenf("%s (existing data is kept).", action).Run(finding.Sequence(rename, ensureCommand(n, clusterID))).
+	recreate := ensureCommand(n, clusterID, n.Version.String(), joinFlags(n)...)
+	return fix.Thenf("%s (existing data is kept).", action).Run(finding.Sequence(rename, recreate)).
 		Does(finding.Format(n.NodeID)).
 		Risky(risky.RecreateMetaProperties, risky.Observed{risky.MetaPropertiesIsLost: !dir.Meta.Value.ReadFailed})
-}
-
-// autoClusterID makes ensure find out the cluster ID itself.
-const autoClusterID = "auto"
-
-// ensureCommand returns a command that formats the node's unformatted directories.
-func ensureCommand(n *check.Node, clusterID string) finding.Command {
-	command := finding.NewCommand("kraftctl", "ensure", n.ConfigArgument()).
-		With("-t", clusterID, "--kafka-version", n.Version.String())
-	if n.IsController() && len(n.Voters) == 0 {
-		command = command.With("--no-initial-controllers")
-	}
-	return command
 }
 
 // exitUnformatted records that a node will exit because dir has no meta.properties.
@@ -173,33 +161,6 @@ func unformattedFinding(p *check.Pass, n *check.Node, dir *collect.Directory) fi
 		f.Fix = finding.Fixf("Mount the disk.").Then(formatDisk)
 	}
 	return f
-}
-
-// IfClusterIsNew is the condition of the option that formats an empty disk without a running cluster.
-const IfClusterIsNew = "If the whole cluster is new"
-
-// formatEmptyDiskFix returns the options for formatting an empty disk. Only the operator can tell
-// a new cluster from a replaced disk, and the command for the former would lose data on the latter.
-func formatEmptyDiskFix(p *check.Pass, n *check.Node, dir *collect.Directory) finding.Fix {
-	formatIf := func(condition string, command finding.Command) finding.Fix {
-		return finding.Casef("%s", condition).Thenf("Format it.").Run(command).Does(finding.Format(n.NodeID)).
-			Risky(risky.FormatNewDisk, risky.Observed{risky.DirectoryHasNoData: !dir.HasData})
-	}
-	command := ensureCommand(n, autoClusterID)
-
-	var fix finding.Fix
-	hasRun := func(other *check.Node) bool { return showsEarlierRun(other.Facts) }
-	if !p.Cluster.LiveMetadata.Known() && !slices.ContainsFunc(p.AllNodes, hasRun) {
-		fix = formatIf(IfClusterIsNew, command).Finally()
-	}
-
-	if quorum.IsOnlyController(n.Node) && dir.Path == n.MetadataLogDir && !n.Facts.HasMisplacedLog() {
-		return fix.Casef("If the cluster has run before and the disk is lost").
-			Thenf("Leave the new disk empty, because no other controller has the metadata. Recover the metadata " +
-				"from a broker or a backup.").See("lost-quorum")
-	}
-	return fix.Then(formatIf("If the node or the disk is new in an existing cluster",
-		command.With("--first-deployment-until", quorum.Past)))
 }
 
 // ownNestedLogDirs returns the names of the subdirectories of dir that are formatted for the node,

@@ -264,7 +264,7 @@ func withFormatAgain(fix finding.Fix, n *check.Node, clusterID string) finding.F
 			return finding.MoveAsideAs(metaprops.FileIn(c.Origin), ".old")
 		})
 		again = again.Thenf("Rename meta.properties.").Run(finding.Sequence(renames...)).
-			Thenf("Format the node again.").Run(ensureCommand(n, clusterID))
+			Thenf("Format the node again.").Run(ensureCommand(n, clusterID, n.Version.String()))
 	}
 	return again.Does(finding.Format(n.NodeID)).
 		Risky(risky.FormatAgain, risky.Observed{risky.NodeIsUnused: isUnused}).

@@ -13,7 +13,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
-	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
 // NoLeader is the rule for controllers that cannot elect a leader.
@@ -42,7 +41,7 @@ func init() {
 		Rules:    []*finding.Rule{NoVoters},
 		Needs:    collect.KindVoters,
 		Wants:    collect.KindConfig | collect.KindDirectories | collect.KindMetadataLog,
-		Optional: collect.KindIntent,
+		Optional: collect.KindIntent | collect.KindReplicas,
 		Cluster:  checkLeaderExists,
 	})
 }
@@ -64,6 +63,12 @@ func checkLeaderExists(p *check.Pass) {
 	if reportMissingDisks(p) {
 		return
 	}
+	if f, isLost := FindLostVoters(p); isLost {
+		for _, n := range p.Nodes {
+			p.NeverReady(n, f)
+		}
+		return
+	}
 
 	for _, n := range p.Nodes {
 		if n.Outcome != check.Starts {
@@ -78,11 +83,16 @@ func checkLeaderExists(p *check.Pass) {
 			f.Fix = finding.Advice("Start the controllers in controller.quorum.bootstrap.servers first.").
 				Does(finding.StartOthers(n.NodeID))
 			p.NeverReady(n, f)
+		case len(voters) == 0 && !n.HasMetadataRecords() && evidenceOfExistingCluster(p) != "":
+			p.NeverReady(n, awaitVotersFinding(p, n))
 		case len(voters) == 0:
 			f := NoVoters.At(n.QuorumPlace(),
 				"no leader can be elected: neither the configuration file nor the metadata log lists any voters")
 			f.Key = "controller.quorum.voters"
 			f.Fix = finding.Advice(setVotersFix(p.Nodes))
+			if !slices.ContainsFunc(controllersOf(p), (*check.Node).HasMetadataRecords) {
+				f.Fix = OnlyIfClusterIsNew(f.Fix)
+			}
 			p.NeverReady(n, f)
 		case p.Election.FirstFailure != nil:
 			p.NeverReady(n, p.Election.FirstFailure.Finding(NoLeader, n.QuorumPlace(), "no leader can be elected"))
@@ -97,13 +107,19 @@ func checkLeaderExists(p *check.Pass) {
 // waitsForOtherController reports whether a node that has never known any voters will ask a
 // controller that is not among the nodes, as a new member of a dynamic quorum does.
 func waitsForOtherController(p *check.Pass, n *check.Node) bool {
-	isElsewhere := func(address config.Voter) bool {
-		mayBeThere := func(other *check.Node) bool { return other.MayListenAt(address) }
-		return !slices.ContainsFunc(p.Nodes, mayBeThere)
-	}
 	hasNeverRun := !n.HasMetadataRecords() && len(n.Facts.RecordedVoters()) == 0
-	isOnlyController := quorum.IsOnlyController(n.Node)
-	return hasNeverRun && !isOnlyController && slices.ContainsFunc(n.ControllerAddresses(), isElsewhere)
+	return hasNeverRun && listsOtherController(p.Nodes, n)
+}
+
+// awaitVotersFinding describes a node without a metadata log in a cluster that has run. Only a leader
+// can tell that node the voters.
+func awaitVotersFinding(p *check.Pass, n *check.Node) finding.Finding {
+	f := NoLeader.At(n.QuorumPlace(), "%s has no metadata log and will wait for a leader", n.Title())
+	f.Fix = finding.Casef("If a majority of the voters still have their metadata logs").
+		Thenf("Make sure that the node's configuration lists those voters, and start them first.").
+		Does(finding.StartOthers(n.NodeID)).
+		Casef("Otherwise").Thenf("Recover the quorum with 'kraftctl recover'.").See(emptyDisk.HelpTopic)
+	return f.WithEvidence(evidenceOfExistingCluster(p))
 }
 
 // isLoneControllerWithoutVoters reports whether a node is the cluster's only controller,
@@ -115,12 +131,7 @@ func isLoneControllerWithoutVoters(p *check.Pass, n *check.Node) bool {
 	if !isStartingController || !isKnown || len(n.EffectiveVoterIDs()) > 0 {
 		return false
 	}
-
-	// The quorum-state file shows the voters with which the node last ran.
-	if state := n.Log.QuorumState; state != nil && slices.Equal(state.Voters, []int32{n.NodeID}) {
-		return true
-	}
-	return quorum.IsOnlyController(n.Node) && len(p.Cluster.Intent.InitialVoters) == 0
+	return n.IsOnlyVoter() && len(p.Cluster.Intent.InitialVoters) == 0
 }
 
 const ifDisksAreLost = "If the original disks are permanently lost, recover the quorum"

@@ -48,7 +48,7 @@ func losesOnlyCopy(n *check.Node) bool {
 
 	// Whatever the configuration lists now, a voter that has never run with the node has no records.
 	hasRunAlone := len(n.Log.State.Voters) == 0 && slices.Equal(n.Facts.RecordedVoters(), self)
-	return slices.Equal(n.EffectiveVoterIDs(), self) || slices.Equal(n.Log.Loss.Voters, self) || hasRunAlone
+	return electsItself(n) || slices.Equal(n.Log.Loss.Voters, self) || hasRunAlone
 }
 
 // checkOnlyCopy reports a node for which [losesOnlyCopy] is true.

@@ -53,8 +53,8 @@ func NewQuorumRecovery(cluster *collect.Cluster, voters, lost []int32) QuorumRec
 	return recovery
 }
 
-// Advice returns the steps that plan the recovery.
-func (r QuorumRecovery) Advice() finding.Fix {
+// command returns the command that plans the recovery.
+func (r QuorumRecovery) command() finding.Command {
 	command := recoverCommand.With(r.Sources...).With(deadFlag, strings.Join(text.Strings(r.LostVoters), ","))
 	if !r.HasSurvivingVoter {
 		command = command.With("--as-node", fmt.Sprint(r.LostVoters[0]))
@@ -62,11 +62,18 @@ func (r QuorumRecovery) Advice() finding.Fix {
 	if r.Copy != nil {
 		command = command.With("--copy", fmt.Sprint(*r.Copy))
 	}
+	return command
+}
 
+const followPlan = "Follow the plan printed by:"
+
+// Advice returns the steps that plan the recovery.
+func (r QuorumRecovery) Advice() finding.Fix {
+	command := r.command()
 	inconsistent, firstOffset, hasOtherLog := r.findInconsistentLogs()
 	switch {
 	case len(inconsistent) == 0:
-		return finding.Fixf("Follow the plan printed by:").Run(command)
+		return finding.Fixf(followPlan).Run(command)
 	case hasOtherLog:
 		return finding.Fixf("No controller can replay the metadata log of %s. If the plan selects that log, "+
 			"select another with --copy. Follow the plan printed by:", text.Nodes("node", inconsistent)).Run(command)
@@ -75,7 +82,7 @@ func (r QuorumRecovery) Advice() finding.Fix {
 			"log or a recent backup.", text.Nodes("node", inconsistent), firstOffset).
 			Casef("To discard the metadata changes from that offset on instead").
 			Thenf("Stop all brokers.").Does(finding.Stop()).
-			Thenf("Follow the plan printed by:").Run(command.With("--end-offset", fmt.Sprint(firstOffset)))
+			Thenf(followPlan).Run(command.With("--end-offset", fmt.Sprint(firstOffset)))
 	}
 }
 

@@ -69,6 +69,7 @@ var strayEvidence = map[strayCause]string{
 // checkStrayReplicas predicts which replicas a broker will rename to *-stray at startup.
 // Those that may be the last copy of their records are a hazard.
 func checkStrayReplicas(p *check.Pass, n *check.Node) {
+	held := replicasHeldByEmptyLog(p, n)
 	var lastCopies, others []strayCandidate
 	for _, dir := range n.LoadedDirectories() {
 		for r := range dir.Contents.Value.Replicas.All() {
@@ -78,6 +79,9 @@ func checkStrayReplicas(p *check.Pass, n *check.Node) {
 				continue
 			}
 			n.MarkReplicasReported(r.Name)
+			if _, isHeld := slices.BinarySearch(held, r.Name); isHeld {
+				continue
+			}
 			if n.Exits() && hasEmptyTopicIDFile(stray.StoredReplica) {
 				continue // checkLoadLogs has reported the file, and repairing it restores the topic ID
 			}

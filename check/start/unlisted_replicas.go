@@ -33,7 +33,7 @@ func init() {
 		Needs:   check.DiskFacts,
 		Wants:   collect.KindVoters, // to predict the leader
 		// The check itself reports a leader or a snapshot that is unknown.
-		Optional:      collect.KindLiveMetadata,
+		Optional:      collect.KindLiveMetadata | collect.KindConfig | collect.KindIntent,
 		NeedsLeaderIf: func(_ *check.Pass, n *check.Node) bool { return len(replicasAheadOfLog(n)) > 0 },
 		BrokersOnly:   true,
 		FindsHazards:  true,
@@ -46,6 +46,11 @@ func init() {
 func checkUnlistedReplicas(p *check.Pass, n *check.Node) {
 	// The log may be in a directory that the user has not passed.
 	if n.Facts.MayHaveOtherDirectories && !n.MetadataDirectory().HasMetadataLog {
+		return
+	}
+
+	// There is no leader to wait for, and the finding about the election has the fix.
+	if _, isLost := FindLostVoters(p); isLost && p.FindingOf(NoLeader) != nil {
 		return
 	}
 
@@ -174,6 +179,14 @@ func describeUnlisted(n *check.Node, unlisted []collect.Replica) finding.Finding
 	if n.HasMetadataRecords() || n.Log.IsCutShort {
 		f = replicasWithoutMetadata.At(place, "%s has %s that its metadata log lacks", n.Title(), count).
 			WithEvidence(fmt.Sprintf("the usable part of the metadata log ends at offset %d", n.Log.EndOffset))
+	}
+
+	if n.IsOnlyVoter() {
+		f.Why = "The node is the only voter, so it cannot fetch the missing metadata and would " +
+			"mark the replicas as stray."
+		f.Fix = n.ForbidStart().Thenf("Resolve the node's other findings, and run this command again.").
+			See(lostLogTopic)
+		return f
 	}
 
 	controllers := "the controllers"
