@@ -5,7 +5,6 @@ import (
 	"io/fs"
 	"path/filepath"
 	"slices"
-	"strings"
 	"syscall"
 	"time"
 
@@ -34,8 +33,6 @@ type Directory struct {
 	HasData bool `json:"hasData,omitempty"`
 	// HasMetadataLog is true if the directory contains __cluster_metadata-0.
 	HasMetadataLog bool `json:"hasMetadataLog,omitempty"`
-	// OldMetadataLogs are the names of the metadata logs that were moved aside; see [copies.OldLogName].
-	OldMetadataLogs []string `json:"oldMetadataLogs,omitempty"`
 	// NestedLogDirs has the meta.properties of each subdirectory that is formatted itself, by name.
 	NestedLogDirs map[string]Meta `json:"nestedLogDirs,omitempty"`
 	// UsedByBroker is true if the directory contains partitions, or has meta.properties and the
@@ -266,9 +263,6 @@ func (d *Directory) noteSubdirectory(name string) {
 		d.HasMetadataLog = true
 	} else if _, isPartition := parsePartitionDirectory(name); isPartition {
 		d.UsedByBroker = true
-	}
-	if strings.HasPrefix(name, metalog.PartitionDir+".") && strings.Contains(name, "-stray") {
-		d.OldMetadataLogs = append(d.OldMetadataLogs, name)
 	}
 }
 

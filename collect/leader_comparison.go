@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
@@ -118,7 +119,8 @@ func (n *Node) mayHaveOtherHistory(connector Connector, options remote.Options, 
 	}
 	log := n.MetadataLog.Value
 	hasOtherVoters := log.snapshot.Offset > 0 && !slices.Equal(log.State.voterKeys(), live.voterKeys())
-	if hasOtherVoters || log.SnapshotFault.Is(metalog.OtherHistory) {
+	missedRecovery := timeline.IsRecoveryBetween(log.EndEpoch, live.Provenance.Epoch)
+	if hasOtherVoters || missedRecovery || log.SnapshotFault.Is(metalog.OtherHistory) {
 		return true
 	}
 	if n.Ready {

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
@@ -53,7 +54,9 @@ func (n *Node) CompareSnapshotWithLeader(connector Connector) {
 	}
 
 	// The fix for a snapshot that the node's own log contradicts can also depend on the leader.
-	if !probe.Value.MayDiverge() && !n.SnapshotFault().Is(metalog.OtherHistory) {
+	// A node that has missed a recovery may have been replaced.
+	missedRecovery := timeline.IsRecoveryBetween(n.MetadataLog.Value.EndEpoch, probe.Value.LeaderEpoch)
+	if !probe.Value.MayDiverge() && !missedRecovery && !n.SnapshotFault().Is(metalog.OtherHistory) {
 		return
 	}
 	if !n.LeaderComparison.Known() {

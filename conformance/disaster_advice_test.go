@@ -9,11 +9,11 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/testkit/procedures"
 )
@@ -48,7 +48,7 @@ func returnWithOldQuorum(t *testing.T, c *disasterCluster) {
 	if !c.usesDynamicQuorum() {
 		t.Skip("a static quorum cannot be recovered without replacing one of the controllers that return")
 	}
-	follows(t, risky.RejoinReturnedNode)
+	follows(t, risky.MoveCorruptSnapshot)
 	returning := []*node{c.nodes[2], c.nodes[3], c.nodes[6]}
 	c.cutPower()
 	c.launch(t, returning...)
@@ -68,47 +68,37 @@ func returnWithOldQuorum(t *testing.T, c *disasterCluster) {
 	oldSite := newHost(t, c.kafka)
 	oldSite.start(t, returning...)
 	verify := applied.onlyCommand(t, "recover verify")
-	eventually(t, "recover verify recognizes the returned nodes without their disks", func() error {
+	eventually(t, "recover verify asks for the disks of the returned nodes", func() error {
 		report := plan.run(t, append(slices.Clip(verify), "--wait", "0s"))
-		if stopped := report.nodesTo(finding.VerbStop, c.sortedNodes()); !slices.Equal(stopped, returning) {
-			return fmt.Errorf("it asks to stop %d nodes", len(stopped))
+		if report.code != exitProblem || !strings.Contains(report.stdout, "whether nodes 2, 3 and 6 kept metadata") {
+			return fmt.Errorf("it ended with %v", report.commandResult)
 		}
 		return nil
 	})
 	verify = append(verify, c.nodes[2].conf, c.nodes[3].conf, c.nodes[6].conf)
 	cure := plan.run(t, verify)
-	if cure.code != exitProblem || len(cure.commands("quorum add-controller")) > 0 {
-		t.Fatalf("recover verify must fail, and must not add voters: %v", cure.commandResult)
+	if len(cure.Findings) != len(returning) || len(cure.commands("quorum add-controller")) > 0 {
+		t.Fatalf("recover verify must report each returned node, and must not add voters: %v", cure.commandResult)
 	}
 	oldSite.proc.kill()
 
-	// The operator has moved one of the logs already, as the fix of ensure describes.
-	oldLog := filepath.Join(c.nodes[3].logDir, "__cluster_metadata-0")
-	if err := os.Rename(oldLog, oldLog+".20260101T000000Z-stray"); err != nil {
-		t.Fatal(err)
+	saved := t.TempDir()
+	for _, f := range cure.Findings {
+		placeholders := map[string]string{"SAVE_DIR": saved, "LEADER_LOG": metadataLogOf(c.nodes[1])}
+		operator{kafka: c.kafka, placeholders: placeholders}.follow(t, f.FixOptions)
+		c.nodes[*f.NodeID].ensure(t).mustSucceed(t, "ensure after the fix")
 	}
-	apply := cure.onlyCommand(t, "recover apply")
-	if prepared := plan.run(t, apply); len(prepared.commands("ensure")) != 1 {
-		t.Fatalf("recover apply must hold back the broker with the old quorum's topic: %v", prepared.commandResult)
-	}
-	replica := lateTopic + "-0"
-	if err := os.Rename(filepath.Join(c.nodes[6].logDir, replica), filepath.Join(t.TempDir(), replica)); err != nil {
-		t.Fatal(err)
-	}
-	prepared := plan.run(t, apply)
 	c.logPhase(t, "the returned nodes are prepared")
-	c.startAsPrinted(t, prepared)
+	c.launch(t, returning...)
 	verified := plan.run(t, verify)
 	verified.mustSucceed(t, "recover verify")
 	for _, args := range verified.commands("quorum add-controller") {
 		c.run(t, kraftctlCommand(args))
 	}
 
-	snapshots, err := filepath.Glob(filepath.Join(c.nodes[2].logDir, "__cluster_metadata-0.*-stray", "*.checkpoint"))
-	if len(snapshots) == 0 {
-		t.Fatalf("no snapshot of the old quorum was kept (%v)", err)
+	if _, err := os.Stat(filepath.Join(saved, lateTopic+"-0")); err != nil {
+		t.Errorf("the replica of the old quorum's topic was not saved: %v", err)
 	}
-	runCommand(t, c.dir, kraftctl(t), "inspect", "state", slices.Max(snapshots), "/").mustSucceed(t, "inspect state")
 }
 
 // giveUpLateTopic recovers from a controller that has missed a topic. When kraftctl refuses the
@@ -147,6 +137,40 @@ func giveUpLateTopic(t *testing.T, c *disasterCluster) {
 		}
 	}
 	c.carryOut(t, plan)
+}
+
+// TestReplacedVoterReturns replaces static voter 2 at another address. Its old machine was only switched
+// off, so nothing is wrong with that metadata log.
+func TestReplacedVoterReturns(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	c := newDisasterCluster(t, fetchKafka(t, "3.9.2"), layout{roles: dedicatedNodes}) // a static quorum
+	survivor, second := c.nodes[1], c.nodes[2]
+	forceSnapshot(t, c.client(t), second)
+	c.cutPower()
+
+	old := newNode(t, c.kafka, second.id, "controller")
+	old.writeConf(t)
+	copyDisks(t, second.logDir, old.logDir)
+	mustWriteFile(t, old.conf, strings.ReplaceAll(mustReadFile(t, second.conf), second.logDir, old.logDir), 0o644)
+	c.destroyFirstDisks(t, 2, 3)
+
+	second.controllerPort = freePort(t)
+	second.set("listeners", "CONTROLLER://"+second.controllerAddress())
+	c.writeConfigs(t)
+	c.absent = []int{3}
+	c.carryOut(t, c.plan(t, append(c.brokerDirs(4, 5, 6), survivor.conf, second.conf, "--dead", "2,3")...))
+
+	mustBlock(t, old.ensure(t), exitRefused, "node-replaced")
+
+	newHost(t, c.kafka).start(t, old)
+	eventually(t, "doctor reports the two processes", func() error {
+		got := runCommand(t, c.dir, kraftctl(t), "doctor", survivor.conf)
+		if !strings.Contains(got.stdout, "[node-runs-twice]") {
+			return fmt.Errorf("it ended with %v", got)
+		}
+		return nil
+	})
 }
 
 // TestVotersShareMachine follows "Run two voters on one machine" in the runbook. Voter 2 gets a new

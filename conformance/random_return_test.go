@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -33,6 +32,9 @@ type nodeReturn struct {
 	// own leader, as when a network partition ends.
 	isEarly    bool
 	usesEnsure bool
+
+	// cures has the headline of the finding whose fix was followed, by node ID. One fix must be enough.
+	cures map[int]string
 }
 
 func (r nodeReturn) includes(n *node) bool { return slices.Contains(r.nodes, n) }
@@ -54,6 +56,7 @@ func (c *randomCluster) planReturn(t *testing.T, random *rand.Rand, d *clusterDa
 		wasCutOff:  happens(random, 75) && len(c.running) == 0,
 		isEarly:    happens(random, 50),
 		usesEnsure: happens(random, 50),
+		cures:      map[int]string{},
 	}
 	d.forgetsSeed = false
 	c.destroyedf(t, "nodes %v return (cut off: %t, early: %t, ensure: %t)",
@@ -185,49 +188,44 @@ func (c *randomCluster) mayStart(t *testing.T, r nodeReturn, n *node) bool {
 	}
 	blocker := report.Findings[0]
 	c.decided(fmt.Sprintf("followed ensure (%s)", blocker.Rule))
-	if blocker.Rule == "stray-replica" && r.includes(n) {
-		c.moveReplicasAway(t, n, blocker)
-	} else {
-		c.followCure(t, r, blocker.FixOptions)
-	}
+	c.cure(t, r, n.id, blocker)
 	return false
-}
-
-// moveReplicasAway follows the step of recover apply for the topics that the recovery lacks.
-func (c *randomCluster) moveReplicasAway(t *testing.T, n *node, strays doctorFinding) {
-	t.Helper()
-	outside := t.TempDir()
-	for _, name := range regexp.MustCompile(`[\w.]+-\d+`).FindAllString(strings.Join(strays.Evidence, " "), -1) {
-		for dir := range strings.SplitSeq(n.property("log.dirs"), ",") {
-			err := os.Rename(filepath.Join(dir, name), filepath.Join(outside, name))
-			if err != nil && !errors.Is(err, os.ErrNotExist) {
-				t.Fatal(err)
-			}
-		}
-	}
 }
 
 // cureReturnedNodes follows what recover verify prints about returned nodes, and reports whether
 // there was anything.
 func (c *randomCluster) cureReturnedNodes(t *testing.T, r nodeReturn, verified recoverOutput) bool {
 	t.Helper()
-	if check, found := sliceutil.Find([]string{"quorum", "returned nodes"}, verified.fails); found {
-		c.decided(fmt.Sprintf("followed verify (%s)", check))
+	if verified.fails("quorum") {
+		c.decided("stopped the old quorum")
 		c.followCure(t, r, verified.NextSteps.Options)
 		return true
 	}
-
-	// The metadata has no directory IDs of static voters, so only their snapshots give them away.
-	f, found := sliceutil.Find(verified.Findings, func(f doctorFinding) bool { return f.Rule == "snapshot-diverged" })
-	if found {
-		c.decided("followed verify (snapshot-diverged)")
-		c.followCure(t, r, f.FixOptions)
+	if !verified.fails("returned nodes") {
+		return false
 	}
-	return found
+
+	for _, f := range verified.Findings {
+		c.decided(fmt.Sprintf("followed verify (%s)", f.Rule))
+		c.cure(t, r, *f.NodeID, f)
+	}
+	return true
+}
+
+// cure follows the fix of a finding about a node, and fails if a returned node needs a second one.
+func (c *randomCluster) cure(t *testing.T, r nodeReturn, id int, f doctorFinding) {
+	t.Helper()
+	if earlier, isCured := r.cures[id]; isCured {
+		c.fatalf(t, "node %d needs a second fix after that for %q: %+v", id, earlier, f)
+	}
+	if slices.ContainsFunc(r.nodes, func(n *node) bool { return n.id == id }) {
+		r.cures[id] = f.Message
+	}
+	c.followCure(t, r, f.FixOptions)
 }
 
 // keepsRecovery matches the conditions that apply to an operator who does not want the old quorum back.
-var keepsRecovery = regexp.MustCompile("after a recovery|(continue|keep) the recovery")
+var keepsRecovery = regexp.MustCompile("(continue|keep) the recovery")
 
 // followCure follows the steps for returned nodes. It leaves the starts to the service manager.
 func (c *randomCluster) followCure(t *testing.T, r nodeReturn, options []finding.Option) {
@@ -255,12 +253,9 @@ func (c *randomCluster) followCure(t *testing.T, r nodeReturn, options []finding
 			}
 
 			hasActed = true
-			line := strings.ReplaceAll(step.Command.String(), "LEADER_LOG", recovered.metadataLog())
-			got := c.paste(t, line)
-			for got.code == exitRefused && c.giveUpRefusedData(t, got.stderr) {
-				got = c.paste(t, line)
-			}
-			if got.code > exitProblem {
+			placeholders := strings.NewReplacer("LEADER_LOG", recovered.metadataLog(), "SAVE_DIR", t.TempDir())
+			line := placeholders.Replace(step.Command.String())
+			if got := c.paste(t, line); got.code != exitOK {
 				c.fatalf(t, "the cure %q failed with %v", line, got)
 			}
 		}
@@ -268,30 +263,4 @@ func (c *randomCluster) followCure(t *testing.T, r nodeReturn, options []finding
 	if !hasActed {
 		c.fatalf(t, "the cure has no step to perform: %+v", options)
 	}
-}
-
-// refusedReplica matches a replica in a refusal of recover apply, and captures its directory.
-var refusedReplica = regexp.MustCompile(`(?m)^ *(/\S+): end offset`)
-
-// giveUpRefusedData follows a refusal of recover apply about data that only a returned node has. It reports
-// whether the refusal has offered anything to give up.
-func (c *randomCluster) giveUpRefusedData(t *testing.T, refusal string) bool {
-	t.Helper()
-	if !strings.Contains(refusal, "To give up those") {
-		return false
-	}
-	c.decided("gave up the data of a returned node")
-	if move := moveLogCommand.FindString(refusal); move != "" {
-		c.paste(t, move).mustSucceed(t, move)
-		return true
-	}
-
-	outside := t.TempDir()
-	replicas := refusedReplica.FindAllStringSubmatch(refusal, -1)
-	for _, match := range replicas {
-		if err := os.Rename(match[1], filepath.Join(outside, filepath.Base(match[1]))); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return len(replicas) > 0
 }

@@ -16,6 +16,7 @@ func RefuseAsVoter(ctx context.Context, node *collect.Config, connector collect.
 	version := node.Node.Release
 	needs := collect.Needs{Kinds: collect.KindMetadataLog, Version: collect.Observe(version)}
 	cluster := collect.Collect(ctx, node.AsSet(), needs).Clusters[0]
+	cluster.Nodes[0].Running = true
 	cluster.Nodes[0].CompareSnapshotWithLeader(connector)
 
 	f, found := start.FindingAgainstVoter(cluster)

@@ -29,6 +29,7 @@ var (
 	// a rule comes before the rules whose problems it can cause. The rules in neither list
 	// concern configurations and starts, and are sorted between the two lists.
 	rootCauseRules = []*finding.Rule{
+		start.NodeReplaced, NodeRunsTwice,
 		quorum.TwoLeaders, serviceMissing, strimziClusterID, disks.LastReplica, start.TieredReplicaLost,
 		start.DiskFull, start.FileOwner, &validate.ClusterIDDiffers.Rule,
 		loading.VotersChanged, start.MetadataLost, start.SnapshotDiverged, start.StaleLeader, damagedLeader,
@@ -264,6 +265,8 @@ func (a causeAnalysis) errorLeadsTo(cause, f finding.Finding) bool {
 		// The empty directory is the lost disk, and must not be formatted yet. The node's other
 		// faults keep their own fixes, up to the step that would start the node.
 		return check.HasRule(f, loading.NotFormatted) || a.isUsualCause(cause, f)
+	case check.HasRule(cause, NodeRunsTwice):
+		return false // its file is that of the node whose log was read
 	case check.HasRule(cause, quorum.TwoLeaders):
 		// Each leader considers the other side's brokers to be down. Correcting the voters on
 		// one side without the advice of cause could lose the wrong side's metadata.

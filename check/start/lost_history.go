@@ -31,12 +31,11 @@ var MetadataLost = finding.Register(finding.Rule{
 
 // lostHistoryCheck is also run on its own; see [FindingAgainstVoter].
 var lostHistoryCheck = check.Check{
-	Subject: "the metadata log",
-	Stage:   check.StageJoin,
-	Rules:   []*finding.Rule{MetadataLost, SnapshotDiverged},
-	Needs:   collect.KindMetadataLog,
-	Optional: collect.KindDirectories | collect.KindReplicas | collect.KindConfig | collect.KindVoters |
-		collect.KindLeaderComparison | collect.KindLiveMetadata,
+	Subject:      "the metadata log",
+	Stage:        check.StageJoin,
+	Rules:        []*finding.Rule{MetadataLost, SnapshotDiverged, NodeReplaced},
+	Needs:        collect.KindMetadataLog,
+	Optional:     returnFacts | collect.KindVoters | collect.KindReplicas,
 	FindsHazards: true,
 	Cluster:      checkLostHistory,
 }
@@ -49,7 +48,7 @@ func checkLostHistory(p *check.Pass) {
 	var holders []*check.Node
 	for _, n := range p.AllNodes {
 		comparison := n.Facts.LeaderComparison
-		if hasVoterAdvice(n) {
+		if reportIfReplaced(p, n) || hasVoterAdvice(n) {
 			continue
 		}
 
@@ -60,6 +59,8 @@ func checkLostHistory(p *check.Pass) {
 			if comparison.Reason.Cause != collect.NotCollected {
 				p.Skip(subject, comparison.Reason.String())
 			}
+		case holdsLostHistory(n) && hasReturned(p, n) && result.Coverage != copies.OtherHistory:
+			reportReturnedHolder(p, n)
 		case holdsLostHistory(n):
 			holders = append(holders, n)
 		case n.Log.SnapshotFault.Is(metalog.OtherHistory):
@@ -80,6 +81,18 @@ func checkLostHistory(p *check.Pass) {
 	case len(holders) > 0:
 		p.Report(lostHistoryFinding(p, holders))
 	}
+}
+
+// reportReturnedHolder reports a node with topics that a recovery has given up. Clients may have used
+// the recovered cluster since, so the only fix is to join it.
+func reportReturnedHolder(p *check.Pass, n *check.Node) {
+	if n.Log.SnapshotFault.Is(metalog.OtherHistory) {
+		return // checkSnapshot has reported the node
+	}
+	f := lostHistoryFinding(p, []*check.Node{n})
+	f = f.WithEvidence("the quorum was recovered without " + n.Title())
+	f.Fix = adoptLeaderHistoryFix(p, n)
+	reportOtherHistory(p, n, f)
 }
 
 // holdsLostHistory reports whether the node has committed topics that the leader lacks, or has nothing
@@ -132,21 +145,10 @@ func lostHistoryFinding(p *check.Pass, holders []*check.Node) finding.Finding {
 	f.Why = fmt.Sprintf("Unless another node or a backup has the old metadata, the only copy is on %s. A node that "+
 		"follows this leader discards its copy, and marks its replicas as stray.", nodes)
 
-	restore := finding.Fixf("Stop the controllers, so that you can recover the old metadata.").
+	f.Fix = finding.Forbidf(finding.Start(ids...), "Do not start or restart %s.", nodes).
+		Thenf("Stop the controllers, so that you can recover the old metadata.").
 		Does(finding.Stop(comparison.Leader.VoterIDs()...)).
 		Then(recoveryOfHistory(p, holders).Advice())
-	f.Fix = finding.Forbidf(finding.Start(ids...), "Do not start or restart %s.", nodes)
-	if !missedRecovery(first) || comparison.Coverage == copies.OtherHistory {
-		f.Fix = f.Fix.Then(restore)
-		return f
-	}
-
-	// The operator has recovered the quorum without these nodes, and clients may have used it since.
-	f.Fix = f.Fix.Casef("To keep the recovery, which was made without %s", nodes)
-	for _, n := range holders {
-		f.Fix = f.Fix.Then(adoptLeaderHistoryFix(n))
-	}
-	f.Fix = f.Fix.Casef("To give up everything since the recovery instead").Then(restore)
 	return f
 }
 

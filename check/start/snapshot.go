@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
@@ -48,7 +49,8 @@ var snapshotCheck = check.Check{
 	Stage:         check.StageMetadataLog,
 	Rules:         []*finding.Rule{SnapshotDiverged, SnapshotVotersDiffer},
 	Needs:         collect.KindMetadataLog,
-	Optional:      collect.KindLeaderComparison | collect.KindVoters,
+	Optional:      returnFacts | collect.KindVoters | collect.KindReplicas,
+	NeedsLeaderIf: hasReturned,
 	FindsHazards:  true,
 	IncludeReady:  true,
 	IncludeFailed: true, // the snapshot can be the reason why the node exits
@@ -61,6 +63,8 @@ func init() { register(snapshotCheck) }
 // that only the leader contradicts.
 func checkSnapshot(p *check.Pass, n *check.Node) {
 	switch fault := n.Log.SnapshotFault; {
+	case fault != nil && findReplacement(p, n) != "":
+		// checkLostHistory reports the node, which must not be repaired.
 	case fault.Is(metalog.OtherHistory):
 		reportOtherHistory(p, n, contradictsOwnLogFinding(p, n, fault))
 	case fault.Is(metalog.WrongVoters):
@@ -125,10 +129,13 @@ func contradictsOwnLogFinding(p *check.Pass, n *check.Node, fault *metalog.Snaps
 
 	comparison := n.Facts.LeaderComparison
 	switch {
+	case fault.IsRedundant && hasReturned(p, n):
+		f.Fix = prepareRejoinFix(p, n).Then(renameSnapshotsFix(n, fault)).
+			Thenf("Start %s.", n.Title()).Does(finding.Start(n.NodeID))
 	case fault.IsRedundant:
 		f.Fix = stopIfRunning(n).Then(renameSnapshotsFix(n, fault))
 	case comparison.Known() && comparison.Value.Coverage != copies.OtherHistory:
-		f.Fix = adoptLeaderHistoryFix(n)
+		f.Fix = adoptLeaderHistoryFix(p, n)
 	case slices.Equal(n.EffectiveVoterIDs(), []int32{n.NodeID}):
 		recovery := NewQuorumRecovery(p.Cluster, n.EffectiveVoterIDs(), []int32{n.NodeID})
 		f.Fix = stopIfRunning(n).
@@ -142,8 +149,8 @@ func contradictsOwnLogFinding(p *check.Pass, n *check.Node, fault *metalog.Snaps
 	return f
 }
 
-// contradictsLeaderFinding describes a snapshot with records that the leader lacks. That does not show
-// which of the two is right, so the operator must choose.
+// contradictsLeaderFinding describes a snapshot with records that the leader lacks. Unless the quorum was
+// recovered, that does not show which of the two is right, so the operator must choose.
 func contradictsLeaderFinding(p *check.Pass, n *check.Node) finding.Finding {
 	comparison := n.Facts.LeaderComparison.Value
 	leader := leaderTitle(comparison)
@@ -167,8 +174,13 @@ func contradictsLeaderFinding(p *check.Pass, n *check.Node) finding.Finding {
 		return f
 	}
 
-	f.Fix = finding.Casef("If the running quorum has the right history, as after a recovery").
-		Then(adoptLeaderHistoryFix(n)).
+	if hasReturned(p, n) {
+		f.Fix = adoptLeaderHistoryFix(p, n)
+		return f
+	}
+
+	f.Fix = finding.Casef("If the running quorum has the right history").
+		Then(adoptLeaderHistoryFix(p, n)).
 		Casef("If the controllers have lost their logs by accident").
 		Thenf("Stop all nodes.").Does(finding.Stop()).
 		Then(recoveryOfHistory(p, []*check.Node{n}).Advice())
@@ -178,15 +190,21 @@ func contradictsLeaderFinding(p *check.Pass, n *check.Node) finding.Finding {
 // leaderPredatesRecovery reports whether the node's log has a recovery that the leader has not seen.
 // The comparison with the leader must be known.
 func leaderPredatesRecovery(n *check.Node) bool {
-	leaderEpoch := n.Facts.LeaderComparison.Value.Leader.LeaderEpoch
-	return n.Log.EndEpoch/timeline.RecoveryEpochStep > leaderEpoch/timeline.RecoveryEpochStep
+	return timeline.IsRecoveryBetween(n.Facts.LeaderComparison.Value.Leader.LeaderEpoch, n.Log.EndEpoch)
 }
 
-// missedRecovery reports whether the leader has a recovery that the node's log lacks. The comparison with
-// the leader must be known.
-func missedRecovery(n *check.Node) bool {
-	leaderEpoch := n.Facts.LeaderComparison.Value.Leader.LeaderEpoch
-	return n.Log.EndEpoch/timeline.RecoveryEpochStep < leaderEpoch/timeline.RecoveryEpochStep
+// hasReturned reports whether the running quorum was recovered without the node: the node's log lacks
+// the recovery, or the node has kept a snapshot of the old quorum.
+func hasReturned(p *check.Pass, n *check.Node) bool {
+	status := leaderStatus(p, n)
+	if status == nil || !n.HasMetadataRecords() {
+		return false
+	}
+	epoch := n.Log.EndEpoch
+	if fault := n.Log.SnapshotFault; fault.Is(metalog.OtherHistory) {
+		epoch = min(epoch, metalog.ParseName(fault.Snapshots[0]).Epoch)
+	}
+	return timeline.IsRecoveryBetween(epoch, status.LeaderEpoch)
 }
 
 // oldQuorumFinding describes a recovered node that meets the quorum which was declared dead. Adopting
@@ -207,7 +225,7 @@ func oldQuorumFinding(n *check.Node) finding.Finding {
 	f.Fix = finding.Casef("To continue the recovery").
 		Thenf("Stop the old quorum's %s.", text.Nodes("voter", voters)).Does(finding.Stop(voters...)).
 		Thenf("Start %s and the other recovered nodes.", n.Title()).Does(finding.Start(n.NodeID)).
-		Thenf("Run 'kraftctl recover apply' for each node of the old quorum, before that node runs again.").
+		Thenf("Run 'kraftctl doctor' on each node of the old quorum, before that node runs again.").
 		Casef("To keep the old quorum").
 		Thenf("Roll back the recovery.").See("roll-back-recovery")
 	return f
@@ -215,7 +233,7 @@ func oldQuorumFinding(n *check.Node) finding.Finding {
 
 // adoptLeaderHistoryFix returns the steps that replace the node's metadata log with the leader's. The
 // comparison with the leader must be known.
-func adoptLeaderHistoryFix(n *check.Node) finding.Fix {
+func adoptLeaderHistoryFix(p *check.Pass, n *check.Node) finding.Fix {
 	comparison := n.Facts.LeaderComparison.Value
 	rejoin := copies.Rejoin{
 		NodeID:          n.NodeID,
@@ -225,14 +243,55 @@ func adoptLeaderHistoryFix(n *check.Node) finding.Fix {
 		MetadataVersion: n.Log.State.Features[image.MetadataVersionFeature],
 		Snapshot:        comparison.Snapshot,
 	}
-	fix := finding.Fixf("Make sure that you can lose the metadata changes that only %s has%s.",
-		n.Title(), includingTopics(comparison.NodeOnlyTopics)).Then(stopIfRunning(n))
-	if n.IsBroker() {
-		fix = fix.Thenf("Copy the log directories of %s. When it rejoins, it deletes the topic records that the "+
-			"partition leaders lack.", n.Title())
-	}
-	return fix.Then(rejoin.Steps()).
+	return prepareRejoinFix(p, n).Then(rejoin.Steps()).
 		Risky(risky.DiscardDivergedLog, risky.Observed{risky.DivergedTopicsAreKnown: comparison.Snapshot != nil})
+}
+
+// prepareRejoinFix returns the steps that stop a node, and save what it would lose with its own history.
+// A leader must have answered.
+func prepareRejoinFix(p *check.Pass, n *check.Node) finding.Fix {
+	comparison := n.Facts.LeaderComparison.Value
+
+	// A replacement that is down, and has the same address, leaves no trace in a static quorum. A node that
+	// is not ready may still be running.
+	fix := finding.Fixf("Make sure that no other machine has replaced %[1]s, and that you can lose the metadata "+
+		"changes that only %[1]s has%[2]s.", n.Title(), includingTopics(comparison.NodeOnlyTopics)).
+		Thenf("Stop %s if it is running.", n.Title()).Does(finding.Stop(n.NodeID))
+	if !n.IsBroker() {
+		return fix
+	}
+	fix = fix.Thenf("Copy the log directories of %s. When it rejoins, it deletes the topic records that the "+
+		"partition leaders lack.", n.Title())
+
+	// If the node is the leader, the live metadata comes from the faulty snapshot.
+	live := p.Cluster.LiveMetadata
+	if !live.Known() || leaderStatus(p, n).LeaderID == n.NodeID {
+		return fix
+	}
+	if paths := unassignedReplicas(n, live.Value.Image); len(paths) > 0 {
+		fix = fix.Thenf("Move away the replicas that the cluster does not assign to %s. Replace SAVE_DIR with an "+
+			"empty directory outside the log directories.", n.Title()).
+			Run(finding.NewCommand("mv", "-n").With(paths...).With("SAVE_DIR/."))
+	}
+	return fix
+}
+
+// unassignedReplicas returns the sorted paths of the replicas that would become stray with the given
+// metadata, so that ensure would refuse the node a second time.
+func unassignedReplicas(n *check.Node, state *image.Image) []string {
+	var paths []string
+	for _, dir := range n.Facts.Directories {
+		if !dir.Contents.Known() {
+			continue
+		}
+		for r := range dir.Contents.Value.Replicas.All() {
+			if r.TopicID != clusterid.Zero && !copies.IsAssigned(state, r.TopicID, r.Partition, n.NodeID) {
+				paths = append(paths, filepath.Join(dir.Path, r.Name))
+			}
+		}
+	}
+	slices.Sort(paths)
+	return paths
 }
 
 // renameSnapshotsFix returns the steps that make a stopped node load its state from its other files.

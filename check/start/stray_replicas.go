@@ -29,10 +29,11 @@ var StrayReplica = finding.Register(finding.Rule{
 
 func init() {
 	register(check.Check{
-		Subject:      "the replicas",
-		Stage:        check.StageReplicas,
-		Needs:        collect.KindDirectories | collect.KindReplicas,
-		Optional:     collect.KindLiveMetadata | collect.KindMetadataLog,
+		Subject: "the replicas",
+		Stage:   check.StageReplicas,
+		Needs:   collect.KindDirectories | collect.KindReplicas,
+		Optional: collect.KindLiveMetadata | collect.KindMetadataLog | collect.KindLeaderComparison |
+			collect.KindQuorum | collect.KindLeader,
 		Metadata:     check.AnyMetadata,
 		Provisional:  []*finding.Rule{StrayReplica},
 		BrokersOnly:  true,
@@ -97,7 +98,11 @@ func checkStrayReplicas(p *check.Pass, n *check.Node) {
 		names := text.FormatEach(lastCopies, func(s strayCandidate) string { return s.Name })
 		f := describeStrays(p, n, lastCopies, "will")
 		f.Fix = n.ForbidStart().Then(f.Fix)
-		if !slices.ContainsFunc(lastCopies, func(s strayCandidate) bool { return s.cause != unknownPartition }) {
+		hasOtherCause := func(s strayCandidate) bool { return s.cause != unknownPartition }
+		cause, found := earlierFinding(p, n, NodeReplaced, SnapshotDiverged, MetadataLost)
+		if found && hasReturned(p, n) {
+			f.Fix = cause.Fix // which covers the replicas
+		} else if !slices.ContainsFunc(lastCopies, hasOtherCause) {
 			f = withDivergenceFix(p, f)
 		}
 		p.Hazard(check.Hazard{Finding: explainZooKeeperDisk(p, n, f), Affected: names})

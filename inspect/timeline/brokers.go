@@ -28,6 +28,8 @@ func (o *observer) observeBrokerRegistration(r *metadata.RegisterBrokerRecord) {
 	o.emitDeparture(BrokerRegistered, r.BrokerId, how, describeRegistration(old, broker))
 	o.attachEdit(func() Edit { return registrationEdit(r.BrokerId, old, broker) })
 	if old != nil {
+		o.observeTakeover(broker.ID, process{old.Incarnation, old.Endpoints},
+			process{broker.Incarnation, broker.Endpoints})
 		o.reportDirectoryChanges(old.Directories, broker)
 	}
 }

@@ -20,6 +20,11 @@ func (o *observer) reportControllerRegistration(r *metadata.RegisterControllerRe
 	old := o.state().Controllers[r.ControllerId]
 	if old != nil && old.Incarnation != r.IncarnationId {
 		action = "re-registered after a restart"
+		current := process{incarnation: r.IncarnationId}
+		for _, endpoint := range r.EndPoints {
+			current.endpoints = append(current.endpoints, image.Endpoint{Host: endpoint.Host, Port: endpoint.Port})
+		}
+		o.observeTakeover(r.ControllerId, process{old.Incarnation, old.Endpoints}, current)
 	}
 
 	note := ""

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -26,6 +27,14 @@ const (
 // RecoveryEpochStep divides the Raft epoch of every record that 'kraftctl recover' writes. Kafka
 // continues such a log in a later epoch.
 const RecoveryEpochStep = 1_000_000
+
+// IsRecoveryBetween reports whether a log that has reached the epoch later has been through a recovery
+// that a log in the epoch earlier lacks.
+func IsRecoveryBetween(earlier, later int32) bool {
+	return earlier/RecoveryEpochStep < later/RecoveryEpochStep
+}
+
+func isRecoveryEpoch(epoch int32) bool { return epoch > 0 && epoch%RecoveryEpochStep == 0 }
 
 // The kinds of events that make up [Recent.Changes] and [Recent.Degradations].
 var (
@@ -54,8 +63,9 @@ type Recent struct {
 	// Interruptions are sorted oldest first.
 	Interruptions []Interruption `json:"interruptions,omitempty"`
 
-	// Abandoned covers all records that were read, even those before Since.
-	Abandoned []AbandonedReplica `json:"abandoned,omitempty"`
+	// Abandoned and Duplicates cover all records that were read, even those before Since.
+	Abandoned  []AbandonedReplica `json:"abandoned,omitempty"`
+	Duplicates []DuplicateID      `json:"duplicates,omitempty"`
 }
 
 // Change is the summary of an [Event]. Its strings come from the log and are not escaped.
@@ -124,6 +134,7 @@ func recentOptions(log *metalog.Log, lastOffset int64) Options {
 	options.recordsEdits = true
 	options.findsDepartures = true
 	options.abandonments = newAbandonmentFinder()
+	options.duplicates = &duplicateFinder{superseded: map[metadata.UUID]bool{}}
 
 	// Validating a snapshot in advance would read it twice, so the first attempt trusts it.
 	options.trustsSnapshots = true
@@ -158,6 +169,7 @@ type recentSummary struct {
 	changes, degradations newestChanges
 	interruptions         *interruptionFinder
 	abandonments          *abandonmentFinder
+	duplicates            *duplicateFinder
 
 	line []byte // reused for each description
 }
@@ -175,6 +187,7 @@ func newRecentSummary(log *metalog.Log, opts *Options, endTime int64) (*recentSu
 		since:           since,
 		isBootstrapping: opts.From == 0,
 		abandonments:    opts.abandonments,
+		duplicates:      opts.duplicates,
 		interruptions:   newInterruptionFinder(),
 	}, nil
 }
@@ -194,8 +207,7 @@ func (s *recentSummary) add(event *Event) {
 	s.isBootstrapping = false
 
 	// A recovery restores what the cluster already had, and reverting its precautions loses records.
-	isFromRecovery := event.Epoch > 0 && event.Epoch%RecoveryEpochStep == 0
-	if isFromRecovery || event.isTopicSetup || changesNothing(event) {
+	if isRecoveryEpoch(event.Epoch) || event.isTopicSetup || changesNothing(event) {
 		return
 	}
 
@@ -221,6 +233,7 @@ func (s *recentSummary) result(endTime int64) *Recent {
 		Degradations:  s.degradations.list(),
 		Interruptions: s.interruptions.since(image.Timestamp(s.cutoff)),
 		Abandoned:     s.abandonments.found,
+		Duplicates:    s.duplicates.found,
 	}
 }
 

@@ -30,7 +30,8 @@ type Options struct {
 	trustsSnapshots bool // do not validate snapshots in advance; see [metalog.Span.Unchecked]
 	// abandonments is nil unless [Recent.Abandoned] is needed. It serves a single replay.
 	abandonments *abandonmentFinder
-	recordsEdits bool // the caller needs the [Edit] of each event
+	duplicates   *duplicateFinder // likewise, for [Recent.Duplicates]
+	recordsEdits bool             // the caller needs the [Edit] of each event
 	// findsDepartures tells abrupt departures of brokers from unclear ones.
 	findsDepartures bool
 	// replaysAllTopics disables the [metadata.TopicFilter], so that tests can compare the results.

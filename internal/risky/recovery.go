@@ -4,12 +4,6 @@ package risky
 
 // The facts on which those steps rely.
 var (
-	// RecoveredQuorumLeads holds if a node that gives up its metadata log can fetch the recovered one.
-	RecoveredQuorumLeads = &Fact{
-		Statement:    "The quorum has a leader whose log contains the recovered metadata.",
-		HowToFindOut: "Run 'kraftctl recover verify', whose first check is about the quorum.",
-	}
-
 	// RecoveryIsComplete holds once all nodes have rejoined the recovered cluster.
 	RecoveryIsComplete = &Fact{
 		Statement:    "The recovery is complete, and every node has rejoined.",
@@ -25,13 +19,6 @@ var (
 
 // The risky steps after a recovery.
 var (
-	// RejoinReturnedNode is 'kraftctl recover apply' for a dead node that has started with its old disk.
-	RejoinReturnedNode = &Procedure{
-		Name:     "rejoin-returned-node",
-		Action:   "Stop a node that has returned after a recovery, and let it fetch the recovered metadata log.",
-		ReliesOn: []*Fact{RecoveredQuorumLeads},
-	}
-
 	// ResumeRetention ends the unlimited retention that a recovery has set.
 	ResumeRetention = &Procedure{
 		Name:     "resume-retention",

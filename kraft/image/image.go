@@ -188,6 +188,19 @@ func (r Range) String() string {
 	return strconv.Itoa(int(r.Min)) + "-" + strconv.Itoa(int(r.Max))
 }
 
+// DirectoriesOf returns the directory IDs that a node has as a voter and as a broker. An ID can occur
+// twice. The voters of a static quorum have none.
+func (img *Image) DirectoriesOf(nodeID int32) []metadata.UUID {
+	var ids []metadata.UUID
+	if voter := img.Voters[nodeID]; voter != nil && voter.Directory != (metadata.UUID{}) {
+		ids = append(ids, voter.Directory)
+	}
+	if broker := img.Brokers[nodeID]; broker != nil {
+		ids = append(ids, broker.Directories...)
+	}
+	return ids
+}
+
 // Broker is the registration of a broker.
 type Broker struct {
 	ID                   int32

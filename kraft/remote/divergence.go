@@ -8,7 +8,8 @@ import (
 
 // A SnapshotProbe is the quorum leader's answer about the snapshot of another node.
 type SnapshotProbe struct {
-	LeaderID int32
+	LeaderID    int32
+	LeaderEpoch int32
 
 	// IsLeaderOlder is true if the leader's epoch precedes that of the snapshot. Either the leader
 	// has lost its log, or it has been replaced and has not noticed yet.
@@ -28,7 +29,7 @@ func (c *Cluster) ProbeSnapshot(ctx context.Context, snapshot metalog.Name) (Sna
 	if _, err := l.discover(ctx); err != nil {
 		return SnapshotProbe{}, err
 	}
-	probe := SnapshotProbe{LeaderID: l.id, IsLeaderOlder: l.epoch < snapshot.Epoch}
+	probe := SnapshotProbe{LeaderID: l.id, LeaderEpoch: l.epoch, IsLeaderOlder: l.epoch < snapshot.Epoch}
 	if probe.IsLeaderOlder {
 		return probe, nil // The leader would reject the request.
 	}

@@ -193,10 +193,7 @@ func (a *agent) commit(
 		if err := a.replaceLog(ctx, req.Action, machine); err != nil {
 			return outcome, err
 		}
-		if err := a.plan.MarkChecked(machine); err != nil {
-			return outcome, err
-		}
-		if machine.Disk == recovery.PreRecovery || req.Node.HasReturned {
+		if machine.Disk == recovery.PreRecovery {
 			outcome.OldLog = pathForKafka(req.Volumes, a.plan.OldLogPath(machine))
 		}
 	}

@@ -49,7 +49,7 @@ func (p *Plan) findContradiction(machine *Machine) *contradiction {
 	case p.Mode == Endpoints:
 		// Changing the voters' addresses does not affect replicas.
 		return nil
-	case p.hasFollowedSeed(machine), p.awaitsFirstFetch(machine):
+	case p.hasFollowedSeed(machine):
 		// A broker that has rejoined receives new records and topics.
 		return nil
 	default:

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/check/impact"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -44,6 +45,7 @@ const (
 	SeedAlreadyUsed  Reason = "seed-already-used"  // the node has lost the seed since it was installed
 	SeedOutdated     Reason = "seed-outdated"      // the recovered quorum had a leader, but has none now
 	SecondQuorum     Reason = "second-quorum"      // too few static voters are configured
+	OldSnapshot      Reason = "old-snapshot"       // the node has returned with a snapshot of the old quorum
 )
 
 // Decision is the result of [Plan.Decide]. Reason is set only for [Refuse].
@@ -106,16 +108,14 @@ func (p *Plan) Decide(s *Situation, node *NodeState) Decision {
 		return refuse(NotInPlan)
 	case node.IsController && (p.allowsSecondQuorum(node.StaticVoters) || p.allowsSecondQuorum(s.Quorum.Voters)):
 		return refuse(SecondQuorum)
+	case node.HasReturned:
+		return refuse(OldSnapshot)
 	case node.Running && p.mayKeepRunning(s, node):
 		return Decision{Action: LeaveRunning}
 	case node.Running:
 		return refuse(StillRunning)
 	case node.IsUnfinished && node.HasSeenLeader:
 		return refuse(SeedOutdated) // another recovery is replacing the log
-	case node.HasReturned && s.Quorum.HasLeader:
-		return Decision{Action: Join} // its snapshots may be those of the old quorum
-	case node.HasReturned:
-		return refuse(SeedOutdated)
 	case node.Disk == Recovered && node.HasSeenLeader:
 		return Decision{Action: Keep}
 	case node.IsController && node.AllowsUnclean:
@@ -141,14 +141,16 @@ func (p *Plan) hasLostSeed(s *Situation, node *NodeState) bool {
 	// A broker that has returned with its old disk can register without ever having had the seed.
 	hasRegistered := slices.Contains(s.Quorum.Registered, node.ID) && !node.HasFormerDisk
 	hadSeed := slices.Contains(s.Receipts.Installed, node.ID) || hasRegistered
-	return (hadSeed || wasFirstLeader) && node.Disk != Recovered
+
+	// A disk that has never met the leader is not the one with which the node follows that leader.
+	followsElsewhere := node.Disk == PreRecovery && !node.HasSeenLeader && slices.Contains(s.Quorum.Following, node.ID)
+	isReplaced := followsElsewhere || node.HasFormerDisk && slices.Contains(s.Quorum.Replaced, node.ID)
+	return (hadSeed || wasFirstLeader || isReplaced) && node.Disk != Recovered
 }
 
 // mayKeepRunning reports whether a running node can follow the recovered quorum as it is.
 func (p *Plan) mayKeepRunning(s *Situation, node *NodeState) bool {
 	switch {
-	case node.HasReturned:
-		return false
 	case node.Disk == Recovered:
 		return true
 	case p.isAbandoned(node.LogEnd.Epoch):
@@ -216,13 +218,12 @@ func (p *Plan) ExplainRefusal(node *NodeState, reason Reason) error {
 			"the recovery plan covers nodes %s, but not node %d",
 			text.IDs(idsOf(p.Nodes, func(other Node) int32 { return other.ID })), node.ID)
 	case StillRunning:
-		const stop = "stop the node and any service that restarts it, then run this command again"
-		if node.HasReturned {
-			return conflictError(stop, "node %d was declared dead, but is running with a disk from before the recovery",
-				node.ID)
-		}
-		return conflictError(stop,
+		return conflictError("stop the node and any service that restarts it, then run this command again",
 			"node %d is running without the recovered metadata log", node.ID)
+	case OldSnapshot:
+		doctor := finding.NewCommand("kraftctl", "doctor", cmp.Or(node.ConfigFile, node.MetadataLogDir))
+		return conflictError("to get the fix, run this on the node: "+doctor.String(),
+			"node %d was declared dead, but has returned with a metadata snapshot of the old quorum", node.ID)
 	case WrongDirectoryID:
 		return conflictError("if the log directory has no data, empty it and run this command again; otherwise, "+
 			"create a new plan that includes the directory",

@@ -26,18 +26,20 @@ var updateDecisions = flag.Bool("update-decisions", false, "rewrite the expected
 // JSON. Each further section lists facts, then a line "----", and then the expected result:
 //
 //	plan JSON                             fields that replace those of the plan
-//	node ID ROLES DISK [FLAG]...          a machine, to which the next three facts apply
+//	node ID ROLES DISK [FLAG]...          a machine, to which the next four facts apply
 //	log EPOCH END                         the end of its metadata log
 //	replica PARTITION TOPIC EPOCH END     a replica on its disk; TOPIC numbers the topic ID
+//	snapshot FILE                         a snapshot of that log
 //	directory ID                          the ID of its metadata log directory
 //	leader VOTERS FOLLOWING               the quorum has a leader
 //	registered IDS                        these brokers have registered with that leader
+//	replaced IDS                          that leader knows these nodes only with new disks
 //	past-seed                             a controller is past the seed's epoch, but none leads
 //	receipts IDS [had-leader]             what earlier runs have recorded
 //	steps                                 the result includes the next steps
 //
-// The flags are running, unfinished, saw-leader, old-log (one was moved aside), blank (no
-// meta.properties), blank-data-disk, old-data-disk, and alone (the only configured voter).
+// The flags are running, unfinished, saw-leader, blank (no meta.properties), blank-data-disk,
+// old-data-disk, and alone (the only configured voter).
 //
 // Lists of IDs are separated by commas, and "-" is the empty list.
 func TestDecisionScenarios(t *testing.T) {
@@ -131,6 +133,10 @@ func (s *decisionScenario) addFact(keyword string, args []string) {
 		s.situation.Quorum = QuorumState{HasLeader: true, Voters: s.ids(args[0]), Following: s.ids(args[1])}
 	case "registered":
 		s.situation.Quorum.Registered = s.ids(args[0])
+	case "replaced":
+		s.situation.Quorum.Replaced = s.ids(args[0])
+	case "snapshot":
+		s.machine.Snapshots = append(s.machine.Snapshots, metalog.ParseName(args[0]))
 	case "past-seed":
 		s.situation.Quorum.IsPastSeed = true
 	case "receipts":
@@ -151,7 +157,6 @@ func (s *decisionScenario) addNode(args []string) {
 	s.machine.Running = has("running")
 	s.machine.IsUnfinished = has("unfinished")
 	s.machine.HasSeenLeader = has("saw-leader")
-	s.machine.HasOldLog = has("old-log")
 	if has("blank") {
 		s.machine.Directories = metaprops.Ensemble{{Path: "/data"}}
 	}

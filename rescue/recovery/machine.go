@@ -31,6 +31,8 @@ type Machine struct {
 	Disk Disk
 	// LogEnd is the end of the metadata log. Its offset is 0 if there is no log.
 	LogEnd metalog.OffsetAndEpoch
+	// Snapshots are those of the metadata log.
+	Snapshots []metalog.Name
 	// DirectoryID identifies the directory of the metadata log. It may be empty.
 	DirectoryID string
 
@@ -120,6 +122,7 @@ func (p *Plan) readMetadataLog(machine *Machine) error {
 		return err
 	}
 
+	machine.Snapshots = log.Snapshots
 	machine.LogEnd, err = log.End()
 	if err != nil {
 		return err

@@ -43,7 +43,7 @@ type NodeState struct {
 	// HasFormerDisk is true if the node is dead according to the plan, but has a disk from before the disaster.
 	HasFormerDisk bool
 	// HasReturned is true if the node is dead according to the plan, but has met the recovered quorum
-	// with an old disk that was not checked.
+	// with a snapshot of the old quorum.
 	HasReturned bool
 
 	// Problem is set if the disks cannot be read or contradict the plan.
@@ -244,6 +244,7 @@ type QuorumState struct {
 	Voters     []int32 // according to the leader
 	Following  []int32 // the nodes that have caught up with the leader
 	Registered []int32 // the brokers that have registered since the recovery
+	Replaced   []int32 // the dead nodes that the cluster knows only with new disks
 }
 
 // DescribeQuorum summarizes the result of [Plan.ReadCluster].
@@ -252,6 +253,7 @@ func (p *Plan) DescribeQuorum(cluster *Cluster) QuorumState {
 		HasLeader: true,
 		Voters:    idsOf(cluster.Voters, func(voter quorum.Replica) int32 { return voter.ID }),
 		Following: selectNodes(p.Nodes, func(node *Node) bool { return cluster.Follower(node.ID) != nil }),
+		Replaced:  selectNodes(p.Nodes, func(node *Node) bool { return p.isReplaced(cluster, node) }),
 		Registered: selectNodes(p.Nodes, func(node *Node) bool {
 			return cluster.hasRegisteredSince(node.ID, p.Seed.EndOffset)
 		}),

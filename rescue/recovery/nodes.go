@@ -75,7 +75,7 @@ func listNodes(e *evidence, quorum newQuorum, assigned []int32, comparisons []di
 		}
 		node.PartlyLost = slices.Contains(e.opts.Dead, id) && !node.Dead
 		if node.Dead {
-			node.FormerDirectories = formerDirectories(e, id)
+			node.FormerDirectories = directoryIDs(e.state, id)
 		}
 		for _, dir := range e.opts.DeadDirectories {
 			if registration != nil && slices.Contains(registration.Directories, dir) {

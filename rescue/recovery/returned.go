@@ -1,16 +1,14 @@
 package recovery
 
 import (
-	"errors"
-	"io/fs"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
@@ -21,21 +19,12 @@ import (
 // records before that snapshot. As a broker, it stays out of the ISRs. As the active controller, it
 // keeps other brokers out of them (observed on 4.3.1).
 //
-// The invariant is that a dead node uses an old disk only after 'recover apply' has moved its metadata
-// log aside. The proof is the log that was moved, because it stays with the disk.
+// The invariant is that no node loads such a snapshot. Only the node's metadata log shows that. The
+// checks of package start examine it, and have the fix that ensure, doctor and 'recover verify' print.
 
-// formerDirectories returns the value of [Node.FormerDirectories] for a dead node.
-func formerDirectories(e *evidence, id int32) []string {
-	var ids []string
-	if voter := e.state.Voters[id]; voter != nil && voter.Directory != (metadata.UUID{}) {
-		ids = append(ids, voter.Directory.String())
-	}
-	if broker := e.state.Brokers[id]; broker != nil {
-		for _, dir := range broker.Directories {
-			ids = append(ids, dir.String())
-		}
-	}
-	return slices.Compact(slices.Sorted(slices.Values(ids)))
+// directoryIDs returns the sorted directory IDs that state has for a node.
+func directoryIDs(state *image.Image, id int32) []string {
+	return slices.Compact(slices.Sorted(slices.Values(text.Strings(state.DirectoriesOf(id)))))
 }
 
 // isFormerDirectory reports whether a dead node had a directory ID before the disaster. The ID that the
@@ -56,29 +45,21 @@ func (p *Plan) hasFormerDisk(machine *Machine) bool {
 	return p.isFormerDirectory(nodeID, machine.DirectoryID) || slices.ContainsFunc(machine.Directories, isFormer)
 }
 
-// hasReturned reports whether a dead node has met the recovered quorum with an old disk, which
-// 'recover apply' has not checked.
+// hasReturned reports whether a dead node has met the recovered quorum, and still has a snapshot with
+// records that the seed does not keep.
 func (p *Plan) hasReturned(machine *Machine) bool {
-	return machine.HasSeenLeader && machine.Disk != NoLog && !machine.HasOldLog && p.hasFormerDisk(machine)
+	isOfOldQuorum := func(snapshot metalog.Name) bool {
+		return snapshot.Epoch < p.Seed.Epoch && snapshot.Offset > p.Loss.Kept
+	}
+	node := p.findNode(machine.Node.NodeID)
+	return node != nil && node.Dead && machine.HasSeenLeader && slices.ContainsFunc(machine.Snapshots, isOfOldQuorum)
 }
 
-// awaitsFirstFetch reports whether an earlier run has checked an old disk, and has left the node without
-// a metadata log. Its replicas may have records from after the recovery, which the plan does not describe.
-func (p *Plan) awaitsFirstFetch(machine *Machine) bool {
-	return machine.HasOldLog && machine.Disk == NoLog && !machine.IsUnfinished && p.hasFormerDisk(machine)
-}
-
-// MarkChecked leaves the proof that an old disk was checked, even if it had no metadata log to move aside.
-func (p *Plan) MarkChecked(machine *Machine) error {
-	if !p.hasFormerDisk(machine) {
-		return nil
-	}
-	const ownerWrites = 0o755
-	err := machine.FS.Mkdir(p.OldLogPath(machine), ownerWrites)
-	if errors.Is(err, fs.ErrExist) || errors.Is(err, fs.ErrNotExist) {
-		return nil // the old log is there, or metadata.log.dir has yet to be formatted
-	}
-	return err
+// isReplaced reports whether the recovered cluster knows a dead node only with new disks.
+func (p *Plan) isReplaced(cluster *Cluster, node *Node) bool {
+	ids := directoryIDs(cluster.State, node.ID)
+	isFormer := func(id string) bool { return slices.Contains(node.FormerDirectories, id) }
+	return node.Dead && len(ids) > 0 && !slices.ContainsFunc(ids, isFormer)
 }
 
 // currentDirectories returns the directory IDs with which a node is running, as far as they are known.
@@ -98,18 +79,39 @@ func (v *verifier) currentDirectories(id int32) []string {
 	return ids
 }
 
-// usesUncheckedDisk reports whether a dead node has an old disk, and nothing shows that 'recover apply'
-// has checked that disk. A node that was passed counts even if it is stopped, or follows the old quorum.
-func (v *verifier) usesUncheckedDisk(node *Node) bool {
-	ids := slices.Concat(v.currentDirectories(node.ID), sliceutil.Map(v.Disks[node.ID], directoryIDOf))
-	isFormer := func(id string) bool { return v.plan.isFormerDirectory(node.ID, id) }
-	hasOldLog := func(dir *collect.Directory) bool { return slices.Contains(dir.OldMetadataLogs, v.plan.oldLogName()) }
+// includesFormerDirectory reports whether a dead node had one of the directory IDs before the disaster.
+func (v *verifier) includesFormerDirectory(node *Node, ids []string) bool {
+	return slices.ContainsFunc(ids, func(id string) bool { return v.plan.isFormerDirectory(node.ID, id) })
+}
 
-	// The old log may be in a separate metadata.log.dir, whose ID the plan does not know.
-	passed := v.Disks[node.ID]
-	wasChecked := slices.ContainsFunc(sliceutil.Map(passed, directoryIDOf), isFormer) &&
-		slices.ContainsFunc(passed, hasOldLog)
-	return slices.ContainsFunc(ids, isFormer) && !wasChecked
+func (v *verifier) runsWithFormerDisk(node *Node) bool {
+	return v.includesFormerDirectory(node, v.currentDirectories(node.ID))
+}
+
+// needsExamination reports whether a dead node may be running with an old disk whose metadata log was
+// not read.
+func (v *verifier) needsExamination(node *Node) bool {
+	isRead := slices.Contains(v.ReadLogs, node.ID)
+	if v.runsWithFormerDisk(node) {
+		// The operator may have passed the replacement instead.
+		return !isRead || !v.includesFormerDirectory(node, sliceutil.Map(v.Disks[node.ID], directoryIDOf))
+	}
+
+	// The metadata has no directory IDs for some nodes, such as static voters.
+	isComparable := len(node.FormerDirectories) > 0 && len(v.currentDirectories(node.ID)) > 0
+	mayHaveReturned := node.Dead && node.ID != v.plan.Seed.NodeID // the recovery began on the seed's node
+	return mayHaveReturned && v.Cluster.Follower(node.ID) != nil && !isComparable && !isRead
+}
+
+// findingsOfReturnedNodes returns the findings about dead nodes that have metadata of the old quorum.
+func (v *verifier) findingsOfReturnedNodes() []finding.Finding {
+	if v.Health == nil {
+		return nil
+	}
+	dead := v.selectNodes(func(node *Node) bool { return node.Dead })
+	return sliceutil.Filter(v.Health.Findings, func(f finding.Finding) bool {
+		return f.Severity == finding.Error && hasOtherHistory(f) && f.NodeID != nil && slices.Contains(dead, *f.NodeID)
+	})
 }
 
 // directoryIDOf returns the ID of a log directory, or "" if it has none.
@@ -120,65 +122,15 @@ func directoryIDOf(dir *collect.Directory) string {
 	return ""
 }
 
-// checkReturnedNodes fails if a dead node has an unchecked disk. The metadata has no
-// directory IDs for some nodes, such as static voters. For those, the health check examines the disks.
+// checkReturnedNodes fails if a dead node has metadata of the old quorum. The findings have the fix.
 func (v *verifier) checkReturnedNodes() CheckResult {
 	if len(v.returned) > 0 {
-		return CheckFailed.resultf("found disks from before the recovery on dead %s, and no proof that "+
-			"'recover apply' has checked them",
-			text.Nodes("node", v.returned)).with(v.cureForReturnedNodes(),
-			"A node that keeps metadata of the old quorum follows the leader without an error, but can keep "+
-				"replicas out of the ISRs, so that writes fail.")
+		return CheckFailed.resultf("found metadata of the old quorum on %s", text.Nodes("node", v.returned))
 	}
-
-	unidentified := v.selectNodes(func(node *Node) bool {
-		isComparable := len(node.FormerDirectories) > 0 && len(v.currentDirectories(node.ID)) > 0
-		mayHaveReturned := node.Dead && node.ID != v.plan.Seed.NodeID // the recovery began on the seed's node
-		return mayHaveReturned && v.Cluster.Follower(node.ID) != nil && !isComparable && len(v.Disks[node.ID]) == 0
-	})
-	if len(unidentified) > 0 {
-		nodes := text.Nodes("node", unidentified)
+	if unread := v.selectNodes(v.needsExamination); len(unread) > 0 {
+		nodes := text.Nodes("node", unread)
 		return CheckSkipped.resultf("only the disks show whether %s kept metadata of the old quorum", nodes).
 			with(passNodesFix(nodes), v.DiskFailures...)
 	}
-	return CheckPassed.resultf("no dead node is running with an unchecked directory ID from before the recovery")
-}
-
-// cureForReturnedNodes returns the steps that keep what only the returned nodes have, and then let
-// them join with the recovered metadata.
-func (v *verifier) cureForReturnedNodes() finding.Fix {
-	nodes := text.Nodes("node", v.returned)
-	unread := sliceutil.Filter(v.returned, func(id int32) bool { return len(v.Disks[id]) == 0 })
-
-	var fix finding.Fix
-	if len(unread) > 0 {
-		fix = finding.Fixf("If 'recover apply' has already checked the old disks of %s, pass the configuration "+
-			"file or ssh:// address to this command, and skip the next steps.", text.Nodes("node", unread))
-	}
-	fix = fix.Thenf("Stop %s. If you have already replaced a node, never start its old machine again.", nodes).
-		Does(finding.Stop(v.returned...))
-
-	isBroker := func(id int32) bool { return v.plan.isBroker(v.plan.findNode(id)) }
-	if brokers := sliceutil.Filter(v.returned, isBroker); len(brokers) > 0 {
-		fix = fix.Thenf("Copy the log directories of %s. A broker that joins deletes the topic records that only the "+
-			"old quorum accepted.", text.Nodes("broker", brokers))
-	}
-
-	const prepare = "Prepare %s to fetch the recovered metadata. The old log stays on the disk as %s. Its " +
-		"snapshots may have changes that only the old quorum made."
-	if read := sliceutil.Reject(v.returned, func(id int32) bool { return slices.Contains(unread, id) }); len(read) > 0 {
-		// Another dead node may be starting right now, and would make the command refuse all nodes.
-		var arguments []string
-		for _, id := range read {
-			arguments = append(arguments, v.Arguments[id]...)
-		}
-		fix = fix.Thenf(prepare, text.Nodes("node", read), v.plan.oldLogName()).
-			Run(v.plan.applyTo(v.Access, arguments...).With(v.Access.Flags...))
-	}
-	if len(unread) > 0 {
-		fix = fix.Thenf(prepare, text.Nodes("node", unread), v.plan.oldLogName()).
-			Run(v.plan.applyTo(v.Access, "ssh://HOST/PATH").With(v.Access.Flags...))
-	}
-	return fix.Thenf("When that command permits it, start %s.", nodes).Does(finding.Start(v.returned...)).
-		See("returned-nodes").Risky(risky.RejoinReturnedNode, risky.Observed{risky.RecoveredQuorumLeads: true})
+	return CheckPassed.resultf("no dead node is running with metadata of the old quorum")
 }

@@ -47,12 +47,11 @@ type Observation struct {
 
 	// Nodes are those that the operator passed, by ID. A lost node among them has been replaced.
 	Nodes map[int32]PassedNode
-	// Access and Arguments are how a printed command reaches the seed, and each node in Disks.
-	Access    Access
-	Arguments map[int32][]string
 
 	// Health is the result of doctor's checks, or nil if they have not run.
 	Health *check.Report
+	// ReadLogs are the nodes whose metadata logs those checks have examined.
+	ReadLogs []int32
 
 	// Disks has the log directories by node ID. DiskFailures explains why arguments could not be read.
 	Disks        map[int32][]*collect.Directory
@@ -108,6 +107,9 @@ type Verification struct {
 
 	// HasAnswer is false if no server could be queried.
 	HasAnswer bool `json:"-"`
+
+	// hasFormerDisks is true if a dead node is running with an old disk, and may therefore never join.
+	hasFormerDisks bool
 }
 
 func (v *Verification) add(name string, result CheckResult) {
@@ -124,7 +126,7 @@ type verifier struct {
 	*Observation
 	plan     *Plan
 	assigned map[int32]bool // the brokers that have a replica
-	returned []int32        // the dead nodes that are running with an unchecked disk
+	returned []int32        // the dead nodes that have metadata of the old quorum
 }
 
 // Verify compares a cluster with the plan of its recovery. It is a pure function.
@@ -140,7 +142,8 @@ func (p *Plan) Verify(seen *Observation) *Verification {
 	}
 
 	v := &verifier{Observation: seen, plan: p, assigned: seen.Cluster.assignedBrokers()}
-	v.returned = v.selectNodes(v.usesUncheckedDisk)
+	v.returned = sortedDistinct(idsOf(v.findingsOfReturnedNodes(), func(f finding.Finding) int32 { return *f.NodeID }))
+	report.hasFormerDisks = len(v.selectNodes(v.runsWithFormerDisk)) > 0
 	report.Findings = v.findProblems()
 
 	report.add("quorum", v.checkQuorum())

@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
@@ -19,20 +20,34 @@ func healthChecks() check.List {
 
 // diagnose runs [healthChecks] on the recovered cluster. It does not group the findings by cause as
 // doctor does, because a lost node must not hide the effects that it cannot explain.
-func diagnose(clusters []*collect.Cluster) *check.Report {
+func (o *Observation) diagnose(clusters []*collect.Cluster) {
 	cluster, isFound := sliceutil.Find(clusters, func(c *collect.Cluster) bool { return c.LiveMetadata.Known() })
 	if !isFound {
-		return nil
+		return
 	}
-	return check.Run(cluster, healthChecks())
+	o.Health = check.Run(cluster, healthChecks())
+
+	read := sliceutil.Filter(cluster.Nodes, func(node *collect.Node) bool {
+		if log := node.MetadataLog; log.Known() {
+			return log.Value.EndOffset > 0
+		}
+		// The log of a ready node is not replayed if its snapshot agrees with its segments.
+		return node.Ready && node.MetadataLog.Reason.Cause == collect.NotCollected
+	})
+	o.ReadLogs = sliceutil.Map(read, func(node *collect.Node) int32 { return node.Settings().NodeID })
 }
 
-// findProblems returns the findings of doctor that show that the recovery is not finished. It returns
-// none until the returned nodes are cured, because doctor does not know which history the operator has
-// chosen, and its fixes would compete with the cure.
+// findProblems returns the findings of doctor that show that the recovery is not finished. While nodes have
+// metadata of the old quorum, it omits the other findings, whose fixes would compete with theirs.
 func (v *verifier) findProblems() []finding.Finding {
-	if v.Health == nil || len(v.returned) > 0 {
+	if v.Health == nil {
 		return nil
+	}
+	if len(v.returned) > 0 {
+		duplicates := sliceutil.Filter(v.Health.Findings, func(f finding.Finding) bool {
+			return f.Severity > finding.Info && check.HasRule(f, health.NodeRunsTwice)
+		})
+		return finding.ApplyProhibitions(append(duplicates, v.findingsOfReturnedNodes()...))
 	}
 
 	var excused []int32 // replacing them is listed as remaining work
@@ -41,11 +56,7 @@ func (v *verifier) findProblems() []finding.Finding {
 	}
 	return sliceutil.Filter(v.Health.Findings, func(f finding.Finding) bool {
 		isProblem := f.Severity == finding.Error || check.HasRule(f, health.ReplicasNotInSync)
-
-		// doctor infers a reset of one node's metadata from its strays, which a recovery may have given up.
-		// The check for strays compares them with the plan.
-		isAboutStrays := check.HasRule(f, start.MetadataLost) && f.NodeID != nil
-		return isProblem && !isAboutStrays && (f.NodeID == nil || !slices.Contains(excused, *f.NodeID))
+		return isProblem && !isAboutStrays(f) && (f.NodeID == nil || !slices.Contains(excused, *f.NodeID))
 	})
 }
 
@@ -62,7 +73,15 @@ func isHangingTransaction(f finding.Finding) bool { return check.HasRule(f, heal
 
 // hasOtherHistory reports whether a finding is about a node with metadata that the recovery has replaced.
 func hasOtherHistory(f finding.Finding) bool {
-	return check.HasRule(f, start.SnapshotDiverged, start.SnapshotVotersDiffer, start.MetadataLost)
+	return !isAboutStrays(f) &&
+		check.HasRule(f, start.SnapshotDiverged, start.SnapshotVotersDiffer, start.MetadataLost, start.NodeReplaced)
+}
+
+// isAboutStrays reports whether doctor has inferred a reset of one node's metadata from its strays, which
+// a recovery may have given up. The check for strays compares them with the plan.
+func isAboutStrays(f finding.Finding) bool {
+	isAboutLog := slices.Contains(f.Procedures, risky.DiscardDivergedLog.Name)
+	return check.HasRule(f, start.MetadataLost) && f.NodeID != nil && !isAboutLog
 }
 
 // checkHealth fails for metadata of another history. For any other problem it is pending, because most

@@ -26,10 +26,6 @@ type Observer struct {
 	Plan  *Plan
 	Names []string // the nodes and addresses that the operator passed
 
-	// SeedDir and Flags are for the commands in the next steps; see [Access].
-	SeedDir string
-	Flags   []string
-
 	// Scope returns an opener that has not cached any host, and a function that closes its files.
 	Scope func() (opener *source.Opener, end func())
 	// Version returns the Kafka version with which configuration files are interpreted.
@@ -48,10 +44,8 @@ func (o *Observer) Verify(ctx context.Context, isLast bool) (*Verification, erro
 	defer end()
 
 	seen := &Observation{
-		Nodes:     map[int32]PassedNode{},
-		Disks:     map[int32][]*collect.Directory{},
-		Access:    Access{Out: o.SeedDir, Flags: o.Flags},
-		Arguments: map[int32][]string{},
+		Nodes: map[int32]PassedNode{},
+		Disks: map[int32][]*collect.Directory{},
 	}
 	route, err := o.queryCluster(ctx, opener, seen)
 	if err != nil {
@@ -61,7 +55,7 @@ func (o *Observer) Verify(ctx context.Context, isLast bool) (*Verification, erro
 	isWaiting := slices.ContainsFunc(report.Checks, func(result CheckResult) bool {
 		return result.Verdict == CheckPending && result.Name != healthCheck
 	})
-	if seen.Cluster == nil || (report.Verdict == CheckPending && isWaiting && !isLast) {
+	if seen.Cluster == nil || (report.Verdict == CheckPending && isWaiting && !isLast && !report.hasFormerDisks) {
 		return report, nil
 	}
 
@@ -87,7 +81,6 @@ func (o *Observer) examine(ctx context.Context, route collect.BrokerQuery, seen 
 		if node.ClusterID() == o.Plan.ClusterID && (node.HasConfigFile() || node.Running) {
 			id := node.StoredNodeID()
 			seen.Disks[id] = append(seen.Disks[id], node.Directories...)
-			seen.Arguments[id] = append(seen.Arguments[id], node.Arguments()...)
 		}
 	}
 
@@ -100,10 +93,10 @@ func (o *Observer) examine(ctx context.Context, route collect.BrokerQuery, seen 
 	opener.StartDeadline()
 	needs := collect.Needs{Kinds: healthChecks().Needs(), Version: o.Version(set), Now: o.Now, Opener: opener}
 	facts := collect.Collect(ctx, set, needs)
-	seen.Health = diagnose(facts.Clusters)
+	seen.diagnose(facts.Clusters)
 	if seen.Health != nil && seen.Health.NeedsSecondLook {
 		facts.LookAgain(ctx)
-		seen.Health = diagnose(facts.Clusters)
+		seen.diagnose(facts.Clusters)
 	}
 }
 

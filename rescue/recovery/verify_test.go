@@ -68,8 +68,6 @@ func runVerifyScenario(t *testing.T, facts string) string {
 	s.seen.Nodes = map[int32]PassedNode{}
 	s.seen.Cluster = &Cluster{State: s.state.Image(), Offsets: &ReportedOffsets{}}
 	s.seen.Disks = map[int32][]*collect.Directory{}
-	s.seen.Access = Access{Out: "seed"}
-	s.seen.Arguments = map[int32][]string{2: {"ssh://kafka2/node.properties"}, 4: {"node4.properties"}}
 	s.seen.Health = &check.Report{Report: finding.Report{Checked: []finding.Area{check.AreaPartitions}}}
 	for line := range strings.Lines(facts) {
 		if words := strings.Fields(line); len(words) > 0 {
@@ -172,16 +170,11 @@ func (s *verifyScenario) setDirectory(nodeID int32, name string, options []strin
 	}
 
 	dir := &collect.Directory{Meta: collect.Observe(collect.Meta{State: collect.Formatted, DirectoryID: &id})}
-	if slices.Contains(options, "checked") {
-		dir.OldMetadataLogs = []string{s.plan.oldLogName()}
-	}
-	if slices.Contains(options, "read") {
+	if len(options) > 0 {
 		s.seen.Disks[nodeID] = []*collect.Directory{dir}
 	}
-	if slices.Contains(options, "checked-metadata-disk") {
-		meta := collect.Meta{State: collect.Formatted, DirectoryID: &clusterid.ID{9, 9}}
-		s.seen.Disks[nodeID] = append(s.seen.Disks[nodeID],
-			&collect.Directory{Meta: collect.Observe(meta), OldMetadataLogs: []string{s.plan.oldLogName()}})
+	if slices.Contains(options, "read") {
+		s.seen.ReadLogs = append(s.seen.ReadLogs, nodeID)
 	}
 }
 

@@ -144,7 +144,7 @@ func (v *verifier) voterWork(problems []finding.Finding) finding.Fix {
 	}
 	observers := v.selectNodes(func(node *Node) bool {
 		isAbout := func(f finding.Finding) bool { return f.NodeID != nil && *f.NodeID == node.ID }
-		isInDoubt := slices.ContainsFunc(problems, isAbout)
+		isInDoubt := slices.ContainsFunc(problems, isAbout) || v.needsExamination(node)
 		isObserver := v.Cluster.Follower(node.ID) != nil && !v.Cluster.isActiveVoter(node.ID)
 		return v.plan.mustBeVoter(node) && isObserver && !isInDoubt && !v.Nodes[node.ID].JoinsByItself
 	})

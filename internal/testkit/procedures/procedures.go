@@ -45,7 +45,6 @@ func All() []*risky.Procedure {
 		risky.RefetchMetadataLog,
 		risky.RefetchReplica,
 		risky.ReformatMigrationControllers,
-		risky.RejoinReturnedNode,
 		risky.RemoveVoter,
 		risky.RenameBootstrapCheckpoint,
 		risky.RenameCorruptCheckpoint,

@@ -36,7 +36,7 @@ func newRecoverVerify(app *cli.App) *cobra.Command {
 		Long: `Check a recovered cluster against its plan, after you have started the nodes. The command does not
 change anything. It checks that:
   - the quorum leader has the recovered metadata log, and the other nodes follow it
-  - no node that was declared dead is running with an old disk that 'recover apply' has not checked
+  - no node that was declared dead has returned with metadata of the old quorum
   - no partition is shorter than it was on the surviving disks
   - no broker has marked a replica as stray, unless the plan predicted that
   - the checks of 'kraftctl doctor' find no error and no replica that is out of sync
@@ -87,7 +87,6 @@ func (o *recoverVerifyOptions) run(cmd *cobra.Command, app *cli.App, seed string
 	if err != nil {
 		return err
 	}
-	observer.Flags = accessFlags(app, cmd)
 
 	deadline := app.Now().Add(o.wait)
 	lastMessage := ""
@@ -121,16 +120,15 @@ func newRecoveryObserver(app *cli.App, seed string, names []string) (*recovery.O
 	if len(names) == 0 {
 		return nil, cli.UsageError(errors.New("recover verify requires a seed and at least one node or address"), hint)
 	}
-	plan, seedDir, err := planfile.Read(seed)
+	plan, _, err := planfile.Read(seed)
 	if err != nil {
 		return nil, err
 	}
 
 	return &recovery.Observer{
-		Plan:    plan,
-		Names:   names,
-		SeedDir: seedDir,
-		Now:     app.Now,
+		Plan:  plan,
+		Names: names,
+		Now:   app.Now,
 		Scope: func() (*source.Opener, func()) {
 			scope, end := app.Scope()
 			return scope.Opener, end
