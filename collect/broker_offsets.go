@@ -32,13 +32,17 @@ type Brokers struct {
 // ConnectBrokers connects to the brokers with the first settings that work: those of the inter-broker
 // listener of peer, which may be nil, or those with which the quorum was reached.
 func ConnectBrokers(connector Connector, query BrokerQuery, peer *config.Node) *Brokers {
+	return connectBrokers(connector, query, peer, allBrokers)
+}
+
+func connectBrokers(connector Connector, query BrokerQuery, peer *config.Node, isSelected brokerFilter) *Brokers {
 	c, viaQuorum := query.inputs()
 	candidates := []brokerAccess{viaQuorum}
 	if peer != nil {
 		candidates = []brokerAccess{accessAsPeer(peer, query), viaQuorum}
 	}
 
-	targets := c.brokerTargets(allBrokers)
+	targets := c.brokerTargets(isSelected)
 	forEachProbe(targets, func(target *brokerTarget) {
 		var firstErr error
 		for _, access := range candidates {

@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/remote"
 	"github.com/kraftctl/kraftctl/source"
 )
@@ -57,6 +58,9 @@ type BrokerProbe struct {
 	// config is the configuration that the broker reports. It is nil for a local node, and
 	// for a broker that has not answered.
 	config *Fact[map[string]remote.BrokerConfig]
+
+	// replicaEnds is the broker's part of [Cluster.ReplicaEnds].
+	replicaEnds map[metadata.TopicPartition]metalog.OffsetAndEpoch
 }
 
 // brokerTarget holds the connection to a broker, and the partitions to query there.
@@ -107,6 +111,8 @@ func (c *collector) probeBrokers(cluster *clusterInputs, connector Connector, is
 		target.queryLogDirs(cluster.metadata.Value.Image)
 		target.queryOpenTransactions(maxProbedPartitions/len(targets), c.needs.now())
 	})
+
+	queryReplicaEnds(targets, replicatedPartitionsByBroker(cluster.metadata.Value.Image, (*image.Partition).Offline))
 
 	// Any broker can coordinate a transaction, so this round needs the results of all brokers.
 	queryCoordinators(targets)

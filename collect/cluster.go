@@ -38,6 +38,9 @@ type Cluster struct {
 	// up-to-date log. It is collected only if a node has [Node.UnlistedReplicas].
 	LeaderSnapshot Fact[*copies.LeaderSnapshot] `json:"leaderSnapshot,omitzero"`
 
+	// ReplicaEnds covers the replicated partitions that have no running leader in LiveMetadata.
+	ReplicaEnds ReplicaEnds `json:"replicaEnds,omitempty"`
+
 	// ReportedClusterIDs has an entry for each controller that reported its cluster ID; see
 	// [QueryClusterIDs].
 	ReportedClusterIDs Fact[[]ReportedClusterID] `json:"reportedClusterIds,omitzero"`
@@ -150,6 +153,10 @@ type Node struct {
 	// Running is true if a process held the lock of one of the directories while they were
 	// read. It is determined only if Config is unknown; otherwise, see Ready.
 	Running bool `json:"running,omitempty"`
+
+	// RunningDirectories are the Directories of a Running node with the replicas that were seen in them.
+	// Only the replicas of partitions without a leader did not change while they were read.
+	RunningDirectories []*Directory `json:"-"`
 
 	MetadataLog Fact[*MetadataLog] `json:"metadataLog,omitzero"`
 

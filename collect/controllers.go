@@ -182,6 +182,7 @@ func (c *Cluster) queryOtherControllers(connector Connector, logs map[*Node]*met
 			c.ReportedClusterIDs = ids
 		}
 		c.probeAddedListeners()
+		c.QueryReplicaEnds(connector)
 		c.CompareWithLeader(connector)
 		c.FetchLeaderSnapshot(connector, quorum.ControllerOptions(node.Settings()))
 		c.compareOtherLogsWithLeader(connector, quorum.ControllerOptions(node.Settings()), logs)

@@ -169,6 +169,7 @@ func (d *nodeDisks) read(version release.Release, needs Needs) (*Node, *metalog.
 
 	if node.Running && !needs.KeepRunningReplicas {
 		// A running node is not about to start, and its replicas were changing while they were read.
+		node.RunningDirectories = node.Directories
 		node.forgetReplicas(d.whyRunningReplicasAreUnknown())
 	}
 	if !needs.Kinds.Has(KindMetadataLog) {

@@ -39,7 +39,7 @@ const (
 	// KindIntent is [Cluster.Intent] and [Cluster.ReportedClusterIDs], which exist only
 	// before a start.
 	KindIntent
-	// KindLiveMetadata is [Cluster.LiveMetadata], with [Cluster.LeaderSnapshot].
+	// KindLiveMetadata is [Cluster.LiveMetadata], with [Cluster.LeaderSnapshot] and [Cluster.ReplicaEnds].
 	KindLiveMetadata
 	// KindLint is [ClusterSurvey.Lint].
 	KindLint

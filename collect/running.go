@@ -110,6 +110,7 @@ func (c *collector) examine(cluster *clusterInputs) {
 	cluster.facts.AdvertisedHosts = advertisedHosts
 	cluster.facts.Contacts = contacts
 	cluster.facts.BrokerProbes = brokerProbes
+	cluster.facts.ReplicaEnds = replicaEndsOf(brokerProbes)
 	cluster.facts.RemoteConfigs = remoteConfigsOf(brokerProbes)
 	cluster.facts.TLSListeners = tlsListeners
 	if cluster.view != nil {

@@ -33,6 +33,7 @@ func (r *Request) awaitDecision(ctx context.Context, cluster *collect.Cluster) (
 	decision := r.repeatWhileWaiting(ctx, cluster, func() start.Decision {
 		cluster.LiveMetadata = collect.QueryControllers(r.Env.Connector, cluster.Nodes[0].Settings())
 		cluster.FetchLeaderSnapshot(r.Env.Connector, quorum.ControllerOptions(cluster.Nodes[0].Settings()))
+		cluster.QueryReplicaEnds(r.Env.Connector)
 		cluster.CompareWithLeader(r.Env.Connector)
 		cluster.Nodes[0].CompareSnapshotWithLeader(r.Env.Connector)
 		report = check.Run(cluster, start.NodeChecks())

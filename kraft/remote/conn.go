@@ -93,8 +93,8 @@ func (c *conn) roundTrip(req kmsg.Request) (kmsg.Response, error) {
 
 // responseLimit returns the maximum size of the response to req, in bytes.
 func responseLimit(req kmsg.Request) uint32 {
-	// This package fetches only one partition per request. A fetch at offsetPastEnd asks only
-	// for the state of the log.
+	// This package fetches the records of only one partition per request. A fetch at offsetPastEnd
+	// asks only for the state of the log.
 	fetch, isFetch := req.(*kmsg.FetchRequest)
 	wantsRecords := isFetch && fetch.Topics[0].Partitions[0].FetchOffset < offsetPastEnd
 	if wantsRecords || req.Key() == int16(kmsg.FetchSnapshot) {
