@@ -49,6 +49,7 @@ type Node struct {
 	exits  map[string]int // the number of calls of [Pass.Exit], by rule
 
 	replicaIndex     *collect.ReplicaIndex // see indexOfReplicas
+	runningIndex     *collect.ReplicaIndex // see findRunningReplica
 	reportedReplicas map[string]bool       // see MarkReplicasReported
 }
 

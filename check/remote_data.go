@@ -41,6 +41,7 @@ func (p *Pass) AdviceBasis(metadata *image.Image, isLive bool) disks.Cluster {
 		DisklessTopics: metadata.DisklessTopics(files...),
 		Metadata:       metadata,
 		IsLive:         isLive && p.Cluster.BrokerView == nil,
+		EndOf:          p.replicaEnd,
 		MayHaveRemoteData: func(topic *image.Topic, partition int32) bool {
 			// metadata can be newer than the metadata that MayHaveRemoteData reads.
 			return collect.HasRemoteStorageEnabled(metadata, topic.Name) || p.MayHaveRemoteData(topic.ID, partition)

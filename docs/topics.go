@@ -34,6 +34,7 @@ var Topics = []Topic{
 	{Name: "clients-after-recovery", Page: "runbooks/special-cases.md", Anchor: "resume-the-clients"},
 	{Name: "lost-metadata-log", Page: "runbooks/special-cases.md", Anchor: "recover-the-only-controller"},
 	{Name: "lost-nodes", Page: "runbooks/special-cases.md", Anchor: "list-every-lost-node-in---dead"},
+	{Name: "cluster-crash", Page: "runbooks/lost-disk.md", Anchor: "after-a-crash-of-the-whole-cluster"},
 	{Name: "returned-nodes", Page: "runbooks/special-cases.md", Anchor: "if-a-lost-disk-returns"},
 	{Name: "roll-back-recovery", Page: "runbooks/special-cases.md", Anchor: "roll-back-a-recovery"},
 	{Name: "strimzi-recovery", Page: "runbooks/special-cases.md", Anchor: "recover-a-strimzi-cluster"},

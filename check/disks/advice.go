@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
@@ -21,6 +22,9 @@ type Cluster struct {
 	// MayHaveRemoteData reports whether a partition has records in remote storage, or whether
 	// that is unknown.
 	MayHaveRemoteData func(topic *image.Topic, partition int32) bool
+
+	// EndOf returns where a broker's replica ends, and whether that is known.
+	EndOf func(broker int32, topic *image.Topic, partition *image.Partition) (ReplicaEnd, bool)
 
 	// DisklessTopics are the sorted names of the topics whose records no broker can lose.
 	DisklessTopics []string
@@ -75,8 +79,8 @@ func (c Cluster) UncleanElectionFix() finding.Fix {
 	if len(partitions) == 0 {
 		return finding.Fix{}
 	}
-	return finding.Advice("If you accept that the partitions in this command may lose acknowledged records, run:").
-		Run(formatUncleanElection(partitions, c.Metadata)).Risky(risky.ElectUncleanLeader, c.electionFacts(partitions))
+	return c.electionFix(image.NoLeader, sliceutil.Map(partitions, toolPartition.id),
+		"If you accept that the partitions in this command may lose acknowledged records, run:")
 }
 
 // riskyOrExplained is like [finding.Fix.Risky]. If the fix must be withheld, the sentence situation

@@ -27,6 +27,10 @@ func (p toolPartition) String() string {
 	return metadata.PartitionName(p.Topic, p.Partition)
 }
 
+func (p toolPartition) id() metadata.TopicPartition {
+	return metadata.TopicPartition{Topic: p.Topic, Partition: p.Partition}
+}
+
 // selectPartitions returns the partitions for which include is true. It considers only
 // partitions that are offline, under-replicated or being reassigned.
 func selectPartitions(metadata *image.Image, include func(*image.Partition) bool) []toolPartition {
@@ -61,6 +65,14 @@ func formatUncleanElection(partitions []toolPartition, metadata *image.Image) fi
 	return echoJSON(input).PipeTo(finding.NewCommand("kafka-leader-election.sh", "--election-type", "unclean").
 		With(BrokerConnection(metadata, "--admin.config")...).
 		With("--path-to-json-file", "/dev/stdin"))
+}
+
+// formatReassignment returns a command that assigns the given replicas to their partitions.
+func formatReassignment(moves []toolPartition, metadata *image.Image, flags ...string) finding.Command {
+	reassign := finding.NewCommand("kafka-reassign-partitions.sh", "--execute").With(flags...).
+		With(BrokerConnection(metadata, "--command-config")...).
+		With("--reassignment-json-file", "/dev/stdin")
+	return echoJSON(map[string]any{"version": 1, "partitions": moves}).PipeTo(reassign)
 }
 
 // formatCancelReassignment returns a command that cancels the reassignment of the given

@@ -41,14 +41,10 @@ func (c Cluster) PredictErasure(
 	isReplicatedOnBroker := func(partition *image.Partition) bool {
 		return len(partition.Replicas) > 1 && slices.Contains(partition.Replicas, broker)
 	}
-	isRunningPeer := func(id int32) bool {
-		registration := c.Metadata.Brokers[id]
-		return id != broker && registration != nil && !registration.Fenced
-	}
 
 	var erased []string
-	var electable []toolPartition // the erased partitions that have a replica on a running peer
-	peers := map[int32]bool{}     // the other brokers with a replica of an erased partition
+	var ids []metadata.TopicPartition
+	peers := map[int32]bool{} // the other brokers with a replica of an erased partition
 	for topic, partition := range c.Metadata.Topics.WithPlacement(isReplicatedOnBroker) {
 		name := metadata.PartitionName(topic.Name, partition.ID)
 		if !mayBeLastInSync(broker, &partition, isUnsettled) || !isLost(&partition, name) || c.isDiskless(topic.Name) {
@@ -61,20 +57,19 @@ func (c Cluster) PredictErasure(
 				peers[id] = true
 			}
 		}
-		if slices.ContainsFunc(partition.Replicas, isRunningPeer) {
-			electable = append(electable, toolPartition{Topic: topic.Name, Partition: partition.ID})
-		}
+		ids = append(ids, metadata.TopicPartition{Topic: topic.Name, Partition: partition.ID})
 	}
 	if len(erased) == 0 {
 		return nil
 	}
 
-	return &Erasure{
-		Broker:     broker,
-		Partitions: erased,
-		Unsettled:  isUnsettled,
-		Fix:        c.erasureFix(isUnsettled, slices.Sorted(maps.Keys(peers)), electable),
+	erasure := &Erasure{Broker: broker, Partitions: erased, Unsettled: isUnsettled}
+	if isUnsettled {
+		erasure.Fix = startPeersFix(slices.Sorted(maps.Keys(peers)))
+	} else {
+		erasure.Fix = c.ElectPeerFix(broker, ids)
 	}
+	return erasure
 }
 
 // mayBeLastInSync reports whether broker is the only replica that Kafka can elect cleanly,
@@ -88,25 +83,14 @@ func mayBeLastInSync(broker int32, partition *image.Partition, isUnsettled bool)
 	return isUnsettled || !slices.ContainsFunc(candidates, isOtherBroker)
 }
 
-// erasureFix returns the value of [Erasure.Fix]. peers are the other brokers with a replica
-// of an affected partition, and electable are the partitions that a running peer could lead.
-func (c Cluster) erasureFix(isUnsettled bool, peers []int32, electable []toolPartition) finding.Fix {
-	peerNames := text.Nodes("broker", peers)
-	start := finding.Start(peers...)
-	switch {
-	case isUnsettled && len(peers) == 1:
-		return finding.Fixf("Make sure that %s is running, then run this command again.", peerNames).Does(start)
-	case isUnsettled:
-		return finding.Fixf("Make sure that %s are running, then run this command again.", peerNames).Does(start)
-	case len(electable) > 0:
-		elect := finding.Advice("First elect another replica as leader (it may be missing the latest records).").
-			Run(formatUncleanElection(electable, c.Metadata))
-		return riskyOrExplained(elect, risky.ElectUncleanLeader, c.electionFacts(electable),
-			"Another replica must become the leader in an unclean election, which can lose the latest records.")
-	default:
-		return finding.Fixf("First start %s, which may have the records, then run this command again.", peerNames).
-			Does(start)
+// startPeersFix is the value of [Erasure.Fix] while the ISRs are unsettled.
+func startPeersFix(peers []int32) finding.Fix {
+	verb := "are"
+	if len(peers) == 1 {
+		verb = "is"
 	}
+	return finding.Fixf("Make sure that %s %s running, then run this command again.",
+		text.Nodes("broker", peers), verb).Does(finding.Start(peers...))
 }
 
 // LostBrokerAdvice describes what to do before the replicas of

@@ -31,6 +31,9 @@ func liveCluster(state *image.Image) disks.Cluster {
 	return disks.Cluster{
 		Metadata: state,
 		IsLive:   true,
+		EndOf: func(int32, *image.Topic, *image.Partition) (disks.ReplicaEnd, bool) {
+			return disks.ReplicaEnd{}, false
+		},
 		MayHaveRemoteData: func(topic *image.Topic, _ int32) bool {
 			return collect.HasRemoteStorageEnabled(state, topic.Name)
 		},

@@ -90,10 +90,7 @@ func formatEmptyRestart(partitions []toolPartition, targets []int32, metadata *i
 	}
 
 	// Without --additional, the tool fails if any other reassignment is in progress.
-	reassign := finding.NewCommand("kafka-reassign-partitions.sh", "--execute", "--additional").
-		With(BrokerConnection(metadata, "--command-config")...).
-		With("--reassignment-json-file", "/dev/stdin")
-	return finding.Sequence(echoJSON(map[string]any{"version": 1, "partitions": moves}).PipeTo(reassign), election)
+	return finding.Sequence(formatReassignment(moves, metadata, "--additional"), election)
 }
 
 // activeBrokers returns the sorted IDs of the brokers that are neither fenced nor shutting down.

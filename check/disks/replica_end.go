@@ -20,6 +20,26 @@ func (e ReplicaEnd) position() metalog.OffsetAndEpoch {
 	return metalog.OffsetAndEpoch{Offset: e.EndOffset, Epoch: e.LeaderEpoch}
 }
 
+// IsAheadOf reports whether e is more up to date than other. Like Kafka, it compares the leader
+// epochs and then the offsets.
+func (e ReplicaEnd) IsAheadOf(other ReplicaEnd) bool {
+	return e.position().Compare(other.position()) > 0
+}
+
+// EndOnDisk returns the end of a replica in dir, and false if the replica could not be read. An epoch
+// after the last batch does not count, because a broker can begin one after it has lost records.
+func EndOnDisk(broker int32, dir *collect.Directory, replica *collect.Replica) (ReplicaEnd, bool) {
+	// EndOffset lies beyond the last batch if a segment has lost its end.
+	end := ReplicaEnd{Broker: broker, LeaderEpoch: noEpoch, EndOffset: replica.EndOffset - replica.TrailingGap}
+	if replica.HasRecords {
+		end.LeaderEpoch = replica.LastBatchEpoch
+	} else if end.EndOffset > 0 && len(replica.Epochs) > 0 {
+		// Retention has deleted all records, which must not make a stale replica seem to be ahead.
+		end.LeaderEpoch = replica.Epochs[0].Epoch
+	}
+	return end, !hasReadFailure(dir, replica.Name)
+}
+
 // String describes the replica for a message.
 func (e ReplicaEnd) String() string {
 	if e.EndOffset == 0 {
@@ -39,15 +59,15 @@ func RankReplicas(dirs []*collect.Directory, partition string, brokers []int32) 
 			continue
 		}
 		replica, exists := dir.Contents.Value.Replicas.Find(partition)
-		if !exists || hasReadFailure(dir, partition) {
+		if !exists {
 			continue
 		}
-
-		end := ReplicaEnd{Broker: *broker, LeaderEpoch: noEpoch}
-		if replica.HasRecords {
-			end.LeaderEpoch = replica.LastBatchEpoch
-			// EndOffset lies beyond the last batch if a segment has lost its end.
-			end.EndOffset = replica.EndOffset - replica.TrailingGap
+		end, isKnown := EndOnDisk(*broker, dir, &replica)
+		if !isKnown {
+			continue
+		}
+		if !replica.HasRecords {
+			end = ReplicaEnd{Broker: *broker, LeaderEpoch: noEpoch}
 		}
 		ends = append(ends, end)
 	}

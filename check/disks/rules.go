@@ -23,9 +23,9 @@ var LastReplica = finding.Register(finding.Rule{
 	Slug:     "last-replica-lost",
 	Severity: finding.Error,
 	What: "A broker is the last in-sync replica of a partition, but its disk no longer has the partition's " +
-		"records, for example because the disk failed, was replaced or is not mounted.",
-	Why: "Kafka elects the last in-sync replica as leader even when its log is empty. The other replicas then " +
-		"truncate their logs to match, and the records are permanently lost.",
+		"records, for example because the disk failed, was replaced, is not mounted or lost power.",
+	Why: "Kafka elects the last in-sync replica as leader even when its log is incomplete or empty. The other " +
+		"replicas then truncate their logs to match, and the records are permanently lost.",
 	Fix: "Check that the disk is mounted.\nIf the disk is lost, keep the broker stopped, and follow the runbook.",
 
 	HelpTopic: "lost-disk",

@@ -71,7 +71,7 @@ func reportBrokerStates(p *check.Pass, health *brokerHealth) {
 		case node.State == nodestate.Lagging, node.State == nodestate.ReplacedDisk && !broker.Fenced:
 			// checkQuorumHealth reports the voter.
 		case node.HasProblem():
-			p.Report(unavailableBrokerFinding(node, place, health))
+			p.Report(warnOfUnseenDisk(p, unavailableBrokerFinding(node, place, health), health))
 		}
 	}
 }
@@ -173,4 +173,22 @@ func unavailableBrokerFinding(node nodestate.Node, place finding.Place, health *
 		f.Severity = finding.Error
 	}
 	return health.withListedPartitions(f, affected).WithEvidence(node.Evidence...)
+}
+
+// warnOfUnseenDisk qualifies the advice to start a broker for which a replicated partition is waiting. Kafka
+// will elect that broker whatever its disk contains, and only the disk shows whether it has lost records.
+func warnOfUnseenDisk(p *check.Pass, f finding.Finding, health *brokerHealth) finding.Finding {
+	id := *f.NodeID
+	isGiven := slices.ContainsFunc(p.AllNodes, func(n *check.Node) bool { return n.NodeID == id })
+	isAwaited := slices.ContainsFunc(health.affectedBy(id), func(affected impact.Partition) bool {
+		partition, _ := health.metadata.Topics.ByName(affected.Topic).Partition(affected.Partition)
+		return affected.Effect == impact.Offline && len(partition.Replicas) > 1 &&
+			slices.Contains(partition.Candidates(), id)
+	})
+	isStart := func(step finding.Step) bool { return step.Action.Verb == finding.VerbStart }
+	if isAwaited && !isGiven && slices.ContainsFunc(f.Steps(), isStart) {
+		f.Fix = finding.Forbidf(finding.Action{}, "If broker %d lost power or a disk, run 'kraftctl doctor' on its "+
+			"host before you start it.", id).Then(f.Fix)
+	}
+	return f
 }

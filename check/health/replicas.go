@@ -37,7 +37,8 @@ var mostRecentReplica = finding.Register(finding.Rule{
 })
 
 const (
-	startAwaitedBrokers  = "Start the brokers that the partition is waiting for."
+	startAwaitedBrokers = "Start the brokers that the partition is waiting for, after you have checked their disks " +
+		"with 'kraftctl doctor'."
 	compareOtherReplicas = "If they are permanently lost, pass the log directories of all other replicas to see " +
 		"which one is the most up to date."
 )

@@ -40,8 +40,9 @@ var repeatedDeletion = finding.Register(finding.Rule{
 var uncleanElection = finding.Register(finding.Rule{
 	Slug:     "out-of-sync-replica-elected",
 	Severity: finding.Warning,
-	What: "A replica that was out of sync became a partition's leader in the last hour, and " +
-		"unclean.leader.election.enable is true for the topic in the running cluster.",
+	What: "In the last hour, Kafka elected a partition leader that may have lacked records. Either " +
+		"unclean.leader.election.enable is true for the topic in the running cluster, or Kafka elected the last " +
+		"known leader of a replicated partition after an unclean shutdown.",
 	Why: "Acknowledged records that the new leader lacked are lost, and consumers may have reset their offsets.",
 	Fix: "Unless availability matters more than the records, set unclean.leader.election.enable=false.\nRun " +
 		"'kraftctl inspect timeline' to see why the in-sync replicas were unavailable.",
@@ -106,8 +107,31 @@ func checkTopicChanges(p *check.Pass) {
 		p.Report(withOtherTopics(withRepetition(f, deletions[recurring[0]]), recurring))
 	}
 
-	// Without the setting, an operator has requested the election and knows about the loss.
-	elections := changeTimes(changes, timeline.LeaderUnclean, now)
+	reportUncleanElections(p, changes, now)
+}
+
+// reportUncleanElections reports the unclean elections that no operator has requested.
+func reportUncleanElections(p *check.Pass, changes []timeline.Change, now image.Timestamp) {
+	metadata, source := lastKnownMetadata(p)
+	electsLastKnownLeader := func(change timeline.Change) bool { return change.ElectsLastKnownLeader }
+
+	// The only replica of a partition is elected in this way after every crash, and truncates no other log.
+	elections := changeTimes(sliceutil.Filter(changes, electsLastKnownLeader), timeline.LeaderUnclean, now)
+	replicated := sliceutil.Filter(sliceutil.SortedKeys(elections), func(topic string) bool {
+		return hasReplicatedPartition(metadata.Topics.ByName(topic))
+	})
+	if len(replicated) > 0 {
+		f := uncleanElection.At(source, "the last known leader of topic %s was elected uncleanly", replicated[0])
+		f.Why = "The broker had shut down uncleanly. If it lost unflushed records or a disk, the other replicas " +
+			"delete those records too, so acknowledged records may have been lost."
+		f.Fix = finding.Advice("If a broker with another replica is still stopped, back up its partition directories.",
+			"Search the server logs of the other brokers for \"Truncating\" to see which offsets were deleted.",
+			"Have the producers send any deleted records again.").See("cluster-crash")
+		p.Report(withOtherTopics(withRepetition(f, elections[replicated[0]]), replicated))
+	}
+
+	// Without the setting, an operator has requested any other election and knows about the loss.
+	elections = changeTimes(sliceutil.Reject(changes, electsLastKnownLeader), timeline.LeaderUnclean, now)
 	automatic := sliceutil.Filter(sliceutil.SortedKeys(elections), func(topic string) bool {
 		return allowsUncleanElection(p, metadata, topic)
 	})
@@ -116,6 +140,19 @@ func checkTopicChanges(p *check.Pass) {
 		f.Key = impact.Unclean
 		p.Report(withOtherTopics(withRepetition(f, elections[automatic[0]]), automatic))
 	}
+}
+
+// hasReplicatedPartition reports whether a topic, which may be nil, has a partition with several replicas.
+func hasReplicatedPartition(topic *image.Topic) bool {
+	if topic == nil {
+		return false
+	}
+	for partition := range topic.Partitions() {
+		if len(partition.Replicas) > 1 {
+			return true
+		}
+	}
+	return false
 }
 
 // changeTimes returns, by topic, the changes of one kind within repetitionPeriod before now.

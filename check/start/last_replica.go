@@ -17,11 +17,15 @@ import (
 var unflushedRecords = finding.Register(finding.Rule{
 	Slug:     "unflushed-records-lost",
 	Severity: finding.Warning,
-	What: "After an unclean shutdown, a broker's log of a partition ends before the high watermark. Kafka does not " +
-		"flush records when it acknowledges them, so this is normal after a power failure.",
-	Why: "The broker copies the missing records from the partition's leader. If the broker itself becomes the " +
-		"leader, those records are lost.",
-	Fix: "If some brokers did not lose power, start them first, so that one of them becomes the leader.",
+	What: "After an unclean shutdown, a broker's log of a partition ends before the high watermark or before " +
+		"another replica. Kafka does not flush records when it acknowledges them, so this is normal after a " +
+		"power failure.",
+	Why: "If the broker was a partition's last leader, Kafka can elect it even when the other brokers start first. " +
+		"The other replicas then delete the records that the broker lacks.",
+	Fix: "To find out whether another replica has the records, run 'kraftctl doctor' on this broker while it is " +
+		"stopped and the other nodes are running.",
+
+	HelpTopic: "cluster-crash",
 })
 
 func init() {
@@ -32,6 +36,7 @@ func init() {
 		Needs:       collect.KindDirectories | collect.KindReplicas,
 		Optional:    collect.KindLiveMetadata | collect.KindMetadataLog | collect.KindReadiness,
 		Metadata:    check.AnyMetadata,
+		Provisional: []*finding.Rule{unflushedRecords},
 		BrokersOnly: true,
 		// Include a node that exits only for lack of formatting: it will start once formatted.
 		IncludeFailed: true,
@@ -48,12 +53,15 @@ type leadershipRisk int
 const (
 	noRisk              leadershipRisk = iota
 	unflushedTail                      // only records that were never flushed are missing
+	unflushedEverywhere                // like unflushedTail, and no other replica has the records
 	onlyReplica                        // the records are already lost, and no other replica exists
 	mayDeleteRemoteData                // like onlyReplica, but the partition is tiered and may have had records
 	deletesRemoteData                  // like onlyReplica, but Kafka will also delete the remote segments
 	erasesOthers                       // the broker becomes leader, and other replicas delete their records
 	notFencedYet                       // the controllers do not know yet that the broker has stopped
 	leaderIfFirstUp                    // another eligible replica exists, but may start later
+	behindPeer                         // like erasesOthers, but the records may be uncommitted or offline
+	electsShorterPeer                  // the start makes Kafka elect another broker that lacks records
 )
 
 // checkLastReplicas finds the partitions for which a broker can be elected leader although
@@ -155,12 +163,22 @@ func mayBeCopyWithoutTopicData(p *check.Pass, n *check.Node) bool {
 // leadershipRiskOf returns the risk for a partition of which n is an eligible leader.
 func leadershipRiskOf(p *check.Pass, n *check.Node, topic *image.Topic, partition *image.Partition) leadershipRisk {
 	gap := findRecordGap(p, n, topic, partition)
+	isClusterRunning := p.MetadataSource == check.FromLiveCluster
+	hasLiveFollowers := isClusterRunning && len(partition.Replicas) > 1
+	if hasLiveFollowers && partition.Offline() {
+		if risk, isSettled := offlineRiskOf(p, n, topic, partition, gap); isSettled {
+			return risk
+		}
+	}
 	if gap == noGap {
 		return noRisk
 	}
 
+	if gap == tailNotFlushed && len(partition.Replicas) == 1 {
+		return unflushedEverywhere
+	}
+
 	hasOtherCandidates := slices.ContainsFunc(partition.Candidates(), func(id int32) bool { return id != n.NodeID })
-	isClusterRunning := p.MetadataSource == check.FromLiveCluster
 	allNodesAreSimulated := !p.IsPartial && !isClusterRunning // all nodes are known and start together
 
 	// After an outage, the controllers consider every broker alive until its session expires.
@@ -168,10 +186,16 @@ func leadershipRiskOf(p *check.Pass, n *check.Node, topic *image.Topic, partitio
 	// also cannot elect another replica until it has fenced the leader.
 	registration := p.Metadata.Brokers[n.NodeID]
 	seemsAlive := registration != nil && !registration.Fenced && !allNodesAreSimulated
-	hasLiveFollowers := isClusterRunning && len(partition.Replicas) > 1
 	canBeReplaced := hasOtherCandidates || hasLiveFollowers
 	if gap == diskLost && seemsAlive && canBeReplaced {
 		return notFencedYet
+	}
+
+	if gap == tailNotFlushed && seemsAlive {
+		if hasLiveFollowers && !hasOtherCandidates && isBehindRunningPeer(p, n, topic, partition) {
+			return notFencedYet
+		}
+		return unflushedTail // the other members of the ISR may only seem to be alive too
 	}
 
 	switch {
@@ -212,8 +236,24 @@ func reportLeadershipRisk(p *check.Pass, n *check.Node, risk leadershipRisk, par
 	switch risk {
 	case unflushedTail:
 		f := unflushedRecords.At(place, "%s lost the latest records of %s in an unclean shutdown", n.Title(), count)
-		f.Fix = f.Fix.Does(finding.StartOthers(n.NodeID))
 		p.Report(f.WithEvidence(evidence))
+
+	case unflushedEverywhere:
+		f := unflushedRecords.At(place, "%s lost the latest records of %s, and no other replica has them",
+			n.Title(), count)
+		f.Why = "The records had not been flushed before an unclean shutdown. Kafka will continue without them."
+		f.Fix = finding.Advice("If possible, have the producers send the latest records again.")
+		p.Report(f.WithEvidence(evidence))
+
+	case behindPeer:
+		f := unflushedRecords.At(place, "%s is behind another replica but will be elected leader of %s",
+			n.Title(), count)
+		f.Fix = n.ForbidStart().Casef("To keep the records").Then(electPeerFix(p, n, partitions))
+		p.Report(f.WithEvidence(evidence).WithEvidence(describeLongerReplicas(p, n, partitions)...))
+
+	case electsShorterPeer:
+		f := shorterPeerFinding(p, n, partitions)
+		p.Report(f.WithEvidence(evidence).WithEvidence(describeLongerReplicas(p, n, partitions)...))
 
 	case onlyReplica:
 		f := disks.LastReplica.At(place,
@@ -234,27 +274,32 @@ func reportLeadershipRisk(p *check.Pass, n *check.Node, risk leadershipRisk, par
 
 	case leaderIfFirstUp:
 		f := disks.LastReplica.At(place,
-			"%s is missing the records of %s and will become leader if it starts first", n.Title(), count)
+			"%s is missing the records of %s and could be elected leader", n.Title(), count)
 		f.Severity = finding.Warning
-		f.Fix = finding.Fixf("Start the other brokers before %s.", n.Title()).Does(finding.StartOthers(n.NodeID))
+		f.Fix = finding.Fixf("Start the other brokers before %s.", n.Title()).Does(finding.StartOthers(n.NodeID)).
+			Thenf("Run this command again, because Kafka may still wait for %s if those brokers crashed.", n.Title())
 		p.Report(noteRemoteData(p, f.WithEvidence(evidence), partitions))
 
 	case notFencedYet:
 		erasure := predictErasure(p, n, partitions, risk)
 		f := disks.LastReplica.At(place, "%s is still in the ISR of %s but no longer has the records", n.Title(), count)
-		f.Why = "The controllers have not fenced the broker yet. If it starts before the other brokers, " +
-			"it could become leader with an empty log, and the other replicas would delete their records."
+		f.Why = "The controllers have not fenced the broker yet. If it starts now, " +
+			"it could become leader with an incomplete log, and the other replicas would delete their records."
 		f.Fix = keepRecordsFix(n, erasure)
 		f = noteRemoteData(p, f.WithEvidence(evidence), partitions)
 		p.Hazard(check.Hazard{Finding: f, Remedy: check.WaitOrOverride, Affected: partitions})
 
 	case erasesOthers:
-		erasure := predictErasure(p, n, partitions, risk)
 		f := disks.LastReplica.At(place,
 			"%s is missing committed topic records but could be elected leader of %s", n.Title(), count)
-		f.Fix = keepRecordsFix(n, erasure)
-		f = noteRemoteData(p, f.WithEvidence(evidence), partitions)
-		p.Hazard(check.Hazard{Finding: f, Affected: partitions})
+		f = f.WithEvidence(evidence)
+		if p.MetadataSource == check.FromLiveCluster {
+			f = f.WithEvidence(describeLongerReplicas(p, n, partitions)...)
+			f.Fix = keepRecordsFix(n, &disks.Erasure{Fix: electPeerFix(p, n, partitions)})
+		} else {
+			f.Fix = keepRecordsFix(n, predictErasure(p, n, partitions, risk))
+		}
+		p.Hazard(check.Hazard{Finding: noteRemoteData(p, f, partitions), Affected: partitions})
 	}
 }
 

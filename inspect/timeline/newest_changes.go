@@ -60,3 +60,8 @@ func (n *newestChanges) list() []Change {
 	}
 	return list
 }
+
+// newest returns the change that was added last, which must exist.
+func (n *newestChanges) newest() *Change {
+	return &n.ring[(n.added-1)%maxRecentEvents].Change
+}

@@ -38,6 +38,7 @@ func (o *observer) join(s *subject, change partitionChange, nodes []int32) {
 		e.Level = s.level
 		e.subject = s
 		e.isOpen = true
+		e.electsLastKnownLeader = s.electsLastKnownLeader
 		e.endsReassignment = s.endsReassignment
 		e.foldWindow = o.opts.Fold.Milliseconds()
 		o.push(e)

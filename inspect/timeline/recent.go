@@ -77,6 +77,10 @@ type Change struct {
 	Nodes  []int32         `json:"nodeIds,omitempty"`
 	Topics []string        `json:"topics,omitempty"`
 	Edit   Edit            `json:"edit,omitzero"`
+
+	// ElectsLastKnownLeader marks the unclean elections that Kafka holds without a request or a setting.
+	// It is false if a recovery has chosen that leader.
+	ElectsLastKnownLeader bool `json:"electsLastKnownLeader,omitempty"`
 }
 
 // ReadRecent returns the events of the last day of a log. end is the log's last record.
@@ -166,6 +170,9 @@ type recentSummary struct {
 	// can register. Those records do not change a running cluster.
 	isBootstrapping bool
 
+	// outageEpoch is the Raft epoch in which Kafka last took a partition offline.
+	outageEpoch int32
+
 	changes, degradations newestChanges
 	interruptions         *interruptionFinder
 	abandonments          *abandonmentFinder
@@ -211,6 +218,12 @@ func (s *recentSummary) add(event *Event) {
 		return
 	}
 
+	// Until the first outage after a recovery, the last known leaders are those of the recovery plan.
+	if event.Kind == PartitionOffline {
+		s.outageEpoch = event.Epoch
+	}
+	isPlanned := event.Epoch/RecoveryEpochStep > s.outageEpoch/RecoveryEpochStep
+
 	switch {
 	case event.Time < s.cutoff:
 		// The event is omitted, so the lists are complete only from the cutoff.
@@ -221,6 +234,7 @@ func (s *recentSummary) add(event *Event) {
 		if dropped := s.changes.add(event); dropped {
 			s.since = s.changes.oldest().Time
 		}
+		s.changes.newest().ElectsLastKnownLeader = event.electsLastKnownLeader && !isPlanned
 	}
 }
 

@@ -166,8 +166,8 @@ var (
 	// ElectUncleanLeader gives up the records that only the unavailable replicas have.
 	ElectUncleanLeader = &Procedure{
 		Name: "elect-unclean-leader",
-		Action: "If the last in-sync replica of a partition is permanently lost, elect an out-of-sync replica, " +
-			"which may lack the latest records.",
+		Action: "If the last in-sync replica of a partition is permanently lost or has lost records, elect the " +
+			"most up-to-date of the other replicas, which may lack the latest records.",
 		ReliesOn: []*Fact{AssignmentsAreCurrent, NoNewReplicaOfTieredPartition},
 	}
 

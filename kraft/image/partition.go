@@ -79,9 +79,9 @@ func (c *PartitionCounts) Add(p *Partition) {
 // The result is a new slice.
 func (p *Partition) InSync() []int32 { return slices.Concat([]int32{}, p.ISR, p.ELR) }
 
-// Candidates returns, without duplicates, the replicas that Kafka can elect without an
-// unclean election once their brokers are running: the ISR, the ELR and the last known
-// ELR, in that order.
+// Candidates returns, without duplicates, the replicas that Kafka can elect on its own
+// once their brokers are running: the ISR, the ELR and the last known leader, in that order.
+// The last known leader is elected only if the other two are empty, and may have lost records.
 func (p *Partition) Candidates() []int32 {
 	candidates := slices.Clone(p.ISR)
 	for _, id := range slices.Concat(p.ELR, p.LastKnownELR) {

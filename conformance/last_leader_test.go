@@ -1,0 +1,292 @@
+//go:build conformance
+
+package conformance
+
+import (
+	"encoding/binary"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+)
+
+// crashAssignments are mirror images. Whichever broker was the last leader, each of the other two
+// brokers is the first running replica of one partition.
+var crashAssignments = [][]int32{{11, 12, 13}, {13, 12, 11}}
+
+// crashedCluster is a cluster whose nodes were all killed at once, with recordCount acknowledged
+// records in each partition of the topic "orders". The controller is running again, but no replica is.
+type crashedCluster struct {
+	kafka      *kafkaRelease
+	host       *jvmHost
+	clusterID  string
+	lastLeader *node
+	peers      []*node
+}
+
+func newCrashedCluster(t *testing.T, version string) *crashedCluster {
+	t.Helper()
+	k := fetchKafka(t, version)
+	controller := newNode(t, k, 1, "controller")
+	brokers := newNodes(t, k, "broker", 11, 12, 13)
+	spare := newNode(t, k, 14, "broker")
+	nodes := append([]*node{controller, spare}, brokers...)
+	staticQuorum(t, nodes...)
+	for _, n := range nodes {
+		n.set("replica.high.watermark.checkpoint.interval.ms", "200")
+		n.writeConf(t)
+		n.format(t)
+	}
+
+	c := &crashedCluster{kafka: k, host: newHost(t, k), clusterID: controller.metaProperty(t, "cluster.id")}
+	c.host.start(t, controller)
+	waitForLeader(t, c.host)
+	c.start(t, brokers...)
+	c.fillOrders(t, brokers)
+
+	c.host.proc.kill()
+	c.host = newHost(t, k)
+	c.host.start(t, controller)
+	if k.major() == "3" {
+		c.start(t, spare) // a restarted controller fences no broker while none is running (seen on 3.9.2)
+	}
+
+	// The order in which the controller fences the dead brokers determines the last leader.
+	wentOffline := regexp.MustCompile(`went offline \(no leader; previous leader: broker (\d+)\)`)
+	eventually(t, "the controller fences all brokers", func() error {
+		got := runCommand(t, controller.dir, kraftctl(t), "inspect", "timeline", controller.logDir, "--output", "jsonl")
+		match := wentOffline.FindStringSubmatch(got.stdout)
+		if match == nil {
+			return fmt.Errorf("no partition is offline: %v", got)
+		}
+		isLastLeader := func(n *node) bool { return fmt.Sprint(n.id) == match[1] }
+		c.lastLeader, _ = sliceutil.Find(brokers, isLastLeader)
+		c.peers = sliceutil.Reject(brokers, isLastLeader)
+		return nil
+	})
+	return c
+}
+
+// fillOrders writes one batch for each record, and waits until all brokers have saved the high watermarks.
+func (c *crashedCluster) fillOrders(t *testing.T, brokers []*node) {
+	t.Helper()
+	client := connect(t, brokers[0].address(), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	createAssignedTopic(t, client, "orders", map[string]string{"min.insync.replicas": "2"}, crashAssignments...)
+	waitForReplicas(t, client)
+	for i := range recordCount {
+		// The restart of its leader gives orders-1 a second leader epoch.
+		if i == 2 {
+			c.host.send(t, "stop 13")
+			c.start(t, brokers[2])
+			waitForReplicas(t, client)
+		}
+		for partition := range crashAssignments {
+			record := &kgo.Record{Topic: "orders", Partition: int32(partition), Value: fmt.Append(nil, i)}
+			if err := client.ProduceSync(requestContext(t), record).FirstErr(); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	for _, n := range brokers {
+		eventually(t, "the broker saves its high watermarks", func() error {
+			saved := mustReadFile(t, filepath.Join(n.logDir, "replication-offset-checkpoint"))
+			if strings.Count(saved, fmt.Sprintf(" %d\n", recordCount)) < len(crashAssignments) {
+				return fmt.Errorf("broker %d has saved %q", n.id, saved)
+			}
+			return nil
+		})
+	}
+}
+
+func (c *crashedCluster) start(t *testing.T, brokers ...*node) {
+	t.Helper()
+	c.host.start(t, brokers...)
+	for _, n := range brokers {
+		waitForBroker(t, n)
+	}
+}
+
+func (c *crashedCluster) ensureArgs(n *node) []string {
+	return []string{"ensure", "-c", n.conf, "-t", c.clusterID, "--first-deployment-until", "past"}
+}
+
+func (c *crashedCluster) ensure(t *testing.T, n *node) commandResult {
+	t.Helper()
+	return runCommand(t, n.dir, kraftctl(t), append(c.ensureArgs(n), "--kafka-version", c.kafka.version)...)
+}
+
+// ensureAndStart starts brokers as a deployment does, and fails if ensure blocks one of them.
+func (c *crashedCluster) ensureAndStart(t *testing.T, brokers ...*node) {
+	t.Helper()
+	for _, n := range brokers {
+		t.Log(c.ensure(t, n).mustSucceed(t, "ensure").stderr)
+	}
+	c.start(t, brokers...)
+}
+
+// loseTail cuts a broker's replicas after the given number of records, as a loss of the page cache does.
+func loseTail(t *testing.T, n *node, kept int) {
+	t.Helper()
+	const lengthAt, lengthEnd = 8, 12 // the position of a batch's length, which covers the bytes after it
+	for partition := range crashAssignments {
+		file := filepath.Join(n.logDir, fmt.Sprintf("orders-%d", partition), "00000000000000000000.log")
+		data := []byte(mustReadFile(t, file))
+		var size int64
+		for range kept {
+			size += lengthEnd + int64(binary.BigEndian.Uint32(data[size+lengthAt:]))
+		}
+		if err := os.Truncate(file, size); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// followElection follows the election that a kraftctl command prints, which must change an assignment.
+func (c *crashedCluster) followElection(t *testing.T, args ...string) {
+	t.Helper()
+	got := c.ensure(t, c.lastLeader)
+	if got.code != exitRefused {
+		t.Fatalf("ensure must refuse to start the last leader, got %v", got)
+	}
+	t.Log(got.stderr)
+
+	fix := waitForProcedure(t, c.kafka, risky.ElectUncleanLeader, args...)
+	byHand := map[string]func(){"Repeat this check": func() { c.ensureAndStart(t, c.lastLeader) }}
+	operator{kafka: c.kafka, byHand: byHand}.follow(t, fix.Options)
+}
+
+// mustHaveRecords verifies that each partition has its original replicas in sync, and its first records.
+func (c *crashedCluster) mustHaveRecords(t *testing.T, want int) {
+	t.Helper()
+	client := connect(t, c.lastLeader.address(), kgo.ConsumeTopics("orders"))
+	admin := kadm.NewClient(client)
+	eventually(t, "all replicas are in sync", func() error {
+		topics, err := admin.ListTopics(requestContext(t), "orders")
+		if err != nil {
+			return err
+		}
+		for i, replicas := range crashAssignments {
+			p := topics["orders"].Partitions[int32(i)]
+			if !slices.Equal(p.Replicas, replicas) || len(p.ISR) != len(replicas) {
+				return fmt.Errorf("orders-%d has replicas %v and ISR %v, want %v", i, p.Replicas, p.ISR, replicas)
+			}
+		}
+		return nil
+	})
+
+	ctx := requestContext(t)
+	counts := make([]int, len(crashAssignments))
+	for slices.Min(counts) < want {
+		fetches := client.PollFetches(ctx)
+		if err := fetches.Err0(); err != nil {
+			t.Fatalf("LOST: the partitions have %v records, want %d each: %v", counts, want, err)
+		}
+		for _, r := range fetches.Records() {
+			if string(r.Value) != fmt.Sprint(counts[r.Partition]) {
+				t.Errorf("record %d of orders-%d is %q, want its index", counts[r.Partition], r.Partition, r.Value)
+			}
+			counts[r.Partition]++
+		}
+	}
+	t.Logf("the partitions have %v records", counts)
+}
+
+// TestLastLeaderLostItsTail follows doctor when only one broker has kept all records. In one
+// partition, a plain unclean election would choose the other running broker.
+func TestLastLeaderLostItsTail(t *testing.T) {
+	t.Parallel()
+	for _, version := range []string{"4.3.1", "3.9.2"} {
+		t.Run(version, func(t *testing.T) {
+			if version != "4.3.1" {
+				requireFullSuite(t)
+			}
+			beginParallel(t)
+			c := newCrashedCluster(t, version)
+			loseTail(t, c.lastLeader, 5)
+			loseTail(t, c.peers[0], 12)
+			c.ensure(t, c.lastLeader).mustSucceed(t, "ensure, while no replica is known to be ahead")
+			c.ensureAndStart(t, c.peers...)
+
+			// The outage has increased the epochs of the partitions, but not those of the logs.
+			refusal := c.ensure(t, c.lastLeader).stderr
+			for epoch := range crashAssignments {
+				want := fmt.Sprintf("is behind broker %d (last offset 19, leader epoch %d)", c.peers[1].id, epoch)
+				if !strings.Contains(refusal, want) {
+					t.Errorf("ensure printed:\n%s\nwant %q", refusal, want)
+				}
+			}
+
+			follows(t, risky.ElectUncleanLeader)
+			c.followElection(t, "doctor", c.lastLeader.conf)
+			c.mustHaveRecords(t, recordCount)
+		})
+	}
+}
+
+// TestLastLeaderLostItsDisk verifies that ensure does not rely on the other eligible leader replicas.
+func TestLastLeaderLostItsDisk(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	c := newCrashedCluster(t, "4.3.1")
+	mustRemoveAll(t, c.lastLeader.logDir)
+	loseTail(t, c.peers[0], 12)
+	if got := c.ensure(t, c.lastLeader); got.code != exitRefused || !strings.Contains(got.stderr, "First start") {
+		t.Fatalf("ensure must ask for the other brokers, got %v", got)
+	}
+
+	c.ensureAndStart(t, c.peers...)
+	c.followElection(t, c.ensureArgs(c.lastLeader)...)
+	c.mustHaveRecords(t, recordCount)
+}
+
+// TestLastLeaderStartedFirst follows doctor when the last leader is already running without its
+// tail, and Kafka waits only for the last eligible leader replica to register.
+func TestLastLeaderStartedFirst(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	c := newCrashedCluster(t, "4.3.1")
+	loseTail(t, c.lastLeader, 5)
+	c.ensureAndStart(t, c.lastLeader)
+
+	stop := func(t *testing.T, nodes ...*node) { c.host.send(t, fmt.Sprint("stop ", nodes[0].id)) }
+	for _, peer := range c.peers {
+		f, isWarned := sliceutil.Find(runDoctor(t, []*node{peer}).Findings, func(f doctorFinding) bool {
+			return f.Rule == "unflushed-records-lost"
+		})
+		if !isWarned {
+			c.ensureAndStart(t, peer)
+			continue
+		}
+		nodes := []*node{peer, c.lastLeader}
+		operator{kafka: c.kafka, nodes: nodes, start: c.ensureAndStart, stop: stop}.follow(t, f.FixOptions)
+	}
+
+	followProcedure(t, c.kafka, risky.ElectUncleanLeader, "doctor", c.lastLeader.conf)
+	c.ensureAndStart(t, c.lastLeader)
+	c.mustHaveRecords(t, recordCount)
+}
+
+// TestLastLeaderIsLongest verifies that ensure blocks no broker if an election could save nothing,
+// and that doctor reports the election that Kafka then holds.
+func TestLastLeaderIsLongest(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	c := newCrashedCluster(t, "4.3.1")
+	loseTail(t, c.lastLeader, 12)
+	loseTail(t, c.peers[0], 12)
+	loseTail(t, c.peers[1], 5)
+
+	c.ensureAndStart(t, c.peers...)
+	c.ensureAndStart(t, c.lastLeader)
+	c.mustHaveRecords(t, 12)
+	waitForFirstFinding(t, []*node{c.lastLeader}, "out-of-sync-replica-elected: the last known leader of topic orders")
+}
