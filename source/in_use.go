@@ -9,6 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
+	"strings"
 	"syscall"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -26,8 +28,8 @@ import (
 // some seconds. Processes are visible only on Linux, and only within kraftctl's PID namespace.
 func LockUnused(disk fsx.FS, dir string) (io.Closer, error) {
 	// The search comes first, because a starting node fails if it finds its lock taken.
-	if process := findProcessUsing(disk, dir); process != nil {
-		return nil, &fsx.HeldError{Path: dir, PID: process.pid}
+	if pid, found := findProcessUsing(disk, dir); found {
+		return nil, &fsx.HeldError{Path: dir, PID: pid}
 	}
 
 	// Kafka cannot use a missing, failed or read-only disk either.
@@ -57,25 +59,31 @@ func IsInUse(disk fsx.FS, dirs ...string) (bool, error) {
 	return false, firstErr
 }
 
-// findProcessUsing returns a Kafka process that uses the log directory, or nil.
-func findProcessUsing(disk fsx.FS, dir string) *Process {
+// findProcessUsing returns the ID of a Kafka process that uses the log directory.
+func findProcessUsing(disk fsx.FS, dir string) (pid int, found bool) {
 	info, err := disk.Stat(dir)
 	if err != nil {
-		return nil
+		return 0, false
 	}
 	if _, isOnRealDisk := fsx.OwnerOf(info); !isOnRealDisk {
-		return nil
+		return 0, false
 	}
 
-	// Any user can start a process that names the directory, and must not be able to block a
-	// recovery that way.
-	const forWriting = true
-	for _, process := range findProcesses() {
-		if process.User.CanAccess(info, forWriting) && (process.isConfiguredWith(info) || process.hasLogOpenIn(info)) {
-			return process
+	for procDir, args := range commandLines(ProcDir) {
+		// Any user can start a process that names the directory, and must not be able to block a
+		// recovery that way.
+		const forWriting = true
+		process := readProcess(procDir, args)
+		isConfigured := process != nil && process.User.CanAccess(info, forWriting) && process.isConfiguredWith(info)
+
+		// An argument file or another main class hides that a JVM runs Kafka.
+		isJVM := process != nil || strings.HasPrefix(filepath.Base(args[0]), "java")
+		if isConfigured || isJVM && writesLogIn(procDir, info) {
+			pid, _ = strconv.Atoi(filepath.Base(procDir)) // Linux names the directory after the ID
+			return pid, true
 		}
 	}
-	return nil
+	return 0, false
 }
 
 // isConfiguredWith reports whether the configuration of the process names the log directory. This
@@ -85,41 +93,49 @@ func (p *Process) isConfiguredWith(dir fs.FileInfo) bool {
 	if err != nil || !filepath.IsAbs(p.ConfigFile) {
 		return false
 	}
-	file, err := readConfigAs(disk, p, p.localPath(p.ConfigFile))
+	file, err := readConfigAs(disk, p, localPath(p.procDir, p.ConfigFile))
 	if err != nil {
 		return false
 	}
 
 	settings := config.Check(file.Text, file.Options(release.Newest(), p.Overrides...)).Node
-	return slices.ContainsFunc(settings.Directories(), func(name string) bool { return p.refersTo(name, dir) })
+	return slices.ContainsFunc(settings.Directories(), func(name string) bool {
+		return refersTo(p.procDir, resolvePath(p.workingDir, name), dir)
+	})
 }
 
-// hasLogOpenIn reports whether the process has a file of the directory's metadata log open. This
-// detects a node whose configuration is unreadable, or was edited after the node started.
-func (p *Process) hasLogOpenIn(dir fs.FileInfo) bool {
-	descriptorDir := filepath.Join(p.procDir, "fd")
+// writesLogIn reports whether a process has a segment of the directory's metadata log open for
+// writing. This detects a node whose configuration is unknown, or was edited after the node started.
+func writesLogIn(procDir string, dir fs.FileInfo) bool {
+	descriptorDir := filepath.Join(procDir, "fd")
 	descriptors, _ := os.ReadDir(descriptorDir) // hidden for other users
 	return slices.ContainsFunc(descriptors, func(descriptor fs.DirEntry) bool {
 		name, _ := os.Readlink(filepath.Join(descriptorDir, descriptor.Name())) // fails once it is closed
 		parent := filepath.Dir(name)
-		return filepath.Base(parent) == metalog.PartitionDir && p.refersTo(filepath.Dir(parent), dir)
+		if filepath.Base(parent) != metalog.PartitionDir || filepath.Ext(name) != ".log" {
+			return false
+		}
+
+		// The permissions of the link show how the file was opened.
+		const writeBit = 0o200
+		link, err := descriptor.Info()
+		return err == nil && link.Mode()&writeBit != 0 && refersTo(procDir, filepath.Dir(parent), dir)
 	})
 }
 
-// refersTo reports whether the process reaches file by the path name.
-func (p *Process) refersTo(name string, file fs.FileInfo) bool {
-	name = resolvePath(p.workingDir, name)
+// refersTo reports whether a process reaches file by the path name.
+func refersTo(procDir, name string, file fs.FileInfo) bool {
 	if !filepath.IsAbs(name) {
 		return false // the working directory is unknown
 	}
-	info, err := os.Stat(p.localPath(name))
+	info, err := os.Stat(localPath(procDir, name))
 	return err == nil && os.SameFile(info, file)
 }
 
 // localPath returns kraftctl's path to a file that the process knows by the absolute path name. The
 // paths differ if the process runs in a container.
-func (p *Process) localPath(name string) string {
-	root := filepath.Join(p.procDir, "root")
+func localPath(procDir, name string) string {
+	root := filepath.Join(procDir, "root")
 	if _, err := os.Stat(root); err != nil {
 		return name // the link is hidden for other users
 	}

@@ -3,6 +3,7 @@ package source
 import (
 	"cmp"
 	"io/fs"
+	"iter"
 	"os"
 	"path/filepath"
 	"slices"
@@ -27,7 +28,6 @@ type Process struct {
 	Overrides  []config.Property
 	Env        map[string]string // contains secrets
 
-	pid              int
 	procDir          string            // for example /proc/123
 	workingDir       string            // empty if it is unknown
 	systemProperties map[string]string // contains secrets
@@ -46,19 +46,30 @@ func findProcesses() []*Process {
 
 func findProcessesIn(procDir string) []*Process {
 	var processes []*Process
-	commandLines, _ := filepath.Glob(procDir + "/[0-9]*/cmdline") // the pattern is valid
-	for _, name := range commandLines {
-		commandLine, err := fsx.OS{}.ReadFile(name)
-		if err != nil {
-			continue // the process has exited
-		}
-		args := strings.Split(strings.TrimRight(string(commandLine), "\x00"), "\x00")
-		if process := readProcess(filepath.Dir(name), args); process != nil {
+	for dir, args := range commandLines(procDir) {
+		if process := readProcess(dir, args); process != nil {
 			processes = append(processes, process)
 		}
 	}
 	slices.SortStableFunc(processes, func(a, b *Process) int { return cmp.Compare(a.User.UID, b.User.UID) })
 	return processes
+}
+
+// commandLines yields the directory and the arguments of each process in procDir. There is at least
+// one argument, which may be empty.
+func commandLines(procDir string) iter.Seq2[string, []string] {
+	return func(yield func(string, []string) bool) {
+		dirs, _ := filepath.Glob(procDir + "/[0-9]*") // the pattern is valid
+		for _, dir := range dirs {
+			commandLine, err := fsx.OS{}.ReadFile(filepath.Join(dir, "cmdline"))
+			if err != nil {
+				continue // the process has exited
+			}
+			if !yield(dir, strings.Split(strings.TrimRight(string(commandLine), "\x00"), "\x00")) {
+				return
+			}
+		}
+	}
 }
 
 // findProcessOf returns a Kafka process that uses a configuration file and may write to dir, or nil.
@@ -122,13 +133,11 @@ func readProcess(procDir string, args []string) *Process {
 
 	// The JVM puts the options in these variables before those on its command line.
 	implicitOptions := strings.Fields(env["JAVA_TOOL_OPTIONS"] + " " + env["JDK_JAVA_OPTIONS"])
-	pid, _ := strconv.Atoi(filepath.Base(procDir)) // Linux names the directory after the ID
 	return &Process{
 		User:             user,
 		ConfigFile:       resolvePath(workingDir, kafkaArgs[0]),
 		Overrides:        parseOverrides(kafkaArgs[1:]),
 		Env:              env,
-		pid:              pid,
 		procDir:          procDir,
 		workingDir:       workingDir,
 		systemProperties: parseSystemProperties(slices.Concat(implicitOptions, jvmArgs)),
