@@ -31,6 +31,9 @@ type Report struct {
 	// safe. The caller should set Cluster.LiveMetadata and call [Run] again.
 	NeedsControllers bool `json:"-"`
 
+	// HasFutureMetadata is true if a node's outcome holds only for a Kafka that is newer than kraftctl.
+	HasFutureMetadata bool `json:"-"`
+
 	// NeedsSecondLook is true if a finding may be a change in progress; see [Pass.SecondLook].
 	NeedsSecondLook bool `json:"-"`
 }
@@ -57,6 +60,7 @@ func Merge(reports []*Report) *Report {
 	var leaders []*Leader
 	for _, report := range reports {
 		merged.Nodes = append(merged.Nodes, report.Nodes...)
+		merged.HasFutureMetadata = merged.HasFutureMetadata || report.HasFutureMetadata
 		merged.Findings = append(merged.Findings, finding.ApplyProhibitions(report.Findings)...)
 		for _, skipped := range report.NotChecked {
 			if !slices.ContainsFunc(merged.NotChecked, skipped.Duplicates) {

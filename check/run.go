@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -261,6 +262,9 @@ func (p *Pass) buildReport() *Report {
 	})
 
 	for _, n := range p.Nodes {
+		if slices.ContainsFunc(n.Log.Survey.Obstacles, survey.Obstacle.IsFromFuture) {
+			report.HasFutureMetadata = true
+		}
 		report.Nodes = append(report.Nodes, NodeOutcome{
 			File:         n.File,
 			NodeID:       n.NodeID,

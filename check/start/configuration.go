@@ -50,7 +50,7 @@ func validateFix(n *check.Node) finding.Fix {
 // checkConfigurationIsAccepted predicts an exit if KafkaConfig rejects the node's file.
 func checkConfigurationIsAccepted(p *check.Pass, n *check.Node) {
 	for _, uncertain := range n.Facts.Config.Value.Uncertain {
-		p.Skip(fmt.Sprintf("whether Kafka %s accepts %s", n.Release, n.File), uncertain.Headline)
+		p.Skip(fmt.Sprintf("whether Kafka %s accepts %s in %s", n.Release, uncertain.Key, n.File), uncertain.Headline)
 	}
 
 	problem := n.Facts.Config.Value.Refusal

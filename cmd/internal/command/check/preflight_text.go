@@ -76,10 +76,16 @@ func foldFailedElection(findings []finding.Finding) []finding.Finding {
 
 // outcomesText formats the outcomes of the nodes, and the result of the election.
 func outcomesText(report *check.Report, width int) string {
+	// Naming the assumed version would approve a rollback to it.
+	version := "ON KAFKA " + report.KafkaVersion.String()
+	if report.HasFutureMetadata && !report.KafkaVersion.IsFuture() {
+		version = "ON ITS CURRENT KAFKA"
+	}
+
 	nodes := table.Table{Columns: []table.Column{
 		{Heading: "NODE"},
 		{Heading: "ROLES"},
-		{Heading: "ON KAFKA " + report.KafkaVersion.String()},
+		{Heading: version},
 		{Heading: "FILE", IsElastic: true, HideOrder: 1},
 	}}
 	for _, n := range report.Nodes {

@@ -17,8 +17,8 @@ import (
 // RegisterKafkaVersion adds the --kafka-version flag, whose value is stored in into.
 func RegisterKafkaVersion(cmd *cobra.Command, into *string) {
 	cmd.Flags().StringVar(into, "kafka-version", "",
-		fmt.Sprintf("Kafka `version` that the nodes run or will run, from %s to %s (default: auto-detect)",
-			release.Oldest(), release.Newest()))
+		fmt.Sprintf("Kafka `version` that the nodes run or will run, %s or later (default: auto-detect)",
+			release.Oldest()))
 }
 
 // DetectKafkaVersion detects the Kafka version from sources, the environment, and the
