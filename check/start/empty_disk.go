@@ -34,7 +34,7 @@ func init() {
 		Stage:        check.StageReplicas,
 		Needs:        collect.KindDirectories | collect.KindIntent | collect.KindVoters,
 		Wants:        collect.KindMetadataLog | collect.KindReplicas,
-		Optional:     collect.KindLiveMetadata,
+		Optional:     collect.KindLiveMetadata | collect.KindConfig,
 		FindsHazards: true,
 		// Formatting cannot be undone, even if the node then fails to start.
 		IncludeFailed: true,
