@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -76,7 +77,10 @@ func seedNodeWarnings(e *evidence, seed *Seed) sentences {
 	var warnings sentences
 	id := seed.NodeID
 	oldVoter := e.state.Voters[id]
-	isDiskReplaced := oldVoter != nil && seed.DirectoryID != "" && oldVoter.Directory.String() != seed.DirectoryID
+
+	// A log that was rebuilt without metadata has no directory ID; see initialControlRecords.
+	hasOldID := oldVoter != nil && oldVoter.Directory != clusterid.Zero
+	isDiskReplaced := hasOldID && seed.DirectoryID != "" && oldVoter.Directory.String() != seed.DirectoryID
 
 	switch {
 	case seed.NewDirectoryID:
