@@ -246,6 +246,15 @@ func (p *Pass) SkipWithFix(what, because string, fix finding.Fix) {
 	}
 }
 
+// VersionFlag returns the arguments that pass the Kafka version to a printed command. There are none
+// if the version is a guess, because that command would treat it as a fact.
+func (p *Pass) VersionFlag() []string {
+	if p.Cluster.Version.Certainty != collect.Observed && !p.Cluster.Intent.HasVersion {
+		return nil
+	}
+	return []string{"--kafka-version", p.Version.String()}
+}
+
 // MarkChecked records that a check of an area had the facts that it needs.
 func (p *Pass) MarkChecked(area finding.Area) {
 	p.checked = append(p.checked, area)

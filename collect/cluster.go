@@ -87,6 +87,10 @@ type Intent struct {
 
 	// InitialVoters are the voters of the dynamic quorum that formatting will bootstrap.
 	InitialVoters []int32 `json:"initialVoters,omitempty"`
+
+	// HasVersion is true if the Kafka version was passed to ensure or detected by it. Even then,
+	// ensure treats the version as an assumption.
+	HasVersion bool `json:"hasVersion,omitempty"`
 }
 
 // IsDeployed reports whether the operator has stated that the cluster exists by now.

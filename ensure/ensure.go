@@ -106,6 +106,7 @@ func (r *Request) attempt(ctx context.Context) (Result, error) {
 	cluster.Intent = collect.Intent{
 		ClusterID:            r.ExplicitClusterID(),
 		FirstDeploymentUntil: r.FirstDeploymentUntil,
+		HasVersion:           r.Node.input.Version.Certainty == collect.Observed,
 	}
 	r.askForClusterID(cluster)
 

@@ -23,7 +23,7 @@ func RefuseAsVoter(ctx context.Context, node *collect.Config, connector collect.
 	if !found {
 		return nil
 	}
-	doctor := finding.NewCommand("kraftctl", "doctor", node.Node.File, "--kafka-version", version.String())
+	doctor := finding.NewCommand("kraftctl", "doctor", node.Node.File)
 	refusal := fault.New(fault.Conflict, "to get the fix, run: "+doctor.String(), "cannot add a voter: %s", f.Message)
 	refusal.Details = f.Evidence
 	return refusal

@@ -359,8 +359,7 @@ func attributeToLocalNode(p *check.Pass, f finding.Finding) finding.Finding {
 	if n.Facts.IsObserver {
 		isDynamic := len(n.Voters) == 0 || n.HasDynamicQuorum()
 		f.Fix = finding.Fixf("Add controller %d to the voters.", n.NodeID).
-			Run(finding.NewCommand("kraftctl", "quorum", "add-controller", "-c", n.File,
-				"--kafka-version", p.Version.String())).
+			Run(finding.NewCommand("kraftctl", "quorum", "add-controller", "-c", n.File).With(p.VersionFlag()...)).
 			Risky(risky.AddVoter, risky.Observed{risky.QuorumIsDynamic: isDynamic})
 	}
 	return f

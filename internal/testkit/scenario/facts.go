@@ -122,6 +122,7 @@ func LimitToEnsure(cluster *collect.Cluster) {
 	first.Config = collect.Assume(first.Config.Value,
 		"kraftctl sees all of Kafka's settings, including --override and environment variables")
 	if version := cluster.Version; version.Certainty == collect.Observed {
+		cluster.Intent.HasVersion = true
 		cluster.Version = collect.Assume(version.Value, "the node runs Kafka "+version.Value.String())
 	}
 }
