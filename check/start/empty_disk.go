@@ -270,6 +270,9 @@ func waitForClusterFix(p *check.Pass, n *check.Node, reason collect.Reason, hasR
 		Casef("If at least half of the controllers have lost their metadata logs").
 		Thenf("Recover the quorum with 'kraftctl recover'.").
 		See(emptyDisk.HelpTopic)
+	if hasRunBefore || p.Cluster.IsDeployed() {
+		fix = withOnlyVoterOption(p, n, fix)
+	}
 	switch {
 	case mayBeNew && isFirstDeployment:
 		fix = finding.Fixf("Start the controller that bootstraps the cluster, then run this command again.").

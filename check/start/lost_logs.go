@@ -1,4 +1,4 @@
-// This file covers a cluster that has run, but in which no controller has a metadata log. Whatever
+// This file covers a cluster that has run, but in which no voter has a metadata log. Whatever
 // lets such controllers elect a leader starts an empty cluster, so the only fix is a recovery.
 
 package start
@@ -15,11 +15,12 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
-// FindLostVoters returns the finding for a dynamic quorum whose controllers have all lost their
-// metadata logs, and with them the voters. That is not a hazard: such a controller cannot elect
+// FindLostVoters returns the finding for a dynamic quorum whose voters have all lost their
+// metadata logs, and with them the voter set. That is not a hazard: such a controller cannot elect
 // itself, and a leader that its configuration does not list may still contact it.
 func FindLostVoters(p *check.Pass) (f finding.Finding, found bool) {
-	controllers := controllersOf(p)
+	observers := observersOf(p)
+	controllers := sliceutil.Reject(controllersOf(p), func(n *check.Node) bool { return slices.Contains(observers, n) })
 	mayKnowVoters := func(n *check.Node) bool {
 		return !n.Facts.Config.Known() || !HasEmptyLog(n) || len(n.EffectiveVoterIDs()) > 0
 	}
@@ -38,7 +39,10 @@ func FindLostVoters(p *check.Pass) (f finding.Finding, found bool) {
 	first := controllers[0]
 	f = NoLeader.At(finding.Place{File: first.MetadataLogDir},
 		"no leader can be elected: the metadata log is missing on %s", names)
-	if len(controllers) == 1 && first.IsOnlyVoter() {
+	switch {
+	case len(observers) > 0:
+		f = f.WithEvidence("observers cannot vote or be elected: " + text.Nodes("controller", sortedNodeIDs(observers)))
+	case len(controllers) == 1 && first.IsOnlyVoter():
 		f.Message = first.Title() + " is the only controller and has lost its metadata log"
 	}
 	f.NodeID = new(first.NodeID)
@@ -55,6 +59,30 @@ func FindLostVoters(p *check.Pass) (f finding.Finding, found bool) {
 	}
 	f.Fix = f.Fix.Then(recoverLostLogsFix(p, ids))
 	return f.WithEvidence(evidence), true
+}
+
+// observersOf returns the controllers of a dynamic quorum that have a metadata log, and that no node
+// lists as voters.
+func observersOf(p *check.Pass) []*check.Node {
+	return sliceutil.Filter(controllersOf(p), func(n *check.Node) bool {
+		listsAsVoter := func(other *check.Node) bool { return slices.Contains(other.KnownVoterIDs(), n.NodeID) }
+		hasCompleteLog := n.HasDynamicQuorum() && !hasLostLog(n)
+		return hasCompleteLog && !slices.ContainsFunc(p.AllNodes, listsAsVoter)
+	})
+}
+
+// withOnlyVoterOption extends a fix that waits for a leader, if n may have been the only voter. Its
+// bootstrap servers do not rule that out, because they can be observers.
+func withOnlyVoterOption(p *check.Pass, n *check.Node, fix finding.Fix) finding.Fix {
+	listsOtherVoter := func(other *check.Node) bool {
+		return slices.ContainsFunc(other.KnownVoterIDs(), func(id int32) bool { return id != n.NodeID })
+	}
+	if !n.IsController() || p.Cluster.LiveMetadata.Known() || slices.ContainsFunc(p.AllNodes, listsOtherVoter) {
+		return fix
+	}
+	return fix.Casef("If %s was the only voter, and the other controllers are observers", n.Title()).
+		Thenf("No leader can be elected. To get the recovery command, pass the configuration files of all nodes " +
+			"to 'kraftctl doctor', as ssh://HOST/PATH for other machines.")
 }
 
 // HasEmptyLog reports whether a node is known to have no metadata records, and no fault of its log

@@ -51,7 +51,7 @@ func init() {
 func checkLeaderExists(p *check.Pass) {
 	// With only some of the nodes known, the others may still elect a leader.
 	lacksVoters := func(n *check.Node) bool { return isLoneControllerWithoutVoters(p, n) }
-	mayHaveRemoteLeader := p.IsPartial && !slices.ContainsFunc(p.Nodes, lacksVoters)
+	mayHaveRemoteLeader := p.IsPartial && !slices.ContainsFunc(p.Nodes, lacksVoters) && !leavesOnlyObservers(p)
 	if p.Election.Leader != nil || mayHaveRemoteLeader {
 		return
 	}
@@ -132,6 +132,15 @@ func isLoneControllerWithoutVoters(p *check.Pass, n *check.Node) bool {
 		return false
 	}
 	return n.IsOnlyVoter() && len(p.Cluster.Intent.InitialVoters) == 0
+}
+
+// leavesOnlyObservers reports whether the voters are all stopped and have lost their metadata logs, so
+// that the controllers outside the simulation are observers, which cannot provide a leader.
+func leavesOnlyObservers(p *check.Pass) bool {
+	observers := observersOf(p)
+	mayLead := func(n *check.Node) bool { return !slices.Contains(p.Nodes, n) && !slices.Contains(observers, n) }
+	_, isLost := FindLostVoters(p)
+	return isLost && len(observers) > 0 && !slices.ContainsFunc(controllersOf(p), mayLead)
 }
 
 const ifDisksAreLost = "If the original disks are permanently lost, recover the quorum"

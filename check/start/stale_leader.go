@@ -48,7 +48,9 @@ func checkElectedLog(p *check.Pass) {
 	}
 
 	if f := unsafeElection(p.Cluster); f != nil && !onlyLacksVotes(p) {
-		p.Report(withDivergenceFix(p, *f))
+		if hasDiverged || !isRecoveryReported(p, *f) {
+			p.Report(withDivergenceFix(p, *f))
+		}
 		if f.Severity == finding.Error {
 			return // a list of the missing topics would add nothing
 		}
@@ -74,6 +76,17 @@ func checkElectedLog(p *check.Pass) {
 			break // one finding for each candidate is enough
 		}
 	}
+}
+
+// isRecoveryReported reports whether an earlier error, which names the cause, already keeps the unsafe
+// voters stopped and has the commands of f. The log comparison must not be nil.
+func isRecoveryReported(p *check.Pass, f finding.Finding) bool {
+	return slices.ContainsFunc(p.Findings, func(earlier finding.Finding) bool {
+		mayStart := func(id int32) bool { return !earlier.Prohibits(finding.Start(id)) }
+		return earlier.Severity == finding.Error &&
+			slices.Equal(text.Strings(earlier.Commands()), text.Strings(f.Commands())) &&
+			!slices.ContainsFunc(p.Cluster.LogComparison.Value.UnsafeVoters, mayStart)
+	})
 }
 
 // onlyLacksVotes reports whether the safe voters are a majority, and each other voter already has a

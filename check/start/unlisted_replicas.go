@@ -117,6 +117,8 @@ func awaitLeaderSnapshot(p *check.Pass, n *check.Node, unlisted []collect.Replic
 		f.Fix = clientSettingsFix(reason)
 	case p.Cluster.LiveMetadata.Known():
 		f.Fix = copyLeaderLogFix(p, n) // safe whatever the snapshot has
+	case !n.IsOnlyVoter():
+		f.Fix = withOnlyVoterOption(p, n, f.Fix)
 	}
 	blockUnlessVoter(p, n, check.Hazard{Finding: f, Affected: names, Remedy: check.WaitOrOverride, Cause: reason.Cause})
 }
