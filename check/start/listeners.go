@@ -64,9 +64,14 @@ func bindErrorMessage(listener config.Endpoint, javaError string) string {
 // checkPortConflicts predicts an exit if a node listens on the same address as an earlier
 // node in p.Nodes. All of these nodes are taken to run on this machine, which has their disks.
 func checkPortConflicts(p *check.Pass, n *check.Node) {
+	position := slices.Index(p.Nodes, n)
+	if position < 0 {
+		return // the node is already running
+	}
+
 	assumeCurrentConfigs(p, n, "listeners")
 	listeners := n.Effective.Listeners()
-	earlierNodes := p.Nodes[:slices.Index(p.Nodes, n)]
+	earlierNodes := p.Nodes[:position]
 	for _, earlier := range earlierNodes {
 		index := slices.IndexFunc(listeners, func(l config.Endpoint) bool { return bindsTo(earlier, l) })
 		if index < 0 || earlier.Exits() {
