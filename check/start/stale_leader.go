@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/majority"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -33,7 +34,7 @@ func init() {
 		Needs:   collect.KindLogComparison | collect.KindVoters,
 		Wants:   collect.KindMetadataLog,
 		Optional: collect.KindConfig | collect.KindDirectories | collect.KindLeaderComparison |
-			collect.KindLiveMetadata | collect.KindQuorum | collect.KindVersion,
+			collect.KindLiveMetadata | collect.KindQuorum | collect.KindVersion | collect.KindIntent,
 		Cluster: checkElectedLog,
 	})
 }
@@ -48,8 +49,14 @@ func checkElectedLog(p *check.Pass) {
 	}
 
 	if f := unsafeElection(p.Cluster); f != nil && !onlyLacksVotes(p) {
-		if hasDiverged || !isRecoveryReported(p, *f) {
+		switch cause, isReported := findSameRecovery(p, *f); {
+		case hasDiverged || !isReported:
 			p.Report(withDivergenceFix(p, *f))
+		case check.HasRule(cause, NoLeader):
+			// No controller can be elected at all.
+		default:
+			f.Fix = finding.Fix{Forbids: f.Forbids}.Thenf("Follow the fix of the finding %q.", cause.Message)
+			p.Report(*f)
 		}
 		if f.Severity == finding.Error {
 			return // a list of the missing topics would add nothing
@@ -78,10 +85,10 @@ func checkElectedLog(p *check.Pass) {
 	}
 }
 
-// isRecoveryReported reports whether an earlier error, which names the cause, already keeps the unsafe
+// findSameRecovery returns an earlier error that names the cause, already keeps the unsafe
 // voters stopped and has the commands of f. The log comparison must not be nil.
-func isRecoveryReported(p *check.Pass, f finding.Finding) bool {
-	return slices.ContainsFunc(p.Findings, func(earlier finding.Finding) bool {
+func findSameRecovery(p *check.Pass, f finding.Finding) (finding.Finding, bool) {
+	return sliceutil.Find(p.Findings, func(earlier finding.Finding) bool {
 		mayStart := func(id int32) bool { return !earlier.Prohibits(finding.Start(id)) }
 		return earlier.Severity == finding.Error &&
 			slices.Equal(text.Strings(earlier.Commands()), text.Strings(f.Commands())) &&

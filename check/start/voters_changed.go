@@ -20,7 +20,8 @@ func init() {
 		Stage:   check.StageVoters,
 		Needs:   collect.KindMetadataLog | collect.KindVoters,
 		Optional: collect.KindConfig | collect.KindDirectories |
-			collect.KindLeaderComparison | collect.KindLiveMetadata | collect.KindQuorum | collect.KindVersion,
+			collect.KindLeaderComparison | collect.KindLiveMetadata | collect.KindQuorum | collect.KindVersion |
+			collect.KindIntent,
 		FindsHazards: true,
 		EachNode:     checkStaticVoters,
 	})
