@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 	"syscall"
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
@@ -77,7 +76,7 @@ func findProcessUsing(disk fsx.FS, dir string) (pid int, found bool) {
 		isConfigured := process != nil && process.User.CanAccess(info, forWriting) && process.isConfiguredWith(info)
 
 		// An argument file or another main class hides that a JVM runs Kafka.
-		isJVM := process != nil || strings.HasPrefix(filepath.Base(args[0]), "java")
+		isJVM, _ := runsJava(procDir) // if the program is hidden, so are its open files
 		if isConfigured || isJVM && writesLogIn(procDir, info) {
 			pid, _ = strconv.Atoi(filepath.Base(procDir)) // Linux names the directory after the ID
 			return pid, true

@@ -189,14 +189,20 @@ func findClientsJar(workingDir string, jvmArgs []string) string {
 // mayBeJava reports whether a process may be a JVM. It excludes programs such as sudo,
 // which run as root with arguments that another user has chosen.
 func mayBeJava(procDir string, user fsx.User) bool {
-	program, err := os.Readlink(filepath.Join(procDir, "exe"))
+	isJava, err := runsJava(procDir)
 	if err != nil {
 		// The link is hidden for other users. If kraftctl is root, it would read files with
 		// root's permissions for a root process, so such a process must be verified.
 		isRootInspectingRoot := user.UID == rootUID && os.Geteuid() == rootUID
 		return !isRootInspectingRoot
 	}
-	return strings.HasPrefix(filepath.Base(program), "java")
+	return isJava
+}
+
+// runsJava reports whether the program of a process is the java launcher, under whatever name it was started.
+func runsJava(procDir string) (bool, error) {
+	program, err := os.Readlink(filepath.Join(procDir, "exe"))
+	return strings.HasPrefix(filepath.Base(program), "java"), err
 }
 
 // parseOverrides returns the settings in "--override KEY=VALUE" arguments.
