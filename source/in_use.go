@@ -107,7 +107,7 @@ func (p *Process) isConfiguredWith(dir fs.FileInfo) bool {
 // writing. This detects a node whose configuration is unknown, or was edited after the node started.
 func writesLogIn(procDir string, dir fs.FileInfo) bool {
 	descriptorDir := filepath.Join(procDir, "fd")
-	descriptors, _ := os.ReadDir(descriptorDir) // hidden for other users
+	descriptors, _ := fsx.OS{}.ReadDir(descriptorDir) // hidden for other users
 	return slices.ContainsFunc(descriptors, func(descriptor fs.DirEntry) bool {
 		name, _ := os.Readlink(filepath.Join(descriptorDir, descriptor.Name())) // fails once it is closed
 		parent := filepath.Dir(name)
@@ -117,7 +117,7 @@ func writesLogIn(procDir string, dir fs.FileInfo) bool {
 
 		// The permissions of the link show how the file was opened.
 		const writeBit = 0o200
-		link, err := descriptor.Info()
+		link, err := os.Lstat(filepath.Join(descriptorDir, descriptor.Name()))
 		return err == nil && link.Mode()&writeBit != 0 && refersTo(procDir, filepath.Dir(parent), dir)
 	})
 }

@@ -126,7 +126,8 @@ func surveyLogs(logs []*passedLog, fact collect.Fact[release.Release], overrides
 			log.verified = verify.Log(log.log)
 		}
 
-		options := survey.Options{Release: version, IsTarget: fact.Certainty == collect.Observed, Verified: log.verified}
+		isTarget := fact.Certainty == collect.Observed
+		options := survey.Options{Release: version, IsTarget: isTarget, Verified: log.verified}
 		if log.config != nil {
 			options.Config = log.config.Check(version, overrides...)
 		}

@@ -113,6 +113,7 @@ func markIfRunning(app *cli.App, c *copies.Copy, path string, target source.Targ
 		// that has just been read from its host is recent enough.
 		c.Backup = false
 	case target.IsLocal():
+		//nolint:forbidigo // this does not classify an argument
 		if isRunning, err := source.IsInUse(fsx.OS{}, c.Name); err == nil && isRunning {
 			c.InUse = collect.InUseByNode
 		}
