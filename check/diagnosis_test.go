@@ -66,3 +66,23 @@ func checkConclusion(t *testing.T, diagnosis *health.Diagnosis, hazards []check.
 		t.Errorf("the last line is %q, want a hazard among %v", last, diagnosis.Findings)
 	}
 }
+
+func TestCrashedBrokerIsComparedBeforeItStarts(t *testing.T) {
+	for _, s := range loadScenarios(t) {
+		if !strings.HasSuffix(s.path, "crash-peers-unseen.txtar") {
+			continue
+		}
+		for _, isClean := range []bool{false, true} {
+			cluster := s.facts(t, "doctor")
+			cluster.Partial = true
+			cluster.Nodes[0].Directories[0].CleanShutdown = isClean
+			fix := health.Diagnose([]*collect.Cluster{cluster}).Findings[0].Fix.String()
+			before, _, starts := strings.Cut(fix, "Start node 1.")
+			if !starts || strings.Contains(before, "Compare the replicas") == isClean {
+				t.Errorf("clean shutdown: %t; the fix is %q, want a comparison only after a crash", isClean, fix)
+			}
+		}
+		return
+	}
+	t.Fatal("the scenario is missing")
+}

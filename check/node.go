@@ -140,6 +140,13 @@ func (n *Node) DataDirectories() []*collect.Directory {
 	return dirs
 }
 
+// WasShutDownUncleanly reports whether a used directory in log.dirs lacks the marker of a clean shutdown.
+func (n *Node) WasShutDownUncleanly() bool {
+	return slices.ContainsFunc(n.DataDirectories(), func(dir *collect.Directory) bool {
+		return dir.UsedByBroker && !dir.CleanShutdown
+	})
+}
+
 // LoadedDirectories returns the directories from which a broker will load replicas.
 func (n *Node) LoadedDirectories() []*collect.Directory {
 	return slices.DeleteFunc(n.DataDirectories(), func(dir *collect.Directory) bool {

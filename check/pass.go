@@ -50,14 +50,15 @@ type Pass struct {
 	cache map[reflect.Type]any
 
 	// The results so far. [Report] documents them.
-	Findings         []finding.Finding
-	Hazards          []Hazard
-	notChecked       []finding.Skipped
-	skippedScopes    []skippedScope
-	failedGuards     []FailedGuard
-	needsControllers bool
-	needsSecondLook  bool
-	checked          []finding.Area
+	Findings          []finding.Finding
+	Hazards           []Hazard
+	UncomparedBrokers []int32
+	notChecked        []finding.Skipped
+	skippedScopes     []skippedScope
+	failedGuards      []FailedGuard
+	needsControllers  bool
+	needsSecondLook   bool
+	checked           []finding.Area
 }
 
 // MetadataSource identifies where Pass.Metadata comes from.

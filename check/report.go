@@ -27,6 +27,10 @@ type Report struct {
 	// kraftctl or on this machine. They are also in NotChecked.
 	FailedGuards []FailedGuard `json:"-"`
 
+	// UncomparedBrokers were shut down uncleanly, and have replicas that could not be compared with
+	// those of the other brokers. Starting them first can make the other brokers delete records.
+	UncomparedBrokers []int32 `json:"-"`
+
 	// NeedsControllers is true if the nodes' own files do not settle whether a start is
 	// safe. The caller should set Cluster.LiveMetadata and call [Run] again.
 	NeedsControllers bool `json:"-"`

@@ -247,14 +247,15 @@ func (n *Node) willLoadReplicas() bool {
 // that they are encoded as JSON arrays.
 func (p *Pass) buildReport() *Report {
 	report := &Report{
-		Version:          1,
-		KafkaVersion:     p.Version,
-		Nodes:            []NodeOutcome{},
-		Report:           finding.NewReport(p.Findings, p.listNotChecked()),
-		Hazards:          p.Hazards,
-		FailedGuards:     p.failedGuards,
-		NeedsControllers: p.needsControllers,
-		NeedsSecondLook:  p.needsSecondLook,
+		Version:           1,
+		KafkaVersion:      p.Version,
+		Nodes:             []NodeOutcome{},
+		Report:            finding.NewReport(p.Findings, p.listNotChecked()),
+		Hazards:           p.Hazards,
+		UncomparedBrokers: p.UncomparedBrokers,
+		FailedGuards:      p.failedGuards,
+		NeedsControllers:  p.needsControllers,
+		NeedsSecondLook:   p.needsSecondLook,
 	}
 	report.Checked = p.checked
 	slices.SortStableFunc(report.Findings, func(a, b finding.Finding) int {

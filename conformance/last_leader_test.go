@@ -290,3 +290,41 @@ func TestLastLeaderIsLongest(t *testing.T) {
 	c.mustHaveRecords(t, 12)
 	waitForFirstFinding(t, []*node{c.lastLeader}, "out-of-sync-replica-elected: the last known leader of topic orders")
 }
+
+// TestMajorityLostItsTail follows doctor when the only intact node cannot form a quorum.
+func TestMajorityLostItsTail(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	k := fetchKafka(t, "4.3.1")
+	nodes := newNodes(t, k, "broker,controller", 11, 12, 13)
+	staticQuorum(t, nodes...)
+	doctor := []string{"doctor"}
+	for _, n := range nodes {
+		n.set("replica.high.watermark.checkpoint.interval.ms", "200")
+		n.writeConf(t)
+		n.format(t)
+		doctor = append(doctor, n.conf)
+	}
+	c := &crashedCluster{kafka: k, host: newHost(t, k), clusterID: nodes[0].metaProperty(t, "cluster.id")}
+	c.lastLeader = nodes[0]
+	c.start(t, nodes...)
+	c.fillOrders(t, nodes)
+	c.host.proc.kill()
+	loseTail(t, nodes[0], 5)
+	loseTail(t, nodes[1], 12)
+
+	// One report has the steps for both nodes.
+	follows(t, risky.CopyReplica)
+	waitForProcedure(t, k, risky.CopyReplica, doctor...)
+	for _, f := range runDoctor(t, nodes).Findings {
+		if f.Rule == "last-replica-lost" {
+			operator{kafka: k}.follow(t, f.FixOptions)
+		}
+	}
+
+	// Without the intact node, the quorum depends on the nodes that have the copies.
+	c.host = newHost(t, k)
+	c.ensureAndStart(t, nodes[:2]...)
+	c.ensureAndStart(t, nodes[2])
+	c.mustHaveRecords(t, recordCount)
+}

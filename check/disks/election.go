@@ -210,5 +210,10 @@ func (c Cluster) electionSteps(plan electionPlan, excluded int32, instruction st
 	}
 
 	// Without --additional, the tool refuses to run until the first reassignment is complete.
-	return fix.Thenf("Restore the original assignments.").Run(formatReassignment(plan.original, c.Metadata))
+	fix = fix.Thenf("Restore the original assignments.").Run(formatReassignment(plan.original, c.Metadata))
+	if len(plan.removed) > 0 {
+		fix = fix.Thenf("A removed broker can keep its old replicas as *-stray directories. To reclaim the space, " +
+			"read 'kraftctl help stray-replicas'.")
+	}
+	return fix
 }

@@ -60,6 +60,7 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	diagnosis := &Diagnosis{Version: 1, Report: finding.NewReport(nil, nil)}
 	diagnosis.Checked = []finding.Area{}
 	var replacedPods []string
+	var uncompared []int32
 	for _, cluster := range clusters {
 		diagnosed := *cluster
 		diagnosed.Premises.MayBeCopies = true
@@ -82,6 +83,7 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 			referToHosts(report.Findings, cluster)
 		}
 		diagnosis.add(cluster, report)
+		uncompared = append(uncompared, report.UncomparedBrokers...)
 	}
 
 	update, isUpdating := rollingUpdateFinding(replacedPods, pods)
@@ -103,6 +105,9 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	analysis.moveStoppedControllerFirst(diagnosis.Findings)
 	moveLostMajorityFirst(diagnosis.Findings)
 	diagnosis.Findings = finding.ApplyProhibitions(diagnosis.Findings)
+	if len(pods) == 0 { // Kubernetes chooses the order in which pods start
+		compareBeforeStart(diagnosis.Findings, uncompared)
+	}
 	quoteUnexplainedWarning(diagnosis.Findings, clusters)
 	quoteNodeActivity(diagnosis.Findings, clusters)
 

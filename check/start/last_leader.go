@@ -21,10 +21,10 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
-// liveBasis returns the basis for advice about p.Metadata, which must come from a running cluster.
-func liveBasis(p *check.Pass) disks.Cluster {
+// basisOf returns the basis for advice about p.Metadata.
+func basisOf(p *check.Pass) disks.Cluster {
 	type basis struct{ disks.Cluster }
-	const isLive = true
+	isLive := p.MetadataSource == check.FromLiveCluster
 	return check.Cached(p, func() basis { return basis{p.AdviceBasis(p.Metadata, isLive)} }).Cluster
 }
 
@@ -44,7 +44,7 @@ func awaitedLeader(n *check.Node, partition *image.Partition) int32 {
 func offlineRiskOf(
 	p *check.Pass, n *check.Node, topic *image.Topic, partition *image.Partition, gap recordGap,
 ) (risk leadershipRisk, isSettled bool) {
-	basis := liveBasis(p)
+	basis := basisOf(p)
 	leader := awaitedLeader(n, partition)
 	end, isKnown := basis.EndOf(leader, topic, partition)
 	peers := basis.ComparePeers(leader, topic, partition)
@@ -93,10 +93,27 @@ func offlineRiskOf(
 	return noRisk, false
 }
 
+// needsComparison reports whether n has crashed, and could be elected leader of a partition that has a
+// replica on a broker that was not passed. The node's own files cannot rule out a loss of records.
+func needsComparison(p *check.Pass, n *check.Node) bool {
+	if p.MetadataSource == check.FromLiveCluster || !n.WasShutDownUncleanly() || n.ReplicaCount() == 0 {
+		return false
+	}
+	isUnseen := func(id int32) bool {
+		return !slices.ContainsFunc(p.AllNodes, func(other *check.Node) bool { return other.NodeID == id })
+	}
+	for _, partition := range n.LocalPartitions(p.Metadata) {
+		if slices.Contains(partition.Candidates(), n.NodeID) && slices.ContainsFunc(partition.Replicas, isUnseen) {
+			return true
+		}
+	}
+	return false
+}
+
 // isBehindRunningPeer reports whether a running broker is known to have records that n lacks.
 func isBehindRunningPeer(p *check.Pass, n *check.Node, topic *image.Topic, partition *image.Partition) bool {
-	own, isKnown := liveBasis(p).EndOf(n.NodeID, topic, partition)
-	best := liveBasis(p).ComparePeers(n.NodeID, topic, partition).BestRunning
+	own, isKnown := basisOf(p).EndOf(n.NodeID, topic, partition)
+	best := basisOf(p).ComparePeers(n.NodeID, topic, partition).BestRunning
 	return isKnown && best != nil && best.IsAheadOf(own)
 }
 
@@ -110,7 +127,7 @@ func lookUpPartition(p *check.Pass, name string) (*image.Topic, *image.Partition
 
 // electPeerFix returns the steps that make another broker than n the leader of the named partitions.
 func electPeerFix(p *check.Pass, n *check.Node, names []string) finding.Fix {
-	return liveBasis(p).ElectPeerFix(n.NodeID, sliceutil.Map(names, func(name string) metadata.TopicPartition {
+	return basisOf(p).ElectPeerFix(n.NodeID, sliceutil.Map(names, func(name string) metadata.TopicPartition {
 		topic, partition := lookUpPartition(p, name)
 		return metadata.TopicPartition{Topic: topic.Name, Partition: partition.ID}
 	}))
@@ -122,15 +139,35 @@ func describeLongerReplicas(p *check.Pass, n *check.Node, names []string) []stri
 	var lines []string
 	for _, name := range names[:min(len(names), maxListed)] {
 		topic, partition := lookUpPartition(p, name)
-		end, isKnown := liveBasis(p).EndOf(awaitedLeader(n, partition), topic, partition)
+		end, isKnown := basisOf(p).EndOf(awaitedLeader(n, partition), topic, partition)
 		if !isKnown {
 			continue
 		}
-		if best := liveBasis(p).ComparePeers(end.Broker, topic, partition).Best; best != nil && best.IsAheadOf(end) {
+		if best := basisOf(p).ComparePeers(end.Broker, topic, partition).Best; best != nil && best.IsAheadOf(end) {
 			lines = append(lines, fmt.Sprintf("%s: %s is behind %s", name, end, best))
 		}
 	}
 	return lines
+}
+
+// behindPeerFinding describes the partitions of which n lacks records that may be uncommitted. It is an
+// error because it prohibits the start, but not a hazard, so that an unattended cluster still starts.
+func behindPeerFinding(p *check.Pass, n *check.Node, risk leadershipRisk, names []string) finding.Finding {
+	f := unflushedRecords.At(finding.Place{File: n.File},
+		"%s is behind another replica but could be elected leader of %s",
+		n.Title(), text.Count(len(names), "partition"))
+	f.Severity = finding.Error
+
+	keepRecords := n.ForbidStart().Casef("To keep the records")
+	switch risk {
+	case behindStoppedPeer:
+		f.Fix = stoppedClusterFix(p, n, names)
+	case behindBeforeFencing:
+		f.Fix = keepRecords.Thenf("Wait until the controllers have fenced %s, then run this command again.", n.Title())
+	default:
+		f.Fix = keepRecords.Then(electPeerFix(p, n, names))
+	}
+	return f
 }
 
 // shorterPeerFinding describes the partitions with the risk electsShorterPeer.
@@ -144,6 +181,7 @@ func shorterPeerFinding(p *check.Pass, n *check.Node, names []string) finding.Fi
 
 	f := unflushedRecords.At(finding.Place{File: n.File}, "starting %s will make an outdated replica the leader of %s",
 		n.Title(), text.Count(len(names), "partition"))
+	f.Severity = finding.Error
 	f.Why = "The node was shut down uncleanly, so Kafka will elect the last known leader instead. The other " +
 		"replicas will then delete the records that the leader lacks."
 	f.Fix = n.ForbidStart().Then(disks.StopShorterReplicasFix(ids)).Then(startFix(n)).

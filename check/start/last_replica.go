@@ -34,13 +34,14 @@ func init() {
 		Rules:       []*finding.Rule{TieredReplicaLost},
 		Stage:       check.StageReplicas,
 		Needs:       collect.KindDirectories | collect.KindReplicas,
-		Optional:    collect.KindLiveMetadata | collect.KindMetadataLog | collect.KindReadiness,
+		Optional:    collect.KindLiveMetadata | collect.KindMetadataLog | collect.KindReadiness | collect.KindVoters,
 		Metadata:    check.AnyMetadata,
 		Provisional: []*finding.Rule{unflushedRecords},
 		BrokersOnly: true,
 		// Include a node that exits only for lack of formatting: it will start once formatted.
 		IncludeFailed: true,
 		FindsHazards:  true,
+		NeedsLeaderIf: needsComparison,
 		EachNode:      checkLastReplicas,
 	})
 }
@@ -61,6 +62,8 @@ const (
 	notFencedYet                       // the controllers do not know yet that the broker has stopped
 	leaderIfFirstUp                    // another eligible replica exists, but may start later
 	behindPeer                         // like erasesOthers, but the records may be uncommitted or offline
+	behindStoppedPeer                  // like behindPeer, but no quorum is running
+	behindBeforeFencing                // like behindPeer, but the broker still counts as the leader
 	electsShorterPeer                  // the start makes Kafka elect another broker that lacks records
 )
 
@@ -102,6 +105,10 @@ func checkLastReplicas(p *check.Pass, n *check.Node) {
 			"before you start it")
 	}
 
+	if needsComparison(p, n) {
+		p.UncomparedBrokers = append(p.UncomparedBrokers, n.NodeID)
+	}
+
 	p.SkipDisklessTopics(n)
 	partitions := partitionsByRisk(p, n)
 	for _, risk := range slices.Sorted(maps.Keys(partitions)) {
@@ -135,6 +142,9 @@ func partitionsByRisk(p *check.Pass, n *check.Node) map[leadershipRisk][]string 
 		if risk != noRisk {
 			partitions[risk] = append(partitions[risk], check.PartitionName(topic, &partition))
 		}
+	}
+	if isOrdinaryLag(p, n, partitions) {
+		delete(partitions, behindStoppedPeer)
 	}
 	return partitions
 }
@@ -171,6 +181,13 @@ func leadershipRiskOf(p *check.Pass, n *check.Node, topic *image.Topic, partitio
 		}
 	}
 	if gap == noGap {
+		isOnlyCandidate := hasLiveFollowers && partition.Leader == n.NodeID && len(partition.ISR) == 1
+		switch {
+		case isOnlyCandidate && n.WasShutDownUncleanly() && isBehindRunningPeer(p, n, topic, partition):
+			return behindBeforeFencing
+		case isBehindStoppedPeer(p, n, topic, partition):
+			return behindStoppedPeer
+		}
 		return noRisk
 	}
 
@@ -245,10 +262,8 @@ func reportLeadershipRisk(p *check.Pass, n *check.Node, risk leadershipRisk, par
 		f.Fix = finding.Advice("If possible, have the producers send the latest records again.")
 		p.Report(f.WithEvidence(evidence))
 
-	case behindPeer:
-		f := unflushedRecords.At(place, "%s is behind another replica but will be elected leader of %s",
-			n.Title(), count)
-		f.Fix = n.ForbidStart().Casef("To keep the records").Then(electPeerFix(p, n, partitions))
+	case behindPeer, behindStoppedPeer, behindBeforeFencing:
+		f := behindPeerFinding(p, n, risk, partitions)
 		p.Report(f.WithEvidence(evidence).WithEvidence(describeLongerReplicas(p, n, partitions)...))
 
 	case electsShorterPeer:
@@ -297,7 +312,7 @@ func reportLeadershipRisk(p *check.Pass, n *check.Node, risk leadershipRisk, par
 			f = f.WithEvidence(describeLongerReplicas(p, n, partitions)...)
 			f.Fix = keepRecordsFix(n, &disks.Erasure{Fix: electPeerFix(p, n, partitions)})
 		} else {
-			f.Fix = keepRecordsFix(n, predictErasure(p, n, partitions, risk))
+			f.Fix = stoppedClusterFix(p, n, partitions)
 		}
 		p.Hazard(check.Hazard{Finding: noteRemoteData(p, f, partitions), Affected: partitions})
 	}

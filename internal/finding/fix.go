@@ -322,6 +322,18 @@ func (f Fix) MapSteps(change func(Step) Step) Fix {
 	return f.withText()
 }
 
+// InsertBefore returns a copy of f with more steps before the first matching step of each option.
+func (f Fix) InsertBefore(matches func(Step) bool, steps ...Step) Fix {
+	f.Options = slices.Clone(f.Options)
+	for i, option := range f.Options {
+		if j := slices.IndexFunc(option.Steps, matches); j >= 0 {
+			f.Options[i].Steps = slices.Concat(option.Steps[:j], steps, option.Steps[j:])
+			f = f.withText()
+		}
+	}
+	return f
+}
+
 // MapCommands returns a copy of f in which change was applied to each command.
 func (f Fix) MapCommands(change func(Command) Command) Fix {
 	return f.MapSteps(func(step Step) Step {

@@ -211,6 +211,13 @@ var (
 		ReliesOn: []*Fact{OtherReplicaCanLead, BrokerCannotBeElected},
 	}
 
+	// CopyReplica takes the place of an election when no quorum can form without the broker.
+	CopyReplica = &Procedure{
+		Name:     "copy-replica",
+		Action:   "While both brokers are stopped, replace a replica with a copy of the most up-to-date replica.",
+		ReliesOn: []*Fact{AssignmentsAreCurrent, PartitionHasNoRemoteData},
+	}
+
 	// StartWithoutOnlyReplica calls a start harmless.
 	StartWithoutOnlyReplica = &Procedure{
 		Name:     "start-without-only-replica",

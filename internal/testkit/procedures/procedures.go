@@ -28,6 +28,7 @@ func All() []*risky.Procedure {
 		risky.CancelReassignment,
 		risky.CommitHangingTransaction,
 		risky.CopyLeaderEpochs,
+		risky.CopyReplica,
 		risky.CopyLeaderMetadataLog,
 		risky.DiscardDivergedLog,
 		risky.DowngradeFeatures,
