@@ -460,10 +460,10 @@ func collectSkippingUnchanged(node *Node, needs Needs) *metalog.Log {
 		return log
 	}
 
-	// The list of deleted topics depends on the replicas, which are known only now.
+	// Some facts depend on the directories, which are known only now.
 	loaded := node.MetadataLog.Value
 	node.MetadataLog = gather(func() (*MetadataLog, error) {
-		err := loaded.addDeletedTopics(log, node.Directories)
+		err := loaded.addHistoryOfDirectories(log, node)
 		return loaded, err
 	})
 	return log

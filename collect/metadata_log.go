@@ -76,6 +76,10 @@ type MetadataLog struct {
 	// lacks, as far as this log reaches back. It is part of [KindLogComparison].
 	EarlierTopics map[int64][]clusterid.ID `json:"earlierTopics,omitempty"`
 
+	// DirectoriesAtRecovery are the broker's directory IDs in the snapshot of the latest recovery, if the
+	// log still has it. They are read only if [Node.LacksRegisteredDirectories] is true for State.
+	DirectoriesAtRecovery []clusterid.ID `json:"directoriesAtRecovery,omitempty"`
+
 	// snapshot is the newest snapshot. Its offset is 0 if there is none.
 	snapshot metalog.Name
 
@@ -159,10 +163,18 @@ func readMetadataLog(node *Node, log *metalog.Log, needs *Needs) (*MetadataLog, 
 	if err := result.checkDistribution(log); err != nil {
 		return nil, err
 	}
-	if err := result.addDeletedTopics(log, node.Directories); err != nil {
+	if err := result.addHistoryOfDirectories(log, node); err != nil {
 		return nil, err
 	}
 	return result, nil
+}
+
+// addHistoryOfDirectories sets the fields that depend on both the log and node.Directories.
+func (l *MetadataLog) addHistoryOfDirectories(log *metalog.Log, node *Node) error {
+	if err := l.addDirectoriesAtRecovery(log, node); err != nil {
+		return err
+	}
+	return l.addDeletedTopics(log, node.Directories)
 }
 
 // checkDistribution returns a [*distribution.Error] if l was read from the log of another

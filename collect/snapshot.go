@@ -7,6 +7,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
@@ -37,17 +38,18 @@ func (l *MetadataLog) addSnapshotFault(fault *metalog.SnapshotFault) {
 }
 
 // CompareSnapshotWithLeader sets [Node.LeaderComparison] if the leader may not have the snapshot of a
-// configured node. It asks once and briefly, because most starts are routine and must not depend on
-// the controllers. The comparison is unknown if no leader answers.
+// configured node. It also does so if another machine may have replaced the node. It asks briefly,
+// because most starts are routine and must not depend on the controllers. If no leader answers, the
+// comparison of a snapshot is unknown.
 func (n *Node) CompareSnapshotWithLeader(connector Connector) {
-	hasSnapshot := n.MetadataLog.Known() && n.MetadataLog.Value.snapshot.Offset > 0
-	if !hasSnapshot || quorum.IsOnlyController(n.Settings()) {
+	hasRecords := n.MetadataLog.Known() && n.MetadataLog.Value.EndOffset > 0
+	if !hasRecords || quorum.IsOnlyController(n.Settings()) {
 		return
 	}
 	options := quorum.ControllerOptions(n.Settings())
 	probe := probeSnapshot(connector, options, n.MetadataLog.Value.snapshot)
 	if !probe.Known() {
-		if !n.LeaderComparison.Known() {
+		if n.MetadataLog.Value.snapshot.Offset > 0 && !n.LeaderComparison.Known() {
 			n.LeaderComparison = NotKnown[LeaderComparison](probe.Reason)
 		}
 		return
@@ -56,7 +58,8 @@ func (n *Node) CompareSnapshotWithLeader(connector Connector) {
 	// The fix for a snapshot that the node's own log contradicts can also depend on the leader.
 	// A node that has missed a recovery may have been replaced.
 	missedRecovery := timeline.IsRecoveryBetween(n.MetadataLog.Value.EndEpoch, probe.Value.LeaderEpoch)
-	if !probe.Value.MayDiverge() && !missedRecovery && !n.SnapshotFault().Is(metalog.OtherHistory) {
+	isSuspect := probe.Value.MayDiverge() || missedRecovery || n.SnapshotFault().Is(metalog.OtherHistory)
+	if !isSuspect && !n.probeOtherProcess(connector, options) {
 		return
 	}
 	if !n.LeaderComparison.Known() {
@@ -77,6 +80,9 @@ func (n *Node) CompareSnapshotWithLeader(connector Connector) {
 	comparison.SnapshotDivergesAt = cmp.Or(comparison.SnapshotDivergesAt, divergesAt)
 }
 
+// glanceTimeout limits a query that a start makes without any sign of a fault, and without a snapshot to compare.
+const glanceTimeout = 500 * time.Millisecond
+
 // probeSnapshot asks the leader about a snapshot, and waits at most [promptTimeout].
 func probeSnapshot(connector Connector, options remote.Options, snapshot metalog.Name) Fact[remote.SnapshotProbe] {
 	cluster, err := connector.Connect(options)
@@ -85,7 +91,11 @@ func probeSnapshot(connector Connector, options remote.Options, snapshot metalog
 	}
 	defer cluster.Close()
 
-	ctx, cancel := context.WithTimeout(context.Background(), promptTimeout)
+	timeout := promptTimeout
+	if snapshot.Offset == 0 {
+		timeout = glanceTimeout
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	probe, err := cluster.ProbeSnapshot(ctx, snapshot)
 	if err != nil {

@@ -62,7 +62,7 @@ func init() {
 	register(check.Check{
 		Subject: "whether the running nodes have the same metadata history",
 		Needs:   collect.KindLogComparison,
-		Wants:   collect.KindLiveMetadata | collect.KindLeader,
+		Wants:   collect.KindLiveMetadata | collect.KindLeader | collect.KindMetadataLog | collect.KindDirectories,
 		Cluster: checkSharedHistory,
 	})
 }
@@ -198,6 +198,16 @@ func checkSharedHistory(p *check.Pass) {
 		return f.Severity == finding.Error && (isAboutHistory || f.Key == start.VotersKey)
 	})
 	if isExplained {
+		return
+	}
+
+	// The log of a retired disk is expected to differ, and must not keep the other nodes from starting.
+	isRetired := func(f finding.Finding) bool {
+		return f.Severity == finding.Error && check.HasRule(f, start.NodeReplaced)
+	}
+	if slices.ContainsFunc(p.Findings, isRetired) {
+		p.Skip("whether the metadata logs of the other nodes agree",
+			"the comparison includes the disks of a replaced node; run this command again without them")
 		return
 	}
 

@@ -24,8 +24,8 @@ func init() {
 		Subject:  "the controller connection",
 		Stage:    check.StageJoin,
 		Needs:    collect.KindConfig | collect.KindVoters,
-		Wants:    collect.KindMetadataLog,
-		Optional: collect.KindDirectories | collect.KindReadiness | collect.KindStores,
+		Wants:    collect.KindMetadataLog | collect.KindDirectories,
+		Optional: returnFacts&^(collect.KindConfig|collect.KindDirectories) | collect.KindStores,
 		EachNode: checkJoin,
 	})
 }
@@ -33,6 +33,10 @@ func init() {
 // checkJoin predicts whether a node can connect and authenticate to the leader and, for a
 // broker, to the voters that may become leader later.
 func checkJoin(p *check.Pass, n *check.Node) {
+	// The fixes would connect the cluster to a machine that must stay stopped.
+	if findReplacement(p, n) != "" {
+		return
+	}
 	leader := p.Election.Leader
 
 	// A wrong cluster ID already has a finding, which knows the odd one out.
@@ -61,7 +65,7 @@ func checkJoin(p *check.Pass, n *check.Node) {
 		return
 	}
 
-	if leader != nil {
+	if leader != nil && findReplacement(p, leader) == "" {
 		if failure := controllerFailure(p, n, leader, p.Metadata); failure != nil {
 			reportJoinFailure(p, n, leader, failure)
 			return
@@ -73,7 +77,7 @@ func checkJoin(p *check.Pass, n *check.Node) {
 
 	// Every voter can become leader later, even one whose log is behind now.
 	for _, voter := range p.Nodes {
-		if voter == leader || !voter.IsVoter() {
+		if voter == leader || !voter.IsVoter() || findReplacement(p, voter) != "" {
 			continue
 		}
 		if failure := controllerFailure(p, n, voter, voter.Log.State.Image); failure != nil {

@@ -35,7 +35,8 @@ var lostHistoryCheck = check.Check{
 	Stage:        check.StageJoin,
 	Rules:        []*finding.Rule{MetadataLost, SnapshotDiverged, NodeReplaced},
 	Needs:        collect.KindMetadataLog,
-	Optional:     returnFacts | collect.KindVoters | collect.KindReplicas,
+	Wants:        collect.KindDirectories,
+	Optional:     returnFacts&^collect.KindDirectories | collect.KindVoters | collect.KindReplicas,
 	FindsHazards: true,
 	Cluster:      checkLostHistory,
 }

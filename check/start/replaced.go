@@ -23,7 +23,8 @@ var NodeReplaced = finding.Register(finding.Rule{
 	Slug:     "node-replaced",
 	Severity: finding.Error,
 	What: "Another process uses the node's ID, or has taken it over with other disks or another address after a " +
-		"recovery that this node has missed.",
+		"recovery that this node has missed. The finding is a warning if a broker of a recovered cluster has " +
+		"none of its registered directories, and nothing else shows a replacement.",
 	Why: "Two controllers with one ID can each vote, so a network partition can produce two leaders. The old disks " +
 		"also lack everything that the replacement has acknowledged.",
 	Fix:       "Keep Kafka stopped on the old machine, and disable its service.",
@@ -41,6 +42,7 @@ func reportIfReplaced(p *check.Pass, n *check.Node) bool {
 		if !n.Facts.Config.Known() && (hasReturned(p, n) || hasNewerAddress(p, n)) {
 			p.Skip("whether another machine runs as "+n.Title(), "the node's configuration file is not on this machine")
 		}
+		warnOfUnregisteredDisks(p, n)
 		return false
 	}
 
@@ -55,13 +57,66 @@ func reportIfReplaced(p *check.Pass, n *check.Node) bool {
 	return true
 }
 
+// warnOfUnregisteredDisks reports a stopped broker of a recovered cluster that has none of its registered
+// directories. That does not block the start, because a new meta.properties file has the same effect.
+func warnOfUnregisteredDisks(p *check.Pass, n *check.Node) {
+	isRecovered := timeline.IsRecoveryBetween(0, n.Log.EndEpoch)
+	if !isRecovered || isRunning(n) || n.Facts.MayHaveOtherDirectories || !hasUnregisteredDisks(p, n) {
+		return
+	}
+
+	f := NodeReplaced.At(finding.Place{File: n.MetadataLogDir}, "another machine may have replaced %s", n.Title())
+	f = f.WithEvidence(otherDirectoriesEvidence(n))
+	f.Severity = finding.Warning
+	f.NodeID = new(n.NodeID)
+	f.Fix = finding.Forbidf(finding.Start(n.NodeID), "Do not start %s with these disks if it was replaced.", n.Title()).
+		Thenf("Find out whether another machine has node.id=%d. If so, use only that machine.", n.NodeID).
+		See("returned-nodes")
+	p.Report(f)
+}
+
+// hasUnregisteredDisks reports whether the newest known registration of a broker has none of its disks.
+func hasUnregisteredDisks(p *check.Pass, n *check.Node) bool {
+	if live := p.Cluster.LiveMetadata; live.Known() {
+		return n.Facts.LacksRegisteredDirectories(live.Value.Image)
+	}
+	return n.Facts.LacksRegisteredDirectories(n.Log.State.Image)
+}
+
+// predatesRecovery reports whether the directory with the node's metadata log was a data directory before the
+// recovery. Other directories do not count, because one of them may be back after a start without it.
+func predatesRecovery(n *check.Node) bool {
+	id := n.MetadataDirectory().Meta.Value.DirectoryID
+	holdsData := slices.Contains(n.LogDirs, n.MetadataLogDir)
+	return holdsData && id != nil && slices.Contains(n.Log.DirectoriesAtRecovery, *id)
+}
+
+func otherDirectoriesEvidence(n *check.Node) string {
+	return "the cluster metadata has other directory IDs for " + n.Title()
+}
+
+// mayBeReplaced reports whether the live metadata is needed to rule out a replacement.
+func mayBeReplaced(p *check.Pass, n *check.Node) bool {
+	return hasReturned(p, n) || n.Facts.IsBehindFollower(leaderStatus(p, n))
+}
+
 // findReplacement returns the evidence that another machine has the node's ID, or "".
 func findReplacement(p *check.Pass, n *check.Node) string {
 	status := leaderStatus(p, n)
-	if status == nil || !n.HasMetadataRecords() {
+	if !n.HasMetadataRecords() {
 		return ""
 	}
-	if id := n.Facts.ClusterID(); status.ClusterID != "" && id != "" && id != status.ClusterID {
+	if id := n.Facts.ClusterID(); status != nil && status.ClusterID != "" && id != "" && id != status.ClusterID {
+		return ""
+	}
+
+	// An old disk that has run again has the current log, including the registration of its replacement.
+	// Without the configuration, the directories may be an older copy of only some of the node's disks.
+	runsElsewhere := n.Facts.HasConfigFile() && n.Facts.IsBehindFollower(status)
+	if hasUnregisteredDisks(p, n) && (predatesRecovery(n) || runsElsewhere) {
+		return otherDirectoriesEvidence(n)
+	}
+	if status == nil {
 		return ""
 	}
 
@@ -72,7 +127,7 @@ func findReplacement(p *check.Pass, n *check.Node) string {
 
 	if live := p.Cluster.LiveMetadata; live.Known() {
 		if hasReturned(p, n) && hasOtherDirectories(n, live.Value.Image) {
-			return fmt.Sprintf("the cluster metadata has other directory IDs for %s", n.Title())
+			return otherDirectoriesEvidence(n)
 		}
 
 		// If the node's own log has the address, the operator may only have edited the configuration.
@@ -157,6 +212,7 @@ func mayAdvertise(n *check.Node, registered []image.Endpoint) bool {
 // earlierFinding returns the first finding about the node that has one of the rules.
 func earlierFinding(p *check.Pass, n *check.Node, rules ...*finding.Rule) (finding.Finding, bool) {
 	return sliceutil.Find(p.Findings, func(f finding.Finding) bool {
-		return check.HasRule(f, rules...) && f.NodeID != nil && *f.NodeID == n.NodeID
+		isSuspicion := check.HasRule(f, NodeReplaced) && f.Severity < finding.Error
+		return check.HasRule(f, rules...) && !isSuspicion && f.NodeID != nil && *f.NodeID == n.NodeID
 	})
 }

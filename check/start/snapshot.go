@@ -50,7 +50,7 @@ var snapshotCheck = check.Check{
 	Rules:         []*finding.Rule{SnapshotDiverged, SnapshotVotersDiffer},
 	Needs:         collect.KindMetadataLog,
 	Optional:      returnFacts | collect.KindVoters | collect.KindReplicas,
-	NeedsLeaderIf: hasReturned,
+	NeedsLeaderIf: mayBeReplaced,
 	FindsHazards:  true,
 	IncludeReady:  true,
 	IncludeFailed: true, // the snapshot can be the reason why the node exits

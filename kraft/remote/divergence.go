@@ -23,13 +23,17 @@ type SnapshotProbe struct {
 func (p SnapshotProbe) MayDiverge() bool { return p.IsLeaderOlder || p.DivergesAt != nil }
 
 // ProbeSnapshot asks the quorum leader whether its log has the last record of a snapshot. It
-// transfers no records. Unlike [OpenView], it fails at once if there is no leader.
+// transfers no records. Unlike [OpenView], it fails at once if there is no leader. For the zero
+// snapshot, it only finds the leader.
 func (c *Cluster) ProbeSnapshot(ctx context.Context, snapshot metalog.Name) (SnapshotProbe, error) {
 	l := leader{cluster: c}
 	if _, err := l.discover(ctx); err != nil {
 		return SnapshotProbe{}, err
 	}
 	probe := SnapshotProbe{LeaderID: l.id, LeaderEpoch: l.epoch, IsLeaderOlder: l.epoch < snapshot.Epoch}
+	if snapshot.Offset == 0 {
+		return probe, nil
+	}
 	if probe.IsLeaderOlder {
 		return probe, nil // The leader would reject the request.
 	}

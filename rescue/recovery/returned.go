@@ -3,6 +3,8 @@ package recovery
 import (
 	"slices"
 
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -122,10 +124,47 @@ func directoryIDOf(dir *collect.Directory) string {
 	return ""
 }
 
-// checkReturnedNodes fails if a dead node has metadata of the old quorum. The findings have the fix.
+// describeReturnedNodes says what was found on the nodes in v.returned.
+func (v *verifier) describeReturnedNodes() string {
+	findings := v.findingsOfReturnedNodes()
+	isReplaced := func(id int32) bool {
+		return slices.ContainsFunc(findings, func(f finding.Finding) bool {
+			return *f.NodeID == id && check.HasRule(f, start.NodeReplaced)
+		})
+	}
+
+	var found []string
+	if ids := sliceutil.Reject(v.returned, isReplaced); len(ids) > 0 {
+		found = append(found, "metadata of the old quorum on "+text.Nodes("node", ids))
+	}
+	if ids := sliceutil.Filter(v.returned, isReplaced); len(ids) > 0 {
+		found = append(found, "the old disks of replaced "+text.Nodes("node", ids))
+	}
+	return text.And(found)
+}
+
+// checkStraysOfDeadNodes is the result for the strays if the survivors have no new one. The plan has
+// given up the disks of the dead nodes, so their strays are listed, but do not fail the recovery.
+func (v *verifier) checkStraysOfDeadNodes() CheckResult {
+	var strays []string
+	for _, id := range v.selectNodes(func(node *Node) bool { return node.Dead }) {
+		dirs := sliceutil.Filter(v.Disks[id], func(dir *collect.Directory) bool { return dir.Contents.Known() })
+		strays = append(strays, findNewStrays(id, dirs, nil)...)
+	}
+	if len(strays) == 0 {
+		return CheckPassed.resultf("no surviving broker has unexpectedly marked a replica as stray")
+	}
+
+	fix := finding.Fixf("Before you delete the stray directories, find out whether they have records that you need.").
+		See("stray-replicas")
+	return CheckPassed.resultf("%s marked as stray, but only on nodes that were declared dead",
+		text.CountWithVerb("replica", len(strays))).with(fix, strays...)
+}
+
+// checkReturnedNodes fails if a dead node has metadata of the old quorum, or was replaced. The findings have the fix.
 func (v *verifier) checkReturnedNodes() CheckResult {
 	if len(v.returned) > 0 {
-		return CheckFailed.resultf("found metadata of the old quorum on %s", text.Nodes("node", v.returned))
+		return CheckFailed.resultf("found %s", v.describeReturnedNodes())
 	}
 	if unread := v.selectNodes(v.needsExamination); len(unread) > 0 {
 		nodes := text.Nodes("node", unread)

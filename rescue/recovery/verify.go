@@ -382,7 +382,7 @@ func (v *verifier) checkStrays() CheckResult {
 	case len(sliceutil.Reject(survivors, v.isServing)) > 0:
 		return CheckPending.resultf("some brokers have not loaded their logs yet")
 	default:
-		return CheckPassed.resultf("no replica was unexpectedly marked as stray")
+		return v.checkStraysOfDeadNodes()
 	}
 }
 

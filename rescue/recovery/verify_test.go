@@ -139,12 +139,13 @@ func (s *verifyScenario) addFact(keyword string, args []string) {
 		})
 	case "no-groups":
 		s.seen.GroupsFailure = "the coordinator is loading"
-	case "strays":
+	case "strays", "dead-strays":
+		broker := map[string]int32{"strays": 4, "dead-strays": 5}[keyword]
 		strays := sliceutil.Map(args, func(name string) collect.InactiveReplica {
 			partition, _, _ := strings.Cut(name, ".")
 			return collect.InactiveReplica{Directory: name, Partition: partition, Suffix: "stray"}
 		})
-		s.seen.Disks[4] = []*collect.Directory{{
+		s.seen.Disks[broker] = []*collect.Directory{{
 			Path:     "/data",
 			Meta:     collect.Observe(collect.Meta{State: collect.Formatted}),
 			Contents: collect.Observe(&collect.Contents{Inactive: strays}),

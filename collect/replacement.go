@@ -1,0 +1,79 @@
+// This file collects the signs that another machine has taken over a node's ID.
+
+package collect
+
+import (
+	"context"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+	"github.com/kraftctl/kraftctl/kraft/remote"
+)
+
+// LacksRegisteredDirectories reports whether the node has run as a broker, but has none of the directories
+// in its registration in state. A new disk does not count, because no broker has used it.
+func (n *Node) LacksRegisteredDirectories(state *image.Image) bool {
+	settings := n.Settings()
+	broker := state.Brokers[settings.NodeID]
+	if !settings.IsBroker() || broker == nil || len(broker.Directories) == 0 {
+		return false
+	}
+
+	isUsed := false
+	for _, dir := range n.Directories {
+		id := dir.Meta.Value.DirectoryID
+		if id == nil || slices.Contains(broker.Directories, *id) {
+			return false
+		}
+		isUsed = isUsed || dir.UsedByBroker && slices.Contains(settings.LogDirs, dir.Path)
+	}
+	return isUsed
+}
+
+// addDirectoriesAtRecovery sets DirectoriesAtRecovery.
+func (l *MetadataLog) addDirectoriesAtRecovery(log *metalog.Log, node *Node) error {
+	epoch := l.EndEpoch - l.EndEpoch%timeline.RecoveryEpochStep
+	i := slices.IndexFunc(log.Snapshots, func(snapshot metalog.Name) bool { return snapshot.Epoch == epoch })
+	if epoch == 0 || i < 0 || !node.LacksRegisteredDirectories(l.State.Image) {
+		return nil
+	}
+
+	state, err := image.Load(log, log.Snapshots[i].Offset, nil)
+	if err != nil {
+		return err
+	}
+	if broker := state.Brokers[node.Settings().NodeID]; broker != nil {
+		l.DirectoriesAtRecovery = broker.Directories
+	}
+	return nil
+}
+
+// IsBehindFollower reports whether a process with the node's ID follows the leader, and has records that
+// the node's metadata log lacks. Unlike being caught up, that is not true of a node that has just stopped.
+// status may be nil.
+func (n *Node) IsBehindFollower(status *quorum.Status) bool {
+	if status == nil || !n.MetadataLog.Known() || n.Ready || n.Running {
+		return false
+	}
+	end := n.MetadataLog.Value.EndOffset
+	return end > 0 && slices.ContainsFunc(slices.Concat(status.Voters, status.Observers), func(r quorum.Replica) bool {
+		return r.ID == n.Settings().NodeID && r.IsCaughtUp() && r.LogEndOffset > end
+	})
+}
+
+// probeOtherProcess queries the leader for [Node.IsBehindFollower], and waits at most [promptTimeout].
+func (n *Node) probeOtherProcess(connector Connector, options remote.Options) bool {
+	cluster, err := connector.Connect(options)
+	if err != nil {
+		return false
+	}
+	defer cluster.Close()
+
+	ctx, cancel := context.WithTimeout(context.Background(), promptTimeout)
+	defer cancel()
+	status, err := quorum.Describe(ctx, cluster, cluster.Servers()...)
+	return err == nil && n.IsBehindFollower(status)
+}
