@@ -257,8 +257,13 @@ func checkController(ctx context.Context, c *remote.Cluster, server string, self
 		return check, nil
 	}
 
+	serves, err := LeaderIsServing(ctx, c, status)
+	if _, hasResigned := errors.AsType[*notLeaderError](err); hasResigned {
+		return newCheck(NotReady, "the quorum leader (node %d) has just resigned", status.LeaderID), nil
+	}
+
 	// A leader that cannot be tested is not known to serve requests either.
-	if serves, err := LeaderIsServing(ctx, c, status); err != nil || !serves {
+	if err != nil || !serves {
 		return newCheck(NotReady,
 			"the quorum leader (node %d) is still loading metadata, so brokers cannot register yet",
 			status.LeaderID), err

@@ -76,6 +76,13 @@ func TestCheckListener(t *testing.T) {
 			wantReason: "is still loading metadata",
 		},
 		{
+			name:       "leader that resigns during the check",
+			server:     &simulate.Controllers{Leader: 1, HighWatermark: highWatermark, Voters: threeVoters, Resigns: true},
+			self:       member(1, 'a'),
+			want:       quorum.NotReady,
+			wantReason: "has just resigned",
+		},
+		{
 			name:       "leader without a majority",
 			server:     &simulate.Controllers{Leader: 1, HighWatermark: noHighWatermark, Voters: threeVoters},
 			self:       member(1, 'a'),

@@ -39,6 +39,9 @@ type Replica struct {
 // Controllers is a fake listener of a running cluster that describes and changes the
 // controller quorum. Once it is serving, access its fields only inside [Do].
 type Controllers struct {
+	// Resigns makes the server a follower after its first DescribeQuorum response.
+	Resigns bool
+
 	ClusterID string
 	// Leader is the leader's node ID, or 0 to respond as a controller that is not the leader.
 	Leader        int32
@@ -153,6 +156,9 @@ func (c *Controllers) describeQuorum(kmsg.Request) kmsg.Response {
 		partition.ErrorCode = kerr.NotLeaderForPartition.Code
 	}
 	resp.Topics = quorumTopics(partition)
+	if c.Resigns {
+		c.Leader = 0
+	}
 
 	for _, voter := range c.Voters {
 		resp.Nodes = append(resp.Nodes, quorumNode(voter.ID, voter.Host, voter.Port))
