@@ -51,11 +51,15 @@ func TestDeployAnsible(t *testing.T) {
 	}
 
 	// The cluster is declared to exist but is down, so ensure waits until the retries run out.
+	// It would not wait if the node were the only controller.
+	n.set("controller.quorum.bootstrap.servers", n.controllerAddress()+","+loopback(freePort(t)))
+	n.writeConf(t)
 	got = play.run(t, "-e", "kafka_first_deployment_until=past")
 	if got.code == 0 || !strings.Contains(got.stdout, "RETRYING") || !strings.Contains(got.stdout, "must wait") {
 		t.Errorf("cluster is down: got %v, want retries and then a failure with kraftctl's message", got)
 	}
 	mustBeUnformatted("a run that had to wait")
+	dynamicQuorum(t, n)
 
 	got = play.mustReport(t, "changed=1")
 	if want := "will bootstrap a new cluster"; !strings.Contains(got.stdout, want) {

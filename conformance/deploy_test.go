@@ -333,10 +333,11 @@ func TestDeploySystemd(t *testing.T) {
 	runCommand(t, "", "sh", "-c", declare).mustSucceed(t, declare)
 	mustStart("already formatted")
 
-	// A node that loses its disk must now wait, and systemd must keep restarting it.
+	// The only controller is now refused without its disk. systemd must keep restarting it, because
+	// the disk may be mounted later.
 	mustRemoveAll(t, n.logDir)
-	if late := runCommand(t, "", "sh", "-c", script+" --wait 0s"); late.code != exitProblem {
-		t.Errorf("with an empty disk: want exit code %d, got %v", exitProblem, late)
+	if late := runCommand(t, "", "sh", "-c", script+" --wait 0s"); late.code != exitRefused {
+		t.Errorf("with an empty disk: want exit code %d, got %v", exitRefused, late)
 	}
 	mustRestartForever(t, unit)
 }

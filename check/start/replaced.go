@@ -204,7 +204,7 @@ func mayAdvertise(n *check.Node, registered []image.Endpoint) bool {
 			if listener.Host == "" || config.IsWildcard(listener.Host) {
 				return mayBeOwnHost
 			}
-			return strings.EqualFold(listener.Host, endpoint.Host) && int(listener.Port) == int(endpoint.Port)
+			return strings.EqualFold(listener.Host, endpoint.Host) && listener.Port == int(endpoint.Port)
 		})
 	})
 }
