@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -262,6 +263,9 @@ func (c *collector) addConfiguredNodes() []*source.ServerLog {
 
 		node := &configuredNode{config: parsed, imageClusterID: file.ImageClusterID}
 		node.HasProcess = file.Process != nil
+		if c.needs.Kinds.Has(KindReplicas) {
+			node.IsLocked, _ = source.IsInUse(fsx.OS{}, settings.Directories()...) // only evidence counts
+		}
 		if c.queriesNodes() {
 			node.log = findServerLog(file, settings.NodeID)
 		}
@@ -406,6 +410,7 @@ func (c *collector) versionOf(cluster *clusterInputs) Fact[release.Release] {
 func (n *configuredNode) read(needs Needs) (*Node, *metalog.Log) {
 	node := &Node{Config: Observe(n.config), UsesJAASFile: needs.UsesJAASFile, Ready: n.ready}
 	node.ImageClusterID = n.imageClusterID
+	node.IsLocked = n.IsLocked
 	if needs.ConfigAssumption != "" {
 		node.Config = Assume(n.config, needs.ConfigAssumption)
 	}

@@ -55,7 +55,7 @@ const (
 	KindAdvertisedHosts
 	// KindContacts is the list [ClusterSurvey.Contacts].
 	KindContacts
-	// KindReadiness is [NodeSurvey.Readiness] and [NodeSurvey.HasProcess].
+	// KindReadiness is [NodeSurvey.Readiness], [NodeSurvey.HasProcess] and [NodeSurvey.IsLocked].
 	KindReadiness
 	// KindRunningConfig is [NodeSurvey.RunningConfig].
 	KindRunningConfig

@@ -78,6 +78,9 @@ type NodeSurvey struct {
 	// HasProcess is true if a Kafka process on this machine uses the node's configuration.
 	HasProcess bool `json:"hasProcess,omitempty"`
 
+	// IsLocked is true if a process on this machine uses one of the configured log directories.
+	IsLocked bool `json:"isLocked,omitempty"`
+
 	Readiness Fact[Readiness] `json:"readiness,omitzero"`
 
 	// IsObserver is true if the node is a controller that replicates the metadata log but

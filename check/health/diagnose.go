@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/nodestate"
+	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/check/status"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -61,12 +62,15 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	diagnosis.Checked = []finding.Area{}
 	var replacedPods []string
 	var uncompared []int32
+	var toStop []*check.Node
 	for _, cluster := range clusters {
 		diagnosed := *cluster
 		diagnosed.Premises.MayBeCopies = true
 		isDiagnosed := func(c *collect.Cluster) bool { return c == cluster }
 		diagnosed.Premises.OtherClusters = sliceutil.Reject(clusters, isDiagnosed)
 		report := check.Run(&diagnosed, Checks())
+		start.CompareLockedReplicas(&diagnosed, Checks(), report)
+		toStop = append(toStop, start.NodesToStop(cluster, report.Findings)...)
 
 		// The metadata on a pod's volume may be outdated.
 		if len(pods) > 0 && cluster.StoredMetadata.Known() {
@@ -106,8 +110,9 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	moveLostMajorityFirst(diagnosis.Findings)
 	diagnosis.Findings = finding.ApplyProhibitions(diagnosis.Findings)
 	if len(pods) == 0 { // Kubernetes chooses the order in which pods start
-		compareBeforeStart(diagnosis.Findings, uncompared)
+		compareBeforeStart(diagnosis.Findings, uncompared, nodes)
 	}
+	start.StopFirst(diagnosis.Findings, toStop, pods)
 	quoteUnexplainedWarning(diagnosis.Findings, clusters)
 	quoteNodeActivity(diagnosis.Findings, clusters)
 

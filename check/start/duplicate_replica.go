@@ -3,6 +3,7 @@ package start
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/clusterid"
@@ -83,8 +84,18 @@ func setReplicaAside(p *check.Pass, r check.StoredReplica, label string) finding
 	target := fmt.Sprintf("%s.%s.%s", filepath.Clean(r.Dir.Path), r.Name, label)
 	if metadata := p.BestMetadata(); metadata != nil {
 		if metadata.Features[image.MetadataVersionFeature] >= release.LevelStray {
-			target = fmt.Sprintf("%s.%s-stray", replicaPath(r), label)
+			target = filepath.Join(r.Dir.Path, unusedStrayName(r, label))
 		}
 	}
 	return finding.NewCommand("mv", "-T", replicaPath(r), target)
+}
+
+// unusedStrayName numbers the label if an earlier repair has left a directory with the same name.
+func unusedStrayName(r check.StoredReplica, label string) string {
+	name := fmt.Sprintf("%s.%s-stray", r.Name, label)
+	hasName := func(other collect.InactiveReplica) bool { return other.Directory == name }
+	for number := 2; slices.ContainsFunc(r.Dir.Contents.Value.Inactive, hasName); number++ {
+		name = fmt.Sprintf("%s.%s%d-stray", r.Name, label, number)
+	}
+	return name
 }

@@ -114,6 +114,7 @@ func (f *Forgetter) forgetNode(o omission, n collect.Node) *collect.Node {
 
 	forget(o, collect.KindReadiness, &n.Readiness)
 	remove(o, collect.KindReadiness, &n.HasProcess)
+	remove(o, collect.KindReadiness, &n.IsLocked)
 	remove(o, collect.KindQuorum, &n.IsObserver)
 	forget(o, collect.KindRunningConfig, &n.RunningConfig)
 	if o.kinds.Has(collect.KindServerLogs) {

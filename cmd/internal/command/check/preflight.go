@@ -261,10 +261,13 @@ func preflightNeeds(
 // the findings about logs.
 func checkStarts(clusters []*collect.Cluster, checks check.List, logs []*passedLog) *check.Report {
 	var reports []*check.Report
+	var toStop []*check.Node
 	unmatched := slices.Clone(logs)
 	for _, cluster := range clusters {
 		cluster.Premises.VersionMayChange = true
 		report := check.Run(cluster, checks)
+		start.CompareLockedReplicas(cluster, checks, report)
+		toStop = append(toStop, start.NodesToStop(cluster, report.Findings)...)
 		reports = append(reports, report)
 
 		if live := cluster.LiveMetadata; !live.Known() && live.Reason.Cause != collect.NotCollected {
@@ -289,5 +292,7 @@ func checkStarts(clusters []*collect.Cluster, checks check.List, logs []*passedL
 		log.addFindingsTo(&report.Report)
 		reports = append(reports, report)
 	}
-	return check.Merge(reports)
+	merged := check.Merge(reports)
+	start.StopFirst(merged.Findings, toStop, nil)
+	return merged
 }

@@ -1,0 +1,148 @@
+// This file handles the brokers that must not start, but whose process has already been started.
+// Such a process completes its start as soon as the other nodes provide a quorum.
+
+package start
+
+import (
+	"path"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/check"
+	"github.com/kraftctl/kraftctl/check/disks"
+	"github.com/kraftctl/kraftctl/collect"
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
+)
+
+func hasProcess(n *collect.Node) bool {
+	return n.Ready || n.Running || n.HasProcess || n.IsLocked || n.Readiness.Value.ControllerResponds
+}
+
+// IsWaiting reports whether a broker has a process, and is known not to serve clients.
+func IsWaiting(n *collect.Node) bool {
+	isBrokerDown := func(c quorum.Check) bool { return c.Role == "broker" && c.State == quorum.NotReady }
+	return hasProcess(n) && slices.ContainsFunc(n.Readiness.Value.UnreadyRoles, isBrokerDown)
+}
+
+// isQuorumStopped reports whether too many voters are known to be stopped for a leader to exist.
+func isQuorumStopped(p *check.Pass) bool {
+	newest := mostUpToDate(p.AllNodes, func(n *check.Node) bool { return n.IsController() && n.HasMetadataRecords() })
+	if newest == nil || p.Cluster.LiveMetadata.Known() {
+		return false
+	}
+	voters := newest.EffectiveVoterIDs()
+	mayRun := sliceutil.Filter(voters, func(id int32) bool {
+		n, isPassed := sliceutil.Find(p.AllNodes, func(n *check.Node) bool { return n.NodeID == id })
+		return !isPassed || hasProcess(n.Facts)
+	})
+	return len(voters) > 0 && len(mayRun) <= len(voters)/2
+}
+
+func isAboutLostRecords(f finding.Finding) bool {
+	return check.HasRule(f, disks.LastReplica, unflushedRecords)
+}
+
+// CompareLockedReplicas adds the losses of records that only the replicas in locked directories show.
+// The checks ignore such replicas, but without a quorum, their broker may not have loaded them yet.
+func CompareLockedReplicas(cluster *collect.Cluster, checks check.List, report *check.Report) {
+	isLockedBroker := func(n *collect.Node) bool { return n.RunningDirectories != nil && n.Settings().IsBroker() }
+	if !slices.ContainsFunc(cluster.Nodes, isLockedBroker) || !isQuorumStopped(check.NewPass(cluster)) {
+		return
+	}
+
+	stopped := *cluster
+	stopped.Nodes = sliceutil.Map(cluster.Nodes, func(n *collect.Node) *collect.Node {
+		if n.RunningDirectories == nil {
+			return n
+		}
+		unlocked := *n
+		unlocked.Running = false
+		unlocked.Directories = n.RunningDirectories
+		return &unlocked
+	})
+	stopped.Partial = !stopped.HasAllControllers()
+	simulated := check.Run(&stopped, checks.Filter(func(c *check.Check) bool { return c.Stage < check.StageDiagnosis }))
+	losses := sliceutil.Filter(simulated.Findings, isAboutLostRecords)
+	if slices.ContainsFunc(losses, func(f finding.Finding) bool { return f.Prohibits(finding.Start()) }) {
+		report.Findings = append(losses, sliceutil.Reject(report.Findings, isAboutLostRecords)...)
+	}
+}
+
+// NodesToStop returns the brokers that have a process, although one of the findings prohibits their start.
+// It omits a node that serves clients, or whose process may hold the last copy of the metadata.
+func NodesToStop(cluster *collect.Cluster, findings []finding.Finding) []*check.Node {
+	if !slices.ContainsFunc(cluster.Nodes, hasProcess) {
+		return nil
+	}
+	p := check.NewPass(cluster)
+	return sliceutil.Filter(p.AllNodes, func(n *check.Node) bool {
+		reasons := sliceutil.Filter(findings, func(f finding.Finding) bool { return prohibitsStartOf(f, n) })
+		mustRun := slices.ContainsFunc(findings, func(f finding.Finding) bool {
+			return f.Prohibits(finding.Stop(n.NodeID))
+		})
+		switch {
+		case len(reasons) == 0 || mustRun:
+			return false
+		case slices.ContainsFunc(reasons, isAboutLostRecords):
+			return IsWaiting(n.Facts) || hasProcess(n.Facts) && !n.Facts.Readiness.Known() && isQuorumStopped(p)
+		default:
+			// With a quorum, any other harm has already been done.
+			isNewDisk := n.MetadataDirectory().Meta.Value.DirectoryID != nil && n.ReplicaCount() == 0
+			hasNothingToLose := (n.HasMetadataRecords() || isNewDisk) && !n.Log.Survey.FailsToLoad()
+			return IsWaiting(n.Facts) && cluster.LeaderQuery() == nil && hasNothingToLose
+		}
+	})
+}
+
+// prohibitsStartOf ignores a prohibition of all starts, which asks to leave the cluster as it is.
+func prohibitsStartOf(f finding.Finding, n *check.Node) bool {
+	return slices.ContainsFunc(f.Forbids, func(p finding.Prohibition) bool {
+		return p.Action.Verb == finding.VerbStart && slices.Contains(p.Action.NodeIDs, n.NodeID)
+	})
+}
+
+// StopFirst makes the stop of nodes precede every fix that starts any node, or that needs one of them
+// to be stopped. The first such fix has the commands. Call it after [finding.ApplyProhibitions].
+func StopFirst(findings []finding.Finding, nodes []*check.Node, pods []*collect.Pod) {
+	if len(nodes) == 0 {
+		return
+	}
+	ids := sliceutil.Map(nodes, func(n *check.Node) int32 { return n.NodeID })
+	names := text.Nodes("node", ids)
+	startsNode := func(step finding.Step) bool {
+		return step.Action.Verb == finding.VerbStart || step.Action.Verb == finding.VerbRestart
+	}
+
+	stop := killFix(nodes, pods)
+	for i, f := range findings {
+		if f.Prohibits(finding.Start(ids...)) || slices.ContainsFunc(f.Steps(), startsNode) {
+			findings[i].Fix = stop.Then(f.Fix)
+			stop = finding.Fixf("First stop %s, as described above.", names).Does(finding.Stop(ids...))
+		}
+	}
+}
+
+// killFix avoids a graceful shutdown, which waits for a quorum and can mark an incomplete log as clean.
+func killFix(nodes []*check.Node, pods []*collect.Pod) finding.Fix {
+	if len(pods) > 0 && pods[0].Strimzi != nil {
+		return pods[0].Strimzi.StopAdvice()
+	}
+
+	var fix finding.Fix
+	for _, n := range nodes {
+		if len(pods) > 0 {
+			fix = fix.Thenf("Scale down the workload of %s until its pod is gone, because Kafka is already "+
+				"running in that pod.", n.Title()).Does(finding.Stop(n.NodeID))
+			continue
+		}
+		kill := finding.NewCommand("fuser", "-k", "-KILL", path.Join(n.MetadataLogDir, fsx.NodeLockName))
+		fix = fix.Thenf("Kill %s on its host, because it is already running and will rejoin as soon as it can.",
+			n.Title()).Run(kill).Does(finding.Stop(n.NodeID)).
+			Thenf("Stop any service that would restart %s, as with 'systemctl stop --no-block SERVICE'. "+
+				"If the process has returned, kill it again.", n.Title())
+	}
+	return fix
+}
