@@ -384,10 +384,10 @@ func (c *collector) readFiles(cluster *clusterInputs) {
 
 // needsLogOf reports whether a node's metadata log is worth replaying. A ready node has just shown
 // that it can load its log, but not that it has loaded the same history as other nodes. Without a
-// leader, only the log shows the voters of a dynamic quorum.
+// leader, only the log shows the voters of a dynamic quorum. An observer may be a replaced voter.
 func (c *clusterInputs) needsLogOf(node *configuredNode) bool {
 	return !node.ready || node.isPassedAsDirectory || len(c.nodes)+len(c.disks) > 1 ||
-		c.leaderRoute() == nil || node.hasSuspectSnapshot(c.metadata)
+		c.leaderRoute() == nil || node.IsObserver || node.hasSuspectSnapshot(c.metadata)
 }
 
 // versionOf returns the Kafka version of a cluster. If the version on this machine is only a

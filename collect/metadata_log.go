@@ -77,8 +77,12 @@ type MetadataLog struct {
 	EarlierTopics map[int64][]clusterid.ID `json:"earlierTopics,omitempty"`
 
 	// DirectoriesAtRecovery are the broker's directory IDs in the snapshot of the latest recovery, if the
-	// log still has it. They are read only if [Node.LacksRegisteredDirectories] is true for State.
+	// log still has it. They are read only if State has other disks for the broker or the voter.
 	DirectoriesAtRecovery []clusterid.ID `json:"directoriesAtRecovery,omitempty"`
+
+	// VoterDirectories are all directory IDs with which the log lists the node as a voter. They are read
+	// only after a recovery, and if [Node.LacksVoterDisk] is true for State.
+	VoterDirectories []clusterid.ID `json:"voterDirectories,omitempty"`
 
 	// snapshot is the newest snapshot. Its offset is 0 if there is none.
 	snapshot metalog.Name
@@ -172,6 +176,9 @@ func readMetadataLog(node *Node, log *metalog.Log, needs *Needs) (*MetadataLog, 
 // addHistoryOfDirectories sets the fields that depend on both the log and node.Directories.
 func (l *MetadataLog) addHistoryOfDirectories(log *metalog.Log, node *Node) error {
 	if err := l.addDirectoriesAtRecovery(log, node); err != nil {
+		return err
+	}
+	if err := l.addVoterDirectories(log, node); err != nil {
 		return err
 	}
 	return l.addDeletedTopics(log, node.Directories)

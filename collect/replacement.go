@@ -4,10 +4,13 @@ package collect
 
 import (
 	"context"
+	"errors"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 	"github.com/kraftctl/kraftctl/kraft/remote"
@@ -33,11 +36,57 @@ func (n *Node) LacksRegisteredDirectories(state *image.Image) bool {
 	return isUsed
 }
 
+// LacksVoterDisk reports whether state has a voter with the node's ID, but with none of its directory IDs.
+func (n *Node) LacksVoterDisk(state *image.Image) bool {
+	voter := state.Voters[n.Settings().NodeID]
+	if voter == nil || voter.Directory == clusterid.Zero || len(n.Directories) == 0 {
+		return false
+	}
+	return !slices.ContainsFunc(n.Directories, func(dir *Directory) bool {
+		id := dir.Meta.Value.DirectoryID
+		return id == nil || *id == voter.Directory
+	})
+}
+
+// addVoterDirectories sets VoterDirectories. It skips damage, which the survey of the log reports.
+func (l *MetadataLog) addVoterDirectories(log *metalog.Log, node *Node) error {
+	if !timeline.IsRecoveryBetween(0, l.EndEpoch) || !node.LacksVoterDisk(l.State.Image) {
+		return nil
+	}
+	add := func(voters *metadata.VotersRecord) {
+		for _, key := range metalog.VoterKeys(voters) {
+			if key.ID == node.Settings().NodeID && !slices.Contains(l.VoterDirectories, key.Directory) {
+				l.VoterDirectories = append(l.VoterDirectories, key.Directory)
+			}
+		}
+	}
+
+	for _, snapshot := range log.Snapshots {
+		if snapshot.Offset == 0 {
+			continue // the quorum may never have had the voters with which a disk was formatted
+		}
+		voters, _, err := log.SnapshotVoters(snapshot)
+		if err != nil {
+			return err
+		}
+		add(voters)
+	}
+	for batch, err := range log.Batches(0) {
+		if _, isDamage := errors.AsType[*metalog.Damage](err); err != nil && !isDamage {
+			return err
+		}
+		if err == nil && batch.Control() {
+			add(batch.Voters())
+		}
+	}
+	return nil
+}
+
 // addDirectoriesAtRecovery sets DirectoriesAtRecovery.
 func (l *MetadataLog) addDirectoriesAtRecovery(log *metalog.Log, node *Node) error {
 	epoch := l.EndEpoch - l.EndEpoch%timeline.RecoveryEpochStep
 	i := slices.IndexFunc(log.Snapshots, func(snapshot metalog.Name) bool { return snapshot.Epoch == epoch })
-	if epoch == 0 || i < 0 || !node.LacksRegisteredDirectories(l.State.Image) {
+	if epoch == 0 || i < 0 || !node.LacksRegisteredDirectories(l.State.Image) && !node.LacksVoterDisk(l.State.Image) {
 		return nil
 	}
 

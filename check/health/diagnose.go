@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
 // areas is the order in which areas are listed.
@@ -70,6 +71,7 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 		diagnosed.Premises.OtherClusters = sliceutil.Reject(clusters, isDiagnosed)
 		report := check.Run(&diagnosed, Checks())
 		start.CompareLockedReplicas(&diagnosed, Checks(), report)
+		start.OmitAdviceForReplaced(report, NodeRunsTwice, quorum.TwoLeaders)
 		toStop = append(toStop, start.NodesToStop(cluster, report.Findings)...)
 
 		// The metadata on a pod's volume may be outdated.

@@ -201,16 +201,6 @@ func checkSharedHistory(p *check.Pass) {
 		return
 	}
 
-	// The log of a retired disk is expected to differ, and must not keep the other nodes from starting.
-	isRetired := func(f finding.Finding) bool {
-		return f.Severity == finding.Error && check.HasRule(f, start.NodeReplaced)
-	}
-	if slices.ContainsFunc(p.Findings, isRetired) {
-		p.Skip("whether the metadata logs of the other nodes agree",
-			"the comparison includes the disks of a replaced node; run this command again without them")
-		return
-	}
-
 	f := start.StaleLeader.At(finding.Place{File: comparison.Paths[0]},
 		"the metadata logs of the nodes have diverged, although the cluster is running")
 	f.Why = "The nodes disagree about the cluster's topics. After a restart or an election, brokers can mark " +

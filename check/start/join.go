@@ -34,7 +34,7 @@ func init() {
 // broker, to the voters that may become leader later.
 func checkJoin(p *check.Pass, n *check.Node) {
 	// The fixes would connect the cluster to a machine that must stay stopped.
-	if findReplacement(p, n) != "" {
+	if isReplaced(p, n) {
 		return
 	}
 	leader := p.Election.Leader
@@ -65,7 +65,7 @@ func checkJoin(p *check.Pass, n *check.Node) {
 		return
 	}
 
-	if leader != nil && findReplacement(p, leader) == "" {
+	if leader != nil && !isReplaced(p, leader) {
 		if failure := controllerFailure(p, n, leader, p.Metadata); failure != nil {
 			reportJoinFailure(p, n, leader, failure)
 			return
@@ -77,7 +77,7 @@ func checkJoin(p *check.Pass, n *check.Node) {
 
 	// Every voter can become leader later, even one whose log is behind now.
 	for _, voter := range p.Nodes {
-		if voter == leader || !voter.IsVoter() || findReplacement(p, voter) != "" {
+		if voter == leader || !voter.IsVoter() || isReplaced(p, voter) {
 			continue
 		}
 		if failure := controllerFailure(p, n, voter, voter.Log.State.Image); failure != nil {

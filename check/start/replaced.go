@@ -3,6 +3,7 @@
 package start
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -24,7 +25,7 @@ var NodeReplaced = finding.Register(finding.Rule{
 	Severity: finding.Error,
 	What: "Another process uses the node's ID, or has taken it over with other disks or another address after a " +
 		"recovery that this node has missed. The finding is a warning if a broker of a recovered cluster has " +
-		"none of its registered directories, and nothing else shows a replacement.",
+		"other directories than the metadata lists, and nothing else shows a replacement.",
 	Why: "Two controllers with one ID can each vote, so a network partition can produce two leaders. The old disks " +
 		"also lack everything that the replacement has acknowledged.",
 	Fix:       "Keep Kafka stopped on the old machine, and disable its service.",
@@ -37,12 +38,15 @@ const returnFacts = collect.KindConfig | collect.KindDirectories | collect.KindL
 
 // reportIfReplaced reports a node that must not be repaired or started, and returns whether it did.
 func reportIfReplaced(p *check.Pass, n *check.Node) bool {
-	evidence := findReplacement(p, n)
-	if evidence == "" {
-		if !n.Facts.Config.Known() && (hasReturned(p, n) || hasNewerAddress(p, n)) {
+	signs := gatherReplacementSigns(p, n)
+	verdict, evidence := signs.decide()
+	if verdict != diskReplaced {
+		if !n.Facts.Config.Known() && leaderStatus(p, n) != nil && (signs.missedRecovery || signs.hasNewerAddress) {
 			p.Skip("whether another machine runs as "+n.Title(), "the node's configuration file is not on this machine")
 		}
-		warnOfUnregisteredDisks(p, n)
+		if verdict == diskSuspect && !n.Facts.MayHaveOtherDirectories {
+			warnOfReplacement(p, n, evidence)
+		}
 		return false
 	}
 
@@ -57,16 +61,10 @@ func reportIfReplaced(p *check.Pass, n *check.Node) bool {
 	return true
 }
 
-// warnOfUnregisteredDisks reports a stopped broker of a recovered cluster that has none of its registered
-// directories. That does not block the start, because a new meta.properties file has the same effect.
-func warnOfUnregisteredDisks(p *check.Pass, n *check.Node) {
-	isRecovered := timeline.IsRecoveryBetween(0, n.Log.EndEpoch)
-	if !isRecovered || isRunning(n) || n.Facts.MayHaveOtherDirectories || !hasUnregisteredDisks(p, n) {
-		return
-	}
-
+// warnOfReplacement reports a suspicion, which does not block the start.
+func warnOfReplacement(p *check.Pass, n *check.Node, evidence string) {
 	f := NodeReplaced.At(finding.Place{File: n.MetadataLogDir}, "another machine may have replaced %s", n.Title())
-	f = f.WithEvidence(otherDirectoriesEvidence(n))
+	f = f.WithEvidence(evidence)
 	f.Severity = finding.Warning
 	f.NodeID = new(n.NodeID)
 	f.Fix = finding.Forbidf(finding.Start(n.NodeID), "Do not start %s with these disks if it was replaced.", n.Title()).
@@ -75,12 +73,44 @@ func warnOfUnregisteredDisks(p *check.Pass, n *check.Node) {
 	p.Report(f)
 }
 
-// hasUnregisteredDisks reports whether the newest known registration of a broker has none of its disks.
-func hasUnregisteredDisks(p *check.Pass, n *check.Node) bool {
-	if live := p.Cluster.LiveMetadata; live.Known() {
-		return n.Facts.LacksRegisteredDirectories(live.Value.Image)
+// OmitAdviceForReplaced reduces a report that includes the disks of a replaced node to the findings about
+// that fault. The other checks have counted those disks as a member, so their fixes would bring them back.
+func OmitAdviceForReplaced(report *check.Report, keep ...*finding.Rule) {
+	isRetired := func(f finding.Finding) bool { return f.Severity == finding.Error && check.HasRule(f, NodeReplaced) }
+	if !slices.ContainsFunc(report.Findings, isRetired) {
+		return
 	}
-	return n.Facts.LacksRegisteredDirectories(n.Log.State.Image)
+	report.Findings = sliceutil.Filter(report.Findings, func(f finding.Finding) bool {
+		return isRetired(f) || check.HasRule(f, keep...)
+	})
+	report.NotChecked = []finding.Skipped{{
+		What:    "the rest of the cluster",
+		Because: "the arguments include the old disks of a replaced node",
+		Fix:     finding.Fixf("Run this command again with the replacement, and without the old disks."),
+	}}
+}
+
+// newestState returns the live metadata, or else that in the newest known log of the node's cluster. The
+// epoch is that of the leader, or else of that log.
+func newestState(p *check.Pass, n *check.Node) (state *image.Image, epoch int32) {
+	newest := cmp.Or(mostUpToDate(p.AllNodes, func(other *check.Node) bool {
+		return other.HasMetadataRecords() && other.Facts.ClusterID() == n.Facts.ClusterID()
+	}), n)
+	state, epoch = newest.Log.State.Image, newest.Log.EndEpoch
+	if live := p.Cluster.LiveMetadata; live.Known() {
+		state = live.Value.Image
+	}
+	if status := leaderStatus(p, n); status != nil {
+		epoch = status.LeaderEpoch
+	}
+	return state, epoch
+}
+
+// wasVoter reports whether the node's own log has ever listed its metadata log directory as a voter.
+func wasVoter(n *check.Node) bool {
+	id := n.MetadataDirectory().Meta.Value.DirectoryID
+	voter := n.Log.State.Voters[n.NodeID]
+	return id != nil && (voter != nil && voter.Directory == *id || slices.Contains(n.Log.VoterDirectories, *id))
 }
 
 // predatesRecovery reports whether the directory with the node's metadata log was a data directory before the
@@ -91,66 +121,120 @@ func predatesRecovery(n *check.Node) bool {
 	return holdsData && id != nil && slices.Contains(n.Log.DirectoriesAtRecovery, *id)
 }
 
-func otherDirectoriesEvidence(n *check.Node) string {
-	return "the cluster metadata has other directory IDs for " + n.Title()
-}
-
 // mayBeReplaced reports whether the live metadata is needed to rule out a replacement.
 func mayBeReplaced(p *check.Pass, n *check.Node) bool {
 	return hasReturned(p, n) || n.Facts.IsBehindFollower(leaderStatus(p, n))
 }
 
-// findReplacement returns the evidence that another machine has the node's ID, or "".
-func findReplacement(p *check.Pass, n *check.Node) string {
-	status := leaderStatus(p, n)
-	if !n.HasMetadataRecords() {
-		return ""
-	}
-	if id := n.Facts.ClusterID(); status != nil && status.ClusterID != "" && id != "" && id != status.ClusterID {
-		return ""
-	}
-
-	// An old disk that has run again has the current log, including the registration of its replacement.
-	// Without the configuration, the directories may be an older copy of only some of the node's disks.
-	runsElsewhere := n.Facts.HasConfigFile() && n.Facts.IsBehindFollower(status)
-	if hasUnregisteredDisks(p, n) && (predatesRecovery(n) || runsElsewhere) {
-		return otherDirectoriesEvidence(n)
-	}
-	if status == nil {
-		return ""
-	}
-
-	// The leader also counts a node as caught up for some seconds after it has stopped, so that alone
-	// proves nothing.
-	isStopped := n.Facts.HasConfigFile() && !isRunning(n) && !n.Facts.Readiness.Value.Listening
-	isActive := isStopped && status.Follower(n.NodeID) != nil
-
-	if live := p.Cluster.LiveMetadata; live.Known() {
-		if hasReturned(p, n) && hasOtherDirectories(n, live.Value.Image) {
-			return otherDirectoriesEvidence(n)
-		}
-
-		// If the node's own log has the address, the operator may only have edited the configuration.
-		registered := registeredEndpoints(n, live.Value.Image)
-		isTakenOver := hasNewerAddress(p, n) && (isActive || hasReturned(p, n)) || isActive && hasReturned(p, n)
-		if len(registered) > 0 && isTakenOver && !mayAdvertise(n, registered) {
-			return fmt.Sprintf("%s is registered at %s, which is not this node's address",
-				n.Title(), registered[0].Address())
-		}
-	}
-
-	if isActive && timeline.IsRecoveryBetween(n.Log.EndEpoch, status.LeaderEpoch) {
-		return fmt.Sprintf("a process with node ID %d has caught up with the quorum leader, but this metadata log "+
-			"ends before the recovery", n.NodeID)
-	}
-	return ""
+// isReplaced reports whether another machine is known to have the node's ID.
+func isReplaced(p *check.Pass, n *check.Node) bool {
+	verdict, _ := gatherReplacementSigns(p, n).decide()
+	return verdict == diskReplaced
 }
 
-// hasNewerAddress reports whether the node's live registration has other endpoints than that in its own log.
-func hasNewerAddress(p *check.Pass, n *check.Node) bool {
-	live := p.Cluster.LiveMetadata
+// diskVerdict is whether a node's disks still stand for its ID.
+type diskVerdict int
+
+const (
+	diskAccepted diskVerdict = iota
+	diskSuspect
+	diskReplaced
+)
+
+// replacementSigns compare a node's disks with the newest known state of its cluster.
+type replacementSigns struct {
+	nodeID int32
+
+	isRecovered        bool // the cluster has been recovered at some time
+	missedRecovery     bool // the node's log or snapshot is from the old quorum
+	endsBeforeRecovery bool // the node has not fetched from the recovered quorum
+	predatesRecovery   bool // see [predatesRecovery]
+
+	isVoter       bool // the voter set has one of the disks
+	hasOtherVoter bool // the voter set has another disk for the node's ID
+	wasVoter      bool // see [wasVoter]
+
+	isUnregistered      bool   // a broker has used the disks, but its registration has none of them
+	hasOtherDirectories bool   // see [hasOtherDirectories]
+	hasNewerAddress     bool   // see [hasNewerAddress]
+	foreignAddress      string // the registered address, if it cannot be the node's own
+
+	isRunning     bool
+	isActive      bool // the node is stopped, but the leader counts its ID as caught up
+	runsElsewhere bool // a process with the node's ID has more records than the node
+}
+
+// decide returns the verdict of the strongest sign, and its evidence. The voter set comes first, because
+// only an operator changes it, whereas a registration belongs to the machine that has started last.
+func (s replacementSigns) decide() (verdict diskVerdict, evidence string) {
+	otherVoter := fmt.Sprintf("the voter set now has another directory ID for node %d", s.nodeID)
+	otherDirectories := fmt.Sprintf("the cluster metadata has other directory IDs for node %d", s.nodeID)
+
+	// No single sign suffices: the operator may have edited the address, and the leader counts a node as
+	// caught up for some seconds after it has stopped.
+	isTakenOver := s.hasNewerAddress && (s.isActive || s.missedRecovery) || s.isActive && s.missedRecovery
+
+	switch {
+	case s.isVoter && !s.missedRecovery:
+		return diskAccepted, ""
+	case s.isRecovered && s.hasOtherVoter && s.wasVoter: // a new disk has never been a voter
+		return diskReplaced, otherVoter
+	case s.isUnregistered && (s.predatesRecovery || s.runsElsewhere), s.missedRecovery && s.hasOtherDirectories:
+		return diskReplaced, otherDirectories
+	case isTakenOver && s.foreignAddress != "":
+		return diskReplaced, fmt.Sprintf("node %d is registered at %s, which is not this node's address",
+			s.nodeID, s.foreignAddress)
+	case s.isActive && s.endsBeforeRecovery:
+		return diskReplaced, fmt.Sprintf("a process with node ID %d has caught up with the quorum leader, but this "+
+			"metadata log ends before the recovery", s.nodeID)
+	case s.hasOtherVoter && s.predatesRecovery: // or a data directory has taken over from a failed metadata disk
+		return diskSuspect, otherVoter
+	case s.isRecovered && s.isUnregistered && !s.endsBeforeRecovery && !s.isRunning: // or meta.properties is new
+		return diskSuspect, otherDirectories
+	default:
+		return diskAccepted, ""
+	}
+}
+
+// gatherReplacementSigns returns no signs for an empty log, or for a node of another cluster.
+func gatherReplacementSigns(p *check.Pass, n *check.Node) replacementSigns {
+	status := leaderStatus(p, n)
+	id := n.Facts.ClusterID()
+	if !n.HasMetadataRecords() || status != nil && status.ClusterID != "" && id != "" && id != status.ClusterID {
+		return replacementSigns{}
+	}
+
+	state, epoch := newestState(p, n)
+	voter := state.Voters[n.NodeID]
+	isStopped := n.Facts.HasConfigFile() && !isRunning(n) && !n.Facts.Readiness.Value.Listening
+	signs := replacementSigns{
+		nodeID:              n.NodeID,
+		isRecovered:         timeline.IsRecoveryBetween(0, epoch),
+		missedRecovery:      hasMissedRecovery(n, epoch),
+		endsBeforeRecovery:  timeline.IsRecoveryBetween(n.Log.EndEpoch, epoch),
+		predatesRecovery:    predatesRecovery(n),
+		isVoter:             voter != nil && n.DirectoryWithID(voter.Directory) != nil,
+		hasOtherVoter:       n.IsController() && n.Facts.LacksVoterDisk(state),
+		wasVoter:            wasVoter(n),
+		isUnregistered:      n.Facts.LacksRegisteredDirectories(state),
+		hasOtherDirectories: hasOtherDirectories(n, state),
+		hasNewerAddress:     hasNewerAddress(n, state),
+		isRunning:           isRunning(n),
+		isActive:            isStopped && status != nil && status.Follower(n.NodeID) != nil,
+
+		// Without the configuration, the directories may be an older copy of only some of the node's disks.
+		runsElsewhere: n.Facts.HasConfigFile() && n.Facts.IsBehindFollower(status),
+	}
+	if registered := registeredEndpoints(n, state); len(registered) > 0 && !mayAdvertise(n, registered) {
+		signs.foreignAddress = registered[0].Address()
+	}
+	return signs
+}
+
+// hasNewerAddress reports whether the node's registration in state has other endpoints than that in its own log.
+func hasNewerAddress(n *check.Node, state *image.Image) bool {
 	earlier := registeredEndpoints(n, n.Log.State.Image)
-	return live.Known() && len(earlier) > 0 && !slices.Equal(registeredEndpoints(n, live.Value.Image), earlier)
+	return len(earlier) > 0 && !slices.Equal(registeredEndpoints(n, state), earlier)
 }
 
 // leaderStatus returns the leader's view of the quorum, or nil. It prefers the one from before the

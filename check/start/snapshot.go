@@ -63,7 +63,7 @@ func init() { register(snapshotCheck) }
 // that only the leader contradicts.
 func checkSnapshot(p *check.Pass, n *check.Node) {
 	switch fault := n.Log.SnapshotFault; {
-	case fault != nil && findReplacement(p, n) != "":
+	case fault != nil && isReplaced(p, n):
 		// checkLostHistory reports the node, which must not be repaired.
 	case fault.Is(metalog.OtherHistory):
 		reportOtherHistory(p, n, contradictsOwnLogFinding(p, n, fault))
@@ -197,14 +197,16 @@ func leaderPredatesRecovery(n *check.Node) bool {
 // the recovery, or the node has kept a snapshot of the old quorum.
 func hasReturned(p *check.Pass, n *check.Node) bool {
 	status := leaderStatus(p, n)
-	if status == nil || !n.HasMetadataRecords() {
-		return false
-	}
+	return status != nil && n.HasMetadataRecords() && hasMissedRecovery(n, status.LeaderEpoch)
+}
+
+// hasMissedRecovery is like [hasReturned], for a quorum that has reached currentEpoch.
+func hasMissedRecovery(n *check.Node, currentEpoch int32) bool {
 	epoch := n.Log.EndEpoch
 	if fault := n.Log.SnapshotFault; fault.Is(metalog.OtherHistory) {
 		epoch = min(epoch, metalog.ParseName(fault.Snapshots[0]).Epoch)
 	}
-	return timeline.IsRecoveryBetween(epoch, status.LeaderEpoch)
+	return timeline.IsRecoveryBetween(epoch, currentEpoch)
 }
 
 // oldQuorumFinding describes a recovered node that meets the quorum which was declared dead. Adopting

@@ -31,7 +31,7 @@ func init() {
 		Stage:    check.StageAuthorization,
 		Needs:    collect.KindDirectories | collect.KindMetadataLog,
 		Wants:    collect.KindVoters,
-		Optional: collect.KindLiveMetadata | collect.KindQuorum | collect.KindReplicas | collect.KindVersion,
+		Optional: returnFacts&^collect.KindDirectories | collect.KindReplicas | collect.KindVersion,
 		Rules:    []*finding.Rule{VoterDirectoryIDDiffers},
 		// The log may have been moved to a directory that is not formatted.
 		IncludeFailed: true,
@@ -45,7 +45,7 @@ func init() {
 func checkVoterDirectoryID(p *check.Pass, n *check.Node) {
 	// The leader's view of the quorum already has a finding about an observer.
 	voter := recordedVoter(p, n)
-	if !n.IsController() || n.Version < release.V3_9 || voter == nil || n.Facts.IsObserver {
+	if !n.IsController() || n.Version < release.V3_9 || voter == nil || n.Facts.IsObserver || isReplaced(p, n) {
 		return
 	}
 

@@ -267,6 +267,7 @@ func checkStarts(clusters []*collect.Cluster, checks check.List, logs []*passedL
 		cluster.Premises.VersionMayChange = true
 		report := check.Run(cluster, checks)
 		start.CompareLockedReplicas(cluster, checks, report)
+		start.OmitAdviceForReplaced(report)
 		toStop = append(toStop, start.NodesToStop(cluster, report.Findings)...)
 		reports = append(reports, report)
 
