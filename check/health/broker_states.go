@@ -183,7 +183,7 @@ func warnOfUnseenDisk(p *check.Pass, f finding.Finding, health *brokerHealth) fi
 	isAwaited := slices.ContainsFunc(health.affectedBy(id), func(affected impact.Partition) bool {
 		partition, _ := health.metadata.Topics.ByName(affected.Topic).Partition(affected.Partition)
 		return affected.Effect == impact.Offline && len(partition.Replicas) > 1 &&
-			slices.Contains(partition.Candidates(), id)
+			partition.IsCandidate(id)
 	})
 	isStart := func(step finding.Step) bool { return step.Action.Verb == finding.VerbStart }
 	if isAwaited && !isGiven && slices.ContainsFunc(f.Steps(), isStart) {

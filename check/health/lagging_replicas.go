@@ -100,7 +100,7 @@ func findLaggingReplicas(metadata *image.Image, isDown func(broker int32) bool) 
 				continue
 			}
 			// Without a leader, a replica has nothing to catch up with.
-			if partition.Offline() && !slices.Contains(partition.Candidates(), id) {
+			if partition.Offline() && !partition.IsCandidate(id) {
 				continue
 			}
 

@@ -103,7 +103,7 @@ func needsComparison(p *check.Pass, n *check.Node) bool {
 		return !slices.ContainsFunc(p.AllNodes, func(other *check.Node) bool { return other.NodeID == id })
 	}
 	for _, partition := range n.LocalPartitions(p.Metadata) {
-		if slices.Contains(partition.Candidates(), n.NodeID) && slices.ContainsFunc(partition.Replicas, isUnseen) {
+		if partition.IsCandidate(n.NodeID) && slices.ContainsFunc(partition.Replicas, isUnseen) {
 			return true
 		}
 	}

@@ -125,7 +125,7 @@ func partitionsByRisk(p *check.Pass, n *check.Node) map[leadershipRisk][]string 
 
 	partitions := map[leadershipRisk][]string{}
 	for topic, partition := range n.LocalPartitions(p.Metadata) {
-		if !slices.Contains(partition.Candidates(), n.NodeID) {
+		if !partition.IsCandidate(n.NodeID) {
 			continue
 		}
 		if lacksTopicData {

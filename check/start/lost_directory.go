@@ -174,7 +174,7 @@ func hasEveryEligibleReplica(n *check.Node) bool {
 		return false // the log may lack its latest records
 	}
 	for topic, partition := range n.LocalPartitions(n.Log.State.Image) {
-		isEligible := slices.Contains(partition.Candidates(), n.NodeID)
+		isEligible := partition.IsCandidate(n.NodeID)
 		if _, isPresent := n.FindReplica(check.PartitionName(topic, &partition)); isEligible && !isPresent {
 			return false
 		}

@@ -51,7 +51,7 @@ func checkBrokerEpoch(p *check.Pass, n *check.Node) {
 
 	var partitions []string
 	for topic, partition := range n.LocalPartitions(p.Metadata) {
-		if !slices.Contains(partition.Candidates(), n.NodeID) || hasRunningCandidate(p, n, &partition) {
+		if !partition.IsCandidate(n.NodeID) || hasRunningCandidate(p, n, &partition) {
 			continue
 		}
 		name := check.PartitionName(topic, &partition)

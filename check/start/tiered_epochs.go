@@ -186,7 +186,7 @@ func restoreEpochsFix(p *check.Pass, n *check.Node, r check.StoredReplica, isCor
 	// A follower that starts empty rebuilds its epochs from remote storage (seen on 4.3.1). The
 	// leader's file is no substitute, because it would hide a divergence of the two logs.
 	partition, isPlaced := placementOf(p, r)
-	if isPlaced && hasRunningCandidate(p, n, &partition) && !slices.Contains(partition.Candidates(), n.NodeID) {
+	if isPlaced && hasRunningCandidate(p, n, &partition) && !partition.IsCandidate(n.NodeID) {
 		return finding.Fixf("Set the replica of %s aside, so that %s copies it from the partition's leader.",
 			r.Name, n.Title()).
 			Run(finding.Sequence(moveAside, setReplicaAside(p, r, "epochs"))).

@@ -92,6 +92,11 @@ func (p *Partition) Candidates() []int32 {
 	return candidates
 }
 
+// IsCandidate reports whether broker is among [Partition.Candidates]. It does not allocate.
+func (p *Partition) IsCandidate(broker int32) bool {
+	return slices.Contains(p.ISR, broker) || slices.Contains(p.ELR, broker) || slices.Contains(p.LastKnownELR, broker)
+}
+
 // Elect returns the leader after a clean election among the running brokers, or
 // [NoLeader]. As in org.apache.kafka.controller.PartitionChangeBuilder, the current
 // leader stays while it is in the ISR. Otherwise the first running replica in the ISR
