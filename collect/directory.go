@@ -313,3 +313,6 @@ func (d *Directory) HasSameID(other *Directory) bool {
 	otherID := other.Meta.Value.DirectoryID
 	return id != nil && otherID != nil && *id == *otherID
 }
+
+// LockName is the file in a log directory that a running node keeps locked.
+const LockName = fsx.NodeLockName

@@ -65,13 +65,7 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	var uncompared []int32
 	var toStop []*check.Node
 	for _, cluster := range clusters {
-		diagnosed := *cluster
-		diagnosed.Premises.MayBeCopies = true
-		isDiagnosed := func(c *collect.Cluster) bool { return c == cluster }
-		diagnosed.Premises.OtherClusters = sliceutil.Reject(clusters, isDiagnosed)
-		report := check.Run(&diagnosed, Checks())
-		start.CompareLockedReplicas(&diagnosed, Checks(), report)
-		start.OmitAdviceForReplaced(report, NodeRunsTwice, quorum.TwoLeaders)
+		report := runChecks(cluster, clusters)
 		toStop = append(toStop, start.NodesToStop(cluster, report.Findings)...)
 
 		// The metadata on a pod's volume may be outdated.
@@ -129,6 +123,19 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 		diagnosis.Verdict = status.Healthy
 	}
 	return diagnosis
+}
+
+// runChecks returns the report for cluster, which is one of clusters.
+func runChecks(cluster *collect.Cluster, clusters []*collect.Cluster) *check.Report {
+	diagnosed := *cluster
+	diagnosed.Premises.MayBeCopies = true
+	isDiagnosed := func(c *collect.Cluster) bool { return c == cluster }
+	diagnosed.Premises.OtherClusters = sliceutil.Reject(clusters, isDiagnosed)
+
+	report := check.Run(&diagnosed, Checks())
+	start.CompareLockedReplicas(&diagnosed, Checks(), report)
+	start.OmitAdviceForReplaced(report, NodeRunsTwice, quorum.TwoLeaders)
+	return report
 }
 
 // provesUnhealthy reports whether f is a problem of the cluster. An address that fails from here may

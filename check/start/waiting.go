@@ -11,7 +11,6 @@ import (
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
@@ -67,7 +66,7 @@ func CompareLockedReplicas(cluster *collect.Cluster, checks check.List, report *
 	simulated := check.Run(&stopped, checks.Filter(func(c *check.Check) bool { return c.Stage < check.StageDiagnosis }))
 	losses := sliceutil.Filter(simulated.Findings, isAboutLostRecords)
 	if slices.ContainsFunc(losses, func(f finding.Finding) bool { return f.Prohibits(finding.Start()) }) {
-		report.Findings = append(losses, sliceutil.Reject(report.Findings, isAboutLostRecords)...)
+		report.Findings = slices.Concat(losses, sliceutil.Reject(report.Findings, isAboutLostRecords))
 	}
 }
 
@@ -138,7 +137,7 @@ func killFix(nodes []*check.Node, pods []*collect.Pod) finding.Fix {
 				"running in that pod.", n.Title()).Does(finding.Stop(n.NodeID))
 			continue
 		}
-		kill := finding.NewCommand("fuser", "-k", "-KILL", path.Join(n.MetadataLogDir, fsx.NodeLockName))
+		kill := finding.NewCommand("fuser", "-k", "-KILL", path.Join(n.MetadataLogDir, collect.LockName))
 		fix = fix.Thenf("Kill %s on its host, because it is already running and will rejoin as soon as it can.",
 			n.Title()).Run(kill).Does(finding.Stop(n.NodeID)).
 			Thenf("Stop any service that would restart %s, as with 'systemctl stop --no-block SERVICE'. "+

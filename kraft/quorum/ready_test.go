@@ -76,8 +76,10 @@ func TestCheckListener(t *testing.T) {
 			wantReason: "is still loading metadata",
 		},
 		{
-			name:       "leader that resigns during the check",
-			server:     &simulate.Controllers{Leader: 1, HighWatermark: highWatermark, Voters: threeVoters, Resigns: true},
+			name: "leader that resigns during the check",
+			server: &simulate.Controllers{
+				Leader: 1, HighWatermark: highWatermark, Voters: threeVoters, Resigns: true,
+			},
 			self:       member(1, 'a'),
 			want:       quorum.NotReady,
 			wantReason: "has just resigned",
