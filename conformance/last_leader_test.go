@@ -41,6 +41,7 @@ func newCrashedCluster(t *testing.T, version string) *crashedCluster {
 	spare := newNode(t, k, 14, "broker")
 	nodes := append([]*node{controller, spare}, brokers...)
 	staticQuorum(t, nodes...)
+	allowAging(nodes...)
 	for _, n := range nodes {
 		n.set("replica.high.watermark.checkpoint.interval.ms", "200")
 		n.writeConf(t)
@@ -51,7 +52,7 @@ func newCrashedCluster(t *testing.T, version string) *crashedCluster {
 	c.host.start(t, controller)
 	waitForLeader(t, c.host)
 	c.start(t, brokers...)
-	c.fillOrders(t, brokers)
+	c.fillOrders(t, append([]*node{controller}, brokers...))
 
 	c.host.proc.kill()
 	c.host = newHost(t, k)
@@ -77,10 +78,14 @@ func newCrashedCluster(t *testing.T, version string) *crashedCluster {
 }
 
 // fillOrders writes one batch for each record, and waits until all brokers have saved the high watermarks.
-func (c *crashedCluster) fillOrders(t *testing.T, brokers []*node) {
+// Each of the running nodes gets a snapshot that is older than the topic.
+func (c *crashedCluster) fillOrders(t *testing.T, nodes []*node) {
 	t.Helper()
+	brokers := sliceutil.Filter(nodes, (*node).isBroker)
 	client := connect(t, brokers[0].address(), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	forceSnapshot(t, client, nodes...)
 	createAssignedTopic(t, client, "orders", map[string]string{"min.insync.replicas": "2"}, crashAssignments...)
+	mustBeNewerThanSnapshots(t, client, "orders", nodes...)
 	waitForReplicas(t, client)
 	for i := range recordCount {
 		// The restart of its leader gives orders-1 a second leader epoch.
@@ -298,6 +303,7 @@ func TestMajorityLostItsTail(t *testing.T) {
 	k := fetchKafka(t, "4.3.1")
 	nodes := newNodes(t, k, "broker,controller", 11, 12, 13)
 	staticQuorum(t, nodes...)
+	allowAging(nodes...)
 	doctor := []string{"doctor"}
 	for _, n := range nodes {
 		n.set("replica.high.watermark.checkpoint.interval.ms", "200")
