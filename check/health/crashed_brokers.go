@@ -28,12 +28,13 @@ func compareBeforeStart(findings []finding.Finding, brokers []int32, nodes []*co
 		"shutdown. Pass all nodes to 'kraftctl doctor' (as ssh://HOST/PATH/server.properties), and follow that "+
 		"advice instead.", names)
 	if len(waiting) > 0 {
-		comparison = comparison.Thenf("Unless you have compared them, kill the waiting process of %s with SIGKILL, "+
-			"and keep its service from restarting it.", nameNodes("node", waiting)).Does(finding.Stop(waiting...))
+		comparison = comparison.Thenf("Unless you have compared the replicas, kill the waiting process of %s "+
+			"with SIGKILL, and keep its service from restarting it.", nameNodes("node", waiting)).
+			Does(finding.Stop(waiting...))
 	}
 	comparison = comparison.
-		Thenf("If you cannot compare them, start the other nodes before %s, and run this check again. "+
-			"If this advice remains, back up their log directories before you continue.", names)
+		Thenf("If you cannot compare the replicas, start the other nodes before %s, and run this check again. "+
+			"If this advice remains, back up the log directories of those nodes before you continue.", names)
 
 	for i, f := range findings {
 		// A fix that prohibits a start has its own order of starts.

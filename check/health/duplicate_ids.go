@@ -45,7 +45,7 @@ func checkDuplicateProcesses(p *check.Pass) {
 		id := duplicate.Node
 		f := NodeRunsTwice.At(place, "two processes have been running with node ID %d at the same time", id)
 		f.NodeID = &id
-		f = f.WithEvidence(fmt.Sprintf("an earlier process took the registration back %s, most recently at %s",
+		f = f.WithEvidence(fmt.Sprintf("an earlier process registered again %s, most recently at %s",
 			text.Count(duplicate.Count, "time"), duplicate.Time))
 		if len(duplicate.Addresses) > 0 {
 			f = f.WithEvidence("the processes advertise " + text.And(duplicate.Addresses))

@@ -46,7 +46,12 @@ func TestReplacementVerdict(t *testing.T) {
 		{"new disk has registered", fresh, fresh, true, diskAccepted, diskAccepted},
 	}
 	for _, test := range tests {
-		for isDynamic, want := range map[bool]diskVerdict{true: test.dynamic, false: test.static} {
+		for _, isDynamic := range []bool{true, false} {
+			want := test.static
+			if isDynamic {
+				want = test.dynamic
+			}
+
 			stateWith := func(voter, broker clusterid.ID) *collect.Metadata {
 				state := image.New()
 				state.Brokers[2] = &image.Broker{ID: 2, Directories: []clusterid.ID{broker}}

@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -61,7 +62,7 @@ func isNeededForQuorum(p *check.Pass, n *check.Node) bool {
 		risks := partitionsByRisk(p, other)
 		return len(risks[erasesOthers])+len(risks[behindStoppedPeer]) > 0
 	})
-	return len(voters)-len(held) <= len(voters)/2
+	return !majority.Reached(len(voters)-len(held), len(voters))
 }
 
 // stoppedClusterFix returns the steps that keep the records of partitions while no quorum is running.

@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/check/disks"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
@@ -37,7 +38,7 @@ func isQuorumStopped(p *check.Pass) bool {
 		n, isPassed := sliceutil.Find(p.AllNodes, func(n *check.Node) bool { return n.NodeID == id })
 		return !isPassed || hasProcess(n.Facts)
 	})
-	return len(voters) > 0 && len(mayRun) <= len(voters)/2
+	return len(voters) > 0 && !majority.Reached(len(mayRun), len(voters))
 }
 
 func isAboutLostRecords(f finding.Finding) bool {

@@ -12,7 +12,7 @@ import (
 type DuplicateID struct {
 	Node int32 `json:"nodeId"`
 
-	// Time is when a process last took the registration back, and Count is how often that has happened.
+	// Time is when an earlier process last registered again, and Count is how often that has happened.
 	Time  image.Timestamp `json:"time"`
 	Count int             `json:"count"`
 	// Addresses has the first endpoint of the last two processes, sorted and without repetition.

@@ -124,7 +124,7 @@ func directoryIDOf(dir *collect.Directory) string {
 	return ""
 }
 
-// describeReturnedNodes says what was found on the nodes in v.returned.
+// describeReturnedNodes describes the faults of the nodes in v.returned.
 func (v *verifier) describeReturnedNodes() string {
 	findings := v.findingsOfReturnedNodes()
 	isReplaced := func(id int32) bool {
