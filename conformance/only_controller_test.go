@@ -51,7 +51,9 @@ func TestOnlyControllerLosesItsLog(t *testing.T) {
 			}
 			broker := nodes[len(nodes)-1]
 			test.quorum(t, nodes...)
+			allowAging(nodes...)
 			for _, n := range nodes {
+				n.writeConf(t)
 				formatAsPrinted(t, n, "cluster is new")
 			}
 
@@ -59,6 +61,7 @@ func TestOnlyControllerLosesItsLog(t *testing.T) {
 			h.start(t, nodes...)
 			waitForBroker(t, broker)
 			writeOrders(t, broker, int32(broker.id))
+			ageCluster(t, nodes...)
 			for _, n := range slices.Backward(nodes) {
 				h.send(t, fmt.Sprintf("stop %d", n.id))
 			}
@@ -97,6 +100,7 @@ func TestOnlyControllerLosesItsLog(t *testing.T) {
 			h.start(t, nodes...)
 			waitForBroker(t, broker)
 			checkOrders(t, broker)
+			mustHaveRecentRecords(t, broker)
 		})
 	}
 }
