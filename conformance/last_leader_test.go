@@ -4,6 +4,7 @@ package conformance
 
 import (
 	"encoding/binary"
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -15,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
@@ -296,20 +298,17 @@ func TestLastLeaderIsLongest(t *testing.T) {
 	waitForFirstFinding(t, []*node{c.lastLeader}, "out-of-sync-replica-elected: the last known leader of topic orders")
 }
 
-// TestMajorityLostItsTail follows doctor when the only intact node cannot form a quorum.
-func TestMajorityLostItsTail(t *testing.T) {
-	requireFullSuite(t)
-	beginParallel(t)
+// crashMajority crashes three combined nodes, of which only the last keeps all records.
+func crashMajority(t *testing.T) (*crashedCluster, []*node) {
+	t.Helper()
 	k := fetchKafka(t, "4.3.1")
 	nodes := newNodes(t, k, "broker,controller", 11, 12, 13)
 	staticQuorum(t, nodes...)
 	allowAging(nodes...)
-	doctor := []string{"doctor"}
 	for _, n := range nodes {
 		n.set("replica.high.watermark.checkpoint.interval.ms", "200")
 		n.writeConf(t)
 		n.format(t)
-		doctor = append(doctor, n.conf)
 	}
 	c := &crashedCluster{kafka: k, host: newHost(t, k), clusterID: nodes[0].metaProperty(t, "cluster.id")}
 	c.lastLeader = nodes[0]
@@ -318,19 +317,101 @@ func TestMajorityLostItsTail(t *testing.T) {
 	c.host.proc.kill()
 	loseTail(t, nodes[0], 5)
 	loseTail(t, nodes[1], 12)
+	return c, nodes
+}
 
-	// One report has the steps for both nodes.
-	follows(t, risky.CopyReplica)
-	waitForProcedure(t, k, risky.CopyReplica, doctor...)
-	for _, f := range runDoctor(t, nodes).Findings {
-		if f.Rule == "last-replica-lost" {
-			operator{kafka: k}.follow(t, f.FixOptions)
-		}
-	}
-
-	// Without the intact node, the quorum depends on the nodes that have the copies.
-	c.host = newHost(t, k)
+// restartMajority starts the nodes of crashMajority and counts the records. The intact node starts
+// last, so the quorum depends on the nodes that have the copies.
+func (c *crashedCluster) restartMajority(t *testing.T, nodes []*node) {
+	t.Helper()
+	c.host = newHost(t, c.kafka)
 	c.ensureAndStart(t, nodes[:2]...)
 	c.ensureAndStart(t, nodes[2])
 	c.mustHaveRecords(t, recordCount)
+}
+
+// TestMajorityLostItsTail follows doctor when the only intact node cannot form a quorum.
+func TestMajorityLostItsTail(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	c, nodes := crashMajority(t)
+	files := sliceutil.Map(nodes, func(n *node) string { return n.conf })
+
+	// One report has the steps for both nodes.
+	follows(t, risky.CopyReplica)
+	waitForProcedure(t, c.kafka, risky.CopyReplica, append([]string{"doctor"}, files...)...)
+	for _, f := range runDoctor(t, nodes).Findings {
+		if f.Rule == "last-replica-lost" {
+			operator{kafka: c.kafka}.follow(t, f.FixOptions)
+		}
+	}
+	c.restartMajority(t, nodes)
+}
+
+// TestMajorityLostItsTailOverSSH is like TestMajorityLostItsTail for nodes on separate hosts, where the
+// operator copies the replicas by hand.
+func TestMajorityLostItsTailOverSSH(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	c, nodes := crashMajority(t)
+
+	// The stand-in for ssh runs the remote command, which is its last argument, on this machine.
+	bin := t.TempDir()
+	mustWriteFile(t, filepath.Join(bin, "ssh"), "#!/bin/sh\nfor last; do :; done\nexec sh -c \"$last\"\n", 0o755)
+	path := fmt.Sprintf("PATH=%s:%s:%s", bin, filepath.Dir(kraftctl(t)), os.Getenv("PATH"))
+	doctor := []string{path, "kraftctl", "doctor", "--kafka-version", c.kafka.version}
+	logDirs := map[string]string{}
+	for _, n := range nodes {
+		doctor = append(doctor, fmt.Sprintf("ssh://kafka%d%s", n.id, n.conf))
+		logDirs[fmt.Sprint(n.id)] = n.logDir
+	}
+	fixes := func() (options []finding.Option) {
+		t.Log(runCommand(t, bin, "env", doctor...).stdout)
+		got := runCommand(t, bin, "env", append(doctor, "--output", "json")...)
+		var report doctorReport
+		if err := json.Unmarshal([]byte(got.stdout), &report); err != nil {
+			t.Fatalf("cannot parse the output of doctor: %v\n%v", err, got)
+		}
+		for _, f := range report.Findings {
+			if f.Rule == "last-replica-lost" {
+				options = append(options, f.FixOptions...)
+			}
+		}
+		return options
+	}
+	mustBeOnHost := func(id, path string) {
+		if filepath.Dir(path) != logDirs[id] {
+			t.Fatalf("the step names %s on node %q, whose log directory is %q", path, id, logDirs[id])
+		}
+	}
+
+	follows(t, risky.CopyReplica)
+	onHost := regexp.MustCompile(`^On the host of node (\d+)`)
+	copyStep := regexp.MustCompile(`^Copy the directory (\S+) of node (\d+) to (\S+) on node (\d+)`)
+	copies := 0
+	for _, step := range (finding.Fix{Options: fixes()}).Steps() {
+		if match := copyStep.FindStringSubmatch(step.Text); match != nil {
+			source, target := match[1], match[3]
+			mustBeOnHost(match[2], source)
+			mustBeOnHost(match[4], target)
+			runCommand(t, "", "cp", "-a", source, target).mustSucceed(t, step.Text)
+			copies++
+		} else if !step.Command.IsZero() {
+			host := onHost.FindStringSubmatch(step.Text)
+			if host == nil {
+				t.Fatalf("the step %q does not name the host for %s", step.Text, step.Command)
+			}
+			for _, path := range sliceutil.Filter(strings.Fields(step.Command.String()), filepath.IsAbs) {
+				mustBeOnHost(host[1], path)
+			}
+			operator{kafka: c.kafka}.run(t, step.Command)
+		}
+	}
+	if want := 2 * len(crashAssignments); copies != want {
+		t.Fatalf("the fixes copy %d replicas, want %d", copies, want)
+	}
+	if left := fixes(); len(left) > 0 {
+		t.Fatalf("after the copies, doctor still advises %+v", left)
+	}
+	c.restartMajority(t, nodes)
 }
