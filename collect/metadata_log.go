@@ -76,9 +76,8 @@ type MetadataLog struct {
 	// lacks, as far as this log reaches back. It is part of [KindLogComparison].
 	EarlierTopics map[int64][]clusterid.ID `json:"earlierTopics,omitempty"`
 
-	// DirectoriesAtRecovery are the broker's directory IDs in the snapshot of the latest recovery, if the
-	// log still has it. They are read only if State has other disks for the broker or the voter.
-	DirectoriesAtRecovery []clusterid.ID `json:"directoriesAtRecovery,omitempty"`
+	// Succession is set if the log has been recovered, and still reaches back to that recovery.
+	Succession Succession `json:"succession,omitzero"`
 
 	// VoterDirectories are all directory IDs with which the log lists the node as a voter. They are read
 	// only after a recovery, and if [Node.LacksVoterDisk] is true for State.
@@ -175,7 +174,7 @@ func readMetadataLog(node *Node, log *metalog.Log, needs *Needs) (*MetadataLog, 
 
 // addHistoryOfDirectories sets the fields that depend on both the log and node.Directories.
 func (l *MetadataLog) addHistoryOfDirectories(log *metalog.Log, node *Node) error {
-	if err := l.addDirectoriesAtRecovery(log, node); err != nil {
+	if err := l.addSuccession(log, node); err != nil {
 		return err
 	}
 	if err := l.addVoterDirectories(log, node); err != nil {

@@ -82,24 +82,6 @@ func (l *MetadataLog) addVoterDirectories(log *metalog.Log, node *Node) error {
 	return nil
 }
 
-// addDirectoriesAtRecovery sets DirectoriesAtRecovery.
-func (l *MetadataLog) addDirectoriesAtRecovery(log *metalog.Log, node *Node) error {
-	epoch := l.EndEpoch - l.EndEpoch%timeline.RecoveryEpochStep
-	i := slices.IndexFunc(log.Snapshots, func(snapshot metalog.Name) bool { return snapshot.Epoch == epoch })
-	if epoch == 0 || i < 0 || !node.LacksRegisteredDirectories(l.State.Image) && !node.LacksVoterDisk(l.State.Image) {
-		return nil
-	}
-
-	state, err := image.Load(log, log.Snapshots[i].Offset, nil)
-	if err != nil {
-		return err
-	}
-	if broker := state.Brokers[node.Settings().NodeID]; broker != nil {
-		l.DirectoriesAtRecovery = broker.Directories
-	}
-	return nil
-}
-
 // IsBehindFollower reports whether a process with the node's ID follows the leader, and has records that
 // the node's metadata log lacks. Unlike being caught up, that is not true of a node that has just stopped.
 // status may be nil.

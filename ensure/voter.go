@@ -10,11 +10,11 @@ import (
 )
 
 // RefuseAsVoter returns the error that keeps a running controller from becoming a voter, if the state
-// that it has loaded does not belong to the cluster's history. It returns nil if the controller's
-// metadata log cannot be read.
+// that it has loaded does not belong to the cluster's history, or if another machine has replaced it.
+// It returns nil if the controller's metadata log cannot be read.
 func RefuseAsVoter(ctx context.Context, node *collect.Config, connector collect.Connector) error {
 	version := node.Node.Release
-	needs := collect.Needs{Kinds: collect.KindMetadataLog, Version: collect.Observe(version)}
+	needs := collect.Needs{Kinds: collect.KindDirectories | collect.KindMetadataLog, Version: collect.Observe(version)}
 	cluster := collect.Collect(ctx, node.AsSet(), needs).Clusters[0]
 	cluster.Nodes[0].Running = true
 	cluster.Nodes[0].CompareSnapshotWithLeader(connector)

@@ -99,15 +99,18 @@ func needsComparison(p *check.Pass, n *check.Node) bool {
 	if p.MetadataSource == check.FromLiveCluster || !n.WasShutDownUncleanly() || n.ReplicaCount() == 0 {
 		return false
 	}
-	isUnseen := func(id int32) bool {
-		return !slices.ContainsFunc(p.AllNodes, func(other *check.Node) bool { return other.NodeID == id })
-	}
+	isUnseen := func(id int32) bool { return !isPassed(p, id) }
 	for _, partition := range n.LocalPartitions(p.Metadata) {
 		if partition.IsCandidate(n.NodeID) && slices.ContainsFunc(partition.Replicas, isUnseen) {
 			return true
 		}
 	}
 	return false
+}
+
+// isPassed reports whether the node with the given ID is among those that are being checked.
+func isPassed(p *check.Pass, id int32) bool {
+	return slices.ContainsFunc(p.AllNodes, func(n *check.Node) bool { return n.NodeID == id })
 }
 
 // isBehindRunningPeer reports whether a running broker is known to have records that n lacks.

@@ -149,13 +149,13 @@ func lostHistoryFinding(p *check.Pass, holders []*check.Node) finding.Finding {
 	f.Fix = finding.Forbidf(finding.Start(ids...), "Do not start or restart %s.", nodes).
 		Thenf("Stop the controllers, so that you can recover the old metadata.").
 		Does(finding.Stop(comparison.Leader.VoterIDs()...)).
-		Then(recoveryOfHistory(p, holders).Advice())
+		Then(restoreHistoryFix(p, holders))
 	return f
 }
 
-// recoveryOfHistory returns the recovery that replaces the leader's history with that of holders,
+// restoreHistoryFix returns the steps that replace the leader's history with that of holders,
 // which must have been compared with the leader.
-func recoveryOfHistory(p *check.Pass, holders []*check.Node) QuorumRecovery {
+func restoreHistoryFix(p *check.Pass, holders []*check.Node) finding.Fix {
 	voters := holders[0].Facts.LeaderComparison.Value.Leader.VoterIDs()
 	lost := sliceutil.Reject(voters, func(id int32) bool {
 		return slices.ContainsFunc(holders, func(n *check.Node) bool { return n.NodeID == id })
@@ -163,13 +163,22 @@ func recoveryOfHistory(p *check.Pass, holders []*check.Node) QuorumRecovery {
 	recovery := NewQuorumRecovery(p.Cluster, voters, lost)
 	recovery.Nodes = sliceutil.Map(holders, func(n *check.Node) *collect.Node { return n.Facts })
 
+	// The voters are running, so they have disks. 'recover apply' refuses a disk that the plan has not
+	// seen if it has another directory ID or a later epoch.
+	var fix finding.Fix
+	unseen := sliceutil.Reject(lost, func(id int32) bool { return isPassed(p, id) })
+	isStrimzi := slices.ContainsFunc(p.Cluster.Pods, func(pod *collect.Pod) bool { return pod.Strimzi != nil })
+	if len(unseen) > 0 && len(p.Cluster.Pods) == 0 {
+		fix = finding.Fixf("Add %s to the next command. Pass each configuration file as ssh://HOST/PATH, or "+
+			"together with the node's metadata log directory.", text.Nodes("controller", unseen))
+	}
+
 	// The log of a node that has followed the leader can look more recent. On Strimzi, the plan
 	// recognizes such a log by itself.
 	hasOtherLog := func(n *check.Node) bool { return n.HasMetadataRecords() && !slices.Contains(holders, n) }
-	isStrimzi := slices.ContainsFunc(p.Cluster.Pods, func(pod *collect.Pod) bool { return pod.Strimzi != nil })
 	best := mostUpToDate(holders, (*check.Node).HasMetadataRecords)
-	if best != nil && !isStrimzi && slices.ContainsFunc(p.AllNodes, hasOtherLog) {
+	if best != nil && !isStrimzi && (!fix.IsEmpty() || slices.ContainsFunc(p.AllNodes, hasOtherLog)) {
 		recovery.Copy = &best.NodeID
 	}
-	return recovery
+	return fix.Then(recovery.Advice())
 }

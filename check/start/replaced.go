@@ -24,8 +24,8 @@ var NodeReplaced = finding.Register(finding.Rule{
 	Slug:     "node-replaced",
 	Severity: finding.Error,
 	What: "Another process uses the node's ID, or has taken it over with other disks or another address after a " +
-		"recovery that this node has missed. The finding is a warning if a broker of a recovered cluster has " +
-		"other directories than the metadata lists, and nothing else shows a replacement.",
+		"recovery. The finding is a warning if the metadata only suggests a replacement, or if the old machine " +
+		"has registered again and its replacement is not running.",
 	Why: "Two controllers with one ID can each vote, so a network partition can produce two leaders. The old disks " +
 		"also lack everything that the replacement has acknowledged.",
 	Fix:       "Keep Kafka stopped on the old machine, and disable its service.",
@@ -40,6 +40,10 @@ const returnFacts = collect.KindConfig | collect.KindDirectories | collect.KindL
 func reportIfReplaced(p *check.Pass, n *check.Node) bool {
 	signs := gatherReplacementSigns(p, n)
 	verdict, evidence := signs.decide()
+	if verdict == diskDisplaced {
+		p.Hazard(displacedHazard(n, evidence))
+		return true
+	}
 	if verdict != diskReplaced {
 		if !n.Facts.Config.Known() && leaderStatus(p, n) != nil && (signs.missedRecovery || signs.hasNewerAddress) {
 			p.Skip("whether another machine runs as "+n.Title(), "the node's configuration file is not on this machine")
@@ -68,20 +72,41 @@ func warnOfReplacement(p *check.Pass, n *check.Node, evidence string) {
 	f.Severity = finding.Warning
 	f.NodeID = new(n.NodeID)
 	f.Fix = finding.Forbidf(finding.Start(n.NodeID), "Do not start %s with these disks if it was replaced.", n.Title()).
-		Thenf("Find out whether another machine has node.id=%d. If so, use only that machine.", n.NodeID).
+		Thenf("Find out whether another machine has node.id=%d.", n.NodeID).
+		Casef("If there is such a machine").
+		Thenf("Stop Kafka on this machine, and disable its service. Then use only the other machine.").
+		Casef("Otherwise").Thenf("Continue to use these disks, and ignore this warning.").
 		See("returned-nodes")
 	p.Report(f)
+}
+
+// isSuspectedReplacement reports whether f comes from [warnOfReplacement].
+func isSuspectedReplacement(f finding.Finding) bool {
+	return check.HasRule(f, NodeReplaced) && f.Severity < finding.Error
+}
+
+// displacedHazard describes a replacement whose ID is in use on the machine that it has replaced.
+func displacedHazard(n *check.Node, evidence string) check.Hazard {
+	f := NodeReplaced.At(finding.Place{File: n.MetadataLogDir},
+		"the old machine of %s is running again, although this machine has replaced it", n.Title())
+	f = f.WithEvidence(evidence)
+	f.NodeID = new(n.NodeID)
+	f.Fix = finding.Forbidf(finding.Start(n.NodeID), "Do not start %s while its old machine is running.", n.Title()).
+		Thenf("On the old machine of %s, stop Kafka and disable its service.", n.Title()).
+		Thenf("Run this command again. Keep the disks of both machines.").See("returned-nodes")
+	return check.Hazard{Finding: f, Remedy: check.WaitOrOverride, Affected: []string{n.MetadataLogDir}}
 }
 
 // OmitAdviceForReplaced reduces a report that includes the disks of a replaced node to the findings about
 // that fault. The other checks have counted those disks as a member, so their fixes would bring them back.
 func OmitAdviceForReplaced(report *check.Report, keep ...*finding.Rule) {
-	isRetired := func(f finding.Finding) bool { return f.Severity == finding.Error && check.HasRule(f, NodeReplaced) }
-	if !slices.ContainsFunc(report.Findings, isRetired) {
+	isReplacement := func(f finding.Finding) bool { return check.HasRule(f, NodeReplaced) && !isSuspectedReplacement(f) }
+	isRetired := func(h check.Hazard) bool { return isReplacement(h.Finding) && h.Remedy != check.WaitOrOverride }
+	if !slices.ContainsFunc(report.Hazards, isRetired) {
 		return
 	}
 	report.Findings = sliceutil.Filter(report.Findings, func(f finding.Finding) bool {
-		return isRetired(f) || check.HasRule(f, keep...)
+		return isReplacement(f) || check.HasRule(f, keep...)
 	})
 	report.NotChecked = []finding.Skipped{{
 		What:    "the rest of the cluster",
@@ -118,7 +143,24 @@ func wasVoter(n *check.Node) bool {
 func predatesRecovery(n *check.Node) bool {
 	id := n.MetadataDirectory().Meta.Value.DirectoryID
 	holdsData := slices.Contains(n.LogDirs, n.MetadataLogDir)
-	return holdsData && id != nil && slices.Contains(n.Log.DirectoriesAtRecovery, *id)
+	return holdsData && id != nil && slices.Contains(n.Log.Succession.Original.Directories, *id)
+}
+
+// ownMachine describes the node as its next registration will. Without a configured host, the
+// address is unknown.
+func ownMachine(n *check.Node) collect.Machine {
+	var machine collect.Machine
+	for _, dir := range n.DataDirectories() {
+		if id := dir.Meta.Value.DirectoryID; id != nil {
+			machine.Directories = append(machine.Directories, *id)
+		}
+	}
+	if n.Facts.HasConfigFile() {
+		for _, listener := range slices.Concat(n.AdvertisedControllerListeners, n.AdvertisedListeners) {
+			machine.Addresses = append(machine.Addresses, listener.HostPort.String())
+		}
+	}
+	return machine
 }
 
 // mayBeReplaced reports whether the live metadata is needed to rule out a replacement.
@@ -139,6 +181,7 @@ const (
 	diskAccepted diskVerdict = iota
 	diskSuspect
 	diskReplaced
+	diskDisplaced // the disks are current, but the machine that they have replaced is using the ID
 )
 
 // replacementSigns compare a node's disks with the newest known state of its cluster.
@@ -154,6 +197,10 @@ type replacementSigns struct {
 	hasOtherVoter bool // the voter set has another disk for the node's ID
 	wasVoter      bool // see [wasVoter]
 
+	// These signs come from [collect.Succession], so they do not depend on which machine has started last.
+	hasSuccessor bool // the node had its ID at the recovery, and another machine has registered since
+	isDisplaced  bool // the node is such a successor, and the original machine is registered again
+
 	isUnregistered      bool   // a broker has used the disks, but its registration has none of them
 	hasOtherDirectories bool   // see [hasOtherDirectories]
 	hasNewerAddress     bool   // see [hasNewerAddress]
@@ -165,10 +212,12 @@ type replacementSigns struct {
 }
 
 // decide returns the verdict of the strongest sign, and its evidence. The voter set comes first, because
-// only an operator changes it, whereas a registration belongs to the machine that has started last.
+// only an operator changes it. The order of the registrations comes next, and the current registration
+// last, because it belongs to the machine that has started last.
 func (s replacementSigns) decide() (verdict diskVerdict, evidence string) {
 	otherVoter := fmt.Sprintf("the voter set now has another directory ID for node %d", s.nodeID)
 	otherDirectories := fmt.Sprintf("the cluster metadata has other directory IDs for node %d", s.nodeID)
+	succeeded := fmt.Sprintf("another machine has registered as node %d since the recovery", s.nodeID)
 
 	// No single sign suffices: the operator may have edited the address, and the leader counts a node as
 	// caught up for some seconds after it has stopped.
@@ -179,6 +228,13 @@ func (s replacementSigns) decide() (verdict diskVerdict, evidence string) {
 		return diskAccepted, ""
 	case s.isRecovered && s.hasOtherVoter && s.wasVoter: // a new disk has never been a voter
 		return diskReplaced, otherVoter
+	case s.isDisplaced && (s.runsElsewhere || s.isActive):
+		return diskDisplaced, fmt.Sprintf("the machine that was node %d before the recovery has registered again, "+
+			"and follows the quorum leader", s.nodeID)
+	case s.isDisplaced:
+		return diskAccepted, ""
+	case s.hasSuccessor && s.runsElsewhere:
+		return diskReplaced, succeeded
 	case s.isUnregistered && (s.predatesRecovery || s.runsElsewhere), s.missedRecovery && s.hasOtherDirectories:
 		return diskReplaced, otherDirectories
 	case isTakenOver && s.foreignAddress != "":
@@ -187,6 +243,8 @@ func (s replacementSigns) decide() (verdict diskVerdict, evidence string) {
 	case s.isActive && s.endsBeforeRecovery:
 		return diskReplaced, fmt.Sprintf("a process with node ID %d has caught up with the quorum leader, but this "+
 			"metadata log ends before the recovery", s.nodeID)
+	case s.hasSuccessor: // or the operator has given up the replacement
+		return diskSuspect, succeeded
 	case s.hasOtherVoter && s.predatesRecovery: // or a data directory has taken over from a failed metadata disk
 		return diskSuspect, otherVoter
 	case s.isRecovered && s.isUnregistered && !s.endsBeforeRecovery && !s.isRunning: // or meta.properties is new
@@ -207,6 +265,11 @@ func gatherReplacementSigns(p *check.Pass, n *check.Node) replacementSigns {
 	state, epoch := newestState(p, n)
 	voter := state.Voters[n.NodeID]
 	isStopped := n.Facts.HasConfigFile() && !isRunning(n) && !n.Facts.Readiness.Value.Listening
+	succession := n.Log.Succession
+	own := ownMachine(n)
+	isOriginal := own.Is(succession.Original)
+	isSuccessor := !isOriginal && slices.ContainsFunc(succession.Successors, own.Is)
+	isOtherMachine := func(machine collect.Machine) bool { return !own.Is(machine) }
 	signs := replacementSigns{
 		nodeID:              n.NodeID,
 		isRecovered:         timeline.IsRecoveryBetween(0, epoch),
@@ -216,6 +279,8 @@ func gatherReplacementSigns(p *check.Pass, n *check.Node) replacementSigns {
 		isVoter:             voter != nil && n.DirectoryWithID(voter.Directory) != nil,
 		hasOtherVoter:       n.IsController() && n.Facts.LacksVoterDisk(state),
 		wasVoter:            wasVoter(n),
+		hasSuccessor:        isOriginal && slices.ContainsFunc(succession.Successors, isOtherMachine),
+		isDisplaced:         isSuccessor && collect.RegisteredMachine(state, n.NodeID).Is(succession.Original),
 		isUnregistered:      n.Facts.LacksRegisteredDirectories(state),
 		hasOtherDirectories: hasOtherDirectories(n, state),
 		hasNewerAddress:     hasNewerAddress(n, state),
@@ -296,7 +361,6 @@ func mayAdvertise(n *check.Node, registered []image.Endpoint) bool {
 // earlierFinding returns the first finding about the node that has one of the rules.
 func earlierFinding(p *check.Pass, n *check.Node, rules ...*finding.Rule) (finding.Finding, bool) {
 	return sliceutil.Find(p.Findings, func(f finding.Finding) bool {
-		isSuspicion := check.HasRule(f, NodeReplaced) && f.Severity < finding.Error
-		return check.HasRule(f, rules...) && !isSuspicion && f.NodeID != nil && *f.NodeID == n.NodeID
+		return check.HasRule(f, rules...) && !isSuspectedReplacement(f) && f.NodeID != nil && *f.NodeID == n.NodeID
 	})
 }

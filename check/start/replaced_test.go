@@ -38,9 +38,9 @@ func TestReplacementVerdict(t *testing.T) {
 	}{
 		{"old disk", old, replacement, false, diskReplaced, diskReplaced},
 		{"old disk has fetched", old, replacement, true, diskReplaced, diskReplaced},
-		{"old disk has registered", old, old, true, diskReplaced, diskAccepted}, // a limit in the runbook
+		{"old disk has registered", old, old, true, diskReplaced, diskSuspect},
 		{"replacement", replacement, replacement, true, diskAccepted, diskAccepted},
-		{"replacement after the old disk", replacement, old, true, diskAccepted, diskSuspect},
+		{"replacement after the old disk", replacement, old, true, diskAccepted, diskAccepted},
 		{"new disk", fresh, replacement, true, diskAccepted, diskAccepted},
 		{"new disk after the old disk", fresh, old, true, diskAccepted, diskAccepted},
 		{"new disk has registered", fresh, fresh, true, diskAccepted, diskAccepted},
@@ -64,8 +64,10 @@ func TestReplacementVerdict(t *testing.T) {
 			newest.State = stateWith(replacement, test.registered)
 			if isDynamic {
 				newest.VoterDirectories = []clusterid.ID{old, replacement}
-			} else {
-				newest.DirectoriesAtRecovery = []clusterid.ID{old}
+			}
+			newest.Succession = collect.Succession{
+				Original:   collect.Machine{Directories: []clusterid.ID{old}},
+				Successors: []collect.Machine{{Directories: []clusterid.ID{replacement}}},
 			}
 			own := newest
 			if !test.hasFetched {

@@ -81,11 +81,9 @@ func FindingAgainstVoter(cluster *collect.Cluster) (f finding.Finding, found boo
 		return finding.Finding{}, false
 	}
 
+	// A node that is only suspected of having been replaced may be the right one, and adding it settles that.
 	findings := check.Run(cluster, check.List{&snapshotCheck, &lostHistoryCheck}).Findings
-	if len(findings) == 0 {
-		return finding.Finding{}, false
-	}
-	return findings[0], true
+	return sliceutil.Find(findings, func(f finding.Finding) bool { return !isSuspectedReplacement(f) })
 }
 
 // divergesFromLeader reports whether the leader lacks records that the node's snapshot shows to have
@@ -183,27 +181,8 @@ func contradictsLeaderFinding(p *check.Pass, n *check.Node) finding.Finding {
 		Then(adoptLeaderHistoryFix(p, n)).
 		Casef("If the controllers have lost their logs by accident").
 		Thenf("Stop all nodes.").Does(finding.Stop()).
-		Then(restoreOwnHistoryFix(p, n))
+		Then(restoreHistoryFix(p, []*check.Node{n}))
 	return f
-}
-
-// restoreOwnHistoryFix returns the steps that replace the leader's history with that of the node. The
-// comparison with the leader must be known.
-func restoreOwnHistoryFix(p *check.Pass, n *check.Node) finding.Fix {
-	recovery := recoveryOfHistory(p, []*check.Node{n})
-	unseen := sliceutil.Reject(recovery.LostVoters, func(id int32) bool {
-		return slices.ContainsFunc(p.AllNodes, func(other *check.Node) bool { return other.NodeID == id })
-	})
-	if len(unseen) == 0 {
-		return recovery.Advice()
-	}
-
-	// The voters are running, so they have disks. 'recover apply' refuses a disk that the plan has not
-	// seen if it has another directory ID or a later epoch.
-	recovery.Copy = new(n.NodeID)
-	return finding.Fixf("Add %s to the next command. Pass each configuration file as ssh://HOST/PATH, or "+
-		"together with the node's metadata log directory.", text.Nodes("controller", unseen)).
-		Then(recovery.Advice())
 }
 
 // leaderPredatesRecovery reports whether the node's log has a recovery that the leader has not seen.
