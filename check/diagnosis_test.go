@@ -10,6 +10,8 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/testkit/fixes"
+	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
 // TestDiagnosisOfEveryScenario checks what doctor prints after it has grouped and merged the findings.
@@ -85,4 +87,46 @@ func TestCrashedBrokerIsComparedBeforeItStarts(t *testing.T) {
 		return
 	}
 	t.Fatal("the scenario is missing")
+}
+
+// TestStartWithoutLeaderNeedsAllNodes passes only one node of a cluster that has no leader.
+func TestStartWithoutLeaderNeedsAllNodes(t *testing.T) {
+	loseDisk := func(n *collect.Node) {
+		n.MetadataLog = collect.Observe(&collect.MetadataLog{EndEpoch: -1, State: &collect.Metadata{Image: image.New()}})
+		n.Directories[0].UsedByBroker = false
+		n.Directories[0].Contents = collect.Observe(&collect.Contents{})
+	}
+	tests := []struct {
+		name   string
+		change func(*collect.Node)
+		want   string
+	}{
+		{"intact", func(*collect.Node) {}, "a recovery has replaced a node, first pass all nodes"},
+		{"empty", loseDisk, "node 1 may have lost a disk"},
+		{"empty and waiting", func(n *collect.Node) { loseDisk(n); makeWaiting(n) }, "fuser -k"},
+	}
+	for _, test := range tests {
+		cluster := doctorFacts(t, "crash-peers-unseen")
+		cluster.Partial = true
+		cluster.Nodes = cluster.Nodes[:1]
+		cluster.Nodes[0].Directories[0].CleanShutdown = true
+		noLeader := collect.Reason{Cause: collect.NoLeader, Message: "no quorum leader responded"}
+		cluster.Quorums = []*collect.QuorumQuery{{Status: collect.NotKnown[*quorum.Status](noLeader)}}
+		test.change(cluster.Nodes[0])
+
+		starts := 0
+		for _, f := range health.Diagnose([]*collect.Cluster{cluster}).Findings {
+			before, _, isStart := strings.Cut(f.Fix.String(), "Start ")
+			if !isStart {
+				continue
+			}
+			starts++
+			if !strings.Contains(before, test.want) {
+				t.Errorf("%s: the fix is %q, want %q before the start", test.name, f.Fix, test.want)
+			}
+		}
+		if starts == 0 {
+			t.Errorf("%s: no fix starts a node", test.name)
+		}
+	}
 }

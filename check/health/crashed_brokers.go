@@ -1,45 +1,79 @@
+// This file guards the advice to start nodes while the quorum has no leader. Each node may be unfit
+// to start in a way that only the disks of the other nodes show, and the first leader makes the harm
+// permanent: a waiting broker that has lost records is elected, or a replaced node rejoins.
+
 package health
 
 import (
 	"slices"
 
+	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
-// compareBeforeStart makes each step that starts one of the given brokers depend on a comparison
-// of the replicas. See [check.Report.UncomparedBrokers].
-func compareBeforeStart(findings []finding.Finding, brokers []int32, nodes []*collect.Node) {
+const passAllNodes = "all nodes to 'kraftctl doctor' (as ssh://HOST/PATH/server.properties)"
+
+// startGuard has the steps that must precede the steps that it guards.
+type startGuard struct {
+	fix    finding.Fix
+	guards func(finding.Action) bool
+}
+
+// guardStarts returns the guard for a cluster whose nodes were not all passed. crashed is
+// [check.Report.UncomparedBrokers]. found is false if no start depends on an unseen node.
+func guardStarts(cluster *collect.Cluster, crashed []int32) (guard startGuard, found bool) {
+	p := check.NewPass(cluster)
+	isLeaderless := len(cluster.Quorums) > 0 && cluster.LeaderQuery() == nil && !cluster.LiveMetadata.Known()
+	isUncertain := isLeaderless && start.HasUnseenNodes(p)
+	anyStart := func(finding.Action) bool { return true }
+
+	suspects := sliceutil.Filter(p.AllNodes, func(n *check.Node) bool {
+		return slices.Contains(crashed, n.NodeID) || isUncertain && start.MayLackDisk(n)
+	})
+	if len(suspects) == 0 {
+		fix := finding.Fixf("If any broker has lost power or a disk, or a recovery has replaced a node, first pass " +
+			passAllNodes + ", and follow that advice instead.")
+		return startGuard{fix: fix, guards: anyStart}, isUncertain
+	}
+
+	ids := sliceutil.Map(suspects, func(n *check.Node) int32 { return n.NodeID })
+	names := nameNodes("node", ids)
+	guard.fix = finding.Fixf("Compare the replicas first, because %s may have lost records in an unclean "+
+		"shutdown. Pass %s, and follow that advice instead.", names, passAllNodes)
+	if !slices.ContainsFunc(suspects, (*check.Node).WasShutDownUncleanly) {
+		guard.fix = finding.Fixf("Unless the cluster is new, compare the replicas first, because %s may have lost "+
+			"a disk. Pass %s, and follow that advice instead.", names, passAllNodes)
+	}
+	guard.guards = func(action finding.Action) bool {
+		return slices.ContainsFunc(action.NodeIDs, func(id int32) bool { return slices.Contains(ids, id) })
+	}
+
 	// The start of any other node can complete the start of a broker that is waiting for a quorum.
-	var waiting []int32
-	for _, n := range nodes {
-		if id := n.Settings().NodeID; start.IsWaiting(n) && slices.Contains(brokers, id) {
-			waiting = append(waiting, id)
+	for _, n := range suspects {
+		if start.IsWaiting(n.Facts) {
+			guard.guards = anyStart
+			guard.fix = guard.fix.
+				Thenf("Unless you have compared the replicas, kill the waiting process of %s on its host, and keep "+
+					"its service from restarting it.", n.Title()).
+				Run(start.KillCommand(n.MetadataLogDir)).Does(finding.Stop(n.NodeID))
 		}
 	}
-	isUncompared := func(id int32) bool { return slices.Contains(brokers, id) }
-	startsBroker := func(step finding.Step) bool {
-		return step.Action.Verb == finding.VerbStart &&
-			(len(waiting) > 0 || slices.ContainsFunc(step.Action.NodeIDs, isUncompared))
-	}
-	names := nameNodes("node", brokers)
-	comparison := finding.Fixf("Compare the replicas first, because %s may have lost records in an unclean "+
-		"shutdown. Pass all nodes to 'kraftctl doctor' (as ssh://HOST/PATH/server.properties), and follow that "+
-		"advice instead.", names)
-	if len(waiting) > 0 {
-		comparison = comparison.Thenf("Unless you have compared the replicas, kill the waiting process of %s "+
-			"with SIGKILL, and keep its service from restarting it.", nameNodes("node", waiting)).
-			Does(finding.Stop(waiting...))
-	}
-	comparison = comparison.
+	guard.fix = guard.fix.
 		Thenf("If you cannot compare the replicas, start the other nodes before %s, and run this check again. "+
 			"If this advice remains, back up the log directories of those nodes before you continue.", names)
+	return guard, true
+}
 
+// apply inserts the guard's steps before the first guarded start in each fix.
+func (g startGuard) apply(findings []finding.Finding) {
+	isGuarded := func(step finding.Step) bool { return step.Action.Verb == finding.VerbStart && g.guards(step.Action) }
 	for i, f := range findings {
 		// A fix that prohibits a start has its own order of starts.
 		if !f.Prohibits(finding.Start()) {
-			findings[i].Fix = f.InsertBefore(startsBroker, comparison.Steps()...)
+			findings[i].Fix = f.InsertBefore(isGuarded, g.fix.Steps()...)
 		}
 	}
 }

@@ -62,7 +62,7 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	diagnosis := &Diagnosis{Version: 1, Report: finding.NewReport(nil, nil)}
 	diagnosis.Checked = []finding.Area{}
 	var replacedPods []string
-	var uncompared []int32
+	var guards []startGuard
 	var toStop []*check.Node
 	for _, cluster := range clusters {
 		report := runChecks(cluster, clusters)
@@ -83,7 +83,11 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 			referToHosts(report.Findings, cluster)
 		}
 		diagnosis.add(cluster, report)
-		uncompared = append(uncompared, report.UncomparedBrokers...)
+
+		// Kubernetes chooses the order in which pods start.
+		if guard, found := guardStarts(cluster, report.UncomparedBrokers); found && len(pods) == 0 {
+			guards = append(guards, guard)
+		}
 	}
 
 	update, isUpdating := rollingUpdateFinding(replacedPods, pods)
@@ -105,8 +109,8 @@ func Diagnose(clusters []*collect.Cluster) *Diagnosis {
 	analysis.moveStoppedControllerFirst(diagnosis.Findings)
 	moveLostMajorityFirst(diagnosis.Findings)
 	diagnosis.Findings = finding.ApplyProhibitions(diagnosis.Findings)
-	if len(pods) == 0 { // Kubernetes chooses the order in which pods start
-		compareBeforeStart(diagnosis.Findings, uncompared, nodes)
+	for _, guard := range guards {
+		guard.apply(diagnosis.Findings)
 	}
 	start.StopFirst(diagnosis.Findings, toStop, pods)
 	quoteUnexplainedWarning(diagnosis.Findings, clusters)

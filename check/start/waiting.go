@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
@@ -25,6 +26,22 @@ func hasProcess(n *collect.Node) bool {
 func IsWaiting(n *collect.Node) bool {
 	isBrokerDown := func(c quorum.Check) bool { return c.Role == "broker" && c.State == quorum.NotReady }
 	return hasProcess(n) && slices.ContainsFunc(n.Readiness.Value.UnreadyRoles, isBrokerDown)
+}
+
+// MayLackDisk reports whether a broker that does not serve clients may have lost a disk with replicas.
+// The broker of a new cluster looks the same.
+func MayLackDisk(n *check.Node) bool {
+	isRead := n.Facts.MetadataLog.Known() && !n.Facts.MayHaveOtherDirectories
+	return n.IsBroker() && !n.Facts.Ready && isRead && !hasAllData(n)
+}
+
+// HasUnseenNodes reports whether the cluster may have a controller or a broker that was not passed.
+func HasUnseenNodes(p *check.Pass) bool {
+	state := p.Cluster.NewestMetadata()
+	if state == nil || !p.Cluster.HasAllControllers() {
+		return true
+	}
+	return slices.ContainsFunc(sliceutil.SortedKeys(state.Brokers), func(id int32) bool { return !isPassed(p, id) })
 }
 
 // isQuorumStopped reports whether too many voters are known to be stopped for a leader to exist.
@@ -125,6 +142,14 @@ func StopFirst(findings []finding.Finding, nodes []*check.Node, pods []*collect.
 	}
 }
 
+// KillCommand returns the command that kills the node with the given metadata.log.dir, and no other
+// node on its host. It selects the process that writes the metadata log, because a combined node
+// holds no lock until its controller has started, which can take as long as there is no leader.
+func KillCommand(metadataLogDir string) finding.Command {
+	return finding.NewCommand("find", path.Join(metadataLogDir, metalog.PartitionDir), "-name", "*.log",
+		"-exec", "fuser", "-k", "-KILL", "-w", "{}", "+")
+}
+
 // killFix avoids a graceful shutdown, which waits for a quorum and can mark an incomplete log as clean.
 func killFix(nodes []*check.Node, pods []*collect.Pod) finding.Fix {
 	if len(pods) > 0 && pods[0].Strimzi != nil {
@@ -138,7 +163,7 @@ func killFix(nodes []*check.Node, pods []*collect.Pod) finding.Fix {
 				"running in that pod.", n.Title()).Does(finding.Stop(n.NodeID))
 			continue
 		}
-		kill := finding.NewCommand("fuser", "-k", "-KILL", path.Join(n.MetadataLogDir, collect.LockName))
+		kill := KillCommand(n.MetadataLogDir)
 		fix = fix.Thenf("Kill %s on its host, because it is already running and will rejoin as soon as it can.",
 			n.Title()).Run(kill).Does(finding.Stop(n.NodeID)).
 			Thenf("Stop any service that would restart %s, as with 'systemctl stop --no-block SERVICE'. "+

@@ -3,14 +3,13 @@ package recovery
 import (
 	"cmp"
 	"fmt"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/check/impact"
+	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -144,7 +143,7 @@ func killSteps(plan *Plan, ids []int32) finding.Fix {
 			placeholder = ""
 		}
 		steps = steps.Thenf("Kill node %d on its host, which loses no records.%s", id, placeholder).
-			Run(finding.NewCommand("fuser", "-k", "-KILL", path.Join(dir, fsx.NodeLockName))).Does(finding.Stop(id))
+			Run(start.KillCommand(dir)).Does(finding.Stop(id))
 	}
 	return steps
 }
