@@ -96,7 +96,7 @@ func NodesToStop(cluster *collect.Cluster, findings []finding.Finding) []*check.
 	}
 	p := check.NewPass(cluster)
 	return sliceutil.Filter(p.AllNodes, func(n *check.Node) bool {
-		reasons := sliceutil.Filter(findings, func(f finding.Finding) bool { return prohibitsStartOf(f, n) })
+		reasons := sliceutil.Filter(findings, func(f finding.Finding) bool { return prohibitsStartOf(f, n.NodeID) })
 		mustRun := slices.ContainsFunc(findings, func(f finding.Finding) bool {
 			return f.Prohibits(finding.Stop(n.NodeID))
 		})
@@ -115,9 +115,9 @@ func NodesToStop(cluster *collect.Cluster, findings []finding.Finding) []*check.
 }
 
 // prohibitsStartOf ignores a prohibition of all starts, which asks to leave the cluster as it is.
-func prohibitsStartOf(f finding.Finding, n *check.Node) bool {
+func prohibitsStartOf(f finding.Finding, nodeID int32) bool {
 	return slices.ContainsFunc(f.Forbids, func(p finding.Prohibition) bool {
-		return p.Action.Verb == finding.VerbStart && slices.Contains(p.Action.NodeIDs, n.NodeID)
+		return p.Action.Verb == finding.VerbStart && slices.Contains(p.Action.NodeIDs, nodeID)
 	})
 }
 
@@ -133,12 +133,21 @@ func StopFirst(findings []finding.Finding, nodes []*check.Node, pods []*collect.
 		return step.Action.Verb == finding.VerbStart || step.Action.Verb == finding.VerbRestart
 	}
 
-	stop := killFix(nodes, pods)
+	isFirst := true
 	for i, f := range findings {
-		if f.Prohibits(finding.Start(ids...)) || slices.ContainsFunc(f.Steps(), startsNode) {
-			findings[i].Fix = stop.Then(f.Fix)
-			stop = finding.Fixf("First stop %s, as described above.", names).Does(finding.Stop(ids...))
+		if !f.Prohibits(finding.Start(ids...)) && !slices.ContainsFunc(f.Steps(), startsNode) {
+			continue
 		}
+		switch {
+		case !isFirst:
+			stop := finding.Fixf("First stop %s, as described above.", names).Does(finding.Stop(ids...))
+			findings[i].Fix = stop.Then(f.Fix)
+		case len(pods) > 0 && pods[0].Strimzi == nil:
+			findings[i].Fix = stopPodsFirst(f.Fix, findings, nodes, pods)
+		default:
+			findings[i].Fix = killFix(nodes, pods).Then(f.Fix)
+		}
+		isFirst = false
 	}
 }
 
@@ -158,11 +167,6 @@ func killFix(nodes []*check.Node, pods []*collect.Pod) finding.Fix {
 
 	var fix finding.Fix
 	for _, n := range nodes {
-		if len(pods) > 0 {
-			fix = fix.Thenf("Scale down the workload of %s until its pod is gone, because Kafka is already "+
-				"running in that pod.", n.Title()).Does(finding.Stop(n.NodeID))
-			continue
-		}
 		kill := KillCommand(n.MetadataLogDir)
 		fix = fix.Thenf("Kill %s on its host, because it is already running and will rejoin as soon as it can.",
 			n.Title()).Run(kill).Does(finding.Stop(n.NodeID)).

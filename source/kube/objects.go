@@ -275,6 +275,9 @@ type statefulSet struct {
 			Spec     json.RawMessage `json:"spec"`
 			Metadata objectMeta      `json:"metadata"`
 		} `json:"volumeClaimTemplates"`
+		ClaimRetention struct {
+			WhenScaled string `json:"whenScaled"`
+		} `json:"persistentVolumeClaimRetentionPolicy"`
 		UpdateStrategy struct {
 			RollingUpdate struct {
 				Partition int `json:"partition"` // the number of pods that keep the old revision

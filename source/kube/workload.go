@@ -4,12 +4,12 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/source/podstatus"
 )
 
 // Kind is the kind of object that manages the pods of a [Workload].
@@ -193,7 +193,7 @@ func (w *Workload) ReplicasToInclude(member *Member) int {
 
 // ScaleCommand returns the command that sets the replica count of a StatefulSet.
 func (w *Workload) ScaleCommand(replicas int) finding.Command {
-	return w.kubectl("scale", "statefulset", w.Address.Name, "--replicas="+strconv.Itoa(replicas))
+	return podstatus.StatefulSet{Name: w.Address.Name}.ScaleCommand(w.kubectl(), replicas)
 }
 
 // Stopping returns the pods that are terminating, or that a scale-down is about to delete.

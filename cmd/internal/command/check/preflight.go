@@ -140,7 +140,7 @@ func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string)
 		return err
 	}
 
-	report := &preflightReport{Report: checkStarts(facts.Clusters, checks, logs)}
+	report := &preflightReport{Report: checkStarts(facts.Clusters, checks, logs, passedPods(app))}
 	for _, cluster := range facts.Clusters {
 		check.NameVariables(report.Findings, cluster.Nodes)
 	}
@@ -257,9 +257,19 @@ func preflightNeeds(
 	return needs
 }
 
+// passedPods returns the pods that the arguments refer to. The clusters do not have them, because
+// preflight collects only nodes.
+func passedPods(app *cli.App) []*collect.Pod {
+	var pods []*collect.Pod
+	for _, status := range app.Opener.PodStates() {
+		pods = append(pods, &collect.Pod{Status: status})
+	}
+	return pods
+}
+
 // checkStarts runs the checks on each cluster, and returns the combined report. It includes
 // the findings about logs.
-func checkStarts(clusters []*collect.Cluster, checks check.List, logs []*passedLog) *check.Report {
+func checkStarts(clusters []*collect.Cluster, checks check.List, logs []*passedLog, pods []*collect.Pod) *check.Report {
 	var reports []*check.Report
 	var toStop []*check.Node
 	unmatched := slices.Clone(logs)
@@ -294,6 +304,6 @@ func checkStarts(clusters []*collect.Cluster, checks check.List, logs []*passedL
 		reports = append(reports, report)
 	}
 	merged := check.Merge(reports)
-	start.StopFirst(merged.Findings, toStop, nil)
+	start.StopFirst(merged.Findings, toStop, pods)
 	return merged
 }
