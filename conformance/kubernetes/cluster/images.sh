@@ -67,7 +67,7 @@ build_kafka_image() {
   add_java "$root"
   add_kafka_jars "$root" "$version"
   cp "$here/kafka-server-start.sh" "$root/opt/kafka/bin/"
-  for tool in kafka-cluster.sh kafka-reassign-partitions.sh kafka-topics.sh; do
+  for tool in kafka-cluster.sh kafka-leader-election.sh kafka-reassign-partitions.sh kafka-topics.sh; do
     cp "$here/kafka-tool.sh" "$root/opt/kafka/bin/$tool"
   done
   printf '%s\n' root:x:0:0::/:/bin/sh appuser:x:1000:1000::/tmp:/bin/sh >"$root/etc/passwd"

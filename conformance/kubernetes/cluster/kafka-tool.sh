@@ -3,6 +3,7 @@
 # Kafka's scripts, it uses the heap and the logging options of the environment.
 case ${0##*/} in
   kafka-cluster.sh) class=ClusterTool ;;
+  kafka-leader-election.sh) class=LeaderElectionCommand ;;
   kafka-reassign-partitions.sh) class=reassign.ReassignPartitionsCommand ;;
   kafka-topics.sh) class=TopicCommand ;;
 esac
