@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/check/health"
-	"github.com/kraftctl/kraftctl/check/start"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -54,7 +53,7 @@ func TestWaitingNodeIsStoppedFirst(t *testing.T) {
 
 				kills := false
 				for _, f := range health.Diagnose([]*collect.Cluster{cluster}).Findings {
-					kills = kills || f.HasCommand(start.KillCommand(fmt.Sprint("/data/", i+1)).String())
+					kills = kills || f.HasCommand(fmt.Sprintf("fuser -k -KILL /data/%d/.lock", i+1))
 					needsStop := f.Prohibits(finding.Start(int32(i+1))) || strings.Contains(f.Fix.Text, "Start ")
 					if want && needsStop && f.Steps()[0].Action.Verb != finding.VerbStop {
 						t.Errorf("%s, %s of node %d: the fix does not begin with a stop: %s", name, sign, i+1, f.Fix)

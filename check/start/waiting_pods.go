@@ -93,10 +93,7 @@ func (plan *podStop) addStatefulSet(waiting *collect.Pod, findings []finding.Fin
 		restore = set.RangeCommand(kubectl, set.FirstOrdinal, set.Replicas)
 	}
 
-	if set.DeletesClaims {
-		plan.stop = plan.stop.Thenf("Make StatefulSet %s keep its claims, which the next step would otherwise delete.",
-			set.Name).Run(set.RetainClaimsCommand(kubectl)).Does(finding.Stop(nodeIDsOf(removed)...))
-	}
+	plan.stop = plan.stop.Then(set.RetainClaimsFix(kubectl).Does(finding.Stop(nodeIDsOf(removed)...)))
 
 	// Without --now, a node that has no quorum keeps running for its whole grace period.
 	kill := kubectl.With("delete", "pods").With(podNames(removed)...).With("--now", "--ignore-not-found")

@@ -73,7 +73,8 @@ func (s *Set) checkStatefulSets(plan *recovery.Plan, mustStop []int32) *recovery
 	if len(running) > 0 {
 		var steps finding.Fix
 		for _, workload := range workloadsOf(running) {
-			steps = steps.Thenf("Stop the pods of %s. Their claims are kept.", workload.Address.Name).
+			steps = steps.Then(workload.RetainClaimsFix()).
+				Thenf("Stop the pods of %s. Their claims are kept.", workload.Address.Name).
 				Run(workload.ScaleCommand(0)).Does(finding.Stop(s.idsIn(workload)...))
 		}
 		return &recovery.Obstacle{Problem: "Kafka is running in pod " + running[0].Name(), Fix: steps}

@@ -198,10 +198,7 @@ func TestRunningNodes(t *testing.T) {
 		if got := p.ControllerLogsInUse(); len(got) != 1 {
 			t.Errorf("ControllerLogsInUse() = %v, want one log", got)
 		}
-		want := []string{
-			"find node1/__cluster_metadata-0 -name '*.log' -exec fuser -k -KILL -w '{}' +",
-			"kraftctl recover plan node1 --out seed",
-		}
+		want := []string{"fuser -k -KILL node1/.lock", "kraftctl recover plan node1 --out seed"}
 		if got := commandLines(p); !slices.Equal(got, want) {
 			t.Errorf("commands = %q, want %q", got, want)
 		}

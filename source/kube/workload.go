@@ -196,6 +196,11 @@ func (w *Workload) ScaleCommand(replicas int) finding.Command {
 	return podstatus.StatefulSet{Name: w.Address.Name}.ScaleCommand(w.kubectl(), replicas)
 }
 
+// RetainClaimsFix returns the step that must precede a scale-down. The workload must be a StatefulSet.
+func (w *Workload) RetainClaimsFix() finding.Fix {
+	return w.describeStatefulSet().RetainClaimsFix(w.kubectl())
+}
+
 // Stopping returns the pods that are terminating, or that a scale-down is about to delete.
 // deadline is the end of the longest grace period, or zero if none has begun. It omits the pods
 // that will never finish terminating.

@@ -31,9 +31,13 @@ func (s StatefulSet) RangeCommand(kubectl finding.Command, firstOrdinal, replica
 	return s.patch(kubectl, fmt.Sprintf(`{"ordinals":{"start":%d},"replicas":%d}`, firstOrdinal, replicas))
 }
 
-// RetainClaimsCommand returns the command after which a scale-down keeps the claims.
-func (s StatefulSet) RetainClaimsCommand(kubectl finding.Command) finding.Command {
-	return s.patch(kubectl, `{"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Retain"}}`)
+// RetainClaimsFix returns the step that must precede a scale-down. It is empty if the claims are kept anyway.
+func (s StatefulSet) RetainClaimsFix(kubectl finding.Command) finding.Fix {
+	if !s.DeletesClaims {
+		return finding.Fix{}
+	}
+	return finding.Fixf("Make StatefulSet %s keep its claims, which the next step would otherwise delete.", s.Name).
+		Run(s.patch(kubectl, `{"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Retain"}}`))
 }
 
 func (s StatefulSet) patch(kubectl finding.Command, spec string) finding.Command {
