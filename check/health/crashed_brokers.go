@@ -43,7 +43,9 @@ func guardStarts(cluster *collect.Cluster, crashed []int32) (guard startGuard, f
 	names := nameNodes("node", ids)
 	guard.fix = finding.Fixf("Compare the replicas first, because %s may have lost records in an unclean "+
 		"shutdown. Pass %s, and follow that advice instead.", names, passAllNodes)
+	unlessSafe := "unless you have compared the replicas"
 	if !slices.ContainsFunc(suspects, (*check.Node).WasShutDownUncleanly) {
+		unlessSafe += " or the cluster is new"
 		guard.fix = finding.Fixf("Unless the cluster is new, compare the replicas first, because %s may have lost "+
 			"a disk. Pass %s, and follow that advice instead.", names, passAllNodes)
 	}
@@ -55,10 +57,8 @@ func guardStarts(cluster *collect.Cluster, crashed []int32) (guard startGuard, f
 	for _, n := range suspects {
 		if start.IsWaiting(n.Facts) {
 			guard.guards = anyStart
-			guard.fix = guard.fix.
-				Thenf("Unless you have compared the replicas, kill the waiting process of %s on its host, and keep "+
-					"its service from restarting it.", n.Title()).
-				Run(start.KillCommand(n.MetadataLogDir)).Does(finding.Stop(n.NodeID))
+			guard.fix = guard.fix.Then(start.KillFix(n.NodeID, n.MetadataLogDir, unlessSafe)).
+				Thenf("Keep the service of %s from restarting it.", n.Title())
 		}
 	}
 	guard.fix = guard.fix.

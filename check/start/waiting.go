@@ -14,7 +14,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/majority"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/quorum"
 )
 
@@ -151,12 +150,12 @@ func StopFirst(findings []finding.Finding, nodes []*check.Node, pods []*collect.
 	}
 }
 
-// KillCommand returns the command that kills the node with the given metadata.log.dir, and no other
-// node on its host. It selects the process that writes the metadata log, because a combined node
-// holds no lock until its controller has started, which can take as long as there is no leader.
-func KillCommand(metadataLogDir string) finding.Command {
-	return finding.NewCommand("find", path.Join(metadataLogDir, metalog.PartitionDir), "-name", "*.log",
-		"-exec", "fuser", "-k", "-KILL", "-w", "{}", "+")
+// KillFix returns the steps that kill a node, and no other node on its host. reason is a clause that
+// follows "Kill node 1 on its host". A node takes its lock only some seconds after the JVM has started.
+func KillFix(nodeID int32, metadataLogDir, reason string) finding.Fix {
+	kill := finding.NewCommand("fuser", "-k", "-KILL", path.Join(metadataLogDir, collect.LockName))
+	return finding.Fixf("Kill node %d on its host, %s. If the node is still starting and the command finds no "+
+		"process, repeat the command.", nodeID, reason).Run(kill).Does(finding.Stop(nodeID))
 }
 
 // killFix avoids a graceful shutdown, which waits for a quorum and can mark an incomplete log as clean.
@@ -167,9 +166,7 @@ func killFix(nodes []*check.Node, pods []*collect.Pod) finding.Fix {
 
 	var fix finding.Fix
 	for _, n := range nodes {
-		kill := KillCommand(n.MetadataLogDir)
-		fix = fix.Thenf("Kill %s on its host, because it is already running and will rejoin as soon as it can.",
-			n.Title()).Run(kill).Does(finding.Stop(n.NodeID)).
+		fix = fix.Then(KillFix(n.NodeID, n.MetadataLogDir, "because it will rejoin as soon as it can")).
 			Thenf("Stop any service that would restart %s, as with 'systemctl stop --no-block SERVICE'. "+
 				"If the process has returned, kill it again.", n.Title())
 	}

@@ -137,13 +137,12 @@ func killSteps(plan *Plan, ids []int32) finding.Fix {
 		text.Nodes("node", ids))
 	for _, id := range ids {
 		dir := "LOG_DIR"
-		placeholder := " Replace LOG_DIR with the node's metadata log directory."
 		if node := plan.findNode(id); node != nil && node.logDir != "" {
 			dir = node.logDir
-			placeholder = ""
+		} else {
+			steps = steps.Thenf("In the next command, replace LOG_DIR with the metadata log directory of node %d.", id)
 		}
-		steps = steps.Thenf("Kill node %d on its host, which loses no records.%s", id, placeholder).
-			Run(start.KillCommand(dir)).Does(finding.Stop(id))
+		steps = steps.Then(start.KillFix(id, dir, "which loses no records"))
 	}
 	return steps
 }
