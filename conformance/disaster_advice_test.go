@@ -173,6 +173,65 @@ func TestReplacedVoterReturns(t *testing.T) {
 	})
 }
 
+// TestReplacedNodeRegistersAgain starts the old machine of a combined node without ensure, while its
+// replacement is down. The old disk then has the recovered log and the registration.
+func TestReplacedNodeRegistersAgain(t *testing.T) {
+	requireFullSuite(t)
+	t.Parallel()
+	for _, version := range []string{"3.9.2", "4.3.1"} { // a static and a dynamic quorum
+		t.Run(version, func(t *testing.T) {
+			beginParallel(t)
+			c := newDisasterCluster(t, fetchKafka(t, version), layout{roles: threeCombinedNodes})
+			replacement := c.nodes[2]
+			c.cutPower()
+
+			old := newDisasterNode(t, c.kafka, replacement.id, "broker,controller")
+			key := "controller.quorum.voters"
+			if c.usesDynamicQuorum() {
+				key = "controller.quorum.bootstrap.servers"
+			}
+			old.set(key, replacement.property(key))
+			old.writeConf(t)
+			copyDisks(t, replacement.logDir, old.logDir)
+
+			c.destroyFirstDisks(t, 2, 3)
+			c.carryOut(t, c.plan(t, c.nodes[1].conf, replacement.conf, c.nodes[3].conf, "--dead", "2,3"))
+			c.mustHaveFullISRs(t)
+			c.produce(t, mainTopic, 100)
+			c.stopNode(t, replacement.id)
+			old.start(t)
+			waitForBroker(t, old)
+
+			if c.usesDynamicQuorum() {
+				got := runCommand(t, old.dir, kraftctl(t), "quorum", "add-controller", "-c", old.conf)
+				if got.code != exitRefused || !strings.Contains(got.stderr, "has been replaced") {
+					t.Errorf("add-controller ended with %v, want a refusal of the old disk", got)
+				}
+			} else {
+				waitForFirstFinding(t, []*node{replacement}, "node-replaced: the old machine of node 2 is running")
+			}
+
+			old.stop(t)
+			found := fmt.Sprint(runDoctor(t, []*node{old}).Findings)
+			if !strings.Contains(found, "Do not start node 2 with these disks") || strings.Contains(found, "Start node") {
+				t.Errorf("doctor on the old machine found %s, want a prohibition of its start", found)
+			}
+			found = fmt.Sprint(runDoctor(t, []*node{replacement}).Findings)
+			if strings.Contains(found, "Do not start node 2 with these disks") {
+				t.Errorf("doctor on the replacement found %s, want its disks to be accepted", found)
+			}
+			eventually(t, "ensure accepts the replacement", func() error {
+				if got := replacement.ensure(t); got.code != exitOK || strings.Contains(got.stderr, "node-replaced") {
+					return fmt.Errorf("it ended with %v", got)
+				}
+				return nil
+			})
+			c.startNodes(t, replacement)
+			c.mustBeRecovered(t)
+		})
+	}
+}
+
 // TestVotersShareMachine follows "Run two voters on one machine" in the runbook. Voter 2 gets a new
 // address, and nothing listens at the addresses of the lost voters.
 func TestVotersShareMachine(t *testing.T) {

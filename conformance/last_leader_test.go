@@ -31,6 +31,7 @@ type crashedCluster struct {
 	kafka      *kafkaRelease
 	host       *jvmHost
 	clusterID  string
+	controller *node // nil if the nodes are combined
 	lastLeader *node
 	peers      []*node
 }
@@ -51,6 +52,7 @@ func newCrashedCluster(t *testing.T, version string) *crashedCluster {
 	}
 
 	c := &crashedCluster{kafka: k, host: newHost(t, k), clusterID: controller.metaProperty(t, "cluster.id")}
+	c.controller = controller
 	c.host.start(t, controller)
 	waitForLeader(t, c.host)
 	c.start(t, brokers...)
@@ -253,6 +255,51 @@ func TestLastLeaderLostItsDisk(t *testing.T) {
 	c.ensureAndStart(t, c.peers...)
 	c.followElection(t, c.ensureArgs(c.lastLeader)...)
 	c.mustHaveRecords(t, recordCount)
+}
+
+// TestEmptyLastLeaderIsWaiting follows doctor on the host of a last leader that was restarted with an
+// empty disk, and is waiting for the controller.
+func TestEmptyLastLeaderIsWaiting(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	c := newCrashedCluster(t, "4.3.1")
+	c.host.proc.kill()
+	loseTail(t, c.peers[0], 12)
+	mustRemoveAll(t, c.lastLeader.logDir)
+	c.lastLeader.format(t)
+	c.lastLeader.start(t)
+	eventually(t, "the broker locks its directory", func() error {
+		_, err := os.Stat(filepath.Join(c.lastLeader.logDir, ".lock"))
+		return err
+	})
+
+	var options []finding.Option
+	eventually(t, "doctor advises killing the waiting broker", func() error {
+		report := runDoctor(t, []*node{c.lastLeader})
+		options = report.Findings[0].FixOptions
+		if !strings.Contains(fmt.Sprint(options), "fuser -k") {
+			return fmt.Errorf("the findings are %+v", report.Findings)
+		}
+		return nil
+	})
+	operator{kafka: c.kafka}.follow(t, options[:1])
+	waitForExit(t, c.lastLeader)
+
+	c.host = newHost(t, c.kafka)
+	c.host.start(t, c.controller)
+	c.ensureAndStart(t, c.peers...)
+	c.followElection(t, "doctor", c.lastLeader.conf)
+	c.mustHaveRecords(t, recordCount)
+}
+
+func waitForExit(t *testing.T, n *node) {
+	t.Helper()
+	eventually(t, "the process exits", func() error {
+		if !n.proc.hasExited() {
+			return fmt.Errorf("node %d is running", n.id)
+		}
+		return nil
+	})
 }
 
 // TestLastLeaderStartedFirst follows doctor when the last leader is already running without its
