@@ -92,7 +92,8 @@ func TestCrashedBrokerIsComparedBeforeItStarts(t *testing.T) {
 // TestStartWithoutLeaderNeedsAllNodes passes only one node of a cluster that has no leader.
 func TestStartWithoutLeaderNeedsAllNodes(t *testing.T) {
 	loseDisk := func(n *collect.Node) {
-		n.MetadataLog = collect.Observe(&collect.MetadataLog{EndEpoch: -1, State: &collect.Metadata{Image: image.New()}})
+		noState := &collect.Metadata{Image: image.New()}
+		n.MetadataLog = collect.Observe(&collect.MetadataLog{EndEpoch: -1, State: noState})
 		n.Directories[0].UsedByBroker = false
 		n.Directories[0].Contents = collect.Observe(&collect.Contents{})
 	}

@@ -212,12 +212,13 @@ func TestReplacedNodeRegistersAgain(t *testing.T) {
 			}
 
 			old.stop(t)
+			const prohibition = "Do not start node 2 with these disks"
 			found := fmt.Sprint(runDoctor(t, []*node{old}).Findings)
-			if !strings.Contains(found, "Do not start node 2 with these disks") || strings.Contains(found, "Start node") {
+			if !strings.Contains(found, prohibition) || strings.Contains(found, "Start node") {
 				t.Errorf("doctor on the old machine found %s, want a prohibition of its start", found)
 			}
 			found = fmt.Sprint(runDoctor(t, []*node{replacement}).Findings)
-			if strings.Contains(found, "Do not start node 2 with these disks") {
+			if strings.Contains(found, prohibition) {
 				t.Errorf("doctor on the replacement found %s, want its disks to be accepted", found)
 			}
 			eventually(t, "ensure accepts the replacement", func() error {

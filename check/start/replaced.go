@@ -100,7 +100,9 @@ func displacedHazard(n *check.Node, evidence string) check.Hazard {
 // OmitAdviceForReplaced reduces a report that includes the disks of a replaced node to the findings about
 // that fault. The other checks have counted those disks as a member, so their fixes would bring them back.
 func OmitAdviceForReplaced(report *check.Report, keep ...*finding.Rule) {
-	isReplacement := func(f finding.Finding) bool { return check.HasRule(f, NodeReplaced) && !isSuspectedReplacement(f) }
+	isReplacement := func(f finding.Finding) bool {
+		return check.HasRule(f, NodeReplaced) && !isSuspectedReplacement(f)
+	}
 	isRetired := func(h check.Hazard) bool { return isReplacement(h.Finding) && h.Remedy != check.WaitOrOverride }
 	if !slices.ContainsFunc(report.Hazards, isRetired) {
 		return
