@@ -16,7 +16,8 @@ func init() {
 		Subject: "the election",
 		Stage:   check.StageElection,
 		Optional: collect.KindConfig | collect.KindVoters | collect.KindDirectories |
-			collect.KindLiveMetadata | collect.KindMetadataLog | collect.KindReadiness | collect.KindStores,
+			collect.KindLiveMetadata | collect.KindMetadataLog | collect.KindReadiness | collect.KindStores |
+			collect.KindLeaderComparison,
 		FindsHazards: true,
 		Cluster:      simulateElection,
 	})
@@ -30,7 +31,11 @@ func init() {
 
 // simulateElection sets p.Election and p.Metadata.
 func simulateElection(p *check.Pass) {
-	if live := p.Cluster.LiveMetadata; live.Known() {
+	// The quorum from before a recovery does not describe the cluster that a recovered node will join.
+	meetsOldQuorum := slices.ContainsFunc(p.Nodes, func(n *check.Node) bool {
+		return divergesFromLeader(n) && leaderPredatesRecovery(n)
+	})
+	if live := p.Cluster.LiveMetadata; live.Known() && !meetsOldQuorum {
 		p.Metadata = live.Value.Image
 		p.MetadataSource = check.FromLiveCluster
 		return
