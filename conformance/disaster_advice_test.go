@@ -198,15 +198,21 @@ func TestReplacedNodeRegistersAgain(t *testing.T) {
 			c.carryOut(t, c.plan(t, c.nodes[1].conf, replacement.conf, c.nodes[3].conf, "--dead", "2,3"))
 			c.mustHaveFullISRs(t)
 			c.produce(t, mainTopic, 100)
-			c.stopNode(t, replacement.id)
-			old.start(t)
-			waitForBroker(t, old)
-
-			if c.usesDynamicQuorum() {
+			mustNotBeAdded := func() {
 				got := runCommand(t, old.dir, kraftctl(t), "quorum", "add-controller", "-c", old.conf)
 				if got.code != exitRefused || !strings.Contains(got.stderr, "has been replaced") {
 					t.Errorf("add-controller ended with %v, want a refusal of the old disk", got)
 				}
+			}
+			if c.usesDynamicQuorum() {
+				mustNotBeAdded()
+			}
+
+			c.stopNode(t, replacement.id)
+			old.start(t)
+			waitForBroker(t, old)
+			if c.usesDynamicQuorum() {
+				mustNotBeAdded()
 			} else {
 				waitForFirstFinding(t, []*node{replacement}, "node-replaced: the old machine of node 2 is running")
 			}

@@ -62,8 +62,9 @@ func guardStarts(cluster *collect.Cluster, crashed []int32) (guard startGuard, f
 		}
 	}
 	guard.fix = guard.fix.
-		Thenf("If you cannot compare the replicas, start the other nodes before %s, and run this check again. "+
-			"If this advice remains, back up the log directories of those nodes before you continue.", names)
+		Thenf("If you cannot compare the replicas, start the other nodes before %s, and run this check again.", names).
+		Thenf("Follow the remaining steps only if this advice remains. First back up the log directories of the " +
+			"other nodes.")
 	return guard, true
 }
 

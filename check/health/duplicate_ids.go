@@ -50,8 +50,11 @@ func checkDuplicateProcesses(p *check.Pass) {
 		if len(duplicate.Addresses) > 0 {
 			f = f.WithEvidence("the processes advertise " + text.And(duplicate.Addresses))
 		}
-		f.Fix = finding.Fixf("Find both machines that have node.id=%d. Keep the one at the address that the other "+
-			"nodes use.", id).
+		current := "the address that the other nodes use"
+		if voter := state.Voters[id]; voter != nil && len(voter.Endpoints) > 0 {
+			current = voter.Endpoints[0].Address() + ", which is in the voter set"
+		}
+		f.Fix = finding.Fixf("Find both machines that have node.id=%d. Keep the one at %s.", id, current).
 			Thenf("On the other machine, stop Kafka and disable its service.").See("returned-nodes")
 
 		// Two controllers take turns every second. The log cannot show whether one of them has been

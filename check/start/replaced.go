@@ -279,7 +279,7 @@ func gatherReplacementSigns(p *check.Pass, n *check.Node) replacementSigns {
 		endsBeforeRecovery:  timeline.IsRecoveryBetween(n.Log.EndEpoch, epoch),
 		predatesRecovery:    predatesRecovery(n),
 		isVoter:             voter != nil && n.DirectoryWithID(voter.Directory) != nil,
-		hasOtherVoter:       n.IsController() && n.Facts.LacksVoterDisk(state),
+		hasOtherVoter:       n.IsController() && (n.Facts.LacksVoterDisk(state) || leaderHasOtherVoter(n, status)),
 		wasVoter:            wasVoter(n),
 		hasSuccessor:        isOriginal && slices.ContainsFunc(succession.Successors, isOtherMachine),
 		isDisplaced:         isSuccessor && collect.RegisteredMachine(state, n.NodeID).Is(succession.Original),
@@ -296,6 +296,16 @@ func gatherReplacementSigns(p *check.Pass, n *check.Node) replacementSigns {
 		signs.foreignAddress = registered[0].Address()
 	}
 	return signs
+}
+
+// leaderHasOtherVoter is like [collect.Node.LacksVoterDisk] for a caller that has not fetched the
+// leader's log. status may be nil.
+func leaderHasOtherVoter(n *check.Node, status *quorum.Status) bool {
+	if status == nil || !status.IsDynamic() || status.Voter(n.NodeID) == nil {
+		return false
+	}
+	id, err := clusterid.Parse(status.Voter(n.NodeID).DirectoryID)
+	return err == nil && n.DirectoryWithID(id) == nil
 }
 
 // hasNewerAddress reports whether the node's registration in state has other endpoints than that in its own log.

@@ -51,7 +51,7 @@ func planJoin(ctx context.Context, c *remote.Cluster, s *Status, member Member) 
 	}
 	if voter != nil && voter.IsCaughtUp() {
 		return nil, fmt.Errorf(
-			"another node is running as voter %d (directory ID %s); stop that node, or change this node's node.id",
+			"another node is running as voter %d (directory ID %s); keep this node stopped, or change its node.id",
 			member.ID, voter.DirectoryID)
 	}
 
