@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
@@ -384,9 +385,11 @@ func (c *collector) readFiles(cluster *clusterInputs) {
 
 // needsLogOf reports whether a node's metadata log is worth replaying. A ready node has just shown
 // that it can load its log, but not that it has loaded the same history as other nodes. Without a
-// leader, only the log shows the voters of a dynamic quorum. An observer may be a replaced voter.
+// leader, only the log shows the voters of a dynamic quorum. An observer may be a replaced voter,
+// and after a recovery, any node may be the old machine of a replaced one.
 func (c *clusterInputs) needsLogOf(node *configuredNode) bool {
-	return !node.ready || node.isPassedAsDirectory || len(c.nodes)+len(c.disks) > 1 ||
+	isRecovered := c.metadata.Known() && timeline.IsRecoveryBetween(0, c.metadata.Value.Provenance.Epoch)
+	return !node.ready || node.isPassedAsDirectory || len(c.nodes)+len(c.disks) > 1 || isRecovered ||
 		c.leaderRoute() == nil || node.IsObserver || node.hasSuspectSnapshot(c.metadata)
 }
 

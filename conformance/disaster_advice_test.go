@@ -217,6 +217,10 @@ func TestReplacedNodeRegistersAgain(t *testing.T) {
 				waitForFirstFinding(t, []*node{replacement}, "node-replaced: the old machine of node 2 is running")
 			}
 
+			if found := fmt.Sprint(runDoctor(t, []*node{old}).Findings); !strings.Contains(found, "node-replaced") {
+				t.Errorf("doctor on the running old machine found %s, want node-replaced", found)
+			}
+
 			old.stop(t)
 			const prohibition = "Do not start node 2 with these disks"
 			found := fmt.Sprint(runDoctor(t, []*node{old}).Findings)

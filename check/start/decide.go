@@ -101,6 +101,11 @@ func DecideStart(cluster *collect.Cluster, report *check.Report, policy Policy) 
 		}
 	}
 
+	// The fixes of the warnings would prepare the old disks of a replaced node for a start.
+	if slices.ContainsFunc(decision.Blockers, func(b Blocker) bool { return isRetired(b.Hazard) }) {
+		warnings = nil
+	}
+
 	if policy.Strict {
 		for _, f := range warnings {
 			hazard := check.Hazard{Finding: f, Remedy: check.FixOnly}

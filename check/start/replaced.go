@@ -26,8 +26,8 @@ var NodeReplaced = finding.Register(finding.Rule{
 	What: "Another process uses the node's ID, or has taken it over with other disks or another address after a " +
 		"recovery. The finding is a warning if the metadata only suggests a replacement, or if the old machine " +
 		"has registered again and its replacement is not running.",
-	Why: "Two controllers with one ID can each vote, so a network partition can produce two leaders. The old disks " +
-		"also lack everything that the replacement has acknowledged.",
+	Why: "The old disks lack everything that the replacement has acknowledged. If the node is a controller, both " +
+		"machines can also vote, so a network partition can produce two leaders.",
 	Fix:       "Keep Kafka stopped on the old machine, and disable its service.",
 	HelpTopic: "returned-nodes",
 })
@@ -97,18 +97,19 @@ func displacedHazard(n *check.Node, evidence string) check.Hazard {
 	return check.Hazard{Finding: f, Remedy: check.WaitOrOverride, Affected: []string{n.MetadataLogDir}}
 }
 
+// isRetired reports whether h is about disks that must never run again, unlike a [displacedHazard].
+func isRetired(h check.Hazard) bool {
+	return check.HasRule(h.Finding, NodeReplaced) && h.Remedy != check.WaitOrOverride
+}
+
 // OmitAdviceForReplaced reduces a report that includes the disks of a replaced node to the findings about
 // that fault. The other checks have counted those disks as a member, so their fixes would bring them back.
 func OmitAdviceForReplaced(report *check.Report, keep ...*finding.Rule) {
-	isReplacement := func(f finding.Finding) bool {
-		return check.HasRule(f, NodeReplaced) && !isSuspectedReplacement(f)
-	}
-	isRetired := func(h check.Hazard) bool { return isReplacement(h.Finding) && h.Remedy != check.WaitOrOverride }
 	if !slices.ContainsFunc(report.Hazards, isRetired) {
 		return
 	}
 	report.Findings = sliceutil.Filter(report.Findings, func(f finding.Finding) bool {
-		return isReplacement(f) || check.HasRule(f, keep...)
+		return check.HasRule(f, NodeReplaced) && !isSuspectedReplacement(f) || check.HasRule(f, keep...)
 	})
 	report.NotChecked = []finding.Skipped{{
 		What:    "the rest of the cluster",
@@ -165,9 +166,17 @@ func ownMachine(n *check.Node) collect.Machine {
 	return machine
 }
 
+// hasSuccessor reports whether the node had its ID at the latest recovery, and another machine has
+// registered with that ID since.
+func hasSuccessor(n *check.Node) bool {
+	own := ownMachine(n)
+	isOtherMachine := func(machine collect.Machine) bool { return !own.Is(machine) }
+	return own.Is(n.Log.Succession.Original) && slices.ContainsFunc(n.Log.Succession.Successors, isOtherMachine)
+}
+
 // mayBeReplaced reports whether the live metadata is needed to rule out a replacement.
 func mayBeReplaced(p *check.Pass, n *check.Node) bool {
-	return hasReturned(p, n) || n.Facts.IsBehindFollower(leaderStatus(p, n))
+	return hasReturned(p, n) || hasSuccessor(n) || n.Facts.IsBehindFollower(leaderStatus(p, n))
 }
 
 // isReplaced reports whether another machine is known to have the node's ID.
@@ -200,7 +209,7 @@ type replacementSigns struct {
 	wasVoter      bool // see [wasVoter]
 
 	// These signs come from [collect.Succession], so they do not depend on which machine has started last.
-	hasSuccessor bool // the node had its ID at the recovery, and another machine has registered since
+	hasSuccessor bool // see [hasSuccessor]
 	isDisplaced  bool // the node is such a successor, and the original machine is registered again
 
 	isUnregistered      bool   // a broker has used the disks, but its registration has none of them
@@ -269,9 +278,7 @@ func gatherReplacementSigns(p *check.Pass, n *check.Node) replacementSigns {
 	isStopped := n.Facts.HasConfigFile() && !isRunning(n) && !n.Facts.Readiness.Value.Listening
 	succession := n.Log.Succession
 	own := ownMachine(n)
-	isOriginal := own.Is(succession.Original)
-	isSuccessor := !isOriginal && slices.ContainsFunc(succession.Successors, own.Is)
-	isOtherMachine := func(machine collect.Machine) bool { return !own.Is(machine) }
+	isSuccessor := !own.Is(succession.Original) && slices.ContainsFunc(succession.Successors, own.Is)
 	signs := replacementSigns{
 		nodeID:              n.NodeID,
 		isRecovered:         timeline.IsRecoveryBetween(0, epoch),
@@ -281,7 +288,7 @@ func gatherReplacementSigns(p *check.Pass, n *check.Node) replacementSigns {
 		isVoter:             voter != nil && n.DirectoryWithID(voter.Directory) != nil,
 		hasOtherVoter:       n.IsController() && (n.Facts.LacksVoterDisk(state) || leaderHasOtherVoter(n, status)),
 		wasVoter:            wasVoter(n),
-		hasSuccessor:        isOriginal && slices.ContainsFunc(succession.Successors, isOtherMachine),
+		hasSuccessor:        hasSuccessor(n),
 		isDisplaced:         isSuccessor && collect.RegisteredMachine(state, n.NodeID).Is(succession.Original),
 		isUnregistered:      n.Facts.LacksRegisteredDirectories(state),
 		hasOtherDirectories: hasOtherDirectories(n, state),

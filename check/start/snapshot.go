@@ -225,9 +225,12 @@ func oldQuorumFinding(n *check.Node) finding.Finding {
 	f.Fix = finding.Casef("To continue the recovery").
 		Thenf("Stop the old quorum's %s.", text.Nodes("voter", voters)).Does(finding.Stop(voters...)).
 		Thenf("Start %s and the other recovered nodes.", n.Title()).Does(finding.Start(n.NodeID)).
-		Thenf("Run 'kraftctl doctor' on each node of the old quorum, before that node runs again.").
-		Casef("To keep the old quorum").
-		Thenf("Roll back the recovery.").See("roll-back-recovery")
+		Thenf("Run 'kraftctl doctor' on each node of the old quorum, before that node runs again.")
+
+	// Once the recovered quorum has elected a leader, clients may have used it.
+	if hasOnlySeed := n.Log.EndEpoch%timeline.RecoveryEpochStep == 0; hasOnlySeed {
+		f.Fix = f.Fix.Casef("To keep the old quorum").Thenf("Roll back the recovery.").See("roll-back-recovery")
+	}
 	return f
 }
 
