@@ -109,6 +109,7 @@ func (c *randomCluster) destroyVoters(t *testing.T, random *rand.Rand, d *cluste
 	c.kill(t, d.dead...)
 
 	for _, n := range sliceutil.Filter(c.controllers, d.isDead) {
+		copyDisks(t, c.path(currentDisks, n.name()), c.lastDisksOf(n))
 		switch {
 		case !n.isBroker() || !happens(random, keepsDataPercent):
 			d.wipe(t, n.allDisks()...)

@@ -64,6 +64,9 @@ func (c *randomCluster) planReturn(t *testing.T, random *rand.Rand, d *clusterDa
 		d.returning.wasCutOff, d.returning.isEarly, d.returning.usesEnsure)
 
 	copyDisks(t, c.path(crashImage), c.path(returningImage))
+	for _, n := range sliceutil.Filter(c.controllers, d.isDead) {
+		copyDisks(t, c.lastDisksOf(n), c.path(returningImage, n.name()))
+	}
 	if d.returning.wasCutOff {
 		c.swapDisks(t, returningImage)
 		c.runOldQuorum(t, d.dead)
@@ -73,6 +76,10 @@ func (c *randomCluster) planReturn(t *testing.T, random *rand.Rand, d *clusterDa
 		mustRemoveAll(t, c.path(currentDisks, n.name()))
 	}
 }
+
+// lastDisksOf returns where the disks of a dead voter are kept as they were when it stopped. If the cluster
+// kept running, crashImage can lack the voter's last vote, so that it would vote twice in one epoch.
+func (c *randomCluster) lastDisksOf(n *node) string { return c.path("last-" + n.name()) }
 
 // unreplacedNodes returns the dead nodes that a recovery can do without. It needs one controller of a
 // dynamic quorum, and a majority of a static one.
