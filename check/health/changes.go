@@ -270,7 +270,7 @@ func summarizeChange(change timeline.Change) finding.Change {
 	}
 	if hasNewEndpoints(change) {
 		const maxLength = 400
-		summary.Text = text.Truncate(strings.Join(describeEndpointChanges(change), "; "), maxLength)
+		summary.Text = text.Truncate(strings.Join(change.Edit.DescribeEndpointChanges(), "; "), maxLength)
 		if len(change.Nodes) > 0 {
 			summary.Text = fmt.Sprintf("broker %d: %s", change.Nodes[0], summary.Text)
 		}

@@ -33,9 +33,11 @@ type Change struct {
 	Controller int32 `json:"controllerId"`
 	// Record is the type of the record as kafka-dump-log names it.
 	Record string `json:"recordType"`
-	// Initial is true if Paths is the content of the snapshot with which the log begins.
-	// The earlier history is not available.
+	// Initial is true if Paths is the content of the oldest snapshot.
 	Initial bool `json:"initial,omitempty"`
+	// PreviousUnknown is true if no snapshot precedes the record, and no earlier record has shown the
+	// previous values. Paths then has only the new values.
+	PreviousUnknown bool `json:"previousUnknown,omitempty"`
 	// Paths lists what changed at or below the watched path.
 	Paths []tree.Change `json:"changes"`
 
@@ -67,26 +69,48 @@ func replay(
 	if err != nil {
 		return nil, err
 	}
-	w := newWatcher(path, onChange)
+	early, span, err := log.SplitEarly(span)
+	if err != nil {
+		return nil, err
+	}
+
+	var extensions metalog.Extensions
+	if early != nil {
+		w := newWatcher(path, early, onChange)
+		if err := w.replay(log, early.Span, onDamage); err != nil {
+			return nil, err
+		}
+		extensions = w.builder.Image().Extensions
+	}
+
+	w := newWatcher(path, nil, onChange)
 	if skipsRecords {
 		span.Skip = w.canSkip
 	}
+	if err := w.replay(log, span, onDamage); err != nil {
+		return nil, err
+	}
+	extensions.Include(w.builder.Image().Extensions)
+	return extensions, nil
+}
 
+// replay passes the records of span to the watcher.
+func (w *watcher) replay(log *metalog.Log, span metalog.Span, onDamage func(*metalog.Damage)) error {
 	for step, err := range log.Replay(span) {
 		if damage, ok := errors.AsType[*metalog.Damage](err); ok {
 			onDamage(damage)
 			continue
 		}
 		if err != nil {
-			return nil, err
+			return err
 		}
 		if err := w.apply(step); err != nil {
-			return nil, err
+			return err
 		}
 	}
 
 	// The snapshot has not been reported yet if no record follows it.
-	return w.builder.Image().Extensions, w.reportSnapshot()
+	return w.reportSnapshot()
 }
 
 // Between returns the differences between two states at or below path.

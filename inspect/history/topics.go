@@ -17,7 +17,12 @@ type Lifetime struct {
 	ID         metadata.UUID
 	Partitions int // the number of partitions at the end of the lifetime
 
-	Created *Moment // nil if the topic is in the snapshot with which the log begins
+	// IsUnnamed is true for a topic of which the log has only the deletion. Name is then the ID.
+	IsUnnamed bool
+	// HasLastState is false if the topic was deleted before the oldest snapshot.
+	HasLastState bool
+
+	Created *Moment // nil if the topic is older than the first record
 	Deleted *Moment // nil if the log does not record a deletion
 }
 
@@ -33,18 +38,45 @@ type Lifetimes []*Lifetime
 // ReadLifetimes returns every topic that log contains, from its oldest record to its end. It skips
 // corrupt regions.
 func ReadLifetimes(log *metalog.Log) (Lifetimes, error) {
-	var lifetimes Lifetimes
-	existing := map[metadata.UUID]*Lifetime{}
+	early, span, err := log.SplitEarly(metalog.Since(0))
+	if err != nil {
+		return nil, err
+	}
 
+	r := lifetimeReader{existing: map[metadata.UUID]*Lifetime{}, partitionCounts: map[metadata.UUID]int{}}
+	if early != nil {
+		r.isEarly = true
+		if err := r.read(log, early.Span); err != nil {
+			return nil, err
+		}
+		r.isEarly = false
+	}
+	if err := r.read(log, span); err != nil {
+		return nil, err
+	}
+
+	for _, topic := range r.lifetimes {
+		topic.Partitions = r.partitionCounts[topic.ID]
+	}
+	return r.lifetimes, nil
+}
+
+// A lifetimeReader holds the state of [ReadLifetimes].
+type lifetimeReader struct {
+	lifetimes       Lifetimes
+	existing        map[metadata.UUID]*Lifetime
+	partitionCounts map[metadata.UUID]int
+	isEarly         bool // see [metalog.EarlyRecords]
+}
+
+func (l *lifetimeReader) read(log *metalog.Log, span metalog.Span) error {
 	// Partition records make up most of a log, so they are counted without being decoded.
-	partitionCounts := map[metadata.UUID]int{}
 	isIrrelevant := metadata.SkipAllExcept(
 		(*metadata.TopicRecord)(nil), (*metadata.RemoveTopicRecord)(nil), (*metadata.BeginTransactionRecord)(nil),
 		(*metadata.EndTransactionRecord)(nil), (*metadata.AbortTransactionRecord)(nil))
-	span := metalog.Since(0)
 	span.Skip = func(value []byte) bool {
 		if id, number, ok := metadata.PartitionOf(value); ok && !metadata.IsPartitionChange(value) {
-			partitionCounts[id] = max(partitionCounts[id], int(number)+1)
+			l.partitionCounts[id] = max(l.partitionCounts[id], int(number)+1)
 		}
 		return isIrrelevant(value)
 	}
@@ -54,26 +86,40 @@ func ReadLifetimes(log *metalog.Log) (Lifetimes, error) {
 			continue
 		}
 		if err != nil {
-			return nil, err
+			return err
 		}
 
 		switch r := step.Record.Record.(type) {
 		case *metadata.TopicRecord:
-			topic := &Lifetime{Name: strings.Clone(r.Name), ID: r.TopicId, Created: momentOf(step)}
-			existing[topic.ID] = topic
-			lifetimes = append(lifetimes, topic)
+			l.addCreation(step, r)
 		case *metadata.RemoveTopicRecord:
-			if topic := existing[r.TopicId]; topic != nil {
-				topic.Deleted = momentOf(step)
-				delete(existing, r.TopicId)
-			}
+			l.addDeletion(step, r.TopicId)
 		}
 	}
+	return nil
+}
 
-	for _, topic := range lifetimes {
-		topic.Partitions = partitionCounts[topic.ID]
+func (l *lifetimeReader) addCreation(step *metalog.Step, r *metadata.TopicRecord) {
+	// The oldest snapshot repeats the topics that early records have created.
+	if step.InSnapshot() && l.existing[r.TopicId] != nil {
+		return
 	}
-	return lifetimes, nil
+	topic := &Lifetime{Name: strings.Clone(r.Name), ID: r.TopicId, Created: momentOf(step), HasLastState: true}
+	l.existing[topic.ID] = topic
+	l.lifetimes = append(l.lifetimes, topic)
+}
+
+func (l *lifetimeReader) addDeletion(step *metalog.Step, id metadata.UUID) {
+	topic := l.existing[id]
+	if topic == nil && l.isEarly {
+		topic = &Lifetime{Name: id.String(), ID: id, IsUnnamed: true}
+		l.lifetimes = append(l.lifetimes, topic)
+	}
+	if topic != nil {
+		topic.Deleted = momentOf(step)
+		topic.HasLastState = !l.isEarly
+		delete(l.existing, id)
+	}
 }
 
 // momentOf returns when a record took effect, or nil for a record in a snapshot.

@@ -18,6 +18,9 @@ type watcher struct {
 	onChange func(*Change) error
 	builder  *image.Builder
 
+	// early is nil unless the state lacks everything that precedes the first record.
+	early *metalog.EarlyRecords
+
 	// unreportedSnapshot is the snapshot with which the log begins. It is nil if there is none,
 	// and after its content has been reported.
 	unreportedSnapshot *metalog.Name
@@ -28,11 +31,12 @@ type watcher struct {
 	relevantTopics metadata.TopicFilter
 }
 
-func newWatcher(path string, onChange func(*Change) error) *watcher {
+func newWatcher(path string, early *metalog.EarlyRecords, onChange func(*Change) error) *watcher {
 	w := &watcher{
 		path:            path,
 		onChange:        onChange,
-		builder:         image.NewBuilder(image.Options{}),
+		builder:         image.NewBuilder(image.Options{IsPartial: early != nil}),
+		early:           early,
 		irrelevantTypes: map[int16]bool{},
 	}
 	w.relevantTopics.Selects = w.isRelevantTopic
@@ -118,7 +122,13 @@ func (w *watcher) apply(step *metalog.Step) error {
 		deletedTopic = state.Topics.ByID(removal.TopicId)
 	}
 
-	changes := w.applyAndDiff(step)
+	var changes []tree.Change
+	var isPreviousUnknown bool
+	if w.early == nil {
+		changes = w.applyAndDiff(step)
+	} else {
+		changes, isPreviousUnknown = w.applyEarly(step)
+	}
 	if len(changes) == 0 {
 		return nil
 	}
@@ -131,7 +141,8 @@ func (w *watcher) apply(step *metalog.Step) error {
 		Record:     recordTypeName(step),
 		Paths:      changes,
 
-		deletedTopic: deletedTopic,
+		PreviousUnknown: isPreviousUnknown,
+		deletedTopic:    deletedTopic,
 	})
 }
 
@@ -192,9 +203,14 @@ func (w *watcher) affectedPaths(step *metalog.Step) []string {
 		rec = step.Control
 	}
 
+	return w.watchedPartsOf(tree.AffectedPaths(w.builder.Image(), rec))
+}
+
+// watchedPartsOf returns the parts of the given subtrees that are watched.
+func (w *watcher) watchedPartsOf(subtrees []string) []string {
 	var paths []string
 	watchedPaths := w.watchedPaths()
-	for _, touched := range tree.AffectedPaths(w.builder.Image(), rec) {
+	for _, touched := range subtrees {
 		// The tree lists each topic twice. Report the change only under the topic's name.
 		if IsAtOrBelow(touched, topicsByID) && !IsAtOrBelow(w.path, topicsByID) {
 			continue

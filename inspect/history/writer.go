@@ -40,7 +40,7 @@ func (w *Writer) Text(change *Change) error {
 
 	for i := range change.Paths {
 		out = append(out, "  "...)
-		out = w.appendPathChange(out, &change.Paths[i])
+		out = w.appendPathChange(out, &change.Paths[i], change.PreviousUnknown)
 	}
 	if topic := change.deletedTopic; topic != nil {
 		out = fmt.Appendf(out, "  topic %s (ID %s) was deleted; a later topic with this name is a different topic\n",
@@ -66,7 +66,7 @@ func (w *Writer) Difference(from, to string, changes iter.Seq[tree.Change]) (cou
 
 	var line []byte
 	for change := range changes {
-		line = w.appendPathChange(line[:0], &change)
+		line = w.appendPathChange(line[:0], &change, false)
 		if _, err := w.Out.Write(line); err != nil {
 			return count, err
 		}
@@ -127,7 +127,7 @@ var operationStyles = map[tree.Operation]struct{ sign, color string }{
 }
 
 // appendPathChange appends a line such as "~ /quorum: leader 1 → 2, epoch 3 → 4".
-func (w *Writer) appendPathChange(out []byte, change *tree.Change) []byte {
+func (w *Writer) appendPathChange(out []byte, change *tree.Change, isPreviousUnknown bool) []byte {
 	style := operationStyles[change.Operation]
 	if w.Colored {
 		out = append(out, style.color...)
@@ -147,7 +147,7 @@ func (w *Writer) appendPathChange(out []byte, change *tree.Change) []byte {
 			continue
 		}
 		out = append(out, separator...)
-		out = w.appendField(out, field, change.Operation)
+		out = w.appendField(out, field, change.Operation, isPreviousUnknown)
 		separator = ", "
 	}
 	return append(out, '\n')
@@ -161,7 +161,7 @@ func isBookkeeping(field tree.FieldChange) bool {
 
 // appendField appends the name of a field and those of its values that exist for the
 // operation, such as "leader 1 → 2".
-func (w *Writer) appendField(out []byte, field tree.FieldChange, operation tree.Operation) []byte {
+func (w *Writer) appendField(out []byte, field tree.FieldChange, operation tree.Operation, isOldUnknown bool) []byte {
 	// A path that holds a single value has one field without a name.
 	if field.Name != "" {
 		out = text.AppendEscaped(out, []byte(field.Name))
@@ -174,7 +174,11 @@ func (w *Writer) appendField(out []byte, field tree.FieldChange, operation tree.
 	case tree.Removed:
 		return w.appendValue(out, field.Old, field.Secret)
 	default:
-		out = w.appendValue(out, field.Old, field.Secret)
+		if isOldUnknown {
+			out = append(out, "unknown"...)
+		} else {
+			out = w.appendValue(out, field.Old, field.Secret)
+		}
 		out = append(out, " → "...)
 		return w.appendValue(out, field.New, field.Secret)
 	}

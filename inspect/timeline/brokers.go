@@ -2,6 +2,7 @@ package timeline
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -14,6 +15,9 @@ import (
 // observeBrokerRegistration applies and reports a RegisterBrokerRecord.
 func (o *observer) observeBrokerRegistration(r *metadata.RegisterBrokerRecord) {
 	old := o.state().Brokers[r.BrokerId]
+	if isOlderBroker(old) {
+		old = nil
+	}
 	o.apply()
 	broker := o.state().Brokers[r.BrokerId]
 	o.trackFencing(broker.ID, broker.Fenced)
@@ -47,6 +51,9 @@ func describeRegistration(old, broker *image.Broker) string {
 	}
 
 	var notes []string
+	if old != nil && !slices.Equal(old.Endpoints, broker.Endpoints) {
+		notes = registrationEdit(broker.ID, old, broker).DescribeEndpointChanges()
+	}
 	if broker.MigratingZK {
 		notes = append(notes, "still in ZooKeeper mode")
 	}
@@ -80,6 +87,11 @@ func (o *observer) observeBrokerChange(id int32) {
 
 	o.reportFencing(&old, broker)
 	o.reportDirectoryChanges(old.Directories, broker)
+	if isOlderBroker(broker) && len(old.Directories) == 0 && len(broker.Directories) > 0 {
+		// Kafka changes the directories of a registration only if one has failed.
+		o.emit(DirectoryFailed, []int32{id}, "broker %d lost a log directory (%s left)",
+			id, text.Count(len(broker.Directories), "directory"))
+	}
 	o.reportCordons(&old, broker)
 }
 

@@ -36,11 +36,16 @@ func (e *Event) describe(buffer []byte) []byte {
 func (e *Event) describeCreatedTopics() string {
 	topics := e.Topics
 	partitions := text.Count(e.Count, "partition")
-	if len(topics) == 1 && e.newTopicID != "" {
-		return "topic " + topics[0] + " was created again with " + partitions + " and the new ID " + e.newTopicID
-	}
 	if len(topics) == 1 {
-		return "topic " + topics[0] + " was created with " + partitions
+		description := "topic " + topics[0] + " was created with " + partitions
+		if e.newTopicID != "" {
+			description = "topic " + topics[0] + " was created again with " + partitions + " and the new ID " +
+				e.newTopicID
+		}
+		if len(e.settings) > 0 {
+			description += " (" + strings.Join(e.settings, ", ") + ")"
+		}
+		return description
 	}
 	examples := strings.Join(topics[:min(len(topics), maxExamples)], ", ")
 	return fmt.Sprintf("%d more topics (%s, ...) were created with %s in total", len(topics), examples, partitions)

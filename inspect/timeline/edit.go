@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -144,4 +145,44 @@ func registrationEdit(id int32, before, after *image.Broker) Edit {
 		return new(strings.Join(text.Strings(broker.Endpoints), ","))
 	}
 	return Edit{Subject: fmt.Sprintf("broker %d", id), Before: endpoints(before), After: endpoints(after)}
+}
+
+// Endpoints returns the address of each listener before and after a broker's registration. Both are
+// nil unless the broker was registered at both times.
+func (e Edit) Endpoints() (before, after map[string]string) {
+	if e.Before == nil || e.After == nil {
+		return nil, nil
+	}
+	return endpointsByListener(*e.Before), endpointsByListener(*e.After)
+}
+
+// DescribeEndpointChanges returns a clause for each listener that a broker's registration changes.
+func (e Edit) DescribeEndpointChanges() []string {
+	before, after := e.Endpoints()
+
+	var clauses []string
+	for _, name := range sliceutil.SortedKeys(before) {
+		if address, exists := after[name]; !exists {
+			clauses = append(clauses, fmt.Sprintf("listener %s at %s was removed", name, before[name]))
+		} else if address != before[name] {
+			clauses = append(clauses, fmt.Sprintf("listener %s changed from %s to %s", name, before[name], address))
+		}
+	}
+	for _, name := range sliceutil.SortedKeys(after) {
+		if _, existed := before[name]; !existed {
+			clauses = append(clauses, fmt.Sprintf("listener %s was added at %s", name, after[name]))
+		}
+	}
+	return clauses
+}
+
+// endpointsByListener parses a list such as "INTERNAL://a:9092,EXTERNAL://b:9094".
+func endpointsByListener(list string) map[string]string {
+	endpoints := map[string]string{}
+	for endpoint := range strings.SplitSeq(list, ",") {
+		if listener, address, isValid := strings.Cut(endpoint, "://"); isValid {
+			endpoints[listener] = address
+		}
+	}
+	return endpoints
 }

@@ -40,8 +40,6 @@ type Event struct {
 
 	// edit is set for events that replace a value, if [Options.needsEdits]. It never contains a secret.
 	edit *Edit
-	// isTopicSetup is true for a configuration that is set as part of creating its topic.
-	isTopicSetup bool
 	// endsReassignment is true if brokers left an ISR because they are no longer replicas.
 	endsReassignment bool
 	// electsLastKnownLeader is true for the unclean election of the broker that led a partition last.
@@ -52,9 +50,10 @@ type Event struct {
 	isOpen bool
 
 	// For TopicCreated only.
-	seriesIndex   int32  // the 1-based position in a series of consecutive topic creations
-	nextPartition int32  // the partition ID that is expected next for the last topic
-	newTopicID    string // set if the topic reuses the name of a deleted topic
+	seriesIndex   int32    // the 1-based position in a series of consecutive topic creations
+	nextPartition int32    // the partition ID that is expected next for the last topic
+	newTopicID    string   // set if the topic reuses the name of a deleted topic
+	settings      []string // the initial configuration of the first topic, as KEY=VALUE
 
 	// For folded events, which combine the same change to several partitions.
 	subject    *subject // the wording of the description

@@ -38,13 +38,16 @@ type History struct {
 }
 
 // A part is a range of one copy's log from which events are derived. A history has one
-// part, or two if its oldest records come from another copy.
+// part, and further ones if its oldest records come from another copy or precede every snapshot.
 type part struct {
 	log      *metalog.Log
 	from, to int64        // the offsets, with to exclusive
 	history  int          // an index into [Timeline.Histories]
 	extents  []copyExtent // one for each copy
 	span     metalog.Span // what must be read to produce the selected events
+
+	// early is set if the part has no state to start from. The part that follows starts from a snapshot.
+	early *metalog.EarlyRecords
 }
 
 // A copyExtent tells how much of a history a copy contains.

@@ -5,44 +5,46 @@ type Kind string
 
 // The kinds of events, each with its default level.
 var (
-	ControllerElected     = newKind("controller-elected", Warn)
-	ControllerRegistered  = newKind("controller-registered", Info)
-	BrokerRegistered      = newKind("broker-registered", Info)
-	BrokerFenced          = newKind("broker-fenced", Warn)
-	BrokerUnfenced        = newKind("broker-unfenced", Good)
-	BrokerShutdown        = newKind("broker-shutdown", Warn)
-	BrokerUnregistered    = newKind("broker-unregistered", Warn)
-	DirectoryFailed       = newKind("directory-failed", Bad)
-	DirectoryAdded        = newKind("directory-added", Info)
-	DirectoryCordoned     = newKind("directory-cordoned", Warn)
-	ISRShrunk             = newKind("isr-shrunk", Warn)
-	ISRExpanded           = newKind("isr-expanded", Good)
-	LeaderMoved           = newKind("leader-moved", Info)
-	LeaderUnclean         = newKind("leader-unclean", Bad)
-	PartitionOffline      = newKind("partition-offline", Bad)
-	ReplicaMoved          = newKind("replica-moved", Info)
-	TopicCreated          = newKind("topic-created", Info)
-	TopicDeleted          = newKind("topic-deleted", Warn)
-	PartitionsAdded       = newKind("partitions-added", Info)
-	ReassignmentBegun     = newKind("reassignment-begun", Info)
-	ReassignmentEnded     = newKind("reassignment-ended", Good)
-	ReassignmentCancelled = newKind("reassignment-cancelled", Warn)
-	ConfigChanged         = newKind("config-changed", Info)
-	ACLAdded              = newKind("acl-added", Info)
-	ACLRemoved            = newKind("acl-removed", Info)
-	QuotaChanged          = newKind("quota-changed", Info)
-	UserChanged           = newKind("user-changed", Info)  // a SCRAM credential
-	TokenChanged          = newKind("token-changed", Info) // a delegation token
-	FeatureChanged        = newKind("feature-changed", Info)
-	VoterAdded            = newKind("voter-added", Info)
-	VoterRemoved          = newKind("voter-removed", Warn)
-	VoterUpdated          = newKind("voter-updated", Info)
-	Migration             = newKind("migration", Info) // a step of a ZooKeeper migration
-	SnapshotTaken         = newKind("snapshot-taken", Info)
-	TransactionAborted    = newKind("transaction-aborted", Warn)
-	HistoryDiverged       = newKind("history-diverged", Bad) // two logs differ at one offset
-	TwoLeaders            = newKind("two-leaders", Bad)      // two controllers led one epoch
-	Damage                = newKind("damage", Bad)           // a corrupt or missing part of a log
+	ControllerElected      = newKind("controller-elected", Warn)
+	ControllerRegistered   = newKind("controller-registered", Info)
+	ControllerUnregistered = newKind("controller-unregistered", Warn)
+	BrokerRegistered       = newKind("broker-registered", Info)
+	BrokerFenced           = newKind("broker-fenced", Warn)
+	BrokerUnfenced         = newKind("broker-unfenced", Good)
+	BrokerShutdown         = newKind("broker-shutdown", Warn)
+	BrokerUnregistered     = newKind("broker-unregistered", Warn)
+	DirectoryFailed        = newKind("directory-failed", Bad)
+	DirectoryAdded         = newKind("directory-added", Info)
+	DirectoryCordoned      = newKind("directory-cordoned", Warn)
+	ISRShrunk              = newKind("isr-shrunk", Warn)
+	ISRExpanded            = newKind("isr-expanded", Good)
+	LeaderMoved            = newKind("leader-moved", Info)
+	LeaderUnclean          = newKind("leader-unclean", Bad)
+	PartitionOffline       = newKind("partition-offline", Bad)
+	ReplicaMoved           = newKind("replica-moved", Info)
+	PartitionChanged       = newKind("partition-changed", Info) // the previous state is unknown
+	TopicCreated           = newKind("topic-created", Info)
+	TopicDeleted           = newKind("topic-deleted", Warn)
+	PartitionsAdded        = newKind("partitions-added", Info)
+	ReassignmentBegun      = newKind("reassignment-begun", Info)
+	ReassignmentEnded      = newKind("reassignment-ended", Good)
+	ReassignmentCancelled  = newKind("reassignment-cancelled", Warn)
+	ConfigChanged          = newKind("config-changed", Info)
+	ACLAdded               = newKind("acl-added", Info)
+	ACLRemoved             = newKind("acl-removed", Info)
+	QuotaChanged           = newKind("quota-changed", Info)
+	UserChanged            = newKind("user-changed", Info)  // a SCRAM credential
+	TokenChanged           = newKind("token-changed", Info) // a delegation token
+	FeatureChanged         = newKind("feature-changed", Info)
+	VoterAdded             = newKind("voter-added", Info)
+	VoterRemoved           = newKind("voter-removed", Warn)
+	VoterUpdated           = newKind("voter-updated", Info)
+	Migration              = newKind("migration", Info) // a step of a ZooKeeper migration
+	SnapshotTaken          = newKind("snapshot-taken", Info)
+	TransactionAborted     = newKind("transaction-aborted", Warn)
+	HistoryDiverged        = newKind("history-diverged", Bad) // two logs differ at one offset
+	TwoLeaders             = newKind("two-leaders", Bad)      // two controllers led one epoch
+	Damage                 = newKind("damage", Bad)           // a corrupt or missing part of a log
 )
 
 // noKind is not the kind of any event. As the only element of [Options.Kinds] it deselects
@@ -67,7 +69,7 @@ func Kinds() []Kind { return kinds }
 
 // partitionKinds are the kinds of events that cannot be derived without partition records.
 var partitionKinds = []Kind{
-	ISRShrunk, ISRExpanded, LeaderMoved, LeaderUnclean, PartitionOffline, ReplicaMoved,
+	ISRShrunk, ISRExpanded, LeaderMoved, LeaderUnclean, PartitionOffline, ReplicaMoved, PartitionChanged,
 	TopicCreated, TopicDeleted, PartitionsAdded,
 	ReassignmentBegun, ReassignmentEnded, ReassignmentCancelled, TransactionAborted,
 }

@@ -19,6 +19,9 @@ type observer struct {
 	opts    *Options
 	history int // the index of the history that is being read
 
+	// early is nil unless the state lacks everything that precedes the first record.
+	early *earlyState
+
 	step       *metalog.Step // the current record
 	consumed   metalog.Step  // the storage for step in observeTransition
 	isSelected bool          // the record is in the requested range and not in a snapshot
@@ -28,6 +31,9 @@ type observer struct {
 
 	// deposedAt has the time at which each broker last lost the leadership of a partition.
 	deposedAt map[int32]int64
+
+	// setupOffset is the offset at which the configuration of the newest topic continues, or 0.
+	setupOffset int64
 
 	// deletedNames has the names of the deleted topics that have not been created again.
 	deletedNames map[string]bool
@@ -141,16 +147,19 @@ func (o *observer) observe(step *metalog.Step, isSelected bool) {
 	case nil:
 		o.observeControl()
 	case *metadata.PartitionRecord:
-		o.observePartition(r.TopicId, r.PartitionId)
+		o.observePartition(r)
 	case *metadata.PartitionChangeRecord:
 		o.observePartitionChange(r)
 	case *metadata.RegisterBrokerRecord:
 		o.observeBrokerRegistration(r)
 	case *metadata.FenceBrokerRecord:
+		o.assumeOlderBroker(r.Id, r.Epoch, false)
 		o.observeBrokerChange(r.Id)
 	case *metadata.UnfenceBrokerRecord:
+		o.assumeOlderBroker(r.Id, r.Epoch, true)
 		o.observeBrokerChange(r.Id)
 	case *metadata.BrokerRegistrationChangeRecord:
+		o.assumeOlderBroker(r.BrokerId, r.BrokerEpoch, r.Fenced < 0)
 		o.observeBrokerChange(r.BrokerId)
 	case *metadata.AccessControlEntryRecord:
 		o.observeACL(r)
@@ -187,6 +196,8 @@ func (o *observer) reportBeforeApply(record metadata.Record) {
 		o.reportAbortedTransaction(r)
 	case *metadata.RegisterControllerRecord:
 		o.reportControllerRegistration(r)
+	case *metadata.UnregisterControllerRecord:
+		o.emit(ControllerUnregistered, []int32{r.ControllerId}, "controller %d was unregistered", r.ControllerId)
 	case *metadata.ConfigRecord:
 		o.reportConfig(r)
 	case *metadata.ClientQuotaRecord:

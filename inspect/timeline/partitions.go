@@ -51,6 +51,11 @@ func (o *observer) join(s *subject, change partitionChange, nodes []int32) {
 // observePartitionChange applies the current record, and reports how it changed the
 // partition that r identifies.
 func (o *observer) observePartitionChange(r *metadata.PartitionChangeRecord) {
+	if older := o.olderTopic(r.TopicId); older != nil {
+		o.reportOlderPartitionChange(older, r)
+		return
+	}
+
 	topic := o.state().Topics.ByID(r.TopicId)
 	before, ok := topic.Partition(r.PartitionId)
 	o.apply()

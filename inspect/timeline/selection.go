@@ -18,7 +18,8 @@ var unreliableLogKinds = []Kind{Damage, HistoryDiverged, TwoLeaders}
 
 // controllerKinds are the kinds of events whose nodes are controllers.
 var controllerKinds = []Kind{
-	ControllerElected, ControllerRegistered, VoterAdded, VoterRemoved, VoterUpdated, TwoLeaders,
+	ControllerElected, ControllerRegistered, ControllerUnregistered,
+	VoterAdded, VoterRemoved, VoterUpdated, TwoLeaders,
 }
 
 // wantsTopic reports whether [Options.Topic] selects the topic with the given name.

@@ -17,6 +17,10 @@ import (
 
 // reportConfig reports a change of a dynamic configuration.
 func (o *observer) reportConfig(r *metadata.ConfigRecord) {
+	if o.joinTopicSetup(r) {
+		return
+	}
+
 	// The description is expensive, so it is not built for an event that the selected topic hides.
 	isHidden := o.opts.Topic != "" && (r.ResourceType != image.TopicConfig || !o.opts.wantsTopic(r.ResourceName))
 	if !o.wants(ConfigChanged) || isHidden {
@@ -31,9 +35,6 @@ func (o *observer) reportConfig(r *metadata.ConfigRecord) {
 		// The cluster-wide defaults belong to no particular topic or node.
 	case r.ResourceType == image.TopicConfig:
 		e.Topics = append(e.Topics, strings.Clone(r.ResourceName)) // the record's buffer will be reused
-		// The controller writes a new topic's configurations before its partitions.
-		topic := o.state().Topics.ByName(r.ResourceName)
-		e.isTopicSetup = topic != nil && topic.Len() == 0
 	case r.ResourceType == image.BrokerConfig:
 		// The resource name of a broker is its node ID.
 		if nodeID, err := strconv.ParseInt(r.ResourceName, 10, 32); err == nil {
@@ -51,7 +52,12 @@ func (o *observer) describeConfigChange(r *metadata.ConfigRecord) string {
 	isMasked := isSecret && !o.opts.ShowSecrets
 	before := formatConfigValue(oldValue, wasSet, isMasked)
 	after := formatConfigValue(r.Value.String, r.Value.Valid, isMasked)
-	if !wasSet && !r.Value.Valid {
+	isNewTopic := r.ResourceType == image.TopicConfig && o.state().Topics.ByName(r.ResourceName) != nil
+	switch {
+	case wasSet:
+	case o.early != nil && !isNewTopic:
+		before = unknownValue
+	case !r.Value.Valid:
 		after = "default (was already unset)"
 	}
 
@@ -80,6 +86,9 @@ func (o *observer) reportQuota(r *metadata.ClientQuotaRecord) {
 	entity := image.QuotaEntityName(r)
 
 	before := "none"
+	if o.early != nil {
+		before = unknownValue
+	}
 	if quota := o.state().Quotas[entity]; quota != nil {
 		if value, ok := quota.Values[r.Key]; ok {
 			before = formatQuota(value)
@@ -147,6 +156,8 @@ func (o *observer) reportToken(r *metadata.DelegationTokenRecord) {
 	action := "issued"
 	if o.state().Tokens[r.TokenId] != nil {
 		action = "renewed"
+	} else if o.early != nil {
+		action = "issued or renewed"
 	}
 	o.emit(TokenChanged, nil, "delegation token %s for %s was %s (expires %s)",
 		r.TokenId, r.Owner, action, text.FormatTime(r.ExpirationTimestamp))

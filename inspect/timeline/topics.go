@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
 // This file derives the events for topics that are created, extended or deleted.
@@ -28,6 +29,7 @@ func (o *observer) openCreation() *Event {
 // reportTopicCreation adds a topic to a TopicCreated event, which the topic's
 // PartitionRecords will also join.
 func (o *observer) reportTopicCreation(r *metadata.TopicRecord) {
+	o.setupOffset = o.step.Offset + 1
 	if !o.opts.wantsTopic(r.Name) {
 		o.lastCreated = nil // the previous topic is complete
 		return
@@ -59,6 +61,25 @@ func (o *observer) reportTopicCreation(r *metadata.TopicRecord) {
 	}
 }
 
+// joinTopicSetup reports whether r is part of the creation of a topic, and adds it to that event. The
+// controller writes a new topic's configuration between its TopicRecord and its partitions.
+func (o *observer) joinTopicSetup(r *metadata.ConfigRecord) bool {
+	if o.setupOffset == 0 || o.step.Offset != o.setupOffset || r.ResourceType != image.TopicConfig {
+		return false
+	}
+	if topic := o.state().Topics.ByName(r.ResourceName); topic == nil || topic.Len() > 0 {
+		return false
+	}
+	o.setupOffset++
+
+	// The event that a series of topics shares has no room for their settings.
+	if created := o.openCreation(); created != nil && len(created.Topics) == 1 && r.Value.Valid {
+		isMasked := release.SensitiveValue(r.Name, r.Value.String) && !o.opts.ShowSecrets
+		created.settings = append(created.settings, r.Name+"="+formatConfigValue(r.Value.String, true, isMasked))
+	}
+	return true
+}
+
 // closeEventsOf keeps further records from joining the folded events that include a topic. Those
 // events belong to a deleted topic, and must not absorb the changes of a new topic with its name.
 func (o *observer) closeEventsOf(name string) {
@@ -86,6 +107,9 @@ func (o *observer) startCreation(name string, seriesIndex int32) {
 // reportTopicDeletion reports a deleted topic, and removes its partitions from the health
 // counts.
 func (o *observer) reportTopicDeletion(r *metadata.RemoveTopicRecord) {
+	if older := o.olderTopic(r.TopicId); older != nil {
+		o.reportOlderTopicDeletion(older)
+	}
 	topic := o.state().Topics.ByID(r.TopicId)
 	if topic == nil {
 		return
@@ -112,8 +136,15 @@ func (o *observer) reportTopicDeletion(r *metadata.RemoveTopicRecord) {
 	e.Text = "topic " + topic.Name + " was deleted (" + text.Count(topic.Len(), "partition") + ")"
 }
 
-// observePartition applies and reports a PartitionRecord, which may still be encoded.
-func (o *observer) observePartition(topicID metadata.UUID, partitionID int32) {
+// observePartition applies and reports a PartitionRecord.
+func (o *observer) observePartition(r *metadata.PartitionRecord) {
+	topicID := r.TopicId
+	partitionID := r.PartitionId
+	if older := o.olderTopic(topicID); older != nil {
+		o.reportOlderPartition(older, r)
+		return
+	}
+
 	topic := o.state().Topics.ByID(topicID)
 	if _, exists := topic.Partition(partitionID); exists {
 		// The record replaces the state of the partition, as after "kraftctl recover" or a restore.

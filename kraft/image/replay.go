@@ -19,12 +19,20 @@ type Options struct {
 	// node has registered support for it. It applies only if Release is the newest known release.
 	TrustRegistrations bool
 
+	// IsPartial is for the replay of [metalog.EarlyRecords]. The deletion of a topic whose name is unknown
+	// cannot remove its configuration, so the next topic with that name does.
+	IsPartial bool
+
 	// IgnoreLeaders omits [LeaderNotReplica], the only problem whose detection slows a replay down.
 	IgnoreLeaders bool
 
 	// PartitionsOf, if not nil, lets [Builder.Consume] drop the partition records of all other topics.
 	// The partitions of those topics are then incomplete, and OnProblem is not reliable for them.
 	PartitionsOf *metadata.TopicFilter
+
+	// OnTopicDeleted, if not nil, is called before a record deletes a topic. It must not retain its
+	// arguments, and may be called twice for one record.
+	OnTopicDeleted func(*Topic, *metalog.Record)
 
 	// OnTransition is called, in log order, for the records that [Builder.ConsumeObserved] has
 	// consumed. It must not retain its argument or pass records to the builder.

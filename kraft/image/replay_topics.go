@@ -23,6 +23,9 @@ func (b *Builder) createTopic(r *metadata.TopicRecord) {
 		b.reportApplied(DuplicateTopicName, "/topics/byName/"+name,
 			"topic %q was created with ID %s but already exists with ID %s", name, r.TopicId.String(), old.ID.String())
 	}
+	if b.opts.IsPartial {
+		delete(b.img.Configs, Resource{Type: TopicConfig, Name: name})
+	}
 	topics.add(r.TopicId, name)
 }
 
@@ -35,6 +38,9 @@ func (b *Builder) removeTopic(r *metadata.RemoveTopicRecord) {
 		b.reportSkipped(UnknownTopic, "/topics/byId/"+r.TopicId.String(),
 			"tried to remove the topic with ID %s, which does not exist", r.TopicId.String())
 		return
+	}
+	if b.opts.OnTopicDeleted != nil {
+		b.opts.OnTopicDeleted(topic, b.current)
 	}
 	b.img.Topics.remove(topic)
 	delete(b.img.Configs, Resource{Type: TopicConfig, Name: topic.Name})

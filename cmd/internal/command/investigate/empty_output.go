@@ -13,7 +13,7 @@ import (
 
 // This file tells the user why a command has printed nothing.
 
-// noteEmpty reports that no item matched, and where each log ends. noun is the plural name
+// noteEmpty reports that no item matched, and which period each log covers. noun is the plural name
 // of the items, such as "records".
 func noteEmpty(app *cli.App, noun string, logs ...*metalog.Log) {
 	for _, log := range logs {
@@ -27,9 +27,21 @@ func noteEmpty(app *cli.App, noun string, logs ...*metalog.Log) {
 			app.Logf("kraftctl: note: no %s in %s because the node has never been started\n", noun, dir)
 			continue
 		}
-		app.Logf("kraftctl: note: no matching %s in %s (the log ends at offset %d, %s)\n",
-			noun, dir, end.Offset-1, text.FormatTime(end.Time))
+		app.Logf("kraftctl: note: no matching %s in %s (%s)\n", noun, dir, describePeriod(log))
 	}
+}
+
+// describePeriod returns the clause that states the scope of a negative answer, or "" if log is unreadable.
+func describePeriod(log *metalog.Log) string {
+	period, err := log.Period()
+	if err != nil {
+		return ""
+	}
+	clause := "the log has " + period.String()
+	if log.MayHaveMoreOnDisk() {
+		clause += "; a running controller does not serve older records, but its disk may have them"
+	}
+	return clause
 }
 
 // noteNoRecords reports that no record matched, and suggests where else to look.

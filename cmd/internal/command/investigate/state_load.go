@@ -44,19 +44,23 @@ type StateLoader struct {
 	hasNotedExtensions bool
 
 	lifetimes history.Lifetimes // nil until a topic is not found
+
+	// deletions has the latest deletion of each topic name among the records that were replayed.
+	deletions map[string]history.Lifetime
 }
 
 // openStateLoader opens the log or single file at path, which may have the form DIR@POINT. If
 // path contains the logs of several nodes, it uses the most recent. Feature levels are
 // checked against the given Kafka version.
 func openStateLoader(app *cli.App, path string, version release.Release) (*StateLoader, error) {
-	l := &StateLoader{app: app}
+	l := &StateLoader{app: app, deletions: map[string]history.Lifetime{}}
 	l.Path, l.point = source.SplitPoint(path)
 	l.Options = image.Options{
 		Release:            version,
 		TrustRegistrations: true,
 		OnProblem:          l.reportProblem,
 		Damaged:            l.reportDamage,
+		OnTopicDeleted:     l.addDeletion,
 	}
 
 	targets, err := app.Opener.OpenTargets([]string{l.Path}, source.OneLogPerNode)

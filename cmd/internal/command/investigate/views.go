@@ -182,6 +182,7 @@ func printView(app *cli.App, loader *StateLoader, img *image.Image, v *view, fla
 		return loader.missingTopicError(img, flags.names[0], err)
 	}
 	loader.noteMissingTopic(img, flags.topic)
+	loader.noteEarlierTopics(img, append([]string{flags.topic}, flags.names...))
 
 	// In the list of configurations, a name that has matched is usually a key, not a topic.
 	if !hasRows || (len(flags.names) > 1 && v.needsPartitions) {
