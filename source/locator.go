@@ -18,6 +18,8 @@ import (
 //     first occurrence after the start.
 //   - The state at a point before the log is an error. After the log, it is the last state,
 //     with a warning.
+//   - If a clock was set back, a time means the last record that is not newer. If a newer record
+//     precedes that record, there is a warning.
 //   - A period that starts before the log starts with the log.
 type Locator struct {
 	now       time.Time
@@ -171,11 +173,13 @@ func (l Locator) locate(log *metalog.Log, extent logExtent, p Point) (int64, err
 		return metalog.End, nil
 	}
 	end := p.endOffset()
+	var ends metalog.TimeEnds
 	if p.IsTime() {
 		var err error
-		if end, err = log.EndAt(p.millis()); err != nil && !errors.Is(err, metalog.ErrTooEarly) {
+		if ends, err = log.EndsAt(p.millis()); err != nil && !errors.Is(err, metalog.ErrTooEarly) {
 			return 0, err
 		}
+		end = ends.Last
 	}
 
 	states, err := knownStates(log, extent, end)
@@ -187,6 +191,9 @@ func (l Locator) locate(log *metalog.Log, extent logExtent, p Point) (int64, err
 	case end <= states.First.Offset && (p.IsTime() || states.First.Offset > 1):
 		return 0, fault.AsUsage(&tooEarlyError{point: p, log: name, states: states},
 			"specify an offset or a time in that range, or use an older backup")
+	case ends.IsAmbiguous():
+		l.warn(fmt.Errorf("%s is ambiguous in %s, because a controller's clock was set back", p, name),
+			describeAmbiguity(ends, extent))
 	case end > extent.Last.Offset && p.isAfter(extent.Last):
 		l.warn(fmt.Errorf("%s is after the end of the log in %s, which covers %s", p, name, describeExtent(extent)),
 			"Using the end of the log.")
@@ -195,6 +202,13 @@ func (l Locator) locate(log *metalog.Log, extent logExtent, p Point) (int64, err
 			min(end-1, extent.Last.Offset), name, p))
 	}
 	return end, nil
+}
+
+// describeAmbiguity tells the user which offset an ambiguous time selects, and how to select another.
+func describeAmbiguity(ends metalog.TimeEnds, extent logExtent) string {
+	return fmt.Sprintf("Using offset %d, the last record at or before that time, but offset %d already has "+
+		"a later time. To select another state, specify an offset.",
+		min(ends.Last-1, extent.Last.Offset), max(ends.First, extent.First.Offset))
 }
 
 // knownStates returns the records after which the state of a log is known. If the first segments
