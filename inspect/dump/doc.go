@@ -7,8 +7,9 @@
 // and the buffers are written in file order. Damage is reported and skipped. Secrets are
 // masked unless [Options.ShowSecrets] is set.
 //
-// Most records identify a topic only by its ID. To filter or print by topic name, first
-// call [LearnTopics] on the files that [TopicSourceFiles] returns.
+// Most records identify a topic only by its ID, and a removal has only the ACL's ID. To print
+// topic names, or to filter by topic or user, first call [LearnTopics] on the files that
+// [TopicSourceFiles] returns.
 //
 // A log can have hundreds of millions of records, so the text and JSON formats append to
 // reused buffers and avoid allocating for each record.

@@ -3,8 +3,8 @@ package dump
 import (
 	"regexp"
 	"slices"
-	"strconv"
 
+	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -18,7 +18,7 @@ type Filter struct {
 	Types *TypeSet
 
 	// These fields select records by the entity that they refer to.
-	Topic     *Topic
+	Topic     *selector.Topic
 	Partition *int32
 	Broker    *int32
 	Group     string // a consumer, share or streams group in a coordinator's topic
@@ -26,6 +26,27 @@ type Filter struct {
 
 	Grep  *regexp.Regexp // must match the printed line
 	Query *Query         // runs on the record's JSON object
+
+	removals selector.Removals // filled by [LearnTopics]
+
+	// decodesAll disables [Filter.topicIDsFor], so that tests can compare the results.
+	decodesAll bool
+}
+
+// topicRecordKey is the API key of TopicRecord.
+var topicRecordKey = (*metadata.TopicRecord)(nil).APIKey()
+
+// NeedsLearning reports whether f selects all its records only after a call of [LearnTopics].
+func (f *Filter) NeedsLearning() bool { return f.Topic != nil || f.User != "" }
+
+// topicIDsFor returns the filter that rejects records of the batch in r without decoding them, or nil
+// if there is none.
+func (f *Filter) topicIDsFor(r *recordView) *metadata.TopicFilter {
+	hasMetadataRecords := r.stateDecoder == nil && !r.batch.Control()
+	if f.Topic == nil || f.decodesAll || !hasMetadataRecords {
+		return nil
+	}
+	return f.Topic.IDs()
 }
 
 // selectsRecords reports whether f can select some records of a batch and reject others.
@@ -84,16 +105,18 @@ func (f *Filter) matchesFields(r *recordView) bool {
 	if f.Group != "" {
 		return false // no metadata record refers to a group
 	}
-	if f.Topic != nil && !f.Topic.matchesRecord(rec) {
+
+	rec = f.removals.Subject(rec)
+	if f.Topic != nil && !f.Topic.MatchesRecord(rec) {
 		return false
 	}
-	if f.Partition != nil && !refersToPartition(rec, *f.Partition) {
+	if f.Partition != nil && !selector.ConcernsPartition(rec, *f.Partition) {
 		return false
 	}
-	if f.Broker != nil && !refersToBroker(rec, *f.Broker) {
+	if f.Broker != nil && !selector.ConcernsBroker(rec, *f.Broker) {
 		return false
 	}
-	return f.User == "" || refersToUser(rec, f.User)
+	return f.User == "" || selector.ConcernsUser(rec, f.User)
 }
 
 // matchesCoordinatorRecord checks a record of a coordinator's topic, such as
@@ -110,75 +133,11 @@ func (f *Filter) matchesCoordinatorRecord(rec *coordinator.Record) bool {
 		return false
 	}
 
-	if f.Topic != nil && !f.Topic.matchesAny(rec.Topics, rec.TopicIDs) {
+	if f.Topic != nil && !f.Topic.MatchesAny(rec.Topics, rec.TopicIDs) {
 		return false
 	}
 	if f.Group != "" && !slices.Contains(rec.Groups, f.Group) {
 		return false
 	}
 	return f.Partition == nil || slices.Contains(rec.Partitions, *f.Partition)
-}
-
-// refersToPartition reports whether rec creates or changes a partition with the given number.
-func refersToPartition(rec metadata.Record, partition int32) bool {
-	switch r := rec.(type) {
-	case *metadata.PartitionRecord:
-		return r.PartitionId == partition
-	case *metadata.PartitionChangeRecord:
-		return r.PartitionId == partition
-	}
-	return false
-}
-
-// refersToBroker reports whether rec is about broker id, or names it as a leader or replica.
-func refersToBroker(rec metadata.Record, id int32) bool {
-	isInAny := func(lists ...[]int32) bool {
-		return slices.ContainsFunc(lists, func(list []int32) bool { return slices.Contains(list, id) })
-	}
-
-	switch r := rec.(type) {
-	case *metadata.RegisterBrokerRecord:
-		return r.BrokerId == id
-	case *metadata.UnregisterBrokerRecord:
-		return r.BrokerId == id
-	case *metadata.FenceBrokerRecord:
-		return r.Id == id
-	case *metadata.UnfenceBrokerRecord:
-		return r.Id == id
-	case *metadata.BrokerRegistrationChangeRecord:
-		return r.BrokerId == id
-	case *metadata.ProducerIdsRecord:
-		return r.BrokerId == id
-	case *metadata.ConfigRecord:
-		return r.ResourceType == configBroker && r.ResourceName == strconv.Itoa(int(id))
-	case *metadata.PartitionRecord:
-		return r.Leader == id ||
-			isInAny(r.Replicas, r.Isr, r.RemovingReplicas, r.AddingReplicas, r.EligibleLeaderReplicas, r.LastKnownElr)
-	case *metadata.PartitionChangeRecord:
-		return r.Leader == id ||
-			isInAny(r.Replicas, r.Isr, r.RemovingReplicas, r.AddingReplicas, r.EligibleLeaderReplicas, r.LastKnownElr)
-	}
-	return false
-}
-
-// refersToUser reports whether rec is a credential, token, ACL or quota that names user.
-func refersToUser(rec metadata.Record, user string) bool {
-	principal := "User:" + user
-	switch r := rec.(type) {
-	case *metadata.UserScramCredentialRecord:
-		return r.Name == user
-	case *metadata.RemoveUserScramCredentialRecord:
-		return r.Name == user
-	case *metadata.DelegationTokenRecord:
-		return r.Owner == principal || r.Requester == principal || slices.Contains(r.Renewers, principal)
-	case *metadata.AccessControlEntryRecord:
-		return r.Principal == principal
-	case *metadata.AccessControlRecord:
-		return r.Principal == principal
-	case *metadata.ClientQuotaRecord:
-		return slices.ContainsFunc(r.Entity, func(e metadata.QuotaEntity) bool {
-			return e.EntityType == "user" && e.EntityName.Valid && e.EntityName.String == user
-		})
-	}
-	return false
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/dump"
+	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/internal/testkit/corpus"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -33,9 +34,9 @@ func mustCompileQuery(t *testing.T, expression string) *dump.Query {
 }
 
 // resolveTopic returns the selector for pattern, with the names and IDs from logFile.
-func resolveTopic(t *testing.T, fsys fs.FS, pattern string) *dump.Topic {
+func resolveTopic(t *testing.T, fsys fs.FS, pattern string) *selector.Topic {
 	t.Helper()
-	topic := dump.NewTopic(pattern)
+	topic := selector.NewTopic(pattern)
 	opts := &dump.Options{Filter: dump.Filter{Topic: topic}, Workers: 2}
 	if err := dump.LearnTopics([]*metalog.File{openFile(t, fsys, logFile)}, opts); err != nil {
 		t.Fatal(err)
@@ -86,7 +87,7 @@ func TestFiltersSelectRecords(t *testing.T) {
 		{
 			name:        "topic by name",
 			filter:      dump.Filter{Topic: resolveTopic(t, files, "plain-0"), Range: offsetRange(0, 200)},
-			wantOffsets: "16 17 142 143 144 145",
+			wantOffsets: "16 17 142 143 144 145 180 182",
 		},
 		{
 			name: "topic by ID",
@@ -94,7 +95,7 @@ func TestFiltersSelectRecords(t *testing.T) {
 				Topic: resolveTopic(t, files, "DeJmGElXRhKErme3jyTMzA"), // plain-0
 				Range: offsetRange(0, 200),
 			},
-			wantOffsets: "16 17 142 143 144 145",
+			wantOffsets: "16 17 142 143 144 145 180 182",
 		},
 		{
 			name: "topic and partition",
@@ -113,7 +114,7 @@ func TestFiltersSelectRecords(t *testing.T) {
 		{
 			name:        "user",
 			filter:      dump.Filter{User: "bob", Range: offsetRange(0, 190)},
-			wantOffsets: "170 178 179 183 187",
+			wantOffsets: "170 178 179 182 183 187",
 		},
 		{
 			name:        "grep",

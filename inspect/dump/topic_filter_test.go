@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/internal/testkit/sampling"
 	"github.com/kraftctl/kraftctl/internal/testkit/topiclog"
@@ -34,10 +35,10 @@ func TestTopicFilterChangesNoOutput(t *testing.T) {
 		}
 
 		for _, pattern := range patterns {
-			opts.Filter.Topic = NewTopic(pattern)
+			opts.Filter.Topic = selector.NewTopic(pattern)
 			got := dumpWithNotes(t, log, opts)
-			opts.Filter.Topic = NewTopic(pattern)
-			opts.Filter.Topic.decodesAll = true
+			opts.Filter.Topic = selector.NewTopic(pattern)
+			opts.Filter.decodesAll = true
 			want := dumpWithNotes(t, log, opts)
 			if got != want {
 				t.Fatalf("seed %d, topic %q: got\n%s\nwant\n%s", seed, pattern, got, want)
@@ -64,7 +65,7 @@ func TestTopicIsNotLearnedFromCorruptBatch(t *testing.T) {
 		Append(epoch, &metadata.TopicRecord{Name: "corrupt", TopicId: topiclog.ID(2)}).FlipBit(byteInTopicID)
 
 	for name, want := range map[string]bool{"valid": true, "corrupt": false} {
-		topic := NewTopic(name)
+		topic := selector.NewTopic(name)
 		dumpWithNotes(t, node.Log(t), Options{Filter: Filter{Topic: topic}})
 		if got := topic.HasID(); got != want {
 			t.Errorf("topic %s: HasID() = %t, want %t", name, got, want)

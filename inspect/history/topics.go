@@ -2,9 +2,9 @@ package history
 
 import (
 	"errors"
-	"path"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -149,16 +149,16 @@ func (l Lifetimes) explainDeletion(deleted *Lifetime) *Absence {
 	return absence
 }
 
-// Select returns the topics that a name, an ID or a glob matches. If there is none, and selector has
+// Select returns the topics that a name, an ID or a glob matches. If there is none, and pattern has
 // the form TOPIC-PARTITION, it returns the topics that had this partition.
-func (l Lifetimes) Select(selector string) Lifetimes {
-	name, partition, isPartition := SplitTopicPartition(selector)
+func (l Lifetimes) Select(pattern string) Lifetimes {
+	name, partition, isPartition := SplitTopicPartition(pattern)
+	selected := selector.NewTopic(pattern)
 
 	var topics, owners Lifetimes
 	for _, topic := range l {
-		matchesGlob, _ := path.Match(selector, topic.Name) // a malformed pattern is compared literally
 		switch {
-		case matchesGlob || selector == topic.Name || selector == topic.ID.String():
+		case selected.Matches(topic.Name, topic.ID):
 			topics = append(topics, topic)
 		case isPartition && name == topic.Name && int(partition) < topic.Partitions:
 			owners = append(owners, topic)

@@ -1,11 +1,9 @@
 package timeline
 
 import (
-	"path"
 	"slices"
-	"strings"
 
-	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
@@ -23,14 +21,7 @@ var controllerKinds = []Kind{
 
 // wantsTopic reports whether [Options.Topic] selects the topic with the given name.
 func (o *Options) wantsTopic(name string) bool {
-	if o.Topic == "" {
-		return true
-	}
-	if isGlob := strings.ContainsAny(o.Topic, `*?[\`); !isGlob {
-		return name == o.Topic // much faster than path.Match
-	}
-	matches, err := path.Match(o.Topic, name)
-	return err == nil && matches
+	return o.Topic == "" || selector.MatchName(o.Topic, name)
 }
 
 // newTopicFilter returns a filter for one replay, or nil if the partitions of all topics are needed.
@@ -57,18 +48,10 @@ func (o *Options) wantsSubject(e *Event) bool {
 		return true
 	}
 
-	hasTopic := o.Topic == "" || slices.ContainsFunc(e.Topics, o.wantsTopic) || o.coversTopic(e.editOrZero().ACL)
+	hasTopic := o.Topic == "" || slices.ContainsFunc(e.Topics, o.wantsTopic) ||
+		selector.CoversTopic(e.editOrZero().ACL, o.Topic)
 	hasBroker := o.Broker == nil || (e.Kind.concernsBrokers() && o.wantsBrokers(e.Nodes))
 	return hasTopic && hasBroker
-}
-
-// coversTopic reports whether acl, which may be nil, applies to the selected topic.
-func (o *Options) coversTopic(acl *image.ACL) bool {
-	if acl == nil || acl.ResourceType != "TOPIC" {
-		return false
-	}
-	coversByPrefix := acl.PatternType == "PREFIXED" && strings.HasPrefix(o.Topic, acl.ResourceName)
-	return acl.ResourceName == "*" || coversByPrefix || o.wantsTopic(acl.ResourceName)
 }
 
 // concernsBrokers reports whether the events of kind k affect their nodes in the role of brokers.

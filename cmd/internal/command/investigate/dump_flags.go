@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/inspect/dump"
 	"github.com/kraftctl/kraftctl/inspect/history"
+	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/source"
 )
@@ -99,7 +100,7 @@ func (f *dumpFlags) complete(app *cli.App, flags *pflag.FlagSet) error {
 		}
 	}
 	if f.topic != "" {
-		f.Filter.Topic = dump.NewTopic(f.topic)
+		f.Filter.Topic = selector.NewTopic(f.topic)
 	}
 	return f.compileFilters()
 }

@@ -38,15 +38,18 @@ func coordinatorPartitionOf(name string) string {
 	return ""
 }
 
-// resolveTopics reads the topic names and IDs that the dump needs before it starts.
+// resolveTopics reads the topic names, topic IDs and ACLs that the dump needs before it starts.
 func resolveTopics(app *cli.App, targets *source.Targets, paths []string, opts *dump.Options) error {
-	if opts.Filter.Topic == nil {
+	if !opts.Filter.NeedsLearning() {
 		learnTopicNames(targets, paths, opts)
 		return nil
 	}
 
 	if err := readTopicRecords(targets, opts); err != nil {
 		return err
+	}
+	if opts.Filter.Topic == nil {
+		return nil
 	}
 	return learnTopicFromSiblingLogs(app, paths, opts)
 }

@@ -36,6 +36,7 @@ type view struct {
 
 	needsPartitions bool // the rows depend on the partitions of topics
 	listsPartitions bool // each row starts with a topic name and a partition number
+	listsACLs       bool // each row ends with the ID of an ACL
 	brokerCanSupply bool // the rows can come from a broker instead of the metadata log
 
 	hasTopicFilter      bool // the command has --topic

@@ -2,7 +2,6 @@ package investigate
 
 import (
 	"fmt"
-	"path"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -10,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/history"
+	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
@@ -30,6 +30,9 @@ type viewFlags struct {
 
 	names           []string                  // the NAME arguments
 	namedPartitions []metadata.TopicPartition // the NAME arguments of the form TOPIC-PARTITION
+
+	// namedACLs has the IDs of the ACLs that apply to a NAME argument, in the list of ACLs.
+	namedACLs map[string]bool
 }
 
 // A partitionCondition is an abnormal state of a partition.
@@ -116,7 +119,7 @@ func (f *viewFlags) matchesPartition(p *image.Partition) bool {
 }
 
 // resolveNames replaces topic IDs in --topic and the NAME arguments with topic names, and
-// sets f.namedPartitions.
+// sets f.namedPartitions and f.namedACLs.
 func (f *viewFlags) resolveNames(img *image.Image, v *view) {
 	f.topic = resolveTopicID(img, f.topic)
 	for i, name := range f.names {
@@ -129,6 +132,23 @@ func (f *viewFlags) resolveNames(img *image.Image, v *view) {
 			f.namedPartitions = append(f.namedPartitions, metadata.TopicPartition{Topic: topic, Partition: partition})
 		}
 	}
+	if v.listsACLs {
+		f.namedACLs = aclsFor(img, f.names)
+	}
+}
+
+// aclsFor returns the IDs of the ACLs that apply to any of names.
+func aclsFor(img *image.Image, names []string) map[string]bool {
+	ids := map[string]bool{}
+	for _, name := range names {
+		applies := selector.ACLsFor(img, name)
+		for id, acl := range img.ACLs {
+			if applies(acl) {
+				ids[id.String()] = true
+			}
+		}
+	}
+	return ids
 }
 
 // matchesRow reports whether a NAME argument selects row, or there are no such arguments.
@@ -141,6 +161,11 @@ func (f *viewFlags) matchesRow(row []any) bool {
 		}
 	}
 
+	// The row of an ACL ends with its ID.
+	if id, isString := row[len(row)-1].(string); isString && f.namedACLs[id] {
+		return true
+	}
+
 	if len(f.names) == 0 {
 		return true
 	}
@@ -151,40 +176,20 @@ func (f *viewFlags) matchesRow(row []any) bool {
 // row. A malformed pattern is compared literally with the string cells.
 func rowHasName(row []any, pattern string) bool {
 	// The first cell can be a number, such as a node ID.
-	if _, isString := row[0].(string); !isString {
-		if matches, err := path.Match(pattern, fmt.Sprint(row[0])); err == nil && matches {
-			return true
-		}
+	if _, isString := row[0].(string); !isString && selector.MatchName(pattern, fmt.Sprint(row[0])) {
+		return true
 	}
 
 	return slices.ContainsFunc(row, func(cell any) bool {
 		value, isString := cell.(string)
-		if !isString {
-			return false
-		}
-		matches, err := path.Match(pattern, value)
-		if err != nil {
-			return pattern == value
-		}
-		return matches
+		return isString && selector.MatchName(pattern, value)
 	})
 }
 
-// topicsNamed returns the topics that match selector, sorted by name. The selector is a
-// topic name, a topic ID or a glob pattern. An empty selector matches all topics.
-func topicsNamed(img *image.Image, selector string) []*image.Topic {
-	if topic := topicWithID(img, selector); topic != nil {
-		return []*image.Topic{topic}
-	}
-
-	var topics []*image.Topic
-	for _, name := range img.Topics.Names() {
-		matches, _ := path.Match(selector, name) // a malformed pattern is compared literally
-		if matches || selector == "" || selector == name {
-			topics = append(topics, img.Topics.ByName(name))
-		}
-	}
-	return topics
+// topicsNamed returns the topics that a name, an ID or a glob selects, sorted by name. An empty
+// pattern selects all topics.
+func topicsNamed(img *image.Image, pattern string) []*image.Topic {
+	return selector.NewTopic(pattern).In(img)
 }
 
 // resolveTopicID returns the name of the topic whose ID is s, or s if there is no such topic.

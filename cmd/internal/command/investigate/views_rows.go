@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"maps"
 	"math"
-	"path"
 	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -76,8 +76,7 @@ func configRows(img *image.Image, f *viewFlags, add func(...any)) {
 	for _, kind := range configs.Sorted() {
 		resources := configs.Child(kind)
 		for _, name := range resources.Sorted() {
-			matchesTopic, _ := path.Match(f.topic, name) // an invalid pattern matches nothing
-			isSelectedTopic := kind == "topic" && matchesTopic
+			isSelectedTopic := kind == "topic" && selector.MatchName(f.topic, name)
 			if f.topic != "" && !isSelectedTopic {
 				continue
 			}

@@ -154,11 +154,13 @@ var views = []view{
 		},
 	},
 	{
-		name:     "acls",
-		noun:     "ACLs",
-		short:    "List ACLs",
-		rows:     aclRows,
-		nameHelp: "a principal (User:alice), permission, operation, resource type, resource name, host or ACL ID",
+		name:      "acls",
+		noun:      "ACLs",
+		short:     "List ACLs",
+		rows:      aclRows,
+		listsACLs: true,
+		nameHelp: "a principal (User:alice), permission, operation, resource type, resource name, host or ACL ID.\n" +
+			"A topic or a principal also selects the prefixed and wildcard ACLs that apply to it",
 		columns: []column{
 			{heading: "PRINCIPAL", key: "principal"},
 			{heading: "PERMISSION", key: "permission"},
