@@ -86,7 +86,7 @@ func (f *Filter) matchesHeader(r *recordView) bool {
 	if r.stateDecoder != nil {
 		return true // the type of a coordinator's record is known only after decoding
 	}
-	return f.Types == nil || slices.Contains(f.Types.records, r.typ)
+	return f.Types == nil || f.Types.hasRecord(r.typ)
 }
 
 // matchesFields checks the conditions on the fields of a decoded record.
@@ -122,10 +122,11 @@ func (f *Filter) matchesFields(r *recordView) bool {
 // matchesCoordinatorRecord checks a record of a coordinator's topic, such as
 // __consumer_offsets. rec is nil for a control record.
 func (f *Filter) matchesCoordinatorRecord(rec *coordinator.Record) bool {
+	hasAllTypes := f.Types == nil || f.Types.isAllButNoOps
 	if rec == nil {
-		return f.Types == nil && !f.needsFields()
+		return hasAllTypes && !f.needsFields()
 	}
-	if f.Types != nil && !slices.Contains(f.Types.states, rec.Type) {
+	if !hasAllTypes && !slices.Contains(f.Types.states, rec.Type) {
 		return false
 	}
 	// The broker and user conditions match only metadata records.

@@ -2,6 +2,7 @@ package dump
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
@@ -13,6 +14,17 @@ import (
 type TypeSet struct {
 	records []metalog.RecordType // metadata and control records
 	states  []*coordinator.Type  // records of coordinator topics
+
+	// isAllButNoOps replaces the lists. The set then also has the types that are unknown.
+	isAllButNoOps bool
+}
+
+// hasRecord reports whether s has a type of metadata or control record.
+func (s *TypeSet) hasRecord(typ metalog.RecordType) bool {
+	if s.isAllButNoOps {
+		return typ != noOpType
+	}
+	return slices.Contains(s.records, typ)
 }
 
 // ParseTypes returns the set of the named record types. A name is either Kafka's class name

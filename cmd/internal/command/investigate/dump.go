@@ -39,6 +39,9 @@ Choose the format with --output:
 
 If you pass several filters, such as --topic and --type, a record must match all of them.
 
+--tail does not count no-op records, and only the compact format shows them. To include no-op records,
+select them with --type, --grep or --jq.
+
 The command can also decode the internal topics __consumer_offsets, __transaction_state,
 __share_group_state and __remote_log_metadata. Pass the partition's directory as PATH. To see the
 records of one group, pass a broker's log directory and --group.
@@ -108,6 +111,10 @@ func runDump(app *cli.App, paths []string, flags *dumpFlags) error {
 	if flags.tail > 0 {
 		if err := narrowToTail(targets, opts, flags); err != nil {
 			return err
+		}
+		// The compact format shows an idle period in one line. The others would print thousands.
+		if !opts.Compact {
+			opts.Filter = opts.Filter.WithoutNoOps()
 		}
 	}
 
