@@ -3,6 +3,7 @@ package dump
 import (
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
@@ -27,7 +28,8 @@ type Filter struct {
 	Grep  *regexp.Regexp // must match the printed line
 	Query *Query         // runs on the record's JSON object
 
-	removals selector.Removals // filled by [LearnTopics]
+	removals      selector.Removals // filled by [LearnTopics]
+	keepsLearning bool              // [Filter.learn] sees each record, because the log is still growing
 
 	// decodesAll disables [Filter.topicIDsFor], so that tests can compare the results.
 	decodesAll bool
@@ -38,6 +40,24 @@ var topicRecordKey = (*metadata.TopicRecord)(nil).APIKey()
 
 // NeedsLearning reports whether f selects all its records only after a call of [LearnTopics].
 func (f *Filter) NeedsLearning() bool { return f.Topic != nil || f.User != "" }
+
+// learn does the work of [LearnTopics] for the record in r. It must be called before the conditions
+// are checked, because they may hide that record.
+func (f *Filter) learn(r *recordView) {
+	isNeeded := r.typ.Number == topicRecordKey || selector.IsRemovable(r.typ.Number)
+	if !isNeeded || !r.isIntactMetadata(metalog.RecordType{Number: r.typ.Number}) {
+		return
+	}
+	r.decode()
+	if r.err != nil {
+		return
+	}
+
+	if topic, ok := r.value.Record.(*metadata.TopicRecord); ok && f.Topic != nil {
+		f.Topic.Learn(strings.Clone(topic.Name), topic.TopicId)
+	}
+	f.removals.Add(selector.CloneRemovable(r.value.Record))
+}
 
 // topicIDsFor returns the filter that rejects records of the batch in r without decoding them, or nil
 // if there is none.

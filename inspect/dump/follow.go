@@ -17,6 +17,13 @@ import (
 // the node may delete it.
 func Follow(ctx context.Context, log *metalog.Log, opts Options, interval time.Duration, sink Sink) error {
 	d := &dumper{opts: opts, Sink: sink}
+
+	// New topics and ACLs must be learned before the records that refer to them, by one printer.
+	if opts.Filter.NeedsLearning() {
+		d.opts.Workers = 1
+		d.opts.Filter.keepsLearning = true
+	}
+
 	if err := d.printInactiveFiles(log); err != nil {
 		return err
 	}
