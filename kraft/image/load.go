@@ -2,6 +2,7 @@ package image
 
 import (
 	"errors"
+	"fmt"
 	"iter"
 
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -132,10 +133,46 @@ func Load(log *metalog.Log, end int64, damaged func(*metalog.Damage)) (*Image, e
 	return s.Before(end)
 }
 
+// A LaterSegmentError reports a segment that does not begin at offset 0. Its records are
+// changes to a state that only the earlier segments or a snapshot contain.
+type LaterSegmentError struct {
+	Path       string // name of the file in messages
+	BaseOffset int64  // first offset of the segment
+}
+
+// Error returns a message with the path and the base offset.
+func (e *LaterSegmentError) Error() string {
+	return fmt.Sprintf("cannot load the metadata from %s: the segment begins at offset %d, "+
+		"so it is not a complete metadata log", e.Path, e.BaseOffset)
+}
+
 // LoadFile replays one file of records up to offset end, exclusive; a snapshot is
-// replayed as a whole.
+// replayed as a whole. It returns a [*LaterSegmentError] for any segment but the first of a log.
 func LoadFile(f *metalog.File, end int64, opts Options) (*Image, error) {
+	if offset := baseOffset(f); offset > 0 {
+		return nil, &LaterSegmentError{Path: f.Path, BaseOffset: offset}
+	}
 	return NewBuilder(opts).load(f.Records(0), end)
+}
+
+// baseOffset returns the offset at which f begins. It is 0 for a snapshot, and if it is unknown.
+func baseOffset(f *metalog.File) int64 {
+	switch {
+	case f.Name.Kind == metalog.Snapshot || f.Name.Kind == metalog.Bootstrap:
+		return 0
+	case f.Name.Kind == metalog.Segment && f.Name.Offset > 0:
+		return f.Name.Offset
+	}
+
+	// The file may have been renamed, or come from standard input. A snapshot numbers its
+	// records from 0, so only a later segment begins with another offset.
+	for record, err := range f.Records(0) {
+		if err != nil {
+			return 0 // the replay reports the error
+		}
+		return record.Offset
+	}
+	return 0
 }
 
 // load applies the records before offset end and returns the resulting image.

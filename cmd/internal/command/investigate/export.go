@@ -16,7 +16,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/source"
 )
@@ -297,16 +296,6 @@ func incompleteExportError(path string) error {
 // loadExportImage returns the cluster state at the point that --at selects. The loader
 // counts the parts of the metadata that are corrupt or missing.
 func loadExportImage(loader *StateLoader, at string) (*image.Image, error) {
-	// A single segment lacks all records before its base offset.
-	name := metalog.ParseName(loader.Path)
-	isLoneSegment := loader.Log == nil && name.Kind == metalog.Segment
-	if isLoneSegment && name.Offset > 0 {
-		loader.Damages++
-		loader.Report(
-			"the export is incomplete because segment %s begins at offset %d; pass its log directory instead",
-			loader.Path, name.Offset)
-	}
-
 	img, err := loader.At(at)
 	if err != nil {
 		// Exit code 1 would mean that an incomplete export was written, but nothing was.

@@ -26,7 +26,8 @@ For an overview of the cluster, run 'kraftctl status'. To see which node a log d
 run 'kraftctl info DIR'.
 
 The commands usually read DIR, a node's log directory. You can also pass:
-  - a single file, such as a log segment or snapshot, or - for standard input
+  - a single file, such as a log segment or snapshot, or - for standard input; commands that show
+    the cluster's state need a snapshot or the segment that begins at offset 0
   - an archive, or a path inside an archive, such as disks.tar.gz/node1
   - the controllers of a running cluster, as kafka://HOST:PORT[,HOST:PORT] or k8s://NAMESPACE/NAME
 

@@ -17,8 +17,8 @@ import (
 	"github.com/kraftctl/kraftctl/source"
 )
 
-// A StateLoader loads the cluster state at any point of a metadata log, or of a single segment
-// or snapshot. It reports corruption and inconsistent records on standard error.
+// A StateLoader loads the cluster state at any point of a metadata log, or of its first segment
+// or a snapshot. It reports corruption and inconsistent records on standard error.
 type StateLoader struct {
 	image.States // Log is nil for a single file
 
@@ -125,6 +125,10 @@ func (l *StateLoader) stateBefore(end int64) (*image.Image, error) {
 	if unknown, ok := errors.AsType[*metalog.UnknownError](err); ok {
 		return nil, cli.UsageError(err, fmt.Sprintf("specify offset %d (the last record in the oldest usable "+
 			"snapshot) or later, or use an older backup", unknown.Before-1))
+	}
+	if _, ok := errors.AsType[*image.LaterSegmentError](err); ok {
+		return nil, cli.UsageError(err, "pass the log directory that contains the segment, or a snapshot "+
+			"(.checkpoint); to read only the segment's records, use 'kraftctl inspect dump'")
 	}
 	if err != nil {
 		return nil, err
