@@ -302,3 +302,20 @@ func TestPlanRejectsInvalidRequests(t *testing.T) {
 		})
 	}
 }
+
+func TestPlanRaisesMetadataRetention(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		r := drawRequest(t)
+		files, err := scaffold.Plan(r)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		want := r.Local == nil && r.Release > release.V3_3 // Kafka 3.3 has no limit to raise
+		for _, file := range files {
+			if got := strings.Contains(file.Text, "\nmetadata.max.retention.bytes=2147483648\n"); got != want {
+				t.Errorf("%s raises the retention limit: %t, want %t\n%s", file.Name, got, want, file.Text)
+			}
+		}
+	})
+}

@@ -125,6 +125,13 @@ func (d templateData) OnlyControllersHaveDefaults() bool {
 	return hasDedicatedBrokers && !d.BrokersHaveDefaults() && d.Replicas() > 1
 }
 
+// RaisesMetadataRetention reports whether to raise metadata.max.retention.bytes. With the default
+// of 100 MiB, a large cluster keeps only hours of snapshots. Kafka 3.3 has no limit by default,
+// and a local test cluster needs no history.
+func (d templateData) RaisesMetadataRetention() bool {
+	return d.Release >= release.V3_4 && d.Local == nil
+}
+
 // ShareGroups reports whether the release has an internal topic for share groups.
 func (d templateData) ShareGroups() bool {
 	return d.Release >= release.V4_0

@@ -14,6 +14,8 @@ data:
     listeners=PLAINTEXT://:9092
     # Kafka fails to start if a log directory contains lost+found, so do not use the volume's root.
     log.dirs=/var/lib/kafka/data/kafka-logs
+    # Keep up to 4 GiB of metadata history for investigating incidents. Lower the limit if you shrink the volume.
+    metadata.max.retention.bytes=4294967296
     auto.create.topics.enable=false
     default.replication.factor=3
     min.insync.replicas=2
