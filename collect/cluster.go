@@ -67,6 +67,10 @@ type Premises struct {
 	// running nodes.
 	VersionMayChange bool
 
+	// NoVersionLoads is true if [Cluster.Version] is assumed, and no older version loads the metadata
+	// logs either. A failure to load them then does not depend on the assumption.
+	NoVersionLoads bool
+
 	// MayBeCopies is true if the log directories may have been copied for diagnosis, without
 	// the topic data.
 	MayBeCopies bool

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -58,6 +59,13 @@ type Needs struct {
 	// checks or loads at startup is read, unless that turns out to be corrupt.
 	VerifyAllSegments bool
 
+	// ConfigOfCopies describes the logs that were passed without their nodes' configuration. It
+	// may be nil.
+	ConfigOfCopies *source.ConfigFile
+
+	// LeaderLogs are the logs of running clusters to survey; see [Result.LeaderLogs].
+	LeaderLogs []*metalog.Log
+
 	// KeepRunningReplicas keeps [Directory.Contents] for a running node without a configuration
 	// file, although the replicas were changing while they were read.
 	KeepRunningReplicas bool
@@ -84,6 +92,9 @@ type Result struct {
 	// Clusters has an entry for each cluster. The first one has the first configured node. The
 	// last one has no nodes, and holds the facts that belong to no particular cluster.
 	Clusters []*Cluster
+
+	// LeaderLogs describes how [Needs.Version] would load each of [Needs.LeaderLogs].
+	LeaderLogs []Fact[*survey.Result]
 
 	// MigrationErr is why [Cluster.Migration] is unknown. Unlike a [Reason], it determines an exit code.
 	MigrationErr error
@@ -122,7 +133,7 @@ func Collect(ctx context.Context, set *source.Set, needs Needs) *Result {
 	c.addPods(disks)
 	c.addNodePods()
 
-	result := &Result{collector: c}
+	result := &Result{LeaderLogs: surveyLeaderLogs(&needs), collector: c}
 	for _, cluster := range c.clusters {
 		result.Clusters = append(result.Clusters, cluster.facts)
 	}

@@ -121,15 +121,10 @@ func readMetadataLog(node *Node, log *metalog.Log, needs *Needs) (*MetadataLog, 
 		return &MetadataLog{EndEpoch: noEpoch, State: &Metadata{image.New()}}, nil
 	}
 
-	// The directories alone do not show a node's roles reliably enough to excuse a fault.
-	var settings *config.Verdict
-	if !node.MayHaveOtherDirectories {
-		settings = node.knownSettings().Verdict
-	}
 	options := survey.Options{
 		Release:             node.Settings().Release,
 		IsTarget:            needs.IsVersionTarget,
-		Config:              settings,
+		Config:              settingsForSurvey(node, needs),
 		VerifyOnlyIfDamaged: !needs.VerifyAllSegments,
 		LogFilesOnly:        true,
 	}
@@ -163,6 +158,9 @@ func readMetadataLog(node *Node, log *metalog.Log, needs *Needs) (*MetadataLog, 
 		result.InconsistentOffset = failure.Offset
 	}
 	result.setSurvey(node, *surveyed)
+	if !node.HasConfigFile() && needs.ConfigOfCopies == nil {
+		result.Survey.ConfigFile = "" // the layout of the directories is not a file
+	}
 	if err := result.checkDistribution(log); err != nil {
 		return nil, err
 	}
@@ -170,6 +168,24 @@ func readMetadataLog(node *Node, log *metalog.Log, needs *Needs) (*MetadataLog, 
 		return nil, err
 	}
 	return result, nil
+}
+
+// settingsForSurvey returns the configuration with which the log of node is loaded, or nil.
+func settingsForSurvey(node *Node, needs *Needs) *config.Verdict {
+	if !node.HasConfigFile() && needs.ConfigOfCopies != nil {
+		return needs.ConfigOfCopies.Check(node.Settings().Release, needs.Overrides...)
+	}
+
+	// The directories alone do not show a node's roles reliably enough to excuse a fault.
+	if node.MayHaveOtherDirectories {
+		return nil
+	}
+
+	// If Kafka rejects a node's own configuration, the checks of the configuration report that.
+	if verdict := node.knownSettings().Verdict; verdict != nil && verdict.Refusal == nil {
+		return verdict
+	}
+	return nil
 }
 
 // addHistoryOfDirectories sets the fields that depend on both the log and node.Directories.
@@ -211,9 +227,6 @@ func (l *MetadataLog) setSurvey(node *Node, result survey.Result) {
 	// The survey has seen only one of the node's directories.
 	if slices.ContainsFunc(node.Directories, func(dir *Directory) bool { return dir.UsedByBroker }) {
 		result.IsUnused = false
-	}
-	if !node.HasConfigFile() {
-		result.ConfigFile = ""
 	}
 	l.Survey = result
 }

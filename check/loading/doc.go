@@ -2,5 +2,5 @@
 // a [survey.Result] into findings, each with the complete procedure as its fix.
 //
 // The checks of package start report these findings for every node. The preflight command uses
-// [AddFindings] for the logs that it has surveyed itself, such as that of a running cluster.
+// [DescribeAll] for the log of a running cluster, which belongs to no node.
 package loading

@@ -6,7 +6,6 @@ import (
 	"iter"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -70,49 +69,22 @@ func Describe(r *survey.Result, o survey.Obstacle) finding.Finding {
 	return f
 }
 
-// AddFindings adds the findings about r that report lacks. isCopy is true if the log is in an
-// archive, or was fetched from another machine.
-func AddFindings(report *finding.Report, r *survey.Result, isCopy bool) {
+// DescribeAll returns the findings about a log that belongs to no particular node, such as that of
+// a running cluster. The most severe findings come first.
+func DescribeAll(r *survey.Result) []finding.Finding {
+	var findings []finding.Finding
 	for o, f := range Findings(r) {
 		f.NodeID = r.NodeID
 		if o.Effect == survey.Hides && r.Verdict == survey.LoadsIgnoring {
 			f.Severity = finding.Error // the node would run without a part of its metadata
 		}
-		if isCopy {
-			f.Fix = f.Fix.ForOriginalOf(r.Directory)
-		}
 		if message := o.KafkaMessage(); message != "" {
 			f = f.WithEvidence("Kafka will log: " + message)
 		}
-
-		// A check has the better fix, because it knows the other nodes.
-		i := slices.IndexFunc(report.Findings, func(other finding.Finding) bool { return isSameFault(o, f, other) })
-		if i < 0 {
-			report.Findings = append(report.Findings, f)
-		} else {
-			report.Findings[i].Severity = max(report.Findings[i].Severity, f.Severity)
-		}
+		findings = append(findings, f)
 	}
-	slices.SortStableFunc(report.Findings, func(a, b finding.Finding) int {
-		return cmp.Compare(b.Severity, a.Severity)
-	})
-}
-
-// isSameFault reports whether other is about the obstacle o, which f describes.
-func isSameFault(o survey.Obstacle, f, other finding.Finding) bool {
-	switch {
-	case f.Rule != other.Rule || !f.MayBeSameNode(other.Subject):
-		return false
-	case o.Kind == survey.TopicConfig:
-		return f.Message == other.Message && (f.File == other.File || other.NodeID == nil)
-	case o.Kind == survey.MetaMissing:
-		return filepath.Dir(f.File) == filepath.Clean(other.File)
-	case isUnsupportedRecord(o) && f.Message != other.Message:
-		return false
-	}
-
-	// The configuration and the argument can have different paths for the same directory.
-	return f.File == other.File || strings.HasSuffix(other.File, "/"+filepath.ToSlash(filepath.Clean(f.File)))
+	slices.SortStableFunc(findings, func(a, b finding.Finding) int { return cmp.Compare(b.Severity, a.Severity) })
+	return findings
 }
 
 // describeKind returns the finding for o, with the fix that applies regardless of other obstacles.

@@ -224,8 +224,7 @@ func assertTextOmits(t *testing.T, r *judgedLog, part string) {
 
 // findingsText lists the findings that a user sees.
 func findingsText(r *judgedLog) string {
-	var report finding.Report
-	loading.AddFindings(&report, r.Result, false)
+	report := finding.Report{Findings: loading.DescribeAll(r.Result)}
 	return golden.Sections([]finding.Section{{Report: report}})
 }
 

@@ -47,7 +47,12 @@ func init() {
 // checkMetadataLogIsSupported predicts an exit if the Kafka version cannot load an intact
 // metadata log, and reports the metadata that the version would ignore.
 func checkMetadataLogIsSupported(p *check.Pass, n *check.Node) {
+	if p.Cluster.Premises.NoVersionLoads && p.Assumption == p.Cluster.Version.Reason.Message {
+		p.Assumption = ""
+	}
+
 	surveyed := &n.Log.Survey
+	exits := false
 	for obstacle, f := range loading.Findings(surveyed) {
 		if obstacle.IsCorruption() || !surveyed.IsFatal(obstacle) {
 			continue
@@ -63,19 +68,32 @@ func checkMetadataLogIsSupported(p *check.Pass, n *check.Node) {
 				"and ignore the following advice.").Then(f.Fix)
 		}
 		p.Exit(n, f, obstacle.KafkaMessage())
-		return
+		if !listsAllObstacles(p) {
+			return
+		}
+		exits = true
 	}
 
-	if obstacle, found := sliceutil.Find(surveyed.Obstacles, survey.Obstacle.IsFromFuture); found {
+	if obstacle, found := sliceutil.Find(surveyed.Obstacles, survey.Obstacle.IsFromFuture); found && !exits {
 		f := loading.Describe(surveyed, obstacle)
 		p.SkipWithFix("the new features in the metadata log", f.Message, f.Fix)
 	}
 	for obstacle, f := range loading.Findings(surveyed) {
-		if obstacle.Effect == survey.Hides && !obstacle.IsCorruption() {
-			f.Severity = finding.Error
+		switch {
+		case obstacle.IsCorruption() || surveyed.IsFatal(obstacle):
+		case obstacle.Effect == survey.Hides && !exits:
+			f.Severity = finding.Error // the node would run without a part of its metadata
+			p.Report(f)
+		case listsAllObstacles(p):
 			p.Report(f)
 		}
 	}
+}
+
+// listsAllObstacles reports whether to continue after the obstacle at which Kafka exits, and to
+// include the notes. An operator who plans to change the version needs the complete list.
+func listsAllObstacles(p *check.Pass) bool {
+	return p.Cluster.Premises.VersionMayChange
 }
 
 // checkMetadataLogIsIntact reports foreign files, corruption and missing records in a
@@ -84,6 +102,7 @@ func checkMetadataLogIsIntact(p *check.Pass, n *check.Node) {
 	for _, path := range n.Log.ForeignFiles {
 		exitOnForeignFile(p, n, path)
 	}
+	isFatal := false
 	for obstacle, f := range loading.Findings(&n.Log.Survey) {
 		switch {
 		case !obstacle.IsCorruption():
@@ -92,8 +111,14 @@ func checkMetadataLogIsIntact(p *check.Pass, n *check.Node) {
 		default:
 			p.Exit(n, f, obstacle.KafkaMessage())
 			n.MarkFaulty(collect.KindMetadataLog)
-			return
+			if !listsAllObstacles(p) {
+				return
+			}
+			isFatal = true
 		}
+	}
+	if isFatal {
+		return
 	}
 
 	// An epoch that starts after the end of the log suggests lost records. It is only a warning,

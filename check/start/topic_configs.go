@@ -47,8 +47,14 @@ func checkTopicConfigs(p *check.Pass) {
 	f := loading.DescribeInvalidTopics(invalid, p.Version, disks.BrokerConnection(p.Metadata, "--command-config"))
 
 	// The config may have been corrected since the node's own copy was written. Under this
-	// assumption, the finding is only a warning, and no broker is predicted to exit.
-	if p.MetadataSource == check.FromOwnCopy {
+	// assumption, no broker is predicted to exit, and the finding is only a warning. It remains an
+	// error before a change of version, because nothing has forced anyone to correct the config yet.
+	switch {
+	case p.MetadataSource != check.FromOwnCopy:
+	case mayTargetOtherVersion:
+		f = f.WithEvidence("this finding assumes that " + check.OwnCopyIsCurrent)
+		starting = nil
+	default:
 		p.Assume(check.OwnCopyIsCurrent)
 	}
 

@@ -34,13 +34,6 @@ var (
 	// identityRules report a disk that does not show which node it belongs to. The directories
 	// alone then form other nodes or clusters, with other faults.
 	identityRules = []string{"meta-properties-invalid", "meta-node-id-differs", "node-cannot-join"}
-
-	// laterObstacles has the rule of a second fault in some recorded starts. The simulated start ends
-	// at a node's first fatal fault, but preflight lists every fault of a log that was passed directly.
-	laterObstacles = map[string]string{
-		"4.1.2-75898fed99": "metadata-file-corrupt",
-		"3.9.2-d73440b779": "bootstrap-level-unsupported",
-	}
 )
 
 // diskScenario is a cluster whose nodes have been written to a temporary directory.
@@ -50,8 +43,6 @@ type diskScenario struct {
 
 	// hasChangedConfigs is true if a fault may be in the configuration instead of on the disks.
 	hasChangedConfigs bool
-
-	laterObstacle string // the scenario's entry in laterObstacles, if any
 }
 
 // TestRecordedStartsInEveryForm passes the nodes of every recorded start to preflight.
@@ -73,7 +64,6 @@ func TestRecordedStartsInEveryForm(t *testing.T) {
 			t.Parallel()
 			t.Log(situation.Base, situation.Changes)
 			s := writeSituation(t, situation, bases)
-			s.laterObstacle = laterObstacles[situation.ID]
 			want := s.ask(t, "preflight", s.configs...)
 
 			dirs, areAllFormatted := s.directories(t)
@@ -136,7 +126,6 @@ func (s *diskScenario) compare(t *testing.T, form string, got, want answer) {
 		t.Errorf("%s: not checked = %+v, want an entry for the configuration", form, got.notChecked)
 	}
 
-	got.rules = slices.DeleteFunc(got.rules, func(rule string) bool { return rule == s.laterObstacle })
 	switch {
 	case s.hasChangedConfigs || want.hasAny(rulesThatNeedConfigs):
 		if want.exitCode == 0 && got.exitCode != 0 {

@@ -30,9 +30,8 @@ type Options struct {
 	// VerifyOnlyIfDamaged makes Take compute Verified only if there is a sign of damage.
 	VerifyOnlyIfDamaged bool
 
-	// LogFilesOnly omits the obstacles about the node's configuration, meta.properties, foreign
-	// files and topic configs, for callers that check those themselves. An unsupported version
-	// of meta.properties is still reported.
+	// LogFilesOnly omits the obstacles about meta.properties, foreign files and topic configs, for
+	// callers that check those themselves. An unsupported version of meta.properties is still reported.
 	LogFilesOnly bool
 
 	// NewBuilder is passed to [load.Predict]. It may be nil.
@@ -123,7 +122,7 @@ func (c *surveyor) run(opts Options) (*Result, error) {
 	c.checkDamage()
 	c.checkReplay()
 	if opts.LogFilesOnly {
-		c.result.Obstacles = slices.DeleteFunc(c.result.Obstacles, isCheckedByCaller)
+		c.result.Obstacles = slices.DeleteFunc(c.result.Obstacles, Obstacle.IsAboutMetaProperties)
 	} else {
 		c.checkFileNames()
 		c.checkTopics()
@@ -132,11 +131,6 @@ func (c *surveyor) run(opts Options) (*Result, error) {
 	c.tolerateFutureMetadata(opts.IsTarget)
 	c.completeResult()
 	return c.result, nil
-}
-
-// isCheckedByCaller reports whether [Options.LogFilesOnly] omits o.
-func isCheckedByCaller(o Obstacle) bool {
-	return o.IsAboutMetaProperties() || o.Kind == ConfigRejected
 }
 
 // completeResult derives the verdict and the remaining facts once all obstacles are known.

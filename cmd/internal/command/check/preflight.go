@@ -15,7 +15,6 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/source"
@@ -58,8 +57,8 @@ the meta.properties files in the service's bind mounts.
 
 Before an upgrade or downgrade, pass the target version as --kafka-version. The findings include the
 records, feature levels and topic configs that this version would reject or ignore. To check those for
-a running cluster, pass kafka://HOST:PORT. For each argument other than FILE, the report also shows
-whether you can upgrade metadata.version afterward.
+a running cluster, pass kafka://HOST:PORT. The report also shows whether you can upgrade
+metadata.version afterward.
 
 If you omit --kafka-version and no Kafka installation is detected, the command assumes the newest
 version that accepts the files.
@@ -116,37 +115,36 @@ func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string)
 	if files := set.Configs(); len(files) == 1 {
 		app.WarnAboutIgnoredVariables(files[0], overrides)
 	}
-	logs, err := passedLogs(app, set, overrides)
-	if err != nil {
-		return err
-	}
-	version, err := o.chooseVersion(app, set, logs, overrides)
-	if err != nil {
-		return err
-	}
-	if err := surveyLogs(logs, version, overrides); err != nil {
-		return err
-	}
 
-	elsewhere := removeNodesOnOtherMachines(set, logs, overrides)
 	checks := start.ClusterChecks()
 	if len(set.Lint.Sources) > 0 {
 		// Only the linter knows the nodes in a Compose file.
 		checks = append(checks, health.LintChecks()...)
 	}
-	app.Opener.KeepDownloads()
-	facts := collect.Collect(ctx, set, preflightNeeds(app, set, checks, version, overrides))
+	facts, needs, err := o.collectFacts(ctx, app, set, checks, overrides)
+	if err != nil {
+		return err
+	}
 	if err := requireArguments(facts.Clusters, args); err != nil {
 		return err
 	}
+	if err := requireLogs(set, facts); err != nil {
+		return err
+	}
 
-	report := &preflightReport{Report: checkStarts(facts.Clusters, checks, logs, passedPods(app))}
+	report := &preflightReport{Report: checkStarts(facts, checks, passedPods(app))}
 	for _, cluster := range facts.Clusters {
 		check.NameVariables(report.Findings, cluster.Nodes)
 	}
-	report.NotChecked = slices.Concat(report.NotChecked, elsewhere, uncheckedContainers(set))
-	if report.OK() && version.Certainty != collect.Assumed {
-		report.Findings = append(report.Findings, upgradeFindings(logs)...)
+	if file := needs.ConfigOfCopies; file != nil {
+		report.NotChecked = append(report.NotChecked, finding.Skipped{
+			What:    "the start of the node configured in " + file.Name,
+			Because: "none of its log directories exists on this machine",
+		})
+	}
+	report.NotChecked = append(report.NotChecked, uncheckedContainers(set)...)
+	if report.OK() && needs.IsVersionTarget {
+		report.Findings = append(report.Findings, upgradeFindings(facts)...)
 	}
 
 	report.MarkNodesWithErrors()
@@ -191,33 +189,49 @@ func requireArguments(clusters []*collect.Cluster, args []string) error {
 	return nil
 }
 
-// chooseVersion returns the Kafka version that is specified or detected, or else an assumption that
-// fits the files.
-func (o *preflightOptions) chooseVersion(
-	app *cli.App, set *source.Set, logs []*passedLog, overrides []config.Property,
-) (collect.Fact[release.Release], error) {
-	var unknown collect.Fact[release.Release]
+// collectFacts collects the facts for the Kafka version that is specified or detected, or else for an
+// assumption that fits the files. It also returns the needs with that version.
+func (o *preflightOptions) collectFacts(
+	ctx context.Context, app *cli.App, set *source.Set, checks check.List, overrides []config.Property,
+) (*collect.Result, collect.Needs, error) {
+	leaderLogs, err := fetchLeaderLogs(app, set)
+	if err != nil {
+		return nil, collect.Needs{}, err
+	}
 	detected, err := app.DetectKafkaVersion(kafkaversion.Sources{Flag: o.kafkaVersion, Paths: set.InstallationPaths})
 	if err != nil {
-		return unknown, err
+		return nil, collect.Needs{}, err
 	}
 	version := cli.VersionFact(detected, set.Configs(), overrides)
-
-	switch {
-	case len(logs) == 0 || version.Value.IsFuture():
-	case detected.Guess != "":
-		newest, err := newestLoadingVersion(logs, overrides)
-		if err != nil {
-			return unknown, err
-		}
-		version = cli.AssumeVersion(newest)
-	case detected.From != kafkaversion.Flag:
+	hasPassedLogs := len(leaderLogs)+len(logsInDirectories(set)) > 0
+	if hasPassedLogs && detected.Guess == "" && detected.From != kafkaversion.Flag && !version.Value.IsFuture() {
 		app.Logf("kraftctl: note: checking against Kafka %s (from %s)\n", detected.Release, detected.From)
 	}
 
-	detected.Release = version.Value
+	configOfCopies := takeConfigOfCopies(set, overrides)
+	collectFor := func(version collect.Fact[release.Release]) (*collect.Result, collect.Needs) {
+		needs := preflightNeeds(app, set, checks, version, overrides)
+		needs.ConfigOfCopies = configOfCopies
+		needs.LeaderLogs = leaderLogs
+		return collect.Collect(ctx, set, needs), needs
+	}
+	app.Opener.KeepDownloads()
+	facts, needs := collectFor(version)
+
+	// The first guess rests on the configuration files, and usually fits the logs too.
+	if detected.Guess != "" && !version.Value.IsFuture() {
+		newest, found := facts.NewestLoadingVersion()
+		if found && newest != version.Value {
+			facts, needs = collectFor(cli.AssumeVersion(newest))
+		}
+		for _, cluster := range facts.Clusters {
+			cluster.Premises.NoVersionLoads = !found
+		}
+	}
+
+	detected.Release = needs.Version.Value
 	app.NoteAssumedVersion(detected)
-	return version, nil
+	return facts, needs, nil
 }
 
 // uncheckedContainers returns what is not checked about the nodes in Compose files.
@@ -267,13 +281,11 @@ func passedPods(app *cli.App) []*collect.Pod {
 	return pods
 }
 
-// checkStarts runs the checks on each cluster, and returns the combined report. It includes
-// the findings about logs.
-func checkStarts(clusters []*collect.Cluster, checks check.List, logs []*passedLog, pods []*collect.Pod) *check.Report {
+// checkStarts runs the checks on each cluster, and returns the combined report.
+func checkStarts(facts *collect.Result, checks check.List, pods []*collect.Pod) *check.Report {
 	var reports []*check.Report
 	var toStop []*check.Node
-	unmatched := slices.Clone(logs)
-	for _, cluster := range clusters {
+	for _, cluster := range facts.Clusters {
 		cluster.Premises.VersionMayChange = true
 		report := check.Run(cluster, checks)
 		start.CompareLockedReplicas(cluster, checks, report)
@@ -289,20 +301,11 @@ func checkStarts(clusters []*collect.Cluster, checks check.List, logs []*passedL
 			skipped := finding.Skipped{What: input.Name, Because: input.Reason.String()}
 			report.NotChecked = append(report.NotChecked, skipped)
 		}
-		for _, node := range cluster.Nodes {
-			if log, found := sliceutil.Find(logs, func(log *passedLog) bool { return log.belongsTo(node) }); found {
-				log.addFindingsTo(&report.Report)
-				unmatched = slices.DeleteFunc(unmatched, func(other *passedLog) bool { return other == log })
-			}
-		}
+	}
+	for _, log := range facts.LeaderLogs {
+		reports = append(reports, reportOnLeaderLog(log.Value))
 	}
 
-	// A log without a node, such as that of a running cluster, has its own report.
-	for _, log := range unmatched {
-		report := &check.Report{}
-		log.addFindingsTo(&report.Report)
-		reports = append(reports, report)
-	}
 	merged := check.Merge(reports)
 	start.StopFirst(merged.Findings, toStop, pods)
 	return merged
