@@ -6,6 +6,7 @@ import (
 	"github.com/kraftctl/kraftctl/check"
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
@@ -16,8 +17,7 @@ func init() {
 		Subject: "the election",
 		Stage:   check.StageElection,
 		Optional: collect.KindConfig | collect.KindVoters | collect.KindDirectories |
-			collect.KindLiveMetadata | collect.KindMetadataLog | collect.KindReadiness | collect.KindStores |
-			collect.KindLeaderComparison,
+			collect.KindLiveMetadata | collect.KindMetadataLog | collect.KindReadiness | collect.KindStores,
 		FindsHazards: true,
 		Cluster:      simulateElection,
 	})
@@ -32,10 +32,12 @@ func init() {
 // simulateElection sets p.Election and p.Metadata.
 func simulateElection(p *check.Pass) {
 	// The quorum from before a recovery does not describe the cluster that a recovered node will join.
-	meetsOldQuorum := slices.ContainsFunc(p.Nodes, func(n *check.Node) bool {
-		return divergesFromLeader(n) && leaderPredatesRecovery(n)
-	})
-	if live := p.Cluster.LiveMetadata; live.Known() && !meetsOldQuorum {
+	live := p.Cluster.LiveMetadata
+	meetsOldQuorum := func(n *check.Node) bool {
+		liveEpoch := live.Value.Provenance.Epoch // not positive if it is unknown, as in a broker's answers
+		return liveEpoch > 0 && timeline.IsRecoveryBetween(liveEpoch, n.Log.EndEpoch)
+	}
+	if live.Known() && !slices.ContainsFunc(p.Nodes, meetsOldQuorum) {
 		p.Metadata = live.Value.Image
 		p.MetadataSource = check.FromLiveCluster
 		return

@@ -34,7 +34,8 @@ func init() {
 		Rules:       []*finding.Rule{TieredReplicaLost},
 		Stage:       check.StageReplicas,
 		Needs:       collect.KindDirectories | collect.KindReplicas,
-		Optional:    collect.KindLiveMetadata | collect.KindMetadataLog | collect.KindReadiness | collect.KindVoters,
+		Wants:       collect.KindMetadataLog, // it shows whether the live metadata is from before a recovery
+		Optional:    collect.KindLiveMetadata | collect.KindReadiness | collect.KindVoters,
 		Metadata:    check.AnyMetadata,
 		Provisional: []*finding.Rule{unflushedRecords},
 		BrokersOnly: true,
