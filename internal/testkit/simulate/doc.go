@@ -5,8 +5,9 @@
 // [Write] simulates the life of a cluster and writes the metadata log that its
 // controllers would have written. The simulation keeps the state of the brokers and
 // topics in memory, applies one random event at a time, and appends the records of each
-// event as one batch. [WriteBroker] adds the log directories of a broker, and
-// [WriteMonorepo] writes a source repository in which only a few files configure Kafka.
+// event as one batch. [WriteAged] writes the log of a cluster that has been nearly idle for
+// weeks. [WriteBroker] adds the log directories of a broker, and [WriteMonorepo] writes a
+// source repository in which only a few files configure Kafka.
 //
 // The same options always produce the same bytes. All random values of a simulation come
 // from one generator, so changing the order in which they are drawn changes the output.

@@ -3,12 +3,16 @@
 //
 //	go run ./cmd/internal/gen/biglog --size 1GiB --seed 1 OUT
 //	go run ./cmd/internal/gen/biglog --partitions 1000000 OUT
+//	go run ./cmd/internal/gen/biglog --partitions 1000 --hours 324 OUT
 //	go run ./cmd/internal/gen/biglog --size 16MiB --topics 200000 --acls 100000 OUT
 //	go run ./cmd/internal/gen/biglog --size 16MiB --topics 200000 --brokers 300 OUT
 //
 // OUT becomes a node's log directory, with segments, indexes and state files. If OUT ends
 // in .log, it becomes a single segment with its indexes. The same flags always produce the
 // same bytes.
+//
+// With --hours N, the cluster has been nearly idle for that long, and Kafka's default
+// retention has deleted the oldest files.
 //
 // With --collections DIR, it also writes the archive that 'kraftctl backup' would
 // create on each broker.
@@ -36,6 +40,7 @@ func main() {
 	partitions := flag.Int("partitions", 0,
 		"partitions that the cluster has from the start; the log begins with a snapshot of them")
 	brokers := flag.Int("brokers", 0, "number of brokers (default 12, or 60 with --partitions or --topics)")
+	hours := flag.Int("hours", 0, "age of a nearly idle cluster; replaces --size, and requires --partitions")
 	seed := flag.Uint64("seed", 1, "seed of the random generator")
 
 	var tenants simulate.Tenants
@@ -67,10 +72,13 @@ func main() {
 	}
 
 	out := flag.Arg(0)
-	if broker.Segments > 0 {
+	switch {
+	case *hours > 0:
+		err = simulate.WriteAged(out, simulate.AgedOptions{Partitions: *partitions, Hours: *hours, Seed: *seed})
+	case broker.Segments > 0:
 		broker.Log = logOptions
 		err = writeBroker(out, broker)
-	} else {
+	default:
 		err = writeLog(out, logOptions, collections)
 	}
 	if err != nil {
