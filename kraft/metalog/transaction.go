@@ -71,7 +71,9 @@ func (t *Transactions) abort() (dropped int, err error) {
 	if !t.open {
 		return 0, errors.New("AbortTransaction without a preceding BeginTransaction")
 	}
-	dropped = len(t.buffered)
+	for i := range t.buffered {
+		dropped += 1 + int(t.buffered[i].SkippedNoOps)
+	}
 	t.open = false
 	t.buffered = nil
 	return dropped, nil
