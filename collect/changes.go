@@ -28,7 +28,9 @@ func (c *collector) readRecentChanges(cluster *clusterInputs) Fact[*timeline.Rec
 			if recent := local.MetadataLog.Value.recent; recent != nil {
 				return Observe(recent)
 			}
-			return gather(func() (*timeline.Recent, error) { return timeline.ReadRecent(cluster.logs[local], end) })
+			return gather(func() (*timeline.Recent, error) {
+				return timeline.ReadRecent(cluster.logs[local].SkipNoOps(metalog.Whole()), end)
+			})
 		}
 	}
 	if !canFetch {
@@ -37,7 +39,7 @@ func (c *collector) readRecentChanges(cluster *clusterInputs) Fact[*timeline.Rec
 
 	var recent *timeline.Recent
 	err := c.connector.ReadClusterLog(leader.options, func(log *metalog.Log) (err error) {
-		recent, err = timeline.ReadRecent(log, cluster.metadata.Value.Provenance)
+		recent, err = timeline.ReadRecent(log.SkipNoOps(metalog.Whole()), cluster.metadata.Value.Provenance)
 		return err
 	})
 	if err != nil {

@@ -71,7 +71,7 @@ func (l *MetadataLog) addVoterDirectories(log *metalog.Log, node *Node) error {
 		}
 		add(voters)
 	}
-	for batch, err := range log.Batches(0) {
+	for batch, err := range log.BatchesSkippingNoOps(metalog.Whole()) {
 		if _, isDamage := errors.AsType[*metalog.Damage](err); err != nil && !isDamage {
 			return err
 		}

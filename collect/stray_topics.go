@@ -21,7 +21,7 @@ func findUnrecordedTopics(log *metalog.Log, dirs []*Directory) []clusterid.ID {
 
 	hasRecords := false
 	span := metalog.Span{To: metalog.End, Known: true, Skip: metadata.IsValidPartitionRecord}
-	for r, err := range log.Records(span) {
+	for r, err := range log.SkipNoOps(metalog.Whole()).Records(span) {
 		if err != nil {
 			return nil // the unreadable part may have the topics
 		}
