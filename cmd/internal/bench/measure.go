@@ -34,7 +34,7 @@ type usage struct {
 }
 
 // run runs command once, stops it after limit, and discards its output. It returns an
-// error unless the exit code is j.exitCode. The usage is valid even with that error.
+// error if j does not expect the exit code. The usage is valid even with that error.
 //
 // On Linux, a child process inherits the peak memory of its parent, and the benchmark is
 // large after it has generated an input. The command is therefore started and measured by
@@ -62,7 +62,8 @@ func (j *job) run(dir string, command []string, limit time.Duration) (usage, err
 	if err := json.Unmarshal(report, &used); err != nil {
 		return usage{}, err
 	}
-	if used.ExitCode != j.exitCode {
+	hasAcceptedFindings := j.mayHaveFindings && used.ExitCode == 1
+	if used.ExitCode != j.exitCode && !hasAcceptedFindings {
 		return used, fmt.Errorf("%s exited with code %d, expected %d\n%s",
 			command[0], used.ExitCode, j.exitCode, &stderr)
 	}

@@ -33,6 +33,8 @@ type job struct {
 	kafkaArgs string
 	// exitCode is the expected exit code.
 	exitCode int
+	// mayHaveFindings also accepts exit code 1, for findings that depend on the size of the input.
+	mayHaveFindings bool
 	// setUp runs once before the job, with the path of the measured build.
 	setUp func(build, dir string) error
 	// prepare runs before each run, and is not measured.
@@ -68,6 +70,25 @@ const (
 
 // shapes lists everything that is measured.
 var shapes = []shape{
+	{
+		// This is the main shape, because a production log is old and nearly idle. At this age,
+		// the only segment holds 156 hours of records.
+		name:        "aged",
+		description: "Idle cluster after SIZE hours",
+		size:        324,
+		generate:    writeAgedLog,
+		jobs: []job{
+			{args: "inspect topics DIR/log", repeat: 5},
+			{args: "inspect timeline DIR/log", repeat: 5},
+			{args: "inspect history DIR/log broker/1", repeat: 5},
+			{args: "inspect dump DIR/log -o compact"},
+			{args: "inspect dump DIR/log --topic " + oneTopic},
+			{args: "inspect verify DIR/log"},
+			{args: "doctor DIR/log", mayHaveFindings: true, repeat: 5},
+			{label: "`ensure --dry-run`", args: "ensure -c DIR/server.properties -t auto --dry-run", repeat: 5},
+			{args: "preflight DIR/log --kafka-version 4.4"},
+		},
+	},
 	{
 		name:        "node",
 		description: "One new node",
@@ -309,6 +330,22 @@ func writeSegment(dir string, mebibytes int) error {
 // writeLog writes a log directory whose metadata log has no snapshot.
 func writeLog(dir string, mebibytes int) error {
 	return simulate.Write(dir, simulate.Options{Size: int64(mebibytes) * mib, SegmentSize: gib, Seed: 1})
+}
+
+// writeAgedLog writes the log directory and the configuration of a controller that has run for the
+// given number of hours.
+func writeAgedLog(dir string, hours int) error {
+	logDir := filepath.Join(dir, "log")
+	config := `process.roles=controller
+node.id=101
+controller.quorum.voters=100@127.0.0.1:19791,101@127.0.0.1:19792,102@127.0.0.1:19793
+listeners=CONTROLLER://127.0.0.1:19792
+controller.listener.names=CONTROLLER
+log.dirs=` + logDir + "\n"
+	return errors.Join(
+		simulate.WriteAged(logDir, simulate.AgedOptions{Partitions: 1000, Hours: hours, Seed: 1}),
+		os.WriteFile(filepath.Join(dir, "server.properties"), []byte(config), 0o600),
+	)
 }
 
 // writeTopics writes a snapshot with many small topics and ACLs, followed by a 16 MiB log.
