@@ -151,7 +151,8 @@ func TestExpandPath(t *testing.T) {
 func TestHistoryBeginsWithTheSnapshot(t *testing.T) {
 	got := historyOf(t, realLog(t, "snapshots", "node1"), "broker/1")
 	checkContains(t, got,
-		"offset 1421  epoch 1  snapshot 00000000000000001422-0000000001.checkpoint\n  + /brokers/1",
+		"offset 1421  epoch 1  snapshot 00000000000000001422-0000000001.checkpoint\n"+
+			"  this is the state in the snapshot, not a change\n  + /brokers/1",
 		`"initial":true`,
 	)
 }

@@ -37,6 +37,9 @@ func (w *Writer) Text(change *Change) error {
 		out = fmt.Appendf(out, "  controller %d", change.Controller)
 	}
 	out = fmt.Appendf(out, "  %s\n", change.Record)
+	if change.Initial {
+		out = append(out, "  this is the state in the snapshot, not a change\n"...)
+	}
 
 	for i := range change.Paths {
 		out = append(out, "  "...)
