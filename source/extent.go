@@ -4,8 +4,10 @@ package source
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -45,6 +47,17 @@ func extentOfLog(log *metalog.Log) (extent logExtent, found bool, err error) {
 	}
 	extent.First = first
 	return extent, true, err
+}
+
+// DescribeRecords returns a phrase such as "offsets 102 to 1225, from TIME to TIME" for the records
+// that log has. It returns only I/O errors.
+func DescribeRecords(log *metalog.Log) (string, error) {
+	extent, found, err := extentOfLog(log)
+	if err != nil || !found {
+		return "no records", err
+	}
+	return fmt.Sprintf("offsets %d to %d, from %s to %s", extent.First.Offset, extent.Last.Offset,
+		text.FormatTime(extent.First.Time), text.FormatTime(extent.Last.Time)), nil
 }
 
 // firstOfSegments returns the first record of the segments, and reports whether there is one.

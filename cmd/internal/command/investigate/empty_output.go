@@ -33,11 +33,11 @@ func noteEmpty(app *cli.App, noun string, logs ...*metalog.Log) {
 
 // describePeriod returns the clause that states the scope of a negative answer, or "" if log is unreadable.
 func describePeriod(log *metalog.Log) string {
-	period, err := log.Period()
+	records, err := source.DescribeRecords(log)
 	if err != nil {
 		return ""
 	}
-	clause := "the log has " + period.String()
+	clause := "the log has " + records
 	if log.MayHaveMoreOnDisk() {
 		clause += "; a running controller does not serve older records, but its disk may have them"
 	}
