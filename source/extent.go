@@ -6,8 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"strings"
 
-	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -49,15 +50,129 @@ func extentOfLog(log *metalog.Log) (extent logExtent, found bool, err error) {
 	return extent, true, err
 }
 
-// DescribeRecords returns a phrase such as "offsets 102 to 1225, from TIME to TIME" for the records
-// that log has. It returns only I/O errors.
-func DescribeRecords(log *metalog.Log) (string, error) {
+// Searched is the scope of an answer from one log or segment. "Nothing matches" is true only of the
+// records that are both Present and Selected.
+type Searched struct {
+	Path     string `json:"path"`
+	Present  Bounds `json:"present,omitzero"`  // zero if there are no records
+	Selected Bounds `json:"selected,omitzero"` // zero if the user has not limited the period
+
+	// MayHaveMoreOnDisk is the result of [metalog.Log.MayHaveMoreOnDisk].
+	MayHaveMoreOnDisk bool `json:"mayHaveMoreOnDisk,omitempty"`
+}
+
+// Bounds are the inclusive limits of a set of records. A limit that is nil or zero does not apply.
+type Bounds struct {
+	FirstOffset *int64          `json:"firstOffset,omitempty"`
+	LastOffset  *int64          `json:"lastOffset,omitempty"`
+	FirstTime   image.Timestamp `json:"firstTime,omitzero"`
+	LastTime    image.Timestamp `json:"lastTime,omitzero"`
+}
+
+// searchedLog returns the scope of a search of log for the records in within.
+func searchedLog(log *metalog.Log, within metalog.Range) (Searched, error) {
 	extent, found, err := extentOfLog(log)
-	if err != nil || !found {
-		return "no records", err
+	if err != nil {
+		return Searched{}, err
 	}
-	return fmt.Sprintf("offsets %d to %d, from %s to %s", extent.First.Offset, extent.Last.Offset,
-		text.FormatTime(extent.First.Time), text.FormatTime(extent.Last.Time)), nil
+
+	searched := Searched{Path: log.LogDir().Path, Selected: boundsOf(within)}
+	if found {
+		searched.Present = extent.bounds()
+		searched.MayHaveMoreOnDisk = log.MayHaveMoreOnDisk()
+	}
+	return searched, nil
+}
+
+// DescribeSearch returns the scope of a search for the records in within, for each log and each
+// single segment of targets. It omits single snapshots, which do not cover a period. It returns only
+// I/O errors.
+func DescribeSearch(within metalog.Range, targets ...Target) ([]Searched, error) {
+	all := []Searched{}
+	for _, target := range targets {
+		for _, log := range target.Logs {
+			searched, err := searchedLog(log, within)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, searched)
+		}
+
+		extent, isSegment, err := target.extentOfFile()
+		if err != nil {
+			return nil, err
+		}
+		if isSegment {
+			path := target.Src.Path(target.File)
+			all = append(all, Searched{Path: path, Present: extent.bounds(), Selected: boundsOf(within)})
+		}
+	}
+	return all, nil
+}
+
+// String returns a clause such as "searched from offset 500; the log has offsets 102 to 1225, from
+// TIME to TIME".
+func (s Searched) String() string {
+	if s.Present.FirstOffset == nil {
+		return "the log has no records"
+	}
+
+	clause := fmt.Sprintf("the log has offsets %d to %d, from %s to %s",
+		*s.Present.FirstOffset, *s.Present.LastOffset, s.Present.FirstTime, s.Present.LastTime)
+	if selected := s.Selected.describe(); selected != "" {
+		clause = "searched only " + selected + "; " + clause
+	}
+	if s.MayHaveMoreOnDisk {
+		clause += "; a running controller does not serve older records, but its disk may have them"
+	}
+	return clause
+}
+
+// describe returns a phrase such as "from offset 500 up to TIME", or "" if no limit applies.
+func (b Bounds) describe() string {
+	var limits []string
+	if b.FirstOffset != nil {
+		limits = append(limits, fmt.Sprintf("from offset %d", *b.FirstOffset))
+	}
+	if !b.FirstTime.IsZero() {
+		limits = append(limits, fmt.Sprintf("from %s", b.FirstTime))
+	}
+	if b.LastOffset != nil {
+		limits = append(limits, fmt.Sprintf("up to offset %d", *b.LastOffset))
+	}
+	if !b.LastTime.IsZero() {
+		limits = append(limits, fmt.Sprintf("up to %s", b.LastTime))
+	}
+	return strings.Join(limits, " ")
+}
+
+// boundsOf returns the limits in which within differs from [metalog.Whole].
+func boundsOf(within metalog.Range) Bounds {
+	whole := metalog.Whole()
+	var bounds Bounds
+	if within.From != whole.From {
+		bounds.FirstOffset = &within.From
+	}
+	if within.To != whole.To {
+		bounds.LastOffset = &within.To
+	}
+	if within.FromTime != whole.FromTime {
+		bounds.FirstTime = image.Timestamp(within.FromTime)
+	}
+	if within.ToTime != whole.ToTime {
+		bounds.LastTime = image.Timestamp(within.ToTime)
+	}
+	return bounds
+}
+
+// bounds returns the offsets and times of the first and the last record.
+func (e logExtent) bounds() Bounds {
+	return Bounds{
+		FirstOffset: &e.First.Offset,
+		LastOffset:  &e.Last.Offset,
+		FirstTime:   image.Timestamp(e.First.Time),
+		LastTime:    image.Timestamp(e.Last.Time),
+	}
 }
 
 // firstOfSegments returns the first record of the segments, and reports whether there is one.
@@ -95,8 +210,17 @@ func oldestSnapshotEnd(log *metalog.Log) (last metalog.Position, ok bool, err er
 	return metalog.Position{Offset: base.Offset - 1, Time: snapshotTime}, err == nil, err
 }
 
-// extentOfSegment returns the extent of a segment, and reports whether the segment contains a batch.
-func extentOfSegment(f *metalog.File) (extent logExtent, found bool, err error) {
+// extentOfFile returns the extent of t's single file, and reports whether that is a segment with a batch.
+func (t Target) extentOfFile() (extent logExtent, found bool, err error) {
+	if t.File == "" || metalog.ParseName(t.File).Kind != metalog.Segment {
+		return logExtent{}, false, nil
+	}
+	f, err := t.OpenFile()
+	if err != nil {
+		return logExtent{}, false, err
+	}
+	defer func() { err = errors.Join(err, f.Close()) }()
+
 	first, found, err := f.First()
 	if err != nil || !found {
 		return logExtent{}, false, err

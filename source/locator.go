@@ -327,15 +327,7 @@ func extentsOf(targets []Target) ([]logExtent, error) {
 				return nil, err
 			}
 		}
-		if target.File == "" || metalog.ParseName(target.File).Kind != metalog.Segment {
-			continue
-		}
-
-		f, err := target.OpenFile()
-		if err != nil {
-			return nil, err
-		}
-		if err := errors.Join(add(extentOfSegment(f)), f.Close()); err != nil {
+		if err := add(target.extentOfFile()); err != nil {
 			return nil, err
 		}
 	}

@@ -28,6 +28,9 @@ func NewTopic(pattern string) *Topic {
 	return t
 }
 
+// String returns the pattern from which t was created.
+func (t *Topic) String() string { return t.pattern }
+
 // Matches reports whether t selects the topic with the given name and ID. An ID does not select
 // another topic that has had the same name.
 func (t *Topic) Matches(name string, id metadata.UUID) bool {

@@ -3,29 +3,35 @@ package cli
 import (
 	"bufio"
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"io"
 	"strings"
+
+	"github.com/kraftctl/kraftctl/source"
 )
 
 // streamBufferSize is the size of the buffer of a [Stream], in bytes.
 const streamBufferSize = 64 << 10
 
-// A Stream is the buffered output of a command that prints a sequence of items, such as
-// records. The command writes text or JSON Lines. With --output json, the Stream converts
-// the lines to one JSON array.
+// A Stream is the buffered output of a command that prints a sequence of items from logs, such as
+// records. The command writes text or JSON Lines. With --output json, the Stream converts the lines
+// to an array in one JSON object, which also states the period that was searched.
 type Stream struct {
 	*bufio.Writer
-	sink *streamSink
+	sink     *streamSink
+	searched func() ([]source.Searched, error)
 }
 
-// NewStream returns a Stream that writes to app.Out. The caller must close it.
-func NewStream(app *App) Stream {
-	sink := &streamSink{out: app.Out, isArray: app.Output == OutputJSON, pending: "["}
-	return Stream{Writer: bufio.NewWriterSize(sink, streamBufferSize), sink: sink}
+// NewStream returns a Stream that writes to app.Out. itemsKey is the JSON key of the array. searched
+// is called only for --output json, after the last item. The caller must close the Stream.
+func NewStream(app *App, itemsKey string, searched func() ([]source.Searched, error)) Stream {
+	opening := `{"version":1,"` + itemsKey + `":[` + "\n"
+	sink := &streamSink{out: app.Out, isArray: app.Output == OutputJSON, pending: opening}
+	return Stream{Writer: bufio.NewWriterSize(sink, streamBufferSize), sink: sink, searched: searched}
 }
 
-// Close flushes the stream and, with --output json, ends the array.
+// Close flushes the stream and, with --output json, ends the object.
 func (s Stream) Close() error {
 	if err := s.Flush(); err != nil {
 		return err
@@ -34,10 +40,19 @@ func (s Stream) Close() error {
 		return nil
 	}
 
-	// No comma follows the last element. If the array is empty, the opening bracket is still
-	// pending and must be written.
+	searched, err := s.searched()
+	if err != nil {
+		return err
+	}
+	scope, err := json.Marshal(searched)
+	if err != nil {
+		return err
+	}
+
+	// No comma follows the last element. If the array is empty, the opening is still pending and
+	// must be written.
 	pending := strings.TrimSuffix(s.sink.pending, ",")
-	_, err := fmt.Fprintln(s.sink.out, pending+"]")
+	_, err = fmt.Fprintf(s.sink.out, "%s],\"searched\":%s}\n", pending, scope)
 	return err
 }
 
@@ -50,7 +65,7 @@ type streamSink struct {
 	hasOutput bool // at least one byte was written
 	isArray   bool // lines are converted to the elements of a JSON array
 
-	// pending is the punctuation that must precede the next byte of an array: "[" at the
+	// pending is the punctuation that must precede the next byte of an array: the opening at the
 	// start, "," after a complete line, and "" within a line.
 	pending string
 	buf     []byte // reused by each Write

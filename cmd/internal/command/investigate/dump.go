@@ -4,6 +4,7 @@ import (
 	"errors"
 	"path"
 	"runtime"
+	"slices"
 	"syscall"
 	"time"
 
@@ -34,7 +35,7 @@ snapshot file, an archive, or a running cluster (kafka://HOST:PORT or k8s://NAME
 Choose the format with --output:
   compact  one short line per record, with consecutive no-op records collapsed (default on a terminal)
   text     the format of kafka-dump-log.sh (default when the output is piped or redirected)
-  json     JSON
+  json     one JSON object, with the "records" and the period that was "searched"
   jsonl    JSON Lines, with one object per line
 
 If you pass several filters, such as --topic and --type, a record must match all of them.
@@ -118,7 +119,8 @@ func runDump(app *cli.App, paths []string, flags *dumpFlags) error {
 		}
 	}
 
-	out := cli.NewStream(app)
+	scope := scopeOf(flags.within, targets.List...)
+	out := cli.NewStream(app, "records", scope)
 	damage := &damageReporter{app: app}
 	opts.Omitted = new(metalog.Extensions)
 	if flags.follow {
@@ -139,9 +141,12 @@ func runDump(app *cli.App, paths []string, flags *dumpFlags) error {
 
 	noteSkipped(app, *opts.Omitted)
 	if out.Empty() {
-		noteNoRecords(app, targets, paths, &opts.Filter)
+		err = noteNoRecords(app, scope, paths, &opts.Filter)
 	}
-	return cli.Verdict(nil, !damage.foundCorruption)
+	if topic := opts.Filter.Topic; topic != nil && !topic.HasID() && !slices.ContainsFunc(paths, inCoordinatorPartition) {
+		noteUnknownTopic(app, topic.String())
+	}
+	return cli.Verdict(err, !damage.foundCorruption)
 }
 
 // narrowToTail moves the start of flags.within, to which opts refers, to the first record of --tail.

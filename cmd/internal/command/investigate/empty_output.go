@@ -13,43 +13,43 @@ import (
 
 // This file tells the user why a command has printed nothing.
 
-// noteEmpty reports that no item matched, and which period each log covers. noun is the plural name
-// of the items, such as "records".
-func noteEmpty(app *cli.App, noun string, logs ...*metalog.Log) {
-	for _, log := range logs {
-		end, err := log.End()
-		if err != nil {
-			continue // the note is only advice, so it is omitted
-		}
+// A searchScope returns the records that a command has searched. It reads the ends of each log, so
+// it is called only if the answer is printed.
+type searchScope func() ([]source.Searched, error)
 
-		dir := log.LogDir().Path
-		if end.Offset == 0 {
-			app.Logf("kraftctl: note: no %s in %s because the node has never been started\n", noun, dir)
-			continue
-		}
-		app.Logf("kraftctl: note: no matching %s in %s (%s)\n", noun, dir, describePeriod(log))
-	}
+// scopeOf returns the scope of a search of targets for the records in within.
+func scopeOf(within metalog.Range, targets ...source.Target) searchScope {
+	return func() ([]source.Searched, error) { return source.DescribeSearch(within, targets...) }
 }
 
-// describePeriod returns the clause that states the scope of a negative answer, or "" if log is unreadable.
-func describePeriod(log *metalog.Log) string {
-	records, err := source.DescribeRecords(log)
-	if err != nil {
-		return ""
+// logScope returns the scope of a search of l.Log, which must not be nil.
+func (l *StateLoader) logScope(within metalog.Range) searchScope {
+	return scopeOf(within, source.Target{Logs: []*metalog.Log{l.Log}})
+}
+
+// noteEmpty reports that no item matched, and which records were searched. noun is the plural name
+// of the items, such as "records".
+func noteEmpty(app *cli.App, noun string, scope searchScope) error {
+	all, err := scope()
+	for _, searched := range all {
+		app.Logf("kraftctl: note: no matching %s in %s (%s)\n", noun, searched.Path, searched)
 	}
-	clause := "the log has " + records
-	if log.MayHaveMoreOnDisk() {
-		clause += "; a running controller does not serve older records, but its disk may have them"
-	}
-	return clause
+	return err
+}
+
+// noteUnknownTopic reports that no record has a topic that pattern selects. The output need not be
+// empty, because a wildcard ACL concerns every name.
+func noteUnknownTopic(app *cli.App, pattern string) {
+	app.Logf("kraftctl: note: no record names a topic that matches %q\n", pattern)
 }
 
 // noteNoRecords reports that no record matched, and suggests where else to look.
-func noteNoRecords(app *cli.App, targets *source.Targets, paths []string, filter *dump.Filter) {
-	logs, _ := targets.Logs() // fails for a single file, which gets no note about its extent
+func noteNoRecords(app *cli.App, scope searchScope, paths []string, filter *dump.Filter) error {
 	switch {
 	case filter.Group == "":
-		noteEmpty(app, "records", logs...)
+		if err := noteEmpty(app, "records", scope); err != nil {
+			return err
+		}
 	case len(paths) > 1: // --group has searched several partitions
 		app.Logf("kraftctl: note: no matching records in %s or %s\n",
 			paths[0], text.Count(len(paths)-1, "other partition"))
@@ -64,4 +64,5 @@ func noteNoRecords(app *cli.App, targets *source.Targets, paths []string, filter
 		fmt.Fprintln(app.Err, "kraftctl: note: cannot resolve the topic name to a topic ID; "+
 			"some records contain only the ID, so pass the ID to --topic")
 	}
+	return nil
 }

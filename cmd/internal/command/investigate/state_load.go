@@ -43,7 +43,7 @@ type StateLoader struct {
 
 	hasNotedExtensions bool
 
-	lifetimes history.Lifetimes // nil until a topic is not found
+	topicSearch *topicSearch // nil until a topic is not found
 
 	// deletions has the latest deletion of each topic name among the records that were replayed.
 	deletions map[string]history.Lifetime

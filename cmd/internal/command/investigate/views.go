@@ -166,7 +166,7 @@ func printView(app *cli.App, loader *StateLoader, img *image.Image, v *view, fla
 			}
 		})
 	}
-	if err := printRows(app, img, v, flags, rows); err != nil {
+	if err := printRows(app, loader, img, v, flags, rows); err != nil {
 		return err
 	}
 
@@ -195,18 +195,33 @@ func printView(app *cli.App, loader *StateLoader, img *image.Image, v *view, fla
 }
 
 // printRows prints rows in the format that --output selects.
-func printRows(app *cli.App, img *image.Image, v *view, flags *viewFlags, rows rowSource) error {
+func printRows(app *cli.App, loader *StateLoader, img *image.Image, v *view, flags *viewFlags, rows rowSource) error {
 	if app.Output == cli.OutputLines {
 		return encode.Lines(app.Out, v.objects(rows))
 	}
 
 	report := map[string]any{"version": 1, "view": v.name, "provenance": provenanceJSON(img), "rows": v.objects(rows)}
+	if app.Output == cli.OutputJSON || app.Output == cli.OutputYAML {
+		loader.addTopicSearch(report, img, v.topicSelectors(flags))
+	}
 	return app.Print(encode.Sorted(report), func(out io.Writer) error {
 		if flags.needsCompleteValues(app.Output) {
 			return v.writeTable(output.Highlighted(app.Out, app.LookupEnv), 0, app.Output, flags, rows)
 		}
 		return v.writeTable(out, app.TableWidth(), app.Output, flags, rows)
 	})
+}
+
+// topicSelectors returns the arguments that can only mean a topic.
+func (v *view) topicSelectors(flags *viewFlags) []string {
+	switch {
+	case !v.hasTopicFilter:
+		return nil
+	case v.needsPartitions:
+		return append([]string{flags.topic}, flags.names...)
+	default: // in the list of configurations, a name is usually a key
+		return []string{flags.topic}
+	}
 }
 
 // reportNoRows explains an empty list.
