@@ -129,8 +129,7 @@ func (v *View) locate(want Part) ([]*logRange, error) {
 	if want.To < committed.end {
 		committed.end = want.To + 1 // want.To is inclusive
 	}
-	if err := v.narrowToTimes(committed, want.Range); err != nil {
-		return nil, err
-	}
+
+	// Times do not narrow the range, because a clock may have been set back anywhere in the log.
 	return ranges, nil
 }

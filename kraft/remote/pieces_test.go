@@ -44,11 +44,10 @@ type batch struct {
 	minTime, maxTime        int64 // in milliseconds since 1970
 }
 
-// overlaps reports whether the batch may have records that part selects.
+// overlaps reports whether the batch has offsets that part selects. Any batch may have the
+// selected times, because a clock can be set back.
 func (b batch) overlaps(part remote.Part) bool {
-	overlapsOffsets := b.lastOffset >= part.From && b.firstOffset <= part.To
-	overlapsTimes := b.maxTime >= part.FromTime && b.minTime <= part.ToTime
-	return overlapsOffsets && overlapsTimes
+	return b.lastOffset >= part.From && b.firstOffset <= part.To
 }
 
 const (
@@ -147,14 +146,9 @@ func TestPieces(t *testing.T) {
 			maxBytes: 1 * mib,
 		},
 		{
-			name:     "from a time",
-			part:     remote.Part{Range: timeRange(last.maxTime-minuteMillis, math.MaxInt64)},
-			maxBytes: 3 * mib,
-		},
-		{
 			name:     "between two times",
 			part:     remote.Part{Range: timeRange(middleTime, middleTime+minuteMillis)},
-			maxBytes: 6 * mib,
+			maxBytes: logSize + logSize/8,
 		},
 	}
 	for _, test := range tests {
