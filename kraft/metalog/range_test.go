@@ -89,3 +89,19 @@ func TestEndsAt(t *testing.T) {
 		}
 	}
 }
+
+func TestEndsAtInRunsOfNoOps(t *testing.T) {
+	for seed := range uint64(30) {
+		log := openSingleSegmentLog(t, encodeIdleLog(rand.New(rand.NewPCG(seed, 0)), false))
+		records, _ := readSightings(log, metalog.Since(0))
+		for at := records[0].timestamp; at < firstTimestamp+idleLogRecords; at += 7 {
+			want := int64(metalog.End)
+			for i := len(records) - 1; records[i].timestamp > at; i-- {
+				want = records[i].offset
+			}
+			if got, err := log.EndAt(at); got != want || err != nil {
+				t.Fatalf("seed %d: EndAt(%d) = %d, %v; want %d", seed, at, got, err, want)
+			}
+		}
+	}
+}
