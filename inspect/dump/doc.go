@@ -8,7 +8,7 @@
 // masked unless [Options.ShowSecrets] is set.
 //
 // Most records identify a topic only by its ID, and a removal has only the ACL's ID. To print
-// topic names, or to filter by topic or user, first call [LearnTopics] on the files that
+// topic names, or to filter by topic, user or broker, first call [LearnTopics] on the files that
 // [TopicSourceFiles] returns.
 //
 // A log can have hundreds of millions of records, so the text and JSON formats append to

@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
 // A Filter selects the records that meet all its conditions. A nil or empty field sets no
@@ -21,9 +22,9 @@ type Filter struct {
 	// These fields select records by the entity that they refer to.
 	Topic     *selector.Topic
 	Partition *int32
-	Broker    *int32
+	Broker    *selector.Broker
 	Group     string // a consumer, share or streams group in a coordinator's topic
-	User      string
+	User      string // a name, a principal or a glob
 
 	Grep  *regexp.Regexp // must match the printed line
 	Query *Query         // runs on the record's JSON object
@@ -39,13 +40,12 @@ type Filter struct {
 var topicRecordKey = (*metadata.TopicRecord)(nil).APIKey()
 
 // NeedsLearning reports whether f selects all its records only after a call of [LearnTopics].
-func (f *Filter) NeedsLearning() bool { return f.Topic != nil || f.User != "" }
+func (f *Filter) NeedsLearning() bool { return f.Topic != nil || f.User != "" || f.Broker != nil }
 
 // learn does the work of [LearnTopics] for the record in r. It must be called before the conditions
 // are checked, because they may hide that record.
 func (f *Filter) learn(r *recordView) {
-	isNeeded := r.typ.Number == topicRecordKey || selector.IsRemovable(r.typ.Number)
-	if !isNeeded || !r.isIntactMetadata(metalog.RecordType{Number: r.typ.Number}) {
+	if !f.learnsFrom(r.typ.Number) || !r.isIntactMetadata(metalog.RecordType{Number: r.typ.Number}) {
 		return
 	}
 	r.decode()
@@ -57,6 +57,39 @@ func (f *Filter) learn(r *recordView) {
 		f.Topic.Learn(strings.Clone(topic.Name), topic.TopicId)
 	}
 	f.removals.Add(selector.CloneRemovable(r.value.Record))
+	if sighting, ok := f.sightBroker(r); ok {
+		f.Broker.Learn(sighting)
+	}
+}
+
+// learnsFrom reports whether [LearnTopics] needs the metadata records with the given API key.
+func (f *Filter) learnsFrom(apiKey int16) bool {
+	switch {
+	case selector.HasSightings(apiKey):
+		return f.Broker != nil
+	case selector.IsRemovable(apiKey):
+		return f.Topic != nil || f.User != ""
+	}
+	return apiKey == topicRecordKey
+}
+
+// sightBroker returns what the decoded record in r shows about the replicas of the selected broker.
+func (f *Filter) sightBroker(r *recordView) (selector.Sighting, bool) {
+	switch {
+	case f.Broker == nil:
+		return selector.Sighting{}, false
+	case r.isInSnapshot():
+		return f.Broker.SightInSnapshot(r.value.Record, r.batch.File.Name.Offset)
+	}
+	return f.Broker.Sight(r.value.Record, r.batch.Offset(r.rec))
+}
+
+// matchesBroker reports whether the decoded record in r concerns f.Broker, which must not be nil.
+func (f *Filter) matchesBroker(r *recordView) bool {
+	if r.isInSnapshot() {
+		return f.Broker.IsNamedBy(r.value.Record)
+	}
+	return f.Broker.MatchesRecord(r.value.Record, r.batch.Offset(r.rec))
 }
 
 // topicIDsFor returns the filter that rejects records of the batch in r without decoding them, or nil
@@ -95,7 +128,28 @@ func (f *Filter) matchesBatch(b *metalog.Batch) bool {
 		return true
 	}
 	isBeforeRange := b.LastOffset() < f.Range.From || b.MaxTimestamp < f.Range.FromTime
-	return !isBeforeRange && !f.isAfterRange(b)
+	return !isBeforeRange && b.BaseOffset <= f.Range.To && !isNewerThan(b, f.Range.ToTime)
+}
+
+// isNewerThan reports whether all records of b are newer than timestamp.
+func isNewerThan(b *metalog.Batch, timestamp int64) bool {
+	// With LogAppendTime, the base timestamp is not the time of any record.
+	if b.LogAppendTime() || b.BaseTimestamp <= timestamp {
+		return false
+	}
+	if b.BaseOffset == b.LastOffset() {
+		return true
+	}
+
+	// The header has no minimum, and the first record need not be the oldest.
+	var records record.Iterator
+	records.Start(&b.Batch, b.Data)
+	for records.Next() {
+		if b.Timestamp(records.Record()) <= timestamp {
+			return false
+		}
+	}
+	return true
 }
 
 // matchesHeader checks the conditions that do not require decoding the record.
@@ -133,7 +187,7 @@ func (f *Filter) matchesFields(r *recordView) bool {
 	if f.Partition != nil && !selector.ConcernsPartition(rec, *f.Partition) {
 		return false
 	}
-	if f.Broker != nil && !selector.ConcernsBroker(rec, *f.Broker) {
+	if f.Broker != nil && !f.matchesBroker(r) {
 		return false
 	}
 	return f.User == "" || selector.ConcernsUser(rec, f.User)

@@ -108,7 +108,7 @@ func TestFiltersSelectRecords(t *testing.T) {
 		},
 		{
 			name:        "broker",
-			filter:      dump.Filter{Broker: new(int32(1)), Range: offsetRange(0, 17)},
+			filter:      dump.Filter{Broker: selector.NewBroker(1), Range: offsetRange(0, 17)},
 			wantOffsets: "10 12 13 17",
 		},
 		{

@@ -54,7 +54,8 @@ func TestCompactDumpIsSameWhenNoOpsAreSkipped(t *testing.T) {
 		file := openFile(t, fstest.MapFS{name: {Data: builder.Data}}, name)
 		run := func(grep *regexp.Regexp) string {
 			var out, damage strings.Builder
-			opts := dump.Options{Compact: true, Filter: dump.Filter{Range: &selected, Grep: grep}}
+			filter := dump.Filter{Range: &selected, Grep: grep}
+			opts := dump.Options{Compact: true, Reverse: seed%2 == 0, Filter: filter}
 			err := dump.Run(sequenceOf(file), opts, &out, func(d *metalog.Damage) { damage.WriteString(d.Error()) })
 			if err != nil {
 				t.Fatal(err)

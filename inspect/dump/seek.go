@@ -66,7 +66,8 @@ func (f *Filter) startPosition(file *metalog.File) (int64, error) {
 }
 
 // endPosition returns the byte position after which f selects nothing. size is the size
-// of the file.
+// of the file. An end time does not limit that position, because timestamps go backward when
+// a clock is set back or another controller takes over.
 func (f *Filter) endPosition(file *metalog.File, size int64) (int64, error) {
 	pos, hasUpperBound, err := f.seekUpperBound(file)
 	if err != nil {
@@ -75,31 +76,16 @@ func (f *Filter) endPosition(file *metalog.File, size int64) (int64, error) {
 	if !hasUpperBound {
 		return size, nil
 	}
-
-	// Timestamps can go backward when a clock is reset or another controller takes over. So
-	// after each apparent end, sample the rest of the file for a batch that is selected again.
-	mayBeSelected := func(b *metalog.Batch) bool { return !f.isAfterSelection(b) }
-	for {
-		end, err := f.scanForEnd(file, pos, size)
-		if err != nil {
-			return 0, err
-		}
-		pos = file.Sample(end+chunkSize, mayBeSelected)
-		if pos < 0 {
-			return end, nil // the sample has no such batch
-		}
-	}
+	return f.scanForEnd(file, pos, size)
 }
 
-// seekUpperBound returns a byte position near the upper bound of f. If f has several, it
-// prefers the offset, then the time, then the epoch.
+// seekUpperBound returns a byte position near the upper bound of f. It prefers the offset
+// to the epoch.
 func (f *Filter) seekUpperBound(file *metalog.File) (pos int64, hasUpperBound bool, err error) {
-	// A range without an upper bound has the maximum offset and time.
+	// A range without an upper bound has the maximum offset.
 	switch {
 	case f.Range != nil && f.Range.To < metalog.End:
 		pos, err = file.SeekOffset(f.Range.To)
-	case f.Range != nil && f.Range.ToTime < math.MaxInt64:
-		pos, err = file.SeekTime(f.Range.ToTime)
 	case f.Epoch != nil:
 		pos, err = file.SeekEpoch(*f.Epoch + 1)
 	default:
@@ -139,17 +125,10 @@ func (f *Filter) scanForEnd(file *metalog.File, pos, size int64) (int64, error) 
 	return size, nil
 }
 
-// isAfterSelection reports whether b follows the selected epoch or range.
+// isAfterSelection reports whether b follows the selected epoch or offsets.
 func (f *Filter) isAfterSelection(b *metalog.Batch) bool {
 	if f.Epoch != nil && b.LeaderEpoch > *f.Epoch {
 		return true
 	}
-	return f.Range != nil && f.isAfterRange(b)
-}
-
-// isAfterRange reports whether b starts after f.Range, which must not be nil.
-func (f *Filter) isAfterRange(b *metalog.Batch) bool {
-	// With LogAppendTime, the base timestamp is not the time of any record.
-	startsTooLate := !b.LogAppendTime() && b.BaseTimestamp > f.Range.ToTime
-	return b.BaseOffset > f.Range.To || startsTooLate
+	return f.Range != nil && b.BaseOffset > f.Range.To
 }

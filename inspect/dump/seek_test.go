@@ -9,12 +9,15 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 	"time"
 
 	"github.com/kraftctl/kraftctl/inspect/dump"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/testkit/simulate"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
+	"github.com/kraftctl/kraftctl/kraft/record"
 )
 
 func TestFilesSelectsSegmentsByOffset(t *testing.T) {
@@ -194,8 +197,9 @@ func testSeeking(t *testing.T, clockSkew time.Duration) {
 					t.Errorf("reverse = %t: got %d records that differ from the expected %d",
 						reverse, len(got), len(want))
 				}
-				// Timestamps that go backward can require reading more of the file.
-				if clockSkew == 0 && bytesRead > maxBytes {
+				// Nothing but the records shows that no later one is before an end time.
+				hasEndTime := filter.Range != nil && filter.Range.ToTime < math.MaxInt64
+				if !hasEndTime && bytesRead > maxBytes {
 					t.Errorf("reverse = %t: read %d bytes, want at most %d", reverse, bytesRead, maxBytes)
 				}
 			}
@@ -211,4 +215,41 @@ func testSeeking(t *testing.T, clockSkew time.Duration) {
 			t.Errorf("read %d bytes, want at most %d", bytesRead, seekSegmentSize/2)
 		}
 	})
+}
+
+func TestTimeRangeSelectsRecordsAfterAClockCorrection(t *testing.T) {
+	const (
+		name      = "00000000000000000000.log"
+		runLength = 10_000 // more than a chunk
+		selected  = 1767225600000
+		future    = selected + 1000
+	)
+	noOp := metadata.AppendFramed(nil, &metadata.NoOpRecord{}, 0)
+	builder := metalog.BatchBuilder{Epoch: 1}
+	appendRun := func(length int, timestamp int64) {
+		for range length {
+			builder.Values(timestamp, noOp)
+		}
+	}
+	appendRun(1, selected)
+	appendRun(runLength, future)
+	appendRun(4, selected)
+	appendRun(runLength, future)
+
+	// Only the second record of the last batch is selected.
+	data := record.AppendBatch(builder.Data, record.NewBatch(builder.Next, builder.Epoch, future), []record.Record{
+		{Value: noOp},
+		{Value: noOp, OffsetDelta: 1, TimestampDelta: selected - future},
+	})
+
+	for _, reverse := range []bool{false, true} {
+		opts := dump.Options{Filter: dump.Filter{Range: timeRange(selected, selected)}, Reverse: reverse}
+		objects := dumpObjects(t, fstest.MapFS{name: {Data: data}}, opts, name)
+		if reverse {
+			slices.Reverse(objects)
+		}
+		if got, want := joinOffsets(objects), "0 10001 10002 10003 10004 20006"; got != want {
+			t.Errorf("reverse = %t: got offsets %q, want %q", reverse, got, want)
+		}
+	}
 }

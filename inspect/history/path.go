@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -67,6 +68,8 @@ func ExpandPath(input string) string {
 		return fromKafkaShellPath("/" + subpath)
 	case first == "partition":
 		return joinPath(directory, partitionSubpath(subpath))
+	case first == "user":
+		return joinPath(directory, selector.UserName(subpath))
 	case isAlias:
 		return joinPath(directory, subpath)
 	case !isAbsolute && !isTopLevelName(first):

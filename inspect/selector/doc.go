@@ -1,8 +1,10 @@
 // Package selector decides what concerns a topic, a user or a broker, for all inspect commands.
 //
-// A pattern is a name or a glob; see [MatchName]. A [Topic] can also be a topic ID. An ACL concerns
-// every resource and principal to which Kafka applies it, which includes prefixes and wildcards.
+// A pattern is a name or a glob; see [MatchName]. A [Topic] can also be a topic ID, and a user can
+// be a principal. An ACL concerns every resource and principal to which Kafka applies it, which
+// includes prefixes and wildcards.
 //
 // Some records have only an ID. To select them from a log without replaying it, first pass the
-// TopicRecords to [Topic.Learn], and the ACLs and delegation tokens to [Removals.Add].
+// TopicRecords to [Topic.Learn], the ACLs and delegation tokens to [Removals.Add], and the sightings
+// of partitions to [Broker.Learn].
 package selector

@@ -54,9 +54,3 @@ func CoversName(acl *image.ACL, pattern string) bool {
 func IsWildcard(acl *image.ACL) bool {
 	return acl.ResourceName == wildcard && acl.PatternType != "PREFIXED"
 }
-
-// CoversPrincipal reports whether an ACL for aclPrincipal applies to principal, such as User:alice.
-func CoversPrincipal(aclPrincipal, principal string) bool {
-	appliesToAllUsers := aclPrincipal == userPrefix+wildcard
-	return aclPrincipal == principal || (appliesToAllUsers && strings.HasPrefix(principal, userPrefix))
-}

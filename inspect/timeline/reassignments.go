@@ -55,7 +55,8 @@ func (o *observer) reportReassignmentEnd(topic *image.Topic, before, after *imag
 func (o *observer) reportImmediateReassignment(topic *image.Topic, before, after *image.Partition) {
 	key := foldKey{kind: ReassignmentEnded, format: "the replicas of %s changed %s"}
 	detail := "from " + text.IDList(before.Replicas) + " to " + text.IDList(after.Replicas)
-	o.fold(topic, after.ID, key, detail, without(after.Replicas, before.Replicas))
+	added := without(after.Replicas, before.Replicas)
+	o.fold(topic, after.ID, key, detail, appendWithout(added, before.Replicas, after.Replicas))
 }
 
 // reportDirectoryMoves reports replicas that moved between the log directories of a broker.

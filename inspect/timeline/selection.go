@@ -9,6 +9,9 @@ import (
 
 // This file selects the events of one topic or broker. Changes of partitions are selected
 // before they are folded, so that an event neither names nor counts other partitions.
+//
+// One record can cause events about different brokers. Of the records that a [selector.Broker] selects,
+// the timeline shows the events that name the broker.
 
 // unreliableLogKinds are the kinds that show that events may be missing or contradictory, which
 // concerns every topic and broker.
@@ -38,7 +41,7 @@ func (t *Timeline) newTopicFilter() *metadata.TopicFilter {
 
 // wantsBrokers reports whether [Options.Broker] selects a change that affects the given brokers.
 func (o *Options) wantsBrokers(ids []int32) bool {
-	return o.Broker == nil || slices.Contains(ids, *o.Broker)
+	return o.Broker == nil || selector.NamesBroker(*o.Broker, ids)
 }
 
 // wantsSubject reports whether e concerns the selected topic and the selected broker.

@@ -55,6 +55,12 @@ func (r *ChunkReader) SkipNoOps(selected Range) {
 	r.scanner.noOps = noOpSkipping{bounds: []Range{selected}, until: r.Until}
 }
 
+// SkipNoOpsOutside is like [ChunkReader.SkipNoOps], but omits no batch that is in selected.
+func (r *ChunkReader) SkipNoOpsOutside(selected Range) {
+	r.SkipNoOps(selected)
+	r.scanner.noOps.kept = &selected
+}
+
 // offsetRange returns the range of the offsets from start to end, exclusive.
 func offsetRange(start, end int64) Range {
 	r := Whole()
@@ -67,6 +73,7 @@ func offsetRange(start, end int64) Range {
 type noOpSkipping struct {
 	bounds []Range // no run crosses a bound of these ranges
 	until  int64   // byte position before which the last batch of a run must start
+	kept   *Range  // if not nil, the runs in this range are not skipped; must be one of bounds
 }
 
 // limits returns the highest offset and timestamp in a run that starts with the given ones.
@@ -106,6 +113,9 @@ func (s *scanner) skipNoOps() int64 {
 
 	offset := s.seq.nextOffset - 1
 	previousTime := int64(binary.BigEndian.Uint64(data[baseTimestampPos:]))
+	if kept := s.noOps.kept; kept != nil && kept.Contains(offset, previousTime) {
+		return 0
+	}
 	maxOffset, maxTime := s.noOps.limits(offset, previousTime)
 
 	pos := start

@@ -2,21 +2,12 @@ package metalog
 
 // This file finds the byte position of a batch in a segment by offset, epoch or time.
 
-import "github.com/kraftctl/kraftctl/kraft/record"
-
 const (
 	// seekReadSize is the number of bytes that a search reads at a time.
 	seekReadSize = 16 << 10
 
 	// seekPrecision is the size in bytes of the range at which a binary search stops.
 	seekPrecision = 4 << 10
-
-	// sampleInterval is the minimum distance in bytes between the batches that
-	// [File.Sample] examines.
-	sampleInterval = 32 << 10
-
-	// noPosition is the result of [File.Sample] if no batch matches.
-	noPosition = -1
 )
 
 // SeekOffset returns the position of a batch at or shortly before the batch that contains
@@ -128,37 +119,4 @@ func (f *File) SeekTime(timestamp int64) (int64, error) {
 		return 0, nil
 	}
 	return f.SeekOffset(last.Offset)
-}
-
-// Sample returns the position of a batch at or after pos whose header satisfies matches, or
-// -1 if it finds none. It examines only a sample of the batches in the offset index. The
-// search is best effort: a missing index or a read error also results in -1.
-func (f *File) Sample(pos int64, matches func(*Batch) bool) int64 {
-	index, err := f.openIndex(".index")
-	if err != nil {
-		return noPosition
-	}
-	defer index.Close()
-
-	var buf [record.HeaderSize]byte
-	minPos := pos
-	for entry, err := range ReadIndex(index, OffsetIndex, f.Name.Offset) {
-		if err != nil {
-			break
-		}
-		if entry.Position < minPos {
-			continue
-		}
-		if _, err := f.ReadAt(buf[:], entry.Position); err != nil {
-			break // The index extends past the end of the segment.
-		}
-
-		header, err := record.ParseHeader(buf[:])
-		agreesWithIndex := err == nil && header.BaseOffset <= entry.Offset && entry.Offset <= header.LastOffset()
-		if agreesWithIndex && matches(&Batch{Batch: header}) {
-			return entry.Position
-		}
-		minPos = entry.Position + sampleInterval
-	}
-	return noPosition
 }

@@ -59,9 +59,9 @@ func (f *dumpFlags) register(app *cli.App, cmd *cobra.Command) {
 	flags.StringVar(&f.topic, "topic", "", "show only records for this `topic` (name, ID or glob)")
 	flags.StringVar(&f.partition, "partition", "",
 		"show only records for this `partition` (a number, or TOPIC-PARTITION)")
-	flags.Int32("broker", 0, "show only records about the broker with this `ID` or about its replicas")
+	flags.Int32("broker", 0, "show only records about the broker with this `ID` or the partitions that it hosts")
 	flags.StringVar(&f.Filter.Group, "group", "", "show only records for this consumer or share `group`")
-	flags.StringVar(&f.Filter.User, "user", "", "show only records for this `user`")
+	flags.StringVar(&f.Filter.User, "user", "", "show only records for this `user` (name, User:NAME or glob)")
 	flags.StringVar(&f.grep, "grep", "", "show only records whose output line matches this `regexp` (RE2 syntax)")
 	flags.StringVar(&f.jq, "jq", "",
 		"apply this jq `expression` to each record; with text output, the expression acts only as a filter")
@@ -91,7 +91,9 @@ func (f *dumpFlags) complete(app *cli.App, flags *pflag.FlagSet) error {
 		f.Filter.Range = &f.within
 	}
 	f.Filter.Epoch = optionalInt32(flags, "epoch")
-	f.Filter.Broker = optionalInt32(flags, "broker")
+	if id := optionalInt32(flags, "broker"); id != nil {
+		f.Filter.Broker = selector.NewBroker(*id)
+	}
 
 	// --partition may also set the topic, so it is parsed first.
 	if flags.Changed("partition") {

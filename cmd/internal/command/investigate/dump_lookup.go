@@ -38,7 +38,7 @@ func coordinatorPartitionOf(name string) string {
 	return ""
 }
 
-// resolveTopics reads the topic names, topic IDs and ACLs that the dump needs before it starts.
+// resolveTopics reads the topic names, topic IDs, ACLs and replicas that the dump needs before it starts.
 func resolveTopics(app *cli.App, targets *source.Targets, paths []string, opts *dump.Options) error {
 	if !opts.Filter.NeedsLearning() {
 		learnTopicNames(targets, paths, opts)

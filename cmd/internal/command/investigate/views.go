@@ -49,6 +49,8 @@ type column struct {
 	heading string // in a table
 	key     string // in a JSON object
 
+	hasUsers bool // the cells have user names or principals
+
 	// These fields apply if the table is too wide for the terminal; see [table.Column].
 	hideOrder int
 	isElastic bool

@@ -33,6 +33,8 @@ type viewFlags struct {
 
 	// namedACLs has the IDs of the ACLs that apply to a NAME argument, in the list of ACLs.
 	namedACLs map[string]bool
+
+	userCells []int // the indexes of the cells that have users
 }
 
 // A partitionCondition is an abnormal state of a partition.
@@ -119,7 +121,7 @@ func (f *viewFlags) matchesPartition(p *image.Partition) bool {
 }
 
 // resolveNames replaces topic IDs in --topic and the NAME arguments with topic names, and
-// sets f.namedPartitions and f.namedACLs.
+// sets f.namedPartitions, f.namedACLs and f.userCells.
 func (f *viewFlags) resolveNames(img *image.Image, v *view) {
 	f.topic = resolveTopicID(img, f.topic)
 	for i, name := range f.names {
@@ -130,6 +132,11 @@ func (f *viewFlags) resolveNames(img *image.Image, v *view) {
 		topic, partition, ok := history.SplitTopicPartition(name)
 		if ok && v.listsPartitions && img.Topics.ByName(name) == nil {
 			f.namedPartitions = append(f.namedPartitions, metadata.TopicPartition{Topic: topic, Partition: partition})
+		}
+	}
+	for i, column := range v.columns {
+		if column.hasUsers {
+			f.userCells = append(f.userCells, i)
 		}
 	}
 	if v.listsACLs {
@@ -169,7 +176,23 @@ func (f *viewFlags) matchesRow(row []any) bool {
 	if len(f.names) == 0 {
 		return true
 	}
-	return slices.ContainsFunc(f.names, func(name string) bool { return rowHasName(row, name) })
+	return slices.ContainsFunc(f.names, func(name string) bool {
+		return rowHasName(row, name) || f.rowHasUser(row, name)
+	})
+}
+
+// rowHasUser reports whether row has a user that matches pattern, as a name or as a principal.
+func (f *viewFlags) rowHasUser(row []any, pattern string) bool {
+	matches := func(user string) bool { return selector.MatchUser(pattern, user) }
+	return slices.ContainsFunc(f.userCells, func(i int) bool {
+		switch cell := row[i].(type) {
+		case string:
+			return matches(cell)
+		case []string:
+			return slices.ContainsFunc(cell, matches)
+		}
+		return false
+	})
 }
 
 // rowHasName reports whether the glob pattern matches the first cell or any string cell of

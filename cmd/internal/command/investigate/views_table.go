@@ -130,7 +130,7 @@ var views = []view{
 		rows:     quotaRows,
 		nameHelp: "a user name, a client ID, an IP address, or a quota such as producer_byte_rate",
 		columns: []column{
-			{heading: "USER", key: "user"},
+			{heading: "USER", key: "user", hasUsers: true},
 			{heading: "CLIENT", key: "client"},
 			{heading: "IP", key: "ip"},
 			{heading: "QUOTA", key: "quota"},
@@ -145,7 +145,7 @@ var views = []view{
 		rows:     userRows,
 		nameHelp: "a user name, or a mechanism such as SCRAM-SHA-512",
 		columns: []column{
-			{heading: "USER", key: "user"},
+			{heading: "USER", key: "user", hasUsers: true},
 			{heading: "MECHANISM", key: "scramMechanism"},
 			{heading: "ITERATIONS", key: "iterations"},
 			{heading: "SALT", key: "salt"},
@@ -159,8 +159,8 @@ var views = []view{
 		short:     "List ACLs",
 		rows:      aclRows,
 		listsACLs: true,
-		nameHelp: "a principal (User:alice), permission, operation, resource type, resource name, host or ACL ID.\n" +
-			"A topic or a principal also selects the prefixed and wildcard ACLs that apply to it",
+		nameHelp: "a user (alice or User:alice), permission, operation, resource type or name, host or ACL ID.\n" +
+			"A topic or a user also selects the prefixed and wildcard ACLs that apply to it",
 		columns: []column{
 			{heading: "PRINCIPAL", key: "principal"},
 			{heading: "PERMISSION", key: "permission"},
@@ -192,12 +192,12 @@ var views = []view{
 		noun:     "delegation tokens",
 		short:    "List delegation tokens",
 		rows:     tokenRows,
-		nameHelp: "a token ID, or the principal of an owner or requester, such as User:alice",
+		nameHelp: "a token ID, or an owner, requester or renewer (alice or User:alice)",
 		columns: []column{
 			{heading: "ID", key: "tokenId"},
-			{heading: "OWNER", key: "owner"},
-			{heading: "REQUESTER", key: "requester", wideOnly: true},
-			{heading: "RENEWERS", key: "renewers"},
+			{heading: "OWNER", key: "owner", hasUsers: true},
+			{heading: "REQUESTER", key: "requester", hasUsers: true, wideOnly: true},
+			{heading: "RENEWERS", key: "renewers", hasUsers: true},
 			{heading: "ISSUED", key: "issued", hideOrder: 1},
 			{heading: "EXPIRES", key: "expires"},
 			{heading: "MAX", key: "latestExpiry", wideOnly: true},

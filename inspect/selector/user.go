@@ -1,0 +1,47 @@
+package selector
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kraftctl/kraftctl/kraft/metadata"
+)
+
+// userPrefix turns the name of a user into a principal.
+const userPrefix = "User:"
+
+// allUsers is the principal of an ACL that applies to every user.
+const allUsers = userPrefix + wildcard
+
+// UserName returns the name of a user that is given as a name or as a principal, such as User:alice.
+func UserName(user string) string { return strings.TrimPrefix(user, userPrefix) }
+
+// MatchUser is like [MatchName] for a user. Both arguments can be a name or a principal.
+func MatchUser(pattern, user string) bool { return MatchName(UserName(pattern), UserName(user)) }
+
+// coversUser reports whether an ACL for principal applies to a user that matches pattern.
+func coversUser(principal, pattern string) bool {
+	return principal == allUsers || MatchUser(pattern, principal)
+}
+
+// ConcernsUser reports whether rec is a credential, token, ACL or quota of a user that matches pattern.
+func ConcernsUser(rec metadata.Record, pattern string) bool {
+	matches := func(user string) bool { return MatchUser(pattern, user) }
+	switch r := rec.(type) {
+	case *metadata.UserScramCredentialRecord:
+		return matches(r.Name)
+	case *metadata.RemoveUserScramCredentialRecord:
+		return matches(r.Name)
+	case *metadata.DelegationTokenRecord:
+		return matches(r.Owner) || matches(r.Requester) || slices.ContainsFunc(r.Renewers, matches)
+	case *metadata.AccessControlEntryRecord:
+		return coversUser(r.Principal, pattern)
+	case *metadata.AccessControlRecord:
+		return coversUser(r.Principal, pattern)
+	case *metadata.ClientQuotaRecord:
+		return slices.ContainsFunc(r.Entity, func(e metadata.QuotaEntity) bool {
+			return e.EntityType == "user" && e.EntityName.Valid && matches(e.EntityName.String)
+		})
+	}
+	return false
+}
