@@ -143,7 +143,7 @@ func (o *preflightOptions) run(ctx context.Context, app *cli.App, args []string)
 		})
 	}
 	report.NotChecked = append(report.NotChecked, uncheckedContainers(set)...)
-	if report.OK() && needs.IsVersionTarget {
+	if needs.IsVersionTarget {
 		report.Findings = append(report.Findings, upgradeFindings(facts)...)
 	}
 

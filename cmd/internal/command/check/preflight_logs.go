@@ -115,6 +115,9 @@ func reportOnLeaderLog(surveyed *survey.Result) *check.Report {
 
 // upgradeFindings describes the upgrades of metadata.version that the logs allow. The nodes of a
 // cluster share one finding, unless their logs differ.
+//
+// The result depends only on the logs. Other findings must not suppress it, because a configuration
+// file enables more checks than a directory, and both must give the same answer about the log.
 func upgradeFindings(facts *collect.Result) []finding.Finding {
 	var surveys []*survey.Result
 	for _, cluster := range facts.Clusters {
@@ -130,6 +133,10 @@ func upgradeFindings(facts *collect.Result) []finding.Finding {
 
 	var findings []finding.Finding
 	for _, surveyed := range surveys {
+		// The upgrade requires every node to run the version.
+		if surveyed.Verdict != survey.Loads {
+			return nil
+		}
 		if surveyed.Upgrade == nil {
 			continue
 		}
