@@ -51,11 +51,12 @@ func (c *Cluster) NodeWithNewestLog() *Node {
 // NewestMetadata returns the live metadata, or else the state at the end of the most
 // up-to-date metadata log. It returns nil if neither is known. Unlike
 // [Cluster.NodeWithNewestLog], it also accepts a log that is empty or has another cluster ID.
+// It skips a log that Kafka cannot load, whose state may be only a fraction of the metadata.
 func (c *Cluster) NewestMetadata() *image.Image {
 	if c.LiveMetadata.Known() {
 		return c.LiveMetadata.Value.Image
 	}
-	if node := c.newestAmong(func(*Node) bool { return true }); node != nil {
+	if node := c.newestAmong(func(n *Node) bool { return !n.MetadataLog.Value.isCorrupt() }); node != nil {
 		return node.MetadataLog.Value.State.Image
 	}
 	return nil
