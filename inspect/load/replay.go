@@ -127,8 +127,12 @@ func (r *replay) runOptimistically(observer Observer) error {
 	if r.sawSegmentRecord || r.snapshot.Offset > 0 || r.needsExplanation() {
 		return nil
 	}
-	var err error
-	r.state, err = image.Load(r.log, image.End, func(*metalog.Damage) { r.hasDamagedInitialRecords = true })
+	state, err := image.Load(r.log, image.End, func(*metalog.Damage) { r.hasDamagedInitialRecords = true })
+	if noBase, ok := errors.AsType[*metalog.NoBaseError](err); ok {
+		r.hasDamagedInitialRecords = noBase.Damage != nil
+		return nil
+	}
+	r.state = state
 	return err
 }
 

@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"errors"
 	"fmt"
 	"io"
 
@@ -15,6 +16,8 @@ import (
 type Replay struct {
 	// Log is the directory of the log, as shown to the user.
 	Log string `json:"directory"`
+	// Error is why the log has no state to replay. The other results are then empty.
+	Error string `json:"error,omitempty"`
 	// PartitionCount is the number of partitions at the end of the log.
 	PartitionCount int `json:"partitionCount"`
 	// Snapshots holds the comparison of each snapshot with the replayed state.
@@ -33,6 +36,11 @@ func (r *Report) Replay(log *metalog.Log) error {
 		TrustRegistrations: true,
 		OnProblem:          func(p image.Problem) { result.Problems = append(result.Problems, p) },
 	})
+	if noBase, ok := errors.AsType[*metalog.NoBaseError](err); ok {
+		result.Error = noBase.Reason()
+		r.Replays = append(r.Replays, result)
+		return nil
+	}
 	if err != nil {
 		return err
 	}
@@ -49,6 +57,11 @@ func (r *Report) Replay(log *metalog.Log) error {
 
 // writeText writes two summary lines, followed by the details of each problem.
 func (r *Replay) writeText(out io.Writer) {
+	if r.Error != "" {
+		fmt.Fprintf(out, "%s: cannot replay the metadata: %s\n", r.Log, r.Error)
+		return
+	}
+
 	var compared, mismatched, inconsistent int
 	for _, s := range r.Snapshots {
 		if s.Compared {

@@ -23,7 +23,7 @@ type CheckedSnapshot struct {
 // CheckSnapshots replays the whole log and compares each snapshot with the replayed state
 // at the same offset. It returns the final image and one result per snapshot. Each
 // difference is also reported as [SnapshotDiffers] to opts.OnProblem, which must not be
-// nil.
+// nil. The error is a [*metalog.NoBaseError] or an I/O error.
 func CheckSnapshots(log *metalog.Log, opts image.Options) (*image.Image, []CheckedSnapshot, error) {
 	checked := make([]CheckedSnapshot, len(log.Snapshots))
 	for i, snapshot := range log.Snapshots {
@@ -34,7 +34,9 @@ func CheckSnapshots(log *metalog.Log, opts image.Options) (*image.Image, []Check
 	next := 0 // the index of the first snapshot that the replay has not passed
 	sawLogRecord := false
 	skipsBootstrap := hasUnusedBootstrapSnapshot(log)
-	for r, readErr := range log.Records(metalog.Since(0)) {
+	span := metalog.Since(0)
+	span.NeedsBase = true
+	for r, readErr := range log.Records(span) {
 		if readErr != nil {
 			damage, isDamage := errors.AsType[*metalog.Damage](readErr)
 			if !isDamage {

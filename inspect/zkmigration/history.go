@@ -110,7 +110,7 @@ func newLogHistory() *History {
 }
 
 // readHistory replays log as the given Kafka version would. Corruption is recorded in the
-// result. Only a failure to read is returned as an error.
+// result. The error is a failure to read, or a [*metalog.NoBaseError].
 func readHistory(log *metalog.Log, version release.Release) (*History, error) {
 	h := newLogHistory()
 	builder := image.NewBuilder(image.Options{Release: version, OnProblem: h.recordProblem})
@@ -127,7 +127,9 @@ func readHistory(log *metalog.Log, version release.Release) (*History, error) {
 
 	// The tracker also sees uncommitted records, so that it finds open and aborted transfers.
 	var transfers transferTracker
-	for r, err := range log.Records(metalog.Since(0)) {
+	span := metalog.Since(0)
+	span.NeedsBase = true
+	for r, err := range log.Records(span) {
 		var damage *metalog.Damage
 		if errors.As(err, &damage) {
 			h.recordDamage(damage)

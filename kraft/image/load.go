@@ -2,7 +2,6 @@ package image
 
 import (
 	"errors"
-	"fmt"
 	"iter"
 
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -27,7 +26,8 @@ type States struct {
 
 // Before returns the state before offset end, replayed from the newest valid snapshot at
 // or before that offset. A directory that has only been formatted yields the state in its
-// bootstrap snapshot. The error is a [*metalog.UnknownError] or an I/O error.
+// bootstrap snapshot. The error is a [*metalog.UnknownError] or an I/O error. The former is
+// wrapped in a [*metalog.NoBaseError] if the segments have no complete state to continue.
 func (s *States) Before(end int64) (*Image, error) {
 	span := metalog.Until(end)
 	b := NewBuilder(s.Options)
@@ -35,6 +35,7 @@ func (s *States) Before(end int64) (*Image, error) {
 		span = metalog.Span{From: s.nextOffset, To: end, Known: true}
 		b = s.previous
 	}
+	span.NeedsBase = true
 
 	// If the replay fails, there is no state to continue from.
 	s.previous = nil
@@ -126,53 +127,21 @@ func (s *States) loadSequentially(b *Builder, span metalog.Span) (*Image, error)
 
 // Load returns the state of a log before the offset end, which is exclusive; see [States.Before].
 //
-// Corrupt data is not an error: it is skipped, so the state can lack any number of records. Only
-// the calls of damaged show that. Pass nil only if the log was verified, or if the loss is acceptable.
+// Corrupt data in a segment is not an error: it is skipped, so the state can lack any number of
+// records. Only the calls of damaged show that. Pass nil only if the log was verified, or if the
+// loss is acceptable.
 func Load(log *metalog.Log, end int64, damaged func(*metalog.Damage)) (*Image, error) {
 	s := States{Log: log, Options: Options{Damaged: damaged}}
 	return s.Before(end)
 }
 
-// A LaterSegmentError reports a segment that does not begin at offset 0. Its records are
-// changes to a state that only the earlier segments or a snapshot contain.
-type LaterSegmentError struct {
-	Path       string // name of the file in messages
-	BaseOffset int64  // first offset of the segment
-}
-
-// Error returns a message with the path and the base offset.
-func (e *LaterSegmentError) Error() string {
-	return fmt.Sprintf("cannot load the metadata from %s: the segment begins at offset %d, "+
-		"so it is not a complete metadata log", e.Path, e.BaseOffset)
-}
-
 // LoadFile replays one file of records up to offset end, exclusive; a snapshot is
-// replayed as a whole. It returns a [*LaterSegmentError] for any segment but the first of a log.
+// replayed as a whole. It returns a [*metalog.NoBaseError] for any segment but the first of a log.
 func LoadFile(f *metalog.File, end int64, opts Options) (*Image, error) {
-	if offset := baseOffset(f); offset > 0 {
-		return nil, &LaterSegmentError{Path: f.Path, BaseOffset: offset}
+	if err := f.RequireBase(); err != nil {
+		return nil, err
 	}
 	return NewBuilder(opts).load(f.Records(0), end)
-}
-
-// baseOffset returns the offset at which f begins. It is 0 for a snapshot, and if it is unknown.
-func baseOffset(f *metalog.File) int64 {
-	switch {
-	case f.Name.Kind == metalog.Snapshot || f.Name.Kind == metalog.Bootstrap:
-		return 0
-	case f.Name.Kind == metalog.Segment && f.Name.Offset > 0:
-		return f.Name.Offset
-	}
-
-	// The file may have been renamed, or come from standard input. A snapshot numbers its
-	// records from 0, so only a later segment begins with another offset.
-	for record, err := range f.Records(0) {
-		if err != nil {
-			return 0 // the replay reports the error
-		}
-		return record.Offset
-	}
-	return 0
 }
 
 // load applies the records before offset end and returns the resulting image.

@@ -110,6 +110,10 @@ func (r *Reader) open() error {
 		}
 		r.files = append(r.files, f)
 	}
+
+	if r.span.NeedsBase {
+		return r.requireBase()
+	}
 	return nil
 }
 

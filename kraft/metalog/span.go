@@ -29,6 +29,9 @@ type Span struct {
 	// Unchecked assumes that snapshots are valid, which avoids reading them twice. A damaged
 	// snapshot is then read and reported. To use an older one, start again without Unchecked.
 	Unchecked bool
+	// NeedsBase makes reading fail with a [*NoBaseError] unless the records continue a complete state.
+	// Every reader that presents the result as the cluster's metadata must set it.
+	NeedsBase bool
 
 	// Skip selects metadata records to omit, by their encoded value. It may be nil. The last
 	// record of a batch is still yielded with only its offset and timestamp, so that the
@@ -60,6 +63,8 @@ type Base struct {
 	HasSnapshot bool
 	Unknown     bool      // the log starts after offset 0, and no snapshot covers the difference
 	Skipped     []*Damage // damage of the preferred snapshots that were skipped
+
+	damage *Damage // first damage of Snapshot, if it was chosen although it failed validation
 }
 
 // snapshotBase returns the base for a replay that starts with a snapshot.
@@ -147,7 +152,13 @@ func (l *Log) fallbackBase(from int64, skipped []*Damage) Base {
 
 	// The damage of the chosen snapshot is reported when the snapshot is read.
 	chosenPath := l.Path(base.Snapshot.Base)
-	base.Skipped = slices.DeleteFunc(skipped, func(d *Damage) bool { return d.File == chosenPath })
+	for _, d := range skipped {
+		if d.File == chosenPath {
+			base.damage = d
+		} else {
+			base.Skipped = append(base.Skipped, d)
+		}
+	}
 	return base
 }
 
@@ -167,9 +178,7 @@ func (l *Log) baseCandidates(from int64) []Name {
 		}
 	}
 
-	// A log that starts at offset 1 is also complete: offset 0 only records the first leader,
-	// and a running cluster may omit it.
-	if len(l.Segments) > 0 && l.Segments[0].Offset <= 1 {
+	if len(l.Segments) > 0 && l.Segments[0].Offset <= maxCompleteStart {
 		candidates = append(candidates, l.Segments[0])
 	}
 

@@ -1,6 +1,7 @@
 package progress_test
 
 import (
+	"errors"
 	"maps"
 	"slices"
 	"testing"
@@ -158,15 +159,14 @@ func TestLogWithDeletedStart(t *testing.T) {
 		})
 	}
 
-	// Missing records are reported, and do not prove that the cluster started in KRaft mode.
+	// The missing records may contain any stage of a migration.
 	t.Run("no snapshot", func(t *testing.T) {
 		l := &logBuilder{t: t, nextOffset: 100}
 		fsys := fstest.MapFS{segment100: {Data: l.topic("a", 1).segment}}
-		report := examine(t, zkmigration.Input{Logs: openLogs(t, fsys, "node")})
-		assertEqual(t, "Stage", report.Stage, zkmigration.None)
-		assertEqual(t, "Origin", report.Origin, zkmigration.FromUnknown)
-		assertEqual(t, "Done", report.Done, false)
-		assertEqual(t, "Valid()", report.Valid(), false)
+		_, err := tryExamine(zkmigration.Input{Logs: openLogs(t, fsys, "node"), Release: release.V3_9})
+		if _, ok := errors.AsType[*metalog.NoBaseError](err); !ok {
+			t.Errorf("got error %v, want a *metalog.NoBaseError", err)
+		}
 	})
 
 	t.Run("only a snapshot, as in a backup", func(t *testing.T) {

@@ -126,13 +126,12 @@ func (l *StateLoader) locator() source.Locator {
 // stateBefore returns the state that the records before the offset end produce.
 func (l *StateLoader) stateBefore(end int64) (*image.Image, error) {
 	img, err := l.load(end)
+	if _, ok := errors.AsType[*metalog.NoBaseError](err); ok {
+		return nil, err // has its own hint, because a later offset would not help
+	}
 	if unknown, ok := errors.AsType[*metalog.UnknownError](err); ok {
 		return nil, cli.UsageError(err, fmt.Sprintf("specify offset %d (the last record in the oldest usable "+
 			"snapshot) or later, or use an older backup", unknown.Before-1))
-	}
-	if _, ok := errors.AsType[*image.LaterSegmentError](err); ok {
-		return nil, cli.UsageError(err, "pass the log directory that contains the segment, or a snapshot "+
-			"(.checkpoint); to read only the segment's records, use 'kraftctl inspect dump'")
 	}
 	if err != nil {
 		return nil, err

@@ -84,7 +84,7 @@ func runVerify(app *cli.App, paths []string, flags verifyFlags) error {
 		}
 	}
 
-	hasProblems := func(r *verify.Replay) bool { return len(r.Problems) > 0 }
+	hasProblems := func(r *verify.Replay) bool { return len(r.Problems) > 0 || r.Error != "" }
 	isHealthy := report.Valid && !slices.ContainsFunc(report.Replays, hasProblems)
 
 	// The search for another distribution reads the logs again, so it needs a reason.
