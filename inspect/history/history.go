@@ -35,8 +35,8 @@ type Change struct {
 	Record string `json:"recordType"`
 	// Initial is true if Paths is the content of the oldest snapshot.
 	Initial bool `json:"initial,omitempty"`
-	// PreviousUnknown is true if no snapshot precedes the record, and no earlier record has shown the
-	// previous values. Paths then has only the new values.
+	// PreviousUnknown is true if no snapshot precedes the record, and earlier records have not shown all
+	// previous values. See [tree.FieldChange.IsOldUnknown].
 	PreviousUnknown bool `json:"previousUnknown,omitempty"`
 	// Paths lists what changed at or below the watched path.
 	Paths []tree.Change `json:"changes"`

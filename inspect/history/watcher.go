@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/inspect/early"
 	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -19,7 +20,7 @@ type watcher struct {
 	builder  *image.Builder
 
 	// early is nil unless the state lacks everything that precedes the first record.
-	early *metalog.EarlyRecords
+	early *early.State
 
 	// unreportedSnapshot is the snapshot with which the log begins. It is nil if there is none,
 	// and after its content has been reported.
@@ -31,13 +32,16 @@ type watcher struct {
 	relevantTopics metadata.TopicFilter
 }
 
-func newWatcher(path string, early *metalog.EarlyRecords, onChange func(*Change) error) *watcher {
+// newWatcher returns a watcher of path. records is nil unless it will replay early records.
+func newWatcher(path string, records *metalog.EarlyRecords, onChange func(*Change) error) *watcher {
 	w := &watcher{
 		path:            path,
 		onChange:        onChange,
-		builder:         image.NewBuilder(image.Options{IsPartial: early != nil}),
-		early:           early,
+		builder:         image.NewBuilder(image.Options{IsPartial: records != nil}),
 		irrelevantTypes: map[int16]bool{},
+	}
+	if records != nil {
+		w.early = early.NewState(records)
 	}
 	w.relevantTopics.Selects = w.isRelevantTopic
 	for _, recordType := range metadata.Types() {
@@ -123,11 +127,10 @@ func (w *watcher) apply(step *metalog.Step) error {
 	}
 
 	var changes []tree.Change
-	var isPreviousUnknown bool
 	if w.early == nil {
 		changes = w.applyAndDiff(step)
 	} else {
-		changes, isPreviousUnknown = w.applyEarly(step)
+		changes = w.applyEarly(step)
 	}
 	if len(changes) == 0 {
 		return nil
@@ -141,7 +144,7 @@ func (w *watcher) apply(step *metalog.Step) error {
 		Record:     recordTypeName(step),
 		Paths:      changes,
 
-		PreviousUnknown: isPreviousUnknown,
+		PreviousUnknown: slices.ContainsFunc(changes, lacksPreviousValue),
 		deletedTopic:    deletedTopic,
 	})
 }

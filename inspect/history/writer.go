@@ -43,7 +43,7 @@ func (w *Writer) Text(change *Change) error {
 
 	for i := range change.Paths {
 		out = append(out, "  "...)
-		out = w.appendPathChange(out, &change.Paths[i], change.PreviousUnknown)
+		out = w.appendPathChange(out, &change.Paths[i])
 	}
 	if topic := change.deletedTopic; topic != nil {
 		out = fmt.Appendf(out, "  topic %s (ID %s) was deleted; a later topic with this name is a different topic\n",
@@ -69,7 +69,7 @@ func (w *Writer) Difference(from, to string, changes iter.Seq[tree.Change]) (cou
 
 	var line []byte
 	for change := range changes {
-		line = w.appendPathChange(line[:0], &change, false)
+		line = w.appendPathChange(line[:0], &change)
 		if _, err := w.Out.Write(line); err != nil {
 			return count, err
 		}
@@ -130,7 +130,7 @@ var operationStyles = map[tree.Operation]struct{ sign, color string }{
 }
 
 // appendPathChange appends a line such as "~ /quorum: leader 1 → 2, epoch 3 → 4".
-func (w *Writer) appendPathChange(out []byte, change *tree.Change, isPreviousUnknown bool) []byte {
+func (w *Writer) appendPathChange(out []byte, change *tree.Change) []byte {
 	style := operationStyles[change.Operation]
 	if w.Colored {
 		out = append(out, style.color...)
@@ -150,7 +150,7 @@ func (w *Writer) appendPathChange(out []byte, change *tree.Change, isPreviousUnk
 			continue
 		}
 		out = append(out, separator...)
-		out = w.appendField(out, field, change.Operation, isPreviousUnknown)
+		out = w.appendField(out, field, change.Operation)
 		separator = ", "
 	}
 	return append(out, '\n')
@@ -164,7 +164,7 @@ func isBookkeeping(field tree.FieldChange) bool {
 
 // appendField appends the name of a field and those of its values that exist for the
 // operation, such as "leader 1 → 2".
-func (w *Writer) appendField(out []byte, field tree.FieldChange, operation tree.Operation, isOldUnknown bool) []byte {
+func (w *Writer) appendField(out []byte, field tree.FieldChange, operation tree.Operation) []byte {
 	// A path that holds a single value has one field without a name.
 	if field.Name != "" {
 		out = text.AppendEscaped(out, []byte(field.Name))
@@ -177,7 +177,7 @@ func (w *Writer) appendField(out []byte, field tree.FieldChange, operation tree.
 	case tree.Removed:
 		return w.appendValue(out, field.Old, field.Secret)
 	default:
-		if isOldUnknown {
+		if field.IsOldUnknown {
 			out = append(out, "unknown"...)
 		} else {
 			out = w.appendValue(out, field.Old, field.Secret)

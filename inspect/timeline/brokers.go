@@ -15,9 +15,6 @@ import (
 // observeBrokerRegistration applies and reports a RegisterBrokerRecord.
 func (o *observer) observeBrokerRegistration(r *metadata.RegisterBrokerRecord) {
 	old := o.state().Brokers[r.BrokerId]
-	if isOlderBroker(old) {
-		old = nil
-	}
 	o.apply()
 	broker := o.state().Brokers[r.BrokerId]
 	o.trackFencing(broker.ID, broker.Fenced)
@@ -87,11 +84,6 @@ func (o *observer) observeBrokerChange(id int32) {
 
 	o.reportFencing(&old, broker)
 	o.reportDirectoryChanges(old.Directories, broker)
-	if isOlderBroker(broker) && len(old.Directories) == 0 && len(broker.Directories) > 0 {
-		// Kafka changes the directories of a registration only if one has failed.
-		o.emit(DirectoryFailed, []int32{id}, "broker %d lost a log directory (%s left)",
-			id, text.Count(len(broker.Directories), "directory"))
-	}
 	o.reportCordons(&old, broker)
 }
 

@@ -57,7 +57,7 @@ func applyRetention(t *testing.T, dir string, log *metalog.Log, random *rand.Ran
 
 // admitsIgnorance matches the parts of a description that state or imply an unknown previous state.
 var admitsIgnorance = regexp.MustCompile(`unknown|(was|were) set|no longer in the log|started for broker|` +
-	`a reassignment of .* ended|^(broker|controller) \d+ registered|^ACL removed: \S+$|issued or renewed`)
+	`does not show|^(broker|controller) \d+ registered|^ACL removed: \S+$|issued or renewed`)
 
 // TestEventsAfterRetention compares random logs with what remains of them after Kafka's retention.
 func TestEventsAfterRetention(t *testing.T) {

@@ -46,6 +46,8 @@ type Event struct {
 	electsLastKnownLeader bool
 	// departure is set for a fencing, and for a registration that replaces an unfenced process.
 	departure departure
+	// mayRepeatFencing is true for the fencing of a broker whose previous state is unknown.
+	mayRepeatFencing bool
 	// isOpen is true while later records can still join the event.
 	isOpen bool
 

@@ -3,6 +3,7 @@ package timeline
 import (
 	"fmt"
 
+	"github.com/kraftctl/kraftctl/inspect/early"
 	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -20,7 +21,9 @@ type observer struct {
 	history int // the index of the history that is being read
 
 	// early is nil unless the state lacks everything that precedes the first record.
-	early *earlyState
+	early *early.State
+	// isPreviousUnknown is [early.Change.IsPreviousUnknown] for the current record.
+	isPreviousUnknown bool
 
 	step       *metalog.Step // the current record
 	consumed   metalog.Step  // the storage for step in observeTransition
@@ -141,6 +144,10 @@ func (o *observer) observe(step *metalog.Step, isSelected bool) {
 	}
 	o.catchUp()
 	o.advance(step, isSelected)
+	if o.early != nil && o.observeEarly() {
+		o.trackTerm()
+		return
+	}
 
 	decoded := step.Record.Record
 	switch r := decoded.(type) {
@@ -153,13 +160,10 @@ func (o *observer) observe(step *metalog.Step, isSelected bool) {
 	case *metadata.RegisterBrokerRecord:
 		o.observeBrokerRegistration(r)
 	case *metadata.FenceBrokerRecord:
-		o.assumeOlderBroker(r.Id, r.Epoch, false)
 		o.observeBrokerChange(r.Id)
 	case *metadata.UnfenceBrokerRecord:
-		o.assumeOlderBroker(r.Id, r.Epoch, true)
 		o.observeBrokerChange(r.Id)
 	case *metadata.BrokerRegistrationChangeRecord:
-		o.assumeOlderBroker(r.BrokerId, r.BrokerEpoch, r.Fenced < 0)
 		o.observeBrokerChange(r.BrokerId)
 	case *metadata.AccessControlEntryRecord:
 		o.observeACL(r)
@@ -224,6 +228,9 @@ func (o *observer) reportAbortedTransaction(r *metadata.AbortTransactionRecord) 
 	if reason == "" {
 		reason = "not recorded"
 	}
-	o.emit(TransactionAborted, nil, "a metadata transaction with %s was aborted (reason: %s)",
-		text.Count(o.step.Dropped, "record"), reason)
+	size := text.Count(o.step.Dropped, "record")
+	if o.step.IsBeginMissing {
+		size = "at least " + size
+	}
+	o.emit(TransactionAborted, nil, "a metadata transaction with %s was aborted (reason: %s)", size, reason)
 }

@@ -24,6 +24,8 @@ type overview struct {
 	first, last int64 // the earliest and the latest known time, or 0
 	byKind      map[Kind]*kindTotal
 	outages     map[int32]*outageTotal // by broker ID
+
+	possibleOutages int // the fencings of brokers that may have been fenced already
 }
 
 // An outageTotal summarizes the times that one broker stopped serving clients.
@@ -58,6 +60,9 @@ func (o *overview) add(e *Event) {
 	// Diverged logs may each record the same outage.
 	if e.departure != 0 && e.History == mainHistory {
 		o.addOutage(e)
+	}
+	if e.mayRepeatFencing {
+		o.possibleOutages++
 	}
 }
 
@@ -98,6 +103,11 @@ func (o *overview) writeOutages(out io.Writer) {
 		outages.Add(broker, total.count, total.controlled, text.FormatTime(total.latest))
 	}
 	fmt.Fprint(out, outages)
+
+	if o.possibleOutages > 0 {
+		fmt.Fprintf(out, "#\n# %s: a broker was fenced, but its previous state is unknown\n",
+			text.Count(o.possibleOutages, "possible broker outage"))
+	}
 }
 
 // commentTable returns an empty table whose lines begin with "#", like the rest of the overview.

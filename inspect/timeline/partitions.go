@@ -51,11 +51,6 @@ func (o *observer) join(s *subject, change partitionChange, nodes []int32) {
 // observePartitionChange applies the current record, and reports how it changed the
 // partition that r identifies.
 func (o *observer) observePartitionChange(r *metadata.PartitionChangeRecord) {
-	if older := o.olderTopic(r.TopicId); older != nil {
-		o.reportOlderPartitionChange(older, r)
-		return
-	}
-
 	topic := o.state().Topics.ByID(r.TopicId)
 	before, ok := topic.Partition(r.PartitionId)
 	o.apply()
@@ -196,16 +191,21 @@ func (o *observer) reportLeaderChange(topic *image.Topic, before, after *image.P
 		o.fold(topic, after.ID, key, previous, nodes)
 
 	case isUncleanElection(before, after):
-		key := foldKey{kind: LeaderUnclean, format: outOfSyncLeaderFormat, previousLeader: previousLeader}
-		if slices.Contains(before.LastKnownELR, after.Leader) {
-			key.format = lastKnownLeaderFormat
-		}
+		key := foldKey{kind: LeaderUnclean, format: uncleanFormat(before, after), previousLeader: previousLeader}
 		o.fold(topic, after.ID, key, describeNewLeader(after), nodes)
 
 	case o.wants(LeaderMoved):
 		key := foldKey{kind: LeaderMoved, format: leaderMovedFormat, previousLeader: previousLeader}
 		o.fold(topic, after.ID, key, describeNewLeader(after), nodes)
 	}
+}
+
+// uncleanFormat returns the format of the event for an unclean election.
+func uncleanFormat(before, after *image.Partition) string {
+	if slices.Contains(before.LastKnownELR, after.Leader) {
+		return lastKnownLeaderFormat
+	}
+	return outOfSyncLeaderFormat
 }
 
 // describeNewLeader returns the detail that completes leaderMovedFormat.

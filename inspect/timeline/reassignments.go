@@ -11,6 +11,12 @@ import (
 // before and after are a partition's states around the current record. In each format,
 // [observer.fold] replaces the first %s with the partitions and the second with the detail.
 
+// The formats of the events that end a reassignment.
+const (
+	reassignmentCompletedFormat = "reassignment of %s completed %s"
+	reassignmentCanceledFormat  = "reassignment of %s was canceled %s"
+)
+
 // reportReassignment reports a reassignment that starts, completes or is canceled.
 func (o *observer) reportReassignment(topic *image.Topic, before, after *image.Partition) {
 	hasSameTarget := slices.Equal(before.Adding, after.Adding) && slices.Equal(before.Removing, after.Removing)
@@ -42,9 +48,9 @@ func (o *observer) reportReassignmentEnd(topic *image.Topic, before, after *imag
 	lacksNewReplica := len(without(before.Adding, after.Replicas)) > 0
 	keepsOldReplica := slices.ContainsFunc(before.Removing, isReplica)
 
-	key := foldKey{kind: ReassignmentEnded, format: "reassignment of %s completed %s"}
+	key := foldKey{kind: ReassignmentEnded, format: reassignmentCompletedFormat}
 	if lacksNewReplica || keepsOldReplica {
-		key = foldKey{kind: ReassignmentCancelled, format: "reassignment of %s was canceled %s"}
+		key = foldKey{kind: ReassignmentCancelled, format: reassignmentCanceledFormat}
 	}
 	detail := "with replicas " + text.IDList(after.Replicas)
 	o.fold(topic, after.ID, key, detail, slices.Concat(before.Adding, before.Removing))

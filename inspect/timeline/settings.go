@@ -52,10 +52,9 @@ func (o *observer) describeConfigChange(r *metadata.ConfigRecord) string {
 	isMasked := isSecret && !o.opts.ShowSecrets
 	before := formatConfigValue(oldValue, wasSet, isMasked)
 	after := formatConfigValue(r.Value.String, r.Value.Valid, isMasked)
-	isNewTopic := r.ResourceType == image.TopicConfig && o.state().Topics.ByName(r.ResourceName) != nil
 	switch {
 	case wasSet:
-	case o.early != nil && !isNewTopic:
+	case o.isPreviousUnknown:
 		before = unknownValue
 	case !r.Value.Valid:
 		after = "default (was already unset)"
@@ -86,7 +85,7 @@ func (o *observer) reportQuota(r *metadata.ClientQuotaRecord) {
 	entity := image.QuotaEntityName(r)
 
 	before := "none"
-	if o.early != nil {
+	if o.isPreviousUnknown {
 		before = unknownValue
 	}
 	if quota := o.state().Quotas[entity]; quota != nil {
@@ -156,7 +155,7 @@ func (o *observer) reportToken(r *metadata.DelegationTokenRecord) {
 	action := "issued"
 	if o.state().Tokens[r.TokenId] != nil {
 		action = "renewed"
-	} else if o.early != nil {
+	} else if o.isPreviousUnknown {
 		action = "issued or renewed"
 	}
 	o.emit(TokenChanged, nil, "delegation token %s for %s was %s (expires %s)",

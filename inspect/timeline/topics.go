@@ -107,9 +107,6 @@ func (o *observer) startCreation(name string, seriesIndex int32) {
 // reportTopicDeletion reports a deleted topic, and removes its partitions from the health
 // counts.
 func (o *observer) reportTopicDeletion(r *metadata.RemoveTopicRecord) {
-	if older := o.olderTopic(r.TopicId); older != nil {
-		o.reportOlderTopicDeletion(older)
-	}
 	topic := o.state().Topics.ByID(r.TopicId)
 	if topic == nil {
 		return
@@ -140,11 +137,6 @@ func (o *observer) reportTopicDeletion(r *metadata.RemoveTopicRecord) {
 func (o *observer) observePartition(r *metadata.PartitionRecord) {
 	topicID := r.TopicId
 	partitionID := r.PartitionId
-	if older := o.olderTopic(topicID); older != nil {
-		o.reportOlderPartition(older, r)
-		return
-	}
-
 	topic := o.state().Topics.ByID(topicID)
 	if _, exists := topic.Partition(partitionID); exists {
 		// The record replaces the state of the partition, as after "kraftctl recover" or a restore.

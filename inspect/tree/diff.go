@@ -36,6 +36,8 @@ type FieldChange struct {
 	Old    any  `json:"before"`
 	New    any  `json:"after"`
 	Secret bool `json:"-"`
+	// IsOldUnknown is true if the log does not show the previous value. Old is then nil.
+	IsOldUnknown bool `json:"previousUnknown,omitempty"`
 }
 
 // Diff returns the changes from a to b in tree order. It ignores the provenance. A topic

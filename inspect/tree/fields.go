@@ -53,7 +53,8 @@ func voterFields(v *image.Voter) []Field {
 	}
 }
 
-func brokerFields(b *image.Broker) []Field {
+// BrokerFields returns the fields of a broker's registration.
+func BrokerFields(b *image.Broker) []Field {
 	fields := []Field{
 		{Name: "id", Value: int64(b.ID)},
 		{Name: "epoch", Value: b.Epoch},
@@ -85,9 +86,9 @@ func controllerFields(c *image.Controller) []Field {
 	}
 }
 
-// partitionFields returns the fields of a partition. They must match those of partitionEncoder
+// PartitionFields returns the fields of a partition. They must match those of partitionEncoder
 // in package investigate, which writes the same fields without allocating.
-func partitionFields(p *image.Partition) []Field {
+func PartitionFields(p *image.Partition) []Field {
 	fields := make([]Field, 0, 7) // six fixed fields, and usually the directories
 	fields = append(fields,
 		Field{Name: "leader", Value: int64(p.Leader)},

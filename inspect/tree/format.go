@@ -80,6 +80,8 @@ func Masked(changes []Change, showSecrets bool) []Change {
 				Old:    Field{Value: f.Old, Secret: f.Secret}.jsonValue(showSecrets),
 				New:    Field{Value: f.New, Secret: f.Secret}.jsonValue(showSecrets),
 				Secret: f.Secret,
+
+				IsOldUnknown: f.IsOldUnknown,
 			}
 		}
 		masked[i] = Change{Path: c.Path, Operation: c.Operation, Fields: fields}

@@ -18,9 +18,9 @@ func Root(img *image.Image) *Node {
 		"voters":      DirOf(img.Voters, ByNumber, leafOf(voterFields)),
 		"features":    DirOf(img.Features, ByName, func(level int16) *Node { return Scalar(int64(level)) }),
 		"migration":   leafOf(migrationFields)(img),
-		"brokers":     DirOf(img.Brokers, ByNumber, leafOf(brokerFields)),
+		"brokers":     DirOf(img.Brokers, ByNumber, leafOf(BrokerFields)),
 		"controllers": DirOf(img.Controllers, ByNumber, leafOf(controllerFields)),
-		"topics":      Topics(&img.Topics, partitionFields),
+		"topics":      Topics(&img.Topics, PartitionFields),
 		"configs":     configsNode(img),
 		"quotas":      DirOf(img.Quotas, ByName, quotaNode),
 		"producerIds": leafOf(producerFields)(img),
@@ -67,7 +67,7 @@ func Topics(topics *image.Topics, fields func(*image.Partition) []Field) *Node {
 }
 
 // topicNode returns the topic's directory with the default fields, or nil for a nil topic.
-func topicNode(t *image.Topic) *Node { return topicNodeWith(t, partitionFields) }
+func topicNode(t *image.Topic) *Node { return topicNodeWith(t, PartitionFields) }
 
 // topicNodeWith returns a directory with the name, the ID and the partitions of the topic,
 // or nil for a nil topic. The fields function supplies the value of each partition.

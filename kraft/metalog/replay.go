@@ -40,7 +40,7 @@ func (l *Log) Records(span Span) iter.Seq2[*Record, error] {
 // effect; see [Transactions].
 func (l *Log) Replay(span Span) iter.Seq2[*Step, error] {
 	return func(yield func(*Step, error) bool) {
-		var transactions Transactions
+		transactions := Transactions{open: span.InTransaction, isBeginMissing: span.InTransaction}
 		apply := func(step *Step) bool { return yield(step, nil) }
 		for r, err := range l.Records(span) {
 			if err != nil {

@@ -24,6 +24,8 @@ type Span struct {
 
 	// Known indicates that the caller has the state before From, so no snapshot is read.
 	Known bool
+	// InTransaction indicates that the first record belongs to a transaction that began earlier.
+	InTransaction bool
 	// AsKafka selects the newest snapshot even if it is damaged, as a node does.
 	AsKafka bool
 	// Unchecked assumes that snapshots are valid, which avoids reading them twice. A damaged

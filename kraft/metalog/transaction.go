@@ -15,6 +15,10 @@ type Step struct {
 	Committed int64 // the record's own offset, or the offset that ends its transaction
 	Dropped   int   // for an AbortTransaction record, the number of discarded records
 	Misplaced error // set for a transaction marker that is invalid at this point
+
+	// IsBeginMissing is true for an AbortTransaction record if the transaction began before the first
+	// record that was read. Dropped then lacks the earlier records.
+	IsBeginMissing bool
 }
 
 // Transactions applies metadata transactions (KIP-868) to a stream of records. Records
@@ -25,6 +29,8 @@ type Transactions struct {
 	beginOffset int64    // offset of the open transaction's BeginTransaction record
 	buffered    []Record // copies of the records of the open transaction
 	step        Step     // reused for every step
+
+	isBeginMissing bool // see [Span.InTransaction]
 }
 
 // Take consumes the next record in log order and calls apply for each record that takes
@@ -43,6 +49,7 @@ func (t *Transactions) Take(r *Record, apply func(*Step) bool) bool {
 		t.step.Misplaced = errors.New("EndTransaction without a preceding BeginTransaction")
 
 	case *metadata.AbortTransactionRecord:
+		t.step.IsBeginMissing = t.open && t.isBeginMissing
 		t.step.Dropped, t.step.Misplaced = t.abort()
 
 	default:
@@ -62,6 +69,7 @@ func (t *Transactions) begin(offset int64) error {
 	}
 	t.open = true
 	t.beginOffset = offset
+	t.isBeginMissing = false
 	return nil
 }
 
