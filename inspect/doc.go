@@ -17,6 +17,7 @@
 //   - export writes topics, configurations, users and ACLs as YAML, JSON or commands.
 //   - timeline derives events, such as the election of a controller.
 //   - history lists the changes to one object.
+//   - early interprets the records that precede the oldest snapshot, for timeline and history.
 //
 // These packages draw conclusions, on which the checks and 'kraftctl recover' also rely:
 //

@@ -78,7 +78,10 @@ func (e *Event) accepts(timestamp int64, epoch int32) bool {
 	if !e.isOpen || epoch != e.Epoch {
 		return false
 	}
-	return e.foldWindow > 0 && timestamp-e.LastTime <= e.foldWindow
+
+	// After a clock correction, the length of the pause is unknown.
+	pause := timestamp - e.LastTime
+	return e.foldWindow > 0 && pause <= e.foldWindow && pause > -metalog.MinClockCorrection.Milliseconds()
 }
 
 // addPartition extends e by the change that the record step made to a partition. nodes are

@@ -82,9 +82,10 @@ func NewPage(t *Timeline, incident *Incident) (*Page, error) {
 		}
 	}
 
-	page.text.Timeline = &timelineText{ClusterID: t.ClusterID, Copies: t.Copies, Histories: t.Histories, Notes: t.Notes}
+	notes := t.allNotes()
+	page.text.Timeline = &timelineText{ClusterID: t.ClusterID, Copies: t.Copies, Histories: t.Histories, Notes: notes}
 	if grouper.bucketMinutes > 0 {
-		page.text.Timeline.Notes = append(slices.Clip(t.Notes), grouper.note())
+		page.text.Timeline.Notes = append(slices.Clip(notes), grouper.note())
 	}
 	return page, nil
 }

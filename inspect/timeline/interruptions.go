@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // An Interruption is an occasion on which a node lost its role unexpectedly. Controlled
@@ -127,7 +128,9 @@ func (f *interruptionFinder) observeRestart(event *Event, broker int32) {
 		return
 	}
 
-	wasWaiting := event.Time-int64(fencing.Time) < minCleanRestartMillis
+	downtime := event.Time - int64(fencing.Time)
+	isClockCorrected := downtime <= -metalog.MinClockCorrection.Milliseconds()
+	wasWaiting := downtime < minCleanRestartMillis && !isClockCorrected
 	if wasWaiting || f.lastDeparture[broker] == abruptDeparture {
 		f.confirm(f.fenced, broker)
 	}

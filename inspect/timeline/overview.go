@@ -38,7 +38,7 @@ type outageTotal struct {
 // A kindTotal summarizes the events of one kind.
 type kindTotal struct {
 	count  int
-	latest int64 // the time of the latest event
+	latest int64 // the time of the last event, which is not the highest if a clock was set back
 }
 
 // add counts e.
@@ -55,7 +55,7 @@ func (o *overview) add(e *Event) {
 		o.byKind[e.Kind] = total
 	}
 	total.count++
-	total.latest = max(total.latest, e.Time)
+	total.latest = cmp.Or(max(e.Time, 0), total.latest)
 
 	// Diverged logs may each record the same outage.
 	if e.departure != 0 && e.History == mainHistory {
@@ -79,13 +79,13 @@ func (o *overview) addOutage(e *Event) {
 	if e.departure == controlledDeparture {
 		total.controlled++
 	}
-	total.latest = max(total.latest, e.Time)
+	total.latest = cmp.Or(max(e.Time, 0), total.latest)
 }
 
 // write writes the overview, including the gaps between terms.
-func (o *overview) write(out io.Writer, terms []Term) {
+func (o *overview) write(out io.Writer, gaps []leaderGap) {
 	o.writeKinds(out)
-	writeLeaderGaps(out, leaderGaps(terms))
+	writeLeaderGaps(out, gaps)
 	o.writeOutages(out)
 }
 
@@ -137,24 +137,28 @@ func (o *overview) writeKinds(out io.Writer) {
 
 // A leaderGap is the period between the last record of one quorum leader and the first record of
 // the next. The quorum had no working leader for at most that long.
-type leaderGap struct{ before, after Term }
+type leaderGap struct {
+	before, after Term
+	isDistorted   bool // a clock correction makes the duration meaningless
+}
 
 func (g leaderGap) duration() time.Duration {
-	return time.Duration(g.after.From-g.before.To) * time.Millisecond
+	return time.Duration(g.after.From-g.before.lastTime) * time.Millisecond
 }
 
 // leaderGaps returns the gaps between the terms of the main history, oldest first.
-func leaderGaps(terms []Term) []leaderGap {
-	terms = sliceutil.Filter(terms, func(term Term) bool { return term.History == mainHistory && term.From > 0 })
+func (t *Timeline) leaderGaps() []leaderGap {
+	terms := sliceutil.Filter(t.terms, func(term Term) bool { return term.History == mainHistory && term.From > 0 })
 
 	var gaps []leaderGap
 	for i := 1; i < len(terms); i++ {
 		gap := leaderGap{before: terms[i-1], after: terms[i]}
+		gap.isDistorted = slices.ContainsFunc(t.clock.Corrections, gap.isDistortedBy)
 
-		// A term that is read from two copies appears twice. If the clocks of the leaders differ,
-		// a term can seem to begin before the previous term has ended.
+		// A term that is read from two copies appears twice. If the clocks of the leaders differ
+		// slightly, a term can seem to begin before the previous term has ended.
 		isElection := gap.before.Epoch != gap.after.Epoch
-		if isElection && !gap.before.endsInDamage && gap.duration() > 0 {
+		if isElection && !gap.before.endsInDamage && (gap.duration() > 0 || gap.isDistorted) {
 			gaps = append(gaps, gap)
 		}
 	}
@@ -163,6 +167,9 @@ func leaderGaps(terms []Term) []leaderGap {
 
 // writeLeaderGaps writes the longest gaps in order of time. It writes nothing if there are none.
 func writeLeaderGaps(out io.Writer, gaps []leaderGap) {
+	all := len(gaps)
+	gaps = slices.DeleteFunc(gaps, func(gap leaderGap) bool { return gap.isDistorted })
+
 	var total time.Duration
 	for _, gap := range gaps {
 		total += gap.duration()
@@ -182,9 +189,14 @@ func writeLeaderGaps(out io.Writer, gaps []leaderGap) {
 		if gap.after.Leader >= 0 {
 			election = fmt.Sprintf("controller %d in %s", gap.after.Leader, election)
 		}
-		listed.Add(text.FormatTime(gap.before.To), formatGap(gap.duration()), election)
+		listed.Add(text.FormatTime(gap.before.lastTime), formatGap(gap.duration()), election)
 	}
 	fmt.Fprint(out, listed)
+
+	if distorted := all - len(gaps); distorted > 0 {
+		fmt.Fprintf(out, "#\n# %s of unknown length without a quorum leader, because a controller's clock was wrong\n",
+			text.Count(distorted, "gap"))
+	}
 }
 
 // formatGap formats a duration with a precision that suits its length.

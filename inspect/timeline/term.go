@@ -15,6 +15,7 @@ type Term struct {
 	History int `json:"history"` // an index into [Timeline.Histories]
 
 	firstOffset, lastOffset int64 // of the first and last record
+	lastTime                int64 // of the last record; earlier than To if the clock was set back
 	endsInDamage            bool  // the records after the last one are unreadable, so To may be too early
 }
 
@@ -48,6 +49,9 @@ func (o *observer) continuesTerm(r *metalog.Record) bool {
 func (o *observer) extendTerm(r *metalog.Record) {
 	term := &o.terms[len(o.terms)-1]
 	term.To = max(term.To, r.Timestamp)
-	term.lastOffset = max(term.lastOffset, r.Offset)
+	if r.Offset >= term.lastOffset {
+		term.lastOffset = r.Offset
+		term.lastTime = r.Timestamp
+	}
 	term.endsInDamage = false
 }

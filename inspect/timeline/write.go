@@ -67,14 +67,14 @@ func WriteText(w io.Writer, t *Timeline, opts TextOptions) (omitted int, err err
 	}
 
 	out := bufio.NewWriterSize(w, outputBufferSize)
-	for _, note := range t.Notes {
+	for _, note := range t.allNotes() {
 		fmt.Fprintf(out, "# %s\n", text.Escape(note))
 	}
 	if counts.total == 0 {
 		return 0, out.Flush()
 	}
 	if !opts.EndsWithSummary {
-		counts.write(out, t.terms)
+		counts.write(out, t.leaderGaps())
 		fmt.Fprint(out, "#\n")
 	}
 
@@ -89,7 +89,7 @@ func WriteText(w io.Writer, t *Timeline, opts TextOptions) (omitted int, err err
 	err = t.writeEvents(out, events, opts)
 	if err == nil && opts.EndsWithSummary {
 		fmt.Fprint(out, "#\n")
-		counts.write(out, t.terms)
+		counts.write(out, t.leaderGaps())
 	}
 	return omitted, errors.Join(err, out.Flush())
 }

@@ -37,9 +37,10 @@ const (
 //
 // The first and the last record of a run are always yielded. A run has one epoch and timestamps that
 // do not decrease, and it crosses no bound of the span or of selected. [Log.Reopen] ends the skipping.
-func (l *Log) SkipNoOps(selected Range) *Log {
+// At least one range is required.
+func (l *Log) SkipNoOps(selected ...Range) *Log {
 	view := *l
-	view.noOpBounds = []Range{selected}
+	view.noOpBounds = selected
 	return &view
 }
 
