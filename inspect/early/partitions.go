@@ -140,7 +140,9 @@ func (c *PartitionChange) CompletesReassignment() Answer {
 	case !dropsReplicas:
 		return answer(!c.Set.Has(Removing))
 	case len(before.Adding)+len(before.Removing) > 0:
-		return answer(!slices.ContainsFunc(before.Adding, isDropped) && !slices.ContainsFunc(before.Removing, isReplica))
+		lacksNewReplica := slices.ContainsFunc(before.Adding, isDropped)
+		keepsOldReplica := slices.ContainsFunc(before.Removing, isReplica)
+		return answer(!lacksNewReplica && !keepsOldReplica)
 	case !c.Set.Has(Adding | Removing):
 		return answer(c.Set.Has(Removing))
 	default:

@@ -151,7 +151,8 @@ func readFieldChanges(t *testing.T, log *metalog.Log) (map[fieldAt]tree.FieldCha
 		}
 		return nil
 	}
-	if _, err := history.Replay(log, "/", metalog.Whole(), func(d *metalog.Damage) { t.Error(d) }, collect); err != nil {
+	onDamage := func(d *metalog.Damage) { t.Error(d) }
+	if _, err := history.Replay(log, "/", metalog.Whole(), onDamage, collect); err != nil {
 		t.Fatal(err)
 	}
 	return changes, order
