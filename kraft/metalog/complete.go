@@ -7,8 +7,6 @@ package metalog
 import (
 	"errors"
 	"fmt"
-
-	"github.com/kraftctl/kraftctl/internal/fault"
 )
 
 // maxCompleteStart is the highest offset at which a log that needs no snapshot can start. Offset 0
@@ -27,7 +25,8 @@ type NoBaseError struct {
 	// Damage is set if the replay would begin with a corrupt snapshot.
 	Damage *Damage
 
-	isSingleFile bool
+	// IsSingleFile is true if Path is one segment instead of a log.
+	IsSingleFile bool
 }
 
 // Error returns a message that names what is missing.
@@ -41,7 +40,7 @@ func (e *NoBaseError) Reason() string {
 	switch {
 	case e.Damage != nil:
 		return "no snapshot is usable, and " + e.Damage.Describe()
-	case e.isSingleFile:
+	case e.IsSingleFile:
 		return fmt.Sprintf("the segment begins at offset %d, so it is not a complete metadata log", start)
 	default:
 		return fmt.Sprintf("the log begins at offset %d, and no usable snapshot covers offsets %d to %d",
@@ -51,22 +50,6 @@ func (e *NoBaseError) Reason() string {
 
 // Unwrap returns an [*UnknownError], so that callers can treat all unknown states alike.
 func (e *NoBaseError) Unwrap() error { return &UnknownError{Log: e.Path, Before: End} }
-
-// As converts e to a [*fault.Error] that says what to do next.
-func (e *NoBaseError) As(target any) bool {
-	switch {
-	case e.Damage != nil:
-		return fault.As(target, fault.Findings, e, "use another node's log directory or a backup; "+
-			"to see only the readable part of a snapshot, pass its .checkpoint file")
-	case e.isSingleFile:
-		return fault.As(target, fault.Usage, e, "pass the log directory that contains the segment, or a "+
-			"snapshot (.checkpoint); to read only the segment's records, use 'kraftctl inspect dump'")
-	default:
-		return fault.As(target, fault.Usage, e, "use a copy of the log that includes its newest snapshot "+
-			"(.checkpoint), another node's log directory or a backup; "+
-			"to read only the remaining records, use 'kraftctl inspect dump'")
-	}
-}
 
 // RequireBase returns a [*NoBaseError] if f is any segment but the first of a log. A snapshot needs
 // no earlier state. Any other error is an I/O error.
@@ -80,7 +63,7 @@ func (f *File) RequireBase() error {
 	if err != nil || start <= maxCompleteStart {
 		return err
 	}
-	return &NoBaseError{Path: f.Path, LastOffset: start - 1, isSingleFile: true}
+	return &NoBaseError{Path: f.Path, LastOffset: start - 1, IsSingleFile: true}
 }
 
 // requireBase implements [Span.NeedsBase]. The files of r must be open.

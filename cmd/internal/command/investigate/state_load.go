@@ -127,7 +127,7 @@ func (l *StateLoader) locator() source.Locator {
 func (l *StateLoader) stateBefore(end int64) (*image.Image, error) {
 	img, err := l.load(end)
 	if _, ok := errors.AsType[*metalog.NoBaseError](err); ok {
-		return nil, err // has its own hint, because a later offset would not help
+		return nil, cli.ExplainMissingBase(err) // a later offset would not help
 	}
 	if unknown, ok := errors.AsType[*metalog.UnknownError](err); ok {
 		return nil, cli.UsageError(err, fmt.Sprintf("specify offset %d (the last record in the oldest usable "+
