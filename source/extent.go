@@ -4,11 +4,8 @@ package source
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
-	"strings"
 
-	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -48,131 +45,6 @@ func extentOfLog(log *metalog.Log) (extent logExtent, found bool, err error) {
 	}
 	extent.First = first
 	return extent, true, err
-}
-
-// Searched is the scope of an answer from one log or segment. "Nothing matches" is true only of the
-// records that are both Present and Selected.
-type Searched struct {
-	Path     string `json:"path"`
-	Present  Bounds `json:"present,omitzero"`  // zero if there are no records
-	Selected Bounds `json:"selected,omitzero"` // zero if the user has not limited the period
-
-	// MayHaveMoreOnDisk is the result of [metalog.Log.MayHaveMoreOnDisk].
-	MayHaveMoreOnDisk bool `json:"mayHaveMoreOnDisk,omitempty"`
-}
-
-// Bounds are the inclusive limits of a set of records. A limit that is nil or zero does not apply.
-type Bounds struct {
-	FirstOffset *int64          `json:"firstOffset,omitempty"`
-	LastOffset  *int64          `json:"lastOffset,omitempty"`
-	FirstTime   image.Timestamp `json:"firstTime,omitzero"`
-	LastTime    image.Timestamp `json:"lastTime,omitzero"`
-}
-
-// searchedLog returns the scope of a search of log for the records in within.
-func searchedLog(log *metalog.Log, within metalog.Range) (Searched, error) {
-	extent, found, err := extentOfLog(log)
-	if err != nil {
-		return Searched{}, err
-	}
-
-	searched := Searched{Path: log.LogDir().Path, Selected: boundsOf(within)}
-	if found {
-		searched.Present = extent.bounds()
-		searched.MayHaveMoreOnDisk = log.MayHaveMoreOnDisk()
-	}
-	return searched, nil
-}
-
-// DescribeSearch returns the scope of a search for the records in within, for each log and each
-// single segment of targets. It omits single snapshots, which do not cover a period. It returns only
-// I/O errors.
-func DescribeSearch(within metalog.Range, targets ...Target) ([]Searched, error) {
-	all := []Searched{}
-	for _, target := range targets {
-		for _, log := range target.Logs {
-			searched, err := searchedLog(log, within)
-			if err != nil {
-				return nil, err
-			}
-			all = append(all, searched)
-		}
-
-		extent, isSegment, err := target.extentOfFile()
-		if err != nil {
-			return nil, err
-		}
-		if isSegment {
-			path := target.Src.Path(target.File)
-			all = append(all, Searched{Path: path, Present: extent.bounds(), Selected: boundsOf(within)})
-		}
-	}
-	return all, nil
-}
-
-// String returns a clause such as "searched from offset 500; the log has offsets 102 to 1225, from
-// TIME to TIME".
-func (s Searched) String() string {
-	if s.Present.FirstOffset == nil {
-		return "the log has no records"
-	}
-
-	clause := fmt.Sprintf("the log has offsets %d to %d, from %s to %s",
-		*s.Present.FirstOffset, *s.Present.LastOffset, s.Present.FirstTime, s.Present.LastTime)
-	if selected := s.Selected.describe(); selected != "" {
-		clause = "searched only " + selected + "; " + clause
-	}
-	if s.MayHaveMoreOnDisk {
-		clause += "; a running controller does not serve older records, but its disk may have them"
-	}
-	return clause
-}
-
-// describe returns a phrase such as "from offset 500 up to TIME", or "" if no limit applies.
-func (b Bounds) describe() string {
-	var limits []string
-	if b.FirstOffset != nil {
-		limits = append(limits, fmt.Sprintf("from offset %d", *b.FirstOffset))
-	}
-	if !b.FirstTime.IsZero() {
-		limits = append(limits, fmt.Sprintf("from %s", b.FirstTime))
-	}
-	if b.LastOffset != nil {
-		limits = append(limits, fmt.Sprintf("up to offset %d", *b.LastOffset))
-	}
-	if !b.LastTime.IsZero() {
-		limits = append(limits, fmt.Sprintf("up to %s", b.LastTime))
-	}
-	return strings.Join(limits, " ")
-}
-
-// boundsOf returns the limits in which within differs from [metalog.Whole].
-func boundsOf(within metalog.Range) Bounds {
-	whole := metalog.Whole()
-	var bounds Bounds
-	if within.From != whole.From {
-		bounds.FirstOffset = &within.From
-	}
-	if within.To != whole.To {
-		bounds.LastOffset = &within.To
-	}
-	if within.FromTime != whole.FromTime {
-		bounds.FirstTime = image.Timestamp(within.FromTime)
-	}
-	if within.ToTime != whole.ToTime {
-		bounds.LastTime = image.Timestamp(within.ToTime)
-	}
-	return bounds
-}
-
-// bounds returns the offsets and times of the first and the last record.
-func (e logExtent) bounds() Bounds {
-	return Bounds{
-		FirstOffset: &e.First.Offset,
-		LastOffset:  &e.Last.Offset,
-		FirstTime:   image.Timestamp(e.First.Time),
-		LastTime:    image.Timestamp(e.Last.Time),
-	}
 }
 
 // firstOfSegments returns the first record of the segments, and reports whether there is one.

@@ -18,9 +18,10 @@ import (
 //     first occurrence after the start.
 //   - The state at a point before the log is an error. After the log, it is the last state,
 //     with a warning.
-//   - If a clock was set back, a time means the last record that is not newer. If a newer record
-//     precedes that record, there is a warning.
-//   - A period that starts before the log starts with the log.
+//   - If a clock was set back, a time means the latest place at which the log passes it; see
+//     [metalog.TimeEnds]. If there is a choice, there is a warning.
+//   - A period that starts before the log starts with the log. A comparison of two states does so only
+//     if the log is complete.
 type Locator struct {
 	now       time.Time
 	lookupEnv func(key string) (string, bool)
@@ -137,33 +138,33 @@ func noTimesError(log *metalog.Log) error {
 		"cannot select records by time, because the metadata log in %s is empty", log.LogDir().Path)
 }
 
-// A tooEarlyError reports that the state at a point is no longer known.
-type tooEarlyError struct {
+// A TooEarlyError reports that the state at a point is no longer known.
+type TooEarlyError struct {
 	point  Point
 	log    string
 	states logExtent // the records after which the state is known
 }
 
-func (e *tooEarlyError) Error() string {
+func (e *TooEarlyError) Error() string {
 	return fmt.Sprintf("%s is before the start of the metadata in %s, which covers %s",
 		e.point, e.log, describeExtent(e.states))
 }
 
-// locateStart is like [Locator.locate], but selects the oldest state in place of an earlier one.
+// locateStart is like [Locator.locate], but selects the first state of a complete log in place of an
+// earlier one.
 func (l Locator) locateStart(log *metalog.Log, extent logExtent, p Point) (int64, error) {
 	end, err := l.locate(log, extent, p)
-	tooEarly, ok := errors.AsType[*tooEarlyError](err)
+	tooEarly, ok := errors.AsType[*TooEarlyError](err)
 	if !ok {
 		return end, err
 	}
 
 	// A running cluster may not serve offset 0, which holds only the first election.
 	first := tooEarly.states.First.Offset
-	if first <= 1 {
-		l.note(tooEarly.Error(), fmt.Sprintf("Starting at offset %d.", first))
-	} else {
-		l.warn(tooEarly, fmt.Sprintf("Starting at offset %d. The result lacks all earlier changes.", first))
+	if first > 1 {
+		return 0, err
 	}
+	l.note(tooEarly.Error(), fmt.Sprintf("Starting at offset %d.", first))
 	return first + 1, nil
 }
 
@@ -179,7 +180,7 @@ func (l Locator) locate(log *metalog.Log, extent logExtent, p Point) (int64, err
 		if ends, err = log.EndsAt(p.millis()); err != nil && !errors.Is(err, metalog.ErrTooEarly) {
 			return 0, err
 		}
-		end = ends.Last
+		end = ends.State
 	}
 
 	states, err := knownStates(log, extent, end)
@@ -189,12 +190,18 @@ func (l Locator) locate(log *metalog.Log, extent logExtent, p Point) (int64, err
 	name := log.LogDir().Path
 	switch {
 	case end <= states.First.Offset && (p.IsTime() || states.First.Offset > 1):
-		return 0, fault.AsUsage(&tooEarlyError{point: p, log: name, states: states},
+		return 0, fault.AsUsage(&TooEarlyError{point: p, log: name, states: states},
 			"specify an offset or a time in that range, or use an older backup")
 	case ends.IsAmbiguous():
 		l.warn(fmt.Errorf("%s is ambiguous in %s, because a controller's clock was set back", p, name),
 			describeAmbiguity(ends, extent))
 	case end > extent.Last.Offset && p.isAfter(extent.Last):
+		survey, err := surveyLog(log, extent)
+		if err != nil {
+			return 0, err
+		}
+		extent.First.Time = survey.earliest
+		extent.Last.Time = survey.latest
 		l.warn(fmt.Errorf("%s is after the end of the log in %s, which covers %s", p, name, describeExtent(extent)),
 			"Using the end of the log.")
 	case p.IsTime():
@@ -206,6 +213,10 @@ func (l Locator) locate(log *metalog.Log, extent logExtent, p Point) (int64, err
 
 // describeAmbiguity tells the user which offset an ambiguous time selects, and how to select another.
 func describeAmbiguity(ends metalog.TimeEnds, extent logExtent) string {
+	if ends.State != ends.Last {
+		return fmt.Sprintf("Using offset %d, where the log passes that time, but the log ends with an earlier "+
+			"time at offset %d. To select another state, specify an offset.", ends.State-1, extent.Last.Offset)
+	}
 	return fmt.Sprintf("Using offset %d, the last record at or before that time, but offset %d already has "+
 		"a later time. To select another state, specify an offset.",
 		min(ends.Last-1, extent.Last.Offset), max(ends.First, extent.First.Offset))
@@ -269,7 +280,9 @@ func (l Locator) Range(period Period, targets ...Target) (metalog.Range, error) 
 	}
 
 	if period.To.isIncomplete() {
-		l.warnIfOutside(to, extents)
+		if err := l.warnIfOutside(to, logs, targets); err != nil {
+			return metalog.Range{}, err
+		}
 	}
 
 	selected := metalog.Whole()
@@ -278,12 +291,27 @@ func (l Locator) Range(period Period, targets ...Target) (metalog.Range, error) 
 	return selected, nil
 }
 
-// warnIfOutside warns if a period ends before or after all of extents, as it often does with a time
-// from another zone.
-func (l Locator) warnIfOutside(to Point, extents []logExtent) {
-	logs := l.windowOf(extents)
+// warnIfOutside warns if a period ends before or after all records of targets, as it often does with a
+// time from another zone. logs is the period between their first and last records.
+func (l Locator) warnIfOutside(to Point, logs window, targets []Target) error {
 	if logs.first.IsZero() || logs.contains(to.written.clock) {
-		return
+		return nil
+	}
+
+	// If a clock was set back, the records in between cover a longer period.
+	all, err := DescribeSearch(Search{Within: metalog.Whole()}, targets...)
+	if err != nil {
+		return err
+	}
+	var limits []logExtent
+	for _, searched := range all {
+		limits = append(limits, logExtent{
+			First: metalog.Position{Time: int64(searched.Present.FirstTime)},
+			Last:  metalog.Position{Time: int64(searched.Present.LastTime)},
+		})
+	}
+	if logs = l.windowOf(limits); logs.contains(to.written.clock) {
+		return nil
 	}
 
 	place, consequence := "after the end", "Reading to the end of the log."
@@ -292,6 +320,7 @@ func (l Locator) warnIfOutside(to Point, extents []logExtent) {
 	}
 	l.warn(fmt.Errorf("%s is %s of the log, which covers %s to %s", to, place,
 		text.FormatTime(logs.first.UnixMilli()), text.FormatTime(logs.last.UnixMilli())), consequence)
+	return nil
 }
 
 // narrow removes the records before from and after to from r. The points must be complete.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/testkit/lab"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // warningRecorder is a [locatorConsole] that keeps the warnings.
@@ -26,11 +27,21 @@ func TestLocatorWarnsAboutAnAmbiguousTime(t *testing.T) {
 		node.Append(1, &metadata.NoOpRecord{})
 	}
 
+	searched, err := DescribeSearch(Search{Within: metalog.Whole()}, Target{Logs: []*metalog.Log{node.Log(t)}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := int64(searched[0].Present.LastTime), int64(lab.BaseTimestamp+hour+3*second); got != want {
+		t.Errorf("the scope ends at %d, want %d", got, want)
+	}
+
 	tests := []struct {
 		at, wantEnd int64
 		wantWarning string
 	}{
 		{at: 1 * second, wantEnd: 2},
+		{at: hour + 2*second, wantEnd: 3, wantWarning: "Using offset 2, where the log passes"},
+		{at: 6 * second, wantEnd: metalog.End, wantWarning: "Using offset 5, the last record"},
 		{at: 4 * second, wantEnd: 5, wantWarning: "Using offset 4, the last record"},
 	}
 	for _, test := range tests {

@@ -2,6 +2,7 @@ package history
 
 import (
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/inspect/selector"
@@ -21,9 +22,19 @@ type Lifetime struct {
 	IsUnnamed bool
 	// HasLastState is false if the topic was deleted before the oldest snapshot.
 	HasLastState bool
+	// PrecedesDamage is true if missing or corrupt records, which can have deleted the topic, follow its creation.
+	PrecedesDamage bool
 
-	Created *Moment // nil if the topic is older than the first record
+	Created *Moment // nil if the topic is older than the first record, or its creation is unreadable
 	Deleted *Moment // nil if the log does not record a deletion
+
+	firstSeen int64 // for a topic whose creation is unreadable, the last offset of the first snapshot that has it
+}
+
+// MayHaveVanished reports whether unreadable records can explain that the state at offset lacks the topic.
+func (l *Lifetime) MayHaveVanished(offset int64) bool {
+	hasExisted := l.firstSeen <= offset && (l.Created == nil || l.Created.Offset <= offset)
+	return hasExisted && l.PrecedesDamage && l.Deleted == nil
 }
 
 // A Moment is the offset and time at which a record took effect.
@@ -32,7 +43,8 @@ type Moment struct {
 	Time   image.Timestamp
 }
 
-// Lifetimes lists the topics of a log in the order of their creation.
+// Lifetimes lists the topics of a log in the order of their creation. Those whose creation is unreadable
+// can come later.
 type Lifetimes []*Lifetime
 
 // ReadLifetimes returns every topic that log contains, from its oldest record to its end. It skips
@@ -43,7 +55,7 @@ func ReadLifetimes(log *metalog.Log) (Lifetimes, error) {
 		return nil, err
 	}
 
-	r := lifetimeReader{existing: map[metadata.UUID]*Lifetime{}, partitionCounts: map[metadata.UUID]int{}}
+	r := newLifetimeReader()
 	if early != nil {
 		r.isEarly = true
 		if err := r.read(log, early.Span); err != nil {
@@ -55,6 +67,9 @@ func ReadLifetimes(log *metalog.Log) (Lifetimes, error) {
 		return nil, err
 	}
 
+	if err := r.addFromSnapshots(log); err != nil {
+		return nil, err
+	}
 	for _, topic := range r.lifetimes {
 		topic.Partitions = r.partitionCounts[topic.ID]
 	}
@@ -67,6 +82,58 @@ type lifetimeReader struct {
 	existing        map[metadata.UUID]*Lifetime
 	partitionCounts map[metadata.UUID]int
 	isEarly         bool // see [metalog.EarlyRecords]
+	hasDamage       bool // some of the records so far could not be read
+}
+
+func newLifetimeReader() *lifetimeReader {
+	return &lifetimeReader{existing: map[metadata.UUID]*Lifetime{}, partitionCounts: map[metadata.UUID]int{}}
+}
+
+// addFromSnapshots adds or names the topics whose creation could not be read, if a snapshot has them.
+func (l *lifetimeReader) addFromSnapshots(log *metalog.Log) error {
+	if !l.hasDamage {
+		return nil
+	}
+	known := map[metadata.UUID]*Lifetime{}
+	for _, topic := range l.lifetimes {
+		known[topic.ID] = topic
+	}
+
+	for _, snapshot := range log.Snapshots {
+		state := newLifetimeReader()
+		if err := state.read(log, metalog.Until(snapshot.Offset)); err != nil {
+			return err
+		}
+		for _, found := range state.lifetimes {
+			switch topic := known[found.ID]; {
+			case topic == nil:
+				found.PrecedesDamage = true
+				found.firstSeen = snapshot.Offset - 1
+				known[found.ID] = found
+				l.lifetimes = append(l.lifetimes, found)
+			case topic.IsUnnamed && !found.IsUnnamed:
+				topic.Name = found.Name
+				topic.IsUnnamed = false
+			}
+			l.partitionCounts[found.ID] = max(l.partitionCounts[found.ID], state.partitionCounts[found.ID])
+		}
+	}
+	return nil
+}
+
+func (l *lifetimeReader) addDamage(damage *metalog.Damage) {
+	if !damage.HidesRecords() {
+		return
+	}
+	l.hasDamage = true
+
+	// The topics before the last one that is marked were marked with it.
+	for _, topic := range slices.Backward(l.lifetimes) {
+		if topic.PrecedesDamage {
+			break
+		}
+		topic.PrecedesDamage = true
+	}
 }
 
 func (l *lifetimeReader) read(log *metalog.Log, span metalog.Span) error {
@@ -82,7 +149,8 @@ func (l *lifetimeReader) read(log *metalog.Log, span metalog.Span) error {
 	}
 
 	for step, err := range log.Replay(span) {
-		if _, isDamage := errors.AsType[*metalog.Damage](err); isDamage {
+		if damage, isDamage := errors.AsType[*metalog.Damage](err); isDamage {
+			l.addDamage(damage)
 			continue
 		}
 		if err != nil {
@@ -111,7 +179,7 @@ func (l *lifetimeReader) addCreation(step *metalog.Step, r *metadata.TopicRecord
 
 func (l *lifetimeReader) addDeletion(step *metalog.Step, id metadata.UUID) {
 	topic := l.existing[id]
-	if topic == nil && l.isEarly {
+	if topic == nil && (l.isEarly || l.hasDamage) {
 		topic = &Lifetime{Name: id.String(), ID: id, IsUnnamed: true}
 		l.lifetimes = append(l.lifetimes, topic)
 	}
@@ -136,6 +204,8 @@ type Absence struct {
 	// first that was created later.
 	Topic      *Lifetime
 	WasDeleted bool
+	// HasVanished is true if Topic instead has no deletion; see [Lifetime.MayHaveVanished].
+	HasVanished bool
 
 	// OtherDeletions is the number of earlier topics with the same name.
 	OtherDeletions int
@@ -146,13 +216,15 @@ type Absence struct {
 }
 
 // Explain returns why selector matches nothing in the state that includes offset. The selector is
-// a topic name, a topic ID, a glob or TOPIC-PARTITION. The result is nil if the selector matches
-// at that offset, or nowhere in the log.
+// a topic name, a topic ID, a glob or TOPIC-PARTITION. The result is nil if an intact log has such a
+// topic at that offset, or if the selector matches nowhere in the log.
 func (l Lifetimes) Explain(selector string, offset int64) *Absence {
 	var deleted, future *Lifetime
 	matches := l.Select(selector)
 	for _, topic := range matches {
 		switch {
+		case topic.MayHaveVanished(offset):
+			return &Absence{Topic: topic, HasVanished: true}
 		case topic.Created != nil && topic.Created.Offset > offset:
 			if future == nil {
 				future = topic

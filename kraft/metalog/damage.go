@@ -86,6 +86,17 @@ func (d *Damage) Truncates() bool {
 	return false
 }
 
+// HidesRecords reports whether a reader lacks records because of the damage. An unfinished write hides none.
+func (d *Damage) HidesRecords() bool {
+	switch d.Kind {
+	case Gap:
+		return true
+	case BadCRC, BadLength, BadMagic, ZeroTail, Truncated, Undecodable:
+		return !d.Tail && !d.Intact
+	}
+	return false
+}
+
 // HasWrongOffset reports whether a batch does not begin at the offset that comes next.
 func (d *Damage) HasWrongOffset() bool {
 	return d.Kind == Gap || d.Kind == Overlap || d.Kind == BadOffset

@@ -83,6 +83,15 @@ func TestEndsAt(t *testing.T) {
 			for i := len(times) - 1; times[i] > at; i-- {
 				want.Last = int64(i)
 			}
+			want.State = want.Last
+			for i := len(times) - 1; i > 0 && want.Last == metalog.End; i-- {
+				if times[i-1] <= at && times[i] > at {
+					if times[i-1] > times[len(times)-1] {
+						want.State = int64(i)
+					}
+					break
+				}
+			}
 			if err != nil || got != want {
 				t.Fatalf("times %v: EndsAt(%d) = %+v, %v; want %+v", times, at, got, err, want)
 			}

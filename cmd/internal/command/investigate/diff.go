@@ -12,6 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/encode"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/source"
@@ -156,6 +157,10 @@ func loadDiffSides(app *cli.App, from, to string, flags *diffFlags) (before, aft
 		return nil, nil, err
 	}
 	start, end, err := loader.locator().EndsAt(loader.Log, fromPoint, toPoint)
+	if tooEarly, ok := errors.AsType[*source.TooEarlyError](err); ok {
+		return nil, nil, cli.UsageError(tooEarly, "to see the changes that the log still has, run: "+
+			timelineCommand(app, fromPath, fromPoint, toPoint).String())
+	}
 	if err != nil {
 		return nil, nil, err
 	}
@@ -167,6 +172,18 @@ func loadDiffSides(app *cli.App, from, to string, flags *diffFlags) (before, aft
 	after = &diffSide{path: toPath, loader: loader}
 	after.img, err = loader.stateBefore(end)
 	return before, after, err
+}
+
+// timelineCommand returns the command that lists the events between two points, either of which may be "".
+func timelineCommand(app *cli.App, path, from, to string) finding.Command {
+	command := finding.NewCommand("kraftctl", "inspect", "timeline", path).With(app.ConnectionArguments...)
+	if from != "" {
+		command = command.With("--from", from)
+	}
+	if to != "" {
+		command = command.With("--to", to)
+	}
+	return command
 }
 
 // loadDiffSide loads the state at arg, which has the form DIR[@POINT].

@@ -119,7 +119,8 @@ func runDump(app *cli.App, paths []string, flags *dumpFlags) error {
 		}
 	}
 
-	scope := scopeOf(flags.within, targets.List...)
+	search := source.Search{Within: flags.within, ByEntity: opts.Filter.NeedsLearning()}
+	scope := scopeOf(search, targets.List...)
 	out := cli.NewStream(app, "records", scope)
 	damage := &damageReporter{app: app}
 	opts.Omitted = new(metalog.Extensions)
@@ -142,6 +143,8 @@ func runDump(app *cli.App, paths []string, flags *dumpFlags) error {
 	noteSkipped(app, *opts.Omitted)
 	if out.Empty() {
 		err = noteNoRecords(app, scope, paths, &opts.Filter)
+	} else {
+		err = noteUnattributed(app, search, targets.List...)
 	}
 	if topic := opts.Filter.Topic; topic != nil && !topic.HasID() && !slices.ContainsFunc(paths, inCoordinatorPartition) {
 		noteUnknownTopic(app, topic.String())

@@ -3,6 +3,7 @@ package investigate
 import (
 	"fmt"
 	"slices"
+	"sync"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/dump"
@@ -13,18 +14,30 @@ import (
 
 // This file tells the user why a command has printed nothing.
 
-// A searchScope returns the records that a command has searched. It reads the ends of each log, so
+// A searchScope returns the records that a command has searched. It reads each log, so
 // it is called only if the answer is printed.
 type searchScope func() ([]source.Searched, error)
 
-// scopeOf returns the scope of a search of targets for the records in within.
-func scopeOf(within metalog.Range, targets ...source.Target) searchScope {
-	return func() ([]source.Searched, error) { return source.DescribeSearch(within, targets...) }
+// scopeOf returns the scope of a search of targets.
+func scopeOf(search source.Search, targets ...source.Target) searchScope {
+	return sync.OnceValues(func() ([]source.Searched, error) { return source.DescribeSearch(search, targets...) })
 }
 
 // logScope returns the scope of a search of l.Log, which must not be nil.
-func (l *StateLoader) logScope(within metalog.Range) searchScope {
-	return scopeOf(within, source.Target{Logs: []*metalog.Log{l.Log}})
+func (l *StateLoader) logScope(search source.Search) searchScope {
+	return scopeOf(search, l.logTarget())
+}
+
+// logTarget returns a target that has only l.Log.
+func (l *StateLoader) logTarget() source.Target { return source.Target{Logs: []*metalog.Log{l.Log}} }
+
+// noteUnattributed reports that output which is not empty can lack records. [noteEmpty] includes that fact.
+func noteUnattributed(app *cli.App, search source.Search, targets ...source.Target) error {
+	affected, err := source.FindUnattributed(search, targets...)
+	for _, searched := range affected {
+		app.Logf("kraftctl: note: in %s, %s\n", searched.Path, searched.DescribeUnattributed())
+	}
+	return err
 }
 
 // noteEmpty reports that no item matched, and which records were searched. noun is the plural name
