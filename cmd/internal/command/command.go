@@ -66,7 +66,6 @@ func execute(app *cli.App, args []string) int {
 		return cli.ExitOK
 	}
 
-	err = cli.ExplainMissingBase(err)
 	explained := cli.ExplainFlagError(cmd, cli.ExplainMissingValue(cmd, cli.ExplainMissingPath(cmd, err)))
 	printError(app, app.NameVariables(explained))
 	return cli.ExitCode(explained)

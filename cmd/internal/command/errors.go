@@ -23,7 +23,7 @@ import (
 func wrapErrors(cmd *cobra.Command) {
 	if run := cmd.RunE; run != nil {
 		cmd.RunE = func(cmd *cobra.Command, args []string) error {
-			return withExitCode(run(cmd, args))
+			return withExitCode(cli.ExplainMissingBase(run(cmd, args)))
 		}
 	}
 	if checkArgs := cmd.Args; checkArgs != nil {

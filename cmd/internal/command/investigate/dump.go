@@ -146,7 +146,10 @@ func runDump(app *cli.App, paths []string, flags *dumpFlags) error {
 	} else {
 		err = noteUnattributed(app, search, targets.List...)
 	}
-	if topic := opts.Filter.Topic; topic != nil && !topic.HasID() && !slices.ContainsFunc(paths, inCoordinatorPartition) {
+
+	// The records of a coordinator can name a topic without its ID.
+	hasCoordinatorLog := slices.ContainsFunc(paths, inCoordinatorPartition)
+	if topic := opts.Filter.Topic; topic != nil && !topic.HasID() && !hasCoordinatorLog {
 		noteUnknownTopic(app, topic.String())
 	}
 	return cli.Verdict(err, !damage.foundCorruption)
