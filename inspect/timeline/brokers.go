@@ -26,7 +26,7 @@ func (o *observer) observeBrokerRegistration(r *metadata.RegisterBrokerRecord) {
 	if old != nil && !old.Fenced && old.Incarnation != broker.Incarnation {
 		how = departureOf(old, true)
 	}
-	o.emitDeparture(BrokerRegistered, r.BrokerId, how, describeRegistration(old, broker))
+	o.emitDeparture(BrokerRegistered, r.BrokerId, how, describeRegistration(old, broker, o.isPreviousUnknown))
 	o.attachEdit(func() Edit { return registrationEdit(r.BrokerId, old, broker) })
 	if old != nil {
 		o.observeTakeover(broker.ID, process{old.Incarnation, old.Endpoints},
@@ -36,8 +36,8 @@ func (o *observer) observeBrokerRegistration(r *metadata.RegisterBrokerRecord) {
 }
 
 // describeRegistration describes the registration of broker. old is the previous
-// registration, or nil.
-func describeRegistration(old, broker *image.Broker) string {
+// registration, or nil if there is none or if isOldUnknown is true.
+func describeRegistration(old, broker *image.Broker, isOldUnknown bool) string {
 	// Each broker process has its own incarnation ID.
 	action := "registered"
 	switch {
@@ -50,6 +50,11 @@ func describeRegistration(old, broker *image.Broker) string {
 	var notes []string
 	if old != nil && !slices.Equal(old.Endpoints, broker.Endpoints) {
 		notes = registrationEdit(broker.ID, old, broker).DescribeEndpointChanges()
+	}
+	if isOldUnknown { // any of the addresses may be new
+		for _, endpoint := range broker.Endpoints {
+			notes = append(notes, "listener "+endpoint.Name+" at "+endpoint.Address())
+		}
 	}
 	if broker.MigratingZK {
 		notes = append(notes, "still in ZooKeeper mode")

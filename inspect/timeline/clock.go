@@ -11,7 +11,7 @@ import (
 
 // trackClock looks for a clock correction at r, which is a record of p.
 func (t *Timeline) trackClock(p *part, r *metalog.Record) {
-	if p.history == mainHistory && !r.InSnapshot() {
+	if p.history == mainHistory && !r.InSnapshot() && r.Offset >= p.from {
 		t.clock.Observe(r.Offset, r.Timestamp)
 	}
 }

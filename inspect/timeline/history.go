@@ -38,7 +38,7 @@ type History struct {
 }
 
 // A part is a range of one copy's log from which events are derived. A history has one
-// part, and further ones if its oldest records come from another copy or precede every snapshot.
+// part, and further ones if some records come from another copy or precede every snapshot.
 type part struct {
 	log      *metalog.Log
 	from, to int64        // the offsets, with to exclusive
@@ -48,6 +48,20 @@ type part struct {
 
 	// early is set if the part has no state to start from. The part that follows starts from a snapshot.
 	early *metalog.EarlyRecords
+}
+
+// isNeeded reports whether p has records to read, or provides the final state of its history.
+func (p *part) isNeeded() bool { return p.span.From < p.span.To || p.to == endOfLog }
+
+// readsDamageOf reports whether the replay of p reaches c.Damage, which must not be nil.
+func (p *part) readsDamageOf(c *copies.Copy) bool {
+	if p.log != c.Log {
+		return false
+	}
+	if offset := c.Damage.FirstOffset; offset >= 0 && p.history == mainHistory {
+		return p.from <= offset && offset < p.to
+	}
+	return p.to == endOfLog
 }
 
 // A copyExtent tells how much of a history a copy contains.
@@ -86,8 +100,11 @@ func (t *Timeline) findHistories(logs []*metalog.Log) error {
 		t.addHistory(history, source, allCopies)
 	}
 
+	if err := t.divideMainHistory(assessment, allCopies); err != nil {
+		return err
+	}
 	t.addDamageOfUnreadCopies(allCopies)
-	return t.prependOlderRecords(assessment)
+	return nil
 }
 
 // addHistory adds a history that is read from source, and records how much of it each of
@@ -118,13 +135,12 @@ func (t *Timeline) addHistory(history History, source *copies.Copy, allCopies []
 	t.Histories = append(t.Histories, history)
 }
 
-// addDamageOfUnreadCopies reports damage in the copies that no history is read from, which
+// addDamageOfUnreadCopies reports the damage that lies outside all parts, which
 // a replay would never reach. The records after the damage are treated as missing from such
 // a copy.
 func (t *Timeline) addDamageOfUnreadCopies(allCopies []*copies.Copy) {
 	for _, c := range allCopies {
-		isRead := slices.ContainsFunc(t.parts, func(p part) bool { return p.log == c.Log })
-		if c.Damage == nil || isRead {
+		if c.Damage == nil || slices.ContainsFunc(t.parts, func(p part) bool { return p.readsDamageOf(c) }) {
 			continue
 		}
 
@@ -156,43 +172,6 @@ func (t *Timeline) historyOf(c *copies.Copy) int {
 		}
 	}
 	return mainHistory
-}
-
-// prependOlderRecords extends the main history backward if another copy still has records
-// that the most advanced copy has already deleted.
-func (t *Timeline) prependOlderRecords(assessment *copies.Assessment) error {
-	best := assessment.Best()
-	bestStart, err := best.Log.Start(metalog.Since(0))
-	if err != nil {
-		return err
-	}
-
-	var oldest *metalog.Log
-	oldestOffset := bestStart.Offset
-	for _, other := range assessment.Ranked[1:] { // best ranks first
-		start, err := other.Log.Start(metalog.Since(0))
-		if err != nil {
-			return err
-		}
-		if start.Offset >= oldestOffset || len(other.Log.Segments) == 0 {
-			continue
-		}
-		// The older records are usable only if they lead up to the most advanced copy.
-		if copies.Agree(best, other).Until >= bestStart.Offset {
-			oldest = other.Log
-			oldestOffset = start.Offset
-		}
-	}
-	if oldest == nil {
-		return nil
-	}
-
-	// Until now, the main history has consisted of the first part only.
-	newer := &t.parts[0]
-	newer.from = bestStart.Offset
-	older := part{log: oldest, to: newer.from, history: mainHistory, extents: newer.extents}
-	t.parts = slices.Insert(t.parts, 0, older)
-	return nil
 }
 
 // annotate sets the History of an event that was derived from p. If only some copies contain

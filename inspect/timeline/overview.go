@@ -38,7 +38,27 @@ type outageTotal struct {
 // A kindTotal summarizes the events of one kind.
 type kindTotal struct {
 	count  int
-	latest int64 // the time of the last event, which is not the highest if a clock was set back
+	latest int64 // the time of the last record, which is not the highest if a clock was set back
+
+	// The position of that record. Folded events overlap, so it may not belong to the last event.
+	history int
+	offset  int64
+}
+
+// add counts e.
+func (k *kindTotal) add(e *Event) {
+	k.count++
+	if e.History == k.history && e.LastOffset < k.offset {
+		return
+	}
+
+	latest := e.LastTime
+	if e.Kind == HistoryDiverged || e.Kind == TwoLeaders {
+		latest = e.Time // the event is a single one that lasts
+	}
+	k.latest = cmp.Or(max(latest, 0), k.latest)
+	k.history = e.History
+	k.offset = e.LastOffset
 }
 
 // add counts e.
@@ -54,8 +74,7 @@ func (o *overview) add(e *Event) {
 		total = new(kindTotal)
 		o.byKind[e.Kind] = total
 	}
-	total.count++
-	total.latest = cmp.Or(max(e.Time, 0), total.latest)
+	total.add(e)
 
 	// Diverged logs may each record the same outage.
 	if e.departure != 0 && e.History == mainHistory {

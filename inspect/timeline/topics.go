@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -30,7 +32,7 @@ func (o *observer) openCreation() *Event {
 // PartitionRecords will also join.
 func (o *observer) reportTopicCreation(r *metadata.TopicRecord) {
 	o.setupOffset = o.step.Offset + 1
-	if !o.opts.wantsTopic(r.Name) {
+	if o.step.InSnapshot() || !o.opts.wantsTopic(r.Name) {
 		o.lastCreated = nil // the previous topic is complete
 		return
 	}
@@ -44,6 +46,9 @@ func (o *observer) reportTopicCreation(r *metadata.TopicRecord) {
 
 	previous := o.openCreation()
 	switch {
+	case !o.wants(TopicCreated):
+		// The event only absorbs the topic's partitions. It is not shown, so it starts no series.
+		o.startCreation(name, 0)
 	case previous == nil, o.opts.Topic != "": // a selected topic must not share an event with others
 		o.startCreation(name, 1)
 	case previous.seriesIndex <= maxSeparateTopics || o.opts.Fold <= 0:
@@ -92,7 +97,7 @@ func (o *observer) closeEventsOf(name string) {
 }
 
 // startCreation starts a TopicCreated event. seriesIndex is the topic's position in its
-// series, starting at 1.
+// series, starting at 1, or 0 if the event is not selected.
 func (o *observer) startCreation(name string, seriesIndex int32) {
 	e := o.startEvent(TopicCreated)
 	e.Topics = append(e.Topics, name)
@@ -178,6 +183,30 @@ func (o *observer) continuesCreation(topic *image.Topic, partitionID int32) bool
 	if created == nil {
 		return false
 	}
+	// The answer must not depend on Options.Fold, which only decides how long the event stays open.
+	isNextRecord := o.step.Offset == max(o.setupOffset, created.LastOffset+1)
+	isSameOperation := isNextRecord || o.step.Timestamp == created.LastTime
 	lastTopic := created.Topics[len(created.Topics)-1]
-	return lastTopic == topic.Name && partitionID == created.nextPartition
+	return isSameOperation && lastTopic == topic.Name && partitionID == created.nextPartition
+}
+
+// findCreationEnd returns the first offset from end on whose record cannot continue the creation of a
+// topic. A range selects a creation by its TopicRecord, but the event needs the later records too.
+func findCreationEnd(log *metalog.Log, end, limit int64) (int64, error) {
+	for r, err := range log.Records(metalog.Span{From: end, To: limit, Known: true}) {
+		if _, isDamage := errors.AsType[*metalog.Damage](err); isDamage {
+			break // it is outside the range
+		}
+		if err != nil {
+			return 0, err
+		}
+
+		switch r.Record.(type) {
+		case *metadata.ConfigRecord, *metadata.PartitionRecord:
+			end = max(end, r.Offset+1)
+		default:
+			return end, nil
+		}
+	}
+	return end, nil
 }
