@@ -295,15 +295,16 @@ func TestRenamedSegmentHasEarlyRecords(t *testing.T) {
 	complete := randomLog(t, 1)
 	segment := complete.Segments[2]
 	log := copyFiles(t, complete, segment)
-	countChanges := func(log *metalog.Log) (count int) {
-		_, err := history.Replay(log, "/topics", metalog.Whole(), func(*metalog.Damage) {},
+	countChanges := func(log *metalog.Log, path string) (count int) {
+		_, err := history.Replay(log, path, metalog.Whole(), func(*metalog.Damage) {},
 			func(*history.Change) error { count++; return nil })
 		if err != nil {
 			t.Fatal(err)
 		}
 		return count
 	}
-	want := countChanges(log)
+	// Without a snapshot, the older topics have only IDs.
+	want := countChanges(log, "/topics/byId")
 
 	if err := os.Rename(log.Path(segment.Base), log.Path("00000000000000000000.log")); err != nil {
 		t.Fatal(err)
@@ -312,7 +313,7 @@ func TestRenamedSegmentHasEarlyRecords(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := countChanges(renamed); got != want || got == 0 {
+	if got := countChanges(renamed, "/topics"); got != want || got == 0 {
 		t.Errorf("got %d changes, want %d", got, want)
 	}
 }
