@@ -9,12 +9,14 @@
 package history
 
 import (
+	"cmp"
 	"errors"
 	"iter"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -77,6 +79,9 @@ func replay(
 	var extensions metalog.Extensions
 	if early != nil {
 		w := newWatcher(path, early, onChange)
+		if w.provenName, err = proveName(log, early, span.From, path); err != nil {
+			return nil, err
+		}
 		if err := w.replay(log, early.Span, onDamage); err != nil {
 			return nil, err
 		}
@@ -113,18 +118,40 @@ func (w *watcher) replay(log *metalog.Log, span metalog.Span, onDamage func(*met
 	return w.reportSnapshot()
 }
 
-// Between returns the differences between two states at or below path.
+// Between returns the differences between two states at or below path. As in [Replay], the path of a
+// topic or broker includes its configuration.
 func Between(from, to *image.Image, path string) iter.Seq[tree.Change] {
+	paths := coveredPaths(path, func(id metadata.UUID) string {
+		return cmp.Or(topicName(from, id), topicName(to, id))
+	})
+
 	// tree.Changes lists each topic only once, under its name.
 	if IsAtOrBelow(path, topicsByID) {
-		return slices.Values(tree.DiffNodes(path, tree.Root(from).Find(path), tree.Root(to).Find(path)))
+		var changes []tree.Change
+		for _, covered := range paths {
+			before := findPart(from, path, covered)
+			after := findPart(to, path, covered)
+			changes = append(changes, tree.DiffNodes(covered, before, after)...)
+		}
+		return slices.Values(changes)
 	}
 
 	return func(yield func(tree.Change) bool) {
 		for change := range tree.Changes(from, to) {
-			if IsAtOrBelow(change.Path, path) && !yield(change) {
+			isCovered := slices.ContainsFunc(paths, func(dir string) bool { return IsAtOrBelow(change.Path, dir) })
+			if isCovered && !yield(change) {
 				return
 			}
 		}
 	}
+}
+
+// findPart returns the node at the path part, or nil if state lacks the path owner. A configuration then
+// belongs to another topic with the same name.
+func findPart(state *image.Image, owner, part string) *tree.Node {
+	root := tree.Root(state)
+	if root.Find(owner) == nil {
+		return nil
+	}
+	return root.Find(part)
 }

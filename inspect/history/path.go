@@ -10,6 +10,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // The two directories that list the topics.
@@ -18,10 +19,11 @@ const (
 	topicsByID   = "/topics/byId"
 )
 
-// The directories that list the brokers and the dynamic configurations.
+// The directories that list the brokers, the dynamic configurations and the SCRAM credentials.
 const (
 	brokers = "/brokers"
 	configs = "/configs"
+	users   = "/users"
 )
 
 // directoryByAlias maps the first element of a short path to the directory that it stands for.
@@ -35,7 +37,7 @@ var directoryByAlias = map[string]string{
 	"quota":      "/quotas",
 	"token":      "/tokens",
 	"topic":      topicsByName,
-	"user":       "/users",
+	"user":       users,
 	"voter":      "/voters",
 }
 
@@ -183,23 +185,48 @@ func hasConfiguration(path string) bool {
 	return directory == topicsByName || directory == topicsByID || directory == brokers
 }
 
-// configPath returns the path of the dynamic configuration of the topic or broker at path. It
-// returns false for any other path, and for the ID of a topic that does not exist in state.
-func configPath(path string, state *image.Image) (string, bool) {
+// coveredPaths returns all that path stands for: path itself and, for a topic or broker, the path of its
+// dynamic configuration. nameOf returns the name of the topic with an ID, or "" if it does not exist.
+func coveredPaths(path string, nameOf func(metadata.UUID) string) []string {
 	directory, name := splitPath(path)
 	switch directory {
 	case brokers:
-		return configs + "/broker/" + name, true
+		return []string{path, configs + "/broker/" + name}
 	case topicsByName:
-		return configs + "/topic/" + name, true
-	case topicsByID:
-		// A configuration refers to its topic by name, which a later topic can reuse.
-		id, err := clusterid.Parse(name)
-		if topic := state.Topics.ByID(id); err == nil && topic != nil {
-			return configs + "/topic/" + topic.Name, true
-		}
+		return []string{path, configs + "/topic/" + name}
 	}
-	return "", false
+
+	// A configuration refers to its topic by name, which a later topic can reuse.
+	if id, ok := topicIDOf(path); ok && nameOf(id) != "" {
+		return []string{path, configs + "/topic/" + nameOf(id)}
+	}
+	return []string{path}
+}
+
+// topicIDOf returns the ID in path, if that is the path of a whole topic by ID.
+func topicIDOf(path string) (metadata.UUID, bool) {
+	directory, name := splitPath(path)
+	if directory != topicsByID {
+		return metadata.UUID{}, false
+	}
+	id, err := clusterid.Parse(name)
+	return id, err == nil
+}
+
+// topicName returns the name of the topic with an ID, or "" if state has no such topic.
+func topicName(state *image.Image, id metadata.UUID) string {
+	if topic := state.Topics.ByID(id); topic != nil {
+		return topic.Name
+	}
+	return ""
+}
+
+// UserOf returns the user whose SCRAM credentials path refers to, or "" for any other path.
+func UserOf(path string) string {
+	if directory, name := splitPath(path); directory == users {
+		return name
+	}
+	return ""
 }
 
 // IsAtOrBelow reports whether path is dir or a descendant of dir.

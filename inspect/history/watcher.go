@@ -21,6 +21,10 @@ type watcher struct {
 
 	// early is nil unless the state lacks everything that precedes the first record.
 	early *early.State
+	// provenName is zero unless early is set, and path selects a topic by ID.
+	provenName provenName
+	// offset is that of the record that is being applied.
+	offset int64
 
 	// unreportedSnapshot is the snapshot with which the log begins. It is nil if there is none,
 	// and after its content has been reported.
@@ -78,10 +82,12 @@ func (w *watcher) isIrrelevantType(sample metadata.Record) bool {
 
 // watchedPaths returns the watched path, followed by the path of its configuration, if any.
 func (w *watcher) watchedPaths() []string {
-	if path, ok := configPath(w.path, w.builder.Image()); ok {
-		return []string{w.path, path}
-	}
-	return []string{w.path}
+	return coveredPaths(w.path, func(id metadata.UUID) string {
+		if w.provenName.name != "" && w.offset >= w.provenName.from {
+			return w.provenName.name
+		}
+		return topicName(w.builder.Image(), id)
+	})
 }
 
 // overlaps reports whether a change to path can change the watched path.
@@ -120,6 +126,7 @@ func (w *watcher) apply(step *metalog.Step) error {
 		return err
 	}
 
+	w.offset = step.Offset
 	state := w.builder.Image()
 	var deletedTopic *image.Topic
 	if removal, ok := step.Record.Record.(*metadata.RemoveTopicRecord); ok {

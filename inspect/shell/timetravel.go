@@ -50,7 +50,7 @@ func (s *Session) diff(args []string) error {
 	path := s.Dir
 	points := args
 	if last := args[len(args)-1]; strings.HasPrefix(last, "/") {
-		path = last
+		path = s.absolute(last)
 		points = args[:len(args)-1]
 	}
 	if len(points) == 0 {
