@@ -42,6 +42,9 @@ type Searched struct {
 	// or 0 if that does not affect the search.
 	UnattributedBefore int64 `json:"unattributedBefore,omitempty"`
 
+	// UnsearchedFiles is the result of [metalog.Log.DeletedSegmentPaths].
+	UnsearchedFiles []string `json:"unsearchedFiles,omitempty"`
+
 	// EndsOnly is set if the times in Present are those of the first and the last record, which need not be
 	// the limits. Unreadable is then empty.
 	EndsOnly bool `json:"endsOnly,omitempty"`
@@ -95,6 +98,7 @@ func DescribeSearch(search Search, targets ...Target) ([]Searched, error) {
 
 func (s Search) describeLog(log *metalog.Log) (Searched, error) {
 	searched := Searched{Path: log.LogDir().Path, Selected: boundsOf(s.Within)}
+	searched.UnsearchedFiles = log.DeletedSegmentPaths()
 	extent, found, err := extentOfLog(log)
 	if err != nil || !found {
 		return searched, err

@@ -49,6 +49,8 @@ To use A or B as it was at an earlier point, append @POINT, as in controller1@12
 
 A topic that was deleted and created again is shown as one removed and one added topic.
 
+As in 'kraftctl inspect history', the --path of a topic or broker includes its configuration.
+
 ` + bookkeepingHelp,
 		Example: `  kraftctl inspect diff /var/lib/kafka --from 1200 --to 1295
   kraftctl inspect diff /var/lib/kafka --from 1h --path /topics
@@ -170,8 +172,20 @@ func loadDiffSides(app *cli.App, from, to string, flags *diffFlags) (before, aft
 		return nil, nil, err
 	}
 	after = &diffSide{path: toPath, loader: loader}
-	after.img, err = loader.stateBefore(end)
-	return before, after, err
+	if after.img, err = loader.stateBefore(end); err != nil {
+		return nil, nil, err
+	}
+	noteIfBackwards(app, before.img.Provenance.Offset, after.img.Provenance.Offset)
+	return before, after, nil
+}
+
+// noteIfBackwards prints a note if the offset from follows the offset to in the same log.
+func noteIfBackwards(app *cli.App, from, to int64) {
+	if from > to {
+		app.Notes().Note(fmt.Sprintf("the comparison runs backwards, from offset %d to offset %d", from, to),
+			"Additions are shown as removals, and the old and new values are swapped.",
+			"After a clock correction, a later time can select an earlier offset. To avoid that, pass offsets.")
+	}
 }
 
 // timelineCommand returns the command that lists the events between two points, either of which may be "".

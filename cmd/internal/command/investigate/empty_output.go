@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/inspect/dump"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/source"
@@ -46,8 +47,37 @@ func noteEmpty(app *cli.App, noun string, scope searchScope) error {
 	all, err := scope()
 	for _, searched := range all {
 		app.Logf("kraftctl: note: no matching %s in %s (%s)\n", noun, searched.Path, searched)
+		noteUnsearched(app, searched.UnsearchedFiles)
 	}
 	return err
+}
+
+// describeUnsearched returns the lines that mention [source.Searched.UnsearchedFiles], or nil if there are none.
+func describeUnsearched(app *cli.App, files []string) []string {
+	if len(files) == 0 {
+		return nil
+	}
+	command := finding.NewCommand("kraftctl", "inspect", "dump").With(files...).With(app.ConnectionArguments...)
+	return []string{
+		"The search did not include " + text.Count(len(files), "segment") + " that Kafka has renamed to *.log.deleted.",
+		"To see the records:",
+		"  " + command.String(),
+	}
+}
+
+// noteUnsearched prints the result of [describeUnsearched] as a note.
+func noteUnsearched(app *cli.App, files []string) {
+	if lines := describeUnsearched(app, files); lines != nil {
+		app.Notes().Note(lines[0], lines[1:]...)
+	}
+}
+
+// noteDeletedSegments reports the renamed segments of logs for output that is not empty. [noteEmpty]
+// includes that fact.
+func noteDeletedSegments(app *cli.App, logs ...*metalog.Log) {
+	for _, log := range logs {
+		noteUnsearched(app, log.DeletedSegmentPaths())
+	}
 }
 
 // noteUnknownTopic reports that no record has a topic that pattern selects. The output need not be

@@ -9,7 +9,6 @@ import (
 	"github.com/kraftctl/kraftctl/collect"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/distribution"
-	"github.com/kraftctl/kraftctl/inspect/history"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -46,14 +45,14 @@ type StateLoader struct {
 	topicSearch *topicSearch // nil until a topic is not found
 
 	// deletions has the latest deletion of each topic name among the records that were replayed.
-	deletions map[string]history.Lifetime
+	deletions map[string]deletedTopic
 }
 
 // openStateLoader opens the log or single file at path, which may have the form DIR@POINT. If
 // path contains the logs of several nodes, it uses the most recent. Feature levels are
 // checked against the given Kafka version.
 func openStateLoader(app *cli.App, path string, version release.Release) (*StateLoader, error) {
-	l := &StateLoader{app: app, deletions: map[string]history.Lifetime{}}
+	l := &StateLoader{app: app, deletions: map[string]deletedTopic{}}
 	l.Path, l.point = source.SplitPoint(path)
 	l.Options = image.Options{
 		Release:            version,

@@ -205,6 +205,10 @@ func printRows(app *cli.App, loader *StateLoader, img *image.Image, v *view, fla
 	report := map[string]any{"version": 1, "view": v.name, "provenance": provenanceJSON(img), "rows": v.objects(rows)}
 	if app.Output == cli.OutputJSON || app.Output == cli.OutputYAML {
 		loader.addTopicSearch(report, img, v.topicSelectors(flags))
+		earlier := loader.earlierTopics(img, append([]string{flags.topic}, flags.names...))
+		if v.hasTopicFilter && len(earlier) > 0 {
+			report["earlierTopics"] = earlier
+		}
 	}
 	return app.Print(encode.Sorted(report), func(out io.Writer) error {
 		if flags.needsCompleteValues(app.Output) {
