@@ -48,10 +48,18 @@ type part struct {
 
 	// early is set if the part has no state to start from. The part that follows starts from a snapshot.
 	early *metalog.EarlyRecords
+
+	// These fields are set only if the main history is divided among several copies; see stitch.go.
+	stateFrom   int64    // see [recordSource]
+	canContinue bool     // the previous part ends at from, and its records are intact
+	isContinued bool     // the next part needs the state at the end of this part
+	sequels     []sequel // the records of other copies that follow span
 }
 
 // isNeeded reports whether p has records to read, or provides the final state of its history.
-func (p *part) isNeeded() bool { return p.span.From < p.span.To || p.to == endOfLog }
+func (p *part) isNeeded() bool {
+	return p.span.From < p.span.To || p.to == endOfLog || p.isContinued
+}
 
 // readsDamageOf reports whether the replay of p reaches c.Damage, which must not be nil.
 func (p *part) readsDamageOf(c *copies.Copy) bool {
@@ -155,8 +163,11 @@ func (t *Timeline) addDamageOfUnreadCopies(allCopies []*copies.Copy) {
 		e := newDamageEvent(c.Damage, c.End, c.LastTime, c.LastEpoch, unknownNode)
 		e.Copies = []string{c.Name}
 		e.History = t.historyOf(c)
-		if t.opts.Contains(e.Offset, e.Time) {
+		// The unreadable records are not older than the last valid record.
+		if t.overlapsRange(e.Offset, e.LastOffset+1) && e.Time <= t.opts.ToTime {
 			t.extraEvents = append(t.extraEvents, e)
+		} else {
+			t.addUnlistedDamage(c.Damage)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package timeline
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/kraftctl/kraftctl/inspect/early"
 	"github.com/kraftctl/kraftctl/inspect/tree"
@@ -55,15 +56,20 @@ func (o *observer) apply() { o.builder.Step(o.step) }
 // wants reports whether the current record should produce events of the given kind.
 func (o *observer) wants(kind Kind) bool { return o.isSelected && o.opts.wants(kind) }
 
+// wantsAny is like [observer.wants] for an event that the complete log might show as one of the kinds in mayBe.
+func (o *observer) wantsAny(kind Kind, mayBe []Kind) bool {
+	return o.wants(kind) || !o.opts.hasExactKinds && slices.ContainsFunc(mayBe, o.wants)
+}
+
 // startEvent returns a new event of the current record. It queues the event only if the kind is
 // wanted. The caller can complete the event in either case, because an event that is not queued
-// is never shown.
-func (o *observer) startEvent(kind Kind) *Event {
+// is never shown. For mayBe, see [observer.wantsAny].
+func (o *observer) startEvent(kind Kind, mayBe ...Kind) *Event {
 	e := o.allocateEvent()
 	e.Kind = kind
 	e.Level = levels[kind]
 	o.setPosition(e)
-	if o.wants(kind) {
+	if o.wantsAny(kind, mayBe) {
 		o.push(e)
 	}
 	return e

@@ -119,7 +119,7 @@ func (o *overview) writeOutages(out io.Writer) {
 	outages := commentTable(title, "BROKER", "OUTAGES", "CONTROLLED SHUTDOWNS", "LATEST")
 	for _, broker := range sliceutil.SortedKeys(o.outages) {
 		total := o.outages[broker]
-		outages.Add(broker, total.count, total.controlled, text.FormatTime(total.latest))
+		outages.Add(broker, total.count, total.controlled, formatLatest(total.latest))
 	}
 	fmt.Fprint(out, outages)
 
@@ -149,9 +149,17 @@ func (o *overview) writeKinds(out io.Writer) {
 	counts := commentTable(title, "KIND", "COUNT", "LATEST")
 	for _, kind := range present {
 		total := o.byKind[kind]
-		counts.Add(kind, total.count, cmp.Or(text.FormatTime(total.latest), "-"))
+		counts.Add(kind, total.count, formatLatest(total.latest))
 	}
 	fmt.Fprint(out, counts)
+}
+
+// formatLatest formats the column LATEST. The time is 0 if it is unknown.
+func formatLatest(ms int64) string {
+	if ms == 0 {
+		return "-"
+	}
+	return text.FormatTime(ms)
 }
 
 // A leaderGap is the period between the last record of one quorum leader and the first record of

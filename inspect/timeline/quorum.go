@@ -94,7 +94,9 @@ func (o *observer) reportVoterChanges(old map[int32]*image.Voter) {
 	voters := o.state().Voters
 	ids := sliceutil.SortedKeys(voters)
 	if o.isPreviousUnknown {
-		o.emit(VoterUpdated, ids, "the voters were set to %s; the previous voters are unknown", text.IDList(ids))
+		e := o.startEvent(VoterUpdated, VoterAdded, VoterRemoved)
+		e.Nodes = append(e.Nodes, ids...)
+		e.Text = "the voters were set to " + text.IDList(ids) + "; the previous voters are unknown"
 		return
 	}
 

@@ -20,6 +20,7 @@ type recordSource struct {
 	stateFrom int64 // the first offset that a complete state precedes, or endOfLog
 
 	damagedFrom, damagedTo int64 // the offsets for which an undamaged copy is better
+	intactTo               int64 // no damage precedes this offset
 }
 
 // divideMainHistory replaces the first part, which is the whole log of the most advanced copy.
@@ -101,10 +102,14 @@ func newRecordSource(c *copies.Copy, to int64) (recordSource, error) {
 		return recordSource{}, err
 	}
 	stateFrom, err := c.Log.FirstState()
-	source := recordSource{log: c.Log, from: from, to: to, stateFrom: max(stateFrom, from)}
+	source := recordSource{log: c.Log, from: from, to: to, stateFrom: max(stateFrom, from), intactTo: to}
+	if c.Damage != nil {
+		source.intactTo = c.End
+	}
 
 	// Damage that precedes the valid part also corrupts the state, until a snapshot replaces that.
 	if d := c.Damage; d != nil && d.FirstOffset >= from && d.FirstOffset < c.Start {
+		source.intactTo = d.FirstOffset
 		source.damagedFrom = d.FirstOffset
 		source.damagedTo = to
 		isValid := func(snapshot metalog.Name) bool { return snapshot.Offset >= c.Start }
@@ -126,24 +131,33 @@ func chooseSources(sources []recordSource) []part {
 	bounds = slices.Compact(bounds)
 
 	var parts []part
+	var previous recordSource // of the last part
 	for i, from := range bounds[:len(bounds)-1] {
-		log := chooseSource(sources, from)
+		source, found := chooseSource(sources, from)
 		switch last := len(parts) - 1; {
-		case log == nil:
-		case last >= 0 && parts[last].log == log:
+		case !found:
+		case last >= 0 && parts[last].log == source.log:
 			parts[last].to = bounds[i+1]
 		default:
-			parts = append(parts, part{log: log, from: from, to: bounds[i+1], history: mainHistory})
+			parts = append(parts, part{
+				log:         source.log,
+				from:        from,
+				to:          bounds[i+1],
+				history:     mainHistory,
+				stateFrom:   source.stateFrom,
+				canContinue: last >= 0 && parts[last].to == from && from <= previous.intactTo,
+			})
+			previous = source
 		}
 	}
 	return parts
 }
 
-// chooseSource returns the log that knows the most about the record at offset, or nil if none has it.
-func chooseSource(sources []recordSource, offset int64) *metalog.Log {
+// chooseSource returns the source that knows the most about the record at offset, if any has that record.
+func chooseSource(sources []recordSource, offset int64) (source recordSource, found bool) {
 	candidates := sliceutil.Filter(sources, func(s recordSource) bool { return s.from <= offset && offset < s.to })
 	if len(candidates) == 0 {
-		return nil
+		return recordSource{}, false
 	}
 	isUndamaged := func(s recordSource) bool { return offset < s.damagedFrom || offset >= s.damagedTo }
 	if slices.ContainsFunc(candidates, isUndamaged) {
@@ -152,10 +166,10 @@ func chooseSource(sources []recordSource, offset int64) *metalog.Log {
 
 	for _, s := range candidates {
 		if s.stateFrom <= offset {
-			return s.log
+			return s, true
 		}
 	}
 
 	// Without a state, each earlier record adds to what is known.
-	return slices.MinFunc(candidates, func(a, b recordSource) int { return cmp.Compare(a.from, b.from) }).log
+	return slices.MinFunc(candidates, func(a, b recordSource) int { return cmp.Compare(a.from, b.from) }), true
 }

@@ -139,8 +139,11 @@ func appendPositionColumns(line []byte, e *Event) []byte {
 	line = padColumn(line, start, offsetsWidth)
 
 	start = len(line)
-	line = append(line, 'e')
-	line = strconv.AppendInt(line, int64(e.Epoch), 10)
+	if e.Epoch >= 0 {
+		line = strconv.AppendInt(append(line, 'e'), int64(e.Epoch), 10)
+	} else {
+		line = append(line, '-') // damage can precede the first record
+	}
 	if e.Controller >= 0 {
 		line = append(line, " c"...)
 		line = strconv.AppendInt(line, int64(e.Controller), 10)

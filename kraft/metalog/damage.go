@@ -56,12 +56,16 @@ type Damage struct {
 // before the position pos in the named file.
 func newGap(path string, pos, first, last int64) *Damage {
 	d := &Damage{File: path, Position: pos, FirstOffset: first, LastOffset: last, Kind: Gap}
-	if first == last {
-		d.Err = fmt.Errorf("offset %d is missing", first)
-	} else {
-		d.Err = fmt.Errorf("offsets %d to %d are missing", first, last)
-	}
+	d.Err = errors.New(d.missingOffsets())
 	return d
+}
+
+// missingOffsets returns a clause such as "offsets 3 to 5 are missing".
+func (d *Damage) missingOffsets() string {
+	if d.FirstOffset == d.LastOffset {
+		return fmt.Sprintf("offset %d is missing", d.FirstOffset)
+	}
+	return fmt.Sprintf("offsets %d to %d are missing", d.FirstOffset, d.LastOffset)
 }
 
 // isDamage reports whether err is or wraps a [*Damage].
@@ -114,6 +118,15 @@ func (d *Damage) Unwrap() error { return d.Err }
 func (d *Damage) Describe() string {
 	if d.Kind == OtherHistory {
 		return fmt.Sprintf("file %s belongs to a history that the log has replaced: %v", d.File, d.Err)
+	}
+
+	// The file that follows a gap is intact.
+	if d.Kind == Gap && d.Position == 0 {
+		description := d.missingOffsets() + " before file " + d.File
+		if d.Err.Error() != d.missingOffsets() {
+			description += ": " + d.Err.Error()
+		}
+		return description
 	}
 
 	state := "is damaged"

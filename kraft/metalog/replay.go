@@ -39,10 +39,16 @@ func (l *Log) Records(span Span) iter.Seq2[*Record, error] {
 // Replay is like [Log.Records], but yields the records in the order in which they take
 // effect; see [Transactions].
 func (l *Log) Replay(span Span) iter.Seq2[*Step, error] {
+	return ReplayRecords(l.Records(span), span.InTransaction)
+}
+
+// ReplayRecords is like [Log.Replay] for consecutive records, which can come from several copies of a log.
+// For inTransaction, see [Span.InTransaction].
+func ReplayRecords(records iter.Seq2[*Record, error], inTransaction bool) iter.Seq2[*Step, error] {
 	return func(yield func(*Step, error) bool) {
-		transactions := Transactions{open: span.InTransaction, isBeginMissing: span.InTransaction}
+		transactions := Transactions{open: inTransaction, isBeginMissing: inTransaction}
 		apply := func(step *Step) bool { return yield(step, nil) }
-		for r, err := range l.Records(span) {
+		for r, err := range records {
 			if err != nil {
 				if !yield(&Step{Record: r}, err) {
 					return

@@ -1,0 +1,70 @@
+package timeline
+
+// This file joins adjacent parts, so that copies with contiguous records are replayed like one log. The
+// state, an open transaction and the events that are being folded all pass from one copy to the next.
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/kraftctl/kraftctl/kraft/metalog"
+)
+
+// A sequel is a range of records with which another copy continues a part.
+type sequel struct {
+	log      *metalog.Log
+	from, to int64 // the offsets, with to exclusive
+}
+
+// requirePredecessors extends the spans of the parts whose records a later part needs for its state,
+// even if those records precede the selected range.
+func requirePredecessors(parts []part) {
+	for i := range slices.Backward(parts) {
+		p := &parts[i]
+		hasRecords := p.span.From < p.span.To || p.isContinued
+		if !p.canContinue || !hasRecords || p.stateFrom <= p.span.From {
+			continue
+		}
+		previous := &parts[i-1]
+		previous.isContinued = true
+		previous.span.From = min(previous.span.From, previous.to)
+		previous.span.To = previous.to
+	}
+}
+
+// leadsTo reports whether the replay of p ends with the state that next starts from.
+func (p *part) leadsTo(next *part) bool {
+	end := p.span.To
+	if len(p.sequels) > 0 {
+		end = p.sequels[len(p.sequels)-1].to
+	}
+	return next.canContinue && end == next.from
+}
+
+// continueWith appends the records of next that precede the offset end to p.
+func (p *part) continueWith(next *part, end int64) {
+	p.sequels = append(p.sequels, sequel{log: next.log, from: next.from, to: end})
+	p.to = next.to
+}
+
+// records yields the records of span, which is p.span with filters, and then those of the sequels.
+func (p *part) records(span metalog.Span) iter.Seq2[*metalog.Record, error] {
+	if len(p.sequels) == 0 {
+		return p.log.Records(span)
+	}
+
+	readers := []iter.Seq2[*metalog.Record, error]{p.log.Records(span)}
+	for _, s := range p.sequels {
+		rest := metalog.Span{From: s.from, To: s.to, Known: true, Skip: span.Skip, Consume: span.Consume}
+		readers = append(readers, s.log.Records(rest))
+	}
+	return func(yield func(*metalog.Record, error) bool) {
+		for _, records := range readers {
+			for r, err := range records {
+				if !yield(r, err) {
+					return
+				}
+			}
+		}
+	}
+}
