@@ -89,6 +89,13 @@ func TestNoFilterHidesGap(t *testing.T) {
 	events := readEvents(t, opts, log)
 	checkCount(t, events, timeline.Damage, 1)
 	checkContains(t, events.String(), " are missing before file ")
+
+	// A gap that precedes the range still affects the state.
+	opts.From = complete.Segments[4].Offset + 1
+	opts.To = opts.From
+	events = readEvents(t, opts, copyFiles(t, complete, append(segments, complete.Snapshots[0])...))
+	checkCount(t, events, timeline.Damage, 0)
+	checkContains(t, strings.Join(events.UnlistedDamage, "\n"), " are missing before file ")
 }
 
 func TestKindSelectsPossibleEvents(t *testing.T) {
