@@ -166,7 +166,7 @@ func (s Search) unattributedBefore(log *metalog.Log, extent logExtent) (int64, e
 	}
 
 	before := extent.Last.Offset + 1
-	if base.HasSnapshot {
+	if base.HasSnapshot && base.Offset >= log.FirstOffset() { // an older snapshot does not reach the records
 		before = min(before, base.Offset)
 	}
 	if before <= max(extent.First.Offset, s.Within.From) || s.Within.To < extent.First.Offset {

@@ -14,6 +14,7 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/inspect/early"
 	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -71,51 +72,87 @@ func replay(
 	if err != nil {
 		return nil, err
 	}
-	early, span, err := log.SplitEarly(span)
+	records, rest, err := log.SplitEarly(span)
 	if err != nil {
 		return nil, err
 	}
 
-	var extensions metalog.Extensions
-	if early != nil {
-		w := newWatcher(path, early, onChange)
-		if w.provenName, err = proveName(log, early, span.From, path); err != nil {
-			return nil, err
-		}
-		if err := w.replay(log, early.Span, onDamage); err != nil {
-			return nil, err
-		}
-		extensions = w.builder.Image().Extensions
-	}
-
-	w := newWatcher(path, nil, onChange)
-	if skipsRecords {
-		span.Skip = w.canSkip
-	}
-	if err := w.replay(log, span, onDamage); err != nil {
+	r := replayer{log: log, path: path, skipsRecords: skipsRecords, onDamage: onDamage, onChange: onChange}
+	if err := r.replay(records, &rest); err != nil {
 		return nil, err
 	}
-	extensions.Include(w.builder.Image().Extensions)
-	return extensions, nil
+	return r.extensions, nil
 }
 
-// replay passes the records of span to the watcher.
-func (w *watcher) replay(log *metalog.Log, span metalog.Span, onDamage func(*metalog.Damage)) error {
-	for step, err := range log.Replay(span) {
+// A replayer passes each [metalog.Stretch] of a log to a new watcher.
+type replayer struct {
+	log          *metalog.Log
+	path         string
+	skipsRecords bool
+	onDamage     func(*metalog.Damage)
+	onChange     func(*Change) error
+
+	handover   early.Handover
+	extensions metalog.Extensions
+}
+
+// replay replays the early records and then rest. Either may be nil.
+func (r *replayer) replay(records *metalog.EarlyRecords, rest *metalog.Span) error {
+	if records != nil {
+		if err := r.replaySpan(records.Span, records); err != nil {
+			return err
+		}
+	}
+	if rest == nil {
+		return nil
+	}
+	return r.replaySpan(*rest, nil)
+}
+
+// replaySpan replays all stretches of span. records is nil unless span is early.
+func (r *replayer) replaySpan(span metalog.Span, records *metalog.EarlyRecords) error {
+	w := newWatcher(r.path, records, r.onChange)
+	if records != nil {
+		// The names of earlier stretches prove nothing, because hidden records can have reused them.
+		var err error
+		if w.provenName, err = proveName(r.log, records, r.path); err != nil {
+			return err
+		}
+		r.handover.PassNames(records)
+	} else if r.skipsRecords {
+		span.Skip = w.canSkip
+	}
+
+	var stretch metalog.Stretch
+	for step, err := range stretch.Replay(r.log.Records, span) {
 		if damage, ok := errors.AsType[*metalog.Damage](err); ok {
-			onDamage(damage)
+			r.onDamage(damage)
 			continue
 		}
 		if err != nil {
 			return err
 		}
+		r.handover.PassLeader(w.builder, step.Record)
 		if err := w.apply(step); err != nil {
 			return err
 		}
 	}
 
 	// The snapshot has not been reported yet if no record follows it.
-	return w.reportSnapshot()
+	if err := w.reportSnapshot(); err != nil {
+		return err
+	}
+	r.extensions.Include(w.builder.Image().Extensions)
+	r.handover.Collect(w.builder.Image(), records)
+	if !stretch.IsInterrupted {
+		return nil
+	}
+
+	next, rest, err := r.log.SplitAfterLoss(stretch.NextOffset, span.To)
+	if err != nil {
+		return err
+	}
+	return r.replay(next, rest)
 }
 
 // Between returns the differences between two states at or below path. As in [Replay], the path of a

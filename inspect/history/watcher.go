@@ -134,7 +134,7 @@ func (w *watcher) apply(step *metalog.Step) error {
 	}
 
 	var changes []tree.Change
-	if w.early == nil {
+	if w.early == nil || step.InSnapshot() {
 		changes = w.applyAndDiff(step)
 	} else {
 		changes = w.applyEarly(step)

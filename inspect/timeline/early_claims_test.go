@@ -76,7 +76,7 @@ func statementsByOffset(t *testing.T, log *metalog.Log) map[int64][]string {
 	t.Helper()
 	statements := map[int64][]string{}
 	for _, e := range readEvents(t, timeline.Options{Range: metalog.Whole()}, log).Events {
-		if e.Kind != timeline.SnapshotTaken {
+		if e.Kind != timeline.SnapshotTaken && e.Kind != timeline.Damage {
 			statements[e.Offset] = append(statements[e.Offset], string(e.Kind)+" "+e.Text)
 		}
 	}
@@ -151,7 +151,11 @@ func readFieldChanges(t *testing.T, log *metalog.Log) (map[fieldAt]tree.FieldCha
 		}
 		return nil
 	}
-	onDamage := func(d *metalog.Damage) { t.Error(d) }
+	onDamage := func(d *metalog.Damage) {
+		if !d.HidesRecords() {
+			t.Error(d)
+		}
+	}
 	if _, err := history.Replay(log, "/", metalog.Whole(), onDamage, collect); err != nil {
 		t.Fatal(err)
 	}

@@ -47,6 +47,16 @@ func (p *part) continueWith(next *part, end int64) {
 	p.to = next.to
 }
 
+// skipTo makes p begin at offset, in the copy that has that record. Only the end of its span stays valid.
+func (p *part) skipTo(offset int64) {
+	for len(p.sequels) > 0 && p.sequels[0].from <= offset {
+		p.log = p.sequels[0].log
+		p.span.To = p.sequels[0].to
+		p.sequels = p.sequels[1:]
+	}
+	p.from = max(p.from, offset)
+}
+
 // records yields the records of span, which is p.span with filters, and then those of the sequels.
 func (p *part) records(span metalog.Span) iter.Seq2[*metalog.Record, error] {
 	if len(p.sequels) == 0 {

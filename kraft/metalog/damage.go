@@ -50,6 +50,7 @@ type Damage struct {
 	Err error
 
 	newerMagic bool // the only fault is a magic byte greater than 2
+	isBypassed bool // the file is a snapshot that the replay does not use
 }
 
 // newGap returns the damage for the offsets first to last (inclusive), which are missing

@@ -178,6 +178,7 @@ func (r *Reader) Records(skip func(value []byte) bool, consume Consumer) iter.Se
 func (r *Reader) yieldSkippedSnapshots(yield func(*Record, error) bool) bool {
 	for _, d := range r.base.Skipped {
 		damage := *d
+		damage.isBypassed = true
 		damage.Err = fmt.Errorf("%w; loading the metadata from %v instead", d.Err, r.base)
 		if !yield(&Record{}, &damage) {
 			return false

@@ -41,6 +41,8 @@ type Span struct {
 	Skip func(value []byte) bool
 	// Consume may take metadata records before they are decoded. It may be nil.
 	Consume Consumer
+
+	followsLoss bool // the previous [Stretch] has reported the damage before the first record
 }
 
 // Consumer is offered the metadata records that are not skipped, in log order, after all earlier
@@ -72,6 +74,11 @@ type Base struct {
 // snapshotBase returns the base for a replay that starts with a snapshot.
 func snapshotBase(snapshot Name) Base {
 	return Base{Offset: snapshot.Offset, Snapshot: snapshot, HasSnapshot: true}
+}
+
+// reaches reports whether b provides the state for a log whose first record has the offset logStart.
+func (b Base) reaches(logStart int64) bool {
+	return !b.Unknown && (b.Offset >= logStart || logStart <= maxCompleteStart)
 }
 
 // String describes the base for use in a message.
