@@ -64,8 +64,10 @@ func allChecks() check.List {
 	return all
 }
 
-func isInputFile(section string) bool {
-	return section == "facts.yaml" || strings.HasSuffix(section, ".properties")
+// isCommand reports whether this package tests a section. TestScenarioReports in the package of
+// the doctor command tests the printed report.
+func isCommand(section string) bool {
+	return !scenario.IsInput(section) && section != scenario.ReportSection
 }
 
 // loadScenarios parses all files in testdata/scenarios.
@@ -86,12 +88,7 @@ func loadScenarios(t testing.TB) []*scenarioFile {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s := &scenarioFile{path: path, archive: archive, files: scenario.Files{}}
-		for _, section := range archive.Files {
-			if isInputFile(section.Name) {
-				s.files[section.Name] = string(section.Data)
-			}
-		}
+		s := &scenarioFile{path: path, archive: archive, files: scenario.InputsOf(archive)}
 		if len(archive.Comment) == 0 {
 			t.Fatalf("%s must begin with a comment", path)
 		}
@@ -109,7 +106,7 @@ func TestScenarios(t *testing.T) {
 	for _, s := range loadScenarios(t) {
 		t.Run(strings.TrimSuffix(filepath.Base(s.path), ".txtar"), func(t *testing.T) {
 			for i, section := range s.archive.Files {
-				if isInputFile(section.Name) {
+				if !isCommand(section.Name) {
 					continue
 				}
 				got := s.run(t, section.Name, check.Run)
@@ -143,7 +140,7 @@ func TestEveryCheckHasAScenario(t *testing.T) {
 
 	for _, s := range loadScenarios(t) {
 		for _, section := range s.archive.Files {
-			if !isInputFile(section.Name) {
+			if isCommand(section.Name) {
 				s.run(t, section.Name, run)
 			}
 		}
@@ -181,11 +178,6 @@ func (s *scenarioFile) run(
 		t.Fatalf("section %q is neither an input file nor a command", commandLine)
 	}
 	cluster := s.facts(t, command)
-	if commandLine == "doctor merged" {
-		diagnosis := health.Diagnose([]*collect.Cluster{cluster})
-		findings := describeReport(t, &check.Report{Report: diagnosis.Report})
-		return findings + strings.Join(diagnosis.Conclusion(), "\n") + "\n"
-	}
 	if command == "doctor" {
 		// The scenario shows the findings before doctor groups and rewrites them.
 		fixes.CheckReport(t, health.Diagnose([]*collect.Cluster{s.facts(t, command)}).Findings)
